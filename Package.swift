@@ -9,7 +9,7 @@ let refusesWarnings = Context.environment["DCOSFORGE_REFUSE_WARNINGS"] != nil
 // save.
 let optimizesCore = Context.environment["DCOSFORGE_OPTIMIZE_CORE"] != nil
 let optimized: Set = [
-  "Support", "Model", "NodeProtocol", "Health", "Planning", "Ports", "Events", "Simulation",
+  "Support", "Model", "DCOS", "NodeProtocol", "Health", "Planning", "Ports", "Events", "Simulation",
 ]
 
 // The sanitizers set it: folders and files of the tests, without the executable, for a shorter

@@ -5,8 +5,8 @@
 
 // Domains.
 
-int clv_domains(virConnectPtr connection, virDomainPtr **out, clv_error *error) {
-  return number(libvirt.virConnectListAllDomains(connection, out, 0), error);
+int clv_domains(virConnectPtr connection, unsigned flags, virDomainPtr **out, clv_error *error) {
+  return number(libvirt.virConnectListAllDomains(connection, out, flags), error);
 }
 
 int clv_domain(virConnectPtr connection, const char *uuid, virDomainPtr *out, clv_error *error) {
@@ -27,6 +27,10 @@ int clv_domain_uuid(virDomainPtr domain, char *out, clv_error *error) {
 int clv_domain_state(virDomainPtr domain, int *reason, clv_error *error) {
   int state = 0;
   return libvirt.virDomainGetState(domain, &state, reason, 0) < 0 ? clv_failed(error) : state;
+}
+
+unsigned long clv_domain_memory(virDomainPtr domain) {
+  return libvirt.virDomainGetMaxMemory(domain);
 }
 
 int clv_domain_xml(virDomainPtr domain, char **out, clv_error *error) {

@@ -16,7 +16,7 @@
   F(virDomainFree) F(virDomainGetMetadata) F(virDomainGetName) F(virDomainGetState) \
   F(virDomainGetUUIDString) F(virDomainGetXMLDesc) F(virDomainInterfaceAddresses) \
   F(virDomainInterfaceFree) F(virDomainIsActive) F(virDomainLookupByUUIDString) \
-  F(virDomainOpenConsole) \
+  F(virDomainGetMaxMemory) F(virDomainOpenConsole) \
   F(virDomainListAllSnapshots) \
   F(virDomainPMWakeup) F(virDomainResume) F(virDomainRevertToSnapshot) F(virDomainSetMetadata) \
   F(virDomainShutdown) F(virDomainSnapshotCreateXML) F(virDomainSnapshotDelete) \

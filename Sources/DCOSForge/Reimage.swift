@@ -17,7 +17,11 @@ struct Reimage {
     let wipe = Wipe(wanted, context: view.context)
     let preview = try await wipe.preview(nodes, extent, force: force)
     if let refusal = preview.refusal { throw refusal }
-    let inventory = preview.inventory.map { "  " + $0 }.joined(separator: "\n")
+    let snapshots = (try? await Snapshots(session.spec, context: view.context).list()) ?? []
+    let lost = snapshots.filter(\.missing.isEmpty).map {
+      "snapshot \($0.name) cannot be restored afterwards"
+    }
+    let inventory = (preview.inventory + lost).map { "  " + $0 }.joined(separator: "\n")
     try await confirmation.confirm(
       "New machines replace these. Their disks are lost:\n\(inventory)", session.spec)
     let renew = session.renew

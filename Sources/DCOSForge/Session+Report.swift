@@ -5,12 +5,9 @@ import ForgePlanning
 import ForgePorts
 
 extension Session {
-  /// How long a plan probably takes, by earlier runs, and before the first by a simulation; nil
-  /// where neither can say it.
+  /// How long a plan probably takes; nil where that is not known.
   func estimate(_ plan: Plan) -> RunEstimate? {
-    guard let history = try? folder.history() else { return nil }
-    return history.estimate(plan, spec.parallel)
-      ?? (history.runs.isEmpty ? RunEstimate(first: plan, of: spec) : nil)
+    try? folder.history().estimate(plan, spec.parallel)
   }
 
   /// Reads the cluster and writes the page about it, into the state folder unless a file is named;

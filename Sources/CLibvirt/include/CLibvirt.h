@@ -141,7 +141,8 @@ void clv_stream_abort(virStreamPtr stream);
 void clv_stream_free(virStreamPtr stream);
 
 // Domains.
-CLV_CHECKED int clv_domains(virConnectPtr connection, virDomainPtr **out, clv_error *error);
+CLV_CHECKED int clv_domains(
+  virConnectPtr connection, unsigned flags, virDomainPtr **out, clv_error *error);
 CLV_CHECKED int clv_domain(
   virConnectPtr connection, const char *uuid, virDomainPtr *out, clv_error *error);
 /// Defines after validation against libvirt's schema.
@@ -149,6 +150,8 @@ CLV_CHECKED int clv_domain_define(
   virConnectPtr connection, const char *xml, virDomainPtr *out, clv_error *error);
 const char *clv_domain_name(virDomainPtr domain);
 CLV_CHECKED int clv_domain_uuid(virDomainPtr domain, char *out, clv_error *error);
+/// The most memory that it may have, in KiB; 0 when libvirt does not say.
+unsigned long clv_domain_memory(virDomainPtr domain);
 CLV_CHECKED int clv_domain_state(virDomainPtr domain, int *reason, clv_error *error);
 CLV_CHECKED int clv_domain_xml(virDomainPtr domain, char **out, clv_error *error);
 /// The metadata element of the namespace in the persistent definition.

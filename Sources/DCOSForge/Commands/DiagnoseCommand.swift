@@ -19,11 +19,12 @@ struct DiagnoseCommand: AsyncParsableCommand {
 
   @OptionGroup var session: SessionOptions
   @OptionGroup var reading: HealthOptions
+  @OptionGroup(title: NodeSelection.narrowing) var selection: NodeSelection
 
   func run() async throws {
     let session = try self.session.open()
     let diagnosis = await Diagnose(
-      session.spec, keys: session.keys, context: try session.context(),
+      try selection.narrowed(session.spec), keys: session.keys, context: try session.context(),
       deadline: reading.nodeTimeout?.duration, redaction: session.redaction
     ).run()
     switch self.session.output {

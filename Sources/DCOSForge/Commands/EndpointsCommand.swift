@@ -4,6 +4,8 @@ import ForgeModel
 import ForgeDCOS
 import ArgumentParser
 import DCOSForgeCore
+import ForgeLibvirt
+import FoundationEssentials
 import Glibc
 
 /// Lists the cluster's web pages.
@@ -31,24 +33,46 @@ struct EndpointsCommand: AsyncParsableCommand {
   func run() async throws {
     let spec = try cluster.cluster().spec
     let endpoints = Endpoint.list(of: spec)
-    let readings = noCheck ? [] : try await WebCheck().ask(endpoints.map(\.url))
+    let readings = noCheck ? [] : try await Self.ask(endpoints, behind: spec.jumpHost)
     let text = EndpointText(endpoints, readings)
     let answering = zip(endpoints, readings).first { $0.service == .dashboard && $1.isAnswer }?.0
+    if let host = spec.jumpHost, let answering {
+      Console.standard.printNote(
+        "note: asked through \(host.name); for a browser here: " + Self.forward(answering))
+    }
     if open {
       let dashboard = answering ?? (noCheck ? endpoints.first : nil)
       guard let dashboard else { throw Self.noDashboard(endpoints, readings) }
       try Handover.become(["xdg-open", dashboard.url])
       throw ForgeError(
         .configuration, "xdg-open is missing", on: dashboard.url,
-        advice: "open the page in a browser; if this machine has none: "
-          + "dcosforge ssh --config >nodes.ssh; ssh -F nodes.ssh -N -L 8000:localhost:80 "
-          + "\(dashboard.node); then http://localhost:8000/")
+        advice: "open the page in a browser; if this machine has none: " + Self.forward(dashboard))
     }
     switch output.output {
     case .text: Console.standard.printResult(text.lines.joined(separator: "\n"))
     case .json: Console.standard.printData(try text.record(cluster: spec.name).prettyJSON())
     }
     if answering == nil, !noCheck { throw ExitCode(ExitStatus.unreachable.rawValue) }
+  }
+
+  /// Asks the pages, through the hypervisor's host where only that reaches them.
+  private static func ask(
+    _ endpoints: [Endpoint], behind host: HypervisorHost?
+  ) async throws -> [HTTPReading] {
+    let link = host.map { HostLink(to: $0) }
+    var sockets: [String: String] = [:]
+    for url in endpoints.map(\.url) {
+      guard let parts = URLComponents(string: url), let address = IPv4Address(parts.host ?? "")
+      else { continue }
+      sockets[url] = try await link?.socket(to: address, port: parts.port ?? 80)
+    }
+    return try await WebCheck().ask(endpoints.map(\.url), through: sockets)
+  }
+
+  /// How a dashboard gets to this machine.
+  private static func forward(_ dashboard: Endpoint) -> String {
+    "dcosforge ssh --config >nodes.ssh; ssh -F nodes.ssh -N -L 8000:localhost:80 "
+      + "\(dashboard.node); then http://localhost:8000/"
   }
 
   /// The error when no dashboard answers.

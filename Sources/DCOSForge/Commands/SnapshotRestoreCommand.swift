@@ -24,10 +24,15 @@ struct SnapshotRestoreCommand: AsyncParsableCommand {
   var name: SnapshotName
 
   func run() async throws {
-    let name = name.text
+    let (name, opened) = (name.text, try session.open())
+    try await Snapshots(opened.spec, context: opened.context()).checkRestore(
+      name, with: opened.keys)
     try await options.run(
       "This takes every node back to \(name). What happened since then is lost.",
-      in: try session.open(), as: session.output
-    ) { snapshots throws(ForgeError) in try await snapshots.restore(name) }
+      in: opened, as: session.output
+    ) { snapshots throws(ForgeError) in
+      try await snapshots.restore(name)
+      try await snapshots.checkLogin(with: opened.keys)
+    }
   }
 }

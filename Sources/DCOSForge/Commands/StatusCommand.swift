@@ -31,6 +31,7 @@ struct StatusCommand: AsyncParsableCommand {
 
   @OptionGroup var place: PlaceOptions
   @OptionGroup var reading: HealthOptions
+  @OptionGroup(title: NodeSelection.narrowing) var selection: NodeSelection
 
   @Option(
     name: [.customShort("o"), .long],
@@ -65,7 +66,7 @@ struct StatusCommand: AsyncParsableCommand {
     let pause = try pause()
     let session = try place.open()
     let status = Status(
-      session.spec, keys: session.keys, context: try session.context(),
+      try selection.narrowed(session.spec), keys: session.keys, context: try session.context(),
       deadline: reading.nodeTimeout?.duration)
     while true {
       let health = await status.read()

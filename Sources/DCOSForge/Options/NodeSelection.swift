@@ -19,6 +19,18 @@ struct NodeSelection: ParsableArguments {
   @Flag(help: "Choose all nodes.")
   var all = false
 
+  /// The heading of these options where a command is about the whole cluster without them.
+  static let narrowing = "Leave the other agents out"
+
+  /// The cluster without the agents that are not chosen; all of it when nothing is.
+  func narrowed(_ spec: ClusterSpec) throws(ForgeError) -> ClusterSpec {
+    guard !isEmpty else { return spec }
+    let chosen = Set(try nodes(of: spec).map(\.name))
+    var spec = spec
+    spec.nodes.removeAll { $0.role.isAgent && !chosen.contains($0.name) }
+    return spec
+  }
+
   /// Whether no option chooses any.
   var isEmpty: Bool { names.isEmpty && roles.isEmpty && !all }
 

@@ -45,6 +45,7 @@ extension ClusterFile {
     var installer = ArtifactSource("dcos_generate_config.sh")
     var genconf = "genconf"
     var port = 8080
+    var region: String?
     var nginx = Nginx()
   }
 

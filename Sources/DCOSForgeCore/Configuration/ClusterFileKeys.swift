@@ -43,6 +43,9 @@ extension ClusterFile {
     .value(
       "allow_overcommit", \.allowsOvercommit, .boolean, "Accept more memory than the host has free",
       minor: true),
+    .value(
+      "trusted_network", \.trustsNetwork, .boolean, "Accept qemu+tcp to another machine",
+      minor: true),
   ]
 
   private static let hypervisorsKeys: [Key<HypervisorSpec>] =
@@ -52,6 +55,12 @@ extension ClusterFile {
       .optional(
         "bridge", \.bridge, .networkName, "Bridge of its host, where it is not network.name",
         example: "br0"),
+      .optional(
+        "capacity", \.capacity, .memory, "The most memory that the cluster takes there",
+        example: "96GiB"),
+      .value(
+        "weight", \.weight, .integer(1...100), "With 2 it is filled twice as far as with 1",
+        minor: true),
       .value("closed", \.isClosed, .boolean, "Make no more machines on it", minor: true),
     ]
 
@@ -95,6 +104,9 @@ extension ClusterFile {
       "port", \.port, .integer(1...65535),
       "Port of the bootstrap node that serves the installation",
       minor: true),
+    .optional(
+      "region", \.region, .hypervisorName, "Region for Mesos; a node's zone is then its host",
+      example: "dc1"),
     .section("nginx", \.nginx, nginxKeys, "The container that serves the installation"),
   ]
 

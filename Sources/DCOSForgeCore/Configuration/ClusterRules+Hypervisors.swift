@@ -23,7 +23,7 @@ extension ClusterRules {
         hint: "qemu:///system, or network.mode: bridge with a bridge that the account may use",
         at: place)
     }
-    if let fault = HypervisorHost.fault(inURI: uri) {
+    if let fault = HypervisorHost.fault(inURI: uri, trustsNetwork: hypervisor.trustsNetwork) {
       error("hypervisor-transport", fault.summary, hint: fault.hint, at: place)
     }
   }
@@ -64,6 +64,19 @@ extension ClusterRules {
         hint: "network.mode: bridge, with a bridge of every host into one network",
         at: place("network.mode", "hypervisors"))
     }
+  }
+
+  /// The region is noted on the machines that dcosforge makes, so that a change is noticed.
+  mutating func checkRegion() {
+    guard file.dcos.region != nil else { return }
+    guard !file.nodes.contains(where: { $0.role == .master && $0.existing.hostKey != nil }) else {
+      return error(
+        "fault-domains", "a cluster with a master on an existing machine has no region",
+        hint: "use the agents' attribute host in constraints", at: place("dcos.region"))
+    }
+    warn(
+      "fault-domains", "regions and zones were not tried on a real DC/OS",
+      hint: "the agents' attribute host spreads tasks, too", at: place("dcos.region"))
   }
 
   /// A node may be bound to a hypervisor that there is.

@@ -32,6 +32,7 @@ struct ClusterRules {
       checkHypervisor(hypervisor, at: "hypervisors[\(index)]")
     }
     checkHypervisors()
+    checkRegion()
     checkNetwork()
     checkDocker()
     checkDependentKeys()
@@ -327,6 +328,7 @@ struct ClusterRules {
     var dcos = DCOSSpec(
       version: source.version, installer: source.installer, genconf: source.genconf)
     dcos.port = source.port
+    dcos.region = source.region
     dcos.nginxImage = source.nginx.image
     dcos.nginxArchive = source.nginx.archive.map {
       ArtifactSource($0, sha256: source.nginx.archiveSHA256)

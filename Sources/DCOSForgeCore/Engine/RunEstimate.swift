@@ -9,8 +9,10 @@ package struct RunEstimate: Hashable, Sendable {
   package let likely: Duration
   /// Eight of ten take so long.
   package let range: ClosedRange<Duration>
-  /// Whether the times are a simulation's, since no run was recorded.
-  var isSimulated = false
+  /// How long the last run took that did the same steps; nil without one.
+  package let last: Duration?
+  /// Whether all times are the usual ones, since no run was recorded.
+  private let isGuessed: Bool
 
   /// The durations of steps by their kind.
   private typealias Times = [StepKind: [Duration]]
@@ -19,31 +21,50 @@ package struct RunEstimate: Hashable, Sendable {
   private static let (draws, steps) = (100, 50_000)
   /// How much faster or slower a whole run may be than those before, in per cent: the machines are
   /// not always equally busy.
-  private static let spread = 15
+  private static let spread = 18
   /// No step counts for more.
   private static let longest = Duration.seconds(7 * 24 * 3600)
 
   /// Plays the plan through many times with durations that its kinds of steps had in `runs`, the
   /// records of earlier ones.
   ///
-  /// Nil when the plan changes nothing, or has a kind of step that none of them had.
-  package init?(_ plan: Plan, _ limits: ParallelSpec, from runs: [[StepRecord]]) {
-    let runs = runs.map(Self.times).filter { !$0.isEmpty }
+  /// A kind that none of them had takes its usual time. Nil when the plan changes nothing, and for
+  /// the first run of emulated machines: their speed is that of the host.
+  package init?(_ plan: Plan, _ limits: ParallelSpec, from past: [[StepRecord]]) {
+    let runs = past.map(Self.times).filter { !$0.isEmpty }
     let all = runs.reduce(into: Times()) { $0.merge($1, uniquingKeysWith: +) }
-    guard plan.hasChanges, plan.steps.allSatisfy({ all[$0.id.kind] != nil }) else { return nil }
+    guard plan.hasChanges, !runs.isEmpty || !plan.isEmulated else { return nil }
+    let counts = Dictionary(grouping: plan.steps, by: \.id.kind).mapValues(\.count)
+    let same = past.last { Self.times($0).mapValues(\.count) == counts }
+    last = same?.map { min(max($0.ended, .zero), Self.longest) }.max()
+    isGuessed = runs.isEmpty
     var generator = SeededGenerator(seed: 1)
     let count = min(Self.draws, max(5, Self.steps / plan.steps.count))
     let beginning = Run(plan: plan, limits: limits)
     let lengths = (0..<count).map { _ in
-      let run = runs[generator.index(below: runs.count)]
+      let run = runs.isEmpty ? [:] : runs[generator.index(below: runs.count)]
       let speed = 100 - Self.spread + generator.index(below: 2 * Self.spread + 1)
       return Self.length(of: plan, from: beginning) { kind in
-        let times = run[kind] ?? all[kind] ?? []
+        let times = run[kind] ?? all[kind] ?? [Self.usualTime(of: kind)]
         return times[generator.index(below: times.count)] * speed / 100
       }
     }.sorted()
     likely = lengths[count / 2]
     range = lengths[count / 10]...lengths[count * 9 / 10]
+  }
+
+  /// What a step takes in `dcosforge rehearse`, which stands for machines under KVM.
+  private static func usualTime(of kind: StepKind) -> Duration {
+    switch kind {
+    case .adopt, .network, .pool, .quorumGuard, .remove, .machine, .ipDetect, .reachPeers, .fetch:
+      .seconds(1)
+    case .baseImage, .upgradeGate, .serve, .preflight: .seconds(5)
+    case .drain, .time, .join, .retire, .health: .seconds(15)
+    case .reachable, .backup, .fetchPackages, .upgradeAgent: .seconds(50)
+    case .prerequisites, .quorum: .seconds(80)
+    case .preparedLayer, .generate: .seconds(150)
+    case .installMaster, .installAgent, .upgradeMasters: .seconds(220)
+    }
   }
 
   private static func times(_ records: [StepRecord]) -> Times {
@@ -94,6 +115,7 @@ package struct RunEstimate: Hashable, Sendable {
     let (least, most) = (number(range.lowerBound), number(range.upperBound))
     return "Takes about \(number(likely)) \(isShort ? "s" : "min")"
       + (least == most ? "" : " (\(least) to \(most))")
-      + (isSimulated ? ", by the times of rehearse: no run was recorded here." : ".")
+      + (last.map { ", last time \($0.brief)" } ?? "")
+      + (isGuessed ? ", by the times of rehearse: no run was recorded here." : ".")
   }
 }

@@ -30,6 +30,8 @@ package struct ClusterHealth: Hashable, Sendable {
   package var nodes: [NodeHealth]
   /// Where to look first; nil when nothing failed.
   package var firstCause: HealthCause?
+  /// What the loss of one host would do, in words; nil unless there are several and all answered.
+  package var survival: String?
 }
 
 extension ClusterHealth {

@@ -166,7 +166,7 @@ struct HostEvaluator {
     guard let ping = reading.docker else { return (.unknown, "did not answer in time") }
     switch (ping.status, ReportText.trimmed(ping.text)) {
     case (0, "OK"): return (.ok, "")
-    case (127, _): return unit ?? (.unknown, "neither systemctl nor curl could ask it")
+    case (127, _): return unit ?? (.unknown, "neither systemctl nor docker could ask it")
     default:
       let why = ReportText.tail(ping.error + ping.text, lines: 1)
       return (.fail, "the daemon does not answer a ping: \(why)")

@@ -64,6 +64,15 @@ extension KnownFaults {
       command: "dcosforge exec --node NODE -- cat /etc/docker/daemon.json",
       source: "dcos/dcos packages/calico: create-calico-docker-network.py; Docker 23.0"),
     KnownFault(
+      "telegraf-ownership", "Telegraf does not run",
+      signs: [.init(.health(.otherUnits), "dcos-telegraf.service")],
+      cause:
+        "an upgrade to a release before 1.13.10, 2.0.6 or 2.1.1 may leave its folder to root; old "
+        + "tasks run on, and new ones do not start on this node",
+      fix: "if root owns the folder, give it to dcos_telegraf, then restart dcos-telegraf",
+      command: "dcosforge exec --node NODE -- ls -lR /run/dcos/telegraf",
+      source: "dcos/dcos pull requests 3570, 3571, 4943, 7368"),
+    KnownFault(
       "activation-torn", "the exchange of DC/OS's packages was cut off",
       signs: [.init(.error, "Unable to swap active packages")],
       cause:

@@ -164,9 +164,10 @@ struct ConnectHandle: ~Copyable {
 
   /// Calls the body with each domain; those that vanish meanwhile are left out.
   func domains<T>(
-    _ body: (borrowing DomainHandle) throws(LibvirtFault) -> T
+    onlyRunning: Bool = false, _ body: (borrowing DomainHandle) throws(LibvirtFault) -> T
   ) throws(LibvirtFault) -> [T] {
-    let list = try unsafe handles { unsafe clv_domains(pointer, $0, $1) }
+    let flags = onlyRunning ? VIR_CONNECT_LIST_DOMAINS_RUNNING.rawValue : 0
+    let list = try unsafe handles { unsafe clv_domains(pointer, flags, $0, $1) }
     return try unsafe eachPresent(list) { (pointer) throws(LibvirtFault) in
       try body(unsafe DomainHandle(owning: pointer))
     }

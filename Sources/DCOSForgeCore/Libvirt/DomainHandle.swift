@@ -45,6 +45,12 @@ struct DomainHandle: ~Copyable {
     }
   }
 
+  /// The most memory that it may have; none when libvirt does not say.
+  var memory: ByteCount {
+    let kibibytes = unsafe clv_domain_memory(pointer)
+    return ByteCount(bytes: min(Int64(clamping: kibibytes), .max / 1024) * 1024)
+  }
+
   /// The persistent definition.
   func xml() throws(LibvirtFault) -> String {
     try unsafe text { unsafe clv_domain_xml(pointer, $0, $1) }

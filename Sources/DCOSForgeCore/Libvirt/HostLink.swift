@@ -22,7 +22,12 @@ package actor HostLink {
   private let stem: String
   /// The login that is under way: sshd refuses many at once.
   private var login: Task<(isSuccess: Bool, error: String), any Error>?
+  /// How many more processes of `ssh` may start, and who waits for that.
+  private var room = 16
+  private var waiting: [CheckedContinuation<Void, Never>] = []
 
+  /// How long one process of `ssh` may take.
+  private static let processLimit = Duration.seconds(60)
   /// How long `ssh` may take to connect, in seconds.
   private static let connectLimit = 20
   /// How long the connection stays without use, in seconds.
@@ -52,8 +57,13 @@ package actor HostLink {
   }
 
   func socket(to endpoint: NodeEndpoint) async throws(ForgeError) -> String {
-    let path = "\(stem)-\(endpoint.address)-\(endpoint.port)"
-    try await forward(path, to: "\(endpoint.address):\(endpoint.port)")
+    try await socket(to: endpoint.address, port: endpoint.port)
+  }
+
+  /// Gives a socket on this machine that leads to any port of a node; throws as ``way``.
+  package func socket(to address: IPv4Address, port: Int) async throws(ForgeError) -> String {
+    let path = "\(stem)-\(address)-\(port)"
+    try await forward(path, to: "\(address):\(port)")
     return path
   }
 
@@ -105,13 +115,18 @@ package actor HostLink {
 
   private func ssh(_ words: [String]) async throws(ForgeError) -> (isSuccess: Bool, error: String) {
     let arguments = Arguments(["-S", "\(stem)-ssh"] + words)
+    if room > 0 { room -= 1 } else { await withCheckedContinuation { waiting.append($0) } }
+    defer { if waiting.isEmpty { room += 1 } else { waiting.removeFirst().resume() } }
+    // No child: a cancelled run still gives its lease back.
+    let process = Task {
+      let result = try await run(
+        .name("ssh"), arguments: arguments, output: .discarded, error: .string(limit: 1 << 16))
+      return (isSuccess: result.terminationStatus.isSuccess, error: result.standardError)
+    }
+    defer { process.cancel() }
     do {
-      // No child: a cancelled run still gives its lease back.
-      return try await Task {
-        let result = try await run(
-          .name("ssh"), arguments: arguments, output: .discarded, error: .string(limit: 1 << 16))
-        return (result.terminationStatus.isSuccess, result.standardError)
-      }.value
+      return try await limited(to: Self.processLimit) { await process.result }?.get()
+        ?? (false, "ssh did not end within \(Self.processLimit.brief)")
     } catch let error as SubprocessError where error.code == .executableNotFound {
       throw ForgeError(
         .hypervisor, "ssh is missing, which reaches the hypervisor", on: host.name,

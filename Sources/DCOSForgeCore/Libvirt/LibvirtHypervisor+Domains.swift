@@ -6,11 +6,16 @@ extension LibvirtHypervisor {
   /// Lists the domains, by name, with our marks; leases are none.
   package func domains() async throws(ForgeError) -> [DomainRecord] {
     try await perform("list the domains", on: uri) { connection in
-      try connection.domains { (domain) throws(LibvirtFault) -> DomainRecord? in
+      // One call for the state of most. libvirt has none for the metadata of many.
+      let running = Set(try connection.domains(onlyRunning: true) { $0.name })
+      return try connection.domains { (domain) throws(LibvirtFault) -> DomainRecord? in
         guard try !Self.isLease(domain) else { return nil }
-        return DomainRecord(
-          name: domain.name, uuid: try domain.uuid(), state: try domain.state().reported,
+        var record = DomainRecord(
+          name: domain.name, uuid: try domain.uuid(),
+          state: running.contains(domain.name) ? .running : try domain.state().reported,
           mark: try domain.metadata(DomainXML.namespace).flatMap(DomainXML.mark(in:)))
+        if record.mark == nil, record.state == .running { record.unmarkedMemory = domain.memory }
+        return record
       }.compactMap(\.self).sorted { $0.name < $1.name }
     }
   }

@@ -55,7 +55,7 @@ extension LibvirtHypervisor {
   /// Runs a call on a domain that must be there, on a connection of its own: disks are written.
   private func onDomain(
     _ uuid: String, _ action: String,
-    _ body: @Sendable (borrowing DomainHandle) throws -> Void
+    _ body: @escaping @Sendable (borrowing DomainHandle) throws -> Void
   ) async throws(ForgeError) {
     let subject = "domain \(uuid)"
     try await performAlone(action, on: subject) { connection in

@@ -143,9 +143,9 @@ extension LibvirtHypervisor {
   /// Deletes the pool's volumes that are ours, then stops and undefines it; one that holds others
   /// throws.
   package func removePool(
-    uuid: String, where isOurs: @Sendable (String) -> Bool
+    uuid: String, where isOurs: @escaping @Sendable (String) -> Bool
   ) async throws(ForgeError) {
-    try await perform("remove the storage pool", on: "storage pool \(uuid)") { connection in
+    try await performAlone("remove the storage pool", on: "storage pool \(uuid)") { connection in
       guard let pool = try Self.ownPool(uuid, connection) else { return }
       try Self.start(pool)
       if let contents = try Self.contents(of: pool) {
@@ -185,9 +185,12 @@ extension LibvirtHypervisor {
   /// Creates a volume and fills it through a stream.
   package func uploadVolume(
     _ volume: VolumeDefinition, in pool: String, from content: ByteSource,
-    progress: @Sendable (Int64) -> Void
+    progress: @escaping @Sendable (Int64) -> Void
   ) async throws(ForgeError) {
-    try await performAlone("upload the volume", on: "volume \(volume.name)") { connection in
+    // The step's own limit ends an upload that moves; this one is for a stream that stands still.
+    let limit = Duration.seconds(600 + content.count / 200_000)
+    try await performAlone("upload the volume", on: "volume \(volume.name)", within: limit) {
+      connection in
       let pool = try Self.pool(pool, connection)
       let handle = try Self.beginVolume(volume, backing: nil, in: pool)
       do {

@@ -21,6 +21,7 @@ package final class LibvirtHypervisor: Hypervisor {
   private let calls: Locked<[Int]>
   private let sharesUploads: Bool
   private let link: HostLink?
+  private let callLimit: Duration
 
   /// Makes a hypervisor; nothing is connected before the first call.
   ///
@@ -28,7 +29,13 @@ package final class LibvirtHypervisor: Hypervisor {
   ///   - uri: A libvirt URI, such as `qemu:///system` or `qemu+ssh://root@host/system`.
   ///   - connections: The most connections for short calls. With 1, uploads share it too: libvirt's
   ///     test driver keeps a world of its own per connection.
-  package init(uri: String, connections: Int = LibvirtHypervisor.defaultConnections) {
+  ///   - callLimit: How long a short call may take. libvirt has no limit: a daemon whose storage
+  ///     hangs still answers the keepalive.
+  package init(
+    uri: String, connections: Int = LibvirtHypervisor.defaultConnections,
+    callLimit: Duration = .seconds(120)
+  ) {
+    self.callLimit = callLimit
     self.uri = uri
     let link = HypervisorHost(uri: uri).map { HostLink(to: $0) }
     self.link = link
@@ -44,7 +51,7 @@ package final class LibvirtHypervisor: Hypervisor {
   /// A cancelled task begins none and throws category `interrupted`, unless `evenWhenCancelled`.
   func perform<T: Sendable>(
     _ action: String, on subject: String, evenWhenCancelled: Bool = false,
-    _ body: @Sendable (borrowing ConnectHandle) throws -> T
+    _ body: @escaping @Sendable (borrowing ConnectHandle) throws -> T
   ) async throws(ForgeError) -> T {
     if Task.isCancelled && !evenWhenCancelled { throw .stopped }
     let index = calls.withLock { calls in
@@ -52,17 +59,45 @@ package final class LibvirtHypervisor: Hypervisor {
       calls[index] += 1
       return index
     }
-    defer { calls.withLock { $0[index] -= 1 } }
-    return try await connections[index].perform(action, on: subject, body)
+    // A connection that hangs stays busy, so later calls take the others.
+    return try await perform(action, on: subject, over: connections[index], callLimit, body) {
+      self.calls.withLock { $0[index] -= 1 }
+    }
+  }
+
+  private func perform<T: Sendable>(
+    _ action: String, on subject: String, over connection: LibvirtConnection, _ limit: Duration,
+    _ body: @escaping @Sendable (borrowing ConnectHandle) throws -> T,
+    atEnd: @escaping @Sendable () -> Void = {}
+  ) async throws(ForgeError) -> T {
+    let isAwaited = Locked(true)
+    let result: Result<T, ForgeError>? = await limited(to: limit) {
+      defer { atEnd() }
+      do throws(ForgeError) {
+        return .success(
+          try await connection.perform(action, on: subject) { handle in
+            guard isAwaited.withLock(\.self) else { throw ForgeError.stopped }
+            return try body(handle)
+          })
+      } catch { return .failure(error) }
+    }
+    if let result { return try result.get() }
+    isAwaited.withLock { $0 = false }
+    // Not tried again: it may still take effect.
+    throw ForgeError(
+      .hypervisor, "cannot \(action)", on: subject,
+      observed: "\(uri) did not answer within \(limit.brief)",
+      advice: "see what libvirtd waits for there: journalctl -u libvirtd", disposition: .afterFix)
   }
 
   /// Runs a long call on a connection of its own.
   func performAlone<T: Sendable>(
-    _ action: String, on subject: String,
-    _ body: @Sendable (borrowing ConnectHandle) throws -> T
+    _ action: String, on subject: String, within limit: Duration = .seconds(1800),
+    _ body: @escaping @Sendable (borrowing ConnectHandle) throws -> T
   ) async throws(ForgeError) -> T {
     guard !sharesUploads else { return try await perform(action, on: subject, body) }
-    return try await LibvirtConnection(uri: uri, link: link).perform(action, on: subject, body)
+    let connection = LibvirtConnection(uri: uri, link: link)
+    return try await perform(action, on: subject, over: connection, limit, body)
   }
 
   /// Connects the serial console of a domain that runs, over a connection of its own.
@@ -81,7 +116,9 @@ package final class LibvirtHypervisor: Hypervisor {
         processors: try connection.processors(),
         memory: try connection.memory(), freeMemory: try connection.availableMemory(),
         offersKVM: KVMProof.holds(connection))
-      host.emulator = (try? connection.capabilities()).flatMap(HostXML.emulator)
+      let capabilities = try? connection.capabilities()
+      host.emulator = capabilities.flatMap(HostXML.emulator)
+      host.confinement = capabilities.flatMap(HostXML.confinement)
       return host
     }
   }

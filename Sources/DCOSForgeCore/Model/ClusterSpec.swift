@@ -134,6 +134,12 @@ package struct HypervisorSpec: Hashable, Sendable {
   package var bridge: String?
   /// Whether no more machines are made on it.
   package var isClosed = false
+  /// The most memory that the cluster takes there; nil for all that others leave.
+  package var capacity: ByteCount?
+  /// How far it is filled, against the others.
+  package var weight = 1
+  /// Whether libvirt may reach it without encryption.
+  package var trustsNetwork = false
 
   /// Makes the default: the system's own libvirt.
   package init() {}
@@ -250,6 +256,8 @@ package struct DCOSSpec: Hashable, Sendable {
   package var nginxImage = "nginx:1.25"
   /// A `docker save` archive of that image; nil lets the bootstrap node pull it.
   package var nginxArchive: ArtifactSource?
+  /// The region of Mesos's fault domains; nil for none.
+  package var region: String?
 
   /// Makes a release with the standard way of serving.
   package init(version: DCOSVersion, installer: ArtifactSource, genconf: String) {

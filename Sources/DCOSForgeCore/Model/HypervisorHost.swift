@@ -34,17 +34,24 @@ package struct HypervisorHost: Hashable, Sendable {
   }
 
   /// What is wrong with how a libvirt URI reaches another machine; nil when nothing is.
-  package static func fault(inURI uri: String) -> (summary: String, hint: String)? {
+  ///
+  /// `trustsNetwork` allows a transport without encryption.
+  package static func fault(inURI uri: String, trustsNetwork: Bool = false) -> (
+    summary: String, hint: String
+  )? {
     let scheme = uri.prefix { $0 != ":" }
     let parts = URLComponents(string: uri)
     let host = withoutBrackets(parts?.host ?? "")
+    if parts?.queryItems?.contains(where: { $0.name.lowercased() == "no_verify" }) == true {
+      return ("with no_verify any machine may answer for the host", "remove it")
+    }
     switch scheme.split(separator: "+").dropFirst().first {
     case "libssh", "libssh2":
       return ("\(scheme) may stall, and learns host keys by itself", "use qemu+ssh://HOST/system")
-    case "tcp" where !["localhost", "127.0.0.1", "::1"].contains(host):
+    case "tcp" where !trustsNetwork && !["localhost", "127.0.0.1", "::1"].contains(host):
       return (
         "\(scheme) lets everybody on the way read and write",
-        "use qemu+ssh://HOST/system or qemu+tls://HOST/system"
+        "use qemu+ssh://HOST/system or qemu+tls://HOST/system, or set trusted_network"
       )
     case "ssh":
       let unknown = (parts?.queryItems ?? []).map(\.name).first { !parameters.contains($0) }

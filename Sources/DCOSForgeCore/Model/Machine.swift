@@ -177,6 +177,13 @@ package struct HostFacts: Hashable, Sendable {
   package var offersKVM: Bool
   /// The account that machines run under; nil when libvirt does not say.
   package var emulator: Account?
+  /// What else keeps machines away from files; nil for nothing.
+  package var confinement: Confinement?
+
+  /// A security module of the kernel, by libvirt's name.
+  package enum Confinement: String, Sendable {
+    case apparmor, selinux
+  }
 
   /// A user and a group, by their numbers.
   package struct Account: Hashable, Sendable {
@@ -300,6 +307,8 @@ package struct DomainRecord: Hashable, Sendable {
   package var mark: OwnershipMark?
   /// The name of its hypervisor in the cluster file.
   package var hypervisor = ""
+  /// The memory of a domain that runs and has no mark to say it.
+  package var unmarkedMemory: ByteCount?
 
   package init(name: String, uuid: String, state: State, mark: OwnershipMark?) {
     self.name = name

@@ -81,6 +81,8 @@ package enum MachinePart: String, CaseIterable, Sendable {
   case domain
   /// The Mesos attributes of an agent.
   case attributes
+  /// The region of Mesos's fault domains.
+  case region
   /// The account, the port and the operator's own keys of SSH.
   case login
   /// The cluster's user key.
@@ -140,7 +142,7 @@ package struct MachineChange: Hashable, Sendable {
     case .userKey, .hostKey: .keys
     case .disk, .image, .resolvers, .login, .attributes: .reimage
     case .address, .mac, .role: role.isAgent ? .reimage : .scratch
-    case .network, .range, .domain: .scratch
+    case .network, .range, .domain, .region: .scratch
     }
   }
 
@@ -150,6 +152,7 @@ package struct MachineChange: Hashable, Sendable {
     case .memory, .vcpus, .boot: "a running machine keeps what it was started with"
     case .userKey, .hostKey: "the state folder is not the one it was made with"
     case .disk, .image, .resolvers, .login: "it is written when the machine is made"
+    case .region: "a master ignores agents unless all have one region from their first start"
     case .attributes: "an agent does not start again with other attributes"
     case .address, .mac, .role:
       role.isAgent

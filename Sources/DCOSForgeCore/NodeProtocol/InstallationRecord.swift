@@ -7,9 +7,9 @@ package struct InstallationRecord: Codable, Hashable, Sendable {
   package var roles: String
   /// What speaks for the state.
   package var detail: String
-  /// The release that is active; only ``NodeTask/readHealth(_:)`` looks.
+  /// The release that is active; the preflight does not look.
   package var release: String?
-  /// The id of its configuration, likewise.
+  /// The id of its configuration; only ``NodeTask/readHealth(_:)`` looks.
   package var configuration: String?
 
   package init(state: String, roles: String = "", detail: String = "") {

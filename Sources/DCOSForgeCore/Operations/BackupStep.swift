@@ -31,7 +31,7 @@ extension StepRunner {
   }
 
   /// Waits until every master serves, under one leader.
-  private func allServe(_ id: StepID, _ deadline: Moment) async throws(ForgeError) {
+  func allServe(_ id: StepID, _ deadline: Moment) async throws(ForgeError) {
     let masters = spec.nodes(.master)
     var gate = QuorumGate(masters: masters, needed: 1)
     _ = try await poll(id, until: deadline, quorumError([])) {

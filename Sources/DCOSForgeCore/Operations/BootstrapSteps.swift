@@ -25,6 +25,13 @@ extension StepRunner {
       id, .generate(generation), on: node, timeout: limits.generate)
     let report = try GenerateReport(result, on: node.name)
     if let failure = report.failure(on: node.name) { throw failure }
+    if let other = report.scripts.first(where: { $0.target != spec.dcos.version.description }) {
+      throw ForgeError(
+        .refused, "the installer is that of another release", on: "dcos.installer",
+        observed: "it brings DC/OS \(other.target), the cluster file says \(spec.dcos.version)",
+        advice: "correct one of them, then run up again; no master or agent got it",
+        disposition: .final)
+    }
     upgradeScripts.withLock { $0 = report.scripts }
     return report.changed
       ? .changed("generated DC/OS \(spec.dcos.version)") : .unchanged("generated already")

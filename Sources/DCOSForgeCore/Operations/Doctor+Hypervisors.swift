@@ -20,6 +20,7 @@ extension Doctor {
       case .success(let found):
         checks.append(Self.libvirt(hypervisor, found.host))
         checks.append(pool(hypervisor, found))
+        checks += Self.confinement(of: identity.pool(on: hypervisor).path, found.host.confinement)
         checks += await bridge(hypervisor) + lease(hypervisor)
         observed.hypervisors[hypervisor.name] = withRoom(found, hypervisor)
       case .failure(let error): checks.append(Self.silent(hypervisor, error))
@@ -88,6 +89,32 @@ extension Doctor {
     let command = (try? ShellCommand.quoted(folder)).map { "setfacl -m u:\(account.user):x \($0)" }
     return check(.fail, text).fixed(
       by: "let it pass, or name another hypervisor.pool_path", [command].compactMap(\.self))
+  }
+
+  /// Whether AppArmor or SELinux knows the pool's folder; nothing on a host that has neither.
+  static func confinement(of path: String, _ module: HostFacts.Confinement?) -> [DoctorCheck] {
+    guard let module else { return [] }
+    let usual = "/var/lib/libvirt/images/"
+    guard !path.hasPrefix(usual) else {
+      return [DoctorCheck(module.rawValue, on: path, .ok, "its rules for libvirt allow \(usual)")]
+    }
+    let command: String? =
+      switch module {
+      case .apparmor:
+        (try? ShellCommand.quoted("\"\(path)/**\" rk,")).map {
+          "echo \($0) >>/etc/apparmor.d/local/usr.lib.libvirt.virt-aa-helper && "
+            + "systemctl reload apparmor"
+        }
+      case .selinux:
+        (try? ShellCommand.quoted(path)).map {
+          "semanage fcontext -a -t virt_image_t \($0)'(/.*)?' && restorecon -Ri \($0)"
+        }
+      }
+    return [
+      DoctorCheck(module.rawValue, on: path, .warn, "may forbid disks outside of \(usual)").fixed(
+        by: "if no machine starts, allow the folder on the hypervisor's host",
+        [command].compactMap(\.self))
+    ]
   }
 
   /// What was found, with the room that a pool will have that is not there yet; only a file system

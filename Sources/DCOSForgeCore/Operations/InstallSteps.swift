@@ -51,6 +51,9 @@ extension StepRunner {
     if node.role.isAgent, !host.isEmpty, !isPlaced {
       installation.attributes.append("host:\(host)")
     }
+    if let region = spec.dcos.region {
+      (installation.region, installation.zone) = (region, host.isEmpty ? region : host)
+    }
     return installation
   }
 }

@@ -206,7 +206,7 @@ extension StepRunner {
 
   private func upload(
     _ volume: VolumeDefinition, to hypervisor: any Hypervisor, from content: ByteSource,
-    progress: @Sendable (Int64) -> Void
+    progress: @escaping @Sendable (Int64) -> Void
   ) async throws(ForgeError) {
     let pool = blueprint.identity.poolName
     try await hypervisor.deleteVolume(volume.name, in: pool)

@@ -67,7 +67,7 @@ extension RunHistory {
   /// How many of the last runs count: older ones may have been of another cluster.
   private static let counted = 10
 
-  /// How long a plan probably takes; nil where no earlier run had such steps.
+  /// How long a plan probably takes; nil where ``RunEstimate`` cannot say.
   package func estimate(_ plan: Plan, _ limits: ParallelSpec) -> RunEstimate? {
     let past = runs.filter { $0.status != nil && $0.planned > 0 }.suffix(Self.counted)
     return RunEstimate(plan, limits, from: past.map(\.records))

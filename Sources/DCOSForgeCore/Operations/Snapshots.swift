@@ -28,6 +28,8 @@ package struct Snapshots: Sendable {
   /// How long a guest may take to power off: systemd gives each unit 90 s, and emulated guests are
   /// slow.
   static let powerOffLimit = Duration.seconds(300)
+  /// The most calls under way: the wait for its turn counts towards the limit of each.
+  private static let atOnce = 16
   /// The pause between two looks at machines that power off.
   private static let pause = Duration.seconds(1)
 
@@ -100,10 +102,12 @@ package struct Snapshots: Sendable {
     try refuseToCreate(name, among: try await snapshots(of: machines), machines)
     do throws(ForgeError) {
       try await shutDown(machines)
+      if context.stop.isRaised { throw .stopped }
       report("making snapshot \(name)")
       try await onEach(machines) { (hypervisor, machine) async throws(ForgeError) in
         try await hypervisor.createSnapshot(name, uuid: machine.uuid)
       }
+      if context.stop.isRaised { throw .stopped }
     } catch {
       try? await delete(name, of: machines)
       do throws(ForgeError) { try await start(machines) } catch {
@@ -124,9 +128,12 @@ package struct Snapshots: Sendable {
         on: existing.joined(separator: ", "), observed: "an existing machine in the cluster file",
         advice: "keep what matters as docs/upgrading.md describes it", disposition: .final)
     }
-    guard !machines.isEmpty else {
+    let whole = Set(
+      machines.filter { $0.mark.hasAnswered && !$0.mark.preparesLayer }.map(\.mark.node))
+    if let node = spec.nodes.first(where: { !whole.contains($0.name) }) {
       throw ForgeError(
-        .refused, "has no machine", on: spec.name, advice: "dcosforge up makes the cluster")
+        .refused, "has no machine that has answered", on: "\(node.name)",
+        advice: "dcosforge up makes it")
     }
     try refuseDuringRestore(machines)
     guard !snapshots.contains(where: { $0.name == name }) else {
@@ -154,6 +161,8 @@ package struct Snapshots: Sendable {
     for (text, belongs) in roles {
       let group = machines.filter { belongs($0.mark.role) && $0.record.state.isOn }
       guard !group.isEmpty else { continue }
+      // Not while a group powers off: it could not be started again yet.
+      if context.stop.isRaised { throw .stopped }
       report("shutting down the \(text)")
       try await onEach(group) { (hypervisor, machine) async throws(ForgeError) in
         if machine.state == .paused { try await hypervisor.startDomain(uuid: machine.uuid) }
@@ -171,7 +180,6 @@ package struct Snapshots: Sendable {
         awaited.contains($0.record.uuid) && $0.record.state.isOn
       }
       guard !left.isEmpty else { return }
-      if context.stop.isRaised { throw .stopped }
       guard context.clock.now < end else {
         let names = left.map(\.mark.node.description)
         throw ForgeError(
@@ -185,6 +193,28 @@ package struct Snapshots: Sendable {
   }
 
   // MARK: going back
+
+  /// Throws category `refused` when there is no such snapshot, or when a wipe has begun: the next
+  /// run would erase that machine.
+  package func checkRestore(_ name: String, with keys: ClusterKeys) async throws(ForgeError) {
+    let machines = try await machines()
+    _ = try find(name, among: try await snapshots(of: machines))
+    for (_, mark) in machines where mark.generation < keys.hosts[mark.node]?.generation ?? 1 {
+      throw ForgeError(
+        .refused, "is being wiped, and its part of the snapshot with it", on: "\(mark.node)",
+        advice: "dcosforge up goes on with that")
+    }
+  }
+
+  /// Throws category `refused` when the machines do not know the user key: the snapshot that they
+  /// came from is older than the state folder.
+  package func checkLogin(with keys: ClusterKeys) async throws(ForgeError) {
+    let key = Blueprint.userKeyPart(keys.userPublicLine)
+    guard try await machines().contains(where: { $0.mark.parts[.userKey] != key }) else { return }
+    throw ForgeError(
+      .refused, "is restored, with the user key of an earlier state folder", on: spec.name,
+      advice: "once the machines have booted: dcosforge adopt --identity FILE")
+  }
 
   /// Gives every machine back what the snapshot holds, and starts the cluster.
   ///
@@ -252,8 +282,15 @@ package struct Snapshots: Sendable {
   /// interrupted restore has yet to go on.
   package func delete(_ name: String) async throws(ForgeError) {
     let machines = try await machines()
-    _ = try find(name, among: try await snapshots(of: machines))
-    try refuseDuringRestore(machines)
+    let snapshot = try find(name, among: try await snapshots(of: machines))
+    // An agent without a machine can be taken out of the file.
+    let isLost = snapshot.missing.contains { spec.node($0)?.role.isAgent != true }
+    if isLost, machines.contains(where: { $0.mark.awaitedSnapshot == name }) {
+      report("its restore cannot go on and is given up: some machines may have gone back")
+      try await mark(machines) { _ in nil }
+    } else {
+      try refuseDuringRestore(machines)
+    }
     try await delete(name, of: machines)
   }
 
@@ -263,14 +300,18 @@ package struct Snapshots: Sendable {
     }
   }
 
-  /// Does the same to all machines at once; throws the first failure once all have ended.
+  /// Does the same to all machines, some at once; throws the first failure once all have ended.
   private func onEach(
     _ machines: [Machine],
     _ body: @escaping @Sendable (any Hypervisor, DomainRecord) async throws(ForgeError) -> Void
   ) async throws(ForgeError) {
     let records = machines.map(\.record)
     let failures = await withTaskGroup(of: ForgeError?.self) { group in
-      for record in records {
+      var failures: [ForgeError] = []
+      for (index, record) in records.enumerated() {
+        if index >= Self.atOnce, case let failure?? = await group.next() {
+          failures.append(failure)
+        }
         group.addTask {
           do throws(ForgeError) {
             try await body(try context.hypervisors.named(record.hypervisor), record)
@@ -280,7 +321,7 @@ package struct Snapshots: Sendable {
           }
         }
       }
-      return await group.reduce(into: [ForgeError]()) { if let failure = $1 { $0.append(failure) } }
+      return await group.reduce(into: failures) { if let failure = $1 { $0.append(failure) } }
     }
     if let failure = failures.first { throw failure }
   }

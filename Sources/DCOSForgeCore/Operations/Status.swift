@@ -53,6 +53,21 @@ struct HealthReader: Sendable {
     return await read(sparing: &well)
   }
 
+  /// What the loss of one of several hosts would do; nil when one does not answer.
+  private func survival(_ domains: [DomainRecord]) async -> String? {
+    guard spec.hypervisors.count > 1 else { return nil }
+    let hosts = await context.hypervisors.onEach { (_, hypervisor) async throws(ForgeError) in
+      try await hypervisor.host()
+    }.compactMapValues { try? $0.get() }
+    guard hosts.count == spec.hypervisors.count else { return nil }
+    let own = ClusterIdentity(spec).owned(among: domains)
+    // Of a part of the nodes it would say too much room.
+    guard own.allSatisfy({ spec.node($0.mark.node) != nil }) else { return nil }
+    let standing = Dictionary(own.map { ($0.mark.node, $0.record.hypervisor) }) { one, _ in one }
+    return Placement(spec, standing: standing, room: Placement.room(for: spec, on: hosts, domains))
+      .survival(of: spec)
+  }
+
   /// Asks the nodes that are not in `well`; leaves there those that are well now.
   func read(sparing well: inout [NodeName: NodeObservation]) async -> ClusterHealth {
     let now = context.clock.wallMilliseconds
@@ -63,7 +78,9 @@ struct HealthReader: Sendable {
     async let reported = connections.onEach(due) { (node) async throws(ForgeError) in
       try await reading(of: node)
     }
-    let places = await places()
+    let (domains, silent) = await domains()
+    let places = places(among: domains, silent: silent)
+    let survival = silent.isEmpty ? await survival(domains) : nil
     for name in observations.keys { observations[name]?.machine = places[name]?.machine ?? .absent }
     for (name, outcome) in await reported.sorted(by: { $0.key < $1.key }) {
       var seen = NodeObservation(
@@ -73,7 +90,8 @@ struct HealthReader: Sendable {
       seen.knownAddresses = await addresses(places[name]?.record, seen)
       observations[name] = seen
     }
-    let health = ClusterHealth(observations, nodes: spec.nodes, version: spec.dcos.version)
+    var health = ClusterHealth(observations, nodes: spec.nodes, version: spec.dcos.version)
+    health.survival = survival
     let good = Set(health.nodes.filter(\.state.isGood).map(\.node))
     well = observations.filter { good.contains($0.key) }
     return health
@@ -119,9 +137,8 @@ struct HealthReader: Sendable {
   /// A node's machine, with its domain when that is the node's own.
   private typealias Place = (machine: NodeObservation.Machine, record: DomainRecord?)
 
-  /// What stands where each node's domain belongs.
-  private func places() async -> [NodeName: Place] {
-    let identity = ClusterIdentity(spec)
+  /// The domains of the hypervisors that answer, and what was seen of the others.
+  private func domains() async -> ([DomainRecord], silent: String) {
     let answers = await context.hypervisors.onEach { (name, hypervisor) async throws(ForgeError) in
       try await hypervisor.domains(as: name)
     }
@@ -135,6 +152,12 @@ struct HealthReader: Sendable {
       case nil: break
       }
     }
+    return (found, silent.joined(separator: "; "))
+  }
+
+  /// What stands where each node's domain belongs.
+  private func places(among found: [DomainRecord], silent: String) -> [NodeName: Place] {
+    let identity = ClusterIdentity(spec)
     let domains = identity.candidates(among: found)
     let pairs = spec.nodes.map { node -> (NodeName, Place) in
       guard node.existing == nil else { return (node.name, (.existing, nil)) }
@@ -142,7 +165,7 @@ struct HealthReader: Sendable {
       case .ours(let record, _): (node.name, (.domain(record.state), record))
       case .foreign: (node.name, (.foreign, nil))
       // It may be on one that did not answer.
-      case .empty: (node.name, (silent.first.map { .unknown($0) } ?? .absent, nil))
+      case .empty: (node.name, (silent.isEmpty ? .absent : .unknown(silent), nil))
       }
     }
     return Dictionary(uniqueKeysWithValues: pairs)

@@ -21,6 +21,8 @@ struct StepRunner: Sendable {
   let installer: Locked<SHA256Sum?>
   /// The releases that nodes have whose DC/OS is exchanged.
   let releases: [DCOSVersion]
+  /// The nodes that the plan has a step for.
+  let planned: Set<NodeName>
   /// The nodes that the run is not about.
   let unasked: Set<NodeName>
   /// The scripts that exchange it, as the bootstrap node said at the step `generate`.
@@ -63,6 +65,8 @@ struct StepRunner: Sendable {
     case .remove: try await remove(try node(of: id))
     case .preparedLayer: try await preparedLayer(id, try node(of: id), deadline)
     case .machine: try await machine(id, try node(of: id))
+    case .reachable where id.node.flatMap(spec.node)?.existing != nil:
+      try await reachExisting(id, deadline)
     case .reachable: try await reachable(id, try node(of: id), deadline)
     case .time: try await time(id, try node(of: id), deadline)
     case .prerequisites: try await prerequisites(id, try node(of: id))
@@ -76,13 +80,24 @@ struct StepRunner: Sendable {
     case .preflight: try await preflight(try node(of: id))
     case .fetchPackages: try await fetchPackages(try node(of: id))
     case .upgradeMasters: try await upgradeMasters(id, deadline)
-    case .upgradeAgent: try await upgradeAgent(id, try node(of: id), deadline)
+    case .upgradeAgent: try await upgradeAgent(step, try node(of: id), deadline)
     case .installMaster, .installAgent: try await install(id, try node(of: id))
     case .quorum: try await quorum(id, deadline)
     case .join: try await join(id, try node(of: id), deadline)
     case .retire: try await retire(id, deadline)
     case .health: try await health(id, deadline)
     }
+  }
+
+  /// An existing machine changes only by a plan that has looked at it.
+  private func reachExisting(_ id: StepID, _ deadline: Moment) async throws(ForgeError)
+    -> StepOutcome
+  {
+    let node = try node(of: id)
+    _ = try await reachable(id, node, deadline)
+    throw ForgeError(
+      .unreachable, "answers now, but the plan has not looked at it", on: "\(node.name)",
+      advice: "run up again", disposition: .replan)
   }
 
   private func node(of id: StepID) throws(ForgeError) -> NodeSpec {

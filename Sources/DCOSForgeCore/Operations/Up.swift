@@ -108,8 +108,8 @@ package struct Up: Sendable {
       blueprint: blueprint, context: context, connections: connections,
       placement: plan.placement ?? Placement(spec, standing: [:], room: [:]),
       usesKVM: usesKVM(on: prepared.hosts), installer: Locked(prepared.installer),
-      releases: plan.releases, unasked: plan.unasked,
-      seeds: CloudInit(spec, keys: blueprint.wanted.keys))
+      releases: plan.releases, planned: Set(plan.steps.compactMap(\.id.node)),
+      unasked: plan.unasked, seeds: CloudInit(spec, keys: blueprint.wanted.keys))
     let limits = spec.parallel(on: prepared.hosts)
     let report = await Engine.run(plan, of: spec.name, within: limits, as: command, context) {
       (step, deadline) async throws(ForgeError) in try await runner.perform(step, deadline)

@@ -83,7 +83,7 @@ extension StepRunner {
   ///
   /// The leaders come last: there is one election less for each master that is exchanged before.
   func upgradeMasters(_ id: StepID, _ deadline: Moment) async throws(ForgeError) -> StepOutcome {
-    var left = spec.nodes(.master)
+    var left = spec.nodes(.master).filter { planned.contains($0.name) }
     var changed = 0
     while !left.isEmpty {
       if context.stop.isRaised { throw .stopped }
@@ -96,9 +96,9 @@ extension StepRunner {
       if report.changed { changed += 1 }
       progress(id, "\(master.name): \(report.summary)")
       try await serves(master, id, deadline)
+      try await allServe(id, deadline)
       try await note(.end, on: master)
     }
-    try await allWell(id, deadline)
     let count = spec.nodes(.master).count
     return changed == 0
       ? .unchanged("all \(count) masters run what is served")
@@ -108,32 +108,52 @@ extension StepRunner {
   /// The master to exchange now: one that does not serve, whose exchange was cut off; else one that
   /// leads neither ZooKeeper nor Mesos; else a leader.
   ///
-  /// Waits until all others serve.
+  /// Waits until nothing stands in the way.
   private func nextMaster(
     of left: [NodeSpec], _ id: StepID, _ deadline: Moment
   ) async throws(ForgeError) -> NodeSpec {
-    let masters = spec.nodes(.master)
     let reader = healthReader(of: ensemble)
-    while true {
-      let health = await reader.read()
-      let down = masters.filter { fault(of: $0, in: health) != nil }
-      if down.isEmpty || down.count == 1 && left.contains(where: { $0.name == down[0].name }) {
-        let leader = try? await listing(at: masters[0]).source
-        let leads = { (node: NodeSpec) in
-          health.nodes.contains { $0.node == node.name && $0.zooKeeper == .leader }
-            || node.address.description == leader
-        }
-        return down.first ?? left.first { !leads($0) } ?? left[0]
-      }
-      let seen = "waits for \(down.map(\.name.description).joined(separator: ", "))"
-      progress(id, seen)
-      try await pause(.seconds(5), before: deadline) {
-        ForgeError(
-          .timeout, "masters do not serve, so that no other may stop", on: "\(down[0].name)",
-          observed: seen, advice: "repair it first (dcosforge diagnose), then run up again",
-          disposition: .final)
-      }
+    let deadline = min(deadline, context.clock.now.advanced(by: limits.quorum))
+    func error(_ seen: String) -> ForgeError {
+      ForgeError(
+        .timeout, "no further master may stop", on: spec.name, observed: seen,
+        advice: "repair it (dcosforge diagnose) or stop the deployment, then run up again",
+        disposition: .final)
     }
+    var next = left[0]
+    _ = try await poll(id, until: deadline, error("")) {
+      let health = await reader.read()
+      next = await choice(among: left, in: health)
+      return await obstacle(to: next, in: health).map { .waiting($0, error($0)) }
+        ?? .ended(.unchanged(""))
+    }
+    return next
+  }
+
+  private func choice(among left: [NodeSpec], in health: ClusterHealth) async -> NodeSpec {
+    for components in [Self.electing, serving] {
+      if let ill = left.first(where: { health.fault(of: $0, in: components) != nil }) { return ill }
+    }
+    let leader = try? await listing(at: left[0]).source
+    return left.first { node in
+      node.address.description != leader
+        && !health.nodes.contains { $0.node == node.name && $0.zooKeeper == .leader }
+    } ?? left[0]
+  }
+
+  /// Why DC/OS may not stop on a master now; nil when it may.
+  private func obstacle(to master: NodeSpec, in health: ClusterHealth) async -> String? {
+    let isDown = health.fault(of: master, in: Self.electing) != nil
+    // While one master is down, DC/OS's checks on the others miss its copy of the database.
+    let needed = serving.filter { !isDown || $0 != .nodeChecks }
+    let others = spec.nodes(.master).filter { $0.name != master.name }
+    if let fault = others.compactMap({ health.fault(of: $0, in: needed) }).first { return fault }
+    guard !isDown else { return nil }
+    // Exhibitor and dcos-net would not start again.
+    if let fault = health.fault(of: master, in: [.clock, .disk]) { return fault }
+    // Marathon may be away until the last master is done.
+    let apps = (try? await deployments()) ?? []
+    return apps.isEmpty ? nil : "Marathon deploys \(apps.joined(separator: ", "))"
   }
 
   /// The masters alone.
@@ -143,20 +163,16 @@ extension StepRunner {
     return ensemble
   }
 
-  /// Why a master does not serve; nil when it does.
+  /// What makes a master a part of the quorum.
+  private static let electing: [HealthComponent] = [.exhibitor, .mesosMaster]
+
+  /// What must be well on a master before another one stops.
   ///
   /// What needs the leaders (Marathon, its pages, DNS) may come and go until the last master is
   /// done. From 1.13 on masters keep more than ZooKeeper's data together: CockroachDB's, later
   /// etcd's.
-  private func fault(of master: NodeSpec, in health: ClusterHealth) -> String? {
-    let hadMore = releases.allSatisfy(\.hasSharedDatabase)
-    let needed: [HealthComponent] =
-      [.exhibitor, .mesosMaster] + (hadMore ? [.otherUnits, .nodeChecks] : [])
-    let node = health.nodes.first { $0.node == master.name }
-    if let ill = needed.compactMap({ node?[$0] }).first(where: { !$0.state.isGood }) {
-      return ill.evidence
-    }
-    return node?.zooKeeper == nil ? "ZooKeeper does not serve" : nil
+  private var serving: [HealthComponent] {
+    Self.electing + (releases.allSatisfy(\.hasSharedDatabase) ? [.otherUnits, .nodeChecks] : [])
   }
 
   /// Waits until a master that was exchanged serves ZooKeeper and Mesos again.
@@ -172,11 +188,8 @@ extension StepRunner {
         disposition: .final)
     }
     _ = try await poll(id, until: deadline, error("")) {
-      guard let fault = fault(of: master, in: await reader.read()) else {
-        return .ended(.unchanged("serves"))
-      }
-      let seen = "\(master.name): \(fault)"
-      return .waiting(seen, error(seen))
+      await reader.read().fault(of: master, in: serving).map { .waiting($0, error($0)) }
+        ?? .ended(.unchanged("serves"))
     }
   }
 
@@ -217,10 +230,14 @@ extension StepRunner {
   }
 
   /// Exchanges DC/OS on an agent, and looks whether it comes back as the same one with its tasks,
-  /// and to its masters.
+  /// and to its masters. The first one of a run waits until the masters are well.
   func upgradeAgent(
-    _ id: StepID, _ node: NodeSpec, _ deadline: Moment
+    _ step: PlannedStep, _ node: NodeSpec, _ deadline: Moment
   ) async throws(ForgeError) -> StepOutcome {
+    let id = step.id
+    if !step.requires.contains(where: { $0.kind == .upgradeAgent }) {
+      try await allWell(id, deadline)
+    }
     var now = try? await tasks(on: node)
     if blueprint.wanted.drainsAgents, now != nil {
       progress(id, "its tasks end")
@@ -295,7 +312,7 @@ extension StepRunner {
         }
       }
     } catch {
-      if loss != nil { _ = try? await note(.reported, on: node) }
+      if error.observed == loss { _ = try? await note(.reported, on: node) }
       throw error
     }
   }
@@ -322,5 +339,15 @@ extension StepRunner {
     }
     return Upgrade(
       bootstrapURL: spec.bootstrapURL, inputs: blueprint.generation.inputs, scripts: scripts)
+  }
+}
+
+extension ClusterHealth {
+  /// What is wrong with these components of a master, or with its ZooKeeper; nil when nothing is.
+  fileprivate func fault(of master: NodeSpec, in components: [HealthComponent]) -> String? {
+    let node = nodes.first { $0.node == master.name }
+    let ill = components.compactMap { node?[$0] }.first { !$0.state.isGood }
+    let seen = ill?.evidence ?? (node?.zooKeeper == nil ? "ZooKeeper does not serve" : nil)
+    return seen.map { "\(master.name): \($0)" }
   }
 }

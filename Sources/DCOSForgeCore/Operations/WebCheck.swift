@@ -11,11 +11,14 @@ package struct WebCheck: Sendable {
 
   /// Asks all pages at once, past any proxy; the readings stand in the order of the URLs.
   ///
-  /// Throws category `configuration` when there is no `curl`.
-  package func ask(_ urls: [String]) async throws(ForgeError) -> [HTTPReading] {
+  /// `sockets` names for a URL the socket of this machine that leads there. Throws category
+  /// `configuration` when there is no `curl`.
+  package func ask(_ urls: [String], through sockets: [String: String] = [:])
+    async throws(ForgeError) -> [HTTPReading]
+  {
     let readings = await withTaskGroup(of: (Int, Result<HTTPReading, ForgeError>).self) { group in
       for (index, url) in urls.enumerated() {
-        group.addTask { (index, await Self.ask(url)) }
+        group.addTask { (index, await Self.ask(url, sockets[url])) }
       }
       return await group.reduce(into: [:]) { $0[$1.0] = $1.1 }
     }
@@ -26,14 +29,15 @@ package struct WebCheck: Sendable {
     return found
   }
 
-  private static func ask(_ url: String) async -> Result<HTTPReading, ForgeError> {
+  private static func ask(_ url: String, _ socket: String?) async -> Result<HTTPReading, ForgeError>
+  {
+    let way = socket.map { ["--unix-socket", $0] } ?? []
+    let words = ["-q", "-sS", "-m", "\(limit)", "--noproxy", "*", "-o", "/dev/null"]
     do {
       let result = try await Subprocess.run(
         .name("curl"),
-        arguments: [
-          "-q", "-sS", "-m", "\(limit)", "--noproxy", "*", "-o", "/dev/null", "-w",
-          "%{http_code}", "--", url,
-        ], output: .string(limit: 4096), error: .string(limit: 4096))
+        arguments: Arguments(words + way + ["-w", "%{http_code}", "--", url]),
+        output: .string(limit: 4096), error: .string(limit: 4096))
       var status = 1
       if case .exited(let code) = result.terminationStatus { status = Int(code) }
       return .success(

@@ -124,6 +124,7 @@ package struct Blueprint: Sendable {
       .hostKey: wanted.keys.hosts[node.name].map { HostKey.line(of: $0.key.publicBytes) } ?? "",
     ]
     parts[.domain] = spec.domain == spec.ownDomain ? nil : spec.domain
+    parts[.region] = spec.dcos.region
     parts[.attributes] =
       node.attributes.isEmpty ? nil : node.attributes.sorted().joined(separator: ";")
     return parts
@@ -163,7 +164,7 @@ package struct Blueprint: Sendable {
   package func factsRequest(_ node: NodeSpec) -> FactsRequest {
     FactsRequest(
       role: node.role, preparation: preparation(node), time: timeSettings(node),
-      serving: node.role == .bootstrap ? serving(node) : nil)
+      serving: node.role == .bootstrap ? serving(node) : nil, isExisting: node.existing != nil)
   }
 
   /// Where a node gets its time from.

@@ -46,7 +46,7 @@ extension Planner {
     }
     return [
       networkCheck(found, hypervisor), poolCheck(found),
-      memoryCheck(starting.map(\.node), hypervisor, found.host),
+      memoryCheck(own.map(\.node), starting.map(\.node), hypervisor, found.host),
       processorCheck(own.map(\.node), starting.map(\.node), found.host),
       diskCheck(own.filter(\.transition.makes).map(\.node), found),
       accelerationCheck(hypervisor, found.host, makes: own.contains(where: \.transition.makes)),
@@ -145,7 +145,7 @@ extension Planner {
   // MARK: memory and processors
 
   private func memoryCheck(
-    _ starting: [NodeSpec], _ hypervisor: HypervisorSpec, _ host: HostFacts
+    _ nodes: [NodeSpec], _ starting: [NodeSpec], _ hypervisor: HypervisorSpec, _ host: HostFacts
   ) -> HostCheck {
     let memory = starting.reduce(ByteCount(bytes: 0)) { $0 + $1.size.memory }
     let seen = "wanted \(memory.rounded), free \(host.freeMemory.rounded)"
@@ -155,8 +155,17 @@ extension Planner {
         ForgeError(
           .refused, "not enough free memory for \(starting.count) machines", on: host.name,
           observed: seen,
-          advice: "make sizes smaller, free memory, or set hypervisor.allow_overcommit")
+          advice: "make sizes smaller, free memory, or set "
+            + (spec.hypervisors.count > 1 ? "its capacity" : "hypervisor.allow_overcommit"))
       ]
+    }
+    let all = nodes.reduce(ByteCount(bytes: 0)) { $0 + $1.size.memory }
+    if let capacity = hypervisor.capacity, all > capacity, !starting.isEmpty {
+      check.refusals.append(
+        ForgeError(
+          .refused, "its machines exceed its capacity", on: "hypervisor \(hypervisor.name)",
+          observed: "\(all.rounded) of \(capacity.rounded)",
+          advice: "raise its capacity, or add a hypervisor"))
     }
     return check
   }

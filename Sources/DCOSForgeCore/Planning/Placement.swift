@@ -3,51 +3,66 @@ package import ForgeModel
 /// The hypervisor of each node's machine: where it stands, or where it will be made.
 ///
 /// A machine that stands stays where it is. The others are placed by the size of the hosts and what
-/// the cluster has there, not by what is free at the moment: that differs at each look.
+/// is promised there, not by what is free at the moment: that differs at each look.
 package struct Placement: Hashable, Sendable {
   /// The names of the hypervisors, by node.
   package private(set) var hypervisors: [NodeName: String] = [:]
-  private var load: [String: Load] = [:]
+  /// Why each machine that is to be made goes there; empty with one hypervisor.
+  package private(set) var reasons: [NodeName: String] = [:]
+  /// In the order of the file.
+  private var hosts: [Host]
   /// The first agent of the file on each hypervisor.
   private var firstAgents: [NodeName] = []
 
-  /// What is placed on a host.
-  private struct Load: Hashable, Sendable {
-    var masters = 0
-    var memory = ByteCount(bytes: 0)
+  /// A host with what is placed on it; memory is in bytes.
+  private struct Host: Hashable, Sendable {
+    let spec: HypervisorSpec
     /// The memory that the cluster can have there.
-    let room: ByteCount
-    /// All memory of the host.
-    let total: ByteCount
+    let room: Int64
+    var masters = 0
+    var publicAgents = 0
+    var memory: Int64 = 0
+    var agentMemory: Int64 = 0
 
-    func fits(_ size: ByteCount) -> Bool { memory + size <= room }
-
-    /// The part of the memory that is taken, once a machine of that size is added.
-    func share(adding size: ByteCount) -> Double {
-      Double((memory + size).bytes) / Double(max(1, total.bytes))
+    /// The host with the lowest rank gets the node: one with room, with the fewest of its kind
+    /// where there are few of these, and then the emptiest.
+    func rank(for node: NodeSpec) -> (Int, Int, Double) {
+      let taken = memory + node.size.memory.bytes
+      let limit = spec.allowsOvercommit ? spec.capacity?.bytes ?? .max : room
+      let alike = node.role == .master ? masters : node.role == .publicAgent ? publicAgents : 0
+      let share = Double(taken) / Double(max(1, room)) / Double(spec.weight)
+      return (taken <= limit ? 0 : 1, alike, share)
     }
+  }
+
+  /// The memory of each host that is not promised to the running domains of others.
+  package static func room(
+    for spec: ClusterSpec, on hosts: [String: HostFacts], _ domains: [DomainRecord]
+  ) -> [String: ByteCount] {
+    var room = hosts.mapValues(\.memory)
+    for domain in domains where domain.state == .running && domain.mark?.cluster != spec.name {
+      let memory = domain.unmarkedMemory ?? domain.mark?.parts[.memory].flatMap { ByteCount($0) }
+      guard let memory, let left = room[domain.hypervisor] else { continue }
+      room[domain.hypervisor] = ByteCount(bytes: left.bytes - memory.bytes)
+    }
+    return room
   }
 
   /// Places the nodes of a cluster.
   ///
   /// - Parameters:
   ///   - standing: The hypervisors of machines that stay where they are.
-  ///   - room: The memory that the cluster can have on each host.
-  ///   - total: All memory of each host; the room where it is not given.
-  package init(
-    _ spec: ClusterSpec, standing: [NodeName: String], room: [String: ByteCount],
-    total: [String: ByteCount] = [:]
-  ) {
-    for name in spec.hypervisors.map(\.name) {
-      let own = room[name] ?? ByteCount(bytes: 0)
-      load[name] = Load(room: own, total: total[name] ?? own)
+  ///   - room: The memory that others leave on each host.
+  package init(_ spec: ClusterSpec, standing: [NodeName: String], room: [String: ByteCount]) {
+    hosts = spec.hypervisors.map {
+      Host(spec: $0, room: min(room[$0.name]?.bytes ?? 0, $0.capacity?.bytes ?? .max))
     }
     for node in spec.nodes {
       if let hypervisor = standing[node.name] { put(node, on: hypervisor) }
     }
     let others = spec.nodes.filter { hypervisors[$0.name] == nil && $0.existing == nil }
     for node in others.filter({ $0.role == .master }) + others.filter({ $0.role != .master }) {
-      if let hypervisor = choice(for: node, among: spec.hypervisors) { put(node, on: hypervisor) }
+      place(node)
     }
     let agents = spec.nodes.filter { $0.role.isAgent && $0.existing == nil }
     let first = Dictionary(agents.map { (self[$0.name], $0.name) }) { first, _ in first }
@@ -68,43 +83,44 @@ package struct Placement: Hashable, Sendable {
 
   private mutating func put(_ node: NodeSpec, on hypervisor: String) {
     hypervisors[node.name] = hypervisor
-    guard var load = load[hypervisor] else { return }
-    load.memory = load.memory + node.size.memory
-    if node.role == .master { load.masters += 1 }
-    self.load[hypervisor] = load
+    guard let index = hosts.firstIndex(where: { $0.spec.name == hypervisor }) else { return }
+    hosts[index].memory += node.size.memory.bytes
+    if node.role.isAgent { hosts[index].agentMemory += node.size.memory.bytes }
+    if node.role == .master { hosts[index].masters += 1 }
+    if node.role == .publicAgent { hosts[index].publicAgents += 1 }
   }
 
-  /// The host with the fewest masters, for a master, and then the one of which the least is taken;
-  /// of equals the first in the file.
-  private func choice(for node: NodeSpec, among all: [HypervisorSpec]) -> String? {
-    let allowed = all.filter { hypervisor in
-      if let bound = node.hypervisor { hypervisor.name == bound } else { !hypervisor.isClosed }
+  /// Of equal hosts the first in the file gets the node.
+  private mutating func place(_ node: NodeSpec) {
+    let allowed = hosts.indices.filter { index in
+      node.hypervisor.map { $0 == hosts[index].spec.name } ?? !hosts[index].spec.isClosed
     }
-    let fitting = allowed.filter { hypervisor in
-      hypervisor.allowsOvercommit
-        || (load[hypervisor.name]?.fits(node.size.memory) ?? false)
-    }
-    return (fitting.isEmpty ? allowed : fitting).min { one, other in
-      guard let one = load[one.name], let other = load[other.name] else { return false }
-      let shares = (one.share(adding: node.size.memory), other.share(adding: node.size.memory))
-      guard node.role == .master else { return shares.0 < shares.1 }
-      return (one.masters, shares.0) < (other.masters, shares.1)
-    }?.name
+    guard let best = allowed.min(by: { hosts[$0].rank(for: node) < hosts[$1].rank(for: node) })
+    else { return }
+    put(node, on: hosts[best].spec.name)
+    guard hosts.count > 1 else { return }
+    reasons[node.name] =
+      switch node.role {
+      case _ where node.hypervisor != nil: "the file binds it"
+      case .master: "fewest masters"
+      case .publicAgent: "fewest public agents"
+      case .agent, .bootstrap: "most room"
+      }
   }
 
   /// The masters that are on a hypervisor.
-  package func masters(on hypervisor: String) -> Int { load[hypervisor]?.masters ?? 0 }
+  package func masters(on hypervisor: String) -> Int {
+    hosts.first { $0.spec.name == hypervisor }?.masters ?? 0
+  }
 
   /// What the loss of one host does, in words; nil with one hypervisor.
   package func survival(of spec: ClusterSpec) -> String? {
     guard spec.hypervisors.count > 1 else { return nil }
     let masters = spec.nodes(.master).count
     let vital = spec.hypervisors.map(\.name).filter { self.masters(on: $0) * 2 >= masters }
-    let isRoomy = spec.hypervisors.allSatisfy { lost in
-      let agents = spec.nodes.filter { $0.role.isAgent && hypervisors[$0.name] == lost.name }
-      let homeless = agents.reduce(Int64(0)) { $0 + $1.size.memory.bytes }
-      let left = load.filter { $0.key != lost.name }.values
-      return homeless <= left.reduce(0) { $0 + max(0, $1.room.bytes - $1.memory.bytes) }
+    let isRoomy = hosts.allSatisfy { lost in
+      let left = hosts.filter { $0.spec.name != lost.spec.name && !$0.spec.isClosed }
+      return left.reduce(lost.agentMemory) { max(0, $0 - max(0, $1.room - $1.memory)) } == 0
     }
     return "Survives the loss of any one host: masters "
       + (vital.isEmpty ? "yes" : "no, not of \(vital.joined(separator: " or "))")

@@ -63,7 +63,6 @@ extension Placement {
     let spec = blueprint.wanted.spec
     let closed = Set(spec.hypervisors.filter(\.isClosed).map(\.name))
     var standing: [NodeName: String] = [:]
-    var room = observed.hosts.mapValues(\.freeMemory)
     for node in spec.nodes {
       let candidates = domains[node.name, default: []]
       guard let own = blueprint.identity.domain(of: node.name, among: candidates)?.record
@@ -71,11 +70,8 @@ extension Placement {
       let leaves =
         blueprint.transition(node, among: candidates).makes && closed.contains(own.hypervisor)
       if !leaves { standing[node.name] = own.hypervisor }
-      if own.state == .running, let free = room[own.hypervisor] {
-        room[own.hypervisor] = free + node.size.memory
-      }
     }
     self.init(
-      spec, standing: standing, room: room, total: observed.hosts.mapValues(\.memory))
+      spec, standing: standing, room: Self.room(for: spec, on: observed.hosts, observed.domains))
   }
 }

@@ -7,13 +7,15 @@ extension Planner {
     let broken = situations.filter { brokenRefusal($0) != nil }
     return (
       machineRefusals(situations) + broken.compactMap { brokenRefusal($0)?.0 } + departureRefusals
-        + upgradeRefusals(situations), broken.map(\.node).filter { $0.existing == nil }.map(\.name)
+        + inspectionRefusals(situations) + upgradeRefusals(situations),
+      broken.map(\.node).filter { $0.existing == nil }.map(\.name)
     )
   }
 
   /// What stands in the way of machines.
   func machineRefusals(_ situations: [Situation]) -> [ForgeError] {
-    situations.compactMap(machineRefusal)
+    let own = owned.compactMap { restoreRefusal($0.mark) } + situations.compactMap(machineRefusal)
+    return own
       + spec.hypervisors.flatMap { hostChecks(situations, on: $0.name).flatMap(\.refusals) }
       + majorityRefusals(situations) + seedRefusals(situations)
   }
@@ -36,11 +38,11 @@ extension Planner {
     ]
   }
 
-  /// With three hypervisors or more none gets so many masters that its loss ends the quorum.
+  /// With three open hypervisors or more none gets so many masters that its loss ends the quorum.
   private func majorityRefusals(_ situations: [Situation]) -> [ForgeError] {
     let spec = blueprint.wanted.spec
     let masters = spec.nodes(.master).count
-    guard spec.hypervisors.count > 2, masters > 1 else { return [] }
+    guard spec.hypervisors.count(where: { !$0.isClosed }) > 2, masters > 1 else { return [] }
     let making = situations.filter { $0.node.role == .master && $0.transition.makes }
     return Set(making.map { placement[$0.node.name] }).sorted().compactMap { name in
       let count = placement.masters(on: name)
@@ -90,7 +92,7 @@ extension Planner {
           ? Self.way(need, name) : "put the old values back, or \(Self.way(need, name))")
     case .create, .remake, .replace:
       return addressRefusal(situation.node) ?? diskRefusal(situation.node)
-    case .keep, .start: return own.first.flatMap { restoreRefusal($0.mark) }
+    case .keep, .start: return nil
     }
   }
 

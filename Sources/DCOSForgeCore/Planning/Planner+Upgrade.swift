@@ -15,8 +15,7 @@ extension Planner {
     let installed = situations.compactMap { situation -> (NodeSpec, String, DCOSVersion?)? in
       guard !situation.transition.makes, let facts = situation.facts, case .installed = facts.dcos
       else { return nil }
-      let release = facts.master.flatMap { DCOSVersion($0.release) }
-      return (situation.node, facts.installedFrom ?? common, release)
+      return (situation.node, facts.installedFrom ?? common, facts.release)
     }
     let masters = situations.filter { $0.node.role == .master }.map(\.facts?.master)
     return UpgradeDecision(
@@ -36,10 +35,15 @@ extension Planner {
       }
   }
 
-  /// Whether a node that was installed from this has begun to change to what is wanted.
+  /// Whether a node that was installed from this has what is wanted, or is in the middle of a
+  /// change to it.
+  ///
+  /// The file may have been corrected since. A later release is no correction: it needs its own
+  /// gate and backup.
   package static func hasBegun(_ installed: String, to wanted: String) -> Bool {
-    installed == wanted
-      || GenerationInputs(text: installed).unfinishedChange == Upgrade.note(for: wanted)
+    let (old, new) = (GenerationInputs(text: installed), GenerationInputs(text: wanted))
+    guard let change = old.unfinishedChange else { return installed == wanted }
+    return change == Upgrade.note(for: wanted) || old.version == new.version
   }
 
   /// Whether surely no master has led with a later release than this.
@@ -175,6 +179,7 @@ extension Planner {
         .upgradeAgent, agent.name,
         reason: index == 0 ? "\(reason); the others wait for it" : reason,
         requires: before.map { StepID(.upgradeAgent, $0.name) })
+      if index == 0 { exchange.limit += spec.limits.quorum }
       if drains { exchange.limit += spec.limits.join }
       return exchange
     }

@@ -261,7 +261,9 @@ package struct Planner: Sendable {
     let node = situation.node
     var steps: [PlannedStep] = []
     if let reason = prerequisiteReason(situation) {
-      steps.append(step(.prerequisites, node.name, reason: reason))
+      // An existing machine with another address stays as it is.
+      let look = node.existing == nil ? [] : [StepID(.ipDetect, node.name)]
+      steps.append(step(.prerequisites, node.name, reason: reason, requires: look))
     }
     if let reason = timeReason(situation) {
       let server = blueprint.timeSettings(node).servers.isEmpty ? nil : spec.bootstrap?.name

@@ -66,7 +66,10 @@ package enum StepCatalog {
       endsWhen: "the kernel counts the clock as synchronised"),
     StepRow(
       .prerequisites, .each(.nodes), stage: .prerequisites, prepares: true, retry: .node,
-      limit: \.prerequisites, requires: [.step(.reachable)],
+      limit: \.prerequisites,
+      requires: [
+        .step(.reachable), .some(.ipDetect, of: .members, "ip-detect (on an existing machine)"),
+      ],
       endsWhen: "Docker, the packages and the settings that DC/OS needs are there"),
     StepRow(
       .ipDetect, .each(.members), stage: .prerequisites, retry: .node, limit: \.preflight,
@@ -75,7 +78,7 @@ package enum StepCatalog {
 
     StepRow(
       .reachPeers, .each(.members), stage: .prerequisites, retry: .node, limit: \.preflight,
-      changes: false, requires: [.step(.reachable)],
+      changes: false, requires: [.step(.reachable), .step(.prerequisites)],
       after: [.some(.reachable, of: .nodes, "reachable of the nodes that it looks for")],
       endsWhen: "with several hypervisors: the node reaches the others with packets of full size"),
 

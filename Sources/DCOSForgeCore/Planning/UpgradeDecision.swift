@@ -53,11 +53,17 @@ struct UpgradeDecision: Sendable {
       }
       guard !differences.allSatisfy({ if case .newNodesOnly = $0.1 { true } else { false } })
       else {
+        isBegun = true
         changes += differences.filter { seen.insert($0.0.description).inserted }
         continue
       }
       nodes.append(node)
       if let release = active ?? old.version { releases.insert(release) }
+      if let active, let to = new.version, active != to, active != old.version {
+        let change = GenerationInputs.Change(
+          name: "version on \(node.name)", old: active.description, new: to.description)
+        changes.append((change, Self.verdict(from: active, to: to, canGoBack)))
+      }
       if Planner.hasBegun(inputs, to: wanted) { isBegun = true }
       if seen.insert(inputs).inserted {
         let own = differences.filter { if case .newNodesOnly = $0.1 { false } else { true } }
@@ -77,8 +83,7 @@ struct UpgradeDecision: Sendable {
       guard let from = active ?? old.version, let to = new.version, from != to else {
         return .inPlace
       }
-      if to < from { return wayBack(from: from, to: to, canGoBack) }
-      return change.name == GenerationInputs.version ? verdict(from: from, to: to) : .inPlace
+      return verdict(from: from, to: to, canGoBack)
     case GenerationInputs.installer:
       return old.version == new.version
         ? .risky("it is another build of the same release") : .inPlace
@@ -108,11 +113,15 @@ struct UpgradeDecision: Sendable {
       : .forbidden("a master may have led with \(from), which stores what \(to) cannot read")
   }
 
-  private static func verdict(from: DCOSVersion, to: DCOSVersion) -> Verdict {
+  private static func verdict(from: DCOSVersion, to: DCOSVersion, _ canGoBack: Bool) -> Verdict {
+    if to < from { return wayBack(from: from, to: to, canGoBack) }
     if let refusal = UpgradePaths.refusal(from: from, to: to) { return .forbidden(refusal) }
     guard !UpgradePaths.isDocumented(from: from, to: to) else { return .inPlace }
     let way = UpgradePaths.way(from: from, to: to)?.map(\.description).joined(separator: " → ")
-    return .risky("DC/OS documents no such step" + (way.map { ", but \($0)" } ?? ""))
+    let avoided = UpgradePaths.avoided(from: from, to: to).map(\.description)
+    return .risky(
+      "DC/OS documents no such step" + (way.map { ", but \($0)" } ?? "")
+        + (avoided.isEmpty ? "" : "; avoid \(avoided.joined(separator: ", "))"))
   }
 
   /// The differences of one kind, a line each: `resolvers: 8.8.8.8 → 1.1.1.1 (why)`.

@@ -45,7 +45,7 @@ package protocol Hypervisor: Sendable {
   ///
   /// Its folder goes too when it has the pool's name; any other is the operator's.
   func removePool(
-    uuid: String, where isOurs: @Sendable (String) -> Bool
+    uuid: String, where isOurs: @escaping @Sendable (String) -> Bool
   ) async throws(ForgeError)
 
   /// Creates an empty or overlay volume; an overlay smaller than its backing volume throws.
@@ -58,7 +58,7 @@ package protocol Hypervisor: Sendable {
   /// `interrupted`. `progress` gets the number of bytes sent so far.
   func uploadVolume(
     _ volume: VolumeDefinition, in pool: String, from content: ByteSource,
-    progress: @Sendable (Int64) -> Void
+    progress: @escaping @Sendable (Int64) -> Void
   ) async throws(ForgeError)
   func deleteVolume(_ name: String, in pool: String) async throws(ForgeError)
 

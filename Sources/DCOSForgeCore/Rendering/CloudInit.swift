@@ -9,16 +9,24 @@ import FoundationEssentials
 package struct CloudInit: Sendable {
   private let spec: ClusterSpec
   private let keys: ClusterKeys
-  /// What `/etc/hosts` has on every node: as long as the cluster.
+  /// What `/etc/hosts` has on every node.
   private let names: String
+  /// Whether that names the agents. Where it does not, each has its own name only.
+  private let namesAgents: Bool
+
+  /// The most nodes that all know each other by name: the seeds grow with the square of their
+  /// number, and DC/OS needs addresses only.
+  private static let nameLimit = 254
 
   /// Makes the seeds of a cluster with its keys.
   package init(_ spec: ClusterSpec, keys: ClusterKeys) {
     self.spec = spec
     self.keys = keys
+    namesAgents = spec.nodes.count <= Self.nameLimit
+    let named = namesAgents ? spec.nodes : spec.nodes.filter { !$0.role.isAgent }
     names =
       "127.0.0.1 localhost\n::1 localhost ip6-localhost ip6-loopback\n"
-      + spec.nodes.map { Self.hostsLine($0, domain: spec.domain) }.joined()
+      + named.map { Self.hostsLine($0, domain: spec.domain) }.joined()
   }
 
   /// A node's files by name, for the root of an image with the volume label `cidata`.
@@ -29,12 +37,13 @@ package struct CloudInit: Sendable {
       throw ForgeError(
         .internalFault, "there is no host key", on: node.name.description, disposition: .final)
     }
+    let own = namesAgents || !node.role.isAgent ? "" : Self.hostsLine(node, domain: spec.domain)
     return [
       "meta-data": try Self.json(MetaData(spec: spec, node: node, generation: host.generation)),
       "user-data": "#cloud-config\n"
         + (try Self.json(
           UserData(
-            spec: spec, node: node, names: names, key: host.key, user: keys.userPublicLine))),
+            spec: spec, node: node, names: names + own, key: host.key, user: keys.userPublicLine))),
       "network-config": try Self.json(NetworkConfig(spec: spec, node: node)),
     ]
   }

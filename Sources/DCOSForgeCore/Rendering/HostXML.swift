@@ -16,6 +16,13 @@ package enum HostXML {
     return HostFacts.Account(user: user, group: group)
   }
 
+  /// The security module among the security models of the host's capabilities; nil without one.
+  package static func confinement(in capabilities: String) -> HostFacts.Confinement? {
+    let models = XMLTree(capabilities, root: "capabilities")?.first("host")?.elements("secmodel")
+    return models?.compactMap { HostFacts.Confinement(rawValue: $0.first("model")?.text ?? "") }
+      .first
+  }
+
   /// A network interface of the host.
   package static func bridge(_ interface: String) -> BridgeRecord {
     let root = XMLTree(interface, root: "interface")

@@ -34,8 +34,9 @@ extension ClusterPage {
       let uri = HTML.tag("span", ["class": "quiet"], [text(host.uri)])
       return self.host([text(host.name.isEmpty ? "Hypervisor" : host.name), " ", uri], nodes)
     }
-    let elsewhere = byHost[nil].map { [host(["On no hypervisor of the cluster file"], $0)] } ?? []
-    return section("Nodes", hosts + elsewhere + rest)
+    let elsewhere = byHost[nil].map { [host(["On no hypervisor that answered"], $0)] } ?? []
+    let survival = diagnosis.health.survival.map { [HTML.tag("p", [:], [text($0)])] } ?? []
+    return section("Nodes", survival + hosts + elsewhere + rest)
   }
 
   /// Where a node's machine is; nil where it is an existing one, or there is none.

@@ -56,6 +56,8 @@ package struct LiveBoard: Sendable {
   private var rows: [NodeName?: Row] = [:]
   private let order: [NodeName?]
   private let stages: [Stage]
+  /// The place of each step in the plan, where the one with the longest path after it is first.
+  private let places: [StepID: Int]
   private var total = 0
   private var ended = 0
   private var isStopping = false
@@ -76,6 +78,7 @@ package struct LiveBoard: Sendable {
     let nodes = spec.nodes.filter { !plan.unasked.contains($0.name) }
     order = nodes.map { Optional($0.name) } + [nil]
     total = plan.steps.count
+    places = Dictionary(zip(plan.steps.map(\.id), 0...)) { first, _ in first }
     let left = Dictionary(grouping: plan.steps, by: \.id.node).mapValues { steps in
       Dictionary(grouping: steps, by: \.id.kind.stage).mapValues(\.count)
     }
@@ -131,7 +134,7 @@ package struct LiveBoard: Sendable {
     let head =
       "\(title)  \(elapsed.brief)  \(ended) of \(total.of("step"))\(timeLeft(at: elapsed))"
       + (isStopping ? "  stopping" : "")
-    let kept = words.isEmpty || height < 4 * Self.wordRoom ? 0 : Self.wordRoom
+    let kept = height < 4 * Self.wordRoom ? 0 : Self.wordRoom
     let all = order.compactMap { rows[$0] }
     let isLow = height < Self.headerHeight
     let room = max(1, height - (isLow ? 1 : 2) - kept)
@@ -152,11 +155,14 @@ package struct LiveBoard: Sendable {
     return minutes > 0 ? "  about \(minutes) min left" : "  longer than expected"
   }
 
-  /// The last words of what works, after an empty line.
+  /// What the critical path waits on, and the last words of what works.
   private func said(_ room: Int, _ columns: Int, _ style: TextStyle) -> [TerminalText] {
     let shown = words.suffix(max(0, min(Self.wordLimit, room - 1)))
-    guard !shown.isEmpty else { return [] }
-    return [""]
+    let running = rows.values.flatMap(\.running.keys)
+    guard let first = running.min(by: { places[$0] ?? .max < places[$1] ?? .max }) else {
+      return []
+    }
+    return [TerminalText("critical path: \(first)".cut(to: columns))]
       + shown.map { id, text in
         style.dim("  \(id): \(text)".printable.cut(to: columns))
       }

@@ -29,6 +29,7 @@ package struct PlanText: Sendable {
       let title =
         "\(node.name)  \(node.role.rawValue)  \(node.address)"
         + (place.isEmpty ? "" : "  \(place)")
+        + (plan.placement?.reasons[node.name].map { " (\($0))" } ?? "")
       if let seen = plan.unseen[node.name] {
         lines += [title, "  ? " + "not seen".padded(to: 14) + "  " + seen, ""]
       } else {
@@ -41,7 +42,11 @@ package struct PlanText: Sendable {
       lines += group("\(step.id.node?.description ?? "")  not in the file", [step])
     }
     lines += plan.warnings.map { "warning: \($0)" }
-    if let survival = plan.placement?.survival(of: spec) { lines.append(survival) }
+    if let survival = plan.placement?.survival(of: spec) {
+      lines.append(survival)
+    } else if spec.existingNodes.isEmpty, plan.steps.contains(where: { $0.id.kind == .pool }) {
+      lines.append("All machines are on one host: the cluster does not survive its loss.")
+    }
     lines.append(summary)
     return lines
   }

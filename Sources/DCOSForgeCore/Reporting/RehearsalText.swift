@@ -255,6 +255,7 @@ extension Fault {
     case .wrongDetectedIP(let node, let text): "ip-detect on \(node) prints \(text)"
     case .generationRejected(let parameter, _): "DC/OS refuses \(parameter)"
     case .preflightFails(let node, let check): "preflight on \(node) fails: \(check)"
+    case .wrongInstaller: "the installer is that of another release"
     case .upgradeFails(let node, let what):
       switch what {
       case .fetch: "the packages of an upgrade do not come to \(node) once"
@@ -262,6 +263,7 @@ extension Fault {
       case .start: "Mesos on \(node) does not start after its upgrade"
       case .identity: "\(node) is another agent after its upgrade"
       case .tasks: "Docker restarts on \(node) during its upgrade"
+      case .thirdRelease: "\(node) has another release than the others before its upgrade"
       }
     case .installFails(let node): "dcos_install.sh fails once on \(node)"
     case .installBreaks(let node): "dcos_install.sh breaks \(node)"

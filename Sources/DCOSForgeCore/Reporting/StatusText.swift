@@ -19,7 +19,8 @@ package struct StatusText: Sendable {
   static let matrixLimit = 10
 
   package var lines: [String] {
-    nodeTable + [""] + matrix + [ensemble] + mixture + causes + [
+    let whole = [ensemble, health.survival].compactMap(\.self)
+    return nodeTable + [""] + matrix + whole + mixture + causes + [
       "\(spec.name) is \(health.summary)"
     ]
   }
@@ -172,6 +173,8 @@ package struct StatusRecord: Codable, Sendable {
   package var verdict: String
   /// Where to look first; absent when nothing failed.
   package var cause: Cause?
+  /// What the loss of one host would do; absent unless there are several and all answered.
+  package var survival: String?
   /// The nodes: masters, agents, bootstrap.
   package var nodes: [Node]
 
@@ -180,6 +183,7 @@ package struct StatusRecord: Codable, Sendable {
     cluster = spec.name
     self.time = time
     verdict = health.verdict.rawValue
+    survival = health.survival
     cause = health.firstCause.map { cause in
       Cause(
         node: cause.node.description, component: cause.component.rawValue,

@@ -52,6 +52,8 @@ package enum Fault: Hashable, Sendable {
   case installBreaks(NodeName)
   /// Something goes wrong, once, while DC/OS's packages are exchanged; the next run goes on.
   case upgradeFails(NodeName, UpgradeFault = .exchange)
+  /// The installer of an upgrade is not that of the cluster file's release.
+  case wrongInstaller
   /// The agent never registers with the leading master.
   case neverRegisters(NodeName)
   /// A component of the node stays unhealthy.
@@ -85,6 +87,8 @@ package enum UpgradeFault: CaseIterable, Sendable {
   case identity
   /// Docker restarts, which ends the agent's tasks.
   case tasks
+  /// Somebody gave the node another release by hand before.
+  case thirdRelease
 }
 
 /// The kinds of ``NodeTask``, without their values.

@@ -39,7 +39,7 @@ extension InvariantState {
   /// The disks that stand on a volume, by name.
   private func disks(over object: String, _ world: SimulatedWorld) -> [String] {
     let name = String(object.dropFirst(poolName.count + 1))
-    let volumes = volumes(world).values.lazy.map(\.definition)
-    return volumes.filter { $0.backing == name }.map(\.name).sorted()
+    return volumes(world).values.filter { $0.definition.backing == name }.map(\.definition.name)
+      .sorted()
   }
 }

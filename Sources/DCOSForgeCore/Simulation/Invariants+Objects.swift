@@ -47,7 +47,7 @@ extension InvariantState {
 
   /// Where there are three hypervisors or more, none gets the majority of the masters.
   func spread(_ verb: String, _ object: String, _ world: SimulatedWorld) -> String? {
-    guard verb == "define-domain", spec.hypervisors.count > 2,
+    guard verb == "define-domain", spec.hypervisors.count(where: { !$0.isClosed }) > 2,
       let made = world.domains.named(object)?.record, made.mark?.role == .master
     else { return nil }
     let masters = spec.nodes(.master).count

@@ -10,6 +10,7 @@ extension InvariantState {
   /// The invariant that an event of the run breaks, in words.
   mutating func evaluate(_ event: Event, _ world: SimulatedWorld) -> String? {
     checks += 1
+    if let violation = silentLoss(event.kind, world) { return violation }
     switch event.kind {
     case .runStarted(let command, let cluster, _):
       self.command = command
@@ -148,7 +149,7 @@ extension ForgeError {
 }
 
 extension StepOutcome {
-  fileprivate var isGood: Bool {
+  var isGood: Bool {
     switch self {
     case .changed, .unchanged: true
     case .failed, .skipped, .stopped: false

@@ -1,6 +1,8 @@
 import ForgeDCOS
 import ForgeNodeProtocol
+import ForgeEvents
 import ForgeModel
+import ForgePlanning
 import ForgePorts
 
 /// DC/OS changes where it runs without an outage that is our doing.
@@ -39,6 +41,33 @@ extension InvariantState {
           || world.faults.contains(.componentFails(master.name, .mesosMaster)))
     }
     return down.map { "upgrade: \(name) is stopped while \($0.name) does not serve" }
+  }
+
+  /// What nodes run stays served: a generation for a new cluster removes it.
+  func oldFiles(_ task: NodeTask, _ world: SimulatedWorld) -> String? {
+    guard case .generate(let wanted) = task, wanted.releases.isEmpty else { return nil }
+    // A node that was away when the run looked cannot count.
+    guard runBegan.since(lastDisturbance) > Self.lookAge else { return nil }
+    let old = spec.nodes.compactMap { world.node($0.name) }.first {
+      $0.isSettled && $0.installedRole != nil && $0.installedFrom != wanted.inputs
+        && $0.isListening && !going.contains($0.name)
+    }
+    return old.map { "upgrade: the files that \($0.name) runs are served no more" }
+  }
+
+  /// No agent's upgrade ends well before somebody has learnt what it lost.
+  mutating func silentLoss(_ event: Event.Kind, _ world: SimulatedWorld) -> String? {
+    switch event {
+    case .stepProgress(let id, let detail) where id.kind == .upgradeAgent:
+      if detail.contains("ended meanwhile") || detail.contains("now, and was") {
+        losses.remove(id.node.flatMap(world.node)?.disk ?? "")
+      }
+    case .stepFinished(let id, let outcome) where id.kind == .upgradeAgent && outcome.isGood:
+      guard let node = id.node.flatMap(world.node), losses.contains(node.disk) else { break }
+      return "upgrade: \(node.name) lost tasks, and no run said so"
+    default: break
+    }
+    return nil
   }
 
   /// At the end all nodes come from one configuration, and all agents get tasks.

@@ -128,6 +128,9 @@ package struct InvariantState: Sendable {
   var wasComplete = false
   /// When something last happened to a machine that was not our doing.
   var lastDisturbance = Moment(sinceStart: .zero)
+  var runBegan = Moment(sinceStart: .zero)
+  /// The disks of agents that lost tasks in an upgrade, until a run says so.
+  var losses: Set<String> = []
   var running: [StepID: StepUnderWay] = [:]
   var command = ""
   /// Whether the run has reported that every component is well.
@@ -210,6 +213,7 @@ package struct InvariantState: Sendable {
         ?? (isChange ? idle(node) : nil)
     case .taskStarted(let node, let task):
       return gate(node, task, world) ?? unchecked(node, task, world) ?? secrets(in: task)
+        ?? oldFiles(task, world)
     default: return nil
     }
   }
@@ -225,10 +229,14 @@ package struct InvariantState: Sendable {
         answered.insert(disk)
       }
     case .runStarted, .runKilled:
+      runBegan = event.moment
       running = [:]
       proof = nil
     case .booting: lastDisturbance = event.moment
     case .powerOff: lastDisturbance = event.moment
+    case .fault(.upgradeFails(let name, .tasks)), .fault(.upgradeFails(let name, .identity)):
+      guard let node = world.node(name), let address = node.address else { break }
+      if !world.ensemble.drained.contains(address) { losses.insert(node.disk) }
     case .fault(let fault):
       lastDisturbance = event.moment
       if case .installFails(let node) = fault, let disk = world.node(node)?.disk {

@@ -98,7 +98,7 @@ package struct SimulatedHypervisor: Hypervisor {
 
   /// Removes a pool with its volumes.
   package func removePool(
-    uuid: String, where isOurs: @Sendable (String) -> Bool
+    uuid: String, where isOurs: @escaping @Sendable (String) -> Bool
   ) async throws(ForgeError) {
     try await call("remove-pool", uuid) { world throws(ForgeError) in
       try world.removePool(uuid: uuid, on: name, where: isOurs)
@@ -116,7 +116,7 @@ package struct SimulatedHypervisor: Hypervisor {
   /// Uploads a volume in as much virtual time as its size takes.
   package func uploadVolume(
     _ volume: VolumeDefinition, in pool: String, from content: ByteSource,
-    progress: @Sendable (Int64) -> Void
+    progress: @escaping @Sendable (Int64) -> Void
   ) async throws(ForgeError) {
     let isCut = try await call("upload-volume", volume.name) { world throws(ForgeError) in
       try world.checkVolume(volume, in: pool, on: name)

@@ -159,7 +159,8 @@ extension SimulatedNode {
       for line in bytes.split(separator: 0x0A) {
         // The line with everybody's addresses is as long as the cluster.
         let start = String(decoding: line.prefix(2000), as: UTF8.self)
-        let words = start.split { " \"',:".contains($0) }
+        let words = line.prefix(2000).split { " \"',:".utf8.contains($0) }
+          .map { String(decoding: $0, as: UTF8.self) }
         switch words.first {
         case "local-hostname" where words.count > 1:
           hostname = String(words[1])

@@ -20,13 +20,14 @@ extension SimulatedWorld {
       } else {
         .init(state: "torn", installer: false)
       }
-    return Self.printed(GenerateReport.text(record, scripts: isThere ? Self.scripts(wanted) : []))
+    return Self.printed(GenerateReport.text(record, scripts: isThere ? scripts(wanted) : []))
   }
 
-  private static func scripts(_ wanted: GenerateRequest) -> [UpgradeScript] {
-    wanted.releases.map {
+  private func scripts(_ wanted: GenerateRequest) -> [UpgradeScript] {
+    let target = faults.contains(.wrongInstaller) ? "1.10.0" : Self.release(in: wanted.inputs)
+    return wanted.releases.map {
       UpgradeScript(
-        release: $0.description, path: "/upgrade/\($0)/dcos_node_upgrade.sh",
+        release: $0.description, target: target, path: "/upgrade/\($0)/dcos_node_upgrade.sh",
         sum: SimulatedCluster.installer(of: wanted.inputs).description)
     }
   }

@@ -104,6 +104,8 @@ extension SimulatedWorld {
       generated: request.serving == nil ? nil : node.generated?.inputs,
       served: request.serving == nil || request.serving != node.serving
         ? nil : node.generated?.installer)
+    facts.release = DCOSVersion(release(of: node))
+    if request.isExisting { facts.machine = .init(id: node.disk, claim: node.claim ?? "") }
     facts.master = master(node)
     return facts
   }

@@ -26,6 +26,8 @@ extension SimulatedWorld {
       if course.hasJoined { return }
     }
     guard node.installedRole != nil, served(for: wanted) != nil,
+      !faults.contains(.upgradeFails(node.name, .thirdRelease))
+        || wanted.scripts.map(\.release).contains(release(of: node)),
       node.installedFrom != wanted.inputs || node.isHalfUpgraded
     else { return }
     course.steps += [.work(.seconds(1), .startUpgrade(wanted)), .wait(.upgrade)]
@@ -33,7 +35,8 @@ extension SimulatedWorld {
 
   /// Stops all of DC/OS on the node; it runs on without a connection.
   mutating func startUpgrade(_ wanted: Upgrade, on disk: String) {
-    guard var node = machines[disk], node.upgrade == nil, node.installedRole != nil else { return }
+    guard var node = machines[disk], node.installedRole != nil else { return }
+    if node.upgrade != nil { violation = "upgrade: two exchanges run on \(node.name)" }
     let delay = node.draw.duration(in: timings.upgrade)
     node.upgrade = (wanted, now.advanced(by: delay))
     node.isHalfUpgraded = true
@@ -65,6 +68,7 @@ extension SimulatedWorld {
     if strike(where: { $0 == .upgradeFails(node.name, .tasks) }) != nil {
       machines[disk]?.taskNumber += 1
     }
+    faults.removeAll { $0 == .upgradeFails(node.name, .thirdRelease) }
     machines[disk]?.isHalfUpgraded = false
     machines[disk]?.installedFrom = upgrade.wanted.inputs
     startDCOS(disk)
@@ -106,7 +110,12 @@ extension SimulatedWorld {
           url: url, sum: "", status: 7, http: 0, error: "Connection refused")))
   }
 
-  func release(of node: SimulatedNode) -> String { Self.release(in: node.installedFrom ?? "") }
+  func release(of node: SimulatedNode) -> String {
+    let release = Self.release(in: node.installedFrom ?? "")
+    guard faults.contains(.upgradeFails(node.name, .thirdRelease)), let own = DCOSVersion(release)
+    else { return release }
+    return DCOSVersion(own.major, own.minor, max(0, own.patch - 1)).description
+  }
 
   /// The release that the inputs of a generation name.
   static func release(in inputs: String) -> String {

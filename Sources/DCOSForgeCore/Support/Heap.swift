@@ -1,15 +1,15 @@
 /// Elements of which only the least is wanted next; equal ones come in no particular order.
-package struct Heap<Element: Comparable> {
+@usableFromInline package struct Heap<Element: Comparable> {
   /// Each element is followed by two at most, at twice its place and one or two more, and none of
   /// them is less.
-  private var elements: [Element] = []
+  @usableFromInline var elements: [Element] = []
 
   package init() {}
 
   /// The least element.
-  package var first: Element? { elements.first }
+  @inlinable package var first: Element? { elements.first }
 
-  package mutating func insert(_ element: Element) {
+  @inlinable package mutating func insert(_ element: Element) {
     var place = elements.count
     elements.append(element)
     while place > 0, elements[place] < elements[(place - 1) / 2] {
@@ -19,7 +19,7 @@ package struct Heap<Element: Comparable> {
   }
 
   /// Takes the least element away.
-  package mutating func removeFirst() -> Element? {
+  @inlinable package mutating func removeFirst() -> Element? {
     guard let least = elements.first, let last = elements.popLast() else { return nil }
     guard !elements.isEmpty else { return least }
     elements[0] = last

@@ -80,6 +80,20 @@ extension ClusterFileReader.Reading {
       - {names: "a,p[1-2]x", role: public_agent, address: 192.168.8.254}
     """
 
+  @Test func theKeysOfSeveralHostsReachTheirPlaces() throws {
+    let text = """
+      version: 1
+      dcos: {region: dc1}
+      hypervisors:
+        - {name: a, uri: "qemu+tcp://a/system", trusted_network: true, capacity: 9GiB, weight: 3}
+      """
+    let reading = ClusterFileReader(environment: [:])
+      .read(Array(text.utf8), file: "f", baseDirectory: "/")
+    let cluster = try #require(reading.cluster)
+    #expect(cluster.dcos.region == "dc1")
+    #expect(cluster.hypervisors[0].capacity == .gibibytes(9) && cluster.hypervisors[0].weight == 3)
+  }
+
   @Test func everyKeyReachesItsPlace() throws {
     let cluster = try cluster(Self.everything)
     #expect(cluster.name == "my_own-1")

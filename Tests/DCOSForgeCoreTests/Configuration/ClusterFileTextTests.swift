@@ -23,7 +23,7 @@ import Testing
         ? line.dropFirst() : line
     }.joined(separator: "\n")
     let reading = readClusterFile(all)
-    #expect(reading.findings == [], "\(all)")
+    #expect(reading.findings.map(\.id) == ["fault-domains"], "\(all)")
     // The settings of a file with every key set hold every key.
     func paths(_ keys: [KeyDescription], _ prefix: String) -> [String] {
       keys.flatMap { key in

@@ -71,6 +71,12 @@ struct FaultyFile: Sendable, CustomTestStringConvertible {
     .below("hypervisor-transport", "hypervisor: {uri: \"qemu+ssh:///system\"}", 19),
     .below("hypervisor-transport", "hypervisor: {uri: \"qemu+ssh://h/session\"}", 19),
     .below("hypervisor-transport", "hypervisor: {uri: \"qemu+ssh://h/system?no_verify=1\"}", 19),
+    .below("hypervisor-transport", "hypervisor: {uri: \"qemu+tls://h/system?no_verify=1\"}", 19),
+    .below(
+      "fault-domains",
+      "dcos: {region: dc1}\nnodes: [{names: m, role: master, address: 10.1.1.9, "
+        + "existing: {host_key: \(HostKey.line(of: Array(repeating: 1, count: 32)))}}]", 16
+    ).at(2, 16),
     .below("two-hypervisor-keys", "hypervisor: {}\nhypervisors: [{name: a}]", 13),
     .below(
       "duplicate-name", "hypervisors: [{name: a}, {name: a, uri: \"qemu+ssh://a/system\"}]", 33),

@@ -104,7 +104,7 @@ extension LibvirtHypervisor {
         <metadata><other:thing xmlns:other='urn:other' cluster='contract' node='n10'/></metadata>
         <os><type arch='x86_64'>hvm</type></os></domain>
         """.replacingOccurrences(
-          of: "'test'", with: uri.hasPrefix("test") ? "'test'" : "'qemu'"))
+          of: "'test'", with: self.uri.hasPrefix("test") ? "'test'" : "'qemu'"))
     }
   }
 }

@@ -23,17 +23,18 @@ import Testing
       RunEstimate(past[0].plan, Samples.spec.parallel, from: past.map(\.records)))
     let times = try (101...(100 + Self.count)).map { try up($0).elapsed }
     let hits = times.count { estimate.range.contains($0) }
-    #expect(hits * 100 >= times.count * 75, "\(hits) of \(times.count) in \(estimate)")
+    #expect(hits * 100 >= times.count * 80, "\(hits) of \(times.count) in \(estimate)")
     // A range that holds everything says nothing.
     #expect(estimate.range.upperBound < estimate.range.lowerBound * 3 / 2)
     #expect(estimate.range.contains(estimate.likely))
+    #expect(estimate.last == past.last?.records.map(\.ended).max())
   }
 
-  @Test func withoutEarlierRunsNothingIsKnown() throws {
+  @Test func aRunThatDidOtherStepsIsNotTheLastTime() throws {
     let report = try up(1)
-    #expect(RunEstimate(report.plan, Samples.spec.parallel, from: []) == nil)
     let agents = report.records.filter { $0.step.id.kind == .installAgent }
-    #expect(RunEstimate(report.plan, Samples.spec.parallel, from: [agents]) == nil)
+    let estimate = try #require(RunEstimate(report.plan, Samples.spec.parallel, from: [agents]))
+    #expect(estimate.last == nil && estimate.range.contains(report.elapsed))
     #expect(RunEstimate(Plan(steps: []), Samples.spec.parallel, from: [report.records]) == nil)
   }
 
@@ -50,7 +51,10 @@ import Testing
     }
   }
 
-  @Test(arguments: [(14, "Takes about 14 min (12 to 16)."), (1, "Takes about 60 s (50 to 70).")])
+  @Test(arguments: [
+    (14, "Takes about 14 min (12 to 16), last time 14m00s."),
+    (1, "Takes about 60 s (50 to 70), last time 1m00s."),
+  ])
   func theWordsSuitTheLength(_ minutes: Int, _ words: String) throws {
     let kind = StepKind.installAgent
     let step = PlannedStep(StepID(kind, Samples.name("lxb001")), reason: "", limit: .seconds(9))
@@ -62,13 +66,13 @@ import Testing
 
   /// Before any run there are the simulation's times, for KVM only.
   @Test func theFirstRunIsEstimatedToo() throws {
-    let bench = Bench(seed: 71)
-    var plan = try bench.plan()
-    let estimate = try #require(RunEstimate(first: plan, of: bench.spec))
+    let report = try up(71)
+    var plan = report.plan
+    let elapsed = report.elapsed
+    let estimate = try #require(RunEstimate(plan, Samples.spec.parallel, from: []))
     #expect(estimate.text.hasSuffix("by the times of rehearse: no run was recorded here."))
-    let elapsed = try bench.up().elapsed
     #expect(estimate.range.lowerBound / 2 < elapsed && elapsed < estimate.range.upperBound * 2)
     plan.isEmulated = true
-    #expect(RunEstimate(first: plan, of: bench.spec) == nil)
+    #expect(RunEstimate(plan, Samples.spec.parallel, from: []) == nil)
   }
 }

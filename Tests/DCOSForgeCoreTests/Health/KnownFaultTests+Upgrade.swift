@@ -2,6 +2,7 @@
 @testable import ForgeHealth
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
+@testable import ForgeSimulation
 
 /// What upgrades leave behind, in the words of the programs that say it.
 extension KnownFaultTests {
@@ -52,6 +53,20 @@ extension KnownFaultTests {
           + "The 'cluster-advertise', 'cluster-store', and 'cluster-store-opt' options "
           + "have been removed"
       )
+    ),
+    (
+      "telegraf-ownership",
+      .faults(
+        [
+          .reports(
+            Samples.name("lxzk02"), record: "installation",
+            json: #"{"record":"installation","state":"installed","roles":"master","#
+              + #""detail":"","release":"1.12.5"}"#),
+          .reports(
+            Samples.name("lxzk02"), record: "units",
+            json: #"{"record":"units","status":0,"error":"","text":"Id=dcos-telegraf.service\n"#
+              + #"LoadState=loaded\nActiveState=failed\nSubState=failed\n"}"#),
+        ], journal: nil)
     ),
     ("activation-torn", setUp("Unable to swap active packages. Needed file /opt/x doesn't exist.")),
     ("installation-not-served", setUp("Unable to fetch package mesos--1: HTTP Error 404")),

@@ -168,6 +168,18 @@ import Testing
     }
     #expect(active.most > 1)
   }
+
+  @Test func aCallThatHangsEndsAtItsLimitAndHoldsUpNoOther() async throws {
+    let hypervisor = LibvirtHypervisor(uri: "test:///default", callLimit: .seconds(5))
+    let end = DispatchSemaphore(value: 0)
+    defer { end.signal() }
+    let error = await #expect(throws: ForgeError.self) {
+      try await hypervisor.perform("hang", on: "pool") { _ in end.wait() }
+    }
+    #expect(error?.observed == "test:///default did not answer within 5s")
+    let domain = try await hypervisor.domains().first { $0.name == "test" }
+    #expect(domain?.state == .running && domain?.unmarkedMemory == .gibibytes(8))
+  }
 }
 
 /// How many calls run at once, now and at most.

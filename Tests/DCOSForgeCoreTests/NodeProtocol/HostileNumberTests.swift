@@ -91,7 +91,7 @@ import Testing
     bootstrapURL: Cluster.url, inputs: "f",
     scripts: [
       UpgradeScript(
-        release: "1.11.2", path: "/upgrade/1/dcos_node_upgrade.sh",
+        release: "1.11.2", target: "1.13.7", path: "/upgrade/1/dcos_node_upgrade.sh",
         sum: Cluster.served.description)
     ])
 

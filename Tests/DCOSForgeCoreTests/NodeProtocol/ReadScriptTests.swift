@@ -235,11 +235,11 @@ import Testing
     #expect(reading.zooKeeper?.mode == .leader)
     #expect(reading.addresses?.contains(master.address) == true)
     #expect(reading.probes.count == 8 && reading.probes.values.allSatisfy { $0.status == 127 })
-    #expect(reading.docker?.status == 127)
+    #expect(reading.docker?.error == "No such file or directory\n")
     let seen = NodeObservation(machine: .domain(.running), reading: .success(reading))
     let health = NodeHealth(
       seen, of: master, version: DCOSVersion(1, 11, 2), ClockComparison([]))
-    #expect(health[.disk]?.state == .unknown && health[.docker]?.state == .unknown)
+    #expect(health[.disk]?.state == .unknown && health[.docker]?.state == .fail)
     #expect(health[.disk]?.evidence.contains("may hang") == true)
   }
 

@@ -20,7 +20,11 @@ import Testing
       address: Samples.address("10.1.1.8"), port: 8080)
     let upgrade = Upgrade(
       bootstrapURL: "http://10.1.1.8:8080", inputs: "x 'y' $z",
-      scripts: [.init(release: "1.11.2", path: "/upgrade/1/x.sh", sum: Samples.sum.description)])
+      scripts: [
+        .init(
+          release: "1.11.2", target: "1.13.7", path: "/upgrade/1/x.sh", sum: Samples.sum.description
+        )
+      ])
     var tasks: [(String, NodeTask)] = [
       ("clock", .clock), ("await-cloud-init", .awaitCloudInit), ("seal", .seal),
       ("authorize", .authorize(key: "ssh-ed25519 AAAA it's me", account: "forge")),

@@ -10,7 +10,8 @@ import Testing
 /// Simulation runs of clusters that are drawn as well: their nodes, limits, parallelism and
 /// release.
 ///
-/// `DCOSFORGE_SEEDS` says how many; `DCOSFORGE_CLUSTER` names one and prints it.
+/// `DCOSFORGE_SEEDS` says how many on several hypervisors; a fifth as many are on one.
+/// `DCOSFORGE_CLUSTER` names one and prints it.
 @Suite struct AnyClusterTests {
   /// How many seeds in a row share a cluster: one undisturbed `up` makes it for all of them.
   private static let shared: UInt64 = 10
@@ -26,7 +27,7 @@ import Testing
 
   @Test func runsOfAnyClusterKeepEveryInvariant() async throws {
     if let seed = Self.only { return show(seed) }
-    let last = UInt64(UpTests.seeds)
+    let last = UInt64(UpTests.seeds) * 6 / 5
     for first in stride(from: 0, through: last, by: Int(Self.shared)) {
       let seeds = max(1, first)...min(last, first + Self.shared - 1)
       let spec = Self.spec(of: first)
@@ -88,7 +89,7 @@ extension ClusterSpec {
     spec.parallel.installs = one(of: [1, 2, 10], &draw)
     spec.parallel.preparations = one(of: [nil, 1, 3], &draw)
     spec.dcos.version = one(of: releases, &draw)
-    spec.spread(over: one(of: [1, 1, 2, 3, 5], &draw))
+    spec.spread(over: [1, 2, 3, 5, 2, 3][Int(number % 6)])
     let factor = one(of: [1, 1, 2, 3], &draw)
     for limit: WritableKeyPath<LimitSpec, Duration> in [
       \.boot, \.timeSync, \.prerequisites, \.generate, \.install, \.quorum, \.join, \.health,

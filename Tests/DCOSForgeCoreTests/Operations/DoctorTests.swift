@@ -1,3 +1,4 @@
+import ForgeRendering
 @testable import ForgeHealth
 @testable import ForgeModel
 @testable import ForgePlanning
@@ -248,5 +249,15 @@ import Testing
     wanted.image.virtualSize = .gibibytes(4096)
     let nodes = Planner(wanted, observed: Samples.empty).plan().refusals.map(\.subject)
     #expect(nodes == wanted.spec.nodes.map(\.name.description))
+  }
+
+  @Test(arguments: [("apparmor", "virt-aa-helper"), ("selinux", "virt_image_t")])
+  func aSecurityModuleMayNotKnowThePool(_ model: String, _ word: String) {
+    let module = HostXML.confinement(
+      in: "<capabilities><host><secmodel><model>\(model)</model></secmodel></host></capabilities>")
+    #expect(Doctor.confinement(of: "/var/lib/libvirt/images/a", module).map(\.state) == [.ok])
+    let check = Doctor.confinement(of: "/data/a", module).first
+    #expect(check?.state == .warn && check?.commands.first?.contains(word) == true)
+    #expect(Doctor.confinement(of: "/data/a", nil).isEmpty)
   }
 }

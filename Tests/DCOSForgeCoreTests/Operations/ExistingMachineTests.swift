@@ -1,6 +1,7 @@
 @testable import ForgeHealth
 @testable import ForgeKeys
 @testable import ForgeModel
+@testable import ForgeNodeProtocol
 @testable import ForgePlanning
 @testable import ForgePorts
 @testable import ForgeSimulation
@@ -109,5 +110,27 @@ import Testing
     #expect(failures.count == 2)
     #expect(failures.allSatisfy { $0.advice.contains("dcosforge adopt --identity") })
     #expect(report.elapsed < .seconds(600))
+  }
+
+  @Test func oneThatDoesOtherWorkIsRefusedBeforeItChanges() {
+    func refusals(_ change: (inout FactsReport.MachineRecord) -> Void) -> Set<String> {
+      var observed = Samples.empty
+      for node in spec.existingNodes {
+        var facts = Samples.goodFacts(node, generated: "")
+        var machine = FactsReport.MachineRecord(
+          id: "\(node.name)", claim: spec.claim(of: node.name))
+        change(&machine)
+        (facts.dcos, facts.machine) = (.absent, machine)
+        observed.nodes[node.name] = .facts(facts)
+      }
+      return Set(Planner(Samples.wanted(spec), observed: observed).plan().refusals.map(\.summary))
+    }
+    #expect(refusals { $0.sockets = "tcp LISTEN 0 128 *:22 *:*\nudp UNCONN 0 0 *:53 *:*" } == [])
+    #expect(refusals { $0.id = "same" } == ["has the machine id of lxzk03"])
+    #expect(refusals { $0.claim = "" } == ["was not adopted as this node"])
+    #expect(refusals { $0.containers = "postgres" } == ["runs other containers"])
+    #expect(
+      refusals { $0.sockets = "tcp LISTEN 0 128 *:5051 *:*" }
+        == ["has ports in use that DC/OS needs"])
   }
 }

@@ -1,6 +1,7 @@
 @testable import ForgeModel
 @testable import ForgePlanning
 @testable import ForgeSimulation
+import ForgeRendering
 import Testing
 
 @testable import DCOSForgeCore
@@ -9,9 +10,12 @@ import Testing
 @Suite(.serialized) struct ScaleTests {
   /// The processor's seconds for a plan and its text, on a host without anything or on one where
   /// everything runs; the best of three.
-  private func planning(_ count: Int, isThere: Bool) -> Double {
-    let wanted = Samples.wanted(Samples.cluster(of: count))
-    let observed = isThere ? Samples.complete(wanted) : Samples.empty
+  private func planning(_ count: Int, isThere: Bool, on hosts: Int) -> Double {
+    var spec = Samples.cluster(of: count)
+    spec.spread(over: hosts)
+    let wanted = Samples.wanted(spec)
+    let observed =
+      isThere ? Samples.complete(wanted) : hosts == 1 ? Samples.empty : Samples.empty(on: hosts)
     return (0..<3).map { _ in
       processorSeconds {
         let plan = Planner(wanted, observed: observed).plan()
@@ -23,9 +27,11 @@ import Testing
   }
 
   /// Ten times as many nodes cost ten times as much; with room for what else the machine does.
-  @Test(arguments: [false, true]) func aPlanCostsTheSameForEachNode(isThere: Bool) {
-    let (few, many) = (planning(500, isThere: isThere), planning(5000, isThere: isThere))
-    print("a plan of 500 nodes: \(few) s, of 5000: \(many) s")
+  @Test(arguments: [(false, 1), (true, 1), (false, 50)])
+  func aPlanCostsTheSameForEachNode(isThere: Bool, hosts: Int) {
+    let few = planning(500, isThere: isThere, on: hosts)
+    let many = planning(5000, isThere: isThere, on: hosts)
+    print("a plan of 500 nodes on \(hosts) hosts: \(few) s, of 5000: \(many) s")
     #expect(many < 3)
     #expect(many < 20 * few, "\(few) s, \(many) s")
   }
@@ -45,5 +51,13 @@ import Testing
       let lists = (calls["domains"] ?? 0) + (calls["pool-contents"] ?? 0)
       #expect(lists < 40 + count / 5, "\(calls)")
     }
+  }
+
+  @Test func aSeedOfALargeClusterNamesTheMastersAndItsOwnNode() throws {
+    let wanted = Samples.wanted(Samples.cluster(of: 300))
+    let node = wanted.spec.nodes(.agent)[9]
+    let text = try CloudInit(wanted.spec, keys: wanted.keys).files(for: node)["user-data"] ?? ""
+    let named = wanted.spec.nodes.filter { text.contains("\($0.address) \($0.name).") }
+    #expect(named == wanted.spec.nodes.filter { !$0.role.isAgent || $0 == node })
   }
 }

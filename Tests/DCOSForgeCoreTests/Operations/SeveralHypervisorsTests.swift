@@ -3,6 +3,7 @@
 @testable import ForgeNodeProtocol
 @testable import ForgePlanning
 @testable import ForgeModel
+import ForgePorts
 import Testing
 
 @testable import DCOSForgeCore
@@ -77,5 +78,65 @@ import Testing
     let report = try Simulation.run(on: cluster) { try await up(wanted, on: $0) }.value
     #expect(report.status == .success)
     #expect(cluster.state.changes == changes)
+  }
+
+  @Test func statusSaysWhatALossWouldDoAndNamesEverySilentHost() throws {
+    let wanted = Samples.wanted(Samples.spec(on: 3))
+    let cluster = SimulatedCluster(seed: 6)
+    _ = try Simulation.run(on: cluster) { try await up(wanted, on: $0) }
+    func status() throws -> String {
+      let health = try Simulation.run(on: cluster) {
+        await Status(wanted.spec, keys: wanted.keys, context: $0.context(of: wanted.spec)).read()
+      }.value
+      return StatusText(wanted.spec, health).lines.joined(separator: "\n")
+    }
+    #expect(try status().contains("any one host: masters yes, room for agents yes."))
+    cluster.plant(.hypervisorSilent("hv2"), .hypervisorSilent("hv3"))
+    let text = try status()
+    #expect(text.contains("hypervisor hv2") && text.contains("hypervisor hv3"))
+    #expect(!text.contains("Survives"))
+  }
+
+  @Test func aRegionIsForAllNodesFromTheBeginning() throws {
+    var wanted = Samples.wanted(Samples.spec(on: 3))
+    wanted.spec.dcos.region = "dc1"
+    let cluster = SimulatedCluster(seed: 7)
+    _ = try Simulation.run(on: cluster) { [wanted] in try await up(wanted, on: $0) }
+    var zones: [NodeName: String] = [:]
+    for case .taskStarted(let node, .install(let installation)) in cluster.state.trace.map(\.kind)
+    where installation.region == "dc1" {
+      zones[node] = installation.zone
+    }
+    #expect(zones == places(cluster).filter { $0.key != wanted.spec.bootstrap?.name })
+    wanted.spec.dcos.region = nil
+    let refusal = #expect(throws: ForgeError.self) {
+      try Simulation.run(on: cluster) { [wanted] in try await up(wanted, on: $0) }
+    }
+    #expect(refusal?.observed.hasPrefix("region: dc1 → nothing needs a new cluster") == true)
+  }
+
+  @Test(arguments: ["hv1", "hv2", "hv3"]) func aLeaseThatIsLostStopsTheRun(on lost: String) throws {
+    let wanted = Samples.wanted(Samples.spec(on: 3))
+    let cluster = SimulatedCluster(seed: 8)
+    let holder = LockHolder(user: "bob", host: "lap", pid: 1, command: "up", since: 0)
+    let error = #expect(throws: ForgeError.self) {
+      try Simulation.run(on: cluster) { cluster in
+        let hypervisors = cluster.hypervisors(of: wanted.spec)
+        let leases = try hypervisors.names.map { name in
+          ClusterLease(
+            wanted.spec.name, uuid: name, holder: holder, origin: "here",
+            on: try hypervisors.named(name), clock: cluster.clock
+          ) { _ in }
+        }
+        try await ClusterLease.hold(leases, until: cluster.clock.now) {
+          cluster.change { $0.removeLease(uuid: lost) }
+          _ = try await up(wanted, on: cluster)
+        }
+      }
+    }
+    #expect(error?.category == .locked)
+    // Another run takes a lease over no sooner.
+    #expect(cluster.state.now.sinceStart < ClusterLease.deathLimit)
+    #expect(cluster.state.leases.isEmpty)
   }
 }

@@ -115,6 +115,7 @@ import Testing
       // It would keep, and start, the mixture.
       #expect(throws: ForgeError.self) { try on(bench) { try await $0.create("new") } }
       // No way would lead on.
+      #expect(throws: ForgeError.self) { try bench.wipe(["lxb001"]) }
       #expect(throws: ForgeError.self) { try on(bench) { try await $0.delete("old") } }
       // One that fails before it touches a disk must not take the others' refusal away.
       let marking = bench.cluster.state.hypervisorCalls + 6
@@ -141,15 +142,32 @@ import Testing
     #expect(error?.category == .refused)
   }
 
-  @Test func anInterruptedOneStartsTheMachinesAgain() throws {
+  @Test func aClusterThatWouldNotComeBackIsLeftAlone() throws {
+    var bench = Bench(seed: 68)
+    try bench.up()
+    try on(bench) { try await $0.create("old") }
+    var keys = bench.ring.renew([Samples.name("lxb001"): 1])
+    keys.userPublicLine = Samples.publicLine(77)
+    let (changes, renewed) = (bench.cluster.state.changes, keys)
+    #expect(throws: ForgeError.self) {
+      try on(bench) { try await $0.checkRestore("old", with: renewed) }
+    }
+    #expect(throws: ForgeError.self) { try on(bench) { try await $0.checkLogin(with: renewed) } }
+    bench.spec.nodes[6].name = Samples.name("lxb009")
+    #expect(throws: ForgeError.self) { try on(bench) { try await $0.create("new") } }
+    #expect(bench.cluster.state.changes == changes)
+  }
+
+  @Test(arguments: ["shutting down the agents", "shutting down the masters", "making snapshot one"])
+  func anInterruptedOneStartsTheMachinesAgain(at moment: String) throws {
     let bench = Bench(seed: 67)
     try bench.up()
     let spec = bench.spec
     let error = #expect(throws: ForgeError.self) {
       try Simulation.run(on: bench.cluster) { cluster in
         let context = cluster.context()
-        context.stop.raise()
-        try await Snapshots(spec, context: context).create("one")
+        try await Snapshots(spec, context: context) { if $0 == moment { context.stop.raise() } }
+          .create("one")
       }
     }
     #expect(error?.category == .interrupted)

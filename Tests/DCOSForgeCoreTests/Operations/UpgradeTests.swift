@@ -178,4 +178,88 @@ import Testing
     let backup = try #require(up.report?.records.first { $0.step.id.kind == .backup })
     #expect(backup.ended == backup.started)
   }
+
+  /// A healthy cluster, the next release for it, and the nodes that are exchanged from now on.
+  private func beginning() throws -> (Bench, WantedCluster, Locked<[NodeName]>) {
+    let bench = Bench(seed: 54)
+    try bench.up()
+    var wanted = bench.wanted
+    wanted.spec.dcos.version = DCOSVersion(1, 11, 3)
+    let exchanged = Locked<[NodeName]>([])
+    bench.cluster.observe { event, _ in
+      if case .upgrade(let name) = event.kind { exchanged.withLock { $0.append(name) } }
+      return nil
+    }
+    return (bench, wanted, exchanged)
+  }
+
+  @Test func anInstallerOfAnotherReleaseReachesNoNode() throws {
+    let (bench, wanted, exchanged) = try beginning()
+    bench.cluster.plant(.wrongInstaller)
+    #expect(try UpTests.up(on: bench.cluster, wanted: wanted).report.status == .refused)
+    #expect(exchanged.withLock(\.isEmpty))
+  }
+
+  /// The first run ends at the first agent, and the second one has no gate.
+  @Test func noAgentChangesWhileAMasterIsIll() throws {
+    let (bench, wanted, exchanged) = try beginning()
+    bench.cluster.plant(.upgradeFails(Samples.name("lxb001")))
+    #expect(try UpTests.up(on: bench.cluster, wanted: wanted).report.status != .success)
+    #expect(exchanged.withLock(\.count) == 4)
+    bench.cluster.plant(.componentFails(Samples.name("lxzk01"), .marathon))
+    let failures = try UpTests.up(on: bench.cluster, wanted: wanted).report.records
+      .compactMap(\.failure?.summary)
+    #expect(failures == ["masters are not well after their upgrade"])
+    #expect(exchanged.withLock(\.count) == 4)
+  }
+
+  /// The first run ends at its first master; then the others have the same problem.
+  @Test(arguments: [(HealthComponent.mesosMaster, 1), (.disk, 2)])
+  func noMasterStopsThatIsNeededOrWouldNotStart(_ ill: HealthComponent, _ count: Int) throws {
+    let (bench, wanted, exchanged) = try beginning()
+    let masters = Samples.spec.nodes(.master).map(\.name)
+    for name in masters { bench.cluster.plant(.upgradeFails(name)) }
+    #expect(try UpTests.up(on: bench.cluster, wanted: wanted).report.status != .success)
+    bench.cluster.removeFaults()
+    for name in masters where !exchanged.withLock({ $0.contains(name) }) {
+      let full = #"{"record":"disk","status":0,"error":"","text":"/ 1000 0 1000 900 ext2/ext3\n"}"#
+      bench.cluster.plant(
+        ill == .disk ? .reports(name, record: "disk", json: full) : .componentFails(name, ill))
+    }
+    let failures = try UpTests.up(on: bench.cluster, wanted: wanted).report.records
+      .compactMap(\.failure?.summary)
+    #expect(failures == ["no further master may stop"])
+    #expect(exchanged.withLock(\.count) == count)
+  }
+
+  @Test func anAgentAtAThirdReleaseGetsAScriptOfItsOwn() throws {
+    let (bench, wanted, _) = try beginning()
+    bench.cluster.plant(.upgradeFails(Samples.name("lxb002"), .thirdRelease))
+    let report = try UpTests.up(on: bench.cluster, wanted: wanted).report
+    #expect(report.status == .success)
+    #expect(report.plan.releases.map(\.description) == ["1.11.1", "1.11.2"])
+  }
+
+  @Test func aChangeThatFailedMayBeCorrected() throws {
+    let (bench, _, _) = try beginning()
+    bench.cluster.plant(.upgradeFails(Samples.name("lxzk02")))
+    let ends = try ["1.1.1.1", "9.9.9.9"].map {
+      try UpTests.up(on: bench.cluster, wanted: bench.wanted.adding("resolvers: [\($0)]"))
+    }
+    #expect(ends.map { $0.report.status == .success } == [false, true])
+  }
+
+  @Test func theInvariantsSeeWhatIsPlanted() throws {
+    let (bench, wanted, _) = try beginning()
+    var (world, invariants) = (bench.cluster.state, InvariantState(Samples.spec, secret: "private"))
+    let (agent, generation) = (try bench.node("lxb001"), Blueprint(wanted).generation)
+    invariants.runBegan = world.now
+    #expect(invariants.oldFiles(.generate(generation), world)?.hasSuffix("no more") == true)
+    invariants.losses = [agent.disk]
+    let end = Event.Kind.stepFinished(StepID(.upgradeAgent, agent.name), .changed(""))
+    #expect(invariants.silentLoss(end, world) == "upgrade: lxb001 lost tasks, and no run said so")
+    let upgrade = Upgrade(bootstrapURL: "", inputs: generation.inputs, scripts: [])
+    for _ in 1...2 { world.startUpgrade(upgrade, on: agent.disk) }
+    #expect(world.violation == "upgrade: two exchanges run on lxb001")
+  }
 }

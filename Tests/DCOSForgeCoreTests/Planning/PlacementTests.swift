@@ -108,4 +108,36 @@ import Testing
       #expect(step.requires.filter { $0.kind == .baseImage }.map(\.hypervisor) == [place])
     }
   }
+
+  @Test func capacityAndWeightCount() {
+    var spec = Samples.cluster(of: 12)
+    spec.spread(over: 2)
+    spec.hypervisors[1].weight = 2
+    #expect(placed(spec).mapValues(\.count) == ["hv1": 4, "hv2": 8])
+    spec.hypervisors[1].capacity = .gibibytes(16)
+    #expect(placed(spec)["hv2"]?.count == 2)
+    spec.hypervisors[0].capacity = .gibibytes(16)
+    let plan = Planner(Samples.wanted(spec), observed: Samples.empty(on: 2)).plan()
+    #expect(plan.refusals.contains { $0.summary == "its machines exceed its capacity" })
+  }
+
+  @Test func whatOthersArePromisedCountsAndWhatIsFreeDoesNot() {
+    var host = Samples.empty.only.host
+    (host.memory, host.freeMemory) = (.gibibytes(64), .gibibytes(1))
+    var other = DomainRecord(name: "other", uuid: "1", state: .running, mark: nil)
+    other.unmarkedMemory = .gibibytes(24)
+    let own = Samples.complete().domains
+    #expect(
+      Placement.room(for: Samples.spec, on: ["": host], own + [other]) == ["": .gibibytes(40)])
+  }
+
+  @Test func aMasterMayLeaveOneOfThreeHostsThatIsClosed() {
+    var wanted = Samples.wanted(Samples.spec(on: 3))
+    wanted.spec.hypervisors[1].isClosed = true
+    let plan = Planner(wanted, observed: Samples.empty(on: 3)).plan()
+    #expect(plan.refusals.isEmpty)
+    let lines = PlanText(wanted.spec, plan).lines
+    #expect(lines.contains("lxzk02  master  10.1.1.50  on hv3 (fewest masters)"))
+    #expect(lines.contains { $0.contains("masters no, not of hv1") })
+  }
 }

@@ -114,7 +114,10 @@ import ForgeSupport
     }
     var bare = complete
     (bare.only.networks, bare.only.pools, bare.only.poolContents) = ([], [], nil)
+    var mixed = spec
+    mixed.nodes[6].existing = ExistingMachine(hostKey: [])
     return [
+      (mixed, Planner(Samples.wanted(mixed), observed: Samples.empty).plan()),
       (Samples.spec, Planner(Samples.wanted(), observed: Samples.empty).plan()),
       (spec, Planner(Samples.wanted(spec), observed: Samples.empty).plan()),
       (spec, Planner(Samples.wanted(spec), observed: stopped).plan()),
@@ -269,7 +272,7 @@ import ForgeSupport
         blueprint: Blueprint(wanted), context: context,
         connections: NodeConnections(wanted.spec, keys: wanted.keys, shell: context.shell),
         placement: Placement(wanted.spec, standing: [:], room: [:]), usesKVM: ["": true],
-        installer: Locked(nil), releases: [], unasked: [],
+        installer: Locked(nil), releases: [], planned: [], unasked: [],
         seeds: CloudInit(wanted.spec, keys: wanted.keys))
       var errors: [ForgeError] = []
       for id in wrong {

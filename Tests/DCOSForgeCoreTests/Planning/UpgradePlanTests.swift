@@ -72,6 +72,7 @@ import Testing
       let wanted = Samples.wanted(index == 0 ? later : Samples.spec)
       var facts = Samples.goodFacts(master, generated: Blueprint(wanted).generation.inputs)
       if electing.indices.contains(index) {
+        facts.release = wanted.spec.dcos.version
         facts.master = .init(
           release: wanted.spec.dcos.version.description, activated: index == 0 ? 150 : 50,
           electing: electing[index])
@@ -172,8 +173,12 @@ import Testing
     let note = Upgrade.note(for: Blueprint(wanted).generation.inputs)
     facts.installedFrom = (facts.installedFrom ?? "") + "\nunfinished \(note)"
     observed.nodes[Samples.spec.nodes(.master)[0].name] = .facts(facts)
-    // Another change does not go on with it.
-    let other = plan(Samples.wanted().adding("resolvers: [8.8.8.8]"), observed: observed)
+    // Another value corrects it; another release does not go on with it.
+    let corrected = plan(Samples.wanted().adding("resolvers: [8.8.8.8]"), observed: observed)
+    #expect(corrected.refusals.isEmpty)
+    var later = Samples.spec
+    later.dcos.version = DCOSVersion(1, 11, 3)
+    let other = plan(Samples.wanted(later), observed: observed)
     #expect(other.refusals.first?.summary.hasPrefix("an upgrade begins with") == true)
     let begun = plan(wanted, observed: observed)
     #expect(begun.refusals.isEmpty)

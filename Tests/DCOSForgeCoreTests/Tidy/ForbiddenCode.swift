@@ -70,6 +70,9 @@ extension ForbiddenCode {
         core + "Libvirt/HostLink.swift", "Task {", "Task<",
         because: "many wait for one login, and a cancelled run gives its lease back"),
       Exception(
+        core + "Libvirt/Limited.swift", "Task {", "Task.sleep",
+        because: "a child would be awaited, and nothing ends a call of libvirt"),
+      Exception(
         core + "Libvirt/QueueExecutor.swift", "DispatchQueue",
         because: "libvirt's calls block, on a queue of their own"),
       Exception(

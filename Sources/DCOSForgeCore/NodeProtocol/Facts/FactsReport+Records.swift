@@ -42,6 +42,25 @@ extension FactsReport {
     }
   }
 
+  /// Who an existing machine is, and what it runs before it has DC/OS.
+  package struct MachineRecord: Codable, Hashable, Sendable {
+    static let kind = "machine"
+
+    /// `/etc/machine-id`.
+    package var id: String
+    /// The cluster and node that `adopt` made it; empty before.
+    package var claim: String
+    /// The names of the containers that run, a line each.
+    package var containers = ""
+    /// The output of `ss -lntup`.
+    package var sockets = ""
+
+    package init(id: String, claim: String) {
+      self.id = id
+      self.claim = claim
+    }
+  }
+
   /// The kind of the ``InstallationRecord``.
   private static let installation = "dcos"
 
@@ -65,12 +84,14 @@ extension FactsReport {
       installedFrom: own.installed.isEmpty ? nil : own.installed,
       generated: bootstrap.flatMap { $0.generated.isEmpty ? nil : $0.generated },
       served: bootstrap.flatMap { SHA256Sum($0.served) })
+    release = dcos.release.flatMap { DCOSVersion($0) }
+    machine = report.records(MachineRecord.kind, as: MachineRecord.self).last
     master = report.records(MasterRecord.kind, as: MasterRecord.self).last
   }
 
   /// The output of a script that reports these facts.
   package static func text(_ facts: Self) -> String {
-    let installation: InstallationRecord =
+    var installation: InstallationRecord =
       switch facts.dcos {
       case .absent: InstallationRecord(state: "absent")
       case .installing: InstallationRecord(state: "installing")
@@ -78,10 +99,13 @@ extension FactsReport {
         InstallationRecord(state: "installed", roles: role.installerArgument ?? "")
       case .broken(let why): InstallationRecord(state: "broken", detail: why)
       }
+    installation.release = facts.release?.description
     let node = NodeRecord(hostname: facts.hostname, installed: facts.installedFrom ?? "")
     let bootstrap = BootstrapRecord(
       generated: facts.generated ?? "", served: facts.served?.description ?? "")
-    return NodeReport.line(NodeRecord.kind, node)
+    var own = NodeReport.line(NodeRecord.kind, node)
+    if let machine = facts.machine { own += NodeReport.line(MachineRecord.kind, machine) }
+    return own
       + NodeReport.line(Self.installation, installation)
       + (facts.master.map { NodeReport.line(MasterRecord.kind, $0) } ?? "")
       + facts.prerequisites.map { NodeReport.line(PrerequisiteRecord.kind, $0) }.joined()

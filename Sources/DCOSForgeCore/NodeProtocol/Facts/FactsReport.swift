@@ -15,6 +15,10 @@ package struct FactsReport: Hashable, Sendable {
   /// The inputs of what DC/OS was installed from, as in ``GenerateRequest/inputs``; nil where it
   /// never was.
   package var installedFrom: String?
+  /// The release that is active; nil where none is.
+  package var release: DCOSVersion?
+  /// What an existing machine says besides; nil on others.
+  package var machine: MachineRecord?
   /// What a master says of its part in elections; nil on other nodes.
   package var master: MasterRecord?
   /// On the bootstrap node: as in ``GenerateRequest/inputs``, those of the last good generation.

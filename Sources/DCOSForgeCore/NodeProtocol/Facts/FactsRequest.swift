@@ -10,10 +10,14 @@ package struct FactsRequest: Hashable, Sendable {
   package var time: TimeSettings
   /// What would be served; bootstrap only.
   package var serving: Serving?
+  /// Whether it is an existing machine, which also says who it is and what else it runs.
+  package var isExisting: Bool
 
   package init(
-    role: NodeRole, preparation: Preparation, time: TimeSettings, serving: Serving? = nil
+    role: NodeRole, preparation: Preparation, time: TimeSettings, serving: Serving? = nil,
+    isExisting: Bool = false
   ) {
+    self.isExisting = isExisting
     self.role = role
     self.preparation = preparation
     self.time = time

@@ -2,13 +2,14 @@ import ForgeModel
 
 extension NodeScript {
   static func facts(_ request: FactsRequest) -> NodeScript {
-    let serving: [(name: String, value: Value)] = [
+    let own: [(name: String, value: Value)] = [
+      ("claim_file", .text(request.isExisting ? AuthorizeReport.claimPath : "")),
       ("serving_folder", .text(request.serving?.folder ?? "")),
       ("serving_image", .text(request.serving?.image ?? "")),
       ("serving_published", .text(request.serving?.published ?? "")),
     ]
     return NodeScript(
-      request.preparation.variables + request.time.variables + serving,
+      request.preparation.variables + request.time.variables + own,
       files: [
         PackageResources.dcos_sh, PackageResources.survey_sh, PackageResources.checks_sh,
         PackageResources.kernel_clock_sh, PackageResources.time_sh, PackageResources.serving_sh,

@@ -17,7 +17,7 @@ extension Installation {
     [
       ("role", .text(role.installerArgument ?? "")), ("url", .text(bootstrapURL)),
       ("installer", .text(installer.description)), ("inputs", .text(inputs)),
-      ("attributes", .text(mesosAttributes)),
+      ("attributes", .text(mesosAttributes)), ("region", .text(region)), ("zone", .text(zone)),
     ]
   }
 

@@ -14,6 +14,9 @@ package struct Installation: Hashable, Sendable {
   package var inputs: String
   /// The Mesos attributes of an agent, such as `rack:r1`.
   package var attributes: [String]
+  /// Its fault domain; both are empty without one, else letters, digits and hyphens.
+  package var region = ""
+  package var zone = ""
 
   package init(
     role: NodeRole, version: DCOSVersion, bootstrapURL: String, installer: SHA256Sum,

@@ -44,13 +44,16 @@ package struct UpgradeScript: Codable, Hashable, Sendable {
 
   /// The release of the nodes that may run it.
   package var release: String
+  /// The release that it brings, as its own text says.
+  package var target: String
   /// Its place below the URL that serves it, such as `/upgrade/9f…/dcos_node_upgrade.sh`.
   package var path: String
   /// Its SHA-256, as the bootstrap node itself said over SSH.
   package var sum: String
 
-  package init(release: String, path: String, sum: String) {
+  package init(release: String, target: String, path: String, sum: String) {
     self.release = release
+    self.target = target
     self.path = path
     self.sum = sum
   }

@@ -37,7 +37,8 @@ package struct UpgradeReport: Hashable, Sendable {
 
   /// Reads the output of ``NodeTask/fetchPackages(_:)`` or ``NodeTask/upgrade(_:)``.
   ///
-  /// Throws category `step` when the packages are not there, or not active, afterwards.
+  /// Throws category `step` when the packages are not there, or not active, afterwards, and
+  /// `refused` when there is no room for them.
   package init(_ result: CommandResult, on node: NodeName) throws(ForgeError) {
     let action = "upgrading DC/OS"
     let name = node.description
@@ -55,7 +56,7 @@ package struct UpgradeReport: Hashable, Sendable {
     case "upgraded": (changed, summary) = (true, "runs DC/OS \(record.release) as it is served")
     case "no-room":
       throw ForgeError(
-        .step, "has no room for one more release of DC/OS", on: name, observed: evidence,
+        .refused, "has no room for one more release of DC/OS", on: name, observed: evidence,
         advice: "free space under /opt/mesosphere; nothing was changed on this node")
     case "other-release":
       throw ForgeError(

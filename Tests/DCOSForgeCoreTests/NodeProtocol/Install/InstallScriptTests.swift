@@ -198,6 +198,20 @@ import Testing
     #expect(sandbox.node.read("tmp/dcos/dcos_install.sh") == "echo other >>/var/stub/runs\n")
   }
 
+  @Test func mesosLearnsWhereTheNodeIs() async throws {
+    var placed = installation
+    (placed.attributes, placed.region, placed.zone) = (["host:hv1"], "dc1", "hv1")
+    try sandbox.node.write("var/lib/dcos/mesos-slave-common", "OWN=1")
+    #expect(try await install(placed).state == "installed")
+    #expect(
+      sandbox.node.read("var/lib/dcos/mesos-slave-common") == "OWN=1\nMESOS_ATTRIBUTES='host:hv1'\n"
+    )
+    let domain = #"{"fault_domain":{"region":{"name":"dc1"},"zone":{"name":"hv1"}}}"#
+    #expect(
+      sandbox.node.read("etc/systemd/system/dcos-mesos-master.service.d/fault-domain.conf")
+        == "[Service]\nEnvironment='MESOS_DOMAIN=\(domain)'\n")
+  }
+
   // MARK: preflight
 
   private func preflight(

@@ -40,7 +40,7 @@ import Testing
     bootstrapURL: InstallSandbox.url, inputs: "version 1.12.5\nx y",
     scripts: [
       UpgradeScript(
-        release: "1.11.13", path: "/upgrade/7/dcos_node_upgrade.sh",
+        release: "1.11.13", target: "1.13.7", path: "/upgrade/7/dcos_node_upgrade.sh",
         sum: SHA256Sum(hashing: Array(script.utf8)).description)
     ])
 
@@ -136,7 +136,7 @@ import Testing
     (begin.part, begin.tasks) = (.begin, "S2")
     #expect(try await run(.upgrade(begin), before: "").get().noted == "S2\n")
     try await end()
-    let file = "var/lib/dcosforge/tasks-\(Upgrade.note(for: upgrade.inputs))"
+    let file = "var/lib/dcosforge/tasks"
     #expect(sandbox.node.read(file) == nil)
   }
 
@@ -186,7 +186,7 @@ import Testing
     let other = Upgrade(
       bootstrapURL: upgrade.bootstrapURL, inputs: upgrade.inputs,
       scripts: upgrade.scripts.map {
-        UpgradeScript(release: "1.12.5", path: $0.path, sum: $0.sum)
+        UpgradeScript(release: "1.12.5", target: "1.13.7", path: $0.path, sum: $0.sum)
       })
     let fetched = "ln -sfn ../packages/mesos--1 /opt/mesosphere/active/mesos\n"
     #expect(try await !run(.fetchPackages(other), before: fetched).get().changed)

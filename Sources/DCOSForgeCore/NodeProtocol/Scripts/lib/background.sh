@@ -6,6 +6,8 @@
 # Nothing ever comes from here: reading it with a limit is a pause without a process.
 exec {never}<>/dev/udp/127.0.0.1/9
 declare -A process=() outcome=() deadline=()
+# Between two looks, in hundredths of a second.
+pause=0
 
 # start NAME COMMAND...: runs it; its output goes to $work/NAME and $work/NAME.error.
 start() {
@@ -39,12 +41,15 @@ next_ended() {
     elif ((SECONDS >= deadline[$name])); then
       kill -9 "${process[$name]}" 2>/dev/null
       unset "process[$name]"
-    else
-      read -r -t 0.03 -u "$never"
     fi
   done
   REPLY=''
-  ((${#process[@]}))
+  ((${#process[@]})) || return 1
+  # On a slow node each look takes time from what is awaited.
+  ((pause += pause < 30 ? 3 : 0))
+  printf -v name 0.%02d "$pause"
+  read -r -t "$name" -u "$never"
+  return 0
 }
 
 # ask_zookeeper ADDRESS: four letters, as DC/OS itself asks. Starts no process. Fails with 142 when

@@ -2,7 +2,8 @@
 # What a node says of itself. Changes nothing, and starts few processes.
 #
 # Besides the values that checks.sh and time.sh name: serving_folder (empty but on the bootstrap
-# node), serving_image and serving_published (ADDRESS:PORT).
+# node), serving_image and serving_published (ADDRESS:PORT), and claim_file (empty but on an
+# existing machine).
 # shellcheck disable=SC2154
 
 # observe ITEM CHECK FIX [ARGUMENT]: what the item is.
@@ -35,7 +36,6 @@ observe_serving() {
 # and since when all services run that elect a leader among the masters: 0 while one does not.
 observe_master() {
   local key value now uptime activated running=0 electing=0
-  find_release
   activated=$(stat -c %Y /opt/mesosphere/active)
   printf -v now '%(%s)T' -1
   read -r uptime _ </proc/uptime
@@ -54,13 +54,27 @@ observe_master() {
   json master release "$release" activated: "$activated" electing: "$electing"
 }
 
+# observe_machine: who an existing machine is, and what it runs before it has DC/OS.
+observe_machine() {
+  local id='' claim='' containers='' sockets=''
+  { read -r id </etc/machine-id; IFS= read -r claim <"$claim_file"; } 2>/dev/null
+  if [[ $dcos_state == absent ]]; then
+    ! unit_runs docker.service || containers=$(timeout 30 docker ps --format '{{.Names}}')
+    sockets=$(ss -lntup | tr -s ' ')
+  fi
+  json machine id "$id" claim "$claim" containers "${containers:0:2048}" \
+    sockets "${sockets:0:16384}"
+}
+
 main() {
   survey
   local installed=''
   [[ ! -r $state_folder/installed ]] || installed=$(<"$state_folder/installed")
   json node hostname "$(</proc/sys/kernel/hostname)" installed "$installed"
-  json dcos state "$dcos_state" roles "$dcos_roles" detail "$dcos_detail"
+  find_release
+  json dcos state "$dcos_state" roles "$dcos_roles" detail "$dcos_detail" release "$release"
   [[ "$dcos_state $dcos_roles" != 'installed master' ]] || observe_master
+  [[ -z $claim_file ]] || observe_machine
   items observe
   read_clock
   if time_is_set; then json time set: true; else json time set: false; fi

@@ -48,11 +48,13 @@ is_current() {
 }
 
 report() {
-  local installer=false release path sum
+  local installer=false release path sum target
   [[ -s $folder/genconf/serve/dcos_install.sh ]] && installer=true
   if ((${#releases[@]})) && is_current; then
     while read -r release path sum; do
-      json upgrade-script release "$release" path "$path" sum "$sum"
+      target=$(sed -n 's/^echo "Upgrading DC.OS .* -> \([0-9.]*\).*/\1/p' \
+        "$folder/genconf/serve$path")
+      json upgrade-script release "$release" target "$target" path "$path" sum "$sum"
     done <"$state_folder/upgrade-scripts"
   fi
   json_file "$state_folder/$unit.log"

@@ -1,5 +1,6 @@
 # shellcheck shell=bash disable=SC2154,SC2317
-# Installs DC/OS on this node, or goes on with it. Given: role, url, installer, inputs, attributes.
+# Installs DC/OS on this node, or goes on with it. Given: role, url, installer, inputs, attributes,
+# region, zone.
 
 make_work_folder
 unit=dcosforge-install
@@ -10,6 +11,21 @@ install_dcos() {
   ((resumes)) && options=(--disable-preflight)
   cd "$installer_folder" || return 1
   bash dcos_install.sh ${options[@]+"${options[@]}"} "$role"
+}
+
+# The units of agents read the file in all releases; the last line for a variable counts.
+set_attributes() {
+  mkdir -p /var/lib/dcos &&
+    printf "\nMESOS_ATTRIBUTES='%s'\n" "$attributes" >>/var/lib/dcos/mesos-slave-common
+}
+
+# Before 1.13 the unit of masters reads no file that outlives an upgrade.
+set_fault_domain() {
+  local folder=/etc/systemd/system/dcos-mesos-${role/_/-}.service.d domain
+  printf -v domain '{"fault_domain":{"region":{"name":"%s"},"zone":{"name":"%s"}}}' \
+    "$region" "$zone"
+  mkdir -p "$folder" &&
+    printf "[Service]\nEnvironment='MESOS_DOMAIN=%s'\n" "$domain" >"$folder/fault-domain.conf"
 }
 
 # report STATE STATUS: prints the end; with the journal when it is not a good one.
@@ -66,12 +82,8 @@ if ((!joined)); then
   # What is begun is kept before it begins: a later run compares it with what it wants.
   if ((!resumes)); then
     keep_file installed "$inputs"
-    if [[ -n $attributes ]]; then
-      # The units of agents read it in all releases.
-      { mkdir -p /var/lib/dcos &&
-        printf "MESOS_ATTRIBUTES='%s'\n" "$attributes" >/var/lib/dcos/mesos-slave-common; } ||
-        die "could not write /var/lib/dcos/mesos-slave-common"
-    fi
+    [[ -z $attributes ]] || set_attributes || die 'could not write the attributes for Mesos'
+    [[ -z $region ]] || set_fault_domain || die 'could not write the fault domain for Mesos'
   fi
   run_detached "$role $url" install_dcos role resumes installer_folder install_dcos
   status=$REPLY

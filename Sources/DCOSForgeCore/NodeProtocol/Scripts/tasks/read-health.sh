@@ -123,12 +123,12 @@ detect() {
   cd / && exec env -i PATH=/usr/bin:/bin:/sbin /opt/mesosphere/bin/detect_ip
 }
 
-# An old curl knows no sockets of this kind: Docker's own program is asked then.
+# Perl starts in a sixth of curl's time. The numbers are AF_UNIX and SOCK_STREAM.
+# shellcheck disable=SC2016
 ping_docker() {
-  curl -q -sS -m "$((limit > 2 ? limit - 1 : limit))" --unix-socket /var/run/docker.sock \
-    http://docker/_ping
-  local status=$?
-  ((status == 2)) || return $status
+  have perl && exec perl -e '$SIG{ALRM} = sub { die "timed out\n" }; alarm shift;
+    socket(S, 1, 1, 0) && connect(S, pack("S Z*", 1, "/var/run/docker.sock")) or die "$!\n";
+    syswrite S, "GET /_ping HTTP/1.0\r\n\r\n"; print((<S>)[-1])' "$((limit > 2 ? limit - 1 : 2))"
   docker version --format '{{.Server.Version}}' >/dev/null && echo OK
 }
 

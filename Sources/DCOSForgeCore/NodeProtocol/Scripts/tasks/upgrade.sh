@@ -46,18 +46,18 @@ complete() {
 case $part in
   begin)
     note_unfinished
-    # What ran before the first attempt counts.
-    [[ -z $tasks || -s $state_folder/tasks-$change ]] || keep_file "tasks-$change" "$tasks"
-    json_file "$state_folder/tasks-$change" 1048576
+    # What ran before the first attempt counts, also on the way back.
+    [[ -z $tasks || -s $state_folder/tasks ]] || keep_file tasks "$tasks"
+    json_file "$state_folder/tasks" 1048576
     noted=$REPLY
     report_upgrade current ''
     ;;
   reported)
-    rm -f "$state_folder"/tasks-*
+    rm -f "$state_folder/tasks"
     report_upgrade current ''
     ;;
   end)
-    rm -f "$state_folder"/tasks-*
+    rm -f "$state_folder/tasks"
     keep_file installed "$inputs"
     report_upgrade current ''
     ;;

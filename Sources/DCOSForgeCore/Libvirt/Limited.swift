@@ -1,0 +1,27 @@
+import ForgeSupport
+
+/// What work gives that may block for ever; nil once the limit is over.
+///
+/// Nothing can end a call of libvirt. So the work is cancelled then, and no longer awaited.
+func limited<Value: Sendable>(
+  to limit: Duration, _ work: @escaping @Sendable () async -> Value
+) async -> Value? {
+  let task = Task { await work() }
+  return await withTaskCancellationHandler {
+    await withCheckedContinuation { (continuation: CheckedContinuation<Value?, Never>) in
+      let waiter = Locked(Optional(continuation))
+      let timer = Task {
+        try await Task.sleep(for: limit)
+        waiter.withLock { $0.take() }?.resume(returning: nil)
+        task.cancel()
+      }
+      Task {
+        let value = await task.value
+        timer.cancel()
+        waiter.withLock { $0.take() }?.resume(returning: value)
+      }
+    }
+  } onCancel: {
+    task.cancel()
+  }
+}
