@@ -94,10 +94,11 @@ guest_runs() {
   [[ $output == *'the guest runs'* ]]
 }
 
-# Decides once for a lab how its machines run. A /dev/kvm proves nothing: behind some, ordinary
-# guests stop for ever.
+# Decides once for each boot of the host how machines run. A /dev/kvm proves nothing: behind some,
+# ordinary guests stop for ever.
 choose_accelerator() {
-  local kept=$LAB_STATE/accelerator
+  local kept
+  kept=$LAB_CACHE/emulator-choice-$(</proc/sys/kernel/random/boot_id)
   if [ ! -e "$kept" ] && [ -e "$DCOSFORGE_LAB_KERNEL" ]; then
     if [ ! -c /dev/kvm ]; then
       echo emulation >"$kept"
