@@ -8,9 +8,16 @@ DCOSFORGE ?= .build/release/dcosforge
 PREFIX ?= /usr/local
 # The lab's cluster: seven, small or tiny.
 LAB ?= seven
+# One compiler for each module, which expands each macro once, and nothing for an editor or a
+# debugger. That takes the least processor time, but every change compiles its whole module again.
+WHOLE_MODULES = --disable-index-store -debug-info-format none $(addprefix -Xswiftc ,\
+	-whole-module-optimization -no-emit-module-separately-wmo -num-threads 2)
+SWIFT_FLAGS ?= $(if $(DCOSFORGE_WHOLE_MODULES),$(WHOLE_MODULES))
+SWIFT_TEST = swift test $(SWIFT_FLAGS) --disable-xctest
 SWIFT_SOURCES = Sources Tests Package.swift
 SHELL_SOURCES = $(shell grep -rlE --exclude='*.in' '^(\#!/.*sh$$|\# shellcheck shell)' \
-	lab packaging .ci genconf Sources/DCOSForgeCore/NodeProtocol/Scripts 2>/dev/null)
+	lab packaging .ci genconf Tests/package Tests/monitoring \
+	Sources/DCOSForgeCore/NodeProtocol/Scripts 2>/dev/null)
 # Without it all tests begin at once, and those with a time limit starve on two cores.
 TEST_WIDTH = --experimental-maximum-parallelization-width 4
 BUILD_PACKAGES = libvirt-dev libssh2-1-dev libssl-dev libyaml-dev pkg-config
@@ -22,7 +29,7 @@ LONG_PACKAGES = default-jre-headless libzookeeper-java
 REPORT_PACKAGES = chromium python3
 # What a sanitizer is for: the shims and their callers, and everything that runs concurrently.
 # Folders and files of the tests; the build holds nothing else.
-THREAD_TESTS = Contract Engine Libvirt Operations/Bench.swift Operations/UpTests.swift SSH Support
+THREAD_TESTS = Contract Engine Libvirt Operations/UpTests.swift SSH Support
 ADDRESS_TESTS = Configuration Contract Genconf/GenconfYAMLTests.swift Libvirt SSH Support
 
 # For `--version`; an archive of the sources has it in Commit.c.
@@ -44,7 +51,8 @@ up: build ## bring a cluster up in the lab: seven nodes, or three with LAB=tiny
 build: ## build the executable (CONFIG=debug or release)
 	$(call install,$(BUILD_PACKAGES))
 	$(if $(filter release,$(CONFIG)),DCOSFORGE_COMMIT="$(COMMIT)") \
-		swift build -c $(CONFIG) $(if $(filter release,$(CONFIG)),--static-swift-stdlib) \
+		swift build $(SWIFT_FLAGS) -c $(CONFIG) \
+		$(if $(filter release,$(CONFIG)),--static-swift-stdlib) \
 		--product dcosforge
 
 .PHONY: install
@@ -62,22 +70,22 @@ package: $(DCOSFORGE) ## make a .deb and an archive of the release build in .bui
 .PHONY: test
 test: ## run the tests; needs no hypervisor (FILTER=PlannerTests runs some)
 	$(call install,$(BUILD_PACKAGES) $(TEST_PACKAGES))
-	swift test --disable-xctest $(TEST_WIDTH) $(if $(FILTER),--filter '$(FILTER)')
+	$(SWIFT_TEST) $(TEST_WIDTH) $(if $(FILTER),--filter '$(FILTER)')
 
 .PHONY: test-simulation
 test-simulation: ## many simulation runs and the exhaustive sets; time limits are virtual
 	$(call install,$(BUILD_PACKAGES) $(TEST_PACKAGES))
 	DCOSFORGE_SEEDS=$(or $(SEEDS),1000) DCOSFORGE_EXHAUSTIVE=1 \
-		swift test --disable-xctest \
+		$(SWIFT_TEST) \
 		--filter 'UpTests|RehearsalTests|AnyClusterTests|ExhaustiveTests|RunEstimate'
 
 .PHONY: test-long
 test-long: ## hostile input, a thousand nodes, many orders, 100 MiB redacted, a real ensemble (root)
 	$(call install,$(BUILD_PACKAGES) $(TEST_PACKAGES) $(LONG_PACKAGES))
 	# Nothing runs beside what measures seconds.
-	DCOSFORGE_TEST_LARGE=1 swift test --disable-xctest --no-parallel \
-		--filter 'RealQuorumTests|RedactionTimeTests'
-	DCOSFORGE_FUZZ=50000 DCOSFORGE_TEST_LARGE=1 swift test --disable-xctest \
+	DCOSFORGE_TEST_LARGE=1 $(SWIFT_TEST) --no-parallel \
+		--filter 'RealQuorumTests|RedactionTimeTests|SickNodesTests'
+	DCOSFORGE_FUZZ=50000 DCOSFORGE_TEST_LARGE=1 $(SWIFT_TEST) \
 		--filter 'StatusTests|GenconfFuzz|HostileNumber|RunOrderTests'
 
 .PHONY: test-libvirt
@@ -86,9 +94,15 @@ test-libvirt: ## the hypervisor's contract on a real libvirtd (root)
 	lab/contract
 
 .PHONY: test-report
-test-report: build ## the pages of `report` in a real browser
+test-report: ## the pages of `report` in a real browser, and the alert rules; after `make build`
 	$(call install,$(REPORT_PACKAGES))
 	Tests/report .build/$(CONFIG)/dcosforge
+	Tests/monitoring
+
+.PHONY: test-package
+test-package: ## a package of the debug build, used in a clean Debian; after `make build` (root)
+	$(call install,$(PACKAGE_PACKAGES) mmdebstrap)
+	Tests/package
 
 # $(call present,TESTS): a renamed folder must not take its tests out silently.
 present = @ls -d $(addprefix Tests/DCOSForgeCoreTests/,$(1)) >/dev/null
@@ -96,7 +110,7 @@ present = @ls -d $(addprefix Tests/DCOSForgeCoreTests/,$(1)) >/dev/null
 # $(call sanitized,NAME,TESTS,COMMAND): a build of its own. As whole modules it takes half the
 # processor's time, but one processor only: CI has both built at the same time.
 sanitized = DCOSFORGE_PART_OF_TESTS="$(2)" swift $(3) --scratch-path .build/$(1) --sanitize $(1) \
-	-Xswiftc -whole-module-optimization -Xswiftc -num-threads -Xswiftc 1
+	$(WHOLE_MODULES) -Xswiftc -gline-tables-only
 
 # libvirt is loaded late, and with it libtirpc. The sanitizers wrap its functions, and call nothing
 # when it was not there from the start.
@@ -106,7 +120,7 @@ preloaded = LD_PRELOAD=libtirpc.so.3
 build-thread:
 	$(call install,$(BUILD_PACKAGES) $(TEST_PACKAGES))
 	$(call present,$(THREAD_TESTS))
-	$(call sanitized,thread,$(THREAD_TESTS),build --build-tests)
+	$(call sanitized,thread,$(THREAD_TESTS),build --build-tests --disable-xctest)
 
 .PHONY: test-thread
 test-thread: build-thread ## the concurrent parts under the thread sanitizer
@@ -118,7 +132,7 @@ test-thread: build-thread ## the concurrent parts under the thread sanitizer
 build-address:
 	$(call install,$(BUILD_PACKAGES) $(TEST_PACKAGES))
 	$(call present,$(ADDRESS_TESTS))
-	$(call sanitized,address,$(ADDRESS_TESTS),build --build-tests)
+	$(call sanitized,address,$(ADDRESS_TESTS),build --build-tests --disable-xctest)
 
 .PHONY: test-address
 test-address: build-address ## the parts over C libraries under the address sanitizer
@@ -148,6 +162,10 @@ lab-test: build ## end to end: clusters, failures and repairs in the lab (root)
 .PHONY: lab-hosts
 lab-hosts: build ## one cluster on two hypervisors, and one of them cut off (root)
 	DCOSFORGE=.build/$(CONFIG)/dcosforge lab/hosts
+
+.PHONY: lab-pages
+lab-pages: build ## what the how-to pages do on a cluster, snapshots among it; after `make up`
+	DCOSFORGE=.build/$(CONFIG)/dcosforge lab/lab run lab/pages
 
 .PHONY: lab-existing
 lab-existing: build ## a cluster with an agent on a machine that was there before (root)

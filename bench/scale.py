@@ -6,7 +6,6 @@ nodes; `rehearse` simulates two runs of `up`.
 
 import functools
 import math
-import os
 import pathlib
 import tempfile
 
@@ -14,17 +13,18 @@ from measuring import DCOSFORGE, Cost, said
 
 FIGURES = ["processor", "memory"]
 SIZES = [500, 1000, 2000, 5000]
-COLORS = ["#d9534f", "#4a7ab0", "#5a9a5a"]
+COLORS = ["#d9534f", "#4a7ab0", "#5a9a5a", "#b08a3a"]
 
 CLUSTER = """\
 version: 1
 cluster: scale
-hypervisor: {{uri: "test:///default", allow_overcommit: true, accelerator: emulation}}
-network: {{mode: isolated, cidr: 10.0.0.0/16}}
+hypervisors: [{hosts}]
+network: {{mode: bridge, name: br0, cidr: 10.0.0.0/16}}
 image: {{source: {folder}/blank.qcow2}}
 dcos: {{version: 1.11.13, installer: {{source: {folder}/installer}}, genconf: {folder}/genconf}}
 nodes:
 """
+HOST = '{{name: h{0}, uri: "test:///default?h={0}", allow_overcommit: true}}'
 CONFIG = """\
 cluster_name: scale
 master_discovery: static
@@ -36,20 +36,21 @@ telemetry_enabled: 'false'
 RUN = 'unshare -n "$@"; status=$?; [ $status = 0 ] || [ $status = 2 ] || [ $status = 11 ]'
 
 
-def cluster(folder, size):
+def cluster(folder, size, hosts):
     """Writes the file of a cluster: a bootstrap node, five masters, and agents."""
     roles = ["bootstrap"] + 5 * ["master"] + (size - 6) * ["agent"]
-    file = folder / f"{size}.yaml"
-    file.write_text(CLUSTER.format(folder=folder) + "".join(
+    file = folder / f"{size}-{hosts}.yaml"
+    listed = ", ".join(map(HOST.format, range(hosts)))
+    file.write_text(CLUSTER.format(folder=folder, hosts=listed) + "".join(
         f"  - {{names: n{number}, role: {role}, "
         f"address: 10.0.{1 + number // 250}.{2 + number % 250}}}\n"
         for number, role in enumerate(roles)))
     return file
 
 
-def run(folder, size, command, *words):
-    """The cost of a command on a cluster of that size."""
-    return Cost(["sh", "-c", RUN, "sh", DCOSFORGE, command, "-c", folder / f"{size}.yaml", *words])
+def run(file, command, *words):
+    """The cost of a command on the cluster of that file."""
+    return Cost(["sh", "-c", RUN, "sh", DCOSFORGE, command, "-c", file, *words])
 
 
 def chart(results):
@@ -72,7 +73,7 @@ def chart(results):
         color = COLORS[number]
         line = " ".join(f"{across(size):.0f},{high:.0f}" for size, high in points.items())
         parts.append(f'<polyline points="{line}" fill="none" stroke="{color}" stroke-width="2"/>')
-        parts.append(f'<text x="{60 + 210 * number}" y="14" fill="{color}">{command}: '
+        parts.append(f'<text x="70" y="{200 + 16 * number}" fill="{color}">{command}: '
                      f'{min(each.values()):.2f} to {max(each.values()):.2f} ms a node</text>')
     return ('<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 720 320" fill="#777" '
             'font-family="sans-serif" font-size="12">\n' + "\n".join(parts) + "\n</svg>\n")
@@ -80,7 +81,7 @@ def chart(results):
 
 def versions():
     """What is measured."""
-    return [os.path.relpath(DCOSFORGE)]
+    return []
 
 
 def cases():
@@ -92,13 +93,11 @@ def cases():
         (folder / "genconf").mkdir()
         (folder / "genconf/cluster.yaml").write_text(CONFIG)
         (folder / "genconf/ip-detect").write_text("#!/bin/sh\n")
-        for size in SIZES:
-            cluster(folder, size)
         # The keys of the nodes are made once, by the first command that wants them.
         state = ["--state-dir", folder / "state"]
-        for command, words in {"plan": state, "status": state, "rehearse": []}.items():
-            # Two simulated runs take half an hour of virtual time for each hundred nodes.
-            sizes = [size for size in SIZES if command != "rehearse" or size <= 2000]
-            yield command, {
-                f"{size} nodes": functools.partial(run, folder, size, command, *words)
-                for size in sizes}
+        for title, hosts, words in [
+                ("plan", 1, ["plan", *state]), ("plan, 50 hosts", 50, ["plan", *state]),
+                ("status", 1, ["status", *state]), ("rehearse", 1, ["rehearse"])]:
+            yield title, {
+                f"{size} nodes": functools.partial(run, cluster(folder, size, hosts), *words)
+                for size in SIZES}
