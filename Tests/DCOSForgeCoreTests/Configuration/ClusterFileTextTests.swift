@@ -1,4 +1,5 @@
 @testable import ForgeConfiguration
+import ForgeModel
 @testable import ForgeSupport
 import FoundationEssentials
 import Testing
