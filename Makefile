@@ -8,9 +8,9 @@ DCOSFORGE ?= .build/release/dcosforge
 PREFIX ?= /usr/local
 # The lab's cluster: seven, small or tiny.
 LAB ?= seven
-# One compiler for each module, which expands each macro once, and nothing for an editor or a
-# debugger. That takes the least processor time, but every change compiles its whole module again.
-WHOLE_MODULES = --disable-index-store -debug-info-format none $(addprefix -Xswiftc ,\
+# One compiler for each module, which expands each macro once, and nothing for a debugger. That
+# takes the least processor time, but every change compiles its whole module again.
+WHOLE_MODULES = -debug-info-format none $(addprefix -Xswiftc ,\
 	-whole-module-optimization -no-emit-module-separately-wmo -num-threads 2)
 SWIFT_FLAGS ?= $(if $(DCOSFORGE_WHOLE_MODULES),$(WHOLE_MODULES))
 SWIFT_TEST = swift test $(SWIFT_FLAGS) --disable-xctest
