@@ -65,7 +65,7 @@ extension KnownFaults {
       source: "dcos/dcos packages/calico: create-calico-docker-network.py; Docker 23.0"),
     KnownFault(
       "telegraf-ownership", "Telegraf does not run",
-      signs: [.init(.health(.otherUnits), "dcos-telegraf.service")],
+      signs: [.init(.health(.otherUnits), "dcos-telegraf.")],
       cause:
         "an upgrade to a release before 1.13.10, 2.0.6 or 2.1.1 may leave its folder to root; old "
         + "tasks run on, and new ones do not start on this node",

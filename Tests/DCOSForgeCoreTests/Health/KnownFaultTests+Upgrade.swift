@@ -64,7 +64,7 @@ extension KnownFaultTests {
               + #""detail":"","release":"1.12.5"}"#),
           .reports(
             Samples.name("lxzk02"), record: "units",
-            json: #"{"record":"units","status":0,"error":"","text":"Id=dcos-telegraf.service\n"#
+            json: #"{"record":"units","status":0,"error":"","text":"Id=dcos-telegraf.socket\n"#
               + #"LoadState=loaded\nActiveState=failed\nSubState=failed\n"}"#),
         ], journal: nil)
     ),
