@@ -50,7 +50,7 @@ package struct RunEstimate: Hashable, Sendable {
       }
     }.sorted()
     likely = lengths[count / 2]
-    range = lengths[count / 10]...lengths[count * 9 / 10]
+    range = lengths[(count - 1) / 10]...lengths[count * 9 / 10]
   }
 
   /// What a step takes in `dcosforge rehearse`, which stands for machines under KVM.

@@ -230,7 +230,9 @@ extension StepRunner {
   }
 
   /// Exchanges DC/OS on an agent, and looks whether it comes back as the same one with its tasks,
-  /// and to its masters. The first one of a run waits until the masters are well.
+  /// and to its masters.
+  ///
+  /// The first one of a run waits until the masters are well.
   func upgradeAgent(
     _ step: PlannedStep, _ node: NodeSpec, _ deadline: Moment
   ) async throws(ForgeError) -> StepOutcome {

@@ -11,7 +11,7 @@ package struct CloudInit: Sendable {
   private let keys: ClusterKeys
   /// What `/etc/hosts` has on every node.
   private let names: String
-  /// Whether that names the agents. Where it does not, each has its own name only.
+  /// Whether that names the agents; where it does not, each has its own name only.
   private let namesAgents: Bool
 
   /// The most nodes that all know each other by name: the seeds grow with the square of their
