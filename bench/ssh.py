@@ -147,9 +147,11 @@ def clients(folder, first, count, file=None):
         "ClusterShell": [*clush, "true"],
         "Ansible": [*ansible, "-m", "raw", "-a", "true"],
     }
-    if count == 1000:
-        # They start several processes for each host, which would make the rounds long.
+    # The rounds would be long.
+    if count >= 200:
         del commands["ClusterShell"], commands["Ansible"]
+    if count == 1000:
+        commands = {name: commands[name] for name in ("C and libssh2", "dcosforge")}
         commands["C and libssh2, all at once"] = [*floor, count]
         commands["dcosforge, all at once"] = [*forge, "--parallel", count, "--all", "--", "true"]
     return commands
