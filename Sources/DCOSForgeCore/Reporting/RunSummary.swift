@@ -28,10 +28,18 @@ package struct RunSummary: Sendable {
     var table = Table(header: ["NODE", "ROLE", "ADDRESS", "RESULT"])
     let records = Dictionary(grouping: report.records, by: \.step.id.node)
     let verdict = report.records.first { $0.step.id.kind == .health }
+    // One step exchanges all masters that were to fetch packages.
+    let exchange = report.records.filter { record in
+      if case .changed = record.outcome { record.step.id.kind == .upgradeMasters } else { false }
+    }
     for node in spec.nodes where !report.plan.unasked.contains(node.name) {
+      var own = records[node.name, default: []]
+      if node.role == .master, own.contains(where: { $0.step.id.kind == .fetchPackages }) {
+        own += exchange
+      }
       table.add([
         node.name.description, node.role.rawValue, node.address.description,
-        Self.result(records[node.name, default: []], verdict),
+        Self.result(own, verdict),
       ])
     }
     return table.lines

@@ -238,6 +238,9 @@ import Testing
     let report = try UpTests.up(on: bench.cluster, wanted: wanted).report
     #expect(report.status == .success)
     #expect(report.plan.releases.map(\.description) == ["1.11.1", "1.11.2"])
+    // Packages and exchange, on masters as on agents.
+    let rows = RunSummary(wanted.spec, report).lines.filter { $0.hasPrefix("lxzk") }
+    #expect(rows.count(where: { $0.hasSuffix("healthy, 2 changes") }) == 3)
   }
 
   @Test func aChangeThatFailedMayBeCorrected() throws {
