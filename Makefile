@@ -101,7 +101,7 @@ test-report: ## the pages of `report` in a real browser, and the alert rules; af
 
 .PHONY: test-package
 test-package: ## a package of the debug build, used in a clean Debian; after `make build` (root)
-	$(call install,$(PACKAGE_PACKAGES) mmdebstrap)
+	$(call install,$(PACKAGE_PACKAGES) mmdebstrap libxml2-dev)
 	Tests/package
 
 # $(call present,TESTS): a renamed folder must not take its tests out silently.
