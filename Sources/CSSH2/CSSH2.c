@@ -225,8 +225,7 @@ cssh2_session *cssh2_session_new(int fd, size_t memory_limit, cssh2_error *error
   return session;
 }
 
-// Makes libssh2's session, most of what a connection takes: not before its key exchange has its
-// turn.
+// Makes libssh2's session, most of what a connection takes: not before something answers.
 static int begin(cssh2_session *session, cssh2_error *error) {
   LIBSSH2_SESSION *raw = libssh2_session_init_ex(take, give_back, resize, session);
   if (!raw) {

@@ -32,13 +32,15 @@ extension SSHConnection {
     elif [ -e "$p" ] || [ -L "$p" ]; then
       refuse "it is no regular file"
     fi
-    d=$(dirname -- "$p") && (umask 022; mkdir -p -- "$d") || exit 1
+    case $p in */) refuse "it names a folder" ;; */*) d=${p%/*}/ ;; *) d=./ ;; esac
+    [ -d "$d" ] || (umask 022; mkdir -p -- "$d") || exit 1
     umask 077
-    t=$d/.${p##*/}.$$
+    t=$d.${p##*/}.$$
     gone='trap "" HUP INT TERM; rm -f -- "$t"'
     trap "$gone" EXIT
     trap "$gone; exit 1" HUP INT TERM
-    rm -f -- "$t" && set -C && exec 3>"$t" 4<&0 || exit 1
+    if [ -e "$t" ] || [ -L "$t" ]; then rm -f -- "$t" || exit 1; fi
+    set -C && exec 3>"$t" 4<&0 || exit 1
     head -c "$2" <&4 >&3 & wait $! || exit 1
     exec 3>&- 4<&-
     IFS= read -r want || exit 1

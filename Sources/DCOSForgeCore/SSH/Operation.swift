@@ -17,7 +17,7 @@ struct CommandRequest: Sendable {
   var streams = false
   /// The most bytes that may arrive before it is ended; nil for any number.
   ///
-  /// Where they are kept, one that is no ASCII counts three: what is no UTF-8 becomes U+FFFD.
+  /// Where they are kept, one that is no UTF-8 counts three: it becomes U+FFFD.
   var limit: Int?
   /// Whether ending it takes `sudo`.
   var isPrivileged = false
@@ -246,7 +246,7 @@ final class Operation {
 
   private func count(_ bytes: [UInt8]) {
     guard let limit = request.limit, !isAbandoned else { return }
-    received += request.collects ? bytes.reduce(0) { $0 + ($1 < 0x80 ? 1 : 3) } : bytes.count
+    received += request.collects ? String(decoding: bytes, as: UTF8.self).utf8.count : bytes.count
     guard received > limit else { return }
     listeningTime = Self.floodEndingLimit
     abandon(.tooMuchOutput(limit, on: endpoint.node))

@@ -51,8 +51,11 @@ package enum RemoteCommand {
         .internalFault, "a script holds a NUL character", advice: "a shell cannot run it",
         disposition: .final)
     }
+    // The shell takes one short line by itself, byte by byte, faster than it starts a program.
+    let isLine = script.utf8.count <= 1024 && script.utf8.allSatisfy { 0x20...0x7E ~= $0 }
     let runner =
-      "s=$(head -c \(script.utf8.count)) && read -r e && [ \"$e\" = \(nonce) ] || exit 255;"
+      (isLine ? "IFS= read -r s" : "s=$(head -c \(script.utf8.count))")
+      + " && read -r e && [ \"$e\" = \(nonce) ] || exit 255;"
       + "unset e;\(readsOn ? "" : "exec </dev/null;")eval \"$s\""
     let command =
       switch interpreter {
@@ -60,7 +63,7 @@ package enum RemoteCommand {
       case .rootBash(let viaSudo):
         (viaSudo ? "sudo -n " : "") + "bash -c " + (try ShellCommand.quoted(runner))
       }
-    return (command, Array("\(script)\(nonce)\n".utf8))
+    return (command, Array("\(script)\(isLine ? "\n" : "")\(nonce)\n".utf8))
   }
 
   /// Ends a command whose caller has given up: hang-up to its process group, after 1 s TERM, after

@@ -14,9 +14,11 @@ actor SSHReactor {
   private var sessions: [UInt64: Session] = [:]
   /// Sessions with something to do before the thread sleeps.
   private var scheduled: [Session] = []
-  private var handshakes = 0
-  /// Sessions that wait for a place; the lowest number has waited longest.
-  private var waitingForSlot = Heap<UInt64>()
+  /// The connections that are being made.
+  private var slots: Set<UInt64> = []
+  /// Those that wait for a slot; the lowest number has waited longest.
+  private var queue = Heap<UInt64>()
+  private var waiters: [UInt64: CheckedContinuation<Void, Never>] = [:]
   /// No session has a deadline before this.
   private var nextTick: ContinuousClock.Instant?
 
@@ -42,6 +44,8 @@ actor SSHReactor {
   func connect(
     _ id: UInt64, to endpoint: NodeEndpoint, timeout: Duration
   ) async -> Result<Void, ForgeError> {
+    await takeSlot(id)
+    defer { releaseSlot(id) }
     // A cancellation after this line arrives as a call of `close`, behind this one.
     if Task.isCancelled { return .failure(SSHErrors.cancelled(endpoint)) }
     let session: Session
@@ -60,6 +64,28 @@ actor SSHReactor {
     }
   }
 
+  /// Waits for a slot, or until the caller is cancelled.
+  ///
+  /// Nothing is open meanwhile: sshd's queue holds 128 connections, and it counts those that it has
+  /// taken against `MaxStartups` and `LoginGraceTime`.
+  private func takeSlot(_ id: UInt64) async {
+    if slots.count < settings.handshakeLimit {
+      slots.insert(id)
+    } else if !Task.isCancelled {
+      queue.insert(id)
+      await withCheckedContinuation { waiters[id] = $0 }
+    }
+  }
+
+  private func releaseSlot(_ id: UInt64) {
+    slots.remove(id)
+    while slots.count < settings.handshakeLimit, let next = queue.removeFirst() {
+      guard let waiter = waiters.removeValue(forKey: next) else { continue }
+      slots.insert(next)
+      waiter.resume()
+    }
+  }
+
   /// Waits until every command that was given up has ended, two seconds at most.
   func awaitEnds(_ id: UInt64) async {
     let limit = ContinuousClock.now + Operation.endingLimit
@@ -71,10 +97,9 @@ actor SSHReactor {
 
   /// Ends a session, as its error when it has none yet, and forgets it.
   func close(_ id: UInt64, because error: ForgeError? = nil) {
+    waiters.removeValue(forKey: id)?.resume()
     guard let session = sessions[id] else { return }
-    let held = session.holdsSlot
     if let error { session.fail(with: error) } else { session.close() }
-    if held { releaseSlot(.now) }
   }
 
   /// Forgets a session that nobody can use any more.
@@ -135,7 +160,7 @@ actor SSHReactor {
     let now = ContinuousClock.now
     for id in ready {
       guard let session = sessions[id] else { continue }
-      session.socketIsReady(now)
+      session.socketIsReady()
       schedule(session)
     }
     if let nextTick, now >= nextTick { tick(now) }
@@ -143,38 +168,11 @@ actor SSHReactor {
     scheduled = []
     for session in batch {
       session.isScheduled = false
-      serve(session, now)
+      if session.pump(now) { schedule(session) }
+      noteDeadline(of: session)
     }
     if !scheduled.isEmpty { return .now }
     return nextTick.map { .at($0) } ?? .never
-  }
-
-  private func serve(_ session: Session, _ now: ContinuousClock.Instant) {
-    if session.waitsForSlot {
-      if !session.isInQueue { waitingForSlot.insert(session.id) }
-      session.isInQueue = true
-      return fillSlots(now)
-    }
-    let held = session.holdsSlot
-    let isUnfinished = session.pump(now)
-    if held, !session.holdsSlot { releaseSlot(now) }
-    if isUnfinished { schedule(session) }
-    noteDeadline(of: session)
-  }
-
-  private func releaseSlot(_ now: ContinuousClock.Instant) {
-    handshakes -= 1
-    fillSlots(now)
-  }
-
-  /// Gives away the free places; one that is closed before its turn of the loop gives its own back.
-  private func fillSlots(_ now: ContinuousClock.Instant) {
-    while handshakes < settings.handshakeLimit, let id = waitingForSlot.removeFirst() {
-      guard let session = sessions[id], session.waitsForSlot else { continue }
-      session.takeSlot(now)
-      handshakes += 1
-      schedule(session)
-    }
   }
 
   private func noteDeadline(of session: Session) {
@@ -185,10 +183,12 @@ actor SSHReactor {
   private func tick(_ now: ContinuousClock.Instant) {
     nextTick = nil
     for session in sessions.values.sorted(by: { $0.id < $1.id }) {
-      let held = session.holdsSlot
-      session.tick(now)
-      if held, !session.holdsSlot { releaseSlot(now) }
-      schedule(session)
+      if let deadline = session.nextDeadline, now >= deadline {
+        session.tick(now)
+        // Hosts that are off hold nobody up.
+        if session.phase == .connecting { releaseSlot(session.id) }
+        schedule(session)
+      }
       noteDeadline(of: session)
     }
   }

@@ -7,8 +7,8 @@ package struct SSHSettings: Hashable, Sendable {
   ///
   /// Generous, because an emulated machine under load may stall for many seconds.
   package var silenceLimit: Duration = .seconds(60)
-  /// Key exchanges and logins at work at one time; further ones wait with their TCP connection
-  /// open, which does not count against their time limits.
+  /// Connections that are being made at one time, up to their login; further ones wait,
+  /// which does not count against their time limits.
   package var handshakeLimit = 64
   /// Commands at work at one time on one connection; further ones wait.
   package var commandLimit = 8

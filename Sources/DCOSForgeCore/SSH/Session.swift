@@ -7,7 +7,7 @@ import ForgeModel
 /// without waiting, ``tick(_:)`` what time demands. Never leaves the reactor's thread.
 final class Session {
   enum Phase {
-    case connecting, waitingForSlot, exchangingKeys, loggingIn, open, failed
+    case connecting, exchangingKeys, loggingIn, open, failed
   }
 
   /// Bytes received in one go, so that other sessions get their turn.
@@ -15,6 +15,8 @@ final class Session {
   private static let roundLimit = 64
   /// A key exchange and login takes about 4 KiB; what sends more without finishing is no sshd.
   private static let handshakeBytesLimit = 256 << 10
+  /// How long it keeps its slot while nothing answers at the address.
+  private static let patience = Duration.milliseconds(200)
 
   let id: UInt64
   let endpoint: NodeEndpoint
@@ -22,17 +24,15 @@ final class Session {
   let settings: SSHSettings
   private let signer: SigningKey
   private let connectTimeout: Duration
-  private var connectDeadline: ContinuousClock.Instant
-  /// Since when it waits for its turn, which does not count against the time for connecting.
-  private var waitsSince: ContinuousClock.Instant
+  private let connectDeadline: ContinuousClock.Instant
+  /// When its patience ends; nil afterwards.
+  private var slotDeadline: ContinuousClock.Instant?
 
   private(set) var phase: Phase
   /// Why it failed; every later call throws it.
   private(set) var failure: ForgeError?
   /// Whether it waits for a turn of the reactor.
   var isScheduled = false
-  /// Whether the reactor knows that it waits for a place.
-  var isInQueue = false
 
   private var connectWaiter: CheckedContinuation<Result<Void, ForgeError>, Never>?
   private var ended: SSHFault?
@@ -60,26 +60,17 @@ final class Session {
     self.signer = signer
     self.connectTimeout = timeout
     self.connectDeadline = now + timeout
-    self.waitsSince = now
-    self.phase = inProgress ? .connecting : .waitingForSlot
+    self.slotDeadline = now + min(timeout, Self.patience)
+    self.phase = inProgress ? .connecting : .exchangingKeys
     self.lastHeard = now
     self.lastPing = now
   }
 
   // MARK: What callers ask
 
-  /// Whether one of the reactor's places for key exchanges is taken.
-  var holdsSlot: Bool { phase == .exchangingKeys || phase == .loggingIn }
-  var waitsForSlot: Bool { phase == .waitingForSlot }
-
   func awaitOpen(_ continuation: CheckedContinuation<Result<Void, ForgeError>, Never>) {
     connectWaiter = continuation
     if let failure { answerConnect(.failure(failure)) }
-  }
-
-  func takeSlot(_ now: ContinuousClock.Instant) {
-    phase = .exchangingKeys
-    connectDeadline += now - waitsSince
   }
 
   func start(_ operation: Operation) {
@@ -132,14 +123,15 @@ final class Session {
   /// When ``tick(_:)`` has something to do at the latest.
   var nextDeadline: ContinuousClock.Instant? {
     switch phase {
-    case .failed, .waitingForSlot: nil
+    case .failed: nil
     case .open:
       operations.reduce(
         min(
           lastHeard + settings.silenceLimit, nextPing,
           isOpening ? nextPing : retryOpening?.at ?? nextPing)
       ) { min($0, $1.nextDeadline ?? $0) }
-    case .connecting, .exchangingKeys, .loggingIn: connectDeadline
+    case .connecting: slotDeadline ?? connectDeadline
+    case .exchangingKeys, .loggingIn: connectDeadline
     }
   }
 
@@ -149,7 +141,8 @@ final class Session {
 
   func tick(_ now: ContinuousClock.Instant) {
     guard phase == .open else {
-      if let nextDeadline, now >= nextDeadline { connectExpired() }
+      slotDeadline = nil
+      if now >= connectDeadline { connectExpired() }
       return
     }
     for operation in operations where !operation.hasOutcome && now >= operation.deadline {
@@ -177,7 +170,7 @@ final class Session {
       case .exchangingKeys:
         transport.received == 0 ? "waiting for its SSH banner" : "in the key exchange"
       case .loggingIn: "in the login"
-      case .waitingForSlot, .open, .failed: ""
+      case .open, .failed: ""
       }
     fail(with: SSHErrors.connectTimedOut(endpoint, connectTimeout, during: stage))
   }
@@ -186,7 +179,7 @@ final class Session {
 
   /// Does all that can be done now; returns whether it stopped only to let others have a turn.
   func pump(_ now: ContinuousClock.Instant) -> Bool {
-    guard phase != .failed, phase != .connecting, phase != .waitingForSlot else { return false }
+    guard phase != .failed, phase != .connecting else { return false }
     var budget = Self.budget
     for _ in 0..<Self.roundLimit {
       var arrived = 0
@@ -222,12 +215,11 @@ final class Session {
   }
 
   /// Called when the socket became ready: the TCP connection has been made, or not.
-  func socketIsReady(_ now: ContinuousClock.Instant) {
+  func socketIsReady() {
     guard phase == .connecting else { return }
     do {
       try transport.checkConnected()
-      phase = .waitingForSlot
-      waitsSince = now
+      phase = .exchangingKeys
     } catch {
       fail(error)
     }
@@ -235,7 +227,7 @@ final class Session {
 
   private func fail(_ fault: SSHFault) {
     switch phase {
-    case .connecting, .waitingForSlot: fail(with: SSHErrors.cannotConnect(endpoint, fault))
+    case .connecting: fail(with: SSHErrors.cannotConnect(endpoint, fault))
     case .exchangingKeys:
       fail(with: SSHErrors.handshakeFailed(endpoint, fault, head: transport.head))
     case .loggingIn:
@@ -263,7 +255,7 @@ final class Session {
 
   private func advance(_ now: ContinuousClock.Instant) throws(SSHFault) -> Bool {
     switch phase {
-    case .connecting, .waitingForSlot, .failed: return false
+    case .connecting, .failed: return false
     case .exchangingKeys:
       guard try transport.handshake() else {
         if transport.received > Self.handshakeBytesLimit {

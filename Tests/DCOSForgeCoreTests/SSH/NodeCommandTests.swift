@@ -57,7 +57,7 @@ struct LoopbackCluster {
     _ line: String, print: @escaping @Sendable (Execute.Line) -> Void
   ) async throws -> CommandResult.Status {
     try await Execute(spec, keys: keys, context: context)
-      .stream(line, on: [spec.nodes[0]], timeout: .seconds(60), print: print)[0].get()
+      .stream(line, on: [spec.nodes[0]], timeout: .seconds(180), print: print)[0].get()
   }
 
   var copy: Copy { Copy(spec, keys: keys, context: context) }

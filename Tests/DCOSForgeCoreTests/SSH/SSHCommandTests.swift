@@ -203,9 +203,9 @@ extension SSHServerTests {
     }
 
     /// A connection that breaks while the script is on its way must not run half of it.
-    @Test func halfAScriptDoesNotRun() async throws {
-      let (runner, whole) = try RemoteCommand.scriptRunner(
-        "touch FILE", .loginShell, nonce: "abc")
+    @Test(arguments: ["touch FILE", "touch FILE\ntrue"])
+    func halfAScriptDoesNotRun(_ script: String) async throws {
+      let (runner, whole) = try RemoteCommand.scriptRunner(script, .loginShell, nonce: "abc")
       let scratch = try Scratch()
       for count in [0, 5, whole.count - 4, whole.count - 2, whole.count] {
         let script = String(decoding: whole.prefix(count), as: UTF8.self)

@@ -1,6 +1,7 @@
 @testable import ForgeSSH
 @testable import ForgeKeys
 @testable import ForgeModel
+import ForgeSupport
 import Foundation
 import Testing
 
@@ -216,6 +217,47 @@ extension SSHServerTests {
           try await Task.sleep(for: .milliseconds(100))
         }
         #expect(try await group.reduce(0) { $0 + ($1 ? 1 : 0) } == 1)
+      }
+    }
+
+    /// sshd's queue would overflow with those that wait.
+    @Test(.timeLimit(.minutes(1)))
+    func nothingIsOpenBeforeItsTurn() async throws {
+      let (silent, taken) = (try Listener(), Locked(0))
+      defer { silent.close() }
+      silent.serve { _ in taken.withLock { $0 += 1 } }
+      var settings = SSHSettings()
+      settings.handshakeLimit = 3
+      let shell = try await SSHServer().shell(settings)
+      let quiet = try endpoint(port: silent.port)
+      try await withThrowingDiscardingTaskGroup { group in
+        for _ in 0..<20 {
+          group.addTask { _ = try? await shell.open(quiet, timeout: .seconds(300)) }
+        }
+        repeat { try await Task.sleep(for: .milliseconds(500)) } while taken.withLock({ $0 < 3 })
+        #expect(taken.withLock { $0 } == 3)
+        group.cancelAll()
+      }
+    }
+
+    /// A listener that takes nothing answers 65 connections; to further ones it is as if off.
+    @Test(.timeLimit(.minutes(1)))
+    func hostsThatAreOffHoldNobodyUp() async throws {
+      let full = try Listener()
+      defer { full.close() }
+      let server = try await SSHServer()
+      var settings = SSHSettings()
+      settings.handshakeLimit = 80
+      let shell = try server.shell(settings)
+      let (off, real) = (try endpoint(port: full.port), try server.endpoint())
+      try await withThrowingDiscardingTaskGroup { group in
+        for _ in 0..<100 {
+          group.addTask { _ = try? await shell.open(off, timeout: .seconds(300)) }
+        }
+        try await Task.sleep(for: .milliseconds(300))
+        let connection = try await shell.open(real, timeout: .seconds(20))
+        #expect(try await connection.execute("true", timeout: .seconds(20)).succeeded)
+        group.cancelAll()
       }
     }
 
