@@ -14,7 +14,8 @@ image:
   source: ${env:DCOSFORGE_LAB_IMAGE}
   kernel: ${env:DCOSFORGE_LAB_KERNEL}
   initrd: ${env:DCOSFORGE_LAB_INITRD}
-  kernel_arguments: "root=/dev/vda rw console=ttyS0 net.ifnames=0 quiet mitigations=off no5lvl nokaslr audit=0 lsm=yama tsc=reliable nowatchdog noxsave init_on_alloc=0 rcupdate.rcu_expedited=1 8250.nr_uarts=1 systemd.unified_cgroup_hierarchy=0"
+  # Without no_timer_check a guest panics when a busy host holds its first ticks back.
+  kernel_arguments: "root=/dev/vda rw console=ttyS0 net.ifnames=0 quiet mitigations=off no5lvl nokaslr audit=0 lsm=yama tsc=reliable no_timer_check nowatchdog noxsave init_on_alloc=0 rcupdate.rcu_expedited=1 8250.nr_uarts=1 systemd.unified_cgroup_hierarchy=0"
 dcos:
   version: ${env:DCOSFORGE_LAB_VERSION:-1.11.13}
   installer: {source: "${env:DCOSFORGE_LAB_INSTALLER}"}

@@ -89,7 +89,8 @@ guest_runs() {
   output=$(timeout -k 1 "$2" qemu-system-x86_64 -accel "$1" -cpu max -m 256 -nodefaults \
     -display none -no-reboot -serial stdio \
     -kernel "$DCOSFORGE_LAB_KERNEL" -initrd "$DCOSFORGE_LAB_INITRD" \
-    -append 'console=ttyS0 quiet panic=-1 rdinit=/bin/busybox -- echo the guest runs' \
+    -append \
+    'console=ttyS0 quiet no_timer_check panic=-1 rdinit=/bin/busybox -- echo the guest runs' \
     </dev/null 2>/dev/null) || true
   [[ $output == *'the guest runs'* ]]
 }

@@ -195,7 +195,7 @@ struct RealLibvirtTests {
       domain.size.memory = .mebibytes(256)
       domain.directBoot = .init(
         kernel: environment["DCOSFORGE_TEST_LIBVIRT_KERNEL"] ?? "", initrd: nil,
-        arguments: "console=ttyS0 panic=-1")
+        arguments: "console=ttyS0 no_timer_check panic=-1")
       try await world.hypervisor.defineDomain(domain)
       try await world.hypervisor.startDomain(uuid: domain.uuid)
       var console = ""
