@@ -33,14 +33,19 @@ extension Session {
   ) async throws -> ExitStatus {
     do {
       let status = try await body()
-      await keepEvidence(of: command, status)
-      await keepReport(of: command, status)
+      await keepRecords(of: command, status)
       return status
     } catch let error as ForgeError {
-      await keepEvidence(of: command, error.exitStatus)
-      await keepReport(of: command, error.exitStatus)
+      await keepRecords(of: command, error.exitStatus)
       throw error
     }
+  }
+
+  /// Both at once: each waits for the nodes that do not answer.
+  private func keepRecords(of command: String, _ status: ExitStatus) async {
+    async let report = keepReport(of: command, status)
+    await keepEvidence(of: command, status)
+    if let note = await report { Console.standard.printNote(note) }
   }
 
   private func keepEvidence(of command: String, _ status: ExitStatus) async {

@@ -24,16 +24,16 @@ extension Session {
     return try page.write(to: file ?? folder.reportPath)
   }
 
-  /// Writes the page at the end of a run that is worth it.
-  func keepReport(of command: String, _ status: ExitStatus) async {
+  /// Writes the page at the end of a run that is worth it; says what became of it.
+  func keepReport(of command: String, _ status: ExitStatus) async -> String? {
     let hasChanged = ((try? folder.history())?.runs.last?.changes ?? 0) > 0
     guard status.callsForEvidence || status == .success && command == "up" && hasChanged
-    else { return }
-    Console.standard.printProgress("Writing the report …")
+    else { return nil }
+    if status == .success { Console.standard.printProgress("Writing the report …") }
     do throws(ForgeError) {
-      Console.standard.printNote("Report: \(try await current.writeReport())")
+      return "Report: \(try await current.writeReport())"
     } catch {
-      Console.standard.printNote("There is no report: \(error)")
+      return "There is no report: \(error)"
     }
   }
 }

@@ -201,6 +201,9 @@ extension ClusterFile {
     .value("machines", \.machines, .integer(1...1000), "Machines made or started", minor: true),
     .value("transfers", \.transfers, .integer(1...1000), "Large uploads", minor: true),
     .value("installs", \.installs, .integer(1...1000), "Nodes that install DC/OS", minor: true),
+    .value(
+      "upgrade_percent", \.upgradePercent, .integer(1...100), "Agents in a batch of an upgrade",
+      minor: true),
     .optional(
       "preparations", \.preparations, .integer(1...1000),
       "Nodes that boot, get packages or generate; emulated: the host's processors by default",

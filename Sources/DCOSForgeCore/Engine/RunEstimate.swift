@@ -41,9 +41,10 @@ package struct RunEstimate: Hashable, Sendable {
     var generator = SeededGenerator(seed: 1)
     let count = min(Self.draws, max(5, Self.steps / plan.steps.count))
     let beginning = Run(plan: plan, limits: limits)
-    let lengths = (0..<count).map { _ in
-      let run = runs.isEmpty ? [:] : runs[generator.index(below: runs.count)]
-      let speed = 100 - Self.spread + generator.index(below: 2 * Self.spread + 1)
+    let lengths = (0..<count).map { draw in
+      // Each run and each speed has its turn: drawn by chance, they would blur the range.
+      let run = runs.isEmpty ? [:] : runs[draw % runs.count]
+      let speed = 100 - Self.spread + (2 * draw + 1) * Self.spread / count
       return Self.length(of: plan, from: beginning) { kind in
         let times = run[kind] ?? all[kind] ?? [Self.usualTime(of: kind)]
         return times[generator.index(below: times.count)] * speed / 100

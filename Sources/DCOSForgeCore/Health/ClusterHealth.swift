@@ -1,6 +1,7 @@
 import ForgeNodeProtocol
 package import ForgeModel
 import ForgeDCOS
+import ForgeSupport
 
 /// How the whole cluster is.
 package struct ClusterHealth: Hashable, Sendable {
@@ -45,7 +46,12 @@ extension ClusterHealth {
     let clocks = ClockComparison(ordered.compactMap { observations[$0.name]?.clockOffset })
     let neighbours = Self.neighbours(observations)
     let conflicts = Self.addressConflicts(observations, neighbours, nodes: ordered)
-    var units: [DCOSVersion: [NodeRole: ComponentUnits]] = [:]
+    var known: [DCOSVersion: [NodeRole: ComponentUnits]] = [:]
+    func units(_ role: NodeRole, _ release: DCOSVersion) -> ComponentUnits {
+      let units = known[release]?[role] ?? ComponentUnits(role, release)
+      known[release, default: [:]][role] = units
+      return units
+    }
     var health = ordered.map { node in
       var seen =
         observations[node.name]
@@ -54,10 +60,8 @@ extension ClusterHealth {
           reading: .failure(ForgeError(.unreachable, "was not asked")))
       seen.knownAddresses += neighbours[node.mac] ?? []
       seen.addressConflict = conflicts[node.name]
-      let release = seen.release ?? version
-      let own = units[release]?[node.role] ?? ComponentUnits(node.role, release)
-      units[release, default: [:]][node.role] = own
-      return NodeHealth(seen, of: node, version: version, clocks, own)
+      return NodeHealth(
+        seen, of: node, version: version, clocks, units(node.role, seen.release ?? version))
     }
     let plane = ControlPlane(masters: masters, observations: observations)
     plane.mark(&health)
@@ -127,7 +131,7 @@ extension ClusterHealth {
       { $0.role == .master }, { $0.role.isAgent }, { $0.role == .bootstrap },
     ]
     for group in groups {
-      let members = nodes.filter(group)
+      let members = nodes.filter { group($0) && $0.state == .fail }
       for component in HealthComponent.allCases {
         let failed = members.filter { $0[component]?.state == .fail }
         // A server that runs and finds no quorum waits for one that does not run.
@@ -197,7 +201,8 @@ private struct ControlPlane {
       case .standalone? where masters.count == 1: leaders.insert(master.name)
       default: break
       }
-      let metrics = reading.probes[.mesosMaster].flatMap(MesosMetrics.init)
+      func read() -> MesosMetrics? { reading.probes[.mesosMaster].flatMap(MesosMetrics.init) }
+      let metrics = reading.cache?.value(of: HealthProbe.Kind.mesosMaster, read) ?? read()
       if metrics?["master/elected"] != nil { mesosReporters.insert(master.name) }
       if metrics?["master/elected"] == 1 { elected.insert(master.name) }
     }

@@ -64,8 +64,9 @@ struct HostEvaluator {
       let others = seen.knownAddresses.map(\.description).joined(separator: ", ")
       return (.fail, "planned \(planned), the machine is at \(others)")
     }
-    let faults = [detected(reading), guest(reading), seen.addressConflict, exhibitor(reading)]
-      .compactMap(\.self)
+    func reported() -> [String?] { [detected(reading), guest(reading), exhibitor(reading)] }
+    let own = reading.cache?.value(of: planned, reported) ?? reported()
+    let faults = (own + [seen.addressConflict]).compactMap(\.self)
     if faults.isEmpty, reading.detected == nil, reading.installation.state == "installed" {
       return (.unknown, "detect_ip did not end in time")
     }

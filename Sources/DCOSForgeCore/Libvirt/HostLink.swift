@@ -38,7 +38,7 @@ package actor HostLink {
     self.host = host
     self.folder = folder
     let way = ([host.destination] + host.options).joined(separator: "\0")
-    stem = folder + "/" + SHA256Sum.hexadecimal(SHA256.digest(of: Array(way.utf8)).prefix(6))
+    stem = folder + "/" + SHA256Sum(hashing: Array(way.utf8)).description.prefix(12)
   }
 
   /// The URI of the hypervisor through the link, once ``openHypervisor()`` has returned.

@@ -376,6 +376,8 @@ package struct ParallelSpec: Hashable, Sendable {
   package var transfers = 4
   /// Nodes that fetch and install DC/OS from the bootstrap node at once.
   package var installs = 10
+  /// The agents of one batch of an upgrade, in per cent of all; a batch has at least one.
+  package var upgradePercent = 10
   /// Nodes that boot, get their prerequisites or generate DC/OS at once; nil limits them only where
   /// machines are emulated, to the processors of the hypervisor's host.
   package var preparations: Int?

@@ -19,9 +19,7 @@ package struct CommandResult: Hashable, Sendable {
   /// How many bytes it printed that were not kept.
   package var omitted = 0
   /// What was read of such outputs before; nil for what a real node printed.
-  ///
-  /// It is no part of the value.
-  package var cache: OutputCache?
+  @Uncompared package var cache: OutputCache? = nil
 
   package init(status: Status, standardOutput: String = "", standardError: String = "") {
     self.status = status
@@ -32,25 +30,24 @@ package struct CommandResult: Hashable, Sendable {
   /// Whether it exited with 0.
   package var succeeded: Bool { status == .exited(0) }
 
-  /// What follows from its standard output alone, read unless the cache has it.
-  package func reading<Value, Failure: Error>(
-    _ read: (Self) throws(Failure) -> Value
-  ) throws(Failure) -> Value {
-    guard let cache, succeeded else { return try read(self) }
-    return try cache.value(of: standardOutput) { () throws(Failure) in try read(self) }
+  /// What follows from a node's standard output, read unless the cache has it.
+  package func reading<Value>(
+    on node: NodeName, _ read: (Self, NodeName) throws(ForgeError) -> Value
+  ) throws(ForgeError) -> Value {
+    guard let cache, succeeded else { return try read(self, node) }
+    return try cache.value(of: standardOutput) { () throws(ForgeError) in try read(self, node) }
   }
 
-  /// Compares what was printed and how it ended.
-  package static func == (one: CommandResult, other: CommandResult) -> Bool {
-    one.status == other.status && one.standardOutput == other.standardOutput
-      && one.standardError == other.standardError && one.omitted == other.omitted
+  /// What follows from its standard output and from `more`, read unless the cache has it.
+  package func reading<More: Hashable, Value>(
+    with more: More, _ read: () throws(ForgeError) -> Value
+  ) throws(ForgeError) -> Value {
+    guard let cache, succeeded else { return try read() }
+    return try cache.value(of: Key(output: standardOutput, more: more), read)
   }
 
-  /// Hashes what ``==(_:_:)`` compares.
-  package func hash(into hasher: inout Hasher) {
-    hasher.combine(status)
-    hasher.combine(standardOutput)
-    hasher.combine(standardError)
-    hasher.combine(omitted)
+  private struct Key<More: Hashable>: Hashable {
+    var output: String
+    var more: More
   }
 }

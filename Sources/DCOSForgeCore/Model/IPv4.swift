@@ -7,7 +7,8 @@ package struct IPv4Address: Hashable, Comparable, Sendable, CustomStringConverti
 
   /// Reads a strict dotted quad, as `inet_pton` does: four decimal numbers, no leading zeros.
   package init?(_ text: some StringProtocol) {
-    let parts = text.utf8.split(separator: UInt8(ascii: "."), omittingEmptySubsequences: false)
+    let parts = String(text).utf8.split(
+      separator: UInt8(ascii: "."), omittingEmptySubsequences: false)
     guard parts.count == 4 else { return nil }
     var bits: UInt32 = 0
     for part in parts {
@@ -23,7 +24,7 @@ package struct IPv4Address: Hashable, Comparable, Sendable, CustomStringConverti
 
   /// The dotted quad.
   package var description: String {
-    [24, 16, 8, 0].map { String(rawValue >> UInt32($0) & 0xFF) }.joined(separator: ".")
+    "\(rawValue >> 24).\(rawValue >> 16 & 0xFF).\(rawValue >> 8 & 0xFF).\(rawValue & 0xFF)"
   }
 
   /// The address `offset` further up, or nil past the end of the address space.

@@ -67,10 +67,10 @@ package struct DCOSVersion: Hashable, Comparable, Sendable, CustomStringConverti
 
   /// Reads three decimal numbers separated by dots; nil for anything else.
   package init?(_ text: some StringProtocol) {
-    let parts = text.split(separator: ".", omittingEmptySubsequences: false)
-    let numbers = parts.compactMap { part in
-      part.utf8.count <= 4 && part.utf8.allSatisfy { (48...57).contains($0) } ? Int(part) : nil
-    }
+    let parts = String(text).utf8.split(
+      separator: UInt8(ascii: "."), omittingEmptySubsequences: false)
+    let numbers = parts.filter { (1...4).contains($0.count) && $0.allSatisfy { 48...57 ~= $0 } }
+      .map { $0.reduce(0) { $0 * 10 + Int($1 - 48) } }
     guard parts.count == 3, numbers.count == 3 else { return nil }
     self.init(numbers[0], numbers[1], numbers[2])
   }
@@ -106,9 +106,9 @@ package struct SHA256Sum: Hashable, Sendable, CustomStringConvertible {
   }
 
   /// Two lower-case digits for each byte.
-  package static func hexadecimal(_ bytes: some Sequence<UInt8>) -> String {
+  package static func hexadecimal(_ bytes: [UInt8]) -> String {
     var text: [UInt8] = []
-    text.reserveCapacity(2 * bytes.underestimatedCount)
+    text.reserveCapacity(2 * bytes.count)
     for byte in bytes {
       text.append(digits[Int(byte >> 4)])
       text.append(digits[Int(byte & 15)])

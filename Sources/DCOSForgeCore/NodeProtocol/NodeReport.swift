@@ -55,6 +55,7 @@ package struct NodeReport: Sendable {
   /// The kind of a line, which our scripts print first; the rest is checked when the record is
   /// read.
   private static func kind(of json: Substring.UTF8View) -> String? {
+    if json.elementsEqual(end.utf8.dropLast()) { return "end" }
     let start = #"{"record":""#.utf8
     if json.starts(with: start), json.last == UInt8(ascii: "}") {
       let kind = json.dropFirst(start.count).prefix { $0 != UInt8(ascii: "\"") }

@@ -48,7 +48,9 @@ package enum NodeTask: Hashable, Sendable {
   /// Reads ZooKeeper and Exhibitor as this master sees them.
   case readQuorum(masters: [IPv4Address])
   /// Asks the leading Mesos master which agents it lists, beginning at this master's own address.
-  case listAgents(at: IPv4Address)
+  ///
+  /// With an id the answer has that agent alone, however large the cluster is.
+  case listAgents(at: IPv4Address, only: String? = nil)
   /// Reads the state of this node and of every DC/OS component on it.
   case readHealth(HealthRequest)
   /// Reads journals, or follows them; prints the journal's own JSON objects.
@@ -113,7 +115,7 @@ extension NodeTask {
     case .upgrade(let upgrade): NodeScript.upgrade(upgrade).text
     case .backUp(let request): NodeScript.backUp(request).text
     case .readQuorum(let masters): NodeScript.readQuorum(masters).text
-    case .listAgents(let address): NodeScript.listAgents(address).text
+    case .listAgents(let address, let id): NodeScript.listAgents(address, only: id).text
     case .readHealth(let request): NodeScript.readHealth(request).text
     case .readLogs(let request): NodeScript.readLogs(request).text
     case .collectEvidence(let request): NodeScript.collectEvidence(request).text

@@ -46,7 +46,7 @@ extension StepRunner {
     let result = try await runShowing(id, .serve(serving), on: node, timeout: limits.generate)
     let report = try ServeReport(result, serving, on: node.name)
     installer.withLock { $0 = report.installer }
-    return report.reason.map { .changed("\(spec.bootstrapURL): \($0)") }
+    return report.reason.map { .changed("\(spec.bootstrapURL) is served (before: \($0))") }
       ?? .unchanged("\(spec.bootstrapURL) is served")
   }
 

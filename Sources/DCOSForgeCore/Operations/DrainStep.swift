@@ -29,7 +29,7 @@ extension StepRunner {
             && !$0.awaited.contains(address.description)
         }
         guard let listing = list, listing.agents != nil else {
-          let seen = list?.source ?? Self.awaitingList
+          let seen = list?.source ?? "the leader's next list of agents is awaited"
           return .waiting(seen, drainError(name, seen))
         }
         guard let agent = listing.agents(at: address).first else {
@@ -84,7 +84,7 @@ extension StepRunner {
       round += 1
       var seen = "no master lists it"
       do throws(ForgeError) {
-        let list = try await listing(at: master)
+        let list = try await listing(at: master, only: try? await tasks(on: node).id)
         if let agent = list.agents(at: node.address).first {
           if isDone(agent) { return .ended(.unchanged("")) }
           if let call = order(agent) {

@@ -89,12 +89,11 @@ extension StepRunner {
     _ id: StepID, _ node: NodeSpec, _ deadline: Moment
   ) async throws(ForgeError) -> StepOutcome {
     let masters = spec.nodes(.master)
-    let began = context.clock.now
     var round = 0
     return try await poll(id, until: deadline, joinError(node, "")) {
       let master = masters[round % masters.count]
       round += 1
-      switch await standing(of: node, since: began, at: master) {
+      switch await standing(of: node, at: master) {
       case .joined(let evidence): return .ended(.unchanged(evidence))
       case .notYet(let seen): return .waiting(seen, joinError(node, seen))
       }
@@ -108,27 +107,30 @@ extension StepRunner {
       advice: "see `journalctl -u dcos-mesos-slave` on the node", disposition: .final)
   }
 
-  private func standing(
-    of node: NodeSpec, since began: Moment, at master: NodeSpec
-  ) async -> AgentsReport.Standing {
+  private func standing(of node: NodeSpec, at master: NodeSpec) async -> AgentsReport.Standing {
+    let id: String
     do throws(ForgeError) {
-      let list = try await listing(at: master, since: began) { list in
-        if case .joined = list.standing(of: node.address) { true } else { false }
-      }
-      return list?.standing(of: node.address) ?? .notYet(Self.awaitingList)
+      id = try await tasks(on: node).id
+    } catch {
+      return .notYet(
+        [error.summary, error.observed].filter { !$0.isEmpty }.joined(separator: ": "))
+    }
+    guard !id.isEmpty else { return .notYet("its Mesos agent has not registered yet") }
+    do throws(ForgeError) {
+      return try await listing(at: master, only: id).standing(of: node.address)
     } catch {
       return .notYet("\(master.name) could not be asked: \(error.summary)")
     }
   }
 
-  /// What a step says that waits for a list that another one asks for.
-  static let awaitingList = "the leader's next list of agents is awaited"
-
-  /// What the leading Mesos master lists now, asked through a master.
-  func listing(at master: NodeSpec) async throws(ForgeError) -> AgentsReport {
+  /// What the leading Mesos master lists now, asked through a master: all agents, or one by its id.
+  func listing(at master: NodeSpec, only id: String? = nil) async throws(ForgeError) -> AgentsReport
+  {
     let result = try await run(
-      .listAgents(at: master.address), on: master, timeout: Self.readingTimeout)
-    return try AgentsReport(result, at: master.address, on: master.name)
+      .listAgents(at: master.address, only: id), on: master, timeout: Self.readingTimeout)
+    return try result.reading(with: master.address) { () throws(ForgeError) in
+      try AgentsReport(result, at: master.address, on: master.name)
+    }
   }
 
   /// The same for all steps that wait for it, asked for since a moment; nil while it is awaited.

@@ -8,15 +8,19 @@ extension StepRunner {
   func fetch(_ node: NodeSpec) async throws(ForgeError) -> StepOutcome {
     let result = try await run(
       .fetchServed(url: spec.bootstrapURL), on: node, timeout: limits.preflight)
-    return .unchanged(
-      try FetchReport(result, url: spec.bootstrapURL, on: node.name).summary)
+    let report = try result.reading(with: spec.bootstrapURL) { () throws(ForgeError) in
+      try FetchReport(result, url: spec.bootstrapURL, on: node.name)
+    }
+    return .unchanged(report.summary)
   }
 
   /// Runs DC/OS's own preflight and ours; every failing line comes with its fix.
   func preflight(_ node: NodeSpec) async throws(ForgeError) -> StepOutcome {
     let installation = try installation(node)
     let result = try await run(.preflight(installation), on: node, timeout: limits.preflight)
-    let report = try PreflightReport(result, for: installation, on: node.name)
+    let report = try result.reading(with: installation) { () throws(ForgeError) in
+      try PreflightReport(result, for: installation, on: node.name)
+    }
     let failures = report.failures
     guard failures.isEmpty else {
       var error = ForgeError(

@@ -79,7 +79,13 @@ actor NodeConnections {
     _ nodes: [NodeSpec], atOnce: Int = .max,
     _ body: @escaping @Sendable (NodeSpec) async throws(ForgeError) -> Value
   ) async -> [NodeName: Result<Value, ForgeError>] {
-    await withTaskGroup(of: (NodeName, Result<Value, ForgeError>).self) { group in
+    // A task group looks for each child that ends in a list of all (Swift 6.3).
+    if nodes.count > 256, atOnce >= nodes.count {
+      let half = nodes.count / 2
+      async let second = onEach(Array(nodes[half...]), body)
+      return await onEach(Array(nodes[..<half]), body).merging(second) { one, _ in one }
+    }
+    return await withTaskGroup(of: (NodeName, Result<Value, ForgeError>).self) { group in
       var results: [NodeName: Result<Value, ForgeError>] = [:]
       for (index, node) in nodes.enumerated() {
         if index >= atOnce, let (done, result) = await group.next() { results[done] = result }
@@ -123,9 +129,7 @@ actor NodeConnections {
     let addresses = masters.map(\.address)
     let readings = await onEach(some ?? masters) { (master) async throws(ForgeError) in
       let result = try await self.run(.readQuorum(masters: addresses), on: master, timeout: timeout)
-      return try result.reading { (result) throws(ForgeError) in
-        try QuorumReport(result, on: master.name)
-      }
+      return try result.reading(on: master.name, QuorumReport.init(_:on:))
     }
     return QuorumRound(readings)
   }

@@ -34,10 +34,8 @@ struct Observer: Sendable {
       case .create, .remake, .start, .replace, .foreign: false
       }
     }
-    observed.nodes = await withTaskGroup(of: (NodeName, ObservedCluster.Node).self) { group in
-      for node in running { group.addTask { (node.name, await ask(node)) } }
-      return await group.reduce(into: [:]) { $0[$1.0] = $1.1 }
-    }
+    observed.nodes = await connections.onEach(running) { await ask($0) }
+      .compactMapValues { try? $0.get() }
     return observed
   }
 
@@ -46,9 +44,7 @@ struct Observer: Sendable {
       let result = try await connections.run(
         .facts(blueprint.factsRequest(node)), on: node,
         timeout: max(Self.factsTimeout, blueprint.wanted.spec.limits.answer))
-      let report = try result.reading { (result) throws(ForgeError) in
-        try FactsReport(result, on: node.name)
-      }
+      let report = try result.reading(on: node.name, FactsReport.init(_:on:))
       return .facts(report)
     } catch {
       return .unreachable(error)

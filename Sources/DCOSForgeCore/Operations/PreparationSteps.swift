@@ -12,11 +12,11 @@ extension StepRunner {
     let settings = blueprint.timeSettings(node)
     let result = try await run(
       .configureTime(settings), on: node, timeout: limits.timeSync)
-    let changed = try TimeReport(result, on: node.name).changed
+    let changed = try result.reading(on: node.name, TimeReport.init(_:on:)).changed
     let serves = settings.servesTo != nil
     while true {
-      let clock = try ClockRecord(
-        try await run(.clock, on: node, timeout: limits.timeSync), on: node.name)
+      let clock = try await run(.clock, on: node, timeout: limits.timeSync)
+        .reading(on: node.name, ClockRecord.init(_:on:))
       if clock.isGood || serves && clock.source == ClockRecord.local {
         let text = "synchronised by \(clock.source)"
         return changed ? .changed(text) : .unchanged(text)
@@ -39,7 +39,7 @@ extension StepRunner {
   func prerequisites(_ id: StepID, _ node: NodeSpec) async throws(ForgeError) -> StepOutcome {
     let result = try await runShowing(
       id, .prepare(blueprint.preparation(node)), on: node, timeout: limits.prerequisites)
-    let report = try PrepareReport(result, on: node.name)
+    let report = try result.reading(on: node.name, PrepareReport.init(_:on:))
     if let failure = report.failure(on: node.name) { throw failure }
     let fixed = report.items.filter { $0.state == .fixed }
     return fixed.isEmpty
@@ -62,10 +62,12 @@ extension StepRunner {
   /// Proves that a node reaches its peers with packets of every size.
   func reachPeers(_ node: NodeSpec) async throws(ForgeError) -> StepOutcome {
     let peers = placement.peers(of: node, in: spec)
+    let next = [placement.nextAgents[node.name].flatMap(spec.node)].compactMap(\.self)
+      .filter { !peers.contains($0) }
     let result = try await run(
-      .reachPeers(peers.map(\.address)), on: node, timeout: limits.preflight)
+      .reachPeers((peers + next).map(\.address)), on: node, timeout: limits.preflight)
     let report = try ReachReport(result, on: node.name)
-    if let failure = report.failure(on: node.name, to: peers) { throw failure }
+    if let failure = report.failure(on: node.name, to: peers, mayBeOff: next) { throw failure }
     return .unchanged(
       "\(peers.count.of("node")) answer, packets of \(ReachReport.largePacket) bytes too")
   }

@@ -38,8 +38,10 @@ struct HealthReader: Sendable {
   let connections: NodeConnections
   /// How long one node may take.
   let deadline: Duration
-  /// Whether DC/OS's own checks are run afresh.
+  /// Whether DC/OS's own checks are run afresh, as gates want it; they ask no host for its room.
   let runsChecks: Bool
+  /// What the hypervisors listed last, and what follows from it: it seldom changes.
+  private let lastLook = Locked<(found: [DomainRecord], silent: String, [NodeName: Place])?>(nil)
 
   /// The part of a node's time for connecting, in per cent: one that does not answer costs no more.
   private static let connectingShare = 60
@@ -49,8 +51,8 @@ struct HealthReader: Sendable {
   private static let rest: ClosedRange<Int64> = 0...120_000
 
   func read() async -> ClusterHealth {
-    var well: [NodeName: NodeObservation] = [:]
-    return await read(sparing: &well)
+    var observations: [NodeName: NodeObservation] = [:]
+    return await complete(&observations)
   }
 
   /// What the loss of one of several hosts would do; nil when one does not answer.
@@ -74,15 +76,25 @@ struct HealthReader: Sendable {
     var observations = well.filter { _, seen in
       seen.exchange.map { Self.rest.contains(now - $0.received) } ?? false
     }
+    let health = await complete(&observations)
+    for node in health.nodes where !node.state.isGood { observations[node.node] = nil }
+    well = observations
+    return health
+  }
+
+  /// Asks the nodes that have no observation, and evaluates all.
+  private func complete(_ observations: inout [NodeName: NodeObservation]) async -> ClusterHealth {
     let due = spec.nodes.filter { observations[$0.name] == nil }
     async let reported = connections.onEach(due) { (node) async throws(ForgeError) in
       try await reading(of: node)
     }
     let (domains, silent) = await domains()
     let places = places(among: domains, silent: silent)
-    let survival = silent.isEmpty ? await survival(domains) : nil
+    let survival = silent.isEmpty && !runsChecks ? await survival(domains) : nil
     for name in observations.keys { observations[name]?.machine = places[name]?.machine ?? .absent }
-    for (name, outcome) in await reported.sorted(by: { $0.key < $1.key }) {
+    let outcomes = await reported
+    for name in outcomes.keys.sorted() {
+      guard let outcome = outcomes[name] else { continue }
       var seen = NodeObservation(
         machine: places[name]?.machine ?? .absent, reading: outcome.map(\.0),
         exchange: try? outcome.get().1)
@@ -92,8 +104,6 @@ struct HealthReader: Sendable {
     }
     var health = ClusterHealth(observations, nodes: spec.nodes, version: spec.dcos.version)
     health.survival = survival
-    let good = Set(health.nodes.filter(\.state.isGood).map(\.node))
-    well = observations.filter { good.contains($0.key) }
     return health
   }
 
@@ -157,6 +167,7 @@ struct HealthReader: Sendable {
 
   /// What stands where each node's domain belongs.
   private func places(among found: [DomainRecord], silent: String) -> [NodeName: Place] {
+    if case (found, silent, let places)? = lastLook.withLock({ $0 }) { return places }
     let identity = ClusterIdentity(spec)
     let domains = identity.candidates(among: found)
     let pairs = spec.nodes.map { node -> (NodeName, Place) in
@@ -168,7 +179,9 @@ struct HealthReader: Sendable {
       case .empty: (node.name, (silent.isEmpty ? .absent : .unknown(silent), nil))
       }
     }
-    return Dictionary(uniqueKeysWithValues: pairs)
+    let places = Dictionary(uniqueKeysWithValues: pairs)
+    lastLook.withLock { $0 = (found, silent, places) }
+    return places
   }
 
   /// Where else a machine that runs may be found when SSH does not reach it; nothing when that

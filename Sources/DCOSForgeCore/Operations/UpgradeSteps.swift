@@ -46,10 +46,7 @@ extension StepRunner {
   private func nodeThatHasBegun() async -> NodeName? {
     let members = spec.nodes.filter { $0.role != .bootstrap }
     let records = await connections.onEach(members, atOnce: members.count) {
-      (node) async throws(ForgeError) in
-      let result = try await run(
-        .facts(blueprint.factsRequest(node)), on: node, timeout: Self.readingTimeout)
-      return try FactsReport(result, on: node.name).installedFrom
+      (node) async throws(ForgeError) in try await facts(of: node).installedFrom
     }
     let inputs = blueprint.generation.inputs
     return members.map(\.name).first { name in
@@ -58,15 +55,27 @@ extension StepRunner {
     }
   }
 
+  private func facts(of node: NodeSpec) async throws(ForgeError) -> FactsReport {
+    try await run(.facts(blueprint.factsRequest(node)), on: node, timeout: Self.readingTimeout)
+      .reading(on: node.name, FactsReport.init(_:on:))
+  }
+
   private func upgradeRefusal(_ seen: String, on subject: String) -> ForgeError {
     ForgeError(
       .refused, "is not well enough for an upgrade", on: subject, observed: seen,
       advice: "repair it first (dcosforge diagnose); nothing was changed", disposition: .final)
   }
 
-  /// What Marathon changes now: the ids of its apps.
+  /// What Marathon changes now: the ids of its apps, from the first master that answers.
   private func deployments() async throws(ForgeError) -> [String] {
-    let master = spec.nodes(.master)[0]
+    let masters = spec.nodes(.master)
+    for master in masters.dropLast() {
+      if let apps = try? await deployments(at: master) { return apps }
+    }
+    return try await deployments(at: masters[masters.count - 1])
+  }
+
+  private func deployments(at master: NodeSpec) async throws(ForgeError) -> [String] {
     let result = try await run(
       .ask(.deployments, at: master.address), on: master, timeout: Self.readingTimeout)
     return try DeploymentsReport(result, on: master).apps
@@ -112,20 +121,13 @@ extension StepRunner {
   private func nextMaster(
     of left: [NodeSpec], _ id: StepID, _ deadline: Moment
   ) async throws(ForgeError) -> NodeSpec {
-    let reader = healthReader(of: ensemble)
-    let deadline = min(deadline, context.clock.now.advanced(by: limits.quorum))
-    func error(_ seen: String) -> ForgeError {
-      ForgeError(
-        .timeout, "no further master may stop", on: spec.name, observed: seen,
-        advice: "repair it (dcosforge diagnose) or stop the deployment, then run up again",
-        disposition: .final)
-    }
     var next = left[0]
-    _ = try await poll(id, until: deadline, error("")) {
-      let health = await reader.read()
+    try await awaitMasters(
+      id, deadline, else: "no further master may stop", on: spec.name,
+      advice: "repair it (dcosforge diagnose) or stop the deployment, then run up again"
+    ) { health in
       next = await choice(among: left, in: health)
-      return await obstacle(to: next, in: health).map { .waiting($0, error($0)) }
-        ?? .ended(.unchanged(""))
+      return await obstacle(to: next, in: health)
     }
     return next
   }
@@ -156,11 +158,22 @@ extension StepRunner {
     return apps.isEmpty ? nil : "Marathon deploys \(apps.joined(separator: ", "))"
   }
 
-  /// The masters alone.
-  private var ensemble: ClusterSpec {
+  /// Reads the masters' health until `obstacle` finds none.
+  private func awaitMasters(
+    _ id: StepID, _ deadline: Moment, else summary: String, on subject: String, advice: String,
+    obstacle: (ClusterHealth) async -> String?
+  ) async throws(ForgeError) {
     var ensemble = spec
     ensemble.nodes = spec.nodes(.master)
-    return ensemble
+    let reader = healthReader(of: ensemble)
+    let deadline = min(deadline, context.clock.now.advanced(by: limits.quorum))
+    func error(_ seen: String) -> ForgeError {
+      ForgeError(
+        .timeout, summary, on: subject, observed: seen, advice: advice, disposition: .final)
+    }
+    _ = try await poll(id, until: deadline, error("")) {
+      await obstacle(reader.read()).map { .waiting($0, error($0)) } ?? .ended(.unchanged(""))
+    }
   }
 
   /// What makes a master a part of the quorum.
@@ -179,46 +192,25 @@ extension StepRunner {
   private func serves(
     _ master: NodeSpec, _ id: StepID, _ deadline: Moment
   ) async throws(ForgeError) {
-    let reader = healthReader(of: ensemble)
-    let deadline = min(deadline, context.clock.now.advanced(by: limits.quorum))
-    func error(_ seen: String) -> ForgeError {
-      ForgeError(
-        .timeout, "did not serve again after its upgrade", on: "\(master.name)", observed: seen,
-        advice: "the other masters were left alone; see dcosforge diagnose, then run up again",
-        disposition: .final)
-    }
-    _ = try await poll(id, until: deadline, error("")) {
-      await reader.read().fault(of: master, in: serving).map { .waiting($0, error($0)) }
-        ?? .ended(.unchanged("serves"))
-    }
+    try await awaitMasters(
+      id, deadline, else: "did not serve again after its upgrade", on: "\(master.name)",
+      advice: "the other masters were left alone; see dcosforge diagnose, then run up again"
+    ) { $0.fault(of: master, in: serving) }
   }
 
   /// Waits until every component of every master is well: agents come after that.
   private func allWell(_ id: StepID, _ deadline: Moment) async throws(ForgeError) {
-    let reader = healthReader(of: ensemble)
-    let deadline = min(deadline, context.clock.now.advanced(by: limits.quorum))
-    func error(_ seen: String) -> ForgeError {
-      ForgeError(
-        .timeout, "masters are not well after their upgrade", on: spec.name, observed: seen,
-        advice: "the agents were left alone; see dcosforge diagnose, then run up again",
-        disposition: .final)
-    }
-    _ = try await poll(id, until: deadline, error("")) {
-      let health = await reader.read()
-      return health.verdict == .healthy
-        ? .ended(.unchanged("")) : .waiting(health.summary, error(health.summary))
-    }
+    try await awaitMasters(
+      id, deadline, else: "masters are not well after their upgrade", on: spec.name,
+      advice: "the agents were left alone; see dcosforge diagnose, then run up again"
+    ) { $0.isHealthy ? nil : $0.summary }
   }
 
   /// Refuses a way back on which a master may have led with the later release since it was planned.
   private func checkWayBack() async throws(ForgeError) {
     guard let later = releases.max(), later > spec.dcos.version else { return }
     var masters: [FactsReport.MasterRecord?] = []
-    for master in spec.nodes(.master) {
-      let result = try await run(
-        .facts(blueprint.factsRequest(master)), on: master, timeout: Self.readingTimeout)
-      masters.append(try FactsReport(result, on: master.name).master)
-    }
+    for master in spec.nodes(.master) { masters.append(try await facts(of: master).master) }
     guard masters.contains(where: { $0?.release != spec.dcos.version.description }),
       !Planner.canGoBack(to: spec.dcos.version, masters)
     else { return }
@@ -307,7 +299,7 @@ extension StepRunner {
           let now = try await tasks(on: node)
           loss = before.loss(in: now)
           if let loss { return .waiting(loss, lossError(node, loss)) }
-          let text = report.summary + "; \(now.running.count.of("task"))"
+          let text = report.summary + "; " + before.tasks(in: now)
           return .ended(report.changed ? .changed(text) : .unchanged(text))
         } catch {
           return .waiting(error.summary, joinError(node, error.description))
@@ -326,10 +318,13 @@ extension StepRunner {
       disposition: .final)
   }
 
-  private func tasks(on node: NodeSpec) async throws(ForgeError) -> AgentStateReport {
+  /// What an agent says of itself.
+  func tasks(on node: NodeSpec) async throws(ForgeError) -> AgentStateReport {
     let result = try await run(
       .ask(.agentState, at: node.address), on: node, timeout: Self.readingTimeout)
-    return try AgentStateReport(result, on: node)
+    return try result.reading(on: node.name) { (result, _) throws(ForgeError) in
+      try AgentStateReport(result, on: node)
+    }
   }
 
   private func upgrade() throws(ForgeError) -> Upgrade {

@@ -5,17 +5,20 @@ package import ForgeModel
 ///
 /// Pure: the same wanted cluster always gives the same names and UUIDs, so that a run that was
 /// killed finds its own objects again.
-package struct Blueprint: Sendable {
+package final class Blueprint: Sendable {
   /// What is wanted.
   package let wanted: WantedCluster
   /// The run of `dcos_generate_config.sh`.
   package let generation: GenerateRequest
   /// The names and UUIDs that follow from the cluster's name alone.
   package let identity: ClusterIdentity
+  /// The parts that all machines have alike.
+  private let commonParts: [MachinePart: String]
 
   package init(_ wanted: WantedCluster) {
     self.wanted = wanted
     identity = ClusterIdentity(wanted.spec)
+    commonParts = Self.commonParts(of: wanted)
     generation = GenerateRequest(
       folder: Self.bootstrapFolder, installer: wanted.installer.sum,
       inputs: GenerationInputs(wanted).text)
@@ -107,26 +110,37 @@ package struct Blueprint: Sendable {
 
   /// Everything that cannot change unnoticed while the machine exists.
   private func parts(_ node: NodeSpec) -> [MachinePart: String] {
+    var parts = commonParts
+    parts[.role] = node.role.rawValue
+    parts[.memory] = node.size.memory.description
+    parts[.vcpus] = String(node.size.vcpus)
+    parts[.disk] = node.size.disk.description
+    parts[.address] = node.address.description
+    parts[.mac] = node.mac.description
+    parts[.hostKey] =
+      wanted.keys.hosts[node.name].map { HostKey.line(of: $0.key.publicBytes) } ?? ""
+    parts[.attributes] =
+      node.attributes.isEmpty ? nil : node.attributes.sorted().joined(separator: ";")
+    return parts
+  }
+
+  private static func commonParts(of wanted: WantedCluster) -> [MachinePart: String] {
+    let spec = wanted.spec
     let boot = [spec.image.kernel, spec.image.initrd, spec.image.kernelArguments]
     let login = [spec.ssh.user, String(spec.ssh.port)] + spec.ssh.authorizedKeys
     var parts: [MachinePart: String] = [
-      .role: node.role.rawValue, .memory: node.size.memory.description,
-      .vcpus: String(node.size.vcpus), .disk: node.size.disk.description,
       .image: Self.short(wanted.image.sum.description),
       .boot: boot.allSatisfy { $0 == nil }
         ? "disk" : Self.short(Self.digest(boot.map { $0 ?? "" })),
       .network: "\(spec.network.name) (\(spec.network.mode.rawValue))",
       .range: "\(spec.network.cidr) by \(spec.network.gateway)",
-      .address: node.address.description, .mac: node.mac.description,
       .resolvers: spec.network.resolvers.map(\.description).joined(separator: ", "),
       .login: "\(spec.ssh.user):\(spec.ssh.port) \(Self.short(Self.digest(login)))",
       .userKey: Self.userKeyPart(wanted.keys.userPublicLine),
-      .hostKey: wanted.keys.hosts[node.name].map { HostKey.line(of: $0.key.publicBytes) } ?? "",
     ]
     parts[.domain] = spec.domain == spec.ownDomain ? nil : spec.domain
     parts[.region] = spec.dcos.region
-    parts[.attributes] =
-      node.attributes.isEmpty ? nil : node.attributes.sorted().joined(separator: ";")
+    parts.reserveCapacity(MachinePart.allCases.count)
     return parts
   }
 

@@ -4,7 +4,7 @@ import ForgeSupport
 
 /// The names and UUIDs of a cluster's libvirt objects: they follow from the cluster's name and the
 /// marks alone, so that any later run finds them again, whatever else changed in the file.
-package struct ClusterIdentity: Sendable {
+package final class ClusterIdentity: Sendable {
   package let spec: ClusterSpec
   /// The UUID of the cluster's network.
   package let networkUUID: String
@@ -67,9 +67,9 @@ package struct ClusterIdentity: Sendable {
     let nodes = Dictionary(spec.nodes.map { (domainName($0.name), $0.name) }) { first, _ in first }
     var candidates: [NodeName: [DomainRecord]] = [:]
     for domain in domains {
-      for node in Set([domain.mark?.node, nodes[domain.name]].compactMap(\.self)) {
-        candidates[node, default: []].append(domain)
-      }
+      let (marked, named) = (domain.mark?.node, nodes[domain.name])
+      if let marked { candidates[marked, default: []].append(domain) }
+      if let named, named != marked { candidates[named, default: []].append(domain) }
     }
     return candidates
   }
@@ -135,7 +135,9 @@ package struct ClusterIdentity: Sendable {
   private func owner(of volume: String) -> (node: NodeName, generation: Int)? {
     var name = volume[...]
     // virtlogd moves a full console log aside, to NAME.0 and so on.
-    if let end = volume.firstRange(of: ".log."), volume[end.upperBound...].allSatisfy(\.isNumber) {
+    if volume.last?.isNumber == true, !volume.hasSuffix(".qcow2"),
+      let end = volume.firstRange(of: ".log."), volume[end.upperBound...].allSatisfy(\.isNumber)
+    {
       name = volume[..<end.upperBound].dropLast()
     }
     guard let ending = Self.volumeEndings.first(where: name.hasSuffix) else { return nil }
@@ -150,12 +152,18 @@ package struct ClusterIdentity: Sendable {
 
   /// A UUID that follows from names: version 8 of RFC 9562 over their SHA-256.
   package static func uuid(_ parts: String...) -> String {
-    let name = (["dcosforge"] + parts).joined(separator: "\0")
-    var bytes = Array(SHA256.digest(of: Array(name.utf8)).prefix(16))
+    var name = Array("dcosforge".utf8)
+    name.reserveCapacity(128)
+    for part in parts {
+      name.append(0)
+      name += part.utf8
+    }
+    var bytes = SHA256.digest(of: name)
+    bytes.removeLast(16)
     bytes[6] = bytes[6] & 0x0F | 0x80
     bytes[8] = bytes[8] & 0x3F | 0x80
-    let cuts = [0, 4, 6, 8, 10, 16]
-    return zip(cuts, cuts.dropFirst()).map { from, to in SHA256Sum.hexadecimal(bytes[from..<to]) }
-      .joined(separator: "-")
+    var text = Array(SHA256Sum.hexadecimal(bytes).utf8)
+    for place in [20, 16, 12, 8] { text.insert(UInt8(ascii: "-"), at: place) }
+    return String(decoding: text, as: UTF8.self)
   }
 }

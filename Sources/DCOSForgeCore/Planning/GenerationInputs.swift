@@ -83,10 +83,10 @@ package struct GenerationInputs: Hashable, Sendable {
   /// lines. Such a file looks changed to nodes that they installed.
   private static func value(of parameter: WrittenParameter) -> String {
     let words = ["key", "password", "secret", "token", "credential", "auth", "proxy", "license"]
-    let lines = parameter.lines
+    let (name, lines) = (Array(parameter.name.utf8), parameter.lines)
     let isSecret =
       parameter.isCompound || lines.dropFirst().contains { $0.contains(":") }
-      || words.contains { parameter.name.contains($0) }
+      || name.indices.contains { start in words.contains { name[start...].starts(with: $0.utf8) } }
     let text = lines.flatMap { $0.split(whereSeparator: \.isWhitespace) }.joined(separator: " ")
     return isSecret || text.contains("@") || text.count > longest || text.isEmpty
       ? digest(lines.joined(separator: "\n")) : text

@@ -13,6 +13,8 @@ package struct Placement: Hashable, Sendable {
   private var hosts: [Host]
   /// The first agent of the file on each hypervisor.
   private var firstAgents: [NodeName] = []
+  /// The agent that follows each in the file; it looks whether another machine has that address.
+  package private(set) var nextAgents: [NodeName: NodeName] = [:]
 
   /// A host with what is placed on it; memory is in bytes.
   private struct Host: Hashable, Sendable {
@@ -61,12 +63,14 @@ package struct Placement: Hashable, Sendable {
       if let hypervisor = standing[node.name] { put(node, on: hypervisor) }
     }
     let others = spec.nodes.filter { hypervisors[$0.name] == nil && $0.existing == nil }
-    for node in others.filter({ $0.role == .master }) + others.filter({ $0.role != .master }) {
-      place(node)
-    }
+    // Those with the least choice come first.
+    for node in others where node.hypervisor != nil { place(node) }
+    for node in others where node.hypervisor == nil && node.role == .master { place(node) }
+    for node in others where node.hypervisor == nil && node.role != .master { place(node) }
     let agents = spec.nodes.filter { $0.role.isAgent && $0.existing == nil }
     let first = Dictionary(agents.map { (self[$0.name], $0.name) }) { first, _ in first }
     firstAgents = spec.hypervisors.compactMap { first[$0.name] }
+    for (agent, next) in zip(agents, agents.dropFirst()) { nextAgents[agent.name] = next.name }
   }
 
   /// The nodes that a node must reach before DC/OS is installed: the bootstrap node, the masters,

@@ -56,20 +56,32 @@ extension Planner {
 extension Placement {
   /// Where machines stand, and where the missing ones will be made.
   ///
-  /// A machine that is made again leaves a hypervisor that is closed.
+  /// A machine that is made again leaves a hypervisor that is closed, or that the file does not
+  /// bind it to. A master leaves one of three or more that holds the majority.
   init(
     _ blueprint: Blueprint, _ observed: ObservedCluster, _ domains: [NodeName: [DomainRecord]]
   ) {
     let spec = blueprint.wanted.spec
     let closed = Set(spec.hypervisors.filter(\.isClosed).map(\.name))
     var standing: [NodeName: String] = [:]
+    var remade: [NodeSpec] = []
     for node in spec.nodes {
       let candidates = domains[node.name, default: []]
       guard let own = blueprint.identity.domain(of: node.name, among: candidates)?.record
       else { continue }
-      let leaves =
-        blueprint.transition(node, among: candidates).makes && closed.contains(own.hypervisor)
-      if !leaves { standing[node.name] = own.hypervisor }
+      standing[node.name] = own.hypervisor
+      if blueprint.transition(node, among: candidates).makes { remade.append(node) }
+    }
+    let masters = spec.nodes(.master)
+    let spreads = spec.hypervisors.count - closed.count > 2 && masters.count > 1
+    for node in remade {
+      guard let host = standing[node.name] else { continue }
+      let isCrowded =
+        spreads && node.role == .master
+        && masters.count { standing[$0.name] == host } * 2 > masters.count
+      if closed.contains(host) || node.hypervisor ?? host != host || isCrowded {
+        standing[node.name] = nil
+      }
     }
     self.init(
       spec, standing: standing, room: Self.room(for: spec, on: observed.hosts, observed.domains))

@@ -4,9 +4,6 @@ package import ForgeModel
 
 /// DC/OS that changes where it runs.
 extension Planner {
-  /// How many agents are exchanged at once after the first, of a hundred.
-  private static let batchShare = 10
-
   /// Each node knows what it was installed from; the bootstrap node may be off, or new.
   func decision(on situations: [Situation]) -> UpgradeDecision {
     let records = Set(situations.compactMap { $0.facts?.installedFrom })
@@ -166,10 +163,10 @@ extension Planner {
     return steps + agentUpgrades(reason)
   }
 
-  /// The first agent is the canary; then a tenth of all at once, each batch after the one before.
+  /// The first agent is the canary; then a share of all at once, each batch after the one before.
   private func agentUpgrades(_ reason: String) -> [PlannedStep] {
     let agents = upgrade.nodes.filter(\.role.isAgent)
-    let size = max(1, spec.nodes.count(where: \.role.isAgent) * Self.batchShare / 100)
+    let size = max(1, spec.nodes.count(where: \.role.isAgent) * spec.parallel.upgradePercent / 100)
     let drains = blueprint.wanted.drainsAgents
     let reason = reason + (drains ? "; its tasks are drained first" : "")
     return agents.enumerated().map { index, agent in

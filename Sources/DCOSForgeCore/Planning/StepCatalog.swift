@@ -92,7 +92,8 @@ package enum StepCatalog {
     StepRow(
       .generate, .each(.bootstrap), stage: .bootstrap, lane: .transfers, prepares: true,
       retry: .node, limit: { $0.generate + $0.transfer },
-      requires: [.step(.reachable), .step(.prerequisites), .step(.upgradeGate)],
+      // What is generated is a sign for later runs that the backup was made.
+      requires: [.step(.reachable), .step(.prerequisites), .step(.backup)],
       endsWhen: "installer and genconf are uploaded, and DC/OS is generated"),
     StepRow(
       .serve, .each(.bootstrap), stage: .bootstrap, prepares: true, retry: .node, limit: \.generate,

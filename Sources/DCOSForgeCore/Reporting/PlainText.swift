@@ -47,7 +47,7 @@ package struct PlainText: Sendable {
 
   private func label(_ id: StepID) -> String {
     let node = id.node?.description ?? id.hypervisor ?? "cluster"
-    return node.padded(to: nodeWidth) + "  " + id.kind.rawValue.padded(to: 14) + "  "
+    return node.padded(to: nodeWidth) + "  " + id.kind.rawValue.padded(to: 15) + " "
   }
 
   private func outcomeLines(_ outcome: StepOutcome) -> [String] {

@@ -85,7 +85,7 @@ package struct PlanText: Sendable {
     return [title]
       + steps.map { step in
         let mark = step.id.kind.row.removes ? "-" : step.changes ? "+" : "?"
-        return "  \(mark) \(step.id.kind.rawValue.padded(to: 14))  \(step.reason)"
+        return "  \(mark) \(step.id.kind.rawValue.padded(to: 15)) \(step.reason)"
       } + [""]
   }
 }

@@ -167,9 +167,9 @@ package struct InvariantState: Sendable {
 
   /// An object without its hypervisor, which is remembered.
   mutating func parted(_ object: String) -> String {
-    let parts = object.split(separator: ":", maxSplits: 1).map(String.init)
-    hypervisor = parts.count > 1 ? parts[0] : ""
-    return parts.last ?? object
+    let colon = object.utf8.firstIndex(of: UInt8(ascii: ":"))
+    hypervisor = colon.map { String(object[..<$0]) } ?? ""
+    return colon.map { String(object[$0...].dropFirst()) } ?? object
   }
 
   /// The node that a domain or a volume is for, by its name; nil for what all share.

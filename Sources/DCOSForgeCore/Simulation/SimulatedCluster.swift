@@ -189,14 +189,12 @@ package final class SimulatedCluster: Sendable {
   func change<Value: Sendable, Failure: Error>(
     _ work: (inout SimulatedWorld) throws(Failure) -> Value
   ) throws(Failure) -> Value {
-    defer {
-      let groups = world.withLock { world in
-        defer { world.wakes = [] }
-        return world.wakes
-      }
-      for group in groups { virtualClock.wake(group: group) }
+    var groups: [Int] = []
+    defer { for group in groups { virtualClock.wake(group: group) } }
+    return try world.withLock { world throws(Failure) in
+      defer { swap(&groups, &world.wakes) }
+      return try work(&world)
     }
-    return try world.withLock { world throws(Failure) in try work(&world) }
   }
 
   /// Waits for a time drawn from a range.

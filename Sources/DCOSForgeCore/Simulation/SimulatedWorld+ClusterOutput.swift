@@ -4,13 +4,17 @@ import ForgeModel
 
 /// What a simulated master prints when it is asked about the cluster.
 extension SimulatedWorld {
+  private struct Answer: Hashable {
+    var kind: ClusterQuestion.Request.Kind
+    var reading: HTTPReading
+  }
+
   func answer(_ question: ClusterQuestion, _ node: SimulatedNode) -> CommandResult {
-    Self.printed(
-      ClusterQuestion.text(
-        question.requests.map { request in
-          let url = "http://\(node.address?.description ?? ""):\(request.port)\(request.path)"
-          return (request.kind, answer(to: request.kind, url, node))
-        }))
+    let answers = question.requests.map { request in
+      let url = "http://\(node.address?.description ?? ""):\(request.port)\(request.path)"
+      return Answer(kind: request.kind, reading: answer(to: request.kind, url, node))
+    }
+    return printed(answers) { ClusterQuestion.text($0.map { ($0.kind, $0.reading) }) }
   }
 
   private func answer(

@@ -22,7 +22,7 @@ extension SimulatedWorld {
       observer: .init(address: own?.description ?? ""),
       servers: masters.map { zooKeeper($0, from: node) },
       exhibitor: own == nil ? nil : exhibitor(node))
-    return Self.printed(cache.value(of: view) { view.text })
+    return printed(view, \.text)
   }
 
   /// What a server answers to `srvr` when the node asks.
@@ -79,17 +79,17 @@ extension SimulatedWorld {
 
   // MARK: agents
 
-  func agents(_ node: SimulatedNode) -> CommandResult {
+  func agents(_ node: SimulatedNode, only id: String?) -> CommandResult {
     let url = "http://\(node.address?.description ?? ""):5050/master/slaves"
     let slaves: HTTPReading =
       if node.installedRole != .master || ensemble.firstComplete == nil {
         Self.refused(url)
       } else if let leader = ensemble.mesosLeader {
-        HTTPReading(url: "http://\(leader):5050/master/slaves", text: agentList)
+        HTTPReading(url: "http://\(leader):5050/master/slaves", text: agentList(only: id))
       } else {
         HTTPReading(http: 503, url: url)
       }
-    return Self.printed(AgentsReport.text(metrics: mesosMaster(node), slaves: slaves))
+    return printed([mesosMaster(node), slaves]) { AgentsReport.text(metrics: $0[0], slaves: $0[1]) }
   }
 
   func called(_ course: TaskSchedule, _ node: SimulatedNode) -> CommandResult {
@@ -104,8 +104,10 @@ extension SimulatedWorld {
     return Self.printed(OperatorCall.text(answer))
   }
 
-  private var agentList: String {
-    let entries = ensemble.registered.map { address in
+  private func agentList(only id: String?) -> String {
+    let own = id?.split(separator: "-").dropFirst().first.flatMap { IPv4Address($0) }
+    let listed = ensemble.registered.filter { id == nil || $0 == own && agentID($0) == id }
+    let entries = listed.map { address in
       let isDrained = ensemble.drained.contains(address)
       return """
         {"id":"\(agentID(address))","hostname":"\(address)",\
@@ -116,7 +118,7 @@ extension SimulatedWorld {
     }
     // What an earlier leader listed is awaited for a time.
     let isNew = now.since(ensemble.mesosElected) <= timings.registration.upperBound
-    let awaited = (isNew ? nodes : []).filter {
+    let awaited = (isNew && id == nil ? nodes : []).filter {
       $0.isUp && $0.hasRegistered && !$0.isGone
     }.compactMap(\.address).filter { !ensemble.registered.contains($0) }
     let names = awaited.map { "{\"hostname\":\"\($0)\"}" }.joined(separator: ",")

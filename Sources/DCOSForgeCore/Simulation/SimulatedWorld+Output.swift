@@ -17,17 +17,15 @@ extension SimulatedWorld {
       return node.cloudInit == .done
         ? Self.printed(CloudInitReport.text)
         : Self.failed("cloud-init ended with errors: \"simulated\"")
-    case .facts(let request):
-      let facts = facts(request, node)
-      return Self.printed(cache.value(of: facts) { FactsReport.text(facts) })
+    case .facts(let request): return printed(facts(request, node)) { FactsReport.text($0) }
     case .configureTime:
       return Self.printed(
         TimeReport.text(
           .init(
             state: course.steps.isEmpty ? .satisfied : .fixed, unit: "chronyd.service",
             detail: "/etc/chrony.conf")))
-    case .clock: return Self.printed(ClockRecord.text(clock(node)))
-    case .prepare: return Self.printed(PrepareReport.text(course.reports))
+    case .clock: return printed(clock(node), ClockRecord.text)
+    case .prepare: return printed(course.reports) { PrepareReport.text($0) }
     case .detectIP: return Self.printed(DetectIPReport.text([detectIP(node)]))
     case .reachPeers(let peers): return Self.printed(ReachReport.text(peers.map { answer(of: $0) }))
     case .seal:
@@ -39,14 +37,15 @@ extension SimulatedWorld {
       return Self.printed(AuthorizeReport.text(isNew: !course.steps.isEmpty))
     case .generate(let wanted): return generated(wanted, course, node)
     case .serve: return served(course, node)
-    case .fetchServed(let url): return fetched(url)
+    case .fetchServed(let url):
+      return cache.value(of: [url: served(at: url) != nil]) { fetched(url) }
     case .preflight(let wanted): return preflighted(wanted, course, node)
     case .install(let wanted): return installed(wanted, course, node)
     case .fetchPackages(let wanted): return fetchedPackages(wanted, course, node)
     case .upgrade(let wanted): return upgraded(wanted, course, node)
     case .backUp: return backedUp(node)
     case .readQuorum(let masters): return quorum(masters, node)
-    case .listAgents: return agents(node)
+    case .listAgents(_, let id): return agents(node, only: id)
     case .callMesos: return called(course, node)
     case .readHealth(let request): return health(request, node)
     case .readLogs(let request): return logs(request, node)
@@ -59,6 +58,12 @@ extension SimulatedWorld {
 
   static func printed(_ text: String) -> CommandResult {
     CommandResult(status: .exited(0), standardOutput: text)
+  }
+
+  /// What is printed of records, from the cache; records of one type are printed in one way.
+  func printed<Records: Hashable>(_ records: Records, _ text: (Records) -> String) -> CommandResult
+  {
+    Self.printed(cache.value(of: records) { text(records) })
   }
 
   static func failed(_ text: String, status: Int32 = 1) -> CommandResult {

@@ -117,10 +117,10 @@ extension SimulatedWorld {
     return DCOSVersion(own.major, own.minor, max(0, own.patch - 1)).description
   }
 
-  /// The release that the inputs of a generation name.
+  /// The release that the inputs of a generation name, in their first line.
   static func release(in inputs: String) -> String {
-    let line = inputs.split(whereSeparator: \.isNewline).first { $0.hasPrefix("version ") }
-    return line.map { String($0.dropFirst("version ".count)) } ?? ""
+    guard inputs.hasPrefix("version ") else { return "" }
+    return String(inputs.dropFirst("version ".count).prefix { $0 != "\n" })
   }
 
   /// A master's part in elections, as it says itself.

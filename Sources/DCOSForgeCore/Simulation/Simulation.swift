@@ -141,7 +141,7 @@ private struct Driver {
     while reason == nil {
       if executor.runOne() {
         reason = stopReason
-      } else if let result = result.get() {
+      } else if result.isSet, let result = result.get() {
         return try result.get()
       } else if let moment = cluster.virtualClock.nextMoment {
         advance(to: moment)
@@ -153,7 +153,7 @@ private struct Driver {
     let failure = failure(reason ?? .deadlock)
     cluster.change { $0.killRun() }
     root.cancel()
-    drain(until: { result.get() != nil })
+    drain(until: { result.isSet })
     throw failure
   }
 
@@ -174,11 +174,12 @@ private struct Driver {
   }
 
   private var stopReason: Simulation.Failure.Reason? {
-    let (violation, isAlive) = cluster.read { ($0.violation, $0.isRunAlive) }
+    let (violation, isAlive, now) = cluster.change { ($0.violation, $0.isRunAlive, $0.now) }
     if let violation { return .violation(violation) }
-    if !isAlive || executor.count == killAtJob { return .killed }
-    if executor.count > limits.jobs { return .jobs }
-    if cluster.virtualClock.now.since(start) > limits.virtualTime { return .virtualTime }
+    let jobs = executor.count
+    if !isAlive || jobs == killAtJob { return .killed }
+    if jobs > limits.jobs { return .jobs }
+    if now.since(start) > limits.virtualTime { return .virtualTime }
     return nil
   }
 

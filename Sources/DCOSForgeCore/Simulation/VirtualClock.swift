@@ -26,23 +26,29 @@ package final class VirtualClock: ForgeClock {
     var now = Moment(sinceStart: .zero)
     /// The sleepers by their numbers, which are those of the order in which they lay down.
     var sleepers: [UInt64: Sleeper] = [:]
-    var groups: [Int: Set<UInt64>] = [:]
+    var groups: [Int: [UInt64]] = [:]
     /// Also those of sleepers that were woken before.
     var alarms = Heap<Alarm>()
     var lastID: UInt64 = 0
-    /// Sleeps that were cancelled before they lay down.
-    var cancelled: Set<UInt64> = []
 
     mutating func add(_ sleeper: Sleeper, _ id: UInt64, until moment: Moment) {
       sleepers[id] = sleeper
-      if let group = sleeper.group { groups[group, default: []].insert(id) }
+      if let group = sleeper.group { groups[group, default: []].append(id) }
       alarms.insert(Alarm(moment: moment, id: id))
     }
 
     mutating func take(_ id: UInt64) -> Sleeper? {
       guard let sleeper = sleepers.removeValue(forKey: id) else { return nil }
-      if let group = sleeper.group { groups[group]?.remove(id) }
+      if let group = sleeper.group { groups[group]?.removeAll { $0 == id } }
       return sleeper
+    }
+
+    mutating func takeDue() -> Sleeper? {
+      while let alarm = alarms.first, alarm.moment <= now {
+        _ = alarms.removeFirst()
+        if let sleeper = take(alarm.id) { return sleeper }
+      }
+      return nil
     }
 
     /// The next alarm of somebody who still sleeps.
@@ -79,11 +85,10 @@ package final class VirtualClock: ForgeClock {
       state.lastID += 1
       return state.lastID
     }
-    defer { state.withLock { _ = $0.cancelled.remove(id) } }
     try await withTaskCancellationHandler {
       try await withCheckedThrowingContinuation { continuation in
         let sleeps = state.withLock { state in
-          guard !state.cancelled.contains(id) else { return false }
+          guard !Task.isCancelled else { return false }
           state.add(
             Sleeper(group: group, continuation: continuation), id, until: max(moment, state.now))
           return true
@@ -91,12 +96,7 @@ package final class VirtualClock: ForgeClock {
         if !sleeps { continuation.resume(throwing: CancellationError()) }
       }
     } onCancel: {
-      let sleeper = state.withLock { state -> Sleeper? in
-        let sleeper = state.take(id)
-        if sleeper == nil { state.cancelled.insert(id) }
-        return sleeper
-      }
-      sleeper?.continuation.resume(throwing: CancellationError())
+      state.withLock { $0.take(id) }?.continuation.resume(throwing: CancellationError())
     }
   }
 
@@ -105,24 +105,16 @@ package final class VirtualClock: ForgeClock {
 
   /// Moves the clock forward and wakes everybody whose moment has come, in the order they lay down.
   func advance(to moment: Moment) {
-    wake { state in
-      state.now = max(state.now, moment)
-      var due: [UInt64] = []
-      while let alarm = state.nextAlarm(), alarm.moment <= moment {
-        due.append(alarm.id)
-        _ = state.alarms.removeFirst()
-      }
-      return due
-    }
+    state.withLock { $0.now = max($0.now, moment) }
+    while let sleeper = state.withLock({ $0.takeDue() }) { sleeper.continuation.resume() }
   }
 
   /// Wakes a group before its moment.
   func wake(group: Int) {
-    wake { Array($0.groups[group] ?? []) }
-  }
-
-  private func wake(_ due: (inout State) -> [UInt64]) {
-    let sleepers = state.withLock { state in due(&state).sorted().compactMap { state.take($0) } }
+    let sleepers = state.withLock { state in
+      let members = state.groups[group] ?? []
+      return members.compactMap { state.take($0) }
+    }
     for sleeper in sleepers { sleeper.continuation.resume() }
   }
 }

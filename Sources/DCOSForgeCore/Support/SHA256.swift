@@ -34,8 +34,8 @@ import CCrypto
 
   /// The 32 bytes of the digest of these bytes.
   package static func digest(of bytes: [UInt8]) -> [UInt8] {
-    var hash = SHA256()
-    hash.update(bytes.span)
-    return hash.digest
+    var digest = [UInt8](repeating: 0, count: CCRYPTO_DIGEST)
+    precondition(unsafe ccrypto_digest(bytes, bytes.count, &digest), "out of memory")
+    return digest
   }
 }

@@ -8,7 +8,8 @@ enum TestWorld {
   /// A hypervisor over a fresh, empty world.
   static func hypervisor() throws -> LibvirtHypervisor {
     _ = types
-    let path = FileManager.default.temporaryDirectory.path + "/dcosforge-node-\(UUID()).xml"
+    // Each connection reads the file into a world of its own.
+    let path = FileManager.default.temporaryDirectory.path + "/dcosforge-node-\(getuid()).xml"
     let node = """
       <node><cpu><nodes>1</nodes><sockets>1</sockets><cores>4</cores><threads>1</threads></cpu>
       <memory>33554432</memory></node>

@@ -208,7 +208,7 @@ import Testing
       case .proved(_, let evidence): return clean(evidence)
       case .notYet(let reasons): return clean(reasons.map(\.description))
       }
-    case .listAgents(let address):
+    case .listAgents(let address, _):
       let report = try AgentsReport(result, at: address, on: name)
       switch report.standing(of: SmallWorld.node(5).address) {
       case .joined(let seen), .notYet(let seen): return clean([seen])

@@ -111,9 +111,9 @@ import Testing
     #expect(reading.observer == nil && reading.exhibitor == .failed("was not asked"))
   }
 
-  private func list(before: String = "") async throws -> AgentsReport {
+  private func list(only id: String? = nil, before: String = "") async throws -> AgentsReport {
     let result = try await sandbox.node.run(
-      NodeTask.listAgents(at: master.address).script, before: before)
+      NodeTask.listAgents(at: master.address, only: id).script, before: before)
     return try AgentsReport(result, at: master.address, on: master.name)
   }
 
@@ -128,6 +128,15 @@ import Testing
     try answer("10.1.1.49:5050", "/master/slaves", "redirect 10.1.1.49:5050")
     #expect(try await list(before: start("http", "10.1.1.49:5050")).agents == nil)
     #expect(try await list().source.contains("connection refused"))
+  }
+
+  @Test(arguments: [("a1-S0", 0), ("S0&x=[1-9]", 3), ("", 3)])
+  func onlyAPlainIDIsAskedFor(id: String, listed: Int) async throws {
+    try answer("10.1.1.49:5050", "/metrics/snapshot", #"{"master/elected":1.0}"#)
+    try answer("10.1.1.49:5050", "/master/slaves", AgentsReportTests.slaves)
+    try answer("10.1.1.49:5050", "/master/slaves?slave_id=a1-S0", #"{"slaves":[]}"#)
+    let listing = try await list(only: id, before: start("http", "10.1.1.49:5050"))
+    #expect(listing.agents?.count == listed)
   }
 
   /// Hundreds of agents, with everything that JSON must escape.

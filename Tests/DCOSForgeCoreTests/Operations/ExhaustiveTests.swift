@@ -27,12 +27,12 @@ import Testing
   private static let healthyCluster = rehearsal.healthyCluster()
 
   /// What is disturbed: `up` from nothing, and on a cluster that is up a `wipe --rejoin` of a
-  /// master and an agent, a `repair` of a master that is off, and a `destroy`.
+  /// master and an agent, a `repair` of a master that is off, an upgrade, and a `destroy`.
   enum Subject: String, CaseIterable, Sendable {
-    case up, wipe, repair, destroy
+    case up, wipe, repair, upgrade, destroy
 
     /// Those that keep a journal and send commands to nodes.
-    static let journaled: [Self] = [.up, .wipe, .repair]
+    static let journaled: [Self] = [.up, .wipe, .repair, .upgrade]
     /// Those that make volumes.
     static let making: [Self] = [.up, .wipe]
 
@@ -50,6 +50,7 @@ import Testing
           Scenario(
             seed: 77, .repair, of: .healthy,
             faults: [.powersOff(Samples.name("lxzk02"), at: .zero)])
+        case .upgrade: Scenario(seed: 77, .upgrade(isRelease: true), of: .healthy)
         case .destroy: Scenario(seed: 77, .destroy, of: .healthy)
         }
       scenario.faults.faults += faults.faults
@@ -63,6 +64,7 @@ import Testing
       case .up: (200, 50, 40, 1800)
       case .wipe: (180, 50, 40, 1800)
       case .repair: (30, 1, 20, 600)
+      case .upgrade: (50, 10, 20, 1000)
       case .destroy: (15, 11, 0, 25)
       }
     }

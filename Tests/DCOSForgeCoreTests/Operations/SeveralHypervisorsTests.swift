@@ -57,6 +57,21 @@ import Testing
     }
   }
 
+  @Test func afterMaintenanceAMasterAndAPinnedAgentGoBack() throws {
+    var wanted = Samples.wanted(Samples.spec(on: 3))
+    wanted.spec.hypervisors[1].isClosed = true
+    let cluster = SimulatedCluster(seed: 4)
+    _ = try Simulation.run(on: cluster) { [wanted] in try await up(wanted, on: $0) }
+    wanted.spec.hypervisors[1].isClosed = false
+    wanted.spec.nodes[6].hypervisor = "hv2"
+    let wiped = ["lxzk03", "lxb003"].map(Samples.name)
+    for name in wiped { wanted.keys.hosts[name]?.generation = 2 }
+    let report = try Simulation.run(on: cluster) { [wanted] in try await up(wanted, on: $0) }.value
+    #expect(report.status == .success)
+    #expect(Set(places(cluster).filter { $0.value == "hv2" }.keys) == Set(wiped))
+    #expect(cluster.state.domains.values.count == wanted.spec.nodes.count)
+  }
+
   @Test func nothingIsMadeWhileAHypervisorIsSilent() throws {
     let wanted = Samples.wanted(Samples.spec(on: 3))
     let cluster = SimulatedCluster(seed: 5)

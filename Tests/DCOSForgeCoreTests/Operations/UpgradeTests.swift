@@ -50,6 +50,14 @@ import Testing
     #expect(kinds.isDisjoint(with: [.machine, .installMaster, .installAgent]))
   }
 
+  @Test func tasksThatTheirFrameworkEndedAreNamed() throws {
+    let before = try #require(AgentStateReport(note: "S1\nweb.1\nweb.2"))
+    var later = before
+    (later.running, later.finished) = (["web.2"], ["web.0", "web.1"])
+    #expect(before.loss(in: later) == nil)
+    #expect(before.tasks(in: later) == "1 task; 1 finished or killed meanwhile: web.1")
+  }
+
   /// Killed after each of its changes; the next `up` brings every node to the same.
   @Test(arguments: [false, true]) func killedAnywhereItGoesOn(drains: Bool) throws {
     let changes = try #require(simulate(drains: drains).commandRuns.first).changes

@@ -45,6 +45,12 @@ import Testing
     #expect(placed(spec)["hv1"] == ["lxb003"])
   }
 
+  @Test func otherMastersMakeWayForAPinnedOne() {
+    var spec = Samples.spec(on: 3)
+    spec.nodes[3].hypervisor = "hv1"
+    #expect(placed(spec)["hv1"]?.filter { $0.hasPrefix("lxzk") } == ["lxzk03"])
+  }
+
   @Test func aFullHostGetsNoMore() {
     var spec = Samples.spec(on: 2)
     spec.nodes[0].size.memory = .gibibytes(100)

@@ -148,6 +148,23 @@ import Testing
     #expect(batches == sizes)
   }
 
+  @Test func theFileSaysHowLargeABatchIs() {
+    var spec = Samples.cluster(masters: 3, agents: 10, publicAgents: 0)
+    spec.parallel.upgradePercent = 50
+    let plan = plan(
+      Samples.wanted(spec).adding("resolvers: [1.1.1.1]"),
+      observed: Samples.complete(Samples.wanted(spec)))
+    let last = plan.steps.last { $0.id.kind == .upgradeAgent }
+    #expect(last?.requires.count { $0.kind == .upgradeAgent } == 5)
+  }
+
+  @Test func nothingIsGeneratedBeforeTheBackup() {
+    let wanted = Samples.wanted(Samples.spec)
+    let plan = plan(wanted.adding("resolvers: [1.1.1.1]"), observed: Samples.complete(wanted))
+    let generate = plan.steps.first { $0.id.kind == .generate }
+    #expect(generate?.requires.contains { $0.kind == .backup } == true)
+  }
+
   @Test(arguments: [DCOSVersion(1, 13, 9), DCOSVersion(2, 0, 6)])
   func agentsAreDrainedWhereMesosCan(_ version: DCOSVersion) throws {
     var spec = Samples.spec

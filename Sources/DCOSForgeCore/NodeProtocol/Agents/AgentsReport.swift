@@ -1,9 +1,16 @@
 package import ForgeModel
 
 extension NodeScript {
-  static func listAgents(_ address: IPv4Address) -> NodeScript {
-    NodeScript(
-      [("address", .text(address.description))],
+  static func listAgents(_ address: IPv4Address, only id: String?) -> NodeScript {
+    // A node names the id. One that Mesos would not give stays out of the URL.
+    let id = id ?? ""
+    let isPlain =
+      (1...128).contains(id.utf8.count)
+      && id.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || $0 == "-") }
+    return NodeScript(
+      [
+        ("address", .text(address.description)), ("query", .text(isPlain ? "?slave_id=\(id)" : "")),
+      ],
       files: [PackageResources.capture_sh, PackageResources.list_agents_sh])
   }
 }
@@ -82,7 +89,7 @@ package struct AgentsReport: Hashable, Sendable {
     self.source = source
   }
 
-  /// Reads the output of ``NodeTask/listAgents(at:)``; throws category `step` when it is torn.
+  /// Reads the output of ``NodeTask/listAgents(at:only:)``; throws category `step` when it is torn.
   package init(
     _ result: CommandResult, at address: IPv4Address, on node: NodeName
   ) throws(ForgeError) {
@@ -129,10 +136,10 @@ package struct AgentsReport: Hashable, Sendable {
 
   /// How the agent with that address stands.
   package func standing(of address: IPv4Address) -> Standing {
-    guard let agents else { return .notYet(source) }
+    guard agents != nil else { return .notYet(source) }
     let mine = self.agents(at: address)
     guard let agent = mine.first(where: \.isActive) ?? mine.first else {
-      return .notYet("the leader \(source) lists \(agents.count) agents, not \(address)")
+      return .notYet("the leader \(source) does not list \(address)")
     }
     let listed = "the leader \(source) lists \(address)"
     guard agent.isActive else { return .notYet("\(listed) as inactive") }

@@ -89,6 +89,15 @@ package struct AgentStateReport: Hashable, Sendable {
     running = Set(lines.dropFirst())
   }
 
+  /// How many tasks run later, and which have ended since this state without being lost: Marathon
+  /// ends those whose health checks fail.
+  package func tasks(in later: Self) -> String {
+    let ended = running.intersection(later.finished).sorted()
+    let names = ended.prefix(3).joined(separator: ", ") + (ended.count > 3 ? ", …" : "")
+    return later.running.count.of("task")
+      + (ended.isEmpty ? "" : "; \(ended.count) finished or killed meanwhile: \(names)")
+  }
+
   /// What is gone since this state; nil when the agent is the same and its tasks run on.
   package func loss(in later: Self) -> String? {
     guard later.id == id else { return "it is the agent \(later.id) now, and was \(id)" }

@@ -1,4 +1,5 @@
 package import ForgeModel
+package import ForgeSupport
 
 /// A systemd unit's state, as `systemctl show` prints it.
 package struct UnitState: Hashable, Sendable {
@@ -81,6 +82,8 @@ package struct HealthReport: Hashable, Sendable {
   package var checks: OutcomeRecord?
   /// The answers of the probes.
   package var probes: [HealthProbe.Kind: HTTPReading]
+  /// What was found in this report at other times; nil for a real node's.
+  @Uncompared package var cache: OutputCache? = nil
 
   /// An entry of the kernel's ARP table that was confirmed within the last minute or is being
   /// confirmed: an older one may report where a machine once was.
@@ -139,21 +142,30 @@ package struct HealthReport: Hashable, Sendable {
   /// Reads the output of ``NodeTask/readHealth(_:)``; throws category `step` when it is torn.
   package init(_ result: CommandResult, on node: NodeName) throws(ForgeError) {
     // Of two readings in the simulation, most differ in the time alone, which stands at the end.
-    let output = result.standardOutput.utf8
-    let end = String(decoding: output.suffix(100), as: UTF8.self)
-    guard result.cache != nil,
-      let time = NodeReport(reading: end).records(TimeRecord.kind, as: TimeRecord.self).last,
-      end.hasSuffix(time.line + NodeReport.end)
+    guard let cache = result.cache, result.succeeded,
+      let (lines, time) = Self.parted(result.standardOutput)
     else {
       self = try Self(whole: result, on: node)
       return
     }
-    var timeless = result
-    timeless.standardOutput = Self.text(
-      String(decoding: output.dropLast((time.line + NodeReport.end).utf8.count), as: UTF8.self),
-      TimeRecord(began: 0, ended: 0))
-    self = try timeless.reading { (result) throws(ForgeError) in try Self(whole: result, on: node) }
+    self = try cache.value(of: lines) { () throws(ForgeError) in
+      var report = try Self(whole: result, on: node)
+      report.cache = OutputCache()
+      return report
+    }
     self.time = time
+  }
+
+  /// Takes apart what ``text(_:_:)`` made for a script that took no time; nil for other text.
+  private static func parted(_ output: String) -> (lines: String, time: TimeRecord)? {
+    let head = output.utf8.dropLast(NodeReport.end.utf8.count + "}\n".utf8.count)
+    guard let colon = head.lastIndex(of: UInt8(ascii: ":")),
+      let moment = NodeNumbers.EpochMilliseconds.read(Substring(head[colon...].dropFirst()))
+    else { return nil }
+    let time = TimeRecord(began: moment, ended: moment)
+    let end = text("", time)
+    guard output.hasSuffix(end) else { return nil }
+    return (String(Substring(output.utf8.dropLast(end.utf8.count))), time)
   }
 
   private init(whole result: CommandResult, on node: NodeName) throws(ForgeError) {

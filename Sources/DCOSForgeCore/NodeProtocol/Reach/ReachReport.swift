@@ -49,8 +49,12 @@ package struct ReachReport: Sendable {
   }
 
   /// Why DC/OS would not work between the node and one of these; nil when nothing is wrong.
-  package func failure(on node: NodeName, to wanted: [NodeSpec]) -> ForgeError? {
-    let reasons = wanted.compactMap { peer -> String? in
+  package func failure(
+    on node: NodeName, to wanted: [NodeSpec], mayBeOff: [NodeSpec] = []
+  ) -> ForgeError? {
+    let answering = Set(peers.filter(\.large).map(\.address))
+    let others = mayBeOff.filter { answering.contains($0.address.description) }
+    let reasons = (wanted + others).compactMap { peer -> String? in
       guard let seen = peers.first(where: { $0.address == peer.address.description }) else {
         return "\(peer.name) (\(peer.address)) was not asked"
       }

@@ -45,6 +45,10 @@ bool ccrypto_hash_digest(const ccrypto_hash *hash, uint8_t *digest) {
   return done;
 }
 
+bool ccrypto_digest(const uint8_t *bytes, size_t count, uint8_t *digest) {
+  return is_ready() && EVP_Digest(bytes, count, digest, NULL, sha256, NULL) == 1;
+}
+
 void ccrypto_hash_free(ccrypto_hash *hash) { EVP_MD_CTX_free(hash); }
 
 ccrypto_key *ccrypto_key_random(void) {

@@ -61,7 +61,8 @@ import Testing
   @Test func whatIsListedMustBeAliveAndOfferSomething() throws {
     let listing = try read(at: leader, elected: 1, slaves: answer(from: leader))
     for (address, word) in [
-      ("10.1.1.14", "inactive"), ("10.1.1.15", "without resources"), ("10.1.1.1", "not 10.1.1.1"),
+      ("10.1.1.14", "inactive"), ("10.1.1.15", "without resources"),
+      ("10.1.1.1", "not list 10.1.1.1"),
     ] {
       guard case .notYet(let seen) = listing.standing(of: Samples.address(address)) else {
         Issue.record("\(address) joined")

@@ -29,6 +29,14 @@ import Testing
     #expect(try failure { $0.address = "10.1.1.99" }?.hasSuffix("was not asked") == true)
   }
 
+  @Test(arguments: [true, false]) func theNextAgentMayBeOffButNoStranger(answers: Bool) throws {
+    let record = ReachReport.Record(
+      address: "\(peer.address)", small: answers, large: answers, hardware: "52:54:00:00:00:01")
+    let result = CommandResult(status: .exited(0), standardOutput: ReachReport.text([record]))
+    let failure = try ReachReport(result, on: node).failure(on: node, to: [], mayBeOff: [peer])
+    #expect((failure != nil) == answers)
+  }
+
   /// In a namespace of its own the loopback answers, and nothing else does.
   @Test func aRealPingIsRead() async throws {
     let peers = ["127.0.0.1", "192.0.2.7"].map(Samples.address)

@@ -106,10 +106,13 @@ class Master:
 
     # What operators and clients ask
 
-    def slaves(self, _=None):
+    def slaves(self, request=None):
+        only = request and request.query().get("slave_id")
         known, recovered = [], []
         for agent in self.cluster.agents.values():
             one = agent.summary(total(self.cluster.tasks_on(agent)))
+            if only and one["id"] not in only:
+                continue
             listed = known if agent.said["resources"] else recovered
             listed.append(one | {"version": self.version()})
         return {"slaves": known, "recovered_slaves": recovered}

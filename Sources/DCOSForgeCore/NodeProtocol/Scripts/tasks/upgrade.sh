@@ -18,6 +18,8 @@ upgrade() {
     [[ -e $name || ! -e $name.old ]] || mv "$name.old" "$name" || return
   done
   if ((fits)) && [[ ! -e $mesosphere/install_progress ]]; then
+    # DC/OS's instructions for agents begin with this; the exchange makes the folder again.
+    [[ -e /etc/mesosphere/roles/master ]] || rm -f "$mesosphere/lib/libltdl.so.7"
     # Its checks are ours to make: from 1.12 on they are empty.
     bash "$upgrade_script" --skip-checks --verbose
   else

@@ -23,6 +23,10 @@ CCRYPTO_MUST_USE bool ccrypto_hash_digest(const ccrypto_hash *_Nonnull hash,
                                           uint8_t *_Nonnull digest);
 void ccrypto_hash_free(ccrypto_hash *_Nonnull hash);
 
+// The digest of bytes that come at once.
+CCRYPTO_MUST_USE bool ccrypto_digest(const uint8_t *_Nullable bytes, size_t count,
+                                     uint8_t *_Nonnull digest);
+
 // An Ed25519 private key, cleared when it is freed. Several threads may use it at once.
 typedef struct evp_pkey_st ccrypto_key;
 // A new random key.
