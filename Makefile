@@ -11,7 +11,8 @@ LAB ?= seven
 # One compiler for each module, which expands each macro once, and nothing for a debugger. That
 # takes the least processor time, but every change compiles its whole module again.
 WHOLE_MODULES = -debug-info-format none $(addprefix -Xswiftc ,\
-	-whole-module-optimization -no-emit-module-separately-wmo -num-threads 2)
+	-whole-module-optimization -no-emit-module-separately-wmo -num-threads 2 \
+	-index-ignore-system-modules)
 SWIFT_FLAGS ?= $(if $(DCOSFORGE_WHOLE_MODULES),$(WHOLE_MODULES))
 SWIFT_TEST = swift test $(SWIFT_FLAGS) --disable-xctest
 SWIFT_SOURCES = Sources Tests Package.swift
@@ -136,7 +137,7 @@ build-address:
 
 .PHONY: test-address
 test-address: build-address ## the parts over C libraries under the address sanitizer
-	ASAN_OPTIONS=detect_leaks=0 $(preloaded) \
+	ASAN_OPTIONS=detect_leaks=0:malloc_context_size=8 $(preloaded) \
 		$(call sanitized,address,$(ADDRESS_TESTS),test --disable-xctest $(TEST_WIDTH))
 
 .PHONY: lab-shell
