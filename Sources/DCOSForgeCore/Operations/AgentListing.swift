@@ -3,7 +3,7 @@ import ForgeNodeProtocol
 import ForgePorts
 import ForgeSupport
 
-/// The leader's list of agents, for all steps that wait for it: it is as long as the cluster, so
+/// The leader's list of agents, for all agents that are drained: it is as long as the cluster, so
 /// that one of them asks for all, and none too often.
 struct AgentListing: Sendable {
   private struct State {

@@ -78,13 +78,14 @@ extension StepRunner {
     until isDone: (AgentsReport.Agent) -> Bool, _ order: (AgentsReport.Agent) -> OperatorCall?
   ) async throws(ForgeError) {
     let masters = spec.nodes(.master)
+    let agentID = try? await tasks(on: node).id
     var round = 0
     _ = try await poll(id, until: deadline, drainError(node.name, "")) {
       let master = masters[round % masters.count]
       round += 1
       var seen = "no master lists it"
       do throws(ForgeError) {
-        let list = try await listing(at: master, only: try? await tasks(on: node).id)
+        let list = try await listing(at: master, only: agentID)
         if let agent = list.agents(at: node.address).first {
           if isDone(agent) { return .ended(.unchanged("")) }
           if let call = order(agent) {

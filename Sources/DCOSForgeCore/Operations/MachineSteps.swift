@@ -60,6 +60,10 @@ extension StepRunner {
       throw Self.changedSincePlan(node)
     case .remake(let record, _):
       try await removeUnanswered(record, node)
+      if record.hypervisor != placement[node.name] {
+        let old = try context.hypervisors.named(record.hypervisor)
+        _ = try await removeVolumes(of: node.name, before: .max, on: old)
+      }
       noteChange(of: node.name)
     case .create: break
     }

@@ -160,6 +160,8 @@ actor SSHReactor {
     let now = ContinuousClock.now
     for id in ready {
       guard let session = sessions[id] else { continue }
+      // One that answers late counts again.
+      if session.phase == .connecting { slots.insert(id) }
       session.socketIsReady()
       schedule(session)
     }

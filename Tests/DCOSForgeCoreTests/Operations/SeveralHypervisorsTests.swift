@@ -72,6 +72,25 @@ import Testing
     #expect(cluster.state.domains.values.count == wanted.spec.nodes.count)
   }
 
+  @Test func aMachineThatNeverAnsweredLeavesNothingOnItsOldHost() throws {
+    var wanted = Samples.wanted(Samples.spec(on: 3))
+    let name = wanted.spec.nodes[6].name
+    wanted.spec.nodes[6].hypervisor = "hv1"
+    let cluster = SimulatedCluster(seed: 4, faults: [.neverBoots(name)])
+    _ = try Simulation.run(on: cluster) { [wanted] in try await up(wanted, on: $0) }
+    cluster.removeFaults()
+    let uuid = ClusterIdentity(wanted.spec).domainUUID(name, generation: 1)
+    wanted.spec.nodes[6].hypervisor = "hv2"
+    _ = try Simulation.run(on: cluster) { [wanted] in
+      try await $0.hypervisors(of: wanted.spec).named("hv1").destroyDomain(uuid: uuid)
+      return try await up(wanted, on: $0)
+    }
+    let pools = cluster.state.pools.values.filter { pool in
+      pool.volumes.keys.contains { $0.hasPrefix("\(name)-") }
+    }
+    #expect(pools.map(\.hypervisor) == ["hv2"])
+  }
+
   @Test func nothingIsMadeWhileAHypervisorIsSilent() throws {
     let wanted = Samples.wanted(Samples.spec(on: 3))
     let cluster = SimulatedCluster(seed: 5)

@@ -52,7 +52,7 @@ package struct ReachReport: Sendable {
   package func failure(
     on node: NodeName, to wanted: [NodeSpec], mayBeOff: [NodeSpec] = []
   ) -> ForgeError? {
-    let answering = Set(peers.filter(\.large).map(\.address))
+    let answering = Set(peers.filter(\.small).map(\.address))
     let others = mayBeOff.filter { answering.contains($0.address.description) }
     let reasons = (wanted + others).compactMap { peer -> String? in
       guard let seen = peers.first(where: { $0.address == peer.address.description }) else {
