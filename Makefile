@@ -74,20 +74,22 @@ test: ## run the tests; needs no hypervisor (FILTER=PlannerTests runs some)
 	$(SWIFT_TEST) $(TEST_WIDTH) $(if $(FILTER),--filter '$(FILTER)')
 
 .PHONY: test-simulation
-test-simulation: ## many simulation runs and the exhaustive sets; time limits are virtual
+test-simulation: ## many simulation runs, orders and hostile answers; time limits are virtual
 	$(call install,$(BUILD_PACKAGES) $(TEST_PACKAGES))
 	DCOSFORGE_SEEDS=$(or $(SEEDS),1000) DCOSFORGE_EXHAUSTIVE=1 \
 		$(SWIFT_TEST) \
 		--filter 'UpTests|RehearsalTests|AnyClusterTests|ExhaustiveTests|RunEstimate'
+	DCOSFORGE_FUZZ=50000 DCOSFORGE_TEST_LARGE=1 $(SWIFT_TEST) --skip-build \
+		--filter 'HostileNumber|RunOrderTests'
 
 .PHONY: test-long
-test-long: ## hostile input, a thousand nodes, many orders, 100 MiB redacted, a real ensemble (root)
+test-long: ## hostile input, a thousand nodes, 100 MiB redacted, a real ensemble (root)
 	$(call install,$(BUILD_PACKAGES) $(TEST_PACKAGES) $(LONG_PACKAGES))
 	# Nothing runs beside what measures seconds.
 	DCOSFORGE_TEST_LARGE=1 $(SWIFT_TEST) --no-parallel \
 		--filter 'RealQuorumTests|RedactionTimeTests|SickNodesTests'
 	DCOSFORGE_FUZZ=50000 DCOSFORGE_TEST_LARGE=1 $(SWIFT_TEST) \
-		--filter 'StatusTests|GenconfFuzz|HostileNumber|RunOrderTests'
+		--filter 'StatusTests|GenconfFuzz'
 
 .PHONY: test-libvirt
 test-libvirt: ## the hypervisor's contract on a real libvirtd (root)
