@@ -6,8 +6,8 @@ CONFIG ?= debug
 # What `install` and `package` take, and below which folder it is installed.
 DCOSFORGE ?= .build/release/dcosforge
 PREFIX ?= /usr/local
-# The lab's cluster: seven, small or tiny.
-LAB ?= seven
+# The lab's cluster: seven, small or tiny. Without it the one that stands, else seven.
+LAB ?=
 # One compiler for each module, which expands each macro once, and nothing for a debugger. That
 # takes the least processor time, but every change compiles its whole module again.
 WHOLE_MODULES = -debug-info-format none $(addprefix -Xswiftc ,\

@@ -15,6 +15,8 @@ import FoundationEssentials
 struct Session {
   var spec: ClusterSpec
   let file: ClusterFileInput
+  /// Those of the cluster file; a command that plans nothing does not repeat them.
+  let warnings: [Finding]
   let folder: StateFolder
   private(set) var user: KeyPair
   private(set) var keys: ClusterKeys
@@ -83,6 +85,7 @@ struct Session {
   func wanted(
     _ layers: LayerOptions, _ risk: RiskOptions? = nil
   ) async throws -> WantedCluster {
+    Console.standard.print(warnings)
     let evaluated = try evaluatedConfig()  // before anything is downloaded
     let artifacts = Artifacts(cache: folder.cachePath)
     var faults: [ForgeError] = []

@@ -29,7 +29,7 @@ struct DoctorCommand: AsyncParsableCommand {
 
   func run() async throws {
     let place = session.place
-    let spec = try place.cluster.cluster().spec
+    let spec = try place.cluster.specWithWarnings()
     Console.standard.printProgress("Reading the files and the hypervisor …")
     let doctor = Doctor(
       spec, root: try place.folder.root,

@@ -80,7 +80,7 @@ struct RehearseCommand: AsyncParsableCommand {
   }
 
   func run() async throws {
-    let spec = try cluster.cluster().spec
+    let spec = try cluster.specWithWarnings()
     if let seeds { return try await simulateMany(spec, seeds.range) }
     var words = ["--seed \(seed ?? 1)"] + faults.map { "--fault \($0)" }
     if let from { words.append("--from \(from.version)") }

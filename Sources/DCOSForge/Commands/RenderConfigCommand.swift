@@ -17,7 +17,7 @@ struct RenderConfigCommand: ParsableCommand {
   @OptionGroup var color: ColorOptions
 
   func run() throws {
-    let spec = try cluster.cluster().spec
+    let spec = try cluster.specWithWarnings()
     let contents = try GenconfFolder(path: spec.dcos.genconf).contents()
     let filled = FilledGenconf(
       config: contents.config, file: contents.configPath, cluster: spec)

@@ -24,13 +24,19 @@ struct ClusterOptions: ParsableArguments {
     return (input, reading)
   }
 
-  /// The cluster and its file; prints warnings, throws ``InvalidConfiguration`` on errors.
-  func cluster() throws -> (spec: ClusterSpec, file: ClusterFileInput) {
+  /// The cluster, its file and the file's warnings; throws ``InvalidConfiguration`` on errors.
+  func cluster() throws -> (spec: ClusterSpec, file: ClusterFileInput, warnings: [Finding]) {
     let (input, reading) = try read()
     guard let cluster = reading.cluster else {
       throw InvalidConfiguration(findings: reading.findings)
     }
-    Console.standard.print(reading.findings)
-    return (cluster, input)
+    return (cluster, input, reading.findings)
+  }
+
+  /// The cluster; prints the file's warnings.
+  func specWithWarnings() throws -> ClusterSpec {
+    let (spec, _, warnings) = try cluster()
+    Console.standard.print(warnings)
+    return spec
   }
 }

@@ -14,10 +14,11 @@ struct FolderOptions: ParsableArguments {
 
   /// Reads the cluster file and what the cluster's state folder holds.
   func open(_ cluster: ClusterOptions) throws -> Session {
-    let (spec, file) = try cluster.cluster()
+    let (spec, file, warnings) = try cluster.cluster()
     let folder = try StateFolder(root: root, cluster: spec.name)
     let (user, keys) = try folder.readKeys(for: spec)
-    return Session(spec: spec, file: file, folder: folder, user: user, keys: keys)
+    return Session(
+      spec: spec, file: file, warnings: warnings, folder: folder, user: user, keys: keys)
   }
 
   /// The folder.

@@ -65,6 +65,7 @@ extension ClusterHealth {
     }
     let plane = ControlPlane(masters: masters, observations: observations)
     plane.mark(&health)
+    PacketLoss.mark(&health, observations)
     let cause = Self.firstCause(health)
     if let cause { Self.mark(&health, waitingOn: cause) }
     self.init(
@@ -115,9 +116,18 @@ extension ClusterHealth {
     guard let firstCause, let component = self[firstCause] else {
       let unread = nodes.filter { $0.state == .unknown }.map(\.node.description)
       let names = unread.joined(separator: ", ")
-      return verdict.rawValue + (unread.isEmpty ? "" : ": not all is known of \(names)")
+      return verdict.rawValue + (firstUnknown.map { ": not all is known of \(names); \($0)" } ?? "")
     }
     return "\(verdict.rawValue): \(firstCause): \(component.evidence)"
+  }
+
+  /// The first check that is unknown, and why; nil when all are known.
+  private var firstUnknown: String? {
+    nodes.lazy.compactMap { node in
+      node.components.first { $0.state == .unknown }.map {
+        "\(HealthCause(node: node.node, component: $0.component)): \($0.evidence)"
+      }
+    }.first
   }
 
   package subscript(cause: HealthCause) -> ComponentHealth? {

@@ -220,7 +220,7 @@ extension HealthEvaluator {
     case 0: (.ok, "\(named.count) checks passed")
     case 1: (.warn, seen)
     case 2: (.fail, seen)
-    case 124, 137: (.warn, "did not end in time")
+    case 124, 137: (.unknown, "did not end in time; a limits.answer above 45s gives them more")
     default: (.unknown, "status \(record.status) \(seen)")
     }
   }

@@ -295,6 +295,14 @@ extension KnownFaults {
       fix: "delete the rule", command: "dcosforge exec --node NODE -- iptables -S",
       source: "iptables-extensions(8): statistic"),
     KnownFault(
+      "lossy-link", "packets get lost between masters",
+      signs: [.init(.health(.firewall), "pings to …were lost")],
+      cause:
+        "a cable, a switch, an overloaded host or a filter on the way drops them; ZooKeeper's "
+        + "servers lose each other again and again",
+      fix: "look for errors and drops on the interfaces of both masters and of their hosts",
+      command: "dcosforge exec --role master -- ip -s link", source: "ping(8)"),
+    KnownFault(
       "filter-rule", "a rule of the packet filter drops DC/OS's traffic",
       signs: [.init(.health(.firewall), "rule `")],
       cause: "somebody or some tool added it; between masters ZooKeeper needs 2181, 2888 and 3888",

@@ -8,7 +8,7 @@ package struct AskMasters: Sendable {
   private let spec: ClusterSpec
   private let connections: NodeConnections
 
-  /// How long one master may take.
+  /// How long one master may take; the cluster file may say more.
   private static let timeout = Duration.seconds(45)
 
   package init(_ spec: ClusterSpec, keys: ClusterKeys, context: ForgeContext) {
@@ -42,13 +42,13 @@ package struct AskMasters: Sendable {
     _ question: ClusterQuestion,
     read: @escaping @Sendable (CommandResult, NodeSpec) throws(ForgeError) -> Answer
   ) async throws(ForgeError) -> Answer {
-    let connections = connections
+    let (connections, timeout) = (connections, max(Self.timeout, spec.limits.answer))
     let answer = await withTaskGroup(of: Result<Answer, ForgeError>.self) { group in
       for node in spec.nodes(.master) {
         group.addTask {
           do throws(ForgeError) {
             let result = try await connections.run(
-              .ask(question, at: node.address), on: node, timeout: Self.timeout)
+              .ask(question, at: node.address), on: node, timeout: timeout)
             return .success(try read(result, node))
           } catch {
             return .failure(error)

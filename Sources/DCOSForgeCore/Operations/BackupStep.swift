@@ -15,7 +15,7 @@ extension StepRunner {
     let masters = spec.nodes(.master)
     // After a failed attempt the master that stopped may still be on its way back.
     try await allServe(id, deadline)
-    let round = await connections.readQuorum(masters, timeout: Self.readingTimeout)
+    let round = await connections.readQuorum(masters)
     let standings = QuorumGuard.standings(masters, wiping: [], round)
     let source = masters.first { standings[$0.name] == .follows } ?? masters[0]
     progress(id, "ZooKeeper's data from \(source.name)")
@@ -35,7 +35,7 @@ extension StepRunner {
     let masters = spec.nodes(.master)
     var gate = QuorumGate(masters: masters, needed: 1)
     _ = try await poll(id, until: deadline, quorumError([])) {
-      switch gate.feed(await connections.readQuorum(masters, timeout: Self.readingTimeout)) {
+      switch gate.feed(await connections.readQuorum(masters)) {
       case .open: return .ended(.unchanged(""))
       case .awaiting(_, let seen):
         return .waiting(seen.map(\.description).joined(separator: "; "), quorumError(seen))

@@ -23,7 +23,7 @@ package struct Diagnosis: Sendable {
 /// Reads the cluster, and looks into the first cause.
 package struct Diagnose: Sendable {
   private let spec: ClusterSpec
-  private let reader: HealthReader
+  private var reader: HealthReader
   private let redaction: Redaction
 
   /// How long reading the journal may take.
@@ -43,6 +43,7 @@ package struct Diagnose: Sendable {
     self.spec = spec
     self.redaction = redaction
     reader = Status(spec, keys: keys, context: context, deadline: deadline).reader
+    reader.pingsPeers = true
   }
 
   /// Reads everything and explains the first cause.
@@ -90,8 +91,20 @@ package struct Diagnose: Sendable {
     let request = LogRequest(units: units, lines: Self.journalLines)
     let result = try await reader.connections.run(
       .readLogs(request), on: node, timeout: Self.journalTimeout)
+    let (entries, reading) = LogReport.entries(in: result.standardOutput, of: node.name)
     var redactor = LogRedactor(redaction)
-    return redactor.redacted(
-      LogReport.entries(in: result.standardOutput, of: node.name).entries)
+    return Self.sinceLastStart(redactor.redacted(entries), now: reading.now ?? 0)
+  }
+
+  /// Leaves out what a unit wrote before systemd last said that it had started: that is over.
+  ///
+  /// A start of the last minute does not count, as the unit may fail again as it did before. `now`
+  /// is the node's clock in seconds.
+  private static func sinceLastStart(_ entries: [LogEntry], now: Int64) -> [LogEntry] {
+    var starts: [String: Int64] = [:]
+    for entry in entries where entry.pid == 1 && entry.message.hasPrefix("Started ") {
+      if entry.microseconds / 1_000_000 <= now - 60 { starts[entry.unit] = entry.microseconds }
+    }
+    return entries.filter { $0.microseconds >= starts[$0.unit] ?? .min }
   }
 }

@@ -45,7 +45,7 @@ extension StepRunner {
           ? .drain(agent: agent.id) : .markGone(agent: agent.id)
         if !asked.contains(agent.id) {
           let result = try await run(
-            .callMesos(call, at: master.address), on: master, timeout: Self.readingTimeout)
+            .callMesos(call, at: master.address), on: master, timeout: readingTimeout)
           try call.check(result, on: master.name)
           asked.insert(agent.id)
           since = context.clock.now
@@ -90,7 +90,7 @@ extension StepRunner {
           if isDone(agent) { return .ended(.unchanged("")) }
           if let call = order(agent) {
             let result = try await run(
-              .callMesos(call, at: master.address), on: master, timeout: Self.readingTimeout)
+              .callMesos(call, at: master.address), on: master, timeout: readingTimeout)
             try call.check(result, on: master.name)
           }
           seen =

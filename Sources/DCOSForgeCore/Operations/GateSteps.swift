@@ -10,7 +10,7 @@ extension StepRunner {
   /// The pause between two rounds of a gate.
   private static let pollInterval = Duration.seconds(5)
   /// How long one reading on a node may take.
-  static let readingTimeout = Duration.seconds(30)
+  var readingTimeout: Duration { connections.readingTimeout }
   /// How long one reading of a node's whole health may take, DC/OS's own checks included; the
   /// cluster file may say more.
   private static let healthDeadline = Duration.seconds(45)
@@ -23,7 +23,7 @@ extension StepRunner {
     var gate = QuorumGate(masters: masters)
     var proof: [String] = []
     let outcome = try await poll(id, until: deadline, quorumError([])) {
-      switch gate.feed(await connections.readQuorum(masters, timeout: Self.readingTimeout)) {
+      switch gate.feed(await connections.readQuorum(masters)) {
       case .open(let leader, let evidence):
         proof = evidence + [QuorumEvaluation.rule(for: spec.dcos.version)]
         return .ended(.unchanged("\(leader) leads, \(masters.count) of \(masters.count) serve"))
@@ -52,7 +52,7 @@ extension StepRunner {
     let staying = masters.filter { !going.contains($0.name) }
     let never = QuorumGuard(masters, [:]).refusal(wiping: [node.name], of: spec)
     return try await poll(id, until: deadline, never ?? .stopped) {
-      let round = await connections.readQuorum(masters, on: staying, timeout: Self.readingTimeout)
+      let round = await connections.readQuorum(masters, on: staying)
       let standings = QuorumGuard.standings(masters, wiping: going, round)
       let isEnsemble = await mayBeEnsemble() || QuorumGuard.isServing(round)
       let survivors = QuorumGuard(masters, standings, isEnsemble: isEnsemble)
@@ -127,7 +127,7 @@ extension StepRunner {
   func listing(at master: NodeSpec, only id: String? = nil) async throws(ForgeError) -> AgentsReport
   {
     let result = try await run(
-      .listAgents(at: master.address, only: id), on: master, timeout: Self.readingTimeout)
+      .listAgents(at: master.address, only: id), on: master, timeout: readingTimeout)
     return try result.reading(with: master.address) { () throws(ForgeError) in
       try AgentsReport(result, at: master.address, on: master.name)
     }

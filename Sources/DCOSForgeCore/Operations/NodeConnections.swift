@@ -13,6 +13,8 @@ actor NodeConnections {
 
   /// How long connecting may take at least; the cluster file may say more.
   private let patience: Duration
+  /// How long one reading on a node may take; the cluster file may say more than half a minute.
+  nonisolated let readingTimeout: Duration
 
   /// How long one of many attempts to connect may take, while a machine comes up.
   static let attempt = Duration.seconds(15)
@@ -22,6 +24,7 @@ actor NodeConnections {
     self.keys = keys
     self.shell = shell
     patience = max(Self.attempt, spec.limits.answer)
+    readingTimeout = max(.seconds(30), spec.limits.answer)
   }
 
   /// Runs a task on a node; a connection that turns out to be broken is discarded.
@@ -124,11 +127,12 @@ actor NodeConnections {
 
   /// Reads ZooKeeper and Exhibitor on all masters at once, or on some what they see of all.
   nonisolated func readQuorum(
-    _ masters: [NodeSpec], on some: [NodeSpec]? = nil, timeout: Duration
+    _ masters: [NodeSpec], on some: [NodeSpec]? = nil
   ) async -> QuorumRound {
     let addresses = masters.map(\.address)
     let readings = await onEach(some ?? masters) { (master) async throws(ForgeError) in
-      let result = try await self.run(.readQuorum(masters: addresses), on: master, timeout: timeout)
+      let result = try await self.run(
+        .readQuorum(masters: addresses), on: master, timeout: self.readingTimeout)
       return try result.reading(on: master.name, QuorumReport.init(_:on:))
     }
     return QuorumRound(readings)

@@ -40,6 +40,8 @@ struct HealthReader: Sendable {
   let deadline: Duration
   /// Whether DC/OS's own checks are run afresh, as gates want it; they ask no host for its room.
   let runsChecks: Bool
+  /// Whether the masters ping each other, which takes one to two seconds.
+  var pingsPeers = false
   /// What the hypervisors listed last, and what follows from it: it seldom changes.
   private let lastLook = Locked<(found: [DomainRecord], silent: String, [NodeName: Place])?>(nil)
 
@@ -117,7 +119,7 @@ struct HealthReader: Sendable {
     let peers = node.role == .master ? spec.nodes(.master).filter { $0.name != node.name } : []
     let request = HealthRequest(
       role: node.role, address: node.address, peers: peers.map(\.address),
-      resolvers: spec.network.nameServers, runsChecks: runsChecks,
+      resolvers: spec.network.nameServers, runsChecks: runsChecks, pingsPeers: pingsPeers,
       seconds: max(1, Int(left.wholeMilliseconds * Self.lookingShare / 100_000)))
     let sent = clock.wallMilliseconds
     let report = try await answer(of: node, to: request, within: left)

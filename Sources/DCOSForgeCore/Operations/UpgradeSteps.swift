@@ -56,7 +56,7 @@ extension StepRunner {
   }
 
   private func facts(of node: NodeSpec) async throws(ForgeError) -> FactsReport {
-    try await run(.facts(blueprint.factsRequest(node)), on: node, timeout: Self.readingTimeout)
+    try await run(.facts(blueprint.factsRequest(node)), on: node, timeout: readingTimeout)
       .reading(on: node.name, FactsReport.init(_:on:))
   }
 
@@ -77,7 +77,7 @@ extension StepRunner {
 
   private func deployments(at master: NodeSpec) async throws(ForgeError) -> [String] {
     let result = try await run(
-      .ask(.deployments, at: master.address), on: master, timeout: Self.readingTimeout)
+      .ask(.deployments, at: master.address), on: master, timeout: readingTimeout)
     return try DeploymentsReport(result, on: master).apps
   }
 
@@ -280,7 +280,7 @@ extension StepRunner {
   ) async throws(ForgeError) -> UpgradeReport {
     var upgrade = try upgrade()
     (upgrade.part, upgrade.tasks) = (part, tasks?.note ?? "")
-    let result = try await run(.upgrade(upgrade), on: node, timeout: Self.readingTimeout)
+    let result = try await run(.upgrade(upgrade), on: node, timeout: readingTimeout)
     return try UpgradeReport(result, on: node.name)
   }
 
@@ -321,7 +321,7 @@ extension StepRunner {
   /// What an agent says of itself.
   func tasks(on node: NodeSpec) async throws(ForgeError) -> AgentStateReport {
     let result = try await run(
-      .ask(.agentState, at: node.address), on: node, timeout: Self.readingTimeout)
+      .ask(.agentState, at: node.address), on: node, timeout: readingTimeout)
     return try result.reading(on: node.name) { (result, _) throws(ForgeError) in
       try AgentStateReport(result, on: node)
     }

@@ -100,7 +100,7 @@ package struct Wipe: Sendable {
     wiping nodes: [NodeName], _ observed: ObservedCluster, _ connections: NodeConnections
   ) async -> QuorumGuard {
     let masters = wanted.spec.nodes(.master)
-    let round = await connections.readQuorum(masters, timeout: StepRunner.readingTimeout)
+    let round = await connections.readQuorum(masters)
     var standings = QuorumGuard.standings(masters, wiping: nodes, round)
     let blueprint = Blueprint(wanted)
     for master in masters {

@@ -255,6 +255,7 @@ extension Fault {
     case .wrongDetectedIP(let node, let text): "ip-detect on \(node) prints \(text)"
     case .generationRejected(let parameter, _): "DC/OS refuses \(parameter)"
     case .preflightFails(let node, let check): "preflight on \(node) fails: \(check)"
+    case .deploys(let app): "Marathon keeps deploying \(app)"
     case .wrongInstaller: "the installer is that of another release"
     case .upgradeFails(let node, let what):
       switch what {

@@ -54,6 +54,8 @@ package enum Fault: Hashable, Sendable {
   case upgradeFails(NodeName, UpgradeFault = .exchange)
   /// The installer of an upgrade is not that of the cluster file's release.
   case wrongInstaller
+  /// A deployment of Marathon never ends.
+  case deploys(app: String)
   /// The agent never registers with the leading master.
   case neverRegisters(NodeName)
   /// A component of the node stays unhealthy.

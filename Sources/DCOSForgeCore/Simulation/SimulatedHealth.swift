@@ -45,7 +45,7 @@ struct SimulatedHealth: Hashable {
     for fault in world.faults {
       switch fault {
       case .wrongDetectedIP(node.name, let text): detected = text
-      case .reports(node.name, let kind, let json):
+      case .reports(node.name, let kind, let json) where kind != "echoes" || request.pingsPeers:
         overrides.append(Override(kind: kind, json: json))
       case .componentFails(node.name, let component): failed.append(component)
       default: break

@@ -35,13 +35,21 @@ extension SimulatedWorld {
     case .hosts:
       let hosts = ensemble.members.map { #"{"host":"master.mesos.","ip":"\#($0)"}"# }
       return HTTPReading(url: url, text: "[\(hosts.joined(separator: ","))]")
-    case .deployments: return HTTPReading(url: url, text: "[]")
+    case .deployments: return deployments(url, node)
     case .agent: return agentState(url, node)
     case .marathon:
       return HTTPReading(
         url: url,
         text: #"{"name":"marathon","elected":true,"leader":"\#(leader):8080","version":"1.6.392"}"#)
     }
+  }
+
+  private func deployments(_ url: String, _ node: SimulatedNode) -> HTTPReading {
+    if faults.contains(.componentFails(node.name, .marathon)) { return Self.refused(url) }
+    for case .deploys(let app) in faults {
+      return HTTPReading(url: url, text: #"[{"id":"1","affectedApps":["\#(app)"]}]"#)
+    }
+    return HTTPReading(url: url, text: "[]")
   }
 
   private func agentState(_ url: String, _ node: SimulatedNode) -> HTTPReading {

@@ -57,6 +57,16 @@ import Testing
     }
   }
 
+  @Test func onlyWhatPlansRepeatsTheWarningsOfTheFile() async throws {
+    try await Executable.inFolder { tool in
+      try tool.write("version: 1\nsizes: {default: {vcpus: 1}}\n", to: "dcosforge.yaml")
+      let ssh = try await tool.run("ssh", "--config", "--state-dir", "state")
+      #expect(ssh.succeeded && ssh.standardError.isEmpty)
+      let plan = try await tool.run("plan", "--state-dir", "state")
+      #expect(plan.standardError.contains("[single-vcpu]"))
+    }
+  }
+
   @Test func tooFewOpenFilesAreAnError() async throws {
     let script = "ulimit -n 10; exec \"$0\" up"
     let result = try await LocalProgram.run(["/bin/sh", "-c", script, Executable.path])

@@ -368,7 +368,7 @@ struct HealthSample {
     let text =
       #"{"status":2,"checks":{"clock_sync":{"status":2,"output":"Time is not synchronized"}}}"#
     for (status, state) in [
-      (1, HealthState.warn), (2, .fail), (3, .unknown), (127, .unknown), (124, .warn),
+      (1, HealthState.warn), (2, .fail), (3, .unknown), (127, .unknown), (124, .unknown),
     ] {
       var sample = HealthSample()
       sample.change("lxzk01") { $0.checks = .init(status: status, text: text) }

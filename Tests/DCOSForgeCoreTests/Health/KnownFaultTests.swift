@@ -25,7 +25,7 @@ enum Plant: Sendable {
 }
 
 @Suite struct KnownFaultTests {
-  private static let master = Samples.name("lxzk02")
+  static let master = Samples.name("lxzk02")
   private static let agent = Samples.name("lxb001")
 
   /// The node prints this record in place of its own.
@@ -223,6 +223,7 @@ enum Plant: Sendable {
         "-N DOCKER\n-A INPUT -s 10.1.1.49/32 -m statistic --mode random "
           + "--probability 0.30000000004 -j DROP\n")
     ),
+    ("lossy-link", reports(master, "echoes", PacketLossTests.replies(from: 49, [1, 4, 9]))),
     (
       "filter-rule",
       reports(master, "filter", "-N DOCKER\n-A INPUT -p tcp -m tcp --dport 2888:3888 -j DROP\n")
@@ -441,7 +442,7 @@ enum Plant: Sendable {
     ).run()
   }
 
-  private func diagnose(
+  func diagnose(
     _ plant: @escaping @Sendable (SimulatedCluster) async throws -> Void
   ) throws -> KnownFault? {
     let cluster = SimulatedCluster(seed: 21)

@@ -341,7 +341,7 @@ import Testing
     let blueprint = Blueprint(Samples.wanted())
     let costs: [(NodeTask, processes: Int, bytes: Int)] = [
       (.readHealth(request), 40, 30_000), (.readQuorum(masters: masters), 12, 15_000),
-      (.facts(blueprint.factsRequest(master)), 40, 40_000),
+      (.facts(blueprint.factsRequest(master)), 30, 40_000),
     ]
     for (task, processes, bytes) in costs {
       // The last field is the number of the newest process.
@@ -372,6 +372,13 @@ import Testing
       """)
     let reading = try await health(runsChecks: false)
     #expect(reading.checks?.status == (status == 0 ? nil : 0))
+  }
+
+  @Test func checksThatHangAreReported() async throws {
+    try sandbox.node.program("opt/mesosphere/bin/dcos-shell", "exec sleep 1000")
+    let request = HealthRequest(role: .agent, address: master.address, runsChecks: true, seconds: 2)
+    let result = try await sandbox.node.run(NodeTask.readHealth(request).script)
+    #expect(try HealthReport(result, on: master.name).checks?.status == 124)
   }
 
   /// systemd is asked closely about what does not run: what it lists so, and what it has forgotten.

@@ -112,6 +112,23 @@ import Testing
     #expect(report.elapsed < .seconds(600))
   }
 
+  /// The first plan cannot see that the machine was never adopted.
+  @Test func oneThatAnswersLateIsLookedAtBeforeItChanges() throws {
+    let cluster = SimulatedCluster(seed: 14)
+    let folder = try folder("one")
+    let (wanted, user) = (try wanted(folder), try folder.keys(for: spec).user)
+    cluster.startExistingMachines(of: spec, lettingIn: [user.publicKey])
+    for node in spec.existingNodes { cluster.plant(.connectionRefused(node.name, times: 3)) }
+    let refusal = #expect(throws: ForgeError.self) {
+      try Simulation.run(on: cluster) { cluster in
+        try await Up(wanted, context: context(cluster, as: user)).run()
+      }
+    }
+    #expect(refusal?.summary == "was not adopted as this node")
+    #expect(!cluster.state.domains.values.isEmpty)
+    for node in spec.existingNodes { #expect(cluster.state.node(node.name)?.satisfied == []) }
+  }
+
   @Test func oneThatDoesOtherWorkIsRefusedBeforeItChanges() {
     func refusals(_ change: (inout FactsReport.MachineRecord) -> Void) -> Set<String> {
       var observed = Samples.empty

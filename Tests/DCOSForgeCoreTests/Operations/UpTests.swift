@@ -138,6 +138,28 @@ import Testing
     #expect(report.status == .success && !report.plan.hasChanges)
   }
 
+  @Test func slowNodesPassEveryGateWithinTheLimitOfAnAnswer() throws {
+    let made = SimulatedCluster(seed: 13)
+    _ = try Self.up(on: made, until: .machines)
+    var world = made.state
+    world.timings.exchange = .seconds(35)...(.seconds(35))
+    var wanted = Samples.wanted()
+    wanted.spec.limits.answer = .seconds(120)
+    let cluster = SimulatedCluster(beginningWith: world, seed: 13, faults: .none)
+    let report = try Self.up(on: cluster, wanted: wanted).report
+    #expect(report.status == .success, "\(report.records.compactMap(\.failure))")
+  }
+
+  @Test func checksThatHangAreNoSuccess() throws {
+    let hung = #"{"record":"checks","status":124,"text":"","error":""}"#
+    let cluster = SimulatedCluster(
+      seed: 14, faults: [.reports(Samples.name("lxb002"), record: "checks", json: hung)])
+    let report = try Self.up(on: cluster).report
+    #expect(report.status == .timeout)
+    let failure = try #require(report.records.compactMap(\.failure).first)
+    #expect(failure.observed.contains("node-checks on lxb002: did not end in time"))
+  }
+
   @Test func aBlockedMasterKeepsEveryAgentUninstalled() throws {
     let blocked = Samples.name("lxzk02")
     let cluster = SimulatedCluster(seed: 5, faults: [.portsBlocked(blocked)])

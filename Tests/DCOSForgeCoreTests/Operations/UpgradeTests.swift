@@ -208,6 +208,26 @@ import Testing
     #expect(exchanged.withLock(\.isEmpty))
   }
 
+  @Test func aDeploymentHoldsTheUpgradeBack() throws {
+    let (bench, wanted, exchanged) = try beginning()
+    bench.cluster.plant(.deploys(app: "/web"))
+    let report = try UpTests.up(on: bench.cluster, wanted: wanted).report
+    #expect(report.status == .refused && exchanged.withLock(\.isEmpty))
+    #expect(report.records.compactMap(\.failure?.observed) == ["Marathon deploys /web"])
+  }
+
+  /// The first run ends at its first master, which the second run finishes.
+  @Test func aDeploymentIsSeenBetweenMastersWithOneMarathonAway() throws {
+    let (bench, wanted, exchanged) = try beginning()
+    for node in Samples.spec.nodes(.master) { bench.cluster.plant(.upgradeFails(node.name)) }
+    #expect(try UpTests.up(on: bench.cluster, wanted: wanted).report.status != .success)
+    bench.cluster.removeFaults()
+    bench.cluster.plant(.deploys(app: "/web"), .componentFails(Samples.name("lxzk01"), .marathon))
+    let report = try UpTests.up(on: bench.cluster, wanted: wanted).report
+    #expect(report.records.compactMap(\.failure?.observed) == ["Marathon deploys /web"])
+    #expect(exchanged.withLock { Set($0).count } == 1)
+  }
+
   /// The first run ends at the first agent, and the second one has no gate.
   @Test func noAgentChangesWhileAMasterIsIll() throws {
     let (bench, wanted, exchanged) = try beginning()

@@ -26,6 +26,8 @@ extension HealthReport {
     case dns
     /// DC/OS's own checks.
     case checks
+    /// `ping`, once for each other master.
+    case echoes
   }
 
   /// How a command ended, and what it printed: the records of ``Question``.

@@ -70,6 +70,8 @@ package struct HealthReport: Hashable, Sendable {
   package var detected: OutcomeRecord?
   /// Whether the other masters' ZooKeeper ports were reached; only asked without a quorum.
   package var knocks: [KnockRecord]
+  /// The other masters' replies to pings; empty unless they were asked for.
+  package var echoes: [Echo]
   /// The units by name.
   package var units: [String: UnitState]
   /// The master's own ZooKeeper; nil on agents.
@@ -102,6 +104,24 @@ package struct HealthReport: Hashable, Sendable {
       else { return nil }
       self.address = address
       self.mac = mac
+    }
+  }
+
+  /// A reply to a ping.
+  package struct Echo: Hashable, Sendable {
+    /// Who replied.
+    package var peer: IPv4Address
+    /// The sequence number of the request.
+    package var number: UInt16
+
+    /// Reads a line of `ping`, `64 bytes from 10.1.1.50: icmp_seq=3 ttl=64 time=0.4 ms`; nil for
+    /// anything else.
+    package init?(_ line: Substring) {
+      let words = line.split { " :=".contains($0) }
+      guard words.count > 5, words[4] == "icmp_seq", let peer = IPv4Address(words[3]),
+        let number = UInt16(words[5])
+      else { return nil }
+      (self.peer, self.number) = (peer, number)
     }
   }
 
@@ -199,6 +219,8 @@ package struct HealthReport: Hashable, Sendable {
     filter = outcome(.filter)
     detected = outcome(.detect)
     knocks = report.records(KnockRecord.kind)
+    echoes = report.records(Question.echoes.rawValue, as: OutcomeRecord.self)
+      .flatMap(Self.lines).compactMap(Echo.init)
     units = UnitState.parse(outcome(.units)?.text ?? "")
     zooKeeper = report.records(
       ZooKeeperAnswer.Record.kind, as: ZooKeeperAnswer.Record.self

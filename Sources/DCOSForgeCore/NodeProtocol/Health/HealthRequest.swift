@@ -13,18 +13,21 @@ package struct HealthRequest: Hashable, Sendable {
   /// Whether DC/OS's own checks are run; otherwise the outcome of their last run by timer counts,
   /// unless that was bad.
   package var runsChecks: Bool
+  /// Whether each peer is pinged until 50 replies have come, for two seconds at most.
+  package var pingsPeers: Bool
   /// How long the node may take for everything, in seconds; what takes longer is left out.
   package var seconds: Int
 
   package init(
     role: NodeRole, address: IPv4Address, peers: [IPv4Address] = [], resolvers: [IPv4Address] = [],
-    runsChecks: Bool = false, seconds: Int = 8
+    runsChecks: Bool = false, pingsPeers: Bool = false, seconds: Int = 8
   ) {
     self.role = role
     self.address = address
     self.peers = peers
     self.resolvers = resolvers
     self.runsChecks = runsChecks
+    self.pingsPeers = pingsPeers
     self.seconds = seconds
   }
 }

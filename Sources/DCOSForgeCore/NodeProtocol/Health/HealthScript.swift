@@ -13,6 +13,7 @@ extension NodeScript {
         ("peers", .list(request.peers.map(\.description))),
         ("resolvers", .list(request.resolvers.map(\.description))),
         ("runs_checks", .text(request.runsChecks ? "1" : "0")),
+        ("pings_peers", .text(request.pingsPeers ? "1" : "0")),
         ("units", .list(HealthProbe.units(for: request))),
         ("paths", .list(HealthProbe.paths)),
         ("probe_names", .list(probes.map(\.kind.rawValue))),
@@ -20,6 +21,7 @@ extension NodeScript {
       ],
       files: [
         PackageResources.capture_sh, PackageResources.background_sh, PackageResources.dcos_sh,
+        PackageResources.docker_sh,
         PackageResources.kernel_clock_sh, PackageResources.read_health_sh,
       ])
   }

@@ -5,7 +5,8 @@ extension NodeScript {
     NodeScript(
       preparation.variables,
       files: [
-        PackageResources.dcos_sh, PackageResources.survey_sh, PackageResources.checks_sh,
+        PackageResources.dcos_sh, PackageResources.docker_sh, PackageResources.survey_sh,
+        PackageResources.checks_sh,
         PackageResources.prepare_sh,
       ])
   }

@@ -33,7 +33,8 @@ import Testing
         + "echo '/dev/vda1 8000000 7000000 1000000 88% /'\n")
     try sandbox.write(
       "var/stub/mounts",
-      "/dev/vda1 / xfs rw 0 0\ntmpfs /tmp tmpfs rw,nosuid,noexec 0 0\n/dev/vdb /var ext4 rw 0 0\n"
+      "tmpfs /tmp tmpfs rw 0 0\n/dev/vda1 / xfs rw 0 0\n"
+        + "tmpfs /tmp tmpfs rw,nosuid,noexec 0 0\n/dev/vdb /var ext4 rw 0 0\n"
         + "/dev/vdc /var/lib/docker xfs rw 0 0\n/dev/vdd /var/lib/dockers ext4 rw 0 0\n")
     let before = "mount --bind /var/stub/mounts /proc/$$/mounts"
     let reports = try await Preparing.prepare(sandbox, before: before)
@@ -43,6 +44,35 @@ import Testing
     #expect(reports["mounts"]?.detail.contains("noexec: /tmp;") == true, "\(reports)")
     #expect(reports["disk"]?.detail.contains("976 MiB on /") == true, "\(reports)")
     #expect(reports["disk"]?.state == .noted)
+  }
+
+  /// Under DC/OS, Docker's own client is asked only when the socket gives no whole answer.
+  @Test(arguments: [
+    (
+      #"{"Driver":"vfs","LoggingDriver":"x","ServerVersion":"18.09.1","LiveRestoreEnabled":true}"#,
+      "storage driver vfs, live-restore on"
+    ), (#"{"Driver":"vfs"}"#, "storage driver overlay2"),
+  ])
+  func dockerIsAskedAtItsSocket(_ answer: String, _ detail: String) async throws {
+    let sandbox = try Preparing.sandbox()
+    try sandbox.makeFolder("opt/mesosphere/active")
+    try sandbox.unit("docker", active: "active")
+    try sandbox.program("usr/local/sbin/docker", "echo overlay2 false 18.09.1")
+    try sandbox.write(
+      "var/stub/daemon.py",
+      """
+      import os, socket
+      server = socket.socket(socket.AF_UNIX)
+      server.bind("/var/run/docker.sock")
+      server.listen()
+      if os.fork() == 0:
+          peer, _ = server.accept()
+          if peer.recv(4096).startswith(b"GET /info "):
+              peer.sendall(b'HTTP/1.0 200 OK\\r\\n\\r\\n\(answer)\\n')
+      """)
+    let facts = try await Preparing.facts(
+      sandbox, before: "mkdir -p /var/run; python3 /var/stub/daemon.py")
+    #expect(facts.prerequisites.first { $0.item == "docker:settings" }?.detail == detail)
   }
 
   @Test func theStatesOfDCOSAreDistinguished() async throws {

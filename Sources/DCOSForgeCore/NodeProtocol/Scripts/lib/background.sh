@@ -55,7 +55,7 @@ next_ended() {
 # ask_zookeeper ADDRESS: four letters, as DC/OS itself asks. Starts no process. Fails with 142 when
 # the connection is taken and nothing comes in time.
 ask_zookeeper() {
-  local line status=0 patience=$((limit > 8 ? 5 : limit / 2 + 1))
+  local line status=0 patience=$((limit > 15 ? limit / 3 : limit > 8 ? 5 : limit / 2 + 1))
   exec 3<>"/dev/tcp/$1/2181" || return 1
   printf srvr >&3
   while IFS= read -r -t "$patience" line <&3 || { status=$?; false; }; do

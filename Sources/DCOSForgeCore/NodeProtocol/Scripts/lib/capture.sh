@@ -5,6 +5,8 @@
 # neither ASCII text nor an escape character becomes a question mark. A small file starts no
 # process.
 json_file() {
+  REPLY='""'
+  [[ -s $1 ]] || return 0
   local text='' odd=$'[^\t\n\r\e -~]' size=${2:-65536}
   { IFS= read -r -N 8193 text <"$1"; } 2>/dev/null
   if ((${#text} > 8192 || ${#text} > size)); then
@@ -62,7 +64,7 @@ fetch_each() {
         error='' status=0
         ;;
     esac
-  done < <(timeout -k 1 "$total" stdbuf -oL \
+  done < <(exec timeout -k 1 "$total" stdbuf -oL \
     curl -q -sS --stderr - -L --max-redirs 3 -m "$seconds" --noproxy '*' \
     -w '\n%{http_code} %{time_total} %{url_effective}\n' "${words[@]}")
   have curl && return

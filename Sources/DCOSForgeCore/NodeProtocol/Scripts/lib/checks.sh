@@ -21,8 +21,8 @@ survey() {
   done
   survey_units "${surveyed_units[@]}"
   survey_packages "${unknown[@]}"
-  survey_docker
   look_at_dcos
+  survey_docker
 }
 
 # items ACTION: calls ACTION ITEM CHECK FIX [ARGUMENT] for each prerequisite of the role, in the
@@ -154,8 +154,8 @@ check_repositories() {
 
 check_package() {
   local name=${1%%:*} command=${1#*:}
-  if have "$command"; then
-    seen=$(type -P "$command")
+  if hash "$command" 2>/dev/null; then
+    seen=${BASH_CMDS[$command]-$command}
   elif [[ -n ${rpm_version[$name]-} ]]; then
     seen=${rpm_version[$name]}
   else
@@ -231,7 +231,7 @@ check_disk() {
   while read -r _ _ _ free rest; do
     [[ $free == *[!0-9]* || -z $free ]] && continue
     ((free < 5 << 20)) && small+=" $((free >> 10)) MiB on ${rest##* }"
-  done < <(df -Pk /opt /var/lib 2>/dev/null)
+  done < <(exec df -Pk /opt /var/lib 2>/dev/null)
   seen="5 GiB or more free"
   [[ -z $small ]] && return 0
   seen="little room: only$small"
@@ -295,7 +295,7 @@ check_locale() {
 
 check_hostname() {
   local answer
-  if answer=$(timeout 5 hostname -f 2>&1) && [[ -n $answer ]]; then
+  if answer=$(exec timeout 5 hostname -f 2>&1) && [[ -n $answer ]]; then
     seen=$answer
     return 0
   fi
@@ -346,12 +346,11 @@ port_53_owners() {
 
 # kernel_has MODULE: whether it is loaded, built in, or there to be loaded.
 kernel_has() {
-  local release file
+  local file
   [[ -e /sys/module/$1 ]] && return 0
   if [[ -z ${kernel_modules+set} ]]; then
-    release=$(</proc/sys/kernel/osrelease)
     kernel_modules=''
-    for file in "/lib/modules/$release"/modules.{dep,builtin}; do
+    for file in "/lib/modules/$(</proc/sys/kernel/osrelease)"/modules.{dep,builtin}; do
       [[ ! -r $file ]] || kernel_modules+=$(<"$file")$'\n'
     done
   fi
@@ -372,12 +371,13 @@ check_modules() {
 
 # mount_of PATH: sets mount_point, mount_type and mount_options of the file system that holds PATH.
 mount_of() {
-  local _ where type options
-  mount_point='' mount_type=unknown mount_options=''
-  while read -r _ where type options _; do
-    [[ $1/ == "${where%/}"/* && ${#where} -ge ${#mount_point} ]] || continue
-    mount_point=$where mount_type=$type mount_options=$options
-  done </proc/self/mounts
+  local path=$1 mounts
+  IFS= read -r -d '' mounts </proc/self/mounts
+  while [[ -n $path && $mounts != *" $path "* ]]; do path=${path%/*}; done
+  mount_point=${path:-/} mount_type=unknown mount_options=''
+  # The last of several on one folder hides the others.
+  [[ $mounts =~ ^.*" $mount_point "([^ ]+)\ ([^ ]+) ]] || return 0
+  mount_type=${BASH_REMATCH[1]} mount_options=${BASH_REMATCH[2]}
 }
 
 check_mounts() {

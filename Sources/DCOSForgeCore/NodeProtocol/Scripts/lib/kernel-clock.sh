@@ -46,7 +46,7 @@ print("%d %d %d" % ((state,) + struct.unpack_from("=i", timex, 40) +
 clock_source() {
   local answer fields
   REPLY="nothing"
-  if have chronyc && answer=$(chronyc -c -n tracking 2>/dev/null) && [[ -n $answer ]]; then
+  if have chronyc && answer=$(exec chronyc -c -n tracking 2>/dev/null) && [[ -n $answer ]]; then
     IFS=, read -ra fields <<<"$answer"
     case ${fields[0]} in
       7F7F0101) REPLY=local ;;

@@ -79,19 +79,16 @@ json_string() {
 
 # json RECORD [KEY VALUE]...: prints one object on a line of its own, its "record" first. A key
 # that ends in a colon takes its value as it is (a number, true, false, null, or JSON); an empty
-# value is null then.
+# value is null then. RECORD and the keys are plain words.
 json() {
-  local line REPLY
-  json_string "$1"
-  line="{\"record\":$REPLY"
+  local line="{\"record\":\"$1\"" REPLY
   shift
   while (($# > 1)); do
-    line+=,\"${1%:}\":
     if [[ $1 == *: ]]; then
-      line+=${2:-null}
+      line+=,\"${1%:}\":${2:-null}
     else
       json_string "$2"
-      line+=$REPLY
+      line+=,\"$1\":$REPLY
     fi
     shift 2
   done

@@ -34,7 +34,7 @@ survey_units() {
         unit=$1
         ;;
     esac
-  done < <(systemctl show -p LoadState -p ActiveState -p UnitFileState -- "$@" 2>/dev/null)
+  done < <(exec systemctl show -p LoadState -p ActiveState -p UnitFileState -- "$@" 2>/dev/null)
 }
 
 # unit_runs UNIT: whether a surveyed unit is active or on its way there or back.
@@ -58,10 +58,22 @@ survey_packages() {
   done
   while read -r name version; do
     [[ $version == *' is not installed' ]] || rpm_version[$name]=$version
-  done < <(rpm -q --qf '%{NAME} %{VERSION}-%{RELEASE}\n' -- "$@" 2>/dev/null)
+  done < <(exec rpm -q --qf '%{NAME} %{VERSION}-%{RELEASE}\n' -- "$@" 2>/dev/null)
 }
 
-# survey_docker: asks the daemon, unless it does not run.
+# survey_docker_socket: the cheap way of survey_docker; fails without a whole answer.
+survey_docker_socket() {
+  local answer key values=()
+  answer=$(ask_docker /info 5 2>/dev/null) || return 1
+  for key in Driver LiveRestoreEnabled ServerVersion; do
+    [[ $answer =~ \"$key\":\"?([^\",}]+) ]] || return 1
+    values+=("${BASH_REMATCH[1]}")
+  done
+  docker_driver=${values[0]} docker_live_restore=${values[1]} docker_server=${values[2]}
+}
+
+# survey_docker: asks the daemon, unless it does not run. Before DC/OS is installed, Docker's own
+# client must prove that it works. It also says why the cheap way failed.
 survey_docker() {
   local answer
   docker_driver='' docker_live_restore='' docker_server='' docker_fault=''
@@ -69,6 +81,8 @@ survey_docker() {
     docker_fault="no docker command"
   elif ! unit_runs docker.service; then
     docker_fault="docker.service is ${unit_active[docker.service]:-absent}"
+  elif [[ ${dcos_state-} == installed ]] && survey_docker_socket; then
+    return 0
   elif answer=$(timeout 60 docker info \
     --format '{{.Driver}} {{.LiveRestoreEnabled}} {{.ServerVersion}}' 2>&1); then
     # With the daemon down newer clients print empty fields and succeed.

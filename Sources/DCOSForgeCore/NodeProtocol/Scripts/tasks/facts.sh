@@ -48,7 +48,7 @@ observe_master() {
         ((value <= electing)) || electing=$value
         ;;
     esac
-  done < <(systemctl show -p MainPID -p ExecMainStartTimestampMonotonic \
+  done < <(exec systemctl show -p MainPID -p ExecMainStartTimestampMonotonic \
     dcos-{mesos-master,marathon,metronome}.service)
   ((running == 3)) || electing=0
   json master release "$release" activated: "$activated" electing: "$electing"

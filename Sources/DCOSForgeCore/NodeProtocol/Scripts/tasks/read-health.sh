@@ -1,9 +1,9 @@
 # shellcheck shell=bash disable=SC2154
 # Reads this node and every component of DC/OS on it. Given: address, member (1 for masters and
 # agents), zookeeper (1 to ask it), neighbours (1 to print them), limit (seconds for everything),
-# runs_checks (1 to run DC/OS's own checks in any case), and the arrays peers (the other masters'
-# addresses), units, paths (what DC/OS writes to), resolvers (the name servers that DC/OS asks for
-# other names), probe_names, probe_urls (alike in length).
+# runs_checks (1 to run DC/OS's own checks in any case), pings_peers (1 to do so), and the arrays
+# peers (the other masters' addresses), units, paths (what DC/OS writes to), resolvers (the name
+# servers that DC/OS asks for other names), probe_names, probe_urls (alike in length).
 #
 # Everything runs in the background and into files, and starts as few programs as it can. This
 # process prints each part as soon as it has ended, so that a slow one does not cost the others.
@@ -24,7 +24,7 @@ print_outcome() {
 print_part() {
   local text peer port
   case $1 in
-    '' | probes) ;;
+    probes) print_probes ;;
     clock)
       IFS= read -r text <"$work/clock" && printf '%s\n' "$text"
       print_time
@@ -51,17 +51,17 @@ print_part() {
       ;;
     filter) print_outcome filter 262144 ;;
     checks | neighbours) print_outcome "$1" 65536 ;;
-    disk | addresses) print_outcome "$1" 16384 ;;
+    disk | addresses | echoes.*) print_outcome "$1" 16384 ;;
     *) print_outcome "$1" 1024 ;;
   esac
 }
 
-# print_probes: prints the answers that have come since the last call.
+# print_probes: prints the answers that have come since the last call; they come in order.
 print_probes() {
   local index name
   for index in "${!probe_names[@]}"; do
     name=${probe_names[index]}
-    [[ -s $work/probe.$name.status ]] || continue
+    [[ -s $work/probe.$name.status ]] || break
     json_fetched probe "probe.$name" 262144 name "$name"
     unset "probe_names[index]"
   done
@@ -94,21 +94,22 @@ wall_time() {
 # knows of each unit, which costs ten times what the list of loaded units does. So it is asked only
 # about those that neither run nor have ended well.
 show_units() {
-  local words unit listed=$'\n' odd=()
+  local words unit odd=()
+  local -A listed=()
   systemctl list-units --all --full --no-legend --no-pager "${units[@]}" >"$work/listed" || return
   while read -ra words; do
     ((${#words[@]} > 3)) || continue
     # What failed has a mark before its name.
     [[ ${words[0]} == *.* ]] || words=("${words[@]:1}")
-    listed+=${words[*]:0:4}$'\n'
+    listed[${words[0]}]=${words[*]:1:3}
   done <"$work/listed"
   for unit in "${units[@]}"; do
-    if [[ $listed == *$'\n'"$unit loaded active "* ]]; then
+    if [[ ${listed[$unit]-} == 'loaded active '* ]]; then
       printf 'Id=%s\nLoadState=loaded\nActiveState=active\n\n' "$unit"
-    elif [[ $listed == *$'\n'"$unit loaded inactive dead"$'\n'* ]]; then
+    elif [[ ${listed[$unit]-} == 'loaded inactive dead' ]]; then
       printf 'Id=%s\nLoadState=loaded\nActiveState=inactive\nSubState=dead\nExecMainStatus=0\n\n' \
         "$unit"
-    elif [[ $listed == *$'\n'"$unit "* ]] || has_unit "$unit"; then
+    elif [[ -n ${listed[$unit]-} ]] || has_unit "$unit"; then
       odd+=("$unit")
     else
       printf 'Id=%s\nLoadState=not-found\n\n' "$unit"
@@ -123,12 +124,8 @@ detect() {
   cd / && exec env -i PATH=/usr/bin:/bin:/sbin /opt/mesosphere/bin/detect_ip
 }
 
-# Perl starts in a sixth of curl's time. The numbers are AF_UNIX and SOCK_STREAM.
-# shellcheck disable=SC2016
 ping_docker() {
-  have perl && exec perl -e '$SIG{ALRM} = sub { die "timed out\n" }; alarm shift;
-    socket(S, 1, 1, 0) && connect(S, pack("S Z*", 1, "/var/run/docker.sock")) or die "$!\n";
-    syswrite S, "GET /_ping HTTP/1.0\r\n\r\n"; print((<S>)[-1])' "$((limit > 2 ? limit - 1 : 2))"
+  ! have perl || ask_docker /_ping "$((limit > 2 ? limit - 1 : 2))"
   docker version --format '{{.Server.Version}}' >/dev/null && echo OK
 }
 
@@ -202,7 +199,7 @@ knock() {
 last_checks_failed() {
   local name=Id=dcos-checks-poststart.service text before after
   IFS= read -r -d '' text <"$work/units"
-  [[ $text == *"$name"* ]] || return 1
+  [[ $text == *ExecMainStatus=[12]* && $text == *"$name"* ]] || return 1
   before=${text%%"$name"*} after=${text#*"$name"}
   [[ ${before##*$'\n\n'}${after%%$'\n\n'*}$'\n' == *ExecMainStatus=[12]$'\n'* ]]
 }
@@ -234,7 +231,14 @@ if ((member)); then
   start filter iptables -w 2 -S
   start dns getent ahostsv4 ready.spartan
   [[ ! -x /opt/mesosphere/bin/detect_ip ]] || start detect detect
-  ((!runs_checks)) || start checks check_node
+  if ((runs_checks)); then
+    # The last record counts. Without this one, checks that hang would pass by their run before.
+    json checks status: 124 text '' error ''
+    start checks check_node
+  fi
+  for peer in ${peers[@]+"${peers[@]}"}; do
+    ((!pings_peers)) || start "echoes.$peer" ping -n -c 50 -i 0.02 -w 2 "$peer"
+  done
   ((!zookeeper)) || start zookeeper ask_zookeeper "$address"
 fi
 # shellcheck disable=SC2034 # read by kernel-clock.sh
@@ -244,9 +248,12 @@ declare -A name_servers=()
 ((!member)) || ask_name_servers
 
 while next_ended; do
-  print_part "$REPLY"
-  print_probes
-  print_name_servers
+  if [[ -n $REPLY ]]; then
+    print_part "$REPLY"
+  else
+    print_probes
+    print_name_servers
+  fi
 done
 print_probes
 print_name_servers "$((SECONDS < limit ? 2 : 0)).01"

@@ -1,0 +1,67 @@
+@testable import ForgeHealth
+@testable import ForgeModel
+@testable import ForgeNodeProtocol
+import Testing
+
+/// What the masters' pings of each other mean.
+@Suite struct PacketLossTests {
+  /// What `ping` prints for these replies of the master whose address ends with `host`.
+  static func replies(from host: Int, _ numbers: [Int]) -> String {
+    numbers.map { "64 bytes from 10.1.1.\(host): icmp_seq=\($0) ttl=64 time=0.4 ms\n" }.joined()
+  }
+
+  private static let lossy = (1...50).filter { !$0.isMultiple(of: 3) }
+
+  private func sample(_ printed: [String: String]) -> HealthSample {
+    var sample = HealthSample()
+    for (name, text) in printed {
+      let echoes = text.split(separator: "\n").compactMap(HealthReport.Echo.init)
+      sample.change(name) { $0.echoes = echoes }
+    }
+    return sample
+  }
+
+  /// A peer that is silent, slow, late to begin, that replies twice, or loses four; bad numbers.
+  @Test(arguments: [[], [1, 2], [40, 41], [2, 1, 1], [1, 6], [-9, 1, 1 << 62]])
+  func whatIsNoLoss(_ numbers: [Int]) {
+    let error = "From 10.1.1.49 icmp_seq=90 Destination Host Unreachable\n"
+    #expect(sample(["lxzk01": Self.replies(from: 50, numbers) + error]).health.isHealthy)
+  }
+
+  @Test func theMasterThatLosesWithAllIsTheCause() {
+    let (first, second) = (Self.replies(from: 49, [1, 7]), Self.replies(from: 50, Self.lossy))
+    let third = Self.replies(from: 51, Self.lossy)
+    #expect(
+      sample(["lxzk01": third, "lxzk02": third, "lxzk03": first + second]).health.summary
+        == "degraded: firewall on lxzk03: 5 of 7 pings to 10.1.1.49 were lost; "
+        + "16 of 50 pings to 10.1.1.50 were lost")
+  }
+
+  @Test func aRuleAtTheOtherEndIsTheCause() {
+    var sample = sample(["lxzk01": Self.replies(from: 50, Self.lossy)])
+    sample.change("lxzk02") {
+      $0.filter = .init(text: "-A INPUT -m statistic --mode random --probability 0.3 -j DROP\n")
+    }
+    #expect(sample.health.firstCause?.description == "firewall on lxzk02")
+  }
+
+  @Test func aLimitOnPingsIsNoLoss() {
+    var sample = sample(["lxzk01": Self.replies(from: 50, Self.lossy)])
+    sample.change("lxzk02") {
+      $0.filter = .init(text: "-A INPUT -p icmp -m limit --limit 1/sec -j ACCEPT\n")
+    }
+    #expect(sample.health.isHealthy)
+  }
+
+  @Test(.enabled { await NodeSandbox.isPossible() }, arguments: [true, false])
+  func aMasterPingsItsPeersWhenAsked(_ pings: Bool) async throws {
+    let (master, peer) = (Samples.spec.nodes(.master)[0], Samples.address("10.1.1.50"))
+    let request = HealthRequest(
+      role: .master, address: master.address, peers: [peer], pingsPeers: pings, seconds: 60)
+    let sandbox = try InstallSandbox()
+    let result = try await sandbox.node.run(
+      NodeTask.readHealth(request).script, before: "ip address add \(peer)/32 dev lo")
+    let echoes = try HealthReport(result, on: master.name).echoes
+    #expect(Set(echoes.map(\.peer)) == (pings ? [peer] : []))
+  }
+}
