@@ -166,6 +166,15 @@ lab-test: build ## end to end: clusters, failures and repairs in the lab (root)
 lab-hosts: build ## one cluster on two hypervisors, and one of them cut off (root)
 	DCOSFORGE=.build/$(CONFIG)/dcosforge lab/hosts
 
+.PHONY: lab-release
+lab-release: ## the stand-in for DC/OS on its own, without machines (root)
+	$(call install,$(shell grep '^[a-z]' lab/release/packages))
+	lab/release/test
+
+.PHONY: lab-faults
+lab-faults: build ## plant faults, which `diagnose` must name (FAULTS="a b": some); after `make up`
+	DCOSFORGE=.build/$(CONFIG)/dcosforge lab/lab run lab/faults $(FAULTS)
+
 .PHONY: lab-pages
 lab-pages: build ## what the how-to pages do on a cluster, snapshots among it; after `make up`
 	DCOSFORGE=.build/$(CONFIG)/dcosforge lab/lab run lab/pages
