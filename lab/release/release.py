@@ -47,11 +47,12 @@ def quorum_rule(version):
 
 
 def components(version):
-    """The releases of the parts that clients ask for; of the last number nothing depends."""
-    mesos = {(1, 11): "1.5", (1, 12): "1.7", (1, 13): "1.8", (2, 0): "1.9", (2, 1): "1.10",
-             (2, 2): "1.11"}
-    marathon = mesos | {(1, 11): "1.6"}
-    return {"mesos": f"{mesos[version[:2]]}.0", "marathon": f"{marathon[version[:2]]}.0"}
+    """Mesos: Apache's last release of the line that the branch ships. Marathon: what the stand-in
+    reports."""
+    mesos, marathon = {(1, 11): ("1.5.3", "1.6.0"), (1, 12): ("1.7.3", "1.7.0"),
+                       (1, 13): ("1.8.1", "1.8.0"), (2, 0): ("1.9.0", "1.9.0"),
+                       (2, 1): ("1.10.0", "1.10.0"), (2, 2): ("1.11.0", "1.11.0")}[version[:2]]
+    return {"mesos": mesos, "marathon": marathon}
 
 
 def preflight_checks(version):
@@ -175,6 +176,8 @@ def units(version):
     """Every (unit name, roles) of a release."""
     rows = [(f"{name}.{kind}", roles) for name, kinds, roles, first, end in UNITS
             if first <= version[:2] < end for kind in kinds.split()]
+    if not since(version, b1_12=5, b1_13=4):
+        rows = [row for row in rows if not row[0].startswith("dcos-diagnostics-mesos-state.")]
     # Its timer was on every node, so its service must be there too.
     if not since(version, b1_11=13):
         rows = [(name, ALL if name.startswith("dcos-signal.") else roles) for name, roles in rows]

@@ -2,7 +2,8 @@
 
 import release
 
-STANDIN = "/opt/mesosphere/bin/standin"
+BIN, ETC = "/opt/mesosphere/bin", "/opt/mesosphere/etc"
+STANDIN = f"{BIN}/standin"
 IDLE = "/usr/bin/sleep infinity"
 LEADER, SPARTAN = "ping:leader.mesos", "ping:ready.spartan"
 
@@ -21,9 +22,9 @@ def services(version):
         "dcos-net": ("DC/OS Net: DNS and addresses", ["clock", "interface", "quorum"],
                      f"{STANDIN} net"),
         "dcos-mesos-dns": ("Mesos DNS", [SPARTAN, "quorum"], f"{STANDIN} mesos-dns"),
-        "dcos-mesos-master": ("Mesos Master", [SPARTAN, "quorum"], f"{STANDIN} mesos-master"),
-        "dcos-mesos-slave": ("Mesos Agent", [SPARTAN], f"{STANDIN} mesos-slave"),
-        "dcos-mesos-slave-public": ("Mesos Agent Public", [SPARTAN], f"{STANDIN} mesos-slave"),
+        "dcos-mesos-master": ("Mesos Master", [SPARTAN, "quorum"], f"{BIN}/mesos-master"),
+        "dcos-mesos-slave": ("Mesos Agent", [SPARTAN], f"{BIN}/mesos-agent"),
+        "dcos-mesos-slave-public": ("Mesos Agent Public", [SPARTAN], f"{BIN}/mesos-agent"),
         "dcos-marathon": ("Marathon", [LEADER], f"{STANDIN} marathon"),
         "dcos-metronome": ("Jobs Service", ["clock", LEADER], f"{STANDIN} metronome"),
         "dcos-cosmos": ("Package Service", [LEADER], f"{STANDIN} simple cosmos"),
@@ -59,6 +60,22 @@ def oneshots(version):
 MINUTELY = ("dcos-gen-resolvconf", "dcos-checks-poststart")
 
 
+def mesos_settings(name):
+    """The lines that only Mesos's units have (dcos/dcos, packages/mesos/extra)."""
+    if name == "dcos-mesos-master":
+        return ["SyslogIdentifier=mesos-master", f"EnvironmentFile={ETC}/mesos-master",
+                f"EnvironmentFile=-{ETC}/mesos-master-extras"]
+    if name.startswith("dcos-mesos-slave"):
+        # DC/OS kills the control group, out of which its Mesos has moved the executors.
+        return ["KillMode=process", "SyslogIdentifier=mesos-agent",
+                f"EnvironmentFile={ETC}/mesos-slave-common",
+                f"EnvironmentFile={ETC}/{name.removeprefix('dcos-')}",
+                f"EnvironmentFile=-{ETC}/mesos-slave-common-extras",
+                "EnvironmentFile=-/var/lib/dcos/mesos-slave-common",
+                "EnvironmentFile=-/var/lib/dcos/mesos-resources"]
+    return []
+
+
 def unit_text(unit, version):
     """The content of a unit file."""
     name, _, kind = unit.rpartition(".")
@@ -77,15 +94,13 @@ def unit_text(unit, version):
             behaviour += ["Restart=on-failure", "RestartSec=5"]
     else:
         description, waits, command = services(version).get(name, (name, [], IDLE))
-        behaviour = ["Restart=always", "RestartSec=5", "TimeoutStartSec=400"]
-        if name.startswith("dcos-mesos-slave"):
-            behaviour += ["KillMode=process",  # tasks outlive the agent's program
-                          "EnvironmentFile=-/var/lib/dcos/mesos-slave-common"]
+        pause = 15 if name == "dcos-mesos-master" else 5
+        behaviour = ["Restart=always", f"RestartSec={pause}", "TimeoutStartSec=400"]
     before = [f"ExecStartPre=/opt/mesosphere/bin/await {name} {' '.join(waits)}"] if waits else []
     lines = ["[Unit]", f"Description={description} (stand-in)", "StartLimitIntervalSec=0",
              "[Service]",
              *behaviour, "EnvironmentFile=/opt/mesosphere/environment",
-             *before, f"ExecStart={command}"]
+             *mesos_settings(name), *before, f"ExecStart={command}"]
     return "\n".join(lines) + "\n"
 
 

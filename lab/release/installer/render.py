@@ -8,6 +8,7 @@ import shutil
 import uuid
 
 import archive
+import mesos_flags
 import release
 
 ARTIFACTS = "/artifacts"
@@ -87,6 +88,8 @@ def write_config_package(serve, values, version, digest):
         "etc/user.config.full.yaml": (as_json(values), 0o600),
         "pkginfo.json": (as_json({"environment": environment}), 0o644),
     }
+    files |= {f"etc/{name}": (text, 0o644)
+              for name, text in mesos_flags.files(values, settings["masters"]).items()}
     if version[:2] == (1, 11):  # the upgrade script looks whether it is there
         files["etc/dcos-diagnostics-runner-config.json"] = ("{}", 0o644)
     write_package(f"{serve}/packages/dcos-config/{name}.tar.xz", files)

@@ -9,6 +9,9 @@ class Records:
     def __init__(self, masters):
         self.masters = masters
         session = zookeeper.Session(masters, seat=False)
+        # DC/OS's `bootstrap` agrees on the ID in this way; here it saves a process and a session.
+        session.create("/cluster-id", node.new_id().encode())
+        node.write("/var/lib/dcos/cluster-id", session.get("/cluster-id").decode())
         self.mesos = zookeeper.Election(session, *mesos.ELECTION)
         self.marathon = zookeeper.Election(session, *mesos.MARATHON_ELECTION)
 
