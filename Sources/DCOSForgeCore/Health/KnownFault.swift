@@ -82,10 +82,10 @@ package struct KnownFault: Sendable {
 
 /// Everything that is known to go wrong.
 package enum KnownFaults {
-  /// The entries: machines and the way in, nodes, upgrades, DC/OS, building a cluster.
+  /// The entries: machines and the way in, nodes, upgrades, DC/OS, Mesos, building a cluster.
   ///
   /// The order decides when several fit: the more particular stands first.
-  package static let all: [KnownFault] = machines + nodes + upgrades + services + building
+  package static let all: [KnownFault] = machines + nodes + upgrades + services + mesos + building
 
   /// The entry of that name.
   package static func named(_ id: String) -> KnownFault? { all.first { $0.id == id } }

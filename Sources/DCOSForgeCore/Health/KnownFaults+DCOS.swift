@@ -39,7 +39,8 @@ extension KnownFaults {
       ],
       cause: "the machine is too small: 8 GiB are advised",
       fix: "give it more: `sizes.master.memory` in the cluster file, then wipe NODE --rejoin",
-      command: "dcosforge exec --node NODE -- free -m", source: "the founding installation: 8 GiB"),
+      command: "dcosforge exec --node NODE -- free -m",
+      source: "OpenJDK: OutOfMemoryError, os::commit_memory; systemd.service(5): OOMPolicy"),
     KnownFault(
       "exhibitor-noexec", "Exhibitor may not run the code that it unpacks",
       signs: [
@@ -47,16 +48,17 @@ extension KnownFaults {
           .journal(.exhibitor), "UnsatisfiedLinkError", "failed to map segment from shared object"),
         .init(.error, "mount of…noexec", "mounted noexec"),
       ],
-      cause: "its Java library unpacks native code under /var/lib/dcos, which is mounted noexec",
+      cause: "ZooKeeper's logger unpacks native code under /var/lib/dcos, which is mounted noexec",
       fix: "mount /opt, /tmp and /var/lib without noexec: DC/OS runs programs there",
       command: "dcosforge exec --node NODE -- findmnt -T /var/lib/dcos",
-      source: "dcos/dcos packages/exhibitor: start_exhibitor.py"),
+      source: "dcos/dcos packages/exhibitor/extra/start_exhibitor.py"),
     KnownFault(
       "address-changed", "dcos-net refuses the node's new address",
       signs: [.init(.journal(.dnsForwarder), "IP address was changed")],
       cause: "the node once had another address; dcos-net remembers it",
       fix: "put the old address back, or give the node a new disk: `dcosforge wipe NODE`",
-      command: "dcosforge logs NODE --component dns-forwarder", source: "dcos/dcos-net"),
+      command: "dcosforge logs NODE --component dns-forwarder",
+      source: "dcos/dcos packages/dcos-net/extra/dcos-net-env"),
     KnownFault(
       "exhibitor-down", "Exhibitor or ZooKeeper does not run on a master",
       signs: [
@@ -72,43 +74,26 @@ extension KnownFaults {
       command: "dcosforge exec --node NODE -- systemctl restart dcos-exhibitor",
       source: "DC/OS troubleshooting: Exhibitor first"),
     KnownFault(
-      "replicated-log", "the Mesos master's replicated log is not recovered",
-      signs: [.init(.health(.mesosMaster), "the replicated log is not recovered")],
-      cause: "the master has not caught up with a majority of the others",
-      fix: "wait a minute; if it stays, look at the other masters first",
-      command: "dcosforge logs NODE --component mesos-master",
-      source: "dcos-checks: mesos_master_replog_synchronized"),
-    KnownFault(
-      "no-mesos-leader", "no Mesos master is elected",
-      signs: [
-        .init(.health(.mesosMaster), "no Mesos master is elected", "more than one Mesos master")
-      ],
-      cause: "the masters do not reach ZooKeeper, or an election is under way",
-      fix: "see that ZooKeeper has a quorum; then restart the masters one by one",
-      command: "dcosforge logs --component mesos-master", source: "Mesos: leader election"),
-    KnownFault(
-      "mesos-master-down", "the Mesos master does not run",
-      signs: [.init(.health(.mesosMaster), "dcos-mesos-master.service", "/metrics/snapshot")],
-      cause: "the unit was stopped or fails; another master takes the lead",
-      fix: "start it, and read its journal if it does not stay up",
-      command: "dcosforge exec --node NODE -- systemctl restart dcos-mesos-master",
-      source: "DC/OS troubleshooting: Mesos master second"),
-    KnownFault(
       "mesos-dns-no-leader", "Mesos-DNS does not know the leader",
-      signs: [.init(.health(.mesosDNS), "leader.mesos is not known")],
-      cause: "it has not read the masters' state yet, or cannot reach ZooKeeper",
+      signs: [
+        .init(.health(.mesosDNS), "leader.mesos is not known"),
+        .init(.journal(.mesosDNS), "master detection timed out after"),
+      ],
+      cause: "no Mesos master is elected, or it cannot reach ZooKeeper; it exits after 30 s",
       fix: "see that a Mesos master is elected; restart it if it stays",
       command: "dcosforge exec --node NODE -- systemctl restart dcos-mesos-dns",
-      source: "mesosphere/mesos-dns"),
+      source: "mesosphere/mesos-dns main.go"),
     KnownFault(
       "mesos-dns-down", "Mesos-DNS does not run",
       signs: [
         .init(.health(.mesosDNS), "dcos-mesos-dns.service", "/v1/version", "/v1/hosts/leader.mesos")
       ],
-      cause: "the unit was stopped or fails; names under .mesos do not resolve through this master",
+      cause:
+        "the unit was stopped or fails, or has not read a leading master's state yet; names under "
+        + ".mesos do not resolve through this master",
       fix: "start it, and read its journal if it does not stay up",
       command: "dcosforge logs NODE --component mesos-dns",
-      source: "DC/OS troubleshooting: Mesos-DNS third"),
+      source: "mesosphere/mesos-dns main.go"),
     KnownFault(
       "port-53-taken", "something else answers on port 53",
       signs: [
@@ -117,7 +102,7 @@ extension KnownFaults {
       cause:
         "dnsmasq, named or systemd-resolved listens there; dcos-net needs the port on every node",
       fix: "stop and disable it", command: "dcosforge exec --node NODE -- ss -lntup",
-      source: "DC/OS ports: 53 on all nodes"),
+      source: "dcos/dcos-net apps/dcos_dns/src/dcos_dns_udp_server.erl"),
     KnownFault(
       "net-modules", "the kernel lacks modules that dcos-net needs",
       signs: [
@@ -125,42 +110,42 @@ extension KnownFaults {
       ],
       cause: "ip_vs_wlc, dummy, xt_ipvs or vxlan are not there for the running kernel",
       fix: "install the kernel's modules for the running release, or start the matching kernel",
-      command: "dcosforge exec --node NODE -- modprobe ip_vs_wlc", source: "dcos-net's ExecStartPre"
-    ),
+      command: "dcosforge exec --node NODE -- modprobe ip_vs_wlc",
+      source: "dcos/dcos packages/dcos-net/extra/dcos-net.service; kmod tools/modprobe.c"),
     KnownFault(
       "net-ipv6-off", "IPv6 is off while DC/OS expects it",
       signs: [
-        .init(.journal(.dnsForwarder), "net.ipv6.conf.spartan.disable_ipv6"),
+        // Not the dotted key: sysctl prints that when it succeeds.
+        .init(.journal(.dnsForwarder), "cannot stat /proc/sys/net/ipv6/conf/spartan/"),
         .init(.error, "set enable_ipv6 to 'false'"),
       ],
       cause: "the kernel was started with ipv6.disable=1 and enable_ipv6 is true",
       fix: "set enable_ipv6: 'false' in the DC/OS configuration, or switch IPv6 on in the kernel",
-      command: "dcosforge explain enable_ipv6", source: "dcos-net's ExecStartPre"),
+      command: "dcosforge explain enable_ipv6",
+      source: "dcos/dcos packages/dcos-net/extra/dcos-net.service"),
     KnownFault(
       "zookeeper-names", "zk-N.zk names do not resolve",
       signs: [
-        .init(.journal(.marathon), "zk-…UnknownHost", "UnknownHost…zk-"),
-        .init(
-          .journal(.mesosMaster), "zk-…UnknownHost", "UnknownHost…zk-",
-          "Failed to resolve…zk-"),
-        .init(.journal(.mesosDNS), "lookup zk-…no such host"),
+        .init(.journal(.marathon), "UnknownHostException: zk-"),
+        // Mesos does not log the name that it failed to resolve.
+        .init(.journal(.mesosMaster), "zookeeper_init failed"),
+        .init(.journal(.mesosAgent), "zookeeper_init failed"),
+        .init(.journal(.mesosDNS), "dial tcp: lookup zk-"),
       ],
       cause:
         "dcos-net gives these names and knows no masters yet: it is dcos-net that fails, "
         + "not the configuration",
       fix: "look at dns-forwarder on the same node first",
       command: "dcosforge logs NODE --component dns-forwarder",
-      source: "dcos-net: zk-1.zk to zk-5.zk; dcos/dcos pull request 662"),
+      source: "apache/mesos src/zookeeper/zookeeper.cpp; dcos/dcos pull request 662"),
     KnownFault(
       "hostname-unresolvable", "the node's own name does not resolve",
       signs: [
-        .init(.journal(.marathon), "UnknownHostException"),
-        .init(.journal(.exhibitor), "UnknownHostException"),
-        .init(.error, "hostname: "),
+        .init(.journal(.marathon), "UnknownHostException"), .init(.error, "hostname: "),
       ],
-      cause: "Java services look their own host name up and stop when there is none",
+      cause: "Marathon looks up its own host name, and exits when that fails",
       fix: "put it into /etc/hosts or DNS", command: "dcosforge exec --node NODE -- hostname -f",
-      source: "Marathon issue 2482"),
+      source: "mesosphere/marathon MarathonConf.scala, issue 2482"),
     KnownFault(
       "name-server-silent", "a name server does not answer",
       signs: [.init(.health(.dnsForwarder), "no answer from the name server")],
@@ -191,13 +176,13 @@ extension KnownFaults {
       cause: "it starts after Mesos-DNS answers leader.mesos, and elects through ZooKeeper",
       fix: "see the checks before it; then its journal",
       command: "dcosforge logs NODE --component marathon",
-      source: "mesosphere/marathon: LeaderResource"),
+      source: "mesosphere/marathon api/LeaderProxyFilter.scala"),
     KnownFault(
       "jobs-down", "Metronome does not answer",
       signs: [.init(.health(.jobs), "/v1/jobs", "dcos-metronome.service")],
-      cause: "it starts last and answers 5xx until it has a leader",
+      cause: "it starts once leader.mesos resolves, and answers 503 until it has a leader",
       fix: "wait a minute, then read its journal", command: "dcosforge logs NODE --component jobs",
-      source: "dcos-test-utils: wait for metronome"),
+      source: "dcos/metronome api/v1/LeaderProxyFilter.scala"),
     KnownFault(
       "router-other-release", "another release of DC/OS runs than the file says",
       signs: [
@@ -218,32 +203,6 @@ extension KnownFaults {
       fix: "see the checks before it; then its journal",
       command: "dcosforge logs NODE --component admin-router",
       source: "dcos/dcos packages/adminrouter"),
-    KnownFault(
-      "agent-incompatible", "the agent refuses to start with other resources than before",
-      signs: [.init(.journal(.mesosAgent), "Incompatible agent info")],
-      cause: "memory, disk or attributes changed and the agent keeps what it registered with",
-      fix: "remove /var/lib/mesos/slave/meta/slaves/latest on the node; its tasks are lost",
-      command: "dcosforge logs NODE --component mesos-agent",
-      source: "Mesos: agent recovery"),
-    KnownFault(
-      "agent-not-registered", "the agent is not registered with a master",
-      signs: [
-        .init(.health(.mesosAgent), "not registered with a master"),
-        .init(.error, "the leader did not list it"),
-      ],
-      cause: "it does not reach the leading master on 5050, or the masters cannot reach it on 5051",
-      fix: "see the masters first; then names and ports from the agent",
-      command: "dcosforge logs NODE --component mesos-agent",
-      source: "dcos-checks: mesos_agent_registered_with_masters"),
-    KnownFault(
-      "agent-down", "the Mesos agent does not run or does not answer",
-      signs: [.init(.health(.mesosAgent), "dcos-mesos-slave", "/metrics/snapshot")],
-      cause:
-        "the unit was stopped or fails, or its process hangs; after five minutes without an answer "
-        + "the masters give up its tasks",
-      fix: "start it, and read its journal if it does not stay up",
-      command: "dcosforge exec --node NODE -- systemctl restart dcos-mesos-slave",
-      source: "DC/OS: MESOS_MAX_SLAVE_PING_TIMEOUTS=20; Mesos: agent_ping_timeout, 15 s"),
     KnownFault(
       "not-installed", "DC/OS is not on the node",
       signs: [
@@ -268,43 +227,46 @@ extension KnownFaults {
         + "installation",
       fix: "give the node a new disk: `dcosforge wipe NODE`, then `up`",
       command: "dcosforge wipe NODE",
-      source: "DC/OS documentation: uninstall"),
+      source: "dcos/dcos gen/build_deploy/bash.py"),
     KnownFault(
       "docker-misread", "the installer takes this Docker for one that is too old",
-      signs: [.init(.error, "docker version…0.1")],
+      signs: [.init(.error, "docker version requirement (>= 1.6): 0.1")],
       cause:
         "before 1.11.12, 1.12.5 and 1.13.4 its preflight reads docker-init's version from Docker "
         + "19.03 on",
       fix: "pin an older docker-ce in `packages.docker`",
       command: "dcosforge exec --node NODE -- docker version",
-      source: "dcos-ansible pull request 46"),
+      source: "dcos/dcos gen/build_deploy/bash.py; dcos-ansible pull request 46"),
     KnownFault(
       "selinux", "SELinux is enforcing",
       signs: [.init(.error, "SELinux", "selinux: Enforcing")],
       cause: "DC/OS 1.11 refuses it",
       fix: "permissive now and after a reboot: `dcosforge up` sets both",
-      command: "dcosforge exec --node NODE -- getenforce", source: "DC/OS preflight"),
+      command: "dcosforge exec --node NODE -- getenforce",
+      source: "dcos/dcos gen/build_deploy/bash.py"),
     KnownFault(
       "xfs-ftype", "the file system under Docker cannot carry overlay2",
       signs: [.init(.error, "ftype=0", "ftype=1")],
       cause: "XFS was made with ftype=0",
       fix: "make the image's file system again with mkfs.xfs -n ftype=1",
       command: "dcosforge exec --node NODE -- xfs_info /",
-      source: "dcos/dcos pull requests 2768, 2822"),
+      source: "dcos/dcos gen/build_deploy/bash.py, pull requests 2768, 2822"),
     KnownFault(
       "repositories", "the node's package repositories do not answer",
-      signs: [.init(.error, "Cannot retrieve repository metadata", "yum failed", "valid baseurl")],
+      signs: [.init(.error, "yum failed", "Cannot retrieve metalink", "valid baseurl")],
       cause: "the mirrors of CentOS 7 moved in 2024, or the network has no way out",
       fix:
         "name others in `packages.repositories` and switch the image's own off with "
         + "`packages.replace`",
-      command: "dcosforge exec --node NODE -- yum repolist", source: "CentOS 7 end of life"),
+      command: "dcosforge exec --node NODE -- yum repolist",
+      source: "yum/yumRepo.py; CentOS 7 end of life"),
     KnownFault(
       "nogroup", "the group nogroup does not exist",
       signs: [.init(.error, "group:nogroup", "group 'nogroup'")],
       cause: "the preflight before 1.11.12, 1.12.5 and 1.13.6 demands it",
       fix: "`groupadd nogroup`: `dcosforge up` does",
-      command: "dcosforge exec --node NODE -- groupadd nogroup", source: "DC/OS preflight"),
+      command: "dcosforge exec --node NODE -- groupadd nogroup",
+      source: "dcos/dcos gen/build_deploy/bash.py"),
     KnownFault(
       "generation-rejected", "the installer refuses the configuration",
       signs: [.init(.error, "dcos_generate_config.sh failed")],
@@ -325,7 +287,8 @@ extension KnownFaults {
       fix:
         "`dcosforge up` starts it again; see that port and address of bootstrap_url are the "
         + "bootstrap node's",
-      command: "dcosforge exec --role bootstrap -- docker ps", source: "dcos-vagrant issue 57"),
+      command: "dcosforge exec --role bootstrap -- docker ps",
+      source: "dcos/dcos pkgpanda/actions.py; dcos-vagrant issue 57"),
     KnownFault(
       "installation-torn", "the installation was ended from outside",
       signs: [.init(.error, "was ended from outside")],
@@ -343,7 +306,7 @@ extension KnownFaults {
       command: "virsh -c qemu:///system list --all", source: "libvirt: connection URIs"),
     KnownFault(
       "network-in-use", "the network's range is taken on the host",
-      signs: [.init(.error, "already in use by interface", "is already in use by")],
+      signs: [.init(.error, "already in use by interface")],
       cause: "another network or interface of the host has the same range",
       fix: "choose another range in network.cidr, or stop the other network",
       command: "virsh net-list --all", source: "libvirt: virNetworkCreate"),

@@ -72,7 +72,7 @@ extension KnownFaults {
       "detect-ip-wrong", "detect_ip gives another address than planned",
       signs: [
         .init(.health(.address), "detect_ip gives", "no interface has"),
-        .init(.journal(.dnsForwarder), "Bad detect_ip", "is not a valid IPv4 address"),
+        .init(.journal(.dnsForwarder), "Bad detect_ip"),
         .init(.journal(.exhibitor), "is not a valid IPv4 address"),
         .init(.error, "ip-detect does not give the planned address"),
       ],
@@ -83,7 +83,7 @@ extension KnownFaults {
         "choose by the route towards a fixed address, such as the first master's; `up "
         + "--accept-risk` brings the changed script to nodes that are installed",
       command: "dcosforge exec --all -- /opt/mesosphere/bin/detect_ip",
-      source: "DC/OS documentation issue 241, dcos/dcos pull requests 3209, 3235"),
+      source: "dcos/dcos packages: dcos-net/extra/dcos-net-env, start_exhibitor.py"),
     KnownFault(
       "exhibitor-other-address", "Exhibitor has other masters in its list",
       signs: [.init(.health(.address), "Exhibitor lists")],
@@ -160,7 +160,7 @@ extension KnownFaults {
         "start the kernel with systemd.unified_cgroup_hierarchy=0, from systemd 256 on with "
         + "SYSTEMD_CGROUP_ENABLE_LEGACY_FORCE=1 too; systemd 258 has no version 1 any more",
       command: "dcosforge exec --node NODE -- cat /proc/cgroups",
-      source: "Mesos: src/linux/cgroups.cpp; systemd(1): systemd.unified_cgroup_hierarchy"),
+      source: "apache/mesos src/linux/cgroups.cpp; moby/moby daemon/daemon.go; systemd(1)"),
     KnownFault(
       "clock-apart", "the node's clock is not that of the others",
       signs: [.init(.health(.clock), "ahead of the other nodes", "behind the other nodes")],
@@ -175,8 +175,8 @@ extension KnownFaults {
       signs: [
         .init(.health(.clock), "not synchronised"),
         .init(.error, "its clock was not synchronised within"),
-        .init(.journal(.dnsForwarder), "Time is not synchronized", "marked as bad"),
-        .init(.journal(.exhibitor), "Time is not synchronized", "marked as bad"),
+        .init(.journal(.dnsForwarder), "Time is not synchronized"),
+        .init(.journal(.exhibitor), "Time is not synchronized"),
         .init(.health(.nodeChecks), "clock_sync"),
       ],
       cause:
@@ -185,15 +185,19 @@ extension KnownFaults {
       fix:
         "start chronyd and see that it has a source; `time.servers` in the cluster file names them",
       command: "dcosforge exec --node NODE -- chronyc sources",
-      source: "mesos-dns issue 482; DC/OS check-time"),
+      source: "dcos/dcos packages/check-time/extra/check-time.c"),
     KnownFault(
       "clock-inaccurate", "the clock is synchronised too badly for DC/OS",
-      signs: [.init(.health(.clock), "too inaccurate")],
+      signs: [
+        .init(.health(.clock), "too inaccurate"),
+        .init(.journal(.dnsForwarder), "Clock is less stable than allowed"),
+        .init(.journal(.exhibitor), "Clock is less stable than allowed"),
+      ],
       cause:
         "the estimated error is over 100 ms: a far or loaded server, or a machine that was paused",
       fix: "name a nearer server in `time.servers`, or wait if it has just been resumed",
       command: "dcosforge exec --node NODE -- chronyc tracking",
-      source: "DC/OS check-time: 100 ms"),
+      source: "dcos/dcos packages/check-time/extra/check-time.c"),
     KnownFault(
       "read-only", "a file system that DC/OS writes to is read-only",
       signs: [
@@ -285,7 +289,7 @@ extension KnownFaults {
         "DC/OS needs every port between nodes; firewalld closes them and rewrites Docker's rules",
       fix: "stop and disable it: `dcosforge up` does",
       command: "dcosforge exec --node NODE -- systemctl disable --now firewalld",
-      source: "the founding installation; DC/OS system requirements"),
+      source: "DC/OS system requirements"),
     KnownFault(
       "packet-loss", "a rule of the packet filter drops a share of the packets",
       signs: [.init(.health(.firewall), "rule `…-m statistic")],

@@ -18,32 +18,36 @@ extension KnownFaults {
         + "all masters serve: while one is down, no other comes back after a restart",
       fix: "bring the master that is down back first; restart no other one until then",
       command: "dcosforge status",
-      source: "dcos/dcos packages/bootstrap: exhibitor.py; pull requests 7427, 7432, 7437, 7441"),
+      source: "dcos/dcos packages/bootstrap/extra/dcos_internal_utils/exhibitor.py"),
     KnownFault(
       "marathon-migration", "Marathon was stopped while it brought its data to a new release",
       signs: [.init(.journal(.marathon), "Migration Failed: Migration is already in progress")],
       cause:
-        "it left a note in ZooKeeper, /marathon/state/migration-in-progress, and starts no more "
-        + "while that is there: the data may be half old, half new",
-      fix: "restore the backup of before the upgrade, which removes the note too",
+        "it left the znode /marathon/state/migration-in-progress, and up to DC/OS 2.0 does not "
+        + "start while that exists: the data may be half old, half new",
+      fix: "restore the backup of before the upgrade, which removes the znode too",
       command: "dcosforge logs NODE --component marathon",
-      source: "mesosphere/marathon: ZkPersistenceStore, pull request 5662"),
+      source: "mesosphere/marathon ZkPersistenceStore.scala, pull request 5662"),
     KnownFault(
       "marathon-older", "Marathon finds the data of a newer Marathon",
       signs: [.init(.journal(.marathon), "Migration from…is not supported as it is newer than")],
       cause: "a master of a newer release has led; no way leads back for Marathon's data",
       fix: "bring this master to the release of the others, or restore the backup on all",
       command: "dcosforge exec --role master -- cat /opt/mesosphere/etc/dcos-version.json",
-      source: "mesosphere/marathon: Migration"),
+      source: "mesosphere/marathon storage/migration/Migration.scala"),
     KnownFault(
       "marathon-options", "Marathon does not know one of its options",
-      signs: [.init(.journal(.marathon), "Unknown option '", "has been removed as of")],
+      signs: [
+        .init(
+          .journal(.marathon), "Unknown option '", "has been removed as of",
+          "has been removed in Marathon")
+      ],
       cause:
         "/var/lib/dcos/marathon/environment has an option of an older release; an upgrade leaves "
         + "that file as it is",
       fix: "remove the option there on every master, then restart dcos-marathon",
       command: "dcosforge exec --role master -- cat /var/lib/dcos/marathon/environment",
-      source: "mesosphere/marathon: AllConf, DeprecatedFeaturesSet"),
+      source: "mesosphere/marathon DeprecatedFeaturesSet.scala, MarathonConf.scala; Scallop"),
     KnownFault(
       "mesos-master-older", "the Mesos master finds the registry of a newer one",
       signs: [.init(.journal(.mesosMaster), "missing the following minimum capabilities")],
@@ -53,7 +57,7 @@ extension KnownFaults {
         "bring this master to the release of the others; before one goes back, agents are "
         + "reactivated and quotas removed",
       command: "dcosforge logs NODE --component mesos-master",
-      source: "Mesos: downgrades"),
+      source: "apache/mesos src/master/master.cpp"),
     KnownFault(
       "docker-cluster-store", "Docker refuses a setting that DC/OS wrote",
       signs: [.init(.journal(.docker), "'cluster-store'…have been removed")],
@@ -62,7 +66,9 @@ extension KnownFaults {
         + "no longer has it",
       fix: "install an older Docker again, such as 19.03.5 or 18.09.9",
       command: "dcosforge exec --node NODE -- cat /etc/docker/daemon.json",
-      source: "dcos/dcos packages/calico: create-calico-docker-network.py; Docker 23.0"),
+      source:
+        "dcos/dcos packages/calico/extra/create-calico-docker-network.py; moby/moby 23.0 "
+        + "cmd/dockerd/daemon.go"),
     KnownFault(
       "telegraf-ownership", "Telegraf does not run",
       signs: [.init(.health(.otherUnits), "dcos-telegraf.")],
@@ -80,6 +86,6 @@ extension KnownFaults {
         + "their place; DC/OS cannot finish that by itself",
       fix: "make the node again: `dcosforge wipe NODE --rejoin`",
       command: "dcosforge exec --node NODE -- ls -l /opt/mesosphere",
-      source: "dcos/dcos pkgpanda: recover_swap_active"),
+      source: "dcos/dcos pkgpanda/__init__.py: recover_swap_active"),
   ]
 }

@@ -43,7 +43,9 @@ extension KnownFaultTests {
       "mesos-master-older",
       logs(
         .mesosMaster, "dcos-mesos-master.service",
-        "Master is missing the following minimum capabilities: AGENT_DRAINING. See the following")
+        "E1225 20:54:13.485478 26020 master.cpp:1680] Master is missing the following minimum "
+          + "capabilities: AGENT_DRAINING. See the following documentation for steps to safely "
+          + "recover from this state: http://mesos.apache.org/documentation/latest/downgrades")
     ),
     (
       "docker-cluster-store",

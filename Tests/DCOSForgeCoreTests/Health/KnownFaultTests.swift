@@ -26,7 +26,7 @@ enum Plant: Sendable {
 
 @Suite struct KnownFaultTests {
   static let master = Samples.name("lxzk02")
-  private static let agent = Samples.name("lxb001")
+  static let agent = Samples.name("lxb001")
 
   /// The node prints this record in place of its own.
   private static func reports(
@@ -83,7 +83,7 @@ enum Plant: Sendable {
   }
 
   /// One plant for each entry at least.
-  static let plants = builtPlants + upgradePlants
+  static let plants = builtPlants + journalPlants + upgradePlants
 
   private static let builtPlants: [(id: String, plant: Plant)] = [
     // Machines and the way in.
@@ -290,16 +290,10 @@ enum Plant: Sendable {
     ("mesos-master-down", .faults([.componentFails(master, .mesosMaster)])),
     ("mesos-dns-no-leader", answers(master, .leaderName, #"[{"ip":""}]"#)),
     ("mesos-dns-down", .faults([.componentFails(master, .mesosDNS)])),
-    ("port-53-taken", logs(.dnsForwarder, "dcos-net.service", "{listen_error,...,eaddrinuse}")),
+    ("port-53-taken", logs(.dnsForwarder, "dcos-net.service", "{badmatch,{error,eaddrinuse}}")),
     (
       "net-modules",
       logs(.dnsForwarder, "dcos-net.service", "modprobe: FATAL: Module ip_vs_wlc not found.")
-    ),
-    (
-      "net-ipv6-off",
-      logs(
-        .dnsForwarder, "dcos-net.service",
-        "sysctl: cannot stat /proc/sys: net.ipv6.conf.spartan.disable_ipv6")
     ),
     (
       "zookeeper-names",
@@ -333,13 +327,6 @@ enum Plant: Sendable {
       .seen { $0.answer("lxb001", .agentRouter) { $0.text = #"{"version":"1.13.0"}"# } }
     ),
     ("router-down", .faults([.componentFails(master, .adminRouter)])),
-    (
-      "agent-incompatible",
-      logs(
-        .mesosAgent, "dcos-mesos-slave.service",
-        "EXIT with status 1: Failed to perform recovery: Incompatible agent info detected.",
-        on: agent)
-    ),
     ("agent-not-registered", answers(agent, .mesosAgent, #"{"slave/registered":0.0}"#)),
     ("agent-down", .faults([.componentFails(agent, .mesosAgent)])),
     (
@@ -348,7 +335,7 @@ enum Plant: Sendable {
     ),
     // Building a cluster.
     ("leftovers", prerequisite("leftovers", "an earlier installation left /opt/mesosphere")),
-    ("docker-misread", .error(preflight("docker version is >= 1.6", "(0.18.0)"))),
+    ("docker-misread", .error(preflight("docker version requirement (>= 1.6)", "0.18.0"))),
     ("selinux", prerequisite("selinux", "Enforcing now, permissive after a reboot")),
     (
       "xfs-ftype",
@@ -358,7 +345,7 @@ enum Plant: Sendable {
     ),
     (
       "repositories",
-      prerequisite("package:unzip", "yum failed: Cannot retrieve repository metadata")
+      prerequisite("package:unzip", "yum failed: Cannot find a valid baseurl for repo: base")
     ),
     ("nogroup", prerequisite("group:nogroup", "no such group")),
     ("generation-rejected", .error(generation)),
