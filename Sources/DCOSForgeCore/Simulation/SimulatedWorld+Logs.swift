@@ -18,7 +18,7 @@ extension SimulatedWorld {
   /// How long one exchange follows a simulated journal.
   static let followTime = Duration.seconds(20)
 
-  /// What units write to their nodes' journals at an event.
+  /// What units log at an event: the real programs' messages, without their log prefixes.
   func journalLines(_ event: WorldEvent) -> [JournalLine] {
     func line(_ node: NodeName, _ unit: String, _ text: String) -> JournalLine {
       JournalLine(moment: event.moment, node: node, unit: unit, text: text)
@@ -26,19 +26,32 @@ extension SimulatedWorld {
     switch event.kind {
     case .changed(let node, "docker:service"):
       return [line(node, "docker.service", "Daemon has completed initialization")]
-    case .dcos(let node, let state): return [line(node, "dcos-setup.service", "DC/OS: \(state)")]
-    case .taskFinished(let node, .generate, let status):
-      return [line(node, LogSource.generateUnit, "ended: \(status)")]
+    case .dcos(let node, let state):
+      let verb: String
+      switch state {
+      case .absent: return []
+      case .installing: verb = "Starting"
+      case .installed: verb = "Started"
+      case .broken: verb = "Failed to start"
+      }
+      return [line(node, "dcos-setup.service", "\(verb) Pkgpanda: Specialize DC/OS for this host.")]
+    case .taskStarted(let node, .generate):
+      return [line(node, LogSource.generateUnit, "Started dcosforge: generate.")]
     case .ensemble(let leader, let serving):
       return serving.map {
-        line($0, "dcos-exhibitor.service", "ZooKeeper: \($0 == leader ? "LEADING" : "FOLLOWING")")
+        line($0, "dcos-exhibitor.service", $0 == leader ? "LEADING" : "FOLLOWING")
       }
-    case .exhibitor(let node, let serving):
-      return [line(node, "dcos-exhibitor.service", "Exhibitor: \(serving) serving")]
+    case .exhibitor(let name, _):
+      let serves = node(name)?.address.map { ensemble.serving.contains($0) } ?? false
+      return [line(name, "dcos-exhibitor.service", "State: \(serves ? "serving" : "not serving")")]
     case .mesosLeader(let node?):
       return [line(node, "dcos-mesos-master.service", "Elected as the leading master!")]
-    case .registered(let node):
-      return [line(node, "dcos-mesos-slave.service", "Registered with the leading master")]
+    case .registered(let name):
+      guard let agent = node(name), let address = agent.address, let leader = ensemble.mesosLeader
+      else { return [] }
+      let text = "Registered with master master@\(leader):5050; given agent ID \(agentID(address))"
+      let units = HealthComponent.mesosAgent.units(for: agent.installedRole ?? .agent)
+      return units.map { line(name, $0, text) }
     default: return []
     }
   }
