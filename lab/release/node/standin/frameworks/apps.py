@@ -1,0 +1,232 @@
+"""Marathon's scheduler: app definitions, deployments, and keeping instances running."""
+
+import math
+import re
+import time
+from typing import NamedTuple, NotRequired, TypedDict
+
+from .. import node, zookeeper
+from .driver import Json
+from .offers import TaskSpec
+from .scheduler import FINISHED, RUNNING, Scheduler, Task
+from .service import ApiError, invalid, timestamp, validate_run, with_defaults
+
+KEPT_VERSIONS = 10
+BACKOFF_STATES = (FINISHED, "TASK_FAILED", "TASK_ERROR")
+VIABLE_SECONDS = 60  # a task that ran this long resets the backoff
+DEFAULTS: Json = {
+    "id": "",
+    "cmd": None,
+    "args": None,
+    "user": None,
+    "env": {},
+    "instances": 1,
+    "cpus": 1.0,
+    "mem": 128.0,
+    "disk": 0.0,
+    "gpus": 0,
+    "executor": "",
+    "constraints": [],
+    "fetch": [],
+    "labels": {},
+    "healthChecks": [],
+    "container": None,
+    "dependencies": [],
+    "acceptedResourceRoles": ["*"],
+    "requirePorts": False,
+    "portDefinitions": [{"port": 0, "protocol": "tcp", "name": "default"}],
+    "networks": [{"mode": "host"}],
+    "backoffSeconds": 1,
+    "backoffFactor": 1.15,
+    "maxLaunchDelaySeconds": 300,
+    "taskKillGracePeriodSeconds": 3,
+    "killSelection": "YOUNGEST_FIRST",
+    "upgradeStrategy": {"minimumHealthCapacity": 1.0, "maximumOverCapacity": 1.0},
+    "unreachableStrategy": {"inactiveAfterSeconds": 0, "expungeAfterSeconds": 0},
+}
+
+
+class App(TypedDict):
+    spec: Json
+    version: str
+    config_version: str  # of the last change other than scaling
+    versions: dict[str, Json]  # newest first
+    last_failure: NotRequired[Json]
+
+
+class Backoff(NamedTuple):
+    seconds: float = 0
+    until: float = 0
+
+
+def parse_app(given: Json) -> Json:
+    """Returns the definition with its defaults, or raises ApiError."""
+    spec = with_defaults(given, DEFAULTS)
+    spec["id"] = "/" + spec["id"].strip("/")
+    if not re.fullmatch(r"(/[a-z0-9]([a-z0-9.-]*[a-z0-9])?)+", spec["id"]):
+        raise invalid("/id", "must fully match regular expression")
+    validate_run(spec)
+    if spec["container"] not in (None, {"type": "MESOS"}) or spec["fetch"] or spec["healthChecks"]:
+        raise invalid("/", "the stand-in runs plain commands: no images, URIs or health checks")
+    if not all(isinstance(one, dict) for one in spec["portDefinitions"]):
+        raise invalid("/portDefinitions", "must hold objects")
+    for constraint in spec["constraints"]:
+        try:
+            _host_pattern(constraint)
+        except (ValueError, re.error) as error:
+            raise invalid("/constraints", str(error)) from None
+    return spec
+
+
+def _host_pattern(constraint: object) -> re.Pattern[str]:
+    match constraint:
+        case ["hostname" | "@hostname", "UNIQUE"]:
+            return re.compile(".*")
+        case ["hostname" | "@hostname", "CLUSTER", str(hostname)]:
+            return re.compile(re.escape(hostname))
+        case ["hostname" | "@hostname", "LIKE", str(pattern)]:
+            return re.compile(pattern)
+    raise ValueError("the stand-in supports UNIQUE, CLUSTER and LIKE on hostname")
+
+
+class AppScheduler(Scheduler):
+    def __init__(self, session: zookeeper.Session, info: Json) -> None:
+        super().__init__(session, info)
+        self.apps: dict[str, App] = self.state.setdefault("apps", {})
+        self.deployments: dict[str, Json] = self.state.setdefault("deployments", {})  # by app id
+        self.backoffs: dict[str, Backoff] = {}
+
+    def put(self, spec: Json, *, force: bool, restart: bool = False) -> Json:
+        """Creates or updates an app, and returns its deployment."""
+        old = self.apps.get(spec["id"])
+        action, config_version = "RestartApplication" if old else "StartApplication", None
+        if old and not restart and old["spec"] | {"instances": spec["instances"]} == spec:
+            action, config_version = "ScaleApplication", old["config_version"]
+        deployment = self._deploy(spec["id"], action, force)
+        version = deployment["version"]
+        versions = {version: spec} | (old["versions"] if old else {})
+        self.apps[spec["id"]] = App(
+            spec=spec,
+            version=version,
+            config_version=config_version or version,
+            versions=dict(list(versions.items())[:KEPT_VERSIONS]),
+        )
+        return deployment
+
+    def delete(self, app_id: str, *, force: bool) -> Json:
+        deployment = self._deploy(app_id, "StopApplication", force)
+        del self.apps[app_id]
+        return deployment
+
+    def check_unlocked(self, app_id: str, force: bool) -> None:
+        if app_id in self.deployments and not force:
+            raise ApiError(
+                409,
+                "App is locked by one or more deployments. Override with the option '?force=true'.",
+                deployments=[{"id": self.deployments[app_id]["id"]}],
+            )
+
+    def _deploy(self, app_id: str, action: str, force: bool) -> Json:
+        self.check_unlocked(app_id, force)
+        step = {"action": action, "app": app_id}
+        self.backoffs.pop(app_id, None)
+        self.deployments[app_id] = {
+            "id": node.new_id(),
+            "version": timestamp(time.time()),
+            "affectedApps": [app_id],
+            "affectedPods": [],
+            "steps": [{"actions": [step]}],
+            "currentActions": [step | {"readinessCheckResults": []}],
+            "currentStep": 1,
+            "totalSteps": 1,
+        }
+        return self.deployments[app_id]
+
+    def _current_tasks(self, app: App) -> list[Task]:
+        tasks = self.tasks_of(app["spec"]["id"])
+        return [t for t in tasks if t["version"] == app["config_version"] and not t["killed"]]
+
+    def missing_instances(self, app: App) -> int:
+        return max(0, int(app["spec"]["instances"]) - len(self._current_tasks(app)))
+
+    def pending(self) -> list[TaskSpec]:
+        specs = []
+        for app_id, app in self.apps.items():
+            if self.backoffs.get(app_id, Backoff()).until > time.time():
+                continue
+            spec, parts = app["spec"], app_id.strip("/").split("/")
+            ports = [one.get("port", 0) for one in spec["portDefinitions"]]
+            task = TaskSpec(
+                owner=app_id,
+                id_prefix="_".join(parts),
+                name=".".join(reversed(parts)),
+                run=spec,
+                env={"MARATHON_APP_ID": app_id, "MARATHON_APP_VERSION": app["version"]},
+                version=app["config_version"],
+                ports=ports if spec["requirePorts"] else [0] * len(ports),
+                roles=spec["acceptedResourceRoles"],
+            )
+            # DC/OS sets max_instances_per_offer to 100.
+            specs += [task] * min(self.missing_instances(app), 100)
+        return specs
+
+    def may_place(self, spec: TaskSpec, hostname: str) -> bool:
+        taken = any(task["host"] == hostname for task in self._current_tasks(self.apps[spec.owner]))
+        return all(
+            _host_pattern(constraint).fullmatch(hostname) and not (taken and "UNIQUE" in constraint)
+            for constraint in spec.run["constraints"]
+        )
+
+    def task_ended(self, task: Task, status: Json) -> None:
+        app, now = self.apps.get(task["owner"]), time.time()
+        if app is None or task["killed"]:
+            return
+        app["last_failure"] = {
+            "appId": task["owner"],
+            "taskId": task["id"],
+            "state": task["state"],
+            "message": status.get("message", ""),
+            "host": task["host"],
+            "slaveId": task["agent_id"],
+            "timestamp": timestamp(now),
+            "version": task["version"],
+        }
+        if task["state"] in BACKOFF_STATES:
+            spec, last = app["spec"], self.backoffs.get(task["owner"], Backoff()).seconds
+            if now - (task["started_at"] or now) > VIABLE_SECONDS:
+                last = 0
+            seconds = max(spec["backoffSeconds"], last * spec["backoffFactor"])
+            seconds = min(seconds, spec["maxLaunchDelaySeconds"])
+            self.backoffs[task["owner"]] = Backoff(seconds, now + seconds)
+
+    def converge(self) -> float | None:
+        for task in self.tasks.values():
+            if task["owner"] not in self.apps and not task["killed"]:
+                self.kill(task)
+        for app in self.apps.values():
+            self._kill_surplus(app)
+        for app_id in list(self.deployments):
+            if self._is_deployed(app_id):
+                del self.deployments[app_id]
+        now = time.time()
+        return min((one.until for one in self.backoffs.values() if one.until > now), default=None)
+
+    def _kill_surplus(self, app: App) -> None:
+        """Scales down, and kills outdated tasks as far as minimumHealthCapacity allows."""
+        spec, current = app["spec"], self._current_tasks(app)
+        for task in current[spec["instances"] :]:
+            self.kill(task)
+        alive = [task for task in self.tasks_of(spec["id"]) if not task["killed"]]
+        minimum = math.ceil(spec["instances"] * spec["upgradeStrategy"]["minimumHealthCapacity"])
+        spare = sum(task["state"] == RUNNING for task in alive) - minimum
+        for task in alive:
+            if task not in current and (task["state"] != RUNNING or spare > 0):
+                spare -= task["state"] == RUNNING
+                self.kill(task)
+
+    def _is_deployed(self, app_id: str) -> bool:
+        app, tasks = self.apps.get(app_id), self.tasks_of(app_id)
+        if app is None:
+            return not tasks
+        running = [task for task in self._current_tasks(app) if task["state"] == RUNNING]
+        return bool(len(tasks) == len(running) == app["spec"]["instances"])

@@ -1,0 +1,235 @@
+"""dcos-marathon: the part of Marathon's REST API that the `dcos` CLI and dcosforge use."""
+
+import re
+import time
+
+from .. import mesos, web, zookeeper
+from .apps import App, AppScheduler, Backoff, parse_app
+from .driver import Json
+from .scheduler import FAILOVER_SECONDS, RUNNING, STAGING, STARTING, Task
+from .service import ApiError, Service, flag, json_body, json_response, timestamp
+
+PORT = 8080
+ROLE = "slave_public"  # DC/OS reserves the resources of public agents for this role
+APP_PATH = re.compile(r"/v2/apps/?(/[^/].*?)(?:/(tasks|versions|restart)(?:/([^/]+))?)?")
+PAGE = """<!doctype html><title>Marathon (stand-in)</title><h1>Marathon</h1>
+<p>Stand-in of a lab; not Marathon.</p><pre id="s"></pre><script>
+fetch("../v2/apps").then(r => r.json()).then(v => s.textContent = JSON.stringify(v, null, 1))
+</script>
+"""
+
+
+def task_view(task: Task) -> Json:
+    view = {
+        "id": task["id"],
+        "appId": task["owner"],
+        "version": task["version"],
+        "state": task["state"],
+        "slaveId": task["agent_id"],
+        "host": task["host"],
+        "ipAddresses": [{"ipAddress": task["host"], "protocol": "IPv4"}],
+        "ports": task["ports"],
+        "stagedAt": timestamp(task["staged_at"]),
+    }
+    return view | ({"startedAt": timestamp(task["started_at"])} if task["started_at"] else {})
+
+
+def app_view(scheduler: AppScheduler, app: App) -> Json:
+    states = [task["state"] for task in scheduler.tasks_of(app["spec"]["id"])]
+    deployment = scheduler.deployments.get(app["spec"]["id"])
+    view = app["spec"] | {
+        "version": app["version"],
+        "versionInfo": {
+            "lastScalingAt": app["version"],
+            "lastConfigChangeAt": app["config_version"],
+        },
+        "tasksStaged": states.count(STAGING) + states.count(STARTING),
+        "tasksRunning": states.count(RUNNING),
+        "tasksHealthy": 0,
+        "tasksUnhealthy": 0,
+        "deployments": [{"id": deployment["id"]}] if deployment else [],
+    }
+    return view | ({"lastTaskFailure": app["last_failure"]} if "last_failure" in app else {})
+
+
+def group_view(scheduler: AppScheduler, group_id: str) -> Json:
+    """Groups are not stored: they follow from the ids of the apps."""
+    prefix = group_id.rstrip("/") + "/"
+    names = [app_id[len(prefix) :] for app_id in scheduler.apps if app_id.startswith(prefix)]
+    if not names and prefix != "/":
+        raise ApiError(404, f"Group '{group_id}' does not exist")
+    groups = sorted({name.partition("/")[0] for name in names if "/" in name})
+    return {
+        "id": group_id,
+        "apps": [app_view(scheduler, scheduler.apps[prefix + n]) for n in names if "/" not in n],
+        "groups": [group_view(scheduler, prefix + name) for name in groups],
+        "pods": [],
+        "dependencies": [],
+    }
+
+
+def queue_view(scheduler: AppScheduler) -> list[Json]:
+    queue = []
+    for app_id, app in scheduler.apps.items():
+        if count := scheduler.missing_instances(app):
+            left = max(0, scheduler.backoffs.get(app_id, Backoff()).until - time.time())
+            delay = {"timeLeftSeconds": int(left), "overdue": not left}
+            view = app_view(scheduler, app)
+            queue.append({"app": view, "count": count, "since": app["version"], "delay": delay})
+    return queue
+
+
+def deployment_result(deployment: Json, status: int = 200) -> web.Message:
+    result = {"version": deployment["version"], "deploymentId": deployment["id"]}
+    return json_response(result, status)
+
+
+def kill_tasks(scheduler: AppScheduler, tasks: list[Task], request: web.Message) -> web.Message:
+    """The tasks are replaced, unless ?scale=true lowers the instance counts."""
+    owners = [task["owner"] for task in tasks if not task["killed"] and flag(request, "scale")]
+    for app_id in owners:
+        scheduler.check_unlocked(app_id, flag(request, "force"))
+    for task in tasks:
+        scheduler.kill(task)
+    response = json_response({"tasks": [task_view(task) for task in tasks]})
+    for app_id in set(owners):
+        spec = scheduler.apps[app_id]["spec"]
+        instances = max(0, spec["instances"] - owners.count(app_id))
+        response = deployment_result(scheduler.put(spec | {"instances": instances}, force=True))
+    return response
+
+
+def create_app(scheduler: AppScheduler, request: web.Message) -> web.Message:
+    spec = parse_app(json_body(request))
+    if spec["id"] in scheduler.apps:
+        raise ApiError(409, f"An app with id [{spec['id']}] already exists.")
+    scheduler.put(spec, force=flag(request, "force"))
+    return json_response(app_view(scheduler, scheduler.apps[spec["id"]]), 201)
+
+
+def cancel_deployment(scheduler: AppScheduler, request: web.Message, wanted: str) -> web.Message:
+    for app_id, deployment in scheduler.deployments.items():
+        if deployment["id"] == wanted:
+            if not flag(request, "force"):
+                raise ApiError(501, "The stand-in does not roll back; use ?force=true")
+            del scheduler.deployments[app_id]
+            return web.Message(202)
+    raise ApiError(404, f"DeploymentPlan {wanted} does not exist")
+
+
+def route_app(scheduler: AppScheduler, request: web.Message, path: re.Match[str]) -> web.Message:
+    app_id, resource, item = path.groups()
+    app, force = scheduler.apps.get(app_id), flag(request, "force")
+    if (request.method, resource) == ("PUT", None):
+        spec = parse_app((app["spec"] if app else {}) | json_body(request) | {"id": app_id})
+        return deployment_result(scheduler.put(spec, force=force), 200 if app else 201)
+    if app is None:
+        raise ApiError(404, f"App '{app_id}' does not exist")
+    tasks = [task for task in scheduler.tasks_of(app_id) if item in (None, task["id"])]
+    views = {"tasks": [task_view(task) for task in tasks]}
+    match request.method, resource:
+        case "GET", None:
+            return json_response({"app": app_view(scheduler, app) | views})
+        case "DELETE", None:
+            return deployment_result(scheduler.delete(app_id, force=force))
+        case "POST", "restart":
+            return deployment_result(scheduler.put(app["spec"], force=force, restart=True))
+        case "GET", "versions" if item is None:
+            return json_response({"versions": list(app["versions"])})
+        case "GET", "versions" if item in app["versions"]:
+            return json_response(app["versions"][item] | {"version": item})
+        case "GET", "tasks":
+            return json_response(views)
+        case "DELETE", "tasks":
+            hosts = request.query().get("host")
+            chosen = [task for task in tasks if not hosts or task["host"] in hosts]
+            return kill_tasks(scheduler, chosen, request)
+    raise ApiError(404, "HTTP 404 Not Found")
+
+
+class Marathon(Service[AppScheduler]):
+    """As in Marathon's LeaderProxyFilter, a follower proxies every path, /ping included."""
+
+    @property
+    def version(self) -> str:
+        return str(self.settings["components"]["marathon"])
+
+    def make_scheduler(self, session: zookeeper.Session, info: Json) -> AppScheduler:
+        identity = {"name": "marathon", "role": ROLE, "principal": "dcos_marathon"}
+        return AppScheduler(session, info | identity)
+
+    def no_leader(self) -> web.Message:
+        # LeaderProxyFilter changed the status in Marathon 1.7.
+        status = 503 if self.version.startswith("1.6.") else 502
+        return web.Message(status, "Could not determine the current leader")
+
+    def handle(self, request: web.Message) -> web.Message:
+        for _ in range(11):  # LeaderProxyFilter holds a request this long for a leader to appear
+            if self.leader:
+                break
+            time.sleep(0.25)
+        return super().handle(request)
+
+    def route(self, scheduler: AppScheduler, request: web.Message, path: str) -> web.Message:
+        if match := APP_PATH.fullmatch(path):
+            return route_app(scheduler, request, match)
+        method = "GET" if request.method == "HEAD" else request.method
+        match method, *path.strip("/").split("/"):
+            case "GET", "":
+                return web.Message(302, headers={"location": "ui/"})
+            case "GET", "ui":
+                return web.Message(200, PAGE, "text/html")
+            case "GET", "ping":
+                return web.Message(200, "pong")
+            case "GET", "v2", "leader":
+                return json_response({"leader": self.host_port})
+            case "GET", "v2", "info":
+                return json_response(self._info(scheduler))
+            case "GET", "v2", "plugins":
+                return json_response({"plugins": []})
+            case "GET", "v2", "queue":
+                return json_response({"queue": queue_view(scheduler)})
+            case "GET", "v2", "groups", *parts:
+                return json_response(group_view(scheduler, "/" + "/".join(filter(None, parts))))
+            case "GET", "v2", "apps":
+                apps = scheduler.apps.values()
+                return json_response({"apps": [app_view(scheduler, app) for app in apps]})
+            case "POST", "v2", "apps":
+                return create_app(scheduler, request)
+            case "GET", "v2", "tasks":
+                return json_response({"tasks": [task_view(t) for t in scheduler.tasks.values()]})
+            case "POST", "v2", "tasks", "delete":
+                ids = json_body(request).get("ids", [])
+                tasks = [task for task in scheduler.tasks.values() if task["id"] in ids]
+                return kill_tasks(scheduler, tasks, request)
+            case "GET", "v2", "deployments":
+                return json_response(list(scheduler.deployments.values()))
+            case "DELETE", "v2", "deployments", deployment_id:
+                return cancel_deployment(scheduler, request, deployment_id)
+        raise ApiError(404, "HTTP 404 Not Found")
+
+    def _info(self, scheduler: AppScheduler) -> Json:
+        hosts = ",".join(f"zk-{number}.zk:2181" for number in range(1, 6))
+        return {
+            "name": "marathon",
+            "version": self.version,
+            "elected": True,
+            "leader": self.host_port,
+            "frameworkId": scheduler.framework_id,
+            "http_config": {"http_port": PORT, "https_port": 8443},
+            "marathon_config": {
+                "master": f"zk://{hosts}/mesos",
+                "hostname": self.address,
+                "ha": True,
+                "framework_name": "marathon",
+                "checkpoint": True,
+                "failover_timeout": FAILOVER_SECONDS,
+                "mesos_role": ROLE,
+                "mesos_leader_ui_url": "/mesos",
+            },
+            "zookeeper_config": {"zk": f"zk://{hosts}/marathon"},
+        }
+
+
+def main() -> None:
+    Marathon(PORT, mesos.MARATHON_ELECTION).run()

@@ -1,0 +1,106 @@
+"""Matches what a task needs against a resource offer, and builds its TaskInfo."""
+
+import itertools
+from collections.abc import Sequence
+from typing import NamedTuple
+
+from .driver import Json
+
+SCALARS = ("cpus", "mem", "disk", "gpus")
+
+
+class TaskSpec(NamedTuple):
+    """A task that waits for an offer."""
+
+    owner: str  # the id of its app or job run
+    id_prefix: str
+    name: str
+    run: Json  # cmd or args, env and SCALARS, which apps and jobs spell alike
+    env: dict[str, str]
+    version: str = ""
+    ports: Sequence[int] = ()  # 0 is any port
+    roles: Sequence[str] = ("*",)
+
+
+class Allocation(NamedTuple):
+    resources: list[Json]
+    ports: list[int]
+
+
+class Offer:
+    """An offer, less what has been allocated from it."""
+
+    def __init__(self, offer: Json) -> None:
+        self.id: Json = offer["id"]
+        self.agent_id: str = offer["agent_id"]["value"]
+        self.hostname: str = offer["hostname"]
+        self._resources: list[Json] = offer.get("resources", [])
+        self._used_ports: set[int] = set()
+
+    def allocate(self, spec: TaskSpec) -> Allocation | None:
+        """Takes the task's resources out of the offer, or nothing if it does not fit."""
+        usable = [one for one in self._resources if one.get("role", "*") in spec.roles]
+        scalars = []
+        for name in SCALARS:
+            if amount := spec.run[name]:
+                enough = (r for r in usable if r["name"] == name and r["scalar"]["value"] >= amount)
+                if (resource := next(enough, None)) is None:
+                    return None
+                scalars.append((resource, amount))
+        ports: dict[int, Json] = {}
+        for wanted in spec.ports:
+            free = (
+                (port, resource)
+                for resource in usable
+                if resource["name"] == "ports"
+                for port in _ports(resource)
+                if wanted in (0, port) and port not in self._used_ports and port not in ports
+            )
+            if (found := next(free, None)) is None:
+                return None
+            ports[found[0]] = found[1]
+
+        # Each part is a copy of the offered resource: Mesos wants its role and allocation back.
+        parts = [resource | {"scalar": {"value": amount}} for resource, amount in scalars]
+        parts += [
+            resource | {"ranges": {"range": [{"begin": port, "end": port}]}}
+            for port, resource in ports.items()
+        ]
+        for resource, amount in scalars:
+            # Mesos computes scalars with three decimals.
+            resource["scalar"] = {"value": round(resource["scalar"]["value"] - amount, 3)}
+        self._used_ports.update(ports)
+        return Allocation(parts, list(ports))
+
+
+def _ports(resource: Json) -> "itertools.chain[int]":
+    spans = resource["ranges"]["range"]
+    return itertools.chain.from_iterable(range(one["begin"], one["end"] + 1) for one in spans)
+
+
+def task_info(task_id: str, spec: TaskSpec, offer: Offer, allocation: Allocation) -> Json:
+    run = spec.run
+    env = {"MESOS_TASK_ID": task_id, "HOST": offer.hostname} | spec.env
+    env |= {f"PORT{index}": str(port) for index, port in enumerate(allocation.ports)}
+    env |= run["env"]
+    command: Json = {"environment": {"variables": _pairs("name", env)}}
+    if run["cmd"]:
+        command |= {"shell": True, "value": run["cmd"]}
+    else:
+        command |= {"shell": False, "value": run["args"][0], "arguments": run["args"]}
+    info = {
+        "task_id": {"value": task_id},
+        "name": spec.name,
+        "agent_id": {"value": offer.agent_id},
+        "resources": allocation.resources,
+        "command": command,
+    }
+    if run.get("labels"):
+        info["labels"] = {"labels": _pairs("key", run["labels"])}
+    if (seconds := run.get("taskKillGracePeriodSeconds")) is not None:
+        info["kill_policy"] = {"grace_period": {"nanoseconds": int(seconds * 1e9)}}
+    return info
+
+
+def _pairs(key: str, values: dict[str, str]) -> list[Json]:
+    return [{key: name, "value": value} for name, value in values.items()]

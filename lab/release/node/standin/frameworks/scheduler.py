@@ -1,0 +1,218 @@
+"""What both frameworks do with Mesos: launch, track, reconcile and kill tasks."""
+
+import abc
+import contextlib
+import json
+import threading
+import time
+from collections.abc import Iterator
+from typing import NoReturn, TypedDict
+
+from .. import node, zookeeper
+from .driver import Driver, Json
+from .offers import Offer, TaskSpec, task_info
+
+STAGING, STARTING, RUNNING = "TASK_STAGING", "TASK_STARTING", "TASK_RUNNING"
+FINISHED = "TASK_FINISHED"
+# Every other state ends a task here. That includes TASK_UNREACHABLE, as with Marathon's default
+# unreachableStrategy: the task is replaced at once, and killed if its agent comes back.
+ACTIVE_STATES = (STAGING, STARTING, RUNNING, "TASK_KILLING")
+FAILOVER_SECONDS = 7 * 24 * 3600  # Marathon's default
+REFUSE_SECONDS = 10
+
+
+class Task(TypedDict):
+    id: str
+    owner: str
+    version: str
+    agent_id: str
+    host: str
+    ports: list[int]
+    state: str
+    staged_at: float
+    started_at: float | None
+    killed: bool
+
+
+class Scheduler(abc.ABC):
+    """The elected instance of a framework. All access to it goes through transaction()."""
+
+    def __init__(self, session: zookeeper.Session, info: Json) -> None:
+        self._info = info
+        self._store = zookeeper.Stored(session, f"/{info['name']}/state", {})
+        self._saved = json.dumps(self._store.value)
+        self.state: Json = self._store.value
+        self.tasks: dict[str, Task] = self.state.setdefault("tasks", {})
+        self._driver = Driver(session)
+        self._lock = threading.Lock()
+        self._outbox: list[Json] = []
+        self._unconfirmed: set[str] = set()  # tasks to reconcile
+        self._demand: list[str] | None = None  # as of the last REVIVE or SUPPRESS
+        self._timer: threading.Timer | None = None
+        self._deadline: float | None = None
+
+    @abc.abstractmethod
+    def pending(self) -> list[TaskSpec]:
+        """The tasks to launch now."""
+
+    @abc.abstractmethod
+    def task_ended(self, task: Task, status: Json) -> None:
+        """Called once for each task, after it was removed from `tasks`."""
+
+    @abc.abstractmethod
+    def converge(self) -> float | None:
+        """Acts on the current state. Returns the Unix time at which to be called again, if any."""
+
+    def may_place(self, spec: TaskSpec, hostname: str) -> bool:
+        return True
+
+    @property
+    def framework_id(self) -> str | None:
+        return self.state.get("framework_id")
+
+    def tasks_of(self, owner: str) -> list[Task]:
+        """Oldest first."""
+        return [task for task in self.tasks.values() if task["owner"] == owner]
+
+    def kill(self, task: Task) -> None:
+        task["killed"] = True
+        self._call("KILL", _reference(task))
+
+    def run(self) -> NoReturn:
+        self._driver.run(self._framework_info, self._handle)
+
+    @contextlib.contextmanager
+    def transaction(self) -> Iterator[None]:
+        """Saves the state before any call goes out.
+
+        So the next leader knows every task that was launched and every update that was
+        acknowledged.
+        """
+        with self._lock:
+            yield
+            self._set_timer(self.converge())
+            demand = [spec.owner for spec in self.pending()]
+            if demand != self._demand:
+                self._call("REVIVE" if demand else "SUPPRESS")
+                self._demand = demand
+            if (current := json.dumps(self.state)) != self._saved:
+                self._store.save()
+                self._saved = current
+            calls, self._outbox = self._outbox, []
+            if self.framework_id:
+                for call in calls:
+                    self._driver.send(call | {"framework_id": {"value": self.framework_id}})
+
+    def _call(self, kind: str, body: Json | None = None) -> None:
+        self._outbox.append({"type": kind} | ({kind.lower(): body} if body else {}))
+
+    def _set_timer(self, deadline: float | None) -> None:
+        if deadline == self._deadline:
+            return
+        if self._timer:
+            self._timer.cancel()
+        self._deadline = deadline
+        if deadline is not None:
+            self._timer = threading.Timer(deadline - time.time(), self._on_timer)
+            self._timer.daemon = True
+            self._timer.start()
+
+    def _on_timer(self) -> None:
+        with self.transaction():
+            self._deadline = None
+
+    def _framework_info(self) -> Json:
+        info = self._info | {
+            "user": "root",
+            "checkpoint": True,
+            "failover_timeout": FAILOVER_SECONDS,
+            "capabilities": [{"type": "PARTITION_AWARE"}, {"type": "TASK_KILLING_STATE"}],
+        }
+        return info | ({"id": {"value": self.framework_id}} if self.framework_id else {})
+
+    def _handle(self, event: Json) -> None:
+        with self.transaction():
+            match event["type"]:
+                case "SUBSCRIBED":
+                    self._on_subscribed(event["subscribed"]["framework_id"]["value"])
+                case "OFFERS":
+                    for offer in event["offers"].get("offers", []):
+                        self._on_offer(Offer(offer))
+                case "UPDATE":
+                    self._on_update(event["update"]["status"])
+                case "HEARTBEAT":
+                    self._retry()
+                case "ERROR":
+                    self._on_error(event["error"]["message"])
+
+    def _on_subscribed(self, framework_id: str) -> None:
+        node.log(f"Subscribed as framework {framework_id}")
+        self.state["framework_id"] = framework_id
+        self._demand = None
+        self._unconfirmed = set(self.tasks)
+        self._call("RECONCILE", {"tasks": []})  # reports the tasks that only Mesos knows
+        self._retry()
+
+    def _retry(self) -> None:
+        """Mesos may drop a launch or a kill, and is silent on agents that have not reregistered."""
+        tasks = self.tasks.values()
+        if unsure := [t for t in tasks if t["id"] in self._unconfirmed or t["state"] == STAGING]:
+            self._call("RECONCILE", {"tasks": [_reference(task) for task in unsure]})
+        for task in tasks:
+            if task["killed"]:
+                self.kill(task)
+
+    def _on_offer(self, offer: Offer) -> None:
+        launches = []
+        for spec in self.pending():
+            if self.may_place(spec, offer.hostname) and (allocation := offer.allocate(spec)):
+                task_id = f"{spec.id_prefix}.{node.new_id()}"
+                launches.append(task_info(task_id, spec, offer, allocation))
+                self.tasks[task_id] = Task(
+                    id=task_id,
+                    owner=spec.owner,
+                    version=spec.version,
+                    agent_id=offer.agent_id,
+                    host=offer.hostname,
+                    ports=allocation.ports,
+                    state=STAGING,
+                    staged_at=time.time(),
+                    started_at=None,
+                    killed=False,
+                )
+        reply = {"offer_ids": [offer.id], "filters": {"refuse_seconds": REFUSE_SECONDS}}
+        if launches:
+            launch = {"type": "LAUNCH", "launch": {"task_infos": launches}}
+            self._call("ACCEPT", reply | {"operations": [launch]})
+        else:
+            self._call("DECLINE", reply)
+
+    def _on_update(self, status: Json) -> None:
+        task_id, state = status["task_id"]["value"], status["state"]
+        if "uuid" in status:
+            self._call("ACKNOWLEDGE", {key: status[key] for key in ("agent_id", "task_id", "uuid")})
+        self._unconfirmed.discard(task_id)
+        task = self.tasks.get(task_id)
+        if task is None:
+            if state in ACTIVE_STATES:
+                node.log(f"Killing unknown task {task_id}")
+                self._call("KILL", {"task_id": status["task_id"]})
+            return
+        if state != task["state"]:
+            node.log(f"Task {task_id}: {state} {status.get('message', '')}".rstrip())
+        task["state"] = state
+        if state == RUNNING and not task["started_at"]:
+            task["started_at"] = time.time()
+        if state not in ACTIVE_STATES:
+            del self.tasks[task_id]
+            self.task_ended(task, status)
+
+    def _on_error(self, message: str) -> None:
+        node.log(f"Mesos reports an error: {message}")
+        # After a teardown Mesos never accepts the id again. Reconciliation ends the old tasks.
+        if message == "Framework has been removed":
+            self.state["framework_id"] = None
+
+
+def _reference(task: Task) -> Json:
+    return {"task_id": {"value": task["id"]}, "agent_id": {"value": task["agent_id"]}}
