@@ -16,6 +16,7 @@ import threading
 import time
 from collections.abc import Iterator
 from typing import Any, NoReturn
+from uuid import uuid4
 
 from .mesos_containerizer import command_line, variables
 
@@ -78,11 +79,14 @@ class Executor:
 
     def send(self, update: Json) -> None:
         """An update that cannot be sent now goes with the next SUBSCRIBE."""
-        with contextlib.suppress(*CONNECTION_ERRORS), self.call("UPDATE", update):
-            pass
+        try:
+            with self.call("UPDATE", update):
+                pass
+        except CONNECTION_ERRORS as error:
+            log(f"Failed to send {update['status']['state']}: {error}")
 
     def report(self, state: str, **fields: str) -> None:
-        uuid = base64.b64encode(os.urandom(16)).decode()
+        uuid = base64.b64encode(uuid4().bytes).decode()
         status = {"task_id": self.task["task_id"], "state": state, "source": "SOURCE_EXECUTOR"}
         status |= {"executor_id": self.ids["executor_id"], "uuid": uuid, "timestamp": time.time()}
         self.unacknowledged[uuid] = {"status": status | fields}
