@@ -4,6 +4,7 @@ import ast
 import hashlib
 import http.client
 import os
+import re
 import subprocess
 import sys
 import tempfile
@@ -26,28 +27,30 @@ class EggError(Exception):
     """The egg cannot be had; the message is for the user."""
 
 
-def pip_setting(name: str) -> str | None:
-    """An option of `pip download`, from pip's environment variables and configuration files."""
+def pip_settings() -> dict[str, str]:
+    """The options of `pip download`, from pip's environment variables and configuration files."""
     listing = subprocess.run(
         [sys.executable, "-m", "pip", "config", "list"], check=True, capture_output=True, text=True
     )
-    settings = dict(line.split("=", 1) for line in listing.stdout.splitlines())
-    for section in (":env:", "download", "global"):  # in pip's order of precedence
-        if value := settings.get(f"{section}.{name}"):
-            return str(ast.literal_eval(value))
-    return None
+    entries = re.findall(r"^([^.]+)\.([^=]+)=(.*)$", listing.stdout, re.MULTILINE)
+    return {
+        name: ast.literal_eval(value)
+        for wanted in ("global", "download", ":env:")  # as in pip, a later one overrides
+        for section, name, value in entries
+        if section == wanted
+    }
 
 
-def download(version: str, directory: str) -> Path:
+def download(version: str, directory: str, settings: dict[str, str]) -> Path:
     """One attempt. pip refuses eggs, so setuptools' index client runs with pip's settings."""
     with warnings.catch_warnings(action="ignore"):
         from pkg_resources import Requirement
         from setuptools.errors import BaseError
         from setuptools.package_index import PackageIndex
 
-    if certificates := pip_setting("cert"):
+    if certificates := settings.get("cert"):
         os.environ["SSL_CERT_FILE"] = certificates
-    url = pip_setting("index-url")
+    url = settings.get("index-url")
     index = PackageIndex(
         **({"index_url": url} if url else {}), python="2.7", platform="linux-x86_64", search_path=[]
     )
@@ -81,11 +84,11 @@ def fetch(version: str, cache: Path) -> Path:
             return egg
         except EggError as error:
             print(f"{egg}: {error}; downloading it again", file=sys.stderr)
-    pauses = list(RETRY_SECONDS)
+    pauses, settings = list(RETRY_SECONDS), pip_settings()
     while True:
         with tempfile.TemporaryDirectory(dir=cache, prefix="mesos-download.") as directory:
             try:
-                downloaded = download(version, directory)
+                downloaded = download(version, directory, settings)
                 verify(downloaded, version)
                 return downloaded.replace(egg)
             except (OSError, EggError) as error:  # a truncated download is a mismatch, too

@@ -41,7 +41,7 @@ def build(egg: Path, debian_root: Path) -> bytes:
         links[alias] = name
     files = {f"libexec/{name}": (data, 0o644) for name, data in contents.items()}
     files["pkginfo.json"] = (b"{}", 0o644)
-    tar = archive.tar(files, {f"libexec/{name}": target for name, target in links.items()})
+    tar: bytes = archive.tar(files, {f"libexec/{name}": target for name, target in links.items()})
     # Every emulated node unpacks this, and zstd does that several times faster than xz. The file
     # keeps pkgpanda's suffix .tar.xz; tar detects the format.
     zstd = ["zstd", "-6", "--long=23", "--single-thread", "--stdout"]

@@ -55,6 +55,16 @@ def components(version):
     return {"mesos": mesos, "marathon": marathon}
 
 
+def poststart_checks(version, check_time):
+    """The names in the check runner's configuration, of both roles."""
+    names = """components_master components_agent xz tar curl unzip ip_detect_script
+        mesos_master_replog_synchronized mesos_agent_registered_with_masters
+        journald_dir_permissions""".split()
+    names += ["ifconfig"] if version[:2] == (1, 12) else []
+    names += ["docker"] if version[:2] >= (1, 13) else []
+    return names + (["clock_sync"] if check_time else [])
+
+
 def preflight_checks(version):
     """Names of the shell functions of dcos_install.sh, in the order of the run."""
     branch = version[:2]

@@ -58,6 +58,9 @@ def oneshots(version):
 
 
 MINUTELY = ("dcos-gen-resolvconf", "dcos-checks-poststart")
+TYPE_ONESHOT = ("dcos-gen-resolvconf", "dcos-diagnostics-mesos-state",
+                "dcos-cockroachdb-config-change")
+RESTARTED_ON_FAILURE = ("dcos-signal", "dcos-bouncer-migrate-users")
 
 
 def mesos_settings(name):
@@ -89,8 +92,9 @@ def unit_text(unit, version):
     once = oneshots(version)
     if name in once:
         description, waits, command = once[name]
-        behaviour = ["Type=oneshot"]
-        if name == "dcos-signal":
+        # The others are simple, so `active` while they run.
+        behaviour = ["Type=oneshot" if name in TYPE_ONESHOT else "TimeoutStartSec=400"]
+        if name in RESTARTED_ON_FAILURE:
             behaviour += ["Restart=on-failure", "RestartSec=5"]
     else:
         description, waits, command = services(version).get(name, (name, [], IDLE))

@@ -90,8 +90,9 @@ def write_config_package(serve, values, version, digest):
     }
     files |= {f"etc/{name}": (text, 0o644)
               for name, text in mesos_flags.files(values, settings["masters"]).items()}
-    if version[:2] == (1, 11):  # the upgrade script looks whether it is there
-        files["etc/dcos-diagnostics-runner-config.json"] = ("{}", 0o644)
+    checks = {"poststart": release.poststart_checks(version, settings["check_time"])}
+    runner = "diagnostics-runner" if version[:2] == (1, 11) else "check"
+    files[f"etc/dcos-{runner}-config.json"] = (as_json({"node_checks": checks}), 0o644)
     write_package(f"{serve}/packages/dcos-config/{name}.tar.xz", files)
     return name
 

@@ -8,6 +8,17 @@ ELECTED = "master/elected"
 APP = {"id": "/test/app", "cmd": "exec sleep $((5 * 1000))", "cpus": 0.1, "mem": 16, "instances": 2}
 
 
+def shorten_pings(node):
+    """Before a master is installed: it gives a silent agent up after 15 s, not after 5 minutes."""
+    script = """
+        folder=/etc/systemd/system/dcos-mesos-master.service.d
+        mkdir -p $folder
+        printf '%s\\n' MESOS_AGENT_PING_TIMEOUT=1secs MESOS_MAX_SLAVE_PING_TIMEOUTS=15 >/etc/pings
+        printf '%s\\n' [Service] EnvironmentFile=/etc/pings >$folder/pings.conf
+    """
+    node.run("sh", "-efc", script).check_returncode()
+
+
 class Cluster(unittest.TestCase):
     @classmethod
     def setUpClass(cls):

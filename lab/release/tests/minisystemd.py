@@ -86,6 +86,9 @@ def start_once(unit):
         return False
     if not wanted_now(lines):  # evaluated after the required units have run
         return True
+    if ("Type", "oneshot") not in lines:
+        supervise(unit)
+        return True
     good = run_steps(unit, lines, ("ExecStartPre", "ExecStart", "ExecStartPost"))
     save(
         unit,
@@ -97,7 +100,7 @@ def start_once(unit):
 
 
 def supervise(unit):
-    """A service for ever, as Restart=always has it."""
+    """A service for as long as its Restart= says."""
     lines = entries(unit)
     oneshot = ("Type", "oneshot") in lines
     active = "0"
@@ -120,11 +123,12 @@ def supervise(unit):
             )
             code = process.wait()
             note(f"ended {unit}: {code}")
-            if oneshot and (code == 0 or ("Restart", "on-failure") not in lines):
+            restart = dict(lines).get("Restart")
+            if restart != "always" and not (restart == "on-failure" and code):
                 save(
                     unit,
                     ActiveState="inactive" if code == 0 else "failed",
-                    Type="oneshot",
+                    Type="oneshot" if oneshot else "simple",
                     ExecMainStatus=str(code),
                 )
                 return

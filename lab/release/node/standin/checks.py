@@ -4,17 +4,18 @@ them."""
 import json
 import os
 import shutil
+import subprocess
 import sys
 import time
 
 from . import clock, diagnostics, mesos, node, web
 
 OK, WARNING, CRITICAL, UNKNOWN = range(4)
-TOOLS = ("xz", "tar", "curl", "unzip")
+TOOLS = ("xz", "tar", "curl", "unzip", "ifconfig")
 
 
 def _metric(port, name):
-    answer = web.request(node.detect_ip(), port, "/metrics/snapshot")
+    answer = web.request(node.detect_ip(), port, "/metrics/snapshot", timeout=20)
     return OK if answer.json()[name] == 1 else CRITICAL, f"{name} is {answer.json()[name]}"
 
 
@@ -53,68 +54,79 @@ def branch_of(settings):
     return tuple(int(part) for part in settings["version"].split(".")[:2])
 
 
-def node_checks(settings, role):
-    """Every check of node-poststart by name."""
-    branch = branch_of(settings)
-    tools = TOOLS + (("ifconfig",) if branch == (1, 12) else ())
-    checks = {name: (lambda name=name: tool(name)) for name in tools}
-    checks["ip_detect_script"] = ip_detect_script
-    checks["journald_dir_permissions"] = journal_directory
-    if settings["check_time"]:
-        checks["clock_sync"] = clock_sync
-    if role == "master":
-        checks["components_master"] = components
-        checks["mesos_master_replog_synchronized"] = \
-            lambda: _metric(mesos.MASTER_PORT, "registrar/log/recovered")
-    else:
-        checks["components_agent"] = components
-        checks["mesos_agent_registered_with_masters"] = \
-            lambda: _metric(mesos.AGENT_PORT, "slave/registered")
-        if branch >= (1, 13):
-            checks["docker"] = lambda: tool("docker")
-    return checks
+def node_checks(role):
+    """Every check by name; None for those of the other role."""
+    master = role == "master"
+    checks = {name: (lambda name=name: tool(name)) for name in TOOLS}
+    checks |= {"ip_detect_script": ip_detect_script, "clock_sync": clock_sync,
+               "journald_dir_permissions": journal_directory}
+    of_masters = {"components_master": components, "mesos_master_replog_synchronized":
+                  lambda: _metric(mesos.MASTER_PORT, "registrar/log/recovered")}
+    of_agents = {"components_agent": components, "docker": lambda: tool("docker"),
+                 "mesos_agent_registered_with_masters":
+                 lambda: _metric(mesos.AGENT_PORT, "slave/registered")}
+    return checks | dict.fromkeys(of_masters | of_agents) | (of_masters if master else of_agents)
+
+
+def configured(settings):
+    """The names of node-poststart; OSError or ValueError when the runner cannot start."""
+    old = branch_of(settings) == (1, 11)
+    name = "dcos-diagnostics-runner-config.json" if old else "dcos-check-config.json"
+    with open(f"/opt/mesosphere/etc/{name}", encoding="utf-8") as file:
+        return json.load(file).get("node_checks", {}).get("poststart", [])
 
 
 def run(check):
+    """A check that cannot connect or runs out of time is unknown, not critical."""
     try:
         status, output = check()
-    except (OSError, ValueError, KeyError, SystemExit) as error:
-        status, output = UNKNOWN if isinstance(error, SystemExit) else CRITICAL, str(error)
+    except (OSError, ValueError, KeyError, SystemExit, subprocess.TimeoutExpired) as error:
+        status, output = UNKNOWN, str(error)
     return {"status": status, "output": output}
 
 
-def verdict(checks):
-    """{status, checks}: what each check found, and the worst of it."""
-    results = {name: run(check) for name, check in checks.items()}
+def verdict(settings, role, names):
+    """The exit status and the output. The status stays that of the checks that ran even when the
+    output is an error (runner/runner.go in dcos/dcos-check-runner)."""
+    checks = node_checks(role)
+    results = {name: run(checks[name]) for name in sorted(names) if checks.get(name)}
     worst = max((result["status"] for result in results.values()), default=OK)
-    return {"status": worst, "checks": results}
+    unknown = [name for name in names if name not in checks]
+    if unknown and branch_of(settings) >= (1, 13):
+        return worst, {"error": "One or more requested checks could not be found on this node.",
+                       "checks": [f"{unknown[-1]}: Check not found"]}
+    return worst, {"status": worst, "checks": results}
 
 
 def serve():
     """dcos-diagnostics, which also runs the checks: node/bin/dcos-diagnostics asks it to."""
     settings, role = node.settings(), node.role()
-    checks = node_checks(settings, role)
-    diagnostics.main(settings, role, {"/checks": lambda _: web.json_answer(verdict(checks))})
+
+    def poststart(_):
+        status, output = verdict(settings, node.role(), configured(settings))
+        return web.Message(200, json.dumps(output), headers={"exit-status": status})
+
+    diagnostics.main(settings, role, {"/checks": poststart})
 
 
 def main(*arguments):
     words = [word for word in arguments if not word.startswith("-")]
     if len(words) < 2 or words[0] != "check" or words[1] not in ("node-poststart", "cluster"):
-        node.log("usage: check node-poststart|cluster [--list] [NAME...]")
-        sys.exit(UNKNOWN)
-    settings, named = node.settings(), words[2:]
+        node.fail("usage: check node-poststart|cluster [--list] [NAME...]")
+    # A runner that cannot start exits with 1, the status of a warning, and prints no JSON.
+    settings, role = node.settings(), node.role()
+    try:
+        names = configured(settings)
+    except OSError as error:
+        node.fail(f'level=fatal msg="unable to open config file: {error}"')
+    except ValueError as error:
+        node.fail(f'level=fatal msg="unable to decode a config file: {error}"')
     # The open-source release has no checks of the cluster.
-    checks = node_checks(settings, node.role()) if words[1] == "node-poststart" else {}
-    unknown = [name for name in named if name not in checks]
-    if checks and unknown and branch_of(settings) >= (1, 13):
-        print(json.dumps({"error": "One or more requested checks could not be found on this node.",
-                          "checks": [f"{unknown[-1]}: Check not found"]}, indent=2))
-        return  # with 0, as the real one
-    wanted = {name: checks[name] for name in sorted(checks) if name in named or not named}
+    names = (words[2:] or names) if words[1] == "node-poststart" else []
     if "--list" in arguments:
-        print(json.dumps({name: {"description": name, "timeout": "30s"} for name in wanted},
-                         indent=2))
+        print(json.dumps({name: {"description": name, "timeout": "30s"} for name in sorted(names)
+                          if node_checks(role).get(name)}, indent=2))
         return
-    found = verdict(wanted)
-    print(json.dumps(found, indent=2))
-    sys.exit(found["status"])
+    status, output = verdict(settings, role, names)
+    print(json.dumps(output, indent=2))
+    sys.exit(status)

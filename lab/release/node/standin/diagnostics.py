@@ -32,10 +32,7 @@ def problem(unit):
         return f"exited with {unit['ExecMainStatus']}, is {state}"
     if unit.get("ActiveState") == "activating" and never_active and unit.get("Type") != "oneshot":
         return f"was never active, is {state}"
-    # A oneshot service that a timer starts is at rest most of the time.
-    if unit.get("ActiveState") == "inactive" and unit.get("Type") != "oneshot":
-        return f"is {state}"
-    return None
+    return None  # an inactive unit is healthy, too (CheckUnitHealth in dcos/dcos-diagnostics)
 
 
 def listed_units(names):

@@ -11,7 +11,8 @@ from . import node, web, zookeeper
 PORT = 8181
 POLL_SECONDS = 4
 # Of a server that serves: on emulated processors the looking takes as much as ZooKeeper itself.
-SERVING_POLL_SECONDS = 12
+SERVING_POLL_SECONDS = 8
+CONNECT_SECONDS, READ_SECONDS = 10, 3  # for a peer: Exhibitor's RemoteConnectionConfiguration
 RESTART_SECONDS = 5
 HOME = "/var/lib/dcos/exhibitor"
 LATENT, DOWN, NOT_SERVING, SERVING = range(4)
@@ -93,40 +94,53 @@ def ask(host):
 
 
 class Ensemble:
-    """The last known state of every configured server."""
+    """The last known state of the local server; the others' Exhibitors are asked each time."""
 
     def __init__(self, masters, address):
-        self.address = address
-        self.states = {host: (LATENT, False) for host in masters}
-        self.switches = 0
+        self.masters, self.address = masters, address
+        self.own = LATENT, False
 
-    def _poll(self, host):
+    def _poll(self):
         while True:
-            seen = ask(host)
-            if seen != self.states[host]:
-                self.switches += host == self.address
-                node.log(f"{host}: {WORDS[seen[0]]}{', leader' if seen[1] else ''}")
-                self.states[host] = seen
+            seen = ask(self.address)
+            if seen != self.own:
+                node.log(f"State: {WORDS[seen[0]]}{', leader' if seen[1] else ''}")
+                self.own = seen
             time.sleep(SERVING_POLL_SECONDS if seen[0] == SERVING else POLL_SECONDS)
 
     def watch(self):
-        """One thread per server: a host that does not answer must not delay the others."""
-        for host in self.states:
-            threading.Thread(target=self._poll, args=(host,), daemon=True).start()
+        threading.Thread(target=self._poll, daemon=True).start()
 
     def status(self, _):
+        """Answers after the slowest peer, as Exhibitor's ClusterStatusTask does."""
+        states = dict.fromkeys(self.masters, (DOWN, False)) | {self.address: self.own}
+
+        def ask_peer(host):
+            try:
+                found = web.request(host, PORT, "/exhibitor/v1/cluster/state", timeout=READ_SECONDS,
+                                    connect_timeout=CONNECT_SECONDS).json()["response"]
+                states[host] = found["state"], found["isLeader"]
+            except (OSError, ValueError):
+                pass  # down
+
+        threads = [threading.Thread(target=ask_peer, args=(host,))
+                   for host in self.masters if host != self.address]
+        for thread in threads:
+            thread.start()
+        for thread in threads:
+            thread.join()
         return web.json_answer([
             {"code": code, "description": WORDS[code], "hostname": host, "isLeader": leader}
-            for host, (code, leader) in self.states.items()])
+            for host, (code, leader) in states.items()])
 
     def state(self, _):
-        code, leader = self.states[self.address]
+        code, leader = self.own
         return web.json_answer({"response": {
             "switches": {"restarts": True, "cleanup": True, "backups": False},
             "state": code, "description": WORDS[code], "isLeader": leader}})
 
     def list(self, _):
-        return web.json_answer({"servers": list(self.states), "port": zookeeper.PORT})
+        return web.json_answer({"servers": self.masters, "port": zookeeper.PORT})
 
     def handle(self, request):
         base, _, word = request.path.partition("?")[0].rpartition("/4ltr/")

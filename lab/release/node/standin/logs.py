@@ -21,7 +21,7 @@ def journal(unit, lines):
 
 
 def executors(state):
-    return [executor for framework in state["frameworks"]
+    return [executor for framework in state["frameworks"] + state["completed_frameworks"]
             for executor in framework["executors"] + framework["completed_executors"]]
 
 

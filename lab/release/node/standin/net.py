@@ -45,7 +45,8 @@ def make_resolver(masters, resolvers):
         name, _, _ = dns.question(query)
         if name in names:
             return dns.reply(query, [names[name]])
-        if name.endswith((".zk", ".spartan")):
+        # A Mesos agent looks its master's address up for every /state, and blocks meanwhile.
+        if name.endswith((".zk", ".spartan", ".in-addr.arpa")):
             return dns.reply(query, code=dns.NAME_ERROR)
         if not name.endswith(".mesos"):
             return dns.forward(query, upstream)

@@ -1,6 +1,7 @@
 """A small HTTP server and client: http.server and http.client cost four times as long to import,
 which a node on emulated hardware pays for each of its programs."""
 
+import contextlib
 import json
 import os
 import socket
@@ -8,7 +9,7 @@ import threading
 
 LIMIT = 16 << 20  # bytes of a request or an answer
 FORWARD_SECONDS = 15
-REASONS = {101: "Switching Protocols", 200: "OK", 201: "Created", 204: "No Content", 302: "Found",
+REASONS = {200: "OK", 201: "Created", 202: "Accepted", 204: "No Content", 302: "Found",
            307: "Temporary Redirect", 400: "Bad Request", 401: "Unauthorized", 404: "Not Found",
            409: "Conflict", 410: "Gone", 422: "Unprocessable Entity", 500: "Internal Server Error",
            501: "Not Implemented", 502: "Bad Gateway", 503: "Service Unavailable"}
@@ -72,7 +73,9 @@ def read_message(stream):
         headers[name.strip().lower()] = value.strip()
     size = headers.get("content-length")
     # Without a length an answer ends with the connection; a request then has no body.
-    if size is None:
+    if headers.get("transfer-encoding") == "chunked":
+        body = b""  # left in the stream: Mesos's event streams never end
+    elif size is None:
         body = stream.read(LIMIT) if first[0].startswith("HTTP/") else b""
     else:
         body = stream.read(min(int(size), LIMIT))
@@ -95,6 +98,8 @@ def answer_one(connection, handler):
                 answer = Message(500, f"{error!r}\n")
             head = f"HTTP/1.1 {answer.status} {REASONS.get(answer.status, 'Unknown')}\r\n"
             fields = answer.headers | {"content-length": len(answer.body), "connection": "close"}
+            if "transfer-encoding" in fields:
+                del fields["content-length"]
             head += "".join(f"{name.title()}: {value}\r\n" for name, value in fields.items())
             body = b"" if method == "HEAD" else answer.body
             connection.sendall(head.encode("latin-1") + b"\r\n" + body)
@@ -156,24 +161,45 @@ def ask(connection, path, method, body, headers):
     return Message(int(status), answer, headers=headers), stream
 
 
-def request(host, port, path, method="GET", value=None, timeout=3):
+def request(host, port, path, method="GET", value=None, timeout=3, connect_timeout=None):
     """The answer of a server as a Message; OSError when it cannot be reached or does not answer."""
     body = b"" if value is None else json.dumps(value).encode()
-    with socket.create_connection((host, port), timeout) as connection:
+    with socket.create_connection((host, port), connect_timeout or timeout) as connection:
+        connection.settimeout(timeout)
         return ask(connection, path, method, body, {"host": f"{host}:{port}",
                                                     "content-type": "application/json"})[0]
+
+
+def relay(upstream, events, client):
+    """Copies a chunked response to the client until either side closes."""
+    def hang_up():
+        with contextlib.suppress(OSError):
+            client.recv(1)
+        with contextlib.suppress(OSError):
+            upstream.shutdown(socket.SHUT_RDWR)
+
+    with upstream, events:
+        client.settimeout(None)
+        threading.Thread(target=hang_up, daemon=True).start()
+        while data := events.read1():
+            client.sendall(data)
+        client.shutdown(socket.SHUT_RDWR)
 
 
 def forward(incoming, host, port, path=None):
     """What another server answers to the same request."""
     passed = {name: value for name, value in incoming.headers.items()
-              if name in ("accept", "content-type", "host", "via")}
+              if name in ("accept", "content-type", "host", "mesos-stream-id", "via")}
     try:
         with socket.create_connection((host, port), FORWARD_SECONDS) as connection:
-            answer, _ = ask(connection, path or incoming.path, incoming.method, incoming.body,
-                            passed)
+            answer, stream = ask(connection, path or incoming.path, incoming.method, incoming.body,
+                                 passed)
+            if "transfer-encoding" in answer.headers:
+                connection.settimeout(None)
+                upstream = connection.dup()
+                answer.then = lambda client, _: relay(upstream, stream, client)
     except OSError as error:
         return Message(502, f"{host}:{port}: {error}\n")
     kept = {name: value for name, value in answer.headers.items()
-            if name in ("content-type", "location")}
-    return Message(answer.status, answer.body, headers=kept)
+            if name in ("content-type", "location", "mesos-stream-id", "transfer-encoding")}
+    return Message(answer.status, answer.body, headers=kept, then=answer.then)

@@ -19,7 +19,7 @@ FIRST_SECONDS = 120  # for the first connection
 CONNECT_SECONDS, RETRY_SECONDS = 5, 1
 
 # Of ZooKeeper's protocol: kinds of requests, flags of a node, codes of errors.
-CREATE, GET, SET, CHILDREN, PING = 1, 4, 5, 8, 11
+CREATE, GET, SET, CHILDREN, PING, CLOSE = 1, 4, 5, 8, 11, -11
 EPHEMERAL, SEQUENCE = 1, 2
 NO_NODE, NODE_EXISTS = -101, -110
 EVENT, PONG = -1, -2  # in the place of a request's number
@@ -192,6 +192,12 @@ class Session:
 
     def set(self, path, data):
         self._call(SET, path, field(data) + struct.pack(">i", -1))
+
+    def close(self):
+        """Ends the session, so that its ephemeral nodes go now and not when it expires."""
+        with self._changed:
+            if self._connection:
+                self._connection.sendall(field(struct.pack(">ii", 0, CLOSE)))
 
     def follow(self, path, take):
         """Calls take with the names of the node's children, now and after each change."""
