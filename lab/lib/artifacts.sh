@@ -10,7 +10,11 @@ base_folder() {
 }
 image_folder() { printf '%s/image-%s\n' "$LAB_CACHE" "$(hash_files "$LAB_SOURCE/image")"; }
 emulator_folder() { printf '%s/emulator-%s\n' "$LAB_CACHE" "$(hash_files "$LAB_SOURCE/emulator")"; }
-release_folder() { printf '%s/release-%s\n' "$LAB_CACHE" "$(hash_files "$LAB_SOURCE/release")"; }
+release_version() { printf '%s\n' "${DCOSFORGE_LAB_VERSION:-1.11.13}"; } # as in dcosforge.yaml
+release_folder() {
+  printf '%s/release-%s-%s\n' "$LAB_CACHE" "$(release_version)" \
+    "$(hash_files "$LAB_SOURCE/release")"
+}
 
 artifacts_export() {
   local image release
@@ -57,7 +61,7 @@ artifacts_build() {
   fi
   artifact_build "$(emulator_folder)" "$LAB_SOURCE/emulator"
   [ ! -d "$LAB_SOURCE/release" ] ||
-    artifact_build "$(release_folder)" "$LAB_SOURCE/release/build"
+    artifact_build "$(release_folder)" "$LAB_SOURCE/release/build" "--version=$(release_version)"
   exec 8>&-
 }
 
