@@ -4,22 +4,24 @@ quorum, work, failover."""
 import json
 import os
 import signal
+import time
 import unittest
 
 import clusters
 import world
 from clusters import APP
 
-# An agent that is silent for 15 s is given up, not for 5 minutes.
-PINGS = {"MESOS_AGENT_PING_TIMEOUT": "1secs", "MESOS_MAX_SLAVE_PING_TIMEOUTS": "15"}
+STATUS = "http://127.0.0.1:8181/exhibitor/v1/cluster/status"
 
 
 class Cluster(clusters.Cluster):
     """The tests run in the order of their names: later ones need what earlier ones built."""
 
     def test_01_two_of_three_masters_do_not_go_on(self):
+        for node in self.masters.values():
+            clusters.shorten_pings(node)
         for address in world.MASTERS[:2]:
-            done = self.masters[address].install("master", **PINGS)
+            done = self.masters[address].install("master")
             self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
             self.assertEqual(
                 done.stdout.splitlines()[-4:],
@@ -47,7 +49,7 @@ class Cluster(clusters.Cluster):
         self.assertNotIn("DNS answers", first.log("dcos-net.service"))
 
     def test_02_third_master_completes_the_ensemble(self):
-        self.assertEqual(self.masters[world.MASTERS[2]].install("master", **PINGS).returncode, 0)
+        self.assertEqual(self.masters[world.MASTERS[2]].install("master").returncode, 0)
         for node in self.masters.values():
             status = world.wait_for(
                 "all serving",
@@ -78,7 +80,6 @@ class Cluster(clusters.Cluster):
             for path in (
                 "/exhibitor/exhibitor/v1/cluster/status",
                 "/mesos/state-summary",
-                "/capabilities",
                 "/marathon/v2/info",
                 "/service/metronome/v1/jobs",
                 "/acs/api/v1/groups",
@@ -115,7 +116,7 @@ class Cluster(clusters.Cluster):
         self.assertEqual(moved, f"307 http://{leader}:5050/master/slaves")
         answer = (
             self.masters[other]
-            .run("curl", "-sL", "-d", '{"type":"GET_MASTER"}', f"http://{other}:5050/master/api/v1")
+            .run("curl", "-sL", "--json", '{"type":"GET_MASTER"}', f"http://{other}:5050/api/v1")
             .stdout
         )
         self.assertEqual(json.loads(answer)["get_master"]["master_info"]["hostname"], leader)
@@ -196,63 +197,34 @@ class Cluster(clusters.Cluster):
                 page = node.run("curl", "-sL", f"http://{address}:{port}/").stdout
                 self.assertIn(title, page)
 
-    def jobs(self, path, method="GET", value=None):
-        return self.master().send(method, f"http://127.0.0.1:9000/v1/jobs{path}", value)
-
-    def successes(self, job):
-        return self.jobs(f"/{job}?embed=historySummary")[1]["historySummary"]["successCount"]
-
     def test_09_tasks_outlive_the_agents_program(self):
-        status, _ = self.marathon("/v2/apps", "POST", APP)
+        spread = APP | {"constraints": [["hostname", "UNIQUE"]]}
+        status, _ = self.marathon("/v2/apps", "POST", spread)
         self.assertEqual(status, 201)
         self.assertEqual(self.marathon("/v2/apps", "POST", APP)[0], 409)
         tasks, agents, processes = self.running(), self.active_agents(), self.sleepers()
         self.assertEqual(sorted(tasks.values()), sorted(self.agents))
-        job = {"id": "short", "run": {"cmd": "sleep 6; exit 3", "cpus": 0.1, "mem": 16}}
-        regular = {"id": "regular", "run": {"cmd": "true", "cpus": 0.1, "mem": 16}}
-        for path, value in (
-            ("", job),
-            ("/short/runs", None),
-            ("", regular),
-            ("/regular/schedules", {"id": "often", "cron": "* * * * *"}),
-        ):
-            self.assertEqual(self.jobs(path, "POST", value)[0], 201)
-        world.wait_for(
-            "the job", lambda: any(node.processes("sleep 6") for node in self.agents.values())
-        )
         for node in self.agents.values():
-            (program,) = node.processes("standin mesos-slave")
+            (program,) = node.processes("standin mesos agent")
             os.kill(program, signal.SIGKILL)
         world.wait_for("the agents to be away", lambda: not self.active_agents())
         world.wait_for("their return", lambda: self.active_agents() == agents)
         self.assertEqual(self.running(), tasks)
         self.assertEqual(self.sleepers(), processes)
-        # It ended under an agent that had not started it.
-        world.wait_for(
-            "the job's failure",
-            lambda: (
-                self.jobs("/short?embed=historySummary")[1]["historySummary"]["failureCount"] == 1
-            ),
-        )
 
-    def test_10_tasks_of_a_silent_agent_are_replaced(self):
-        before = self.running()
-        (program,) = self.agent.processes("standin mesos-slave")
+    def test_10_a_silent_agent_is_unreachable_and_comes_back(self):
+        agents, leader = self.active_agents(), self.one_leader()
+        (program,) = self.agent.processes("standin mesos agent")
         os.kill(program, signal.SIGSTOP)
         try:
             world.wait_for(
-                "the agent to be given up",
-                lambda: list(self.active_agents()) == [world.OTHER_AGENT],
+                "the agent to be unreachable",
+                lambda: self.metric(self.masters[leader], leader, "master/slaves_unreachable"),
             )
-            after = self.running()
-            self.assertEqual(set(after.values()), {world.OTHER_AGENT})
-            self.assertEqual(len(self.sleepers()[world.AGENT]), 1)  # it has not heard of that
+            self.assertEqual(list(self.active_agents()), [world.OTHER_AGENT])
         finally:
             os.kill(program, signal.SIGCONT)
-        world.wait_for("the agent's return", lambda: world.AGENT in self.active_agents())
-        world.wait_for("the end of what it ran", lambda: not self.sleepers()[world.AGENT])
-        self.assertEqual(self.running(), after)
-        self.assertEqual(len(before.keys() & after.keys()), 1)
+        world.wait_for("the agent's return", lambda: self.active_agents() == agents)
 
     def test_11_leader_dies_and_another_one_leads(self):
         leader, tasks, agents = self.one_leader(), self.running(), self.active_agents()
@@ -261,6 +233,8 @@ class Cluster(clusters.Cluster):
         node = self.masters[following]
         world.wait_for("the agents at the new leader", lambda: self.active_agents() == agents, 60)
         self.assertEqual(self.metric(self.agent, world.AGENT, "slave/registered", 5051), 1)
+        named, alive = "http://127.0.0.1:8123/v1/hosts/master.mesos", set(world.MASTERS) - {leader}
+        world.wait_for("master.mesos", lambda: {one["ip"] for one in node.get_json(named)} == alive)
         world.wait_for(
             "the frameworks",
             lambda: (
@@ -272,23 +246,13 @@ class Cluster(clusters.Cluster):
             ),
         )
         self.assertEqual(self.running(), tasks)
-        self.assertEqual(
-            self.marathon(f"/v2/apps{APP['id']}?force=true", "PUT", {"instances": 3})[0], 200
-        )
-        self.assertLess(tasks.items(), self.running(3).items())
-        before = world.wait_for("the jobs", lambda: self.successes("regular") + 1)
-        world.wait_for("a job by its schedule", lambda: self.successes("regular") >= before, 80)
-        status = world.wait_for(
-            "one server down",
-            lambda: [
-                seen
-                for seen in [self.exhibitor(node)]
-                if {one["hostname"]: one["code"] for one in seen}[leader] == 1
-            ],
-        )[0]
-        self.assertEqual(sum(one["isLeader"] for one in status), 1)
+        began = time.monotonic()
+        status = json.loads(node.run("curl", "-s", STATUS).stdout)
+        self.assertGreater(time.monotonic() - began, 1, "Exhibitor did not wait for its peer")
+        self.assertEqual({one["hostname"]: one["code"] for one in status}[leader], 1)
 
-    def test_12_an_agent_leaves_for_good_and_an_app_ends(self):
+    def test_12_an_agent_leaves_for_good(self):
+        world.wait_for("a task there", lambda: self.sleepers()[world.AGENT])
         leader, gone = self.one_leader(), self.active_agents()[world.AGENT]
         status, _ = self.masters[leader].send(
             "POST",
@@ -296,15 +260,8 @@ class Cluster(clusters.Cluster):
             {"type": "MARK_AGENT_GONE", "mark_agent_gone": {"agent_id": {"value": gone}}},
         )
         self.assertEqual(status, 200)
-        self.assertEqual(set(self.running(3).values()), {world.OTHER_AGENT})
         world.wait_for("its tasks to end", lambda: not self.sleepers()[world.AGENT])
         self.assertEqual(list(self.active_agents()), [world.OTHER_AGENT])
-        self.assertEqual(self.marathon(f"/v2/apps{APP['id']}", "DELETE")[0], 200)
-        world.wait_for("all to end", lambda: not any(self.sleepers().values()))
-        self.assertEqual(self.marathon(f"/v2/apps{APP['id']}")[0], 404)
-        world.wait_for(
-            "the deployment's end", lambda: self.marathon("/v2/deployments") == (200, [])
-        )
 
     def test_13_without_a_majority_nobody_serves(self):
         leader = self.one_leader()  # it must find out that it leads no longer

@@ -48,6 +48,11 @@ class Genconf(unittest.TestCase):
             self.assertIn(
                 f"http://10.1.1.8:8080/bootstrap/{bootstrap}.bootstrap.tar.xz", file.read()
             )
+        inside = world.run("tar", "-tf", f"{serve}/bootstrap/{bootstrap}.bootstrap.tar.xz").stdout
+        self.assertEqual(
+            [name for name in inside.split() if name.startswith(("active/", "bootstrap"))],
+            ["active/", "active/components", "bootstrap"],
+        )
         archives = glob.glob(f"{made.folder}/dcos-genconf.*-*.tar")
         self.assertEqual(
             [len(os.path.basename(name)) for name in archives], [len("dcos-genconf.-.tar") + 36]

@@ -98,7 +98,7 @@ class Agent(unittest.TestCase):
         )
         self.assertRegex(exported.stdout, f"^{HOME}/bin:.* 1.11.13\n$")
         self.assertEqual(
-            self.node.run(f"{HOME}/bin/mesos-master", "--version").stdout, "mesos 1.5.0\n"
+            self.node.run(f"{HOME}/bin/mesos-master", "--version").stdout, "mesos 1.5.3\n"
         )
 
     def test_list_and_remove(self):
@@ -106,7 +106,7 @@ class Agent(unittest.TestCase):
             self.pkgpanda(
                 "fetch", "--repository-url", "http://10.1.1.8:8080", *self.next
             ).stdout.count("Fetched: "),
-            3,
+            4,
         )
         versions = sorted(
             name.partition("--")[2] for name in self.first + self.next if "components" in name
@@ -145,7 +145,7 @@ class Agent(unittest.TestCase):
     def test_checks_are_real_in_1_11_only(self):
         done = self.node.upgrade(self.bootstrap.upgrade_url("1.11.13"))
         self.refused(done, "Cannot proceed with upgrade, node checks failed")
-        self.assertIn('"mesos_agent_registered_with_masters": {"status": 2', done.stderr)
+        self.assertIn('"mesos_agent_registered_with_masters": {"status": 3', done.stderr)
         self.assertEqual(self.node.upgrade(self.url).returncode, 0)  # as unwell as before
         answer = self.node.run(
             f"{HOME}/bin/dcos-check-runner", "check", "node-poststart", "cluster"

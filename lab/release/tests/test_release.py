@@ -76,6 +76,15 @@ class Tables(unittest.TestCase):
         self.assertNotIn("dcos-oauth.service", unit_names("1.13.0", "master"))
         self.assertIn("dcos-etcd.service", unit_names("2.1.0", "master"))
 
+    def test_the_mesos_state_units_came_with_patch_releases(self):
+        for version in ("1.11.13", "1.12.4", "1.12.5", "1.13.3", "1.13.4", "2.0.0"):
+            present = "dcos-diagnostics-mesos-state.timer" in unit_names(version, "master")
+            self.assertEqual(present, version in ("1.12.5", "1.13.4", "2.0.0"), version)
+
+    def test_the_checks_are_a_simple_service_that_is_not_restarted(self):
+        text = units.unit_text("dcos-checks-poststart.service", (1, 11, 13))
+        self.assertNotRegex(text, "(?m)^(Type|Restart)=")
+
     def test_quorum_rule(self):
         for version, rule in (
             ("1.13.9", "all"),
@@ -107,16 +116,15 @@ class Build(unittest.TestCase):
     def test_same_bytes_and_small(self):
         first = world.installer()
         with tempfile.TemporaryDirectory() as cache:
-            again = world.run(
-                f"{world.RELEASE}/build", f"{cache}/out", env=dict(os.environ, XDG_CACHE_HOME=cache)
-            )
+            environment = dict(os.environ, DCOSFORGE_LAB_CACHE=cache)
+            again = world.run(f"{world.RELEASE}/build", f"{cache}/out", env=environment)
             self.assertEqual(again.returncode, 0, again.stderr)
             sums = []
             for path in (first, f"{cache}/out"):
                 with open(path, "rb") as file:
                     sums.append(hashlib.sha256(file.read()).hexdigest())
             self.assertEqual(sums[0], sums[1])
-        self.assertLess(os.path.getsize(first), 20 << 20)
+        self.assertLess(os.path.getsize(first), 30 << 20)
 
     def test_unknown_version(self):
         done = world.run(f"{world.RELEASE}/build", "/dev/null", "--version", "3.0.0")

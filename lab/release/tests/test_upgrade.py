@@ -51,7 +51,7 @@ class Rolling(clusters.Cluster):
             self.assertEqual(self.upgrade(node, url), "Upgrading DC/OS master 1.11.13 -> 1.12.5\n")
             with self.assertRaises(OSError):  # the script is content, and nothing works yet
                 node.get("http://127.0.0.1:8080/ping")
-            self.wait_until_serving(address, "1.12.5", "1.7.0")
+            self.wait_until_serving(address, "1.12.5", "1.7.3")
         for node in self.agents.values():
             self.assertEqual(self.upgrade(node, url), "Upgrading DC/OS agent 1.11.13 -> 1.12.5\n")
         world.wait_for(
@@ -75,13 +75,13 @@ class Rolling(clusters.Cluster):
         with self.assertRaises(OSError):
             first.get(f"http://{world.MASTERS[0]}:5050/version")
         second.run("systemctl", "start", "dcos-exhibitor")
-        self.wait_until_serving(world.MASTERS[0], "1.13.9", "1.8.0")
+        self.wait_until_serving(world.MASTERS[0], "1.13.9", "1.8.1")
 
     def test_04_to_1_13_9_with_the_same_tasks(self):
         url = self.bootstrap.upgrade_url("1.12.5", "1.13.9")
         for address in world.MASTERS[1:]:
             self.upgrade(self.masters[address], url)
-            self.wait_until_serving(address, "1.13.9", "1.8.0")
+            self.wait_until_serving(address, "1.13.9", "1.8.1")
         for node in self.agents.values():
             self.upgrade(node, url)
         world.wait_for(
@@ -112,7 +112,7 @@ class Blocking(unittest.TestCase):
         done = node.upgrade(bootstrap.upgrade_url("2.1.2", "2.2.1"))
         self.assertEqual(done.returncode, 0, done.stderr)
         self.assertEqual(version(), "2.2.1")
-        self.assertEqual(node.get("http://127.0.0.1:8080/ping"), "pong")
+        self.assertEqual(node.get_json("http://127.0.0.1/mesos/version")["version"], "1.11.0")
 
 
 if __name__ == "__main__":
