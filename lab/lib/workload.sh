@@ -1,0 +1,81 @@
+# A Marathon app that runs through a test, and what Mesos itself reports. Sourced after expect.sh.
+# shellcheck shell=bash
+
+app=outlives
+masters=()
+for ((index = 0; index < ${DCOSFORGE_LAB_MASTERS:-0}; index++)); do
+  masters+=("10.1.1.$((49 + index))")
+done
+
+http() { curl -sS --fail --connect-timeout 3 -m 20 "$@"; }
+
+# json EXPRESSION: prints a Python sequence over `doc`, the JSON on standard input.
+json() { python3 -c "import json, sys; doc = json.load(sys.stdin); print(*($1))"; }
+
+# node_name ADDRESS, as in lab/dcosforge.yaml.
+node_name() {
+  local host=${1##*.}
+  if ((host >= 49)); then echo "lxzk0$((host - 48))"; else echo "lxb00$((host - 12))"; fi
+}
+
+# The address of the master that has read the registry. One that is only elected lists no agents.
+mesos_leader() {
+  local master
+  for master in "${masters[@]}"; do
+    if [[ $(http "http://$master:5050/metrics/snapshot" 2>/dev/null) == *state_fetch_ms* ]]; then
+      echo "$master"
+      return
+    fi
+  done
+  return 1
+}
+
+# mesos_state EXPRESSION: as `json`, over the leader's /state.
+mesos_state() {
+  local leader
+  leader=$(mesos_leader) && http "http://$leader:5050/master/state" | json "$1"
+}
+
+# marathon PATH [CURL ARGUMENT...]: any master proxies to Marathon's leader.
+marathon() {
+  local leader
+  leader=$(mesos_leader) && http "${@:2}" "http://$leader:8080/v2/$1"
+}
+
+# The id of the app's task and its agent's address. Fails unless Mesos and Marathon agree that
+# exactly this one runs.
+app_task() {
+  local in_mesos in_marathon
+  in_mesos=$(mesos_state "task['id'] + ' ' + agent['hostname']
+    for framework in doc['frameworks'] for task in framework['tasks'] for agent in doc['slaves']
+    if (task['name'], task['state'], task['slave_id']) == ('$app', 'TASK_RUNNING', agent['id'])") &&
+    in_marathon=$(marathon "apps/$app/tasks" | json "task['id'] + ' ' + task['host']
+      for task in doc['tasks'] if task['state'] == 'TASK_RUNNING'") &&
+    [[ $in_mesos == "$in_marathon" && $in_mesos =~ ^[^\ ]+\ [^\ ]+$ ]] && echo "$in_mesos"
+}
+
+# Sets `task` and `task_host`.
+note_task() {
+  local found
+  found=$(app_task) && read -r task task_host <<<"$found"
+}
+
+is_same_task() { [ "$(app_task)" = "$task $task_host" ]; }
+
+start_app() {
+  marathon "apps/$app" >/dev/null 2>&1 ||
+    expect 0 "Marathon accepts an app" marathon apps -H 'Content-Type: application/json' \
+      -d "{\"id\": \"/$app\", \"cmd\": \"sleep 86400\", \"cpus\": 0.1, \"mem\": 16}"
+  expect 0 "the app runs as a Mesos task" until_true 180 note_task
+}
+
+# runs_mesos VERSION: /version of every master and every agent.
+runs_mesos() {
+  local agents address version
+  agents=$(mesos_state "agent['hostname'] + ':5051' for agent in doc['slaves']") || return
+  [ "$(wc -w <<<"$agents")" = "$DCOSFORGE_LAB_AGENTS" ] || { echo "agents: $agents"; return 1; }
+  for address in "${masters[@]/%/:5050}" $agents; do
+    version=$(http "http://$address/version" | json "[doc['version']]") || return
+    [ "$version" = "$1" ] || { echo "$address runs Mesos $version"; return 1; }
+  done
+}
