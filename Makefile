@@ -175,6 +175,11 @@ lab-release: ## the stand-in for DC/OS on its own, without machines (root)
 lab-faults: build ## plant faults, which `diagnose` must name (FAULTS="a b": some); after `make up`
 	DCOSFORGE=.build/$(CONFIG)/dcosforge lab/lab run lab/faults $(FAULTS)
 
+.PHONY: lab-drains
+lab-drains: build ## drains and lost masters (STAGES="a b": some); after `make up` of DC/OS 1.13.7
+	lab/drains --build
+	DCOSFORGE=.build/$(CONFIG)/dcosforge lab/lab run lab/drains $(STAGES)
+
 .PHONY: lab-pages
 lab-pages: build ## what the how-to pages do on a cluster, snapshots among it; after `make up`
 	DCOSFORGE=.build/$(CONFIG)/dcosforge lab/lab run lab/pages
