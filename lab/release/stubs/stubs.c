@@ -1,5 +1,5 @@
-/* Satisfies the dynamic loader for the Ubuntu 16.04 libraries that Mesos links against and Debian 12
-   lacks. Mesos calls them only for TLS, authentication, downloads and diffs in the replicated log,
+/* Satisfies the dynamic loader for old libraries that Mesos links against and Debian 12 lacks.
+   Mesos calls them only for TLS, authentication, downloads and diffs in the replicated log,
    none of which the lab enables. Functions that are bound lazily need no definition. */
 
 /* Mesos takes their addresses, so they are bound when the library is loaded. */

@@ -112,7 +112,8 @@ class Blocking(unittest.TestCase):
         done = node.upgrade(bootstrap.upgrade_url("2.1.2", "2.2.1"))
         self.assertEqual(done.returncode, 0, done.stderr)
         self.assertEqual(version(), "2.2.1")
-        self.assertEqual(node.get_json("http://127.0.0.1/mesos/version")["version"], "1.11.0")
+        mesos = node.get_json(f"http://{world.MASTERS[0]}:5050/version")
+        self.assertEqual(mesos["git_tag"], "1.11.0")
 
 
 if __name__ == "__main__":
