@@ -24,7 +24,7 @@ TEST_WIDTH = --experimental-maximum-parallelization-width 4
 BUILD_PACKAGES = libvirt-dev libssh2-1-dev libssl-dev libyaml-dev pkg-config
 TEST_PACKAGES = curl openssh-server openssh-client python3-yaml python3-jsonschema xorriso \
 	iproute2 iptables iputils-ping
-LINT_PACKAGES = shellcheck python3
+LINT_PACKAGES = shellcheck python3 python3-venv
 PACKAGE_PACKAGES = dpkg-dev lintian python3
 LONG_PACKAGES = default-jre-headless libzookeeper-java
 REPORT_PACKAGES = chromium python3
@@ -193,8 +193,13 @@ format: ## format the Swift sources
 	swift format --in-place --recursive --parallel $(SWIFT_SOURCES)
 
 .PHONY: lint
-lint: ## check the format of the Swift sources, the shell scripts, and that the mutants still fit
+lint: lint-python ## check the Swift format, the shell scripts, Python, and that the mutants fit
 	$(call install,$(LINT_PACKAGES))
 	swift format lint --recursive --strict --parallel $(SWIFT_SOURCES)
 	shellcheck --external-sources $(SHELL_SOURCES)
 	Tests/mutants --check
+
+.PHONY: lint-python
+lint-python: ## ruff and mypy only (FIX=1 lets ruff format and fix first)
+	$(call install,$(LINT_PACKAGES))
+	lab/lib/lint-python $(if $(FIX),--fix)
