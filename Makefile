@@ -182,6 +182,7 @@ lab-drains: build ## drains and lost masters (STAGES="a b": some); after `make u
 
 .PHONY: lab-pages
 lab-pages: build ## what the how-to pages do on a cluster, snapshots among it; after `make up`
+	lab/clients --install
 	DCOSFORGE=.build/$(CONFIG)/dcosforge lab/lab run lab/pages
 
 .PHONY: lab-existing

@@ -31,6 +31,7 @@ time:
 limits:
   answer: 60s # emulated nodes, on a processor that others use, too
   quorum: ${env:DCOSFORGE_LAB_QUORUM:-20m}
+  join: ${env:DCOSFORGE_LAB_JOIN:-15m}
 sizes:
   default: {memory: 768MiB, vcpus: 1, disk: 8GiB}
   master: {memory: 1GiB}

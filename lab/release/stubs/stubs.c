@@ -1,4 +1,4 @@
-/* Satisfies the dynamic loader for old libraries that Mesos links against and Debian 12 lacks.
+/* Satisfies the dynamic loader for libraries that Mesos links against and Debian 12 lacks.
    Mesos calls them only for TLS, authentication, downloads and diffs in the replicated log,
    none of which the lab enables. Functions that are bound lazily need no definition. */
 

@@ -1,4 +1,4 @@
-"""A scheduler that does only what a test tells it to, over Mesos's v1 API and a node's curl."""
+"""A scheduler that does only what a test asks for, over Mesos's v1 API and a node's curl."""
 
 import json
 import subprocess
