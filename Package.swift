@@ -159,7 +159,8 @@ let package = Package(
         name: "DCOSForgeCoreTests",
         dependencies: floorNames + (partOfTests == nil ? ["DCOSForge"] : [])
           + [subprocess, systemPackage],
-        exclude: ["Goldens", "Genconf/Verdicts", "Genconf/Reports"], sources: partOfTests,
+        exclude: ["Goldens", "Genconf/Verdicts", "Genconf/Reports", "NodeProtocol/Recorded"],
+        sources: partOfTests,
         swiftSettings: strict)
     ]
 )

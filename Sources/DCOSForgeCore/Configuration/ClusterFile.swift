@@ -21,6 +21,7 @@ package struct ClusterFile: Hashable, Sendable {
   var time = TimeSpec()
   var limits = LimitSpec()
   var parallel = ParallelSpec()
+  var ignoredChecks: [String] = []
   var sizes = Sizes()
   var nodes = Nodes.founding
 }

@@ -26,6 +26,7 @@ extension ClusterFile {
     .section("time", \.time, timeKeys, "Where the machines get the time"),
     .section("limits", \.limits, limitKeys, "How long each wait may take"),
     .section("parallel", \.parallel, parallelKeys, "How much may be done at once"),
+    .section("health", \.self, healthKeys, "Which checks count"),
     .section("sizes", \.sizes, sizesKeys, "The machines' sizes, overridable per role and node"),
     .sections("nodes", \.nodes, of: Nodes(), nodeKeys, "The machines"),
   ]
@@ -208,6 +209,13 @@ extension ClusterFile {
       "preparations", \.preparations, .integer(1...1000),
       "Nodes that boot, get packages or generate; emulated: the host's processors by default",
       example: .integer(2)),
+  ]
+
+  private static let healthKeys: [Key<ClusterFile>] = [
+    .list(
+      "ignore", \.ignoredChecks, .healthCheck,
+      "Checks of status that are shown but do not count; never the quorum",
+      example: .array(["jobs"]))
   ]
 
   private static let sizesKeys: [Key<Sizes>] = [

@@ -333,7 +333,7 @@ struct ClusterRules {
     dcos.nginxArchive = source.nginx.archive.map {
       ArtifactSource($0, sha256: source.nginx.archiveSHA256)
     }
-    return ClusterSpec(
+    var spec = ClusterSpec(
       name: resolved.cluster,
       hypervisors: resolved.hypervisors.isEmpty ? [resolved.hypervisor] : resolved.hypervisors,
       network: NetworkSpec(
@@ -342,5 +342,7 @@ struct ClusterRules {
       image: resolved.image, dcos: dcos, ssh: resolved.ssh,
       packages: resolved.packages, time: resolved.time, limits: resolved.limits,
       parallel: resolved.parallel, nodes: nodes)
+    spec.ignoredChecks = resolved.ignoredChecks
+    return spec
   }
 }

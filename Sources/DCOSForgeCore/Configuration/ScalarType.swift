@@ -1,4 +1,5 @@
 import ForgeSupport
+import ForgeDCOS
 import ForgeModel
 import FoundationEssentials
 
@@ -92,6 +93,21 @@ extension ScalarType where Value: CaseIterable & RawRepresentable, Value.RawValu
         }
         return value
       }, write: { .string($0.rawValue) })
+  }
+}
+
+extension ScalarType where Value == String {
+  /// The name of a check, as `status` shows it.
+  static var healthCheck: ScalarType {
+    let check = ScalarType<HealthComponent>.choice
+    return ScalarType(
+      name: check.name, schema: check.schema,
+      read: { text throws(ScalarFault) in
+        guard !text.hasPrefix("quorum") else {
+          throw ScalarFault(reason: "the quorum gate and the quorum guard cannot be ignored")
+        }
+        return try check.read(text).rawValue
+      }, write: { .string($0) })
   }
 }
 

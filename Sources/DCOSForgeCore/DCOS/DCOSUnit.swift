@@ -2,13 +2,16 @@ package import ForgeModel
 
 /// A systemd unit that DC/OS puts on a node.
 ///
-/// Source: the `build` files under `packages/` of each release.
+/// Which units must run is up to the node's `dcos.target.wants`; this table says what they are for.
+/// Source: the `build` and unit files under `packages/` of each release.
 package struct DCOSUnit: Hashable, Sendable {
   /// When the unit counts as well.
   package enum Duty: Hashable, Sendable {
-    /// It runs all the time: a service without a trigger, a timer, a socket.
+    /// It runs all the time: a service with `Restart=always`, a timer, a socket.
     case always
-    /// It runs when its timer, its socket or its condition says so; it must only not have failed.
+    /// It runs all the time, unless a setting switches it off.
+    case conditional
+    /// It runs when its timer says so, or once; a failed run is a warning.
     case onDemand
   }
 
@@ -33,34 +36,41 @@ package struct DCOSUnit: Hashable, Sendable {
     return units.sorted { $0.name < $1.name }
   }
 
-  /// What units of each role are called in the supported releases.
-  private static let namesByRole = Dictionary(
+  /// The duties of each role's units in all supported releases, by name.
+  private static let duties = Dictionary(
     uniqueKeysWithValues: NodeRole.allCases.map { role in
-      (role, Set(DCOSVersion.newest.flatMap { list(for: role, $0).map(\.name) }).sorted())
+      let units = DCOSVersion.newest.flatMap { list(for: role, $0) }
+      return (role, Dictionary(units.map { ($0.name, $0.duty) }) { first, _ in first })
     })
 
-  /// The names that units of the role have in any supported release.
-  package static func names(for role: NodeRole) -> [String] { namesByRole[role] ?? [] }
+  /// The unit of that name on a node of the role; one that the table lacks need not be running.
+  package static func named(_ name: String, on role: NodeRole) -> DCOSUnit {
+    DCOSUnit(name, duties[role]?[name] ?? .onDemand)
+  }
 
   /// A service that runs all the time.
   private static func daemon(_ name: String) -> [DCOSUnit] { [DCOSUnit("\(name).service")] }
-  /// A service that a timer or socket of the same name starts.
-  private static func triggered(_ name: String, by trigger: String) -> [DCOSUnit] {
-    [DCOSUnit("\(name).service", .onDemand), DCOSUnit("\(name).\(trigger)")]
+  /// A service that runs all the time, and the socket of the same name.
+  private static func listening(_ name: String) -> [DCOSUnit] {
+    daemon(name) + [DCOSUnit("\(name).socket")]
   }
-  /// A service that ends by itself, or that a setting can switch off.
+  /// A service that the timer of the same name starts.
+  private static func timed(_ name: String) -> [DCOSUnit] {
+    [DCOSUnit("\(name).service", .onDemand), DCOSUnit("\(name).timer")]
+  }
+  /// A service that a setting can switch off.
   private static func optional(_ name: String) -> [DCOSUnit] {
-    [DCOSUnit("\(name).service", .onDemand)]
+    [DCOSUnit("\(name).service", .conditional)]
   }
 
   private static func everyNode(_ version: DCOSVersion) -> [DCOSUnit] {
     var units =
       daemon("dcos-net") + daemon("dcos-net-watchdog") + daemon("dcos-pkgpanda-api")
-      + triggered("dcos-gen-resolvconf", by: "timer")
-      + triggered("dcos-checks-poststart", by: "timer")
-      + triggered("dcos-diagnostics", by: "socket")
+      + timed("dcos-gen-resolvconf")
+      + timed("dcos-checks-poststart")
+      + listening("dcos-diagnostics")
     if version.hasTelegraf {
-      units += triggered("dcos-checks-api", by: "socket") + triggered("dcos-telegraf", by: "socket")
+      units += listening("dcos-checks-api") + listening("dcos-telegraf")
     }
     if version.hasFluentBit { units += daemon("dcos-fluent-bit") }
     if version.hasCalico {
@@ -74,17 +84,16 @@ package struct DCOSUnit: Hashable, Sendable {
       ["exhibitor", "mesos-master", "mesos-dns", "marathon", "metronome", "cosmos", "adminrouter"]
       .flatMap { daemon("dcos-\($0)") }
     units +=
-      triggered("dcos-log-master", by: "socket") + triggered("dcos-logrotate-master", by: "timer")
-    if version.hasSignal { units += triggered("dcos-signal", by: "timer") }
-    units +=
-      version.hasTelegraf
-      ? triggered("dcos-diagnostics-mesos-state", by: "timer")
-      : triggered("dcos-metrics-master", by: "socket")
+      listening("dcos-log-master") + timed("dcos-logrotate-master")
+    if version.hasSignal { units += timed("dcos-signal") }
+    if version.savesMesosState { units += timed("dcos-diagnostics-mesos-state") }
+    if !version.hasTelegraf { units += listening("dcos-metrics-master") }
     if version.hasBouncer {
       units +=
-        daemon("dcos-bouncer") + optional("dcos-bouncer-migrate-users") + daemon("dcos-cockroach")
-        + triggered("dcos-cockroachdb-config-change", by: "timer")
-        + triggered("dcos-ui-update-service", by: "socket")
+        daemon("dcos-bouncer") + daemon("dcos-cockroach")
+        + [DCOSUnit("dcos-bouncer-migrate-users.service", .onDemand)]
+        + timed("dcos-cockroachdb-config-change")
+        + listening("dcos-ui-update-service")
     } else {
       units += daemon("dcos-oauth")
     }
@@ -97,9 +106,9 @@ package struct DCOSUnit: Hashable, Sendable {
     let mesos = role == .publicAgent ? "dcos-mesos-slave-public" : "dcos-mesos-slave"
     var units =
       daemon(mesos) + daemon("dcos-adminrouter-agent") + daemon("dcos-rexray")
-      + triggered("dcos-docker-gc", by: "timer") + triggered("dcos-log-agent", by: "socket")
-      + triggered("dcos-logrotate-agent", by: "timer")
-    if !version.hasTelegraf { units += triggered("dcos-metrics-agent", by: "socket") }
+      + timed("dcos-docker-gc") + listening("dcos-log-agent")
+      + timed("dcos-logrotate-agent")
+    if !version.hasTelegraf { units += listening("dcos-metrics-agent") }
     if version.hasCalico {
       units += optional("dcos-calico-libnetwork-plugin") + [DCOSUnit("\(mesos).socket")]
     }

@@ -33,8 +33,16 @@ extension DCOSVersion {
   /// Up to 2.1 masters report to the makers by dcos-signal.
   var hasSignal: Bool { self < DCOSVersion(2, 2, 0) }
 
+  /// From 1.12.5 and 1.13.4 on masters have dcos-diagnostics-mesos-state.
+  var savesMesosState: Bool {
+    self >= DCOSVersion(1, 13, 4) || (major, minor) == (1, 12) && patch >= 5
+  }
+
   /// From 2.0 on (Mesos 1.9) the master drains agents itself.
   package var drainsAgents: Bool { self >= DCOSVersion(2, 0, 0) }
+
+  /// Up to 2.0.4 an agent that was drained while empty drops the next task it gets (MESOS-10118).
+  package var dropsTaskAfterDrain: Bool { drainsAgents && self < DCOSVersion(2, 0, 5) }
 
   /// Whether the installer's preflight takes docker-init's version for Docker's, which fails
   /// every Docker from 19.03 on.

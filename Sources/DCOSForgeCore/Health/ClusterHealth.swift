@@ -1,16 +1,16 @@
 import ForgeNodeProtocol
 package import ForgeModel
-import ForgeDCOS
+package import ForgeDCOS
 import ForgeSupport
 
 /// How the whole cluster is.
 package struct ClusterHealth: Hashable, Sendable {
   package enum Verdict: String, Sendable {
-    /// Every component of every node is well.
+    /// Every component of every node is well, or ignored.
     case healthy
     /// The control plane works; something else does not, or could not be asked.
     case degraded
-    /// ZooKeeper has no quorum or Mesos no leader.
+    /// ZooKeeper or Mesos has no quorum or no leader.
     case down
     /// Too little could be asked to say.
     case unknown
@@ -36,9 +36,10 @@ package struct ClusterHealth: Hashable, Sendable {
 }
 
 extension ClusterHealth {
-  /// Evaluates what was seen of the nodes.
+  /// Evaluates what was seen of the nodes; `ignoring` names checks that do not count.
   package init(
-    _ observations: [NodeName: NodeObservation], nodes: [NodeSpec], version: DCOSVersion
+    _ observations: [NodeName: NodeObservation], nodes: [NodeSpec], version: DCOSVersion,
+    ignoring ignored: [String] = []
   ) {
     let masters = nodes.filter { $0.role == .master }
     let ordered =
@@ -46,12 +47,6 @@ extension ClusterHealth {
     let clocks = ClockComparison(ordered.compactMap { observations[$0.name]?.clockOffset })
     let neighbours = Self.neighbours(observations)
     let conflicts = Self.addressConflicts(observations, neighbours, nodes: ordered)
-    var known: [DCOSVersion: [NodeRole: ComponentUnits]] = [:]
-    func units(_ role: NodeRole, _ release: DCOSVersion) -> ComponentUnits {
-      let units = known[release]?[role] ?? ComponentUnits(role, release)
-      known[release, default: [:]][role] = units
-      return units
-    }
     var health = ordered.map { node in
       var seen =
         observations[node.name]
@@ -60,16 +55,28 @@ extension ClusterHealth {
           reading: .failure(ForgeError(.unreachable, "was not asked")))
       seen.knownAddresses += neighbours[node.mac] ?? []
       seen.addressConflict = conflicts[node.name]
-      return NodeHealth(
-        seen, of: node, version: version, clocks, units(node.role, seen.release ?? version))
+      return NodeHealth(seen, of: node, version: version, clocks)
     }
     let plane = ControlPlane(masters: masters, observations: observations)
     plane.mark(&health)
     PacketLoss.mark(&health, observations)
+    // In an outage the cause is wanted, whichever check shows it.
+    let outage = plane.outage
+    if outage == nil, !ignored.isEmpty { Self.ignore(ignored, in: &health) }
     let cause = Self.firstCause(health)
     if let cause { Self.mark(&health, waitingOn: cause) }
+    let isHealthy = !health.isEmpty && health.allSatisfy(\.state.isGood)
     self.init(
-      verdict: plane.verdict(health), nodes: health, firstCause: cause)
+      verdict: outage ?? (isHealthy ? .healthy : .degraded), nodes: health, firstCause: cause)
+  }
+
+  private static func ignore(_ checks: [String], in nodes: inout [NodeHealth]) {
+    for index in nodes.indices {
+      for part in nodes[index].components.indices
+      where checks.contains(nodes[index].components[part].component.rawValue) {
+        nodes[index].components[part].ignore()
+      }
+    }
   }
 
   /// Where the nodes that were read last met others, by hardware address.
@@ -116,18 +123,58 @@ extension ClusterHealth {
     guard let firstCause, let component = self[firstCause] else {
       let unread = nodes.filter { $0.state == .unknown }.map(\.node.description)
       let names = unread.joined(separator: ", ")
-      return verdict.rawValue + (firstUnknown.map { ": not all is known of \(names); \($0)" } ?? "")
+      if let unknown = firstUnknown {
+        let evidence = self[unknown]?.evidence ?? ""
+        return "\(verdict.rawValue): not all is known of \(names); \(unknown): \(evidence)"
+      }
+      let checks = Set(ignored.map(\.part.component)).sorted().map(\.rawValue)
+      return verdict.rawValue
+        + (checks.isEmpty ? "" : ", ignoring \(checks.joined(separator: ", "))")
     }
     return "\(verdict.rawValue): \(firstCause): \(component.evidence)"
   }
 
-  /// The first check that is unknown, and why; nil when all are known.
-  private var firstUnknown: String? {
+  /// The first check that is unknown; nil when all are known.
+  private var firstUnknown: HealthCause? {
     nodes.lazy.compactMap { node in
       node.components.first { $0.state == .unknown }.map {
-        "\(HealthCause(node: node.node, component: $0.component)): \($0.evidence)"
+        HealthCause(node: node.node, component: $0.component)
       }
     }.first
+  }
+
+  private var ignored: [(node: NodeName, part: ComponentHealth)] {
+    nodes.flatMap { node in node.components.filter { $0.state == .ignored }.map { (node.node, $0) }
+    }
+  }
+
+  /// What the ignored checks found: a line for each check and finding, with its nodes.
+  package var ignoredFindings: [String] {
+    let found = Dictionary(grouping: ignored.filter { $0.part.found != .ok }, by: \.part)
+    return found.sorted {
+      ($0.key.component, $0.key.evidence) < ($1.key.component, $1.key.evidence)
+    }
+    .map { part, places in
+      let names = places.prefix(3).map(\.node.description).joined(separator: ", ")
+      let more = places.count > 3 ? " and \(places.count - 3) more" : ""
+      return "\(part.component.rawValue) on \(names)\(more): \(part.evidence)"
+    }
+  }
+
+  /// The check that keeps the cluster from being healthy, where ignoring it would help.
+  package var ignorableCheck: HealthComponent? {
+    guard verdict == .degraded, let check = (firstCause ?? firstUnknown)?.component else {
+      return nil
+    }
+    return check > .ssh ? check : nil
+  }
+
+  /// The way on where that check is wrong, to be appended to other advice; else empty.
+  package var ignoreAdvice: String {
+    ignorableCheck.map {
+      "; if the check is wrong for this cluster, add `health: {ignore: [\($0.rawValue)]}` "
+        + "to the cluster file"
+    } ?? ""
   }
 
   package subscript(cause: HealthCause) -> ComponentHealth? {
@@ -145,7 +192,7 @@ extension ClusterHealth {
       for component in HealthComponent.allCases {
         let failed = members.filter { $0[component]?.state == .fail }
         // A server that runs and finds no quorum waits for one that does not run.
-        let first = component == .exhibitor ? failed.first { !$0.waitsForEnsemble } : nil
+        let first = failed.first { !$0.waitsForQuorum.contains(component) }
         if let node = first ?? failed.first {
           return HealthCause(node: node.node, component: component)
         }
@@ -169,7 +216,7 @@ extension ClusterHealth {
         let component = nodes[index].components[part].component
         let isLater =
           component > cause.component || nodes[index].role != .master
-          || component == .exhibitor && nodes[index].waitsForEnsemble
+          || nodes[index].waitsForQuorum.contains(component)
         let follows =
           nodes[index].node == cause.node
           ? cause.component.explains(component)
@@ -178,93 +225,5 @@ extension ClusterHealth {
         if follows { nodes[index].components[part].waitsOn = cause }
       }
     }
-  }
-}
-
-/// What only all masters together show: one ZooKeeper leader, one elected Mesos master.
-private struct ControlPlane {
-  let masters: [NodeSpec]
-  /// The masters whose ZooKeeper and Mesos master were both asked, and answered or refused.
-  private let answered: Set<NodeName>
-  /// Those whose ZooKeeper, and those whose Mesos master, reported what they are.
-  private let zooKeeperReporters, mesosReporters: Set<NodeName>
-  /// Those whose ZooKeeper leads (or is alone by plan).
-  private let zooKeeperLeaders: Set<NodeName>
-  /// Those that say that they are elected.
-  private let elected: Set<NodeName>
-
-  init(masters: [NodeSpec], observations: [NodeName: NodeObservation]) {
-    self.masters = masters
-    var answered: Set<NodeName> = []
-    var zooKeeperReporters: Set<NodeName> = []
-    var mesosReporters: Set<NodeName> = []
-    var leaders = Set<NodeName>()
-    var elected = Set<NodeName>()
-    for master in masters {
-      guard case .success(let reading)? = observations[master.name]?.reading else { continue }
-      if reading.zooKeeper != nil { zooKeeperReporters.insert(master.name) }
-      if reading.zooKeeper != nil, reading.probes[.mesosMaster] != nil {
-        answered.insert(master.name)
-      }
-      switch reading.zooKeeper?.mode {
-      case .leader?: leaders.insert(master.name)
-      case .standalone? where masters.count == 1: leaders.insert(master.name)
-      default: break
-      }
-      func read() -> MesosMetrics? { reading.probes[.mesosMaster].flatMap(MesosMetrics.init) }
-      let metrics = reading.cache?.value(of: HealthProbe.Kind.mesosMaster, read) ?? read()
-      if metrics?["master/elected"] != nil { mesosReporters.insert(master.name) }
-      if metrics?["master/elected"] == 1 { elected.insert(master.name) }
-    }
-    self.answered = answered
-    self.zooKeeperReporters = zooKeeperReporters
-    self.mesosReporters = mesosReporters
-    zooKeeperLeaders = leaders
-    self.elected = elected
-  }
-
-  /// Marks what is wrong only between masters.
-  ///
-  /// Nobody leading is wrong once all masters have reported; two leading always is.
-  func mark(_ nodes: inout [NodeHealth]) {
-    mark(&nodes, .exhibitor, leaders: zooKeeperLeaders, of: zooKeeperReporters, "ZooKeeper leads")
-    mark(&nodes, .mesosMaster, leaders: elected, of: mesosReporters, "Mesos master is elected")
-  }
-
-  private func mark(
-    _ nodes: inout [NodeHealth], _ component: HealthComponent, leaders: Set<NodeName>,
-    of reported: Set<NodeName>, _ what: String
-  ) {
-    let nobody = leaders.isEmpty && reported.count == masters.count
-    guard leaders.count > 1 || nobody else { return }
-    let names = leaders.sorted().map(\.description).joined(separator: ", ")
-    let seen = nobody ? "no \(what)" : "more than one \(what): \(names)"
-    for index in nodes.indices where nodes[index].role == .master {
-      guard nobody || leaders.contains(nodes[index].node) else { continue }
-      for part in nodes[index].components.indices
-      where nodes[index].components[part].component == component
-        && nodes[index].components[part].state.isGood
-      {
-        nodes[index].components[part] = ComponentHealth(component, .fail, seen)
-      }
-    }
-  }
-
-  /// The verdict over the marked nodes.
-  func verdict(_ nodes: [NodeHealth]) -> ClusterHealth.Verdict {
-    if !nodes.isEmpty, nodes.allSatisfy(\.state.isGood) { return .healthy }
-    // What does not run serves nobody.
-    func isOff(_ node: NodeHealth) -> Bool {
-      node[.machine]?.state == .fail && !node.hasSilentHost && node[.exhibitor]?.state == .unknown
-    }
-    let members = nodes.filter { $0.role == .master }
-    let states = members.filter { !isOff($0) }.compactMap { $0[.exhibitor]?.state }
-    let quorum = masters.count / 2 + 1
-    let serving = states.filter(\.isGood).count
-    let failed = states.filter { $0 == .fail }.count + members.filter(isOff).count
-    if masters.count - failed < quorum { return .down }
-    if serving >= quorum, elected.count == 1 { return .degraded }
-    // All that is missing could be on a master that has not reported.
-    return answered.count == masters.count ? .down : .unknown
   }
 }

@@ -3,25 +3,6 @@ import ForgeModel
 import ForgeNodeProtocol
 import ForgeSupport
 
-/// The units of a role, by the component that they belong to.
-struct ComponentUnits {
-  private var units: [HealthComponent: [DCOSUnit]] = [:]
-
-  init(_ role: NodeRole, _ version: DCOSVersion) {
-    var components: [String: HealthComponent] = [:]
-    for component in HealthComponent.allCases {
-      for name in component.units(for: role) { components[name] = component }
-    }
-    // The last status of the checks' own unit is what `nodeChecks` reads afresh.
-    for unit in DCOSUnit.list(for: role, version) where unit.name != "dcos-checks-poststart.service"
-    {
-      units[components[unit.name] ?? .otherUnits, default: []].append(unit)
-    }
-  }
-
-  subscript(component: HealthComponent) -> [DCOSUnit] { units[component] ?? [] }
-}
-
 /// One look at something: how it is, and what was seen.
 typealias Observation = (state: HealthState, seen: String)
 
@@ -31,7 +12,6 @@ struct HealthEvaluator {
   let node: NodeSpec
   /// What the cluster file wants.
   let version: DCOSVersion
-  let units: ComponentUnits
 
   /// Evaluates one component: its units and its answers together, the worst counts.
   func health(_ component: HealthComponent) -> ComponentHealth {
@@ -47,11 +27,15 @@ struct HealthEvaluator {
   private func units(_ component: HealthComponent) -> [Observation] {
     guard component != .nodeChecks else { return [] }
     if reading.units.isEmpty { return [(.unknown, "systemctl gave no answer in time")] }
-    return units[component].map { unit in
-      guard let state = reading.units[unit.name] else {
-        return (.unknown, "\(unit.name) was not asked")
-      }
-      return Self.observation(of: unit, state)
+    let wanted = reading.units.filter { !HealthProbe.hostUnits.contains($0.key) }
+    var names = component.units(for: node.role)
+    if component == .otherUnits {
+      guard !wanted.isEmpty else { return [(.fail, "dcos.target wants no units")] }
+      let others = HealthComponent.allCases.flatMap { $0.units(for: node.role) }
+      names = Set(wanted.keys).subtracting(others + [NodeChecks.unit]).sorted()
+    }
+    return names.compactMap { name in
+      wanted[name].map { Self.observation(of: .named(name, on: node.role), $0) }
     }
   }
 
@@ -61,21 +45,19 @@ struct HealthEvaluator {
     let status = state.mainStatus.map { $0 == 0 ? "" : ", last exit status \($0)" } ?? ""
     let seen = "\(unit.name) is \(state.active) (\(state.sub)\(status))"
     guard state.load == "loaded" else { return (.fail, "\(unit.name) is \(state.load)") }
-    switch (state.active, unit.duty) {
-    case ("failed", .always): return (.fail, seen)
-    case ("activating", .always), ("inactive", .always), ("deactivating", .always):
-      return (.fail, state.sub == "auto-restart" ? "\(unit.name) keeps failing\(status)" : seen)
-    case ("inactive", .onDemand), ("activating", .onDemand), ("deactivating", .onDemand):
-      let failed = state.sub == "auto-restart" || state.mainStatus.map { $0 != 0 } ?? false
-      return failed ? (.warn, seen) : (.ok, "")
-    case ("failed", .onDemand): return (.warn, seen)
-    default: return (.unknown, seen)
+    guard ["inactive", "activating", "deactivating", "failed"].contains(state.active) else {
+      return (.unknown, seen)
     }
+    let restarts = state.sub == "auto-restart"
+    let hasFailed = restarts || state.active == "failed" || !status.isEmpty
+    if unit.duty != .always, !hasFailed { return (.ok, "") }
+    if unit.duty == .onDemand { return (.warn, seen) }
+    return (.fail, restarts ? "\(unit.name) keeps failing\(status)" : seen)
   }
 
   private func answers(_ component: HealthComponent) -> [Observation] {
     switch component {
-    case .exhibitor: [zooKeeper, probe(.exhibitor, exhibitor)]
+    case .exhibitor: [zooKeeper, slowExhibitor ?? probe(.exhibitor, exhibitor)]
     case .mesosMaster: [probe(.mesosMaster, mesosMaster)]
     case .mesosDNS: [probe(.mesosDNS) { _ in (.ok, "") }, probe(.leaderName, leaderName)]
     case .machine, .address, .ssh, .clock, .disk, .docker, .firewall: []
@@ -85,9 +67,8 @@ struct HealthEvaluator {
     case .adminRouter: [probe(.adminRouter, router)]
     case .mesosAgent: [probe(.mesosAgent, mesosAgent)]
     case .agentRouter: [probe(.agentRouter, router)]
-    case .otherUnits:
-      node.role == .master ? [cosmos] : []
-    case .nodeChecks: [checks]
+    case .otherUnits: node.role == .master ? [probe(.cosmos) { _ in (.ok, "") }] : []
+    case .nodeChecks: [NodeChecks(reading: reading).observation]
     }
   }
 
@@ -111,6 +92,15 @@ extension HealthEvaluator {
     return (answer.mode == nil ? .fail : .ok, "ZooKeeper \(answer.observation)")
   }
 
+  /// Exhibitor asks every peer during the request, and waits up to 10 s for one that is away
+  /// (`ClusterStatusTask.java` of dcos/exhibitor).
+  private var slowExhibitor: Observation? {
+    guard reading.probes[.exhibitor]?.isTimedOut == true, reading.zooKeeper?.mode != nil else {
+      return nil
+    }
+    return (.warn, "ZooKeeper serves; Exhibitor timed out, as it does while a peer is unreachable")
+  }
+
   private func exhibitor(_ answer: HTTPReading) -> Observation {
     switch ExhibitorAnswer(answer) {
     case .failed(let why): return (.fail, "Exhibitor: \(why)")
@@ -125,11 +115,15 @@ extension HealthEvaluator {
 
   private func mesosMaster(_ answer: HTTPReading) -> Observation {
     guard let metrics = MesosMetrics(answer) else { return (.fail, "no metrics") }
-    let recovered = metrics["registrar/log/recovered"] == 1
-    let elected = metrics["master/elected"] == 1
-    return recovered
-      ? (.ok, elected ? "leads, replicated log recovered" : "replicated log recovered")
-      : (.fail, "the replicated log is not recovered")
+    guard metrics.isLogRecovered else { return (.fail, "the replicated log is not recovered") }
+    guard metrics.isElected == true else { return (.ok, "replicated log recovered") }
+    guard metrics.isLeading else {
+      return (.fail, "is elected, but has not recovered its registry: no quorum of Mesos masters")
+    }
+    let inactive = metrics.inactiveAgents
+    guard inactive > 0 else { return (.ok, "leads, replicated log recovered") }
+    let agents = inactive == 1 ? "1 agent is" : "\(inactive) agents are"
+    return (.warn, "leads; \(agents) inactive (deactivated or disconnected): dcosforge nodes")
   }
 
   private func leaderName(_ answer: HTTPReading) -> Observation {
@@ -184,56 +178,8 @@ extension HealthEvaluator {
       ? (.ok, "DC/OS \(seen)") : (.warn, "DC/OS \(seen), planned \(version)")
   }
 
-  /// With logins switched on, Admin Router refuses the question; that it can, is enough.
-  private var cosmos: Observation {
-    if reading.probes[.cosmos]?.http == 401 { return (.ok, "") }
-    return probe(.cosmos) { _ in (.ok, "") }
-  }
-
   private func mesosAgent(_ answer: HTTPReading) -> Observation {
     guard let metrics = MesosMetrics(answer) else { return (.fail, "no metrics") }
-    return metrics["slave/registered"] == 1
-      ? (.ok, "registered") : (.fail, "not registered with a master")
-  }
-
-  private var checks: Observation {
-    struct Answer: Decodable {
-      struct Check: Decodable {
-        var status: Int
-        var output: String?
-      }
-      var checks: [String: Check]?
-      /// Why they could not run; the exit status is 0 then, too.
-      var error: String?
-    }
-    guard let record = reading.checks else { return lastChecks }
-    let answer = ReportText.decode(Answer.self, from: record.text)
-    let named = answer?.checks ?? [:]
-    let bad = named.filter { $0.value.status != 0 }.sorted { $0.key < $1.key }.map { name, check in
-      "\(name): \(ReportText.tail(check.output ?? "", lines: 1))"
-    }
-    let seen =
-      bad.isEmpty ? ReportText.tail(record.error, lines: 1) : bad.joined(separator: "; ")
-    return switch record.status {
-    case 0 where named.isEmpty:
-      (.unknown, ReportText.tail(answer?.error ?? "no check ran", lines: 1))
-    case 0: (.ok, "\(named.count) checks passed")
-    case 1: (.warn, seen)
-    case 2: (.fail, seen)
-    case 124, 137: (.unknown, "did not end in time; a limits.answer above 45s gives them more")
-    default: (.unknown, "status \(record.status) \(seen)")
-    }
-  }
-
-  /// The outcome of the checks' last run by timer.
-  private var lastChecks: Observation {
-    let unit = "dcos-checks-poststart.service"
-    guard let state = reading.units[unit] else { return (.unknown, "\(unit) was not asked") }
-    return switch state.mainStatus {
-    case 0?: (.ok, "")
-    case 1?: (.warn, "their last run warned: journalctl -u \(unit)")
-    case 2?: (.fail, "their last run failed: journalctl -u \(unit)")
-    default: (.unknown, "their last run gave no verdict")
-    }
+    return metrics.isRegistered ? (.ok, "registered") : (.fail, "not registered with a master")
   }
 }

@@ -7,6 +7,8 @@ import ForgeDCOS
 struct HostEvaluator {
   let seen: NodeObservation
   let node: NodeSpec
+  /// The release on the node; that of the cluster file where it has none.
+  let release: DCOSVersion
   let clocks: ClockComparison
 
   /// Evaluates one of the parts that are not DC/OS's.
@@ -115,7 +117,7 @@ struct HostEvaluator {
     case .clock: clock(reading)
     case .disk: disk(reading)
     case .docker: docker(reading)
-    case .firewall: Firewall(reading, node: node).observation
+    case .firewall: Firewall(reading: reading, node: node, release: release).observation
     default: (.unknown, "was not asked")
     }
   }
@@ -183,13 +185,9 @@ struct HostEvaluator {
 
 /// What may keep packets between nodes.
 struct Firewall {
-  private let reading: HealthReport
-  private let node: NodeSpec
-
-  init(_ reading: HealthReport, node: NodeSpec) {
-    self.reading = reading
-    self.node = node
-  }
+  let reading: HealthReport
+  let node: NodeSpec
+  let release: DCOSVersion
 
   var observation: Observation { HostEvaluator.worst(of: [firewalld, rules, silence]) }
 
@@ -220,7 +218,7 @@ struct Firewall {
       return (isAsked ? .warn : .unknown, "the rules could not be read")
     }
     let lines = filter.text.split(whereSeparator: \.isNewline)
-    let ports = RequiredPort.list(for: node.role, .founding).map(\.number) + [22]
+    let ports = RequiredPort.list(for: node.role, release).map(\.number) + [22]
     let barring = FilterRule.barring(lines, ports: ports, for: node.address)
     if !barring.rules.isEmpty {
       let seen = barring.rules.prefix(3).map { "rule `\($0)`" }.joined(separator: ", ")

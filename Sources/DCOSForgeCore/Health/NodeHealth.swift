@@ -7,6 +7,8 @@ package import ForgeDCOS
 package enum HealthState: String, Comparable, CaseIterable, Sendable {
   /// As it should be.
   case ok = "OK"
+  /// The cluster file says to ignore the check, whatever it found.
+  case ignored = "IGNORED"
   /// Worth a look; the cluster is not hurt.
   case warn = "WARN"
   /// It could not be asked.
@@ -29,8 +31,10 @@ package enum HealthState: String, Comparable, CaseIterable, Sendable {
 /// How one component of a node is.
 package struct ComponentHealth: Hashable, Sendable {
   package var component: HealthComponent
-  /// How it is.
-  package var state: HealthState
+  /// How it counts.
+  package private(set) var state: HealthState
+  /// What the check found; the same as ``state`` unless it is ignored.
+  package let found: HealthState
   /// What was seen.
   package var evidence: String
   /// The first cause that this failure probably follows from; nil when it stands for itself.
@@ -42,8 +46,15 @@ package struct ComponentHealth: Hashable, Sendable {
   ) {
     self.component = component
     self.state = state
+    found = state
     self.evidence = evidence
     self.waitsOn = waitsOn
+  }
+
+  /// Takes the check out of the verdict; the evidence keeps what it found.
+  mutating func ignore() {
+    evidence = found.rawValue.lowercased() + (evidence.isEmpty ? "" : ": \(evidence)")
+    (state, waitsOn) = (.ignored, nil)
   }
 }
 
@@ -70,8 +81,8 @@ package struct NodeHealth: Hashable, Sendable {
   package var hypervisor: String
   /// The part that its ZooKeeper plays; nil on agents and where it does not serve.
   package var zooKeeper: ZooKeeperAnswer.Mode?
-  /// Whether its ZooKeeper runs and only waits for others.
-  var waitsForEnsemble = false
+  /// Its components that run and only wait for a quorum of the other masters.
+  var waitsForQuorum: Set<HealthComponent> = []
   /// How long connecting and answering took; nil when it did not answer.
   package var took: Duration?
   /// Its components in order.
@@ -84,8 +95,10 @@ package struct NodeHealth: Hashable, Sendable {
   /// Whether its hypervisor could not be asked.
   var hasSilentHost: Bool { if case .unknown = machine { true } else { false } }
 
-  /// The worst state of its components.
-  package var state: HealthState { components.lazy.map(\.state).max() ?? .unknown }
+  /// The worst state of its components that are not ignored.
+  package var state: HealthState {
+    components.lazy.map { $0.state == .ignored ? .ok : $0.state }.max() ?? .unknown
+  }
 
   /// Its component of that kind.
   package subscript(component: HealthComponent) -> ComponentHealth? {
@@ -94,12 +107,12 @@ package struct NodeHealth: Hashable, Sendable {
 
   /// Evaluates what was seen of the node.
   ///
-  /// `version` is what the cluster file wants; `units` are those of the release on the node.
+  /// `version` is what the cluster file wants.
   init(
-    _ seen: NodeObservation, of node: NodeSpec, version: DCOSVersion, _ clocks: ClockComparison,
-    _ units: @autoclosure () -> ComponentUnits? = nil
+    _ seen: NodeObservation, of node: NodeSpec, version: DCOSVersion, _ clocks: ClockComparison
   ) {
-    let host = HostEvaluator(seen: seen, node: node, clocks: clocks)
+    let host = HostEvaluator(
+      seen: seen, node: node, release: seen.release ?? version, clocks: clocks)
     let components = HealthComponent.list(for: node.role)
     self.node = node.name
     role = node.role
@@ -111,11 +124,12 @@ package struct NodeHealth: Hashable, Sendable {
       let dcos = reading.installation
       release = dcos.release.flatMap { $0.isEmpty ? nil : "\($0) (\(dcos.configuration ?? ""))" }
       zooKeeper = reading.zooKeeper?.mode
-      waitsForEnsemble = reading.zooKeeper == .notServing
+      if reading.zooKeeper == .notServing { waitsForQuorum.insert(.exhibitor) }
+      if reading.masterMetrics.map({ $0.isElected == true && !$0.isLeading }) == true {
+        waitsForQuorum.insert(.mesosMaster)
+      }
       func inside() -> [ComponentHealth] {
-        let evaluate = HealthEvaluator(
-          reading: reading, node: node, version: version,
-          units: units() ?? ComponentUnits(node.role, seen.release ?? version))
+        let evaluate = HealthEvaluator(reading: reading, node: node, version: version)
         return components.filter { $0 > .clock }.map {
           $0.isOfDCOS ? evaluate.health($0) : host.health($0)
         }

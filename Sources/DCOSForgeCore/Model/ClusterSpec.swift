@@ -23,6 +23,8 @@ package struct ClusterSpec: Hashable, Sendable {
   package var limits: LimitSpec
   /// How many steps may run at once, per kind of work.
   package var parallel: ParallelSpec
+  /// The health checks that do not count, by the names that `status` shows.
+  package var ignoredChecks: [String] = []
   /// The nodes in file order.
   package var nodes: [NodeSpec] { didSet { index = NodeIndex(nodes) } }
   private var index: NodeIndex

@@ -8,7 +8,7 @@ package struct HTTPReading: Codable, Hashable, Sendable {
   @InRange<NodeNumbers.HTTPStatus> package var http: Int
   /// The URL that answered in the end, after redirects.
   package var url: String
-  /// The body, cut to the length that the script allows.
+  /// The body, or the fields of it that the script picks; never a cut one.
   package var text: String
   /// What `curl` complained of.
   package var error: String
@@ -26,6 +26,11 @@ package struct HTTPReading: Codable, Hashable, Sendable {
 
   /// Whether the answer is a good one (2xx).
   package var isGood: Bool { status == 0 && (200..<300).contains(http) }
+
+  /// Whether nothing listens on the port.
+  package var isRefused: Bool { status == 7 }
+  /// Whether no whole answer came in time.
+  package var isTimedOut: Bool { status == 28 }
 
   /// What was seen, for messages: `HTTP 503`, or why there was no answer.
   package var observation: String {

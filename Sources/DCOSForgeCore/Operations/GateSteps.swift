@@ -16,6 +16,8 @@ extension StepRunner {
   private static let healthDeadline = Duration.seconds(45)
   /// The longest pause while health is awaited: the verdict comes soon after the last part is well.
   private static let healthPause = Duration.seconds(10)
+  /// How many findings of ignored checks the verdict of a run names.
+  private static let shownFindings = 5
 
   /// Proves the ZooKeeper quorum: no agent is installed before this step has succeeded.
   func quorum(_ id: StepID, _ deadline: Moment) async throws(ForgeError) -> StepOutcome {
@@ -159,8 +161,9 @@ extension StepRunner {
         for node in rested { well[node] = nil }
         health = await reader.read(sparing: &well)
       }
-      if health.verdict == .healthy { return .ended(.unchanged(health.summary)) }
-      return .waiting(health.summary, healthError(health))
+      guard health.isHealthy else { return .waiting(health.summary, healthError(health)) }
+      let lines = [health.summary] + health.ignoredFindings.prefix(Self.shownFindings)
+      return .ended(.unchanged(lines.joined(separator: "; ")))
     }
   }
 
@@ -175,7 +178,8 @@ extension StepRunner {
     ForgeError(
       .timeout, "the cluster was not healthy within \(limits.health.brief)",
       on: health?.firstCause?.node.description ?? spec.name, observed: health?.summary ?? "",
-      advice: "dcosforge status shows every component", disposition: .final)
+      advice: "dcosforge status shows every component" + (health?.ignoreAdvice ?? ""),
+      disposition: .final)
   }
 
   /// What a reading means for the step.
@@ -183,6 +187,8 @@ extension StepRunner {
     case ended(StepOutcome)
     /// Not yet: what was seen, and the error should it have been the last reading.
     case waiting(String, ForgeError)
+    /// Waiting cannot help.
+    case failed(ForgeError)
   }
 
   /// Takes readings until one ends the step; what is seen is reported when it changes.
@@ -202,6 +208,7 @@ extension StepRunner {
       let began = context.clock.now
       let reading = await read()
       if case .ended(let outcome) = reading { return outcome }
+      if case .failed(let error) = reading { throw error }
       guard context.clock.now < deadline else { throw error }
       if case .waiting(let seen, let latest) = reading {
         if seen != reported {

@@ -104,7 +104,8 @@ struct HealthReader: Sendable {
       seen.knownAddresses = await addresses(places[name]?.record, seen)
       observations[name] = seen
     }
-    var health = ClusterHealth(observations, nodes: spec.nodes, version: spec.dcos.version)
+    var health = ClusterHealth(
+      observations, nodes: spec.nodes, version: spec.dcos.version, ignoring: spec.ignoredChecks)
     health.survival = survival
     return health
   }

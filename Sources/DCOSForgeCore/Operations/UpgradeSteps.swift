@@ -17,7 +17,9 @@ extension StepRunner {
       let health = await reader.read()
       guard health.verdict == .healthy else {
         let node = health.firstCause?.node.description ?? spec.name
-        return .waiting(health.summary, upgradeRefusal(health.summary, on: node))
+        var refusal = upgradeRefusal(health.summary, on: node)
+        refusal.advice += health.ignoreAdvice
+        return .waiting(health.summary, refusal)
       }
       do throws(ForgeError) {
         let deployments = try await deployments()
@@ -27,7 +29,10 @@ extension StepRunner {
         }
         // From here on only an upgrade deactivates agents, and reactivates them.
         let list = try await listing(at: spec.nodes(.master)[0])
-        if let agent = list.agents?.first(where: \.isDeactivated) {
+        guard let agents = list.agents else {
+          return .waiting(list.source, upgradeRefusal(list.source, on: "Mesos"))
+        }
+        if let agent = agents.first(where: \.isDeactivated) {
           let seen = "\(agent.hostname) is deactivated: it gets no tasks"
           return .waiting(seen, upgradeRefusal(seen, on: "Mesos"))
         }
@@ -167,17 +172,20 @@ extension StepRunner {
     ensemble.nodes = spec.nodes(.master)
     let reader = healthReader(of: ensemble)
     let deadline = min(deadline, context.clock.now.advanced(by: limits.quorum))
-    func error(_ seen: String) -> ForgeError {
+    func error(_ seen: String, _ more: String = "") -> ForgeError {
       ForgeError(
-        .timeout, summary, on: subject, observed: seen, advice: advice, disposition: .final)
+        .timeout, summary, on: subject, observed: seen, advice: advice + more, disposition: .final)
     }
     _ = try await poll(id, until: deadline, error("")) {
-      await obstacle(reader.read()).map { .waiting($0, error($0)) } ?? .ended(.unchanged(""))
+      let health = await reader.read()
+      guard let seen = await obstacle(health) else { return .ended(.unchanged("")) }
+      let isIgnorable = health.ignorableCheck.map { !Self.electing.contains($0) } ?? false
+      return .waiting(seen, error(seen, isIgnorable ? health.ignoreAdvice : ""))
     }
   }
 
-  /// What makes a master a part of the quorum.
-  private static let electing: [HealthComponent] = [.exhibitor, .mesosMaster]
+  /// What makes a master a part of the quorum; it counts here even where the file ignores it.
+  fileprivate static let electing: [HealthComponent] = [.exhibitor, .mesosMaster]
 
   /// What must be well on a master before another one stops.
   ///
@@ -232,9 +240,26 @@ extension StepRunner {
     if !step.requires.contains(where: { $0.kind == .upgradeAgent }) {
       try await allWell(id, deadline)
     }
+    do throws(ForgeError) {
+      return try await exchange(on: node, id, deadline)
+    } catch {
+      guard await mayBeDeactivated(node) else { throw error }
+      let notice =
+        "\(node.name) stays deactivated and gets no tasks until dcosforge up completes its upgrade"
+      // An interrupted step shows no error.
+      progress(id, notice)
+      var error = error
+      error.advice = [error.advice, notice].filter { !$0.isEmpty }.joined(separator: "; ")
+      throw error
+    }
+  }
+
+  private func exchange(
+    on node: NodeSpec, _ id: StepID, _ deadline: Moment
+  ) async throws(ForgeError) -> StepOutcome {
     var now = try? await tasks(on: node)
     if blueprint.wanted.drainsAgents, now != nil {
-      progress(id, "its tasks end")
+      progress(id, "draining; it is deactivated until its upgrade is complete")
       // Whatever becomes of this run, a later one lets it have tasks again.
       try await note(.begin, on: node)
       try await empty(id, node, deadline)
@@ -343,7 +368,9 @@ extension ClusterHealth {
   /// What is wrong with these components of a master, or with its ZooKeeper; nil when nothing is.
   fileprivate func fault(of master: NodeSpec, in components: [HealthComponent]) -> String? {
     let node = nodes.first { $0.node == master.name }
-    let ill = components.compactMap { node?[$0] }.first { !$0.state.isGood }
+    let ill = components.compactMap { node?[$0] }.first {
+      !(StepRunner.electing.contains($0.component) ? $0.found : $0.state).isGood
+    }
     let seen = ill?.evidence ?? (node?.zooKeeper == nil ? "ZooKeeper does not serve" : nil)
     return seen.map { "\(master.name): \($0)" }
   }

@@ -56,7 +56,8 @@ package struct Wait: Sendable {
       guard next < end else {
         throw ForgeError(
           .timeout, "not \(goal.rawValue) within \(limit.brief)", observed: lack,
-          advice: "dcosforge diagnose explains the first cause", disposition: .final)
+          advice: "dcosforge diagnose explains the first cause"
+            + (goal == .quorum ? "" : health.ignoreAdvice), disposition: .final)
       }
       do { try await clock.sleep(until: next) } catch {
         throw ForgeError(.interrupted, "stopped while waiting", observed: lack)

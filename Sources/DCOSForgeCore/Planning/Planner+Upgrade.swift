@@ -136,8 +136,14 @@ extension Planner {
       UpgradePaths.warnings(from: $0, to: spec.dcos.version)
     }
     var seen: Set<String> = []
-    return upgrade.unaffected.map { "only nodes installed from now on get \($0)" }
-      + steps.filter { seen.insert($0).inserted }
+    var warnings = upgrade.unaffected.map { "only nodes installed from now on get \($0)" }
+    warnings += steps.filter { seen.insert($0).inserted }
+    if blueprint.wanted.drainsAgents, upgrade.releases.contains(where: \.dropsTaskAfterDrain) {
+      warnings.append(
+        "--drain before DC/OS 2.0.5: an agent that had no tasks drops the first task it gets "
+          + "afterwards (MESOS-10118)")
+    }
+    return warnings
   }
 
   /// The steps that exchange DC/OS; none where it is as the file says.

@@ -83,13 +83,16 @@ extension ClusterPage {
 
   /// The worst state of what stands for itself: a node that only waits for another is no fault.
   private static func state(of node: NodeHealth) -> HealthState {
-    let own = node.components.filter { $0.waitsOn == nil }.map(\.state).max() ?? .unknown
+    let own =
+      node.components.filter { $0.waitsOn == nil && $0.state != .ignored }
+      .map(\.state).max() ?? .unknown
     return own == .ok && node.state != .ok ? .unknown : own
   }
 
   private static func word(_ state: HealthState) -> String {
     switch state {
     case .ok: "well"
+    case .ignored: "ignored"
     case .warn: "worth a look"
     case .unknown: "waits or is not known"
     case .fail: "fails"
@@ -99,6 +102,7 @@ extension ClusterPage {
   private static func kind(_ state: HealthState) -> HTML {
     switch state {
     case .ok: "ok"
+    case .ignored: "ignored"
     case .warn: "warn"
     case .unknown: "unknown"
     case .fail: "fail"
@@ -128,7 +132,7 @@ extension ClusterPage {
       "table", ["class": "checks"],
       [HTML.tag("thead", [:], [header]), HTML.tag("tbody", [:], rows)])
     let parts = shown.flatMap { node in node.components.map { (node.node, $0) } }
-    let ill = parts.filter { $0.1.state != .ok && $0.1.waitsOn == nil }
+    let ill = parts.filter { $0.1.found != .ok && $0.1.waitsOn == nil }
     let waiting = parts.count { $0.1.waitsOn != nil }
     let more = waiting == 0 ? [] : [text("\(waiting.of("check")) more wait on these.")]
     return section(
@@ -145,6 +149,7 @@ extension ClusterPage {
       switch part.state {
       case _ where part.waitsOn != nil: ("…", "waits")
       case .ok: ("✓", "ok")
+      case .ignored: ("–", "ignored")
       case .warn: ("!", "warn")
       case .unknown: ("?", "unknown")
       case .fail: ("✗", "fail")

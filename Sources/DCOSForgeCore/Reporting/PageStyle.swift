@@ -51,7 +51,7 @@ enum PageStyle {
     .ok { background: var(--ok-soft); color: var(--ok); }
     .warn { background: var(--warn-soft); color: var(--warn); }
     .fail { background: var(--fail-soft); color: var(--fail); }
-    .unknown, .waits { background: var(--unknown-soft); color: var(--unknown); }
+    .unknown, .waits, .ignored { background: var(--unknown-soft); color: var(--unknown); }
     .cause { border-left: 4px solid var(--fail); padding: 0.125rem 0 0.125rem 1rem; }
     .cause dl, .facts { display: grid; grid-template-columns: max-content 1fr;
       gap: 0.25rem 1rem; margin-top: 0.5rem; }

@@ -274,6 +274,7 @@ extension Fault {
     case .reports(let node, let record, _): "\(node) reports another \(record)"
     case .answersSlowly(let node, let count): "\(node) reports \(count.of("record")) in time"
     case .callRefused: "Mesos refuses a call"
+    case .schedulerDisconnected: "Marathon is disconnected from Mesos"
     case .twoLeaders(let time): "two masters lead for \(time.brief)"
     case .exhibitorDisagrees(let time): "Exhibitors disagree for \(time.brief)"
     case .leaderFlaps(let times, _): "the ensemble elects again, \(times.of("time"))"

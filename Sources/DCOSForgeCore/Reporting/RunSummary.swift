@@ -18,7 +18,12 @@ package struct RunSummary: Sendable {
   package var lines: [String] {
     var lines = nodeTable + [""]
     lines += failureLines
-    if report.status == .success, report.records.contains(where: { $0.step.id.kind == .health }) {
+    if report.status == .success,
+      let verdict = report.records.first(where: { $0.step.id.kind == .health })
+    {
+      if !spec.ignoredChecks.isEmpty, case .unchanged(let text) = verdict.outcome {
+        lines += ["\(spec.name) is \(text)", ""]
+      }
       lines += endpointLines + [""]
     }
     return lines + timeLines

@@ -29,12 +29,11 @@ package struct StatusMetrics: Sendable {
       verdicts.map { ([("verdict", $0.rawValue)], health.verdict == $0 ? 1 : 0) })
       + metric(
         "dcosforge_component_state",
-        "A component's state: 0 ok, 1 warning, 2 unknown, 3 failed.",
-        health.nodes.flatMap { node in
-          node.components.map { part in
-            (labels(node) + [("component", part.component.rawValue)], Self.number(part.state))
-          }
-        })
+        "A component's state: 0 ok, 1 warning, 2 unknown, 3 failed.", states(ignored: false))
+      + metric(
+        "dcosforge_ignored_component_state",
+        "The state of a component that the cluster file ignores, in the same numbers.",
+        states(ignored: true))
       + metric(
         "dcosforge_node_machine_running", "Whether the node's domain runs.",
         health.nodes.compactMap { node in
@@ -58,6 +57,14 @@ package struct StatusMetrics: Sendable {
         [([], Double(time) / 1000)])
   }
 
+  private func states(ignored: Bool) -> [(labels: [Label], value: Double)] {
+    health.nodes.flatMap { node in
+      node.components.filter { ($0.state == .ignored) == ignored }.map { part in
+        (labels(node) + [("component", part.component.rawValue)], Self.number(part.found))
+      }
+    }
+  }
+
   private func labels(_ node: NodeHealth) -> [Label] {
     [("node", node.node.description), ("role", node.role.rawValue)]
   }
@@ -73,7 +80,7 @@ package struct StatusMetrics: Sendable {
 
   private static func number(_ state: HealthState) -> Double {
     switch state {
-    case .ok: 0
+    case .ok, .ignored: 0
     case .warn: 1
     case .unknown: 2
     case .fail: 3

@@ -96,7 +96,7 @@ package struct StatusText: Sendable {
     var others: [(line: String, count: Int)] = []
     for node in health.nodes {
       var reported: [String: Int] = [:]
-      for part in node.components where part.state != .ok {
+      for part in node.components where part.state > .ignored {
         let line = "\(part.component.rawValue) on \(node.node): \(part.evidence)"
         if let cause = part.waitsOn {
           waiting[cause.description, default: []].append(
@@ -118,7 +118,8 @@ package struct StatusText: Sendable {
         + (parts.count > 6 ? " and \(parts.count - 6) more" : "")
     }
     let rest = others.map { $0.count == 0 ? $0.line : "\($0.line) (and \($0.count) more checks)" }
-    let lines = own + waits + Self.short(rest)
+    let ignored = health.ignoredFindings.map { "ignored  \($0)" }
+    let lines = own + waits + Self.short(rest) + Self.short(ignored)
     return lines.isEmpty ? [""] : [""] + lines + [""]
   }
 
@@ -131,7 +132,7 @@ package struct StatusText: Sendable {
 package struct StatusRecord: Codable, Sendable {
   package struct Component: Codable, Sendable {
     package var name: String
-    /// `ok`, `warn`, `fail` or `unknown`.
+    /// `ok`, `warn`, `fail`, `unknown`, or `ignored` where the cluster file says so.
     package var state: String
     /// What was seen.
     package var evidence: String

@@ -69,6 +69,8 @@ package enum Fault: Hashable, Sendable {
   case answersSlowly(NodeName, records: Int)
   /// The leading Mesos master does not take one call of an operator.
   case callRefused
+  /// Marathon is disconnected from Mesos and acknowledges no status update, so no drain ends.
+  case schedulerDisconnected
   /// After the first election a second master claims to lead for that long.
   case twoLeaders(lasting: Duration)
   /// The Exhibitors see one member as not serving for that long after the first election.

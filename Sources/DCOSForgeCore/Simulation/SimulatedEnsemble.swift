@@ -1,4 +1,3 @@
-import ForgeNodeProtocol
 package import ForgePorts
 package import ForgeModel
 
@@ -29,8 +28,12 @@ package struct SimulatedEnsemble: Sendable {
   package internal(set) var mesosLeader: IPv4Address?
   /// The agents that the leading Mesos master lists, sorted.
   package internal(set) var registered: [IPv4Address] = []
-  /// The agents that were drained and are not active again.
+  /// The agents that it lists although they have stopped, until they register again.
+  var disconnected: Set<IPv4Address> = []
+  /// The agents that a drain has deactivated.
   package internal(set) var drained: Set<IPv4Address> = []
+  /// Those of them in the state DRAINING, and whether they are marked gone afterwards.
+  var draining: [IPv4Address: Bool] = [:]
 
   /// The releases of the masters that have ever led Mesos.
   package internal(set) var led: Set<DCOSVersion> = []
@@ -152,6 +155,7 @@ extension SimulatedWorld {
       ensemble.mesosLeader = nil
       if let disk = disk(at: leader) { machines[disk]?.electing = now }
       ensemble.registered = []
+      ensemble.disconnected = []
       emit(.mesosLeader(nil))
     }
     if ensemble.mesosLeader != nil {
@@ -214,38 +218,15 @@ extension SimulatedWorld {
       !faults.contains(.neverRegisters(node.name))
     else { return }
     ensemble.registered = (ensemble.registered + [address]).sorted()
+    ensemble.disconnected.remove(address)
     // A new machine is a new agent.
-    if !node.hasRegistered { ensemble.drained.remove(address) }
+    if !node.hasRegistered {
+      ensemble.drained.remove(address)
+      ensemble.draining[address] = nil
+    }
     machines[disk]?.hasRegistered = true
     emit(.registered(node.name))
     schedule(.settles, within: timings.settling, disk: disk)
-  }
-
-  /// Lets the leading master do what an operator asks of it.
-  mutating func obey(_ call: OperatorCall) {
-    let agent = ensemble.registered.first { agentID($0) == call.agent }
-    switch call {
-    case .drain(_, forGood: true), .markGone: deregister(call.agent)
-    case .drain:
-      guard let agent, let name = name(at: agent) else { return }
-      ensemble.drained.insert(agent)
-      change(.changed(name, "drained"))
-    case .reactivate:
-      guard let agent, let name = name(at: agent) else { return }
-      ensemble.drained.remove(agent)
-      change(.changed(name, "reactivated"))
-    }
-  }
-
-  /// Lets the leading master forget an agent for good: that machine registers no more.
-  mutating func deregister(_ agent: String) {
-    guard let address = ensemble.registered.first(where: { agentID($0) == agent })
-    else { return }
-    ensemble.registered.removeAll { $0 == address }
-    guard let disk = disk(at: address), let name = machines[disk]?.name else { return }
-    machines[disk]?.isGone = true
-    machines[disk]?.isSettled = false
-    change(.deregistered(name))
   }
 
   /// Lets a master's Exhibitor look at the ensemble, and again after the pause.

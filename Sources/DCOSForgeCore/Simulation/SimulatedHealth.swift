@@ -1,6 +1,8 @@
 import ForgeNodeProtocol
 import ForgeModel
 import ForgeDCOS
+import ForgePorts
+import ForgeSupport
 
 /// Everything that a simulated node's own account of its health follows from, the time aside.
 struct SimulatedHealth: Hashable {
@@ -20,6 +22,8 @@ struct SimulatedHealth: Hashable {
   private let isWell: Bool
   private let runsZooKeeper: Bool
   private let hasDocker: Bool
+  /// DC/OS runs its checks on every full minute.
+  private let isChecking: Bool
   private let failed: [HealthComponent]
   private let overrides: [Override]
   private let zooKeeper: ZooKeeperAnswer.Record?
@@ -29,6 +33,7 @@ struct SimulatedHealth: Hashable {
   private let mesosLeader: String
 
   init(of node: SimulatedNode, asked request: HealthRequest, in world: SimulatedWorld) {
+    let seconds = request.seconds
     var request = request
     request.seconds = 0
     self.request = request
@@ -54,6 +59,7 @@ struct SimulatedHealth: Hashable {
     (self.detected, self.overrides, self.failed) = (detected, overrides, failed)
     hasDocker = node.isRight("docker:service") && !failed.contains(.docker)
     isWell = world.isWell(node)
+    isChecking = world.now.sinceStart.wholeMilliseconds % 60_000 < 5000
     guard request.role == .master else {
       (zooKeeper, knocks, exhibitor, mesosMaster) = (nil, [], nil, nil)
       return
@@ -61,7 +67,10 @@ struct SimulatedHealth: Hashable {
     zooKeeper = world.zooKeeper(request.address, from: node)
     let isServing = node.address.flatMap(world.mode) != nil
     knocks = isServing ? [] : request.peers.map { Self.knock($0, world.zooKeeper($0, from: node)) }
-    exhibitor = world.exhibitor(node)
+    // Exhibitor asks its peers during the request; one that is off costs it 3 s, until ARP fails.
+    let answer = world.exhibitor(node)
+    let isLate = seconds / 3 <= 3 && request.peers.contains(where: world.isOff)
+    exhibitor = isLate && answer.isGood ? HTTPReading(status: 28, http: 0, url: answer.url) : answer
     mesosMaster = world.mesosMaster(node)
   }
 
@@ -122,10 +131,15 @@ struct SimulatedHealth: Hashable {
 
   private var units: String {
     func block(_ name: String, runs: Bool) -> String {
-      "Id=\(name)\nLoadState=loaded\n"
-        + (runs
-          ? "ActiveState=active\nSubState=running\nExecMainStatus=0\n"
-          : "ActiveState=activating\nSubState=auto-restart\nExecMainStatus=1\n")
+      let state =
+        if !runs {
+          "ActiveState=activating\nSubState=auto-restart\nExecMainStatus=1\n"
+        } else if name == "dcos-checks-poststart.service", !isChecking {
+          "ActiveState=inactive\nSubState=dead\nExecMainStatus=0\n"
+        } else {
+          "ActiveState=active\n"
+        }
+      return "Id=\(name)\nLoadState=loaded\n" + state
     }
     let broken = failed.flatMap { $0.units(for: request.role) }
     let units = installedRole == request.role ? DCOSUnit.list(for: request.role, version) : []
@@ -147,7 +161,9 @@ struct SimulatedHealth: Hashable {
     switch probe.kind {
     case .exhibitor: return exhibitor ?? refused
     case .mesosMaster: return mesosMaster ?? refused
-    case .mesosDNS, .jobs, .cosmos: text = "{}"
+    case .cosmos where probe.kind.accept?.hasPrefix("application/vnd.dcos.capabilities+") != true:
+      return HTTPReading(http: 400, url: probe.url)
+    case .mesosDNS, .jobs, .cosmos: text = ""
     case .leaderName: text = "[{\"ip\":\"\(mesosLeader)\"}]"
     case .marathon: text = "{\"leader\":\"\(mesosLeader):8080\"}"
     case .mesosAgent: text = "{\"slave/registered\":1}"
@@ -158,6 +174,10 @@ struct SimulatedHealth: Hashable {
 }
 
 extension SimulatedWorld {
+  fileprivate func isOff(_ address: IPv4Address) -> Bool {
+    disk(at: address).flatMap { machines[$0] }?.isUp != true
+  }
+
   /// Whether everything that does not answer for ZooKeeper itself works on the node.
   fileprivate func isWell(_ node: SimulatedNode) -> Bool {
     guard node.isSettled, ensemble.mesosLeader != nil, let address = node.address else {

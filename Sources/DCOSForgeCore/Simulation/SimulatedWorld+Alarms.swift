@@ -10,6 +10,7 @@ extension SimulatedWorld {
     case .flaps(let round): flap(round: round)
     case .secondLeaderEnds: endSecondLeader()
     case .losesPower(let name): losePower(name)
+    case .drainEnds(let agent): endDrain(agent)
     default:
       guard let disk = alarm.disk, let node = machines[disk], node.exists, node.isUp,
         node.boots == alarm.boot
@@ -33,7 +34,7 @@ extension SimulatedWorld {
     case .exhibitorPolls: pollExhibitor(disk)
     case .registers: register(disk)
     case .follows(let round): follow(disk, round: round)
-    case .election, .mesosElection, .flaps, .secondLeaderEnds, .losesPower: break
+    case .election, .mesosElection, .flaps, .secondLeaderEnds, .losesPower, .drainEnds: break
     }
   }
 
@@ -140,7 +141,10 @@ extension SimulatedWorld {
     node.upgrade = nil
     machines[disk] = node
     wakes.append(node.group)
-    if let address = node.address { ensemble.registered.removeAll { $0 == address } }
+    if let address = node.address {
+      ensemble.registered.removeAll { $0 == address }
+      ensemble.disconnected.remove(address)
+    }
     interruptInstallation(disk)
   }
 }

@@ -20,23 +20,22 @@ extension SimulatedWorld {
   private func answer(
     to kind: ClusterQuestion.Request.Kind, _ url: String, _ node: SimulatedNode
   ) -> HTTPReading {
-    if kind == .agent { return agentState(url, node) }
+    if kind == .agent || kind == .metrics { return agent(kind, url, node) }
     guard node.installedRole == .master, node.runsZooKeeper, ensemble.firstComplete != nil else {
       return HTTPReading(status: 7, http: 0, url: url, error: "Connection refused")
     }
     guard let leader = ensemble.mesosLeader else { return HTTPReading(http: 503, url: url) }
     switch kind {
     case .summary:
-      return HTTPReading(url: "http://\(leader):5050/master/state-summary", text: summary(leader))
-    case .master:
-      return HTTPReading(
-        url: "http://\(leader):5050/master/api/v1",
-        text: #"{"type":"GET_MASTER","get_master":{"master_info":{"id":"M-\#(leader)"}}}"#)
+      return mesos("/master/state-summary", through: node) { leader, isRecovered in
+        (200, isRecovered ? summary(leader) : #"{"slaves":[],"frameworks":[]}"#)
+      }
+    case .master: return getMaster(through: node)
     case .hosts:
       let hosts = ensemble.members.map { #"{"host":"master.mesos.","ip":"\#($0)"}"# }
       return HTTPReading(url: url, text: "[\(hosts.joined(separator: ","))]")
     case .deployments: return deployments(url, node)
-    case .agent: return agentState(url, node)
+    case .agent, .metrics: return agent(kind, url, node)
     case .marathon:
       return HTTPReading(
         url: url,
@@ -52,12 +51,18 @@ extension SimulatedWorld {
     return HTTPReading(url: url, text: "[]")
   }
 
-  private func agentState(_ url: String, _ node: SimulatedNode) -> HTTPReading {
+  private func agent(
+    _ kind: ClusterQuestion.Request.Kind, _ url: String, _ node: SimulatedNode
+  ) -> HTTPReading {
     // It answers whether or not a master knows it.
     guard let address = node.address, node.installedRole?.isAgent == true, !node.isHalfUpgraded,
       !faults.contains(.componentFails(node.name, .mesosAgent))
     else {
       return HTTPReading(status: 7, http: 0, url: url, error: "Connection refused")
+    }
+    if kind == .metrics {
+      let isRegistered = ensemble.registered.contains(address)
+      return HTTPReading(url: url, text: #"{"slave/registered":\#(isRegistered ? 1 : 0)}"#)
     }
     let id = agentID(address)
     let task =
@@ -73,7 +78,8 @@ extension SimulatedWorld {
         + #""pid":"slave(1)@\#(address):5051","active":true,"attributes":{}}"#
     }
     let services = ["marathon", "metronome"].enumerated().map { index, name in
-      #"{"id":"M-\#(leader)-000\#(index)","name":"\#(name)","hostname":"\#(leader)","active":true,"#
+      #"{"id":"M-\#(leader)-000\#(index)","name":"\#(name)","hostname":"\#(leader)","#
+        + #""active":\#(name != "marathon" || !faults.contains(.schedulerDisconnected)),"#
         + #""used_resources":{"cpus":0,"mem":0,"disk":0},"TASK_RUNNING":0}"#
     }
     return

@@ -3,7 +3,7 @@ import ForgePorts
 import ForgeNodeProtocol
 import ForgeModel
 
-/// What a simulated node prints when it reads ZooKeeper, the agents and its own health.
+/// What a simulated node prints when it reads ZooKeeper and its own health.
 extension SimulatedWorld {
   // MARK: quorum
 
@@ -75,69 +75,6 @@ extension SimulatedWorld {
 
   static func refused(_ url: String) -> HTTPReading {
     HTTPReading(status: 7, http: 0, url: url, error: "Connection refused")
-  }
-
-  // MARK: agents
-
-  func agents(_ node: SimulatedNode, only id: String?) -> CommandResult {
-    let url = "http://\(node.address?.description ?? ""):5050/master/slaves"
-    let slaves: HTTPReading =
-      if node.installedRole != .master || ensemble.firstComplete == nil {
-        Self.refused(url)
-      } else if let leader = ensemble.mesosLeader {
-        HTTPReading(url: "http://\(leader):5050/master/slaves", text: agentList(only: id))
-      } else {
-        HTTPReading(http: 503, url: url)
-      }
-    return printed([mesosMaster(node), slaves]) { AgentsReport.text(metrics: $0[0], slaves: $0[1]) }
-  }
-
-  func called(_ course: TaskSchedule, _ node: SimulatedNode) -> CommandResult {
-    let url = "http://\(node.address?.description ?? ""):5050/master/api/v1"
-    let answer: HTTPReading =
-      if node.installedRole != .master || ensemble.firstComplete == nil {
-        Self.refused(url)
-      } else {
-        HTTPReading(
-          http: ensemble.mesosLeader == nil || course.refusal == .byMesos ? 503 : 200, url: url)
-      }
-    return Self.printed(OperatorCall.text(answer))
-  }
-
-  private func agentList(only id: String?) -> String {
-    let own = id?.split(separator: "-").dropFirst().first.flatMap { IPv4Address($0) }
-    let listed = ensemble.registered.filter { id == nil || $0 == own && agentID($0) == id }
-    let entries = listed.map { address in
-      let isDrained = ensemble.drained.contains(address)
-      return """
-        {"id":"\(agentID(address))","hostname":"\(address)",\
-        "active":\(!isDrained),"deactivated":\(isDrained),\
-        \(isDrained ? #""drain_info":{"state":"DRAINED"},"# : "")\
-        "resources":{"cpus":2,"mem":6000}}
-        """
-    }
-    // What an earlier leader listed is awaited for a time.
-    let isNew = now.since(ensemble.mesosElected) <= timings.registration.upperBound
-    let awaited = (isNew && id == nil ? nodes : []).filter {
-      $0.isUp && $0.hasRegistered && !$0.isGone
-    }.compactMap(\.address).filter { !ensemble.registered.contains($0) }
-    let names = awaited.map { "{\"hostname\":\"\($0)\"}" }.joined(separator: ",")
-    return "{\"slaves\":[\(entries.joined(separator: ","))],\"recovered_slaves\":[\(names)]}"
-  }
-
-  func mesosMaster(_ node: SimulatedNode) -> HTTPReading {
-    let url = "http://\(node.address?.description ?? ""):5050/metrics/snapshot"
-    guard node.installedRole == .master, ensemble.firstComplete != nil, node.runsZooKeeper else {
-      return Self.refused(url)
-    }
-    let leads = node.address == ensemble.mesosLeader
-    let isRecovered = ensemble.mesosLeader != nil
-    return HTTPReading(
-      url: url,
-      text: """
-        {"master/elected":\(leads ? 1 : 0),"registrar/log/recovered":\(isRecovered ? 1 : 0),\
-        "master/slaves_active":\(leads ? ensemble.registered.count : 0)}
-        """)
   }
 
   // MARK: health

@@ -41,7 +41,7 @@ extension SimulatedWorld {
 
   /// Why a task will not do its work.
   enum Refusal: Sendable {
-    case noFolder, corrupt, noDocker, byMesos
+    case noFolder, corrupt, noDocker
   }
 
   /// A task under way: its parts, and what they found.
@@ -50,6 +50,8 @@ extension SimulatedWorld {
     var reports: [PrerequisiteRecord] = []
     /// Why the task will not do its work.
     var refusal: Refusal?
+    /// What Mesos answers to the task's call; unavailable unless the call was applied.
+    var mesosAnswer: OperatorAnswer = (503, "")
     /// Whether it waits for work that another connection began.
     var hasJoined = false
     /// What DC/OS's preflight printed.
@@ -100,9 +102,7 @@ extension SimulatedWorld {
     case .backUp(let request):
       course.steps = [.work(drawn(timings.backup, disk), .backUp(request))]
     case .callMesos(let call, _):
-      if ensemble.mesosLeader != nil, strike(where: { $0 == .callRefused }) != nil {
-        course.refusal = .byMesos
-      } else {
+      if ensemble.mesosLeader == nil || strike(where: { $0 == .callRefused }) == nil {
         course.steps = [.work(.seconds(1), .callMesos(call))]
       }
     case .seal:
@@ -232,7 +232,7 @@ extension SimulatedWorld {
       change(.changed(node.name, "packages"))
     case .startUpgrade(let wanted): startUpgrade(wanted, on: disk)
     case .backUp(let request): backUp(request, on: disk)
-    case .callMesos(let call): if ensemble.mesosLeader != nil { obey(call) }
+    case .callMesos(let call): course.mesosAnswer = obey(call, through: node)
     case .seal: seal(disk)
     case .authorize(let key):
       machines[disk]?.authorizedKeys.append(key)

@@ -48,7 +48,9 @@ extension SimulatedWorld {
     node.exhibitorView = []
     machines[disk] = node
     change(.upgrade(node.name))
-    if let address = node.address { ensemble.registered.removeAll { $0 == address } }
+    if let index = ensemble.registered.firstIndex(where: { $0 == node.address }) {
+      ensemble.disconnected.insert(ensemble.registered.remove(at: index))
+    }
     membershipChanged()
     schedule(.upgradeEnds, after: delay, disk: disk)
   }

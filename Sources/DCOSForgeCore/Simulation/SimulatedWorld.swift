@@ -76,7 +76,7 @@ package struct SimulatedWorld: Sendable {
       case zooKeeperStarts, exhibitorPolls, registers
       case election(round: Int), follows(round: Int), mesosElection(round: Int)
       case secondLeaderEnds, flaps(round: Int)
-      case losesPower(NodeName)
+      case losesPower(NodeName), drainEnds(IPv4Address)
     }
 
     var moment: Moment

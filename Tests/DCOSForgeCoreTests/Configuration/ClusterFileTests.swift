@@ -73,6 +73,7 @@ extension ClusterFileReader.Reading {
     time: {servers: [bootstrap, ntp.example.org, 10.0.0.1]}
     limits: {boot: 1h30m, health: 90s, answer: 25s}
     parallel: {steps: 1}
+    health: {ignore: [jobs, node-checks]}
     sizes: {default: {memory: 9GiB}, master: {vcpus: 4}, public_agent: {disk: 100GiB}}
     nodes:
       - {names: boot, role: bootstrap, address: 192.168.8.1, mac: "52:54:00:AA:bb:cc", disk: 70GiB}
@@ -129,7 +130,7 @@ extension ClusterFileReader.Reading {
     #expect(cluster.limits.boot == .seconds(5400))
     #expect(cluster.limits.health == .seconds(90))
     #expect(cluster.limits.answer == .seconds(25))
-    #expect(cluster.parallel.steps == 1)
+    #expect(cluster.parallel.steps == 1 && cluster.ignoredChecks == ["jobs", "node-checks"])
   }
 
   @Test func nodesAreExpandedWithTheirSizes() throws {

@@ -45,6 +45,10 @@ struct FaultyFile: Sendable, CustomTestStringConvertible {
     // Keys.
     FaultyFile("missing-key", "", 1, 1), FaultyFile("missing-key", "cluster: x", 1, 1),
     FaultyFile("wrong-type", "- 1", 1, 1), FaultyFile("unexpected-tag", "!x {version: 1}", 1, 1),
+    .below("bad-value", "health: {ignore: [job]}", 19, hint: "did you mean jobs?"),
+    .below(
+      "bad-value", "health: {ignore: [quorum]}", 19,
+      hint: "the quorum gate and the quorum guard cannot be ignored"),
     .below("unknown-key", "nodez: []", 1, hint: "did you mean \"nodes\"?"),
     .below("unknown-key", "network: {Mode: nat}", 11, hint: "did you mean \"mode\"?"),
     .below(

@@ -135,13 +135,16 @@ import Testing
         telegraf, ["dcos-metrics-agent", "dcos-metrics-agent.socket"],
       ])
     #expect(
-      change(DCOSVersion(1, 12, 5), DCOSVersion(1, 13, 0), .master) == [
+      change(DCOSVersion(1, 12, 5), DCOSVersion(1, 13, 4), .master) == [
         [
           "dcos-fluent-bit", "dcos-bouncer", "dcos-bouncer-migrate-users", "dcos-cockroach",
           "dcos-cockroachdb-config-change", "dcos-cockroachdb-config-change.timer",
           "dcos-ui-update-service", "dcos-ui-update-service.socket",
         ], ["dcos-oauth"],
       ])
+    let state: Set = ["dcos-diagnostics-mesos-state", "dcos-diagnostics-mesos-state.timer"]
+    #expect(change(DCOSVersion(1, 12, 4), DCOSVersion(1, 12, 5), .master) == [state, []])
+    #expect(change(DCOSVersion(1, 13, 3), DCOSVersion(1, 13, 4), .master) == [state, []])
     let calico: Set = ["dcos-calico-bird", "dcos-calico-confd", "dcos-calico-felix"]
     #expect(
       change(DCOSVersion(2, 0, 6), DCOSVersion(2, 1, 0), .master) == [

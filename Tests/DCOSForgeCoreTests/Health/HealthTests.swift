@@ -81,7 +81,9 @@ struct HealthSample {
     switch kind {
     case .exhibitor:
       #"[{"hostname":"\#(node.address)","code":3,"description":"serving","isLeader":true}]"#
-    case .mesosMaster: #"{"registrar/log/recovered":1.0,"master/elected":\#(leads ? 1 : 0).0}"#
+    case .mesosMaster:
+      #"{"registrar/log/recovered":1.0,"master/elected":"#
+        + (leads ? #"1.0,"registrar/state_fetch_ms":12.2}"# : "0.0}")
     case .mesosDNS: #"{"Service":"Mesos-DNS"}"#
     case .leaderName: #"[{"host":"leader.mesos.","ip":"10.1.1.49"}]"#
     case .marathon: #"{"leader":"10.1.1.49:8080"}"#
@@ -187,10 +189,31 @@ struct HealthSample {
     #expect(sample.health.verdict == .degraded)
   }
 
-  @Test func whereLoginsAreOnCosmosMayRefuse() {
+  @Test func aSlowExhibitorIsAWarningOnlyBesideAServingZooKeeper() {
     var sample = HealthSample()
-    sample.answer("lxzk02", .cosmos) { $0.http = 401 }
-    #expect(sample.health.verdict == .healthy)
+    for name in ["lxzk01", "lxzk02"] { sample.answer(name, .exhibitor) { $0.status = 28 } }
+    #expect(sample.health.isHealthy && sample.health.nodes[0][.exhibitor]?.state == .warn)
+    sample.change("lxzk02") { $0.zooKeeper = .notServing }
+    #expect(sample.health.nodes[1][.exhibitor]?.state == .fail)
+  }
+
+  @Test func theQuorumIsCountedFromZooKeeperAlone() {
+    var sample = HealthSample()
+    for name in ["lxzk01", "lxzk02"] { sample.answer(name, .exhibitor) { $0.http = 500 } }
+    #expect(sample.health.verdict == .degraded)
+  }
+
+  /// The masters that do not run are the cause, not the one that waits for them.
+  @Test func anElectedMasterWithoutItsRegistryIsNoLeader() {
+    var sample = HealthSample()
+    sample.answer("lxzk01", .mesosMaster) {
+      $0.text = #"{"registrar/log/recovered":1.0,"master/elected":1.0}"#
+    }
+    #expect(sample.health.verdict == .down)
+    #expect(sample.health.summary.contains("has not recovered its registry"))
+    for name in ["lxzk02", "lxzk03"] { sample.answer(name, .mesosMaster) { $0.status = 7 } }
+    #expect(sample.health.firstCause?.description == "mesos-master on lxzk02")
+    #expect(sample.health.nodes[0][.mesosMaster]?.waitsOn == sample.health.firstCause)
   }
 
   @Test func anotherReleaseThanPlannedIsAWarning() throws {
@@ -268,7 +291,8 @@ struct HealthSample {
     #expect(none.health.summary.contains("no Mesos master is elected"))
     var two = HealthSample()
     two.answer("lxzk03", .mesosMaster) {
-      $0.text = #"{"registrar/log/recovered":1.0,"master/elected":1.0}"#
+      $0.text =
+        #"{"registrar/log/recovered":1.0,"master/elected":1.0,"registrar/state_fetch_ms":1}"#
     }
     #expect(two.health.verdict == .down)
     #expect(two.health.summary.contains("lxzk01, lxzk03"))
@@ -340,6 +364,8 @@ struct HealthSample {
     #expect(state(triggered, "activating", "auto-restart") == .warn)
     #expect(state(triggered, "failed") == .warn)
     #expect(state(daemon, "of no known kind") == .unknown)
+    let optional = DCOSUnit("dcos-calico-felix.service", .conditional)
+    #expect(state(optional, "inactive") == .ok && state(optional, "failed") == .fail)
   }
 
   @Test func aFailedUnitFailsItsComponent() throws {
@@ -354,9 +380,10 @@ struct HealthSample {
           load: "loaded", active: "activating", sub: "auto-restart", mainStatus: 3)
       }
       #expect(sample.health.firstCause?.component == component, "\(unit)")
-      sample.change("lxzk02") { $0.units[unit] = nil }
-      #expect(sample.health.nodes[1][component]?.state == .unknown, "\(unit)")
     }
+    var bare = HealthSample()
+    bare.change("lxzk02") { $0.units = $0.units.filter { !$0.key.hasPrefix("dcos-") } }
+    #expect(bare.health.nodes[1][.otherUnits]?.evidence == "dcos.target wants no units")
   }
 
   @Test func aDeafDNSAndFailedChecksAreSeen() throws {
@@ -365,11 +392,11 @@ struct HealthSample {
     #expect(deaf.health.firstCause?.description == "dns-forwarder on lxb001")
     deaf.change("lxb001") { $0.dns = .init(status: 0, text: "\n") }
     #expect(deaf.health.verdict == .degraded)
-    let text =
-      #"{"status":2,"checks":{"clock_sync":{"status":2,"output":"Time is not synchronized"}}}"#
     for (status, state) in [
       (1, HealthState.warn), (2, .fail), (3, .unknown), (127, .unknown), (124, .unknown),
     ] {
+      let text =
+        #"{"checks":{"clock_sync":{"status":\#(status),"output":"Time is not synchronized"}}}"#
       var sample = HealthSample()
       sample.change("lxzk01") { $0.checks = .init(status: status, text: text) }
       let component = sample.health.nodes[0][.nodeChecks]

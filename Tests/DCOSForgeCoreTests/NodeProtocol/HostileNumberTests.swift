@@ -49,7 +49,8 @@ import Testing
       try await Cluster.install(5, cluster)
       _ = try await Cluster.wait(cluster) { !$0.ensemble.registered.isEmpty }
       samples += try await run(
-        [.ask(.agentState, at: SmallWorld.node(5).address)], on: SmallWorld.node(5), 5, cluster)
+        ofAgents.map { .ask($0, at: SmallWorld.node(5).address) }, on: SmallWorld.node(5), 5,
+        cluster)
       samples += try await run(onBoot, on: boot, 1, cluster)
       samples += try await run(onMaster, on: master, 2, cluster)
       return samples
@@ -105,17 +106,23 @@ import Testing
           role: .master, version: Cluster.version, bootstrapURL: Cluster.url,
           installer: Cluster.served, inputs: "x 1")),
       .readQuorum(masters: (2...4).map { SmallWorld.node($0).address }),
-      .listAgents(at: master.address), .callMesos(.drain(agent: "S1"), at: master.address),
+      .listAgents(at: master.address),
       .readHealth(
         HealthRequest(role: .master, address: master.address)),
       .readLogs(LogRequest(units: ["docker.service", "dcos-exhibitor.service"])),
       .collectEvidence(
         EvidenceRequest(role: .master, version: Cluster.version, address: master.address)),
-    ] + ClusterQuestion.allCases.filter { $0 != .agentState }.map { .ask($0, at: master.address) }
-    // Last: ZooKeeper stops for them.
+    ]
+    + ClusterQuestion.allCases.filter { !ofAgents.contains($0) }.map {
+      .ask($0, at: master.address)
+    }
+    // Last: the agent leaves, and ZooKeeper stops.
     + [
+      .callMesos(.markGone(agent: "S-\(SmallWorld.node(5).address)"), at: master.address),
       .fetchPackages(upgrade), .upgrade(upgrade), .backUp(BackupRequest(master: master.address)),
     ]
+
+  private static let ofAgents: [ClusterQuestion] = [.agentState, .agentRegistration]
 
   private static let handmade: [Sample] = {
     let node = Samples.spec.nodes(.master)[0]
@@ -141,7 +148,9 @@ import Testing
         task: .readLogs(LogRequest(units: ["u"], container: "web")), node: node, output: logs),
       Sample(
         task: .ask(.services, at: node.address), node: node,
-        output: ClusterQuestion.text([(.summary, services)])),
+        output: ClusterQuestion.text([
+          (.summary, services), (.master, HTTPReading(url: services.url)),
+        ])),
       Sample(task: .seal, node: node, output: SealReport.text),
     ]
   }()
@@ -280,6 +289,7 @@ import Testing
         + [try ServiceListingRecord(Samples.spec, listing).prettyJSON().escaped]
     case .deployments: return clean(try DeploymentsReport(result, on: node).apps)
     case .agentState: return clean(try AgentStateReport(result, on: node).running.sorted())
+    case .agentRegistration: return ["\(try AgentRegistrationReport(result, on: node))"]
     case .marathon:
       let record = MarathonRecord(Samples.spec, try MarathonReport(result, on: node))
       return [try record.prettyJSON().escaped]

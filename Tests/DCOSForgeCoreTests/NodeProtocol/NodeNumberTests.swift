@@ -140,7 +140,8 @@ import Testing
       + #""TASK_STAGING":1,"used_resources":{"cpus":"NaN","mem":1e300,"disk":64}}]}"#
     let reading = HTTPReading(url: "http://10.1.1.51:5050/x", text: text)
     let result = CommandResult(
-      status: .exited(0), standardOutput: ClusterQuestion.text([(.summary, reading)]))
+      status: .exited(0),
+      standardOutput: ClusterQuestion.text([(.summary, reading), (.master, reading)]))
     let listing = try ServicesReport(result, on: Self.node)
     #expect(listing.services.map(\.disk) == [64] && listing.services.map(\.tasks) == [nil])
     #expect(
@@ -148,7 +149,9 @@ import Testing
         "b", "False", "?", "?", "?", "64.0", "a",
       ])
     let metrics = MesosMetrics(
-      HTTPReading(url: "", text: #"{"a":"NaN","b":1e400,"master/elected":1.0}"#))
-    #expect(metrics?["master/elected"] == 1 && metrics?["a"] == nil)
+      HTTPReading(
+        url: "", text: #"{"master/slaves_inactive":1e300,"a":"NaN","b":1e400,"master/elected":1.0}"#
+      ))
+    #expect(metrics?.isElected == true && metrics?.inactiveAgents == 0)
   }
 }

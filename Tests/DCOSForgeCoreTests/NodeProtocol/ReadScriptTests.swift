@@ -15,81 +15,20 @@ import Testing
 
   init() throws {
     sandbox = try InstallSandbox()
-    try sandbox.node.write("var/stub/server.py", Self.server)
-    try sandbox.node.write("var/stub/answers/none", "")
-  }
-
-  /// Two servers in one program.
-  ///
-  /// `http ADDRESS:PORT` answers a path by the file of that name (slashes as underscores) under
-  /// `/var/stub/answers`; `redirect HOST:PORT` in it sends on to there, and what is none is a 404.
-  /// `zookeeper ADDRESS:PORT TEXT` sends the text to whoever says `srvr`; without a text it stays
-  /// silent.
-  private static let server = #"""
-    import http.server, os, socket, socketserver, sys, time
-    kind, at = sys.argv[1], sys.argv[2]
-    host, port = at.split(":")
-    class Handler(http.server.BaseHTTPRequestHandler):
-        def do_POST(self):
-            posted = self.rfile.read(int(self.headers["Content-Length"])).decode()
-            self.path += "?" + posted.replace("/", "_")
-            self.do_GET()
-        def do_GET(self):
-            name = "/var/stub/answers/" + at + self.path.replace("/", "_")
-            body = open(name, "rb").read() if os.path.exists(name) else None
-            if body is None:
-                self.send_error(404)
-            elif body.startswith(b"redirect "):
-                self.send_response(307)
-                self.send_header("Location", "//" + body.split()[1].decode() + \#
-    self.path.split("?")[0])
-                self.end_headers()
-            else:
-                self.send_response(200)
-                self.end_headers()
-                self.wfile.write(body)
-        def log_message(self, *rest):
-            pass
-    class Words(socketserver.BaseRequestHandler):
-        def handle(self):
-            if self.request.recv(4) == b"srvr":
-                if len(sys.argv) > 3:
-                    self.request.sendall(sys.argv[3].encode())
-                else:
-                    time.sleep(60)
-    class Server(socketserver.ThreadingTCPServer):
-        allow_reuse_address, daemon_threads = True, True
-    Server((host, int(port)), Handler if kind == "http" else Words).serve_forever()
-    """#
-
-  private func start(_ kind: String, _ at: String, _ text: String? = nil) -> String {
-    let (host, port) = (at.split(separator: ":")[0], at.split(separator: ":")[1])
-    let word = text.map { NodeScript.quote($0) } ?? ""
-    return """
-      ip address add \(host)/32 dev lo 2>/dev/null
-      python3 /var/stub/server.py \(kind) \(at) \(word) >/dev/null 2>&1 &
-      for i in {1..3000}; do : 2>/dev/null </dev/tcp/\(host)/\(port) && break; sleep 0.1; done
-      SECONDS=0
-
-      """
-  }
-
-  private func answer(_ at: String, _ path: String, _ text: String) throws {
-    let name = path.replacing("/", with: "_")
-    try sandbox.node.write("var/stub/answers/\(at)\(name)", text)
+    try sandbox.node.write("var/stub/server.py", InstallSandbox.server)
   }
 
   @Test func readsEveryServerAtOnce() async throws {
     let status =
       #"[{"code":3,"description":"serving","hostname":"10.1.1.49","isLeader":true}]"#
-    try answer("10.1.1.49:8181", "/exhibitor/v1/cluster/status", status)
+    try sandbox.answer("10.1.1.49:8181", "/exhibitor/v1/cluster/status", status)
     // The sandbox plays all of them; the last one that it has counts as its own.
     let addresses = ["10.1.1.50", "10.1.1.51", "10.1.1.52", "10.1.1.49"].map(Samples.address)
     let result = try await sandbox.node.run(
       NodeTask.readQuorum(masters: addresses).script,
-      before: start("zookeeper", "10.1.1.49:2181", "Zxid: 0x2\nMode: leader\n")
-        + start("zookeeper", "10.1.1.50:2181")
-        + start("http", "10.1.1.49:8181") + "ip address add 10.1.1.51/32 dev lo")
+      before: sandbox.start("zookeeper", "10.1.1.49:2181", "Zxid: 0x2\nMode: leader\n")
+        + sandbox.start("zookeeper", "10.1.1.50:2181")
+        + sandbox.start("http", "10.1.1.49:8181") + "ip address add 10.1.1.51/32 dev lo")
     let reading = try QuorumReport(result, on: master.name)
     #expect(reading.observer == addresses[3])
     #expect(
@@ -111,6 +50,8 @@ import Testing
     #expect(reading.observer == nil && reading.exhibitor == .failed("was not asked"))
   }
 
+  private static let getMaster = #"/master/api/v1?{"type":"GET_MASTER"}"#
+
   private func list(only id: String? = nil, before: String = "") async throws -> AgentsReport {
     let result = try await sandbox.node.run(
       NodeTask.listAgents(at: master.address, only: id).script, before: before)
@@ -118,24 +59,25 @@ import Testing
   }
 
   @Test func followsTheLeader() async throws {
-    try answer("10.1.1.49:5050", "/metrics/snapshot", #"{"master/elected":0.0}"#)
-    try answer("10.1.1.49:5050", "/master/slaves", "redirect 10.1.1.50:5050")
-    try answer("10.1.1.50:5050", "/master/slaves", AgentsReportTests.slaves)
+    try sandbox.answer("10.1.1.49:5050", Self.getMaster, "redirect 10.1.1.50:5050")
+    try sandbox.answer("10.1.1.50:5050", Self.getMaster, "{}")
+    try sandbox.answer("10.1.1.49:5050", "/master/slaves", "redirect 10.1.1.50:5050")
+    try sandbox.answer("10.1.1.50:5050", "/master/slaves", AgentsReportTests.slaves)
     let listing = try await list(
-      before: start("http", "10.1.1.49:5050") + start("http", "10.1.1.50:5050"))
+      before: sandbox.start("http", "10.1.1.49:5050") + sandbox.start("http", "10.1.1.50:5050"))
     #expect(listing.source == "10.1.1.50" && listing.agents?.count == 3)
     // A master that sends us to itself for ever leads nowhere.
-    try answer("10.1.1.49:5050", "/master/slaves", "redirect 10.1.1.49:5050")
-    #expect(try await list(before: start("http", "10.1.1.49:5050")).agents == nil)
+    try sandbox.answer("10.1.1.49:5050", "/master/slaves", "redirect 10.1.1.49:5050")
+    #expect(try await list(before: sandbox.start("http", "10.1.1.49:5050")).agents == nil)
     #expect(try await list().source.contains("connection refused"))
   }
 
   @Test(arguments: [("a1-S0", 0), ("S0&x=[1-9]", 3), ("", 3)])
   func onlyAPlainIDIsAskedFor(id: String, listed: Int) async throws {
-    try answer("10.1.1.49:5050", "/metrics/snapshot", #"{"master/elected":1.0}"#)
-    try answer("10.1.1.49:5050", "/master/slaves", AgentsReportTests.slaves)
-    try answer("10.1.1.49:5050", "/master/slaves?slave_id=a1-S0", #"{"slaves":[]}"#)
-    let listing = try await list(only: id, before: start("http", "10.1.1.49:5050"))
+    try sandbox.answer("10.1.1.49:5050", Self.getMaster, "{}")
+    try sandbox.answer("10.1.1.49:5050", "/master/slaves", AgentsReportTests.slaves)
+    try sandbox.answer("10.1.1.49:5050", "/master/slaves?slave_id=a1-S0", #"{"slaves":[]}"#)
+    let listing = try await list(only: id, before: sandbox.start("http", "10.1.1.49:5050"))
     #expect(listing.agents?.count == listed)
   }
 
@@ -145,11 +87,11 @@ import Testing
       #"{"id":"S\#(index)","hostname":"10.2.\#(index / 250).\#(index % 250)","active":true,"#
         + #""attributes":{"rack":"a\\b \"c\" \u00e9 é"},"resources":{"cpus":2.5,"mem":512}}"#
     }
-    try answer("10.1.1.49:5050", "/metrics/snapshot", #"{"master/elected":1.0}"#)
-    try answer(
+    try sandbox.answer("10.1.1.49:5050", Self.getMaster, "{}")
+    try sandbox.answer(
       "10.1.1.49:5050", "/master/slaves",
       "{\"slaves\":[" + agents.joined(separator: ",\n\t") + "]}")
-    let listing = try await list(before: start("http", "10.1.1.49:5050"))
+    let listing = try await list(before: sandbox.start("http", "10.1.1.49:5050"))
     #expect(listing.agents?.count == 400)
     guard case .joined = listing.standing(of: Samples.address("10.2.1.149")) else {
       Issue.record("the last one is not there")
@@ -164,21 +106,21 @@ import Testing
 
   /// A master that does not lead sends GET and POST on to the one that does.
   @Test func theClusterIsAskedThroughAnyMaster() async throws {
-    let question = #"/master/api/v1?{"type":"GET_MASTER"}"#
+    let question = Self.getMaster
     for path in ["/master/state-summary", question] {
-      try answer("10.1.1.49:5050", path, "redirect 10.1.1.50:5050")
+      try sandbox.answer("10.1.1.49:5050", path, "redirect 10.1.1.50:5050")
     }
-    try answer(
+    try sandbox.answer(
       "10.1.1.50:5050", "/master/state-summary",
       #"{"slaves":[{"id":"S0","hostname":"10.1.1.13"}],"#
         + #""frameworks":[{"id":"F0","name":"x \"y\" é"}]}"#
     )
-    try answer("10.1.1.50:5050", question, #"{"get_master":{"master_info":{"id":"M0"}}}"#)
-    try answer(
+    try sandbox.answer("10.1.1.50:5050", question, #"{"get_master":{"master_info":{"id":"M0"}}}"#)
+    try sandbox.answer(
       "10.1.1.49:8123", "/v1/hosts/master.mesos", #"[{"host":"master.mesos.","ip":"10.1.1.50"}]"#)
-    try answer("10.1.1.49:8080", "/v2/info", #"{"name":"marathon","ha":null}"#)
+    try sandbox.answer("10.1.1.49:8080", "/v2/info", #"{"name":"marathon","ha":null}"#)
     let servers = ["10.1.1.49:5050", "10.1.1.50:5050", "10.1.1.49:8123", "10.1.1.49:8080"]
-    let before = servers.map { start("http", $0) }.joined()
+    let before = servers.map { sandbox.start("http", $0) }.joined()
     let nodes = try NodesReport(
       try await ask(.nodes, before: before), on: master, of: Samples.spec)
     #expect(nodes.leader == "10.1.1.50" && nodes.nameFault == nil)
@@ -189,7 +131,7 @@ import Testing
     #expect(marathon.content.members.map(\.value) == [.null, .string("marathon")])
   }
 
-  @Test(arguments: ClusterQuestion.allCases)
+  @Test(arguments: ClusterQuestion.allCases.filter { $0 != .agentRegistration })
   func aMasterWithoutDCOSGivesNoAnswer(_ question: ClusterQuestion) async throws {
     let result = try await ask(question)
     let error = #expect(throws: ForgeError.self) {
@@ -198,7 +140,7 @@ import Testing
       case .services: _ = try ServicesReport(result, on: master)
       case .marathon: _ = try MarathonReport(result, on: master)
       case .deployments: _ = try DeploymentsReport(result, on: master)
-      case .agentState: _ = try AgentStateReport(result, on: master)
+      case .agentState, .agentRegistration: _ = try AgentStateReport(result, on: master)
       }
     }
     #expect(error?.observed == "connection refused")
@@ -211,6 +153,10 @@ import Testing
       runsChecks: runsChecks, seconds: 60)
     let result = try await sandbox.node.run(NodeTask.readHealth(request).script, before: before)
     return try HealthReport(result, on: master.name)
+  }
+
+  private func want(_ units: [String]) throws {
+    for unit in units { try sandbox.node.write("etc/systemd/system/dcos.target.wants/\(unit)", "") }
   }
 
   @Test func aNodeWithoutAnythingIsReadAsSuch() async throws {
@@ -229,7 +175,7 @@ import Testing
       try sandbox.node.program(
         "usr/local/sbin/\(hanging)", "trap '' TERM; sleep 1000; sleep 1000\n")
     }
-    try sandbox.node.makeFolder("opt/mesosphere/active")
+    try sandbox.node.makeFolder("opt/mesosphere/active/dcos-config")
     try sandbox.node.remove("usr/bin/curl")
     let request = HealthRequest(
       role: .master, address: master.address, seconds: 10)
@@ -237,7 +183,7 @@ import Testing
     let result = try await sandbox.node.run(
       NodeTask.readHealth(request).script,
       before: "mount -t tmpfs -o size=4k tmpfs /tmp; cat /dev/zero >/tmp/x 2>/dev/null\n"
-        + start("zookeeper", "10.1.1.49:2181", "Mode: leader\n"))
+        + sandbox.start("zookeeper", "10.1.1.49:2181", "Mode: leader\n"))
     #expect(ContinuousClock.now - began < .seconds(300))
     let reading = try HealthReport(result, on: master.name)
     #expect(reading.disks.isEmpty && reading.units.isEmpty)
@@ -274,7 +220,7 @@ import Testing
       resolvers: [Samples.address("10.1.1.1")], seconds: 5)
     let result = try await sandbox.node.run(
       NodeTask.readHealth(request).script,
-      before: start("zookeeper", "10.1.1.49:2181")
+      before: sandbox.start("zookeeper", "10.1.1.49:2181")
         + """
         for address in 10.1.1.1 198.51.100.1 198.51.100.2; do
           ip address add $address/32 dev lo
@@ -297,7 +243,7 @@ import Testing
 
   /// Here systemd and Metronome answer only when what others said has been printed.
   @Test func eachPartIsPrintedAsSoonAsItHasEnded() async throws {
-    try sandbox.node.makeFolder("opt/mesosphere/active")
+    try sandbox.node.makeFolder("opt/mesosphere/active/dcos-config")
     try sandbox.node.program(
       "usr/local/sbin/systemctl",
       """
@@ -327,7 +273,7 @@ import Testing
         """)
     let reading = try HealthReport(result, on: master.name)
     #expect(reading.units["docker.service"]?.active == "active")
-    #expect(reading.probes[.jobs]?.text == "[]" && reading.probes.count == 8)
+    #expect(reading.probes[.jobs]?.isGood == true && reading.probes.count == 8)
   }
 
   /// An emulated node needs 20 ms for each process, a real one that is busy as well; a script's
@@ -340,7 +286,7 @@ import Testing
     let masters = ["10.1.1.49", "10.1.1.50", "10.1.1.51"].map(Samples.address)
     let blueprint = Blueprint(Samples.wanted())
     let costs: [(NodeTask, processes: Int, bytes: Int)] = [
-      (.readHealth(request), 40, 30_000), (.readQuorum(masters: masters), 12, 15_000),
+      (.readHealth(request), 43, 30_000), (.readQuorum(masters: masters), 12, 15_000),
       (.facts(blueprint.factsRequest(master)), 30, 40_000),
     ]
     for (task, processes, bytes) in costs {
@@ -355,8 +301,9 @@ import Testing
     }
   }
 
-  @Test(arguments: [0, 1, 2])
+  @Test(arguments: [0, 1, 2, 3])
   func checksThatLastFoundAFaultAreRunAgain(_ status: Int) async throws {
+    try want(["dcos-checks-poststart.service"])
     try sandbox.node.program(
       "opt/mesosphere/bin/dcos-shell", #"echo '{"status":0,"checks":{"x":{"status":0}}}'"#)
     try sandbox.node.program(
@@ -396,6 +343,7 @@ import Testing
         printf 'ExecMainStatus=7\\nId=%s\\nLoadState=loaded\\nActiveState=inactive\\n\\n' $unit
       done
       """)
+    try want(["marathon", "net", "cosmos", "oauth"].map { "dcos-\($0).service" })
     try sandbox.node.write("etc/systemd/system/dcos-cosmos.service", "")
     try sandbox.node.remove("var/stub/units/firewalld.service")
     let units = try await health(runsChecks: false).units
@@ -409,6 +357,7 @@ import Testing
 
   @Test func aNodeThatWorksIsReadAsSuch() async throws {
     try sandbox.node.makeFolder("opt/mesosphere/active")
+    try want(DCOSUnit.list(for: .master, DCOSVersion(1, 11, 2)).map(\.name))
     try sandbox.node.makeFolder("opt/mesosphere/packages/dcos-config--setup_1")
     try sandbox.node.write("opt/mesosphere/etc/dcos-version.json", #"{"version": "1.11.2"}"#)
     try sandbox.node.write("etc/mesosphere/roles/master", "")
@@ -416,7 +365,7 @@ import Testing
       "opt/mesosphere/bin/dcos-shell",
       #"echo '{"status":0,"checks":{"x":{"status":0}}}'; echo "$*" >&2"#)
     try sandbox.node.program("usr/local/sbin/getent", "echo 127.0.0.1")
-    try answer("10.1.1.49:8080", "/v2/leader", #"{"leader":"10.1.1.49:8080"}"#)
+    try sandbox.answer("10.1.1.49:8080", "/v2/leader", #"{"leader":"10.1.1.49:8080"}"#)
     try sandbox.node.program(
       "usr/local/sbin/systemctl",
       """
@@ -425,8 +374,8 @@ import Testing
       """)
     let reading = try await health(
       before: "ln -s ../packages/dcos-config--setup_1 /opt/mesosphere/active/dcos-config\n"
-        + start("http", "10.1.1.49:8080")
-        + start("zookeeper", "10.1.1.49:2181", "Mode: follower\n"))
+        + sandbox.start("http", "10.1.1.49:8080")
+        + sandbox.start("zookeeper", "10.1.1.49:2181", "Mode: follower\n"))
     #expect(reading.installation.state == "installed" && reading.installation.roles == "master")
     #expect(reading.installation.release == "1.11.2")
     #expect(reading.installation.configuration == "dcos-config--setup_1")
@@ -436,7 +385,7 @@ import Testing
     #expect(reading.dns == .init(status: 0, text: "127.0.0.1\n"))
     #expect(reading.checks?.status == 0 && reading.knocks.isEmpty)
     #expect(reading.checks?.error == "dcos-diagnostics check node-poststart\n")
-    let units = DCOSUnit.names(for: .master)
+    let units = DCOSUnit.list(for: .master, DCOSVersion(1, 11, 2)).map(\.name)
     #expect(Set(reading.units.keys) == Set(units + ["docker.service", "firewalld.service"]))
     let seen = NodeObservation(machine: .domain(.running), reading: .success(reading))
     let health = NodeHealth(

@@ -27,8 +27,10 @@ package struct AgentsReport: Hashable, Sendable {
     package var isActive: Bool
     /// Whether it gets no tasks because somebody said so, until it is reactivated.
     package var isDeactivated = false
-    /// Whether it was drained, and all its tasks have ended.
-    package var isDrained = false
+    /// How far it is drained; nil without a drain.
+    package var drain: DrainState?
+    /// Whether it has the capability `AGENT_DRAINING`: from Mesos 1.9 (DC/OS 2.0) on.
+    package var canDrain = false
     /// How many CPUs it offers.
     package var cpus: Double
     /// How much memory it offers, in MiB.
@@ -43,6 +45,13 @@ package struct AgentsReport: Hashable, Sendable {
     }
   }
 
+  /// The state of a drain, as Mesos names it.
+  package enum DrainState: String, Sendable {
+    /// Its tasks have not ended, or their schedulers have not acknowledged that.
+    case draining = "DRAINING"
+    case drained = "DRAINED"
+  }
+
   /// How one agent stands.
   package enum Standing: Hashable, Sendable {
     /// The leader lists it active with resources; the evidence.
@@ -51,19 +60,21 @@ package struct AgentsReport: Hashable, Sendable {
     case notYet(String)
   }
 
-  /// The agents, by host name; nil when no leader answered.
+  /// The agents, by host name; nil unless a leader that has recovered its registry answered.
   package let agents: [Agent]?
   private let byHost: [String: [Agent]]
   /// The host names of agents that an earlier leader listed, and that this one has not heard from.
   package var awaited: [String] = []
   /// The address of the master that answered, or what was seen instead.
   package var source: String
+  /// Whether a Mesos master answered at all, with a list or with why it has none.
+  package private(set) var isFromMaster = false
 
   private struct Answer: Decodable {
     struct Slave: Decodable {
       struct Drain: Decodable { var state: String? }
       enum CodingKeys: String, CodingKey {
-        case id, hostname, active, deactivated, resources, drain = "drain_info"
+        case id, hostname, active, deactivated, resources, capabilities, drain = "drain_info"
       }
       var id: String
       var hostname: String
@@ -72,6 +83,7 @@ package struct AgentsReport: Hashable, Sendable {
       var deactivated: Bool?
       var drain: Drain?
       var resources: MesosResources?
+      var capabilities: [String]?
     }
     struct Awaited: Decodable { var hostname: String? }
     private enum CodingKeys: String, CodingKey { case slaves, awaited = "recovered_slaves" }
@@ -80,8 +92,8 @@ package struct AgentsReport: Hashable, Sendable {
     var awaited: [Awaited]?
   }
 
-  /// The kinds of the answers: the asked master's numbers, and the leader's list of agents.
-  private static let (metrics, slaves) = ("metrics", "slaves")
+  /// The kinds of the answers: the leader's to `GET_MASTER`, and its list of agents.
+  private static let (master, slaves) = ("master", "slaves")
 
   package init(agents: [Agent]?, source: String) {
     self.agents = agents
@@ -95,38 +107,33 @@ package struct AgentsReport: Hashable, Sendable {
   ) throws(ForgeError) {
     let action = "listing the agents"
     let report = try NodeReport(result, of: action, on: node.description)
-    let metrics: HTTPReading = try report.record(Self.metrics, of: action, on: node.description)
+    let master: HTTPReading = try report.record(Self.master, of: action, on: node.description)
     let slaves: HTTPReading = try report.record(Self.slaves, of: action, on: node.description)
-    guard slaves.isGood, let answer = ReportText.decode(Answer.self, from: slaves.text) else {
-      let why =
-        slaves.isGood
-        ? "no list of agents" : slaves.http == 503 ? "no leader (HTTP 503)" : slaves.observation
-      self.init(agents: nil, source: "the Mesos master on \(node): \(why)")
+    let fault = slaves.leaderFault(proof: master)
+    guard fault == nil, let answer = ReportText.decode(Answer.self, from: slaves.text) else {
+      self.init(agents: nil, source: "the Mesos master on \(node): \(fault ?? "no list of agents")")
+      isFromMaster = master.status == 0
       return
     }
-    // A master that does not lead redirects; one that answers by itself must say that it leads.
-    let leader = Self.host(of: slaves.url) ?? address.description
-    let elected = MesosMetrics(metrics).map { $0["master/elected"] == 1 } ?? false
-    guard leader != address.description || elected else {
-      self.init(agents: nil, source: "the Mesos master on \(node) answers but does not lead")
-      return
-    }
+    let leader = slaves.host ?? address.description
     let agents = answer.slaves.map { slave in
       var agent = Agent(
         hostname: slave.hostname, id: slave.id, isActive: slave.active,
         cpus: slave.resources?.cpus ?? 0, memory: slave.resources?.memory ?? 0)
       agent.isDeactivated = slave.deactivated ?? false
-      agent.isDrained = slave.drain?.state == "DRAINED"
+      agent.drain = slave.drain?.state.flatMap(DrainState.init)
+      agent.canDrain = slave.capabilities?.contains("AGENT_DRAINING") ?? false
       return agent
     }
     self.init(
       agents: agents.sorted { ($0.hostname, $0.id) < ($1.hostname, $1.id) }, source: leader)
+    isFromMaster = true
     awaited = answer.awaited?.compactMap(\.hostname) ?? []
   }
 
   /// The output of a script that got these answers.
-  package static func text(metrics numbers: HTTPReading, slaves list: HTTPReading) -> String {
-    NodeReport.line(metrics, numbers) + NodeReport.line(slaves, list) + NodeReport.end
+  package static func text(master proof: HTTPReading, slaves list: HTTPReading) -> String {
+    NodeReport.line(master, proof) + NodeReport.line(slaves, list) + NodeReport.end
   }
 
   /// The agents with that address: a node that was wiped may be listed under its old id as well.
@@ -152,13 +159,6 @@ package struct AgentsReport: Hashable, Sendable {
   private static func short(_ number: Double) -> String {
     Int(exactly: number).map(String.init) ?? String(number)
   }
-
-  /// The host part of a URL without a user.
-  static func host(of url: String) -> String? {
-    guard let start = url.firstRange(of: "//")?.upperBound else { return nil }
-    let host = url[start...].prefix { $0 != ":" && $0 != "/" }
-    return host.isEmpty ? nil : String(host)
-  }
 }
 
 /// What Mesos says an agent offers or a service uses; nil where it is no such number.
@@ -177,25 +177,4 @@ struct MesosResources: Decodable {
     memory = fields.number(NodeNumbers.Resource.self, forKey: .mem)
     disk = fields.number(NodeNumbers.Resource.self, forKey: .disk)
   }
-}
-
-/// The numbers of a Mesos master's or agent's `/metrics/snapshot`.
-package struct MesosMetrics {
-  private struct Metric: Decodable {
-    var value: Double?
-
-    init(from decoder: any Decoder) { value = try? Double(from: decoder) }
-  }
-
-  private let values: [String: Metric]
-
-  /// Reads an answer; nil when it is no such one.
-  package init?(_ reading: HTTPReading) {
-    guard reading.isGood, let values = ReportText.decode([String: Metric].self, from: reading.text)
-    else { return nil }
-    self.values = values
-  }
-
-  /// The value of a metric; nil when the answer lacks it, or has no number there.
-  package subscript(name: String) -> Double? { values[name]?.value }
 }

@@ -85,7 +85,11 @@ struct MesosSummary {
   init(_ report: NodeReport, of action: String, on node: NodeSpec) throws(ForgeError) {
     let reading = try report.answer(to: .summary, of: action, on: node)
     let answer = try reading.answer(Answer.self, from: "the Mesos master", on: node)
-    leader = AgentsReport.host(of: reading.url) ?? "\(node.address)"
+    let proof = try report.answer(to: .master, of: action, on: node)
+    if let fault = reading.leaderFault(proof: proof) {
+      throw ForgeError.noAnswer(from: "the Mesos master", on: node, fault)
+    }
+    leader = reading.host ?? "\(node.address)"
     slaves = answer.slaves
     frameworks = answer.frameworks
   }
@@ -100,12 +104,19 @@ extension HTTPReading {
     if let value { return value }
     let seen =
       switch (status, http) {
-      case (0, 503): "no leader (HTTP 503)"
+      // Marathon answers 502 from 1.7 on.
+      case (0, 502), (0, 503): "no leader (HTTP \(http))"
       case (0, 401), (0, 403): "it wants a login (HTTP \(http))"
       case (0, 200..<300): "not the expected JSON: \(ReportText.tail(text.shortened(to: 80)))"
       default: observation
       }
-    throw ForgeError(
+    throw .noAnswer(from: who, on: node, seen)
+  }
+}
+
+extension ForgeError {
+  fileprivate static func noAnswer(from who: String, on node: NodeSpec, _ seen: String) -> Self {
+    ForgeError(
       .step, "\(who) gives no answer", on: node.name.description, observed: seen,
       advice: "`dcosforge status` says which component is not well", disposition: .retry)
   }

@@ -14,6 +14,8 @@ package enum ClusterQuestion: String, CaseIterable, Sendable {
   case deployments
   /// The identity and the tasks of an agent, which is asked itself.
   case agentState = "agent-state"
+  /// Whether an agent, which is asked itself, is registered with a master.
+  case agentRegistration = "agent-registration"
 
   /// One HTTP request of a question.
   package struct Request: Hashable {
@@ -31,6 +33,8 @@ package enum ClusterQuestion: String, CaseIterable, Sendable {
       case deployments
       /// An agent's account of itself.
       case agent
+      /// An agent's metrics.
+      case metrics
     }
 
     /// What is asked.
@@ -49,18 +53,16 @@ package enum ClusterQuestion: String, CaseIterable, Sendable {
   /// Marathon that does not lead asks the one that does.
   package var requests: [Request] {
     let summary = Request(kind: .summary, port: 5050, path: "/master/state-summary")
+    let master = Request(
+      kind: .master, port: 5050, path: "/master/api/v1", body: #"{"type":"GET_MASTER"}"#)
     return switch self {
     case .nodes:
-      [
-        summary,
-        Request(
-          kind: .master, port: 5050, path: "/master/api/v1", body: #"{"type":"GET_MASTER"}"#),
-        Request(kind: .hosts, port: 8123, path: "/v1/hosts/master.mesos"),
-      ]
-    case .services: [summary]
+      [summary, master, Request(kind: .hosts, port: 8123, path: "/v1/hosts/master.mesos")]
+    case .services: [summary, master]
     case .marathon: [Request(kind: .marathon, port: 8080, path: "/v2/info")]
     case .deployments: [Request(kind: .deployments, port: 8080, path: "/v2/deployments")]
     case .agentState: [Request(kind: .agent, port: 5051, path: "/state")]
+    case .agentRegistration: [Request(kind: .metrics, port: 5051, path: "/metrics/snapshot")]
     }
   }
 

@@ -6,9 +6,10 @@ package struct DeploymentsReport: Hashable, Sendable {
   private struct Deployment: Decodable {
     var id: String
     var affectedApps: [String]?
+    var affectedPods: [String]?
   }
 
-  /// The apps that change; the id of the deployment where it names none.
+  /// The apps and pods that change; the id of the deployment where it names none.
   package var apps: [String]
 
   /// Reads the answer to ``ClusterQuestion/deployments``; throws category `step` when it is torn or
@@ -18,8 +19,23 @@ package struct DeploymentsReport: Hashable, Sendable {
     let report = try NodeReport(result, of: action, on: node.name.description)
     let reading = try report.answer(to: .deployments, of: action, on: node)
     apps = try reading.answer([Deployment].self, from: "Marathon", on: node).flatMap {
-      $0.affectedApps.flatMap { $0.isEmpty ? nil : $0 } ?? [$0.id]
+      let names = ($0.affectedApps ?? []) + ($0.affectedPods ?? [])
+      return names.isEmpty ? [$0.id] : names
     }
+  }
+}
+
+/// Whether an agent is registered with a master, as it says itself.
+package struct AgentRegistrationReport: Hashable, Sendable {
+  package var isRegistered: Bool
+
+  /// Reads the answer to ``ClusterQuestion/agentRegistration``; throws category `step` when it is
+  /// torn.
+  package init(_ result: CommandResult, on node: NodeSpec) throws(ForgeError) {
+    let action = "asking the Mesos agent"
+    let report = try NodeReport(result, of: action, on: node.name.description)
+    let reading = try report.answer(to: .metrics, of: action, on: node)
+    isRegistered = MesosMetrics(reading)?.isRegistered ?? false
   }
 }
 

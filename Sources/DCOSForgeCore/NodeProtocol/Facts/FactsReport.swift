@@ -45,7 +45,7 @@ package struct FactsReport: Hashable, Sendable {
 
 /// How far DC/OS is installed on a node.
 ///
-/// Set-up has finished when `/opt/mesosphere/active` exists and the marker
+/// Set-up has finished when `/opt/mesosphere/active/dcos-config` exists and the marker
 /// `/opt/mesosphere/bootstrap` does not (DC/OS `pkgpanda/actions.py` removes the marker last).
 package enum DCOSState: Hashable, Sendable {
   /// No trace of DC/OS.

@@ -3,24 +3,25 @@ package import ForgeDCOS
 
 /// A URL that a node asks itself to learn how a component is.
 package struct HealthProbe: Hashable, Sendable {
-  /// What is asked.
+  /// What is asked, in this order: Marathon, Metronome and Exhibitor come last, as they wait for
+  /// other masters before they answer.
   package enum Kind: String, CaseIterable, Codable, Sendable {
-    /// The ensemble as Exhibitor sees it.
-    case exhibitor
     /// The numbers of the Mesos master.
     case mesosMaster = "mesos-master"
     /// Whether Mesos-DNS answers.
     case mesosDNS = "mesos-dns"
     /// Whether Mesos-DNS knows the leader.
     case leaderName = "leader-name"
+    /// Whether Admin Router answers.
+    case adminRouter = "admin-router"
+    /// Whether Cosmos answers; asked directly, as Admin Router may demand a login.
+    case cosmos
     /// Whether Marathon has a leader.
     case marathon
     /// Whether Metronome lists jobs.
     case jobs
-    /// Whether Admin Router answers.
-    case adminRouter = "admin-router"
-    /// Whether Cosmos answers, through Admin Router.
-    case cosmos
+    /// The ensemble as Exhibitor sees it.
+    case exhibitor
     /// The numbers of the Mesos agent.
     case mesosAgent = "mesos-agent"
     /// Whether Admin Router on an agent answers.
@@ -51,16 +52,32 @@ package struct HealthProbe: Hashable, Sendable {
       case .marathon: (8080, "/v2/leader")
       case .jobs: (9000, "/v1/jobs")
       case .adminRouter: (80, "/dcos-metadata/dcos-version.json")
-      case .cosmos: (80, "/capabilities")
+      case .cosmos: (7070, "/capabilities")
       case .mesosAgent: (5051, "/metrics/snapshot")
       case .agentRouter: (61001, "/dcos-metadata/dcos-version.json")
+      }
+    }
+
+    /// The media type to ask for; nil for any.
+    ///
+    /// Cosmos answers 400 to a wildcard: `RequestValidators.scala` of dcos/cosmos.
+    package var accept: String? {
+      self == .cosmos ? "application/vnd.dcos.capabilities+json;charset=utf-8;version=v1" : nil
+    }
+
+    /// What the node sends of the body, as `read-health.sh` takes it.
+    var fields: String {
+      switch self {
+      case .mesosMaster, .mesosAgent: MesosMetrics.pattern
+      case .mesosDNS, .jobs, .cosmos: "none"
+      case .exhibitor, .leaderName, .marathon, .adminRouter, .agentRouter: "all"
       }
     }
   }
 
   /// What is asked.
   package var kind: Kind
-  /// The URL, at the node's own address.
+  /// The URL, at the node's own address; Cosmos listens on the loopback only.
   package var url: String
 
   /// The probes for a node of the role; none for the bootstrap node.
@@ -71,15 +88,14 @@ package struct HealthProbe: Hashable, Sendable {
         return nil
       }
       let (port, path) = kind.target
-      let authority = port == 80 ? "\(request.address)" : "\(request.address):\(port)"
+      let host = kind == .cosmos ? "127.0.0.1" : request.address.description
+      let authority = port == 80 ? host : "\(host):\(port)"
       return HealthProbe(kind: kind, url: "http://\(authority)\(path)")
     }
   }
 
-  /// The units to look at: Docker's, firewalld, and DC/OS's own, of whatever release the node has.
-  static func units(for request: HealthRequest) -> [String] {
-    ["docker.service", "firewalld.service"] + DCOSUnit.names(for: request.role)
-  }
+  /// The units to look at beside those that the node's `dcos.target` wants.
+  package static let hostUnits = ["docker.service", "firewalld.service"]
 
   /// What DC/OS writes to, one path for each file system that may be of its own.
   static let paths = [

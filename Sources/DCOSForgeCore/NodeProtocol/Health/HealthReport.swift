@@ -72,7 +72,7 @@ package struct HealthReport: Hashable, Sendable {
   package var knocks: [KnockRecord]
   /// The other masters' replies to pings; empty unless they were asked for.
   package var echoes: [Echo]
-  /// The units by name.
+  /// By name: ``HealthProbe/hostUnits``, and the units that the node's `dcos.target` wants.
   package var units: [String: UnitState]
   /// The master's own ZooKeeper; nil on agents.
   package var zooKeeper: ZooKeeperAnswer?
@@ -213,7 +213,11 @@ package struct HealthReport: Hashable, Sendable {
     let disk = Self.lines(outcome(.disk))
     disks = disk.compactMap { FileSystem($0) }
     readOnly = disk.compactMap(Self.readOnlyPath)
-    addresses = outcome(.addresses).map { Self.lines($0).compactMap(Self.address) }
+    // Part of a list would pass for all of it.
+    func complete(_ question: Question) -> OutcomeRecord? {
+      outcome(question).flatMap { $0.status == 0 ? $0 : nil }
+    }
+    addresses = complete(.addresses).map { Self.lines($0).compactMap(Self.address) }
     neighbours = Self.lines(outcome(.neighbours)).compactMap { Neighbour($0) }
     docker = outcome(.docker)
     filter = outcome(.filter)
@@ -221,7 +225,7 @@ package struct HealthReport: Hashable, Sendable {
     knocks = report.records(KnockRecord.kind)
     echoes = report.records(Question.echoes.rawValue, as: OutcomeRecord.self)
       .flatMap(Self.lines).compactMap(Echo.init)
-    units = UnitState.parse(outcome(.units)?.text ?? "")
+    units = UnitState.parse(complete(.units)?.text ?? "")
     zooKeeper = report.records(
       ZooKeeperAnswer.Record.kind, as: ZooKeeperAnswer.Record.self
     ).last.map(ZooKeeperAnswer.init)

@@ -14,10 +14,12 @@ extension NodeScript {
         ("resolvers", .list(request.resolvers.map(\.description))),
         ("runs_checks", .text(request.runsChecks ? "1" : "0")),
         ("pings_peers", .text(request.pingsPeers ? "1" : "0")),
-        ("units", .list(HealthProbe.units(for: request))),
+        ("units", .list(HealthProbe.hostUnits)),
         ("paths", .list(HealthProbe.paths)),
         ("probe_names", .list(probes.map(\.kind.rawValue))),
         ("probe_urls", .list(probes.map(\.url))),
+        ("probe_accepts", .list(probes.map { $0.kind.accept ?? "" })),
+        ("probe_fields", .list(probes.map(\.kind.fields))),
       ],
       files: [
         PackageResources.capture_sh, PackageResources.background_sh, PackageResources.dcos_sh,

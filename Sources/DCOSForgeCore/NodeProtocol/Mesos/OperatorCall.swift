@@ -67,17 +67,22 @@ package enum OperatorCall: Hashable, Sendable {
     NodeReport.line(record, answer) + NodeReport.end
   }
 
-  /// Throws category `step` when the master did not take the call.
-  ///
-  /// An agent that it does not know any more is no error (404).
+  /// What Mesos rejects a call with when the agent's state has changed since it was listed.
+  private static let outdated = [
+    "Unknown agent", "Agent is not deactivated", "Agent is still in the DRAINING state",
+  ]
+
+  /// Throws unless the master accepted the call: category `refused` when it never will, else
+  /// `step`.
   package func check(_ result: CommandResult, on node: NodeName) throws(ForgeError) {
     let action = "calling the Mesos master"
     let report = try NodeReport(result, of: action, on: node.description)
     let answer: HTTPReading = try report.record(Self.record, of: action, on: node.description)
-    guard answer.isGood || answer.http == 404 else {
-      throw ForgeError(
-        .step, "the Mesos master did not take the call", on: node.description,
-        observed: answer.observation + " " + answer.text, disposition: .retry)
-    }
+    guard !answer.isGood else { return }
+    let isFinal = answer.http == 400 && !Self.outdated.contains(where: answer.text.hasPrefix)
+    throw ForgeError(
+      isFinal ? .refused : .step, "the Mesos master rejected the call", on: node.description,
+      observed: answer.observation + " " + ReportText.tail(answer.text, lines: 1),
+      disposition: isFinal ? .final : .retry)
   }
 }

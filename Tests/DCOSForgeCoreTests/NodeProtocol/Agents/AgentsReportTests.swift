@@ -16,13 +16,11 @@ import Testing
     + #"{"id":"d2-S1","hostname":"10.1.1.14","active":false,"resources":{"cpus":1.0,"mem":1.0}},"#
     + #"{"id":"d2-S2","hostname":"10.1.1.15","active":true,"resources":{"cpus":0.0,"mem":0.0}}]}"#
 
+  /// `master` is the answer to `GET_MASTER`; a good one from where the list came by default.
   private func read(
-    at address: IPv4Address, elected: Int?, slaves: HTTPReading
+    at address: IPv4Address, master: HTTPReading? = nil, slaves: HTTPReading
   ) throws -> AgentsReport {
-    let text = elected.map { "{\"master/elected\":\($0).0}" } ?? "busy"
-    let metrics = HTTPReading(url: "http://\(address):5050/metrics/snapshot", text: text)
-    let lines =
-      NodeReport.line("metrics", metrics) + NodeReport.line("slaves", slaves) + NodeReport.end
+    let lines = AgentsReport.text(master: master ?? HTTPReading(url: slaves.url), slaves: slaves)
     return try AgentsReport(
       CommandResult(status: .exited(0), standardOutput: lines), at: address,
       on: Samples.name("lxzk01"))
@@ -33,7 +31,7 @@ import Testing
   }
 
   @Test func theLeadersOwnListIsTheEvidence() throws {
-    let listing = try read(at: leader, elected: 1, slaves: answer(from: leader))
+    let listing = try read(at: leader, slaves: answer(from: leader))
     #expect(listing.agents?.count == 3)
     guard case .joined(let evidence) = listing.standing(of: agent) else {
       Issue.record("not joined")
@@ -45,12 +43,12 @@ import Testing
 
   @Test func aNewLeaderAwaitsWhatAnEarlierOneListed() throws {
     let text = #"{"slaves":[],"recovered_slaves":[{"id":"d2-S0","hostname":"10.1.1.13"},{}]}"#
-    let listing = try read(at: leader, elected: 1, slaves: answer(from: leader, text))
+    let listing = try read(at: leader, slaves: answer(from: leader, text))
     #expect(listing.agents == [] && listing.awaited == ["10.1.1.13"])
   }
 
   @Test func aFollowerSendsUsOn() throws {
-    let listing = try read(at: follower, elected: 0, slaves: answer(from: leader))
+    let listing = try read(at: follower, slaves: answer(from: leader))
     #expect(listing.source == "10.1.1.50")
     guard case .joined = listing.standing(of: agent) else {
       Issue.record("not joined")
@@ -59,7 +57,7 @@ import Testing
   }
 
   @Test func whatIsListedMustBeAliveAndOfferSomething() throws {
-    let listing = try read(at: leader, elected: 1, slaves: answer(from: leader))
+    let listing = try read(at: leader, slaves: answer(from: leader))
     for (address, word) in [
       ("10.1.1.14", "inactive"), ("10.1.1.15", "without resources"),
       ("10.1.1.1", "not list 10.1.1.1"),
@@ -77,7 +75,7 @@ import Testing
     let twice =
       #"{"slaves":[{"id":"a-S0","hostname":"10.1.1.13","active":false},"#
       + #"{"id":"b-S1","hostname":"10.1.1.13","active":true,"resources":{"cpus":2,"mem":64}}]}"#
-    let listing = try read(at: leader, elected: 1, slaves: answer(from: leader, twice))
+    let listing = try read(at: leader, slaves: answer(from: leader, twice))
     guard case .joined(let evidence) = listing.standing(of: agent) else {
       Issue.record("not joined")
       return
@@ -87,22 +85,19 @@ import Testing
 
   @Test func nothingIsListedWithoutALeader() throws {
     let unled = try read(
-      at: follower, elected: 0,
+      at: follower,
       slaves: HTTPReading(http: 503, url: "http://10.1.1.49:5050/master/slaves"))
     #expect(unled.agents == nil && unled.source.contains("no leader"))
-    // A master that answers by itself without being elected is not believed.
-    for elected in [0, nil] {
-      let stale = try read(at: follower, elected: elected, slaves: answer(from: follower))
+    // The list counts only from the master that has answered the call.
+    let busy = HTTPReading(status: 28, http: 0, url: "http://\(leader):5050/master/api/v1")
+    for master in [busy, answer(from: follower)] {
+      let stale = try read(at: follower, master: master, slaves: answer(from: leader))
       #expect(stale.agents == nil)
-      guard case .notYet = stale.standing(of: agent) else {
-        Issue.record("believed a master that does not lead")
-        return
-      }
     }
-    let garbage = try read(at: leader, elected: 1, slaves: answer(from: leader, "{}"))
+    let garbage = try read(at: leader, slaves: answer(from: leader, "{}"))
     #expect(garbage.agents == nil)
     let dead = try read(
-      at: leader, elected: 1, slaves: HTTPReading(status: 7, http: 0, url: "http://10.1.1.50:5050"))
+      at: leader, slaves: HTTPReading(status: 7, http: 0, url: "http://10.1.1.50:5050"))
     #expect(dead.source.contains("connection refused"))
   }
 }

@@ -47,16 +47,18 @@ import Testing
     let url = "http://10.1.1.49"
     return try NodesReport(
       result([
-        "summary": summary, "master": HTTPReading(url: url, text: master),
+        "summary": summary, "master": HTTPReading(url: summary.url, text: master),
         "hosts": hosts ?? HTTPReading(url: url, text: Self.hosts),
       ]), on: node, of: spec)
   }
 
   private func services(_ text: String) throws -> ServicesReport {
-    try ServicesReport(result(["summary": summary(services: text)]), on: node)
+    let proof = HTTPReading(url: summary().url, text: Self.master)
+    return try ServicesReport(
+      result(["summary": summary(services: text), "master": proof]), on: node)
   }
 
-  @Test func theTableIsThatOfTheFoundingNotes() throws {
+  @Test func theTableIsThatOfTheDCOSCommandLine() throws {
     let listing = try nodes(summary())
     let lines: [String] = [
       "HOSTNAME       IP         ID                                       "
@@ -146,7 +148,7 @@ import Testing
   }
 
   @Test func aTornOutputIsNoList() {
-    let whole = result(["summary": summary()]).standardOutput
+    let whole = result(["summary": summary(), "master": summary()]).standardOutput
     for count in stride(from: 0, to: whole.utf8.count - 1, by: 37) {
       let torn = String(decoding: whole.utf8.prefix(count), as: UTF8.self)
       #expect(throws: ForgeError.self) {

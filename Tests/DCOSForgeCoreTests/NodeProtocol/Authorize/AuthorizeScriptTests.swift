@@ -65,7 +65,7 @@ import Testing
     #expect(try await authorize(sandbox, claim: "two metal1 10.1.1.49") == "claimed")
     // DC/OS without a claim is somebody's.
     let other = try self.sandbox()
-    try other.makeFolder("opt/mesosphere/active")
+    try other.makeFolder("opt/mesosphere/active/dcos-config")
     #expect(try await authorize(other, claim: claim) == "claimed")
     #expect(other.read(Self.file) == nil)
   }

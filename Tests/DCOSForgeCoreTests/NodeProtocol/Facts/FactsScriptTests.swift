@@ -55,7 +55,7 @@ import Testing
   ])
   func dockerIsAskedAtItsSocket(_ answer: String, _ detail: String) async throws {
     let sandbox = try Preparing.sandbox()
-    try sandbox.makeFolder("opt/mesosphere/active")
+    try sandbox.makeFolder("opt/mesosphere/active/dcos-config")
     try sandbox.unit("docker", active: "active")
     try sandbox.program("usr/local/sbin/docker", "echo overlay2 false 18.09.1")
     try sandbox.write(
@@ -83,7 +83,7 @@ import Testing
     try sandbox.unit("dcosforge-install", active: "active")
     #expect(try await state() == .installing)
     try sandbox.unit("dcosforge-install", active: "inactive")
-    try sandbox.write("opt/mesosphere/active/x", "")
+    try sandbox.write("opt/mesosphere/active/dcos-config", "")
     try sandbox.write("opt/mesosphere/bootstrap", "")
     try sandbox.unit("dcos-setup", active: "activating", file: "enabled")
     #expect(try await state() == .installing)
@@ -106,7 +106,7 @@ import Testing
     let sandbox = try Preparing.sandbox()
     try sandbox.link(["stat"])
     try sandbox.write("etc/mesosphere/roles/master", "")
-    try sandbox.write("opt/mesosphere/active/x", "")
+    try sandbox.write("opt/mesosphere/active/dcos-config", "")
     try sandbox.write("opt/mesosphere/etc/dcos-version.json", #"{"version": "1.12.5"}"#)
     func master(marathon: Int) async throws -> FactsReport.MasterRecord? {
       try sandbox.program(

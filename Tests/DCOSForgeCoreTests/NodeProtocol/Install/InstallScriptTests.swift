@@ -14,7 +14,7 @@ import Testing
     . /var/stub/behaviour
     """
   private static let good = """
-    mkdir -p /opt/mesosphere/active
+    mkdir -p /opt/mesosphere/active/dcos-config
     : >/etc/mesosphere/roles/master
     """
   /// As far as dcos-setup being enabled, then the download fails.
@@ -90,6 +90,30 @@ import Testing
     #expect(sandbox.runs == ["run master", "run --disable-preflight master"])
   }
 
+  /// The bootstrap archive holds `active/` and the marker in any order, and dcos-download is
+  /// skipped once `active/` exists.
+  @Test(arguments: [false, true])
+  func aPartlyUnpackedArchiveIsUnpackedAgain(hasMarker: Bool) async throws {
+    try sandbox.behave(Self.failing)
+    _ = try await install()
+    try sandbox.node.write("opt/mesosphere/active/pkgpanda", "")
+    if hasMarker { try sandbox.node.write("opt/mesosphere/bootstrap", "") }
+    try sandbox.behave("[ ! -e /opt/mesosphere/active ] || exit 1\n" + Self.good)
+    #expect(try await install().state == "installed")
+    #expect(sandbox.runs == ["run master", "run --disable-preflight master"])
+  }
+
+  /// Services may run from the packages once set-up has activated them.
+  @Test func activatedPackagesAreKept() async throws {
+    try sandbox.behave(Self.failing)
+    _ = try await install()
+    try sandbox.node.write("opt/mesosphere/active/dcos-config/kept", "x")
+    try sandbox.node.write("opt/mesosphere/bootstrap", "")
+    try sandbox.behave("rm /opt/mesosphere/bootstrap")
+    #expect(try await install().state == "installed")
+    #expect(sandbox.node.read("opt/mesosphere/active/dcos-config/kept") == "x")
+  }
+
   @Test func exitStatusZeroIsNotTheEndOfSetUp() async throws {
     try sandbox.behave(Self.good + "\n: >/opt/mesosphere/bootstrap")
     let (state, result) = try await install()
@@ -113,7 +137,8 @@ import Testing
     try sandbox.node.write("etc/mesosphere/roles/master", "")
     try sandbox.node.write("var/stub/units/dcos-setup.state", "activating\n")
     try sandbox.node.write(
-      "var/stub/start", "mkdir -p /opt/mesosphere/active; rm /var/stub/units/dcos-setup.state\n")
+      "var/stub/start",
+      "mkdir -p /opt/mesosphere/active/dcos-config; rm /var/stub/units/dcos-setup.state\n")
     #expect(try await install().state == "joined")
     #expect(sandbox.runs.isEmpty)
     #expect(try sandbox.node.takeCalls().contains("systemctl start dcos-setup.service"))
@@ -126,7 +151,7 @@ import Testing
     let error = try #require(throws: ForgeError.self) { try read(broken.result) }
     #expect(error.disposition == .final && error.observed.contains("/opt/mesosphere"))
     try sandbox.node.write("etc/mesosphere/roles/slave", "")
-    try sandbox.node.makeFolder("opt/mesosphere/active")
+    try sandbox.node.makeFolder("opt/mesosphere/active/dcos-config")
     #expect(try await install().state == "other-role")
     #expect(sandbox.runs.isEmpty)
   }

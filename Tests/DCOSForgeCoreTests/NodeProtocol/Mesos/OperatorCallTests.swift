@@ -27,15 +27,23 @@ import Testing
         == #"{"mark_agent_gone":{"agent_id":{"value":"a-S1"}},"type":"MARK_AGENT_GONE"}"#)
   }
 
-  @Test(arguments: [(200, true), (202, true), (404, true), (503, false), (400, false)])
-  func whatTheMasterAnswersIsRead(_ code: Int, _ isTaken: Bool) throws {
-    let text = OperatorCall.text(HTTPReading(http: code, url: "u"))
+  @Test(arguments: [
+    (200, "", nil), (202, "", nil), (404, "Agent 'a' not found", ForgeError.Disposition.retry),
+    (503, "Master has not finished recovery", .retry), (400, "Unknown agent", .retry),
+    (400, "Agent is not deactivated", .retry),
+    (400, "Agent a is not capable of draining", .final),
+    (400, "Agent a is part of a maintenance schedule under Machine m", .final),
+  ])
+  func whatTheMasterAnswersIsRead(
+    _ code: Int, _ body: String, _ disposition: ForgeError.Disposition?
+  ) {
+    let text = OperatorCall.text(HTTPReading(http: code, url: "u", text: body))
     let result = CommandResult(status: .exited(0), standardOutput: text)
-    let call = OperatorCall.markGone(agent: "a")
-    if isTaken {
-      try call.check(result, on: Samples.name("lxzk01"))
-    } else {
-      #expect(throws: ForgeError.self) { try call.check(result, on: Samples.name("lxzk01")) }
+    do throws(ForgeError) {
+      try OperatorCall.drain(agent: "a").check(result, on: Samples.name("lxzk01"))
+      #expect(disposition == nil)
+    } catch {
+      #expect(error.disposition == disposition && error.observed.hasSuffix(body))
     }
   }
 

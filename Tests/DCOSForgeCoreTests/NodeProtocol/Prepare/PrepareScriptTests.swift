@@ -122,7 +122,7 @@ import Testing
     let sandbox = try Preparing.sandbox()
     _ = try await Preparing.prepare(sandbox)
     try sandbox.package("docker-ce", "19.03.5-3.el7")
-    try sandbox.write("opt/mesosphere/active/x", "")
+    try sandbox.write("opt/mesosphere/active/dcos-config", "")
     try sandbox.write("etc/mesosphere/roles/master", "")
     _ = try sandbox.takeCalls()
     let docker = try #require(try await Preparing.prepare(sandbox)["docker"])
@@ -136,7 +136,7 @@ import Testing
     let sandbox = try Preparing.sandbox()
     _ = try await Preparing.prepare(sandbox)
     if underDCOS {
-      try sandbox.write("opt/mesosphere/active/x", "")
+      try sandbox.write("opt/mesosphere/active/dcos-config", "")
       try sandbox.write("etc/mesosphere/roles/master", "")
     }
     try sandbox.write("var/stub/units/docker.service", "loaded inactive enabled")

@@ -30,6 +30,20 @@ json_large_file() {
   REPLY=\"$REPLY\"
 }
 
+# exceeds FILE BYTES: whether the file is larger; what is parsed must not be cut by json_file. A
+# small file starts no process.
+exceeds() {
+  local text=''
+  { IFS= read -r -N 8193 text <"$1"; } 2>/dev/null
+  ((${#text} > $2)) || { ((${#text} > 8192)) && (($(stat -c %s -- "$1") > $2)); }
+}
+
+# json_whole_file FILE BYTES: as json_file, but ends the script rather than cut the file.
+json_whole_file() {
+  ! exceeds "$1" "$2" || die "$1 is larger than $2 bytes"
+  json_file "$1" "$2"
+}
+
 # make_work_folder [PARENT]: sets `work` to a folder that goes when the script ends.
 make_work_folder() {
   work=$(mktemp -d -p "${1:-/tmp}") || die 'could not make a temporary folder'
@@ -80,14 +94,20 @@ keep() {
   printf '%s\n' "$2" >"$work/$1.status"
 }
 
-# json_fetched RECORD NAME BYTES [KEY VALUE]...: prints what `fetch` got as an HTTPReading record.
+# json_fetched RECORD NAME BYTES [KEY VALUE]...: prints what `fetch` got as an HTTPReading record;
+# with 0 BYTES without its body. A larger body fails with curl's own status for that, 63.
 json_fetched() {
-  local record=$1 name=$2 limit=$3 code=0 seconds=0 url='' status='' text REPLY
+  local record=$1 name=$2 limit=$3 code=0 seconds=0 url='' status='' text='""' REPLY
   shift 3
   read -r status <"$work/$name.status"
   read -r code seconds url <"$work/$name.meta"
-  json_file "$work/$name.body" "$limit"
-  text=$REPLY
+  if ((limit)) && exceeds "$work/$name.body" "$limit"; then
+    status=63
+    printf 'the response is larger than %s bytes' "$limit" >"$work/$name.error"
+  elif ((limit)); then
+    json_file "$work/$name.body" "$limit"
+    text=$REPLY
+  fi
   json_file "$work/$name.error" 300
   json "$record" status: "${status:-1}" http: "$((10#${code:-0}))" url "$url" \
     seconds: "${seconds:-0}" text: "$text" error: "$REPLY" "$@"

@@ -18,16 +18,17 @@ keep_file() {
 # look_at_dcos: sets dcos_state to absent, installing, installed or broken, dcos_roles to the role
 # files separated by blanks, dcos_detail to what speaks for the state. Changes nothing.
 #
-# Set-up removes the marker /opt/mesosphere/bootstrap last, so an active set of packages without the
-# marker is a finished installation. Once dcos-setup is enabled, an installation that was torn or
-# failed can go on; before that, and with nothing of DC/OS on the disk, it can begin again.
+# The bootstrap archive holds active/ and the marker /opt/mesosphere/bootstrap, in any order. Set-up
+# adds active/dcos-config and removes the marker last. Once dcos-setup is enabled, an installation
+# that was torn or failed can go on; before that, and with nothing of DC/OS on the disk, it can
+# begin again.
 look_at_dcos() {
   local file
   dcos_roles='' dcos_detail='' dcos_state=absent
   for file in /etc/mesosphere/roles/*; do
     [[ -f $file ]] && dcos_roles+="${dcos_roles:+ }${file##*/}"
   done
-  if [[ -e /opt/mesosphere/active && ! -e /opt/mesosphere/bootstrap ]]; then
+  if [[ -e /opt/mesosphere/active/dcos-config && ! -e /opt/mesosphere/bootstrap ]]; then
     dcos_state=installed dcos_detail='set-up has finished'
   elif [[ -e /opt/mesosphere/install_progress && ! -e /opt/mesosphere/bootstrap ]]; then
     dcos_state=installed dcos_detail='an upgrade was cut off and can go on'

@@ -56,7 +56,6 @@ if [[ $role == master ]]; then
   for word in srvr mntr conf stat; do
     asking "$word"
   done
-  part exhibitor 5 curl -q -sS -m 4 --noproxy '*' "http://$address:8181/exhibitor/v1/cluster/status"
 fi
 if [[ $role != bootstrap ]]; then
   part dcos 4 bash -c \
@@ -73,4 +72,7 @@ part disk 5 bash -c 'df -hT; df -i; cat /proc/mounts'
 part docker-info 5 docker info
 part docker-ps 5 docker ps -a --no-trunc
 [[ -z $container ]] || part container 5 docker logs --timestamps --tail 1000 -- "$container"
+# Last, as Exhibitor waits up to 10 s for a peer whose packets are dropped.
+[[ $role != master ]] || part exhibitor 13 \
+  curl -q -sS -m 12 --noproxy '*' "http://$address:8181/exhibitor/v1/cluster/status"
 finish

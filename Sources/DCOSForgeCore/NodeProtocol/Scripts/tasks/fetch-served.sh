@@ -22,7 +22,7 @@ json_served() {
 grep -o 'https\?://[^ "'\'']*/bootstrap/[^ "'\'']*' "$work/script.body" 2>/dev/null |
   sort -u >"$work/burnt"
 json_served script /dcos_install.sh 0
-json_file "$work/burnt" 4096
+json_whole_file "$work/burnt" 4096
 json burnt text: "$REPLY"
 json_served latest /bootstrap.latest 200
 json_served archive "${archive#"$url"}" 4096

@@ -8,7 +8,12 @@ unit=dcosforge-install
 # In the unit. An installation that was interrupted is full of what the preflight forbids.
 install_dcos() {
   local options=()
-  ((resumes)) && options=(--disable-preflight)
+  if ((resumes)); then
+    options=(--disable-preflight)
+    # dcos-download is skipped once active/ exists, however little of the archive was unpacked.
+    [[ -e /opt/mesosphere/active/dcos-config ]] || rm -rf --one-file-system /opt/mesosphere/* ||
+      return 1
+  fi
   cd "$installer_folder" || return 1
   bash dcos_install.sh ${options[@]+"${options[@]}"} "$role"
 }

@@ -3,10 +3,11 @@
 
 make_work_folder
 
-# A master that does not lead sends us on to the one that does.
-fetch metrics 5 "http://$address:5050/metrics/snapshot" &
+# A master that does not lead redirects to the elected one. That one lists no agents, with status
+# 200, until it has recovered its registry, and fails operator calls just as long: so a call first.
+fetch master 10 "http://$address:5050/master/api/v1" -L --max-redirs 3 \
+  -H 'Content-Type: application/json' -d '{"type":"GET_MASTER"}'
 fetch slaves 15 "http://$address:5050/master/slaves$query" -L --max-redirs 3
-wait $!
-json_fetched metrics metrics 262144
+json_fetched master master 65536
 json_fetched slaves slaves 33554432
 finish

@@ -15,14 +15,14 @@ if fetch_installer; then
   # Not on a terminal: there it asks tput, which an unknown TERM makes fail.
   (cd "$installer_folder" && exec timeout -k 5 180 bash dcos_install.sh --preflight-only "$role") \
     </dev/null >"$work/out" 2>"$work/err" || status=$?
-  json_file "$work/out" 65536
+  json_whole_file "$work/out" 1048576
   text=$REPLY
   json_file "$work/err" 8192
   json preflight status: "$status" text: "$text" error: "$REPLY"
 fi
 
 ss -lntup >"$work/sockets" 2>/dev/null || die 'ss does not work; install iproute'
-json_file "$work/sockets" 262144
+json_whole_file "$work/sockets" 1048576
 json sockets text: "$REPLY"
 
 # What an earlier installation leaves behind and the preflight does not look at.

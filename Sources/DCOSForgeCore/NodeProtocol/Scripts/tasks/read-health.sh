@@ -2,18 +2,24 @@
 # Reads this node and every component of DC/OS on it. Given: address, member (1 for masters and
 # agents), zookeeper (1 to ask it), neighbours (1 to print them), limit (seconds for everything),
 # runs_checks (1 to run DC/OS's own checks in any case), pings_peers (1 to do so), and the arrays
-# peers (the other masters' addresses), units, paths (what DC/OS writes to), resolvers (the name
-# servers that DC/OS asks for other names), probe_names, probe_urls (alike in length).
+# peers (the other masters' addresses), units (those beside DC/OS's own), paths (what DC/OS writes
+# to), resolvers (the name servers that DC/OS asks for other names), and, alike in length,
+# probe_names, probe_urls, probe_accepts (a media type, or empty) and probe_fields (`all`, `none`,
+# or a regular expression for the names of the fields to keep).
 #
 # Everything runs in the background and into files, and starts as few programs as it can. This
 # process prints each part as soon as it has ended, so that a slow one does not cost the others.
 # What has not ended when the time is up is killed and has no record.
 
-# print_outcome NAME BYTES [KEY VALUE]...: prints how something ended. The record has the first part
-# of its name.
+# print_outcome NAME [KEY VALUE]...: prints how something ended. The record has the first part of
+# its name.
 print_outcome() {
-  local name=$1 bytes=$2 text REPLY
-  shift 2
+  local name=$1 bytes=1048576 text REPLY
+  shift
+  if exceeds "$work/$name" "$bytes"; then
+    json "${name%%.*}" status: 63 text '' error "the output is larger than $bytes bytes" "$@"
+    return
+  fi
   json_file "$work/$name" "$bytes"
   text=$REPLY
   json_file "$work/$name.error" 300
@@ -24,18 +30,18 @@ print_outcome() {
 print_part() {
   local text peer port
   case $1 in
-    probes) print_probes ;;
+    probes*) print_probes ;;
     clock)
       IFS= read -r text <"$work/clock" && printf '%s\n' "$text"
       print_time
       ;;
     units)
-      print_outcome units 262144
+      print_outcome units
       # What the last run of DC/OS's checks found may be a minute old.
       ((!member || runs_checks)) || ! last_checks_failed || start checks check_node
       ;;
     zookeeper)
-      print_outcome zookeeper 4096 server "$address"
+      print_outcome zookeeper server "$address"
       IFS= read -r -d '' text <"$work/zookeeper"
       [[ $text != *Mode:* ]] || return 0
       # Without a quorum: whether the peers can be reached at all.
@@ -47,24 +53,49 @@ print_part() {
       ;;
     knock.*)
       peer=${1#knock.}
-      print_outcome "$1" 300 server "${peer%.*}" port: "${peer##*.}"
+      print_outcome "$1" server "${peer%.*}" port: "${peer##*.}"
       ;;
-    filter) print_outcome filter 262144 ;;
-    checks | neighbours) print_outcome "$1" 65536 ;;
-    disk | addresses | echoes.*) print_outcome "$1" 16384 ;;
-    *) print_outcome "$1" 1024 ;;
+    *) print_outcome "$1" ;;
   esac
 }
 
-# print_probes: prints the answers that have come since the last call; they come in order.
+# print_probes: prints the answers that have come since the last call.
 print_probes() {
-  local index name
+  local index name bytes
   for index in "${!probe_names[@]}"; do
-    name=${probe_names[index]}
-    [[ -s $work/probe.$name.status ]] || break
-    json_fetched probe "probe.$name" 262144 name "$name"
+    name=${probe_names[index]} bytes=262144
+    [[ -s $work/probe.$name.status ]] || continue
+    case ${probe_fields[index]} in
+      all) ;;
+      none) bytes=0 ;;
+      *) keep_fields "$work/probe.$name.body" "${probe_fields[index]}" ;;
+    esac
+    json_fetched probe "probe.$name" "$bytes" name "$name"
     unset "probe_names[index]"
   done
+}
+
+# keep_fields FILE PATTERN: reduces a flat JSON object of numbers to the fields whose names match.
+keep_fields() {
+  local fields
+  [[ -s $1 ]] && fields=$(grep -aoE "\"($2)\" *:[^,}]*" -- "$1") &&
+    printf '{%s}' "${fields//$'\n'/,}" >"$1"
+}
+
+# start_probes: one curl asks all that need no header, as starting it costs a slow node more than
+# an answer does.
+start_probes() {
+  local index name seconds=$((limit < 6 ? 2 : limit / 3)) urls=()
+  for index in "${!probe_names[@]}"; do
+    name=${probe_names[index]}
+    if [[ -n ${probe_accepts[index]} ]]; then
+      start "probes.$name" fetch "probe.$name" "$seconds" "${probe_urls[index]}" \
+        -H "Accept: ${probe_accepts[index]}"
+    else
+      urls+=("probe.$name" "${probe_urls[index]}")
+    fi
+  done
+  start probes fetch_each "$seconds" "$limit" "${urls[@]}"
 }
 
 # print_time: prints when the script began, and what time it is now; the last one counts.
@@ -90,12 +121,15 @@ wall_time() {
   fi
 }
 
-# show_units: prints the units as `systemctl show` does. systemd answers that with everything it
-# knows of each unit, which costs ten times what the list of loaded units does. So it is asked only
-# about those that neither run nor have ended well.
+# show_units: prints the units, and those that dcos.target wants, as `systemctl show` does. systemd
+# answers that with everything it knows of each unit, which costs ten times what the list of loaded
+# units does. So it is asked only about those that neither run nor have ended well.
 show_units() {
   local words unit odd=()
   local -A listed=()
+  for unit in /etc/systemd/system/dcos.target.wants/[[:alnum:]]*.{service,socket,timer}; do
+    [[ ! -e $unit && ! -L $unit ]] || units+=("${unit##*/}")
+  done
   systemctl list-units --all --full --no-legend --no-pager "${units[@]}" >"$work/listed" || return
   while read -ra words; do
     ((${#words[@]} > 3)) || continue
@@ -117,6 +151,14 @@ show_units() {
   done
   ((!${#odd[@]})) || systemctl show -p Id -p LoadState -p ActiveState -p SubState \
     -p ExecMainStatus "${odd[@]}"
+}
+
+# show_filter: the rules that traffic between nodes passes; Calico adds thousands of others.
+show_filter() {
+  local rule
+  iptables -w 2 -S >"$work/rules" || return
+  exceeds "$work/rules" 8192 && exec grep -E '^-(P|N DOCKER$|A (IN|OUT)PUT )' -- "$work/rules"
+  while IFS= read -r rule; do printf '%s\n' "$rule"; done <"$work/rules"
 }
 
 # As DC/OS runs it.
@@ -195,13 +237,13 @@ knock() {
   wait $pid
 }
 
-# last_checks_failed: whether the last run of DC/OS's checks warned or failed. Starts no process.
+# last_checks_failed: whether the last run of DC/OS's checks did not pass. Starts no process.
 last_checks_failed() {
   local name=Id=dcos-checks-poststart.service text before after
   IFS= read -r -d '' text <"$work/units"
-  [[ $text == *ExecMainStatus=[12]* && $text == *"$name"* ]] || return 1
+  [[ $text == *ExecMainStatus=[1-9]* && $text == *"$name"* ]] || return 1
   before=${text%%"$name"*} after=${text#*"$name"}
-  [[ ${before##*$'\n\n'}${after%%$'\n\n'*}$'\n' == *ExecMainStatus=[12]$'\n'* ]]
+  [[ ${before##*$'\n\n'}${after%%$'\n\n'*} == *ExecMainStatus=[1-9]* ]]
 }
 
 make_work_folder /run
@@ -222,13 +264,8 @@ start addresses ip -o -4 address show
 ((!neighbours)) || start neighbours ip -4 neighbour show nud reachable nud delay nud probe
 start docker ping_docker
 if ((member)); then
-  # One curl for all: each costs a slow node more than its answer does.
-  urls=()
-  for index in "${!probe_names[@]}"; do
-    urls+=("probe.${probe_names[index]}" "${probe_urls[index]}")
-  done
-  start probes fetch_each "$((limit < 6 ? 2 : limit / 3))" "$limit" "${urls[@]}"
-  start filter iptables -w 2 -S
+  start_probes
+  start filter show_filter
   start dns getent ahostsv4 ready.spartan
   [[ ! -x /opt/mesosphere/bin/detect_ip ]] || start detect detect
   if ((runs_checks)); then

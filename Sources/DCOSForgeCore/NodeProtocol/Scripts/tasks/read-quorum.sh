@@ -22,7 +22,9 @@ while next_ended; do :; done
 
 json observer address "$own"
 for master in "${masters[@]}"; do
-  json_file "$work/$master" 4096
+  # ZooKeeper's answer has 300 bytes; a longer one is not ZooKeeper's.
+  REPLY='""'
+  exceeds "$work/$master" 4096 || json_file "$work/$master" 4096
   text=$REPLY
   json_file "$work/$master.error" 300
   json zookeeper server "$master" status: "${outcome[$master]-124}" text: "$text" error: "$REPLY"

@@ -50,7 +50,7 @@ case $part in
     note_unfinished
     # What ran before the first attempt counts, also on the way back.
     [[ -z $tasks || -s $state_folder/tasks ]] || keep_file tasks "$tasks"
-    json_file "$state_folder/tasks" 1048576
+    json_whole_file "$state_folder/tasks" 1048576
     noted=$REPLY
     report_upgrade current ''
     ;;

@@ -1,0 +1,76 @@
+import ForgeNodeProtocol
+import ForgeSupport
+
+/// The result of DC/OS's own checks of a node.
+///
+/// Source: `runner/runner.go` and `cmd/check.go` of dcos/dcos-check-runner, and of dcos-diagnostics
+/// for 1.11. The exit status is the worst of the checks: 0 passed, 1 warning, 2 failed, 3 unknown.
+/// It is 1 as well when the runner cannot start, and 0 when a check cannot be executed.
+struct NodeChecks {
+  /// The unit that runs them every minute.
+  static let unit = "dcos-checks-poststart.service"
+
+  let reading: HealthReport
+
+  private struct Results: Decodable {
+    struct Check: Decodable {
+      var status: Int
+      var output: String?
+    }
+    var checks: [String: Check]
+  }
+
+  private struct Failure: Decodable {
+    var error: String
+    var checks: [String]?
+  }
+
+  var observation: Observation {
+    guard let run = reading.checks else { return lastRun }
+    if [124, 137].contains(run.status) {
+      return (.unknown, "did not end in time; a limits.answer above 45s gives them more")
+    }
+    let checks = ReportText.decode(Results.self, from: run.text)?.checks ?? [:]
+    let bad = checks.filter { $0.value.status != 0 }.sorted { $0.key < $1.key }
+    if !bad.isEmpty { return HostEvaluator.worst(of: bad.map(Self.observation)) }
+    if run.status == 0, !checks.isEmpty { return (.ok, "\(checks.count) checks passed") }
+    if let failure = ReportText.decode(Failure.self, from: run.text) {
+      let causes = (failure.checks ?? []).sorted().joined(separator: "; ")
+      return (.unknown, ReportText.tail("\(failure.error) \(causes)", lines: 1))
+    }
+    let error = ReportText.tail(run.error, lines: 1)
+    return (
+      .unknown, "no check ran: exit status \(run.status)" + (error.isEmpty ? "" : ", \(error)")
+    )
+  }
+
+  private static func observation(_ name: String, _ check: Results.Check) -> Observation {
+    let output = ReportText.tail(check.output ?? "", lines: 1)
+    let state: HealthState =
+      switch check.status {
+      case 1: .warn
+      case 2: .fail
+      // Up to 1.11.13, 1.12.4 and 1.13.2 most checks have one second (`gen/calc.py`), which a busy
+      // node misses. Later releases allow five.
+      case 3 where output.contains("exceeded timeout 1s "): .warn
+      default: .unknown
+      }
+    return (state, "\(name): \(output)")
+  }
+
+  /// The outcome of their last run by timer.
+  private var lastRun: Observation {
+    guard let state = reading.units[Self.unit] else {
+      return (.unknown, "\(Self.unit) was not listed")
+    }
+    // The unit is a simple service, so it is active and has no exit status while it runs.
+    if state.active == "active" { return (.ok, "running now") }
+    let journal = "journalctl -u \(Self.unit)"
+    return switch state.mainStatus {
+    case 0?: (.ok, "")
+    case 1?: (.warn, "their last run warned: \(journal)")
+    case 2?: (.fail, "their last run failed: \(journal)")
+    default: (.unknown, "their last run gave no verdict: \(journal)")
+    }
+  }
+}

@@ -1,0 +1,198 @@
+import ForgeDCOS
+import ForgeModel
+import ForgeNodeProtocol
+import ForgePorts
+
+/// The HTTP API of the simulated Mesos masters.
+///
+/// Source: Apache Mesos 1.9.0 and 1.11.0, `src/master/http.cpp` and `registrar.cpp`.
+extension SimulatedWorld {
+  /// The status code and body that answer a call of the operator API.
+  typealias OperatorAnswer = (http: Int, text: String)
+
+  /// How long an elected master takes to recover its registry.
+  private static let registryRecovery = Duration.seconds(2)
+  /// How long a new leader waits for the agents of its registry: `agent_reregister_timeout`.
+  private static let reregistration = Duration.seconds(600)
+
+  // MARK: masters
+
+  private func runsMesosMaster(_ node: SimulatedNode) -> Bool {
+    node.installedRole == .master && ensemble.firstComplete != nil && node.runsZooKeeper
+      && !faults.contains(.componentFails(node.name, .mesosMaster))
+  }
+
+  private var runningMasters: [IPv4Address] {
+    ensemble.serving.filter { disk(at: $0).flatMap { machines[$0] }.map(runsMesosMaster) == true }
+  }
+
+  /// The elected master. An election needs only ZooKeeper; recovering the registry needs a quorum
+  /// of the Mesos masters.
+  private var elected: (address: IPv4Address, isRecovered: Bool)? {
+    guard let leader = ensemble.mesosLeader else { return nil }
+    let running = runningMasters
+    guard !running.contains(leader) else {
+      return (leader, now.since(ensemble.mesosElected) >= Self.registryRecovery)
+    }
+    return running.first.map { ($0, running.count >= ensemble.quorum) }
+  }
+
+  /// A request to the node's Mesos master, which redirects it to the elected one.
+  func mesos(
+    _ path: String, through node: SimulatedNode,
+    _ answer: (_ leader: IPv4Address, _ isRecovered: Bool) -> OperatorAnswer
+  ) -> HTTPReading {
+    let url = "http://\(node.address?.description ?? ""):5050\(path)"
+    guard runsMesosMaster(node) else { return Self.refused(url) }
+    guard let (leader, isRecovered) = elected else {
+      return HTTPReading(http: 503, url: url, text: "No leader elected")
+    }
+    let (http, text) = answer(leader, isRecovered)
+    return HTTPReading(http: http, url: "http://\(leader):5050\(path)", text: text)
+  }
+
+  /// A call of the operator API: unlike the lists, it fails until the registry is recovered.
+  private func api(
+    through node: SimulatedNode, _ answer: (IPv4Address) -> OperatorAnswer
+  ) -> HTTPReading {
+    mesos("/master/api/v1", through: node) { leader, isRecovered in
+      isRecovered ? answer(leader) : (503, "Master has not finished recovery")
+    }
+  }
+
+  func getMaster(through node: SimulatedNode) -> HTTPReading {
+    api(through: node) {
+      (200, #"{"type":"GET_MASTER","get_master":{"master_info":{"id":"M-\#($0)"}}}"#)
+    }
+  }
+
+  func mesosMaster(_ node: SimulatedNode) -> HTTPReading {
+    let url = "http://\(node.address?.description ?? ""):5050/metrics/snapshot"
+    guard runsMesosMaster(node) else { return Self.refused(url) }
+    let elected = elected
+    let leads = elected != nil && node.address == elected?.address
+    var metrics = #""master/elected":\#(leads ? 1 : 0),"#
+    if leads, elected?.isRecovered == true {
+      let inactive = listed.count { !isActive($0) }
+      metrics += #""registrar/state_fetch_ms":12.2,"master/slaves_inactive":\#(inactive),"#
+    }
+    metrics += #""registrar/log/recovered":\#(elected == nil ? 0 : 1)"#
+    return HTTPReading(url: url, text: "{\(metrics)}")
+  }
+
+  // MARK: agents
+
+  private var listed: [IPv4Address] {
+    ensemble.disconnected.isEmpty
+      ? ensemble.registered : (ensemble.registered + ensemble.disconnected).sorted()
+  }
+
+  private func isActive(_ agent: IPv4Address) -> Bool {
+    !ensemble.drained.contains(agent) && !ensemble.disconnected.contains(agent)
+  }
+
+  private func canDrain(_ agent: IPv4Address) -> Bool {
+    let node = disk(at: agent).flatMap { machines[$0] }
+    return node.flatMap { DCOSVersion(release(of: $0)) }?.drainsAgents == true
+  }
+
+  func agents(_ node: SimulatedNode, only id: String?) -> CommandResult {
+    let slaves = mesos("/master/slaves", through: node) { _, isRecovered in
+      (200, isRecovered ? agentList(only: id) : #"{"slaves":[],"recovered_slaves":[]}"#)
+    }
+    return printed([getMaster(through: node), slaves]) {
+      AgentsReport.text(master: $0[0], slaves: $0[1])
+    }
+  }
+
+  private func agentList(only id: String?) -> String {
+    let own = id?.split(separator: "-").dropFirst().first.flatMap { IPv4Address($0) }
+    func isAskedFor(_ agent: IPv4Address) -> Bool {
+      id == nil || agent == own && agentID(agent) == id
+    }
+    let entries = listed.filter(isAskedFor).map { agent in
+      let isDeactivated = ensemble.drained.contains(agent)
+      let state = ensemble.draining[agent] == nil ? "DRAINED" : "DRAINING"
+      return """
+        {"id":"\(agentID(agent))","hostname":"\(agent)",\
+        "active":\(isActive(agent)),"deactivated":\(isDeactivated),\
+        \(isDeactivated ? #""drain_info":{"state":"\#(state)"},"# : "")\
+        "capabilities":[\(canDrain(agent) ? #""AGENT_DRAINING""# : "")],\
+        "resources":{"cpus":2,"mem":6000}}
+        """
+    }
+    let names = recovered(among: id == nil ? nil : own).map { #"{"hostname":"\#($0)"}"# }
+    return #"{"slaves":[\#(entries.joined(separator: ","))],"#
+      + #""recovered_slaves":[\#(names.joined(separator: ","))]}"#
+  }
+
+  /// The agents of the registry that have not registered with the new leader; nil asks for all.
+  private func recovered(among only: IPv4Address?) -> [IPv4Address] {
+    guard now.since(ensemble.mesosElected) <= Self.reregistration else { return [] }
+    let candidates =
+      only.map { [disk(at: $0).flatMap { machines[$0] }].compactMap(\.self) } ?? nodes
+    let known = Set(listed)
+    return candidates.filter { $0.isUp && $0.hasRegistered && !$0.isGone }
+      .compactMap(\.address).filter { !known.contains($0) }
+  }
+
+  // MARK: calls
+
+  func called(_ course: TaskSchedule, _ node: SimulatedNode) -> CommandResult {
+    Self.printed(OperatorCall.text(api(through: node) { _ in course.mesosAnswer }))
+  }
+
+  /// Applies a call of the operator API that the node's master has passed on.
+  mutating func obey(_ call: OperatorCall, through node: SimulatedNode) -> OperatorAnswer {
+    guard getMaster(through: node).isGood, runningMasters.count >= ensemble.quorum else {
+      return (503, "")
+    }
+    let agent = listed.first { agentID($0) == call.agent }
+    switch (call, agent) {
+    case (.markGone, nil): return (404, "Agent '\(call.agent)' not found")
+    case (.drain, nil): return (400, "Unknown agent")
+    case (.reactivate, nil): return (400, "Agent is not deactivated")
+    case (.markGone, let agent?): deregister(agent)
+    case (.drain(_, let forGood), let agent?):
+      guard canDrain(agent) else { return (400, "Agent \(call.agent) is not capable of draining") }
+      ensemble.drained.insert(agent)
+      ensemble.draining[agent] = forGood
+      if !forGood, let name = name(at: agent) { change(.changed(name, "drained")) }
+      endDrain(agent)
+    case (.reactivate, let agent?):
+      guard ensemble.drained.contains(agent) else { return (400, "Agent is not deactivated") }
+      guard ensemble.draining[agent] == nil else {
+        return (400, "Agent is still in the DRAINING state")
+      }
+      if ensemble.disconnected.contains(agent) {
+        violation = "upgrade: \(agent) is reactivated while disconnected (MESOS-10116)"
+      }
+      ensemble.drained.remove(agent)
+      if let name = name(at: agent) { change(.changed(name, "reactivated")) }
+    }
+    return (200, "")
+  }
+
+  /// A drain ends once the schedulers have acknowledged that their tasks were killed.
+  mutating func endDrain(_ agent: IPv4Address) {
+    guard let forGood = ensemble.draining[agent] else { return }
+    guard !faults.contains(.schedulerDisconnected) else {
+      schedule(.drainEnds(agent), after: .seconds(5))
+      return
+    }
+    ensemble.draining[agent] = nil
+    if forGood { deregister(agent) }
+  }
+
+  /// Marks an agent gone: that machine registers no more.
+  private mutating func deregister(_ agent: IPv4Address) {
+    ensemble.registered.removeAll { $0 == agent }
+    ensemble.disconnected.remove(agent)
+    ensemble.drained.remove(agent)
+    ensemble.draining[agent] = nil
+    guard let disk = disk(at: agent), let name = machines[disk]?.name else { return }
+    machines[disk]?.isGone = true
+    machines[disk]?.isSettled = false
+    change(.deregistered(name))
+  }
+}

@@ -1,0 +1,150 @@
+@testable import ForgeDCOS
+@testable import ForgeHealth
+@testable import ForgeModel
+@testable import ForgeNodeProtocol
+import Testing
+
+/// The health script and its evaluation, against what the programs of real DC/OS answer.
+@Suite(.enabled { await NodeSandbox.isPossible() }) struct HealthScriptTests {
+  private let sandbox: InstallSandbox
+  private let master = Samples.spec.nodes(.master)[0]
+
+  init() throws {
+    sandbox = try InstallSandbox()
+    try sandbox.node.write("var/stub/server.py", InstallSandbox.server)
+    try sandbox.node.makeFolder("opt/mesosphere/active/dcos-config")
+    try sandbox.node.program("usr/local/sbin/iptables", "echo -N DOCKER")
+    try systemd(wants: ["dcos-net.service": "active running"])
+  }
+
+  /// Installs units with their active state and substate; all others are unknown to systemd.
+  private func systemd(wants units: [String: String], release: String = "1.11.2") throws {
+    try sandbox.node.write("opt/mesosphere/etc/dcos-version.json", #"{"version": "\#(release)"}"#)
+    for name in units.keys {
+      try sandbox.node.write("etc/systemd/system/dcos.target.wants/\(name)", "")
+    }
+    try sandbox.node.write("var/stub/states", units.map { "\($0) loaded \($1)\n" }.joined())
+    try sandbox.node.program(
+      "usr/local/sbin/systemctl",
+      """
+      while read -r unit load active sub status; do
+        [[ " $* " == *" $unit "* ]] || continue
+        [ $1 = show ] || { echo "$unit $load $active $sub What it is"; continue; }
+        printf '%s\\n' Id=$unit LoadState=$load ActiveState=$active SubState=$sub \\
+          ExecMainStatus=$status ''
+      done </var/stub/states
+      """)
+  }
+
+  private func health(before: String = "") async throws -> NodeHealth {
+    let request = HealthRequest(role: .master, address: master.address, seconds: 60)
+    let result = try await sandbox.node.run(NodeTask.readHealth(request).script, before: before)
+    let seen = NodeObservation(
+      machine: .domain(.running), reading: .success(try HealthReport(result, on: master.name)))
+    return NodeHealth(seen, of: master, version: DCOSVersion(1, 11, 2), ClockComparison([]))
+  }
+
+  private func cosmos() throws -> String {
+    try sandbox.answer("127.0.0.1:7070", "/capabilities", "{}")
+    return sandbox.start("http", "127.0.0.1:7070")
+  }
+
+  @Test func cosmosIsAskedForItsMediaType() async throws {
+    let part = try await health(before: try cosmos())[.otherUnits]
+    #expect(part?.state == .ok, "\(String(describing: part))")
+  }
+
+  /// 1.12.4 has no dcos-diagnostics-mesos-state, and a site may add units of its own.
+  @Test func theUnitsAreThoseThatTheTargetWants() async throws {
+    try systemd(wants: ["dcos-cosmos.service": "active running"], release: "1.12.4")
+    try sandbox.node.remove("etc/systemd/system/dcos.target.wants/dcos-net.service")
+    #expect(try await health(before: try cosmos())[.otherUnits]?.state == .ok)
+    try systemd(wants: ["dcos-cosmos.service": "active running", "site.service": "failed failed 1"])
+    let part = try await health(before: try cosmos())[.otherUnits]
+    #expect(part?.state == .warn && part?.evidence.hasPrefix("site.service is failed") == true)
+  }
+
+  @Test(arguments: ["dcos-diagnostics", "dcos-log-master", "dcos-telegraf", "dcos-calico-felix"])
+  func aCrashLoopOfADaemonIsAFailure(_ name: String) async throws {
+    try systemd(
+      wants: [
+        "dcos-net.service": "active running", "\(name).service": "activating auto-restart 1",
+      ])
+    let part = try await health(before: try cosmos())[.otherUnits]
+    #expect(part?.state == .fail)
+    #expect(part?.evidence == "\(name).service keeps failing, last exit status 1")
+  }
+
+  /// The unit has no `Type=`, so it is active while the checks run.
+  @Test func checksThatAreRunningAreNoFault() async throws {
+    try systemd(wants: ["dcos-checks-poststart.service": "active running"])
+    #expect(try await health()[.nodeChecks]?.state == .ok)
+  }
+
+  /// The runner's exit status and output, as dcos-check-runner 261cfa38 gives them.
+  @Test(arguments: [
+    (1, "", HealthState.unknown, "no config"),
+    (3, #"{"checks":{"etcd":{"status":3,"output":"refused"}}}"#, .unknown, "etcd: refused"),
+    (
+      3,
+      #"{"checks":{"xz":{"status":3,"output":"command [xz] exceeded timeout 1s and was "#
+        + #"killed"}}}"#, .warn, "xz: command [xz] exceeded"
+    ),
+    (
+      3,
+      #"{"checks":{"a":{"status":2,"output":"x"},"xz":{"status":3,"output":"command [xz] "#
+        + #"exceeded timeout 1s and was killed"}}}"#, .fail, "a: x"
+    ),
+    (
+      0, #"{"error":"One or more requested checks failed to execute.","checks":["xz: no file"]}"#,
+      .unknown, "failed to execute. xz: no file"
+    ),
+  ])
+  func theCheckRunnersAnswerIsShown(
+    _ status: Int, _ output: String, _ state: HealthState, _ evidence: String
+  ) async throws {
+    try systemd(wants: ["dcos-checks-poststart.service": "failed failed \(max(status, 1))"])
+    try sandbox.node.program(
+      "opt/mesosphere/bin/dcos-shell", "echo '\(output)'; echo no config >&2; exit \(status)")
+    let part = try #require(try await health()[.nodeChecks])
+    #expect(part.state == state && part.evidence.contains(evidence), "\(part)")
+  }
+
+  /// A leader has 5.7 KB of metrics for each framework. Mesos 1.5 escapes the slashes.
+  @Test(arguments: ["/", #"\/"#])
+  func aLeaderWithManyFrameworksIsRead(slash: String) async throws {
+    let frameworks = (0..<9000).map { #""master/frameworks/spark/F\#($0)/calls/accept":1.0"# }
+    let metrics =
+      [#""master/elected":1.0"#] + frameworks
+      + [#""registrar/log/recovered":1.0"#, #""registrar/state_fetch_ms":12.2"#]
+    try sandbox.answer(
+      "10.1.1.49:5050", "/metrics/snapshot",
+      "{\(metrics.joined(separator: ","))}".replacing("/", with: slash))
+    let part = try await health(before: sandbox.start("http", "10.1.1.49:5050"))[.mesosMaster]
+    #expect(part?.evidence == "leads, replicated log recovered")
+  }
+
+  @Test func anAnswerBeyondTheLimitIsRefusedNotCut() async throws {
+    let padding = String(repeating: " ", count: 300_000)
+    try sandbox.answer("10.1.1.49:8080", "/v2/leader", "x" + padding + #"{"leader":"y"}"#)
+    let part = try await health(before: sandbox.start("http", "10.1.1.49:8080"))[.marathon]
+    #expect(part?.state == .fail && part?.evidence.contains("larger than 262144 bytes") == true)
+  }
+
+  /// Calico writes thousands of rules behind those of INPUT. etcd came with 2.1.
+  @Test(arguments: [
+    ("2.1.2", 2380, HealthState.fail), ("1.11.2", 2380, .ok), ("1.11.2", 80, .fail),
+  ])
+  func theFirewallCheckKnowsThePortsOfTheRelease(
+    _ release: String, _ port: Int, _ state: HealthState
+  ) async throws {
+    try systemd(wants: ["dcos-net.service": "active running"], release: release)
+    try sandbox.node.program(
+      "usr/local/sbin/iptables",
+      """
+      echo -N DOCKER; echo -A INPUT -p tcp -m tcp --dport \(port) -j DROP
+      printf -- '-A cali-fw-%s -m conntrack --ctstate INVALID -j DROP\\n' {1..30000}
+      """)
+    #expect(try await health()[.firewall]?.state == state)
+  }
+}

@@ -1,0 +1,79 @@
+@testable import ForgeModel
+@testable import ForgeNodeProtocol
+import Foundation
+import Testing
+
+/// The parsers on answers of real Mesos, which `lab/release/record` records.
+@Suite struct RecordedAnswerTests {
+  private static let versions = ["1.5.3", "1.9.0"]
+  private static let url = "http://10.1.1.49:5050/"
+  private let node = Samples.spec.nodes(.master)[0]
+
+  private func answer(_ version: String, _ name: String) throws -> HTTPReading {
+    let file = URL(filePath: #filePath).deletingLastPathComponent()
+      .appending(path: "../Recorded/mesos-\(version)/\(name).json")
+    return HTTPReading(url: Self.url, text: try String(contentsOf: file, encoding: .utf8))
+  }
+
+  private func result(_ output: String) -> CommandResult {
+    CommandResult(status: .exited(0), standardOutput: output)
+  }
+
+  private func agents(
+    _ version: String, _ state: String, master: HTTPReading = HTTPReading(url: url)
+  ) throws -> AgentsReport {
+    let output = AgentsReport.text(master: master, slaves: try answer(version, "slaves-\(state)"))
+    return try AgentsReport(result(output), at: node.address, on: node.name)
+  }
+
+  @Test(arguments: versions) func onlyAMasterWithItsRegistryLeads(_ version: String) throws {
+    let masters = try ["leader", "follower", "no-quorum"].map {
+      try #require(MesosMetrics(try answer(version, "metrics-\($0)")))
+    }
+    #expect(masters.map(\.isElected) == [true, false, true])
+    #expect(masters.map(\.isLeading) == [true, false, false])
+    #expect(masters.map(\.isLogRecovered) == [true, true, true])
+  }
+
+  @Test(arguments: versions) func aHealthyAgentIsListed(_ version: String) throws {
+    let agent = try #require(try agents(version, "healthy").agents?.first)
+    #expect(agent.isActive && !agent.isDeactivated && agent.drain == nil)
+    #expect(agent.cpus > 0 && agent.memory > 0)
+    #expect(agent.canDrain == (version != "1.5.3"))
+  }
+
+  @Test(arguments: [AgentsReport.DrainState.draining, .drained])
+  func aDrainIsSeen(_ state: AgentsReport.DrainState) throws {
+    let agent = try #require(try agents("1.9.0", state.rawValue.lowercased()).agents?.first)
+    #expect(agent.drain == state && agent.isDeactivated && !agent.isActive)
+  }
+
+  @Test(arguments: versions) func anAgentOfTheRegistryIsAwaited(_ version: String) throws {
+    let list = try agents(version, "recovered")
+    #expect(list.agents == [] && list.awaited.count == 1)
+  }
+
+  @Test(arguments: versions) func aListWithoutQuorumDoesNotCount(_ version: String) throws {
+    let master = HTTPReading(http: 503, url: Self.url, text: "Master has not finished recovery")
+    let list = try agents(version, "no-quorum", master: master)
+    #expect(list.agents == nil && list.source.contains("has not recovered its registry"))
+  }
+
+  @Test(arguments: versions) func anAgentSaysWhatItRuns(_ version: String) throws {
+    let output = ClusterQuestion.text([
+      (.agent, try answer(version, "agent-state")),
+      (.metrics, try answer(version, "metrics-agent")),
+    ])
+    let state = try AgentStateReport(result(output), on: node)
+    #expect(state.id.hasSuffix("-S0") && state.running.count == 1)
+    #expect(try AgentRegistrationReport(result(output), on: node).isRegistered)
+  }
+
+  @Test(arguments: versions) func theSummaryHasTheServices(_ version: String) throws {
+    let output = ClusterQuestion.text([
+      (.summary, try answer(version, "state-summary")), (.master, HTTPReading(url: Self.url)),
+    ])
+    let services = try ServicesReport(result(output), on: node).services
+    #expect(services.contains { $0.isActive && $0.tasks == 1 })
+  }
+}
