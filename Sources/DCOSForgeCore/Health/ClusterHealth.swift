@@ -161,20 +161,14 @@ extension ClusterHealth {
     }
   }
 
-  /// The check that keeps the cluster from being healthy, where ignoring it would help.
-  package var ignorableCheck: HealthComponent? {
-    guard verdict == .degraded, let check = (firstCause ?? firstUnknown)?.component else {
-      return nil
-    }
-    return check > .ssh ? check : nil
-  }
-
-  /// The way on where that check is wrong, to be appended to other advice; else empty.
-  package var ignoreAdvice: String {
-    ignorableCheck.map {
-      "; if the check is wrong for this cluster, add `health: {ignore: [\($0.rawValue)]}` "
-        + "to the cluster file"
-    } ?? ""
+  /// The way on where the first failing check is wrong, to be appended to other advice; empty where
+  /// ignoring it would not help, as for those in `needed`.
+  package func ignoreAdvice(except needed: [HealthComponent] = []) -> String {
+    guard verdict == .degraded, let check = (firstCause ?? firstUnknown)?.component, check > .ssh,
+      !needed.contains(check)
+    else { return "" }
+    return "; if the check is wrong for this cluster, add \(check.rawValue) to the list "
+      + "health.ignore in the cluster file"
   }
 
   package subscript(cause: HealthCause) -> ComponentHealth? {

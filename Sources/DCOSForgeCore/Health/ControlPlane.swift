@@ -19,7 +19,8 @@ struct ControlPlane {
   /// Those whose ZooKeeper serves, and those where it leads (or is alone by plan).
   private var serving: Set<NodeName> = []
   private var zooKeeperLeaders: Set<NodeName> = []
-  /// Those on which no Mesos master listens.
+  /// Those whose replica of Mesos's log votes, and those where it certainly does not.
+  private var withMesos: Set<NodeName> = []
   private var withoutMesos: Set<NodeName> = []
   /// Those that say that they are elected, and those of them that have recovered their registry.
   private var elected: Set<NodeName> = []
@@ -50,6 +51,7 @@ struct ControlPlane {
     if mesos?.isRefused == true { withoutMesos.insert(name) }
     guard let metrics = reading.masterMetrics, let isElected = metrics.isElected else { return }
     mesosReporters.insert(name)
+    if metrics.isLogRecovered { withMesos.insert(name) } else { withoutMesos.insert(name) }
     if isElected { elected.insert(name) }
     if metrics.isLeading { mesosLeaders.insert(name) }
   }
@@ -89,7 +91,9 @@ struct ControlPlane {
     // A Mesos leader that has lost its quorum notices only when it next writes to its registry.
     if masters.count - lost < quorum || zooKeeperLeaders.count > 1 { return .down }
     if zooKeeperLeaders.isEmpty, zooKeeperReporters.count == masters.count { return .down }
-    if serving.count >= quorum, elected.count == 1, mesosLeaders.count == 1 { return nil }
+    if serving.count >= quorum, elected.count == 1, mesosLeaders.count == 1 {
+      return withMesos.count >= quorum ? nil : .unknown
+    }
     // All that is missing could be on a master that has not reported.
     return answered.count + off.count == masters.count ? .down : .unknown
   }

@@ -83,6 +83,8 @@ package struct NodeHealth: Hashable, Sendable {
   package var zooKeeper: ZooKeeperAnswer.Mode?
   /// Its components that run and only wait for a quorum of the other masters.
   var waitsForQuorum: Set<HealthComponent> = []
+  /// The unit of CockroachDB or etcd, where the node has it and it does not run.
+  package var stoppedDatabase: String?
   /// How long connecting and answering took; nil when it did not answer.
   package var took: Duration?
   /// Its components in order.
@@ -124,6 +126,9 @@ package struct NodeHealth: Hashable, Sendable {
       let dcos = reading.installation
       release = dcos.release.flatMap { $0.isEmpty ? nil : "\($0) (\(dcos.configuration ?? ""))" }
       zooKeeper = reading.zooKeeper?.mode
+      stoppedDatabase = ["dcos-cockroach.service", "dcos-etcd.service"].first {
+        reading.units[$0].map { $0.active != "active" } ?? false
+      }
       if reading.zooKeeper == .notServing { waitsForQuorum.insert(.exhibitor) }
       if reading.masterMetrics.map({ $0.isElected == true && !$0.isLeading }) == true {
         waitsForQuorum.insert(.mesosMaster)

@@ -32,7 +32,7 @@ extension StepRunner {
 
     /// Mesos ends a drain only when the schedulers have acknowledged that their tasks ended.
     static func draining(disconnected: [String]) -> Obstacle {
-      let seen = "it is DRAINING and deactivated, which Mesos cannot undo"
+      let seen = "it is DRAINING, which Mesos cannot undo"
       guard !disconnected.isEmpty else {
         return Obstacle(
           seen: "\(seen); its tasks have not ended, or their schedulers have not acknowledged that",
@@ -144,15 +144,17 @@ extension StepRunner {
     var (round, since) = (0, began)
     var disconnected: [String]?
     var obstacle = Obstacle.noLeader("no Mesos master has answered")
-    var hasAnswered = false
+    var (hasAnswered, isDeactivated) = (false, false)
     func timeout() -> ForgeError {
       ForgeError(
         .timeout, "\(failure) within \(limits.join.brief)", on: name.description,
-        observed: obstacle.seen, advice: "\(obstacle.advice), then run dcosforge up\(wayOut)",
+        observed: obstacle.seen + (isDeactivated ? "; it is deactivated and gets no tasks" : ""),
+        advice: "\(obstacle.advice), then run dcosforge up\(wayOut)",
         disposition: .final)
     }
     func action(on list: AgentsReport, from master: NodeSpec) async -> Action {
       let agent = list.agents(at: address).first
+      isDeactivated = agent?.isDeactivated ?? isDeactivated
       if agent == nil, list.awaited.contains(address.description) {
         return .wait(.unregistered(name))
       }
@@ -184,7 +186,9 @@ extension StepRunner {
           let result = try await run(
             .callMesos(call, at: master.address), on: master, timeout: readingTimeout)
           try call.check(result, on: master.name)
-          obstacle = .noLeader("the leader \(list.source) has accepted the call")
+          if case .drain = call { isDeactivated = true }
+          obstacle = Obstacle(
+            seen: "the leader \(list.source) has accepted the call", advice: "raise limits.join")
         }
       } catch {
         guard error.category != .refused else {

@@ -178,7 +178,7 @@ extension StepRunner {
     ForgeError(
       .timeout, "the cluster was not healthy within \(limits.health.brief)",
       on: health?.firstCause?.node.description ?? spec.name, observed: health?.summary ?? "",
-      advice: "dcosforge status shows every component" + (health?.ignoreAdvice ?? ""),
+      advice: "dcosforge status shows every component" + (health?.ignoreAdvice() ?? ""),
       disposition: .final)
   }
 

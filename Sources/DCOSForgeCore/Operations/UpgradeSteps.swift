@@ -18,7 +18,7 @@ extension StepRunner {
       guard health.verdict == .healthy else {
         let node = health.firstCause?.node.description ?? spec.name
         var refusal = upgradeRefusal(health.summary, on: node)
-        refusal.advice += health.ignoreAdvice
+        refusal.advice += health.ignoreAdvice(except: Self.electing + [.marathon])
         return .waiting(health.summary, refusal)
       }
       do throws(ForgeError) {
@@ -179,8 +179,7 @@ extension StepRunner {
     _ = try await poll(id, until: deadline, error("")) {
       let health = await reader.read()
       guard let seen = await obstacle(health) else { return .ended(.unchanged("")) }
-      let isIgnorable = health.ignorableCheck.map { !Self.electing.contains($0) } ?? false
-      return .waiting(seen, error(seen, isIgnorable ? health.ignoreAdvice : ""))
+      return .waiting(seen, error(seen, health.ignoreAdvice(except: Self.electing)))
     }
   }
 
@@ -371,7 +370,11 @@ extension ClusterHealth {
     let ill = components.compactMap { node?[$0] }.first {
       !(StepRunner.electing.contains($0.component) ? $0.found : $0.state).isGood
     }
-    let seen = ill?.evidence ?? (node?.zooKeeper == nil ? "ZooKeeper does not serve" : nil)
+    // Like ZooKeeper's, the quorums of these cannot be ignored.
+    let database = components.contains(.otherUnits) ? node?.stoppedDatabase : nil
+    let seen =
+      ill?.evidence ?? database.map { "\($0) is not active" }
+      ?? (node?.zooKeeper == nil ? "ZooKeeper does not serve" : nil)
     return seen.map { "\(master.name): \($0)" }
   }
 }

@@ -57,7 +57,7 @@ package struct Wait: Sendable {
         throw ForgeError(
           .timeout, "not \(goal.rawValue) within \(limit.brief)", observed: lack,
           advice: "dcosforge diagnose explains the first cause"
-            + (goal == .quorum ? "" : health.ignoreAdvice), disposition: .final)
+            + (goal == .quorum ? "" : health.ignoreAdvice()), disposition: .final)
       }
       do { try await clock.sleep(until: next) } catch {
         throw ForgeError(.interrupted, "stopped while waiting", observed: lack)

@@ -32,7 +32,8 @@ import Testing
   @Test func aFailedHealthGateNamesTheWayOut() throws {
     var bench = bench(ignoring: [], [.componentFails(Self.master, .jobs)])
     let advice = try bench.up().records.compactMap(\.failure?.advice)
-    #expect(advice.count == 1 && advice.allSatisfy { $0.contains("`health: {ignore: [jobs]}`") })
+    #expect(
+      advice.count == 1 && advice.allSatisfy { $0.contains("add jobs to the list health.ignore") })
     bench.spec.ignoredChecks = ["jobs"]
     let report = try bench.up()
     #expect(report.status == .success)
@@ -86,7 +87,31 @@ import Testing
       bench.cluster.plant(.componentFails(Samples.name(name), .mesosMaster))
     }
     let health = try diagnose(bench).health
-    #expect(health.verdict == .down && health.firstCause != nil && health.ignoreAdvice.isEmpty)
+    #expect(health.verdict == .down && health.firstCause != nil && health.ignoreAdvice().isEmpty)
+  }
+
+  @Test func twoFrozenMesosMastersAreNoQuorum() {
+    var sample = HealthSample()
+    for name in ["lxzk02", "lxzk03"] { sample.answer(name, .mesosMaster) { $0.status = 28 } }
+    let health = ClusterHealth(
+      sample.seen, nodes: sample.nodes, version: sample.version, ignoring: ["mesos-master"])
+    #expect(health.verdict == .unknown)
+  }
+
+  @Test func anUpgradeStopsNoMasterWhileTheOthersDatabaseIsDown() throws {
+    var bench = bench(ignoring: HealthComponent.allCases)
+    bench.spec.dcos.version = DCOSVersion(1, 13, 9)
+    try bench.up()
+    let units = HealthReport.OutcomeRecord(
+      text: "Id=dcos-cockroach.service\nLoadState=loaded\nActiveState=failed\n")
+    for master in bench.spec.nodes(.master) {
+      bench.cluster.plant(
+        .reports(master.name, record: "units", json: NodeReport.line("units", units)))
+    }
+    let wanted = bench.wanted.adding("resolvers: [1.1.1.1]")
+    let failures = try UpTests.up(on: bench.cluster, wanted: wanted).report.records
+      .compactMap(\.failure?.observed)
+    #expect(failures == ["lxzk02: dcos-cockroach.service is not active"])
   }
 
   @Test func anUpgradeStopsNoSecondMasterWhateverIsIgnored() throws {

@@ -104,6 +104,18 @@ import Testing
     #expect(try bench.up().status == .success)
   }
 
+  @Test func aDrainThatLosesItsLeaderSaysThatTheAgentIsDeactivated() throws {
+    let bench = try cluster()
+    bench.cluster.plant(.schedulerDisconnected)
+    for name in ["lxzk01", "lxzk02"] {
+      let time = bench.cluster.state.now.sinceStart + .seconds(120)
+      bench.cluster.plant(.powersOff(Samples.name(name), at: time))
+    }
+    let error = try failure(of: try bench.wipe(["lxb001"]))
+    #expect(
+      error.observed.contains("no leader") && error.observed.contains("is deactivated"), "\(error)")
+  }
+
   @Test func anUpgradeNamesTheSchedulerThatHoldsItsDrain() throws {
     let bench = try cluster()
     bench.cluster.plant(.schedulerDisconnected)

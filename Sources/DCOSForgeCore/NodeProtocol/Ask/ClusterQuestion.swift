@@ -47,7 +47,7 @@ package enum ClusterQuestion: String, CaseIterable, Sendable {
     var body = ""
   }
 
-  /// The requests, all sent at once.
+  /// The requests, all sent in one round trip.
   ///
   /// A Mesos master that does not lead sends on to the one that does, posts included (307); a
   /// Marathon that does not lead asks the one that does.

@@ -132,13 +132,14 @@ import Testing
     #expect(sandbox.runs.count == 1)
   }
 
-  @Test func afterARebootSetUpGoesOnByItself() async throws {
+  @Test(arguments: ["dcos-setup", "dcos-download"])
+  func afterARebootSetUpGoesOnByItself(running unit: String) async throws {
     try sandbox.node.write("etc/systemd/system/multi-user.target.wants/dcos-setup.service", "")
     try sandbox.node.write("etc/mesosphere/roles/master", "")
-    try sandbox.node.write("var/stub/units/dcos-setup.state", "activating\n")
+    try sandbox.node.write("var/stub/units/\(unit).state", "activating\n")
     try sandbox.node.write(
       "var/stub/start",
-      "mkdir -p /opt/mesosphere/active/dcos-config; rm /var/stub/units/dcos-setup.state\n")
+      "mkdir -p /opt/mesosphere/active/dcos-config; rm /var/stub/units/\(unit).state\n")
     #expect(try await install().state == "joined")
     #expect(sandbox.runs.isEmpty)
     #expect(try sandbox.node.takeCalls().contains("systemctl start dcos-setup.service"))

@@ -1,6 +1,6 @@
 # shellcheck shell=bash disable=SC2154
-# HTTP requests to DC/OS's own ports, all at once. Given: the arrays names, urls and bodies, alike
-# in length; a body that is not empty is posted.
+# HTTP requests to DC/OS's own ports. Given: the arrays names, urls and bodies, alike in length; a
+# body that is not empty is posted.
 
 # send_requests: prints for each a record of that name with the answer.
 send_requests() {
@@ -14,8 +14,9 @@ send_requests() {
       posted+=($!)
     fi
   done
-  ((!${#asked[@]})) || fetch_each 20 40 "${asked[@]}"
+  # The posts first: GET_MASTER vouches only for a list that comes after it.
   ((!${#posted[@]})) || wait "${posted[@]}"
+  ((!${#asked[@]})) || fetch_each 20 40 "${asked[@]}"
   for name in "${names[@]}"; do
     json_fetched "$name" "$name" 33554432
   done

@@ -11,8 +11,10 @@ install_dcos() {
   if ((resumes)); then
     options=(--disable-preflight)
     # dcos-download is skipped once active/ exists, however little of the archive was unpacked.
-    [[ -e /opt/mesosphere/active/dcos-config ]] || rm -rf --one-file-system /opt/mesosphere/* ||
-      return 1
+    if [[ ! -e /opt/mesosphere/active/dcos-config ]]; then
+      systemctl stop dcos-setup.service dcos-download.service 2>/dev/null
+      rm -rf --one-file-system /opt/mesosphere/* || return 1
+    fi
   fi
   cd "$installer_folder" || return 1
   bash dcos_install.sh ${options[@]+"${options[@]}"} "$role"
@@ -55,7 +57,8 @@ report() {
 mkdir -p "$state_folder" || die "could not make $state_folder"
 join_detached "$role $url"
 status=$REPLY
-if ((!joined)) && unit_runs dcos-setup.service; then
+# While dcos-download runs, dcos-setup is only queued, which reads as inactive.
+if ((!joined)) && { unit_runs dcos-setup.service || unit_runs dcos-download.service; }; then
   joined=1
   status=0
   systemctl start dcos-setup.service >"$state_folder/$unit.log" 2>&1 || status=$?
