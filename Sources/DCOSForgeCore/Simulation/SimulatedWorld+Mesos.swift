@@ -26,8 +26,7 @@ extension SimulatedWorld {
     ensemble.serving.filter { disk(at: $0).flatMap { machines[$0] }.map(runsMesosMaster) == true }
   }
 
-  /// The elected master. An election needs only ZooKeeper; recovering the registry needs a quorum
-  /// of the Mesos masters.
+  /// An election needs only ZooKeeper; recovering the registry needs a quorum of Mesos masters.
   private var elected: (address: IPv4Address, isRecovered: Bool)? {
     guard let leader = ensemble.mesosLeader else { return nil }
     let running = runningMasters

@@ -110,7 +110,7 @@ import Testing
     #expect(part.state == state && part.evidence.contains(evidence), "\(part)")
   }
 
-  /// A leader has 5.7 KB of metrics for each framework. Mesos 1.5 escapes the slashes.
+  /// A leader has 5.7 KB of metrics for each framework; Mesos 1.5 escapes the slashes.
   @Test(arguments: ["/", #"\/"#])
   func aLeaderWithManyFrameworksIsRead(slash: String) async throws {
     let frameworks = (0..<9000).map { #""master/frameworks/spark/F\#($0)/calls/accept":1.0"# }
@@ -131,7 +131,7 @@ import Testing
     #expect(part?.state == .fail && part?.evidence.contains("larger than 262144 bytes") == true)
   }
 
-  /// Calico writes thousands of rules behind those of INPUT. etcd came with 2.1.
+  /// Calico writes thousands of rules behind those of INPUT; etcd came with 2.1.
   @Test(arguments: [
     ("2.1.2", 2380, HealthState.fail), ("1.11.2", 2380, .ok), ("1.11.2", 80, .fail),
   ])
