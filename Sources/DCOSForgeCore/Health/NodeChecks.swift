@@ -50,8 +50,8 @@ struct NodeChecks {
       switch check.status {
       case 1: .warn
       case 2: .fail
-      // Up to 1.11.13, 1.12.4 and 1.13.2 most checks have one second (`gen/calc.py`), which a busy
-      // node misses. Later releases allow five.
+      // Up to 1.11.3, 1.12.4 and 1.13.2 most checks have one second (`gen/calc.py`), which a busy
+      // node misses. Later releases allow three or more.
       case 3 where output.contains("exceeded timeout 1s "): .warn
       default: .unknown
       }
