@@ -189,6 +189,10 @@ lab-pages: build ## what the how-to pages do on a cluster, snapshots among it; a
 lab-existing: build ## a cluster with an agent on a machine that was there before (root)
 	DCOSFORGE=.build/$(CONFIG)/dcosforge lab/existing
 
+.PHONY: lab-released
+lab-released: build ## clusters that the released commits made (FROM=96dbb5d: only that one) (root)
+	DCOSFORGE=.build/$(CONFIG)/dcosforge SWIFT_FLAGS="$(WHOLE_MODULES)" lab/released $(FROM)
+
 .PHONY: format
 format: ## format the Swift sources
 	swift format --in-place --recursive --parallel $(SWIFT_SOURCES)

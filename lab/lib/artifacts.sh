@@ -79,7 +79,7 @@ artifacts_clean() {
   [ -d "$LAB_CACHE" ] || return 0
   find "$LAB_CACHE" -mindepth 1 -maxdepth 1 \
     \( -name 'base-*' -o -name 'image-*' -o -name 'release-*' -o -name 'emulator-*' \
-    -o -name 'clients-*' -o -name 'mesos-*' -o -name 'lint-*' \
+    -o -name 'clients-*' -o -name 'mesos-*' -o -name 'lint-*' -o -name 'executable-*' \
     -o -name 'new.??????' -o -name lock \) \
     -exec rm -rf --one-file-system {} +
   rmdir --ignore-fail-on-non-empty "$LAB_CACHE"
