@@ -9,7 +9,8 @@ let refusesWarnings = Context.environment["DCOSFORGE_REFUSE_WARNINGS"] != nil
 // save.
 let optimizesCore = Context.environment["DCOSFORGE_OPTIMIZE_CORE"] != nil
 let optimized: Set = [
-  "Support", "Model", "DCOS", "NodeProtocol", "Health", "Planning", "Ports", "Events", "Simulation",
+  "Support", "Model", "DCOS", "NodeProtocol", "Health", "Planning", "Ports", "Redaction", "Events",
+  "Simulation",
 ]
 
 // The sanitizers set it: folders and files of the tests, without the executable, for a shorter
@@ -69,12 +70,15 @@ func floor(
 let floors: [Target] = [
   floor("Support", ["CCrypto"], exclude: ["CCrypto"]),
   floor("Model", ["ForgeSupport"]),
+  floor("Redaction", ["ForgeModel"]),
   floor("DCOS", ["ForgeSupport", "ForgeModel"]),
-  floor("Configuration", ["ForgeSupport", "ForgeModel", "ForgeDCOS", "CYAML", systemPackage]),
+  floor(
+    "Configuration",
+    ["ForgeSupport", "ForgeModel", "ForgeRedaction", "ForgeDCOS", "CYAML", systemPackage]),
   // What `init` writes (links into `genconf/`) and the scripts that nodes run become part of the
   // executable: no bundle at run time.
   floor(
-    "Genconf", ["ForgeSupport", "ForgeModel", "ForgeConfiguration", "ForgeDCOS"],
+    "Genconf", ["ForgeSupport", "ForgeModel", "ForgeRedaction", "ForgeConfiguration", "ForgeDCOS"],
     exclude: ["README.md"], resources: [.embedInCode("Shipped")]),
   floor(
     "NodeProtocol", ["ForgeSupport", "ForgeModel", "ForgeDCOS"],
@@ -87,7 +91,11 @@ let floors: [Target] = [
   floor(
     "Keys", ["ForgeSupport", "ForgeModel", "CKeys", systemPackage], exclude: ["CKeys"]),
   floor(
-    "Events", ["ForgeSupport", "ForgeModel", "ForgePlanning", "ForgeKeys", systemPackage]),
+    "Events",
+    [
+      "ForgeSupport", "ForgeModel", "ForgeRedaction", "ForgeHealth", "ForgePlanning", "ForgeKeys",
+      systemPackage,
+    ]),
   floor(
     "Libvirt",
     [
@@ -112,13 +120,13 @@ let floors: [Target] = [
     dependencies: [
       "ForgeSupport", "ForgeModel", "ForgeConfiguration", "ForgeDCOS", "ForgeGenconf",
       "ForgeNodeProtocol", "ForgeHealth", "ForgeRendering", "ForgePlanning", "ForgePorts",
-      "ForgeEvents", "ForgeKeys", "ForgeSSH", "ForgeSimulation",
+      "ForgeRedaction", "ForgeEvents", "ForgeKeys", "ForgeSSH", "ForgeSimulation",
       subprocess, systemPackage,
     ],
     path: "Sources/DCOSForgeCore",
     exclude: [
       "Configuration", "DCOS", "Events", "Genconf", "Health", "Keys", "Libvirt", "Model",
-      "NodeProtocol", "Planning", "Ports", "Rendering", "SSH", "Simulation", "Support",
+      "NodeProtocol", "Planning", "Ports", "Redaction", "Rendering", "SSH", "Simulation", "Support",
     ],
     swiftSettings: strict),
 ]
@@ -159,7 +167,10 @@ let package = Package(
         name: "DCOSForgeCoreTests",
         dependencies: floorNames + (partOfTests == nil ? ["DCOSForge"] : [])
           + [subprocess, systemPackage],
-        exclude: ["Goldens", "Genconf/Verdicts", "Genconf/Reports", "NodeProtocol/Recorded"],
+        exclude: [
+          "Goldens", "Genconf/Verdicts", "Genconf/Reports", "NodeProtocol/Recorded",
+          "Released/Recorded", "Health/messages.tsv",
+        ],
         sources: partOfTests,
         swiftSettings: strict)
     ]

@@ -27,7 +27,7 @@ struct InputReport {
     let review = EvaluatedGenconf(
       config: contents.config, file: contents.configPath, contents: contents.asInstallerSees,
       version: version, installed: installed, silenced: silenced)
-    add(review, contents)
+    add(review, contents, silenced)
   }
 
   /// Evaluates a cluster file and the folder that it names, or `genconf`.
@@ -50,11 +50,13 @@ struct InputReport {
       let review = EvaluatedGenconf(
         config: contents.config, file: contents.configPath, contents: contents.asInstallerSees,
         for: spec, installed: installed, silenced: silenced)
-      add(review, contents)
+      add(review, contents, silenced)
     } catch {
       guard genconf == nil else { throw error }
+      // A cluster file may be checked before there is a configuration.
+      let isAbsent = GenconfFolder(path: spec.dcos.genconf).isAbsent
       let finding = Finding(
-        id: "genconf-missing", severity: .warning,
+        id: "genconf-missing", severity: isAbsent ? .warning : .error,
         "the DC/OS configuration is not evaluated: \(error.description)", hint: error.advice)
       findings.append(finding)
       records.append(FindingRecord(finding))
@@ -75,23 +77,34 @@ struct InputReport {
     records += findings.map(FindingRecord.init)
   }
 
-  private mutating func add(_ review: EvaluatedGenconf, _ contents: GenconfFolder.Contents) {
+  private mutating func add(
+    _ review: EvaluatedGenconf, _ contents: GenconfFolder.Contents, _ silenced: Set<String>
+  ) {
     verdict = review.evaluation.verdict
+    let ignored = contents.warnings.filter { !silenced.contains($0.id) }
+    findings += ignored
+    records += ignored.map(FindingRecord.init)
     findings += review.findings(of: contents.config, version)
     records += review.evaluation.findings.map { FindingRecord($0, in: contents.configPath) }
   }
 
+  /// Whether `validate` fails.
+  func fails(isStrict: Bool) -> Bool { findings.contains { $0.severity == .error || isStrict } }
+
   /// The lines that end the text form.
-  func summary(isVerbose: Bool) -> [String] {
+  func summary(isVerbose: Bool, isStrict: Bool) -> [String] {
     var lines: [String] = []
+    let isValid = !fails(isStrict: isStrict)
     if let spec {
-      let isValid = !findings.contains { $0.severity == .error }
       lines.append("\(name): \(isValid ? "valid, " : "")\(spec.summary)")
       if isVerbose { lines += spec.nodeTable }
     }
     if let upgrade { lines.append(upgrade.summary) }
     switch verdict {
-    case .accepted: lines.append("DC/OS \(version) accepts its configuration")
+    case .accepted where isValid: lines.append("DC/OS \(version) accepts its configuration")
+    case .accepted:
+      let kind = fails(isStrict: false) ? "errors" : "warnings (--strict)"
+      lines.append("not valid: DC/OS \(version) accepts its configuration, but there are \(kind)")
     case .rejected: lines.append("DC/OS \(version) refuses its configuration")
     case nil: break
     }

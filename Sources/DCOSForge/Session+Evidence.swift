@@ -1,3 +1,4 @@
+import ForgeRedaction
 import ForgeModel
 import ForgeEvents
 import DCOSForgeCore

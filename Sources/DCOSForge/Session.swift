@@ -31,12 +31,21 @@ struct Session {
     }
   }
 
+  /// Says so when there is no cluster file: a command that changes something may be in the wrong
+  /// directory.
+  func noteBuiltInCluster() {
+    guard file.isBuiltIn else { return }
+    Console.standard.printNote(
+      "note: no \(file.name) in this directory; using the built-in cluster \(spec.name)")
+  }
+
   /// Runs the body while no other run works on the cluster, neither on this machine nor on another,
   /// with a session of which the state folder keeps all keys.
   func locked<Value: Sendable>(
     _ command: String, _ options: LockOptions,
     _ body: @escaping @Sendable (Session) async throws -> Value
   ) async throws -> Value {
+    noteBuiltInCluster()
     let clock = WakefulClock()
     let deadline = clock.now.advanced(by: options.timeout.duration)
     let holder = LockHolder.current(command, clock: clock)
@@ -130,7 +139,7 @@ extension Session {
   private func evaluatedConfig() throws -> [UInt8]? {
     guard let contents = try? GenconfFolder(path: spec.dcos.genconf).contents() else { return nil }
     let review = contents.evaluated(for: spec)
-    let findings = review.findings(of: contents.config, spec.dcos.version)
+    let findings = contents.warnings + review.findings(of: contents.config, spec.dcos.version)
     guard !findings.contains(where: { $0.severity == .error }) else {
       throw InvalidConfiguration(findings: findings)
     }

@@ -34,7 +34,9 @@ struct AdoptCommand: AsyncParsableCommand {
   var identity: String?
 
   func run() async throws {
-    let identity = try identity.map { path throws(ForgeError) in try KeyPair.identity(at: path) }
+    let identity = try identity.map { path throws(ForgeError) in
+      try KeyPair.identity(at: path.asPath)
+    }
     let session = try self.session.open()
     let status = try await session.locked("adopt", lock) { try await adopt($0, as: identity) }
     if status != .success { throw ExitCode(status.rawValue) }

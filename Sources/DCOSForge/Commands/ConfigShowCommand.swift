@@ -16,6 +16,7 @@ struct ConfigShowCommand: ParsableCommand {
 
   @OptionGroup var cluster: ClusterOptions
   @OptionGroup var output: OutputOptions
+  @OptionGroup var obsoleteVerbose: Obsolete.Verbose
 
   func run() throws {
     let reading = try cluster.read().reading

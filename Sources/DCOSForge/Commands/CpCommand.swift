@@ -27,6 +27,7 @@ struct CpCommand: AsyncParsableCommand {
   @OptionGroup var session: SessionOptions
 
   @OptionGroup var selection: NodeSelection
+  @OptionGroup var obsoleteLock: Obsolete.LockTimeout
 
   @Flag(name: .shortAndLong, help: "Copy folders with all that is in them.")
   var recursive = false
@@ -45,6 +46,7 @@ struct CpCommand: AsyncParsableCommand {
 
   func run() async throws {
     let session = try self.session.open()
+    session.noteBuiltInCluster()
     let copy = Copy(session.spec, keys: session.keys, context: try session.context())
     let line = ProgressLine(clock: session.clock)
     let progress: Copy.Progress = { line.show($0, $1, of: $2) }

@@ -20,6 +20,10 @@ struct DCOSCLICommand: AsyncParsableCommand {
 
   @OptionGroup var cluster: ClusterOptions
   @OptionGroup var color: ColorOptions
+  @OptionGroup var obsoleteVerbose: Obsolete.Verbose
+  @OptionGroup var obsoleteLock: Obsolete.LockTimeout
+  @OptionGroup var obsoleteOutput: Obsolete.Output
+  @OptionGroup var obsoleteState: Obsolete.StateDirectory
 
   @Argument(
     parsing: .postTerminator,

@@ -19,6 +19,7 @@ struct DestroyCommand: AsyncParsableCommand {
   @OptionGroup var session: SessionOptions
   @OptionGroup var lock: LockOptions
   @OptionGroup var confirmation: Confirmation
+  @OptionGroup var obsoleteVerbose: Obsolete.Verbose
 
   @Flag(help: "Keep the pool and the base image, so that the next up need not upload it.")
   var keepImage = false

@@ -20,6 +20,8 @@ struct DiagnoseCommand: AsyncParsableCommand {
   @OptionGroup var session: SessionOptions
   @OptionGroup var reading: HealthOptions
   @OptionGroup(title: NodeSelection.narrowing) var selection: NodeSelection
+  @OptionGroup var obsoleteVerbose: Obsolete.Verbose
+  @OptionGroup var obsoleteLock: Obsolete.LockTimeout
 
   func run() async throws {
     let session = try self.session.open()

@@ -23,6 +23,9 @@ struct EndpointsCommand: AsyncParsableCommand {
 
   @OptionGroup var cluster: ClusterOptions
   @OptionGroup var output: OutputOptions
+  @OptionGroup var obsoleteVerbose: Obsolete.Verbose
+  @OptionGroup var obsoleteLock: Obsolete.LockTimeout
+  @OptionGroup var obsoleteState: Obsolete.StateDirectory
 
   @Flag(help: "List the pages without asking any.")
   var noCheck = false

@@ -39,6 +39,8 @@ struct ExecCommand: AsyncParsableCommand {
   var node: String?
 
   @OptionGroup var selection: NodeSelection
+  @OptionGroup var obsoleteVerbose: Obsolete.Verbose
+  @OptionGroup var obsoleteLock: Obsolete.LockTimeout
 
   @Flag(name: [.customShort("i"), .long], help: "Give standard input to the command on each node.")
   var stdin = false
@@ -65,6 +67,7 @@ struct ExecCommand: AsyncParsableCommand {
 
   func run() async throws {
     let session = try self.session.open()
+    session.noteBuiltInCluster()
     let nodes = try selection.nodes(named: node.map { [$0] } ?? [], of: session.spec)
     let (line, input) = try prepared()
     defer { withExtendedLifetime(input) {} }

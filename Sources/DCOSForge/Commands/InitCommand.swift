@@ -33,6 +33,8 @@ struct InitCommand: ParsableCommand {
 
   @OptionGroup var color: ColorOptions
 
+  mutating func validate() { config = config.asPath }
+
   func run() throws {
     guard config != "-" else { return Console.standard.printData(ClusterFileText.starter) }
     let bytes = Array(ClusterFileText.starter.utf8)

@@ -29,6 +29,8 @@ struct LogsCommand: AsyncParsableCommand {
   var names: [String] = []
 
   @OptionGroup var selection: NodeSelection
+  @OptionGroup var obsoleteVerbose: Obsolete.Verbose
+  @OptionGroup var obsoleteLock: Obsolete.LockTimeout
 
   @Option(
     name: .customLong("component"),

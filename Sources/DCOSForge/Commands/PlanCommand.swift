@@ -24,6 +24,8 @@ struct PlanCommand: AsyncParsableCommand {
   @OptionGroup var risk: RiskOptions
 
   @OptionGroup var extent: ExtentOptions
+  @OptionGroup var obsoleteVerbose: Obsolete.Verbose
+  @OptionGroup var obsoleteLock: Obsolete.LockTimeout
 
   func run() async throws {
     try await Self.show(session.open(), layers, risk, extent, as: session.output)
@@ -34,6 +36,7 @@ struct PlanCommand: AsyncParsableCommand {
     _ session: Session, _ layers: LayerOptions, _ risk: RiskOptions, _ extent: ExtentOptions,
     as output: OutputFormat
   ) async throws {
+    session.noteBuiltInCluster()
     Console.standard.printProgress("Reading the files, the hypervisor and its machines …")
     let extent = try extent.extent(of: session.spec)
     let wanted = try await session.wanted(layers, risk)
@@ -41,7 +44,8 @@ struct PlanCommand: AsyncParsableCommand {
     let estimate = session.estimate(plan)
     switch output {
     case .text:
-      let lines = PlanText(session.spec, plan).lines + (estimate.map { [$0.text] } ?? [])
+      var lines = PlanText(session.spec, plan).lines
+      if let estimate, plan.refusals.isEmpty { lines.append(estimate.text) }
       Console.standard.printResult(lines.joined(separator: "\n"))
     case .json:
       var record = PlanRecord(session.spec, plan)

@@ -1,3 +1,4 @@
+import ForgeRedaction
 import ForgeEvents
 import ForgeSupport
 import ForgeSimulation
@@ -27,6 +28,7 @@ struct RehearseCommand: AsyncParsableCommand {
 
   @OptionGroup var cluster: ClusterOptions
   @OptionGroup var output: OutputOptions
+  @OptionGroup var obsoleteVerbose: Obsolete.Verbose
 
   @Option(help: ArgumentHelp("The seed of the simulation run.", valueName: "number"))
   var seed: UInt64?

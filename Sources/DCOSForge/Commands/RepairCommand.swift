@@ -13,7 +13,8 @@ struct RepairCommand: AsyncParsableCommand {
       --auto starts, restarts and makes what is missing, and reimages nodes that nothing else \
       repairs. It never costs the quorum. It ends when the cluster is healthy.
 
-      Exit codes of --report: 0 there is no problem; 2 there are problems. Exit code 8 of --auto: \
+      Exit codes of --report: 0 there is no problem; 2 there are problems, or the cluster is not \
+      healthy. Exit code 8 of --auto: \
       the quorum would be lost, or a problem is marked by-hand.
 
       Examples:
@@ -63,10 +64,10 @@ struct RepairCommand: AsyncParsableCommand {
       let text = ProblemText(cluster: session.spec.name, problems)
       Console.standard.printResult(text.lines.joined(separator: "\n"))
     case .json:
-      let record = ProblemsRecord(cluster: session.spec.name, problems)
+      let record = ProblemsRecord(cluster: session.spec.name, problems ?? [])
       Console.standard.printData(try record.prettyJSON())
     }
-    return problems
+    return problems ?? []
   }
 
   private func repair(_ session: Session) async throws -> ExitStatus {

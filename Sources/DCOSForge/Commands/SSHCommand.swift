@@ -44,6 +44,9 @@ struct SSHCommand: AsyncParsableCommand {
   var node: String?
 
   @OptionGroup var selection: NodeSelection
+  @OptionGroup var obsoleteVerbose: Obsolete.Verbose
+  @OptionGroup var obsoleteLock: Obsolete.LockTimeout
+  @OptionGroup var obsoleteOutput: Obsolete.Output
 
   @Argument(parsing: .postTerminator, help: "After --: the command to run.")
   var command: [String] = []

@@ -18,6 +18,8 @@ struct ServicesCommand: AsyncParsableCommand {
       """)
 
   @OptionGroup var session: SessionOptions
+  @OptionGroup var obsoleteVerbose: Obsolete.Verbose
+  @OptionGroup var obsoleteLock: Obsolete.LockTimeout
 
   @Flag(help: "Print what Marathon reports about itself, as dcos marathon about does.")
   var marathon = false

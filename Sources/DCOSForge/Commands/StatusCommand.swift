@@ -48,6 +48,7 @@ struct StatusCommand: AsyncParsableCommand {
   var watch: String?
 
   @OptionGroup var color: ColorOptions
+  @OptionGroup var obsoleteLock: Obsolete.LockTimeout
 
   func validate() throws {
     _ = try pause()

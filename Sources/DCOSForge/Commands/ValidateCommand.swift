@@ -1,3 +1,4 @@
+import FoundationEssentials
 import ForgeSupport
 import ForgeDCOS
 import ForgeModel
@@ -66,6 +67,7 @@ struct ValidateCommand: ParsableCommand {
   var silence: [String] = []
 
   func run() throws {
+    let genconf = self.genconf?.asPath
     let report: InputReport
     if let genconf, cluster.config == nil {
       report = try InputReport(
@@ -75,8 +77,7 @@ struct ValidateCommand: ParsableCommand {
         cluster, genconf: genconf, version: dcosVersion?.version, from: from?.version, silenced)
     }
     try print(report)
-    let isBad = report.findings.contains { $0.severity == .error || strict }
-    if isBad { throw ExitCode(ExitStatus.configuration.rawValue) }
+    if report.fails(isStrict: strict) { throw ExitCode(ExitStatus.configuration.rawValue) }
   }
 
   private var silenced: Set<String> { Set(silence) }
@@ -84,13 +85,16 @@ struct ValidateCommand: ParsableCommand {
   private func print(_ report: InputReport) throws {
     let console = Console.standard
     let records = FindingReport(verdict: report.verdict, findings: report.records)
+    let here = FileManager.default.currentDirectoryPath
     switch output {
     case .json: console.printData(try records.prettyJSON())
-    case .sarif: console.printData(try records.sarif.prettyJSON())
-    case .github: console.printData(records.gitHubLines.joined(separator: "\n"))
+    case .sarif: console.printData(try records.relative(to: here).sarif.prettyJSON())
+    case .github:
+      console.printData(records.relative(to: here).gitHubLines.joined(separator: "\n"))
     case .text:
       console.print(report.findings)
-      console.printResult(report.summary(isVerbose: verbose).joined(separator: "\n"))
+      console.printResult(
+        report.summary(isVerbose: verbose, isStrict: strict).joined(separator: "\n"))
     }
   }
 }

@@ -19,8 +19,9 @@ struct ClusterOptions: ParsableArguments {
   func read() throws(ForgeError) -> (input: ClusterFileInput, reading: ClusterFileReader.Reading) {
     let environment = ProcessInfo.processInfo.environment
     let input = try ClusterFileInput.load(path: config, environment: environment)
-    let reading = ClusterFileReader(environment: environment)
+    var reading = ClusterFileReader(environment: environment)
       .read(input.bytes, file: input.name, baseDirectory: input.baseDirectory)
+    reading.findings += input.findings
     return (input, reading)
   }
 

@@ -24,7 +24,7 @@ struct FolderOptions: ParsableArguments {
   /// The folder.
   var root: String {
     get throws(ForgeError) {
-      if let stateDir { return stateDir }
+      if let stateDir { return stateDir.asPath }
       return try StateFolder.defaultRoot(environment: ProcessInfo.processInfo.environment)
     }
   }

@@ -10,7 +10,7 @@ struct Release: ExpressibleByArgument {
   static var defaultCompletionKind: CompletionKind { .list(DCOSVersion.newest.map(\.description)) }
 
   init?(argument: String) {
-    guard let version = DCOSVersion(argument), version.isSupported else { return nil }
+    guard let version = DCOSVersion(spelling: argument), version.isSupported else { return nil }
     self.version = version
   }
 }

@@ -1,5 +1,5 @@
+import ForgeRedaction
 import ForgeModel
-import ForgeHealth
 import ForgeSupport
 import DCOSForgeCore
 import Dispatch
@@ -81,14 +81,11 @@ struct Console {
 
   /// Prints an error: what failed, what was seen, what to do.
   func printError(_ error: ForgeError) {
+    let error = error.redacted
     let head = error.subject.isEmpty ? error.summary : "\(error.subject): \(error.summary)"
     let label = TextStyle(isColoured: usesColor).paint("error:", "1;31")
-    let details = (error.detailLines + known(error)).map { TerminalText("  " + $0) }
+    let details = error.detailLines.map { TerminalText("  " + $0) }
     printNote(TerminalText(lines: [label + TerminalText(" " + head)] + details))
-  }
-
-  private func known(_ error: ForgeError) -> [String] {
-    KnownFaults.of(error).map { ["known fault: dcosforge explain \($0.id)"] } ?? []
   }
 
   /// Prints a node's line where it belongs, in one piece, and waits for a reader that is behind.

@@ -1,3 +1,4 @@
+import ForgeRedaction
 import ForgeSupport
 import ForgeModel
 
@@ -5,23 +6,22 @@ import ForgeModel
 struct ClusterFileDecoder {
   /// The most findings that are kept; one more says that there were others.
   static let maximumFindings = 200
-  /// The most bytes that all references of a file may come to, as many as a file may have.
-  private static let referenceLimit = YAMLReader.Limits().bytes
 
-  /// The variables that `${env:NAME}` stands for.
-  let environment: [String: String]
+  private var references: EnvironmentReferences
   /// What was found, in the order it was met.
   private(set) var findings: [Finding] = []
   /// Where each key that was given has its value, by path: `network.cidr`, `nodes[2].address`.
   private(set) var places: [String: SourcePosition] = [:]
+  /// The keys whose value began with `~/`.
+  private(set) var homePaths: Set<String> = []
   /// The paths whose value could not be used.
   private var broken: Set<String> = []
   /// The paths that hold one of these.
   private var tainted: Set<String> = []
-  /// How many bytes references came to.
-  private var referenceBytes = 0
 
-  init(environment: [String: String]) { self.environment = environment }
+  init(environment: [String: String]) {
+    references = EnvironmentReferences(environment: environment)
+  }
 
   /// Records a finding.
   mutating func report(_ finding: Finding) {
@@ -103,6 +103,7 @@ struct ClusterFileDecoder {
     var values: [String: YAMLNode] = [:]
     var first: [String: SourcePosition] = [:]
     var guessed: Set<String> = []
+    var merges: YAMLNode?
     for pair in pairs {
       guard case .scalar(let name, _) = pair.key.content else {
         report(
@@ -123,20 +124,43 @@ struct ClusterFileDecoder {
         values[name] = pair.value
         continue
       }
+      if pair.key.content == .scalar("<<", .plain) {
+        merges = pair.value
+        continue
+      }
+      // A place for anchors, as in Compose files.
+      if path.isEmpty, name.hasPrefix("x-") { continue }
       let guess = isFull ? nil : nearest(to: name, among: known.filter { values[$0] == nil })
       guess.map { _ = guessed.insert($0) }
       report(unknown(pair.key, name, guess: guess, known: known, at: path))
     }
+    // https://yaml.org/type/merge.html: own keys win, then those of earlier mappings.
+    for mapping in merges.map({ mappings(toMerge: $0) }) ?? [] {
+      let merged = index(mapping, known: known, at: path)
+      values.merge(merged.values) { own, _ in own }
+      guessed.formUnion(merged.guessed)
+    }
     return (values, guessed)
+  }
+
+  private mutating func mappings(toMerge node: YAMLNode) -> [[YAMLPair]] {
+    var items = [node]
+    if case .sequence(let list) = node.content { items = list }
+    return items.compactMap { item in
+      if case .mapping(let pairs) = item.content { return pairs }
+      report(
+        Finding(
+          id: "wrong-type", "<< merges a section or a list of sections, not \(item.kindName)",
+          at: item.position))
+      return nil
+    }
   }
 
   private func unknown(
     _ key: YAMLNode, _ name: String, guess: String?, known: [String], at path: String
   ) -> Finding {
     let hint =
-      if name == "<<" {
-        "merge keys are not supported here; put the alias in place of the whole section"
-      } else if let guess {
+      if let guess {
         "did you mean \"\(guess)\"?"
       } else {
         "known here: \(known.joined(separator: ", "))"
@@ -211,7 +235,7 @@ struct ClusterFileDecoder {
       return nil
     }
     let text: String
-    do throws(Finding) { text = try replaceReferences(in: written, of: node) } catch {
+    do throws(Finding) { text = try references.replace(in: written, of: node) } catch {
       markBroken(path)
       report(error)
       return nil
@@ -238,9 +262,26 @@ struct ClusterFileDecoder {
         at: position)
       return nil
     }
-    do throws(ScalarFault) { return try type.read(text) } catch {
+    if type.isPath, text.expandingHome(references.environment) != text {
+      text = text.expandingHome(references.environment)
+      homePaths.insert(path)
+    }
+    do throws(ScalarFault) {
+      let value = try type.read(text)
+      // A path may have such a character, but it rarely does on purpose.
+      if let name = text.unicodeScalars.lazy.filter(\.isBlankLike).compactMap(SavedText.name).first
+      {
+        report(
+          Finding(
+            id: "hidden-character", severity: .warning, "\(label(path)) contains \(name)",
+            hint: "remove it, unless it is meant", at: position))
+      }
+      return value
+    } catch {
+      // The text may come from a variable, which no line of the file shows.
+      let shown = Redaction().text(text).excerpt
       refuse(
-        path, "bad-value", "\(label(path)) must be \(type.name), not \"\(text.excerpt)\"",
+        path, "bad-value", "\(label(path)) must be \(type.name), not \"\(shown)\"",
         hint: error.reason, at: position)
       return nil
     }
@@ -255,63 +296,6 @@ struct ClusterFileDecoder {
   }
 
   private func label(_ path: String) -> String { path.isEmpty ? "the cluster file" : path }
-
-  // MARK: references
-
-  /// Replaces `${env:NAME}` and `${env:NAME:-default}`; `$${` stands for `${`.
-  private mutating func replaceReferences(
-    in text: String, of node: YAMLNode
-  ) throws(Finding) -> String {
-    var result = ""
-    var rest = text[...]
-    while let start = rest.firstRange(of: "${") {
-      let before = rest[..<start.lowerBound]
-      rest = rest[start.upperBound...]
-      if before.hasSuffix("$") {
-        result += before.dropLast() + "${"
-        continue
-      }
-      guard rest.hasPrefix("env:"), let end = rest.firstIndex(of: "}") else {
-        throw Finding(
-          id: "bad-reference", "\"${\" must begin ${env:NAME} or ${env:NAME:-default}",
-          hint: "write $${ for the two characters themselves", at: node.position)
-      }
-      let value = try value(of: rest[..<end].dropFirst(4), at: node.position)
-      referenceBytes += value.utf8.count
-      guard referenceBytes <= Self.referenceLimit else {
-        throw Finding(
-          id: "yaml-limit",
-          "variables expand the file by more than \(ByteCount(bytes: Int64(Self.referenceLimit)))",
-          at: node.position)
-      }
-      result += before + value
-      rest = rest[rest.index(after: end)...]
-    }
-    return result + rest
-  }
-
-  private func value(of reference: Substring, at position: SourcePosition) throws(Finding)
-    -> String
-  {
-    let separator = reference.firstRange(of: ":-")
-    let name = reference[..<(separator?.lowerBound ?? reference.endIndex)]
-    let isName =
-      name.utf8.first.map { !(0x30...0x39).contains($0) } == true
-      && name.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || $0 == "_") }
-    guard isName else {
-      throw Finding(
-        id: "bad-reference", "\"\(name.excerpt)\" is no name of an environment variable",
-        at: position)
-    }
-    let value = environment[String(name)]
-    if let separator, value?.isEmpty != false { return String(reference[separator.upperBound...]) }
-    guard let value else {
-      throw Finding(
-        id: "undefined-variable", "the environment variable \(name.excerpt) is not set",
-        hint: "set it, or give a default: ${env:\(name.excerpt):-value}", at: position)
-    }
-    return value
-  }
 }
 
 extension YAMLNode {
@@ -329,5 +313,11 @@ extension YAMLNode {
     case .sequence: "a list"
     case .mapping: "a section"
     }
+  }
+}
+
+extension Unicode.Scalar {
+  fileprivate var isBlankLike: Bool {
+    !isASCII && (properties.isWhitespace || properties.generalCategory == .format)
   }
 }

@@ -242,7 +242,7 @@ extension ClusterFile {
     .optional(
       "names", \.names, .nodeSet, "Host name, or a set of them", required: true,
       example: "lxzk0[1-3]"),
-    .required("role", \.role, .choice, "What the machines are for", example: "master"),
+    .required("role", \.role, .role, "What the machines are for", example: "master"),
     .list(
       "address", \.addresses, .address,
       "Address of the first machine, the others follow it; or one for each", orOne: true,

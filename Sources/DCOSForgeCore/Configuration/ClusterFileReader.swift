@@ -35,13 +35,19 @@ package struct ClusterFileReader: Sendable {
     let yaml = YAMLReader().read(bytes, file: file)
     if let fault = yaml.fault { return finish(nil, [fault], bytes) }
     var decoder = ClusterFileDecoder(environment: environment)
+    guard !yaml.documents.isEmpty else {
+      let empty = Finding(
+        id: "missing-key", "the cluster file is empty; it needs the key \"version\"",
+        hint: "`dcosforge init --force` writes one", at: start)
+      return finish(nil, [empty], bytes)
+    }
     if let second = yaml.documents.dropFirst().first {
       decoder.report(
         Finding(
           id: "several-documents", "the file holds \(yaml.documents.count) YAML documents",
           hint: "keep one; --- begins a new one", at: second.position))
     }
-    let document = yaml.documents.first ?? YAMLNode(.scalar("", .plain), position: start)
+    let document = yaml.documents[0]
     var decoded = ClusterFile()
     decoder.section(document, ClusterFile.keys, at: "", into: &decoded)
     guard document.isUsable else {
@@ -76,7 +82,15 @@ package struct ClusterFileReader: Sendable {
       default: one.offset < other.offset
       }
     }.map(\.element)
-    reading.findings = SourceText(bytes).quote(in: sorted)
+    let source = SourceText(bytes)
+    reading.findings = source.quote(in: sorted).map { finding in
+      var finding = finding
+      guard finding.severity == .error, let place = finding.position,
+        let hint = source.hiddenCharacter(near: place, orBefore: finding.id == "yaml-syntax")
+      else { return finding }
+      finding.hint = hint
+      return finding
+    }
     return reading
   }
 }

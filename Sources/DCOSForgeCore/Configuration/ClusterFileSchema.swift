@@ -13,6 +13,7 @@ package enum ClusterFileSchema {
     return JSONValue.object([
       "$schema": "https://json-schema.org/draft/2020-12/schema", "title": "dcosforge cluster file",
       "$defs": .object(["reference": reference]),
+      "patternProperties": .object(["^x-": .object(["description": "A place for YAML anchors"])]),
     ]).adding(file.members)
   }
 }

@@ -25,7 +25,38 @@ extension ClusterRules {
     }
     if let fault = HypervisorHost.fault(inURI: uri, trustsNetwork: hypervisor.trustsNetwork) {
       error("hypervisor-transport", fault.summary, hint: fault.hint, at: place)
+    } else if driver == "qemu", let (summary, hint) = Self.fault(inQEMUURI: uri) {
+      error("hypervisor-uri", summary, hint: hint, at: place)
     }
+    let keys = ["\(path).pool_path", "image.kernel", "image.initrd"]
+    for key in keys where driver == "qemu" && !hypervisor.isLocal && decoder.homePaths.contains(key)
+    {
+      error(
+        "bad-value", "\(key) is on the hypervisor's host, whose home directory is not known",
+        hint: "write an absolute path", at: self.place(key))
+    }
+  }
+
+  /// What libvirt would refuse when it connects (libvirt.org/uri.html, drvqemu.html).
+  private static func fault(inQEMUURI uri: String) -> (summary: String, hint: String)? {
+    let transport = uri.prefix { $0 != ":" }.dropFirst("qemu+".count)
+    guard ["", "unix", "ssh", "tls", "tcp", "ext"].contains(transport) else {
+      return ("libvirt has no transport \(transport)", "use qemu+ssh://HOST/system")
+    }
+    let authority = URLAuthority(of: uri)
+    let path = uri.prefix { $0 != "?" }.split(separator: "/").dropFirst(
+      authority.host.isEmpty ? 1 : 2)
+    if path.isEmpty, ["system", "session"].contains(authority.host) {
+      return (
+        "\(uri) names a host called \(authority.host)",
+        "write three slashes: qemu:///\(authority.host)"
+      )
+    }
+    if !authority.host.isEmpty, let fault = authority.fault {
+      return ("the URI cannot be used: \(fault)", "such as qemu+ssh://root@hv1/system")
+    }
+    guard ![["system"], ["session"], ["embed"]].contains(Array(path)) else { return nil }
+    return ("the URI must end with /system or /session", "such as qemu:///system")
   }
 
   /// What several hypervisors must keep to.

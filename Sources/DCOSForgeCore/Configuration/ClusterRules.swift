@@ -79,7 +79,13 @@ struct ClusterRules {
 
   private mutating func checkRelease() {
     let version = file.dcos.version
-    guard decoder.isSound("dcos.version"), !version.isSupported else { return }
+    guard decoder.isSound("dcos.version") else { return }
+    if let newest = version.newestOfBranch, version > newest {
+      warn(
+        "unknown-release", "DC/OS \(version) was never released",
+        hint: "the last release of its branch is \(newest)", at: place("dcos.version"))
+    }
+    guard !version.isSupported else { return }
     error(
       "unsupported-release", "DC/OS \(version) is not supported",
       hint: "\(DCOSVersion.supported) are, with an installer of the same release",
@@ -89,13 +95,20 @@ struct ClusterRules {
   /// The installer's own preflight would refuse the node, after minutes.
   private mutating func checkDocker() {
     let written = file.packages.dockerVersion
-    guard decoder.isSound("packages.docker.version"), decoder.isSound("dcos.version"),
-      file.dcos.version.misreadsDockerVersion
-    else { return }
+    guard decoder.isSound("packages.docker.version") else { return }
     // An RPM's version may have an epoch: 3:20.10.24-3.el7.
     let version = written.split(separator: ":").last ?? ""
     let numbers = version.split(separator: ".").prefix(2).compactMap { Int($0) }
-    guard numbers.count == 2, (numbers[0], numbers[1]) >= (19, 3) else { return }
+    // Docker 17 to 20 are numbered by year and month, and yum takes only whole versions.
+    let parts = version.split(separator: ".")
+    if parts.count < 3 || (17...20).contains(numbers.first ?? 0) && parts[1].count != 2 {
+      warn(
+        "unknown-docker", "Docker has no version \(written)",
+        hint: "write it as the package does, such as 18.09.9", at: place("packages.docker.version"))
+    }
+    guard decoder.isSound("dcos.version"), file.dcos.version.misreadsDockerVersion,
+      numbers.count == 2, (numbers[0], numbers[1]) >= (19, 3)
+    else { return }
     warn(
       "docker-misread",
       "DC/OS \(file.dcos.version) refuses Docker \(written): from 19.03 on its preflight takes "

@@ -90,9 +90,11 @@ package struct NodeSet: Hashable, Sendable, CustomStringConvertible {
       let longest = pieces.map(\.longest).joined()
       guard NodeName(longest) != nil else {
         throw Fault(
-          reason: longest.contains(".")
-            ? "\"\(longest.excerpt)\" has a domain: network.domain has it once, for all names"
-            : "\"\(longest.excerpt)\" is no host name: lower-case letters, digits and hyphens")
+          reason: IPv4Address(longest) != nil
+            ? "\(longest) is an address: it belongs in the key address, a host name here"
+            : longest.contains(".")
+              ? "\"\(longest.excerpt)\" has a domain: network.domain has it once, for all names"
+              : "\"\(longest.excerpt)\" is no host name: lower-case letters, digits and hyphens")
       }
       var count = 1
       for piece in pieces { count = min(count * piece.count, Self.maximumCount + 1) }

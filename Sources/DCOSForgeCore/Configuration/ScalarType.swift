@@ -12,6 +12,8 @@ struct ScalarType<Value: Sendable>: Sendable {
   /// message.
   let read: @Sendable (String) throws(ScalarFault) -> Value
   let write: @Sendable (Value) -> JSONValue
+  /// Whether a leading `~/` stands for the home directory.
+  var isPath = false
 
   /// Whether only an unquoted scalar is of this kind: numbers and truth values.
   var isPlainOnly: Bool {
@@ -38,6 +40,16 @@ extension ScalarType {
       guard let value = read(text) else { throw ScalarFault() }
       return value
     }
+  }
+
+  /// The same kind, whose faults have the reason that the closure finds in the text.
+  func explained(by reason: @escaping @Sendable (String) -> String) -> ScalarType {
+    ScalarType(
+      name: name, schema: schema,
+      read: { text throws(ScalarFault) in
+        guard let value = try? read(text) else { throw ScalarFault(reason: reason(text)) }
+        return value
+      }, write: write, isPath: isPath)
   }
 
   /// A kind of text whose value prints itself.
@@ -72,27 +84,41 @@ extension ScalarType where Value == Bool {
     ScalarType(
       name: "true or false", schema: .object(["type": "boolean"]),
       read: { text throws(ScalarFault) in
-        guard let value = Bool(text) else { throw ScalarFault() }
-        return value
+        switch text.lowercased() {
+        case "true", "yes", "on": return true
+        case "false", "no", "off": return false
+        default: throw ScalarFault()
+        }
       }, write: { .boolean($0) })
   }
 }
 
 extension ScalarType where Value: CaseIterable & RawRepresentable, Value.RawValue == String {
   /// One of the cases of an enumeration.
-  static var choice: ScalarType {
+  static var choice: ScalarType { choice(or: []) { Value(rawValue: $0.lowercased()) } }
+
+  /// One of the cases of an enumeration, which has other spellings too.
+  static func choice(
+    or aliases: [String], _ read: @escaping @Sendable (String) -> Value?
+  ) -> ScalarType {
     let names = Value.allCases.map(\.rawValue)
     let last = names.last ?? ""
     return ScalarType(
       name: names.dropLast().joined(separator: ", ") + " or " + last,
-      schema: .object(["type": "string", "enum": .array(names.map { .string($0) })]),
+      schema: .object(["type": "string", "enum": .array((names + aliases).map { .string($0) })]),
       read: { text throws(ScalarFault) in
-        guard let value = Value(rawValue: text) else {
+        guard let value = read(text) else {
           throw ScalarFault(
             reason: nearest(to: text, among: names).map { "did you mean \($0)?" } ?? "")
         }
         return value
       }, write: { .string($0.rawValue) })
+  }
+}
+
+extension ScalarType where Value == NodeRole {
+  static var role: ScalarType {
+    choice(or: NodeRole.aliases.keys.sorted()) { NodeRole(spelling: $0) }
   }
 }
 
@@ -103,7 +129,7 @@ extension ScalarType where Value == String {
     return ScalarType(
       name: check.name, schema: check.schema,
       read: { text throws(ScalarFault) in
-        guard !text.hasPrefix("quorum") else {
+        guard !text.lowercased().hasPrefix("quorum") else {
           throw ScalarFault(reason: "the quorum gate and the quorum guard cannot be ignored")
         }
         return try check.read(text).rawValue
@@ -115,8 +141,9 @@ extension ScalarType where Value == ByteCount {
   /// A size with a binary unit.
   static func size(_ range: ClosedRange<ByteCount>) -> ScalarType {
     ScalarType(
-      "a size from \(range.lowerBound) to \(range.upperBound) such as 8GiB or 1536MiB",
-      pattern: "^[0-9]+ *(KiB|MiB|GiB|TiB)$"
+      "a size from \(range.lowerBound) to \(range.upperBound) such as 8GiB or 1536MiB"
+        + " (G, Gi and GB are GiB too: 1024³ bytes)",
+      pattern: "^[0-9]+ *[KMGTkmgt][Ii]?[Bb]?$"
     ) { text in
       ByteCount(text).flatMap { range.contains($0) ? $0 : nil }
     }
@@ -171,15 +198,32 @@ extension ScalarType where Value == MACAddress {
 
 extension ScalarType where Value == SHA256Sum {
   static var sha256: ScalarType {
-    ScalarType("64 hexadecimal digits", pattern: "^[0-9A-Fa-f]{64}$") { SHA256Sum($0) }
+    ScalarType("64 hexadecimal digits", pattern: "^(sha256:)?[0-9A-Fa-f]{64}$") { text in
+      SHA256Sum(text.trimmingPrefix("sha256:")).flatMap { isPlaceholder($0) ? nil : $0 }
+    }.explained { text in
+      let digits = text.trimmingPrefix("sha256:").prefix(while: \.isHexDigit)
+      let others = [32: "an MD5", 40: "a SHA-1", 128: "a SHA-512"]
+      if let other = others[digits.count] { return "this is \(other) checksum; run sha256sum" }
+      guard let sum = SHA256Sum(digits) else { return "it has \(digits.count); run sha256sum" }
+      return isPlaceholder(sum)
+        ? "this is a placeholder, or the checksum of an empty file; run sha256sum"
+        : "remove what follows the digits"
+    }
+  }
+
+  private static func isPlaceholder(_ sum: SHA256Sum) -> Bool {
+    sum.description.allSatisfy { $0 == "0" } || sum == SHA256Sum(hashing: [])
   }
 }
 
 extension ScalarType where Value == DCOSVersion {
   /// A release of DC/OS.
   static var release: ScalarType {
-    ScalarType("a release such as 1.11.2", pattern: "^[0-9]+\\.[0-9]+\\.[0-9]+$") {
-      DCOSVersion($0)
+    ScalarType("a release such as 1.11.2", pattern: "^[vV]?[0-9]+\\.[0-9]+\\.[0-9]+$") {
+      DCOSVersion(spelling: $0)
+    }.explained { text in
+      DCOSVersion(spelling: text + ".0")?.newestOfBranch
+        .map { "give the patch number too; the newest is \($0)" } ?? ""
     }
   }
 }

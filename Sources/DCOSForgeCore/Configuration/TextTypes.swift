@@ -75,7 +75,9 @@ extension ScalarType where Value == String {
 
   /// A Unix account.
   static var account: ScalarType {
-    word("a user name", first: "a-z_", rest: "a-z0-9_-", length: 1...32)
+    word("a user name", first: "A-Za-z_", rest: "A-Za-z0-9_.-", length: 1...32).explained { _ in
+      "at most 32 letters, digits, dots, hyphens and underscores; first a letter or an underscore"
+    }
   }
 
   /// The name of an RPM package, or the id of a repository.
@@ -128,30 +130,37 @@ extension ScalarType where Value == String {
 
   /// An absolute path on the hypervisor's host.
   static var hostPath: ScalarType {
-    text("an absolute path on the hypervisor's host", pattern: "^/") { $0.hasPrefix("/") }
+    text("an absolute path on the hypervisor's host", pattern: "^(/|~/)") { $0.hasPrefix("/") }
+      .asPath
   }
 
   /// A path on this machine; a relative one begins at the cluster file's folder.
-  static var path: ScalarType {
-    text("a path (~ is not expanded: use ${env:HOME})", pattern: "^[^~]") { isPath($0) }
-  }
+  static var path: ScalarType { text("a path", pattern: "^([^~]|~/)") { isPath($0) }.asPath }
 
   /// A path on this machine or a URL.
   static var pathOrURL: ScalarType {
-    text(
-      "a path (~ is not expanded: use ${env:HOME}) or a URL: http, https, file:///PATH",
-      pattern: "^[^~]"
-    ) { text in
-      text.contains("://")
-        ? isURL(text, schemes: ["http", "https", "file"]) : isPath(text)
+    text("a path or a URL: http, https, file:///PATH", pattern: "^([^~]|~/)") { text in
+      text.contains("://") ? isURL(text, schemes: ["http", "https", "file"]) : isPath(text)
+    }.asPath
+  }
+
+  private var asPath: ScalarType {
+    var type = explained { text in
+      text.hasPrefix("~") ? "only ~/ is expanded, and HOME must be set" : Self.urlHint(text)
     }
+    type.isPath = true
+    return type
+  }
+
+  private static func urlHint(_ text: String) -> String {
+    text.contains("://") && !text.hasPrefix("file:") ? URLAuthority(of: text).fault ?? "" : ""
   }
 
   /// What yum accepts as the place of a repository or key.
   static var repositoryURL: ScalarType {
     text("a URL with http, https, ftp or file", pattern: "^(https?|ftp|file)://.") {
       isURL($0, schemes: ["http", "https", "ftp", "file"])
-    }
+    }.explained(by: urlHint)
   }
 
   /// The line of an Ed25519 host key's `.pub` file.
@@ -165,11 +174,32 @@ extension ScalarType where Value == String {
   static var authorizedKey: ScalarType {
     text("a public key in authorized_keys form", pattern: "(ssh|ecdsa|sk)-[^ ]+ [A-Za-z0-9+/]+=*") {
       let fields = $0.split(separator: " ")
-      return zip(fields, fields.dropFirst()).contains { type, key in
-        ["ssh-", "ecdsa-", "sk-"].contains(where: type.hasPrefix)
-          && Data(base64Encoded: String(key)).map { $0.count > 16 } == true
-      }
+      return zip(fields, fields.dropFirst()).contains(where: isKey)
+    }.explained { text in
+      text.contains("PRIVATE KEY")
+        ? "this is a private key; use the line of its .pub file"
+        : "OpenSSH cannot read it: copy the whole line of the .pub file, without wrapping it"
     }
+  }
+
+  /// Whether a blob is a whole key of that type: RFC 4253 section 6.6, RFC 5656 section 3.1,
+  /// RFC 8709 section 4, OpenSSH's PROTOCOL.u2f.
+  private static func isKey(_ type: Substring, _ blob: Substring) -> Bool {
+    guard var rest = Data(base64Encoded: String(blob)).map({ [UInt8]($0)[...] }) else {
+      return false
+    }
+    var fields: [ArraySlice<UInt8>] = []
+    while rest.count >= 4 {
+      let length = rest.prefix(4).reduce(0) { $0 << 8 | Int($1) }
+      guard length <= rest.count - 4 else { return false }
+      fields.append(rest.dropFirst(4).prefix(length))
+      rest = rest.dropFirst(4 + length)
+    }
+    let counts = [
+      "ssh-ed25519": 2, "ssh-rsa": 3, "ssh-dss": 5, "ecdsa-": 3, "sk-ssh-": 3, "sk-ecdsa-": 4,
+    ]
+    return rest.isEmpty && fields.first?.elementsEqual(type.utf8) == true
+      && counts.contains { type.hasPrefix($0.key) && fields.count == $0.value }
   }
 
   private static func isPath(_ text: String) -> Bool { !text.isEmpty && !text.hasPrefix("~") }
@@ -178,7 +208,7 @@ extension ScalarType where Value == String {
     guard !text.contains(" "), let url = URL(string: text), let scheme = url.scheme,
       schemes.contains(scheme)
     else { return false }
-    guard scheme == "file" else { return url.host?.isEmpty == false }
+    guard scheme == "file" else { return URLAuthority(of: text).fault == nil }
     return url.path.hasPrefix("/") && ["", "localhost"].contains(url.host ?? "")
   }
 

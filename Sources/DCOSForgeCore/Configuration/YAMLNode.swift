@@ -63,34 +63,3 @@ package struct YAMLPair: Hashable, Sendable {
     self.value = value
   }
 }
-
-/// The text of an input and its lines, for carets.
-package struct SourceText: Hashable, Sendable {
-  /// The longest line that a finding quotes, in characters.
-  static let maximumQuotedLine = 500
-
-  /// The lines, split where YAML splits them; bytes that are no UTF-8 are replaced.
-  package let lines: [Substring]
-
-  package init(_ bytes: [UInt8]) {
-    var text = String(decoding: bytes, as: UTF8.self)[...]
-    if text.unicodeScalars.first == "\u{FEFF}" { text.unicodeScalars.removeFirst() }
-    self.lines = text.split(omittingEmptySubsequences: false, whereSeparator: \.isNewline)
-  }
-
-  /// The line at a position; nil past the end and for a line too long to show.
-  package func line(at position: SourcePosition) -> String? {
-    guard lines.indices.contains(position.line - 1) else { return nil }
-    let line = lines[position.line - 1]
-    return line.utf8.count <= Self.maximumQuotedLine ? String(line) : nil
-  }
-
-  /// Gives each finding the line it points to.
-  package func quote(in findings: [Finding]) -> [Finding] {
-    findings.map { finding in
-      var quoted = finding
-      quoted.sourceLine = finding.position.flatMap(line(at:))
-      return quoted
-    }
-  }
-}

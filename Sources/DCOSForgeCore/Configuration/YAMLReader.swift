@@ -44,7 +44,7 @@ package struct YAMLReader: Sendable {
 
   /// Reads every document of the input; `file` is the name in positions.
   package func read(_ bytes: [UInt8], file: String) -> Reading {
-    let hasMark = bytes.starts(with: [0xEF, 0xBB, 0xBF])
+    let hasMark = bytes.starts(with: SavedText.byteOrderMark)
     var reading = Reading(documents: [], fault: nil)
     do throws(Finding) {
       try refuseUnreadable(bytes, file: file)
@@ -62,9 +62,9 @@ package struct YAMLReader: Sendable {
         id: "yaml-limit", "the file is larger than \(ByteCount(bytes: Int64(limits.bytes)))",
         hint: "a cluster file has a few hundred lines; is this the right file?", at: start)
     }
-    guard !bytes.starts(with: [0xFE, 0xFF]), !bytes.starts(with: [0xFF, 0xFE]) else {
+    if let encoding = SavedText.foreignEncoding(of: bytes) {
       throw Finding(
-        id: "yaml-encoding", "the file is UTF-16", hint: "save it as UTF-8", at: start)
+        id: "yaml-encoding", "the file is \(encoding)", hint: "save it as UTF-8", at: start)
     }
     let directives = bytes.split(whereSeparator: { $0 == 0x0A || $0 == 0x0D })
       .count { $0.starts(with: "%TAG".utf8) }

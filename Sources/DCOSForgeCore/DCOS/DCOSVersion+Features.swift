@@ -16,6 +16,9 @@ extension DCOSVersion {
     DCOSVersion(2, 1, 3), DCOSVersion(2, 2, 1),
   ]
 
+  /// The newest release of its branch; nil for a branch that is not supported.
+  package var newestOfBranch: DCOSVersion? { Self.newest.first(where: isOfBranch) }
+
   /// Whether it belongs to the same branch, such as 1.11, as another release.
   func isOfBranch(_ other: DCOSVersion) -> Bool { (major, minor) == (other.major, other.minor) }
 

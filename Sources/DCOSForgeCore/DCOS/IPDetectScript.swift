@@ -1,19 +1,23 @@
+import ForgeSupport
+
 /// The script that prints a node's address, before it has run anywhere.
 package enum IPDetectScript {
-  /// What is wrong with the text; empty when nothing is.
+  /// What is wrong with the text as DC/OS reads it, line ends converted; empty when nothing is.
   package static func findings(_ script: [UInt8]) -> [String] {
     guard !script.isEmpty else { return ["the file is empty"] }
+    if let encoding = SavedText.foreignEncoding(of: script) {
+      return ["the file is \(encoding); save it as ASCII"]
+    }
     var findings: [String] = []
-    let text = String(validating: script, as: UTF8.self)
-    if text == nil { findings.append("the file is not UTF-8, which genconf cannot read") }
-    if script.starts(with: [0xEF, 0xBB, 0xBF]) {
-      findings.append("a byte order mark stands before the shebang")
+    // The installer has no locale, and writes ASCII only (gen/__init__.py).
+    if let index = script.firstIndex(where: { $0 >= 0x80 }) {
+      let line = script[..<index].count { $0 == 0x0A } + 1
+      let character = SavedText.character(at: index, of: script)
+      findings.append("line \(line) has \(character); the installer takes ASCII only")
     }
     if script.contains(0) { findings.append("the file holds a NUL byte") }
-    if script.contains(UInt8(ascii: "\r")) {
-      findings.append("lines end in CR LF: the kernel would look for an interpreter ending in CR")
-    }
-    if !script.starts(with: Array("#!/".utf8)) && !script.starts(with: Array("#! /".utf8)) {
+    let text = script.trimmingPrefix(SavedText.byteOrderMark)
+    if !text.starts(with: "#!/".utf8) && !text.starts(with: "#! /".utf8) {
       findings.append("the first line is no shebang with an absolute path, such as #!/bin/bash")
     }
     return findings

@@ -1,3 +1,4 @@
+import ForgeRedaction
 import ForgeSupport
 import ForgeEvents
 import ForgePorts
@@ -107,7 +108,7 @@ struct Engine: Sendable {
         () throws(ForgeError) in try await perform(step, deadline)
       }
     } catch {
-      return error.category == .interrupted ? .stopped : .failed(error)
+      return error.category == .interrupted ? .stopped : .failed(error.redacted)
     }
   }
 

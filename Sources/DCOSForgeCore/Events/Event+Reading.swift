@@ -87,6 +87,7 @@ extension EventRecord.Failure {
       let disposition = ForgeError.Disposition(rawValue: disposition)
     else { return nil }
     return ForgeError(
-      category, summary, on: subject, observed: observed, advice: advice, disposition: disposition)
+      category, summary, on: subject, observed: observed, advice: advice, disposition: disposition,
+      code: code.flatMap { FaultCode(rawValue: $0) })
   }
 }

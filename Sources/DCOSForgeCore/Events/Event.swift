@@ -1,3 +1,4 @@
+import ForgeHealth
 import ForgeSupport
 package import ForgePlanning
 package import ForgeModel
@@ -26,8 +27,8 @@ package struct Event: Hashable, Sendable {
     /// A step began; the limit is the longest it may take, and `after` what it had waited for, on
     /// its first attempt.
     case stepStarted(StepID, limit: Duration, attempt: Int, after: [StepID] = [])
-    /// A step says what it is doing or waiting for: the last thing seen.
-    case stepProgress(StepID, detail: String)
+    /// A step says what it is doing or waiting for: the last thing seen, and its fault.
+    case stepProgress(StepID, detail: String, code: FaultCode? = nil)
     /// A step failed and will be tried again after the delay.
     case stepRetrying(StepID, ForgeError, delay: Duration)
     /// A step ended.
@@ -99,6 +100,15 @@ package struct EventRecord: Codable, Hashable, Sendable {
     package var observed: String
     /// What to do.
     package var advice: String
+    /// The ``FaultCode``; absent when the error has none.
+    package var code: String?
+    /// The id that `explain` takes; absent when no known fault fits.
+    package var knownFault: String?
+
+    enum CodingKeys: String, CodingKey {
+      case category, disposition, summary, subject, observed, advice, code
+      case knownFault = "known_fault"
+    }
 
     /// Takes an error apart.
     package init(_ error: ForgeError) {
@@ -108,6 +118,8 @@ package struct EventRecord: Codable, Hashable, Sendable {
       subject = error.subject
       observed = error.observed
       advice = error.advice
+      code = error.code?.rawValue
+      knownFault = KnownFaults.of(error)?.id
     }
   }
 
@@ -136,7 +148,7 @@ package struct EventRecord: Codable, Hashable, Sendable {
       self.attempt = attempt
       self.after = after.isEmpty ? nil : after.map(\.description)
       name(id)
-    case .stepProgress(let id, let detail):
+    case .stepProgress(let id, let detail, _):
       self.event = "step-progress"
       self.detail = detail
       name(id)

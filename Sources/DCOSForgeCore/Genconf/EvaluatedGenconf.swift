@@ -18,10 +18,11 @@ package struct EvaluatedGenconf: Sendable {
     installed: DCOSVersion? = nil, silenced: Set<String> = []
   ) {
     let filled = FilledGenconf(config: config, file: file, cluster: cluster)
-    self.evaluation = GenconfEvaluator(version: cluster.dcos.version, installed: installed)
+    let evaluation = GenconfEvaluator(version: cluster.dcos.version, installed: installed)
       .evaluate(
         config: filled.config, file: file, files: contents, cluster: cluster, silenced: silenced,
         written: config)
+    self.evaluation = evaluation.redacted(of: config)
     self.filled = filled
   }
 
@@ -31,22 +32,41 @@ package struct EvaluatedGenconf: Sendable {
     installed: DCOSVersion? = nil, silenced: Set<String> = []
   ) {
     evaluation = GenconfEvaluator(version: version, installed: installed).evaluate(
-      config: config, file: file, files: contents, silenced: silenced)
+      config: config, file: file, files: contents, silenced: silenced
+    ).redacted(of: config)
     filled = nil
   }
 
   /// The findings with the lines of the operator's file; DC/OS's own say so.
   package func findings(of config: [UInt8], _ version: DCOSVersion) -> [Finding] {
-    let lines = SourceText(config).lines
-    return evaluation.findings.map { finding in
-      let speaker = finding.source == .dcos ? "DC/OS \(version) refuses " : ""
-      let subject = finding.parameter.isEmpty ? "the file" : finding.parameter
-      let line = finding.position.flatMap { place in
-        lines.indices.contains(place.line - 1) ? String(lines[place.line - 1].prefix(500)) : nil
+    SourceText(config).quote(
+      in: evaluation.findings.map { finding in
+        let speaker = finding.source == .dcos ? "DC/OS \(version) refuses " : ""
+        let subject = finding.parameter.isEmpty ? "the file" : finding.parameter
+        return Finding(
+          id: finding.id, severity: finding.severity, "\(speaker)\(subject): \(finding.message)",
+          hint: finding.fix, at: finding.position)
+      })
+  }
+}
+
+extension GenconfEvaluation {
+  /// The evaluation without the secrets of the file in its messages, and with the hidden characters
+  /// that explain an error.
+  fileprivate func redacted(of config: [UInt8]) -> GenconfEvaluation {
+    let source = SourceText(config)
+    let secrets = source.secrets(for: findings.compactMap(\.position))
+    var evaluation = self
+    evaluation.findings = findings.map { finding in
+      var finding = finding
+      finding.message = secrets.removed(from: finding.message, at: finding.position)
+      finding.fix = secrets.removed(from: finding.fix, at: finding.position)
+      if finding.id == "invalid-yaml", finding.fix.isEmpty {
+        finding.fix =
+          finding.position.flatMap { source.hiddenCharacter(near: $0, orBefore: true) } ?? ""
       }
-      return Finding(
-        id: finding.id, severity: finding.severity, "\(speaker)\(subject): \(finding.message)",
-        hint: finding.fix, at: finding.position, sourceLine: line)
+      return finding
     }
+    return evaluation
   }
 }

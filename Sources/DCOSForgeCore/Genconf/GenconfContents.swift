@@ -32,11 +32,7 @@ package struct GenconfContents: Sendable {
   func find(_ path: String) -> Finding {
     guard path.unicodeScalars.allSatisfy({ $0.isASCII && $0 != "\0" }) else { return .impossible }
     guard !path.isEmpty else { return .missing }
-    var parts: [Substring] = []
-    for part in path.split(separator: "/") where part != "." {
-      if part == ".." { _ = parts.popLast() } else { parts.append(part) }
-    }
-    let name = parts.joined(separator: "/")
+    let name = Self.normalized(path)
     if let bytes = contents[name] {
       guard !path.hasSuffix("/") else { return .missing }
       return isUTF8(bytes) ? .text : .undecodable
@@ -44,6 +40,22 @@ package struct GenconfContents: Sendable {
     let isFolder =
       name.isEmpty || name == "genconf" || contents.keys.contains { $0.hasPrefix(name + "/") }
     return isFolder ? .folder : .missing
+  }
+
+  /// The one spelling of a path, such as `genconf/ip-detect` for `/genconf/./ip-detect`.
+  static func normalized(_ path: String) -> String {
+    var parts: [Substring] = []
+    for part in path.split(separator: "/") where part != "." {
+      if part == ".." { _ = parts.popLast() } else { parts.append(part) }
+    }
+    return parts.joined(separator: "/")
+  }
+
+  /// A file as Python's text mode reads it: CR LF and CR become LF.
+  func text(at path: String) -> [UInt8]? {
+    guard let bytes = contents[Self.normalized(path)] else { return nil }
+    guard bytes.contains(0x0D) else { return bytes }
+    return bytes.replacing([0x0D, 0x0A], with: [0x0A]).map { $0 == 0x0D ? 0x0A : $0 }
   }
 
   private func isUTF8(_ bytes: [UInt8]) -> Bool {

@@ -14,7 +14,8 @@ package struct GenconfEvaluation: Sendable {
   ///
   /// It is that of its validation: a value that passes and then breaks the rendering of the
   /// templates counts as accepted here and has a finding `generation-fails`.
-  package var verdict: Verdict
+  /// Nil when the file exceeds a limit of dcosforge.
+  package var verdict: Verdict?
   /// Whether DC/OS ends in a traceback that names no parameter.
   package var hasCrashed: Bool
   /// The parameters that DC/OS names, in order; an empty name is the file itself.

@@ -36,7 +36,9 @@ package struct GenconfEvaluator: Sendable {
       document = try PythonYAML.load(config, file: file, version: version)
     } catch { return unreadable(error, config: config, file: file) }
     guard case .dictionary(let pairs) = document.value else {
-      return crash(at: SourcePosition(file: file, line: 1, column: 1), "the file is no mapping")
+      return crash(
+        at: SourcePosition(file: file, line: 1, column: 1), "it must be a mapping of parameters",
+        fix: "write a line `name: value` for each, with a space after the colon")
     }
     if let written, let own = try? PythonYAML.load(written, file: file, version: version) {
       document = own
@@ -46,8 +48,12 @@ package struct GenconfEvaluator: Sendable {
     var evaluation: GenconfEvaluation
     var values: [String: String] = [:]
     var causes = GenconfCauses(version: version, document: document, values: [:])
-    if let fault = texts.fault {
-      evaluation = crash(at: document.place(of: fault.key), fault.message)
+    if !texts.faults.isEmpty {
+      let crashes = texts.faults.prefix(GenconfReview.maximumOfAKind).map {
+        crash(at: document.place(of: $0.key), $0.message, of: $0.key.excerpt, fix: $0.fix)
+      }
+      evaluation = crashes[0]
+      evaluation.findings = crashes.flatMap(\.findings)
     } else {
       var resolver = GenconfResolver(
         parameters: parameters, given: texts.texts, files: files, version: version,
@@ -63,6 +69,9 @@ package struct GenconfEvaluator: Sendable {
       values: values,
       reported: Set(evaluation.reportedParameters), contents: files, cluster: cluster,
       causes: causes, isSSH: isSSH)
+    // 96dbb5d reported the SSH installer's keys as unused or unknown.
+    let aliases = ["unused-parameter", "unknown-parameter"].contains(where: silenced.contains)
+    let silenced = silenced.union(aliases ? ["ssh-installer"] : [])
     evaluation.findings += review.findings().filter { !silenced.contains($0.id) }
     return evaluation
   }
@@ -72,10 +81,19 @@ package struct GenconfEvaluator: Sendable {
   private func unreadable(_ failure: PythonYAML.Failure, config: [UInt8], file: String)
     -> GenconfEvaluation
   {
+    guard !failure.isOwnLimit else {
+      let finding = GenconfFinding(
+        id: "yaml-limit", position: failure.position,
+        message: "exceeds a limit of dcosforge, not of DC/OS: \(failure.message)",
+        fix: "make the file smaller", source: .dcosforge)
+      return GenconfEvaluation(
+        verdict: nil, hasCrashed: false, reportedParameters: [], ignoredKeys: [],
+        findings: [finding])
+    }
     let isForeign = config.contains { $0 >= 0x80 }
     let finding = GenconfFinding(
       id: failure.isCrash ? "generator-crash" : "invalid-yaml", position: failure.position,
-      message: failure.message, fix: isForeign ? "use ASCII only, comments included" : "",
+      message: failure.message, fix: failure.fix,
       source: .dcos)
     var evaluation = GenconfEvaluation(
       verdict: .rejected, hasCrashed: failure.isCrash,
@@ -155,21 +173,25 @@ struct GenconfTexts {
   private(set) var texts: [String: String] = [:]
   /// Every key, as text.
   private(set) var names: [String] = []
-  /// The first value or key that ends in a traceback.
-  private(set) var fault: (key: String, message: String)?
+  /// The values and keys that end in a traceback.
+  private(set) var faults: [(key: String, message: String, fix: String)] = []
 
   init(_ pairs: [PythonPair]) {
     for pair in pairs {
       guard case .string(let name) = pair.key else {
-        let shown = pair.key.shown
-        names.append(shown)
-        fault = fault ?? (shown, "the key \(shown.excerpt) is a \(pair.key.typeName), not text")
+        names.append(pair.key.shown)
+        faults.append(
+          (pair.key.shown, "YAML reads the key as \(pair.key.kindName), not as text", "quote it"))
         continue
       }
       names.append(name)
       texts[name] = Self.text(of: pair.value)
-      if texts[name] == nil, fault == nil {
-        fault = (name, "\(name.excerpt): a \(pair.value.typeName) cannot be used; quote the value")
+      guard texts[name] == nil else { continue }
+      if case .none = pair.value {
+        faults.append((name, "it has no value", "give it one, or remove the key"))
+      } else {
+        let message = "YAML reads the value as \(pair.value.kindName), which the installer rejects"
+        faults.append((name, message, "quote it"))
       }
     }
   }

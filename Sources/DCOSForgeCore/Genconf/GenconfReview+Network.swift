@@ -1,27 +1,16 @@
 import ForgeSupport
 import ForgeModel
 
-/// Findings about addresses: the bootstrap node, masters, resolvers and ranges that must be apart.
+/// Findings about addresses: the bootstrap node, masters, resolvers and proxies.
 extension GenconfReview {
   // MARK: The bootstrap node
-
-  /// Host and port of bootstrap_url; nil where there is no http scheme.
-  private var bootstrapHost: (host: String, port: Int?)? {
-    guard let url = given["bootstrap_url"],
-      let scheme = ["http://", "https://"].first(where: url.hasPrefix)
-    else { return nil }
-    let authority = url.dropFirst(scheme.count).prefix { $0 != "/" }
-    let parts = authority.split(separator: ":", omittingEmptySubsequences: false)
-    guard parts.count == 2 else {
-      return (String(authority), url.hasPrefix("https://") ? 443 : 80)
-    }
-    return (String(parts[0]), Int(parts[1]))
-  }
 
   func bootstrap() -> [GenconfFinding] {
     guard let url = given["bootstrap_url"], !reported.contains("bootstrap_url") else { return [] }
     let name = "bootstrap_url"
-    guard let target = bootstrapHost, !target.host.isEmpty else {
+    let target = URLAuthority(of: url)
+    guard ["http://", "https://"].contains(where: url.lowercased().hasPrefix), !target.host.isEmpty
+    else {
       if url.hasPrefix("file:///") {
         return [
           finding(
@@ -37,7 +26,11 @@ extension GenconfReview {
       ]
     }
     var findings: [GenconfFinding] = []
-    if target.port.map({ !(1...65535).contains($0) }) ?? true {
+    if let fault = target.hostFault {
+      findings.append(
+        finding("bad-url", name, error: true, fault, "give the bootstrap node's address"))
+    }
+    if target.portFault != nil {
       findings.append(
         finding(
           "bootstrap-url-port", name, error: true, "\(url.excerpt) has no usable port",
@@ -69,7 +62,7 @@ extension GenconfReview {
       if !shared.isEmpty {
         findings.append(
           finding(
-            "agent-is-master", name, error: true,
+            "agent-is-master", name, error: isSSH,
             "\(shared.joined(separator: ", ")) is a master too", "list each node once"))
       }
     }
@@ -77,7 +70,7 @@ extension GenconfReview {
     if !both.isEmpty {
       findings.append(
         finding(
-          "agent-is-public", "public_agent_list", error: true,
+          "agent-is-public", "public_agent_list", error: isSSH,
           "\(both.joined(separator: ", ")) is a private agent too", "list each node once"))
     }
     guard let cluster, !masters.isEmpty else { return findings }
@@ -130,11 +123,15 @@ extension GenconfReview {
             "\(item) is used by DC/OS only: resolv.conf takes port 53 only",
             "give a server that answers on port 53"))
       }
-      if host.hasPrefix("198.51.100.") || host.hasPrefix("127.") || host == "0.0.0.0" {
+      // dcos-net listens on port 53 of these; on other local addresses a cache may.
+      let own = ["198.51.100.1", "198.51.100.2", "198.51.100.3", "127.0.0.1", "0.0.0.0"]
+      let loops = own.contains(host) && (parts.count == 1 || parts[1] == "53")
+      if own.contains(host) || host.hasPrefix("127.") {
         findings.append(
           finding(
-            "resolver-loop", name, item: item, error: true,
-            "\(host) is an address of the node itself: it asks itself for ever",
+            "resolver-loop", name, item: item, error: loops,
+            "\(host) is an address of the node itself: "
+              + (loops ? "it asks itself for ever" : "a resolver must run on every node"),
             "give a server outside the cluster"))
       } else if nodes.contains(host) {
         findings.append(
@@ -149,6 +146,21 @@ extension GenconfReview {
 
   // MARK: Proxies and other ZooKeepers
 
+  /// URLs that lead nowhere, such as those that were copied from an example.
+  func urls() -> [GenconfFinding] {
+    let names = [
+      "http_proxy", "https_proxy", "cluster_docker_registry_url", "oauth_issuer_url",
+      "oauth_auth_redirector", "oauth_auth_host", "exhibitor_address",
+      "master_external_loadbalancer",
+    ]
+    return names.compactMap { name in
+      guard let url = given[name], !url.isEmpty, values[name] != nil,
+        let fault = URLAuthority(of: url).fault
+      else { return nil }
+      return finding("bad-url", name, error: true, fault, "give the real host and port")
+    }
+  }
+
   /// Hosts behind the proxy that its clients do not understand.
   func proxies() -> [GenconfFinding] {
     guard values["use_proxy"] == "true" else { return [] }
@@ -161,12 +173,12 @@ extension GenconfReview {
     }
   }
 
-  /// The host of each entry of exhibitor_zk_hosts.
-  private var zooKeeperHosts: [String] {
+  /// The entries of exhibitor_zk_hosts.
+  var zooKeeperHosts: [URLAuthority] {
     guard !reported.contains("exhibitor_zk_hosts"), let text = values["exhibitor_zk_hosts"] else {
       return []
     }
-    return text.split(separator: ",").map { Self.host(of: $0.trimmingPrefix(" ")) }
+    return text.split(separator: ",").map { URLAuthority(of: $0.trimmingPrefix(" ")) }
   }
 
   /// Exhibitor starts a master's ZooKeeper only after it has read the other one.
@@ -175,150 +187,17 @@ extension GenconfReview {
   func zooKeepers() -> [GenconfFinding] {
     let masters = list("master_list")
     let own = zooKeeperHosts.filter {
-      masters.contains($0) || $0 == "localhost" || $0.hasPrefix("127.")
+      masters.contains($0.host) || $0.host == "localhost" || $0.host.hasPrefix("127.")
     }
     guard !own.isEmpty else { return [] }
     return [
       finding(
-        "zookeeper-is-master", "exhibitor_zk_hosts", error: true,
-        "\(own.joined(separator: ", ")) is a master, whose own ZooKeeper starts only after "
+        "zookeeper-is-master", "exhibitor_zk_hosts",
+        error: own.contains { $0.port ?? "2181" == "2181" },
+        "\(own.map(\.host).joined(separator: ", ")) is a master, "
+          + "whose own ZooKeeper starts only after "
           + "Exhibitor has read this one",
         "give a ZooKeeper outside the masters, or exhibitor_storage_backend: static")
     ]
-  }
-
-  /// The host of `scheme://user@host:port/path`, of which all but the host may be left out.
-  private static func host(of text: Substring) -> String {
-    let rest = text.firstRange(of: "://").map { text[$0.upperBound...] } ?? text
-    let authority = rest.prefix { $0 != "/" }
-    let place = authority.lastIndex(of: "@").map { authority[$0...].dropFirst() } ?? authority
-    return String(place.prefix { $0 != ":" })
-  }
-
-  // MARK: Ranges
-
-  /// A range that DC/OS or Docker uses on every node.
-  private struct AddressRange {
-    var name: String
-    /// What an operator can choose it with; empty for a fixed one.
-    var parameter: String
-    var first: UInt32
-    var last: UInt32
-    /// Whether every node has a route into the whole range; otherwise only into what is in use.
-    var isRouted = false
-
-    /// Whether the address is out of reach for certain.
-    func shadows(_ outer: OuterAddress) -> Bool { isRouted || outer.parameter == "master_list" }
-  }
-
-  /// An address that nodes must reach outside their own ranges.
-  private struct OuterAddress {
-    var what: String
-    var parameter: String
-    var item: String
-    var address: IPv4Address
-  }
-
-  private func outerAddresses() -> [OuterAddress] {
-    func outer(_ what: String, _ parameter: String, _ item: String) -> OuterAddress? {
-      IPv4Address(Self.host(of: item[...])).map {
-        OuterAddress(what: what, parameter: parameter, item: item, address: $0)
-      }
-    }
-    var found = list("master_list").map { outer("the master", "master_list", $0) }
-    // Those of DC/OS's own DNS have a finding of their own.
-    found += list("resolvers").filter { !$0.hasPrefix("198.51.100.") }
-      .map { outer("the resolver", "resolvers", $0) }
-    for name in ["bootstrap_url", "http_proxy", "https_proxy", "exhibitor_address"]
-    where !reported.contains(name) {
-      found.append(values[name].flatMap { outer("the address", name, $0) })
-    }
-    found += zooKeeperHosts.map { outer("the ZooKeeper", "exhibitor_zk_hosts", $0) }
-    return found.compactMap(\.self)
-  }
-
-  /// What nodes must reach is outside every range, and with a plan so is their whole network.
-  func overlaps() -> [GenconfFinding] {
-    guard !values.isEmpty else { return [] }
-    let addresses = outerAddresses()
-    let network = cluster.map {
-      (
-        $0.network.cidr.address.rawValue & $0.network.cidr.mask.rawValue,
-        $0.network.cidr.broadcast.rawValue
-      )
-    }
-    return ranges().flatMap { range -> [GenconfFinding] in
-      let isChosen = document.keys[range.parameter] != nil
-      if let (first, last) = network, first <= range.last, range.first <= last {
-        return [
-          finding(
-            "network-overlap", range.parameter, error: true,
-            "the nodes' network \(cluster?.network.cidr.description ?? "") overlaps \(range.name)",
-            range.parameter.isEmpty
-              ? "choose another network.cidr in the cluster file"
-              : "give \(range.parameter) a range that nothing else uses")
-        ]
-      }
-      let inside = addresses.filter { (range.first...range.last).contains($0.address.rawValue) }
-      if isChosen, let outer = inside.first {
-        return [
-          finding(
-            "network-overlap", range.parameter, error: range.shadows(outer),
-            "\(outer.what) \(outer.address) is inside \(range.name)",
-            "choose a range that nothing else uses")
-        ]
-      }
-      return Set(inside.map(\.parameter)).sorted().compactMap { name in
-        guard let outer = inside.first(where: { $0.parameter == name }) else { return nil }
-        return finding(
-          "network-overlap", name, item: outer.item, error: range.shadows(outer),
-          "\(outer.what) \(outer.address) is inside \(range.name), which every node has for itself",
-          range.parameter.isEmpty
-            ? "give an address outside it"
-            : "give an address outside it, or \(range.parameter) another range")
-      }
-    }
-  }
-
-  private func range(
-    _ name: String, _ parameter: String, _ network: PythonValue?, isRouted: Bool = false
-  ) -> AddressRange? {
-    guard let network, case .v4(let bits, let length)? = PythonNetwork(network) else { return nil }
-    return AddressRange(
-      name: name, parameter: parameter, first: bits, last: bits | UInt32.max >> UInt32(length),
-      isRouted: isRouted)
-  }
-
-  private func ranges() -> [AddressRange] {
-    var ranges: [AddressRange?] = [
-      range("Docker's bridge 172.17.0.0/16", "", .string("172.17.0.0/16"), isRouted: true),
-      range("DC/OS's own DNS 198.51.100.0/29", "", .string("198.51.100.0/29"), isRouted: true),
-    ]
-    if let bridge = values["dcos_ucr_default_bridge_subnet"] {
-      ranges.append(
-        range(
-          "Mesos's bridge \(bridge)", "dcos_ucr_default_bridge_subnet", .string(bridge),
-          isRouted: true))
-    }
-    if let first = values["dcos_l4lb_min_named_ip"].flatMap({ IPv4Address($0) }),
-      let last = values["dcos_l4lb_max_named_ip"].flatMap({ IPv4Address($0) }), first <= last
-    {
-      ranges.append(
-        AddressRange(
-          name: "the virtual addresses \(first) to \(last)", parameter: "dcos_l4lb_min_named_ip",
-          first: first.rawValue, last: last.rawValue))
-    }
-    if values["dcos_overlay_enable"] != "false", let text = values["dcos_overlay_network"],
-      let overlay = try? PythonJSON.load(text)
-    {
-      ranges.append(range("the overlay's tunnels", "dcos_overlay_network", overlay["vtep_subnet"]))
-      if case .list(let overlays)? = overlay["overlays"] {
-        ranges += overlays.map { range("an overlay network", "dcos_overlay_network", $0["subnet"]) }
-      }
-    }
-    if let calico = values["calico_network_cidr"] {
-      ranges.append(range("Calico's network \(calico)", "calico_network_cidr", .string(calico)))
-    }
-    return ranges.compactMap(\.self)
   }
 }

@@ -1,3 +1,4 @@
+import ForgeRedaction
 import ForgeConfiguration
 import ForgeDCOS
 import ForgeSupport
@@ -31,8 +32,8 @@ struct GenconfReview {
   func findings() -> [GenconfFinding] {
     let all =
       keys() + notations() + cloud() + durations() + names() + bootstrap() + masters()
-      + resolvers() + proxies() + zooKeepers() + overlaps() + services() + credentials()
-      + newlines() + script()
+      + resolvers() + urls() + proxies() + zooKeepers() + overlaps() + services() + credentials()
+      + generation() + templates() + scripts() + staleValues()
     var counts: [String: Int] = [:]
     let shown = all.filter { finding in
       counts[finding.id, default: 0] += 1
@@ -183,6 +184,9 @@ struct GenconfReview {
           !["true", "false"].contains(written.lowercased())
         else { return nil }
       }
+      guard Redaction().text("\(name): \(written)") == "\(name): \(written)" else {
+        return finding("yaml-notation", name, "YAML does not read the value as written", "quote it")
+      }
       return finding(
         "yaml-notation", name, "\(written.excerpt) is read as \(text.excerpt)",
         "quote it if the text is meant, or write \(text.excerpt)")
@@ -211,7 +215,9 @@ struct GenconfReview {
       .compactMap { name in
         guard let text = given[name], !reported.contains(name) else { return nil }
         let number = text.prefix { $0.isASCII && ($0.isNumber || $0 == ".") }
-        let unit = String(text.dropFirst(number.count))
+        // systemd drops blanks at the end of a value.
+        let unit = String(
+          text.dropFirst(number.count).reversed().drop(while: \.isWhitespace).reversed())
         guard Double(number) == nil || !units.contains(unit) else { return nil }
         return finding(
           "bad-duration", name, error: true,
@@ -231,7 +237,8 @@ struct GenconfReview {
       ("rexray_config_preset", "unknown-rexray-preset", ["", "aws"], false),
       (
         "marathon_gpu_scheduling_behavior", "unknown-gpu-behavior",
-        ["restricted", "unrestricted", ""], true
+        ["restricted", "unrestricted", ""]
+          + (GenconfSpan.v2_2.contains(version) ? [] : ["undefined"]), true
       ),
     ]
     var findings = choices.compactMap { name, id, allowed, isError -> GenconfFinding? in
@@ -320,48 +327,5 @@ struct GenconfReview {
         "unused-parameter", name, "Mesos does not use them: they are not enabled",
         "cluster_docker_credentials_enabled: 'true'")
     ]
-  }
-
-  /// Texts with a newline, on which the templates break.
-  private func newlines() -> [GenconfFinding] {
-    var findings: [GenconfFinding] = given.keys.sorted().compactMap { name in
-      guard let text = given[name], values[name] != nil,
-        GenconfParameters.named(name)?.kind != .list, text.contains("\n")
-      else { return nil }
-      let isInside = text.dropLast().contains("\n")
-      guard isInside || Self.brokenByLastNewline.contains(name) else { return nil }
-      return finding(
-        "generation-fails", name, error: true,
-        "it holds a newline: DC/OS accepts it and then fails to write its files",
-        "write one line, and |- or quotes instead of |")
-    }
-    if values["exhibitor_tls_required"] == "true" {
-      findings.append(
-        finding(
-          "generation-fails", "exhibitor_tls_required", error: true,
-          "the open-source edition has no TLS for Exhibitor: it accepts the value and then fails",
-          "remove it"))
-    }
-    return findings
-  }
-
-  private static let brokenByLastNewline: Set<String> = [
-    "adminrouter_tls_cipher_suite", "bootstrap_id", "bootstrap_tmp_dir", "bootstrap_url",
-    "cluster_name", "dcos_cni_data_dir", "dcos_overlay_network6_default_name",
-    "dcos_ucr_default_bridge_network_name", "exhibitor_admin_password", "intercom_enabled",
-    "mesos_container_log_sink", "oauth_auth_host", "platform", "ui_banner", "ui_update_enabled",
-    "ui_banner_background_color", "ui_banner_dismissible", "ui_banner_footer_content",
-    "ui_banner_foreground_color", "ui_banner_header_content", "ui_banner_header_title",
-    "ui_banner_image_path",
-  ]
-
-  /// What is wrong with the ip-detect script's text.
-  private func script() -> [GenconfFinding] {
-    guard given["ip_detect_contents"] == nil else { return [] }
-    let path = given["ip_detect_filename"] ?? "genconf/ip-detect"
-    guard let bytes = contents.contents[path] else { return [] }
-    return IPDetectScript.findings(bytes).map { message in
-      finding("ip-detect", "ip_detect_filename", error: true, "\(path): \(message)")
-    }
   }
 }

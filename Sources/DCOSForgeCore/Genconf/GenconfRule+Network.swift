@@ -94,7 +94,7 @@ extension GenconfRule {
     let written = try json(value, as: "a mapping")
     guard case .dictionary(let zones) = written else {
       throw .rejected(
-        "must be a mapping, but is a \(written.typeName)",
+        "must be a mapping, but is \(written.kindName)",
         fix: "the list form was that of DC/OS 1.10: write a line `zone: [address]` for each zone")
     }
     for zone in zones {

@@ -97,7 +97,7 @@ extension GenconfRule {
     case .dictionary: value[text] != nil
     case .list(let items): items.contains(.string(text))
     case .string(let whole): whole.contains(text)
-    default: throw .crash("a \(value.typeName) stands where a mapping belongs")
+    default: throw .crash("\(value.kindName) stands where a mapping belongs")
     }
   }
 

@@ -242,7 +242,7 @@ struct GenconfRule: Sendable {
   static func object(_ value: String) throws(GenconfFault) -> PythonValue {
     let loaded = try json(value, as: "a mapping")
     guard case .dictionary = loaded else {
-      throw .rejected("must be a mapping, but is a \(loaded.typeName)")
+      throw .rejected("must be a mapping, but is \(loaded.kindName)")
     }
     return loaded
   }
@@ -254,7 +254,7 @@ struct GenconfRule: Sendable {
     var texts: [String] = []
     for item in items {
       guard case .string(let text) = item else {
-        throw .rejected("items must be texts, but one is a \(item.typeName)")
+        throw .rejected("items must be texts, but one is \(item.kindName)")
       }
       texts.append(text)
     }

@@ -26,6 +26,20 @@ package indirect enum PythonValue: Hashable, Sendable {
     }
   }
 
+  /// What it is, for messages.
+  var kindName: String {
+    switch self {
+    case .none: "an empty value"
+    case .bool: "true or false"
+    case .integer: "a whole number"
+    case .float: "a decimal number"
+    case .string: "text"
+    case .list: "a list"
+    case .dictionary: "a mapping"
+    case .opaque(let name): name.hasPrefix("date") ? "a date" : "a value of type \(name)"
+    }
+  }
+
   /// What `str` makes of it, as far as keys go.
   var shown: String {
     switch self {

@@ -14,6 +14,9 @@ package struct PythonYAML {
     var isCrash: Bool
     var message: String
     var position: SourcePosition?
+    var fix = ""
+    /// Whether it is a limit of dcosforge, which says nothing about DC/OS.
+    var isOwnLimit = false
   }
 
   /// What stands in the file at the top.
@@ -34,19 +37,29 @@ package struct PythonYAML {
     -> Document
   {
     let start = SourcePosition(file: file, line: 1, column: 1)
+    if let encoding = SavedText.foreignEncoding(of: bytes) {
+      throw Failure(
+        isCrash: bytes.contains { $0 >= 0x80 },
+        message: "it is \(encoding); the installer reads ASCII only", position: start,
+        fix: "save it as ASCII, or as UTF-8 without a byte order mark")
+    }
     if let index = bytes.firstIndex(where: { $0 >= 0x80 }) {
       let before = SourceText(Array(bytes[..<index]))
       let position = SourcePosition(
         file: file, line: before.lines.count, column: (before.lines.last?.count ?? 0) + 1)
       throw Failure(
-        isCrash: true, message: "a character outside ASCII; the installer reads ASCII only",
-        position: position)
+        isCrash: true,
+        message: "\(SavedText.character(at: index, of: bytes)); the installer reads ASCII only",
+        position: position,
+        fix: bytes.starts(with: SavedText.byteOrderMark)
+          ? "save it as UTF-8 without a byte order mark" : "use ASCII only, comments included")
     }
     let dialect = PyYAMLDialect(version: version)
     let (reading, bytes) = dialect.read(bytes, file: file)
     if let fault = reading.fault {
       throw Failure(
-        isCrash: fault.id == "recursive-alias", message: fault.message, position: fault.position)
+        isCrash: fault.id == "recursive-alias", message: fault.message, position: fault.position,
+        isOwnLimit: fault.id == "yaml-limit")
     }
     if let fault = dialect.fault(in: bytes, file: file) { throw fault }
     guard reading.documents.count <= 1 else {

@@ -118,6 +118,11 @@ extension ClusterHealth {
   /// Whether everything is well.
   package var isHealthy: Bool { verdict == .healthy }
 
+  /// The code of the first cause; nil when nothing failed, or its fault is not known.
+  package var faultCode: FaultCode? {
+    firstCause.flatMap { self[$0] }.flatMap(KnownFaults.of)?.code
+  }
+
   /// One line: the verdict and where to look first.
   package var summary: String {
     guard let firstCause, let component = self[firstCause] else {

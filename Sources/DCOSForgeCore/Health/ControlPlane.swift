@@ -72,13 +72,16 @@ struct ControlPlane {
     guard leaders.count > 1 || nobody else { return }
     let names = leaders.sorted().map(\.description).joined(separator: ", ")
     let seen = nobody ? "no \(what)" : "more than one \(what): \(names)"
+    let code: FaultCode =
+      component == .mesosMaster
+      ? .noMesosLeader : nobody ? .noZooKeeperLeader : .twoZooKeeperLeaders
     for index in nodes.indices where nodes[index].role == .master {
       guard nobody || leaders.contains(nodes[index].node) else { continue }
       for part in nodes[index].components.indices
       where nodes[index].components[part].component == component
         && nodes[index].components[part].state.isGood
       {
-        nodes[index].components[part] = ComponentHealth(component, .fail, seen)
+        nodes[index].components[part] = ComponentHealth(component, .fail(seen, code))
       }
     }
   }

@@ -3,9 +3,6 @@ import ForgeModel
 import ForgeNodeProtocol
 import ForgeSupport
 
-/// One look at something: how it is, and what was seen.
-typealias Observation = (state: HealthState, seen: String)
-
 /// The working of ``NodeHealth`` for DC/OS's parts.
 struct HealthEvaluator {
   let reading: HealthReport
@@ -16,70 +13,73 @@ struct HealthEvaluator {
   /// Evaluates one component: its units and its answers together, the worst counts.
   func health(_ component: HealthComponent) -> ComponentHealth {
     guard reading.installation.state != "absent" else {
-      return ComponentHealth(component, .fail, "DC/OS is not installed")
+      return ComponentHealth(component, .fail("DC/OS is not installed", .notInstalled))
     }
-    let observations = units(component) + answers(component)
-    let state = observations.map(\.state).max() ?? .unknown
-    let seen = observations.filter { $0.state == state && !$0.seen.isEmpty }.map(\.seen)
-    return ComponentHealth(component, state, seen.joined(separator: "; "))
+    return ComponentHealth(component, .worst(of: units(component) + answers(component)))
   }
+
+  /// The fault of a component whose unit does not run, or whose port does not answer.
+  private static let outages: [HealthComponent: FaultCode] = [
+    .exhibitor: .exhibitorDown, .mesosMaster: .mesosMasterDown, .mesosDNS: .mesosDNSDown,
+    .dnsForwarder: .dnsForwarderDown, .marathon: .marathonNoLeader, .jobs: .jobsDown,
+    .adminRouter: .routerDown, .agentRouter: .routerDown, .mesosAgent: .agentDown,
+  ]
 
   private func units(_ component: HealthComponent) -> [Observation] {
     guard component != .nodeChecks else { return [] }
-    if reading.units.isEmpty { return [(.unknown, "systemctl gave no answer in time")] }
+    if reading.units.isEmpty { return [.unknown("systemctl gave no answer in time")] }
     let wanted = reading.units.filter { !HealthProbe.hostUnits.contains($0.key) }
     var names = component.units(for: node.role)
     if component == .otherUnits {
-      guard !wanted.isEmpty else { return [(.fail, "dcos.target wants no units")] }
+      guard !wanted.isEmpty else { return [.fail("dcos.target wants no units")] }
       let others = HealthComponent.allCases.flatMap { $0.units(for: node.role) }
       names = Set(wanted.keys).subtracting(others + [NodeChecks.unit]).sorted()
     }
     return names.compactMap { name in
-      wanted[name].map { Self.observation(of: .named(name, on: node.role), $0) }
+      let code = name.hasPrefix("dcos-telegraf.") ? .telegrafOwnership : Self.outages[component]
+      return wanted[name].map { Self.observation(of: .named(name, on: node.role), $0).coded(code) }
     }
   }
 
   /// Evaluates a unit by its duty.
   static func observation(of unit: DCOSUnit, _ state: UnitState) -> Observation {
-    if state.load == "loaded", state.active == "active" { return (.ok, "") }
+    if state.load == "loaded", state.active == "active" { return .ok() }
     let status = state.mainStatus.map { $0 == 0 ? "" : ", last exit status \($0)" } ?? ""
     let seen = "\(unit.name) is \(state.active) (\(state.sub)\(status))"
-    guard state.load == "loaded" else { return (.fail, "\(unit.name) is \(state.load)") }
+    guard state.load == "loaded" else { return .fail("\(unit.name) is \(state.load)") }
     guard ["inactive", "activating", "deactivating", "failed"].contains(state.active) else {
-      return (.unknown, seen)
+      return .unknown(seen)
     }
     let restarts = state.sub == "auto-restart"
     let hasFailed = restarts || state.active == "failed" || !status.isEmpty
-    if unit.duty != .always, !hasFailed { return (.ok, "") }
-    if unit.duty == .onDemand { return (.warn, seen) }
-    return (.fail, restarts ? "\(unit.name) keeps failing\(status)" : seen)
+    if unit.duty != .always, !hasFailed { return .ok() }
+    if unit.duty == .onDemand { return .warn(seen) }
+    return .fail(restarts ? "\(unit.name) keeps failing\(status)" : seen)
   }
 
   private func answers(_ component: HealthComponent) -> [Observation] {
-    switch component {
+    func probe(_ kind: HealthProbe.Kind, _ evaluate: (HTTPReading) -> Observation) -> Observation {
+      guard let answer = reading.probes[kind] else {
+        return .unknown("\(kind.rawValue) did not answer in time")
+      }
+      guard !answer.isGood else { return evaluate(answer) }
+      let seen = "\(kind.target.path) on port \(kind.target.port): \(answer.observation)"
+      return .fail(seen).coded(Self.outages[component])
+    }
+    return switch component {
     case .exhibitor: [zooKeeper, slowExhibitor ?? probe(.exhibitor, exhibitor)]
     case .mesosMaster: [probe(.mesosMaster, mesosMaster)]
-    case .mesosDNS: [probe(.mesosDNS) { _ in (.ok, "") }, probe(.leaderName, leaderName)]
+    case .mesosDNS: [probe(.mesosDNS) { _ in .ok() }, probe(.leaderName, leaderName)]
     case .machine, .address, .ssh, .clock, .disk, .docker, .firewall: []
     case .dnsForwarder: [dns]
     case .marathon: [probe(.marathon, marathon)]
-    case .jobs: [probe(.jobs) { _ in (.ok, "lists jobs") }]
+    case .jobs: [probe(.jobs) { _ in .ok("lists jobs") }]
     case .adminRouter: [probe(.adminRouter, router)]
     case .mesosAgent: [probe(.mesosAgent, mesosAgent)]
     case .agentRouter: [probe(.agentRouter, router)]
-    case .otherUnits: node.role == .master ? [probe(.cosmos) { _ in (.ok, "") }] : []
+    case .otherUnits: node.role == .master ? [probe(.cosmos) { _ in .ok() }] : []
     case .nodeChecks: [NodeChecks(reading: reading).observation]
     }
-  }
-
-  private func probe(_ kind: HealthProbe.Kind, _ evaluate: (HTTPReading) -> Observation)
-    -> Observation
-  {
-    guard let answer = reading.probes[kind] else {
-      return (.unknown, "\(kind.rawValue) did not answer in time")
-    }
-    guard !answer.isGood else { return evaluate(answer) }
-    return (.fail, "\(kind.target.path) on port \(kind.target.port): \(answer.observation)")
   }
 }
 
@@ -87,9 +87,16 @@ struct HealthEvaluator {
 extension HealthEvaluator {
   private var zooKeeper: Observation {
     guard let answer = reading.zooKeeper else {
-      return (.unknown, "ZooKeeper did not answer in time")
+      return .unknown("ZooKeeper did not answer in time")
     }
-    return (answer.mode == nil ? .fail : .ok, "ZooKeeper \(answer.observation)")
+    let seen = "ZooKeeper \(answer.observation)"
+    return switch answer {
+    case .serving: .ok(seen)
+    case .notServing: .fail(seen, .noZooKeeperLeader)
+    case .hanging: .fail(seen, .zooKeeperHangs)
+    case .unreachable: .fail(seen, .exhibitorDown)
+    case .garbled: .fail(seen)
+    }
   }
 
   /// Exhibitor asks every peer during the request, and waits up to 10 s for one that is away
@@ -98,32 +105,38 @@ extension HealthEvaluator {
     guard reading.probes[.exhibitor]?.isTimedOut == true, reading.zooKeeper?.mode != nil else {
       return nil
     }
-    return (.warn, "ZooKeeper serves; Exhibitor timed out, as it does while a peer is unreachable")
+    return .warn("ZooKeeper serves; Exhibitor timed out, as it does while a peer is unreachable")
   }
 
   private func exhibitor(_ answer: HTTPReading) -> Observation {
     switch ExhibitorAnswer(answer) {
-    case .failed(let why): return (.fail, "Exhibitor: \(why)")
+    case .failed(let why): return .fail("Exhibitor: \(why)")
     case .servers(let servers):
       guard let own = servers.first(where: { $0.hostname == node.address.description }) else {
-        return (.fail, "Exhibitor does not list \(node.address)")
+        return .fail("Exhibitor does not list \(node.address)")
       }
       let seen = "Exhibitor says \(own.description)"
-      return own.code == 3 ? (.ok, seen) : (.fail, "\(seen) (code \(own.code))")
+      guard own.code != 3 else { return .ok(seen) }
+      return .fail(
+        "\(seen) (code \(own.code))", own.code == 2 ? .noZooKeeperLeader : .exhibitorDown)
     }
   }
 
   private func mesosMaster(_ answer: HTTPReading) -> Observation {
-    guard let metrics = MesosMetrics(answer) else { return (.fail, "no metrics") }
-    guard metrics.isLogRecovered else { return (.fail, "the replicated log is not recovered") }
-    guard metrics.isElected == true else { return (.ok, "replicated log recovered") }
+    guard let metrics = MesosMetrics(answer) else { return .fail("no metrics") }
+    guard metrics.isLogRecovered else {
+      return .fail("the replicated log is not recovered", .replicatedLog)
+    }
+    guard metrics.isElected == true else { return .ok("replicated log recovered") }
     guard metrics.isLeading else {
-      return (.fail, "is elected, but has not recovered its registry: no quorum of Mesos masters")
+      return .fail(
+        "is elected, but has not recovered its registry: no quorum of Mesos masters",
+        .registryNotRecovered)
     }
     let inactive = metrics.inactiveAgents
-    guard inactive > 0 else { return (.ok, "leads, replicated log recovered") }
+    guard inactive > 0 else { return .ok("leads, replicated log recovered") }
     let agents = inactive == 1 ? "1 agent is" : "\(inactive) agents are"
-    return (.warn, "leads; \(agents) inactive (deactivated or disconnected): dcosforge nodes")
+    return .warn("leads; \(agents) inactive (deactivated or disconnected): dcosforge nodes")
   }
 
   private func leaderName(_ answer: HTTPReading) -> Observation {
@@ -131,31 +144,32 @@ extension HealthEvaluator {
     let hosts = ReportText.decode([Host].self, from: answer.text) ?? []
     let addresses = hosts.map(\.ip).filter { !$0.isEmpty }
     return addresses.isEmpty
-      ? (.fail, "leader.mesos is not known")
-      : (.ok, "leader.mesos is \(addresses.joined(separator: ", "))")
+      ? .fail("leader.mesos is not known", .mesosDNSNoLeader)
+      : .ok("leader.mesos is \(addresses.joined(separator: ", "))")
   }
 
   private var dns: Observation {
     let silent = reading.nameServers.filter { $0.status != 0 }.map(\.server).sorted()
     let own = silent.filter(Self.isOfDCOSNet)
     let others = silent.filter { !Self.isOfDCOSNet($0) }
-    let seen = [("dcos-net on", own), ("the name server", others)].filter { !$0.1.isEmpty }.map {
-      "no answer from \($0) \($1.joined(separator: ", "))"
-    }
+    let groups = [("dcos-net on", own), ("the name server", others)].filter { !$0.1.isEmpty }
+    let seen = groups.map { "no answer from \($0) \($1.joined(separator: ", "))" }
+    let code: FaultCode = others.isEmpty ? .dnsForwarderDown : .nameServerSilent
     // A slow node may not have said yet which name servers are silent.
     guard let answer = reading.dns, reading.isWhole || !reading.nameServers.isEmpty else {
       return seen.isEmpty
-        ? (.unknown, "no answer in time") : (.fail, seen.joined(separator: "; "))
+        ? .unknown("no answer in time") : .fail(seen.joined(separator: "; "), code)
     }
     let text = ReportText.trimmed(answer.text)
     guard answer.status == 0, !text.isEmpty else {
       let failure = "ready.spartan does not resolve: \(ReportText.tail(text, lines: 1))"
-      return (.fail, ([failure] + seen).joined(separator: "; "))
+      return .fail(([failure] + seen).joined(separator: "; "), code)
     }
-    guard !silent.isEmpty else { return (.ok, "ready.spartan resolves") }
+    guard !silent.isEmpty else { return .ok("ready.spartan resolves") }
     // One of several that is silent costs time only.
     let answers = reading.nameServers.contains { $0.status == 0 && !Self.isOfDCOSNet($0.server) }
-    return (others.isEmpty || answers ? .warn : .fail, seen.joined(separator: "; "))
+    return Observation(
+      others.isEmpty || answers ? .warn : .fail, seen.joined(separator: "; "), [code])
   }
 
   /// Whether a name server is one of the addresses on which dcos-net answers.
@@ -164,22 +178,23 @@ extension HealthEvaluator {
   private func marathon(_ answer: HTTPReading) -> Observation {
     struct Leader: Decodable { var leader: String }
     guard let leader = ReportText.decode(Leader.self, from: answer.text)?.leader else {
-      return (.fail, "Marathon names no leader")
+      return .fail("Marathon names no leader", .marathonNoLeader)
     }
-    return (.ok, "leader \(leader)")
+    return .ok("leader \(leader)")
   }
 
   private func router(_ answer: HTTPReading) -> Observation {
     struct Version: Decodable { var version: String }
     guard let seen = ReportText.decode(Version.self, from: answer.text)?.version else {
-      return (.fail, "Admin Router gives no version")
+      return .fail("Admin Router gives no version")
     }
     return seen == version.description
-      ? (.ok, "DC/OS \(seen)") : (.warn, "DC/OS \(seen), planned \(version)")
+      ? .ok("DC/OS \(seen)") : .warn("DC/OS \(seen), planned \(version)", .routerOtherRelease)
   }
 
   private func mesosAgent(_ answer: HTTPReading) -> Observation {
-    guard let metrics = MesosMetrics(answer) else { return (.fail, "no metrics") }
-    return metrics.isRegistered ? (.ok, "registered") : (.fail, "not registered with a master")
+    guard let metrics = MesosMetrics(answer) else { return .fail("no metrics") }
+    return metrics.isRegistered
+      ? .ok("registered") : .fail("not registered with a master", .agentNotRegistered)
   }
 }

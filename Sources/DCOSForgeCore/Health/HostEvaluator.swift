@@ -20,18 +20,20 @@ struct HostEvaluator {
       case .ssh: ssh
       default: inside(component)
       }
-    return ComponentHealth(component, observation.state, observation.seen)
+    return ComponentHealth(component, observation)
   }
 
   private var machine: Observation {
     switch seen.machine {
-    case .domain(.running): (.ok, "runs")
-    case .domain(let state): (.fail, "the domain is \(state.rawValue)")
-    case .absent: (.fail, "the domain is gone")
-    case .foreign: (.fail, "a domain without our mark has its place")
-    case .existing: (.ok, "was not made by dcosforge")
+    case .domain(.running): .ok("runs")
+    case .domain(.paused): .fail("the domain is paused", .machinePaused)
+    case .domain(.crashed): .fail("the domain is crashed", .machineCrashed)
+    case .domain(.shutoff): .fail("the domain is shutoff", .machineOff)
+    case .absent: .fail("the domain is gone", .machineGone)
+    case .foreign: .fail("a domain without our mark has its place", .machineForeign)
+    case .existing: .ok("was not made by dcosforge")
     // Neither its host answers nor the machine itself.
-    case .unknown(let why): (isSilent ? .fail : .unknown, why)
+    case .unknown(let why): Observation(isSilent ? .fail : .unknown, why, [.libvirtOutOfReach])
     }
   }
 
@@ -40,7 +42,7 @@ struct HostEvaluator {
     guard case .failure(let error) = seen.reading, error.category == .unreachable else {
       return false
     }
-    return !["the login as", "the host key of"].contains(where: error.summary.hasPrefix)
+    return ![.loginRefused, .hostKeyChanged].contains(error.code)
   }
 
   private var isOff: Bool {
@@ -57,85 +59,92 @@ struct HostEvaluator {
   private var address: Observation {
     let planned = node.address
     guard case .success(let reading) = seen.reading else {
-      if let conflict = seen.addressConflict { return (.fail, conflict) }
+      if let conflict = seen.addressConflict { return .fail(conflict, .addressTwice) }
       // Tables keep old entries: a machine that is also known where it should be may just be
       // closed.
       guard !seen.knownAddresses.isEmpty, !seen.knownAddresses.contains(planned), !isOff else {
-        return (seen.knownAddresses.isEmpty ? .unknown : .ok, "planned \(planned)")
+        return Observation(seen.knownAddresses.isEmpty ? .unknown : .ok, "planned \(planned)")
       }
       let others = seen.knownAddresses.map(\.description).joined(separator: ", ")
-      return (.fail, "planned \(planned), the machine is at \(others)")
+      return .fail("planned \(planned), the machine is at \(others)", .addressElsewhere)
     }
-    func reported() -> [String?] { [detected(reading), guest(reading), exhibitor(reading)] }
+    func reported() -> [Observation?] { [detected(reading), guest(reading), exhibitor(reading)] }
     let own = reading.cache?.value(of: planned, reported) ?? reported()
-    let faults = (own + [seen.addressConflict]).compactMap(\.self)
+    let faults = (own + [seen.addressConflict.map { .fail($0, .addressTwice) }]).compactMap(\.self)
     if faults.isEmpty, reading.detected == nil, reading.installation.state == "installed" {
-      return (.unknown, "detect_ip did not end in time")
+      return .unknown("detect_ip did not end in time", .detectIPFails)
     }
-    return faults.isEmpty ? (.ok, "\(planned)") : (.fail, faults.joined(separator: "; "))
+    return faults.isEmpty ? .ok("\(planned)") : .worst(of: faults)
   }
 
-  private func detected(_ reading: HealthReport) -> String? {
+  private func detected(_ reading: HealthReport) -> Observation? {
     guard let run = reading.detected else { return nil }
     let text = ReportText.trimmed(run.text)
     if run.status != 0 {
-      return "detect_ip fails with \(run.status): \(ReportText.tail(run.error, lines: 1))"
+      return .fail(
+        "detect_ip fails with \(run.status): \(ReportText.tail(run.error, lines: 1))",
+        .detectIPFails)
     }
     return IPv4Address(text) == node.address
-      ? nil : "detect_ip gives \"\(text.shortened(to: 60))\" instead of \(node.address)"
+      ? nil
+      : .fail(
+        "detect_ip gives \"\(text.shortened(to: 60))\" instead of \(node.address)", .detectIPWrong)
   }
 
-  private func guest(_ reading: HealthReport) -> String? {
+  private func guest(_ reading: HealthReport) -> Observation? {
     guard let own = reading.addresses, !own.contains(node.address) else { return nil }
-    return "no interface has \(node.address)"
+    return .fail("no interface has \(node.address)", .detectIPWrong)
   }
 
   /// A list without this master, though not an empty one: Exhibitor has another address in its
   /// list.
-  private func exhibitor(_ reading: HealthReport) -> String? {
+  private func exhibitor(_ reading: HealthReport) -> Observation? {
     guard let answer = reading.probes[.exhibitor], answer.isGood,
       case .servers(let servers) = ExhibitorAnswer(answer), !servers.isEmpty,
       !servers.contains(where: { $0.hostname == node.address.description })
     else { return nil }
-    return "Exhibitor lists \(servers.map(\.hostname).joined(separator: ", ")), not \(node.address)"
+    let listed = servers.map(\.hostname).joined(separator: ", ")
+    return .fail("Exhibitor lists \(listed), not \(node.address)", .exhibitorOtherAddress)
   }
 
   // MARK: the way in
 
   private var ssh: Observation {
-    guard case .failure(let error) = seen.reading else { return (.ok, "") }
-    if isOff { return (.unknown, "the machine does not run") }
-    guard error.category == .unreachable else { return (.ok, "") }
-    return (.fail, [error.summary, error.observed].filter { !$0.isEmpty }.joined(separator: ": "))
+    guard case .failure(let error) = seen.reading else { return .ok() }
+    if isOff { return .unknown("the machine does not run") }
+    guard error.category == .unreachable else { return .ok() }
+    return .fail([error.summary, error.observed].filter { !$0.isEmpty }.joined(separator: ": "))
+      .coded(error.code)
   }
 
   // MARK: inside
 
   private func inside(_ component: HealthComponent) -> Observation {
-    guard case .success(let reading) = seen.reading else { return (.unknown, "was not asked") }
+    guard case .success(let reading) = seen.reading else { return .unknown("was not asked") }
     return switch component {
     case .clock: clock(reading)
     case .disk: disk(reading)
     case .docker: docker(reading)
     case .firewall: Firewall(reading: reading, node: node, release: release).observation
-    default: (.unknown, "was not asked")
+    default: .unknown("was not asked")
     }
   }
 
   private func clock(_ reading: HealthReport) -> Observation {
     if let error = clocks.error(of: seen.clockOffset) {
       let seconds = Double(abs(error) / 100) / 10
-      return (.fail, "at least \(seconds) s \(error > 0 ? "ahead of" : "behind") the other nodes")
+      return .fail(
+        "at least \(seconds) s \(error > 0 ? "ahead of" : "behind") the other nodes", .clockApart)
     }
     guard let clock = reading.clock, reading.time != nil else {
-      return (.unknown, "was not read")
+      return .unknown("was not read")
     }
     // The cluster's own time server trusts itself; the kernel's flag says nothing there.
-    if clock.isGood || clock.source == ClockRecord.local { return (.ok, clock.source) }
+    if clock.isGood || clock.source == ClockRecord.local { return .ok(clock.source) }
     let error = clock.errorMilliseconds.map { ", error \(Int($0)) ms" } ?? ""
     return clock.isSynchronised
-      ? (.fail, "too inaccurate\(error), source: \(clock.source)")
-      : (.fail, "not synchronised\(error), source: \(clock.source)")
+      ? .fail("too inaccurate\(error), source: \(clock.source)", .clockInaccurate)
+      : .fail("not synchronised\(error), source: \(clock.source)", .clockUnsynchronised)
   }
 
   /// Below this share of blocks or inodes a file system counts as full, in per cent; and as nearly
@@ -144,42 +153,38 @@ struct HostEvaluator {
 
   private func disk(_ reading: HealthReport) -> Observation {
     guard !reading.disks.isEmpty else {
-      return (.unknown, "no answer in time: a mounted file system may hang")
+      return .unknown("no answer in time: a mounted file system may hang", .mountHangs)
     }
-    if let path = reading.readOnly.first { return (.fail, "\(path) is read-only") }
+    if let path = reading.readOnly.first { return .fail("\(path) is read-only", .readOnly) }
     let observations: [Observation] = reading.disks.flatMap { disk in
-      [("room", disk.blocks), ("inodes", disk.inodes)].map { what, share in
+      [("room", disk.blocks, FaultCode.diskFull), ("inodes", disk.inodes, .inodesGone)].map {
+        what, share, code in
         guard let share else {
-          return (.unknown, "\(disk.path) gives no usable number of its \(what)")
+          return .unknown("\(disk.path) gives no usable number of its \(what)")
         }
         let (all, hundredfold) = (share.all, share.free * 100)
-        if all == 0 || hundredfold > all * Self.nearlyFull { return (.ok, "") }
+        if all == 0 || hundredfold > all * Self.nearlyFull { return .ok() }
         let seen = "\(disk.path) has \(hundredfold / all) % of its \(what) left"
-        return (hundredfold > all * Self.full ? .warn : .fail, seen)
+        return hundredfold > all * Self.full ? .warn(seen, code) : .fail(seen, code)
       }
     }
-    return Self.worst(of: observations)
+    return .worst(of: observations)
   }
 
   private func docker(_ reading: HealthReport) -> Observation {
     let unit = reading.units["docker.service"].map {
       HealthEvaluator.observation(of: DCOSUnit("docker.service"), $0)
+        .coded($0.load != "loaded" || $0.active == "inactive" ? .dockerStopped : .dockerFails)
     }
     if let unit, unit.state != .ok { return unit }
-    guard let ping = reading.docker else { return (.unknown, "did not answer in time") }
+    guard let ping = reading.docker else { return .unknown("did not answer in time") }
     switch (ping.status, ReportText.trimmed(ping.text)) {
-    case (0, "OK"): return (.ok, "")
-    case (127, _): return unit ?? (.unknown, "neither systemctl nor docker could ask it")
+    case (0, "OK"): return .ok()
+    case (127, _): return unit ?? .unknown("neither systemctl nor docker could ask it")
     default:
       let why = ReportText.tail(ping.error + ping.text, lines: 1)
-      return (.fail, "the daemon does not answer a ping: \(why)")
+      return .fail("the daemon does not answer a ping: \(why)", .dockerStuck)
     }
-  }
-
-  static func worst(of observations: [Observation]) -> Observation {
-    let state = observations.map(\.state).max() ?? .unknown
-    let seen = observations.filter { $0.state == state && !$0.seen.isEmpty }.map(\.seen)
-    return (state, seen.joined(separator: "; "))
   }
 }
 
@@ -189,12 +194,12 @@ struct Firewall {
   let node: NodeSpec
   let release: DCOSVersion
 
-  var observation: Observation { HostEvaluator.worst(of: [firewalld, rules, silence]) }
+  var observation: Observation { .worst(of: [firewalld, rules, silence]) }
 
   private var firewalld: Observation {
-    guard !reading.units.isEmpty else { return (.unknown, "systemctl gave no answer in time") }
+    guard !reading.units.isEmpty else { return .unknown("systemctl gave no answer in time") }
     return reading.units["firewalld.service"]?.active == "active"
-      ? (.fail, "firewalld runs") : (.ok, "")
+      ? .fail("firewalld runs", .firewalldOn) : .ok()
   }
 
   /// A peer that is silent on every port may be off; one that answers on another port is not.
@@ -208,14 +213,14 @@ struct Firewall {
       "nothing comes back from \($0.key) "
         + "on TCP \($0.value.map(String.init).joined(separator: ", "))"
     }
-    return seen.isEmpty ? (.ok, "") : (.fail, seen.joined(separator: "; "))
+    return seen.isEmpty ? .ok() : .fail(seen.joined(separator: "; "), .portsSilent)
   }
 
   private var rules: Observation {
     guard let filter = reading.filter, filter.status == 0 else {
       // A slow node may not have come so far.
       let isAsked = reading.isWhole || reading.filter != nil
-      return (isAsked ? .warn : .unknown, "the rules could not be read")
+      return Observation(isAsked ? .warn : .unknown, "the rules could not be read")
     }
     let lines = filter.text.split(whereSeparator: \.isNewline)
     let ports = RequiredPort.list(for: node.role, release).map(\.number) + [22]
@@ -223,14 +228,17 @@ struct Firewall {
     if !barring.rules.isEmpty {
       let seen = barring.rules.prefix(3).map { "rule `\($0)`" }.joined(separator: ", ")
       // What a chain of somebody's own lets through before is not known.
-      return barring.isCertain ? (.fail, seen) : (.warn, seen)
+      let isLossy = barring.rules.contains { $0.contains("-m statistic") }
+      return Observation(
+        barring.isCertain ? .fail : .warn, seen, [isLossy ? .packetLoss : .filterRule])
     }
     let runsDocker = reading.units["docker.service"]?.active == "active"
     if runsDocker, !lines.contains("-N DOCKER") {
-      return (.warn, "Docker runs and its chains are gone: systemctl restart docker")
+      return .warn(
+        "Docker runs and its chains are gone: systemctl restart docker", .dockerChainsGone)
     }
-    if lines.contains("-P INPUT DROP") { return (.warn, "the policy of INPUT is DROP") }
-    return (.ok, "")
+    if lines.contains("-P INPUT DROP") { return .warn("the policy of INPUT is DROP") }
+    return .ok()
   }
 }
 

@@ -4,16 +4,18 @@ package import ForgeDCOS
 
 /// Something that goes wrong in practice: how it is recognised, why it happens, what to do.
 package struct KnownFault: Sendable {
-  /// How a fault is recognised: one of the texts, in a certain place.
+  /// How a fault is recognised in what another program says: one of the texts, in a certain place.
+  ///
+  /// Never a text of our own: what dcosforge itself recognises has a ``FaultCode``.
   package struct Sign: Sendable {
     /// Where a text stands.
     package enum Place: Hashable, Sendable {
-      /// In the evidence of a check that is not well.
-      case health(HealthComponent)
       /// In the journal of a component's units.
       case journal(HealthComponent)
-      /// In an error of any command: what failed, and what was seen.
+      /// In the output that an error of any command quotes.
       case error
+      /// The same, in errors of the hypervisor only: a node may say the same of itself.
+      case hypervisorError
     }
 
     /// Where it stands.
@@ -26,6 +28,17 @@ package struct KnownFault: Sendable {
     init(_ place: Place, _ texts: String...) {
       self.place = place
       self.texts = texts
+    }
+
+    /// The same texts in the journal of every component that has units.
+    static func anyJournal(_ texts: String...) -> [Sign] {
+      HealthComponent.allCases.filter { part in
+        NodeRole.allCases.contains { !part.units(for: $0).isEmpty }
+      }.map { part in
+        var sign = Sign(.journal(part))
+        sign.texts = texts
+        return sign
+      }
     }
 
     /// Whether one of the texts is there.
@@ -44,9 +57,9 @@ package struct KnownFault: Sendable {
     package var description: String {
       let words = texts.map { "\"\($0)\"" }.joined(separator: " or ")
       return switch place {
-      case .health(let component): "the check \(component.rawValue) says \(words)"
       case .journal(let component): "the journal of \(component.rawValue) says \(words)"
       case .error: "an error says \(words)"
+      case .hypervisorError: "libvirt says \(words)"
       }
     }
   }
@@ -55,7 +68,9 @@ package struct KnownFault: Sendable {
   package var id: String
   /// One line.
   package var title: String
-  /// How it is recognised; any of these.
+  /// The code under which dcosforge itself reports it; nil when only the signs show it.
+  package let code: FaultCode?
+  /// How else it is recognised; any of these.
   package var signs: [Sign]
   /// Why it happens.
   package var cause: String
@@ -67,10 +82,11 @@ package struct KnownFault: Sendable {
   package var source: String
 
   init(
-    _ id: String, _ title: String, signs: [Sign], cause: String, fix: String, command: String = "",
-    source: String
+    _ id: String, _ title: String, signs: [Sign] = [], cause: String, fix: String,
+    command: String = "", source: String
   ) {
     self.id = id
+    code = FaultCode(rawValue: id)
     self.title = title
     self.signs = signs
     self.cause = cause
@@ -78,14 +94,20 @@ package struct KnownFault: Sendable {
     self.command = command
     self.source = source
   }
+
+  /// All ways in which it is recognised, in words.
+  package var recognition: [String] {
+    (code == nil ? [] : ["dcosforge reports the code \(id)"]) + signs.map(\.description)
+  }
 }
 
 /// Everything that is known to go wrong.
 package enum KnownFaults {
-  /// The entries: machines and the way in, nodes, upgrades, DC/OS, Mesos, building a cluster.
+  /// All entries.
   ///
   /// The order decides when several fit: the more particular stands first.
-  package static let all: [KnownFault] = machines + nodes + upgrades + services + mesos + building
+  package static let all: [KnownFault] =
+    hosts + packages + machines + nodes + journals + upgrades + services + mesos + building
 
   /// The entry of that name.
   package static func named(_ id: String) -> KnownFault? { all.first { $0.id == id } }
@@ -95,23 +117,30 @@ package enum KnownFaults {
     ForgeSupport.nearest(to: id, among: all.map(\.id))
   }
 
-  /// The entry that the evidence of a check speaks of.
-  package static func of(_ component: HealthComponent, evidence: String) -> KnownFault? {
-    first(.health(component), evidence)
+  /// The entry of what a check found.
+  package static func of(_ check: ComponentHealth) -> KnownFault? {
+    all.first { $0.code.map(check.codes.contains) == true }
   }
 
   /// The entry that a line of the journal of a component's units speaks of.
   package static func of(_ component: HealthComponent, journal line: String) -> KnownFault? {
-    first(.journal(component), line)
+    all.first { $0.matches(line, in: .journal(component)) }
   }
 
-  /// The entry that an error speaks of.
+  /// The entry of an error.
   package static func of(_ error: ForgeError) -> KnownFault? {
     let findings = error.findings.map { "\($0.check) \($0.detail)" }
-    return first(.error, ([error.summary, error.observed] + findings).joined(separator: "\n"))
+    let output = findings.isEmpty ? error.observed : findings.joined(separator: "\n")
+    // What a program says of itself is more particular than what is seen of it from outside.
+    let places: [KnownFault.Sign.Place] =
+      error.category == .hypervisor ? [.hypervisorError, .error] : [.error]
+    return all.first { fault in places.contains { fault.matches(output, in: $0) } }
+      ?? error.code.flatMap { named($0.rawValue) }
   }
+}
 
-  private static func first(_ place: KnownFault.Sign.Place, _ text: String) -> KnownFault? {
-    all.first { fault in fault.signs.contains { $0.place == place && $0.matches(text) } }
+extension KnownFault {
+  fileprivate func matches(_ text: String, in place: Sign.Place) -> Bool {
+    signs.contains { $0.place == place && $0.matches(text) }
   }
 }

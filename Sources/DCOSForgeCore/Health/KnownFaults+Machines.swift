@@ -5,13 +5,11 @@ extension KnownFaults {
   static let machines: [KnownFault] = [
     KnownFault(
       "machine-gone", "the node's domain does not exist",
-      signs: [.init(.health(.machine), "the domain is gone")],
       cause: "somebody undefined the domain, or it was never made",
       fix: "`dcosforge up` makes it again, over its old disk if all its volumes are there",
       command: "dcosforge plan", source: "libvirt: virDomainUndefine"),
     KnownFault(
       "machine-paused", "the node's domain is paused",
-      signs: [.init(.health(.machine), "the domain is paused")],
       cause:
         "it was suspended by hand, or QEMU stopped it at a write error: "
         + "mostly a full disk of the host",
@@ -19,23 +17,17 @@ extension KnownFaults {
       command: "virsh domblkerror NODE", source: "libvirt: VIR_DOMAIN_PAUSED_IOERROR"),
     KnownFault(
       "machine-crashed", "the node's domain crashed",
-      signs: [.init(.health(.machine), "the domain is crashed")],
       cause: "the guest's kernel or QEMU itself died, often for want of memory on the host",
       fix: "read the console, then `dcosforge up`, which starts it again",
       command: "dcosforge logs --bundle evidence.tar.gz NODE",
       source: "libvirt: VIR_DOMAIN_SHUTOFF_CRASHED"),
     KnownFault(
       "machine-off", "the node's machine does not run",
-      signs: [.init(.health(.machine), "the domain is shutoff")],
       cause: "it was powered off, from inside or by hand, or its host restarted",
       fix: "`dcosforge up` starts it; what is installed on it comes back by itself",
       command: "dcosforge up", source: "libvirt: VIR_DOMAIN_SHUTOFF"),
     KnownFault(
       "machine-foreign", "something else has the node's place",
-      signs: [
-        .init(.health(.machine), "a domain without our mark has its place"),
-        .init(.error, "a domain that is not ours has its name", "the name is taken"),
-      ],
       cause: "an object of that name exists on the hypervisor and was not made by this cluster",
       fix:
         "rename or remove it yourself, or give the cluster another name: "
@@ -43,7 +35,6 @@ extension KnownFaults {
       command: "virsh list --all", source: "the rule: no mark, no write"),
     KnownFault(
       "address-elsewhere", "the machine is not where it was planned",
-      signs: [.init(.health(.address), "the machine is at")],
       cause:
         "the guest's network settings were changed, or it got another lease: dcos-net, ZooKeeper "
         + "and Exhibitor know it by the planned address only",
@@ -52,7 +43,6 @@ extension KnownFaults {
       command: "virsh console NODE", source: "dcos-net refuses a changed address"),
     KnownFault(
       "address-twice", "two machines have the same address",
-      signs: [.init(.health(.address), "it also has", "is also at")],
       cause:
         "somebody gave a machine the address of another; packets for it reach now the one, now the "
         + "other",
@@ -61,7 +51,6 @@ extension KnownFaults {
       source: "RFC 5227: what a second owner of an address does"),
     KnownFault(
       "detect-ip-fails", "detect_ip does not work on the node",
-      signs: [.init(.health(.address), "detect_ip fails", "detect_ip did not end")],
       cause:
         "the script needs a program, a route or a name that is not there now; every unit of DC/OS "
         + "runs it at each start",
@@ -71,10 +60,8 @@ extension KnownFaults {
     KnownFault(
       "detect-ip-wrong", "detect_ip gives another address than planned",
       signs: [
-        .init(.health(.address), "detect_ip gives", "no interface has"),
         .init(.journal(.dnsForwarder), "Bad detect_ip"),
         .init(.journal(.exhibitor), "is not a valid IPv4 address"),
-        .init(.error, "ip-detect does not give the planned address"),
       ],
       cause:
         "a second interface or another default route makes it choose differently, "
@@ -86,7 +73,6 @@ extension KnownFaults {
       source: "dcos/dcos packages: dcos-net/extra/dcos-net-env, start_exhibitor.py"),
     KnownFault(
       "exhibitor-other-address", "Exhibitor has other masters in its list",
-      signs: [.init(.health(.address), "Exhibitor lists")],
       cause: "master_list at installation named other addresses than the cluster file does now",
       fix:
         "a changed master_list needs the cluster from scratch: `dcosforge wipe --all`, then `up`",
@@ -94,10 +80,6 @@ extension KnownFaults {
       source: "DC/OS: master_list cannot be changed after installation"),
     KnownFault(
       "host-key-changed", "the node shows another host key than planned",
-      signs: [
-        .init(.health(.ssh), "is not the planned one"),
-        .init(.error, "the host key…is not the planned one"),
-      ],
       cause:
         "another machine has the address, the node's keys were made again, "
         + "or somebody is in between",
@@ -107,37 +89,26 @@ extension KnownFaults {
       command: "ssh-keyscan -t ed25519 NODE", source: "ssh_config(5): StrictHostKeyChecking"),
     KnownFault(
       "login-refused", "the node refuses the cluster's key",
-      signs: [.init(.health(.ssh), "the login as"), .init(.error, "the login as…is refused")],
       cause: "cloud-init has not put the key in, or authorized_keys was changed on the node",
       fix: "put the cluster's public key back through the console",
       command: "virsh console NODE", source: "cloud-init: ssh_authorized_keys"),
     KnownFault(
       "sshd-stopped", "nothing answers for SSH on a node that is up",
-      signs: [.init(.health(.ssh), "no connection to…refused")],
       cause:
         "sshd does not run or listens elsewhere; the node itself sends the refusal, so it is up",
       fix: "start sshd on the node's console; DC/OS itself does not need it",
       command: "virsh console NODE", source: "RFC 9293: a reset answers a closed port"),
     KnownFault(
       "not-ssh", "something else listens where sshd should",
-      signs: [.init(.health(.ssh), "does not speak SSH"), .init(.error, "does not speak SSH")],
       cause: "ssh.port names another service's port, or another machine has the address",
       fix: "correct ssh.port in the cluster file", source: "RFC 4253 section 4.2"),
     KnownFault(
       "ssh-algorithms", "the node's sshd speaks only what the tool does not",
-      signs: [
-        .init(.health(.ssh), "no common algorithms"), .init(.error, "no common algorithms"),
-      ],
       cause: "an old or hardened sshd offers no algorithm that libssh2 knows",
       fix: "allow one of those named in the error in the image's sshd_config",
       source: "libssh2's list of algorithms"),
     KnownFault(
       "node-silent", "the node does not answer at all",
-      signs: [
-        .init(
-          .health(.ssh), "no SSH connection to", "no connection to", "nothing received for",
-          "was lost"), .init(.error, "no login with the planned host key within"),
-      ],
       cause: "it hangs or is overloaded, its network is down, or a firewall swallows packets",
       fix: "look at its console; a node that hangs is restarted with virsh reset",
       command: "virsh console NODE", source: "OpenSSH behaviour under load"),
@@ -147,9 +118,7 @@ extension KnownFaults {
     KnownFault(
       "cgroup-v2", "the node has control groups of version 2 only",
       signs: [
-        .init(
-          .error, "control groups without version 1", "Devices cgroup isn't mounted",
-          "Failed to mount cgroups hierarchy"),
+        .init(.error, "Devices cgroup isn't mounted", "Failed to mount cgroups hierarchy"),
         .init(.journal(.mesosAgent), "Failed to mount cgroups hierarchy"),
         .init(.journal(.docker), "Devices cgroup isn't mounted"),
       ],
@@ -163,7 +132,6 @@ extension KnownFaults {
       source: "apache/mesos src/linux/cgroups.cpp; moby/moby daemon/daemon.go; systemd(1)"),
     KnownFault(
       "clock-apart", "the node's clock is not that of the others",
-      signs: [.init(.health(.clock), "ahead of the other nodes", "behind the other nodes")],
       cause:
         "it jumped: set by hand, by a second time service, or because the machine was paused; or "
         + "it ran free while nothing disciplined it",
@@ -173,11 +141,8 @@ extension KnownFaults {
     KnownFault(
       "clock-unsynchronised", "the kernel does not count the clock as synchronised",
       signs: [
-        .init(.health(.clock), "not synchronised"),
-        .init(.error, "its clock was not synchronised within"),
         .init(.journal(.dnsForwarder), "Time is not synchronized"),
         .init(.journal(.exhibitor), "Time is not synchronized"),
-        .init(.health(.nodeChecks), "clock_sync"),
       ],
       cause:
         "no NTP server is reached, or chronyd does not run; DC/OS units refuse to start then, and "
@@ -189,7 +154,6 @@ extension KnownFaults {
     KnownFault(
       "clock-inaccurate", "the clock is synchronised too badly for DC/OS",
       signs: [
-        .init(.health(.clock), "too inaccurate"),
         .init(.journal(.dnsForwarder), "Clock is less stable than allowed"),
         .init(.journal(.exhibitor), "Clock is less stable than allowed"),
       ],
@@ -201,7 +165,6 @@ extension KnownFaults {
     KnownFault(
       "read-only", "a file system that DC/OS writes to is read-only",
       signs: [
-        .init(.health(.disk), "is read-only"),
         .init(.journal(.exhibitor), "Read-only file system"),
         .init(.journal(.mesosMaster), "Read-only file system"),
         .init(.journal(.mesosAgent), "Read-only file system"),
@@ -216,14 +179,12 @@ extension KnownFaults {
       command: "dcosforge exec --node NODE -- dmesg", source: "ext4(5): errors=remount-ro"),
     KnownFault(
       "inodes-gone", "a file system has no inodes left",
-      signs: [.init(.health(.disk), "% of its inodes left")],
       cause: "very many small files, mostly Docker layers or Mesos sandboxes",
       fix: "remove what is not needed: `docker system prune` keeps what runs",
       command: "dcosforge exec --node NODE -- df -i", source: "statfs(2)"),
     KnownFault(
       "disk-full", "a file system is full",
       signs: [
-        .init(.health(.disk), "% of its room left"),
         .init(.journal(.exhibitor), "No space left on device"),
         .init(.journal(.mesosMaster), "No space left on device"),
         .init(.journal(.mesosAgent), "No space left on device"),
@@ -240,15 +201,13 @@ extension KnownFaults {
     ),
     KnownFault(
       "mount-hangs", "a mounted file system does not answer",
-      signs: [.init(.health(.disk), "a mounted file system may hang")],
       cause: "a network file system lost its server; whatever touches it waits for ever",
       fix: "bring its server back, or unmount it with umount -l",
       command: "dcosforge exec --node NODE -- cat /proc/mounts", source: "nfs(5): hard mounts"),
     KnownFault(
       "docker-stopped", "Docker does not run",
       signs: [
-        .init(.health(.docker), "docker.service is inactive", "docker.service is not-found"),
-        .init(.error, "Docker is not running", "docker:service"),
+        .init(.error, "Docker is not running")
       ],
       cause:
         "it was stopped by hand or is not installed; tasks of the Docker containerizer cannot "
@@ -258,25 +217,18 @@ extension KnownFaults {
       source: "DC/OS requires Docker on every node"),
     KnownFault(
       "docker-fails", "Docker does not start",
-      signs: [
-        .init(
-          .health(.docker), "docker.service is failed", "docker.service keeps failing",
-          "docker.service is activating")
-      ],
       cause: "its settings, its storage or containerd are broken",
       fix: "the journal names it; overlay2 on XFS needs ftype=1",
       command: "dcosforge logs NODE --component docker",
       source: "dcos/dcos pull requests 2768, 2822"),
     KnownFault(
       "docker-stuck", "Docker runs and does not answer",
-      signs: [.init(.health(.docker), "the daemon does not answer a ping")],
       cause: "the daemon is deadlocked or starved, or containerd is gone",
       fix: "restart it; containers with live-restore off end with it",
       command: "dcosforge exec --node NODE -- systemctl restart docker",
       source: "Docker Engine API: /_ping"),
     KnownFault(
       "docker-chains-gone", "Docker's packet filter chains are gone",
-      signs: [.init(.health(.firewall), "its chains are gone")],
       cause:
         "something flushed or reloaded the rules after Docker started: "
         + "firewalld or iptables-restore",
@@ -284,7 +236,6 @@ extension KnownFaults {
       command: "dcosforge exec --node NODE -- iptables -S", source: "Docker and iptables"),
     KnownFault(
       "firewalld-on", "firewalld runs",
-      signs: [.init(.health(.firewall), "firewalld runs"), .init(.error, "firewalld: ")],
       cause:
         "DC/OS needs every port between nodes; firewalld closes them and rewrites Docker's rules",
       fix: "stop and disable it: `dcosforge up` does",
@@ -292,7 +243,6 @@ extension KnownFaults {
       source: "DC/OS system requirements"),
     KnownFault(
       "packet-loss", "a rule of the packet filter drops a share of the packets",
-      signs: [.init(.health(.firewall), "rule `…-m statistic")],
       cause:
         "a test of bad networks left it behind; connections stay open and stall, and ZooKeeper's "
         + "servers lose each other again and again",
@@ -300,7 +250,6 @@ extension KnownFaults {
       source: "iptables-extensions(8): statistic"),
     KnownFault(
       "lossy-link", "packets get lost between masters",
-      signs: [.init(.health(.firewall), "pings to …were lost")],
       cause:
         "a cable, a switch, an overloaded host or a filter on the way drops them; ZooKeeper's "
         + "servers lose each other again and again",
@@ -308,16 +257,11 @@ extension KnownFaults {
       command: "dcosforge exec --role master -- ip -s link", source: "ping(8)"),
     KnownFault(
       "filter-rule", "a rule of the packet filter drops DC/OS's traffic",
-      signs: [.init(.health(.firewall), "rule `")],
       cause: "somebody or some tool added it; between masters ZooKeeper needs 2181, 2888 and 3888",
       fix: "delete the rule, and find out what added it, or it comes back",
       command: "dcosforge exec --node NODE -- iptables -S", source: "DC/OS ports"),
     KnownFault(
       "ports-silent", "a master's ZooKeeper ports cannot be reached from another",
-      signs: [
-        .init(.health(.firewall), "nothing comes back from"),
-        .init(.error, "the ZooKeeper quorum was not proved…not reached on port 2181"),
-      ],
       cause:
         "a firewall between the nodes swallows packets: on the other node, the hypervisor's host, "
         + "or a network filter",

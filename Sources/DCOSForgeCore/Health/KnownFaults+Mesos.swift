@@ -5,7 +5,6 @@ extension KnownFaults {
   static let mesos: [KnownFault] = [
     KnownFault(
       "replicated-log", "the Mesos master's replicated log is not recovered",
-      signs: [.init(.health(.mesosMaster), "the replicated log is not recovered")],
       cause: "the master has not caught up with a majority of the others",
       fix: "wait a minute; if it stays, look at the other masters first",
       command: "dcosforge logs NODE --component mesos-master",
@@ -13,9 +12,8 @@ extension KnownFaults {
     KnownFault(
       "registry-not-recovered", "the elected Mesos master cannot read its registry",
       signs: [
-        .init(.health(.mesosMaster), "has not recovered its registry"),
         .init(.journal(.mesosMaster), "Failed to recover registrar"),
-        .init(.error, "has not recovered its registry"),
+        .init(.error, "has not finished recovery"),
       ],
       cause:
         "the replicated log has no quorum: ZooKeeper elected this master, but too few Mesos "
@@ -27,15 +25,11 @@ extension KnownFaults {
       source: "apache/mesos src/master/registrar.cpp; DC/OS: MESOS_REGISTRY_FETCH_TIMEOUT=60secs"),
     KnownFault(
       "no-mesos-leader", "no Mesos master is elected",
-      signs: [
-        .init(.health(.mesosMaster), "no Mesos master is elected", "more than one Mesos master")
-      ],
       cause: "the masters do not reach ZooKeeper, or an election is under way",
       fix: "see that ZooKeeper has a quorum; then restart the masters one by one",
       command: "dcosforge logs --component mesos-master", source: "Mesos: leader election"),
     KnownFault(
       "mesos-master-down", "the Mesos master does not run",
-      signs: [.init(.health(.mesosMaster), "dcos-mesos-master.service", "/metrics/snapshot")],
       cause: "the unit was stopped or fails; another master takes the lead",
       fix: "start it, and read its journal if it does not stay up",
       command: "dcosforge exec --node NODE -- systemctl restart dcos-mesos-master",
@@ -55,8 +49,7 @@ extension KnownFaults {
     KnownFault(
       "agent-not-registered", "the agent is not registered with a master",
       signs: [
-        .init(.health(.mesosAgent), "not registered with a master"),
-        .init(.error, "the leader did not list it"),
+        .init(.error, "the leader did not list it")
       ],
       cause: "it does not reach the leading master on 5050, or the masters cannot reach it on 5051",
       fix: "see the masters first; then names and ports from the agent",
@@ -64,7 +57,6 @@ extension KnownFaults {
       source: "dcos-checks: mesos_agent_registered_with_masters"),
     KnownFault(
       "agent-down", "the Mesos agent does not run or does not answer",
-      signs: [.init(.health(.mesosAgent), "dcos-mesos-slave", "/metrics/snapshot")],
       cause:
         "the unit was stopped or fails, or its process hangs; after five minutes without an answer "
         + "the masters give up its tasks",

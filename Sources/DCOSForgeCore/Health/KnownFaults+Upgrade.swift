@@ -71,7 +71,6 @@ extension KnownFaults {
         + "cmd/dockerd/daemon.go"),
     KnownFault(
       "telegraf-ownership", "Telegraf does not run",
-      signs: [.init(.health(.otherUnits), "dcos-telegraf.")],
       cause:
         "an upgrade to a release before 1.13.10, 2.0.6 or 2.1.1 may leave its folder to root; old "
         + "tasks run on, and new ones do not start on this node",

@@ -1,3 +1,4 @@
+import ForgeModel
 import ForgeNodeProtocol
 import ForgeSupport
 
@@ -28,19 +29,19 @@ struct NodeChecks {
   var observation: Observation {
     guard let run = reading.checks else { return lastRun }
     if [124, 137].contains(run.status) {
-      return (.unknown, "did not end in time; a limits.answer above 45s gives them more")
+      return .unknown("did not end in time; a limits.answer above 45s gives them more")
     }
     let checks = ReportText.decode(Results.self, from: run.text)?.checks ?? [:]
     let bad = checks.filter { $0.value.status != 0 }.sorted { $0.key < $1.key }
-    if !bad.isEmpty { return HostEvaluator.worst(of: bad.map(Self.observation)) }
-    if run.status == 0, !checks.isEmpty { return (.ok, "\(checks.count) checks passed") }
+    if !bad.isEmpty { return .worst(of: bad.map(Self.observation)) }
+    if run.status == 0, !checks.isEmpty { return .ok("\(checks.count) checks passed") }
     if let failure = ReportText.decode(Failure.self, from: run.text) {
       let causes = (failure.checks ?? []).sorted().joined(separator: "; ")
-      return (.unknown, ReportText.tail("\(failure.error) \(causes)", lines: 1))
+      return .unknown(ReportText.tail("\(failure.error) \(causes)", lines: 1))
     }
     let error = ReportText.tail(run.error, lines: 1)
-    return (
-      .unknown, "no check ran: exit status \(run.status)" + (error.isEmpty ? "" : ", \(error)")
+    return .unknown(
+      "no check ran: exit status \(run.status)" + (error.isEmpty ? "" : ", \(error)")
     )
   }
 
@@ -55,22 +56,23 @@ struct NodeChecks {
       case 3 where output.contains("exceeded timeout 1s "): .warn
       default: .unknown
       }
-    return (state, "\(name): \(output)")
+    return Observation(state, "\(name): \(output)")
+      .coded(name == "clock_sync" ? .clockUnsynchronised : nil)
   }
 
   /// The outcome of their last run by timer.
   private var lastRun: Observation {
     guard let state = reading.units[Self.unit] else {
-      return (.unknown, "\(Self.unit) was not listed")
+      return .unknown("\(Self.unit) was not listed")
     }
     // The unit is a simple service, so it is active and has no exit status while it runs.
-    if state.active == "active" { return (.ok, "running now") }
+    if state.active == "active" { return .ok("running now") }
     let journal = "journalctl -u \(Self.unit)"
     return switch state.mainStatus {
-    case 0?: (.ok, "")
-    case 1?: (.warn, "their last run warned: \(journal)")
-    case 2?: (.fail, "their last run failed: \(journal)")
-    default: (.unknown, "their last run gave no verdict: \(journal)")
+    case 0?: .ok()
+    case 1?: .warn("their last run warned: \(journal)")
+    case 2?: .fail("their last run failed: \(journal)")
+    default: .unknown("their last run gave no verdict: \(journal)")
     }
   }
 }

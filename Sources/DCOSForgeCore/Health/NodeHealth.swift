@@ -37,6 +37,8 @@ package struct ComponentHealth: Hashable, Sendable {
   package let found: HealthState
   /// What was seen.
   package var evidence: String
+  /// The faults that were seen.
+  package private(set) var codes: [FaultCode] = []
   /// The first cause that this failure probably follows from; nil when it stands for itself.
   package var waitsOn: HealthCause?
 
@@ -49,6 +51,11 @@ package struct ComponentHealth: Hashable, Sendable {
     found = state
     self.evidence = evidence
     self.waitsOn = waitsOn
+  }
+
+  init(_ component: HealthComponent, _ observation: Observation) {
+    self.init(component, observation.state, observation.seen)
+    codes = observation.codes
   }
 
   /// Takes the check out of the verdict; the evidence keeps what it found.

@@ -19,7 +19,7 @@ enum PacketLoss {
       let part = nodes[index].components.firstIndex(where: { $0.component == .firewall })
     else { return }
     let evidence = losses.prefix(4).joined(separator: "; ")
-    nodes[index].components[part] = ComponentHealth(.firewall, .fail, evidence)
+    nodes[index].components[part] = ComponentHealth(.firewall, .fail(evidence, .lossyLink))
   }
 
   /// Such a rule drops pings and nothing of DC/OS.

@@ -28,7 +28,11 @@ package enum QuorumEvaluation: Hashable, Sendable {
     /// What was seen last.
     package var seen: String
 
-    package init(_ master: NodeName?, _ seen: String) {
+    /// Which fault it is, where that is known.
+    package var code: FaultCode?
+
+    package init(_ master: NodeName?, _ seen: String, code: FaultCode? = nil) {
+      self.code = code
       self.master = master
       self.seen = seen
     }
@@ -135,9 +139,15 @@ struct QuorumEvaluator {
       // still begin: what answers nothing at all is nearer to the cause.
       let kind = answer == .notServing ? 0 : answer == .refused ? 1 : 2
       let weight = observers.count + kind * masters.count
-      return (
-        weight, .init(server.name, "ZooKeeper on \(server.address) \(seen), as seen from \(names)")
-      )
+      let code: FaultCode? =
+        switch answer {
+        case .refused?: .exhibitorDown
+        case .unreachable?: .portsSilent
+        case .hanging?: .zooKeeperHangs
+        default: nil
+        }
+      let text = "ZooKeeper on \(server.address) \(seen), as seen from \(names)"
+      return (weight, .init(server.name, text, code: code))
     }
   }
 

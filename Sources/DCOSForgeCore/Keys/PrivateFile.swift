@@ -112,7 +112,8 @@ package enum PrivateFile {
         )
       }
     return ForgeError(
-      .configuration, "\(what) cannot be used", on: path, observed: observed, advice: advice)
+      .configuration, "\(what) cannot be used", on: path, observed: observed, advice: advice,
+      code: code == Int32(CKEYS_OPEN_TO_OTHERS) ? .openPermissions : nil)
   }
 
   /// Reads a whole file; nil when there is none.

@@ -72,7 +72,7 @@ actor LibvirtConnection {
         .hypervisor, "cannot connect to libvirt", on: uri, observed: error.message,
         advice: "see that libvirtd runs there (systemctl start libvirtd), that the URI is right, "
           + "and that you are root or in the group libvirt",
-        disposition: wasOpen ? .retry : .afterFix)
+        disposition: wasOpen ? .retry : .afterFix, code: .libvirtOutOfReach)
     }
   }
 }

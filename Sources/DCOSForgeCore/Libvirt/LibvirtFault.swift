@@ -40,13 +40,13 @@ struct LibvirtFault: Error {
 
   /// Whether a definition was refused because its name is another object's.
   ///
-  /// libvirt uses the general code for networks, pools and domains.
+  /// libvirt uses the general code for networks, pools and domains, and for other refusals too.
   private var isNameTaken: Bool {
-    concernsDefinition
-      && [
-        VIR_ERR_OPERATION_FAILED, VIR_ERR_DOM_EXIST, VIR_ERR_NETWORK_EXIST,
-        VIR_ERR_STORAGE_VOL_EXIST,
-      ].contains(code)
+    guard concernsDefinition else { return false }
+    return [VIR_ERR_DOM_EXIST, VIR_ERR_NETWORK_EXIST, VIR_ERR_STORAGE_VOL_EXIST].contains(code)
+      || code == VIR_ERR_OPERATION_FAILED
+        && ["already exists with uuid", "already defined with uuid"].contains(
+          where: message.contains)
   }
 
   /// The fault as the rest of the program sees it.
@@ -60,12 +60,13 @@ struct LibvirtFault: Error {
       return ForgeError(
         .hypervisor, "lost the connection to libvirt, so cannot \(action)", on: subject,
         observed: message, advice: "see that libvirtd runs on the hypervisor's host",
-        disposition: .retry)
+        disposition: .retry, code: .libvirtOutOfReach)
     }
     if isNameTaken {
       return ForgeError(
         .hypervisor, "cannot \(action): the name is taken", on: subject, observed: message,
-        advice: "choose another name, or remove the other object yourself", disposition: .final)
+        advice: "choose another name, or remove the other object yourself", disposition: .final,
+        code: .machineForeign)
     }
     return ForgeError(
       .hypervisor, "cannot \(action)", on: subject, observed: message, advice: advice,

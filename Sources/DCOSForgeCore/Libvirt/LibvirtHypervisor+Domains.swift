@@ -15,6 +15,7 @@ extension LibvirtHypervisor {
           state: running.contains(domain.name) ? .running : try domain.state().reported,
           mark: try domain.metadata(DomainXML.namespace).flatMap(DomainXML.mark(in:)))
         if record.mark == nil, record.state == .running { record.unmarkedMemory = domain.memory }
+        if record.mark != nil { record.diskPath = DomainXML.diskFile(in: try domain.xml()) }
         return record
       }.compactMap(\.self).sorted { $0.name < $1.name }
     }

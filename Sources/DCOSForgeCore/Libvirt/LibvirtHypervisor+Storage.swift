@@ -30,7 +30,9 @@ extension LibvirtHypervisor {
     try await perform("list the storage pools", on: uri) { connection in
       try connection.pools { (pool) throws(LibvirtFault) in
         let (isActive, stays) = (try pool.isActive(), try pool.isPersistent())
-        return PoolRecord(name: pool.name, uuid: try pool.uuid(), isActive: isActive && stays)
+        return PoolRecord(
+          name: pool.name, uuid: try pool.uuid(), isActive: isActive && stays,
+          path: PoolXML.path(in: try pool.xml()))
       }.sorted { $0.name < $1.name }
     }
   }
@@ -237,7 +239,7 @@ extension LibvirtHypervisor {
       throw ForgeError(
         .hypervisor, "the disk is smaller than the image it starts from",
         on: "volume \(volume.name)", observed: "disk \(volume.capacity), image \(size)",
-        advice: "give the machine a disk of at least the image's size")
+        advice: "give the machine a disk of at least the image's size", code: .diskTooSmall)
     }
     return VolumeXML.Backing(
       path: try base.path(), format: VolumeXML.format(in: try base.xml()) ?? "qcow2")

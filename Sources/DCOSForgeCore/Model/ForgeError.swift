@@ -49,6 +49,8 @@ package struct ForgeError: Error, Hashable, Sendable, CustomStringConvertible {
   package var observed: String
   /// What to do next.
   package var advice: String
+  /// Which fault it is, where logic or a known fault depends on that.
+  package var code: FaultCode?
   /// The single faults, when a check found several at once; `observed` names them too.
   package var findings: [Finding] = []
 
@@ -70,7 +72,7 @@ package struct ForgeError: Error, Hashable, Sendable, CustomStringConvertible {
 
   package init(
     _ category: Category, _ summary: String, on subject: String = "", observed: String = "",
-    advice: String = "", disposition: Disposition = .afterFix
+    advice: String = "", disposition: Disposition = .afterFix, code: FaultCode? = nil
   ) {
     self.category = category
     self.disposition = disposition
@@ -78,6 +80,7 @@ package struct ForgeError: Error, Hashable, Sendable, CustomStringConvertible {
     self.subject = subject
     self.observed = observed
     self.advice = advice
+    self.code = code
   }
 
   /// The one-line form: subject, summary, observation.

@@ -253,11 +253,14 @@ package struct PoolRecord: Hashable, Sendable {
   package var uuid: String
   /// Whether it runs.
   package var isActive: Bool
+  /// Its directory on the hypervisor's host; nil for a kind of pool that has none.
+  package var path: String?
 
-  package init(name: String, uuid: String, isActive: Bool) {
+  package init(name: String, uuid: String, isActive: Bool, path: String? = nil) {
     self.name = name
     self.uuid = uuid
     self.isActive = isActive
+    self.path = path
   }
 }
 
@@ -309,6 +312,11 @@ package struct DomainRecord: Hashable, Sendable {
   package var hypervisor = ""
   /// The memory of a domain that runs and has no mark to say it.
   package var unmarkedMemory: ByteCount?
+  /// The path of its system disk on the hypervisor's host; read only for a domain with a mark.
+  package var diskPath: String?
+
+  /// The file name of its system disk.
+  package var diskName: String? { diskPath?.split(separator: "/").last.map(String.init) }
 
   package init(name: String, uuid: String, state: State, mark: OwnershipMark?) {
     self.name = name

@@ -9,6 +9,19 @@ package enum NodeRole: String, CaseIterable, Sendable, Hashable {
   /// Runs tasks that face the outside.
   case publicAgent = "public_agent"
 
+  /// What DC/OS itself and its documentation call the roles.
+  package static let aliases: [String: NodeRole] = [
+    "slave": .agent, "private_agent": .agent, "slave_public": .publicAgent,
+    "agent_public": .publicAgent,
+  ]
+
+  /// Reads a role as people write it: in any letter case, with hyphens, or by an alias.
+  package init?(spelling: String) {
+    let name = String(spelling.lowercased().map { $0 == "-" ? "_" : $0 })
+    guard let role = NodeRole(rawValue: name) ?? Self.aliases[name] else { return nil }
+    self = role
+  }
+
   /// The argument that `dcos_install.sh` takes for the role; none for the bootstrap node.
   package var installerArgument: String? {
     switch self {

@@ -18,12 +18,17 @@ package struct ByteCount: Hashable, Comparable, Sendable, CustomStringConvertibl
     ("TiB", 40), ("GiB", 30), ("MiB", 20), ("KiB", 10),
   ]
 
-  /// Reads a whole number with one of the units KiB, MiB, GiB, TiB (`8GiB`, `512 MiB`).
+  /// Reads a whole number with a unit: `8GiB`, `512 MiB`, `8G`, `8Gi`, `8gb`.
   ///
-  /// A bare number is refused: whether it meant bytes, megabytes or gigabytes is a guess.
+  /// Every unit is binary, as memory is sold and as QEMU reads it. A bare number is refused:
+  /// whether it meant bytes, megabytes or gigabytes is a guess.
   package init?(_ text: some StringProtocol) {
-    guard let unit = Self.units.first(where: { text.hasSuffix($0.suffix) }) else { return nil }
-    var digits = text.dropLast(unit.suffix.count)
+    var digits = text.prefix { !$0.isLetter }
+    let written = text.dropFirst(digits.count).lowercased()
+    let unit = Self.units.first { unit in
+      ["", "i", "b", "ib"].contains { unit.suffix.prefix(1).lowercased() + $0 == written }
+    }
+    guard let unit else { return nil }
     while digits.last == " " { digits = digits.dropLast() }
     guard let first = digits.utf8.first, first != UInt8(ascii: "-"), first != UInt8(ascii: "+"),
       let number = Int64(digits), number <= Int64.max >> unit.shift
@@ -74,6 +79,9 @@ package struct DCOSVersion: Hashable, Comparable, Sendable, CustomStringConverti
     guard parts.count == 3, numbers.count == 3 else { return nil }
     self.init(numbers[0], numbers[1], numbers[2])
   }
+
+  /// Reads a release as people write it, also as the tag `v1.13.9`.
+  package init?(spelling: String) { self.init(spelling.lowercased().trimmingPrefix("v")) }
 
   /// The three numbers with dots.
   package var description: String { "\(major).\(minor).\(patch)" }

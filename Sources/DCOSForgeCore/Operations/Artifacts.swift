@@ -77,7 +77,7 @@ package struct Artifacts: Sendable {
         .configuration, "\(artifact.name) has another checksum than the file says",
         on: source.place, observed: "wanted \(wanted), found \(sum)",
         advice: "check where it came from, or correct \(artifact.key).sha256",
-        disposition: .final)
+        disposition: .final, code: .imageChecksum)
     }
     var local = LocalArtifact(content: .file(path: path, size: size, sum: sum), sum: sum)
     local.virtualSize = virtualSize
@@ -107,7 +107,8 @@ package struct Artifacts: Sendable {
     } catch {
       throw ForgeError(
         .configuration, "\(what) is not there", on: path, observed: "\(error)",
-        advice: "put it there, or name its path or URL in \(artifact.key)")
+        advice: NearFile.advice(
+          for: path, else: "put it there, or name its path or URL in \(artifact.key)"))
     }
     defer { try? file.close() }
     guard unsafe fstat(file.rawValue, &status) == 0, status.st_mode & S_IFMT == S_IFREG else {
@@ -197,6 +198,8 @@ package struct Artifacts: Sendable {
     let files = FileManager.default
     removeLeftParts()
     if files.fileExists(atPath: path) { return path }
+    // 96dbb5d made it with the umask. The state directory above it is private.
+    _ = unsafe chmod(cache, 0o700)
     try PrivateFile.makeFolder(cache)
     let part = "\(path).\(UUID()).part"
     guard let (file, _) = try PrivateFile.open(part, for: .updating) else {

@@ -1,3 +1,4 @@
+import ForgeSupport
 package import ForgeModel
 import ForgeConfiguration
 internal import FoundationEssentials
@@ -10,8 +11,10 @@ package struct ClusterFileInput: Sendable {
   package var bytes: [UInt8]
   /// The absolute folder that relative paths in the file begin at.
   package var baseDirectory: String
-  /// Whether there is no file and the founding installation's cluster is meant.
+  /// Whether there is no file and the built-in cluster is meant.
   package var isBuiltIn = false
+  /// Warnings about files beside it that are not read.
+  package var findings: [Finding] = []
 
   /// The variable that names the file when the command line does not.
   package static let variable = "DCOSFORGE_CONFIG"
@@ -24,13 +27,20 @@ package struct ClusterFileInput: Sendable {
   {
     let folder = FileManager.default.currentDirectoryPath
     let variable = environment[variable].flatMap { $0.isEmpty ? nil : $0 }
-    let name = path ?? variable ?? ClusterFileReader.usualName
+    let name = (path ?? variable ?? ClusterFileReader.usualName).expandingHome(environment)
     if name == "-" {
       let bytes = try read(.standardInput, name: "standard input")
       return ClusterFileInput(name: "<stdin>", bytes: bytes, baseDirectory: folder)
     }
     let file = FilePath(folder).pushing(FilePath(name)).lexicallyNormalized()
-    if path == nil, variable == nil, !FileManager.default.fileExists(atPath: file.string) {
+    let near = path == nil && variable == nil ? NearFile.beside(file.string) : nil
+    // A link that leads nowhere is a file that cannot be read.
+    if let near, (try? FileManager.default.attributesOfItem(atPath: file.string)) == nil {
+      if let other = near.first {
+        throw ForgeError(
+          .configuration, "is not read: the cluster file must be named \(name)", on: other,
+          advice: "rename it, or pass it with -c")
+      }
       return ClusterFileInput(
         name: name, bytes: ClusterFileReader.emptyFile, baseDirectory: folder, isBuiltIn: true)
     }
@@ -39,7 +49,12 @@ package struct ClusterFileInput: Sendable {
       defer { try? descriptor.close() }
       return ClusterFileInput(
         name: name, bytes: try read(descriptor, name: name),
-        baseDirectory: file.removingLastComponent().string)
+        baseDirectory: file.removingLastComponent().string,
+        findings: (near ?? []).map {
+          Finding(
+            id: "ignored-file", severity: .warning, "\($0) is not read, \(name) is",
+            hint: "remove one of the two, or pass it with -c")
+        })
     } catch let error as ForgeError { throw error } catch {
       throw unreadable(name, error)
     }
@@ -66,6 +81,7 @@ package struct ClusterFileInput: Sendable {
   private static func unreadable(_ name: String, _ error: any Error) -> ForgeError {
     ForgeError(
       .configuration, "the cluster file cannot be read", on: name, observed: "\(error)",
-      advice: "`dcosforge init` writes one; -c or \(variable) names another")
+      advice: NearFile.advice(
+        for: name, else: "`dcosforge init` writes one; -c or \(variable) names another"))
   }
 }

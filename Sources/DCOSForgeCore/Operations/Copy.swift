@@ -32,8 +32,6 @@ package enum CopyPlace: Hashable, Sendable {
 package struct Copy: Sendable {
   let ssh: SSHSpec
   let connections: NodeConnections
-  /// What a node says of a path that is a folder.
-  private static let folderRefusal = "it is a folder"
 
   /// A file that arrived.
   package struct Copied: Hashable, Sendable {
@@ -80,8 +78,7 @@ package struct Copy: Sendable {
       do throws(ForgeError) {
         return try await put(at: path)
       } catch {
-        // Before it may stand what sudo warns of.
-        guard error.observed.hasSuffix(Self.folderRefusal) else { throw error }
+        guard error.code == .isDirectory else { throw error }
         return try await put(at: "\(path)/\(file.name)")
       }
     }
@@ -130,7 +127,7 @@ package struct Copy: Sendable {
     } catch {
       incoming.discard()
       await connections.close()
-      throw error.observed == Self.folderRefusal ? Self.folder(path, on: "\(node.name)") : error
+      throw error.code == .isDirectory ? Self.folder(path, on: "\(node.name)") : error
     }
   }
 

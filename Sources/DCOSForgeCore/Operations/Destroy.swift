@@ -28,12 +28,12 @@ package struct Destroy: Sendable {
   }
 
   private func inventory(of hypervisor: any Hypervisor) async throws(ForgeError) -> [String] {
-    let domains = identity.owned(among: try await hypervisor.domains())
+    let domains = try await hypervisor.domains()
     let networks = try await hypervisor.networks().filter { $0.uuid == identity.networkUUID }
     let pools = try await hypervisor.pools().filter { $0.uuid == identity.poolUUID }
     let contents = try await hypervisor.poolContents(uuid: identity.poolUUID)
-    return domains.map { "domain \($0.record.name)" }
-      + pools.compactMap { inventory(of: $0, contents) }
+    return identity.owned(among: domains).map { "domain \($0.record.name)" }
+      + pools.compactMap { inventory(of: $0, contents, domains) }
       + networks.map { "network \($0.name)" }
   }
 
@@ -42,6 +42,8 @@ package struct Destroy: Sendable {
     let hypervisor: any Hypervisor
     let domains: [DomainRecord]
     let contents: PoolContents?
+    /// The volumes of format 1, in the order in which they can be deleted.
+    let plain: [String]
   }
 
   /// Removes everything that ``inventory()`` names, then looks again; what is gone already is no
@@ -66,7 +68,10 @@ package struct Destroy: Sendable {
     let hypervisor = try hypervisors.named(name)
     try await hypervisor.startPool(uuid: identity.poolUUID)
     let contents = try await hypervisor.poolContents(uuid: identity.poolUUID)
-    let foreign = contents?.all.filter { !identity.isOurs($0) } ?? []
+    let domains = try await hypervisor.domains(as: name)
+    let plain = identity.plainVolumes(among: contents?.all ?? [], domains: domains)
+    let foreign = Set(contents?.all ?? []).subtracting(plain)
+      .filter { !identity.isOursByName($0) }.sorted()
     guard keepsImage || foreign.isEmpty else {
       throw ForgeError(
         .refused, "its pool holds volumes that are not ours", on: "pool \(identity.poolName)",
@@ -74,30 +79,36 @@ package struct Destroy: Sendable {
         advice: "move them out of its folder, or keep the pool with --keep-image",
         disposition: .final)
     }
-    let domains = try await hypervisor.domains(as: name)
     if let contents { try await refuseUse(of: contents.path, on: hypervisor, by: domains) }
-    return Found(hypervisor: hypervisor, domains: domains, contents: contents)
+    return Found(hypervisor: hypervisor, domains: domains, contents: contents, plain: plain)
   }
 
   private func remove(_ found: Found) async throws(ForgeError) {
     let hypervisor = found.hypervisor
-    for (record, _) in identity.owned(among: found.domains) {
+    for (record, mark) in identity.owned(among: found.domains) {
       try await hypervisor.destroyDomain(uuid: record.uuid)
+      // Of a node that left the file, only the domain says that these volumes are ours.
+      if identity.spec.node(mark.node) == nil {
+        for volume in identity.volumes(of: mark.node, among: found.plain, domains: [record]) {
+          try await hypervisor.deleteVolume(volume, in: identity.poolName)
+        }
+      }
       try await hypervisor.undefineDomain(uuid: record.uuid)
     }
+    for volume in found.plain { try await hypervisor.deleteVolume(volume, in: identity.poolName) }
     if keepsImage {
       for volume in found.contents?.all ?? [] where goes(volume) {
         try await hypervisor.deleteVolume(volume, in: identity.poolName)
       }
     } else {
       try await hypervisor.removePool(
-        uuid: identity.poolUUID, where: { [identity] in identity.isOurs($0) })
+        uuid: identity.poolUUID, where: { [identity] in identity.isOursByName($0) })
     }
     try await hypervisor.removeNetwork(uuid: identity.networkUUID)
   }
 
   private func goes(_ volume: String) -> Bool {
-    identity.isOurs(volume) && !(keepsImage && Blueprint.isBase(volume))
+    identity.isOursByName(volume) && !(keepsImage && Blueprint.isBase(volume))
   }
 
   /// A mark that cannot be read may be a newer one: the disk would go under its machine.
@@ -124,9 +135,13 @@ package struct Destroy: Sendable {
     }
   }
 
-  private func inventory(of pool: PoolRecord, _ contents: PoolContents?) -> String? {
+  private func inventory(
+    of pool: PoolRecord, _ contents: PoolContents?, _ domains: [DomainRecord]
+  ) -> String? {
     guard let contents else { return "what is ours in pool \(pool.name), which is stopped" }
-    let count = contents.all.count(where: goes)
+    let count =
+      contents.all.count(where: goes)
+      + identity.plainVolumes(among: contents.all, domains: domains).count
     guard keepsImage else { return "pool \(pool.name) with \(count.of("volume"))" }
     return count == 0 ? nil : "\(count.of("volume")) of pool \(pool.name)"
   }

@@ -1,10 +1,11 @@
+package import ForgeRedaction
 import ForgeDCOS
 package import ForgeNodeProtocol
 package import ForgeModel
 import ForgePlanning
 import ForgePorts
 package import ForgeHealth
-package import ForgeEvents
+import ForgeEvents
 
 /// Why a cluster is not well: the first cause, what proves it, and what to do.
 package struct Diagnosis: Sendable {
@@ -60,8 +61,7 @@ package struct Diagnose: Sendable {
   private func explain(
     _ cause: HealthCause, on node: NodeSpec, _ diagnosis: inout Diagnosis
   ) async {
-    let evidence = diagnosis.health[cause]?.evidence ?? ""
-    diagnosis.fault = KnownFaults.of(cause.component, evidence: evidence)
+    diagnosis.fault = diagnosis.health[cause].flatMap(KnownFaults.of)
     guard cause.component > .ssh else {
       let domains = try? await reader.context.hypervisors.domains()
       let own = ClusterIdentity(spec).domain(of: node.name, among: domains ?? [])

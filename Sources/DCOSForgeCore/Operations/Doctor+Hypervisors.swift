@@ -52,15 +52,14 @@ extension Doctor {
       .fixed(by: "install libvirt \(oldestLibvirt).0 or newer on \(host.name)")
   }
 
-  /// libvirt's own words say whether there is no socket or no permission.
   private static func silent(_ hypervisor: HypervisorSpec, _ error: ForgeError) -> DoctorCheck {
-    var commands: [String] = []
-    if hypervisor.isLocal, error.observed.contains("Permission denied") {
-      commands = ["usermod -aG libvirt \"$USER\"  # then log in again"]
-    } else if hypervisor.isLocal, error.observed.contains("No such file") {
-      commands = ["systemctl enable --now libvirtd"]
-    }
-    return DoctorCheck("libvirt", on: hypervisor.uri, error, commands: commands)
+    let commands = [
+      "libvirt-denied": ["usermod -aG libvirt \"$USER\"  # then log in again"],
+      "libvirt-down": ["systemctl enable --now libvirtd"],
+    ]
+    let fault = hypervisor.isLocal ? KnownFaults.of(error)?.id : nil
+    return DoctorCheck(
+      "libvirt", on: hypervisor.uri, error, commands: fault.flatMap { commands[$0] } ?? [])
   }
 
   // MARK: storage

@@ -1,3 +1,4 @@
+import ForgeRedaction
 package import ForgePorts
 import ForgeGenconf
 import ForgePlanning
@@ -20,6 +21,8 @@ package struct DoctorCheck: Hashable, Sendable {
   package var fix = ""
   /// The lines for a shell that do it; empty where only the operator can choose.
   package var commands: [String] = []
+  /// The id that `explain` takes; nil when no known fault fits.
+  package var knownFault: String?
 
   init(_ name: String, on subject: String, _ state: HealthState, _ evidence: String) {
     self.name = name
@@ -32,10 +35,11 @@ package struct DoctorCheck: Hashable, Sendable {
     _ name: String, on subject: String, _ error: ForgeError, _ state: HealthState = .fail,
     commands: [String] = []
   ) {
-    var error = error
+    var error = error.redacted
     if error.subject == subject { error.subject = "" }  // it stands in a column of its own
     self.init(name, on: subject, state, error.description)
     fix = error.advice
+    knownFault = KnownFaults.of(error)?.id
     self.commands = commands
   }
 
@@ -127,7 +131,7 @@ package struct Doctor: Sendable {
       }
       return (keys, DoctorCheck("state", on: path, .ok, "keys and journal are, or will be, there"))
     } catch {
-      let command = error.advice.hasPrefix("chmod ") ? [error.advice] : []
+      let command = error.code == .openPermissions ? [error.advice] : []
       return (nil, DoctorCheck("state", on: path, error, commands: command))
     }
   }

@@ -1,3 +1,4 @@
+package import ForgeRedaction
 import ForgeSupport
 import ForgePorts
 import ForgePlanning

@@ -83,7 +83,7 @@ extension StepRunner {
       observed: seen.map(\.description).joined(separator: "\n"),
       advice: "no agent was touched; see that ports 2181, 2888 and 3888 are open between the "
         + "masters, and `journalctl -u dcos-exhibitor` on the first one named",
-      disposition: .final)
+      disposition: .final, code: seen.lazy.compactMap(\.code).first)
   }
 
   /// Waits until the leading master lists the agent, active and with resources.
@@ -106,7 +106,8 @@ extension StepRunner {
     ForgeError(
       .timeout, "the leader did not list it within \(limits.join.brief)",
       on: node.name.description, observed: seen,
-      advice: "see `journalctl -u dcos-mesos-slave` on the node", disposition: .final)
+      advice: "see `journalctl -u dcos-mesos-slave` on the node", disposition: .final,
+      code: .agentNotRegistered)
   }
 
   private func standing(of node: NodeSpec, at master: NodeSpec) async -> AgentsReport.Standing {
@@ -179,7 +180,7 @@ extension StepRunner {
       .timeout, "the cluster was not healthy within \(limits.health.brief)",
       on: health?.firstCause?.node.description ?? spec.name, observed: health?.summary ?? "",
       advice: "dcosforge status shows every component" + (health?.ignoreAdvice() ?? ""),
-      disposition: .final)
+      disposition: .final, code: health?.faultCode)
   }
 
   /// What a reading means for the step.
@@ -212,7 +213,7 @@ extension StepRunner {
       guard context.clock.now < deadline else { throw error }
       if case .waiting(let seen, let latest) = reading {
         if seen != reported {
-          progress(id, seen)
+          context.emit(.stepProgress(id, detail: seen, code: latest.code))
           changed = began
         }
         (reported, error) = (seen, latest)

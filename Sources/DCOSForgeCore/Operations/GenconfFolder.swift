@@ -16,7 +16,7 @@ package struct GenconfFolder: Sendable {
   /// The names the configuration may have here; DC/OS itself reads only the second.
   static let configNames = ["cluster.yaml", "config.yaml"]
 
-  /// What else is sent along when it is there (DC/OS `dcos_installer/constants.py`, `gen/calc.py`).
+  /// What else is sent along when it is there.
   static let optionalNames = [
     "ip-detect-public", "ip6-detect", "fault-domain-detect", "license.txt",
   ]
@@ -34,6 +34,8 @@ package struct GenconfFolder: Sendable {
     package var files: [String: [UInt8]]
     /// Whether `check_bins` holds a folder, which DC/OS cannot pack.
     package var checkFolderHasFolder: Bool
+    /// Warnings about files with a near name, which are not read.
+    package var warnings: [Finding] = []
 
     /// As DC/OS's installer finds them.
     package var asInstallerSees: GenconfContents {
@@ -52,16 +54,20 @@ package struct GenconfFolder: Sendable {
 
   /// Reads the folder for `up`; throws category `configuration` naming everything that is missing.
   package func read() throws(ForgeError) -> GenconfFiles {
-    let hasDetect = exists("ip-detect")
-    let configs = configFaults
-    guard configs.isEmpty, hasDetect else {
-      throw incomplete(configs + (hasDetect ? [] : ["ip-detect is not there"]))
-    }
     var contents = try self.contents()
+    guard let script = DetectScripts(contents.config).ipDetect(among: contents.asInstallerSees)
+    else { throw incomplete(["ip-detect is not there"]) }
     let ipDetect = contents.files.removeValue(forKey: "ip-detect") ?? []
-    return GenconfFiles(
+    var files = GenconfFiles(
       config: contents.config, ipDetect: String(decoding: ipDetect, as: UTF8.self),
       others: contents.files)
+    files.installedDetect = script
+    return files
+  }
+
+  /// Whether there is no configuration, not even under a near name.
+  package var isAbsent: Bool {
+    Self.configNames.allSatisfy { !exists($0) && NearFile.beside(path + "/" + $0).isEmpty }
   }
 
   /// Reads the folder for an evaluation, in which a missing `ip-detect` is DC/OS's to report.
@@ -70,7 +76,8 @@ package struct GenconfFolder: Sendable {
   package func contents() throws(ForgeError) -> Contents {
     let faults = configFaults
     guard faults.isEmpty, let name = Self.configNames.first(where: exists) else {
-      throw incomplete(faults)
+      throw incomplete(
+        faults + (isAbsent && !exists("ip-detect") ? ["ip-detect is not there"] : []))
     }
     let config = try bytes(name)
     var files: [String: [UInt8]] = [:]
@@ -83,7 +90,19 @@ package struct GenconfFolder: Sendable {
       files["check_bins/\(name)"] = try bytes("check_bins/\(name)")
     }
     return Contents(
-      configPath: path + "/" + name, config: config, files: files, checkFolderHasFolder: hasFolder)
+      configPath: path + "/" + name, config: config, files: files, checkFolderHasFolder: hasFolder,
+      warnings: nearNames.filter { files[$0.name] == nil }.map {
+        Finding(
+          id: "ignored-file", severity: .warning, "\(path)/\($0.name) is not read",
+          hint: "the file must be named \($0.wanted); rename or remove it")
+      })
+  }
+
+  /// The files whose names are near to those that are read.
+  private var nearNames: [(name: String, wanted: String)] {
+    (Self.configNames + ["ip-detect", "check_bins"]).flatMap { wanted in
+      NearFile.beside(path + "/" + wanted).map { ($0, wanted) }
+    }
   }
 
   /// The shipped files that the folder lacks: one configuration, whatever its name, is enough.
@@ -106,15 +125,17 @@ package struct GenconfFolder: Sendable {
     ForgeError(
       .configuration, "the genconf folder is not complete", on: path,
       observed: faults.joined(separator: "; "),
-      advice: "dcos.genconf in the cluster file names the folder; `dcosforge init` writes genconf/")
+      advice: nearNames.first { !exists($0.wanted) }.map { "rename \($0.name) to \($0.wanted)" }
+        ?? "dcos.genconf in the cluster file names the folder; `dcosforge init` writes genconf/")
   }
 
-  /// Further files of the folder whose name a parameter such as `ip6_detect_filename` may give.
+  /// Further files of the folder: the scripts that parameters name, and those that the text
+  /// mentions, which are among the inputs that nodes have recorded.
   private func named(in config: [UInt8]) -> [String] {
     let text = String(decoding: config, as: UTF8.self)
-    let names = (try? names(under: "")) ?? []
-    return names.filter {
-      !Self.configNames.contains($0) && !isFolder($0) && text.contains("genconf/\($0)")
+    let mentioned = ((try? names(under: "")) ?? []).filter { text.contains("genconf/\($0)") }
+    return (mentioned + DetectScripts(config).fileNames).filter {
+      !Self.configNames.contains($0) && !isFolder($0)
     }
   }
 
@@ -165,6 +186,8 @@ extension GenconfFiles {
 
   /// The files with another configuration.
   package func with(config: [UInt8]) -> GenconfFiles {
-    GenconfFiles(config: config, ipDetect: ipDetect, others: others)
+    var files = GenconfFiles(config: config, ipDetect: ipDetect, others: others)
+    files.installedDetect = installedDetect
+    return files
   }
 }

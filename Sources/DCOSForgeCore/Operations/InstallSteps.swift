@@ -26,7 +26,8 @@ extension StepRunner {
       var error = ForgeError(
         .step, "\(failures.count) preflight checks failed", on: node.name.description,
         observed: failures.map(\.line).joined(separator: "\n"),
-        advice: "put these right and run up again; nothing was installed on this node")
+        advice: "put these right and run up again; nothing was installed on this node",
+        code: failures.lazy.compactMap(\.code).first)
       error.findings = failures.map { .init(check: $0.check, detail: $0.detail, fix: $0.fix) }
       throw error
     }

@@ -1,8 +1,9 @@
+package import ForgeRedaction
 import ForgePorts
 import ForgeSupport
 package import ForgeNodeProtocol
 package import ForgeModel
-package import ForgeEvents
+import ForgeEvents
 package import ForgeDCOS
 
 /// Reads and follows the journals of nodes.

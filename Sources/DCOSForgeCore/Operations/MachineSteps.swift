@@ -38,17 +38,19 @@ extension StepRunner {
   /// Makes a node's machine from nothing, or starts the one there is.
   func machine(_ id: StepID, _ node: NodeSpec) async throws(ForgeError) -> StepOutcome {
     let hypervisor = try hypervisor(of: node)
-    let domain = try domain(node)
+    var domain = try domain(node)
     let domains = try await domains(of: node.name)
     switch blueprint.transition(node, among: domains) {
     case .keep: return .unchanged("runs")
     case .start(_, let changes):
+      let own = blueprint.identity.domain(of: node.name, among: domains)
+      let plain = blueprint.volumes(node, format: .plain)
+      if own?.record.diskName == plain.disk { domain = domain.using(plain) }
       if try await pool(of: node)?.volumes.contains(domain.seedVolume) == false {
         try await makeSeed(domain, for: node)
       }
       if !changes.isEmpty {
         var changed = answered(domain)
-        let own = blueprint.identity.domain(of: node.name, among: domains)
         changed.mark.awaitsProof = own?.mark.awaitsProof ?? false
         try await hypervisor.defineDomain(changed)
       }
@@ -62,16 +64,16 @@ extension StepRunner {
       try await removeUnanswered(record, node)
       if record.hypervisor != placement[node.name] {
         let old = try context.hypervisors.named(record.hypervisor)
-        _ = try await removeVolumes(of: node.name, before: .max, on: old)
+        _ = try await removeVolumes(of: node.name, before: .max, on: old, domains)
       }
       noteChange(of: node.name)
     case .create: break
     }
     let pool = try await pool(of: node) ?? PoolReading([])
     // A console log was written by a machine that ran: somebody else undefined its domain.
-    if blueprint.identity.volumes(of: node.name, generation: blueprint.generation(node))
-      .allSatisfy({ pool.volumes.contains($0) || $0 == domain.seedVolume })
-    {
+    let formats = MachineVolumes.Format.allCases.map { blueprint.volumes(node, format: $0) }
+    if let kept = formats.first(where: { pool.volumes.isSuperset(of: [$0.disk, $0.console]) }) {
+      domain = domain.using(kept)
       if !pool.volumes.contains(domain.seedVolume) { try await makeSeed(domain, for: node) }
       try await hypervisor.defineDomain(answered(domain))
       try await hypervisor.startDomain(uuid: domain.uuid)
@@ -170,8 +172,8 @@ extension StepRunner {
   private func remove(
     _ name: NodeName, before generation: Int
   ) async throws(ForgeError) -> [String] {
-    let owned = blueprint.identity.owned(among: try await domains(of: name))
-      .filter { $0.mark.node == name }
+    let domains = try await domains(of: name)
+    let owned = blueprint.identity.owned(among: domains).filter { $0.mark.node == name }
     for (record, mark) in owned {
       guard mark.generation < generation else {
         throw ForgeError(
@@ -183,7 +185,7 @@ extension StepRunner {
     var count = 0
     for hypervisor in context.hypervisors.names {
       count += try await removeVolumes(
-        of: name, before: generation, on: try context.hypervisors.named(hypervisor))
+        of: name, before: generation, on: try context.hypervisors.named(hypervisor), domains)
     }
     for (record, _) in owned {
       try await context.hypervisors.named(record.hypervisor).undefineDomain(uuid: record.uuid)
@@ -192,11 +194,12 @@ extension StepRunner {
   }
 
   private func removeVolumes(
-    of name: NodeName, before generation: Int, on hypervisor: any Hypervisor
+    of name: NodeName, before generation: Int, on hypervisor: any Hypervisor,
+    _ domains: [DomainRecord]
   ) async throws(ForgeError) -> Int {
     let identity = blueprint.identity
     let there = try await hypervisor.poolContents(uuid: identity.poolUUID)?.all ?? []
-    let volumes = identity.volumes(of: name, before: generation, among: there)
+    let volumes = identity.volumes(of: name, before: generation, among: there, domains: domains)
     for volume in volumes {
       try await hypervisor.deleteVolume(volume, in: identity.poolName)
     }
@@ -250,18 +253,19 @@ extension StepRunner {
         guard error.disposition == .retry else { throw error }
         let seen = error.observed.isEmpty ? error.summary : error.observed
         progress(id, seen)
-        try await pause(.seconds(2), before: deadline) { await notReachable(node, seen) }
+        try await pause(.seconds(2), before: deadline) { await notReachable(node, after: error) }
       }
     }
   }
 
-  private func notReachable(_ node: NodeSpec, _ lastSeen: String) async -> ForgeError {
+  private func notReachable(_ node: NodeSpec, after last: ForgeError) async -> ForgeError {
+    let lastSeen = [last.summary, last.observed].filter { !$0.isEmpty }.joined(separator: ": ")
     guard node.existing == nil else {
       return ForgeError(
         .timeout, "the existing machine lets nobody in", on: node.name.description,
         observed: lastSeen,
         advice: "see that it runs; dcosforge adopt --identity FILE lets the cluster's key in",
-        disposition: .final)
+        disposition: .final, code: last.code)
     }
     let domains = try? await context.hypervisors.domains()
     let own = blueprint.identity.domain(of: node.name, among: domains ?? [])
@@ -270,7 +274,8 @@ extension StepRunner {
       .timeout, "no login with the planned host key within \(limits.boot.brief)",
       on: node.name.description,
       observed: lastSeen + (console.isEmpty ? "" : "\nlast on its console:\n" + console),
-      advice: "limits.boot in the cluster file sets the wait", disposition: .final)
+      advice: "limits.boot in the cluster file sets the wait", disposition: .final,
+      code: last.code ?? .nodeSilent)
   }
 }
 

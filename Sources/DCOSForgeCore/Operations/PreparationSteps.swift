@@ -30,7 +30,7 @@ extension StepRunner {
             "\(clock.source), error \(clock.errorMilliseconds.map { "\($0) ms" } ?? "unknown")",
           advice:
             "see `chronyc sources` on the node; time.servers in the cluster file names the servers",
-          disposition: .final)
+          disposition: .final, code: .clockUnsynchronised)
       }
     }
   }
@@ -49,7 +49,7 @@ extension StepRunner {
 
   /// Runs ip-detect as DC/OS would: exactly the planned address, or stop.
   func ipDetect(_ node: NodeSpec) async throws(ForgeError) -> StepOutcome {
-    let script = blueprint.wanted.genconf.ipDetect
+    let script = blueprint.wanted.genconf.installedDetect ?? blueprint.wanted.genconf.ipDetect
     let result = try await run(.detectIP(script: script), on: node, timeout: limits.preflight)
     let report = try DetectIPReport(result, on: node.name)
     if let failure = report.failure(of: script, on: node, genconf: spec.dcos.genconf) {

@@ -1,3 +1,5 @@
+import ForgeNodeProtocol
+import ForgeHealth
 import ForgePorts
 package import ForgePlanning
 package import ForgeModel
@@ -14,7 +16,9 @@ package struct Repair: Sendable {
   }
 
   /// Looks for problems; changes nothing.
-  package func problems() async throws(ForgeError) -> [Problem] {
+  ///
+  /// Nil when the cluster does not exist, empty only when it is healthy.
+  package func problems() async throws(ForgeError) -> [Problem]? {
     let connections = NodeConnections(wanted.spec, keys: wanted.keys, shell: context.shell)
     let observer = Observer(
       blueprint: Blueprint(wanted), context: context, connections: connections)
@@ -32,7 +36,28 @@ package struct Repair: Sendable {
       else { continue }
       addresses[mark.node] = try await context.hypervisors.addresses(of: record)
     }
-    return Planner(wanted, observed: observed).problems(addresses: addresses)
+    let planner = Planner(wanted, observed: observed)
+    let isInstalled = observed.nodes.values.contains {
+      if case .facts(let facts) = $0 { facts.dcos.isFinished } else { false }
+    }
+    guard planner.hasObjects || isInstalled else { return nil }
+    let problems = planner.problems(addresses: addresses)
+    return problems.isEmpty ? await unhealthy(planner.plan()) : problems
+  }
+
+  /// The first cause of what `status` finds, if anything.
+  private func unhealthy(_ plan: Plan) async -> [Problem] {
+    let status = Status(wanted.spec, keys: wanted.keys, context: context)
+    let health = await status.read()
+    await status.close()
+    guard !health.isHealthy else { return [] }
+    // An upgrade is the operator's decision, not a repair.
+    let upHelps = plan.hasChanges && plan.refusals.isEmpty && plan.releases.isEmpty
+    return [
+      Problem(
+        .unhealthy, on: health.firstCause?.node, seen: health.summary, upHelps ? .make : .byHand,
+        advice: upHelps ? "" : "find the cause: dcosforge diagnose")
+    ]
   }
 
   /// The nodes that these problems ask to be reimaged, in file order.

@@ -1,10 +1,11 @@
+import ForgeSupport
 package import ForgeModel
 import ForgeKeys
 
 /// The folder on this machine that holds a cluster's keys, journal and lock.
 ///
-/// What is true of the cluster is asked from the world; this folder holds only what the world
-/// cannot give back: private keys, and the history.
+/// What is true of the cluster is asked from the world; this folder holds what the world cannot
+/// give back (private keys, history, backups) and a cache. `docs/formats.md` lists its files.
 package struct StateFolder: Sendable {
   /// The folder's path.
   package let path: String
@@ -29,7 +30,9 @@ package struct StateFolder: Sendable {
   ///
   /// Throws category `configuration` when none of them is set.
   package static func defaultRoot(environment: [String: String]) throws(ForgeError) -> String {
-    if let root = environment["DCOSFORGE_STATE_DIR"], !root.isEmpty { return root }
+    if let root = environment["DCOSFORGE_STATE_DIR"], !root.isEmpty {
+      return root.expandingHome(environment)
+    }
     if let home = environment["XDG_STATE_HOME"], home.hasPrefix("/") { return home + "/dcosforge" }
     guard let home = environment["HOME"], home.hasPrefix("/") else {
       throw ForgeError(

@@ -1,3 +1,4 @@
+import ForgeRedaction
 import ForgeSupport
 import ForgeEvents
 import ForgePorts
@@ -42,7 +43,7 @@ struct StepRunner: Sendable {
     do throws(ForgeError) {
       return try await attempt(step, deadline)
     } catch {
-      guard error.advice.contains("dcosforge wipe"),
+      guard [.leftovers, .installationFailed].contains(error.code),
         step.id.node.flatMap(spec.node)?.existing != nil
       else { throw error }
       var error = error
@@ -145,7 +146,7 @@ struct StepRunner: Sendable {
       guard case .standardError(let bytes) = chunk,
         let line = String(decoding: bytes, as: UTF8.self).split(whereSeparator: \.isNewline).last
       else { return }
-      context.emit(.stepProgress(id, detail: String(line)))
+      context.emit(.stepProgress(id, detail: Redaction().text(String(line))))
     }
   }
 

@@ -18,6 +18,7 @@ extension StepRunner {
       guard health.verdict == .healthy else {
         let node = health.firstCause?.node.description ?? spec.name
         var refusal = upgradeRefusal(health.summary, on: node)
+        refusal.code = health.faultCode
         refusal.advice += health.ignoreAdvice(except: Self.electing + [.marathon])
         return .waiting(health.summary, refusal)
       }
@@ -316,13 +317,11 @@ extension StepRunner {
     _ deadline: Moment
   ) async throws(ForgeError) -> StepOutcome {
     let deadline = min(deadline, context.clock.now.advanced(by: limits.join))
-    var loss: String?
     do throws(ForgeError) {
       return try await poll(id, until: deadline, joinError(node, "")) {
         do throws(ForgeError) {
           let now = try await tasks(on: node)
-          loss = before.loss(in: now)
-          if let loss { return .waiting(loss, lossError(node, loss)) }
+          if let loss = before.loss(in: now) { return .waiting(loss, lossError(node, loss)) }
           let text = report.summary + "; " + before.tasks(in: now)
           return .ended(report.changed ? .changed(text) : .unchanged(text))
         } catch {
@@ -330,7 +329,7 @@ extension StepRunner {
         }
       }
     } catch {
-      if error.observed == loss { _ = try? await note(.reported, on: node) }
+      if error.code == .tasksLost { _ = try? await note(.reported, on: node) }
       throw error
     }
   }
@@ -339,7 +338,7 @@ extension StepRunner {
     ForgeError(
       .step, "did not come back as it was", on: "\(node.name)", observed: seen,
       advice: "no further agent was touched; see dcosforge services, then run up again to go on",
-      disposition: .final)
+      disposition: .final, code: .tasksLost)
   }
 
   /// What an agent says of itself.

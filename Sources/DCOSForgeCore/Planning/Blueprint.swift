@@ -64,28 +64,27 @@ package final class Blueprint: Sendable {
   /// The copy-on-write system disk of a node.
   package func diskVolume(_ node: NodeSpec) -> VolumeDefinition {
     VolumeDefinition(
-      name: volumeStem(node) + ".qcow2", capacity: node.size.disk, format: .qcow2,
+      name: volumes(node).disk, capacity: node.size.disk, format: .qcow2,
       backing: baseVolume.name)
   }
 
-  /// The name of the volume with a node's NoCloud seed.
-  package func seedVolumeName(_ node: NodeSpec) -> String {
-    volumeStem(node) + "-seed.iso"
-  }
-
-  private func volumeStem(_ node: NodeSpec) -> String {
-    identity.volumeStem(node.name, generation: generation(node))
+  /// The names of the volumes of a node's machine.
+  package func volumes(
+    _ node: NodeSpec, format: MachineVolumes.Format = .digest
+  ) -> MachineVolumes {
+    identity.volumes(of: node.name, generation: generation(node), format: format)
   }
 
   /// The machine of a node on a hypervisor.
   package func domain(
     _ node: NodeSpec, on hypervisor: HypervisorSpec, usesKVM: Bool
   ) -> DomainDefinition {
-    DomainDefinition(
+    let volumes = volumes(node)
+    return DomainDefinition(
       name: identity.domainName(node.name),
       uuid: identity.domainUUID(node.name, generation: generation(node)),
       mark: mark(node), size: node.size, usesKVM: usesKVM, pool: identity.poolName,
-      diskVolume: diskVolume(node).name, seedVolume: seedVolumeName(node),
+      diskVolume: volumes.disk, seedVolume: volumes.seed,
       attachment: spec.network.mode == .bridge
         ? .bridge(hypervisor.bridge ?? spec.network.name) : .network(spec.network.name),
       mac: node.mac,
@@ -93,7 +92,7 @@ package final class Blueprint: Sendable {
         .init(
           kernel: $0, initrd: spec.image.initrd, arguments: spec.image.kernelArguments ?? "")
       },
-      consoleVolume: volumeStem(node) + "-console.log")
+      consoleVolume: volumes.console)
   }
 
   /// The mark on the domain of a node's new machine.
@@ -276,7 +275,7 @@ extension Blueprint {
         return !own.mark.awaitsProof
       }
       guard let volumes else { return true }
-      return !identity.volumes(of: master.name, among: volumes).isEmpty
+      return !identity.volumes(of: master.name, among: volumes, domains: []).isEmpty
     }
   }
 

@@ -1,4 +1,3 @@
-import ForgeNodeProtocol
 package import ForgeModel
 import ForgeSupport
 
@@ -90,64 +89,6 @@ package final class ClusterIdentity: Sendable {
     let named = domains.first { $0.name == domainName(node.name) }
     if let named, named != own?.record { return .foreign(named) }
     return own.map { .ours($0.record, $0.mark) } ?? .empty
-  }
-
-  /// How the names of a node's volumes end: disk, seed, console log.
-  private static let volumeEndings = [".qcow2", "-seed.iso", "-console.log"]
-
-  /// How the names of a node's volumes of one generation begin.
-  ///
-  /// A volume has no metadata that could hold a mark. The digest in its name is one: nobody else's
-  /// file has it by chance, as `debian-12.qcow2` has a name and a number.
-  func volumeStem(_ node: NodeName, generation: Int) -> String {
-    let name = "\(node)-\(generation)"
-    return "\(name)-\(Blueprint.digest(["volume", spec.name, name]).prefix(8))"
-  }
-
-  /// The names of a node's volumes of one generation.
-  package func volumes(of node: NodeName, generation: Int) -> [String] {
-    let stem = volumeStem(node, generation: generation)
-    return Self.volumeEndings.map { stem + $0 }
-  }
-
-  /// The volumes of a node made before a generation.
-  package func volumes(
-    of node: NodeName, before generation: Int = .max, among names: [String]
-  ) -> [String] {
-    names.filter { name in
-      guard name.hasPrefix("\(node)-"), let owner = owner(of: name) else { return false }
-      return owner.node == node && owner.generation < generation
-    }
-  }
-
-  /// The volumes that were made for nodes, by node.
-  package func volumesByNode(among names: [String]) -> [NodeName: [String]] {
-    let owned = names.compactMap { name in owner(of: name).map { ($0.node, name) } }
-    return Dictionary(grouping: owned, by: \.0).mapValues { $0.map(\.1) }
-  }
-
-  /// Whether a volume of our pool is one that we made.
-  package func isOurs(_ volume: String) -> Bool {
-    Blueprint.isBase(volume) || PreparedLayer.owns(volume) || owner(of: volume) != nil
-  }
-
-  /// The node and the generation that a volume was made for; nil when it is no node's.
-  private func owner(of volume: String) -> (node: NodeName, generation: Int)? {
-    var name = volume[...]
-    // virtlogd moves a full console log aside, to NAME.0 and so on.
-    if volume.last?.isNumber == true, !volume.hasSuffix(".qcow2"),
-      let end = volume.firstRange(of: ".log."), volume[end.upperBound...].allSatisfy(\.isNumber)
-    {
-      name = volume[..<end.upperBound].dropLast()
-    }
-    guard let ending = Self.volumeEndings.first(where: name.hasSuffix) else { return nil }
-    let stem = name.dropLast(ending.count)
-    let parts = stem.split(separator: "-", omittingEmptySubsequences: false)
-    guard let number = parts.dropLast().last, let generation = Int(number),
-      let node = NodeName(parts.dropLast(2).joined(separator: "-")),
-      stem == volumeStem(node, generation: generation)
-    else { return nil }
-    return (node, generation)
   }
 
   /// A UUID that follows from names: version 8 of RFC 9562 over their SHA-256.

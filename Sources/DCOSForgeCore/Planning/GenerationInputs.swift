@@ -9,6 +9,8 @@ package struct GenerationInputs: Hashable, Sendable {
     /// The value; of secrets, mappings, files and long values the first sixteen digits of the
     /// SHA-256.
     var value: String
+
+    var line: String { "\(name) \(value)" }
   }
 
   /// The names of inputs that are no parameters.
@@ -48,7 +50,7 @@ package struct GenerationInputs: Hashable, Sendable {
   }
 
   /// A line for each input: its name, a blank, its value.
-  var text: String { inputs.map { "\($0.name) \($0.value)" }.joined(separator: "\n") }
+  var text: String { inputs.map(\.line).joined(separator: "\n") }
 
   /// An input that became another value.
   struct Change: Hashable, Sendable, CustomStringConvertible {
@@ -75,13 +77,10 @@ package struct GenerationInputs: Hashable, Sendable {
   /// Of a node whose upgrade is unfinished: to which inputs (``Upgrade/note(for:)``).
   var unfinishedChange: String? { self[Self.unfinished] }
 
-  private subscript(_ name: String) -> String? { inputs.first { $0.name == name }?.value }
+  subscript(_ name: String) -> String? { inputs.first { $0.name == name }?.value }
 
-  /// What is kept of a value: in block style the file's own words, as of every version so far.
-  ///
-  /// Earlier builds misread a file in braces, quoted keys, mappings of one line and text of several
-  /// lines. Such a file looks changed to nodes that they installed.
-  private static func value(of parameter: WrittenParameter) -> String {
+  /// What is kept of a value: in block style the file's own words.
+  static func value(of parameter: WrittenParameter) -> String {
     let words = ["key", "password", "secret", "token", "credential", "auth", "proxy", "license"]
     let (name, lines) = (Array(parameter.name.utf8), parameter.lines)
     let isSecret =

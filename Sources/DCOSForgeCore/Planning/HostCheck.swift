@@ -45,7 +45,7 @@ extension Planner {
       }
     }
     return [
-      networkCheck(found, hypervisor), poolCheck(found),
+      networkCheck(found, hypervisor), poolCheck(found, hypervisor),
       memoryCheck(own.map(\.node), starting.map(\.node), hypervisor, found.host),
       processorCheck(own.map(\.node), starting.map(\.node), found.host),
       diskCheck(own.filter(\.transition.makes).map(\.node), found),
@@ -55,7 +55,10 @@ extension Planner {
 
   /// Network and pool names that are taken, and ranges that clash.
   func sharedRefusals(on name: String) -> [ForgeError] {
-    observed.hypervisors[name].map { networkRefusals($0) + poolCheck($0).refusals } ?? []
+    guard let found = observed.hypervisors[name],
+      let hypervisor = spec.hypervisors.first(where: { $0.name == name })
+    else { return [] }
+    return networkRefusals(found) + poolCheck(found, hypervisor).refusals
   }
 
   // MARK: network
@@ -84,7 +87,7 @@ extension Planner {
           ForgeError(
             .refused, "its range is in use on this machine", on: "network \(network.name)",
             observed: "\(network.cidr) against the route to \(route.network) by \(route.interface)",
-            advice: "choose another network.cidr"))
+            advice: "choose another network.cidr", code: .networkInUse))
       }
     }
     return check
@@ -98,13 +101,13 @@ extension Planner {
       return ForgeError(
         .refused, "its range overlaps an active network", on: "network \(network.name)",
         observed: "\(network.cidr) against \(range) of network \(other.name)",
-        advice: "choose another range, or stop that network")
+        advice: "choose another range, or stop that network", code: .networkInUse)
     }
   }
 
   // MARK: storage
 
-  private func poolCheck(_ found: ObservedHypervisor) -> HostCheck {
+  private func poolCheck(_ found: ObservedHypervisor, _ hypervisor: HypervisorSpec) -> HostCheck {
     let identity = blueprint.identity
     let named = found.pools.first { $0.name == identity.poolName }
     var check = HostCheck(
@@ -112,6 +115,21 @@ extension Planner {
       seen: named == nil ? "up makes \(identity.poolName)" : "\(identity.poolName) is there")
     if let named, named.uuid != identity.poolUUID {
       check.refusals = [foreign("pool", named.name, named.uuid)]
+    }
+    // libvirt gives a directory to one pool only, active or not (virStoragePoolObjListAdd).
+    let path = identity.pool(on: hypervisor).path
+    let parts = path.split(separator: "/")
+    if named == nil,
+      let other = found.pools.first(where: { $0.path?.split(separator: "/") == parts })
+    {
+      check.refusals = [
+        ForgeError(
+          .refused, "its directory belongs to the storage pool \(other.name)",
+          on: "pool \(identity.poolName)", observed: path,
+          advice: "set hypervisor.pool_path to a directory of its own, such as "
+            + "/\((parts + [identity.poolName[...]]).joined(separator: "/"))",
+          code: .poolPathInUse)
+      ]
     }
     return check
   }
@@ -156,7 +174,8 @@ extension Planner {
           .refused, "not enough free memory for \(starting.count) machines", on: host.name,
           observed: seen,
           advice: "make sizes smaller, free memory, or set "
-            + (spec.hypervisors.count > 1 ? "its capacity" : "hypervisor.allow_overcommit"))
+            + (spec.hypervisors.count > 1 ? "its capacity" : "hypervisor.allow_overcommit"),
+          code: .hostMemory)
       ]
     }
     let all = nodes.reduce(ByteCount(bytes: 0)) { $0 + $1.size.memory }
@@ -204,6 +223,7 @@ extension Planner {
   private func foreign(_ kind: String, _ name: String, _ uuid: String) -> ForgeError {
     ForgeError(
       .refused, "a \(kind) that is not ours has the name", on: "\(kind) \(name)",
-      observed: "its UUID is \(uuid)", advice: "choose another name in the cluster file")
+      observed: "its UUID is \(uuid)", advice: "choose another name in the cluster file",
+      code: .machineForeign)
   }
 }

@@ -80,7 +80,8 @@ extension Planner {
       return ForgeError(
         .refused, "a domain that is not ours stands in the way", on: name,
         observed: "domain \(record.name) (\(record.uuid)) carries no mark of cluster \(cluster)",
-        advice: "rename or remove that domain, or choose another cluster name")
+        advice: "rename or remove that domain, or choose another cluster name",
+        code: .machineForeign)
     case .changed(let changes) where waits(changes): return nil
     case .changed(let changes):
       let need = changes.map(\.need).max() ?? .restart
@@ -139,7 +140,7 @@ extension Planner {
     return ForgeError(
       .refused, "its disk is smaller than the image it starts from", on: node.name.description,
       observed: "disk \(node.size.disk.rounded), image \(size.rounded)",
-      advice: "give it a disk of at least the image's size")
+      advice: "give it a disk of at least the image's size", code: .diskTooSmall)
   }
 
   private static func way(_ need: ChangeNeed, _ name: String) -> String {
@@ -165,18 +166,13 @@ extension Planner {
           .refused, summary, on: node.name.description, observed: observed,
           advice: node.existing == nil
             ? "reimage it: dcosforge wipe \(node.name)"
-            : ExistingMachine.reimaging), kind
+            : ExistingMachine.reimaging, code: kind == .halfInstalled ? .leftovers : nil), kind
       )
     }
-    if case .start = situation.transition, let volumes = volumes[placement[node.name]] {
-      let disk = blueprint.diskVolume(node).name
-      // Without the base image the pool's folder is not the one we know, and nothing is evaluated
-      // by it.
-      guard volumes.contains(disk) || !volumes.contains(blueprint.baseVolume.name) else {
-        return refused(
-          .volumeMissing, "its disk is gone",
-          "no volume \(disk) in pool \(blueprint.identity.poolName)")
-      }
+    if case .start = situation.transition, let disk = missingDisk(of: node) {
+      return refused(
+        .volumeMissing, "its disk is gone",
+        "no volume \(disk) in pool \(blueprint.identity.poolName)")
     }
     switch situation.facts?.dcos {
     case .broken(let why):
@@ -189,6 +185,18 @@ extension Planner {
     case .absent, .installing, .installed, nil:
       return nil
     }
+  }
+
+  /// The volume that a node's domain uses as its disk, when the pool certainly lacks it.
+  private func missingDisk(of node: NodeSpec) -> String? {
+    let hypervisor = placement[node.name]
+    // Without the base image the pool's directory may be an unmounted file system.
+    guard let volumes = volumes[hypervisor], volumes.contains(blueprint.baseVolume.name),
+      let pool = observed.hypervisors[hypervisor]?.poolContents?.path,
+      let own = blueprint.identity.domain(of: node.name, among: domains[node.name, default: []]),
+      let disk = own.record.diskName, own.record.diskPath == "\(pool)/\(disk)"
+    else { return nil }
+    return volumes.contains(disk) ? nil : disk
   }
 
   /// Masters and bootstrap nodes that left the file: the ensemble is fixed when it is installed,

@@ -38,7 +38,7 @@ package struct Planner: Sendable {
     wiping: [NodeName] = []
   ) {
     self.blueprint = Blueprint(wanted)
-    self.observed = observed
+    self.observed = observed.translated(for: blueprint)
     found = observed.domains
     owned = blueprint.identity.owned(among: found)
     machines = Dictionary(grouping: owned, by: \.mark.address)

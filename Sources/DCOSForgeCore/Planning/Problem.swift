@@ -24,6 +24,8 @@ package struct Problem: Hashable, Sendable {
     case network
     /// The storage pool is stopped or gone.
     case pool
+    /// All objects are in place, and the cluster is not healthy.
+    case unhealthy
   }
 
   /// What repairs a problem.
@@ -67,13 +69,14 @@ extension Planner {
   ///
   /// `addresses` are those under which the hypervisor knows running machines that did not answer.
   package func problems(addresses: [NodeName: [IPv4Address]] = [:]) -> [Problem] {
-    let hypervisors = blueprint.wanted.spec.hypervisors.map(\.name)
-    guard
-      !owned.isEmpty
-        || hypervisors.contains(where: { pool(on: $0) != nil })
-    else { return [] }
-    return hypervisors.flatMap(sharedProblems)
+    guard hasObjects else { return [] }
+    return spec.hypervisors.map(\.name).flatMap(sharedProblems)
       + blueprint.wanted.spec.nodes.flatMap { nodeProblems(situation($0), addresses) }
+  }
+
+  /// Whether a hypervisor has anything of the cluster.
+  package var hasObjects: Bool {
+    !owned.isEmpty || spec.hypervisors.contains { pool(on: $0.name) != nil }
   }
 
   private func sharedProblems(on name: String) -> [Problem] {

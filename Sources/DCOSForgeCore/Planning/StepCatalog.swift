@@ -84,6 +84,10 @@ package enum StepCatalog {
 
     StepRow(
       .upgradeGate, .once, stage: .bootstrap, retry: .never, limit: \.preflight, changes: false,
+      // It would hold the slot that these steps need to make the cluster healthy.
+      after: [
+        .all(.reachable, of: .nodes), .all(.time, of: .nodes), .all(.prerequisites, of: .nodes),
+      ],
       endsWhen: "before an upgrade: every component is well, and no deployment runs"),
     StepRow(
       .backup, .once, stage: .bootstrap, retry: .node, limit: { $0.transfer + $0.quorum },

@@ -59,8 +59,10 @@ package struct GenconfFiles: Hashable, Sendable {
   /// The DC/OS configuration; uploaded under the only name DC/OS reads, `config.yaml`.
   package let config: [UInt8]
   package let parameters: [WrittenParameter]
-  /// The script that prints a node's address.
+  /// The file `ip-detect`; empty when there is none.
   package var ipDetect: String
+  /// The script that DC/OS installs to print a node's address; nil for ``ipDetect`` as it is.
+  package var installedDetect: String?
   /// Further files by their name in `genconf/`, such as `ip-detect-public` or `check_bins/x`.
   package var others: [String: [UInt8]]
 

@@ -1,3 +1,4 @@
+import ForgeRedaction
 import ForgeEvents
 import ForgeSupport
 import ForgeSimulation
@@ -187,7 +188,7 @@ struct SimulationDriver {
     let act = simulationRun.scenario.act
     run("repair --auto", .up(changing: nil), simulationRun.scenario.interruption) { context in
       let repair = Repair(rehearsal.wanted(keys.current, after: act), context: context)
-      let problems = try await repair.problems()
+      let problems = try await repair.problems() ?? []
       guard !problems.isEmpty else { return nil }
       return try await repair.run(problems, renew: keys.renewal(on: cluster))
     }

@@ -204,6 +204,12 @@ package enum DomainXML {
     }
   }
 
+  /// The file of the system disk in a domain that libvirt dumped; nil when it is no file.
+  package static func diskFile(in xml: String) -> String? {
+    let disks = XMLTree(xml, root: "domain")?.first("devices")?.elements("disk") ?? []
+    return disks.first { $0.first("target")?["dev"] == "vda" }?.first("source")?["file"]
+  }
+
   /// The file that takes the serial console in a domain that libvirt dumped; nil when there is
   /// none.
   package static func consoleFile(in xml: String) -> String? {

@@ -1,5 +1,6 @@
+package import ForgeRedaction
 import ForgeDCOS
-package import ForgeEvents
+import ForgeEvents
 import ForgeHealth
 package import ForgeModel
 import ForgeNodeProtocol

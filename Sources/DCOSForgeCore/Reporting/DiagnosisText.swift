@@ -140,7 +140,7 @@ package struct KnownFaultsRecord: Encodable, Sendable {
   package init(_ faults: [KnownFault]) {
     self.faults = faults.map { fault in
       Fault(
-        id: fault.id, title: fault.title, signs: fault.signs.map(\.description),
+        id: fault.id, title: fault.title, signs: fault.recognition,
         cause: fault.cause, fix: fault.fix, command: fault.command.isEmpty ? nil : fault.command,
         source: fault.source)
     }
@@ -156,7 +156,8 @@ package struct KnownFaultText: Sendable {
   package var lines: [String] {
     [
       "\(fault.id): \(fault.title)", "",
-      "seen when: \(fault.signs.map(\.description).joined(separator: "; "))",
+      "seen when:",
+    ] + fault.recognition.map { "  " + $0 } + [
       "why: \(fault.cause)", "fix: \(fault.fix)",
     ] + (fault.command.isEmpty ? [] : ["command: \(fault.command)"]) + ["source: \(fault.source)"]
   }

@@ -20,7 +20,8 @@ package struct DoctorText: Sendable {
       if check.subject != subject { lines.append(check.subject.printable) }
       subject = check.subject
       let fixes = ([check.fix].filter { !$0.isEmpty } + check.commands).map { "→ " + $0 }
-      let seen = ([check.evidence] + fixes).flatMap {
+      let known = check.knownFault.map { ["known fault: dcosforge explain \($0)"] } ?? []
+      let seen = ([check.evidence] + fixes + known).flatMap {
         $0.split(omittingEmptySubsequences: false, whereSeparator: \.isNewline)
       }
       var start = "  " + check.state.rawValue.padded(to: 9) + check.name.padded(to: width + 2)
@@ -71,6 +72,13 @@ package struct DoctorRecord: Codable, Sendable {
     package var fix: String
     /// The lines for a shell that do it.
     package var commands: [String]
+    /// The id that `explain` takes; absent when no known fault fits.
+    package var knownFault: String?
+
+    enum CodingKeys: String, CodingKey {
+      case check, on, state, evidence, fix, commands
+      case knownFault = "known_fault"
+    }
   }
 
   /// The version of this form.
@@ -86,7 +94,7 @@ package struct DoctorRecord: Codable, Sendable {
     self.checks = checks.map {
       Check(
         check: $0.name, on: $0.subject, state: $0.state.rawValue.lowercased(),
-        evidence: $0.evidence, fix: $0.fix, commands: $0.commands)
+        evidence: $0.evidence, fix: $0.fix, commands: $0.commands, knownFault: $0.knownFault)
     }
   }
 }

@@ -1,3 +1,4 @@
+import ForgeHealth
 package import ForgeModel
 
 /// What a command did on several nodes as a JSON value, schema 1.
@@ -18,6 +19,8 @@ package struct ExecRecord: Encodable, Sendable {
     package var omittedBytes: Int?
     /// Why it has no result.
     package var fault: String?
+    /// The id that `explain` takes; absent when no known fault fits.
+    package var knownFault: String?
   }
 
   /// The version of this form.
@@ -48,7 +51,9 @@ package struct ExecRecord: Encodable, Sendable {
         }
         return record
       case .failure(let error):
-        return Node(node: name, outcome: error.category.rawValue, fault: error.description)
+        return Node(
+          node: name, outcome: error.category.rawValue, fault: error.description,
+          knownFault: KnownFaults.of(error)?.id)
       }
     }
   }
@@ -64,6 +69,8 @@ package struct CopyRecord: Encodable, Sendable {
     package var bytes: Int64?
     /// Why it failed.
     package var fault: String?
+    /// The id that `explain` takes; absent when no known fault fits.
+    package var knownFault: String?
   }
 
   /// The version of this form.
@@ -77,7 +84,10 @@ package struct CopyRecord: Encodable, Sendable {
       switch result {
       case .success(let copied):
         File(node: node.name.description, path: copied.path, bytes: copied.bytes)
-      case .failure(let error): File(node: node.name.description, fault: error.description)
+      case .failure(let error):
+        File(
+          node: node.name.description, fault: error.description,
+          knownFault: KnownFaults.of(error)?.id)
       }
     }
   }

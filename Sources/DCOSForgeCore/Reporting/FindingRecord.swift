@@ -1,3 +1,4 @@
+import SystemPackage
 package import ForgeSupport
 package import ForgeModel
 package import ForgeGenconf
@@ -77,6 +78,18 @@ package struct FindingReport: Encodable, Sendable {
     try container.encode(findings, forKey: .findings)
   }
 
+  /// The report with paths relative to a directory, where they are below it: code hosts know files
+  /// by their path in the checkout.
+  package func relative(to directory: String) -> FindingReport {
+    var report = self
+    for index in findings.indices {
+      var path = FilePath(findings[index].file).lexicallyNormalized()
+      _ = path.removePrefix(FilePath(directory))
+      report.findings[index].file = path.string
+    }
+    return report
+  }
+
   /// The findings as annotations of GitHub Actions, a line each
   /// (docs.github.com, "Workflow commands for GitHub Actions").
   package var gitHubLines: [String] {
@@ -118,11 +131,23 @@ package struct FindingReport: Encodable, Sendable {
     ])
   }
 
+  /// A path as a URI reference (RFC 3986): all but the unreserved characters are percent-encoded.
+  private static func uri(of path: String) -> String {
+    let text = path.utf8.map { byte in
+      let character = Character(Unicode.Scalar(byte))
+      let isPlain =
+        character.isASCII
+        && (character.isLetter || character.isNumber || "-._~/".contains(character))
+      return isPlain ? String(character) : "%" + SHA256Sum.hexadecimal([byte]).uppercased()
+    }
+    return (path.hasPrefix("/") ? "file://" : "") + text.joined()
+  }
+
   private static func result(_ finding: FindingRecord) -> JSONValue {
     let subject = finding.parameter.isEmpty ? "" : "\(finding.parameter): "
     let fix = finding.fix.isEmpty ? "" : "; \(finding.fix)"
     var place = JSONValue.object([
-      "artifactLocation": .object(["uri": .string(finding.file)])
+      "artifactLocation": .object(["uri": .string(uri(of: finding.file))])
     ])
     if finding.line > 0 {
       let region = JSONValue.object([

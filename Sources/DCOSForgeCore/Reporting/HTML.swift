@@ -1,3 +1,4 @@
+import ForgeRedaction
 import ForgeEvents
 import ForgeSupport
 

@@ -98,7 +98,7 @@ package struct LiveBoard: Sendable {
       let started = rows[id.node]?.running[id]?.started ?? event.elapsed
       rows[id.node]?.running[id] = (started, limit)
       if attempt > 1 { say(id, "attempt \(attempt)") }
-    case .stepProgress(let id, let detail): say(id, detail)
+    case .stepProgress(let id, let detail, _): say(id, detail)
     case .stepRetrying(let id, let error, let delay):
       say(id, "again in \(delay.brief): \(error.summary)")
     case .stepFinished(let id, let outcome):

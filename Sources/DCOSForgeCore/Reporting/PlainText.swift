@@ -1,3 +1,4 @@
+import ForgeHealth
 import ForgeSupport
 import ForgePlanning
 package import ForgeModel
@@ -23,7 +24,7 @@ package struct PlainText: Sendable {
     case .stepStarted(let id, let limit, let attempt, _):
       let again = attempt > 1 ? ", attempt \(attempt)" : ""
       return [head + label(id) + "started (limit \(limit.brief)\(again))"]
-    case .stepProgress(let id, let detail):
+    case .stepProgress(let id, let detail, _):
       return [head + label(id) + "… " + detail]
     case .stepRetrying(let id, let error, let delay):
       return [head + label(id) + "again in \(delay.brief): \(error)"]
@@ -75,7 +76,7 @@ package struct PlainFilter: Sendable {
     switch event.kind {
     case .stepStarted(let id, _, _, _): shown[id] = event.elapsed
     case .stepFinished(let id, _): shown[id] = nil
-    case .stepProgress(let id, _):
+    case .stepProgress(let id, _, _):
       guard event.elapsed - (shown[id] ?? .zero) >= Self.pause else { return false }
       shown[id] = event.elapsed
     case .runStarted, .stepRetrying, .gateOpened, .interrupted, .runFinished: break
@@ -85,9 +86,14 @@ package struct PlainFilter: Sendable {
 }
 
 extension ForgeError {
-  /// What was seen and what to do, a line each.
+  /// What was seen, what to do, and the known fault, a line each.
   package var detailLines: [String] {
-    observed.split(whereSeparator: \.isNewline).map(String.init)
-      + (advice.isEmpty ? [] : ["→ " + advice])
+    observed.split(whereSeparator: \.isNewline).map(String.init) + adviceLines
+  }
+
+  /// What to do, and the known fault.
+  var adviceLines: [String] {
+    (advice.isEmpty ? [] : ["→ " + advice])
+      + (KnownFaults.of(self).map { ["known fault: dcosforge explain \($0.id)"] } ?? [])
   }
 }

@@ -56,12 +56,16 @@ package struct PlanText: Sendable {
     plan.refusals.flatMap { refusal in
       var lines = "refused: \(refusal)".split(whereSeparator: \.isNewline).map(String.init)
       lines = lines.prefix(1) + lines.dropFirst().map { "    \($0)" }
-      return lines + (refusal.advice.isEmpty ? [] : ["  → \(refusal.advice)"])
+      return lines + refusal.adviceLines.map { "  " + $0 }
     }
   }
 
   /// One line: how much there is to do.
   package var summary: String {
+    guard plan.refusals.isEmpty else {
+      let way = plan.reimages.isEmpty ? "changes nothing until then" : "offers a reimage"
+      return "Refused: \(plan.refusals.count.of("problem")) to fix; dcosforge up \(way)."
+    }
     let unseen = plan.unseen.keys.sorted().map(\.description).joined(separator: ", ")
     let steps = plan.steps.filter { $0.id.node.flatMap { plan.unseen[$0] } == nil }
     let changes = steps.count(where: \.changes)

@@ -5,17 +5,20 @@ package import ForgePlanning
 /// Problems as a table, and as JSON.
 package struct ProblemText: Sendable {
   private let cluster: String
-  private let problems: [Problem]
+  private let problems: [Problem]?
 
-  /// Makes the text of what `repair` found.
-  package init(cluster: String, _ problems: [Problem]) {
+  /// Makes the text of what `repair` found; nil for a cluster that does not exist.
+  package init(cluster: String, _ problems: [Problem]?) {
     self.cluster = cluster
     self.problems = problems
   }
 
   /// The table with the advice under it, or one line when there is nothing to repair.
   package var lines: [String] {
-    guard !problems.isEmpty else { return ["\(cluster): nothing to repair"] }
+    guard let problems else {
+      return ["\(cluster): nothing to repair; the cluster does not exist, dcosforge up creates it"]
+    }
+    guard !problems.isEmpty else { return ["\(cluster): nothing to repair; it is healthy"] }
     var table = Table(header: ["NODE", "PROBLEM", "RESOLUTION", "SEEN"])
     for problem in problems {
       table.add([

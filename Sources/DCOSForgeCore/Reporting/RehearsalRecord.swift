@@ -19,9 +19,11 @@ package struct RehearsalRecord: Codable, Sendable {
     package var startedMilliseconds: Int64
     /// Milliseconds since the run's beginning.
     package var endedMilliseconds: Int64
+    /// Why it failed.
+    package var error: EventRecord.Failure?
 
     enum CodingKeys: String, CodingKey {
-      case step, node, outcome
+      case step, node, outcome, error
       case startedMilliseconds = "started_ms"
       case endedMilliseconds = "ended_ms"
     }
@@ -119,7 +121,8 @@ extension RehearsalRecord.Run {
       RehearsalRecord.Step(
         step: record.step.id.kind.rawValue, node: record.step.id.node?.description,
         outcome: record.outcome.word, startedMilliseconds: record.started.wholeMilliseconds,
-        endedMilliseconds: record.ended.wholeMilliseconds)
+        endedMilliseconds: record.ended.wholeMilliseconds,
+        error: record.failure.map(EventRecord.Failure.init))
     }
     criticalPath = CriticalPath(records).steps.map(\.description)
   }
@@ -131,6 +134,8 @@ package struct SeedSummaryRecord: Codable, Sendable {
   package struct Broken: Codable, Sendable {
     package var seed: UInt64
     package var invariant: String
+    /// The same, under its name in 96dbb5d.
+    package var law: String
     /// The command that repeats it.
     package var `repeat`: String
   }
@@ -140,6 +145,8 @@ package struct SeedSummaryRecord: Codable, Sendable {
   package var cluster: String
   /// How many simulation runs there were.
   package var simulationRuns: Int
+  /// The same, under its name in 96dbb5d.
+  package var lives: Int
   /// How many kept every invariant.
   package var well: Int
   /// How many runs of dcosforge there were.
@@ -153,13 +160,14 @@ package struct SeedSummaryRecord: Codable, Sendable {
   package var broken: [Broken]
 
   enum CodingKeys: String, CodingKey {
-    case schema, cluster, simulationRuns, well, runs, checks, broken
+    case schema, cluster, simulationRuns, lives, well, runs, checks, broken
     case healthyAfterMilliseconds = "healthy_after_ms"
   }
 
   package init(_ summary: SeedSummary, command: (UInt64) -> String) {
     cluster = summary.cluster
     simulationRuns = summary.entries.count
+    lives = simulationRuns
     well = summary.wellCount
     runs = summary.entries.reduce(0) { $0 + $1.runs }
     checks = summary.entries.reduce(0) { $0 + $1.checks }
@@ -171,7 +179,9 @@ package struct SeedSummaryRecord: Codable, Sendable {
       }
     }
     broken = summary.entries.compactMap { entry in
-      entry.violation.map { Broken(seed: entry.seed, invariant: $0, repeat: command(entry.seed)) }
+      entry.violation.map {
+        Broken(seed: entry.seed, invariant: $0, law: $0, repeat: command(entry.seed))
+      }
     }
   }
 }

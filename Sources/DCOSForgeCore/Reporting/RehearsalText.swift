@@ -114,7 +114,8 @@ package struct RehearsalText: Sendable {
   }
 
   private static func explain(_ error: ForgeError, _ what: String) -> [String] {
-    ["", "\(what): \(error.summary)"] + error.detailLines.prefix(6).map { "  " + $0 }
+    let seen = error.observed.split(whereSeparator: \.isNewline).prefix(6).map(String.init)
+    return ["", "\(what): \(error.summary)"] + (seen + error.adviceLines).map { "  " + $0 }
   }
 
   // MARK: all runs

@@ -100,7 +100,7 @@ package struct RunSummary: Sendable {
         table.add([error.subject, finding.check, finding.detail, finding.fix])
       }
     }
-    return table.lines + Set(errors.map(\.advice)).sorted().map { "→ " + $0 } + [""]
+    return table.lines + Set(errors.flatMap(\.adviceLines)).sorted(by: >) + [""]
   }
 
   private var endpointLines: [String] {

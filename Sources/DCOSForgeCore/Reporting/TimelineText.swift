@@ -1,3 +1,4 @@
+import ForgeHealth
 package import ForgeEvents
 import ForgeModel
 import ForgePlanning
@@ -165,7 +166,8 @@ enum RunEndingText {
     case .ended(.interrupted): return "stopped"
     case .ended(let status):
       for case .stepFinished(let id, .failed(let error)) in run.events.map(\.kind) {
-        return "failed at \(id): \(error.summary)"
+        let known = KnownFaults.of(error).map { " (\($0.id))" } ?? ""
+        return "failed at \(id): \(error.summary)\(known)"
       }
       return "failed with exit code \(status.rawValue)"
     }

@@ -6,6 +6,8 @@ package import ForgeModel
 extension SSHConnection {
   private enum ExitCode {
     static let damaged: Int32 = 93
+    /// The path names a directory.
+    static let directory: Int32 = 94
   }
 
   /// The most bytes that a node may say to an upload: a line of one of the tools.
@@ -26,7 +28,7 @@ extension SSHConnection {
   private static let receive = """
     p=$1
     refuse() { echo "$1" >&2; exit 1; }
-    [ ! -d "$p" ] || refuse "it is a folder"
+    [ ! -d "$p" ] || { echo "it is a directory" >&2; exit \(ExitCode.directory); }
     if [ -f "$p" ]; then
       if [ -L "$p" ]; then p=$(readlink -e -- "$p") || exit 1; fi
     elif [ -e "$p" ] || [ -L "$p" ]; then
@@ -60,7 +62,7 @@ extension SSHConnection {
   /// Takes: path. A file that grows is read up to the size it had; one without a size, such as
   /// those of `/proc`, cannot be read twice alike and goes without a checksum.
   private static let send = """
-    [ ! -d "$1" ] || { echo "it is a folder" >&2; exit 1; }
+    [ ! -d "$1" ] || { echo "it is a directory" >&2; exit \(ExitCode.directory); }
     about=$(stat -L -c '%s %a' -- "$1") || exit 1
     [ -f "$1" ] || { echo "it is no regular file" >&2; exit 1; }
     size=${about% *}
@@ -96,7 +98,8 @@ extension SSHConnection {
     throw ForgeError(
       .step, "\(path) cannot be written", on: endpoint.node.description,
       observed: said.isEmpty ? "\(outcome.status)" : SSHErrors.oneLine(said),
-      disposition: outcome.status == .exited(ExitCode.damaged) ? .retry : .afterFix)
+      disposition: outcome.status == .exited(ExitCode.damaged) ? .retry : .afterFix,
+      code: outcome.status == .exited(ExitCode.directory) ? .isDirectory : nil)
   }
 
   /// Reads a regular file in pieces, checked by SHA-256 at the end.
@@ -131,7 +134,9 @@ extension SSHConnection {
     }
     let (came, sum, said) = incoming.withLock { ($0.file, $0.sum, $0.said) }
     guard outcome.status == .exited(0), let file = came else {
-      throw refuse(said.isEmpty ? "\(outcome.status)" : said, .afterFix)
+      var error = refuse(said.isEmpty ? "\(outcome.status)" : said, .afterFix)
+      if outcome.status == .exited(ExitCode.directory) { error.code = .isDirectory }
+      throw error
     }
     guard file.size == 0 || sum == said else {
       throw refuse("it changed while it was read", .retry)

@@ -11,11 +11,11 @@ import ForgeModel
 package enum SSHErrors {
   static func unreachable(
     _ node: NodeName, _ summary: String, observed: String = "", advice: String = "",
-    disposition: ForgeError.Disposition = .retry
+    disposition: ForgeError.Disposition = .retry, code: FaultCode? = nil
   ) -> ForgeError {
     ForgeError(
       .unreachable, summary, on: node.description, observed: observed, advice: advice,
-      disposition: disposition)
+      disposition: disposition, code: code)
   }
 
   static func cannotConnect(_ endpoint: NodeEndpoint, _ fault: SSHFault) -> ForgeError {
@@ -29,7 +29,8 @@ package enum SSHErrors {
     }
     return unreachable(
       endpoint.node, "no connection to \(endpoint.place)", observed: fault.text,
-      advice: "check that the node runs, that sshd listens there, and that no firewall is between")
+      advice: "check that the node runs, that sshd listens there, and that no firewall is between",
+      code: fault.code == ECONNREFUSED ? .sshdStopped : .nodeSilent)
   }
 
   static func connectTimedOut(
@@ -38,7 +39,8 @@ package enum SSHErrors {
     unreachable(
       endpoint.node, "no SSH connection to \(endpoint.place) within \(timeout.brief)",
       observed: "still \(stage)",
-      advice: "check that the node runs and is not overloaded; its console log says how far it is")
+      advice: "check that the node runs and is not overloaded; its console log says how far it is",
+      code: .nodeSilent)
   }
 
   static func wrongHostKey(_ endpoint: NodeEndpoint, shown: [UInt8]) -> ForgeError {
@@ -48,7 +50,7 @@ package enum SSHErrors {
         + "planned \(HostKey.fingerprint(of: endpoint.hostKey))",
       advice: "another machine may have this address, or somebody changed the node's key; "
         + "find out which before you go on",
-      disposition: .final)
+      disposition: .final, code: .hostKeyChanged)
   }
 
   static func loginRefused(_ endpoint: NodeEndpoint, fingerprint: String) -> ForgeError {
@@ -56,7 +58,7 @@ package enum SSHErrors {
       endpoint.node, "the login as \(endpoint.user) at \(endpoint.place) is refused",
       observed: "key \(fingerprint)",
       advice: "cloud-init may not have put the key in yet; "
-        + "otherwise check ssh.user and the node's authorized_keys")
+        + "otherwise check ssh.user and the node's authorized_keys", code: .loginRefused)
   }
 
   /// A key exchange that failed, explained by what the node offered.
@@ -74,7 +76,7 @@ package enum SSHErrors {
       if let mismatch = offer.mismatch {
         return unreachable(
           endpoint.node, "no common algorithms with \(endpoint.place)", observed: mismatch.observed,
-          advice: mismatch.advice, disposition: .afterFix)
+          advice: mismatch.advice, disposition: .afterFix, code: .sshAlgorithms)
       }
       return unreachable(
         endpoint.node, "the SSH key exchange with \(endpoint.place) failed",
@@ -88,7 +90,7 @@ package enum SSHErrors {
       return unreachable(
         endpoint.node, "what listens at \(endpoint.place) does not speak SSH",
         observed: text.isEmpty ? words : "it said: \(text)",
-        advice: "check ssh.port and that the address is the node's")
+        advice: "check ssh.port and that the address is the node's", code: .notSSH)
     }
   }
 
@@ -96,14 +98,14 @@ package enum SSHErrors {
     unreachable(
       endpoint.node, "the SSH connection to \(endpoint.place) was lost",
       observed: fault.text.isEmpty ? "libssh2 error \(fault.code)" : fault.text,
-      advice: "the node may be restarting; a new connection will show")
+      advice: "the node may be restarting; a new connection will show", code: .nodeSilent)
   }
 
   static func silent(_ endpoint: NodeEndpoint, _ limit: Duration) -> ForgeError {
     unreachable(
       endpoint.node, "the SSH connection to \(endpoint.place) was lost",
       observed: "nothing received for \(limit.brief)",
-      advice: "the node hangs, lost its network, or was stopped")
+      advice: "the node hangs, lost its network, or was stopped", code: .nodeSilent)
   }
 
   static func closed(_ endpoint: NodeEndpoint) -> ForgeError {

@@ -21,7 +21,7 @@ extension InvariantState {
       guard running[id] == nil else { return nil }
       running[id] = StepUnderWay(began: event.elapsed, limit: limit)
       return crowd(world)
-    case .stepProgress(_, let detail): return secrets([detail])
+    case .stepProgress(_, let detail, _): return secrets([detail])
     case .stepRetrying(_, let error, _): return secrets(error.texts)
     case .stepFinished(let id, let outcome):
       let step = running.removeValue(forKey: id)

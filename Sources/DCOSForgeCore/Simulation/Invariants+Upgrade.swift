@@ -58,10 +58,8 @@ extension InvariantState {
   /// No agent's upgrade ends well before somebody has learnt what it lost.
   mutating func silentLoss(_ event: Event.Kind, _ world: SimulatedWorld) -> String? {
     switch event {
-    case .stepProgress(let id, let detail) where id.kind == .upgradeAgent:
-      if detail.contains("ended meanwhile") || detail.contains("now, and was") {
-        losses.remove(id.node.flatMap(world.node)?.disk ?? "")
-      }
+    case .stepProgress(let id, _, .tasksLost?):
+      losses.remove(id.node.flatMap(world.node)?.disk ?? "")
     case .stepFinished(let id, let outcome) where id.kind == .upgradeAgent && outcome.isGood:
       guard let node = id.node.flatMap(world.node), losses.contains(node.disk) else { break }
       return "upgrade: \(node.name) lost tasks, and no run said so"

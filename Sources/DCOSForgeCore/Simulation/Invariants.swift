@@ -175,7 +175,7 @@ package struct InvariantState: Sendable {
   /// The node that a domain or a volume is for, by its name; nil for what all share.
   func node(of object: String) -> NodeName? {
     let name = object.split(separator: "/").last.map(String.init) ?? object
-    return nodesByDomain[name]?.name ?? identity.volumesByNode(among: [name]).keys.first
+    return nodesByDomain[name]?.name ?? identity.owner(of: name)
   }
 
   /// What is in the cluster's pool on the hypervisor that the last event was about.

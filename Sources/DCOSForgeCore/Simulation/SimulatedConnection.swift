@@ -167,7 +167,7 @@ package final class SimulatedConnection: NodeConnection {
   private var lost: ForgeError {
     ForgeError(
       .unreachable, "the connection broke", on: node.description,
-      observed: "Connection reset by peer", disposition: .retry)
+      observed: "Connection reset by peer", disposition: .retry, code: .nodeSilent)
   }
 
   private func wait(

@@ -23,7 +23,8 @@ package struct SimulatedHypervisor: Hypervisor {
       guard !world.faults.contains(.hypervisorSilent(name)) else {
         throw ForgeError(
           .hypervisor, "cannot connect to libvirt", on: name,
-          observed: "it accepts connections, but said nothing for 30 s", disposition: .retry)
+          observed: "it accepts connections, but said nothing for 30 s", disposition: .retry,
+          code: .libvirtOutOfReach)
       }
       world.hypervisorCalls += 1
       world.calls[verb, default: 0] += 1
@@ -38,7 +39,8 @@ package struct SimulatedHypervisor: Hypervisor {
       world.emit(.hypervisorFailed(verb: verb, object: object))
       throw ForgeError(
         .hypervisor, "the connection to libvirt broke", on: object,
-        observed: "Cannot recv data: Connection reset by peer", disposition: .retry)
+        observed: "Cannot recv data: Connection reset by peer", disposition: .retry,
+        code: .libvirtOutOfReach)
     }
   }
 

@@ -23,7 +23,8 @@ package struct SimulatedShell: RemoteShell {
       try await cluster.sleep(until: limit)
       throw ForgeError(
         .unreachable, "nobody answers", on: endpoint.node.description,
-        observed: "timed out at \(endpoint.address):\(endpoint.port)", disposition: .retry)
+        observed: "timed out at \(endpoint.address):\(endpoint.port)", disposition: .retry,
+        code: .nodeSilent)
     }
     return try cluster.change { world throws(ForgeError) in
       try world.admit(run)
@@ -38,31 +39,34 @@ extension SimulatedWorld {
     to endpoint: NodeEndpoint, for shell: SimulatedShell
   ) throws(ForgeError) -> SimulatedConnection {
     guard let disk = disk(at: endpoint.address), let node = machines[disk], node.isListening else {
-      throw Self.refused(endpoint, observed: "connection refused")
+      throw Self.refused(endpoint, observed: "connection refused", .sshdStopped)
     }
     if let index = faults.firstIndex(where: {
       if case .connectionRefused(node.name, let times) = $0 { times > 0 } else { false }
     }), case .connectionRefused(let name, let times) = faults[index] {
       faults[index] = .connectionRefused(name, times: times - 1)
       emit(.fault(.connectionRefused(name, times: times)))
-      throw Self.refused(endpoint, observed: "connection refused")
+      throw Self.refused(endpoint, observed: "connection refused", .sshdStopped)
     }
     guard node.hostKey == endpoint.hostKey, !faults.contains(.wrongHostKey(node.name)) else {
       throw ForgeError(
         .unreachable, "the host key is not the planned one", on: endpoint.node.description,
         observed: "another Ed25519 key at \(endpoint.address)",
-        advice: "find out which machine answers there", disposition: .final)
+        advice: "find out which machine answers there", disposition: .final, code: .hostKeyChanged)
     }
     if let identity = shell.identity, !node.authorizedKeys.contains(identity) {
-      throw Self.refused(endpoint, observed: "the login is refused")
+      throw Self.refused(endpoint, observed: "the login is refused", .loginRefused)
     }
     emit(.connected(node.name))
     return SimulatedConnection(shell: shell, node: node)
   }
 
-  private static func refused(_ endpoint: NodeEndpoint, observed: String) -> ForgeError {
+  private static func refused(_ endpoint: NodeEndpoint, observed: String, _ code: FaultCode)
+    -> ForgeError
+  {
     ForgeError(
       .unreachable, "no connection", on: endpoint.node.description,
-      observed: "\(endpoint.address):\(endpoint.port): \(observed)", disposition: .retry)
+      observed: "\(endpoint.address):\(endpoint.port): \(observed)", disposition: .retry, code: code
+    )
   }
 }

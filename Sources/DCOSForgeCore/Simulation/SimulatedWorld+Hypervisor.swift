@@ -64,6 +64,12 @@ extension SimulatedWorld {
     }) {
       throw Self.fault("pool exists already with UUID \(other.definition.uuid)", on: wanted.name)
     }
+    if let other = pools(on: hypervisor).first(where: {
+      $0.definition.path == wanted.path && $0.definition.uuid != wanted.uuid
+    }) {
+      throw Self.fault(
+        "Storage source conflict with pool: '\(other.definition.name)'", on: wanted.name)
+    }
     let key = Self.key(wanted.uuid, on: hypervisor)
     let old = pools[key]
     if let old, old.definition.name != wanted.name {
@@ -179,6 +185,8 @@ extension SimulatedWorld {
       name: wanted.name, uuid: wanted.uuid, state: old?.record.state ?? .shutoff,
       mark: wanted.mark)
     record.hypervisor = hypervisor
+    record.diskPath = pools(on: hypervisor).first { $0.definition.name == wanted.pool }
+      .map { "\($0.definition.path)/\(wanted.diskVolume)" }
     domains[wanted.uuid] = Domain(record: record, definition: wanted)
     change(.hypervisor(verb: "define-domain", object: wanted.name))
   }
@@ -305,7 +313,8 @@ extension SimulatedWorld {
   func poolRecords(on hypervisor: String) -> [PoolRecord] {
     pools(on: hypervisor).map {
       PoolRecord(
-        name: $0.definition.name, uuid: $0.definition.uuid, isActive: $0.isActive)
+        name: $0.definition.name, uuid: $0.definition.uuid, isActive: $0.isActive,
+        path: $0.definition.path)
     }.sorted { $0.name < $1.name }
   }
 

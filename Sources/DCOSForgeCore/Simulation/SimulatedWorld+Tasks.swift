@@ -254,7 +254,7 @@ extension SimulatedWorld {
       course.reports.append(
         PrerequisiteRecord(
           item: item, state: .failed,
-          detail: "yum failed: Cannot retrieve repository metadata"))
+          detail: "yum failed: Cannot retrieve repository metadata", cause: "yum"))
       return
     }
     machines[node.disk]?.satisfied.insert(item)

@@ -64,7 +64,7 @@ extension ClusterFileReader.Reading {
       genconf: /etc/genconf
       port: 9000
       nginx: {image: "r.example.org:5000/nginx:1", archive: nginx.tar}
-    ssh: {user: centos, port: 2222, authorized_keys: [ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIFFF me]}
+    ssh: {user: centos, port: 2222, authorized_keys: [\(Samples.publicLine(1))]}
     packages:
       repositories: [{id: base, baseurl: "http://mirror/os/", \
     gpgcheck: false, gpgkey: "file:///etc/k"}]

@@ -23,6 +23,8 @@ import Testing
       line.hasPrefix("#") && !(line.hasPrefix("# ") && !line.hasPrefix("#  "))
         ? line.dropFirst() : line
     }.joined(separator: "\n")
+      // The example of a checksum is refused.
+      .replacing(String(repeating: "0", count: 64), with: String(repeating: "a", count: 64))
     let reading = readClusterFile(all)
     #expect(reading.findings.map(\.id) == ["fault-domains"], "\(all)")
     // The settings of a file with every key set hold every key.
@@ -68,7 +70,7 @@ import Testing
     (#"{"version": 1, "dcos": {"port": 65535}}"#, true),
     (#"{"version": 1, "limits": {"boot": "1h30m"}}"#, true),
     (#"{"version": 1, "limits": {"boot": "90"}}"#, false),
-    (#"{"version": 1, "sizes": {"default": {"memory": "8GB"}}}"#, false),
+    (#"{"version": 1, "sizes": {"default": {"memory": "8"}}}"#, false),
     (#"{"version": 1, "hypervisor": {"allow_overcommit": "true"}}"#, false),
     (#"{"version": 1, "packages": {"repositories": [{"id": "x", "baseurl": "http://h/"}]}}"#, true),
     (#"{"version": 1, "packages": {"repositories": [{"id": "x"}]}}"#, false),

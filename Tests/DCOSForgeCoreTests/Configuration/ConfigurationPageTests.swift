@@ -56,7 +56,8 @@ import Testing
       try files.flatMap { file in
         try String(contentsOfFile: folder + "/" + file, encoding: .utf8)
           .matches(of: form).map { String($0.output.1) }
-      })
+      }
+    ).subtracting(["ssh-dss", "ssh-rsa"])
   }
 
   @Test func everyFindingIsDocumented() throws {
@@ -72,6 +73,7 @@ import Testing
       FindingTests.faults.map(\.id) + [
         "no-agents", "small-memory", "single-vcpu", "too-many-findings", "hypervisor-session",
         "docker-misread",
+        "hidden-character", "hypervisor-uri", "unknown-docker", "unknown-release",
         // ValidateUpgradeTests
         "refused-upgrade", "undocumented-upgrade", "upgrade-warning",
       ]

@@ -54,7 +54,7 @@ struct FaultyFile: Sendable, CustomTestStringConvertible {
     .below(
       "unknown-key", "ssh: {authorized-keys: []}", 7, hint: "did you mean \"authorized_keys\"?"),
     .below("unknown-key", "time: {zone: x}", 8, hint: "known here: servers"),
-    .below("unknown-key", "<<: {}", 1), .below("duplicate-key", "version: 1", 1),
+    .below("duplicate-key", "version: 1", 1),
     .below("bad-key", "? [a]\n: b", 3), .below("bad-key", "? {a: b}\n: b", 3),
     // Values.
     .below("missing-value", "cluster:", 9), .below("wrong-type", "cluster: [a]", 10),
@@ -156,7 +156,7 @@ struct FaultyFile: Sendable, CustomTestStringConvertible {
   ]
 
   private static let deep = String(repeating: "[", count: 100)
-  private static let sum = String(repeating: "0", count: 64)
+  private static let sum = String(repeating: "1", count: 64)
   private static let hostKey = HostKey.line(of: Array(repeating: 1, count: 32))
 
   @Test(arguments: faults)
@@ -175,7 +175,7 @@ struct FaultyFile: Sendable, CustomTestStringConvertible {
   @Test(arguments: [
     "cluster: Abc", "cluster: a_", "cluster: ''", "cluster: \(String(repeating: "a", count: 64))",
     "cluster: \"a\\0b\"", "hypervisor: {uri: qemu}", "hypervisor: {uri: \"://x\"}",
-    "hypervisor: {accelerator: tcg}", "hypervisor: {allow_overcommit: yes}",
+    "hypervisor: {accelerator: tcg}", "hypervisor: {allow_overcommit: maybe}",
     "hypervisor: {pool_path: images}", "network: {cidr: 10.1.1.1/24}",
     "network: {cidr: 10.1.1.0/31}",
     "network: {cidr: 10.0.0.0/7}", "network: {gateway: 10.1.1}", "network: {resolvers: [a]}",
@@ -188,7 +188,7 @@ struct FaultyFile: Sendable, CustomTestStringConvertible {
     "image: {source: 'file://server/a'}", "image: {sha256: 00}",
     "image: {kernel: a}", "dcos: {version: 1.11}", "dcos: {port: 0}", "dcos: {port: 65536}",
     "dcos: {port: 080}", "dcos: {port: 0x50}", "dcos: {port: 99999999999999999999}",
-    "dcos: {nginx: {image: -v}}", "ssh: {user: Root}", "ssh: {authorized_keys: [ssh-rsa]}",
+    "dcos: {nginx: {image: -v}}", "ssh: {user: 1st}", "ssh: {authorized_keys: [ssh-rsa]}",
     "ssh: {authorized_keys: ['ssh-rsa !!!!']}",
     "ssh: {authorized_keys: [\"ssh-rsa AAAAC3NzaC1lZDI1NTE5AAAA\\nx\"]}",
     "packages: {docker: {version: latest}}", "packages: {docker: {package: '-y'}}",
@@ -196,18 +196,28 @@ struct FaultyFile: Sendable, CustomTestStringConvertible {
     "packages: {repositories: [{id: x, baseurl: /os}]}", "time: {servers: [a b]}",
     "limits: {boot: 10}", "limits: {boot: 0s}", "limits: {boot: 1m1h}", "limits: {boot: -1s}",
     "limits: {boot: 169h}", "limits: {boot: 9999999999999h}", "parallel: {steps: 0}",
-    "sizes: {default: {memory: 8GB}}", "sizes: {default: {memory: 0GiB}}",
+    "sizes: {default: {memory: 8}}", "sizes: {default: {memory: 0GiB}}",
     "sizes: {default: {vcpus: 0}}",
     "sizes: {default: {disk: 9999999TiB}}",
     "nodes: [{names: 'a[3-1]', role: master, address: 10.1.1.5}]",
     "nodes: [{names: A, role: master, address: 10.1.1.5}]",
-    "nodes: [{names: a, role: slave, address: 10.1.1.5}]",
+    "nodes: [{names: a, role: boss, address: 10.1.1.5}]",
     "nodes: [{names: a, role: master, address: 10.1.1.05}]",
     "nodes: [{names: a, role: master, address: 10.1.1.5, mac: 5254.0000.0001}]",
   ])
   func aBadValueIsRefused(_ line: String) {
     let findings = readClusterFile("version: 1\n" + line).findings
     #expect(findings.map(\.id) == ["bad-value"], "\(findings)")
+  }
+
+  @Test(arguments: [
+    ("hypervisor: {uri: 'qemu://system'}", "hypervisor-uri"),
+    ("image: {source: 'a\u{A0}b.qcow2'}", "hidden-character"),
+    ("packages: {docker: {version: 18.9.9}}", "unknown-docker"),
+    ("dcos: {version: 1.13.99}", "unknown-release"),
+  ])
+  func aValueThatOnlyLooksRightIsFound(_ line: String, _ id: String) {
+    #expect(readClusterFile("version: 1\n" + line).findings.map(\.id) == [id])
   }
 
   @Test func aNameWithADomainIsPointedToItsKey() throws {

@@ -238,10 +238,9 @@ import Testing
       try await world.makeGround()
       let wanted = world.domain()
       for _ in 1...2 { try await world.hypervisor.defineDomain(wanted) }
-      #expect(
-        try await world.record(wanted.uuid)
-          == DomainRecord(
-            name: wanted.name, uuid: wanted.uuid, state: .shutoff, mark: wanted.mark))
+      let record = try #require(try await world.record(wanted.uuid))
+      #expect(record.name == wanted.name && record.state == .shutoff)
+      #expect(record.mark == wanted.mark && record.diskName == wanted.diskVolume)
       for _ in 1...2 { try await world.hypervisor.startDomain(uuid: wanted.uuid) }
       #expect(try await world.record(wanted.uuid)?.state == .running)
       await expectRefusal { try await world.hypervisor.undefineDomain(uuid: wanted.uuid) }

@@ -34,7 +34,7 @@ import Testing
   ])
   func aPublishedFileGetsItsFindings(_ name: String, _ verdict: String, _ wanted: [String]) throws {
     let evaluated = try published(name)
-    #expect(evaluated.verdict.rawValue == verdict)
+    #expect(evaluated.verdict?.rawValue == verdict)
     #expect(shown(evaluated) == wanted, "\(evaluated.findings)")
   }
 

@@ -81,7 +81,7 @@ import Testing
     Planted("resolvers", "[198.51.100.1]", "resolver-loop"),
     Planted("resolvers", "[10.1.1.49]", "resolver-is-node"),
     Planted("master_list", "[9.1.1.1]", "network-overlap"),
-    Planted("master_list", "[172.17.0.9]", "network-overlap"),
+    Planted("master_list", "[172.17.0.9]", nil),
     Planted("master_list", "[172.29.0.9]", "network-overlap", "2.1.2"),
     Planted("master_list", "[172.29.0.9]", nil),
     Planted("dcos_ucr_default_bridge_subnet", "10.1.0.0/16", "network-overlap"),

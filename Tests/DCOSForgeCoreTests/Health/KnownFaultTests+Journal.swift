@@ -1,3 +1,4 @@
+@testable import ForgeNodeProtocol
 @testable import ForgeDCOS
 @testable import ForgeHealth
 @testable import ForgeModel
@@ -119,8 +120,11 @@ extension KnownFaultTests {
   }
 
   @Test func anUnrecoveredRegistryIsRecognisedWithoutTheJournal() {
-    let evidence = "is elected, but has not recovered its registry"
-    #expect(KnownFaults.of(.mesosMaster, evidence: evidence)?.id == "registry-not-recovered")
+    var sample = HealthSample()
+    sample.answer("lxzk01", .mesosMaster) {
+      $0.text = #"{"registrar/log/recovered":1.0,"master/elected":1.0}"#
+    }
+    #expect(sample.health.faultCode == .registryNotRecovered)
   }
 
   @Test(arguments: [

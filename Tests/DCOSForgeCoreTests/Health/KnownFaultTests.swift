@@ -1,3 +1,4 @@
+@testable import ForgeRedaction
 @testable import ForgeGenconf
 @testable import ForgeEvents
 @testable import ForgePlanning
@@ -73,7 +74,8 @@ enum Plant: Sendable {
   }
 
   private static func prerequisite(_ item: String, _ detail: String) -> Plant {
-    let report = PrerequisiteRecord(item: item, state: .failed, detail: detail)
+    let report = PrerequisiteRecord(
+      item: item, state: .failed, detail: detail, cause: item == "docker" ? "yum" : nil)
     return .error(
       PrepareReport(items: [report]).failure(on: agent) ?? ForgeError(.internalFault, "no failure"))
   }
@@ -132,7 +134,7 @@ enum Plant: Sendable {
     ("login-refused", ssh { SSHErrors.loginRefused($0, fingerprint: "SHA256:x") }),
     (
       "sshd-stopped",
-      ssh { SSHErrors.cannotConnect($0, SSHFault(code: -1, text: "Connection refused")) }
+      ssh { SSHErrors.cannotConnect($0, SSHFault(code: 111, text: "Connection refused")) }
     ),
     (
       "not-ssh",
@@ -146,7 +148,8 @@ enum Plant: Sendable {
       "ssh-algorithms",
       ssh { endpoint in
         SSHErrors.unreachable(
-          endpoint.node, "no common algorithms with \(endpoint.place)", observed: "offered x")
+          endpoint.node, "no common algorithms with \(endpoint.place)", observed: "offered x",
+          code: .sshAlgorithms)
       }
     ),
     // Nodes.
@@ -275,7 +278,8 @@ enum Plant: Sendable {
     ),
     (
       "exhibitor-noexec",
-      logs(.exhibitor, "dcos-exhibitor.service", "java.lang.UnsatisfiedLinkError: /tmp/jna")
+      logs(
+        .exhibitor, "dcos-exhibitor.service", "libjna.so: failed to map segment from shared object")
     ),
     ("address-changed", logs(.dnsForwarder, "dcos-net.service", "IP address was changed")),
     ("replicated-log", answers(master, .mesosMaster, #"{"registrar/log/recovered":0.0}"#)),
@@ -349,31 +353,39 @@ enum Plant: Sendable {
     ),
     ("nogroup", prerequisite("group:nogroup", "no such group")),
     ("generation-rejected", .error(generation)),
+    ("yum-failed", prerequisite("docker", "Error in PREIN scriptlet in rpm package")),
     (
       "installation-not-served",
-      .error(ForgeError(.step, "could not fetch dcos_install.sh", observed: "HTTP 404"))
+      thrown { try FetchedInstaller(url: "", sum: "", http: 404).check(installation, on: agent) }
     ),
-    ("installation-torn", .error(ForgeError(.step, "dcos_install.sh was ended from outside"))),
-    (
-      "libvirt-out-of-reach",
-      .error(ForgeError(.hypervisor, "cannot connect to libvirt", on: "qemu:///system"))
-    ),
+    ("installation-torn", install("torn")), ("installation-failed", install("failed")),
+    ("libvirt-out-of-reach", .error(ForgeError(.hypervisor, "", code: .libvirtOutOfReach))),
     ("network-in-use", libvirt("internal error: Network is already in use by interface virbr0")),
+    ("image-checksum", .error(ForgeError(.configuration, "", code: .imageChecksum))),
+    ("disk-too-small", .error(ForgeError(.hypervisor, "", code: .diskTooSmall))),
     (
-      "image-checksum",
-      .error(ForgeError(.configuration, "the node image has another checksum than the file says"))
+      "cloud-init",
+      thrown { try CloudInitReport.check(CommandResult(status: .exited(1)), on: agent) }
     ),
-    (
-      "disk-too-small",
-      .error(ForgeError(.hypervisor, "the disk is smaller than the image it starts from"))
-    ),
-    ("cloud-init", .error(ForgeError(.step, "waiting for cloud-init failed with status 1"))),
-    ("host-memory", .error(ForgeError(.refused, "not enough free memory for 7 machines"))),
   ]
 
+  private static func thrown(_ body: () throws -> Void) -> Plant {
+    do { try body() } catch let error as ForgeError { return .error(error) } catch {}
+    return .error(ForgeError(.internalFault, "no failure"))
+  }
+
+  private static let installation = Blueprint(Samples.wanted())
+    .installation(Samples.spec.nodes[4], installer: Samples.sum)
+
+  private static func install(_ state: String) -> Plant {
+    let text = InstallReport.text(.init(state: state, dcos: "absent", roles: ""))
+    let result = CommandResult(status: .exited(0), standardOutput: text)
+    return thrown { _ = try InstallReport(result, for: installation, on: agent) }
+  }
+
   private static func preflight(_ check: String, _ detail: String) -> ForgeError {
-    let finding = PreflightFinding(check, .failed, detail: detail)
-    return ForgeError(.step, "1 preflight checks failed", observed: finding.line)
+    let finding = PreflightFinding(check, .failed, detail: detail).withFix(for: installation)
+    return ForgeError(.step, "", observed: finding.line, code: finding.code)
   }
 
   /// As the installer itself refuses a parameter.
@@ -414,7 +426,7 @@ enum Plant: Sendable {
     guard let part = cause ?? parts.first(where: { $0.state != .ok && $0.waitsOn == nil }) else {
       return nil
     }
-    return KnownFaults.of(part.component, evidence: part.evidence)
+    return KnownFaults.of(part)
   }
 
   private static func node(of faults: [Fault]) -> NodeName {
@@ -442,13 +454,15 @@ enum Plant: Sendable {
     }.value
   }
 
-  @Test func everyEntryIsPlantedAndWhole() {
+  @Test func everyEntryIsPlantedAndWhole() throws {
     let ids = KnownFaults.all.map(\.id)
     #expect(ids.count >= 40 && Set(ids).count == ids.count)
-    #expect(Set(ids) == Set(Self.plants.map(\.id)))
+    let planted = Self.plants.map(\.id) + (try Self.messages().map { $0[0] })
+    #expect(Set(ids).symmetricDifference(planted) == ["none"])
     for fault in KnownFaults.all {
       #expect(fault.id.allSatisfy { $0.isLowercase || $0.isNumber || $0 == "-" }, "\(fault.id)")
-      #expect(!fault.signs.isEmpty && fault.signs.allSatisfy { !$0.texts.isEmpty }, "\(fault.id)")
+      #expect(
+        !fault.recognition.isEmpty && fault.signs.allSatisfy { !$0.texts.isEmpty }, "\(fault.id)")
       for text in [fault.title, fault.cause, fault.fix, fault.source] { #expect(!text.isEmpty) }
       #expect(GenconfParameters.named(fault.id) == nil, "\(fault.id)")
     }

@@ -93,7 +93,7 @@ import Testing
     try await hypervisor.ensurePool(pool)
     let name = pool.name
     // Somebody else's file, and what a killed upload of ours left.
-    let torn = ClusterIdentity(spec).volumes(of: Samples.name("lxb001"), generation: 1)[0]
+    let torn = ClusterIdentity(spec).volumes(of: Samples.name("lxb001"), generation: 1).disk
     let planted = ["report.partial", torn, "\(torn).partial"]
     try await hypervisor.perform("plant", on: "volumes") { connection in
       guard let pool = try connection.pool(name: name) else { return }

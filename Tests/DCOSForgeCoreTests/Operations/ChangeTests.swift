@@ -137,10 +137,10 @@ import Testing
     let layer = "prepared-0123456789abcdef.qcow2"
     let base = "base-\(Samples.sum).qcow2"
     let own = ["lxb001", "a-b"].flatMap {
-      identity.volumes(of: Samples.name($0), generation: 12)
+      identity.volumes(of: Samples.name($0), generation: 12).all
     }
     let ours = own + [own[2] + ".0", own[2] + ".13", layer, base]
-    for name in ours { #expect(identity.isOurs(name), "\(name)") }
+    for name in ours { #expect(identity.isOursByName(name), "\(name)") }
     let copies =
       ours.flatMap { [$0 + ".bak", "old-" + $0] } + own.map { $0.replacing("-12-", with: "-13-") }
     let others = [
@@ -148,11 +148,11 @@ import Testing
       "base-\(Samples.sum).bak.qcow2", own[0] + ".0", own[2] + ".x", "",
     ]
     for name in copies + others where !ours.contains(name) {
-      #expect(!identity.isOurs(name), "\(name)")
+      #expect(!identity.isOursByName(name), "\(name)")
     }
     var other = Samples.spec
     other.name = "other"
-    #expect(!ClusterIdentity(other).isOurs(own[0]))
+    #expect(!ClusterIdentity(other).isOursByName(own[0]))
   }
 
   @Test func aDomainThatSomebodyUndefinedComesBackOverItsDisk() throws {
@@ -162,7 +162,7 @@ import Testing
     for generation in 1...2 {
       let uuid = ClusterIdentity(bench.spec).domainUUID(node, generation: generation)
       bench.cluster.powerOff(node)
-      let seed = Blueprint(bench.wanted).seedVolumeName(bench.spec.nodes[2])
+      let seed = Blueprint(bench.wanted).volumes(bench.spec.nodes[2]).seed
       bench.cluster.change {
         $0.domains[uuid] = nil
         // What a machine is made from can be made again; its disk cannot.

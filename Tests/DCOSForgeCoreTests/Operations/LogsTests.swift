@@ -1,3 +1,4 @@
+@testable import ForgeRedaction
 @testable import ForgePorts
 @testable import ForgePlanning
 @testable import ForgeDCOS

@@ -285,7 +285,7 @@ import Testing
     bench.cluster.change { $0.domains[uuid]?.record.mark = changed }
     let wanted = bench.wanted
     let problems = try Simulation.run(on: bench.cluster) { cluster in
-      try await Repair(wanted, context: cluster.context()).problems()
+      try await Repair(wanted, context: cluster.context()).problems() ?? []
     }.value
     #expect(problems.map(\.resolution) == [.make])
     #expect(problems.first?.seen.contains("prepared layer") == true)

@@ -47,6 +47,15 @@ import Testing
     #expect(Rehearsal(spec).simulate(seed: 181).violation == nil)
   }
 
+  /// An agent is off when an upgrade begins; with one slot the gate must not run before its start.
+  @Test func theUpgradeGateFollowsTheStartsItNeeds() {
+    var spec = Samples.cluster(masters: 3, agents: 3, publicAgents: 0)
+    spec.name = "mm"
+    (spec.parallel.steps, spec.parallel.machines) = (1, 1)
+    (spec.parallel.transfers, spec.parallel.installs) = (1, 1)
+    #expect(Rehearsal(spec).simulate(seed: 30126).violation == nil)
+  }
+
   /// A wipe that was killed after its last change, but before it had counted the generation up, was
   /// taken for done: the next `up` made a disk again that had booted, under the old host key.
   @Test(arguments: ["lxb002", "lxzk01"])

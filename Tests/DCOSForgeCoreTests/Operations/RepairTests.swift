@@ -1,3 +1,4 @@
+import ForgeDCOS
 @testable import ForgePorts
 @testable import ForgeModel
 @testable import ForgeSimulation
@@ -11,7 +12,7 @@ import Testing
   private func problems(_ bench: Bench) throws -> [Problem] {
     let wanted = bench.wanted
     return try Simulation.run(on: bench.cluster) { cluster in
-      try await Repair(wanted, context: cluster.context()).problems()
+      try await Repair(wanted, context: cluster.context()).problems() ?? []
     }.value
   }
 
@@ -19,7 +20,7 @@ import Testing
     let (wanted, ring) = (bench.wanted, bench.ring)
     return try Simulation.run(on: bench.cluster) { cluster in
       let repair = Repair(wanted, context: cluster.context())
-      return try await repair.run(try await repair.problems(), renew: { ring.renew($0) })
+      return try await repair.run(try await repair.problems() ?? [], renew: { ring.renew($0) })
     }.value
   }
 
@@ -28,7 +29,19 @@ import Testing
     #expect(try problems(bench).isEmpty)
     try bench.up()
     #expect(try problems(bench).isEmpty)
-    #expect(ProblemText(cluster: "x", []).lines == ["x: nothing to repair"])
+    #expect(ProblemText(cluster: "x", []).lines == ["x: nothing to repair; it is healthy"])
+    #expect(ProblemText(cluster: "x", nil).lines[0].contains("does not exist"))
+  }
+
+  @Test func aClusterThatIsNotHealthyHasAProblem() throws {
+    let bench = Bench(seed: 40)
+    try bench.up(until: .machines)
+    #expect(try problems(bench).map(\.resolution) == [.make])
+    #expect(try repair(bench).status == .success)
+    bench.cluster.plant(.componentFails(Samples.name("lxzk02"), .marathon))
+    let found = try problems(bench)
+    #expect(found.map(\.kind) == [.unhealthy] && found.map(\.resolution) == [.byHand])
+    #expect(found.first?.seen.hasPrefix("degraded: marathon on lxzk02") == true)
   }
 
   @Test func stoppedMissingAndHalfMadeThingsAreNamedAndRepaired() throws {

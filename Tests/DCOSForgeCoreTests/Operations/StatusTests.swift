@@ -1,3 +1,4 @@
+@testable import ForgeRedaction
 @testable import ForgeDCOS
 @testable import ForgeEvents
 @testable import ForgePorts

@@ -1,3 +1,4 @@
+@testable import ForgeRedaction
 @testable import ForgeEvents
 @testable import ForgeHealth
 @testable import ForgeModel

@@ -1,3 +1,4 @@
+@testable import ForgeRedaction
 @testable import ForgeNodeProtocol
 @testable import ForgeEvents
 @testable import ForgeKeys

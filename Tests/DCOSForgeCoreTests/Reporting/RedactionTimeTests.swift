@@ -1,3 +1,4 @@
+@testable import ForgeRedaction
 import Foundation
 import Testing
 

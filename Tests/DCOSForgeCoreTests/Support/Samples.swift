@@ -20,7 +20,7 @@ enum Samples {
 
   /// Disk, seed image and console log of a node's first machine in ``spec``.
   static func volumes(_ node: String) -> [String] {
-    ClusterIdentity(spec).volumes(of: name(node), generation: 1)
+    ClusterIdentity(spec).volumes(of: name(node), generation: 1).all
   }
 
   static let spec: ClusterSpec = {
@@ -150,8 +150,10 @@ enum Samples {
       var domain = blueprint.domain(node, on: HypervisorSpec(), usesKVM: true)
       domain.mark.hasAnswered = true
       domain.mark.awaitsProof = false
-      observed.only.domains.append(
-        DomainRecord(name: domain.name, uuid: domain.uuid, state: .running, mark: domain.mark))
+      var record = DomainRecord(
+        name: domain.name, uuid: domain.uuid, state: .running, mark: domain.mark)
+      record.diskPath = observed.only.poolContents.map { "\($0.path)/\(domain.diskVolume)" }
+      observed.only.domains.append(record)
       observed.nodes[node.name] =
         facts(node) ?? .facts(goodFacts(node, generated: blueprint.generation.inputs))
     }

@@ -77,7 +77,7 @@ extension TidySample {
       found: [
         "Package.swift:1: ForgeSupport knows ForgeModel above",
         "Package.swift:1: ForgeAttic is not in both Package.swift and the order",
-        "Package.swift:17: DCOSForgeCore imports ForgeModel and does not name it",
+        "Package.swift:18: DCOSForgeCore imports ForgeModel and does not name it",
       ],
       clean: ["Package.swift": package(""), coreFile: "import ForgeSupport"]),
     TidySample(

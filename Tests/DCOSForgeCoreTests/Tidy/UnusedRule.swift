@@ -10,7 +10,11 @@ enum UnusedRule {
     "defaultCompletionKind": "ArgumentParser", "defaultValueDescription": "ArgumentParser",
     "DCOSForge": "the process, as its entry",
     "color": "ArgumentParser, which accepts the flag", "noColor": "Console, before parsing",
+    "obsoleteVerbose": obsolete, "obsoleteLock": obsolete, "obsoleteOutput": obsolete,
+    "obsoleteState": obsolete, "lockTimeout": obsolete,
   ]
+
+  private static let obsolete = "ArgumentParser, which accepts a released option"
 
   /// Names that only tests use, and for what they stand in `Sources`.
   static let usedByTests = [

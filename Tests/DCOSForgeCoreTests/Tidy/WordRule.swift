@@ -22,8 +22,14 @@ struct WordRule: Sendable {
         "a name from which faults are drawn: with another one every seed means something else"
       ),
       (
-        "Sources/DCOSForgeCore/Health/KnownFaults+DCOS.swift", "life",
+        "Sources/DCOSForgeCore/Health/KnownFaults+Packages.swift", "life",
         "the end of life of CentOS 7, as its makers call it"
+      ),
+      ("Sources/DCOSForgeCore/Reporting/RehearsalRecord.swift", "lives", "a released JSON field"),
+      ("Sources/DCOSForgeCore/Reporting/RehearsalRecord.swift", "law", "a released JSON field"),
+      (
+        "Tests/DCOSForgeCoreTests/Released/ReleasedInterfaceTests.swift", "law",
+        "a released JSON field"
       ),
     ])
 

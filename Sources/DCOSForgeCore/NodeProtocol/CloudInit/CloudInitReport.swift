@@ -20,7 +20,13 @@ package enum CloudInitReport {
 
   /// Throws category `step` when cloud-init ended with errors, or the output is torn.
   package static func check(_ result: CommandResult, on node: NodeName) throws(ForgeError) {
-    _ = try NodeReport(result, of: "waiting for cloud-init", on: node.description)
+    do throws(ForgeError) {
+      _ = try NodeReport(result, of: "waiting for cloud-init", on: node.description)
+    } catch {
+      var error = error
+      error.code = .cloudInit
+      throw error
+    }
   }
 
   /// The output of a script that saw cloud-init end well.

@@ -120,7 +120,7 @@ package struct DetectIPReport: Hashable, Sendable {
       advice: isStopped
         ? "see what keeps the node busy, or what ip-detect in \(genconf) waits for"
         : "correct ip-detect in the genconf folder \(genconf)",
-      disposition: isStopped ? .retry : .afterFix)
+      disposition: isStopped ? .retry : .afterFix, code: .detectIPWrong)
   }
 
   /// What to say of a script that answers too slowly for DC/OS's own check of it; nil when it does

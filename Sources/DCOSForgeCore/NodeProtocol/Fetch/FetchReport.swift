@@ -96,7 +96,8 @@ package struct FetchReport: Hashable, Sendable {
       throw ForgeError(
         .step, "dcos_install.sh was generated for another bootstrap_url", on: node.description,
         observed: "\(other), not \(url)",
-        advice: "set bootstrap_url to \(url) in the DC/OS configuration and run `up` again")
+        advice: "set bootstrap_url to \(url) in the DC/OS configuration and run `up` again",
+        code: .installationNotServed)
     }
     installerBytes = script.bytes
     bootstrapID = ReportText.trimmed(latest.text)
@@ -108,7 +109,7 @@ package struct FetchReport: Hashable, Sendable {
         .step, "the bootstrap node is too slow", on: node.description,
         observed: "\(Int(bytesPerSecond / 1000)) kB/s",
         advice: "DC/OS gives up below 100 kB/s: see what loads the network or the bootstrap node",
-        disposition: .retry)
+        disposition: .retry, code: .installationNotServed)
     }
   }
 
@@ -139,7 +140,7 @@ package struct FetchReport: Hashable, Sendable {
     return ForgeError(
       .step, "\(url)\(file.path) does not come", on: node.description,
       observed: file.reading.observation, advice: advice,
-      disposition: unanswered ? .retry : .afterFix)
+      disposition: unanswered ? .retry : .afterFix, code: .installationNotServed)
   }
 
   private static func contentLength(_ header: String) -> Int64? {

@@ -68,7 +68,7 @@ package struct GenerateReport: Hashable, Sendable {
         .step, "dcos_generate_config.sh was ended from outside", on: node.description,
         observed: ReportText.tail(record.log),
         advice: "see `journalctl -u dcosforge-generate`; lack of memory is the usual cause",
-        disposition: .retry)
+        disposition: .retry, code: .installationTorn)
     case "corrupt":
       throw ForgeError(
         .step, "dcos_generate_config.sh on the node is not the planned one", on: node.description,
@@ -95,7 +95,8 @@ package struct GenerateReport: Hashable, Sendable {
     return ForgeError(
       .step, "dcos_generate_config.sh failed", on: node.description,
       observed: lines.joined(separator: "\n"),
-      advice: advice ?? "correct the DC/OS configuration in the genconf folder and run `up` again")
+      advice: advice ?? "correct the DC/OS configuration in the genconf folder and run `up` again",
+      code: .generationRejected)
   }
 
   /// Never empty: an exit status that the output does not explain is a fault as well.

@@ -35,7 +35,7 @@ package struct FetchedInstaller: Codable, Hashable, Sendable {
         .step, "could not fetch dcos_install.sh", on: node.description,
         observed: "\(url): \(reading.observation)",
         advice: "see whether the container dcosforge-serve runs on the bootstrap node",
-        disposition: .retry)
+        disposition: .retry, code: .installationNotServed)
     }
     let came = SHA256Sum(sum)
     guard came == installation.installer else {

@@ -85,7 +85,8 @@ package struct InstallReport: Hashable, Sendable {
     case "other-role":
       return ForgeError(
         .step, "DC/OS is installed for another role", on: node.description,
-        observed: "\(record.roles), wanted \(role)", advice: wipe, disposition: .final)
+        observed: "\(record.roles), wanted \(role)", advice: wipe, disposition: .final,
+        code: .leftovers)
     case "outdated":
       return ForgeError(
         .step, "was off while DC/OS changed on other nodes", on: node.description,
@@ -93,12 +94,12 @@ package struct InstallReport: Hashable, Sendable {
     case "broken":
       return ForgeError(
         .step, "traces of another installation are in the way", on: node.description,
-        observed: record.detail, advice: wipe, disposition: .final)
+        observed: record.detail, advice: wipe, disposition: .final, code: .leftovers)
     case "torn":
       return ForgeError(
         .step, "dcos_install.sh was ended from outside", on: node.description,
         observed: evidence(record), advice: "see `journalctl -u dcosforge-install`",
-        disposition: .retry)
+        disposition: .retry, code: .installationTorn)
     default:
       return ForgeError(
         .step,
@@ -106,7 +107,7 @@ package struct InstallReport: Hashable, Sendable {
           ? "dcos_install.sh ended well but set-up has not finished"
           : "dcos_install.sh failed with status \(record.status.map(String.init) ?? "unknown")",
         on: node.description, observed: evidence(record), advice: advice(record, wipe: wipe),
-        disposition: record.dcos == "installing" ? .retry : .afterFix)
+        disposition: record.dcos == "installing" ? .retry : .afterFix, code: .installationFailed)
     }
   }
 

@@ -14,7 +14,7 @@ extension HTTPReading {
   func leaderFault(proof: HTTPReading) -> String? {
     if proof.http == 503, proof.text.contains("has not finished recovery") {
       return "the elected master \(proof.host ?? "") has not recovered its registry, "
-        + "which needs a quorum of Mesos masters"
+        + "which needs a quorum of Mesos masters (Master has not finished recovery)"
     }
     if let failed = [self, proof].first(where: { !$0.isGood }) {
       return failed.http == 503 ? "no leader (HTTP 503)" : failed.observation

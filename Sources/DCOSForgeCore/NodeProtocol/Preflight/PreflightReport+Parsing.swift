@@ -128,7 +128,8 @@ extension PreflightFinding {
         + (names.isEmpty ? "" : " by \(names[0])"),
       fix: port.number == 53
         ? "stop and disable \(holder); dcos-net answers DNS on every node"
-        : "stop and disable \(holder), or move it to another port")
+        : "stop and disable \(holder), or move it to another port",
+      code: port.number == 53 ? .port53Taken : nil)
   }
 
   /// Makes the finding about a path.
@@ -137,11 +138,12 @@ extension PreflightFinding {
     case "noexec":
       self.init(
         "mount of \(path.path)", .failed, detail: "noexec",
-        fix: "mount \(path.path) without noexec: Exhibitor runs code from there")
+        fix: "mount \(path.path) without noexec: Exhibitor runs code from there",
+        code: .exhibitorNoexec)
     default:
       self.init(
         path.path, .failed, detail: "left over from an earlier installation",
-        fix: Self.wipe)
+        fix: Self.wipe, code: .leftovers)
     }
   }
 
@@ -150,6 +152,11 @@ extension PreflightFinding {
     guard state != .passed, fix.isEmpty else { return self }
     var finding = self
     finding.fix = Self.fix(for: self, installation)
+    if check.contains("docker version"), detail.hasPrefix("0."),
+      installation.version.misreadsDockerVersion
+    {
+      finding.code = .dockerMisread
+    }
     return finding
   }
 

@@ -20,12 +20,17 @@ package struct PreflightFinding: Hashable, Sendable {
   package var detail: String
   /// What to do about it; empty when nothing needs doing or is known.
   package var fix: String
+  /// Which fault it is, for a check of our own; the installer's are known by its words.
+  package var code: FaultCode?
 
-  package init(_ check: String, _ state: State, detail: String = "", fix: String = "") {
+  package init(
+    _ check: String, _ state: State, detail: String = "", fix: String = "", code: FaultCode? = nil
+  ) {
     self.check = check
     self.state = state
     self.detail = detail
     self.fix = fix
+    self.code = code
   }
 }
 
@@ -105,7 +110,8 @@ package struct PreflightReport: Hashable, Sendable {
         findings: [
           isOurs
             ? PreflightFinding("DC/OS", .passed, detail: detail)
-            : PreflightFinding("DC/OS", .failed, detail: detail, fix: PreflightFinding.wipe)
+            : PreflightFinding(
+              "DC/OS", .failed, detail: detail, fix: PreflightFinding.wipe, code: .leftovers)
         ], isInstalled: isOurs)
       return
     }
@@ -120,13 +126,14 @@ package struct PreflightReport: Hashable, Sendable {
       // The installer's own line says only that something is there.
       findings.removeAll { $0.check == PreflightFinding.installedAlready }
       findings.append(
-        PreflightFinding("DC/OS", .failed, detail: state.detail, fix: PreflightFinding.wipe))
+        PreflightFinding(
+          "DC/OS", .failed, detail: state.detail, fix: PreflightFinding.wipe, code: .leftovers))
     } else if !state.roles.isEmpty, state.roles != role {
       // The installer adds its role to those that are there.
       findings.append(
         PreflightFinding(
           "/etc/mesosphere/roles", .failed, detail: "holds \(state.roles), wanted \(role)",
-          fix: PreflightFinding.wipe))
+          fix: PreflightFinding.wipe, code: .leftovers))
     }
     let paths = report.records(PathRecord.kind, as: PathRecord.self)
     findings += paths.map(PreflightFinding.init(path:))

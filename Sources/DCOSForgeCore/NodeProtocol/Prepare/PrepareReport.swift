@@ -32,15 +32,24 @@ package struct PrepareReport: Hashable, Sendable {
     if let leftovers = bad.first(where: { $0.item == "leftovers" }) {
       return ForgeError(
         .step, "the node holds traces of an installation of DC/OS", on: node.description,
-        observed: leftovers.detail, advice: Self.advice(for: leftovers.item), disposition: .final)
+        observed: leftovers.detail, advice: Self.advice(for: leftovers.item), disposition: .final,
+        code: .leftovers)
     }
     let names = bad.map(\.item).joined(separator: ", ")
     return ForgeError(
       .step, "prerequisites are not right: \(names)", on: node.description,
       observed: bad.map { "\($0.item): \($0.detail)" }.joined(separator: "\n"),
       advice: Self.advice(for: first.item),
-      disposition: bad.contains { $0.detail.contains("yum failed") } ? .retry : .afterFix)
+      disposition: bad.contains { $0.cause == "yum" } ? .retry : .afterFix,
+      code: first.cause == "yum" ? .yumFailed : Self.codes[first.item])
   }
+
+  private static let codes: [String: FaultCode] = [
+    "cgroups": .cgroupV2, "selinux": .selinux, "firewalld": .firewalldOn,
+    "docker:service": .dockerFails, "xfs": .xfsFtype, "group:nogroup": .nogroup,
+    "hostname": .hostnameUnresolvable, "port:53": .port53Taken, "modules": .netModules,
+    "mounts": .exhibitorNoexec, "ipv6": .netIPv6Off,
+  ]
 
   /// What an operator can do about an item that is not right.
   static func advice(for item: String) -> String {

@@ -24,12 +24,16 @@ package struct PrerequisiteRecord: Hashable, Codable, Sendable {
   /// The value seen or the tail of the failing command's output.
   package var detail: String
 
+  /// `yum` when its transaction failed, which may be a mirror's fault.
+  package var cause: String?
+
   /// Whether the item still is to be put right.
   package var isToDo: Bool { state == .missing || state == .failed }
 
-  package init(item: String, state: State, detail: String = "") {
+  package init(item: String, state: State, detail: String = "", cause: String? = nil) {
     self.item = item
     self.state = state
     self.detail = detail
+    self.cause = cause
   }
 }

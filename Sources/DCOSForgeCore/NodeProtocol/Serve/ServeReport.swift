@@ -70,7 +70,7 @@ package struct ServeReport: Hashable, Sendable {
         (
           "the image \(serving.image) cannot be had",
           serving.archive == nil
-            ? "give its `docker save` archive in dcos.nginx_archive, "
+            ? "give its `docker save` archive in dcos.nginx.archive, "
               + "or let the node reach a registry"
             : "the archive must hold \(serving.image) (`docker save \(serving.image)`)"
         )

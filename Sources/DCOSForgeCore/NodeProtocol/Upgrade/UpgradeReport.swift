@@ -66,7 +66,8 @@ package struct UpgradeReport: Hashable, Sendable {
     case "torn":
       throw ForgeError(
         .step, "the upgrade was ended from outside", on: name, observed: evidence,
-        advice: "run up again: it goes on where this one ended", disposition: .retry)
+        advice: "run up again: it goes on where this one ended", disposition: .retry,
+        code: .installationTorn)
     default:
       throw ForgeError(
         .step, "the upgrade failed with status \(record.status.map(String.init) ?? "unknown")",
@@ -87,7 +88,7 @@ package struct UpgradeReport: Hashable, Sendable {
         .step, "could not fetch dcos_node_upgrade.sh", on: node,
         observed: "\(came.url): \(reading.observation)",
         advice: "see whether the container dcosforge-serve runs on the bootstrap node",
-        disposition: .retry)
+        disposition: .retry, code: .installationNotServed)
   }
 
   /// The output of a script that got no installer it may run.

@@ -88,7 +88,7 @@ import Testing
 
   @Test(arguments: [
     ("", "empty"), ("echo 10.1.1.49\n", "shebang"), ("#!bash\n", "shebang"),
-    ("#!/bin/bash\r\necho 10.1.1.49\r\n", "CR LF"), ("\u{feff}#!/bin/bash\n", "byte order mark"),
+    ("\u{feff}#!/bin/bash\n", "byte order mark"),
     ("#!/bin/bash\n\0", "NUL"),
   ])
   func textsThatCannotWorkAreNamed(_ text: String, _ words: String) {
@@ -98,7 +98,7 @@ import Testing
   @Test func invalidUTF8IsNamedAndAGoodTextIsNot() {
     #expect(
       IPDetectScript.findings(Array("#!/bin/sh\n".utf8) + [0xFF]).contains {
-        $0.contains("UTF-8")
+        $0.contains("ASCII")
       })
     #expect(IPDetectScript.findings(Array("#!/bin/sh\necho 10.1.1.49\n".utf8)) == [])
     #expect(IPDetectScript.findings(Array("#! /usr/bin/env bash\n".utf8)) == [])

@@ -6,7 +6,7 @@
 
 log_folder=$state_folder/log
 yum_log=$log_folder/yum.log
-transaction_done='' transaction_problem='' problem='' spoilt=''
+transaction_done='' transaction_problem='' transaction_cause='' problem='' spoilt=''
 # What each item was that the one transaction of packages was to put right.
 declare -A installed_now
 # How long another yum may hold the lock, and the pauses between tries of our own, in seconds.
@@ -15,7 +15,7 @@ yum_pauses=(5 15)
 
 # ensure ITEM CHECK FIX [ARGUMENT]: checks one item, fixes it where needed, prints the result.
 ensure() {
-  local state before seen
+  local state before seen cause=''
   "$2" "${4-}"
   case $? in
     0)
@@ -41,7 +41,7 @@ ensure() {
       fi
       ;;
   esac
-  json item item "$1" state $state detail "$seen"
+  json item item "$1" state $state detail "$seen" cause "$cause"
 }
 
 # quietly COMMAND...: runs a fix's command; its output becomes `problem` if it fails.
@@ -165,7 +165,7 @@ fix_packages() {
       ((${#wanted[@]} + ${#older[@]} > 0)) || break
     done
   fi
-  problem=$transaction_problem
+  problem=$transaction_problem cause=$transaction_cause
 }
 
 # plan_transaction: sets wanted to the packages to install, older to those to put back.
@@ -204,12 +204,12 @@ plan_docker() {
 transaction() {
   plan_transaction
   ((${#wanted[@]} + ${#older[@]} > 0)) || return 0
-  transaction_problem=''
+  transaction_problem='' transaction_cause=''
   if ((${#older[@]} > 0)) && ! run_yum downgrade "${older[@]}"; then
-    transaction_problem="yum failed: $REPLY"
+    transaction_problem="yum failed: $REPLY" transaction_cause=yum
   fi
   if ((${#wanted[@]} > 0)) && ! run_yum install "${wanted[@]}"; then
-    transaction_problem="yum failed: $REPLY"
+    transaction_problem="yum failed: $REPLY" transaction_cause=yum
   fi
   survey
 }

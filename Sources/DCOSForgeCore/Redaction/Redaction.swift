@@ -8,12 +8,12 @@ package struct Redaction: Sendable {
   /// What stands in the place of a secret.
   package static let mark = "[redacted]"
   /// What stands in the place of a private key.
-  static let keyMark = "[redacted private key]"
+  package static let keyMark = "[redacted private key]"
 
   private let known: KnownSecrets
 
-  /// Makes a redaction that also knows these private keys, as OpenSSH's files.
-  package init(privateKeys: [String] = []) { known = KnownSecrets(privateKeys) }
+  /// Makes a redaction that also knows these secrets, in base64 or hexadecimal.
+  package init(known: [String] = []) { self.known = KnownSecrets(known) }
 
   /// The text without its secrets; its lines stay lines.
   package func text(_ text: String) -> String {

@@ -1,0 +1,279 @@
+/// The hypervisor's host: daemons, networks, permissions, QEMU.
+extension KnownFaults {
+  static let hosts: [KnownFault] = [
+    KnownFault(
+      "virtlogd-down", "virtlogd is not running",
+      signs: [.init(.error, "Failed to connect socket to…virtlogd-sock")],
+      cause: "libvirt needs virtlogd to start a domain, and its socket is stopped or masked",
+      fix: "on the host: `systemctl enable --now virtlogd.socket`",
+      command: "systemctl status virtlogd.socket",
+      source: "libvirt src/logging/log_manager.c, src/rpc/virnetsocket.c"),
+    KnownFault(
+      "libvirt-denied", "permission to use libvirt is denied",
+      signs: [
+        .init(
+          .error, "Failed to connect socket to…Permission denied", "no polkit agent available",
+          "access denied by policy")
+      ],
+      cause: "the user is not in the group libvirt, or has not logged in since joining it",
+      fix: "on the host: `usermod -aG libvirt USER`, then log in again",
+      command: "id",
+      source: "libvirt src/rpc/virnetsocket.c, src/util/virpolkit.c"),
+    KnownFault(
+      "libvirt-driver-down", "libvirt's storage or network daemon is not running",
+      signs: [
+        .init(
+          .error, "Failed to connect socket to…virtstoraged-sock",
+          "Failed to connect socket to…virtnetworkd-sock")
+      ],
+      cause: "the host runs modular daemons, and not all their sockets are started",
+      fix: "on the host: `systemctl enable --now virtstoraged.socket virtnetworkd.socket`",
+      command: "systemctl status virtstoraged.socket virtnetworkd.socket",
+      source: "libvirt src/rpc/virnetsocket.c"),
+    KnownFault(
+      "libvirt-down", "the libvirt daemon is not running",
+      signs: [
+        .init(
+          .error, "Failed to connect socket to…libvirt-sock",
+          "Failed to connect socket to…virtqemud-sock")
+      ],
+      cause: "it is stopped or not installed",
+      fix:
+        "on the host: `systemctl enable --now libvirtd.socket`; with modular daemons "
+        + "virtqemud.socket, virtstoraged.socket and virtnetworkd.socket",
+      command: "systemctl status libvirtd.socket virtqemud.socket",
+      source: "libvirt src/rpc/virnetsocket.c"),
+    KnownFault(
+      "libvirt-no-driver", "libvirt has no driver for the URI",
+      signs: [.init(.error, "no connection driver available")],
+      cause: "hypervisor.uri is misspelt, or libvirt's QEMU driver is not installed",
+      fix: "correct the URI, or install libvirt-daemon-driver-qemu and restart libvirtd",
+      command: "virsh -c qemu:///system version",
+      source: "libvirt src/util/virerror.c"),
+    KnownFault(
+      "dnsmasq-missing", "dnsmasq is not installed on the host",
+      signs: [.init(.error, "Unable to find 'dnsmasq' binary", "Cannot check dnsmasq binary")],
+      cause: "libvirt runs dnsmasq for DHCP and DNS on its networks",
+      fix: "install dnsmasq-base (Debian, Ubuntu) or dnsmasq, then restart libvirtd",
+      command: "/usr/sbin/dnsmasq --version",
+      source: "libvirt src/util/virdnsmasq.c"),
+    KnownFault(
+      "dnsmasq-port-taken", "the DNS or DHCP port is in use on the host",
+      signs: [
+        .init(
+          .error, "failed to create listening socket…Address already in use",
+          "failed to bind DHCP server socket…Address already in use")
+      ],
+      cause: "another dnsmasq, named or DHCP server listens on all addresses",
+      fix:
+        "stop it, or bind it to its own interfaces: `interface=` and `bind-interfaces` in "
+        + "dnsmasq.conf",
+      command: "ss -lntup",
+      source: "libvirt src/util/vircommand.c; dnsmasq 2.90"),
+    KnownFault(
+      "firewalld-zone-missing", "firewalld on the host has no zone libvirt",
+      signs: [.init(.error, "'libvirt' zone is missing", "can't find the 'libvirt' zone")],
+      cause: "firewalld was not reloaded after libvirt was installed, or is older than 0.7",
+      fix:
+        "on the host: `firewall-cmd --reload`; if the zone is still missing, reinstall "
+        + "libvirt's network driver",
+      command: "firewall-cmd --get-zones",
+      source: "libvirt src/network/bridge_driver_linux.c"),
+    KnownFault(
+      "host-firewall-missing", "libvirt finds no firewall backend",
+      signs: [
+        .init(
+          .error, "Failed to initialize a valid firewall backend",
+          "No firewall backend is available", "could not find a usable firewall backend",
+          "requested firewall_backend…is not available", "Cannot find '…tables' in path")
+      ],
+      cause: "iptables, ebtables or nftables is not installed on the host",
+      fix:
+        "install iptables and ebtables, or nftables if /etc/libvirt/network.conf selects it; "
+        + "then restart libvirtd",
+      command: "whereis iptables ebtables nft",
+      source: "libvirt src/util/virfirewall.c, vircommand.c, src/network/bridge_driver_conf.c"),
+    KnownFault(
+      "host-firewall-rules", "libvirt cannot apply its firewall rules",
+      signs: [.init(.error, "Failed to apply firewall rules", "Failed to apply firewall command")],
+      cause:
+        "the host's rules were flushed, or the running kernel lacks the NAT modules, as after "
+        + "an update without a reboot",
+      fix:
+        "restart libvirtd (or virtnetworkd), which recreates its chains; after a kernel "
+        + "update reboot the host",
+      command: "journalctl -b -u libvirtd -u virtnetworkd",
+      source: "libvirt src/util/virfirewall.c"),
+    KnownFault(
+      "bridge-not-permitted", "libvirt is not permitted to create a bridge",
+      signs: [
+        .init(
+          .error, "error creating bridge interface…Operation not permitted",
+          "Unable to create bridge…Operation not permitted")
+      ],
+      cause: "libvirt runs without CAP_NET_ADMIN: as qemu:///session, or in a container",
+      fix: "set hypervisor.uri to qemu:///system",
+      command: "virsh uri",
+      source: "libvirt src/util/virnetdevbridge.c"),
+    KnownFault(
+      "bridge-missing", "the bridge does not exist on the host",
+      signs: [.init(.error, "Cannot get interface MTU on…No such device")],
+      cause: "network.name names no bridge of the host, or the network's bridge was deleted",
+      fix:
+        "create the bridge or correct the name; restart a network of libvirt with `virsh "
+        + "net-destroy` and `virsh net-start`",
+      command: "ip link show type bridge",
+      source: "libvirt src/util/virnetdev.c"),
+    KnownFault(
+      "tun-missing", "the host has no usable /dev/net/tun",
+      signs: [.init(.error, "is tun module loaded?")],
+      cause: "the module tun is not loaded, or libvirt runs in a container without the device",
+      fix: "on the host: `modprobe tun`; give a container /dev/net/tun",
+      command: "ls -l /dev/net/tun",
+      source: "libvirt src/util/virnetdevtap.c"),
+    KnownFault(
+      "kvm-unavailable", "KVM is not available",
+      signs: [
+        .init(
+          .error, "Could not access KVM kernel module",
+          "Domain requires KVM, but it is not available", "does not support virt type 'kvm'",
+          "could not find capabilities for…domaintype=kvm")
+      ],
+      cause:
+        "/dev/kvm is missing (virtualization is off in the firmware, or not nested), QEMU's "
+        + "user may not open it, or QEMU is not installed",
+      fix:
+        "enable virtualization and give /dev/kvm to the group kvm with mode 0660; or set "
+        + "`hypervisor.accelerator: emulation`, which is slow",
+      command: "virt-host-validate qemu",
+      source:
+        "libvirt src/qemu/qemu_process.c, qemu_validate.c, src/conf/capabilities.c; QEMU 7.2"),
+    KnownFault(
+      "emulator-missing", "the host has no QEMU for x86_64 with the machine type q35",
+      signs: [
+        .init(
+          .error, "could not find capabilities for", "Cannot check QEMU binary",
+          "does not support machine type", "unsupported machine type")
+      ],
+      cause: "QEMU is not installed, or is not the one that the domain was defined with",
+      fix: "install qemu-system-x86 (Debian, Ubuntu) or qemu-kvm, then restart libvirtd",
+      command: "virsh -c qemu:///system domcapabilities --arch x86_64 --machine q35",
+      source: "libvirt src/conf/capabilities.c, src/qemu/qemu_capabilities.c, qemu_validate.c"),
+    KnownFault(
+      "qemu-img-missing", "qemu-img is not installed on the host",
+      signs: [.init(.error, "not supported without qemu-img", "unable to find qemu-img")],
+      cause: "libvirt creates qcow2 volumes with it",
+      fix: "install qemu-utils (Debian, Ubuntu) or qemu-img",
+      command: "qemu-img --version",
+      source: "libvirt src/storage/storage_util.c"),
+    KnownFault(
+      "image-locked", "a disk image is in use by another process",
+      signs: [
+        .init(
+          .error, "Failed to get \"write\" lock", "Failed to get shared \"write\" lock",
+          "Is another process using the image")
+      ],
+      cause: "another QEMU, qemu-nbd or qemu-img has the disk or its backing file open",
+      fix: "stop that process; do not disable locking, two writers corrupt the image",
+      command: "lslocks",
+      source: "QEMU 7.2 block/file-posix.c"),
+    KnownFault(
+      "disk-denied", "QEMU is denied access to a disk",
+      signs: [
+        .init(
+          .error, "Cannot access storage file…Permission denied",
+          "Cannot access backing file…Permission denied",
+          "process exited while connecting to monitor…Could not open…Permission denied",
+          "unexpectedly closed the monitor…Could not open…Permission denied")
+      ],
+      cause:
+        "QEMU's user cannot enter a directory above it, such as a home directory, or AppArmor or "
+        + "SELinux denies it",
+      fix:
+        "put hypervisor.pool_path under /var/lib/libvirt/images, or `chmod o+x` each directory "
+        + "above it",
+      command: "dcosforge doctor",
+      source: "libvirt src/storage_file/storage_source.c; QEMU 7.2"),
+    KnownFault(
+      "disk-missing", "a disk or its backing file does not exist",
+      signs: [
+        .init(
+          .error, "Cannot access storage file…No such file",
+          "Cannot access backing file…No such file")
+      ],
+      cause: "it was deleted or moved, or the pool's file system is not mounted",
+      fix: "mount or restore it; else the node needs a new disk: `dcosforge wipe NODE`",
+      command: "dcosforge plan",
+      source: "libvirt src/storage_file/storage_source.c"),
+    KnownFault(
+      "apparmor-profile", "the domain's AppArmor profile cannot be loaded",
+      signs: [.init(.error, "cannot load AppArmor profile")],
+      cause:
+        "virt-aa-helper failed: it refuses a disk's path, or AppArmor's tools or libvirt's "
+        + "templates are missing",
+      fix:
+        "libvirt's journal gives the reason; keep hypervisor.pool_path under "
+        + "/var/lib/libvirt/images",
+      command: "journalctl -b -u libvirtd -u virtqemud",
+      source: "libvirt src/security/security_apparmor.c"),
+    KnownFault(
+      "console-log-denied", "virtlogd is denied access to a log file",
+      signs: [
+        .init(
+          .error, "Unable to open file: …Permission denied",
+          "Unable to delete file …Permission denied")
+      ],
+      cause:
+        "SELinux lets virtlogd write only to directories labelled for it, and not to files of "
+        + "other users",
+      fix:
+        "on the host: `restorecon -R /var/log/libvirt`, and give the file "
+        + "and its directory to root",
+      command: "ausearch -m avc -c virtlogd -ts recent",
+      source: "libvirt src/util/virrotatingfile.c; stackhpc/ansible-role-libvirt-vm issue 56"),
+    KnownFault(
+      "selinux-label", "libvirt cannot set the SELinux label of a file",
+      signs: [.init(.error, "unable to set security context")],
+      cause:
+        "the pool is on a file system that does not take labels, such as NFS, or the file is "
+        + "immutable",
+      fix: "move hypervisor.pool_path to a local disk; for NFS `setsebool -P virt_use_nfs on`",
+      command: "getsebool virt_use_nfs",
+      source: "libvirt src/security/security_selinux.c"),
+    KnownFault(
+      "pool-path-in-use", "another storage pool already uses the directory",
+      signs: [.init(.error, "Storage source conflict with pool")],
+      cause:
+        "libvirt allows one pool per directory, and the pool default has /var/lib/libvirt/images",
+      fix: "set hypervisor.pool_path to a directory of its own",
+      command: "virsh -c qemu:///system pool-list --all --details",
+      source: "libvirt src/conf/virstorageobj.c"),
+    KnownFault(
+      "host-disk-full", "the storage pool's file system is full",
+      signs: [
+        .init(.hypervisorError, "No space left on device")
+      ],
+      cause: "the host has no space left for the volumes",
+      fix: "free space on the host, or set hypervisor.pool_path to a larger file system",
+      command: "virsh -c qemu:///system pool-list --all --details",
+      source: "write(2): ENOSPC"),
+    KnownFault(
+      "libvirt-out-of-reach", "libvirt does not answer",
+      cause: "libvirtd does not run, the URI is wrong, or the account may not use it",
+      fix: "start it, correct hypervisor.uri, or join the group libvirt",
+      command: "virsh -c qemu:///system list --all", source: "libvirt: connection URIs"),
+    KnownFault(
+      "network-in-use", "the network's range is taken on the host",
+      signs: [.init(.error, "already in use by interface")],
+      cause: "another network or interface of the host has the same range",
+      fix: "choose another range in network.cidr, or stop the other network",
+      command: "virsh net-list --all", source: "libvirt: virNetworkCreate"),
+    KnownFault(
+      "host-memory", "the host has too little memory for the cluster",
+      signs: [.init(.hypervisorError, "Cannot allocate memory", "cannot set up guest memory")],
+      cause: "the machines together want more than the host has left",
+      fix: "smaller machines in `sizes`, or fewer, or a larger host",
+      command: "virsh nodememstats",
+      source: "QEMU: memory is taken at start"),
+  ]
+}

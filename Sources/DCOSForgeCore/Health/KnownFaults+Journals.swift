@@ -1,0 +1,146 @@
+import ForgeDCOS
+
+/// Fatal lines in journals that a restart does not fix.
+extension KnownFaults {
+  static let journals: [KnownFault] = [
+    KnownFault(
+      "zookeeper-data", "ZooKeeper cannot load its data",
+      signs: [.init(.journal(.exhibitor), "Unable to load database on disk")],
+      cause:
+        "a snapshot, a transaction log or an epoch file is truncated, mostly after a full "
+        + "disk or a power loss",
+      fix:
+        "if the other masters have a quorum: stop dcos-exhibitor, move version-2 out of "
+        + "snapshot and transactions in /var/lib/dcos/exhibitor/zookeeper, start it; else "
+        + "restore a backup",
+      command: "dcosforge exec --node NODE -- ls -lR /var/lib/dcos/exhibitor/zookeeper",
+      source: "apache/zookeeper QuorumPeer.java; dcos/dcos start_exhibitor.py"),
+    KnownFault(
+      "environment-file", "a unit's environment file is missing",
+      signs: KnownFault.Sign.anyJournal("Failed to load environment files"),
+      cause:
+        "a file that EnvironmentFile= names was deleted, or the installation was cut off; "
+        + "restarting does not help",
+      fix:
+        "`systemctl cat UNIT` names the files; copy it from a node of the same role, or "
+        + "`dcosforge wipe NODE --rejoin`",
+      command:
+        "dcosforge exec --node NODE -- ls -lL /opt/mesosphere/environment /opt/mesosphere/etc",
+      source: "systemd 252 (libsystemd-core); mesosphere/mesos-dns issue 540"),
+    KnownFault(
+      "unit-cannot-execute", "systemd cannot execute a unit's program (203/EXEC)",
+      signs: KnownFault.Sign.anyJournal("Failed at step EXEC spawning"),
+      cause:
+        "the program that the line names is missing or not executable, or its file system is "
+        + "mounted noexec",
+      fix:
+        "install it (ping is in iputils) or remount with exec; for a program of DC/OS "
+        + "`dcosforge wipe NODE --rejoin`",
+      command: "dcosforge exec --node NODE -- findmnt -T /opt/mesosphere",
+      source: "systemd 252 (libsystemd-core); systemd.exec(5)"),
+    KnownFault(
+      "unit-user-missing", "a unit's user does not exist (217/USER)",
+      signs: KnownFault.Sign.anyJournal("Failed at step USER spawning"),
+      cause: "a dcos_ account was removed, as by a tool that manages /etc/passwd",
+      fix: "add the user that `systemctl cat UNIT` names, with the id that owns its files",
+      command: "dcosforge exec --node NODE -- grep dcos_ /etc/passwd",
+      source: "systemd 252 (libsystemd-core); systemd.exec(5)"),
+    KnownFault(
+      "agent-no-docker", "the Mesos agent cannot run docker",
+      signs: [.init(.journal(.mesosAgent), "Could not create DockerContainerizer")],
+      cause:
+        "`docker --version` fails or hangs: Docker's client is not installed or not on the "
+        + "unit's PATH",
+      fix: "install Docker: `dcosforge up` does; the agent then starts by itself",
+      command: "dcosforge exec --node NODE -- docker --version",
+      source: "apache/mesos src/slave/containerizer/containerizer.cpp, src/docker/docker.cpp"),
+    KnownFault(
+      "replicated-log-corrupt", "the Mesos master cannot open its replicated log",
+      signs: [.init(.journal(.mesosMaster), "Failed to recover the log: Corruption")],
+      cause: "its LevelDB is corrupt, mostly after a full disk or a power loss",
+      fix:
+        "only if a majority of the masters is healthy: move "
+        + "/var/lib/dcos/mesos/master/replicated_log away on this one, and restart "
+        + "dcos-mesos-master",
+      command: "dcosforge exec --node NODE -- ls -l /var/lib/dcos/mesos/master/replicated_log",
+      source: "apache/mesos src/log/replica.cpp"),
+    KnownFault(
+      "mesos-flag", "Mesos rejects one of its settings",
+      signs: [
+        .init(.journal(.mesosMaster), "Failed to load flag '"),
+        .init(
+          .journal(.mesosAgent), "Failed to load flag '", "Failed to determine agent resources"),
+      ],
+      cause: "a MESOS_ variable has an invalid value; the line names it",
+      fix:
+        "correct it in the file that sets it, on agents mostly "
+        + "/var/lib/dcos/mesos-slave-common or mesos-resources",
+      command:
+        "dcosforge exec --node NODE -- grep -rs MESOS_ /var/lib/dcos/mesos-slave-common "
+        + "/var/lib/dcos/mesos-resources",
+      source: "apache/mesos stout/flags/flags.hpp, src/slave/slave.cpp"),
+    KnownFault(
+      "port-in-use", "a port of DC/OS is already in use",
+      signs: [
+        .init(.journal(.mesosMaster), "Failed to bind on…Address already in use"),
+        .init(.journal(.mesosAgent), "Failed to bind on…Address already in use"),
+        .init(.journal(.adminRouter), "bind() to…Address already in use"),
+        .init(.journal(.agentRouter), "bind() to…Address already in use"),
+        .init(.journal(.dnsForwarder), "register/listen error: eaddrinuse"),
+        .init(.journal(.marathon), "BindException: Address already in use"),
+        .init(.journal(.exhibitor), "BindException: Address already in use"),
+      ],
+      cause:
+        "another process listens on it: a web server, a container, or a leftover of the same unit",
+      fix: "stop that process; the unit then starts by itself",
+      command: "dcosforge exec --node NODE -- ss -lntp",
+      source: "apache/mesos process/network.hpp; nginx/docker-nginx issue 50"),
+    KnownFault(
+      "marathon-framework-id", "Marathon has lost its framework ID",
+      signs: [
+        .init(
+          .journal(.marathon), "Framework has been removed",
+          "Refusing to create a new Framework ID")
+      ],
+      cause: "the framework was torn down in Mesos, or its ID was deleted from ZooKeeper",
+      fix:
+        "restarting does not help: follow "
+        + "https://mesosphere.github.io/marathon/docs/framework-id.html",
+      command: "dcosforge logs NODE --component marathon",
+      source: "mesosphere/marathon MarathonScheduler.scala, SchedulerDriverFactory.scala"),
+    KnownFault(
+      "docker-daemon-json", "Docker rejects /etc/docker/daemon.json",
+      signs: [.init(.journal(.docker), "unable to configure the Docker daemon with file")],
+      cause: "it is not valid JSON, or sets an option that is unknown or also a flag of the unit",
+      fix: "correct the file, then `systemctl reset-failed docker` and start it",
+      command: "dcosforge exec --node NODE -- cat /etc/docker/daemon.json",
+      source: "moby/moby cmd/dockerd/daemon.go"),
+    KnownFault(
+      "docker-storage-driver", "Docker cannot initialize its storage driver",
+      signs: [.init(.journal(.docker), "error initializing graphdriver")],
+      cause:
+        "the module overlay is missing, XFS has ftype=0, or /var/lib/docker holds another "
+        + "driver's data",
+      fix:
+        "`modprobe overlay`; remove another driver's directory, whose images are lost; XFS needs "
+        + "ftype=1",
+      command: "dcosforge exec --node NODE -- ls /var/lib/docker",
+      source: "moby/moby layer/layer_store.go"),
+    KnownFault(
+      "docker-network", "Docker cannot set up its network",
+      signs: [.init(.journal(.docker), "Error initializing network controller")],
+      cause:
+        "iptables or its NAT modules are missing, or all of Docker's address pools overlap "
+        + "the node's routes",
+      fix: "reboot after a kernel update; for an overlap set `bip` in /etc/docker/daemon.json",
+      command: "dcosforge exec --node NODE -- iptables -t nat -S",
+      source: "moby/moby daemon/daemon.go"),
+    KnownFault(
+      "docker-pid-file", "Docker finds the PID file of a running process",
+      signs: [.init(.journal(.docker), "pid file found, ensure docker is not running")],
+      cause: "a dockerd was started by hand, or the file is stale and its PID was reused",
+      fix: "stop that dockerd, or delete /var/run/docker.pid if there is none",
+      command: "dcosforge exec --node NODE -- pgrep -a dockerd",
+      source: "moby/moby 19.03 pkg/pidfile/pidfile.go"),
+  ]
+}

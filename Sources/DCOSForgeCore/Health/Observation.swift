@@ -1,0 +1,41 @@
+import ForgeModel
+
+/// One look at something: how it is, what was seen, and which faults that is.
+struct Observation {
+  var state: HealthState
+  var seen: String
+  var codes: [FaultCode]
+
+  init(_ state: HealthState, _ seen: String, _ codes: [FaultCode] = []) {
+    self.state = state
+    self.seen = seen
+    self.codes = codes
+  }
+
+  static func ok(_ seen: String = "") -> Observation { Observation(.ok, seen) }
+
+  static func warn(_ seen: String, _ codes: FaultCode...) -> Observation {
+    Observation(.warn, seen, codes)
+  }
+
+  static func unknown(_ seen: String, _ codes: FaultCode...) -> Observation {
+    Observation(.unknown, seen, codes)
+  }
+
+  static func fail(_ seen: String, _ codes: FaultCode...) -> Observation {
+    Observation(.fail, seen, codes)
+  }
+
+  /// Those in the worst state, as one.
+  static func worst(of observations: [Observation]) -> Observation {
+    let state = observations.map(\.state).max() ?? .unknown
+    let worst = observations.filter { $0.state == state }
+    let seen = worst.map(\.seen).filter { !$0.isEmpty }
+    return Observation(state, seen.joined(separator: "; "), worst.flatMap(\.codes))
+  }
+
+  /// The observation with a further code, unless it is OK.
+  func coded(_ code: FaultCode?) -> Observation {
+    Observation(state, seen, state == .ok ? codes : codes + [code].compactMap(\.self))
+  }
+}

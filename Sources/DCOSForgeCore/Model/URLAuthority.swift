@@ -1,0 +1,49 @@
+/// The host and the port of `scheme://user@host:port/path`, of which all but the host may be left
+/// out. It reads what a URL parser would refuse, to say why.
+package struct URLAuthority: Hashable, Sendable {
+  /// A name, an address, or an IPv6 address in brackets.
+  package let host: String
+  /// What follows the host's colon; nil without one.
+  package let port: String?
+
+  package init(of url: some StringProtocol) {
+    let text = String(url)
+    let rest = text.firstRange(of: "://").map { text[$0.upperBound...] } ?? text[...]
+    let authority = rest.prefix { !"/?#".contains($0) }
+    let place = authority.lastIndex(of: "@").map { authority[$0...].dropFirst() } ?? authority
+    let end = place.hasPrefix("[") ? place.firstIndex(of: "]") : nil
+    let colon = place[(end ?? place.startIndex)...].firstIndex(of: ":")
+    host = String(place[..<(colon ?? place.endIndex)])
+    port = colon.map { String(place[$0...].dropFirst()) }
+  }
+
+  /// Why nothing can be reached there; nil when host and port are well-formed.
+  package var fault: String? { hostFault ?? portFault }
+
+  /// Why the host is none.
+  package var hostFault: String? {
+    if host.isEmpty { return "it has no host" }
+    if host.contains(where: { "<>{}$%".contains($0) }), !host.hasPrefix("[") {
+      return "its host is a placeholder or a variable that nothing expands"
+    }
+    if host.hasPrefix("[") {
+      let isAddress =
+        host.contains(":") && host.hasSuffix("]")
+        && host.dropFirst().dropLast().prefix { $0 != "%" }
+          .allSatisfy { $0.isHexDigit || ":.".contains($0) }
+      return isAddress ? nil : "its host is no IPv6 address"
+    }
+    if host.allSatisfy({ $0.isNumber || $0 == "." }), host.count(where: { $0 == "." }) == 3 {
+      return IPv4Address(host) == nil ? "its host is no IPv4 address" : nil
+    }
+    let isName = host.allSatisfy { $0.isLetter || $0.isNumber || "._-".contains($0) }
+    return isName && !host.contains("..") ? nil : "its host is no host name"
+  }
+
+  /// Why the port is none.
+  package var portFault: String? {
+    guard let port, !port.isEmpty else { return nil }
+    return Int(port).map((1...65535).contains) == true
+      ? nil : "its port is no number from 1 to 65535"
+  }
+}

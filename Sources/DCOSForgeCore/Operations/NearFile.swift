@@ -1,0 +1,29 @@
+internal import FoundationEssentials
+import SystemPackage
+
+/// Files that were probably meant to be one that is looked for.
+enum NearFile {
+  /// The names beside a path that differ from it only in letter case, separators or a usual
+  /// extension: `dcosforge.yml`, `Config.yaml.txt`, `ip_detect.sh`.
+  static func beside(_ path: String) -> [String] {
+    let path = FilePath(path)
+    guard let name = path.lastComponent?.string else { return [] }
+    let directory = path.removingLastComponent().string
+    let names = try? FileManager.default.contentsOfDirectory(
+      atPath: directory.isEmpty ? "." : directory)
+    let wanted = essence(of: name)
+    return (names ?? []).filter { $0 != name && essence(of: $0) == wanted }.sorted()
+  }
+
+  /// Advice that begins with the near file, if there is one.
+  static func advice(for path: String, else advice: String) -> String {
+    beside(path).first.map { "did you mean \($0)? Otherwise: \(advice)" } ?? advice
+  }
+
+  private static func essence(of name: String) -> String {
+    let parts = name.lowercased().split(separator: ".").map { $0.filter { !"-_ ".contains($0) } }
+    let aliases = ["yml": "yaml", "img": "qcow2"]
+    return parts.filter { !["txt", "sh", "bash"].contains($0) }.map { aliases[$0] ?? $0 }
+      .joined(separator: ".")
+  }
+}

@@ -1,0 +1,102 @@
+package import ForgeModel
+
+/// The names of the volumes of one machine.
+package struct MachineVolumes: Hashable, Sendable {
+  /// How volumes are named; `docs/formats.md` lists the formats.
+  package enum Format: CaseIterable, Sendable {
+    /// Format 2, which new machines get: `NODE-N-DIGEST.qcow2`.
+    ///
+    /// A volume has no metadata that could hold a mark. The digest is one: nobody else's file has
+    /// it by chance.
+    case digest
+    /// Format 1: `NODE-N.qcow2`, which is also how `debian-12.qcow2` is named.
+    case plain
+  }
+
+  package let disk: String
+  package let seed: String
+  package let console: String
+
+  fileprivate init(stem: String) {
+    (disk, seed, console) = (stem + ".qcow2", stem + "-seed.iso", stem + "-console.log")
+  }
+
+  package var all: [String] { [disk, seed, console] }
+
+  /// Whether it is one of them; virtlogd rotates the console log to `NAME.0` and so on.
+  fileprivate func contains(_ name: String) -> Bool {
+    all.contains(name)
+      || name.hasPrefix(console + ".") && UInt(name.dropFirst(console.count + 1)) != nil
+  }
+}
+
+extension DomainDefinition {
+  /// The definition over other volumes.
+  package func using(_ volumes: MachineVolumes) -> DomainDefinition {
+    var domain = self
+    domain.diskVolume = volumes.disk
+    domain.seedVolume = volumes.seed
+    domain.consoleVolume = volumes.console
+    return domain
+  }
+}
+
+extension ClusterIdentity {
+  /// The names of a node's volumes of one generation.
+  package func volumes(
+    of node: NodeName, generation: Int, format: MachineVolumes.Format = .digest
+  ) -> MachineVolumes {
+    let name = "\(node)-\(generation)"
+    guard format == .digest else { return MachineVolumes(stem: name) }
+    return MachineVolumes(
+      stem: "\(name)-\(Blueprint.digest(["volume", spec.name, name]).prefix(8))")
+  }
+
+  /// The volumes of a node that were made before a generation, disks first.
+  ///
+  /// A disk of format 1 is the node's when its marked domain uses it, or when its seed or console
+  /// log is there too. Deleted in this order, no disk outlives that proof.
+  package func volumes(
+    of node: NodeName, before limit: Int = .max, among names: [String], domains: [DomainRecord]
+  ) -> [String] {
+    let (prefix, domain) = ("\(node)-", domain(of: node, among: domains))
+    let candidates = names.filter { $0.hasPrefix(prefix) }
+    let own = candidates.filter { name in
+      guard let generation = Int(name.dropFirst(prefix.count).prefix(while: \.isNumber)),
+        generation < limit
+      else { return false }
+      if volumes(of: node, generation: generation).contains(name) { return true }
+      let plain = volumes(of: node, generation: generation, format: .plain)
+      guard plain.contains(name), generation <= domain?.mark.generation ?? .max else {
+        return false
+      }
+      return name != plain.disk || domain?.record.diskName == name
+        || candidates.contains { $0 == plain.seed || $0 == plain.console }
+    }
+    return own.filter { $0.hasSuffix(".qcow2") } + own.filter { !$0.hasSuffix(".qcow2") }
+  }
+
+  /// The volumes of format 1 in the cluster's pool, each node's disks first.
+  package func plainVolumes(among names: [String], domains: [DomainRecord]) -> [String] {
+    let unknown = names.filter { !isOursByName($0) }
+    guard !unknown.isEmpty else { return [] }
+    let nodes = spec.nodes.map(\.name) + departed(among: domains).map(\.mark.node)
+    let candidates = candidates(among: domains)
+    return nodes.flatMap { volumes(of: $0, among: unknown, domains: candidates[$0, default: []]) }
+  }
+
+  /// Whether the name alone proves that we made a volume of our pool.
+  package func isOursByName(_ volume: String) -> Bool {
+    Blueprint.isBase(volume) || PreparedLayer.owns(volume) || owner(of: volume) != nil
+  }
+
+  /// The node that a volume of format 2 was made for, also one that has left the cluster file.
+  package func owner(of volume: String) -> NodeName? {
+    var parts = volume.prefix { $0 != "." }.split(separator: "-", omittingEmptySubsequences: false)
+    if ["seed", "console"].contains(parts.last) { parts.removeLast() }
+    guard let generation = parts.dropLast().last.flatMap({ Int($0) }),
+      let node = NodeName(parts.dropLast(2).joined(separator: "-"))
+    else { return nil }
+    return volumes(of: node, generation: generation).contains(volume) ? node : nil
+  }
+}

@@ -1,0 +1,81 @@
+@testable import ForgeModel
+@testable import ForgePlanning
+import Foundation
+import Testing
+
+@testable import DCOSForgeCore
+
+/// Which files the commands read, and how they name them.
+@Suite struct FileLookupTests {
+  private func move(_ tool: Executable, _ old: String, to new: String) throws {
+    try FileManager.default.moveItem(
+      at: tool.folder.appending(path: old), to: tool.folder.appending(path: new))
+  }
+
+  @Test(arguments: [
+    ("dcosforge.yaml", "dcosforge.yml"), ("dcosforge.yaml", "DCOSForge.yaml.txt"),
+    ("genconf/cluster.yaml", "genconf/config.yml"), ("genconf/ip-detect", "genconf/ip_detect.sh"),
+  ])
+  func aNearNameIsNamed(_ name: String, _ near: String) async throws {
+    try await Executable.inFolder { tool in
+      #expect(try await tool.run("init").succeeded)
+      try move(tool, name, to: near)
+      let result = try await tool.run("validate")
+      #expect(result.status == .exited(3))
+      #expect(result.standardError.contains(near.trimmingPrefix("genconf/")))
+    }
+  }
+
+  @Test func aCommandThatChangesSaysThatItUsesTheBuiltInCluster() async throws {
+    try await Executable.inFolder { tool in
+      let result = try await tool.runAlone("exec", "--state-dir", "state", "--all", "--", "true")
+      #expect(result.standardError.contains("using the built-in cluster dcos_gsi"))
+    }
+  }
+
+  @Test func pathsAreRelativeAndEscapedForCodeHosts() async throws {
+    try await Executable.inFolder { tool in
+      try FileManager.default.createDirectory(
+        at: tool.folder.appending(path: "a 1#,b"), withIntermediateDirectories: false)
+      #expect(try await tool.run("init", "-c", "a 1#,b/f.yaml").succeeded)
+      try tool.write("version: 1\ncluster: north\n", to: "a 1#,b/f.yaml")
+      let sarif = try await tool.run("validate", "-c", "a 1#,b/f.yaml", "-o", "sarif")
+      #expect(sarif.standardOutput.contains("\"a%201%23%2Cb/genconf/cluster.yaml\""))
+      let github = try await tool.run("validate", "-c", "a 1#,b/f.yaml", "-o", "github")
+      #expect(github.standardOutput.hasPrefix("::warning file=a 1#%2Cb/genconf/cluster.yaml,"))
+      let strict = try await tool.run("validate", "-c", "a 1#,b/f.yaml", "--strict")
+      #expect(strict.status == .exited(3) && !strict.standardOutput.contains(": valid"))
+    }
+  }
+
+  /// `up` tries the script that DC/OS installs, with the line ends that DC/OS gives it.
+  @Test func upReadsTheScriptThatValidateChecks() async throws {
+    try await Executable.inFolder { tool in
+      try FileManager.default.createDirectory(
+        at: tool.folder.appending(path: "scripts"), withIntermediateDirectories: false)
+      try tool.write("#!/bin/sh\r\necho x\r\n", to: "scripts/detect")
+      try tool.write("ip_detect_filename: /genconf/./scripts/detect\n", to: "config.yaml")
+      let files = try GenconfFolder(path: tool.folder.path(percentEncoded: false)).read()
+      #expect(files.installedDetect == "#!/bin/sh\necho x\n")
+      #expect(Array(files.others.keys) == ["scripts/detect"])
+    }
+  }
+
+  @Test func aPoolPathOfAnotherPoolIsRefusedBeforehand() async throws {
+    try await Executable.inFolder { tool in
+      #expect(try await tool.run("init").succeeded)
+      try tool.writeArtifacts()
+      try tool.write(
+        """
+        version: 1
+        hypervisor: {uri: "test:///default", pool_path: /default-pool/, allow_overcommit: true}
+        image: {source: image}
+        dcos: {installer: {source: installer}}
+        """, to: "dcosforge.yaml")
+      let plan = try await tool.runAlone("plan", "--state-dir", "state")
+      #expect(plan.status == .exited(8))
+      #expect(plan.standardOutput.contains("belongs to the storage pool default-pool"))
+      #expect(plan.standardOutput.split(separator: "\n").last?.hasPrefix("Refused") == true)
+    }
+  }
+}

@@ -1,0 +1,50 @@
+@testable import ForgeDCOS
+@testable import ForgeEvents
+@testable import ForgeHealth
+@testable import ForgeModel
+@testable import ForgePlanning
+@testable import ForgeSimulation
+import Foundation
+import Testing
+
+@testable import DCOSForgeCore
+
+extension KnownFaultTests {
+  /// The rows of `messages.tsv`.
+  static func messages() throws -> [[String]] {
+    let file = URL(filePath: #filePath).deletingLastPathComponent().appending(path: "messages.tsv")
+    return try String(contentsOf: file, encoding: .utf8).split(separator: "\n")
+      .filter { !$0.hasPrefix("#") }.map { $0.split(separator: "\t").map(String.init) }
+  }
+
+  @Test func eachMessageOfAnotherProgramHasItsFault() throws {
+    for row in try Self.messages() {
+      let found =
+        HealthComponent(rawValue: row[1]).map { KnownFaults.of($0, journal: row[2]) }
+        ?? KnownFaults.of(ForgeError(row[1] == "node" ? .step : .hypervisor, "", observed: row[2]))
+      #expect(found?.id ?? "none" == row[0], "\(row[2])")
+    }
+  }
+
+  @Test func ourOwnWordsDecideNothing() {
+    let summary = "cloud-init: No space left on device, does not speak SSH"
+    #expect(KnownFaults.of(ForgeError(.step, summary, advice: summary)) == nil)
+    let entries = Set(KnownFaults.all.compactMap(\.code))
+    #expect(
+      Set(FaultCode.allCases).subtracting(entries) == [.isDirectory, .openPermissions, .tasksLost])
+  }
+
+  @Test func aFailedStepNamesItsKnownFaultOnEveryPath() throws {
+    let cluster = SimulatedCluster(seed: 24, faults: [.cloudInitFails(Self.agent)])
+    let report = try UpTests.up(on: cluster).report
+    let failed = try #require(report.records.first { $0.failure != nil })
+    let event = Event(
+      elapsed: .zero, wallMilliseconds: 0, kind: .stepFinished(failed.step.id, failed.outcome))
+    let json = EventRecord(event).json
+    #expect(json.contains(#""code":"cloud-init""#) && json.contains(#""known_fault":"cloud-init""#))
+    let read = try #require(Event(line: json.utf8))
+    for lines in [PlainText(nodes: []).lines(read), RunSummary(Samples.spec, report).lines] {
+      #expect(lines.contains { $0.hasSuffix("known fault: dcosforge explain cloud-init") })
+    }
+  }
+}
