@@ -1,0 +1,138 @@
+@testable import ForgeModel
+import Foundation
+import Testing
+
+@testable import DCOSForgeCore
+
+/// What a script written against a release relies on is still there.
+///
+/// `interface.txt` has a fact a line. `DCOSFORGE_RECORD_RELEASE=COMMIT=EXECUTABLE` writes it.
+@Suite struct ReleasedInterfaceTests {
+  private static let calls = [
+    "validate -o json", "validate --genconf genconf -o json", "validate -o sarif",
+    "rehearse --seed 7 -o json", "rehearse --seeds 1..3 -o json", "render config",
+    "explain resolvers -o json", "explain -o json", "config show -o json", "config schema",
+    "plan -o json", "status -o json", "status -o prometheus", "diagnose -o json",
+    "repair -o json", "doctor -o json", "history -o json", "endpoints -o json",
+    "exec --all -o json -- true", "cp --all -o json image :/tmp/", "snapshot list -o json",
+    "destroy --yes -o json",
+  ]
+
+  private static let today = Task { try await facts(of: Executable.path) }
+
+  @Test(arguments: Release.all)
+  func nothingIsRemoved(_ release: Release) async throws {
+    let request = ProcessInfo.processInfo.environment["DCOSFORGE_RECORD_RELEASE"] ?? ""
+    if request.hasPrefix("\(release)=") {
+      let facts = try await Self.facts(of: String(request.dropFirst("\(release)=".count)))
+      try (facts.sorted().joined(separator: "\n") + "\n")
+        .write(to: release.url("interface.txt"), atomically: true, encoding: .utf8)
+    }
+    let recorded = String(decoding: try release.bytes("interface.txt"), as: UTF8.self)
+      .split(separator: "\n").map(String.init)
+    #expect(recorded.count > 700)
+    #expect(Set(recorded).subtracting(try await Self.today.value).sorted() == [])
+  }
+
+  /// No call shows these fields while every invariant holds.
+  @Test func aBrokenSeedHasBothNamesForItsInvariant() throws {
+    var entry = SeedSummary.Entry(RehearsalTests.rehearsal.simulate(seed: 3))
+    entry.violation = "order"
+    let summary = SeedSummary("x", [entry])
+    let record = SeedSummaryRecord(summary) { _ in "again" }
+    let fields = Self.fields(
+      of: try JSONSerialization.jsonObject(with: JSONEncoder().encode(record)))
+    #expect(fields.isSuperset(of: [".broken[].law", ".broken[].invariant", ".broken[].repeat"]))
+  }
+
+  @Test func obsoleteOptionsAreAcceptedAndNotShown() async throws {
+    try await Executable.inFolder { tool in
+      #expect(try await tool.run("config", "show", "-v").succeeded)
+      let help = try await tool.run("dcos-cli", "--help").standardOutput
+      #expect(help.contains("--config") && !help.contains("--lock-timeout"))
+    }
+  }
+
+  private static func facts(of executable: String) async throws -> Set<String> {
+    var facts: Set<String> = []
+    try await Executable.inFolder { tool in
+      let folder = tool.folder.path(percentEncoded: false)
+      func run(_ call: String) async throws -> CommandResult {
+        try await LocalProgram.run(
+          LocalScript.root + ["/usr/bin/unshare", "--net", executable]
+            + call.split(separator: " ").map(String.init),
+          environment: ["DCOSFORGE_STATE_DIR": folder + "/state"], folder: folder)
+      }
+      try prepare(tool)
+      let help = Data(try await run("--experimental-dump-help").standardOutput.utf8)
+      let root = try JSONSerialization.jsonObject(with: help) as? [String: Any]
+      facts = options(of: try #require(root?["command"] as? [String: Any]), "")
+      for call in calls where facts.contains("command " + call.prefix { $0 != " " }) {
+        let result = try await run(call)
+        // The release does not have that option.
+        guard !result.standardError.contains("Usage:") else { continue }
+        facts.formUnion(
+          (["\(result.status)"] + fields(in: result.standardOutput)).map { "\(call): \($0)" })
+      }
+    }
+    return facts
+  }
+
+  private static func prepare(_ tool: Executable) throws {
+    try tool.writeArtifacts()
+    try tool.write(
+      """
+      version: 1
+      hypervisor: {uri: "test:///default", allow_overcommit: true}
+      image: {source: image}
+      dcos: {installer: {source: installer}}
+      """, to: "dcosforge.yaml")
+    try FileManager.default.createDirectory(
+      at: tool.folder.appending(path: "genconf"), withIntermediateDirectories: false)
+    try tool.write(Genconf.file([("unknown_key", "x")]), to: "genconf/config.yaml")
+    try tool.write("#!/bin/sh\necho 10.1.1.49\n", to: "genconf/ip-detect")
+  }
+
+  /// Commands, aliases, options and the values that they list.
+  private static func options(of command: [String: Any], _ words: String) -> Set<String> {
+    var facts: Set<String> = []
+    for argument in command["arguments"] as? [[String: Any]] ?? [] {
+      for name in argument["names"] as? [[String: String]] ?? [] {
+        let option = "option\(words) \(name["kind"] == "long" ? "--" : "-")\(name["name"] ?? "")"
+        let values = argument["allValues"] as? [String] ?? []
+        facts.formUnion([option] + values.map { "\(option)=\($0)" })
+      }
+    }
+    for child in command["subcommands"] as? [[String: Any]] ?? [] {
+      let names = [child["commandName"] as? String ?? ""] + (child["aliases"] as? [String] ?? [])
+      for name in names {
+        facts.formUnion(options(of: child, "\(words) \(name)") + ["command\(words) \(name)"])
+      }
+    }
+    return facts
+  }
+
+  /// The fields of JSON, or the metrics with their labels.
+  private static func fields(in output: String) -> [String] {
+    if let json = try? JSONSerialization.jsonObject(with: Data(output.utf8)) {
+      return fields(of: json).sorted()
+    }
+    return output.split(separator: "\n").filter { $0.hasPrefix("dcosforge_") }.map { line in
+      let name = line.prefix { $0 != " " }
+      return name.split(separator: "\"").enumerated().filter { $0.offset % 2 == 0 }.map(\.element)
+        .joined()
+    }
+  }
+
+  private static func fields(of json: Any, _ path: String = "") -> Set<String> {
+    if let items = json as? [Any] { return Set(items.flatMap { fields(of: $0, path + "[]") }) }
+    let members = json as? [String: Any] ?? [:]
+    return Set(
+      members.flatMap { name, value -> [String] in
+        // In the schema only the keys of the cluster file count.
+        guard !["anyOf", "default", "description"].contains(name) else { return [] }
+        let id = name == "id" ? (value as? String).map { ["\(path).id=\($0)"] } ?? [] : []
+        return ["\(path).\(name)"] + id + fields(of: value, "\(path).\(name)")
+      })
+  }
+}

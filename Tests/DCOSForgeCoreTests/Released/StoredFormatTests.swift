@@ -1,0 +1,276 @@
+@testable import ForgeConfiguration
+@testable import ForgeEvents
+@testable import ForgeGenconf
+@testable import ForgeHealth
+@testable import ForgeKeys
+@testable import ForgeModel
+@testable import ForgeNodeProtocol
+@testable import ForgePlanning
+@testable import ForgePorts
+@testable import ForgeRedaction
+@testable import ForgeRendering
+@testable import ForgeSimulation
+import Foundation
+import Testing
+
+@testable import DCOSForgeCore
+
+/// A cluster that a release made in the lab, put into the simulation as it was stored.
+///
+/// The keys are throwaway keys of that lab. The marks say `disk` where the lab had a direct boot.
+private struct StoredCluster: Sendable {
+  struct Record: Decodable, Sendable {
+    struct Pool: Decodable { var name, uuid, path: String }
+    struct Domain: Decodable {
+      var name, uuid, disk, seed, console: String
+      var mark: [String]
+    }
+    /// The lines between the first and the last of each key file, by its path in the state folder.
+    var keys: [String: [String]]
+    var pool: Pool
+    var network: String
+    var base: String
+    var domains: [Domain]
+    /// `/var/lib/dcosforge/installed` of a node.
+    var installed: [String]
+  }
+
+  let cluster = SimulatedCluster(seed: 33)
+  let scratch: Scratch
+  let record: Record
+  let folder: StateFolder
+  var spec: ClusterSpec
+  private let genconf: GenconfFiles
+
+  init(_ release: Release) throws {
+    scratch = try Scratch()
+    record = try JSONDecoder().decode(Record.self, from: Data(try release.bytes("stored.json")))
+    spec = try #require(
+      ClusterFileReader(environment: [:])
+        .read(try release.bytes("dcosforge.yaml"), file: "", baseDirectory: "/").cluster)
+    genconf = GenconfFiles(
+      config: try release.bytes("config.yaml"),
+      ipDetect: String(decoding: ShippedGenconf.files[1].bytes, as: UTF8.self))
+    folder = try StateFolder(root: scratch.file("state"), cluster: spec.name)
+    try folder.make()
+    for (name, lines) in record.keys {
+      let label = "OPENSSH PRIVATE KEY-----"
+      let text = (["-----BEGIN " + label] + lines + ["-----END " + label, ""]).joined(
+        separator: "\n")
+      try PrivateFile.write(Data(text.utf8), to: "\(folder.path)/\(name)")
+    }
+    try PrivateFile.write(Data(try release.bytes("journal.ndjson")), to: folder.journalPath)
+    try makeMachines()
+    try #require(try run { try await Up($0, context: $1).run() }.status == .success)
+    let installer = "installer \(Blueprint.short(try wanted().installer.sum.description))"
+    let installed = record.installed.map { $0.hasPrefix("installer ") ? installer : $0 }
+    cluster.change { world in
+      for (disk, node) in world.machines where node.installedFrom != nil {
+        world.machines[disk]?.installedFrom = installed.joined(separator: "\n")
+      }
+    }
+  }
+
+  func wanted() throws -> WantedCluster {
+    var wanted = Samples.wanted(spec)
+    wanted.keys = try folder.keys(for: spec).all
+    wanted.image.sum = try #require(SHA256Sum(record.base.dropFirst("base-".count).prefix(64)))
+    wanted.genconf = genconf
+    return wanted
+  }
+
+  @discardableResult
+  func run<Value: Sendable>(
+    killAtChanges: Int? = nil,
+    _ body: @escaping @Sendable (WantedCluster, ForgeContext) async throws -> Value
+  ) throws -> Value {
+    let wanted = try wanted()
+    return try Simulation.run(on: cluster, killAtChanges: killAtChanges) {
+      try await body(wanted, $0.context())
+    }.value
+  }
+
+  /// Defines and starts the machines under their stored names, UUIDs and marks.
+  private func makeMachines() throws {
+    let (record, cluster) = (record, cluster)
+    try run { wanted, _ in
+      let (hypervisor, blueprint, pool) = (cluster.hypervisor, Blueprint(wanted), record.pool.name)
+      var network = try #require(blueprint.network)
+      network.uuid = record.network
+      try await hypervisor.ensureNetwork(network)
+      try await hypervisor.ensurePool(
+        PoolDefinition(name: pool, uuid: record.pool.uuid, path: record.pool.path))
+      try await hypervisor.createVolume(Self.volume(record.base), in: pool)
+      for stored in record.domains {
+        let mark = try #require(DomainXML.mark(in: stored.mark.joined(separator: "\n")))
+        let node = try #require(wanted.spec.node(mark.node))
+        var domain = blueprint.domain(node, on: HypervisorSpec(), usesKVM: true)
+        (domain.name, domain.uuid, domain.mark) = (stored.name, stored.uuid, mark)
+        (domain.diskVolume, domain.seedVolume) = (stored.disk, stored.seed)
+        domain.consoleVolume = stored.console
+        let files = try CloudInit(wanted.spec, keys: wanted.keys).files(for: node)
+        try await hypervisor.createVolume(Self.volume(stored.disk), in: pool)
+        try await hypervisor.uploadVolume(
+          Self.volume(stored.seed), in: pool,
+          from: .bytes(try await SimulatedCluster.buildSeed(files))
+        ) { _ in }
+        try await hypervisor.defineDomain(domain)
+        try await hypervisor.startDomain(uuid: stored.uuid)
+      }
+    }
+  }
+
+  static func volume(_ name: String) -> VolumeDefinition {
+    VolumeDefinition(name: name, capacity: .gibibytes(8), format: .qcow2)
+  }
+
+  var agent: Record.Domain { record.domains[0] }
+  var volumes: Set<String> { Set(cluster.state.pools.values.flatMap(\.volumes.keys)) }
+
+  func onHypervisor(_ body: @escaping @Sendable (any Hypervisor) async throws -> Void) throws {
+    try run { [cluster] _, _ in try await body(cluster.hypervisor) }
+  }
+
+  func cutPower() throws {
+    try onHypervisor { [record] in
+      for domain in record.domains { try await $0.destroyDomain(uuid: domain.uuid) }
+    }
+  }
+
+  func plan() throws -> Plan { try run { try await Up($0, context: $1).plan() } }
+  func up() throws -> ForgeModel.ExitStatus {
+    try run { try await Up($0, context: $1).run() }.status
+  }
+
+  func destroy(killAtChanges: Int? = nil) throws {
+    try run(killAtChanges: killAtChanges) { try await Destroy($0.spec, context: $1).run() }
+  }
+}
+
+@Suite struct StoredFormatTests {
+  @Test(arguments: Release.all)
+  func nothingIsPlannedAndTheJournalIsRead(_ release: Release) throws {
+    let stored = try StoredCluster(release)
+    let plan = try stored.plan()
+    #expect(plan.refusals == [] && !plan.hasChanges && plan.warnings == [])
+    var reader = JournalReader(path: stored.folder.journalPath)
+    #expect(try reader.next().count > 50 && reader.unreadable == 0)
+    #expect(try stored.run { try await Repair($0, context: $1).problems() } == [])
+  }
+
+  @Test(arguments: Release.all)
+  func afterAPowerCutTheSameDisksStart(_ release: Release) throws {
+    var stored = try StoredCluster(release)
+    let volumes = stored.volumes
+    try stored.cutPower()
+    #expect(try stored.plan().refusals == [])
+    let problems = try stored.run { try await Repair($0, context: $1).problems() }
+    #expect(problems?.map(\.resolution) == [.start, .start, .start])
+    // A changed size defines the domain again, and a lost seed is made again.
+    stored.spec.nodes[2].size.memory = .gibibytes(2)
+    try stored.onHypervisor { [stored] in
+      try await $0.deleteVolume(stored.agent.seed, in: stored.record.pool.name)
+    }
+    #expect(try stored.up() == .success)
+    #expect(stored.volumes == volumes)
+  }
+
+  @Test(arguments: Release.all)
+  func aDiskThatIsGoneIsNamed(_ release: Release) throws {
+    let stored = try StoredCluster(release)
+    try stored.cutPower()
+    try stored.onHypervisor {
+      try await $0.deleteVolume(stored.agent.disk, in: stored.record.pool.name)
+    }
+    let plan = try stored.plan()
+    #expect(plan.refusals.map { $0.observed.contains(stored.agent.disk) } == [true])
+    #expect(PlanText(stored.spec, plan).summary.hasPrefix("Refused: 1 problem"))
+  }
+
+  @Test(arguments: Release.all)
+  func anUndefinedDomainIsDefinedOverItsDisk(_ release: Release) throws {
+    let stored = try StoredCluster(release)
+    let volumes = stored.volumes
+    try stored.cutPower()
+    // As `virsh undefine` does it, which leaves the console log.
+    stored.cluster.change { $0.domains[stored.agent.uuid] = nil }
+    #expect(try stored.up() == .success)
+    #expect(stored.volumes == volumes)
+  }
+
+  @Test(arguments: Release.all)
+  func snapshotsAndDiagnosisWork(_ release: Release) throws {
+    let stored = try StoredCluster(release)
+    try stored.run {
+      try await Snapshots($0.spec, context: $1).create("one")
+      try await Snapshots($0.spec, context: $1).restore("one")
+    }
+    #expect(try stored.up() == .success)
+    try stored.cutPower()
+    let diagnosis = try stored.run {
+      await Diagnose($0.spec, keys: $0.keys, context: $1, redaction: Redaction()).run()
+    }
+    #expect(diagnosis.fault?.id == "machine-off")
+  }
+
+  @Test(arguments: Release.all)
+  func aWipeDeletesTheNodesVolumesAndNoOthers(_ release: Release) throws {
+    let stored = try StoredCluster(release)
+    let foreign = ["debian-12.qcow2", "debian-12-seed.iso", "lxb001-12.qcow2", "lxb001-0.qcow2"]
+    try stored.onHypervisor {
+      for name in foreign {
+        try await $0.createVolume(StoredCluster.volume(name), in: stored.record.pool.name)
+      }
+    }
+    let before = stored.volumes
+    let report = try stored.run { wanted, context in
+      let wipe = Wipe(wanted, context: context)
+      let preview = try await wipe.preview(
+        [wanted.spec.nodes[2]], .cluster(until: .health), force: false)
+      return try await wipe.run(preview, .cluster(until: .health), drains: true) {
+        (standing) throws(ForgeError) in
+        try stored.folder.retire(standing)
+        return try stored.folder.keys(for: wanted.spec).all
+      }
+    }
+    #expect(report.status == .success)
+    let agent = stored.agent
+    #expect(before.subtracting(stored.volumes) == [agent.disk, agent.seed, agent.console])
+    let refusal = #expect(throws: ForgeError.self) { try stored.destroy() }
+    #expect(refusal?.observed == foreign.sorted().joined(separator: ", "))
+  }
+
+  /// The agent has left the file, so that only its domain vouches for its volumes.
+  @Test(arguments: Release.all)
+  func aDestroyThatIsKilledAnywhereIsFinishedByTheNext(_ release: Release) throws {
+    var stored = try StoredCluster(release)
+    stored.spec.nodes.removeLast()
+    var kills = 0
+    while kills < 50, (try? stored.destroy(killAtChanges: 1)) == nil { kills += 1 }
+    #expect((5..<50).contains(kills))
+    #expect(stored.cluster.state.pools.isEmpty && stored.cluster.state.domainRecords(on: "") == [])
+  }
+
+  /// Each pair is a configuration and the lines that 96dbb5d recorded of it.
+  @Test(arguments: [
+    ("rexray_config: {a: b}\n", "rexray_config {a: b}"),
+    ("\"cluster_name\": x\n", "\"cluster_name\" x"),
+    (
+      "ui_banner_header_title: |\n  one\n\n  # two\n  three\n", "ui_banner_header_title | one three"
+    ),
+    ("{cluster_name: x, dns_search: y}\n", "{cluster_name x, dns_search: y}"),
+  ])
+  func inputsOfFormat1AreNoChange(_ config: String, _ lines: String) {
+    var wanted = Samples.wanted()
+    let script = String(decoding: ShippedGenconf.files[1].bytes, as: UTF8.self)
+    wanted.genconf = GenconfFiles(config: Array(config.utf8), ipDetect: script)
+    let head = Blueprint(wanted).generation.inputs.split(separator: "\n").prefix(2)
+    let recorded = (head + ["genconf/ip-detect c3f94f7a8ebbbc3b", lines[...]]).joined(
+      separator: "\n")
+    let observed = Samples.complete(wanted) { .facts(Samples.goodFacts($0, generated: recorded)) }
+    let plan = Planner(wanted, observed: observed).plan()
+    #expect(plan.refusals == [] && !plan.hasChanges)
+    wanted.genconf.ipDetect += "#"
+    #expect(Planner(wanted, observed: observed).plan().refusals.count == 1)
+  }
+}
