@@ -45,6 +45,11 @@ struct InputReport {
     self.version = spec.dcos.version
     addUpgrade(
       from: installed, silenced, at: version == nil ? reading.releasePlace : nil, in: input.bytes)
+    for error in SiteFiles(spec.site).errors {
+      let finding = Finding(id: "site-file", error.description, hint: error.advice)
+      findings.append(finding)
+      records.append(FindingRecord(finding))
+    }
     do throws(ForgeError) {
       let contents = try GenconfFolder(path: genconf ?? spec.dcos.genconf).contents()
       let review = EvaluatedGenconf(

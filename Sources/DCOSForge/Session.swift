@@ -96,10 +96,14 @@ struct Session {
   ) async throws -> WantedCluster {
     Console.standard.print(warnings)
     let evaluated = try evaluatedConfig()  // before anything is downloaded
-    let artifacts = Artifacts(cache: folder.cachePath)
+    let site = SiteFiles(spec.site)
+    guard site.errors.isEmpty else { throw Faults(errors: site.errors) }
+    let progress = DownloadProgress(clock: clock)
+    let artifacts = Artifacts(cache: folder.cachePath, progress: progress.show)
     var faults: [ForgeError] = []
     func find(_ source: ArtifactSource?, _ artifact: Artifact) async -> LocalArtifact? {
       guard let source else { return nil }
+      defer { progress.end() }
       do throws(ForgeError) {
         return try await artifacts.fetch(source, as: artifact)
       } catch {
@@ -123,6 +127,7 @@ struct Session {
       spec: spec, keys: keys, image: image, installer: installer,
       nginxArchive: nginx,
       genconf: evaluated.map(genconf.with(config:)) ?? genconf)
+    wanted.siteFiles = site.texts
     wanted.usesPreparedLayer = !layers.noLayer
     wanted.acceptsRisk = risk?.acceptRisk ?? false
     wanted.drainsAgents = risk?.drain ?? false

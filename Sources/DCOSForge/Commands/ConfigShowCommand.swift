@@ -9,6 +9,8 @@ struct ConfigShowCommand: ParsableCommand {
     commandName: "show",
     abstract: "Print the cluster file with all defaults, paths and variables filled in.",
     discussion: """
+      Passwords in URLs are printed too.
+
       Examples:
         dcosforge config show
         dcosforge config show -c north.yaml -o json

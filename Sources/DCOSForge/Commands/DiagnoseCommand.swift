@@ -25,10 +25,12 @@ struct DiagnoseCommand: AsyncParsableCommand {
 
   func run() async throws {
     let session = try self.session.open()
-    let diagnosis = await Diagnose(
+    var diagnose = Diagnose(
       try selection.narrowed(session.spec), keys: session.keys, context: try session.context(),
       deadline: reading.nodeTimeout?.duration, redaction: session.redaction
-    ).run()
+    )
+    diagnose.options = self.session.place.arguments
+    let diagnosis = await diagnose.run()
     switch self.session.output {
     case .text:
       Console.standard.printResult(

@@ -3,6 +3,9 @@ import ForgeConfiguration
 import ForgeGenconf
 import ArgumentParser
 import DCOSForgeCore
+import ForgeDCOS
+import ForgeNodeProtocol
+import FoundationEssentials
 import Glibc
 import SystemPackage
 
@@ -13,10 +16,12 @@ struct InitCommand: ParsableCommand {
     abstract: "Write a commented cluster file and the DC/OS configuration to start from.",
     discussion: """
       The DC/OS configuration is cluster.yaml and ip-detect in the folder genconf beside the \
-      cluster file. Only what is missing is written.
+      cluster file. Only what is missing is written; \
+      --force also renews what it wrote there, unless you have edited it.
 
       Examples:
         dcosforge init
+        dcosforge init --masters 1 --agents 2 --memory 4GiB --dcos-version 2.2.1
         dcosforge init -c north/dcosforge.yaml
         dcosforge init -c -
       """)
@@ -31,34 +36,114 @@ struct InitCommand: ParsableCommand {
   @Flag(help: "Replace the cluster file if it exists.")
   var force = false
 
+  @Option(help: ArgumentHelp("The number of masters: 1, 3, 5, 7 or 9.", valueName: "count"))
+  var masters = 3
+
+  @Option(help: ArgumentHelp("The number of agents.", valueName: "count"))
+  var agents = 3
+
+  @Option(help: ArgumentHelp("The memory of each machine. (default: 8GiB)", valueName: "size"))
+  var memory: String?
+
+  @Option(
+    help: ArgumentHelp("The DC/OS release. (default: \(DCOSVersion.founding))", valueName: "x.y.z"))
+  var dcosVersion: Release?
+
+  @Option(help: ArgumentHelp("The nodes' network. (default: 10.1.1.0/24)", valueName: "range"))
+  var cidr: String?
+
+  @Option(
+    help: ArgumentHelp(
+      "centos-7, rocky-8, or the path or URL of a qcow2 image. (default: centos-7)",
+      valueName: "image"), completion: .file())
+  var image: String?
+
   @OptionGroup var color: ColorOptions
 
   mutating func validate() { config = config.asPath }
 
   func run() throws {
-    guard config != "-" else { return Console.standard.printData(ClusterFileText.starter) }
-    let bytes = Array(ClusterFileText.starter.utf8)
+    let text = try Starter(
+      masters: masters, agents: agents, memory: memory, version: dcosVersion?.version, cidr: cidr,
+      image: imageForFile
+    ).text
+    let bytes = Array(text.utf8)
+    let reading = ClusterFileReader(environment: [:]).read(bytes, file: config, baseDirectory: "/")
+    guard reading.cluster != nil else { throw InvalidConfiguration(findings: reading.findings) }
+    guard config != "-" else { return Console.standard.printData(text) }
     var written: [String] = []
+    // If it cannot be made, writing the file says why.
+    _ = unsafe mkdir(FilePath(config).removingLastComponent().string, 0o777)
     if force {
+      let old = existingCluster
       let file = try WholeFile(at: config)
       try file.write(bytes)
       try file.finish(mode: 0o666)
       written = [config]
+      removeUneditedGenconf(of: old, unlessOf: reading.cluster)
     } else if try make(config, bytes) {
       written = [config]
     }
-    written += try makeGenconf()
+    let wroteFile = !written.isEmpty
+    let hasOptions = try text != Starter().text
+    if wroteFile || !hasOptions {
+      written += try makeGenconf(for: wroteFile ? reading.cluster : existingCluster)
+    }
     guard !written.isEmpty else {
       throw ForgeError(
         .refused, "the file is there already", on: config, advice: "--force replaces it")
     }
-    Console.standard.printNote("wrote \(written.joined(separator: ", ")); next: dcosforge validate")
+    let option =
+      config == ClusterFileReader.usualName ? "" : " -c \(try ShellCommand.quoted(config))"
+    Console.standard.printNote(
+      "wrote \(written.joined(separator: ", ")); next: dcosforge validate\(option)")
+    if wroteFile, let url = reading.cluster?.dcos.installer.fallbackURL {
+      Console.standard.printNote(
+        "Put your copy of dcos_generate_config.sh beside \(config). Without one, up tries\n"
+          + "\(url),\nwhich the vendor may have switched off.")
+    }
+  }
+
+  /// `--image` as the file needs it: its relative paths begin at its own directory.
+  private var imageForFile: String? {
+    guard let image = image?.asPath, !image.contains("://"), image.contains(where: "./".contains),
+      !FilePath(config).removingLastComponent().isEmpty
+    else { return image?.asPath }
+    return FilePath(FileManager.default.currentDirectoryPath).pushing(FilePath(image)).string
+  }
+
+  /// The cluster of the file that was there; nil when that has errors.
+  private var existingCluster: ClusterSpec? {
+    let environment = ProcessInfo.processInfo.environment
+    // Reading a FIFO or a device would wait.
+    guard
+      (try? FileManager.default.attributesOfItem(atPath: config))?[.type] as? FileAttributeType
+        == .typeRegular,
+      let input = try? ClusterFileInput.load(path: config, environment: environment)
+    else { return nil }
+    return ClusterFileReader(environment: environment)
+      .read(input.bytes, file: input.name, baseDirectory: input.baseDirectory).cluster
+  }
+
+  private var folder: FilePath { FilePath(config).removingLastComponent().appending("genconf") }
+
+  /// Removes what `init` wrote for the cluster that was replaced, unless somebody has edited it.
+  private func removeUneditedGenconf(of old: ClusterSpec?, unlessOf new: ClusterSpec?) {
+    for (file, next) in zip(ShippedGenconf.files(for: old), ShippedGenconf.files(for: new))
+    where file.bytes != next.bytes {
+      let path = folder.appending(file.name).string
+      guard let text = FileManager.default.contents(atPath: path) else { continue }
+      if text.elementsEqual(file.bytes) {
+        try? FileManager.default.removeItem(atPath: path)
+      } else {
+        Console.standard.printNote("kept your \(path); its addresses may be those of the old file")
+      }
+    }
   }
 
   /// Writes what is missing of the DC/OS configuration; gives the paths.
-  private func makeGenconf() throws -> [String] {
-    let folder = FilePath(config).removingLastComponent().appending("genconf")
-    let missing = GenconfFolder(path: folder.string).missing
+  private func makeGenconf(for cluster: ClusterSpec?) throws -> [String] {
+    let missing = GenconfFolder(path: folder.string).missing(for: cluster)
     if !missing.isEmpty, unsafe mkdir(folder.string, 0o777) != 0, errno != EEXIST {
       throw cannotWrite(folder.string, Errno(rawValue: errno))
     }

@@ -1,3 +1,4 @@
+import ForgeDCOS
 import ForgeModel
 import SystemPackage
 
@@ -18,6 +19,8 @@ package struct ClusterFile: Hashable, Sendable {
   var dcos = DCOS()
   var ssh = SSHSpec()
   var packages = PackageSpec()
+  var proxy = Proxy()
+  var site = SiteSpec()
   var time = TimeSpec()
   var limits = LimitSpec()
   var parallel = ParallelSpec()
@@ -38,6 +41,12 @@ extension ClusterFile {
 
     /// The gateway given, or the first address of the range.
     var effectiveGateway: IPv4Address { gateway ?? cidr.address.advanced(by: 1) ?? cidr.address }
+  }
+
+  /// The proxy section.
+  struct Proxy: Hashable, Sendable {
+    var url: String?
+    var exceptions: [String] = []
   }
 
   /// The dcos section.
@@ -139,9 +148,32 @@ extension ClusterFile {
     }
     var file = self
     file.image.source.location = absolute(image.source.location)
+    // A source of the operator's choice is never replaced by a download.
+    if let published = image.name?.source,
+      file.image.source.location == absolute(ClusterFile().image.source.location)
+    {
+      file.image.source.fallbackURL = published.location
+      file.image.source.fallbackSHA256 = published.sha256
+    }
     file.dcos.installer.location = absolute(dcos.installer.location)
     file.dcos.genconf = absolute(dcos.genconf)
     file.dcos.nginx.archive = dcos.nginx.archive.map(absolute)
+    file.site.certificates = site.certificates.map(absolute)
+    for (index, script) in site.scripts.enumerated() {
+      file.site.scripts[index].file = absolute(script.file)
+    }
+    return file
+  }
+
+  /// The file with the defaults that depend on which keys are `given`.
+  func deriving(given: (String) -> Bool) -> ClusterFile {
+    var file = self
+    // The last of the newest series that DC/OS lists; Docker's repository for el8 has no older one.
+    if packages.el8DockerVersion == nil, !given("packages.docker.version"),
+      packages.repositories.isEmpty, !dcos.version.misreadsDockerVersion
+    {
+      file.packages.el8DockerVersion = "19.03.15"
+    }
     return file
   }
 

@@ -279,7 +279,7 @@ struct ClusterFileDecoder {
       return value
     } catch {
       // The text may come from a variable, which no line of the file shows.
-      let shown = Redaction().text(text).excerpt
+      let shown = Redaction().text(text).withoutURLPassword.excerpt
       refuse(
         path, "bad-value", "\(label(path)) must be \(type.name), not \"\(shown)\"",
         hint: error.reason, at: position)

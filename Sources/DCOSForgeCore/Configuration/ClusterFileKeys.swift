@@ -1,4 +1,5 @@
 import ForgeSupport
+import ForgeDCOS
 import ForgeModel
 
 // The table of all keys.
@@ -23,6 +24,16 @@ extension ClusterFile {
     .section("dcos", \.dcos, dcosKeys, "The DC/OS release, its installer and its parameters"),
     .section("ssh", \.ssh, sshKeys, "How the machines are reached"),
     .section("packages", \.packages, packageKeys, "What is installed before DC/OS"),
+    .section("proxy", \.proxy, proxyKeys, "An HTTP proxy for yum, Docker and scripts"),
+    .list(
+      "ca_certificates", \.site.certificates, .path, "PEM files of further CAs that nodes trust",
+      example: .array(["ca.pem"])),
+    .sections(
+      "scripts", \.site.scripts, of: ScriptSpec(file: "", phase: .afterInstall), scriptKeys,
+      "Your scripts; a node runs each content once, as root", minor: true,
+      example: .array([
+        .object(["file": "monitor.sh", "when": "after_install", "roles": .array(["agent"])])
+      ])),
     .section("time", \.time, timeKeys, "Where the machines get the time"),
     .section("limits", \.limits, limitKeys, "How long each wait may take"),
     .section("parallel", \.parallel, parallelKeys, "How much may be done at once"),
@@ -40,7 +51,7 @@ extension ClusterFile {
       "accelerator", \.accelerator, .choice, "auto takes KVM where it really works", minor: true),
     .optional(
       "pool_path", \.poolPath, .hostPath, "Folder of the storage pool on the hypervisor's host",
-      example: "/var/lib/libvirt/images/dcos_gsi"),
+      example: "/var/lib/libvirt/dcosforge/dcos_gsi"),
     .value(
       "allow_overcommit", \.allowsOvercommit, .boolean, "Accept more memory than the host has free",
       minor: true),
@@ -83,6 +94,9 @@ extension ClusterFile {
   ]
 
   private static let imageKeys: [Key<ImageSpec>] = [
+    .optional(
+      "name", \.name, .choice, "centos-7 or rocky-8: downloaded, unless you bring an image",
+      example: "centos-7"),
     .value("source", \.source.location, .pathOrURL, "qcow2 image with cloud-init, path or URL"),
     .optional(
       "sha256", \.source.sha256, .sha256, "Checksum of the image", example: .exampleChecksum),
@@ -113,6 +127,9 @@ extension ClusterFile {
 
   private static let installerKeys: [Key<ArtifactSource>] = [
     .value("source", \.location, .pathOrURL, "Path or URL"),
+    .optional(
+      "url", \.fallbackURL, .httpURL, "Downloaded while there is no file at source",
+      example: .string(PublishedInstaller.url(of: .founding))),
     .optional("sha256", \.sha256, .sha256, "Checksum of the installer", example: .exampleChecksum),
   ]
 
@@ -143,9 +160,9 @@ extension ClusterFile {
   private static let packageKeys: [Key<PackageSpec>] = [
     .sections(
       "repositories", \.repositories, of: PackageSpec.Repository(id: "", baseURL: ""),
-      repositoryKeys, "yum repositories to write; none adds Docker's own for CentOS", minor: true,
+      repositoryKeys, "yum repositories to write; none adds Docker's own", minor: true,
       example: .array([
-        .object(["id": "base", "baseurl": "http://vault.centos.org/7.9.2009/os/x86_64/"])
+        .object(["id": "site", "baseurl": "http://mirror/el7/", "gpgkey": "http://mirror/KEY"])
       ])),
     .value(
       "replace", \.replacesRepositories, .boolean, "Switch the image's own repositories off",
@@ -167,6 +184,24 @@ extension ClusterFile {
   private static let dockerKeys: [Key<PackageSpec>] = [
     .value("package", \.dockerPackage, .packageName, "Package", minor: true),
     .value("version", \.dockerVersion, .packageVersion, "Version", minor: true),
+    .optional(
+      "el8_version", \.el8DockerVersion, .packageVersion,
+      "On el8; by default the version you set, else one that suits it", example: "19.03.15"),
+  ]
+
+  private static let proxyKeys: [Key<Proxy>] = [
+    .optional("url", \.url, .httpURL, "The proxy", example: "http://proxy.example.com:3128"),
+    .list(
+      "no_proxy", \.exceptions, .proxyException, "Reached directly, as the cluster itself is",
+      example: .array([".example.com"])),
+  ]
+
+  private static let scriptKeys: [Key<ScriptSpec>] = [
+    .required("file", \.file, .path, "The script", example: "monitor.sh"),
+    .required("when", \.phase, .choice, "When it runs", example: "after_install"),
+    .list(
+      "roles", \.roles, .role, "The nodes that run it; all by default", orOne: true,
+      example: .array(["agent"])),
   ]
 
   private static let timeKeys: [Key<TimeSpec>] = [
@@ -179,6 +214,7 @@ extension ClusterFile {
     limit("boot", \.boot, "From power-on to an SSH login with cloud-init done"),
     limit("time_sync", \.timeSync, "Until a clock is synchronised"),
     limit("prerequisites", \.prerequisites, "Packages, Docker and settings of a node"),
+    limit("scripts", \.scripts, "Your scripts of one phase on a node"),
     limit("transfer", \.transfer, "Upload of one file"),
     limit("generate", \.generate, "dcos_generate_config.sh"),
     limit("preflight", \.preflight, "DC/OS's own preflight on a node"),

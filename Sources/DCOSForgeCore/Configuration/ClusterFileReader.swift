@@ -59,7 +59,8 @@ package struct ClusterFileReader: Sendable {
     guard !findings.contains(where: { $0.severity == .error }) else {
       return finish(nil, findings, bytes)
     }
-    let resolved = decoded.resolvingPaths(from: baseDirectory)
+    let resolved = decoded.deriving { decoder.places[$0] != nil }.resolvingPaths(
+      from: baseDirectory)
     let settings = JSONValue.values(of: ClusterFile.keys.map { $0.describe(resolved.filledIn) })
     var reading = finish(
       (ClusterRules.cluster(of: resolved, nodes: nodes), settings), findings, bytes)

@@ -7,11 +7,11 @@ package enum ClusterFileText {
   /// The widest line of the starter, in characters.
   static let width = 100
 
-  /// A commented file that stands for the defaults and shows every key.
+  /// A commented file that shows every key.
   ///
   /// A line that begins with `#` directly before a key or two blanks is a key at its default (or,
   /// where there is none, an example); the `#` removed, it is in force.
-  package static var starter: String {
+  static func commented(_ keys: [KeyDescription]) -> String {
     let head = """
       # A DC/OS cluster on libvirt. Every key may be left out, except version.
       # A line that begins with "#" and a key shows its default or an example: remove the "#" to \
@@ -19,7 +19,7 @@ package enum ClusterFileText {
       # "dcosforge validate" checks this file, "dcosforge config show" prints it with all defaults.
 
       """
-    return head + ClusterFile.description.map { section($0) }.joined()
+    return head + keys.map { section($0) }.joined()
   }
 
   private static func section(_ key: KeyDescription) -> String {

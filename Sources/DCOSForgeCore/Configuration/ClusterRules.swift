@@ -36,6 +36,8 @@ struct ClusterRules {
     checkNetwork()
     checkDocker()
     checkDependentKeys()
+    checkStockImage()
+    checkInstallerURL()
     let entries = expandNodes()
     if decoder.isSound("network.cidr"), decoder.isSound("network.gateway") {
       for entry in entries { checkAddress(of: entry) }
@@ -92,31 +94,6 @@ struct ClusterRules {
       at: place("dcos.version"))
   }
 
-  /// The installer's own preflight would refuse the node, after minutes.
-  private mutating func checkDocker() {
-    let written = file.packages.dockerVersion
-    guard decoder.isSound("packages.docker.version") else { return }
-    // An RPM's version may have an epoch: 3:20.10.24-3.el7.
-    let version = written.split(separator: ":").last ?? ""
-    let numbers = version.split(separator: ".").prefix(2).compactMap { Int($0) }
-    // Docker 17 to 20 are numbered by year and month, and yum takes only whole versions.
-    let parts = version.split(separator: ".")
-    if parts.count < 3 || (17...20).contains(numbers.first ?? 0) && parts[1].count != 2 {
-      warn(
-        "unknown-docker", "Docker has no version \(written)",
-        hint: "write it as the package does, such as 18.09.9", at: place("packages.docker.version"))
-    }
-    guard decoder.isSound("dcos.version"), file.dcos.version.misreadsDockerVersion,
-      numbers.count == 2, (numbers[0], numbers[1]) >= (19, 3)
-    else { return }
-    warn(
-      "docker-misread",
-      "DC/OS \(file.dcos.version) refuses Docker \(written): from 19.03 on its preflight takes "
-        + "docker-init's version for Docker's",
-      hint: "\(PackageSpec().dockerVersion) passes with every release",
-      at: place("packages.docker.version"))
-  }
-
   private mutating func checkNetwork() {
     let network = file.network
     if network.mode == .bridge, decoder.isSound("network") {
@@ -153,6 +130,9 @@ struct ClusterRules {
     where path != nil && file.image.kernel == nil && decoder.isSound("image.kernel") {
       error(
         "missing-key", "image.\(key) needs image.kernel", at: place("image.\(key)"))
+    }
+    if file.proxy.url == nil, !file.proxy.exceptions.isEmpty, decoder.isSound("proxy.url") {
+      error("missing-key", "proxy.no_proxy needs proxy.url", at: place("proxy.no_proxy"))
     }
     let nginx = file.dcos.nginx
     if nginx.archiveSHA256 != nil, nginx.archive == nil, decoder.isSound("dcos.nginx.archive") {
@@ -356,6 +336,10 @@ struct ClusterRules {
       packages: resolved.packages, time: resolved.time, limits: resolved.limits,
       parallel: resolved.parallel, nodes: nodes)
     spec.ignoredChecks = resolved.ignoredChecks
+    spec.site = resolved.site
+    spec.site.proxy = resolved.proxy.url.map {
+      ProxySpec(url: $0, exceptions: resolved.proxy.exceptions)
+    }
     return spec
   }
 }

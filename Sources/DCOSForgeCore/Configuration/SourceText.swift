@@ -81,7 +81,7 @@ package struct SourceSecrets {
 
   fileprivate init(_ written: [String]) {
     var stream = Redaction.Stream(Redaction())
-    lines = stream.texts(written)
+    lines = stream.texts(written).map(\.withoutURLPassword)
     for (index, shown) in lines.enumerated() where shown != written[index] {
       let parts = Self.differences(written[index], shown).map { (text: $0, line: index + 1) }
       secrets += parts.prefix(max(0, Self.limit - secrets.count))
@@ -127,5 +127,15 @@ package struct SourceSecrets {
       }
     }
     return message
+  }
+}
+
+extension String {
+  /// The text without the password of a URL that is malformed, which ``Redaction`` takes for none.
+  var withoutURLPassword: String {
+    guard utf8.count <= SourceText.maximumQuotedLine, contains("@") else { return self }
+    return replacing(/(:\/\/[^:\/@\s]+:|(?:^|url: *["']?)[^:\/@\s]+:(?!\/\/| )).+@/) {
+      "\($0.1)\(Redaction.mark)@"
+    }
   }
 }

@@ -156,6 +156,22 @@ extension ScalarType where Value == String {
     text.contains("://") && !text.hasPrefix("file:") ? URLAuthority(of: text).fault ?? "" : ""
   }
 
+  /// An `http` or `https` URL.
+  static var httpURL: ScalarType {
+    text("a URL with http or https", pattern: "^https?://.") { url in
+      isURL(url, schemes: ["http", "https"]) && !url.contains { "\"\\".contains($0) }
+    }.explained { url in
+      url.contains("@") ? "percent-encode user and password, such as %23 for #" : urlHint(url)
+    }
+  }
+
+  /// An entry of `no_proxy`.
+  static var proxyException: ScalarType {
+    word(
+      "a host, a .domain, an address or a range", first: "A-Za-z0-9.*", rest: "A-Za-z0-9_.:/-",
+      length: 1...253)
+  }
+
   /// What yum accepts as the place of a repository or key.
   static var repositoryURL: ScalarType {
     text("a URL with http, https, ftp or file", pattern: "^(https?|ftp|file)://.") {

@@ -60,7 +60,7 @@ package struct RunEstimate: Hashable, Sendable {
     case .adopt, .network, .pool, .quorumGuard, .remove, .machine, .ipDetect, .reachPeers, .fetch:
       .seconds(1)
     case .baseImage, .upgradeGate, .serve, .preflight: .seconds(5)
-    case .drain, .time, .join, .retire, .health: .seconds(15)
+    case .drain, .preScripts, .postScripts, .time, .join, .retire, .health: .seconds(15)
     case .reachable, .backup, .fetchPackages, .upgradeAgent: .seconds(50)
     case .prerequisites, .quorum: .seconds(80)
     case .preparedLayer, .generate: .seconds(150)

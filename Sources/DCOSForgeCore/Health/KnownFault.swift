@@ -76,7 +76,9 @@ package struct KnownFault: Sendable {
   package var cause: String
   /// What to do.
   package var fix: String
-  /// A command that says more or puts it right, with NODE for the node.
+  /// A command that says more or puts it right.
+  ///
+  /// NODE, ADDRESS, DOMAIN and URI stand for the node and its machine, in the fix too.
   package var command: String
   /// Where the fact comes from.
   package var source: String
@@ -93,6 +95,27 @@ package struct KnownFault: Sendable {
     self.fix = fix
     self.command = command
     self.source = source
+  }
+
+  /// The fault with its commands as they run for a node; `options` select its cluster.
+  package func addressed(
+    to node: NodeSpec, domain: String, uri: String, options: String = ""
+  ) -> KnownFault {
+    let values = [
+      "NODE": "\(node.name)", "ADDRESS": "\(node.address)", "DOMAIN": domain,
+    ]
+    func fill(_ text: String) -> String {
+      // One pass: a value is never taken for a placeholder.
+      text.replacing(
+        /\b(?:NODE|ADDRESS|DOMAIN)\b|-c URI|(?:^|`)dcosforge (?!explain)(?:config show|\w+)/
+          .wordBoundaryKind(.simple)
+      ) {
+        $0.0 == "-c URI" ? "-c \(uri)" : values[String($0.0)] ?? String($0.0) + options
+      }
+    }
+    var fault = self
+    (fault.fix, fault.command) = (fill(fix), fill(command))
+    return fault
   }
 
   /// All ways in which it is recognised, in words.

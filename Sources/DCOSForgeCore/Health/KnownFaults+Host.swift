@@ -120,8 +120,8 @@ extension KnownFaults {
       signs: [.init(.error, "Cannot get interface MTU on…No such device")],
       cause: "network.name names no bridge of the host, or the network's bridge was deleted",
       fix:
-        "create the bridge or correct the name; restart a network of libvirt with `virsh "
-        + "net-destroy` and `virsh net-start`",
+        "create the bridge or correct the name; restart a network of libvirt with virsh's "
+        + "net-destroy and net-start",
       command: "ip link show type bridge",
       source: "libvirt src/util/virnetdev.c"),
     KnownFault(
@@ -157,7 +157,7 @@ extension KnownFaults {
       ],
       cause: "QEMU is not installed, or is not the one that the domain was defined with",
       fix: "install qemu-system-x86 (Debian, Ubuntu) or qemu-kvm, then restart libvirtd",
-      command: "virsh -c qemu:///system domcapabilities --arch x86_64 --machine q35",
+      command: "virsh -c URI domcapabilities --arch x86_64 --machine q35",
       source: "libvirt src/conf/capabilities.c, src/qemu/qemu_capabilities.c, qemu_validate.c"),
     KnownFault(
       "qemu-img-missing", "qemu-img is not installed on the host",
@@ -246,7 +246,7 @@ extension KnownFaults {
       cause:
         "libvirt allows one pool per directory, and the pool default has /var/lib/libvirt/images",
       fix: "set hypervisor.pool_path to a directory of its own",
-      command: "virsh -c qemu:///system pool-list --all --details",
+      command: "virsh -c URI pool-list --all --details",
       source: "libvirt src/conf/virstorageobj.c"),
     KnownFault(
       "host-disk-full", "the storage pool's file system is full",
@@ -255,7 +255,7 @@ extension KnownFaults {
       ],
       cause: "the host has no space left for the volumes",
       fix: "free space on the host, or set hypervisor.pool_path to a larger file system",
-      command: "virsh -c qemu:///system pool-list --all --details",
+      command: "virsh -c URI pool-list --all --details",
       source: "write(2): ENOSPC"),
     KnownFault(
       "libvirt-out-of-reach", "libvirt does not answer",
@@ -267,13 +267,13 @@ extension KnownFaults {
       signs: [.init(.error, "already in use by interface")],
       cause: "another network or interface of the host has the same range",
       fix: "choose another range in network.cidr, or stop the other network",
-      command: "virsh net-list --all", source: "libvirt: virNetworkCreate"),
+      command: "virsh -c URI net-list --all", source: "libvirt: virNetworkCreate"),
     KnownFault(
       "host-memory", "the host has too little memory for the cluster",
       signs: [.init(.hypervisorError, "Cannot allocate memory", "cannot set up guest memory")],
       cause: "the machines together want more than the host has left",
       fix: "smaller machines in `sizes`, or fewer, or a larger host",
-      command: "virsh nodememstats",
+      command: "virsh -c URI nodememstats",
       source: "QEMU: memory is taken at start"),
   ]
 }

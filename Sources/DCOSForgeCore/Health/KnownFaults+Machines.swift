@@ -14,12 +14,12 @@ extension KnownFaults {
         "it was suspended by hand, or QEMU stopped it at a write error: "
         + "mostly a full disk of the host",
       fix: "make room on the hypervisor's host, then resume it: `dcosforge up`",
-      command: "virsh domblkerror NODE", source: "libvirt: VIR_DOMAIN_PAUSED_IOERROR"),
+      command: "virsh -c URI domblkerror DOMAIN", source: "libvirt: VIR_DOMAIN_PAUSED_IOERROR"),
     KnownFault(
       "machine-crashed", "the node's domain crashed",
       cause: "the guest's kernel or QEMU itself died, often for want of memory on the host",
       fix: "read the console, then `dcosforge up`, which starts it again",
-      command: "dcosforge logs --bundle evidence.tar.gz NODE",
+      command: "dcosforge logs --bundle evidence.tar.gz",
       source: "libvirt: VIR_DOMAIN_SHUTOFF_CRASHED"),
     KnownFault(
       "machine-off", "the node's machine does not run",
@@ -32,7 +32,7 @@ extension KnownFaults {
       fix:
         "rename or remove it yourself, or give the cluster another name: "
         + "nothing unmarked is touched",
-      command: "virsh list --all", source: "the rule: no mark, no write"),
+      command: "virsh -c URI list --all", source: "the rule: no mark, no write"),
     KnownFault(
       "address-elsewhere", "the machine is not where it was planned",
       cause:
@@ -40,7 +40,7 @@ extension KnownFaults {
         + "and Exhibitor know it by the planned address only",
       fix: "put the planned address back on its console, or give the node a new disk: "
         + "`dcosforge wipe NODE`, then `up`",
-      command: "virsh console NODE", source: "dcos-net refuses a changed address"),
+      command: "dcosforge console NODE", source: "dcos-net refuses a changed address"),
     KnownFault(
       "address-twice", "two machines have the same address",
       cause:
@@ -76,7 +76,8 @@ extension KnownFaults {
       cause: "master_list at installation named other addresses than the cluster file does now",
       fix:
         "a changed master_list needs the cluster from scratch: `dcosforge wipe --all`, then `up`",
-      command: "dcosforge exec --role master -- curl -s http://NODE:8181/exhibitor/v1/cluster/list",
+      command:
+        "dcosforge exec --role master -- curl -s http://ADDRESS:8181/exhibitor/v1/cluster/list",
       source: "DC/OS: master_list cannot be changed after installation"),
     KnownFault(
       "host-key-changed", "the node shows another host key than planned",
@@ -86,18 +87,18 @@ extension KnownFaults {
       fix:
         "find out which before going on; a node whose keys were lost gets a new disk by `dcosforge "
         + "wipe NODE`",
-      command: "ssh-keyscan -t ed25519 NODE", source: "ssh_config(5): StrictHostKeyChecking"),
+      command: "ssh-keyscan -t ed25519 ADDRESS", source: "ssh_config(5): StrictHostKeyChecking"),
     KnownFault(
       "login-refused", "the node refuses the cluster's key",
       cause: "cloud-init has not put the key in, or authorized_keys was changed on the node",
       fix: "put the cluster's public key back through the console",
-      command: "virsh console NODE", source: "cloud-init: ssh_authorized_keys"),
+      command: "dcosforge console NODE", source: "cloud-init: ssh_authorized_keys"),
     KnownFault(
       "sshd-stopped", "nothing answers for SSH on a node that is up",
       cause:
         "sshd does not run or listens elsewhere; the node itself sends the refusal, so it is up",
       fix: "start sshd on the node's console; DC/OS itself does not need it",
-      command: "virsh console NODE", source: "RFC 9293: a reset answers a closed port"),
+      command: "dcosforge console NODE", source: "RFC 9293: a reset answers a closed port"),
     KnownFault(
       "not-ssh", "something else listens where sshd should",
       cause: "ssh.port names another service's port, or another machine has the address",
@@ -108,10 +109,19 @@ extension KnownFaults {
       fix: "allow one of those named in the error in the image's sshd_config",
       source: "libssh2's list of algorithms"),
     KnownFault(
+      "login-slow", "sshd answers, but the login takes too long",
+      cause:
+        "sshd looks the client up in DNS and its resolver is silent, or the node is overloaded",
+      fix:
+        "check `network.resolvers`, or set `UseDNS no` in the node's sshd_config; `limits.answer` "
+        + "gives a login more time",
+      command: "dcosforge diagnose --node-timeout 90s",
+      source: "el7's openssh-7.4p1-usedns-yes.patch; sshd_config(5)"),
+    KnownFault(
       "node-silent", "the node does not answer at all",
       cause: "it hangs or is overloaded, its network is down, or a firewall swallows packets",
-      fix: "look at its console; a node that hangs is restarted with virsh reset",
-      command: "virsh console NODE", source: "OpenSSH behaviour under load"),
+      fix: "look at its console; a node that hangs is restarted with `virsh -c URI reset DOMAIN`",
+      command: "dcosforge console NODE", source: "OpenSSH behaviour under load"),
   ]
 
   static let nodes: [KnownFault] = [
@@ -135,8 +145,8 @@ extension KnownFaults {
       cause:
         "it jumped: set by hand, by a second time service, or because the machine was paused; or "
         + "it ran free while nothing disciplined it",
-      fix: "step it: `chronyc makestep`, and see that chronyd runs",
-      command: "dcosforge exec --node NODE -- chronyc makestep",
+      fix: "restart chronyd: it steps the clock when it starts",
+      command: "dcosforge exec --node NODE -- systemctl restart chronyd",
       source: "dcos/dcos pull request 3594; acs-engine issue 565"),
     KnownFault(
       "clock-unsynchronised", "the kernel does not count the clock as synchronised",

@@ -77,10 +77,10 @@ extension KnownFaults {
           "curl#6 - ", "Curl error (6)", "[Errno 14] HTTP")
       ],
       cause:
-        "the mirrors of CentOS 7 moved in 2024, a baseurl is wrong, or the network has no way out",
+        "a baseurl is wrong, the network has no way out, or it needs a proxy",
       fix:
-        "name others in `packages.repositories` and switch the image's own off with "
-        + "`packages.replace`",
+        "set `proxy.url`, or name others in `packages.repositories` and switch the image's own "
+        + "off with `packages.replace`",
       command: "dcosforge exec --node NODE -- yum repolist",
       source: "yum/yumRepo.py; CentOS 7 end of life"),
     KnownFault(
@@ -105,8 +105,7 @@ extension KnownFaults {
         "a proxy or a private CA signs it, the image's ca-certificates are old, or the clock "
         + "is wrong",
       fix:
-        "put the CA into /etc/docker/certs.d/REGISTRY/ca.crt on the node, or give a `docker "
-        + "save` archive in dcos.nginx.archive",
+        "add the CA to `ca_certificates`, or give a `docker save` archive in dcos.nginx.archive",
       command: "dcosforge exec --node NODE -- date -u",
       source: "Go crypto/x509"),
     KnownFault(
@@ -127,7 +126,7 @@ extension KnownFaults {
       ],
       cause: "its name does not resolve, the network has no way out, or Docker needs a proxy",
       fix:
-        "check `network.resolvers` and the way out, or give a `docker save` archive in "
+        "check `network.resolvers` and `proxy.url`, or give a `docker save` archive in "
         + "dcos.nginx.archive",
       command: "dcosforge exec --node NODE -- getent hosts registry-1.docker.io",
       source: "Go net, net/http"),

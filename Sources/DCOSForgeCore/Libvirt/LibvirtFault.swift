@@ -90,7 +90,7 @@ struct LibvirtFault: Error {
       "run as root, or join the group libvirt and log in again"
     case VIR_ERR_XML_INVALID_SCHEMA, VIR_ERR_CONFIG_UNSUPPORTED, VIR_ERR_NO_SUPPORT:
       "this libvirt or QEMU lacks something the definition needs; a newer one may have it"
-    default: "see the log of libvirtd on the hypervisor's host (journalctl -u libvirtd)"
+    default: "see libvirt's log on the hypervisor's host: journalctl -u libvirtd -u 'virt*d'"
     }
   }
 }

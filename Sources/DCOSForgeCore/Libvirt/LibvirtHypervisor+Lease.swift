@@ -23,7 +23,7 @@ extension LibvirtHypervisor {
       guard let machine = LeaseXML.Machine(try connection.capabilities()) else {
         throw ForgeError(
           .hypervisor, "the hypervisor offers no guests", on: subject,
-          advice: "see `virsh capabilities`; QEMU may not be installed there")
+          advice: "QEMU may not be installed on the hypervisor's host")
       }
       _ = try connection.defineDomain(LeaseXML.render(lease, on: machine))
     }

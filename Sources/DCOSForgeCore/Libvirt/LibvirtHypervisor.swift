@@ -87,7 +87,8 @@ package final class LibvirtHypervisor: Hypervisor {
     throw ForgeError(
       .hypervisor, "cannot \(action)", on: subject,
       observed: "\(uri) did not answer within \(limit.brief)",
-      advice: "see what libvirtd waits for there: journalctl -u libvirtd", disposition: .afterFix)
+      advice: "see what libvirt waits for there: journalctl -u libvirtd -u 'virt*d'",
+      disposition: .afterFix)
   }
 
   /// Runs a long call on a connection of its own.

@@ -17,6 +17,8 @@ package struct ClusterSpec: Hashable, Sendable {
   package var ssh: SSHSpec
   /// What is installed on nodes before DC/OS.
   package var packages: PackageSpec
+  /// Proxy, CA certificates and scripts.
+  package var site = SiteSpec()
   /// Where nodes get the time.
   package var time: TimeSpec
   /// How long each wait may take.
@@ -128,7 +130,7 @@ package struct HypervisorSpec: Hashable, Sendable {
   package var uri = "qemu:///system"
   /// How guest instructions run.
   package var accelerator = Accelerator.auto
-  /// The host folder of the cluster's storage pool; nil for libvirt's images folder.
+  /// The host folder of the cluster's storage pool; nil for the default.
   package var poolPath: String?
   /// Whether memory beyond what the host has free is accepted.
   package var allowsOvercommit = false
@@ -205,6 +207,10 @@ package struct ArtifactSource: Hashable, Sendable {
   package var location: String
   /// The checksum of the content; nil when the operator gave none.
   package var sha256: SHA256Sum?
+  /// The URL that is used while there is no file at the location.
+  package var fallbackURL: String?
+  /// The checksum of what is there, unless the operator gave one.
+  package var fallbackSHA256: SHA256Sum?
 
   package init(_ location: String, sha256: SHA256Sum? = nil) {
     self.location = location
@@ -232,6 +238,8 @@ package struct ArtifactSource: Hashable, Sendable {
 
 /// The disk image nodes start from.
 package struct ImageSpec: Hashable, Sendable {
+  /// The published image that is downloaded while the default source has no file.
+  package var name: CloudImage?
   /// A qcow2 image with cloud-init.
   package var source: ArtifactSource
   /// Kernel for direct boot, a path on the hypervisor's host; nil boots from the disk.
@@ -317,6 +325,8 @@ package struct PackageSpec: Hashable, Sendable {
   package var dockerPackage = "docker-ce"
   /// The Docker version that is pinned; 18.09 passes the preflight of every release from 1.11.0 on.
   package var dockerVersion = "18.09.9"
+  /// The version on Enterprise Linux 8; nil for the same.
+  package var el8DockerVersion: String?
 
   package init() {}
 }
@@ -348,6 +358,8 @@ package struct LimitSpec: Hashable, Sendable {
   package var timeSync: Duration = .seconds(300)
   /// Packages, Docker and settings of one node.
   package var prerequisites: Duration = .seconds(1200)
+  /// The operator's scripts of one phase on one node.
+  package var scripts: Duration = .seconds(1200)
   /// Upload of one artifact.
   package var transfer: Duration = .seconds(3600)
   /// `dcos_generate_config.sh`; the first run unpacks and loads a large image.

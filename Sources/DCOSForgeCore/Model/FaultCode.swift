@@ -19,6 +19,7 @@ package enum FaultCode: String, CaseIterable, Sendable {
   case sshdStopped = "sshd-stopped"
   case notSSH = "not-ssh"
   case sshAlgorithms = "ssh-algorithms"
+  case loginSlow = "login-slow"
   case nodeSilent = "node-silent"
 
   // Nodes.

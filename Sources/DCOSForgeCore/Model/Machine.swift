@@ -117,6 +117,8 @@ package struct DomainDefinition: Hashable, Sendable {
   /// In the pool, because what lies there can be read and deleted through libvirt's API, on a
   /// remote host too.
   package var consoleVolume: String?
+  /// Whether the console's output goes into ``consoleVolume``.
+  package var logsConsole = true
 
   /// What a network interface is plugged into.
   package enum Attachment: Hashable, Sendable {

@@ -1,5 +1,7 @@
 /// The host and the port of `scheme://user@host:port/path`, of which all but the host may be left
-/// out. It reads what a URL parser would refuse, to say why.
+/// out.
+///
+/// It reads what a URL parser would refuse, to say why.
 package struct URLAuthority: Hashable, Sendable {
   /// A name, an address, or an IPv6 address in brackets.
   package let host: String

@@ -24,7 +24,8 @@ package struct Workstation: Hashable, Sendable {
       switch self {
       case .curl:
         let sources = [spec.image.source, spec.dcos.installer, spec.dcos.nginxArchive]
-        return sources.contains { $0?.isRemote == true } ? "downloads image or installer" : nil
+        return sources.contains { $0?.isRemote == true || $0?.fallbackURL != nil }
+          ? "downloads image or installer" : nil
       case .ssh:
         return spec.hypervisors.contains { $0.host != nil } ? "reaches the hypervisor's host" : nil
       case .tar: return "packs the evidence of a run that failed"

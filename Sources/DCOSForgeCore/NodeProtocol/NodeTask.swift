@@ -10,7 +10,7 @@ package import ForgeModel
 package enum NodeTask: Hashable, Sendable {
   /// An operator's own command line, run by the login account's shell.
   case shell(String)
-  /// Waits until cloud-init has finished; exits 0 when it did without error.
+  /// Waits until cloud-init has finished, and prints how.
   case awaitCloudInit
   /// Prints ``FactsReport`` as JSON lines; changes nothing.
   case facts(FactsRequest)
@@ -20,6 +20,8 @@ package enum NodeTask: Hashable, Sendable {
   case clock
   /// Brings the prerequisites of DC/OS: each checked, fixed, verified, one JSON line per item.
   case prepare(Preparation)
+  /// Runs a script of the operator, detached, unless it has succeeded on this node.
+  case runScript(OperatorScript)
   /// Runs the given ip-detect script as DC/OS would, under an empty environment, and prints the
   /// result.
   case detectIP(script: String)
@@ -82,7 +84,8 @@ extension NodeTask {
     case .shell, .awaitCloudInit, .facts, .configureTime, .clock, .detectIP, .reachPeers, .checksum,
       .serve, .fetchServed, .backUp, .readQuorum, .callMesos, .seal, .authorize:
       Self.briefLimit
-    case .prepare, .generate, .preflight, .install, .fetchPackages, .upgrade, .listAgents,
+    case .prepare, .runScript, .generate, .preflight, .install, .fetchPackages, .upgrade,
+      .listAgents,
       .readHealth, .collectEvidence,
       .ask:
       Self.fullLimit
@@ -103,6 +106,7 @@ extension NodeTask {
     case .configureTime(let settings): NodeScript.configureTime(settings).text
     case .clock: NodeScript.clock.text
     case .prepare(let preparation): NodeScript.prepare(preparation).text
+    case .runScript(let script): NodeScript.runScript(script).text
     case .detectIP(let script): NodeScript.detectIP(script).text
     case .reachPeers(let peers): NodeScript.reachPeers(peers).text
     case .checksum(let path): ChecksumReport.command(for: path)

@@ -1,9 +1,9 @@
 package import ForgePlanning
 package import ForgeModel
+import ForgeDCOS
 import ForgeKeys
 internal import ForgeSupport
 internal import FoundationEssentials
-internal import Subprocess
 internal import SystemPackage
 
 #if canImport(Glibc)
@@ -16,12 +16,17 @@ internal import SystemPackage
 /// compared with the checksum that the cluster file gives.
 package struct Artifacts: Sendable {
   private let cache: String
-
-  /// The longest that one download may take; curl itself gives up on a stalled one after a minute.
-  private static let downloadSeconds = 4 * 3600
+  private let progress: @Sendable (String, Int64, Int64) -> Void
 
   /// Uses a folder for downloads and for checksums that were computed before.
-  package init(cache: String) { self.cache = cache }
+  ///
+  /// `progress` gets what is downloaded, the bytes that are there, and all bytes (0: not known).
+  package init(
+    cache: String, progress: @escaping @Sendable (String, Int64, Int64) -> Void = { _, _, _ in }
+  ) {
+    self.cache = cache
+    self.progress = progress
+  }
 
   /// What a checksum was computed of: any change of the file makes another record.
   ///
@@ -57,8 +62,11 @@ package struct Artifacts: Sendable {
   package func fetch(
     _ source: ArtifactSource, as artifact: Artifact
   ) async throws(ForgeError) -> LocalArtifact {
-    let path =
-      source.isRemote ? try await download(source, what: artifact.name) : localPath(source)
+    let (written, source) = (source, Self.effective(source))
+    let path = source.isRemote ? downloadPath(source) : Self.localPath(source)
+    if source.isRemote {
+      try await download(source, artifact, advice: Self.advice(for: written, artifact))
+    }
     do throws(ForgeError) {
       return try prove(source, at: path, artifact)
     } catch {
@@ -74,9 +82,9 @@ package struct Artifacts: Sendable {
     let (sum, size, virtualSize) = try checksum(path, source, artifact)
     if let wanted = source.sha256, wanted != sum {
       throw ForgeError(
-        .configuration, "\(artifact.name) has another checksum than the file says",
+        .configuration, "\(artifact.name) has a checksum mismatch",
         on: source.place, observed: "wanted \(wanted), found \(sum)",
-        advice: "check where it came from, or correct \(artifact.key).sha256",
+        advice: "check where it came from, or set \(artifact.checksumKey)",
         disposition: .final, code: .imageChecksum)
     }
     var local = LocalArtifact(content: .file(path: path, size: size, sum: sum), sum: sum)
@@ -84,7 +92,7 @@ package struct Artifacts: Sendable {
     return local
   }
 
-  private func localPath(_ source: ArtifactSource) -> String {
+  private static func localPath(_ source: ArtifactSource) -> String {
     // RFC 8089: localhost is this machine, and %20 a blank.
     source.location.hasPrefix("file://")
       ? URL(string: source.location)?.path ?? source.location : source.location
@@ -181,9 +189,18 @@ package struct Artifacts: Sendable {
 
   // MARK: downloads
 
+  /// The source itself, or its fallback while it has no file.
+  static func effective(_ source: ArtifactSource) -> ArtifactSource {
+    guard let url = source.fallbackURL, !source.isRemote,
+      (try? FileManager.default.attributesOfItem(atPath: localPath(source))) == nil
+    else { return source }
+    return ArtifactSource(url, sha256: source.sha256 ?? source.fallbackSHA256)
+  }
+
   /// Whether ``fetch(_:as:)`` would find the content on this machine.
   package func isAtHand(_ source: ArtifactSource) -> Bool {
-    !source.isRemote || FileManager.default.fileExists(atPath: downloadPath(source))
+    let source = Self.effective(source)
+    return !source.isRemote || FileManager.default.fileExists(atPath: downloadPath(source))
   }
 
   private func downloadPath(_ source: ArtifactSource) -> String {
@@ -191,90 +208,29 @@ package struct Artifacts: Sendable {
     return "\(cache)/\(name)"
   }
 
-  /// Each download begins at the first byte, under a name of its own: a killed run's `curl` may
-  /// still write, and nothing proves that a part belongs to the file that the server has now.
-  private func download(_ source: ArtifactSource, what: String) async throws(ForgeError) -> String {
-    let path = downloadPath(source)
-    let files = FileManager.default
-    removeLeftParts()
-    if files.fileExists(atPath: path) { return path }
+  private func download(
+    _ source: ArtifactSource, _ artifact: Artifact, advice: String
+  ) async throws(ForgeError) {
     // 96dbb5d made it with the umask. The state directory above it is private.
     _ = unsafe chmod(cache, 0o700)
     try PrivateFile.makeFolder(cache)
-    let part = "\(path).\(UUID()).part"
-    guard let (file, _) = try PrivateFile.open(part, for: .updating) else {
-      throw Self.unkept(what, part, "it cannot be made")
-    }
-    defer {
-      try? files.removeItem(atPath: part)
-      try? file.close()
-    }
-    _ = flock(file.rawValue, LOCK_EX | LOCK_NB)
-    do {
-      let result = try await Subprocess.run(
-        .name("curl"), arguments: Arguments(Self.curlArguments(source, to: part)),
-        input: .string(Self.curlConfiguration(source)), output: .discarded,
-        error: .string(limit: 1 << 16))
-      guard result.terminationStatus.isSuccess else {
-        throw ForgeError(
-          .configuration, "\(what) cannot be downloaded", on: source.place,
-          observed: result.standardError,
-          advice: "check the URL, or give a local file", disposition: .retry)
-      }
-      // Another run may have been faster.
-      guard fsync(file.rawValue) == 0,
-        unsafe files.fileExists(atPath: path) || rename(part, path) == 0
-      else { throw Errno(rawValue: errno) }
-      return path
-    } catch let error as ForgeError {
-      throw error
-    } catch let error as SubprocessError where error.code == .executableNotFound {
-      throw ForgeError(
-        .configuration, "\(what) cannot be downloaded", on: source.place,
-        observed: "curl is missing", advice: "apt-get install curl")
-    } catch {
-      throw Self.unkept(what, part, "\(error)")
-    }
-  }
-
-  private static func unkept(_ what: String, _ path: String, _ observed: String) -> ForgeError {
-    ForgeError(
-      .configuration, "the download of \(what) cannot be kept", on: path, observed: observed,
-      advice: "check the folder's owner and free space")
-  }
-
-  /// Removes the parts of runs that ended: a run holds a lock on its own.
-  private func removeLeftParts() {
+    // What killed runs of 96dbb5d and 52b4c04 left cannot be continued.
     let names = (try? FileManager.default.contentsOfDirectory(atPath: cache)) ?? []
     for name in names where name.hasSuffix(".part") {
-      let part = FilePath("\(cache)/\(name)")
-      guard
-        let file = try? FileDescriptor.open(
-          part, .readOnly, options: [.noFollow, .nonBlocking, .closeOnExec])
-      else { continue }
-      defer { try? file.close() }
-      // An empty one may belong to a run that is about to lock it.
-      guard (try? file.seek(offset: 0, from: .end)) ?? 0 > 0,
-        flock(file.rawValue, LOCK_EX | LOCK_NB) == 0
-      else { continue }
-      try? FileManager.default.removeItem(atPath: part.string)
+      try? FileManager.default.removeItem(atPath: "\(cache)/\(name)")
     }
+    let download = Download(source: source, what: artifact.name, path: downloadPath(source))
+    try await download.run(advice: advice) { progress(artifact.name, $0, $1) }
   }
 
-  /// One URL is one file (no globs), and a redirect does not leave https.
-  static func curlArguments(_ source: ArtifactSource, to path: String) -> [String] {
-    [
-      "--disable", "--fail", "--location", "--silent", "--show-error", "--globoff",
-      "--proto", "=http,https",
-      "--proto-redir", source.location.hasPrefix("https://") ? "=https" : "=http,https",
-      "--retry", "3", "--speed-limit", "1000", "--speed-time", "60",
-      "--max-time", "\(downloadSeconds)", "--output", path, "--config", "-",
-    ]
-  }
-
-  /// The URL travels as standard input: it may hold a password, and arguments are public.
-  static func curlConfiguration(_ source: ArtifactSource) -> String {
-    let quoted = source.location.replacing("\\", with: "\\\\").replacing("\"", with: "\\\"")
-    return "url = \"\(quoted.replacing("\n", with: ""))\"\n"
+  /// What to do when a download fails.
+  private static func advice(for source: ArtifactSource, _ artifact: Artifact) -> String {
+    let copy =
+      source.isRemote
+      ? "name a local copy in \(artifact.key)"
+      : NearFile.advice(for: localPath(source), else: "put a copy at \(localPath(source))")
+    return URLAuthority(of: effective(source).location).host == PublishedInstaller.host
+      ? "the vendor may have switched \(PublishedInstaller.host) off; \(copy)"
+      : "check the URL and https_proxy, or \(copy)"
   }
 }

@@ -27,6 +27,9 @@ package struct Diagnose: Sendable {
   private var reader: HealthReader
   private let redaction: Redaction
 
+  /// The options that select the cluster, for the commands that are advised; each after a blank.
+  package var options = ""
+
   /// How long reading the journal may take.
   private static let journalTimeout = Duration.seconds(20)
   /// The newest lines of a journal that are looked through.
@@ -53,9 +56,22 @@ package struct Diagnose: Sendable {
     var diagnosis = Diagnosis(health: health, fault: nil, journal: [], console: [])
     if let cause = health.firstCause, let node = spec.node(cause.node) {
       await explain(cause, on: node, &diagnosis)
+      if let fault = diagnosis.fault { diagnosis.fault = await addressed(fault, to: node) }
     }
     await reader.connections.close()
     return diagnosis
+  }
+
+  private func addressed(_ fault: KnownFault, to node: NodeSpec) async -> KnownFault {
+    let identity = ClusterIdentity(spec)
+    var name = node.hypervisor
+    if spec.hypervisors.count > 1, let domains = try? await reader.context.hypervisors.domains() {
+      name = identity.domain(of: node.name, among: domains)?.record.hypervisor ?? name
+    }
+    let uri = (spec.hypervisors.first { $0.name == name } ?? spec.hypervisors[0]).uri
+    return fault.addressed(
+      to: node, domain: identity.domainName(node.name),
+      uri: (try? ShellCommand.quoted(redaction.text(uri))) ?? "URI", options: options)
   }
 
   private func explain(

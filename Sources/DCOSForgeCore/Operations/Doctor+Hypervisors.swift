@@ -20,7 +20,8 @@ extension Doctor {
       case .success(let found):
         checks.append(Self.libvirt(hypervisor, found.host))
         checks.append(pool(hypervisor, found))
-        checks += Self.confinement(of: identity.pool(on: hypervisor).path, found.host.confinement)
+        checks += Self.confinement(
+          of: identity.poolPath(on: hypervisor, found), found.host.confinement)
         checks += await bridge(hypervisor) + lease(hypervisor)
         observed.hypervisors[hypervisor.name] = withRoom(found, hypervisor)
       case .failure(let error): checks.append(Self.silent(hypervisor, error))
@@ -55,7 +56,10 @@ extension Doctor {
   private static func silent(_ hypervisor: HypervisorSpec, _ error: ForgeError) -> DoctorCheck {
     let commands = [
       "libvirt-denied": ["usermod -aG libvirt \"$USER\"  # then log in again"],
-      "libvirt-down": ["systemctl enable --now libvirtd"],
+      "libvirt-down": [
+        "systemctl enable --now libvirtd.socket || "
+          + "systemctl enable --now virtqemud.socket virtnetworkd.socket virtstoraged.socket"
+      ],
     ]
     let fault = hypervisor.isLocal ? KnownFaults.of(error)?.id : nil
     return DoctorCheck(
@@ -66,7 +70,7 @@ extension Doctor {
 
   /// Whether the emulator, which is another user, gets to the pool's folder.
   private func pool(_ hypervisor: HypervisorSpec, _ found: ObservedHypervisor) -> DoctorCheck {
-    let path = ClusterIdentity(spec).pool(on: hypervisor).path
+    let path = ClusterIdentity(spec).poolPath(on: hypervisor, found)
     let check = { (state: HealthState, text: String) in
       DoctorCheck("pool-path", on: path, state, text)
     }
@@ -93,9 +97,16 @@ extension Doctor {
   /// Whether AppArmor or SELinux knows the pool's folder; nothing on a host that has neither.
   static func confinement(of path: String, _ module: HostFacts.Confinement?) -> [DoctorCheck] {
     guard let module else { return [] }
-    let usual = "/var/lib/libvirt/images/"
-    guard !path.hasPrefix(usual) else {
-      return [DoctorCheck(module.rawValue, on: path, .ok, "its rules for libvirt allow \(usual)")]
+    // virt-aa-helper's profile reads *.qcow2 and *.iso anywhere but in these parts of a home.
+    let isPrivate = path.prefixMatch(of: /(\/home\/[^\/]+|\/root)\/(\.|bin(\/|$))/) != nil
+    guard module == .apparmor ? isPrivate : !path.hasPrefix(ClusterIdentity.poolRoot) else {
+      return [DoctorCheck(module.rawValue, on: path, .ok, "its rules for libvirt allow the pool")]
+    }
+    if module == .selinux, path.hasPrefix("/var/lib/libvirt/images/") {
+      return [
+        DoctorCheck(module.rawValue, on: path, .warn, "forbids console logs there: none is kept")
+          .fixed(by: "for a new cluster, remove hypervisor.pool_path")
+      ]
     }
     let command: String? =
       switch module {
@@ -110,7 +121,10 @@ extension Doctor {
         }
       }
     return [
-      DoctorCheck(module.rawValue, on: path, .warn, "may forbid disks outside of \(usual)").fixed(
+      DoctorCheck(
+        module.rawValue, on: path, .warn,
+        "may forbid disks there" + (module == .selinux ? "; no console log is kept" : "")
+      ).fixed(
         by: "if no machine starts, allow the folder on the hypervisor's host",
         [command].compactMap(\.self))
     ]
@@ -121,7 +135,7 @@ extension Doctor {
   private func withRoom(
     _ found: ObservedHypervisor, _ hypervisor: HypervisorSpec
   ) -> ObservedHypervisor {
-    let path = ClusterIdentity(spec).pool(on: hypervisor).path
+    let path = ClusterIdentity(spec).poolPath(on: hypervisor, found)
     guard found.poolContents == nil, hypervisor.isLocal, let room = FolderPlace(path: path).room
     else { return found }
     var found = found

@@ -2,6 +2,7 @@ import ForgeRedaction
 package import ForgePorts
 import ForgeGenconf
 import ForgePlanning
+import ForgeDCOS
 package import ForgeHealth
 package import ForgeModel
 import ForgeNodeProtocol
@@ -150,17 +151,26 @@ package struct Doctor: Sendable {
       guard let source else { continue }
       guard artifacts.isAtHand(source) else {
         checks.append(
-          DoctorCheck(name, on: source.place, .unknown, "is not downloaded yet; plan and up do it"))
+          DoctorCheck(
+            name, on: source.place, .unknown,
+            source.isRemote
+              ? "is not downloaded yet; plan and up do it"
+              : "is not there; plan and up try \(Artifacts.effective(source).place)"))
         continue
       }
       do throws(ForgeError) {
         let found = try await artifacts.fetch(source, as: artifact)
         if artifact == .image { image = found }
-        checks.append(DoctorCheck(name, on: source.place, .ok, Self.text(found, source)))
+        let mismatch = PublishedInstaller.mismatch(found.sum, spec.dcos.version)
+        checks.append(
+          DoctorCheck(
+            name, on: source.place, mismatch == nil ? .ok : .warn,
+            mismatch ?? Self.text(found, source)))
       } catch {
         checks.append(DoctorCheck(name, on: source.place, error))
       }
     }
+    checks += SiteFiles(spec.site).errors.map { DoctorCheck("site-file", on: $0.subject, $0) }
     return (image, checks)
   }
 

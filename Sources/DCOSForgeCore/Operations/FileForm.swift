@@ -24,6 +24,11 @@ package enum Artifact: Sendable {
     }
   }
 
+  /// The place in the cluster file that has its checksum.
+  var checksumKey: String {
+    self == .nginxArchive ? key + "_sha256" : key.replacing(".source", with: ".sha256")
+  }
+
   /// What it must be.
   var wanted: String {
     switch self {

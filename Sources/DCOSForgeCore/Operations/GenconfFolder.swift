@@ -106,8 +106,8 @@ package struct GenconfFolder: Sendable {
   }
 
   /// The shipped files that the folder lacks: one configuration, whatever its name, is enough.
-  package var missing: [ShippedGenconf.File] {
-    ShippedGenconf.files.filter { file in
+  package func missing(for cluster: ClusterSpec?) -> [ShippedGenconf.File] {
+    ShippedGenconf.files(for: cluster).filter { file in
       let names = Self.configNames.contains(file.name) ? Self.configNames : [file.name]
       return !names.contains(where: exists)
     }

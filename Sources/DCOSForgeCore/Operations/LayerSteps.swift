@@ -39,14 +39,12 @@ extension StepRunner {
     case .remake(let record, _): try await removeUnanswered(record, node)
     case .keep, .start, .replace, .changed, .foreign: throw Self.changedSincePlan(node)
     }
-    let name = placement[node.name]
-    let builder = blueprint.builder(
-      of: layer, node, on: try hypervisorSpec(name), usesKVM: usesKVM[name] ?? false)
+    let builder = layer.builder(inPlaceOf: try await domain(node))
     try await hypervisor.deleteVolume(layer.seal.name, in: builder.pool)
     try await make(builder, over: layer.disk, for: node, id)
     progress(id, "boots")
     let boot = min(deadline, context.clock.now.advanced(by: limits.boot))
-    try await untilReachable(id, node, boot) { () throws(ForgeError) in }
+    _ = try await untilReachable(id, node, boot) { () throws(ForgeError) in }
     _ = try await prerequisites(id, node)
     progress(id, "is sealed")
     let result = try await run(.seal, on: node, timeout: limits.boot)

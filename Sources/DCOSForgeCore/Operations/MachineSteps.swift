@@ -16,7 +16,9 @@ extension StepRunner {
 
   func pool(_ id: StepID) async throws(ForgeError) -> StepOutcome {
     let hypervisor = try hypervisor(of: id)
-    let pool = blueprint.identity.pool(on: try hypervisorSpec(id.hypervisor ?? ""))
+    let pool = blueprint.identity.pool(
+      on: try hypervisorSpec(id.hypervisor ?? ""), pools: try await hypervisor.pools(),
+      domains: try await hypervisor.domains())
     try await hypervisor.ensurePool(pool)
     return .changed("\(pool.name) at \(pool.path)")
   }
@@ -38,7 +40,7 @@ extension StepRunner {
   /// Makes a node's machine from nothing, or starts the one there is.
   func machine(_ id: StepID, _ node: NodeSpec) async throws(ForgeError) -> StepOutcome {
     let hypervisor = try hypervisor(of: node)
-    var domain = try domain(node)
+    var domain = try await domain(node)
     let domains = try await domains(of: node.name)
     switch blueprint.transition(node, among: domains) {
     case .keep: return .unchanged("runs")
@@ -87,10 +89,18 @@ extension StepRunner {
   }
 
   /// The machine to have for a node.
-  func domain(_ node: NodeSpec) throws(ForgeError) -> DomainDefinition {
+  func domain(_ node: NodeSpec) async throws(ForgeError) -> DomainDefinition {
     let name = placement[node.name]
-    return blueprint.domain(
-      node, on: try hypervisorSpec(name), usesKVM: usesKVM[name] ?? false)
+    let hypervisor = try hypervisorSpec(name)
+    var domain = blueprint.domain(
+      node, on: hypervisor, usesKVM: hosts[name].map(hypervisor.usesKVM) ?? false)
+    // A console log that virtlogd may not write would keep the machine from starting.
+    if hosts[name]?.confinement == .selinux {
+      let pools = try await self.hypervisor(of: node).pools()
+      domain.logsConsole = blueprint.identity.pool(on: hypervisor, pools: pools).path
+        .hasPrefix(ClusterIdentity.poolRoot)
+    }
+    return domain
   }
 
   static func changedSincePlan(_ node: NodeSpec) -> ForgeError {
@@ -112,6 +122,12 @@ extension StepRunner {
     progress(id, "domain")
     try await hypervisor.defineDomain(domain)
     try await hypervisor.startDomain(uuid: domain.uuid)
+    // An empty one says as well that a machine ran on the disk, should its domain be undefined.
+    if !domain.logsConsole, !domain.mark.preparesLayer, let log = domain.consoleVolume {
+      try await hypervisor.deleteVolume(log, in: domain.pool)
+      try await hypervisor.createVolume(
+        VolumeDefinition(name: log, capacity: ByteCount(bytes: 0), format: .raw), in: domain.pool)
+    }
   }
 
   private func makeSeed(_ domain: DomainDefinition, for node: NodeSpec) async throws(ForgeError) {
@@ -218,64 +234,6 @@ extension StepRunner {
     let pool = blueprint.identity.poolName
     try await hypervisor.deleteVolume(volume.name, in: pool)
     try await hypervisor.uploadVolume(volume, in: pool, from: content, progress: progress)
-  }
-
-  /// How long an existing machine may take to answer.
-  private static let existingLimit = Duration.seconds(60)
-
-  /// Waits until the node answers, and notes it.
-  func reachable(
-    _ id: StepID, _ node: NodeSpec, _ deadline: Moment
-  ) async throws(ForgeError) -> StepOutcome {
-    let began = context.clock.now
-    // Nothing was started there.
-    let deadline =
-      node.existing == nil ? deadline : min(deadline, began.advanced(by: Self.existingLimit))
-    try await untilReachable(id, node, deadline) { () async throws(ForgeError) in
-      try await note(on: [node]) { $0.hasAnswered = true }
-    }
-    return .unchanged("answered after \(context.clock.now.since(began).brief)")
-  }
-
-  /// Waits for an SSH login with the planned host key, then for the end of cloud-init; does `then`,
-  /// and all of it again when the connection breaks.
-  func untilReachable(
-    _ id: StepID, _ node: NodeSpec, _ deadline: Moment, then: () async throws(ForgeError) -> Void
-  ) async throws(ForgeError) {
-    while true {
-      do throws(ForgeError) {
-        _ = try await connections.connection(to: node, timeout: NodeConnections.attempt)
-        let result = try await run(
-          .awaitCloudInit, on: node, timeout: deadline.since(context.clock.now))
-        try CloudInitReport.check(result, on: node.name)
-        return try await then()
-      } catch {
-        guard error.disposition == .retry else { throw error }
-        let seen = error.observed.isEmpty ? error.summary : error.observed
-        progress(id, seen)
-        try await pause(.seconds(2), before: deadline) { await notReachable(node, after: error) }
-      }
-    }
-  }
-
-  private func notReachable(_ node: NodeSpec, after last: ForgeError) async -> ForgeError {
-    let lastSeen = [last.summary, last.observed].filter { !$0.isEmpty }.joined(separator: ": ")
-    guard node.existing == nil else {
-      return ForgeError(
-        .timeout, "the existing machine lets nobody in", on: node.name.description,
-        observed: lastSeen,
-        advice: "see that it runs; dcosforge adopt --identity FILE lets the cluster's key in",
-        disposition: .final, code: last.code)
-    }
-    let domains = try? await context.hypervisors.domains()
-    let own = blueprint.identity.domain(of: node.name, among: domains ?? [])
-    let console = await context.hypervisors.consoleTail(of: own?.record, lines: 5)
-    return ForgeError(
-      .timeout, "no login with the planned host key within \(limits.boot.brief)",
-      on: node.name.description,
-      observed: lastSeen + (console.isEmpty ? "" : "\nlast on its console:\n" + console),
-      advice: "limits.boot in the cluster file sets the wait", disposition: .final,
-      code: last.code ?? .nodeSilent)
   }
 }
 

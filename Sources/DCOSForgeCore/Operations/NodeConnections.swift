@@ -16,14 +16,11 @@ actor NodeConnections {
   /// How long one reading on a node may take; the cluster file may say more than half a minute.
   nonisolated let readingTimeout: Duration
 
-  /// How long one of many attempts to connect may take, while a machine comes up.
-  static let attempt = Duration.seconds(15)
-
   init(_ spec: ClusterSpec, keys: ClusterKeys, shell: any RemoteShell) {
     self.ssh = spec.ssh
     self.keys = keys
     self.shell = shell
-    patience = max(Self.attempt, spec.limits.answer)
+    patience = max(.seconds(15), spec.limits.answer)
     readingTimeout = max(.seconds(30), spec.limits.answer)
   }
 

@@ -3,6 +3,7 @@ import ForgePorts
 import ForgePlanning
 import ForgeNodeProtocol
 import ForgeModel
+import ForgeRedaction
 
 extension StepRunner {
   /// Configures the node's clock and waits until the kernel counts it as synchronised.
@@ -29,7 +30,8 @@ extension StepRunner {
           observed:
             "\(clock.source), error \(clock.errorMilliseconds.map { "\($0) ms" } ?? "unknown")",
           advice:
-            "see `chronyc sources` on the node; time.servers in the cluster file names the servers",
+            "see `dcosforge exec --node \(node.name) -- chronyc sources`; "
+            + "time.servers in the cluster file names the servers",
           disposition: .final, code: .clockUnsynchronised)
       }
     }
@@ -45,6 +47,23 @@ extension StepRunner {
     return fixed.isEmpty
       ? .unchanged("\(report.items.count) items are right")
       : .changed(fixed.map(\.item).joined(separator: ", "))
+  }
+
+  /// Runs the operator's scripts of a phase, up to the first that fails.
+  func scripts(
+    _ phase: ScriptSpec.Phase, _ id: StepID, _ node: NodeSpec
+  ) async throws(ForgeError) -> StepOutcome {
+    var ran: [String] = []
+    for script in blueprint.scripts(phase, on: node) {
+      // The output is not shown as progress: a secret of several lines is known only as a whole.
+      progress(id, script.name)
+      var report = try ScriptReport(
+        try await run(.runScript(script), on: node, timeout: limits.scripts), on: node.name)
+      report.output = Redaction().text(report.output)
+      if let failure = report.failure(of: script, on: node.name) { throw failure }
+      if report.state == .succeeded { ran.append(script.name) }
+    }
+    return ran.isEmpty ? .unchanged("ran before") : .changed(ran.joined(separator: ", "))
   }
 
   /// Runs ip-detect as DC/OS would: exactly the planned address, or stop.

@@ -14,8 +14,8 @@ struct StepRunner: Sendable {
   let connections: NodeConnections
   /// Where machines stand, and where those that are missing are made.
   let placement: Placement
-  /// Whether machines run under KVM, by the names of hypervisors.
-  let usesKVM: [String: Bool]
+  /// The hypervisors' hosts, by name.
+  let hosts: [String: HostFacts]
   /// The SHA-256 of the `dcos_install.sh` that is served; nodes run no other.
   ///
   /// The bootstrap node says it over SSH, with its facts and at the step `serve`.
@@ -69,6 +69,8 @@ struct StepRunner: Sendable {
     case .reachable where id.node.flatMap(spec.node)?.existing != nil:
       try await reachExisting(id, deadline)
     case .reachable: try await reachable(id, try node(of: id), deadline)
+    case .preScripts: try await scripts(.beforePrerequisites, id, try node(of: id))
+    case .postScripts: try await scripts(.afterInstall, id, try node(of: id))
     case .time: try await time(id, try node(of: id), deadline)
     case .prerequisites: try await prerequisites(id, try node(of: id))
     case .ipDetect: try await ipDetect(try node(of: id))

@@ -69,13 +69,6 @@ package struct Up: Sendable {
     }
   }
 
-  private func usesKVM(on hosts: [String: HostFacts]) -> [String: Bool] {
-    let pairs = blueprint.wanted.spec.hypervisors.map { hypervisor in
-      (hypervisor.name, hosts[hypervisor.name].map(hypervisor.usesKVM) ?? false)
-    }
-    return Dictionary(pairs) { first, _ in first }
-  }
-
   private func served(in observed: ObservedCluster) -> SHA256Sum? {
     guard let node = blueprint.wanted.spec.bootstrap,
       case .facts(let facts)? = observed.nodes[node.name]
@@ -107,7 +100,7 @@ package struct Up: Sendable {
     let runner = StepRunner(
       blueprint: blueprint, context: context, connections: connections,
       placement: plan.placement ?? Placement(spec, standing: [:], room: [:]),
-      usesKVM: usesKVM(on: prepared.hosts), installer: Locked(prepared.installer),
+      hosts: prepared.hosts, installer: Locked(prepared.installer),
       releases: plan.releases, planned: Set(plan.steps.compactMap(\.id.node)),
       unasked: plan.unasked, seeds: CloudInit(spec, keys: blueprint.wanted.keys))
     let limits = spec.parallel(on: prepared.hosts)

@@ -163,7 +163,19 @@ package final class Blueprint: Sendable {
 
   /// What a node gets before DC/OS.
   package func preparation(_ node: NodeSpec) -> Preparation {
-    Preparation(role: node.role, version: spec.dcos.version, packages: spec.packages)
+    var preparation = Preparation(
+      role: node.role, version: spec.dcos.version, packages: spec.packages)
+    preparation.proxy = spec.nodeProxy
+    preparation.certificates =
+      spec.site.certificates.compactMap { wanted.siteFiles[$0] }.joined(separator: "\n")
+    return preparation
+  }
+
+  /// The operator's scripts that a node runs in a phase, in their order.
+  package func scripts(_ phase: ScriptSpec.Phase, on node: NodeSpec) -> [OperatorScript] {
+    spec.site.scripts.filter { $0.runs(phase, on: node.role) }.map {
+      OperatorScript($0, content: wanted.siteFiles[$0.file] ?? "", on: node, of: spec)
+    }
   }
 
   /// The installation of DC/OS on a node by the installer with that checksum.

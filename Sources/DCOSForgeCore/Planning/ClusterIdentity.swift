@@ -19,11 +19,27 @@ package final class ClusterIdentity: Sendable {
   /// The name of the cluster's storage pool, on each hypervisor.
   package var poolName: String { "dcosforge-\(spec.name)" }
 
-  /// The cluster's storage pool on a hypervisor.
-  package func pool(on hypervisor: HypervisorSpec) -> PoolDefinition {
-    PoolDefinition(
+  /// Where new pools go: SELinux lets virtlogd write console logs here, but not below `images`.
+  package static let poolRoot = "/var/lib/libvirt/dcosforge/"
+
+  /// The cluster's storage pool on a hypervisor that has these pools and domains.
+  ///
+  /// Unless the file names a path, the pool stays where it is, or where its machines' disks are.
+  package func pool(
+    on hypervisor: HypervisorSpec, pools: [PoolRecord] = [], domains: [DomainRecord] = []
+  ) -> PoolDefinition {
+    let disk = owned(among: domains).lazy.compactMap(\.record.diskPath).first
+    let existing =
+      pools.first { $0.uuid == poolUUID }?.path
+      ?? disk.flatMap { disk in disk.lastIndex(of: "/").map { String(disk[..<$0]) } }
+    return PoolDefinition(
       name: poolName, uuid: poolUUID,
-      path: hypervisor.poolPath ?? "/var/lib/libvirt/images/\(poolName)")
+      path: hypervisor.poolPath ?? existing ?? Self.poolRoot + spec.name)
+  }
+
+  /// The directory of the cluster's pool on a hypervisor.
+  package func poolPath(on hypervisor: HypervisorSpec, _ found: ObservedHypervisor) -> String {
+    pool(on: hypervisor, pools: found.pools, domains: found.domains).path
   }
 
   /// libvirt's name of a node's domain.

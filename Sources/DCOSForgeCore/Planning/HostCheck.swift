@@ -117,7 +117,7 @@ extension Planner {
       check.refusals = [foreign("pool", named.name, named.uuid)]
     }
     // libvirt gives a directory to one pool only, active or not (virStoragePoolObjListAdd).
-    let path = identity.pool(on: hypervisor).path
+    let path = identity.poolPath(on: hypervisor, found)
     let parts = path.split(separator: "/")
     if named == nil,
       let other = found.pools.first(where: { $0.path?.split(separator: "/") == parts })

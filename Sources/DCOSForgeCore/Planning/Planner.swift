@@ -1,3 +1,4 @@
+import ForgeDCOS
 import ForgeNodeProtocol
 package import ForgeModel
 
@@ -71,7 +72,7 @@ package struct Planner: Sendable {
     let situations = withLayers(situations)
     var steps = sharedSteps(situations)
     for situation in situations { steps += nodeSteps(situation) }
-    steps += installSteps(situations) + upgradeSteps()
+    steps += installSteps(situations) + upgradeSteps() + scriptSteps(situations)
     // Without a layer nothing is amiss with the cluster.
     steps += departureSteps(after: steps.map(\.id).filter { $0.kind != .preparedLayer })
     let everything = steps.map(\.id).filter { $0.kind != .preparedLayer }
@@ -84,6 +85,10 @@ package struct Planner: Sendable {
     var plan = Plan(
       ordering: steps, refusals: refusals, warnings: warnings(situations),
       reimages: reimages.count == refusals.count ? reimages : [], unseen: unseen)
+    if let mismatch = PublishedInstaller.mismatch(blueprint.wanted.installer.sum, spec.dcos.version)
+    {
+      plan.warnings.append(mismatch)
+    }
     plan.placement = placement
     plan.releases = upgrade.releases.sorted()
     plan.isEmulated = spec.hypervisors.contains { hypervisor in

@@ -28,6 +28,14 @@ package struct PreparedLayer: Hashable, Sendable {
     volumes.contains(disk.name) && volumes.contains(seal.name)
   }
 
+  /// The machine that makes the layer: a node's own, but for its disk and its mark.
+  package func builder(inPlaceOf domain: DomainDefinition) -> DomainDefinition {
+    var domain = domain
+    domain.diskVolume = disk.name
+    domain.mark.preparesLayer = true
+    return domain
+  }
+
   /// Whether a volume of our pool belongs to a layer, this cluster file's or an earlier one's.
   package static func owns(_ volume: String) -> Bool {
     endings.contains { ending in
@@ -39,6 +47,12 @@ package struct PreparedLayer: Hashable, Sendable {
 }
 
 extension Blueprint {
+  /// A script before the prerequisites may do what is for one node only, and so rules layers out.
+  var usesLayers: Bool {
+    wanted.usesPreparedLayer
+      && !wanted.spec.site.scripts.contains { $0.phase == .beforePrerequisites }
+  }
+
   /// The layer that fits a node: its name holds the digest of all that such a disk is made from, so
   /// that any change makes another layer.
   ///
@@ -55,24 +69,13 @@ extension Blueprint {
     return PreparedLayer(key: Self.short(key), capacity: node.size.disk, over: baseVolume)
   }
 
-  /// The machine in a node's place that makes a layer: the node's own, but for its disk and its
-  /// mark.
-  package func builder(
-    of layer: PreparedLayer, _ node: NodeSpec, on hypervisor: HypervisorSpec, usesKVM: Bool
-  ) -> DomainDefinition {
-    var domain = domain(node, on: hypervisor, usesKVM: usesKVM)
-    domain.diskVolume = layer.disk.name
-    domain.mark.preparesLayer = true
-    return domain
-  }
-
   /// The system disk of a node: over its layer where that is among the volumes of the pool, else
   /// over the base image.
   package func diskVolume(_ node: NodeSpec, among volumes: some Collection<String>)
     -> VolumeDefinition
   {
     var disk = diskVolume(node)
-    guard wanted.usesPreparedLayer, volumes.contains(where: PreparedLayer.owns) else { return disk }
+    guard usesLayers, volumes.contains(where: PreparedLayer.owns) else { return disk }
     let layer = layer(node)
     if layer.isSealed(among: volumes) { disk.backing = layer.disk.name }
     return disk
@@ -100,7 +103,7 @@ extension Planner {
   /// another node's place: it may run on that very disk.
   func withLayers(_ situations: [Situation]) -> [Situation] {
     let crowd = blueprint.wanted.spec.parallel(on: observed.hosts).preparations.map { 2 * $0 }
-    guard blueprint.wanted.usesPreparedLayer, crowd != nil || !wiping.isEmpty else {
+    guard blueprint.usesLayers, crowd != nil || !wiping.isEmpty else {
       return situations
     }
     let unfinished = owned.filter(\.mark.preparesLayer)

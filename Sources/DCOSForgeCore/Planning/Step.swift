@@ -50,6 +50,8 @@ package enum StepKind: String, CaseIterable, Sendable {
   case machine
   /// SSH answers with the planned host key and cloud-init is done.
   case reachable
+  /// The operator's scripts before the prerequisites.
+  case preScripts = "pre-scripts"
   /// The clock is configured and synchronised.
   case time
   /// The prerequisites of DC/OS.
@@ -84,6 +86,8 @@ package enum StepKind: String, CaseIterable, Sendable {
   case installAgent = "install-agent"
   /// The leader lists the agent.
   case join
+  /// The operator's scripts after the installation.
+  case postScripts = "post-scripts"
   /// An agent that left the file, drained and gone.
   case retire
   /// Every component answers well.

@@ -60,15 +60,23 @@ package enum StepCatalog {
       endsWhen: "SSH answers with the planned host key and cloud-init is done"),
 
     StepRow(
+      .preScripts, .each(.nodes), stage: .prerequisites, retry: .node, limit: \.scripts,
+      requires: [
+        .step(.reachable), .some(.ipDetect, of: .members, "ip-detect (on an existing machine)"),
+        .some(.preScripts, of: .masters, "pre-scripts of the master before (where DC/OS runs)"),
+      ],
+      endsWhen: "the operator's scripts `before_prerequisites` have succeeded"),
+    StepRow(
       .time, .each(.nodes), stage: .prerequisites, retry: .node, limit: \.timeSync,
-      requires: [.step(.reachable)],
+      requires: [.step(.reachable), .step(.preScripts)],
       after: [.some(.time, of: .bootstrap, "time of the bootstrap node (where that serves it)")],
       endsWhen: "the kernel counts the clock as synchronised"),
     StepRow(
       .prerequisites, .each(.nodes), stage: .prerequisites, prepares: true, retry: .node,
       limit: \.prerequisites,
       requires: [
-        .step(.reachable), .some(.ipDetect, of: .members, "ip-detect (on an existing machine)"),
+        .step(.reachable), .step(.preScripts),
+        .some(.ipDetect, of: .members, "ip-detect (on an existing machine)"),
       ],
       endsWhen: "Docker, the packages and the settings that DC/OS needs are there"),
     StepRow(
@@ -86,7 +94,8 @@ package enum StepCatalog {
       .upgradeGate, .once, stage: .bootstrap, retry: .never, limit: \.preflight, changes: false,
       // It would hold the slot that these steps need to make the cluster healthy.
       after: [
-        .all(.reachable, of: .nodes), .all(.time, of: .nodes), .all(.prerequisites, of: .nodes),
+        .all(.reachable, of: .nodes), .all(.preScripts, of: .nodes), .all(.time, of: .nodes),
+        .all(.prerequisites, of: .nodes),
       ],
       endsWhen: "before an upgrade: every component is well, and no deployment runs"),
     StepRow(
@@ -164,6 +173,18 @@ package enum StepCatalog {
       .join, .each(.agents), stage: .agents, retry: .never, limit: \.join, changes: false,
       requires: [.step(.installAgent)],
       endsWhen: "the leader lists the agent"),
+    StepRow(
+      .postScripts, .each(.nodes), stage: .agents, retry: .node, limit: \.scripts,
+      requires: [
+        .step(.reachable), .step(.preScripts), .step(.prerequisites), .all(.serve, of: .bootstrap),
+        .step(.quorum), .step(.upgradeAgent), .step(.join),
+        .some(.postScripts, of: .masters, "post-scripts of the master before"),
+      ],
+      after: [
+        .some(.upgradeAgent, of: .agents, "all upgraded agents (but on agents)"),
+        .some(.join, of: .agents, "all joins (but on agents)"),
+      ],
+      endsWhen: "the operator's scripts `after_install` have succeeded"),
     StepRow(
       .retire, .each(.departed), stage: .agents, retry: .never, limit: \.join, removes: true,
       requires: [.everything(but: [.preparedLayer, .health])],

@@ -12,3 +12,19 @@ package enum StepOutcome: Hashable, Sendable {
   /// It was not begun, or cut short, because the operator stopped the run.
   case stopped
 }
+
+extension StepOutcome {
+  /// What sets a warning off in the text of an outcome, as journals and events keep it.
+  private static let warningMark = "; warning: "
+
+  /// The outcome of a step that only looked, and has these warnings.
+  package static func unchanged(_ text: String, warnings: [String]) -> StepOutcome {
+    .unchanged(([text] + warnings).joined(separator: warningMark))
+  }
+
+  /// What the step warned of.
+  package var warnings: [String] {
+    guard case .unchanged(let text) = self else { return [] }
+    return text.split(separator: Self.warningMark).dropFirst().map(String.init)
+  }
+}

@@ -14,6 +14,8 @@ package struct WantedCluster: Hashable, Sendable {
   package var nginxArchive: LocalArtifact?
   /// The files that go into `genconf/` on the bootstrap node.
   package var genconf: GenconfFiles
+  /// The texts of the site's certificates and scripts, by path.
+  package var siteFiles: [String: String] = [:]
   /// Whether machines may start from a prepared layer, and a wipe makes one.
   package var usesPreparedLayer = true
   /// Whether DC/OS may change in place in ways that its makers do not document.

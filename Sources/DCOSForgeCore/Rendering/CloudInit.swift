@@ -98,6 +98,12 @@ package struct CloudInit: Sendable {
     let users: [User]
     let partition = Partition()
     let growsFileSystem = true
+    // el7's sshd looks each client up, so a silent resolver would lock us out. It takes the first
+    // value, and starts after these commands.
+    let bootCommands = [
+      "head -n 1 /etc/ssh/sshd_config | grep -qx 'UseDNS no' || "
+        + "sed -i '1i UseDNS no' /etc/ssh/sshd_config"
+    ]
 
     enum CodingKeys: String, CodingKey {
       case hostname, fqdn, users
@@ -109,6 +115,7 @@ package struct CloudInit: Sendable {
       case hostKeyTypes = "ssh_genkeytypes"
       case disablesRoot = "disable_root"
       case allowsPasswords = "ssh_pwauth"
+      case bootCommands = "bootcmd"
       case partition = "growpart"
       case growsFileSystem = "resize_rootfs"
     }

@@ -29,8 +29,7 @@ package enum DomainXML {
 
   /// The domain of a node.
   ///
-  /// The emulated machine has what a node needs and nothing more: q35 without video, USB and
-  /// balloon.
+  /// The emulated machine has what a node needs and nothing more: q35 without USB and balloon.
   package static func render(_ domain: DomainDefinition, paths: Paths) -> String {
     XMLElement(
       "domain", ["type": domain.usesKVM ? "kvm" : "qemu"],
@@ -55,7 +54,9 @@ package enum DomainXML {
   private static func operatingSystem(_ boot: DomainDefinition.DirectBoot?) -> XMLElement {
     let type = XMLElement("type", ["arch": "x86_64", "machine": "q35"], text: "hvm")
     guard let boot else {
-      return XMLElement("os", [:], [type, XMLElement("boot", ["dev": "hd"])])
+      // "No bootable device" then reaches the console log.
+      let bios = XMLElement("bios", ["useserial": "yes"])
+      return XMLElement("os", [:], [type, XMLElement("boot", ["dev": "hd"]), bios])
     }
     return XMLElement(
       "os", [:],
@@ -97,7 +98,10 @@ package enum DomainXML {
         disk(paths.seed, format: .raw, target: "vdb", isReadOnly: true),
         XMLElement("controller", ["type": "usb", "model": "none"]),
         interface(domain),
-        serial(log: paths.console),
+        serial(log: domain.logsConsole ? paths.console : nil),
+        // GRUB of some cloud images does not boot without it: LINBIT/virter issue 4.
+        domain.directBoot == nil
+          ? XMLElement("video", [:], [XMLElement("model", ["type": "vga"])]) : nil,
         XMLElement(
           "rng", ["model": "virtio"],
           [XMLElement("backend", ["model": "random"], text: "/dev/urandom")]),

@@ -77,11 +77,13 @@ package struct DiagnosisText: Sendable {
   func next(_ cause: HealthCause) -> String {
     let command = diagnosis.fault?.command ?? ""
     let isMade = spec.existingNodes.allSatisfy { $0.name != cause.node }
-    return command.isEmpty || !isMade && command.contains("dcosforge wipe")
+    let needsMachine = ["dcosforge wipe", "dcosforge console", "virsh"].contains(
+      where: command.hasPrefix)
+    return command.isEmpty || !isMade && needsMachine
       ? (LogSource.names.contains(cause.component.rawValue)
         ? "dcosforge logs \(cause.node) --component \(cause.component.rawValue)"
         : "dcosforge doctor")
-      : command.replacing("NODE", with: cause.node.description)
+      : command
   }
 }
 
@@ -96,6 +98,8 @@ package struct DiagnosisRecord: Codable, Sendable {
     package var cause: String
     /// What to do.
     package var fix: String
+    /// A command that says more or puts it right; absent when none does.
+    package var command: String?
   }
 
   /// The version of this form.
@@ -112,7 +116,9 @@ package struct DiagnosisRecord: Codable, Sendable {
   package init(_ spec: ClusterSpec, _ diagnosis: Diagnosis, at time: Int64) {
     status = StatusRecord(spec, diagnosis.health, at: time)
     fault = diagnosis.fault.map {
-      Fault(id: $0.id, title: $0.title, cause: $0.cause, fix: $0.fix)
+      Fault(
+        id: $0.id, title: $0.title, cause: $0.cause, fix: $0.fix,
+        command: $0.command.isEmpty ? nil : $0.command)
     }
     journal = diagnosis.journal.map(\.message)
     console = diagnosis.console

@@ -17,7 +17,7 @@ package struct RunSummary: Sendable {
   /// The lines of the whole summary.
   package var lines: [String] {
     var lines = nodeTable + [""]
-    lines += failureLines
+    lines += warningLines + failureLines
     if report.status == .success,
       let verdict = report.records.first(where: { $0.step.id.kind == .health })
     {
@@ -71,6 +71,19 @@ package struct RunSummary: Sendable {
     }
     let changes = own.count { if case .changed = $0.outcome { true } else { false } }
     return changes == 0 ? "\(state), unchanged" : "\(state), \(changes.of("change"))"
+  }
+
+  /// Each warning once: the nodes of one image have the same.
+  private var warningLines: [String] {
+    var steps: [String: [StepID]] = [:]
+    for record in report.records {
+      for warning in record.outcome.warnings { steps[warning, default: []].append(record.step.id) }
+    }
+    let lines = steps.map { warning, steps in
+      let first = steps.compactMap(\.node).min()?.description ?? spec.name
+      return "warning: \(first)\(steps.count > 1 ? " and \(steps.count - 1) more" : ""): \(warning)"
+    }
+    return lines.isEmpty ? [] : lines.sorted() + [""]
   }
 
   private var failureLines: [String] {

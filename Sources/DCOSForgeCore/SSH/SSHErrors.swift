@@ -43,6 +43,15 @@ package enum SSHErrors {
       code: .nodeSilent)
   }
 
+  static func loginTimedOut(_ endpoint: NodeEndpoint, _ timeout: Duration) -> ForgeError {
+    var error = connectTimedOut(endpoint, timeout, during: "in the login")
+    error.advice =
+      "sshd may be waiting for DNS: check network.resolvers, or set UseDNS no in its sshd_config; "
+      + "limits.answer gives a login more time"
+    error.code = .loginSlow
+    return error
+  }
+
   static func wrongHostKey(_ endpoint: NodeEndpoint, shown: [UInt8]) -> ForgeError {
     unreachable(
       endpoint.node, "the host key of \(endpoint.place) is not the planned one",

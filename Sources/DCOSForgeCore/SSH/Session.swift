@@ -164,13 +164,15 @@ final class Session {
   }
 
   private func connectExpired() {
+    if case .loggingIn = phase {
+      return fail(with: SSHErrors.loginTimedOut(endpoint, connectTimeout))
+    }
     let stage =
       switch phase {
       case .connecting: "waiting for the TCP connection"
       case .exchangingKeys:
         transport.received == 0 ? "waiting for its SSH banner" : "in the key exchange"
-      case .loggingIn: "in the login"
-      case .open, .failed: ""
+      case .loggingIn, .open, .failed: ""
       }
     fail(with: SSHErrors.connectTimedOut(endpoint, connectTimeout, during: stage))
   }

@@ -141,6 +141,8 @@ package enum TaskKind: String, CaseIterable, Sendable {
   case ask
   /// Sealing the disk.
   case seal
+  /// A script of the operator.
+  case runScript = "run-script"
   /// Letting a key log in.
   case authorize
 }
@@ -173,6 +175,7 @@ extension NodeTask {
     case .readLogs: .readLogs
     case .collectEvidence: .collectEvidence
     case .ask: .ask
+    case .runScript: .runScript
     case .seal: .seal
     case .authorize: .authorize
     }

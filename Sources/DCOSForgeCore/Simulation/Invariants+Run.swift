@@ -55,7 +55,8 @@ extension InvariantState {
       case .upgradeMasters, .upgradeAgent: installs += 1
       case .upgradeGate, .backup, .fetchPackages: break
       case .adopt, .network, .pool, .drain, .quorumGuard, .preparedLayer, .reachable, .time,
-        .prerequisites, .ipDetect, .reachPeers, .serve, .fetch, .preflight, .quorum, .join, .health,
+        .preScripts, .postScripts, .prerequisites, .ipDetect, .reachPeers, .serve, .fetch,
+        .preflight, .quorum, .join, .health,
         .retire:
         break
       }
@@ -104,6 +105,7 @@ extension InvariantState {
     switch task {
     case .shell(let text), .detectIP(let text), .checksum(let text), .fetchServed(let text):
       secrets([text])
+    case .runScript(let script): secrets([script.content])
     case .awaitCloudInit, .facts, .configureTime, .clock, .prepare, .reachPeers, .generate, .serve,
       .preflight, .install, .fetchPackages, .upgrade, .backUp, .readQuorum, .listAgents,
       .readHealth, .readLogs, .collectEvidence,

@@ -63,6 +63,8 @@ package struct SimulatedNode: Sendable {
   package internal(set) var isClockSynchronised = false
   /// The prerequisites that are right now, by item.
   package internal(set) var satisfied: Set<String> = []
+  /// The digests of the operator's scripts that have succeeded.
+  var scripts: Set<String> = []
   /// The files that were uploaded, and that of its host key.
   package internal(set) var files: [String: ByteSource] = [:]
   /// Their permission bits.

@@ -16,7 +16,7 @@ extension SimulatedWorld {
     case .awaitCloudInit:
       return node.cloudInit == .done
         ? Self.printed(CloudInitReport.text)
-        : Self.failed("cloud-init ended with errors: \"simulated\"")
+        : Self.failed("cloud-init failed: simulated")
     case .facts(let request): return printed(facts(request, node)) { FactsReport.text($0) }
     case .configureTime:
       return Self.printed(
@@ -26,6 +26,11 @@ extension SimulatedWorld {
             detail: "/etc/chrony.conf")))
     case .clock: return printed(clock(node), ClockRecord.text)
     case .prepare: return printed(course.reports) { PrepareReport.text($0) }
+    case .runScript(let script):
+      guard node.scripts.contains(script.digest) else {
+        return Self.printed(ScriptReport(.failed, status: 1, output: script.content).text)
+      }
+      return Self.printed(ScriptReport(course.steps.isEmpty ? .current : .succeeded).text)
     case .detectIP: return Self.printed(DetectIPReport.text([detectIP(node)]))
     case .reachPeers(let peers): return Self.printed(ReachReport.text(peers.map { answer(of: $0) }))
     case .seal:
@@ -81,6 +86,11 @@ extension SimulatedWorld {
     return .milliseconds(Int64(max(0, min(seconds, 1_000_000)) * 1000))
   }
 
+  /// A simulated script fails when its last line is `false`.
+  static func fails(_ script: OperatorScript) -> Bool {
+    script.content.split(separator: "\n").last == "false"
+  }
+
   /// The few commands that a simulated node knows.
   private static func shell(_ command: String) -> CommandResult {
     let words = command.split(separator: " ", maxSplits: 1).map(String.init)
@@ -112,6 +122,7 @@ extension SimulatedWorld {
     facts.release = DCOSVersion(release(of: node))
     if request.isExisting { facts.machine = .init(id: node.disk, claim: node.claim ?? "") }
     facts.master = master(node)
+    facts.scripts = node.scripts
     return facts
   }
 

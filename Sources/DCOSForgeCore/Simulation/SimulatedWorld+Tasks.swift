@@ -17,6 +17,7 @@ extension SimulatedWorld {
     case nothing
     case configureTime(TimeSettings)
     case satisfy(String)
+    case runScript(OperatorScript)
     case startGeneration(GenerateRequest)
     case serve(Serving)
     case startInstallation(Installation)
@@ -72,6 +73,10 @@ extension SimulatedWorld {
         course.steps = [.work(.milliseconds(500), .configureTime(settings))]
       }
     case .prepare(let preparation): prepare(preparation, &course, on: disk)
+    case .runScript(let script):
+      if !node.scripts.contains(script.digest) {
+        course.steps = [.work(.seconds(1), .runScript(script))]
+      }
     case .generate(let wanted): generate(wanted, &course, node)
     case .serve(let wanted):
       if node.generated == nil {
@@ -217,6 +222,10 @@ extension SimulatedWorld {
       change(.changed(node.name, "time"))
       schedule(.clockSyncs, within: timings.clockSync, disk: disk)
     case .satisfy(let item): satisfy(item, &course, node)
+    case .runScript(let script):
+      guard !Self.fails(script) else { break }
+      machines[disk]?.scripts.insert(script.digest)
+      change(.changed(node.name, "script \(script.name)"))
     case .startGeneration(let wanted):
       if node.generation == nil { startGeneration(wanted, on: disk) }
     case .serve(let wanted):

@@ -109,7 +109,7 @@ package struct SimulatedWorld: Sendable {
   private(set) var beginning = Moment(sinceStart: .zero)
   private(set) var seed: UInt64
   var timings: SimulationTimings
-  let host: HostFacts
+  var host: HostFacts
   var networks: [String: Network] = [:]
   /// The bridges that every host has.
   var bridges: Set<String> = ["br0"]

@@ -10,15 +10,15 @@ import Testing
   @Test func initWritesTheStarterOnce() async throws {
     try await Executable.inFolder { tool in
       #expect(try await tool.run("init").succeeded)
-      #expect(try tool.read("dcosforge.yaml") == ClusterFileText.starter)
+      #expect(try tool.read("dcosforge.yaml") == Samples.starter)
       try tool.write("mine", to: "dcosforge.yaml")
       let second = try await tool.run("init")
       #expect(second.status == .exited(ExitStatus.refused.rawValue))
       #expect(second.standardError.contains("dcosforge.yaml: the file is there already"))
       #expect(try tool.read("dcosforge.yaml") == "mine")
       #expect(try await tool.run("init", "--force").succeeded)
-      #expect(try tool.read("dcosforge.yaml") == ClusterFileText.starter)
-      #expect(try await tool.run("init", "-c", "-").standardOutput == ClusterFileText.starter)
+      #expect(try tool.read("dcosforge.yaml") == Samples.starter)
+      #expect(try await tool.run("init", "-c", "-").standardOutput == Samples.starter)
       let missing = try await tool.run("init", "-c", "no/such/folder")
       #expect(missing.status == .exited(3))
       #expect(missing.standardError.contains("\n  No such file or directory\n"))
@@ -36,8 +36,10 @@ import Testing
       let program = tool.folder.appending(path: "genconf/ip-detect").path(percentEncoded: false)
       #expect(FileManager.default.isExecutableFile(atPath: program))
       #expect(try await tool.run("validate", "--strict").succeeded)
-      let plan = try await tool.run("plan", "--state-dir", "state")
+      let plan = try await tool.runAlone("plan", "--state-dir", "state")
       #expect(plan.status == .exited(3))
+      #expect(plan.standardError.contains("CentOS-7-x86_64-GenericCloud"))
+      #expect(plan.standardError.contains("downloads.dcos.io off; put a copy at /"))
       #expect(plan.standardError.contains("images/node.qcow2"), "\(plan.standardError)")
       #expect(plan.standardError.contains("dcos_generate_config.sh"))
       #expect(!plan.standardError.contains("genconf"))
@@ -75,7 +77,7 @@ import Testing
       }
       try tool.write("mine", to: "real")
       #expect(try await tool.run("init", "--force", "-c", "link").succeeded)
-      #expect(try tool.read("real") == ClusterFileText.starter)
+      #expect(try tool.read("real") == Samples.starter)
       #expect(try FileManager.default.destinationOfSymbolicLink(atPath: link) == "real")
     }
   }

@@ -7,16 +7,18 @@ import Testing
 @testable import DCOSForgeCore
 
 @Suite struct ClusterFileTextTests {
-  @Test func theStarterIsTheDefault() {
-    let reading = readClusterFile(ClusterFileText.starter)
+  @Test func theStarterIsTheDefaultButForItsDownloads() {
+    let reading = readClusterFile(Samples.starter)
     #expect(reading.findings == [])
-    #expect(reading.cluster == readClusterFile("version: 1").cluster)
-    #expect(reading.cluster != nil)
+    var cluster = reading.cluster
+    cluster?.image = ImageSpec(source: ArtifactSource("/base/images/node.qcow2"))
+    cluster?.dcos.installer.fallbackURL = nil
+    #expect(cluster != nil && cluster == readClusterFile("version: 1").cluster)
   }
 
   @Test func theStarterShowsEveryKeyAndEachCanBeSet() throws {
     // Its list of hypervisors takes the place of another key.
-    let lines = ClusterFileText.starter.split(separator: "\n", omittingEmptySubsequences: false)
+    let lines = Samples.starter.split(separator: "\n", omittingEmptySubsequences: false)
       .filter { !$0.hasPrefix("#hypervisors:") && !$0.hasPrefix("#  - {name: hv") }
     // A commented key begins right after the mark, or below a section after two blanks.
     let all = lines.map { line in
@@ -41,7 +43,7 @@ import Testing
   }
 
   @Test func theStarterFitsTheScreen() {
-    let wide = ClusterFileText.starter.split(separator: "\n").filter { $0.count > 100 }
+    let wide = Samples.starter.split(separator: "\n").filter { $0.count > 100 }
     #expect(wide.allSatisfy { $0.contains("ssh-ed25519") }, "\(wide)")
   }
 

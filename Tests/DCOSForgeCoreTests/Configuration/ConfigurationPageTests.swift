@@ -72,6 +72,8 @@ import Testing
     let planted =
       FindingTests.faults.map(\.id) + [
         "no-agents", "small-memory", "single-vcpu", "too-many-findings", "hypervisor-session",
+        // StockHostTests, StarterTests
+        "ssh-port", "no-gpgkey", "installer-release",
         "docker-misread",
         "hidden-character", "hypervisor-uri", "unknown-docker", "unknown-release",
         // ValidateUpgradeTests

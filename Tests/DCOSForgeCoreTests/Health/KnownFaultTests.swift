@@ -143,6 +143,7 @@ enum Plant: Sendable {
           $0, SSHFault(code: -1, text: ""), head: Array("HTTP/1.1 400\r\n".utf8))
       }
     ),
+    ("login-slow", ssh { SSHErrors.loginTimedOut($0, .seconds(5)) }),
     ("node-silent", ssh { SSHErrors.connectTimedOut($0, .seconds(5), during: "connecting") }),
     (
       "ssh-algorithms",
@@ -365,7 +366,9 @@ enum Plant: Sendable {
     ("disk-too-small", .error(ForgeError(.hypervisor, "", code: .diskTooSmall))),
     (
       "cloud-init",
-      thrown { try CloudInitReport.check(CommandResult(status: .exited(1)), on: agent) }
+      thrown {
+        _ = try CloudInitReport(CommandResult(status: .exited(1)), on: Samples.spec.nodes[4])
+      }
     ),
   ]
 
@@ -434,7 +437,7 @@ enum Plant: Sendable {
     return master
   }
 
-  private static func diagnosis(of cluster: SimulatedCluster) async -> Diagnosis {
+  static func diagnosis(of cluster: SimulatedCluster) async -> Diagnosis {
     await Diagnose(
       Samples.spec, keys: Samples.wanted().keys, context: cluster.context(),
       redaction: Redaction()
@@ -483,18 +486,5 @@ enum Plant: Sendable {
       #expect(diagnosis.health.verdict == .healthy)
       return diagnosis.fault?.id
     }.value
-  }
-
-  /// What a program wrote before it failed may hold secrets.
-  @Test func whatIsShownHoldsNoSecrets() throws {
-    let cluster = SimulatedCluster(seed: 23)
-    _ = try UpTests.up(on: cluster)
-    let diagnosis = try Simulation.run(on: cluster) { cluster in
-      cluster.plant(.componentFails(Self.master, .marathon))
-      cluster.log(Self.master, unit: "dcos-marathon.service", "password=hunter2 refused")
-      return await Self.diagnosis(of: cluster)
-    }.value
-    let text = DiagnosisText(Samples.spec, diagnosis).lines.joined(separator: "\n")
-    #expect(text.contains(Redaction.mark) && !text.contains("hunter2"), "\(text)")
   }
 }

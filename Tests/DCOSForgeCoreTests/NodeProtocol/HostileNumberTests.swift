@@ -152,6 +152,9 @@ import Testing
           (.summary, services), (.master, HTTPReading(url: services.url)),
         ])),
       Sample(task: .seal, node: node, output: SealReport.text),
+      Sample(
+        task: .runScript(Samples.script("false")), node: node,
+        output: ScriptReport(.failed, status: 3, output: "no").text),
     ]
   }()
 
@@ -189,7 +192,9 @@ import Testing
         try ExecRecord(line, [node], [.success(result)]).prettyJSON().escaped,
         TerminalText(bytes: Array(result.standardOutput.utf8)).content,
       ]
-    case .awaitCloudInit: try CloudInitReport.check(result, on: name)
+    case .awaitCloudInit: return clean(try CloudInitReport(result, on: node).warnings)
+    case .runScript(let script):
+      return shown(try ScriptReport(result, on: name).failure(of: script, on: name))
     case .facts: return plan(try FactsReport(result, on: name))
     case .configureTime: _ = try TimeReport(result, on: name)
     case .clock: _ = try ClockRecord(result, on: name).isGood

@@ -91,7 +91,7 @@ final class NodeSandbox {
       """
     return try await LocalProgram.run(
       ["/usr/bin/unshare"] + Self.namespaces + ["/bin/bash", "-c", setup, "-", root.path],
-      input: script)
+      input: LocalScript.asBash42(script))
   }
 
   /// `/proc/cgroups` with the hierarchies of four controllers.
@@ -137,7 +137,7 @@ final class NodeSandbox {
       let path = ["/usr/bin/", "/bin/", "/usr/sbin/", "/sbin/"].map { $0 + tool }
         .first { FileManager.default.isExecutableFile(atPath: $0) }
       guard let path else { continue }
-      let real = tool == "bash" ? LocalScript.bash : path
+      let real = ["bash": LocalScript.bash, "curl": LocalScript.curl ?? path][tool] ?? path
       try link(
         "usr/bin/\(tool)", to: "/host" + URL(fileURLWithPath: real).resolvingSymlinksInPath().path)
     }
@@ -192,6 +192,7 @@ enum NodeStubs {
         exit ;;
     esac
     echo "systemctl $command $*" >>/var/stub/calls
+    [ $command != daemon-reload ] || exit 0
     unit=$1
     [ -e $u/$unit ] || { echo "Unit $unit not loaded." >&2; exit 5; }
     read -r load active file <$u/$unit
@@ -231,15 +232,21 @@ enum NodeStubs {
     exit $status
     """
 
-  /// `/var/stub/yum-faults` holds one word per call: `mirror`, `lock`, `absent` or `ok`; none means
-  /// ok.
+  /// `/var/stub/yum-faults` holds one word per call: `mirror`, `lock` (dnf), `lock3` (yum 3),
+  /// `absent` or `ok`; none means ok.
+  ///
+  /// Like yum 3 it passes over a version that no package has: yum/packages.py, buildPkgRefDict.
   static let yum = """
     echo "yum $*" >>/var/stub/calls
+    echo "${https_proxy-} ${no_proxy-}" >/var/stub/yum-proxy
     fault=$(head -n 1 /var/stub/yum-faults 2>/dev/null)
     [ -z "$fault" ] || sed -i 1d /var/stub/yum-faults
     case $fault in
       mirror) echo "Cannot find a valid baseurl for repo: base/7/x86_64" >&2; exit 1 ;;
       lock) exit 200 ;;
+      lock3)
+        echo "Existing lock /var/run/yum.pid: another copy is running as pid 77."
+        echo "Can't create lock file; exiting"; exit 1 ;;
       absent) echo "Error: Unable to find a match: $*" >&2; exit 1 ;;
     esac
     command=
@@ -254,12 +261,16 @@ enum NodeStubs {
         docker-ce-*) name=docker-ce version=${word#docker-ce-} ;;
         *) name=$word version=1.0 ;;
       esac
+      case $version in
+        *.ce) ;;
+        *:* | 17.* | 18.0[36].*) echo "No package $word available."; continue ;;
+      esac
       old=$(cat /var/stub/rpm/$name 2>/dev/null)
       if [ $command = install ] && [ -n "$old" ] &&
         [ "$(printf '%s\\n' "$old" "$version" | sort -V | tail -n 1)" = "$old" ]; then
         echo "Nothing to do" ; continue
       fi
-      echo "$version-3.el7" >/var/stub/rpm/$name
+      echo "${version%-3.el7}-3.el7" >/var/stub/rpm/$name
       if [ $name = docker-ce ]; then
         cp /var/stub/docker-command /usr/local/sbin/docker
         [ -e /var/stub/units/docker.service ] || \

@@ -27,6 +27,7 @@ import Testing
       ])
     var tasks: [(String, NodeTask)] = [
       ("clock", .clock), ("await-cloud-init", .awaitCloudInit), ("seal", .seal),
+      ("run-script", .runScript(Samples.script("echo 'it'"))),
       ("authorize", .authorize(key: "ssh-ed25519 AAAA it's me", account: "forge")),
       ("reach-peers", .reachPeers([Samples.address("10.1.1.49"), Samples.address("10.1.1.50")])),
       ("detect-ip", .detectIP(script: "#!/bin/sh\necho 10.1.1.8\n")), ("serve", .serve(serving)),

@@ -1,23 +1,30 @@
 import Foundation
 @testable import ForgeModel
 @testable import ForgePlanning
-import SystemPackage
+import ForgeKeys
+import ForgeSupport
 import Testing
 
 @testable import DCOSForgeCore
 
 /// Downloads by the real curl from a web server of this machine.
 @Suite struct ArtifactDownloadTests {
-  /// Serves one file; `/ranges` knows byte ranges, `/slow` rests in the middle, `/cut` ends there.
+  /// Serves one file: `/slow` rests in the middle and `/cut` ends there.
+  ///
+  /// `/ranges` knows byte ranges, and sends a third of the file at most. Each request's first byte
+  /// is noted in `requests`.
   private final class Server: Sendable {
     private static let program = #"""
-      import http.server, re, sys, time
+      import hashlib, http.server, re, sys, time
       class Handler(http.server.BaseHTTPRequestHandler):
           def do_GET(self):
               body = open(sys.argv[1], "rb").read()
               path = self.path.split("?")[0]
               asked = re.match(r"bytes=(\d+)-", self.headers.get("Range", ""))
-              start = int(asked[1]) if asked and path == "/ranges" else 0
+              tag = '"%s"' % hashlib.md5(body).hexdigest()
+              resumes = asked and path == "/ranges" and self.headers.get("If-Range", tag) == tag
+              start = int(asked[1]) if resumes else 0
+              print(start, file=open(sys.argv[1] + ".requests", "a"), flush=True)
               if start and start >= len(body):
                   self.send_error(416)
                   return
@@ -26,7 +33,12 @@ import Testing
                   self.send_header(
                       "Content-Range", "bytes %d-%d/%d" % (start, len(body) - 1, len(body)))
               self.send_header("Content-Length", str(len(body) - start))
+              if path == "/ranges":
+                  self.send_header("ETag", tag)
               self.end_headers()
+              if path == "/ranges":
+                  self.wfile.write(body[start:start + len(body) // 3 + 1])
+                  return
               half = start + (len(body) - start) // 2
               self.wfile.write(body[start:half])
               self.wfile.flush()
@@ -60,6 +72,11 @@ import Testing
       url = "http://127.0.0.1:\(try #require(port))"
     }
 
+    var requests: [Int] {
+      let text = try? String(contentsOfFile: scratch.file("served.requests"), encoding: .utf8)
+      return (text ?? "").split(separator: "\n").compactMap { Int($0) }
+    }
+
     deinit { kill(pid, SIGKILL) }
   }
 
@@ -88,18 +105,52 @@ import Testing
   }
 
   private func parts() throws -> [String] {
-    try FileManager.default.contentsOfDirectory(atPath: cache).filter { $0.hasSuffix(".part") }
+    try FileManager.default.contentsOfDirectory(atPath: cache).filter {
+      $0.contains(".part") || $0.hasSuffix(".headers")
+    }
   }
 
-  /// The part of an earlier version, of the whole file, of a longer one; with ranges and without.
-  @Test(arguments: ["/ranges", "/plain"], [1_000_000, 3_000_104, 4_000_000])
-  func whatAKilledRunLeftIsNotUsed(_ page: String, _ length: Int) async throws {
+  /// Leaves the first 1,000,000 bytes as a run that was killed does.
+  private func leave(_ content: [UInt8], of url: String, tag: String?) throws {
+    try PrivateFile.write(Data(content.prefix(1_000_000)), to: path(of: url) + ".partial")
+    let headers =
+      "HTTP/1.1 302 Found\r\nETag: \"x\"\r\n\r\n"
+      + "HTTP/1.1 200 OK\r\nContent-Length: \(content.count)\r\n"
+    try Data((headers + (tag.map { "ETag: \"\($0)\"\r\n" } ?? "") + "\r\n").utf8)
+      .write(to: URL(filePath: path(of: url) + ".headers"))
+  }
+
+  @Test func aDownloadContinuesWhereItStopped() async throws {
     let server = try await Server(serving: new)
-    let old = Array((Self.image(1) + Self.image(1)).prefix(length))
-    let part = path(of: server.url + page) + ".part"
-    try Data(old).write(to: URL(filePath: part))
+    let url = server.url + "/ranges"
+    try Data(new).write(to: URL(filePath: scratch.file("new")))
+    let sum = try await LocalProgram.run(["/usr/bin/md5sum", scratch.file("new")]).standardOutput
+    try leave(new, of: url, tag: String(sum.prefix(32)))
+    #expect(try await fetch(url) == SHA256Sum(hashing: new))
+    #expect(server.requests == (0...2).map { 1_000_000 + $0 * (new.count / 3 + 1) })
+    #expect(try parts().isEmpty)
+  }
+
+  /// With ranges and without; with the tag of the earlier version and without any.
+  @Test(arguments: ["/ranges", "/plain"], ["old", nil])
+  func thePartOfAnotherVersionIsNotUsed(_ page: String, _ tag: String?) async throws {
+    let server = try await Server(serving: new)
+    try leave(Self.image(1), of: server.url + page, tag: tag)
+    try Data([1]).write(to: URL(filePath: path(of: server.url + page) + ".released.part"))
     #expect(try await fetch(server.url + page) == SHA256Sum(hashing: new))
     #expect(try parts().isEmpty)
+  }
+
+  @Test func progressIsShown() async throws {
+    let server = try await Server(serving: new)
+    let seen = Locked<[[Int64]]>([])
+    let artifacts = Artifacts(cache: cache) { _, done, total in
+      seen.withLock { $0.append([done, total]) }
+    }
+    var source = ArtifactSource(scratch.file("absent"))
+    source.fallbackURL = server.url + "/slow"
+    #expect(try await artifacts.fetch(source, as: .image).sum == SHA256Sum(hashing: new))
+    #expect(seen.withLock { $0.contains { $0[0] > 0 && $0[1] == Int64(new.count) } })
   }
 
   /// Such as two plans, which take no lock.
@@ -113,22 +164,7 @@ import Testing
     #expect(kept == Data(new))
   }
 
-  @Test func aPartStaysWhileItsRunGoesOn() async throws {
-    let server = try await Server(serving: new)
-    let part = path(of: server.url + "/plain") + ".other.part"
-    try Data([1]).write(to: URL(filePath: part))
-    let file = try FileDescriptor.open(FilePath(part), .readWrite, options: .closeOnExec)
-    #expect(flock(file.rawValue, LOCK_EX) == 0)
-    #expect(try await fetch(server.url + "/plain") == SHA256Sum(hashing: new))
-    #expect(try parts() == [String(part.split(separator: "/").last ?? "")])
-    // Another test's child holds the descriptor, too, from its fork to its exec.
-    #expect(flock(file.rawValue, LOCK_UN) == 0)
-    try file.close()
-    _ = try await fetch(server.url + "/plain")
-    #expect(try parts().isEmpty)
-  }
-
-  /// The killed run's curl goes on while the next run downloads the file again.
+  /// The killed run's curl goes on, and the next run waits for it.
   @Test func aKilledRunHarmsNoLaterOne() async throws {
     let server = try await Server(serving: new)
     try await Executable.inFolder { tool in
@@ -145,9 +181,9 @@ import Testing
       let left = try await tool.runInShell(
         """
         \(plan) >/dev/null &
-        for i in $(seq 600); do [ -s s/north/cache/*.part ] && break; sleep 0.05; done
+        for i in $(seq 600); do [ -s s/north/cache/*.partial ] && break; sleep 0.05; done
         kill -9 $!
-        ls s/north/cache/*.part
+        ls s/north/cache/*.partial
         """)
       #expect(left.standardOutput.contains(".part"), "\(left)")
       let cache = tool.folder.appending(path: "s/north/cache")
@@ -165,6 +201,6 @@ import Testing
     let error = await #expect(throws: ForgeError.self) { try await fetch(url + "?sig=S") }
     #expect(error?.disposition == .retry)
     #expect(error?.subject == url + "?…")
-    #expect(try FileManager.default.contentsOfDirectory(atPath: cache).isEmpty)
+    #expect(!Artifacts(cache: cache).isAtHand(ArtifactSource(url + "?sig=S")))
   }
 }

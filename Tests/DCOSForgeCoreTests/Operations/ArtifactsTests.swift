@@ -29,7 +29,7 @@ import Testing
       _ = try await artifacts.fetch(
         ArtifactSource(scratch.file("image"), sha256: first), as: .image)
     }
-    #expect(error?.summary.contains("another checksum") == true)
+    #expect(error?.code == .imageChecksum && error?.advice.contains(".source") == false)
   }
 
   @Test func whatIsNoFileIsRefusedAtOnce() async throws {
@@ -97,11 +97,12 @@ import Testing
   }
 
   @Test func aRedirectDoesNotLeaveHTTPS() {
-    let words = Artifacts.curlArguments(ArtifactSource("https://u:p@h/x"), to: "/t")
+    let words = Download(source: ArtifactSource("https://u:p@h/x"), what: "", path: "/t")
+      .curlArguments(from: 0)
     #expect(words.contains("=https") && !words.joined().contains("u:p"))
     #expect(words.contains("--globoff"))
     #expect(
-      Artifacts.curlConfiguration(ArtifactSource("http://h/\"\\"))
+      Download(source: ArtifactSource("http://h/\"\\"), what: "", path: "/t").curlConfiguration
         == "url = \"http://h/\\\"\\\\\"\n")
   }
 }

@@ -38,6 +38,7 @@ struct Bench {
   let ring: KeyRing
   var spec: ClusterSpec
   var usesLayer = true
+  var siteFiles: [String: String] = [:]
 
   init(seed: UInt64, spec: ClusterSpec = Samples.spec, faults: FaultPlan = .none) {
     cluster = SimulatedCluster(seed: seed, faults: faults)
@@ -56,6 +57,7 @@ struct Bench {
     var wanted = Samples.wanted(spec)
     for (name, host) in ring.all.hosts { wanted.keys.hosts[name] = host }
     wanted.usesPreparedLayer = usesLayer
+    wanted.siteFiles = siteFiles
     return wanted
   }
 

@@ -255,8 +255,8 @@ import Testing
   func aSecurityModuleMayNotKnowThePool(_ model: String, _ word: String) {
     let module = HostXML.confinement(
       in: "<capabilities><host><secmodel><model>\(model)</model></secmodel></host></capabilities>")
-    #expect(Doctor.confinement(of: "/var/lib/libvirt/images/a", module).map(\.state) == [.ok])
-    let check = Doctor.confinement(of: "/data/a", module).first
+    #expect(Doctor.confinement(of: "/var/lib/libvirt/dcosforge/a", module).map(\.state) == [.ok])
+    let check = Doctor.confinement(of: "/home/u/.a", module).first
     #expect(check?.state == .warn && check?.commands.first?.contains(word) == true)
     #expect(Doctor.confinement(of: "/data/a", nil).isEmpty)
   }

@@ -264,6 +264,8 @@ import Testing
     let bench = Bench(seed: 26)
     try bench.up()
     bench.cluster.powerOff(Samples.name("lxzk02"))
+    // It may have been the leader.
+    _ = try Simulation.run(on: bench.cluster) { try await $0.clock.sleep(for: .seconds(120)) }
     #expect(try refusal(bench, ["lxzk01"]) != nil)
     #expect(try refusal(bench, ["lxzk02"]) == nil)
   }

@@ -116,7 +116,14 @@ import ForgeSupport
     (bare.only.networks, bare.only.pools, bare.only.poolContents) = ([], [], nil)
     var mixed = spec
     mixed.nodes[6].existing = ExistingMachine(hostKey: [])
-    return [
+    let scripted = [
+      (Samples.wanted(mixed), Samples.empty), (changed, complete), (changed, begun),
+    ].map { wanted, observed in
+      var wanted = wanted
+      wanted.spec.site.scripts = ScriptSpec.Phase.allCases.map { ScriptSpec(file: "/s", phase: $0) }
+      return (wanted.spec, Planner(wanted, observed: observed).plan())
+    }
+    return scripted + [
       (mixed, Planner(Samples.wanted(mixed), observed: Samples.empty).plan()),
       (Samples.spec, Planner(Samples.wanted(), observed: Samples.empty).plan()),
       (spec, Planner(Samples.wanted(spec), observed: Samples.empty).plan()),
@@ -271,7 +278,7 @@ import ForgeSupport
       let runner = StepRunner(
         blueprint: Blueprint(wanted), context: context,
         connections: NodeConnections(wanted.spec, keys: wanted.keys, shell: context.shell),
-        placement: Placement(wanted.spec, standing: [:], room: [:]), usesKVM: ["": true],
+        placement: Placement(wanted.spec, standing: [:], room: [:]), hosts: [:],
         installer: Locked(nil), releases: [], planned: [], unasked: [],
         seeds: CloudInit(wanted.spec, keys: wanted.keys))
       var errors: [ForgeError] = []

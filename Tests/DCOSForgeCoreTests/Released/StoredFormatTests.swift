@@ -50,7 +50,7 @@ private struct StoredCluster: Sendable {
         .read(try release.bytes("dcosforge.yaml"), file: "", baseDirectory: "/").cluster)
     genconf = GenconfFiles(
       config: try release.bytes("config.yaml"),
-      ipDetect: String(decoding: ShippedGenconf.files[1].bytes, as: UTF8.self))
+      ipDetect: String(decoding: ShippedGenconf.files()[1].bytes, as: UTF8.self))
     folder = try StateFolder(root: scratch.file("state"), cluster: spec.name)
     try folder.make()
     for (name, lines) in record.keys {
@@ -262,7 +262,7 @@ private struct StoredCluster: Sendable {
   ])
   func inputsOfFormat1AreNoChange(_ config: String, _ lines: String) {
     var wanted = Samples.wanted()
-    let script = String(decoding: ShippedGenconf.files[1].bytes, as: UTF8.self)
+    let script = String(decoding: ShippedGenconf.files()[1].bytes, as: UTF8.self)
     wanted.genconf = GenconfFiles(config: Array(config.utf8), ipDetect: script)
     let head = Blueprint(wanted).generation.inputs.split(separator: "\n").prefix(2)
     let recorded = (head + ["genconf/ip-detect c3f94f7a8ebbbc3b", lines[...]]).joined(

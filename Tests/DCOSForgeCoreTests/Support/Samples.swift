@@ -1,3 +1,4 @@
+import ForgeConfiguration
 @testable import ForgeSimulation
 @testable import ForgeNodeProtocol
 @testable import ForgePlanning
@@ -207,5 +208,17 @@ extension ClusterSpec {
     }
     network.mode = .bridge
     network.name = "br0"
+  }
+}
+
+extension Samples {
+  /// What `init` writes without options.
+  static let starter = must(try? Starter()).text
+
+  /// A script of the operator on the first master.
+  static func script(_ content: String, of spec: ClusterSpec = spec) -> OperatorScript {
+    OperatorScript(
+      ScriptSpec(file: "/site/a.sh", phase: .afterInstall), content: content, on: spec.nodes[1],
+      of: spec)
   }
 }

@@ -16,6 +16,12 @@ extension FactsReport {
     var set: Bool
   }
 
+  private struct ScriptRecord: Codable, Hashable {
+    static let kind = "script"
+
+    var digest: String
+  }
+
   private struct BootstrapRecord: Codable, Hashable {
     static let kind = "bootstrap"
 
@@ -85,6 +91,7 @@ extension FactsReport {
       generated: bootstrap.flatMap { $0.generated.isEmpty ? nil : $0.generated },
       served: bootstrap.flatMap { SHA256Sum($0.served) })
     release = dcos.release.flatMap { DCOSVersion($0) }
+    scripts = Set(report.records(ScriptRecord.kind, as: ScriptRecord.self).map(\.digest))
     machine = report.records(MachineRecord.kind, as: MachineRecord.self).last
     master = report.records(MasterRecord.kind, as: MasterRecord.self).last
   }
@@ -105,6 +112,9 @@ extension FactsReport {
       generated: facts.generated ?? "", served: facts.served?.description ?? "")
     var own = NodeReport.line(NodeRecord.kind, node)
     if let machine = facts.machine { own += NodeReport.line(MachineRecord.kind, machine) }
+    for digest in facts.scripts.sorted() {
+      own += NodeReport.line(ScriptRecord.kind, ScriptRecord(digest: digest))
+    }
     return own
       + NodeReport.line(Self.installation, installation)
       + (facts.master.map { NodeReport.line(MasterRecord.kind, $0) } ?? "")

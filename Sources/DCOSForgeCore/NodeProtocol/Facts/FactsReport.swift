@@ -26,6 +26,8 @@ package struct FactsReport: Hashable, Sendable {
   /// On the bootstrap node: the SHA-256 of `dcos_install.sh` when the container serves that
   /// generation now.
   package var served: SHA256Sum?
+  /// The digests of the operator's scripts that have succeeded there.
+  package var scripts: Set<String> = []
 
   package init(
     hostname: String, prerequisites: [PrerequisiteRecord], clock: ClockRecord?, isTimeSet: Bool,

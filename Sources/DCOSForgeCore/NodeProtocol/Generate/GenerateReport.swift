@@ -91,11 +91,16 @@ package struct GenerateReport: Hashable, Sendable {
     let lines = findings.map { finding in
       finding.parameter.isEmpty ? finding.message : "\(finding.parameter): \(finding.message)"
     }
-    let advice = findings.map(\.advice).first { !$0.isEmpty }
+    let fallback =
+      findings.contains { !$0.parameter.isEmpty }
+      ? "correct the DC/OS configuration in the genconf folder and run `up` again"
+      : "see its whole output: `dcosforge exec --node \(node) -- cat "
+        + "/var/lib/dcosforge/dcosforge-generate.log`"
+    let advice = findings.map(\.advice).first { !$0.isEmpty }?.replacing("NODE", with: "\(node)")
     return ForgeError(
       .step, "dcos_generate_config.sh failed", on: node.description,
       observed: lines.joined(separator: "\n"),
-      advice: advice ?? "correct the DC/OS configuration in the genconf folder and run `up` again",
+      advice: advice ?? fallback,
       code: .generationRejected)
   }
 
@@ -228,6 +233,12 @@ extension GenerateReport {
     if line.contains("no space left on device") {
       return GenerationFinding(
         line, advice: "free some space: the generator needs about three times its own size")
+    }
+    if line.contains("Error response from daemon") || line.contains("OCI runtime") {
+      return GenerationFinding(
+        line,
+        advice: "Docker cannot start the generator's container; its journal says why: "
+          + "`dcosforge logs NODE --component docker`")
     }
     return nil
   }

@@ -8,6 +8,10 @@ package struct Preparation: Hashable, Sendable {
   package var version: DCOSVersion
   /// Repositories, Docker package and version.
   package var packages: PackageSpec
+  /// The proxy for yum and Docker.
+  package var proxy: ProxySpec?
+  /// Further CA certificates, in PEM form.
+  package var certificates = ""
 
   package init(role: NodeRole, version: DCOSVersion, packages: PackageSpec) {
     self.role = role

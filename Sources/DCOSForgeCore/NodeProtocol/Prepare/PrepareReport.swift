@@ -32,14 +32,15 @@ package struct PrepareReport: Hashable, Sendable {
     if let leftovers = bad.first(where: { $0.item == "leftovers" }) {
       return ForgeError(
         .step, "the node holds traces of an installation of DC/OS", on: node.description,
-        observed: leftovers.detail, advice: Self.advice(for: leftovers.item), disposition: .final,
+        observed: leftovers.detail, advice: Self.advice(for: leftovers.item, on: node),
+        disposition: .final,
         code: .leftovers)
     }
     let names = bad.map(\.item).joined(separator: ", ")
     return ForgeError(
       .step, "prerequisites are not right: \(names)", on: node.description,
       observed: bad.map { "\($0.item): \($0.detail)" }.joined(separator: "\n"),
-      advice: Self.advice(for: first.item),
+      advice: Self.advice(for: first.item, on: node),
       disposition: bad.contains { $0.cause == "yum" } ? .retry : .afterFix,
       code: first.cause == "yum" ? .yumFailed : Self.codes[first.item])
   }
@@ -52,20 +53,20 @@ package struct PrepareReport: Hashable, Sendable {
   ]
 
   /// What an operator can do about an item that is not right.
-  static func advice(for item: String) -> String {
+  static func advice(for item: String, on node: NodeName) -> String {
     switch item.hasPrefix("package:") ? "repositories" : item {
     case "leftovers":
-      "DC/OS has no uninstall: `dcosforge wipe --node NAME` gives the node a new disk"
+      "DC/OS has no uninstall: `dcosforge wipe \(node)` gives the node a new disk"
     case "cgroups":
       "start the kernel with systemd.unified_cgroup_hierarchy=0: in `image.kernel_arguments`, or "
         + "in the image's boot loader"
     case "selinux":
       "remove enforcing=1 from the kernel's command line, or use an image without it"
     case "repositories", "docker":
-      "check that the node reaches its repositories; `packages.repositories` names others, and "
-        + "`packages.replace` switches the image's own off"
+      "check that the node reaches its repositories; `proxy.url` names a proxy, "
+        + "`packages.repositories` other repositories"
     case "docker:service", "docker:settings":
-      "`journalctl -u docker` on the node says more; Docker must run on overlay2"
+      "`dcosforge logs \(node) --component docker` says more; Docker must run on overlay2"
     case "xfs": "make the image's file system again with mkfs.xfs -n ftype=1"
     case "port:53": "DC/OS serves names on port 53 of every node: stop what listens there"
     case "hostname": "give the node a name that resolves, in /etc/hosts or in DNS"

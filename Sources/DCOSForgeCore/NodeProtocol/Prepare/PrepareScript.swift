@@ -6,49 +6,65 @@ extension NodeScript {
       preparation.variables,
       files: [
         PackageResources.dcos_sh, PackageResources.docker_sh, PackageResources.survey_sh,
-        PackageResources.checks_sh,
+        PackageResources.packages_sh, PackageResources.site_sh, PackageResources.checks_sh,
+        PackageResources.proxy_sh, PackageResources.yum_sh,
         PackageResources.prepare_sh,
       ])
   }
 }
 
 extension Preparation {
-  /// The values that `checks.sh` and `prepare.sh` read.
+  /// The values that the checks and their fixes read.
   var variables: [(name: String, value: NodeScript.Value)] {
     let needed = Prerequisites.packages(for: self)
     let repositories = packages.repositories
-    return [
+    let el8Version = packages.el8DockerVersion ?? packages.dockerVersion
+    return ProxySpec.variables(proxy) + [
+      ("certificates", .text(certificates)),
       ("role", .text(role.rawValue)),
       ("packages", .list(needed.map { "\($0.name):\($0.command)" })),
       ("groups", .list(Prerequisites.groups(for: self))),
-      ("docker_packages", .list(packages.dockerPackages)),
-      ("docker_version", .text(packages.dockerVersion)),
+      ("docker_packages", .list(packages.dockerPackages(of: packages.dockerVersion))),
+      ("docker_version", .text(packages.rpmVersion(packages.dockerVersion))),
+      ("el8_docker_packages", .list(packages.dockerPackages(of: el8Version))),
+      ("el8_docker_version", .text(packages.rpmVersion(el8Version))),
       ("repository_files", .list(repositories.map { "dcosforge-\($0.id).repo" })),
       ("repository_texts", .list(repositories.map(\.text))),
-      ("docker_repository", .text(repositories.isEmpty ? PackageSpec.dockerRepository : "")),
       ("replaces_repositories", .text(packages.replacesRepositories ? "1" : "0")),
+    ]
+  }
+}
+
+extension ProxySpec {
+  /// The values that `proxy.sh` and `site.sh` read.
+  static func variables(_ proxy: ProxySpec?) -> [(name: String, value: NodeScript.Value)] {
+    [
+      ("proxy_url", .text(proxy?.url ?? "")),
+      ("proxy_exceptions", .text(proxy?.exceptions.joined(separator: ",") ?? "")),
     ]
   }
 }
 
 extension PackageSpec {
   /// The packages that make up Docker: its client is one of its own from 18.09 on.
-  var dockerPackages: [String] {
-    let numbers = dockerVersion.split(separator: ".").prefix(2).compactMap { Int($0) }
-    let hasClient = numbers.count == 2 && (numbers[0], numbers[1]) >= (18, 9)
-    return dockerPackage == "docker-ce" && hasClient
+  func dockerPackages(of version: String) -> [String] {
+    dockerPackage == "docker-ce" && Self.isFrom1809(rpmVersion(version)) == true
       ? [dockerPackage, "docker-ce-cli"] : [dockerPackage]
   }
 
-  /// Docker's own repository for CentOS 7, as its `docker-ce.repo` has it.
-  static let dockerRepository = """
-    [docker-ce-stable]
-    name=Docker CE Stable - $basearch
-    baseurl=https://download.docker.com/linux/centos/7/$basearch/stable
-    enabled=1
-    gpgcheck=1
-    gpgkey=https://download.docker.com/linux/centos/gpg
-    """
+  /// A version as rpm prints it and yum 3 takes it: without epoch, and with `.ce` before 18.09.
+  func rpmVersion(_ written: String) -> String {
+    let version = String(written.split(separator: ":").last ?? "")
+    guard dockerPackage == "docker-ce", Self.isFrom1809(version) == false, !version.contains(".ce")
+    else { return version }
+    let number = version.prefix { $0 != "-" }
+    return number + ".ce" + version.dropFirst(number.count)
+  }
+
+  private static func isFrom1809(_ version: String) -> Bool? {
+    let numbers = version.split(separator: ".").prefix(2).compactMap { Int($0) }
+    return numbers.count == 2 ? (numbers[0], numbers[1]) >= (18, 9) : nil
+  }
 }
 
 extension PackageSpec.Repository {

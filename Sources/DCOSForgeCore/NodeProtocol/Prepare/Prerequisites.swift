@@ -40,7 +40,7 @@ package enum Prerequisites {
   package static func items(for preparation: Preparation) -> [String] {
     let isMember = preparation.role != .bootstrap
     var items = isMember ? ["leftovers", "cgroups"] : []
-    items += ["selinux", "firewalld", "firewall", "repositories"]
+    items += ["selinux", "firewalld", "firewall", "certificates", "proxy", "repositories"]
     items += packages(for: preparation).map { "package:\($0.name)" }
     items += ["docker", "module:overlay", "docker:settings", "docker:service", "disk", "xfs"]
     guard isMember else { return items }

@@ -12,6 +12,7 @@
   <os>
     <type arch="x86_64" machine="q35">hvm</type>
     <boot dev="hd"></boot>
+    <bios useserial="yes"></bios>
   </os>
   <features>
     <acpi></acpi>
@@ -47,6 +48,9 @@
       <log file="/pool/console.log" append="on"></log>
       <target port="0"></target>
     </serial>
+    <video>
+      <model type="vga"></model>
+    </video>
     <rng model="virtio">
       <backend model="random">/dev/urandom</backend>
     </rng>

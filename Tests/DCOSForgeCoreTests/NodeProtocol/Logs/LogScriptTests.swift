@@ -41,7 +41,7 @@ import Testing
     #expect(reading.now.map { $0 > 1_600_000_000 } == true)
     #expect(
       try sandbox.takeCalls() == [
-        "<-q><--no-pager><-o><json><-u><a.service><-u><b.service><--since=-600s><-b><-n><7><-r>"
+        "<-q><--no-pager><-o><json><-u><a.service><-u><b.service><--since=-600s><-b><-r>"
       ])
   }
 

@@ -46,7 +46,7 @@ import Testing
     var spec = PackageSpec()
     spec.dockerPackage = package
     spec.dockerVersion = version
-    #expect(spec.dockerPackages == packages)
+    #expect(spec.dockerPackages(of: spec.dockerVersion) == packages)
   }
 
   @Test func aRepositoryIsWrittenAsYumReadsIt() {

@@ -63,8 +63,12 @@ fetch() {
 # fetch_each SECONDS TOTAL NAME URL [NAME URL]...: asks one URL after the other with a single curl,
 # which is much cheaper to start once, SECONDS for each and TOTAL for all; keeps what `fetch` keeps,
 # as soon as it came (curl alone says all at its end), and nothing of those whose turn did not come.
+#
+# Before 7.66 curl prints a URL's error after its -w line, later before it. A first URL that fails
+# at once shows which, without the start of another curl for its version.
 fetch_each() {
-  local seconds=$1 total=$2 words=() names=() next=0 line status=0 error=''
+  local seconds=$1 total=$2 words=(-o /dev/null none://none) names=(order) next=0
+  local line order='' meta='' status=0 error=''
   shift 2
   for (( ; $#; )); do
     words+=(-o "$work/$1.body" "$2") names+=("$1")
@@ -72,19 +76,31 @@ fetch_each() {
   done
   while read -r line; do
     case $line in
-      'curl: ('*) error=$line status=${line#'curl: ('} status=${status%%)*} ;;
+      'curl: ('*)
+        error=$line status=${line#'curl: ('} status=${status%%)*}
+        [[ ${order:=error-first} == error-first ]] || keep_next
+        ;;
       [0-9][0-9][0-9]\ *)
-        keep "${names[next++]}" "$status" "$error" "$line"
-        error='' status=0
+        keep_next
+        meta=$line
+        [[ ${order:=error-last} == error-last ]] || keep_next
         ;;
     esac
   done < <(exec timeout -k 1 "$total" stdbuf -oL \
-    curl -q -sS --stderr - -L --max-redirs 3 -m "$seconds" --noproxy '*' \
+    curl -q -sSN --stderr - -L --max-redirs 3 -m "$seconds" --noproxy '*' \
     -w '\n%{http_code} %{time_total} %{url_effective}\n' "${words[@]}")
+  keep_next
   have curl && return
   for (( ; next < ${#names[@]}; next++)); do
     keep "${names[next]}" 127 'curl is not installed' ''
   done
+}
+
+# keep_next: ends the record of fetch_each's current URL, if its -w line has come.
+keep_next() {
+  [[ -n $meta ]] || return 0
+  keep "${names[next++]}" "$status" "$error" "$meta"
+  meta='' error='' status=0
 }
 
 # keep NAME STATUS ERROR META: the outcome of one URL; it is whole once there is a status.

@@ -2,25 +2,24 @@
 # The prerequisites of DC/OS: what each must be. A check starts no process if it can, sets `seen`,
 # and returns 0 (right), 1 (not right), or 2 (not as DC/OS wants it, and not ours to change).
 #
-# Values from the caller: role, packages (name:command), groups, docker_packages, docker_version,
-# repository_files, repository_texts, docker_repository.
+# Values from the caller: role, groups, and those of packages.sh and site.sh.
 # shellcheck disable=SC2154
 
 seen=''
 surveyed_units=(docker.service firewalld.service iptables.service ip6tables.service
   nftables.service ufw.service dcosforge-install.service dcos-setup.service)
-repository_folder=/etc/yum.repos.d
 daemon_file=/etc/docker/daemon.json
 wanted_modules=(ip_vs_wlc dummy xt_ipvs vxlan)
 
 # survey: asks everything that the checks look at; rpm only about what commands do not show.
 survey() {
-  local each unknown=("${docker_packages[@]}")
+  local each unknown=("${docker_packages[@]}" "${el8_docker_packages[@]}")
   for each in "${packages[@]}"; do
     have "${each#*:}" || unknown+=("${each%%:*}")
   done
   survey_units "${surveyed_units[@]}"
   survey_packages "${unknown[@]}"
+  choose_docker
   look_at_dcos
   survey_docker
 }
@@ -36,6 +35,8 @@ items() {
   "$1" selinux check_selinux fix_selinux
   "$1" firewalld check_firewalld fix_firewalld
   "$1" firewall check_firewall ''
+  "$1" certificates check_certificates fix_certificates
+  "$1" proxy check_proxy fix_proxy
   "$1" repositories check_repositories fix_repositories
   for each in "${packages[@]}"; do
     "$1" "package:${each%%:*}" check_package fix_packages "$each"
@@ -125,70 +126,6 @@ check_firewall() {
   return 2
 }
 
-check_repositories() {
-  local index file
-  for file in "$repository_folder"/dcosforge-*.repo; do
-    [[ -e $file && " ${repository_files[*]-} " != *" ${file##*/} "* ]] || continue
-    seen="${file##*/} is no longer configured"
-    return 1
-  done
-  for ((index = 0; index < ${#repository_files[@]}; index++)); do
-    file=$repository_folder/${repository_files[index]}
-    if [[ ! -r $file || $(<"$file") != "${repository_texts[index]}" ]]; then
-      seen="${file##*/} is not as configured"
-      return 1
-    fi
-  done
-  seen="${repository_files[*]-}"
-  [[ -z $docker_repository ]] && return 0
-  # Docker's own repository is needed only as long as Docker is.
-  check_docker && seen="the image's own" && return 0
-  for file in "$repository_folder"/*.repo; do
-    [[ -r $file && $(<"$file") == *download.docker.com* ]] || continue
-    seen="Docker's is in ${file##*/}"
-    return 0
-  done
-  seen="none has ${docker_packages[0]}"
-  return 1
-}
-
-check_package() {
-  local name=${1%%:*} command=${1#*:}
-  if hash "$command" 2>/dev/null; then
-    seen=${BASH_CMDS[$command]-$command}
-  elif [[ -n ${rpm_version[$name]-} ]]; then
-    seen=${rpm_version[$name]}
-  else
-    seen="not installed"
-    return 1
-  fi
-}
-
-# version_matches HAVE: whether a package's version-release is the pinned one.
-version_matches() {
-  case $1 in
-    "$docker_version" | "$docker_version"-* | "$docker_version".ce-*) return 0 ;;
-  esac
-  return 1
-}
-
-check_docker() {
-  local name=${docker_packages[0]}
-  if [[ -z ${rpm_version[$name]-} ]]; then
-    seen="not installed"
-    have docker || return 1
-    seen=$(docker --version 2>&1)
-    [[ $seen == "Docker version $docker_version"[,+]* ]] && return 0
-    seen+=", not from the package $name"
-    return 1
-  fi
-  for name in "${docker_packages[@]}"; do
-    seen="$name ${rpm_version[$name]-is not installed}"
-    version_matches "${rpm_version[$name]-}" || return 1
-  done
-  seen="${docker_packages[0]} ${rpm_version[${docker_packages[0]}]}"
-}
-
 check_overlay() {
   seen="in the kernel"
   [[ $(</proc/filesystems) == *[[:space:]]overlay* ]] && return 0
@@ -276,9 +213,9 @@ locale_works() {
   [[ -z $( { LC_ALL=en_US.utf8; } 2>&1) ]]
 }
 
-# has_line FILE LINE: whether a readable file has the line.
-has_line() {
-  [[ -r $1 && $'\n'$(<"$1")$'\n' == *$'\n'"$2"$'\n'* ]]
+# sets_locale FILE NAME: whether the file sets the variable to en_US.utf8, in either spelling.
+sets_locale() {
+  [[ -r $1 && $'\n'$(<"$1")$'\n' =~ $'\n'$2=\"?en_US\.(utf8|UTF-8)\"?$'\n' ]]
 }
 
 check_locale() {
@@ -288,8 +225,8 @@ check_locale() {
     seen="this system has no en_US.utf8 and cannot make it"
     return 2
   fi
-  has_line /etc/locale.conf LANG=en_US.utf8 && has_line /etc/environment LANG=en_US.utf8 &&
-    has_line /etc/environment LC_ALL=en_US.utf8 || return 1
+  sets_locale /etc/locale.conf LANG && sets_locale /etc/environment LANG &&
+    sets_locale /etc/environment LC_ALL || return 1
   seen="en_US.utf8"
 }
 

@@ -20,19 +20,25 @@ cloud_init_off() {
   [[ -n $REPLY ]]
 }
 
-# failed_unit: the unit of cloud-init that failed, in REPLY; then no result will come.
-failed_unit() {
-  local unit
-  survey_units cloud-init-local.service cloud-init.service cloud-config.service cloud-final.service
-  for unit in cloud-init-local.service cloud-init.service cloud-config.service \
-    cloud-final.service; do
-    [[ ${unit_active[$unit]} == failed ]] && REPLY=$unit && return 0
-  done
-  return 1
+# final_stage_failed: then no result will come. After an earlier stage fails, the others still run.
+final_stage_failed() {
+  survey_units cloud-final.service
+  [[ ${unit_active[cloud-final.service]} == failed ]]
+}
+
+# report: cloud-init's own account, and what became of the host name and the root file system.
+report() {
+  local result size
+  json_file "$result_file"
+  result=$REPLY
+  json_file /run/cloud-init/status.json
+  { read -r _ && read -r _ size _; } < <(exec df -Pk /)
+  json cloudInit state 'done' result: "$result" status: "$REPLY" \
+    hostname "$(</proc/sys/kernel/hostname)" rootBytes: $((${size:-0} * 1024))
 }
 
 main() {
-  local REPLY errors try=0
+  local REPLY try=0
   while [[ ! -s $result_file ]]; do
     if cloud_init_off; then
       json cloudInit state "$REPLY"
@@ -40,19 +46,12 @@ main() {
       exit
     fi
     ((SECONDS < cloud_init_limit)) || die "cloud-init has not ended after $SECONDS s"
-    if ((++try % 10 == 0)) && failed_unit && [[ ! -s $result_file ]]; then
-      tail_of /var/log/cloud-init-output.log 600
-      die "cloud-init failed: $(journalctl -u "$REPLY" -n 5 --no-pager -o cat 2>/dev/null)
-$REPLY"
+    if ((++try % 10 == 0)) && final_stage_failed && [[ ! -s $result_file ]]; then
+      die "cloud-init failed: $(journalctl -u cloud-final -n 5 --no-pager -o cat 2>/dev/null)"
     fi
     sleep 1
   done
-  errors=$(tr -d '\n' <"$result_file")
-  if [[ $errors =~ \"errors\":[[:space:]]*\[[[:space:]]*([^]].*) ]]; then
-    errors=${BASH_REMATCH[1]}
-    die "cloud-init ended with errors: ${errors%]*}"
-  fi
-  json cloudInit state 'done'
+  report
   finish
 }
 

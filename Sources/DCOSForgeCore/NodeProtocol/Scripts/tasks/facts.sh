@@ -66,6 +66,16 @@ observe_machine() {
     sockets "${sockets:0:16384}"
 }
 
+# observe_scripts: the digests of the operator's scripts that have succeeded.
+observe_scripts() {
+  local file
+  for file in "$state_folder"/scripts/*.done; do
+    [[ -e $file ]] || continue
+    file=${file##*/}
+    json script digest "${file%.done}"
+  done
+}
+
 main() {
   survey
   local installed=''
@@ -76,6 +86,7 @@ main() {
   [[ "$dcos_state $dcos_roles" != 'installed master' ]] || observe_master
   [[ -z $claim_file ]] || observe_machine
   items observe
+  observe_scripts
   read_clock
   if time_is_set; then json time set: true; else json time set: false; fi
   [[ -z $serving_folder ]] || observe_serving

@@ -13,13 +13,15 @@ ended() {
   json source name "$1" status: "$2"
 }
 
-# read_newest NAME COMMAND...: prints what the command does, up to the limit.
+# read_newest NAME LINES COMMAND...: prints what the command does, up to LINES and the limit.
 read_newest() {
-  local name=$1 status
-  shift
-  timeout -k 1 "$seconds" "$@" </dev/null 2>&1 | head -c "$limit"
-  status=${PIPESTATUS[0]}
-  ended "$name" "$status"
+  local name=$1 count=$2 statuses
+  shift 2
+  timeout -k 1 "$seconds" "$@" </dev/null 2>&1 | head -n "$count" | head -c "$limit"
+  statuses=("${PIPESTATUS[@]}")
+  # SIGPIPE (141) that the line count caused is no cut.
+  ((statuses[0] != 141)) || statuses[0]=${statuses[1]}
+  ended "$name" "${statuses[0]}"
 }
 
 # follow_one NAME COMMAND...: prints what the command does as it comes. Each read counts, so a flood
@@ -51,9 +53,9 @@ if ((${#units[@]})); then
   if ((follow)); then
     follow_one journal "${words[@]}" -f --no-tail
   else
-    # The newest first: the limits then cut off the oldest.
-    [[ -z $lines ]] || words+=(-n "$lines")
-    read_newest journal "${words[@]}" -r
+    # The newest first: the limits then cut off the oldest. Before systemd 245, -n with -r skips
+    # the newest lines (systemd issue 1596).
+    read_newest journal "${lines:-$limit}" "${words[@]}" -r
   fi
 fi
 
@@ -63,7 +65,7 @@ if [[ -n $container ]]; then
   if ((follow)); then
     follow_one container "${words[@]}" -f -- "$container"
   else
-    read_newest container "${words[@]}" --tail "${lines:-20000}" -- "$container"
+    read_newest container "$limit" "${words[@]}" --tail "${lines:-20000}" -- "$container"
   fi
 fi
 finish

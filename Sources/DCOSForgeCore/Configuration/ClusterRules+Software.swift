@@ -1,0 +1,60 @@
+import ForgeDCOS
+import ForgeModel
+
+/// Rules about the image, the installer and the packages.
+extension ClusterRules {
+  /// The installer's own preflight would refuse the node, after minutes.
+  mutating func checkDocker() {
+    let written = file.packages.dockerVersion
+    guard decoder.isSound("packages.docker.version") else { return }
+    // An RPM's version may have an epoch: 3:20.10.24-3.el7.
+    let version = written.split(separator: ":").last ?? ""
+    let numbers = version.split(separator: ".").prefix(2).compactMap { Int($0) }
+    // Docker 17 to 20 are numbered by year and month, and yum takes only whole versions.
+    let parts = version.split(separator: ".")
+    if parts.count < 3 || (17...20).contains(numbers.first ?? 0) && parts[1].count != 2 {
+      warn(
+        "unknown-docker", "Docker has no version \(written)",
+        hint: "write it as the package does, such as 18.09.9", at: place("packages.docker.version"))
+    }
+    guard decoder.isSound("dcos.version"), file.dcos.version.misreadsDockerVersion,
+      numbers.count == 2, (numbers[0], numbers[1]) >= (19, 3)
+    else { return }
+    warn(
+      "docker-misread",
+      "DC/OS \(file.dcos.version) refuses Docker \(written): from 19.03 on its preflight takes "
+        + "docker-init's version for Docker's",
+      hint: "\(PackageSpec().dockerVersion) passes with every release",
+      at: place("packages.docker.version"))
+  }
+
+  /// What works only with an image that was prepared for it.
+  mutating func checkStockImage() {
+    if file.ssh.port != 22, file.nodes.contains(where: { $0.existing.hostKey == nil }) {
+      warn(
+        "ssh-port", "dcosforge does not move sshd to port \(file.ssh.port)",
+        hint: "the image must listen there; for an existing machine set existing.port",
+        at: place("ssh.port"))
+    }
+    for (index, repository) in file.packages.repositories.enumerated()
+    where repository.checksSignatures && repository.key == nil {
+      let path = "packages.repositories[\(index)]"
+      guard decoder.isSound(path) else { continue }
+      warn(
+        "no-gpgkey", "the repository \(repository.id) checks signatures and has no gpgkey",
+        hint: "add it, unless the image has imported the key", at: place("\(path).id"))
+    }
+  }
+
+  mutating func checkInstallerURL() {
+    let (installer, version) = (file.dcos.installer, file.dcos.version)
+    for (key, url) in [("source", installer.location), ("url", installer.fallbackURL ?? "")] {
+      guard let release = PublishedInstaller.release(at: url), release != version,
+        decoder.isSound("dcos.version")
+      else { continue }
+      warn(
+        "installer-release", "this is the installer of DC/OS \(release), not of \(version)",
+        hint: "write \(PublishedInstaller.url(of: version))", at: place("dcos.installer.\(key)"))
+    }
+  }
+}

@@ -1,0 +1,94 @@
+import ForgeDCOS
+package import ForgeModel
+import ForgeSupport
+
+/// The cluster file that `init` writes: the built-in cluster, with what people change first.
+package struct Starter: Sendable {
+  private var file = ClusterFile()
+
+  /// Takes the values of `init`'s options; throws category `configuration` naming a wrong one.
+  ///
+  /// `image` is the name of a ``CloudImage``, a path or a URL.
+  package init(
+    masters: Int = 3, agents: Int = 3, memory: String? = nil, version: DCOSVersion? = nil,
+    cidr: String? = nil, image: String? = nil
+  ) throws(ForgeError) {
+    guard ClusterRules.masterCounts.contains(masters) else {
+      throw Self.invalid("--masters", "1, 3, 5, 7 or 9")
+    }
+    let most = ClusterRules.maximumNodes - masters - 1
+    guard (0...most).contains(agents) else { throw Self.invalid("--agents", "from 0 to \(most)") }
+    if let memory { file.sizes.standard.memory = try Self.read(memory, .memory, "--memory") }
+    if let cidr { file.network.cidr = try Self.read(cidr, .network, "--cidr") }
+    if let version { file.dcos.version = version }
+    file.dcos.installer.fallbackURL = PublishedInstaller.url(of: file.dcos.version)
+    try choose(image ?? CloudImage.centOS7.rawValue)
+    try place(masters: masters, agents: agents)
+  }
+
+  private mutating func choose(_ image: String) throws(ForgeError) {
+    file.image.name = CloudImage(rawValue: image.lowercased())
+    guard file.image.name == nil else { return }
+    guard image.contains(where: "./".contains) else {
+      let names = CloudImage.allCases.map(\.rawValue).joined(separator: ", ")
+      throw Self.invalid("--image", "\(names), or the path or URL of a qcow2 image")
+    }
+    file.image.source.location = try Self.read(image, .pathOrURL, "--image")
+  }
+
+  /// The nodes keep their places in the built-in range where they fit; else they follow each other.
+  private mutating func place(masters: Int, agents: Int) throws(ForgeError) {
+    let cidr = file.network.cidr
+    let size = 1 << (32 - cidr.prefixLength)
+    let firsts = size >= 64 && agents <= 36 ? [8, 49, 13] : [2, 3, 3 + masters]
+    guard firsts[2] + agents < size else {
+      throw Self.invalid("--cidr", "larger than \(cidr) for \(1 + masters + agents) nodes")
+    }
+    let names = [
+      "lxcm02", Self.names("lxzk", masters, digits: 2), Self.names("lxb", agents, digits: 3),
+    ]
+    for index in file.nodes.indices {
+      file.nodes[index].names = try? NodeSet(names[index])
+      file.nodes[index].addresses = [cidr.address.advanced(by: firsts[index])].compactMap(\.self)
+    }
+    if agents == 0 { file.nodes.removeLast() }
+  }
+
+  /// `lxb001`, `lxb00[1-3]`, `lxb0[01-12]`.
+  private static func names(_ stem: String, _ count: Int, digits: Int) -> String {
+    let width = String(count).count
+    let head = stem + String(repeating: "0", count: max(0, digits - width))
+    return count == 1
+      ? head + "1" : "\(head)[\(String(repeating: "0", count: width - 1))1-\(count)]"
+  }
+
+  private static func read<Value>(
+    _ text: String, _ type: ScalarType<Value>, _ option: String
+  ) throws(ForgeError) -> Value {
+    do throws(ScalarFault) { return try type.read(text) } catch {
+      throw invalid(option, type.name, error.reason)
+    }
+  }
+
+  private static func invalid(_ option: String, _ wanted: String, _ why: String = "") -> ForgeError
+  {
+    ForgeError(.configuration, "\(option) must be \(wanted)", advice: why)
+  }
+
+  /// The file, with every other key in a comment.
+  package var text: String {
+    ClusterFileText.commented(
+      zip(ClusterFile.keys.map { $0.describe(file) }, ClusterFile.description)
+        .map(Self.settingChanges))
+  }
+
+  /// A key that differs from its default is no comment.
+  private static func settingChanges(
+    _ key: KeyDescription, _ standard: KeyDescription
+  ) -> KeyDescription {
+    var key = key
+    key.isMinor = key.isMinor && key.value == standard.value
+    key.children = zip(key.children, standard.children).map(settingChanges)
+    return key
+  }
+}

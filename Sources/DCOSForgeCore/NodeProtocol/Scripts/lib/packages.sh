@@ -1,0 +1,115 @@
+# shellcheck shell=bash disable=SC2034,SC2154
+# The checks of repositories, packages and Docker's version; yum.sh has their fixes.
+#
+# Values from the caller: packages (name:command), docker_packages, docker_version, the same with
+# el8_ before them, repository_files, repository_texts, replaces_repositories (1 or 0).
+
+repository_folder=/etc/yum.repos.d
+# CentOS switched these hosts off in July 2024.
+retired_mirror='(mirrorlist|baseurl)=https?://mirror(list)?\.centos\.org/'
+
+# choose_docker: from Enterprise Linux 8 on its own Docker is wanted, unless the other is installed.
+choose_docker() {
+  local line
+  el_release=7
+  [[ -r /etc/os-release ]] || return 0
+  while read -r line; do
+    [[ ! $line =~ ^VERSION_ID=\"?([89])([.\"]|$) ]] || el_release=${BASH_REMATCH[1]}
+  done </etc/os-release
+  if ((el_release > 7)) && ! version_matches "${rpm_version[${docker_packages[0]}]-}"; then
+    docker_version=$el8_docker_version docker_packages=("${el8_docker_packages[@]}")
+  fi
+}
+
+# needs_yum: whether a package is missing.
+needs_yum() {
+  local each seen
+  for each in "${packages[@]}"; do
+    check_package "$each" || return 0
+  done
+  ! check_docker
+}
+
+# find_retired: sets `retired` to the repository files that would make yum fail.
+find_retired() {
+  local file
+  retired=()
+  ((!replaces_repositories)) && needs_yum || return 0
+  for file in "$repository_folder"/*.repo; do
+    [[ -r $file && ${file##*/} != dcosforge-* ]] || continue
+    [[ ! $'\n'$(<"$file") =~ $'\n'$retired_mirror ]] || retired+=("$file")
+  done
+}
+
+# lacks_docker_repository: it is needed only as long as Docker is, and the file names none.
+lacks_docker_repository() {
+  local file seen
+  ((${#repository_files[@]} == 0)) && ! check_docker || return 1
+  for file in "$repository_folder"/*.repo; do
+    [[ -r $file ]] || continue
+    [[ ${file##*/} != docker-ce.repo && $(<"$file") != *download.docker.com* ]] || return 1
+  done
+}
+
+check_repositories() {
+  local index file retired
+  for file in "$repository_folder"/dcosforge-*.repo; do
+    [[ -e $file && " ${repository_files[*]-} " != *" ${file##*/} "* ]] || continue
+    seen="${file##*/} is no longer configured"
+    return 1
+  done
+  for ((index = 0; index < ${#repository_files[@]}; index++)); do
+    file=$repository_folder/${repository_files[index]}
+    if [[ ! -r $file || $(<"$file") != "${repository_texts[index]}" ]]; then
+      seen="${file##*/} is not as configured"
+      return 1
+    fi
+  done
+  find_retired
+  if ((${#retired[@]})); then
+    seen="${retired[0]##*/} names CentOS's retired mirrors"
+    return 1
+  fi
+  if lacks_docker_repository; then
+    seen="none has ${docker_packages[0]}"
+    return 1
+  fi
+  seen=${repository_files[*]-"the image's own"}
+}
+
+check_package() {
+  local name=${1%%:*} command=${1#*:}
+  if hash "$command" 2>/dev/null; then
+    seen=${BASH_CMDS[$command]-$command}
+  elif [[ -n ${rpm_version[$name]-} ]]; then
+    seen=${rpm_version[$name]}
+  else
+    seen="not installed"
+    return 1
+  fi
+}
+
+# version_matches HAVE: whether a package's version-release is the pinned one.
+version_matches() {
+  case $1 in
+    "$docker_version" | "$docker_version"-*) return 0 ;;
+  esac
+  return 1
+}
+
+check_docker() {
+  local name=${docker_packages[0]}
+  if [[ -z ${rpm_version[$name]-} ]]; then
+    seen="not installed"
+    have docker || return 1
+    seen=$(docker --version 2>&1)
+    [[ $seen == "Docker version ${docker_version/.ce/-ce}"[,+]* ]] && return 0
+    seen+=", not from the package $name"
+    return 1
+  fi
+  for name in "${docker_packages[@]}"; do
+    seen="$name ${rpm_version[$name]-is not installed}"
+    version_matches "${rpm_version[$name]-}" || return 1
+  done
+  seen="${docker_packages[0]} ${rpm_version[${docker_packages[0]}]}"
+}

@@ -1,0 +1,36 @@
+# shellcheck shell=bash disable=SC2154,SC2317
+# Runs a script of the operator, unless it has succeeded on this node. Given: script (its text),
+# digest, environment (NAME=VALUE), and the values of proxy.sh.
+
+unit=dcosforge-script
+folder=$state_folder/scripts
+
+# In the unit, so that a lost connection neither tears the script nor runs it twice.
+run_script() {
+  local status=0
+  umask 022
+  cd /root && env "${environment[@]}" "$folder/current" || status=$?
+  rm -f "$folder/current"
+  ((status != 0)) || : >"$folder/$digest.done"
+  return $status
+}
+
+join_detached "$digest"
+state=succeeded
+if ((!joined)) && [[ -e $folder/$digest.done ]]; then
+  state=current
+elif ((!joined)); then
+  mkdir -p "$state_folder" || die "cannot make $state_folder"
+  # The script, its environment and its output may hold secrets.
+  umask 077
+  { mkdir -p "$folder" && printf '%s' "$script" >"$folder/current" &&
+    chmod 700 "$folder/current"; } || die "cannot write to $folder"
+  [[ -z $proxy_url ]] ||
+    environment+=("http_proxy=$http_proxy" "https_proxy=$https_proxy" "no_proxy=$no_proxy")
+  run_detached "$digest" run_script folder digest environment run_script
+fi
+status=$REPLY
+[[ -e $folder/$digest.done ]] || state=failed
+json_file "$state_folder/$unit.log"
+json script state $state status: "$status" output: "$REPLY"
+finish

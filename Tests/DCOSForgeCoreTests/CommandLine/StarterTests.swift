@@ -1,0 +1,61 @@
+@testable import ForgeConfiguration
+@testable import ForgeModel
+@testable import ForgePlanning
+import Testing
+
+@testable import DCOSForgeCore
+
+/// The options of `init`, named images, and the vendor's installers.
+@Suite struct StarterTests {
+  @Test(arguments: [
+    ("--masters 1 --agents 1 --dcos-version v2.2.1", "1 master, 1 agent"),
+    ("--masters 5 --agents 120 --cidr 192.168.40.0/24 --memory 16G", "5 master, 120 agent"),
+    ("--agents 9 --cidr 10.9.0.16/28 --image rocky-8", "3 master, 9 agent"),
+    ("; dcosforge init --force --masters 1 --cidr 10.9.0.0/24", "1 master, 3 agent"),
+  ])
+  func bothFilesAgree(_ options: String, _ summary: String) async throws {
+    try await Executable.inFolder { tool in
+      let result = try await tool.runNamed(
+        in: "dcosforge init \(options); dcosforge validate --strict")
+      #expect(result.succeeded && result.standardOutput.contains(summary), "\(result)")
+    }
+  }
+
+  @Test(arguments: [
+    "--masters 2", "--agents 9000", "--memory 8", "--cidr 10.1.1.0/29", "--cidr 10.1.1.5/24",
+    "--image centos7",
+  ])
+  func aWrongOptionIsNamedAndNothingIsWritten(_ option: String) async throws {
+    try await Executable.inFolder { tool in
+      let words = option.split(separator: " ").map(String.init)
+      let result = try await tool.run(["init"] + words)
+      #expect(result.status == .exited(3) && result.standardError.contains(words[0]), "\(result)")
+      #expect((try? tool.read("dcosforge.yaml")) == nil)
+    }
+  }
+
+  @Test func aNamedImageYieldsToTheOperatorsOwn() throws {
+    func source(_ keys: String) throws -> ArtifactSource {
+      let cluster = readClusterFile("version: 1\nimage: {\(keys)}").cluster
+      return Artifacts.effective(try #require(cluster).image.source)
+    }
+    #expect(try source("name: rocky-8") == CloudImage.rocky8.source)
+    #expect(try source("name: rocky-8, source: mine.qcow2") == ArtifactSource("/base/mine.qcow2"))
+    #expect(try source("") == ArtifactSource("/base/images/node.qcow2"))
+    var present = ArtifactSource("/dev/null")
+    present.fallbackURL = "http://127.0.0.1/"
+    #expect(Artifacts.effective(present) == present)
+    #expect(CloudImage.allCases.allSatisfy { $0.source.sha256 != nil })
+  }
+
+  @Test func anInstallerOfAnotherReleaseIsAWarning() throws {
+    let stale = Samples.starter.replacing("version: 1.11.2", with: "version: 1.13.9")
+    #expect(readClusterFile(stale).findings.map(\.id) == ["installer-release"])
+    var wanted = Samples.wanted()
+    wanted.installer.sum = try #require(
+      SHA256Sum("95a16dfae5bd4da83235f27f82caede4105a9e6b63fcbc9ca7f11e8f794eebbd"))
+    let plan = Planner(wanted, observed: Samples.empty).plan()
+    #expect(
+      plan.warnings.contains { $0.contains("checksum of DC/OS 2.0.0") } && plan.refusals.isEmpty)
+  }
+}

@@ -1,0 +1,79 @@
+@testable import ForgeRedaction
+@testable import ForgeSimulation
+@testable import ForgeDCOS
+@testable import ForgeHealth
+@testable import ForgeModel
+@testable import ForgeNodeProtocol
+import Testing
+
+@testable import DCOSForgeCore
+
+/// The commands that known faults advise run as they are printed.
+@Suite struct AdviceTests {
+  /// With a cluster file that is not there, a command that parses stops before it does anything.
+  private static let commands = Set(
+    KnownFaults.all.flatMap { fault -> [String] in
+      let fault = fault.addressed(
+        to: Samples.spec.nodes[1], domain: "dcos_gsi-lxzk01", uri: "qemu:///system",
+        options: " -c absent.yaml")
+      let quoted = fault.fix.split(separator: "`", omittingEmptySubsequences: false).enumerated()
+        .filter { !$0.offset.isMultiple(of: 2) }.map { String($0.element) }
+      return quoted.filter { $0.hasPrefix("dcosforge ") || $0.hasPrefix("virsh ") } + [
+        fault.command
+      ]
+    }
+  ).subtracting([""]).sorted()
+
+  @Test func eachIsShellWithoutPlaceholders() async throws {
+    #expect(Self.commands.count > 80)
+    #expect(Self.commands.filter { $0.contains(/\b(NODE|NAME|ADDRESS|DOMAIN|URI)\b/) } == [])
+    let script = Self.commands.joined(separator: "\n")
+    #expect(try await LocalProgram.run(["/bin/bash", "-n"], input: script).succeeded)
+  }
+
+  @Test func virshIsGivenTheURIAndTheDomain() {
+    for command in Self.commands where command.hasPrefix("virsh ") && command != "virsh uri" {
+      #expect(
+        command.hasPrefix("virsh -c qemu:///system ") && !command.contains(" lxzk01"), "\(command)")
+    }
+  }
+
+  @Test func dcosforgeParsesItsOwn() async throws {
+    try await Executable.inFolder { tool in
+      for command in Self.commands where command.hasPrefix("dcosforge ") {
+        let result = try await tool.runNamed(in: command)
+        if command.hasPrefix("dcosforge explain "), result.succeeded { continue }
+        let output = result.standardOutput
+        #expect(
+          output.contains("absent.yaml: the cluster file cannot be read"), "\(command): \(output)")
+      }
+    }
+  }
+
+  @Test(arguments: [
+    (
+      "docker: Error response from daemon: OCI runtime create failed",
+      "logs lxzk02 --component docker"
+    ),
+    ("something unheard of", "dcosforge-generate.log"),
+    ("master_list: Must be a list", "correct the DC/OS configuration"),
+  ])
+  func onlyAParameterIsBlamedOnTheConfiguration(_ log: String, _ advice: String) {
+    let record = GenerateReport.Record(state: "failed", status: 125, installer: false, log: log)
+    let report = GenerateReport(changed: true, findings: GenerateReport.findings(record))
+    #expect(report.failure(on: KnownFaultTests.master)?.advice.contains(advice) == true)
+  }
+
+  /// What a program wrote before it failed may hold secrets.
+  @Test func whatIsShownHoldsNoSecrets() throws {
+    let cluster = SimulatedCluster(seed: 23)
+    _ = try UpTests.up(on: cluster)
+    let diagnosis = try Simulation.run(on: cluster) { cluster in
+      cluster.plant(.componentFails(KnownFaultTests.master, .marathon))
+      cluster.log(KnownFaultTests.master, unit: "dcos-marathon.service", "password=hunter2 refused")
+      return await KnownFaultTests.diagnosis(of: cluster)
+    }.value
+    let text = DiagnosisText(Samples.spec, diagnosis).lines.joined(separator: "\n")
+    #expect(text.contains(Redaction.mark) && !text.contains("hunter2"), "\(text)")
+  }
+}

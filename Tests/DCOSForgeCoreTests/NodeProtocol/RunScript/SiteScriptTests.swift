@@ -1,0 +1,93 @@
+@testable import ForgeModel
+@testable import ForgeNodeProtocol
+import Foundation
+import Testing
+
+@testable import DCOSForgeCore
+
+/// Proxy, certificates and the operator's scripts on a sandboxed node.
+@Suite(.enabled { await NodeSandbox.isPossible() }) struct SiteScriptTests {
+  private static let proxy = "http://jo:p%40ss@proxy:3128"
+  private static let dropIn = "etc/systemd/system/docker.service.d/dcosforge-proxy.conf"
+  private static let anchor = "etc/pki/ca-trust/source/anchors/dcosforge.crt"
+
+  private func prepared() throws -> (NodeSandbox, Preparation) {
+    let sandbox = try Preparing.sandbox()
+    try sandbox.program("usr/local/sbin/update-ca-trust", "echo update-ca-trust >>/var/stub/calls")
+    var preparation = Preparing.preparation()
+    preparation.proxy = ProxySpec(url: Self.proxy, exceptions: ["a", ".b"])
+    preparation.certificates = "PEM"
+    return (sandbox, preparation)
+  }
+
+  @Test func proxyAndCertificatesComeBeforeYumAndGoWithTheirKeys() async throws {
+    let (sandbox, preparation) = try prepared()
+    let items = try await Preparing.prepare(sandbox, preparation)
+    #expect(items["proxy"]?.state == .fixed && items["certificates"]?.state == .fixed)
+    #expect(!"\(items)".contains("p%40ss"))
+    let calls = try sandbox.takeCalls().filter { $0.hasPrefix("yum") || $0.hasPrefix("update-ca") }
+    #expect(calls.first == "update-ca-trust" && !calls.joined().contains("p%40ss"))
+    #expect(sandbox.read("var/stub/yum-proxy") == "\(Self.proxy) a,.b\n")
+    #expect(sandbox.read(Self.dropIn)?.contains("HTTPS_PROXY=http://jo:p%%40ss@proxy:3128") == true)
+    let mode = try FileManager.default.attributesOfItem(
+      atPath: sandbox.root.appending(path: Self.dropIn).path)[.posixPermissions]
+    #expect((mode as? NSNumber)?.intValue == 0o600 && sandbox.read(Self.anchor) == "PEM\n")
+    #expect(try await Preparing.facts(sandbox, preparation).prerequisites.filter(\.isToDo) == [])
+
+    _ = try await Preparing.prepare(sandbox)
+    #expect(sandbox.read(Self.dropIn) == nil && sandbox.read(Self.anchor) == nil)
+    #expect(try sandbox.takeCalls().contains("systemctl restart docker.service"))
+  }
+
+  @Test func dockerIsNotRestartedUnderDCOS() async throws {
+    let (sandbox, preparation) = try prepared()
+    _ = try await Preparing.prepare(sandbox)
+    try sandbox.write("opt/mesosphere/active/dcos-config", "")
+    try sandbox.write("etc/mesosphere/roles/master", "")
+    _ = try sandbox.takeCalls()
+    #expect(try await Preparing.prepare(sandbox, preparation)["proxy"]?.state == .fixed)
+    #expect(try !sandbox.takeCalls().contains("systemctl restart docker.service"))
+  }
+
+  private func run(_ script: OperatorScript, in sandbox: InstallSandbox, before: String = "")
+    async throws -> ScriptReport
+  {
+    try ScriptReport(
+      await sandbox.node.run(NodeTask.runScript(script).script, before: before), on: Preparing.node)
+  }
+
+  @Test func aScriptRunsOnceForEachContent() async throws {
+    let sandbox = try InstallSandbox()
+    var spec = Samples.spec
+    spec.site.proxy = ProxySpec(url: Self.proxy)
+    let line = "echo \"$DCOSFORGE_NODE $DCOSFORGE_ROLE $https_proxy it's\" >>/var/stub/runs\n"
+    let (first, second) = (Samples.script(line, of: spec), Samples.script("#!/bin/sh\n" + line))
+    #expect(try await run(first, in: sandbox).state == .succeeded)
+    #expect(try await run(first, in: sandbox).state == .current)
+    #expect(try await run(second, in: sandbox).state == .succeeded)
+    #expect(sandbox.runs == ["lxzk01 master \(Self.proxy) it's", "lxzk01 master  it's"])
+    #expect(sandbox.node.read("var/lib/dcosforge/scripts/current") == nil)
+    #expect(try await Preparing.facts(sandbox.node).scripts == [first.digest, second.digest])
+  }
+
+  @Test func aScriptThatFailsShowsItsOutputAndRunsAgain() async throws {
+    let sandbox = try InstallSandbox()
+    let script = Samples.script("echo ran >>/var/stub/runs; echo no licence >&2; exit 3\n")
+    for _ in 1...2 {
+      let error = try await run(script, in: sandbox).failure(of: script, on: Preparing.node)
+      #expect(
+        error?.summary == "script a.sh exited with 3"
+          && error?.observed.hasPrefix("no licence") == true)
+    }
+    #expect(sandbox.runs.count == 2)
+  }
+
+  @Test func aLostConnectionDoesNotRunItTwice() async throws {
+    let sandbox = try InstallSandbox()
+    let script = Samples.script("echo ran >>/var/stub/runs\n" + InstallSandbox.untilFollowed)
+    let lost = try sandbox.lostConnection(
+      NodeTask.runScript(script).script, unit: "dcosforge-script")
+    #expect(try await run(script, in: sandbox, before: lost).state == .succeeded)
+    #expect(sandbox.runs == ["ran"])
+  }
+}

@@ -1,0 +1,88 @@
+@testable import ForgeConfiguration
+@testable import ForgeHealth
+@testable import ForgeModel
+@testable import ForgePlanning
+@testable import ForgeRendering
+@testable import ForgeSimulation
+import Foundation
+import Testing
+
+@testable import DCOSForgeCore
+
+/// Hosts with SELinux or AppArmor, and cloud images as they are published.
+@Suite struct StockHostTests {
+  /// The policy labels it virt_var_lib_t, where virtlogd may create files.
+  @Test func theDefaultPoolIsWhereSELinuxAllowsConsoleLogs() throws {
+    let bench = Bench(seed: 1)
+    try bench.up(until: .machines)
+    #expect(
+      bench.cluster.state.pools.values.map(\.definition.path)
+        == ["/var/lib/libvirt/dcosforge/dcos_gsi"])
+    #expect(Doctor.confinement(of: "/var/lib/libvirt/dcosforge/a", .selinux).map(\.state) == [.ok])
+    #expect(Doctor.confinement(of: "/var/lib/libvirt/images/a", .selinux).map(\.state) == [.warn])
+  }
+
+  @Test func anExistingPoolStaysWhereItIs() throws {
+    let path = "/var/lib/libvirt/images/dcosforge-dcos_gsi"
+    var bench = Bench(seed: 1)
+    bench.spec.hypervisors[0].poolPath = path
+    try bench.up(until: .machines)
+    bench.spec.hypervisors[0].poolPath = nil
+    bench.cluster.change { world in
+      for key in world.pools.keys { world.pools[key]?.isActive = false }
+    }
+    #expect(try bench.up(until: .machines).status == .success)
+    #expect(bench.cluster.state.pools.values.map(\.definition.path) == [path])
+  }
+
+  @Test(arguments: [nil, "/data/pool"])
+  func underSELinuxOnlyTheDefaultPoolHasConsoleLogs(_ path: String?) throws {
+    var bench = Bench(seed: 1)
+    bench.spec.hypervisors[0].poolPath = path
+    bench.cluster.change { $0.host.confinement = .selinux }
+    try bench.up(until: .machines)
+    #expect(Set(bench.cluster.state.domains.values.map(\.definition?.logsConsole)) == [path == nil])
+    #expect(bench.volumes.count { $0.hasSuffix("-console.log") } == bench.spec.nodes.count)
+  }
+
+  @Test(arguments: [
+    ("/data/a", true), ("/home/u/vms", true), ("/home/u/.local/vms", false), ("/root/bin/a", false),
+  ])
+  func appArmorForbidsOnlyHiddenDirectoriesAndBin(_ path: String, _ isAllowed: Bool) {
+    #expect(Doctor.confinement(of: path, .apparmor).map(\.state) == [isAllowed ? .ok : .warn])
+  }
+
+  @Test func aBootLoaderGetsVideoAndASerialBIOS() {
+    var domain = Blueprint(Samples.wanted())
+      .domain(Samples.spec.nodes[1], on: HypervisorSpec(), usesKVM: false)
+    let paths = DomainXML.Paths(disk: "/d", seed: "/s")
+    let xml = DomainXML.render(domain, paths: paths)
+    #expect(xml.contains("<video>") && xml.contains("useserial") && !xml.contains("<graphics"))
+    domain.directBoot = .init(kernel: "/k", initrd: nil, arguments: "")
+    #expect(!DomainXML.render(domain, paths: paths).contains("<video>"))
+  }
+
+  /// sshd takes the first value, and OpenSSH 7.4 has no `Include`.
+  @Test func theSeedSwitchesReverseLookupsOff() async throws {
+    let files = try CloudInit(Samples.spec, keys: Samples.wanted().keys)
+      .files(for: Samples.spec.nodes[1])
+    let text = try #require(files["user-data"]).dropFirst("#cloud-config\n".count)
+    let data = try JSONSerialization.jsonObject(with: Data(text.utf8)) as? [String: Any]
+    let command = try #require((data?["bootcmd"] as? [String])?.first)
+    try await Executable.inFolder { tool in
+      try tool.write("UseDNS yes\n", to: "sshd_config")
+      let local = command.replacing("/etc/ssh/", with: "")
+      _ = try await tool.runNamed(in: "\(local); \(local)")
+      #expect(try tool.read("sshd_config") == "UseDNS no\nUseDNS yes\n")
+    }
+  }
+
+  @Test(arguments: [
+    ("ssh: {port: 2222}", "ssh-port"),
+    ("packages: {repositories: [{id: a, baseurl: 'http://h/'}]}", "no-gpgkey"),
+  ])
+  func whatAStockImageCannotDoIsAWarning(_ line: String, _ id: String) {
+    let findings = readClusterFile("version: 1\n" + line).findings
+    #expect(findings.map(\.id) == [id] && findings.first?.severity == .warning)
+  }
+}
