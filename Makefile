@@ -91,6 +91,13 @@ test-long: ## hostile input, a thousand nodes, 100 MiB redacted, a real ensemble
 	DCOSFORGE_FUZZ=50000 DCOSFORGE_TEST_LARGE=1 $(SWIFT_TEST) \
 		--filter 'StatusTests|GenconfFuzz'
 
+.PHONY: test-el7
+test-el7: ## the node scripts with a real curl older than 7.66, from conda-forge; needs micromamba
+	[ -x .build/el7/bin/curl ] || \
+		micromamba create -q -y -p $(CURDIR)/.build/el7 -c conda-forge curl=7.52.1
+	DCOSFORGE_TEST_CURL=$(CURDIR)/.build/el7/bin/curl $(SWIFT_TEST) \
+		--filter 'EnterpriseLinuxTests|ReadScriptTests|HealthScriptTests'
+
 .PHONY: test-libvirt
 test-libvirt: ## the hypervisor's contract on a real libvirtd (root)
 	$(call install,$(BUILD_PACKAGES) $(TEST_PACKAGES))
@@ -188,6 +195,10 @@ lab-pages: build ## what the how-to pages do on a cluster, snapshots among it; a
 .PHONY: lab-existing
 lab-existing: build ## a cluster with an agent on a machine that was there before (root)
 	DCOSFORGE=.build/$(CONFIG)/dcosforge lab/existing
+
+.PHONY: lab-stock
+lab-stock: build ## from `init` to `destroy` on a stock host and cloud image (STAGES="a b"; root)
+	DCOSFORGE=.build/$(CONFIG)/dcosforge lab/stock $(STAGES)
 
 .PHONY: lab-released
 lab-released: build ## clusters that the released commits made (FROM=96dbb5d: only that one) (root)

@@ -8,7 +8,14 @@ base_folder() {
   local image=$LAB_SOURCE/image
   printf '%s/base-%s\n' "$LAB_CACHE" "$(hash_files "$image"/{base,download,jars,lib.sh,packages})"
 }
-image_folder() { printf '%s/image-%s\n' "$LAB_CACHE" "$(hash_files "$LAB_SOURCE/image")"; }
+image_folder() {
+  local part parts=()
+  for part in "$LAB_SOURCE"/image/*; do [ "${part##*/}" = stock ] || parts+=("$part"); done
+  printf '%s/image-%s\n' "$LAB_CACHE" "$(hash_files "${parts[@]}")"
+}
+stock_image_folder() {
+  printf '%s/image-stock-%s\n' "$LAB_CACHE" "$(hash_files "$LAB_SOURCE/image")"
+}
 emulator_folder() { printf '%s/emulator-%s\n' "$LAB_CACHE" "$(hash_files "$LAB_SOURCE/emulator")"; }
 release_version() { printf '%s\n' "${DCOSFORGE_LAB_VERSION:-1.11.13}"; } # as in dcosforge.yaml
 release_folder() {
@@ -23,6 +30,7 @@ artifacts_export() {
   export DCOSFORGE_LAB_KERNEL=$image/kernel
   export DCOSFORGE_LAB_INITRD=$image/initrd
   export DCOSFORGE_LAB_NGINX=$image/nginx-lab.tar
+  [ -z "${DCOSFORGE_LAB_STOCK:-}" ] || DCOSFORGE_LAB_IMAGE=$(stock_image_folder)/guest.qcow2
   [ -d "$LAB_SOURCE/release" ] || return 0
   release=$(release_folder)
   export DCOSFORGE_LAB_INSTALLER=$release/dcos_generate_config.sh
@@ -58,6 +66,10 @@ artifacts_build() {
   if [ ! -d "$image" ]; then
     artifact_build "$base" "$LAB_SOURCE/image/base"
     artifact_build "$image" "$LAB_SOURCE/image/build" "$base"
+  fi
+  if [ -n "${DCOSFORGE_LAB_STOCK:-}" ] && [ ! -d "$(stock_image_folder)" ]; then
+    artifact_build "$base" "$LAB_SOURCE/image/base"
+    artifact_build "$(stock_image_folder)" "$LAB_SOURCE/image/stock/build" "$base"
   fi
   artifact_build "$(emulator_folder)" "$LAB_SOURCE/emulator"
   [ ! -d "$LAB_SOURCE/release" ] ||
