@@ -46,7 +46,11 @@ struct InstallSandbox {
     try node.write("var/stub/first", script)
     return """
       setsid bash /var/stub/first </dev/null >/dev/null 2>&1 &
-      for i in {1..3000}; do [ -s /var/stub/runs ] && break; sleep 0.1; done
+      # The unit may get that far before the stand-in of systemd-run has recorded its pid.
+      for i in {1..3000}; do
+        [ -s /var/stub/runs ] && systemctl is-active \(unit) >/dev/null && break
+        sleep 0.1
+      done
       following() { grep -qs '^[0-9]* (tail) [^ZX]' /proc/[0-9]*/stat; }
       kill -9 -- -$!
       wait $! 2>/dev/null
