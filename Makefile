@@ -1,4 +1,4 @@
-# Two commands for a stranger: `make test` and `make up`. `make help` lists the others.
+# Two commands for a newcomer: `make test` and `make up`. `make help` lists the others.
 #
 # Debug is built by default: it compiles in about half the time, `make test` uses the same objects,
 # and the tool spends its time waiting for machines. `make up CONFIG=release` builds the other.
@@ -8,19 +8,19 @@ DCOSFORGE ?= .build/release/dcosforge
 PREFIX ?= /usr/local
 # The lab's cluster: seven, small or tiny. Without it the one that stands, else seven.
 LAB ?=
-# One compiler for each module, which expands each macro once, and nothing for a debugger. That
-# takes the least processor time, but every change compiles its whole module again.
-WHOLE_MODULES = -debug-info-format none $(addprefix -Xswiftc ,\
+# One compiler process per module and no debug information: the fastest build from scratch. For a
+# debugger, or to recompile single files, use `make test SWIFT_FLAGS=`.
+SWIFT_FLAGS ?= -debug-info-format none $(addprefix -Xswiftc ,\
 	-whole-module-optimization -no-emit-module-separately-wmo -num-threads 2 \
 	-index-ignore-system-modules)
-SWIFT_FLAGS ?= $(if $(DCOSFORGE_WHOLE_MODULES),$(WHOLE_MODULES))
-SWIFT_TEST = swift test $(SWIFT_FLAGS) --disable-xctest
+# Shows failures, skipped tests and the summary.
+SWIFT_TEST = Tests/run $(SWIFT_FLAGS)
 SWIFT_SOURCES = Sources Tests Package.swift
 SHELL_SOURCES = $(shell grep -rlE --exclude='*.in' '^(\#!/.*sh$$|\# shellcheck shell)' \
-	lab packaging .ci genconf Tests/package Tests/monitoring \
+	lab packaging .ci genconf Tests/package Tests/monitoring Tests/run \
 	Sources/DCOSForgeCore/NodeProtocol/Scripts 2>/dev/null)
 # Without it all tests begin at once, and those with a time limit starve on two cores.
-TEST_WIDTH = --experimental-maximum-parallelization-width 4
+TEST_WIDTH = --experimental-maximum-parallelization-width
 BUILD_PACKAGES = libvirt-dev libssh2-1-dev libssl-dev libyaml-dev pkg-config
 TEST_PACKAGES = curl openssh-server openssh-client python3-yaml python3-jsonschema xorriso \
 	iproute2 iptables iputils-ping
@@ -30,8 +30,8 @@ LONG_PACKAGES = default-jre-headless libzookeeper-java
 REPORT_PACKAGES = chromium python3
 # What a sanitizer is for: the shims and their callers, and everything that runs concurrently.
 # Folders and files of the tests; the build holds nothing else.
-THREAD_TESTS = Contract Engine Libvirt Operations/UpTests.swift SSH Support
-ADDRESS_TESTS = Configuration Contract Genconf/GenconfYAMLTests.swift Libvirt SSH Support
+THREAD_TESTS = Contract Engine Libvirt Operations/Lifecycle/UpTests.swift SSH
+ADDRESS_TESTS = Configuration Contract Genconf/GenconfYAMLTests.swift Libvirt SSH
 
 # For `--version`; an archive of the sources has it in Commit.c.
 COMMIT = $(shell git describe --always --dirty --exclude='*' --abbrev=12 2>/dev/null)
@@ -71,25 +71,33 @@ package: $(DCOSFORGE) ## make a .deb and an archive of the release build in .bui
 .PHONY: test
 test: ## run the tests; needs no hypervisor (FILTER=PlannerTests runs some)
 	$(call install,$(BUILD_PACKAGES) $(TEST_PACKAGES))
-	$(SWIFT_TEST) $(TEST_WIDTH) $(if $(FILTER),--filter '$(FILTER)')
+	$(SWIFT_TEST) $(TEST_WIDTH) 8 $(if $(FILTER),--filter '$(FILTER)')
+
+.PHONY: build-tests
+build-tests:
+	$(call install,$(BUILD_PACKAGES) $(TEST_PACKAGES))
+	swift build $(SWIFT_FLAGS) --build-tests --disable-xctest
+
+.PHONY: test-mutants
+test-mutants: ## mutation tests (MUTANTS="a b": only those)
+	Tests/mutants $(MUTANTS)
 
 .PHONY: test-simulation
-test-simulation: ## many simulation runs, orders and hostile answers; time limits are virtual
+test-simulation: ## many simulation seeds, step orders and malformed responses
 	$(call install,$(BUILD_PACKAGES) $(TEST_PACKAGES))
 	DCOSFORGE_SEEDS=$(or $(SEEDS),1000) DCOSFORGE_EXHAUSTIVE=1 \
 		$(SWIFT_TEST) \
-		--filter 'UpTests|RehearsalTests|AnyClusterTests|ExhaustiveTests|RunEstimate'
+		--filter 'UpTests|[.]RehearsalTests|AnyClusterTests|ExhaustiveTests|RunEstimate'
 	DCOSFORGE_FUZZ=50000 DCOSFORGE_TEST_LARGE=1 $(SWIFT_TEST) --skip-build \
 		--filter 'HostileNumber|RunOrderTests'
 
 .PHONY: test-long
-test-long: ## hostile input, a thousand nodes, 100 MiB redacted, a real ensemble (root)
+test-long: ## fuzzing, a thousand nodes, 100 MiB redacted, a real ZooKeeper ensemble (root)
 	$(call install,$(BUILD_PACKAGES) $(TEST_PACKAGES) $(LONG_PACKAGES))
-	# Nothing runs beside what measures seconds.
-	DCOSFORGE_TEST_LARGE=1 $(SWIFT_TEST) --no-parallel \
-		--filter 'RealQuorumTests|RedactionTimeTests|SickNodesTests'
-	DCOSFORGE_FUZZ=50000 DCOSFORGE_TEST_LARGE=1 $(SWIFT_TEST) \
-		--filter 'StatusTests|GenconfFuzz'
+	# These measure time, so they run one by one.
+	DCOSFORGE_FUZZ=50000 DCOSFORGE_TEST_LARGE=1 $(SWIFT_TEST) --no-parallel \
+		$(addprefix --filter ,RealQuorumTests RedactionTimeTests SickNodesTests ScaleTests \
+		StatusTests GenconfReviewTests GenconfFuzz HostileAnswerTests)
 
 .PHONY: test-el7
 test-el7: ## the node scripts with a real curl older than 7.66, from conda-forge; needs micromamba
@@ -120,7 +128,7 @@ present = @ls -d $(addprefix Tests/DCOSForgeCoreTests/,$(1)) >/dev/null
 # $(call sanitized,NAME,TESTS,COMMAND): a build of its own. As whole modules it takes half the
 # processor's time, but one processor only: CI has both built at the same time.
 sanitized = DCOSFORGE_PART_OF_TESTS="$(2)" swift $(3) --scratch-path .build/$(1) --sanitize $(1) \
-	$(WHOLE_MODULES) -Xswiftc -gline-tables-only
+	$(SWIFT_FLAGS) -Xswiftc -gline-tables-only
 
 # libvirt is loaded late, and with it libtirpc. The sanitizers wrap its functions, and call nothing
 # when it was not there from the start.
@@ -136,7 +144,7 @@ build-thread:
 test-thread: build-thread ## the concurrent parts under the thread sanitizer
 	DCOSFORGE_SEEDS=5 $(preloaded) \
 		TSAN_OPTIONS="halt_on_error=1 suppressions=$(CURDIR)/Tests/thread-sanitizer.supp" \
-		$(call sanitized,thread,$(THREAD_TESTS),test --disable-xctest $(TEST_WIDTH))
+		$(call sanitized,thread,$(THREAD_TESTS),test --disable-xctest $(TEST_WIDTH) 4)
 
 .PHONY: build-address
 build-address:
@@ -147,18 +155,18 @@ build-address:
 .PHONY: test-address
 test-address: build-address ## the parts over C libraries under the address sanitizer
 	ASAN_OPTIONS=detect_leaks=0:malloc_context_size=8 $(preloaded) \
-		$(call sanitized,address,$(ADDRESS_TESTS),test --disable-xctest $(TEST_WIDTH))
+		$(call sanitized,address,$(ADDRESS_TESTS),test --disable-xctest $(TEST_WIDTH) 4)
 
 .PHONY: lab-shell
 lab-shell: ## a shell in which dcosforge, virsh and ssh reach the lab's nodes
 	@lab/lab shell
 
 .PHONY: lab-status
-lab-status: ## what runs in the lab, and where things lie
+lab-status: ## show the lab's processes and paths
 	@lab/lab status
 
 .PHONY: lab-down
-lab-down: ## end the lab and remove every trace of it but the image cache
+lab-down: ## stop and remove the lab; keeps the image cache
 	@lab/lab down
 
 .PHONY: lab-clean
@@ -179,7 +187,7 @@ lab-release: ## the stand-in for DC/OS on its own, without machines (root)
 	lab/release/test
 
 .PHONY: lab-faults
-lab-faults: build ## plant faults, which `diagnose` must name (FAULTS="a b": some); after `make up`
+lab-faults: build ## inject faults that `diagnose` must name (FAULTS="a b": some); after `make up`
 	DCOSFORGE=.build/$(CONFIG)/dcosforge lab/lab run lab/faults $(FAULTS)
 
 .PHONY: lab-drains
@@ -188,12 +196,12 @@ lab-drains: build ## drains and lost masters (STAGES="a b": some); after `make u
 	DCOSFORGE=.build/$(CONFIG)/dcosforge lab/lab run lab/drains $(STAGES)
 
 .PHONY: lab-pages
-lab-pages: build ## what the how-to pages do on a cluster, snapshots among it; after `make up`
+lab-pages: build ## run the manual's examples on a cluster, snapshots among it; after `make up`
 	lab/clients --install
 	DCOSFORGE=.build/$(CONFIG)/dcosforge lab/lab run lab/pages
 
 .PHONY: lab-existing
-lab-existing: build ## a cluster with an agent on a machine that was there before (root)
+lab-existing: build ## a cluster with an agent on an existing machine (root)
 	DCOSFORGE=.build/$(CONFIG)/dcosforge lab/existing
 
 .PHONY: lab-stock
@@ -202,14 +210,14 @@ lab-stock: build ## from `init` to `destroy` on a stock host and cloud image (ST
 
 .PHONY: lab-released
 lab-released: build ## clusters that the released commits made (FROM=96dbb5d: only that one) (root)
-	DCOSFORGE=.build/$(CONFIG)/dcosforge SWIFT_FLAGS="$(WHOLE_MODULES)" lab/released $(FROM)
+	DCOSFORGE=.build/$(CONFIG)/dcosforge SWIFT_FLAGS="$(SWIFT_FLAGS)" lab/released $(FROM)
 
 .PHONY: format
 format: ## format the Swift sources
 	swift format --in-place --recursive --parallel $(SWIFT_SOURCES)
 
 .PHONY: lint
-lint: lint-python ## check the Swift format, the shell scripts, Python, and that the mutants fit
+lint: lint-python ## check the Swift format, the shell scripts, Python, and the list of mutants
 	$(call install,$(LINT_PACKAGES))
 	swift format lint --recursive --strict --parallel $(SWIFT_SOURCES)
 	shellcheck --external-sources $(SHELL_SOURCES)

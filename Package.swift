@@ -1,22 +1,12 @@
 // swift-tools-version: 6.2
 import PackageDescription
 
-// CI sets it; what a newer compiler warns of must not stop a user's build.
-let refusesWarnings = Context.environment["DCOSFORGE_REFUSE_WARNINGS"] != nil
+// In CI warnings are errors; those of a newer compiler must not stop a user's build.
+let refusesWarnings = Context.environment["DCOSFORGE_CI"] != nil
 
-// CI sets it, too: what thousands of simulation runs pass through is optimised, as whole modules
-// like in a release. Other floors, and the tests themselves, would take longer to compile than they
-// save.
-let optimizesCore = Context.environment["DCOSFORGE_OPTIMIZE_CORE"] != nil
-let optimized: Set = [
-  "Support", "Model", "DCOS", "NodeProtocol", "Health", "Planning", "Ports", "Redaction", "Events",
-  "Simulation",
-]
-
-// The sanitizers set it: folders and files of the tests, without the executable, for a shorter
-// build.
-let partOfTests = Context.environment["DCOSFORGE_PART_OF_TESTS"]?.split(separator: " ").map(
-  String.init)
+// The sanitizers' shorter builds set it: the directories and files of tests to build, without the
+// executable.
+let partOfTests = Context.environment["DCOSFORGE_PART_OF_TESTS"]?.split(separator: " ")
 
 // What the newest language mode will demand, switched on early.
 let strict: [SwiftSetting] =
@@ -52,85 +42,84 @@ let argumentParser: Target.Dependency = .product(
 let subprocess: Target.Dependency = .product(name: "Subprocess", package: "swift-subprocess")
 let systemPackage: Target.Dependency = .product(name: "SystemPackage", package: "swift-system")
 
-/// A folder of `Sources/DCOSForgeCore` that is a target of its own.
-func floor(
-  _ name: String, _ dependencies: [Target.Dependency] = [], exclude: [String] = [],
-  resources: [Resource] = []
+// Simulation runs spend their time in these modules, so debug builds optimize them too. The others,
+// and the tests, would take longer to compile than they save.
+let optimized: Set = [
+  "Support", "Model", "Redaction", "DCOS", "NodeProtocol", "Health", "Planning", "Ports", "Events",
+  "Engine", "Simulation",
+]
+
+/// The target of one directory of `Sources/DCOSForgeCore`; `uses` names other such directories.
+func module(
+  _ name: String, as target: String? = nil, uses: String = "", _ others: [Target.Dependency] = [],
+  exclude: [String] = [], resources: [Resource] = []
 ) -> Target {
-  .target(
-    name: "Forge" + name, dependencies: dependencies, path: "Sources/DCOSForgeCore/" + name,
-    exclude: exclude, resources: resources,
-    swiftSettings: strict
-      + (optimizesCore && optimized.contains(name)
-        ? [.unsafeFlags(["-O", "-whole-module-optimization", "-num-threads", "2"])] : []))
+  let optimization = SwiftSetting.unsafeFlags(
+    ["-O", "-whole-module-optimization", "-num-threads", "2"], .when(configuration: .debug))
+  return .target(
+    name: target ?? "Forge" + name,
+    dependencies: uses.split(whereSeparator: \.isWhitespace).map {
+      .target(name: $0 == "Operations" ? "DCOSForgeCore" : "Forge" + $0)
+    } + others,
+    path: "Sources/DCOSForgeCore/" + name, exclude: exclude, resources: resources,
+    swiftSettings: strict + (optimized.contains(name) && partOfTests == nil ? [optimization] : []))
 }
 
-// From the ground up: a floor knows those it names, never one above. docs/architecture.md shows
-// them.
-let floors: [Target] = [
-  floor("Support", ["CCrypto"], exclude: ["CCrypto"]),
-  floor("Model", ["ForgeSupport"]),
-  floor("Redaction", ["ForgeModel"]),
-  floor("DCOS", ["ForgeSupport", "ForgeModel"]),
-  floor(
-    "Configuration",
-    ["ForgeSupport", "ForgeModel", "ForgeRedaction", "ForgeDCOS", "CYAML", systemPackage]),
-  // What `init` writes (links into `genconf/`) and the scripts that nodes run become part of the
-  // executable: no bundle at run time.
-  floor(
-    "Genconf", ["ForgeSupport", "ForgeModel", "ForgeRedaction", "ForgeConfiguration", "ForgeDCOS"],
-    exclude: ["README.md"], resources: [.embedInCode("Shipped")]),
-  floor(
-    "NodeProtocol", ["ForgeSupport", "ForgeModel", "ForgeDCOS"],
-    resources: [.embedInCode("Scripts")]),
-  floor("Health", ["ForgeSupport", "ForgeModel", "ForgeDCOS", "ForgeNodeProtocol"]),
-  floor("Rendering", ["ForgeModel"]),
-  floor("Planning", ["ForgeSupport", "ForgeModel", "ForgeDCOS", "ForgeNodeProtocol"]),
-  floor("Ports", ["ForgeSupport", "ForgeModel", "ForgeNodeProtocol"]),
-  .target(name: "CKeys", path: "Sources/DCOSForgeCore/Keys/CKeys"),
-  floor(
-    "Keys", ["ForgeSupport", "ForgeModel", "CKeys", systemPackage], exclude: ["CKeys"]),
-  floor(
-    "Events",
-    [
-      "ForgeSupport", "ForgeModel", "ForgeRedaction", "ForgeHealth", "ForgePlanning", "ForgeKeys",
-      systemPackage,
-    ]),
-  floor(
-    "Libvirt",
-    [
-      "ForgeSupport", "ForgeModel", "ForgePorts", "ForgeRendering", "ForgeKeys", "CLibvirt",
-      subprocess,
-      systemPackage,
-    ]),
-  floor(
-    "SSH",
-    [
-      "ForgeSupport", "ForgeModel", "ForgeNodeProtocol", "ForgePorts", "ForgeKeys", "CSSH2",
-      systemPackage,
-    ]),
-  floor(
-    "Simulation",
-    [
-      "ForgeSupport", "ForgeModel", "ForgeDCOS", "ForgeNodeProtocol", "ForgeRendering",
-      "ForgePlanning", "ForgePorts", "ForgeKeys", "ForgeEvents",
-    ]),
-  .target(
-    name: "DCOSForgeCore",
-    dependencies: [
-      "ForgeSupport", "ForgeModel", "ForgeConfiguration", "ForgeDCOS", "ForgeGenconf",
-      "ForgeNodeProtocol", "ForgeHealth", "ForgeRendering", "ForgePlanning", "ForgePorts",
-      "ForgeRedaction", "ForgeEvents", "ForgeKeys", "ForgeSSH", "ForgeSimulation",
-      subprocess, systemPackage,
-    ],
-    path: "Sources/DCOSForgeCore",
-    exclude: [
-      "Configuration", "DCOS", "Events", "Genconf", "Health", "Keys", "Libvirt", "Model",
-      "NodeProtocol", "Planning", "Ports", "Redaction", "Rendering", "SSH", "Simulation", "Support",
-    ],
-    swiftSettings: strict),
+// From the bottom up; docs/architecture.md describes them.
+let modules: [Target] = [
+  module("Support", ["CCrypto"], exclude: ["CCrypto"]),
+  module("Model", uses: "Support"),
+  module("Redaction", uses: "Model"),
+  module("DCOS", uses: "Support Model"),
+  module("Configuration", uses: "Support Model Redaction DCOS", ["CYAML", systemPackage]),
+  // The files that `init` writes and the scripts that nodes run are compiled into the executable.
+  module(
+    "Genconf", uses: "Support Model Redaction DCOS Configuration",
+    resources: [.embedInCode("Shipped")]),
+  module("NodeProtocol", uses: "Support Model DCOS", resources: [.embedInCode("Scripts")]),
+  module("Health", uses: "Support Model DCOS NodeProtocol"),
+  module("LibvirtXML", uses: "Model"),
+  module("Planning", uses: "Support Model DCOS NodeProtocol"),
+  module("Ports", uses: "Support Model NodeProtocol"),
+  module("Keys", uses: "Support Model", ["CKeys", systemPackage], exclude: ["CKeys"]),
+  module("Events", uses: "Support Model Redaction Health Planning Keys", [systemPackage]),
+  module(
+    "Libvirt", uses: "Support Model LibvirtXML Ports Keys",
+    ["CLibvirt", subprocess, systemPackage]),
+  module("SSH", uses: "Support Model NodeProtocol Ports Keys", ["CSSH2", systemPackage]),
+  module(
+    "Simulation", uses: "Support Model DCOS NodeProtocol LibvirtXML Planning Ports Keys Events"),
+  module("Engine", uses: "Support Model Redaction Planning Ports Events"),
+  module(
+    "State", uses: "Support Model DCOS Configuration Genconf Planning Ports Keys Events Engine",
+    [subprocess, systemPackage]),
+  module("ClusterAccess", uses: "Support Model NodeProtocol Health Planning Ports Engine State"),
+  module(
+    "Steps",
+    uses: """
+      Support Model Redaction DCOS NodeProtocol Health Planning Ports Keys Events Engine State
+      ClusterAccess
+      """),
+  module(
+    "Operations", as: "DCOSForgeCore",
+    uses: """
+      Support Model Redaction DCOS Genconf NodeProtocol Health LibvirtXML Planning Ports Keys
+      Events SSH Engine State ClusterAccess Steps
+      """, [subprocess, systemPackage]),
+  module(
+    "Rehearsal",
+    uses: """
+      Support Model Redaction DCOS NodeProtocol Planning Ports Events Simulation Engine State
+      ClusterAccess Operations
+      """),
+  module(
+    "Reporting",
+    uses: """
+      Support Model Redaction DCOS Genconf NodeProtocol Health Planning Events Simulation
+      Engine State Operations Rehearsal
+      """, [systemPackage]),
 ]
-let floorNames: [Target.Dependency] = floors.map { .target(name: $0.name) }
+let moduleNames: [Target.Dependency] = modules.map { .target(name: $0.name) }
 
 // `make build CONFIG=release` says it. Other builds would link again after each commit.
 let commit = Context.environment["DCOSFORGE_COMMIT"].flatMap { $0.isEmpty ? nil : $0 }
@@ -141,10 +130,36 @@ let executable: [Target] = [
     cSettings: commit.map { [.define("DCOSFORGE_COMMIT", to: "\"\($0)\"")] } ?? []),
   .executableTarget(
     name: "DCOSForge",
-    dependencies: floorNames + ["CTerminal", argumentParser, systemPackage],
+    dependencies: moduleNames + ["CTerminal", argumentParser, systemPackage],
     exclude: ["CTerminal"],
     swiftSettings: strict),
 ]
+
+let testSupport = Target.testTarget(
+  name: "ForgeTestSupport", dependencies: moduleNames + [subprocess, systemPackage],
+  path: "Tests/DCOSForgeCoreTests/Support", swiftSettings: strict)
+
+// A target for each: the compiler's time for `#expect` grows with the square of a module's size.
+// With the files that are not sources.
+let testDirectories: KeyValuePairs<String, [String]> = [
+  "ClusterAccess": [], "CommandLine": [], "Configuration": [], "Contract": [], "DCOS": [],
+  "Engine": [], "Genconf": ["Verdicts", "Reports"], "Health": ["messages.tsv"], "Integration": [],
+  "Libvirt": [], "LibvirtXML": [], "NodeProtocol": ["Recorded"], "Operations": [], "Planning": [],
+  "Rehearsal": [], "Released": ["Recorded"], "Reporting": [], "SSH": [], "Simulation": [],
+  "State": [], "Steps": [], "Tidy": [],
+]
+
+func tests(_ directory: String, exclude: [String]) -> Target? {
+  let parts = partOfTests?.filter { $0.split(separator: "/")[0] == directory }
+  guard parts?.isEmpty != true else { return nil }
+  let files = parts?.map { String($0.dropFirst(directory.count + 1)) }.filter { !$0.isEmpty } ?? []
+  return .testTarget(
+    name: directory == "Operations" ? "DCOSForgeCoreTests" : "Forge\(directory)Tests",
+    dependencies: moduleNames + ["ForgeTestSupport", subprocess, systemPackage]
+      + (directory == "CommandLine" ? ["DCOSForge"] : []),
+    path: "Tests/DCOSForgeCoreTests/" + directory, exclude: exclude,
+    sources: files.isEmpty ? nil : files, swiftSettings: strict)
+}
 
 let package = Package(
   name: "dcosforge",
@@ -160,18 +175,7 @@ let package = Package(
     + shim(
       "CCrypto", in: "Sources/DCOSForgeCore/Support", pkgConfig: "libcrypto", apt: "libssl-dev",
       yum: "openssl-devel")
-    + floors
+    + [.target(name: "CKeys", path: "Sources/DCOSForgeCore/Keys/CKeys")] + modules
     + (partOfTests == nil ? executable : [])
-    + [
-      .testTarget(
-        name: "DCOSForgeCoreTests",
-        dependencies: floorNames + (partOfTests == nil ? ["DCOSForge"] : [])
-          + [subprocess, systemPackage],
-        exclude: [
-          "Goldens", "Genconf/Verdicts", "Genconf/Reports", "NodeProtocol/Recorded",
-          "Released/Recorded", "Health/messages.tsv",
-        ],
-        sources: partOfTests,
-        swiftSettings: strict)
-    ]
+    + [testSupport] + testDirectories.compactMap(tests)
 )

@@ -140,7 +140,7 @@ static int no_answer(clv_error *error, const char *message) {
 
 int clv_open(const char *uri, int seconds, virConnectPtr *out, clv_error *error) {
   attempt *it = calloc(1, sizeof *it + strlen(uri) + 1);
-  if (it == NULL) return no_answer(error, "no memory");
+  if (it == NULL) return no_answer(error, "out of memory");
   strcpy(it->uri, uri);
   pthread_condattr_t clock;
   pthread_condattr_init(&clock);
@@ -150,7 +150,7 @@ int clv_open(const char *uri, int seconds, virConnectPtr *out, clv_error *error)
   pthread_t thread;
   if (pthread_create(&thread, NULL, connect_alone, it) != 0) {
     free(it);
-    return no_answer(error, "no thread is left to connect with");
+    return no_answer(error, "cannot start a thread for the connection");
   }
   pthread_detach(thread);
   struct timespec end;
@@ -164,7 +164,7 @@ int clv_open(const char *uri, int seconds, virConnectPtr *out, clv_error *error)
   pthread_mutex_unlock(&it->lock);
   if (!has_ended) {
     char message[80];
-    snprintf(message, sizeof message, "it accepts connections, but said nothing for %d s", seconds);
+    snprintf(message, sizeof message, "connection accepted, but no response for %d s", seconds);
     return no_answer(error, message);
   }
   *out = it->connection;

@@ -77,7 +77,7 @@ static int session_error(cssh2_session *session, int code, cssh2_error *error) {
   if (session->over_limit) {
     cssh2_set_error(error, code, "");
     snprintf(error->text, sizeof error->text,
-             "the node sent more than nobody has asked for: limit %zu MiB",
+             "the node sent too much unsolicited data: limit %zu MiB",
              session->memory_limit >> 20);
     return code;
   }
@@ -229,7 +229,7 @@ cssh2_session *cssh2_session_new(int fd, size_t memory_limit, cssh2_error *error
 static int begin(cssh2_session *session, cssh2_error *error) {
   LIBSSH2_SESSION *raw = libssh2_session_init_ex(take, give_back, resize, session);
   if (!raw) {
-    cssh2_set_error(error, LIBSSH2_ERROR_ALLOC, "libssh2 could not make a session");
+    cssh2_set_error(error, LIBSSH2_ERROR_ALLOC, "libssh2 could not create a session");
     return LIBSSH2_ERROR_ALLOC;
   }
   session->raw = raw;

@@ -2,19 +2,18 @@ import ForgeModel
 import Glibc
 import ArgumentParser
 import CTerminal
-import DCOSForgeCore
 
 /// The command line.
 @main
 struct DCOSForge: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "dcosforge",
-    abstract: "Turn a file into a running DC/OS cluster on libvirt.",
+    abstract: "Build and operate DC/OS clusters on libvirt from a cluster file.",
     discussion: """
       Examples:
         dcosforge init     write a cluster file
         dcosforge plan     show what up would do
-        dcosforge up       make the cluster
+        dcosforge up       create the cluster
         dcosforge status   show its health
       """,
     version: VersionText.text,
@@ -44,7 +43,7 @@ struct DCOSForge: AsyncParsableCommand {
     }
     Console.standard.printError(
       ForgeError(
-        .internalFault, "the result could not be written",
+        .internalFault, "cannot write the output",
         observed: unsafe String(cString: strerror(fault))))
     _ = OutputQueue.standard.finish(within: 2)
     Glibc.exit(ExitStatus.internalFault.rawValue)
@@ -57,14 +56,14 @@ struct DCOSForge: AsyncParsableCommand {
     guard files >= neededFiles else {
       return report(
         ForgeError(
-          .configuration, "this process may open too few files",
-          observed: "\(files), and \(neededFiles) are needed",
-          advice: "raise the hard limit: ulimit -n 1024 as root, or LimitNOFILE= of the service"))
+          .configuration, "the open file limit is too low",
+          observed: "the limit is \(files); at least \(neededFiles) are required",
+          advice: "raise the hard limit: ulimit -n 1024 as root, or LimitNOFILE= in the unit file"))
     }
     // Swift reads the arguments from /proc.
     guard !CommandLine.arguments.isEmpty else {
       return report(
-        ForgeError(.internalFault, "the arguments cannot be read", advice: "mount /proc"))
+        ForgeError(.internalFault, "cannot read the command-line arguments", advice: "mount /proc"))
     }
     do {
       var command = try parseAsRoot()

@@ -1,7 +1,8 @@
 import ForgeConfiguration
 import ForgeModel
 import ForgeGenconf
-import DCOSForgeCore
+import ForgeReporting
+import ForgeState
 
 /// All findings about the operator's files.
 struct InputReport {
@@ -13,7 +14,7 @@ struct InputReport {
   private(set) var records: [FindingRecord] = []
   /// DC/OS's answer; nil when there was nothing to evaluate.
   private(set) var verdict: GenconfEvaluation.Verdict?
-  private var version = DCOSVersion.founding
+  private var version = DCOSVersion.default
   private var upgrade: UpgradeFindings?
   private var name = ""
 
@@ -21,7 +22,7 @@ struct InputReport {
   init(
     genconf: String, _ version: DCOSVersion, from installed: DCOSVersion?, _ silenced: Set<String>
   ) throws(ForgeError) {
-    let contents = try GenconfFolder(path: genconf).contents()
+    let contents = try GenconfDirectory(path: genconf).contents()
     self.version = version
     addUpgrade(from: installed, silenced)
     let review = EvaluatedGenconf(
@@ -51,7 +52,7 @@ struct InputReport {
       records.append(FindingRecord(finding))
     }
     do throws(ForgeError) {
-      let contents = try GenconfFolder(path: genconf ?? spec.dcos.genconf).contents()
+      let contents = try GenconfDirectory(path: genconf ?? spec.dcos.genconf).contents()
       let review = EvaluatedGenconf(
         config: contents.config, file: contents.configPath, contents: contents.asInstallerSees,
         for: spec, installed: installed, silenced: silenced)
@@ -59,10 +60,10 @@ struct InputReport {
     } catch {
       guard genconf == nil else { throw error }
       // A cluster file may be checked before there is a configuration.
-      let isAbsent = GenconfFolder(path: spec.dcos.genconf).isAbsent
+      let isAbsent = GenconfDirectory(path: spec.dcos.genconf).isAbsent
       let finding = Finding(
         id: "genconf-missing", severity: isAbsent ? .warning : .error,
-        "the DC/OS configuration is not evaluated: \(error.description)", hint: error.advice)
+        "the DC/OS configuration was not checked: \(error.description)", hint: error.advice)
       findings.append(finding)
       records.append(FindingRecord(finding))
     }
@@ -83,7 +84,7 @@ struct InputReport {
   }
 
   private mutating func add(
-    _ review: EvaluatedGenconf, _ contents: GenconfFolder.Contents, _ silenced: Set<String>
+    _ review: EvaluatedGenconf, _ contents: GenconfDirectory.Contents, _ silenced: Set<String>
   ) {
     verdict = review.evaluation.verdict
     let ignored = contents.warnings.filter { !silenced.contains($0.id) }
@@ -106,11 +107,11 @@ struct InputReport {
     }
     if let upgrade { lines.append(upgrade.summary) }
     switch verdict {
-    case .accepted where isValid: lines.append("DC/OS \(version) accepts its configuration")
+    case .accepted where isValid: lines.append("DC/OS \(version) accepts the configuration")
     case .accepted:
       let kind = fails(isStrict: false) ? "errors" : "warnings (--strict)"
-      lines.append("not valid: DC/OS \(version) accepts its configuration, but there are \(kind)")
-    case .rejected: lines.append("DC/OS \(version) refuses its configuration")
+      lines.append("not valid: see the \(kind) above; DC/OS \(version) itself would accept it")
+    case .rejected: lines.append("DC/OS \(version) rejects the configuration")
     case nil: break
     }
     return lines

@@ -2,6 +2,7 @@ import ForgeRedaction
 import ForgeModel
 import ForgeEvents
 import DCOSForgeCore
+import ForgeState
 
 extension Session {
   /// What takes secrets out of everything that is shown of this cluster.
@@ -51,13 +52,13 @@ extension Session {
 
   private func keepEvidence(of command: String, _ status: ExitStatus) async {
     guard status.callsForEvidence else { return }
-    Console.standard.printProgress("Collecting evidence, at most a minute …")
+    Console.standard.printProgress("Collecting evidence (up to a minute) …")
     do throws(ForgeError) {
       let bundle = try await current.evidence(
-        occasion: "dcosforge \(command) ended with exit code \(status.rawValue)")
+        occasion: "dcosforge \(command) exited with code \(status.rawValue)")
       Console.standard.printNote("Evidence: \(try await folder.keep(bundle))")
     } catch {
-      Console.standard.printNote("There is no evidence: \(error)")
+      Console.standard.printNote("Could not collect evidence: \(error)")
     }
   }
 }

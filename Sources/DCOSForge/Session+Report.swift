@@ -1,8 +1,11 @@
 import DCOSForgeCore
+import ForgeEngine
 import ForgeKeys
 import ForgeModel
 import ForgePlanning
 import ForgePorts
+import ForgeReporting
+import ForgeState
 
 extension Session {
   /// How long a plan probably takes; nil where that is not known.
@@ -33,7 +36,7 @@ extension Session {
     do throws(ForgeError) {
       return "Report: \(try await current.writeReport())"
     } catch {
-      return "There is no report: \(error)"
+      return "Could not write the report: \(error)"
     }
   }
 }

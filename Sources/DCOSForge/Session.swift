@@ -1,4 +1,7 @@
+import ForgeClusterAccess
+import ForgeEngine
 import ForgePorts
+import ForgeState
 import ForgeSupport
 import ForgeSSH
 import ForgePlanning
@@ -8,7 +11,6 @@ import ForgeKeys
 import ForgeGenconf
 import ForgeEvents
 import ArgumentParser
-import DCOSForgeCore
 import FoundationEssentials
 
 /// What every command on a cluster works with.
@@ -17,7 +19,7 @@ struct Session {
   let file: ClusterFileInput
   /// Those of the cluster file; a command that plans nothing does not repeat them.
   let warnings: [Finding]
-  let folder: StateFolder
+  let folder: StateDirectory
   private(set) var user: KeyPair
   private(set) var keys: ClusterKeys
   let clock = SystemClock()
@@ -46,7 +48,7 @@ struct Session {
     _ body: @escaping @Sendable (Session) async throws -> Value
   ) async throws -> Value {
     noteBuiltInCluster()
-    let clock = WakefulClock()
+    let clock = ContinuousSystemClock()
     let deadline = clock.now.advanced(by: options.timeout.duration)
     let holder = LockHolder.current(command, clock: clock)
     let lock = try await ClusterLock(folder, holder: holder, until: deadline, clock: clock)
@@ -65,15 +67,6 @@ struct Session {
     return value
   }
 
-  /// Counts the generation of nodes up, past that of the machines that stand, and gives the keys
-  /// that they have from then on.
-  var renew: @Sendable ([NodeName: Int]) throws(ForgeError) -> ClusterKeys {
-    { [folder, spec] (standing) throws(ForgeError) in
-      try folder.retire(standing)
-      return try folder.keys(for: spec).all
-    }
-  }
-
   /// A context on the cluster file's hypervisors.
   ///
   /// The `identity` logs in on the nodes; without one the cluster's own user key.
@@ -84,7 +77,8 @@ struct Session {
       hypervisors: Hypervisors(
         spec.hypervisors.map { ($0.name, LibvirtHypervisor(uri: $0.uri)) }),
       shell: try SSHShell(
-        identity: identity ?? user, way: spec.jumpHost.map { HostLink(to: $0).way }), clock: clock,
+        identity: identity ?? user, tunnel: spec.jumpHost.map { HostLink(to: $0).tunnel }),
+      clock: clock,
       buildSeed: SeedImage.build,
       sink: sink, jitterSeed: UInt64(bitPattern: clock.wallMilliseconds),
       backups: folder.backupsPath)
@@ -116,7 +110,7 @@ struct Session {
     let nginx = await find(spec.dcos.nginxArchive, .nginxArchive)
     var genconf: GenconfFiles?
     do throws(ForgeError) {
-      genconf = try GenconfFolder(path: spec.dcos.genconf).read()
+      genconf = try GenconfDirectory(path: spec.dcos.genconf).read()
     } catch {
       faults.append(error)
     }
@@ -142,7 +136,9 @@ extension Session {
   /// Nil when the folder cannot be read. Prints warnings; throws ``InvalidConfiguration`` when
   /// DC/OS would refuse it or nodes would break.
   private func evaluatedConfig() throws -> [UInt8]? {
-    guard let contents = try? GenconfFolder(path: spec.dcos.genconf).contents() else { return nil }
+    guard let contents = try? GenconfDirectory(path: spec.dcos.genconf).contents() else {
+      return nil
+    }
     let review = contents.evaluated(for: spec)
     let findings = contents.warnings + review.findings(of: contents.config, spec.dcos.version)
     guard !findings.contains(where: { $0.severity == .error }) else {

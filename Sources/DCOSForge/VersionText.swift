@@ -1,5 +1,4 @@
 import CTerminal
-import DCOSForgeCore
 import ForgeConfiguration
 import ForgeLibvirt
 import ForgeModel

@@ -32,7 +32,7 @@ tests:
           - exp_labels: {severity: critical, cluster: a, verdict: down}
             exp_annotations:
               summary: The DC/OS cluster a is down.
-              description: dcosforge diagnose explains the first cause.
+              description: Run dcosforge diagnose to find the root cause.
       - alertname: DCOSClusterDegraded
         eval_time: 30m
         exp_alerts: []
@@ -41,15 +41,15 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, cluster: a}
             exp_annotations:
-              summary: ZooKeeper of a has 0 leaders in place of one.
-              description: Nothing new starts until most masters serve. See dcosforge diagnose.
+              summary: ZooKeeper in a has 0 leaders instead of one.
+              description: No new tasks start until the quorum is restored. Run dcosforge diagnose.
       - alertname: DCOSComponentFailed
         eval_time: 20m
         exp_alerts:
           - exp_labels:
               {severity: warning, cluster: a, node: m1, role: master, component: docker}
             exp_annotations:
-              summary: docker on m1 of a failed.
+              summary: docker on m1 in a failed.
               description: dcosforge logs m1 --component docker
       - alertname: DCOSReadingOld
         eval_time: 10m
@@ -59,5 +59,5 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, cluster: a}
             exp_annotations:
-              summary: Nothing new is known of the DC/OS cluster a.
-              description: See the journal of dcosforge-metrics.service, which reads it.
+              summary: The metrics of the DC/OS cluster a are stale.
+              description: Check the journal of dcosforge-metrics.service, which collects them.

@@ -1,9 +1,10 @@
-import FoundationEssentials
-import ForgeSupport
-import ForgePlanning
-import ForgeModel
 import ArgumentParser
 import DCOSForgeCore
+import ForgeDCOS
+import ForgeModel
+import ForgePlanning
+import ForgeSupport
+import FoundationEssentials
 
 extension Stage: ExpressibleByArgument {}
 
@@ -16,4 +17,44 @@ extension Wait.Goal: ExpressibleByArgument {}
 extension String {
   /// The argument as a path on this machine.
   var asPath: String { expandingHome(ProcessInfo.processInfo.environment) }
+}
+
+/// A DC/OS release on the command line.
+struct Release: ExpressibleByArgument {
+  var version: DCOSVersion
+
+  /// The newest of each branch.
+  static var defaultCompletionKind: CompletionKind { .list(DCOSVersion.newest.map(\.description)) }
+
+  init?(argument: String) {
+    guard let version = DCOSVersion(spelling: argument), version.isSupported else { return nil }
+    self.version = version
+  }
+}
+
+/// Seeds on the command line: `first..last`.
+struct SeedRange: ExpressibleByArgument {
+  let range: ClosedRange<UInt64>
+
+  init?(argument: String) {
+    let ends = argument.split(separator: ".", omittingEmptySubsequences: true)
+    guard ends.count == 2, argument.contains(".."), let first = UInt64(ends[0]),
+      let last = UInt64(ends[1]), first <= last
+    else { return nil }
+    range = first...last
+  }
+}
+
+/// A duration on the command line: `90s`, `10m`, `1h30m`.
+struct TimeLimit: ExpressibleByArgument {
+  var duration: Duration
+
+  init(_ duration: Duration) { self.duration = duration }
+
+  init?(argument: String) {
+    guard let duration = Duration(argument) else { return nil }
+    self.duration = duration
+  }
+
+  var defaultValueDescription: String { duration.brief }
 }

@@ -1,11 +1,11 @@
 import ArgumentParser
-import DCOSForgeCore
 import ForgeConfiguration
 import ForgeEvents
 import ForgeGenconf
 import ForgeHealth
 import ForgeModel
 import ForgeSimulation
+import ForgeState
 import FoundationEssentials
 
 /// What a shell offers for a value.
@@ -31,8 +31,8 @@ enum Candidates {
   /// The numbers of the runs that the cluster's journal has.
   static let runs = CompletionKind.custom { words, _, _ in
     guard let name = cluster(words)?.name,
-      let root = try? StateFolder.defaultRoot(environment: ProcessInfo.processInfo.environment),
-      let history = try? StateFolder(root: root, cluster: name).history()
+      let root = try? StateDirectory.defaultRoot(environment: ProcessInfo.processInfo.environment),
+      let history = try? StateDirectory(root: root, cluster: name).history()
     else { return [] }
     return history.runs.map { String($0.number) }
   }

@@ -1,17 +1,46 @@
 import ArgumentParser
-import DCOSForgeCore
 import ForgeConfiguration
 import ForgeModel
+import ForgeNodeProtocol
+import ForgeState
 import FoundationEssentials
+
+/// The options of commands that work on a cluster and report in both forms.
+struct SessionOptions: ParsableArguments {
+  @OptionGroup var place: ClusterLocationOptions
+  @OptionGroup var printing: OutputOptions
+
+  /// How results are printed.
+  var output: OutputFormat { printing.output }
+
+  /// Reads the cluster file and opens the cluster's state folder.
+  func open() throws -> Session { try place.open() }
+}
+
+/// The options that say which cluster it is, and where its state folder is.
+struct ClusterLocationOptions: ParsableArguments {
+  @OptionGroup var cluster: ClusterOptions
+  @OptionGroup var folder: DirectoryOptions
+
+  /// These options as they were given, for a command that is advised; each after a blank.
+  var arguments: String {
+    [("-c", cluster.config), ("--state-dir", folder.stateDir)].map { name, value in
+      value.flatMap { try? ShellCommand.quoted($0) }.map { " \(name) \($0)" } ?? ""
+    }.joined()
+  }
+
+  /// Reads the cluster file and opens the cluster's state folder.
+  func open() throws -> Session { try folder.open(cluster) }
+}
 
 /// The option that names the cluster file.
 struct ClusterOptions: ParsableArguments {
   @Option(
     name: [.customShort("c"), .customLong("config")],
     help: ArgumentHelp(
-      "The cluster file; - is standard input.",
+      "The cluster file; - reads standard input.",
       discussion: """
-        Default: $DCOSFORGE_CONFIG, else dcosforge.yaml, else the built-in cluster of seven nodes.
+        Default: $DCOSFORGE_CONFIG, then dcosforge.yaml, then the built-in seven-node cluster.
         """, valueName: "file"), completion: Candidates.clusterFile)
   var config: String?
 
@@ -39,5 +68,32 @@ struct ClusterOptions: ParsableArguments {
     let (spec, _, warnings) = try cluster()
     Console.standard.print(warnings)
     return spec
+  }
+}
+
+/// The option that names the folder of all clusters' state folders.
+struct DirectoryOptions: ParsableArguments {
+  @Option(
+    help: ArgumentHelp(
+      "The parent directory of all clusters' state directories.",
+      discussion: "Default: $DCOSFORGE_STATE_DIR, then ~/.local/state/dcosforge.",
+      valueName: "dir"), completion: .directory)
+  var stateDir: String?
+
+  /// Reads the cluster file and what the cluster's state folder holds.
+  func open(_ cluster: ClusterOptions) throws -> Session {
+    let (spec, file, warnings) = try cluster.cluster()
+    let folder = try StateDirectory(root: root, cluster: spec.name)
+    let (user, keys) = try folder.readKeys(for: spec)
+    return Session(
+      spec: spec, file: file, warnings: warnings, folder: folder, user: user, keys: keys)
+  }
+
+  /// The folder.
+  var root: String {
+    get throws(ForgeError) {
+      if let stateDir { return stateDir.asPath }
+      return try StateDirectory.defaultRoot(environment: ProcessInfo.processInfo.environment)
+    }
   }
 }

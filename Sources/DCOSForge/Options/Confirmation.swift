@@ -17,7 +17,7 @@ struct Confirmation: ParsableArguments {
     Console.standard.printNote("\(what)\nType the cluster's name (\(spec.name)) to continue:")
     guard Console.standard.isInteractive, await Console.standard.readAnswer() == spec.name else {
       throw ForgeError(
-        .refused, "not confirmed, nothing was removed", on: spec.name,
+        .refused, "not confirmed, nothing was changed", on: spec.name,
         advice: "type the cluster's name, or use --yes", disposition: .final)
     }
   }

@@ -7,20 +7,20 @@ struct NodeSelection: ParsableArguments {
   @Option(
     name: .customLong("node"),
     help: ArgumentHelp(
-      "Choose a node or a node set, such as lxb00[1-3]; repeatable.", valueName: "node"),
+      "Select a node or node set, such as lxb00[1-3]; repeatable.", valueName: "node"),
     completion: Candidates.nodes)
   var names: [String] = []
 
   @Option(
     name: .customLong("role"),
-    help: ArgumentHelp("Choose all nodes of a role; repeatable.", valueName: "role"))
+    help: ArgumentHelp("Select all nodes with this role; repeatable.", valueName: "role"))
   var roles: [NodeRole] = []
 
-  @Flag(help: "Choose all nodes.")
+  @Flag(help: "Select all nodes.")
   var all = false
 
   /// The heading of these options where a command is about the whole cluster without them.
-  static let narrowing = "Leave the other agents out"
+  static let narrowing = "Limit to selected agents"
 
   /// The cluster without the agents that are not chosen; all of it when nothing is.
   func narrowed(_ spec: ClusterSpec) throws(ForgeError) -> ClusterSpec {
@@ -41,7 +41,7 @@ struct NodeSelection: ParsableArguments {
     let chosen = spec.nodes.filter { all || wanted.contains($0.name) || roles.contains($0.role) }
     guard !chosen.isEmpty else {
       throw ForgeError(
-        .configuration, "no node is named", advice: "name nodes, --role or --all")
+        .configuration, "no nodes selected", advice: "specify nodes by name, --role or --all")
     }
     return chosen
   }
@@ -53,9 +53,9 @@ struct NodeSelection: ParsableArguments {
     let nodes = try nodes(named: other.map { [$0] } ?? [], of: spec)
     guard nodes.count == 1 else {
       throw ForgeError(
-        .configuration, "\(command) takes one node",
+        .configuration, "\(command) takes exactly one node",
         on: nodes.map(\.name.description).joined(separator: ", "),
-        advice: "dcosforge exec runs a command on several nodes")
+        advice: "use `dcosforge exec` to run a command on several nodes")
     }
     return nodes[0]
   }

@@ -10,8 +10,23 @@ enum OutputFormat: String, CaseIterable, ExpressibleByArgument {
 struct OutputOptions: ParsableArguments {
   @Option(
     name: [.customShort("o"), .long],
-    help: ArgumentHelp("The form of the output.", valueName: "form"))
+    help: ArgumentHelp("Output format.", valueName: "format"))
   var output = OutputFormat.text
 
   @OptionGroup var color: ColorOptions
+}
+
+/// The option against colours.
+///
+/// It is declared here for the help; ``Console/standard`` reads it, because errors of the command
+/// line itself obey it too.
+struct ColorOptions: ParsableArguments {
+  @Flag(name: .customLong("no-color"), help: "Disable colored output.")
+  var noColor = false
+}
+
+/// The option for more output.
+struct VerboseOptions: ParsableArguments {
+  @Flag(name: .shortAndLong, help: "Print every event of the run on its own line.")
+  var verbose = false
 }

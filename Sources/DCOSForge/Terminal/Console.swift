@@ -1,5 +1,6 @@
 import ForgeRedaction
 import ForgeModel
+import ForgeReporting
 import ForgeSupport
 import DCOSForgeCore
 import Dispatch

@@ -1,7 +1,7 @@
 import CTerminal
-import DCOSForgeCore
 import ForgeModel
 import ForgePorts
+import ForgeReporting
 import ForgeSupport
 
 /// Shows how far a download is: one line on a terminal, a line now and then in a log.

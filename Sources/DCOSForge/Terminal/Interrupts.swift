@@ -1,6 +1,6 @@
 import CTerminal
-import DCOSForgeCore
 import Dispatch
+import ForgeEngine
 import ForgeEvents
 import Glibc
 

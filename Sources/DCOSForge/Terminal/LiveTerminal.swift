@@ -1,10 +1,10 @@
+import ForgeReporting
 import ForgeSupport
 import ForgePorts
 import ForgePlanning
 import ForgeModel
 import ForgeEvents
 import CTerminal
-import DCOSForgeCore
 
 /// Shows a run on a terminal: a board redrawn in place, with failures and evidence above it as
 /// lines that stay; elsewhere as plain lines.

@@ -1,8 +1,8 @@
 import CTerminal
-import DCOSForgeCore
 import ForgeEvents
 import ForgeModel
 import ForgeNodeProtocol
+import ForgeReporting
 import ForgeSupport
 
 /// Prints entries as they come.

@@ -1,4 +1,4 @@
-import DCOSForgeCore
+import ForgeEngine
 import ForgeEvents
 import ForgeModel
 import ForgePlanning

@@ -1,9 +1,12 @@
+import ForgeEngine
 import ForgePorts
 import ForgePlanning
 import ForgeModel
 import ForgeEvents
 import ForgeKeys
 import DCOSForgeCore
+import ForgeReporting
+import ForgeState
 
 /// Shows a run: events go to the journal and to the terminal (or out as JSON lines), Ctrl-C to the
 /// run, and the summary to standard output.
@@ -38,11 +41,8 @@ struct RunView {
     self.terminal = terminal
   }
 
-  /// Runs to the end; the summary is printed, the exit code returned.
-  func run(
-    _ operation:
-      @escaping @Sendable (_ show: @escaping @Sendable (Plan) -> Void) async throws -> RunReport
-  ) async throws -> ExitStatus {
+  /// Runs to the end and prints the summary.
+  func run(_ operation: @escaping RunDelegate.Run) async throws -> RunReport {
     async let _ = terminal.tickOn()
     let report = try await withInterrupts(to: context) {
       try await operation { plan in show(plan) }
@@ -52,7 +52,7 @@ struct RunView {
       let summary = RunSummary(session.spec, report)
       Console.standard.printResult(summary.lines.joined(separator: "\n"))
     }
-    return report.status
+    return report
   }
 
   private func show(_ plan: Plan) {

@@ -26,7 +26,7 @@ package struct ClusterFile: Hashable, Sendable {
   var parallel = ParallelSpec()
   var ignoredChecks: [String] = []
   var sizes = Sizes()
-  var nodes = Nodes.founding
+  var nodes = Nodes.defaults
 }
 
 extension ClusterFile {
@@ -34,7 +34,7 @@ extension ClusterFile {
   struct Network: Hashable, Sendable {
     var name = "dcosforge"
     var mode = NetworkSpec.Mode.nat
-    var cidr = IPv4Network.founding
+    var cidr = IPv4Network.default
     var gateway: IPv4Address?
     var resolvers: [IPv4Address] = []
     var domain: String?
@@ -51,7 +51,7 @@ extension ClusterFile {
 
   /// The dcos section.
   struct DCOS: Hashable, Sendable {
-    var version = DCOSVersion.founding
+    var version = DCOSVersion.default
     var installer = ArtifactSource("dcos_generate_config.sh")
     var genconf = "genconf"
     var port = 8080
@@ -124,14 +124,14 @@ extension ClusterFile {
     var hypervisor: String?
     var existing = Existing()
 
-    /// The seven nodes of the founding installation.
-    static let founding: [Nodes] = [
-      founding("lxcm02", .bootstrap, 0x0A01_0108),
-      founding("lxzk0[1-3]", .master, 0x0A01_0131),
-      founding("lxb00[1-3]", .agent, 0x0A01_010D),
+    /// The seven nodes of the built-in cluster.
+    static let defaults: [Nodes] = [
+      group("lxcm02", .bootstrap, 0x0A01_0108),
+      group("lxzk0[1-3]", .master, 0x0A01_0131),
+      group("lxb00[1-3]", .agent, 0x0A01_010D),
     ]
 
-    private static func founding(_ names: String, _ role: NodeRole, _ first: UInt32) -> Nodes {
+    private static func group(_ names: String, _ role: NodeRole, _ first: UInt32) -> Nodes {
       var nodes = Nodes()
       nodes.names = try? NodeSet(names)
       nodes.role = role
@@ -190,8 +190,8 @@ extension ClusterFile {
 }
 
 extension IPv4Network {
-  /// The range of the founding installation, 10.1.1.0/24.
-  static let founding: IPv4Network = {
+  /// The network of the built-in cluster, 10.1.1.0/24.
+  static let `default`: IPv4Network = {
     guard let network = IPv4Network("10.1.1.0/24") else { preconditionFailure("a constant") }
     return network
   }()

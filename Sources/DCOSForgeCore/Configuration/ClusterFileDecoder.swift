@@ -30,7 +30,7 @@ struct ClusterFileDecoder {
     } else if findings.count == Self.maximumFindings {
       findings.append(
         Finding(
-          id: "too-many-findings", "more findings follow", hint: "put these right first"))
+          id: "too-many-findings", "more findings were omitted", hint: "fix these first"))
     }
   }
 
@@ -90,7 +90,8 @@ struct ClusterFileDecoder {
         markBroken(keyPath)
       } else if key.isRequired {
         refuse(
-          keyPath, "missing-key", "\(label(path)) needs the key \"\(key.name)\"", at: node.position)
+          keyPath, "missing-key", "\(label(path)) is missing the required key \"\(key.name)\"",
+          at: node.position)
       }
     }
   }
@@ -108,15 +109,17 @@ struct ClusterFileDecoder {
       guard case .scalar(let name, _) = pair.key.content else {
         report(
           Finding(
-            id: "bad-key", "a key must be a word, not \(pair.key.kindName)", at: pair.key.position))
+            id: "bad-key", "a key must be a string, not \(pair.key.kindName)", at: pair.key.position
+          ))
         continue
       }
       if let earlier = first[name] {
         report(
           Finding(
             id: "duplicate-key",
-            "the key \"\(name.excerpt)\" was given before, in line \(earlier.line), "
-              + "column \(earlier.column)", hint: "remove one of the two", at: pair.key.position))
+            "duplicate key \"\(name.excerpt)\", first defined at line \(earlier.line), column "
+              + "\(earlier.column)",
+            hint: "remove one of the two", at: pair.key.position))
         continue
       }
       first[name] = pair.key.position
@@ -163,10 +166,10 @@ struct ClusterFileDecoder {
       if let guess {
         "did you mean \"\(guess)\"?"
       } else {
-        "known here: \(known.joined(separator: ", "))"
+        "valid keys: \(known.joined(separator: ", "))"
       }
     return Finding(
-      id: "unknown-key", "\(label(path)) has no key \"\(name.excerpt)\"", hint: hint,
+      id: "unknown-key", "unknown key \"\(name.excerpt)\" in \(label(path))", hint: hint,
       at: key.position)
   }
 
@@ -231,7 +234,7 @@ struct ClusterFileDecoder {
     guard !node.isNull else {
       refuse(
         path, "missing-value", "\(label(path)) has no value; it must be \(type.name)",
-        hint: "give it a value, or remove the key to get its default", at: node.position)
+        hint: "set a value, or remove the key to use the default", at: node.position)
       return nil
     }
     let text: String
@@ -242,7 +245,7 @@ struct ClusterFileDecoder {
     }
     guard style == .plain || !type.isPlainOnly || text != written else {
       refuse(
-        path, "wrong-type", "\(label(path)) must be \(type.name), not a quoted text",
+        path, "wrong-type", "\(label(path)) must be \(type.name), not a quoted string",
         hint: "remove the quotes", at: node.position)
       return nil
     }
@@ -274,7 +277,7 @@ struct ClusterFileDecoder {
         report(
           Finding(
             id: "hidden-character", severity: .warning, "\(label(path)) contains \(name)",
-            hint: "remove it, unless it is meant", at: position))
+            hint: "remove it, unless it is intended", at: position))
       }
       return value
     } catch {
@@ -291,7 +294,7 @@ struct ClusterFileDecoder {
     guard let tag = node.tag else { return true }
     refuse(
       path, "unexpected-tag", "\(label(path)) has the tag \(tag.excerpt)",
-      hint: "tags have no meaning in a cluster file; remove it", at: node.position)
+      hint: "YAML tags are not supported in a cluster file; remove it", at: node.position)
     return false
   }
 

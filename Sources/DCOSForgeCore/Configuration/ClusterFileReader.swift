@@ -18,7 +18,7 @@ package struct ClusterFileReader: Sendable {
     package var releasePlace: SourcePosition?
   }
 
-  /// What stands for the file when there is none: the founding installation's cluster.
+  /// The built-in cluster, used when there is no cluster file.
   package static let emptyFile = Array("version: \(ClusterFile.supportedVersion)\n".utf8)
   /// The file that is looked for when none is named.
   package static let usualName = ClusterFile.usualName
@@ -37,15 +37,16 @@ package struct ClusterFileReader: Sendable {
     var decoder = ClusterFileDecoder(environment: environment)
     guard !yaml.documents.isEmpty else {
       let empty = Finding(
-        id: "missing-key", "the cluster file is empty; it needs the key \"version\"",
+        id: "missing-key", "the cluster file is empty; it requires the key \"version\"",
         hint: "`dcosforge init --force` writes one", at: start)
       return finish(nil, [empty], bytes)
     }
     if let second = yaml.documents.dropFirst().first {
       decoder.report(
         Finding(
-          id: "several-documents", "the file holds \(yaml.documents.count) YAML documents",
-          hint: "keep one; --- begins a new one", at: second.position))
+          id: "several-documents",
+          "the cluster file contains \(yaml.documents.count) YAML documents",
+          hint: "keep one; --- starts a new document", at: second.position))
     }
     let document = yaml.documents[0]
     var decoded = ClusterFile()

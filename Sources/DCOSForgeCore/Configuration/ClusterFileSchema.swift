@@ -13,7 +13,9 @@ package enum ClusterFileSchema {
     return JSONValue.object([
       "$schema": "https://json-schema.org/draft/2020-12/schema", "title": "dcosforge cluster file",
       "$defs": .object(["reference": reference]),
-      "patternProperties": .object(["^x-": .object(["description": "A place for YAML anchors"])]),
+      "patternProperties": .object([
+        "^x-": .object(["description": "Extension field for YAML anchors"])
+      ]),
     ]).adding(file.members)
   }
 }

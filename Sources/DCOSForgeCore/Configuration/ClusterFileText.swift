@@ -13,8 +13,8 @@ package enum ClusterFileText {
   /// where there is none, an example); the `#` removed, it is in force.
   static func commented(_ keys: [KeyDescription]) -> String {
     let head = """
-      # A DC/OS cluster on libvirt. Every key may be left out, except version.
-      # A line that begins with "#" and a key shows its default or an example: remove the "#" to \
+      # A DC/OS cluster on libvirt. Every key except version is optional.
+      # A commented-out key shows its default or an example: remove the leading "#" to \
       set it.
       # "dcosforge validate" checks this file, "dcosforge config show" prints it with all defaults.
 

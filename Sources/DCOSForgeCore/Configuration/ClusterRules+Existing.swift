@@ -15,20 +15,20 @@ extension ClusterRules {
     guard set.existing.hostKey != nil else { return }
     if count > 1 {
       error(
-        "shared-host-key", "\(count) machines cannot have one host key",
-        hint: "give each machine an entry of its own", at: place("\(path).existing.host_key"))
+        "shared-host-key", "\(count) machines cannot share one host key",
+        hint: "give each machine its own entry", at: place("\(path).existing.host_key"))
     }
     if file.network.mode != .bridge, decoder.isSound("network.mode") {
       error(
         "separate-networks",
-        "an existing machine cannot be in a \(file.network.mode.rawValue) network of libvirt",
-        hint: "network.mode: bridge, with a bridge into the network that the machine is in",
+        "an existing machine cannot join a libvirt \(file.network.mode.rawValue) network",
+        hint: "set network.mode: bridge, with a bridge to the machine's network",
         at: place("\(path).existing", "network.mode"))
     }
     for key in ["hypervisor", "mac", "memory", "vcpus", "disk"]
     where decoder.places["\(path).\(key)"] != nil {
       error(
-        "idle-key", "an existing machine has its own \(key)", hint: "remove the key",
+        "idle-key", "\(key) cannot be set for an existing machine", hint: "remove the key",
         at: place("\(path).\(key)"))
     }
   }

@@ -14,17 +14,17 @@ extension ClusterRules {
     let parts = version.split(separator: ".")
     if parts.count < 3 || (17...20).contains(numbers.first ?? 0) && parts[1].count != 2 {
       warn(
-        "unknown-docker", "Docker has no version \(written)",
-        hint: "write it as the package does, such as 18.09.9", at: place("packages.docker.version"))
+        "unknown-docker", "unknown Docker version \(written)",
+        hint: "use the full package version, such as 18.09.9", at: place("packages.docker.version"))
     }
     guard decoder.isSound("dcos.version"), file.dcos.version.misreadsDockerVersion,
       numbers.count == 2, (numbers[0], numbers[1]) >= (19, 3)
     else { return }
     warn(
       "docker-misread",
-      "DC/OS \(file.dcos.version) refuses Docker \(written): from 19.03 on its preflight takes "
-        + "docker-init's version for Docker's",
-      hint: "\(PackageSpec().dockerVersion) passes with every release",
+      "DC/OS \(file.dcos.version) rejects Docker \(written): with 19.03 and later, its preflight "
+        + "mistakes docker-init's version for Docker's",
+      hint: "\(PackageSpec().dockerVersion) works with every DC/OS version",
       at: place("packages.docker.version"))
   }
 
@@ -33,7 +33,8 @@ extension ClusterRules {
     if file.ssh.port != 22, file.nodes.contains(where: { $0.existing.hostKey == nil }) {
       warn(
         "ssh-port", "dcosforge does not move sshd to port \(file.ssh.port)",
-        hint: "the image must listen there; for an existing machine set existing.port",
+        hint:
+          "the image's sshd must listen on that port; for an existing machine set existing.port",
         at: place("ssh.port"))
     }
     for (index, repository) in file.packages.repositories.enumerated()
@@ -41,7 +42,7 @@ extension ClusterRules {
       let path = "packages.repositories[\(index)]"
       guard decoder.isSound(path) else { continue }
       warn(
-        "no-gpgkey", "the repository \(repository.id) checks signatures and has no gpgkey",
+        "no-gpgkey", "the repository \(repository.id) checks signatures but has no gpgkey",
         hint: "add it, unless the image has imported the key", at: place("\(path).id"))
     }
   }
@@ -53,8 +54,8 @@ extension ClusterRules {
         decoder.isSound("dcos.version")
       else { continue }
       warn(
-        "installer-release", "this is the installer of DC/OS \(release), not of \(version)",
-        hint: "write \(PublishedInstaller.url(of: version))", at: place("dcos.installer.\(key)"))
+        "installer-release", "this installer is for DC/OS \(release), not \(version)",
+        hint: "use \(PublishedInstaller.url(of: version))", at: place("dcos.installer.\(key)"))
     }
   }
 }

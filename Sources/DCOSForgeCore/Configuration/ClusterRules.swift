@@ -75,7 +75,7 @@ struct ClusterRules {
   private mutating func checkVersion() {
     guard decoder.isSound("version"), file.version != ClusterFile.supportedVersion else { return }
     error(
-      "config-version", "version \(file.version) of the cluster file is unknown",
+      "config-version", "unsupported cluster file version \(file.version)",
       hint: "this dcosforge reads version \(ClusterFile.supportedVersion)", at: place("version"))
   }
 
@@ -85,12 +85,12 @@ struct ClusterRules {
     if let newest = version.newestOfBranch, version > newest {
       warn(
         "unknown-release", "DC/OS \(version) was never released",
-        hint: "the last release of its branch is \(newest)", at: place("dcos.version"))
+        hint: "the latest version in that series is \(newest)", at: place("dcos.version"))
     }
     guard !version.isSupported else { return }
     error(
       "unsupported-release", "DC/OS \(version) is not supported",
-      hint: "\(DCOSVersion.supported) are, with an installer of the same release",
+      hint: "supported versions: \(DCOSVersion.supported), each with its matching installer",
       at: place("dcos.version"))
   }
 
@@ -99,11 +99,11 @@ struct ClusterRules {
     if network.mode == .bridge, decoder.isSound("network") {
       if decoder.places["network.name"] == nil {
         error(
-          "missing-key", "bridge mode needs network.name, the bridge of the host",
+          "missing-key", "bridge mode requires network.name, the name of the host bridge",
           at: place("network.mode"))
       } else if network.name.utf8.count > 15 {
         error(
-          "bad-value", "network.name must name a bridge, which has at most 15 characters",
+          "bad-value", "network.name must be a bridge name of at most 15 characters",
           at: place("network.name"))
       }
     }
@@ -111,14 +111,14 @@ struct ClusterRules {
     let reserved = ["0.0.0.0/8", "127.0.0.0/8", "169.254.0.0/16", "224.0.0.0/3"]
     if let other = reserved.compactMap({ IPv4Network($0) }).first(where: network.cidr.overlaps) {
       error(
-        "reserved-network", "\(network.cidr) overlaps \(other), which hosts cannot use",
-        hint: "use a private range such as 10.1.1.0/24", at: place("network.cidr"))
+        "reserved-network", "\(network.cidr) overlaps the reserved subnet \(other)",
+        hint: "use a private subnet such as 10.1.1.0/24", at: place("network.cidr"))
     }
     if let gateway = network.gateway, decoder.isSound("network.gateway"),
       !network.cidr.isHost(gateway)
     {
       error(
-        "outside-network", "network.gateway \(gateway) is no host address of \(network.cidr)",
+        "outside-network", "network.gateway \(gateway) is not a host address in \(network.cidr)",
         at: place("network.gateway"))
     }
   }
@@ -129,15 +129,15 @@ struct ClusterRules {
     ]
     where path != nil && file.image.kernel == nil && decoder.isSound("image.kernel") {
       error(
-        "missing-key", "image.\(key) needs image.kernel", at: place("image.\(key)"))
+        "missing-key", "image.\(key) requires image.kernel", at: place("image.\(key)"))
     }
     if file.proxy.url == nil, !file.proxy.exceptions.isEmpty, decoder.isSound("proxy.url") {
-      error("missing-key", "proxy.no_proxy needs proxy.url", at: place("proxy.no_proxy"))
+      error("missing-key", "proxy.no_proxy requires proxy.url", at: place("proxy.no_proxy"))
     }
     let nginx = file.dcos.nginx
     if nginx.archiveSHA256 != nil, nginx.archive == nil, decoder.isSound("dcos.nginx.archive") {
       error(
-        "missing-key", "dcos.nginx.archive_sha256 needs dcos.nginx.archive",
+        "missing-key", "dcos.nginx.archive_sha256 requires dcos.nginx.archive",
         at: place("dcos.nginx.archive_sha256"))
     }
     var ids: Set<String> = []
@@ -167,7 +167,7 @@ struct ClusterRules {
       let size = set.size.applied(to: file.sizes.size(of: set.role))
       if !set.attributes.isEmpty, !set.role.isAgent {
         error(
-          "idle-attributes", "only agents have attributes", hint: "take them away",
+          "idle-attributes", "only agents have attributes", hint: "remove the key",
           at: place("\(path).attributes"))
       }
       checkHypervisor(of: set, at: path)
@@ -195,22 +195,22 @@ struct ClusterRules {
     error(
       "address-count",
       set.addresses.count == 1
-        ? "\(count) nodes from \(set.addresses[0]) on go past the last IPv4 address"
+        ? "\(count) nodes starting at \(set.addresses[0]) run past the last IPv4 address"
         : "\(count) nodes have \(set.addresses.count) addresses",
-      hint: "give the first address only, or one for each name", at: place("\(path).address", path))
+      hint: "specify only the first address, or one per name", at: place("\(path).address", path))
     return nil
   }
 
   private mutating func checkMAC(_ mac: MACAddress, count: Int, path: String) {
     if count > 1 {
       error(
-        "duplicate-mac", "\(count) nodes cannot share the hardware address \(mac)",
-        hint: "remove it: each node gets one that follows from its address",
+        "duplicate-mac", "\(count) nodes cannot share the MAC address \(mac)",
+        hint: "remove it: each node gets one derived from its IP address",
         at: place("\(path).mac"))
     }
     guard !mac.isUnicast else { return }
     error(
-      "multicast-mac", "\(mac) is no hardware address of a single station",
+      "multicast-mac", "\(mac) is not a unicast MAC address",
       hint: "the second digit must be even, and not all digits zero", at: place("\(path).mac"))
   }
 
@@ -229,7 +229,7 @@ struct ClusterRules {
         at: position)
     } else if node.address == file.network.effectiveGateway {
       error(
-        "duplicate-address", "\(node.name) has the address \(node.address) of the gateway",
+        "duplicate-address", "\(node.name) has the gateway's address \(node.address)",
         at: position)
     }
   }
@@ -242,26 +242,27 @@ struct ClusterRules {
       let node = entry.node
       if node.name.description == "localhost" {
         error(
-          "reserved-name", "localhost is every machine's name for itself",
-          hint: "give the node a name of its own", at: place("\(entry.path).names", entry.path))
+          "reserved-name", "localhost is a reserved name",
+          hint: "choose another node name", at: place("\(entry.path).names", entry.path))
       }
       if let other = names.updateValue(entry, forKey: node.name) {
         error(
-          "duplicate-name", "two nodes are called \(node.name)",
-          hint: "the other is in line \(place("\(other.path).names", other.path).line)",
+          "duplicate-name", "two nodes are named \(node.name)",
+          hint: "the other is at line \(place("\(other.path).names", other.path).line)",
           at: place("\(entry.path).names", entry.path))
       }
       let other = addresses.updateValue(entry, forKey: node.address)
       if let other {
         error(
-          "duplicate-address", "\(node.name) has the address \(node.address) of \(other.node.name)",
+          "duplicate-address",
+          "\(node.name) has the same address \(node.address) as \(other.node.name)",
           at: place("\(entry.path).address", entry.path))
       }
       if let twin = macs.updateValue(entry, forKey: node.mac), other == nil,
         twin.path != entry.path
       {
         error(
-          "duplicate-mac", "\(node.name) has the hardware address \(node.mac) of \(twin.node.name)",
+          "duplicate-mac", "\(node.name) has the same MAC address \(node.mac) as \(twin.node.name)",
           at: place("\(entry.path).mac", "\(twin.path).mac", entry.path))
       }
     }
@@ -279,16 +280,17 @@ struct ClusterRules {
     if bootstraps.isEmpty {
       error(
         "bootstrap-count", "the cluster has no bootstrap node",
-        hint: "give one node the role bootstrap: it generates and serves the installation",
+        hint: "give one node the role bootstrap: it generates and serves the installation files",
         at: place("nodes"))
     } else if let second = bootstraps.dropFirst().first {
       error(
-        "bootstrap-count", "the cluster has \(bootstraps.count) bootstrap nodes, it needs one",
+        "bootstrap-count",
+        "the cluster has \(bootstraps.count) bootstrap nodes; it needs exactly one",
         at: place("\(second.path).role", second.path))
     }
     if count(.agent) + count(.publicAgent) == 0 {
       warn(
-        "no-agents", "the cluster has no agents", hint: "nothing can run on it",
+        "no-agents", "the cluster has no agents", hint: "no tasks can run without agents",
         at: place("nodes"))
     }
   }
@@ -307,7 +309,7 @@ struct ClusterRules {
       let vcpus = place("\(entry.path).vcpus", "sizes.\(role).vcpus", "sizes.default.vcpus")
       if node.size.vcpus < 2, seen.insert(vcpus).inserted {
         warn(
-          "single-vcpu", "\(node.name) has one virtual CPU",
+          "single-vcpu", "\(node.name) has only one vCPU",
           hint: "dcos-net is known to fail with fewer than two", at: vcpus)
       }
     }

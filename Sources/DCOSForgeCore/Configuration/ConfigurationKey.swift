@@ -94,7 +94,7 @@ extension Key {
       let values = root[keyPath: target].map(type.write)
       return KeyDescription(
         name: name, summary: summary,
-        kind: orOne ? "\(type.name), or a list of such" : "a list, each \(type.name)",
+        kind: orOne ? "\(type.name), or a list of them" : "a list, each \(type.name)",
         schema: orOne ? .object(["anyOf": .array([type.fileSchema, list])]) : list,
         isRequired: isRequired, isMinor: isMinor,
         value: orOne && values.count == 1 ? values[0] : .array(values), example: example)

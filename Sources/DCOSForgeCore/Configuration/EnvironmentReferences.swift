@@ -29,7 +29,7 @@ struct EnvironmentReferences {
       guard rest.hasPrefix("env:"), let end = rest.firstIndex(of: "}") else {
         throw Finding(
           id: "bad-reference", "\"${\" must begin ${env:NAME} or ${env:NAME:-default}",
-          hint: "write $${ for the two characters themselves", at: node.position)
+          hint: "write $${ for a literal ${", at: node.position)
       }
       let value = try value(of: rest[..<end].dropFirst(4), at: node.position)
       referenceBytes += value.utf8.count
@@ -55,7 +55,7 @@ struct EnvironmentReferences {
       && name.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || $0 == "_") }
     guard isName else {
       throw Finding(
-        id: "bad-reference", "\"\(name.excerpt)\" is no name of an environment variable",
+        id: "bad-reference", "\"\(name.excerpt)\" is not a valid environment variable name",
         at: position)
     }
     let value = environment[String(name)]
@@ -63,7 +63,7 @@ struct EnvironmentReferences {
     guard let value else {
       throw Finding(
         id: "undefined-variable", "the environment variable \(name.excerpt) is not set",
-        hint: "set it, or give a default: ${env:\(name.excerpt):-value}", at: position)
+        hint: "set it, or add a default: ${env:\(name.excerpt):-value}", at: position)
     }
     return value
   }

@@ -91,10 +91,12 @@ package struct NodeSet: Hashable, Sendable, CustomStringConvertible {
       guard NodeName(longest) != nil else {
         throw Fault(
           reason: IPv4Address(longest) != nil
-            ? "\(longest) is an address: it belongs in the key address, a host name here"
+            ? "\(longest) is an IP address: put it under address, and use a host name here"
             : longest.contains(".")
-              ? "\"\(longest.excerpt)\" has a domain: network.domain has it once, for all names"
-              : "\"\(longest.excerpt)\" is no host name: lower-case letters, digits and hyphens")
+              ? "\"\(longest.excerpt)\" has a domain: set it once for all nodes in network.domain"
+              : "\"\(longest.excerpt)\" is not a valid host name: use lower-case letters, digits "
+                + "and hyphens"
+        )
       }
       var count = 1
       for piece in pieces { count = min(count * piece.count, Self.maximumCount + 1) }
@@ -115,7 +117,7 @@ package struct NodeSet: Hashable, Sendable, CustomStringConvertible {
     var isInside = false
     for index in text.indices {
       switch text[index] {
-      case "[" where isInside: throw Fault(reason: "a bracket inside a bracket")
+      case "[" where isInside: throw Fault(reason: "brackets cannot be nested")
       case "]" where !isInside: throw Fault(reason: "a closing bracket without an opening one")
       case "[", "]": isInside.toggle()
       case "," where !isInside:
@@ -148,16 +150,16 @@ package struct NodeSet: Hashable, Sendable, CustomStringConvertible {
       let ends = range.split(separator: "-", omittingEmptySubsequences: false)
       guard (1...2).contains(ends.count), let first = number(ends[0]),
         let last = number(ends[ends.count - 1])
-      else { throw Fault(reason: "\"\(range.excerpt)\" is no number and no range such as 1-3") }
+      else { throw Fault(reason: "\"\(range.excerpt)\" is not a number or a range such as 1-3") }
       guard first <= last else {
-        throw Fault(reason: "the range \(range) counts down: write \(ends[1])-\(ends[0])")
+        throw Fault(reason: "the range \(range) is descending: use \(ends[1])-\(ends[0])")
       }
       let isPadded = ends.contains { $0.hasPrefix("0") && $0.utf8.count > 1 }
       let width = isPadded ? ends.map(\.utf8.count).max() ?? 0 : 0
       let numbers = Numbers(range: first...last, width: width)
       guard !isPadded || ends.allSatisfy({ $0.utf8.count == width }) else {
         let right = "\(numbers.text(of: first))-\(numbers.text(of: last))"
-        throw Fault(reason: "the ends of \(range) have different widths: write \(right)")
+        throw Fault(reason: "the ends of \(range) have different widths: use \(right)")
       }
       all.append(numbers)
     }
@@ -183,14 +185,15 @@ extension ClusterSpec {
         set = try NodeSet(text.hasSuffix(suffix) ? text.dropLast(suffix.count) : text[...])
       } catch {
         throw ForgeError(
-          .configuration, "is no node name or node set", on: text, observed: error.reason,
-          advice: "write a name, or a set such as lxb00[1-3]")
+          .configuration, "invalid node name or node set", on: text, observed: error.reason,
+          advice: "use a name, or a set such as lxb00[1-3]")
       }
       for name in set.names {
         guard node(name) != nil else {
           throw ForgeError(
-            .configuration, "is not in the cluster file", on: name.description,
-            advice: "its nodes are " + nodes.map(\.name.description).joined(separator: ", "))
+            .configuration, "not in the cluster file", on: name.description,
+            advice: "the cluster's nodes are "
+              + nodes.map(\.name.description).joined(separator: ", "))
         }
         wanted.insert(name)
       }

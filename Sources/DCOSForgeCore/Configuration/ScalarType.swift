@@ -141,8 +141,8 @@ extension ScalarType where Value == ByteCount {
   /// A size with a binary unit.
   static func size(_ range: ClosedRange<ByteCount>) -> ScalarType {
     ScalarType(
-      "a size from \(range.lowerBound) to \(range.upperBound) such as 8GiB or 1536MiB"
-        + " (G, Gi and GB are GiB too: 1024³ bytes)",
+      "a size from \(range.lowerBound) to \(range.upperBound) such as 8GiB or 1536MiB (G, Gi and "
+        + "GB also mean GiB: 1024³ bytes)",
       pattern: "^[0-9]+ *[KMGTkmgt][Ii]?[Bb]?$"
     ) { text in
       ByteCount(text).flatMap { range.contains($0) ? $0 : nil }
@@ -159,7 +159,7 @@ extension ScalarType where Value == Duration {
   /// A limit of a wait.
   static var duration: ScalarType {
     ScalarType(
-      "a time from 1s to 168h such as 90s, 10m or 1h30m",
+      "a duration from 1s to 168h such as 90s, 10m or 1h30m",
       pattern: "^([0-9]+h)?([0-9]+m)?([0-9]+s)?$", write: \.fileForm
     ) { text in
       Duration(text).flatMap { (.seconds(1) ... .seconds(168 * 3600)).contains($0) ? $0 : nil }
@@ -190,7 +190,7 @@ extension ScalarType where Value == MACAddress {
   /// A hardware address.
   static var mac: ScalarType {
     ScalarType(
-      "a hardware address such as 52:54:00:12:34:56",
+      "a MAC address such as 52:54:00:12:34:56",
       pattern: "^[0-9A-Fa-f]{2}(:[0-9A-Fa-f]{2}){5}$"
     ) { MACAddress($0) }
   }
@@ -204,10 +204,12 @@ extension ScalarType where Value == SHA256Sum {
       let digits = text.trimmingPrefix("sha256:").prefix(while: \.isHexDigit)
       let others = [32: "an MD5", 40: "a SHA-1", 128: "a SHA-512"]
       if let other = others[digits.count] { return "this is \(other) checksum; run sha256sum" }
-      guard let sum = SHA256Sum(digits) else { return "it has \(digits.count); run sha256sum" }
+      guard let sum = SHA256Sum(digits) else {
+        return "found \(digits.count) digits; run sha256sum"
+      }
       return isPlaceholder(sum)
         ? "this is a placeholder, or the checksum of an empty file; run sha256sum"
-        : "remove what follows the digits"
+        : "remove the text after the digits"
     }
   }
 
@@ -219,11 +221,11 @@ extension ScalarType where Value == SHA256Sum {
 extension ScalarType where Value == DCOSVersion {
   /// A release of DC/OS.
   static var release: ScalarType {
-    ScalarType("a release such as 1.11.2", pattern: "^[vV]?[0-9]+\\.[0-9]+\\.[0-9]+$") {
+    ScalarType("a version such as 1.11.2", pattern: "^[vV]?[0-9]+\\.[0-9]+\\.[0-9]+$") {
       DCOSVersion(spelling: $0)
     }.explained { text in
       DCOSVersion(spelling: text + ".0")?.newestOfBranch
-        .map { "give the patch number too; the newest is \($0)" } ?? ""
+        .map { "include the patch number; the latest is \($0)" } ?? ""
     }
   }
 }

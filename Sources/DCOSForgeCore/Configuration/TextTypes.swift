@@ -76,7 +76,8 @@ extension ScalarType where Value == String {
   /// A Unix account.
   static var account: ScalarType {
     word("a user name", first: "A-Za-z_", rest: "A-Za-z0-9_.-", length: 1...32).explained { _ in
-      "at most 32 letters, digits, dots, hyphens and underscores; first a letter or an underscore"
+      "at most 32 letters, digits, dots, hyphens and underscores, starting with a letter or "
+        + "an underscore"
     }
   }
 
@@ -97,7 +98,7 @@ extension ScalarType where Value == String {
     let characters = "[A-Za-z0-9_./-]{1,63}"
     // DC/OS knows its public agents by public_ip.
     return text(
-      "a name other than public_ip and a value such as rack:r1",
+      "NAME:VALUE, such as rack:r1 (public_ip is reserved)",
       pattern: "^(?!public_ip:)\(characters):\(characters)$"
     ) {
       let parts = $0.split(separator: ":", omittingEmptySubsequences: false)
@@ -117,7 +118,7 @@ extension ScalarType where Value == String {
   }
 
   /// Any text on one line.
-  static var line: ScalarType { text("a text", pattern: "^.+$") { !$0.isEmpty } }
+  static var line: ScalarType { text("a string", pattern: "^.+$") { !$0.isEmpty } }
 
   /// The URI of a libvirt connection.
   static var libvirtURI: ScalarType {
@@ -130,7 +131,7 @@ extension ScalarType where Value == String {
 
   /// An absolute path on the hypervisor's host.
   static var hostPath: ScalarType {
-    text("an absolute path on the hypervisor's host", pattern: "^(/|~/)") { $0.hasPrefix("/") }
+    text("an absolute path on the hypervisor host", pattern: "^(/|~/)") { $0.hasPrefix("/") }
       .asPath
   }
 
@@ -158,7 +159,7 @@ extension ScalarType where Value == String {
 
   /// An `http` or `https` URL.
   static var httpURL: ScalarType {
-    text("a URL with http or https", pattern: "^https?://.") { url in
+    text("an http or https URL", pattern: "^https?://.") { url in
       isURL(url, schemes: ["http", "https"]) && !url.contains { "\"\\".contains($0) }
     }.explained { url in
       url.contains("@") ? "percent-encode user and password, such as %23 for #" : urlHint(url)
@@ -168,13 +169,13 @@ extension ScalarType where Value == String {
   /// An entry of `no_proxy`.
   static var proxyException: ScalarType {
     word(
-      "a host, a .domain, an address or a range", first: "A-Za-z0-9.*", rest: "A-Za-z0-9_.:/-",
+      "a host, a .domain, an address or a CIDR", first: "A-Za-z0-9.*", rest: "A-Za-z0-9_.:/-",
       length: 1...253)
   }
 
   /// What yum accepts as the place of a repository or key.
   static var repositoryURL: ScalarType {
-    text("a URL with http, https, ftp or file", pattern: "^(https?|ftp|file)://.") {
+    text("an http, https, ftp or file URL", pattern: "^(https?|ftp|file)://.") {
       isURL($0, schemes: ["http", "https", "ftp", "file"])
     }.explained(by: urlHint)
   }
@@ -188,12 +189,13 @@ extension ScalarType where Value == String {
 
   /// A line of an authorized_keys file.
   static var authorizedKey: ScalarType {
-    text("a public key in authorized_keys form", pattern: "(ssh|ecdsa|sk)-[^ ]+ [A-Za-z0-9+/]+=*") {
+    text("a public key in authorized_keys format", pattern: "(ssh|ecdsa|sk)-[^ ]+ [A-Za-z0-9+/]+=*")
+    {
       let fields = $0.split(separator: " ")
       return zip(fields, fields.dropFirst()).contains(where: isKey)
     }.explained { text in
       text.contains("PRIVATE KEY")
-        ? "this is a private key; use the line of its .pub file"
+        ? "this is a private key; use the contents of its .pub file"
         : "OpenSSH cannot read it: copy the whole line of the .pub file, without wrapping it"
     }
   }

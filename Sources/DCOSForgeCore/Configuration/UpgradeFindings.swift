@@ -15,7 +15,7 @@ package struct UpgradeFindings: Sendable {
 
   /// Whether the documentation has the step, as a sentence.
   package var summary: String {
-    if installed == wanted { return "DC/OS \(wanted) stays; only its configuration changes" }
+    if installed == wanted { return "DC/OS stays at \(wanted); only its configuration changes" }
     let isDocumented = UpgradePaths.isDocumented(from: installed, to: wanted)
     return "DC/OS \(installed) → \(wanted): \(isDocumented ? "" : "not ")a documented upgrade"
   }
@@ -27,7 +27,7 @@ package struct UpgradeFindings: Sendable {
     if let reason = UpgradePaths.refusal(from: installed, to: wanted) {
       return [
         Finding(
-          id: "refused-upgrade", "DC/OS \(wanted) is no target for \(installed): \(reason)",
+          id: "refused-upgrade", "cannot upgrade DC/OS \(installed) to \(wanted): \(reason)",
           at: place)
       ]
     }
@@ -38,7 +38,7 @@ package struct UpgradeFindings: Sendable {
     return [
       Finding(
         id: "undocumented-upgrade",
-        "DC/OS's documentation has no upgrade from \(installed) to \(wanted)",
+        "DC/OS documents no direct upgrade from \(installed) to \(wanted)",
         hint: way.map(hint) ?? (installed > wanted ? Self.noWayBack : Self.noWay), at: place)
     ] + warnings(way ?? [installed, wanted], at: place)
   }
@@ -46,13 +46,14 @@ package struct UpgradeFindings: Sendable {
   private func hint(_ way: [DCOSVersion]) -> String {
     let steps = way.map(\.description).joined(separator: " → ")
     let avoided = UpgradePaths.avoided(from: installed, to: wanted).map(\.description)
-    return "the shortest documented way: \(steps)"
-      + (avoided.isEmpty ? "" : "; releases to avoid: \(avoided.joined(separator: ", "))")
+    return "shortest documented upgrade path: \(steps)"
+      + (avoided.isEmpty ? "" : "; versions to avoid: \(avoided.joined(separator: ", "))")
   }
 
-  private static let noWayBack = "no way leads back: a backup does, see docs/upgrading.md"
+  private static let noWayBack =
+    "downgrades are not supported: restore a backup instead, see docs/upgrading.md"
   private static let noWay =
-    "the documentation ends before this release; up --accept-risk goes there all the same"
+    "no documented upgrade path reaches this version; `dcosforge up --accept-risk` upgrades anyway"
 
   private func warnings(_ way: [DCOSVersion], at place: SourcePosition?) -> [Finding] {
     zip(way, way.dropFirst()).flatMap { from, to in

@@ -166,13 +166,13 @@ private struct YAMLComposer: ~Copyable {
   {
     guard !open.contains(name) else {
       throw Finding(
-        id: "recursive-alias", "the alias *\(name.excerpt) stands inside the value it names",
+        id: "recursive-alias", "the alias *\(name.excerpt) is used inside the value it refers to",
         at: position)
     }
     guard var node = anchors[name] else {
       throw Finding(
-        id: "undefined-alias", "no anchor &\(name.excerpt) stands before this alias",
-        hint: "quote the value if the asterisk belongs to it", at: position)
+        id: "undefined-alias", "no anchor &\(name.excerpt) is defined before this alias",
+        hint: "quote the value if the asterisk is part of it", at: position)
     }
     expandedNodes += node.weight
     guard expandedNodes <= limits.expandedNodes else {

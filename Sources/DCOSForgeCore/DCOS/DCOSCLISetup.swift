@@ -29,20 +29,21 @@ package struct DCOSCLISetup: Hashable, Sendable {
   package var notes: [String] {
     wantsLogin
       ? [
-        "the cluster wants a login; that of open-source DC/OS 1.11 and 1.12 leads to a service "
-          + "which may no longer exist (oauth_enabled: 'false' in genconf/cluster.yaml does "
-          + "without)"
+        "the cluster requires a login; open-source DC/OS 1.11 and 1.12 use a login service "
+          + "that may no longer exist (oauth_enabled: 'false' in genconf/cluster.yaml disables "
+          + "login)"
       ] : []
   }
 
   /// What to say when there is no such program.
   package static func missing(_ version: DCOSVersion) -> ForgeError {
     ForgeError(
-      .configuration, "there is no program dcos in PATH",
-      observed: "`dcosforge nodes`, `services` and `services --marathon` show the same without it",
+      .configuration, "the dcos CLI was not found in PATH",
+      observed: "`dcosforge nodes`, `services` and `services --marathon` show the same information "
+        + "without it",
       advice:
-        "get it where downloads still exist: https://downloads.dcos.io/binaries/cli/linux/x86-64/"
+        "download it from https://downloads.dcos.io/binaries/cli/linux/x86-64/"
         + "dcos-\(version.major).\(version.minor)/dcos (the host is probably gone), or build "
-        + "https://github.com/dcos/dcos-cli (Go 1.12 or newer, `make`); then run this again")
+        + "https://github.com/dcos/dcos-cli (Go 1.12 or newer, `make`), then retry")
   }
 }

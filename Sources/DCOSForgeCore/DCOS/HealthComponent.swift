@@ -3,7 +3,7 @@ package import ForgeModel
 /// A part of a node or of DC/OS on it whose health is distinguished from the others'.
 ///
 /// The order is the one in which an operator looks for a cause: the machine from the outside in,
-/// then on masters the sequence of the founding notes, Exhibitor first; an agent's own parts as
+/// then on masters the services in troubleshooting order, Exhibitor first; an agent's own parts as
 /// they start.
 package enum HealthComponent: String, CaseIterable, Comparable, Sendable {
   /// The domain with our mark.

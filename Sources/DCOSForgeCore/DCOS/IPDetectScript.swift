@@ -13,12 +13,12 @@ package enum IPDetectScript {
     if let index = script.firstIndex(where: { $0 >= 0x80 }) {
       let line = script[..<index].count { $0 == 0x0A } + 1
       let character = SavedText.character(at: index, of: script)
-      findings.append("line \(line) has \(character); the installer takes ASCII only")
+      findings.append("line \(line) contains \(character); the installer accepts ASCII only")
     }
-    if script.contains(0) { findings.append("the file holds a NUL byte") }
+    if script.contains(0) { findings.append("the file contains a NUL byte") }
     let text = script.trimmingPrefix(SavedText.byteOrderMark)
     if !text.starts(with: "#!/".utf8) && !text.starts(with: "#! /".utf8) {
-      findings.append("the first line is no shebang with an absolute path, such as #!/bin/bash")
+      findings.append("the first line is not a shebang with an absolute path, such as #!/bin/bash")
     }
     return findings
   }

@@ -88,10 +88,10 @@ package struct LogSource: Hashable, Sendable {
     let units = unitNames(version)
     let near = nearest(to: name, among: names + units)
     return ForgeError(
-      .configuration, "is no component, and no unit of DC/OS \(version)", on: name,
+      .configuration, "not a component or a unit of DC/OS \(version)", on: name,
       observed: (near.map { "did you mean \($0)?\n" } ?? "")
         + "components: \(names.joined(separator: ", "))\nunits: \(units.joined(separator: ", "))",
-      advice: "name one of these, or any unit with its ending, such as sshd.service")
+      advice: "specify one of these, or any unit with its suffix, such as sshd.service")
   }
 
   // MARK: what a node has

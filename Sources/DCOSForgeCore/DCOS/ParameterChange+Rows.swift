@@ -14,9 +14,9 @@ extension ParameterChange {
   ]
 
   private static let riskyRows = [
-    Row(.risky("everybody logs in again"), "adminrouter_auth_enabled", "oauth_*"),
+    Row(.risky("all users must log in again"), "adminrouter_auth_enabled", "oauth_*"),
     Row(
-      .risky("its service reads it when it starts, but DC/OS does not document the change"),
+      .risky("the service reads it when it starts, but DC/OS does not document changing it"),
       "_superuser_service_account_public_key_json", "adminrouter_*", "auth_cookie_secure_flag",
       "check_config", "check_time", "cluster_docker_credentials",
       "cluster_docker_credentials_dcos_owned", "cluster_docker_credentials_enabled",
@@ -30,27 +30,32 @@ extension ParameterChange {
       "mesos_log_retention_mb", "mesos_logrotate_file_size_mb", "mesos_max_completed_*",
       "mesos_recovery_timeout", "metronome_*", "superuser_service_account_*", "ui_*"),
     Row(
-      .risky("monitoring and other tools outside see a cluster of another name"), "cluster_name"),
+      .risky("monitoring and other external tools will see a different cluster name"),
+      "cluster_name"),
     Row(
-      .risky("agents begin or cease to delete Docker images and containers that nobody uses"),
+      .risky("agents start or stop deleting unused Docker images and containers"),
       "enable_docker_gc"),
     Row(
-      .risky("nodes that run remember the old address too: go on serving there"),
+      .risky("running nodes also remember the old address: keep serving from it"),
       "bootstrap_url"),
     Row(
-      .risky("it must print the same address as before on every node, or dcos-net does not start"),
+      .risky(
+        "the script must print the same address as before on every node, or dcos-net does not "
+          + "start"),
       "genconf/ip-detect", "ip_detect_contents", "ip_detect_filename"),
     Row(
-      .risky("the nodes get the packages of another installer of the same release"), "installer"),
+      .risky("the nodes get packages from a different installer of the same version"), "installer"),
     Row(
-      .risky("REX-Ray starts with it, and must still find the volumes that tasks use"),
+      .risky(
+        "REX-Ray restarts with the new configuration and must still find the volumes that tasks "
+          + "use"),
       "rexray_config*"),
-    Row(.risky("it is only a label in reports to the makers"), "platform"),
+    Row(.risky("it is only a label in telemetry reports"), "platform"),
     Row(
-      .risky("Exhibitor stops when the new key does not open its storage"), "aws_access_key_id",
+      .risky("Exhibitor stops if the new key cannot access its storage"), "aws_access_key_id",
       "aws_secret_access_key", "exhibitor_azure_account_key", "exhibitor_explicit_keys"),
     Row(
-      .risky("tasks that run keep the old setting"), "enable_gpu_isolation", "mesos_cgroups_*",
+      .risky("running tasks keep the old setting"), "enable_gpu_isolation", "mesos_cgroups_*",
       "mesos_cni_root_dir_persist", "mesos_default_container_shm_size",
       "mesos_disallow_sharing_agent_ipc_namespace", "mesos_docker_volume_chown",
       "mesos_http_executor_domain_sockets", "mesos_seccomp_*"),
@@ -58,13 +63,13 @@ extension ParameterChange {
 
   private static let networkRows = [
     Row(
-      .risky("add overlays only: the masters remember the old ones, which must stay as they are"),
+      .risky("add overlays only: the masters remember the old ones, which must not change"),
       "dcos_overlay_network", "dcos_overlay_network_json"),
     Row(
-      .risky("nodes do not share names and addresses until the last one has it"),
+      .risky("nodes do not share DNS names and addresses until all of them have the change"),
       "dcos_dns_store_modes", "dcos_net_cluster_identity"),
     Row(
-      .risky("containers that run keep the old network, which may not reach the new one"),
+      .risky("running containers keep the old network, which may not reach the new one"),
       "calico_*", "dcos_cni_data_dir", "dcos_l4lb_*",
       "dcos_overlay_*", "dcos_ucr_default_bridge_*", "enable_ipv6", "enable_lb",
       "enable_mesos_ipv6_discovery", "genconf/ip6-detect", "ip6_detect_*"),
@@ -72,15 +77,17 @@ extension ParameterChange {
 
   private static let newNodeRows = [
     Row(
-      .newNodesOnly("only the installation of a node reads it"), "bootstrap_tmp_dir",
+      .newNodesOnly("only read during node installation"), "bootstrap_tmp_dir",
       "cluster_docker_credentials_write_to_etc"),
     Row(
-      .newNodesOnly("the masters keep their own list, which Mesos's /weights changes"), "weights"),
+      .newNodesOnly(
+        "the masters keep their own list, which is changed through the Mesos /weights endpoint"),
+      "weights"),
     Row(
       .newNodesOnly("only DC/OS's own SSH installer reads it, which dcosforge does not use"),
       "agent_list", "process_timeout", "public_agent_list", "ssh_*"),
     Row(
-      .newNodesOnly("the open-source edition on machines of one's own does not read it"),
+      .newNodesOnly("the open-source edition does not read it on premises"),
       "aws_masters_have_public_ip", "channel_name", "custom_auth_json",
       "exhibitor_bootstrap_ca_url",
       "exhibitor_tls_*", "fault_domain_detect_*", "genconf/fault-domain-detect",
@@ -92,16 +99,17 @@ extension ParameterChange {
       .forbidden("the masters would split into two ensembles, or lose their quorum"),
       "exhibitor_address", "master_discovery", "master_list", "num_masters", "zk_client_port"),
     Row(
-      .forbidden("Exhibitor would look for the ensemble in another place and begin a new one"),
+      .forbidden(
+        "Exhibitor would look for the ensemble in a different location and start a new one"),
       "aws_region", "exhibitor_*", "s3_*"),
     Row(
       .forbidden("the masters would lose their registry of agents and tasks"),
       "mesos_master_work_dir"),
     Row(
-      .forbidden("every agent would come back as a new one and lose its tasks"),
+      .forbidden("every agent would register as a new agent and lose its tasks"),
       "mesos_agent_work_dir"),
     Row(
-      .forbidden("nodes would look for packages that no installer of the release has"),
+      .forbidden("nodes would look for packages that no installer of this version provides"),
       "bootstrap_id", "bootstrap_variant", "provider"),
   ]
 }

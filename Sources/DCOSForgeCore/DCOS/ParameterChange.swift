@@ -20,7 +20,7 @@ package enum ParameterChange: Hashable, Sendable {
   }
 
   /// What holds for a name that no row has.
-  static let unknown = ParameterChange.risky("dcosforge does not know what reads it")
+  static let unknown = ParameterChange.risky("dcosforge does not know which component reads it")
 
   /// Parameters whose change means the same.
   struct Row: Sendable {

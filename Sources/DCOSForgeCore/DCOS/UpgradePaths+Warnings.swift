@@ -7,8 +7,8 @@ extension UpgradePaths {
   package static func warnings(from: DCOSVersion, to: DCOSVersion) -> [String] {
     guard from <= to else {
       return [
-        "what Marathon, Mesos and dcos-net stored, an older release may not read: go back only "
-          + "while no master of \(from) has led, otherwise restore the backup"
+        "an older version may not read data stored by Marathon, Mesos and dcos-net: roll back "
+          + "only if no \(from) master has been the leader; otherwise restore the backup"
       ]
     }
     let faults = faults.filter { fault in
@@ -30,34 +30,35 @@ extension UpgradePaths {
   private static let faults = [
     Fault(
       targets: [DCOSVersion(1, 13, 0)...DCOSVersion(1, 13, 0)],
-      text: "Marathon of 1.13.0 may disturb services that run: take 1.13.1 or later"),
+      text: "Marathon in 1.13.0 may disrupt running services: use 1.13.1 or later"),
     Fault(
       source: DCOSVersion(1, 13, 9), targets: [DCOSVersion(2, 0, 0)...DCOSVersion(2, 0, 3)],
-      text: "dcos-net cannot read what 1.13.9 and later stored: take 2.0.4 or later"),
+      text: "dcos-net cannot read data stored by 1.13.9 and later: use 2.0.4 or later"),
     Fault(
       targets: [DCOSVersion(2, 0, 0)...DCOSVersion(2, 0, 0)],
-      text: "Marathon of 2.0.0 does not start if a deployment was under way: take 2.0.1 or later"),
+      text: "Marathon in 2.0.0 does not start if a deployment was in progress: use 2.0.1 or later"),
     Fault(
       targets: [DCOSVersion(2, 0, 0)...DCOSVersion(2, 0, 1)],
-      text: "Admin Router on agents needs a processor with SSE 4.2: take 2.0.2 or later for others"
+      text: "Admin Router on agents needs a CPU with SSE 4.2: on other CPUs, use 2.0.2 or later"
     ),
     Fault(
       targets: [
         DCOSVersion(1, 13, 0)...DCOSVersion(1, 13, 9), DCOSVersion(2, 0, 0)...DCOSVersion(2, 0, 5),
         DCOSVersion(2, 1, 0)...DCOSVersion(2, 1, 0),
       ],
-      text: "agents may start no tasks any more, as Telegraf's folders get the wrong owner: press "
-        + "Ctrl-C while the first one changes, start a task on it, then run up again"),
+      text: "agents may fail to start tasks because Telegraf's directories get the wrong owner: "
+        + "press Ctrl-C while the first agent is upgrading, start a task on it, then run "
+        + "`dcosforge up` again"),
     Fault(
       targets: [
         DCOSVersion(1, 13, 9)...DCOSVersion(1, 13, 9), DCOSVersion(2, 0, 4)...DCOSVersion(2, 0, 4),
         DCOSVersion(2, 1, 0)...DCOSVersion(2, 1, 0),
       ],
-      text: "Metronome may not show jobs that were there: compare the list of jobs with that of "
-        + "before"),
+      text: "Metronome may not show existing jobs: compare the list of jobs before and after the "
+        + "upgrade"),
     Fault(
       targets: [DCOSVersion(2, 2, 0)...DCOSVersion(2, 2, 0)],
-      text: "the makers of DC/OS advise against 2.2.0: take 2.2.1"),
+      text: "the DC/OS maintainers advise against 2.2.0: use 2.2.1"),
   ]
 
   /// What a branch changes, from its first release on.
@@ -66,33 +67,36 @@ extension UpgradePaths {
   private static let changes: [(release: DCOSVersion, text: String)] = [
     (
       DCOSVersion(1, 12, 0),
-      "metrics come from Telegraf instead of dcos-metrics: see that what reads them still does"
+      "metrics come from Telegraf instead of dcos-metrics: check that your metrics consumers "
+        + "still work"
     ),
     (
       DCOSVersion(1, 13, 0),
-      "another service checks logins, with a database on the masters: everybody logs in again"
+      "authentication moves to a new service with a database on the masters: all users must "
+        + "log in again"
     ),
     (
       DCOSVersion(1, 13, 0),
-      "Marathon stops at options that it no longer has: look for them in "
+      "Marathon does not start with removed options: check for them in "
         + "/var/lib/dcos/marathon/environment on the masters"
     ),
     (
       DCOSVersion(1, 13, 0),
-      "Mesos no longer answers at addresses that end in .json: programs ask without it"
+      "Mesos no longer serves endpoints that end in .json: clients must drop the suffix"
     ),
     (
       DCOSVersion(2, 0, 0),
-      "it was tested with Docker 18.09.9 and 19.03.5 on CentOS and RHEL 7 only: bring Docker there "
-        + "first"
+      "this version was tested only with Docker 18.09.9 and 19.03.5 on CentOS and RHEL 7: "
+        + "install one of these Docker versions first"
     ),
     (
       DCOSVersion(2, 0, 0),
-      "system calls of tasks are filtered: mesos_seccomp_enabled: 'false' leaves that out"
+      "tasks run under a seccomp filter: set mesos_seccomp_enabled: 'false' to disable it"
     ),
     (
       DCOSVersion(2, 1, 0),
-      "Calico's network is new: 172.29.0.0/16 must be free, or calico_network_cidr names another"
+      "a Calico network is added: keep 172.29.0.0/16 free, or set another subnet in "
+        + "calico_network_cidr"
     ),
     (
       DCOSVersion(2, 1, 0),
@@ -101,8 +105,8 @@ extension UpgradePaths {
     ),
     (
       DCOSVersion(2, 2, 0),
-      "agents delete Docker images and containers that nobody uses: enable_docker_gc: 'false' "
-        + "keeps them"
+      "agents delete unused Docker images and containers: set enable_docker_gc: 'false' to "
+        + "keep them"
     ),
   ]
 }

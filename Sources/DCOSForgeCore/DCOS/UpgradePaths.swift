@@ -124,10 +124,10 @@ package enum UpgradePaths {
   package static func refusal(from: DCOSVersion, to: DCOSVersion) -> String? {
     guard from != to else { return nil }
     switch (to.major, to.minor, to.patch) {
-    case (1, 13, 8): return "its network is broken; take 1.13.9 or later"
-    case (2, 0, 3): return "Metronome loses the jobs that are there; take 2.0.5 or later"
+    case (1, 13, 8): return "networking is broken in this version; use 1.13.9 or later"
+    case (2, 0, 3): return "Metronome loses existing jobs; use 2.0.5 or later"
     case (2, 2, 0) where from.isOfBranch(v2_1):
-      return "it restarts Docker on the agents, with all containers; take 2.2.1"
+      return "the upgrade restarts Docker and all containers on the agents; use 2.2.1"
     default: return nil
     }
   }

@@ -1,5 +1,5 @@
-import ForgePorts
-import ForgeModel
+package import ForgePorts
+package import ForgeModel
 
 /// Runs `body` until the moment at the latest.
 ///
@@ -7,7 +7,7 @@ import ForgeModel
 /// or `refused` says more than anybody else could, and a result that came in time to be awaited
 /// counts; otherwise the error of `expired` is thrown. An expiry is never reported as a
 /// cancellation, and a cancellation never as an expiry.
-func withDeadline<Value: Sendable>(
+package func withDeadline<Value: Sendable>(
   _ moment: Moment, on clock: any ForgeClock, expired: @escaping @Sendable () -> ForgeError,
   _ body: @escaping @Sendable () async throws(ForgeError) -> Value
 ) async throws(ForgeError) -> Value {

@@ -1,7 +1,7 @@
 import ForgeRedaction
 import ForgeSupport
 import ForgeEvents
-import ForgePorts
+package import ForgePorts
 package import ForgePlanning
 package import ForgeModel
 
@@ -15,6 +15,13 @@ package struct StepRecord: Hashable, Sendable {
   /// When it ended.
   package var ended: Duration
 
+  package init(step: PlannedStep, outcome: StepOutcome, started: Duration, ended: Duration) {
+    self.step = step
+    self.outcome = outcome
+    self.started = started
+    self.ended = ended
+  }
+
   /// The step's own error; nil unless it failed.
   package var failure: ForgeError? {
     if case .failed(let error) = outcome { error } else { nil }
@@ -24,9 +31,9 @@ package struct StepRecord: Hashable, Sendable {
 /// The one loop that owns a run.
 ///
 /// Steps run as child tasks and return outcomes; only ``run(_:)`` changes the run's state.
-struct Engine: Sendable {
-  /// Does one step until the deadline; the closure says what it is doing.
-  typealias Performer =
+package struct Engine: Sendable {
+  /// Runs one attempt of a step.
+  package typealias Performer =
     @Sendable (PlannedStep, _ deadline: Moment) async throws(ForgeError)
     -> StepOutcome
 
@@ -35,7 +42,7 @@ struct Engine: Sendable {
   let perform: Performer
 
   /// Runs a plan as an operator's command, from its first event to its last.
-  static func run(
+  package static func run(
     _ plan: Plan, of cluster: String, within limits: ParallelSpec, as command: String,
     _ context: ForgeContext, _ perform: @escaping Performer
   ) async -> RunReport {
@@ -49,19 +56,19 @@ struct Engine: Sendable {
 
   /// Runs a plan to its end: every step ends as changed, unchanged, failed, skipped or stopped.
   func run(_ plan: Plan) async -> [StepRecord] {
-    var run = Run(plan: plan, limits: limits)
+    var scheduler = Scheduler(plan: plan, limits: limits)
     return await withTaskGroup(of: (Int, StepRecord).self) { group in
       while true {
         let isStopping = context.stop.isRaised || Task.isCancelled
-        announce(run.settle(isStopping: isStopping, at: elapsed))
-        for place in run.begin() {
-          group.addTask { (place, await attempt(plan.steps[place])) }
+        announce(scheduler.skipSteps(isStopping: isStopping, at: elapsed))
+        for index in scheduler.start() {
+          group.addTask { (index, await attempt(plan.steps[index])) }
         }
-        guard let (place, record) = await group.next() else { break }
-        run.finish(place, record)
+        guard let (index, record) = await group.next() else { break }
+        scheduler.finish(index, record)
       }
-      announce(run.strand(at: elapsed))
-      return run.records
+      announce(scheduler.failBlockedSteps(at: elapsed))
+      return scheduler.records
     }
   }
 
@@ -114,7 +121,8 @@ struct Engine: Sendable {
 
   private static func expired(_ step: PlannedStep) -> ForgeError {
     ForgeError(
-      .timeout, "took longer than its limit of \(step.limit.brief)", on: step.id.description,
-      advice: "raise the limit in the cluster file, or look at the node", disposition: .final)
+      .timeout, "timed out after \(step.limit.brief)", on: step.id.description,
+      advice: "check the node, or increase the timeout under limits in the cluster file",
+      disposition: .final)
   }
 }

@@ -1,6 +1,5 @@
 package import ForgeModel
 package import ForgePlanning
-import ForgeSimulation
 import ForgeSupport
 
 /// How long a run probably takes.
@@ -40,7 +39,7 @@ package struct RunEstimate: Hashable, Sendable {
     isGuessed = runs.isEmpty
     var generator = SeededGenerator(seed: 1)
     let count = min(Self.draws, max(5, Self.steps / plan.steps.count))
-    let beginning = Run(plan: plan, limits: limits)
+    let beginning = Scheduler(plan: plan, limits: limits)
     let lengths = (0..<count).map { draw in
       // Each run and each speed has its turn: drawn by chance, they would blur the range.
       let run = runs.isEmpty ? [:] : runs[draw % runs.count]
@@ -83,27 +82,27 @@ package struct RunEstimate: Hashable, Sendable {
   /// A step that runs: when it ends.
   private struct End: Comparable {
     var time: Duration
-    var place: Int
+    var index: Int
 
     static func < (one: Self, other: Self) -> Bool { one.time < other.time }
   }
 
   /// The length of a run in which steps begin as in a real one, and take so long.
   private static func length(
-    of plan: Plan, from beginning: Run, _ duration: (StepKind) -> Duration
+    of plan: Plan, from beginning: Scheduler, _ duration: (StepKind) -> Duration
   ) -> Duration {
     var run = beginning
     var (now, ends) = (Duration.zero, Heap<End>())
     while true {
-      for place in run.begin() {
-        ends.insert(End(time: now + duration(plan.steps[place].id.kind), place: place))
+      for index in run.start() {
+        ends.insert(End(time: now + duration(plan.steps[index].id.kind), index: index))
       }
       guard let end = ends.removeFirst() else { return now }
       now = end.time
       run.finish(
-        end.place,
+        end.index,
         StepRecord(
-          step: plan.steps[end.place], outcome: .changed(""), started: now, ended: now))
+          step: plan.steps[end.index], outcome: .changed(""), started: now, ended: now))
     }
   }
 
@@ -116,7 +115,7 @@ package struct RunEstimate: Hashable, Sendable {
     let (least, most) = (number(range.lowerBound), number(range.upperBound))
     return "Takes about \(number(likely)) \(isShort ? "s" : "min")"
       + (least == most ? "" : " (\(least) to \(most))")
-      + (last.map { ", last time \($0.brief)" } ?? "")
-      + (isGuessed ? ", by the times of rehearse: no run was recorded here." : ".")
+      + (last.map { ", last run \($0.brief)" } ?? "")
+      + (isGuessed ? " (simulated estimate; no earlier runs)." : ".")
   }
 }

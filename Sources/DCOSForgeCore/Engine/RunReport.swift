@@ -12,7 +12,7 @@ package enum RunExtent: Hashable, Sendable {
   case machines(of: [NodeName])
 
   /// The nodes that are not asked.
-  func unasked(of spec: ClusterSpec) -> Set<NodeName> {
+  package func unasked(of spec: ClusterSpec) -> Set<NodeName> {
     guard case .nodes(let names, _) = self else { return [] }
     return Set(spec.nodes.lazy.filter(\.role.isAgent).map(\.name)).subtracting(names)
   }
@@ -20,7 +20,7 @@ package enum RunExtent: Hashable, Sendable {
 
 extension Planner {
   /// The plan of a run of that extent.
-  func plan(_ extent: RunExtent) -> Plan {
+  package func plan(_ extent: RunExtent) -> Plan {
     switch extent {
     case .cluster(let stage), .nodes(_, let stage): plan().until(stage)
     case .machines(let nodes): machinesPlan(of: nodes)

@@ -44,7 +44,7 @@ package struct EvidenceBundle: Sendable {
     name = "dcosforge-\(cluster)-\(Self.stamp(milliseconds))"
     head = [
       "Evidence of cluster \(cluster), collected \(EventRecord.iso(milliseconds)) by dcosforge "
-        + ToolVersion.number, "Occasion: \(occasion)",
+        + ToolVersion.number, "Reason: \(occasion)",
     ]
     self.redaction = redaction
   }
@@ -61,7 +61,7 @@ package struct EvidenceBundle: Sendable {
   /// Beyond ``byteLimit`` it is left out, and the manifest says so.
   package mutating func add(_ path: String, _ text: String) {
     guard bytes + text.utf8.count <= Self.byteLimit else {
-      return miss(path, "left out: the archive holds at most \(Self.byteLimit >> 20) MiB")
+      return miss(path, "omitted: the archive is limited to \(Self.byteLimit >> 20) MiB")
     }
     bytes += text.utf8.count
     var free = path
@@ -82,8 +82,8 @@ package struct EvidenceBundle: Sendable {
 
   /// How much there is, in one line.
   package var summary: String {
-    let places = gaps.isEmpty ? "" : ", \(gaps.count.of("place")) could not be read whole"
-    return files.count.of("file") + places + (gaps.isEmpty ? "" : "; MANIFEST.txt says why")
+    let places = gaps.isEmpty ? "" : ", \(gaps.count.of("item")) missing or incomplete"
+    return files.count.of("file") + places + (gaps.isEmpty ? "" : "; see MANIFEST.txt")
   }
 
   /// The list of all files, then of what could not be read and why.
@@ -94,9 +94,9 @@ package struct EvidenceBundle: Sendable {
     }
     var lines = head + [""] + table.lines + [""]
     if gaps.isEmpty {
-      lines.append("Everything could be read.")
+      lines.append("Everything was collected.")
     } else {
-      var missing = Table(header: ["NOT READ, OR NOT WHOLE", "WHY"])
+      var missing = Table(header: ["MISSING OR INCOMPLETE", "REASON"])
       for gap in gaps.sorted(by: { ($0.path, $0.reason) < ($1.path, $1.reason) }) {
         missing.add([gap.path, gap.reason])
       }

@@ -24,8 +24,8 @@ package final class Journal: Sendable {
   package convenience init(path: String) throws(ForgeError) {
     guard let (file, size) = try PrivateFile.open(path, for: .appending) else {
       throw ForgeError(
-        .configuration, "the journal cannot be made", on: path,
-        advice: "name another folder with --state-dir")
+        .configuration, "the journal cannot be created", on: path,
+        advice: "choose another directory with --state-dir")
     }
     self.init(file, path: path)
     do {
@@ -39,7 +39,7 @@ package final class Journal: Sendable {
     } catch {
       throw ForgeError(
         .configuration, "the journal cannot be opened", on: path, observed: "\(error)",
-        advice: "check the folder's permissions, or name another with --state-dir")
+        advice: "check the directory's permissions, or choose another with --state-dir")
     }
   }
 
@@ -64,7 +64,7 @@ package final class Journal: Sendable {
       } catch {
         failure = ForgeError(
           .internalFault, "the journal cannot be written", on: path, observed: "\(error)",
-          advice: "free space on that file system")
+          advice: "free up space on that file system")
       }
     }
   }

@@ -81,7 +81,7 @@ package struct FilledGenconf: Sendable {
     ]
     let masters = cluster.nodes(.master).map { scalar($0.address.description) }
     if [nil, "static"].contains(text("master_discovery", in: given)) {
-      entries.append(entry("master_list", .sequence(masters), "the masters among the nodes"))
+      entries.append(entry("master_list", .sequence(masters), "the master nodes"))
     }
     if !cluster.network.resolvers.isEmpty {
       let resolvers = cluster.network.resolvers.map { scalar($0.description) }

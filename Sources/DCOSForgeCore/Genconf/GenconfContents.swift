@@ -75,9 +75,9 @@ package struct GenconfContents: Sendable {
     switch find(path) {
     case .text: return
     case .missing: throw .crash("the file \(path.excerpt) does not exist", fix: Self.fix(of: path))
-    case .folder: throw .crash("\(path.excerpt) is a folder")
+    case .folder: throw .crash("\(path.excerpt) is a directory")
     case .undecodable: throw .crash("the file \(path.excerpt) is not UTF-8")
-    case .impossible: throw .crash("the file name \(path.excerpt) has characters outside ASCII")
+    case .impossible: throw .crash("the file name \(path.excerpt) contains non-ASCII characters")
     }
   }
 }

@@ -37,8 +37,8 @@ package struct GenconfEvaluator: Sendable {
     } catch { return unreadable(error, config: config, file: file) }
     guard case .dictionary(let pairs) = document.value else {
       return crash(
-        at: SourcePosition(file: file, line: 1, column: 1), "it must be a mapping of parameters",
-        fix: "write a line `name: value` for each, with a space after the colon")
+        at: SourcePosition(file: file, line: 1, column: 1), "must be a mapping of parameters",
+        fix: "write one `name: value` line per parameter, with a space after the colon")
     }
     if let written, let own = try? PythonYAML.load(written, file: file, version: version) {
       document = own
@@ -145,7 +145,7 @@ package struct GenconfEvaluator: Sendable {
     let advice = parameter?.advice ?? ""
     return GenconfFinding(
       id: "missing-parameter", parameter: name, position: causes.place(of: name),
-      message: reason.isEmpty ? "needed, and not given" : "needed with \(reason), and not given",
+      message: reason.isEmpty ? "required but not set" : "required with \(reason), but not set",
       fix: advice.isEmpty ? parameter?.meaning ?? "" : advice, source: .dcos)
   }
 
@@ -181,14 +181,17 @@ struct GenconfTexts {
       guard case .string(let name) = pair.key else {
         names.append(pair.key.shown)
         faults.append(
-          (pair.key.shown, "YAML reads the key as \(pair.key.kindName), not as text", "quote it"))
+          (
+            pair.key.shown, "YAML reads the key as \(pair.key.kindName), not as a string",
+            "quote it"
+          ))
         continue
       }
       names.append(name)
       texts[name] = Self.text(of: pair.value)
       guard texts[name] == nil else { continue }
       if case .none = pair.value {
-        faults.append((name, "it has no value", "give it one, or remove the key"))
+        faults.append((name, "has no value", "set a value, or remove the key"))
       } else {
         let message = "YAML reads the value as \(pair.value.kindName), which the installer rejects"
         faults.append((name, message, "quote it"))

@@ -131,10 +131,10 @@ struct GenconfResolver {
       case .fixedBy(let formula):
         for input in formula.inputs { try settle(input) }
         fixedNames.insert(name)
-        throw .rejected("DC/OS computes it; remove it from the file")
+        throw .rejected("computed by DC/OS; remove it from the file")
       case .fixed:
         fixedNames.insert(name)
-        throw .rejected("DC/OS sets it itself; remove it from the file")
+        throw .rejected("set by DC/OS itself; remove it from the file")
       default: break
       }
       try check(text, parameter)

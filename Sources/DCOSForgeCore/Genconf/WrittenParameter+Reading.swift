@@ -9,7 +9,7 @@ extension WrittenParameter {
   package static func all(in config: [UInt8]) -> [WrittenParameter] {
     let lines = SourceText(config).lines
     // The repairs are the same for all releases, and keep the lines.
-    let bytes = PyYAMLDialect(version: .founding).read(config, file: "").bytes
+    let bytes = PyYAMLDialect(version: .default).read(config, file: "").bytes
     guard let outline = try? GenconfOutline(bytes) else {
       return [
         WrittenParameter(name: "config.yaml", lines: lines.map(String.init), isCompound: true)

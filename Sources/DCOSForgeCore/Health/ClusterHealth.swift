@@ -51,8 +51,8 @@ extension ClusterHealth {
       var seen =
         observations[node.name]
         ?? NodeObservation(
-          machine: .unknown("was not asked"),
-          reading: .failure(ForgeError(.unreachable, "was not asked")))
+          machine: .unknown("was not queried"),
+          reading: .failure(ForgeError(.unreachable, "was not queried")))
       seen.knownAddresses += neighbours[node.mac] ?? []
       seen.addressConflict = conflicts[node.name]
       return NodeHealth(seen, of: node, version: version, clocks)
@@ -104,13 +104,14 @@ extension ClusterHealth {
     for (mac, addresses) in neighbours.sorted(by: { $0.key.rawValue < $1.key.rawValue })
     where !own.contains(mac) && addresses.count == 1 {
       guard let owner = owners[addresses[0]], owner.existing == nil else { continue }
-      conflicts[owner.name] = "\(owner.address) is also at \(mac), no machine of this cluster"
+      conflicts[owner.name] =
+        "\(owner.address) is also used by \(mac), which is not in this cluster"
     }
     for node in nodes {
       guard case .success(let reading)? = observations[node.name]?.reading else { continue }
       let taken = reading.addresses?.lazy.compactMap { owners[$0] }.first { $0.name != node.name }
       guard let taken else { continue }
-      conflicts[node.name] = "it also has \(taken.address), which is \(taken.name)'s"
+      conflicts[node.name] = "also has \(taken.address), which belongs to \(taken.name)"
     }
     return conflicts
   }
@@ -130,7 +131,7 @@ extension ClusterHealth {
       let names = unread.joined(separator: ", ")
       if let unknown = firstUnknown {
         let evidence = self[unknown]?.evidence ?? ""
-        return "\(verdict.rawValue): not all is known of \(names); \(unknown): \(evidence)"
+        return "\(verdict.rawValue): incomplete results for \(names); \(unknown): \(evidence)"
       }
       let checks = Set(ignored.map(\.part.component)).sorted().map(\.rawValue)
       return verdict.rawValue
@@ -172,8 +173,9 @@ extension ClusterHealth {
     guard verdict == .degraded, let check = (firstCause ?? firstUnknown)?.component, check > .ssh,
       !needed.contains(check)
     else { return "" }
-    return "; if the check is wrong for this cluster, add \(check.rawValue) to the list "
-      + "health.ignore in the cluster file"
+    return
+      "; if the check does not apply to this cluster, add \(check.rawValue) to health.ignore in "
+      + "the cluster file"
   }
 
   package subscript(cause: HealthCause) -> ComponentHealth? {

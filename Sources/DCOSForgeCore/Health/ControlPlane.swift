@@ -60,7 +60,7 @@ struct ControlPlane {
   ///
   /// Nobody leading is wrong once all masters have reported; two leading always is.
   func mark(_ nodes: inout [NodeHealth]) {
-    mark(&nodes, .exhibitor, leaders: zooKeeperLeaders, of: zooKeeperReporters, "ZooKeeper leads")
+    mark(&nodes, .exhibitor, leaders: zooKeeperLeaders, of: zooKeeperReporters, "ZooKeeper leader")
     mark(&nodes, .mesosMaster, leaders: elected, of: mesosReporters, "Mesos master is elected")
   }
 

@@ -27,11 +27,11 @@ struct HealthEvaluator {
 
   private func units(_ component: HealthComponent) -> [Observation] {
     guard component != .nodeChecks else { return [] }
-    if reading.units.isEmpty { return [.unknown("systemctl gave no answer in time")] }
+    if reading.units.isEmpty { return [.unknown("systemctl timed out")] }
     let wanted = reading.units.filter { !HealthProbe.hostUnits.contains($0.key) }
     var names = component.units(for: node.role)
     if component == .otherUnits {
-      guard !wanted.isEmpty else { return [.fail("dcos.target wants no units")] }
+      guard !wanted.isEmpty else { return [.fail("no DC/OS units are enabled")] }
       let others = HealthComponent.allCases.flatMap { $0.units(for: node.role) }
       names = Set(wanted.keys).subtracting(others + [NodeChecks.unit]).sorted()
     }
@@ -60,7 +60,7 @@ struct HealthEvaluator {
   private func answers(_ component: HealthComponent) -> [Observation] {
     func probe(_ kind: HealthProbe.Kind, _ evaluate: (HTTPReading) -> Observation) -> Observation {
       guard let answer = reading.probes[kind] else {
-        return .unknown("\(kind.rawValue) did not answer in time")
+        return .unknown("\(kind.rawValue) timed out")
       }
       guard !answer.isGood else { return evaluate(answer) }
       let seen = "\(kind.target.path) on port \(kind.target.port): \(answer.observation)"
@@ -73,7 +73,7 @@ struct HealthEvaluator {
     case .machine, .address, .ssh, .clock, .disk, .docker, .firewall: []
     case .dnsForwarder: [dns]
     case .marathon: [probe(.marathon, marathon)]
-    case .jobs: [probe(.jobs) { _ in .ok("lists jobs") }]
+    case .jobs: [probe(.jobs) { _ in .ok("responding") }]
     case .adminRouter: [probe(.adminRouter, router)]
     case .mesosAgent: [probe(.mesosAgent, mesosAgent)]
     case .agentRouter: [probe(.agentRouter, router)]
@@ -87,7 +87,7 @@ struct HealthEvaluator {
 extension HealthEvaluator {
   private var zooKeeper: Observation {
     guard let answer = reading.zooKeeper else {
-      return .unknown("ZooKeeper did not answer in time")
+      return .unknown("ZooKeeper timed out")
     }
     let seen = "ZooKeeper \(answer.observation)"
     return switch answer {
@@ -105,7 +105,8 @@ extension HealthEvaluator {
     guard reading.probes[.exhibitor]?.isTimedOut == true, reading.zooKeeper?.mode != nil else {
       return nil
     }
-    return .warn("ZooKeeper serves; Exhibitor timed out, as it does while a peer is unreachable")
+    return .warn(
+      "ZooKeeper is serving; Exhibitor timed out, which is expected while a peer is unreachable")
   }
 
   private func exhibitor(_ answer: HTTPReading) -> Observation {
@@ -115,7 +116,7 @@ extension HealthEvaluator {
       guard let own = servers.first(where: { $0.hostname == node.address.description }) else {
         return .fail("Exhibitor does not list \(node.address)")
       }
-      let seen = "Exhibitor says \(own.description)"
+      let seen = "Exhibitor reports \(own.description)"
       guard own.code != 3 else { return .ok(seen) }
       return .fail(
         "\(seen) (code \(own.code))", own.code == 2 ? .noZooKeeperLeader : .exhibitorDown)
@@ -130,13 +131,13 @@ extension HealthEvaluator {
     guard metrics.isElected == true else { return .ok("replicated log recovered") }
     guard metrics.isLeading else {
       return .fail(
-        "is elected, but has not recovered its registry: no quorum of Mesos masters",
+        "elected, but has not recovered its registry: no quorum of Mesos masters",
         .registryNotRecovered)
     }
     let inactive = metrics.inactiveAgents
-    guard inactive > 0 else { return .ok("leads, replicated log recovered") }
+    guard inactive > 0 else { return .ok("leader, replicated log recovered") }
     let agents = inactive == 1 ? "1 agent is" : "\(inactive) agents are"
-    return .warn("leads; \(agents) inactive (deactivated or disconnected): dcosforge nodes")
+    return .warn("leader; \(agents) inactive (deactivated or disconnected): dcosforge nodes")
   }
 
   private func leaderName(_ answer: HTTPReading) -> Observation {
@@ -144,7 +145,7 @@ extension HealthEvaluator {
     let hosts = ReportText.decode([Host].self, from: answer.text) ?? []
     let addresses = hosts.map(\.ip).filter { !$0.isEmpty }
     return addresses.isEmpty
-      ? .fail("leader.mesos is not known", .mesosDNSNoLeader)
+      ? .fail("leader.mesos does not resolve", .mesosDNSNoLeader)
       : .ok("leader.mesos is \(addresses.joined(separator: ", "))")
   }
 
@@ -152,13 +153,13 @@ extension HealthEvaluator {
     let silent = reading.nameServers.filter { $0.status != 0 }.map(\.server).sorted()
     let own = silent.filter(Self.isOfDCOSNet)
     let others = silent.filter { !Self.isOfDCOSNet($0) }
-    let groups = [("dcos-net on", own), ("the name server", others)].filter { !$0.1.isEmpty }
-    let seen = groups.map { "no answer from \($0) \($1.joined(separator: ", "))" }
+    let groups = [("dcos-net on", own), ("DNS server", others)].filter { !$0.1.isEmpty }
+    let seen = groups.map { "no response from \($0) \($1.joined(separator: ", "))" }
     let code: FaultCode = others.isEmpty ? .dnsForwarderDown : .nameServerSilent
     // A slow node may not have said yet which name servers are silent.
     guard let answer = reading.dns, reading.isWhole || !reading.nameServers.isEmpty else {
       return seen.isEmpty
-        ? .unknown("no answer in time") : .fail(seen.joined(separator: "; "), code)
+        ? .unknown("timed out") : .fail(seen.joined(separator: "; "), code)
     }
     let text = ReportText.trimmed(answer.text)
     guard answer.status == 0, !text.isEmpty else {
@@ -178,7 +179,7 @@ extension HealthEvaluator {
   private func marathon(_ answer: HTTPReading) -> Observation {
     struct Leader: Decodable { var leader: String }
     guard let leader = ReportText.decode(Leader.self, from: answer.text)?.leader else {
-      return .fail("Marathon names no leader", .marathonNoLeader)
+      return .fail("Marathon reports no leader", .marathonNoLeader)
     }
     return .ok("leader \(leader)")
   }
@@ -186,10 +187,10 @@ extension HealthEvaluator {
   private func router(_ answer: HTTPReading) -> Observation {
     struct Version: Decodable { var version: String }
     guard let seen = ReportText.decode(Version.self, from: answer.text)?.version else {
-      return .fail("Admin Router gives no version")
+      return .fail("Admin Router reports no version")
     }
     return seen == version.description
-      ? .ok("DC/OS \(seen)") : .warn("DC/OS \(seen), planned \(version)", .routerOtherRelease)
+      ? .ok("DC/OS \(seen)") : .warn("DC/OS \(seen), expected \(version)", .routerOtherRelease)
   }
 
   private func mesosAgent(_ answer: HTTPReading) -> Observation {

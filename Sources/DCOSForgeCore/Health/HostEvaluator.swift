@@ -25,13 +25,13 @@ struct HostEvaluator {
 
   private var machine: Observation {
     switch seen.machine {
-    case .domain(.running): .ok("runs")
-    case .domain(.paused): .fail("the domain is paused", .machinePaused)
-    case .domain(.crashed): .fail("the domain is crashed", .machineCrashed)
-    case .domain(.shutoff): .fail("the domain is shutoff", .machineOff)
-    case .absent: .fail("the domain is gone", .machineGone)
-    case .foreign: .fail("a domain without our mark has its place", .machineForeign)
-    case .existing: .ok("was not made by dcosforge")
+    case .domain(.running): .ok("running")
+    case .domain(.paused): .fail("the VM is paused", .machinePaused)
+    case .domain(.crashed): .fail("the VM has crashed", .machineCrashed)
+    case .domain(.shutoff): .fail("the VM is shut off", .machineOff)
+    case .absent: .fail("the VM does not exist", .machineGone)
+    case .foreign: .fail("a VM with this name is not managed by this cluster", .machineForeign)
+    case .existing: .ok("existing machine")
     // Neither its host answers nor the machine itself.
     case .unknown(let why): Observation(isSilent ? .fail : .unknown, why, [.libvirtOutOfReach])
     }
@@ -72,7 +72,7 @@ struct HostEvaluator {
     let own = reading.cache?.value(of: planned, reported) ?? reported()
     let faults = (own + [seen.addressConflict.map { .fail($0, .addressTwice) }]).compactMap(\.self)
     if faults.isEmpty, reading.detected == nil, reading.installation.state == "installed" {
-      return .unknown("detect_ip did not end in time", .detectIPFails)
+      return .unknown("detect_ip timed out", .detectIPFails)
     }
     return faults.isEmpty ? .ok("\(planned)") : .worst(of: faults)
   }
@@ -82,13 +82,14 @@ struct HostEvaluator {
     let text = ReportText.trimmed(run.text)
     if run.status != 0 {
       return .fail(
-        "detect_ip fails with \(run.status): \(ReportText.tail(run.error, lines: 1))",
+        "detect_ip exited with status \(run.status): \(ReportText.tail(run.error, lines: 1))",
         .detectIPFails)
     }
     return IPv4Address(text) == node.address
       ? nil
       : .fail(
-        "detect_ip gives \"\(text.shortened(to: 60))\" instead of \(node.address)", .detectIPWrong)
+        "detect_ip returned \"\(text.shortened(to: 60))\" instead of \(node.address)",
+        .detectIPWrong)
   }
 
   private func guest(_ reading: HealthReport) -> Observation? {
@@ -111,7 +112,7 @@ struct HostEvaluator {
 
   private var ssh: Observation {
     guard case .failure(let error) = seen.reading else { return .ok() }
-    if isOff { return .unknown("the machine does not run") }
+    if isOff { return .unknown("the VM is not running") }
     guard error.category == .unreachable else { return .ok() }
     return .fail([error.summary, error.observed].filter { !$0.isEmpty }.joined(separator: ": "))
       .coded(error.code)
@@ -120,13 +121,13 @@ struct HostEvaluator {
   // MARK: inside
 
   private func inside(_ component: HealthComponent) -> Observation {
-    guard case .success(let reading) = seen.reading else { return .unknown("was not asked") }
+    guard case .success(let reading) = seen.reading else { return .unknown("was not queried") }
     return switch component {
     case .clock: clock(reading)
     case .disk: disk(reading)
     case .docker: docker(reading)
     case .firewall: Firewall(reading: reading, node: node, release: release).observation
-    default: .unknown("was not asked")
+    default: .unknown("was not queried")
     }
   }
 
@@ -144,7 +145,7 @@ struct HostEvaluator {
     let error = clock.errorMilliseconds.map { ", error \(Int($0)) ms" } ?? ""
     return clock.isSynchronised
       ? .fail("too inaccurate\(error), source: \(clock.source)", .clockInaccurate)
-      : .fail("not synchronised\(error), source: \(clock.source)", .clockUnsynchronised)
+      : .fail("not synchronized\(error), source: \(clock.source)", .clockUnsynchronised)
   }
 
   /// Below this share of blocks or inodes a file system counts as full, in per cent; and as nearly
@@ -153,18 +154,18 @@ struct HostEvaluator {
 
   private func disk(_ reading: HealthReport) -> Observation {
     guard !reading.disks.isEmpty else {
-      return .unknown("no answer in time: a mounted file system may hang", .mountHangs)
+      return .unknown("timed out: a mounted file system may be hung", .mountHangs)
     }
     if let path = reading.readOnly.first { return .fail("\(path) is read-only", .readOnly) }
     let observations: [Observation] = reading.disks.flatMap { disk in
-      [("room", disk.blocks, FaultCode.diskFull), ("inodes", disk.inodes, .inodesGone)].map {
+      [("space", disk.blocks, FaultCode.diskFull), ("inodes", disk.inodes, .inodesGone)].map {
         what, share, code in
         guard let share else {
-          return .unknown("\(disk.path) gives no usable number of its \(what)")
+          return .unknown("\(disk.path) reports no usable figure for free \(what)")
         }
         let (all, hundredfold) = (share.all, share.free * 100)
         if all == 0 || hundredfold > all * Self.nearlyFull { return .ok() }
-        let seen = "\(disk.path) has \(hundredfold / all) % of its \(what) left"
+        let seen = "\(disk.path) has \(hundredfold / all)% of its \(what) left"
         return hundredfold > all * Self.full ? .warn(seen, code) : .fail(seen, code)
       }
     }
@@ -177,13 +178,13 @@ struct HostEvaluator {
         .coded($0.load != "loaded" || $0.active == "inactive" ? .dockerStopped : .dockerFails)
     }
     if let unit, unit.state != .ok { return unit }
-    guard let ping = reading.docker else { return .unknown("did not answer in time") }
+    guard let ping = reading.docker else { return .unknown("timed out") }
     switch (ping.status, ReportText.trimmed(ping.text)) {
     case (0, "OK"): return .ok()
-    case (127, _): return unit ?? .unknown("neither systemctl nor docker could ask it")
+    case (127, _): return unit ?? .unknown("could not be queried with systemctl or docker")
     default:
       let why = ReportText.tail(ping.error + ping.text, lines: 1)
-      return .fail("the daemon does not answer a ping: \(why)", .dockerStuck)
+      return .fail("the daemon does not respond to a ping: \(why)", .dockerStuck)
     }
   }
 }
@@ -197,9 +198,9 @@ struct Firewall {
   var observation: Observation { .worst(of: [firewalld, rules, silence]) }
 
   private var firewalld: Observation {
-    guard !reading.units.isEmpty else { return .unknown("systemctl gave no answer in time") }
+    guard !reading.units.isEmpty else { return .unknown("systemctl timed out") }
     return reading.units["firewalld.service"]?.active == "active"
-      ? .fail("firewalld runs", .firewalldOn) : .ok()
+      ? .fail("firewalld is running", .firewalldOn) : .ok()
   }
 
   /// A peer that is silent on every port may be off; one that answers on another port is not.
@@ -210,8 +211,7 @@ struct Firewall {
     }
     let answered = Set(reading.knocks.filter { !$0.isSilent }.map(\.server))
     let seen = ports.sorted { $0.key < $1.key }.filter { answered.contains($0.key) }.map {
-      "nothing comes back from \($0.key) "
-        + "on TCP \($0.value.map(String.init).joined(separator: ", "))"
+      "no response from \($0.key) on TCP \($0.value.map(String.init).joined(separator: ", "))"
     }
     return seen.isEmpty ? .ok() : .fail(seen.joined(separator: "; "), .portsSilent)
   }
@@ -220,7 +220,7 @@ struct Firewall {
     guard let filter = reading.filter, filter.status == 0 else {
       // A slow node may not have come so far.
       let isAsked = reading.isWhole || reading.filter != nil
-      return Observation(isAsked ? .warn : .unknown, "the rules could not be read")
+      return Observation(isAsked ? .warn : .unknown, "the iptables rules could not be read")
     }
     let lines = filter.text.split(whereSeparator: \.isNewline)
     let ports = RequiredPort.list(for: node.role, release).map(\.number) + [22]
@@ -235,9 +235,9 @@ struct Firewall {
     let runsDocker = reading.units["docker.service"]?.active == "active"
     if runsDocker, !lines.contains("-N DOCKER") {
       return .warn(
-        "Docker runs and its chains are gone: systemctl restart docker", .dockerChainsGone)
+        "Docker's iptables chains are missing: systemctl restart docker", .dockerChainsGone)
     }
-    if lines.contains("-P INPUT DROP") { return .warn("the policy of INPUT is DROP") }
+    if lines.contains("-P INPUT DROP") { return .warn("the INPUT chain policy is DROP") }
     return .ok()
   }
 }

@@ -4,42 +4,46 @@ import ForgeDCOS
 extension KnownFaults {
   static let services: [KnownFault] = [
     KnownFault(
-      "zookeeper-hangs", "ZooKeeper runs and does not answer",
+      "zookeeper-hangs", "ZooKeeper is running but not responding",
       cause:
-        "its process is stopped or starved, or its disk does not take writes; the kernel goes on "
-        + "taking connections for it",
-      fix: "restart Exhibitor, which starts ZooKeeper again",
+        "the process is stopped or starved of resources, or its disk is not accepting writes; "
+        + "the kernel still accepts connections for it",
+      fix: "restart Exhibitor, which restarts ZooKeeper",
       command: "dcosforge exec --node NODE -- systemctl restart dcos-exhibitor",
       source: "listen(2): the backlog"),
     KnownFault(
-      "two-zookeeper-leaders", "two masters claim to lead the ensemble",
+      "two-zookeeper-leaders", "two masters claim to be the ZooKeeper leader",
       cause:
-        "an election is under way, or masters were installed with different master_list values",
+        "an election is in progress, or the masters were installed with different master_list "
+        + "values",
       fix:
-        "look again; if it stays, compare Exhibitor's lists: "
-        + "a mixed ensemble is only repaired from scratch",
+        "check again; if the problem persists, compare Exhibitor's server lists: a mixed "
+        + "ensemble must be rebuilt from scratch",
       command: "dcosforge status --watch", source: "ZooKeeper: one leader per quorum"),
     KnownFault(
-      "no-zookeeper-leader", "no master leads the ensemble",
+      "no-zookeeper-leader", "a ZooKeeper server is not part of a quorum",
       cause:
-        "too few servers reach each other; up to 2.0.5, and in 2.1.0, masters also wait until all "
-        + "of them serve",
-      fix: "bring the other masters back, then see that 2888 and 3888 are open between them",
+        "too few servers can reach each other; in most DC/OS versions, masters also wait "
+        + "until all of them are serving",
+      fix: "recover any master that is down; if the others are serving, open TCP ports 2181, 2888 "
+        + "and 3888 between them and this one",
       command: "dcosforge logs --component exhibitor",
       source: "dcos/dcos packages/bootstrap: exhibitor.py"),
     KnownFault(
-      "exhibitor-memory", "Exhibitor or ZooKeeper has no memory",
+      "exhibitor-memory", "Exhibitor or ZooKeeper is out of memory",
       signs: [
         .init(
           .journal(.exhibitor), "OutOfMemoryError: Java heap", "OutOfMemoryError: GC overhead",
           "Cannot allocate memory", "oom-kill")
       ],
-      cause: "the machine is too small: 8 GiB are advised",
-      fix: "give it more: `sizes.master.memory` in the cluster file, then wipe NODE --rejoin",
+      cause: "the machine has too little memory: 8 GiB is recommended",
+      fix:
+        "increase `sizes.master.memory` in the cluster file, then run `dcosforge wipe NODE "
+        + "--rejoin`",
       command: "dcosforge exec --node NODE -- free -m",
       source: "OpenJDK: OutOfMemoryError, os::commit_memory; systemd.service(5): OOMPolicy"),
     KnownFault(
-      "exhibitor-noexec", "Exhibitor may not run the code that it unpacks",
+      "exhibitor-noexec", "Exhibitor cannot execute the native code that it unpacks",
       signs: [
         .init(
           .journal(.exhibitor), "failed to map segment from shared object")
@@ -51,64 +55,65 @@ extension KnownFaults {
     KnownFault(
       "address-changed", "dcos-net refuses the node's new address",
       signs: [.init(.journal(.dnsForwarder), "IP address was changed")],
-      cause: "the node once had another address; dcos-net remembers it",
-      fix: "put the old address back, or give the node a new disk: `dcosforge wipe NODE`",
+      cause: "the node previously had a different address, which dcos-net has stored",
+      fix: "restore the old address, or reimage the node: `dcosforge wipe NODE`",
       command: "dcosforge logs NODE --component dns-forwarder",
       source: "dcos/dcos packages/dcos-net/extra/dcos-net-env"),
     KnownFault(
-      "exhibitor-down", "Exhibitor or ZooKeeper does not run on a master",
+      "exhibitor-down", "Exhibitor or ZooKeeper is not running on a master",
       cause:
-        "the unit was stopped or fails; with one of three masters gone the ensemble goes on, "
-        + "with two it does not",
-      fix: "start it, and read its journal if it does not stay up",
+        "the unit was stopped or is failing; a three-master ensemble tolerates one master down, "
+        + "but not two",
+      fix: "start the unit, and check its journal if it does not stay up",
       command: "dcosforge exec --node NODE -- systemctl restart dcos-exhibitor",
       source: "DC/OS troubleshooting: Exhibitor first"),
     KnownFault(
-      "mesos-dns-no-leader", "Mesos-DNS does not know the leader",
+      "mesos-dns-no-leader", "Mesos-DNS cannot find the leading master",
       signs: [
         .init(.journal(.mesosDNS), "master detection timed out after"),
         .init(
           .journal(.marathon), "UnknownHostException: leader.mesos",
           "UnknownHostException: master.mesos"),
       ],
-      cause: "no Mesos master is elected, or it cannot reach ZooKeeper; it exits after 30 s",
-      fix: "see that a Mesos master is elected; restart it if it stays",
+      cause: "no Mesos master is elected, or Mesos-DNS cannot reach ZooKeeper; it exits after 30 s",
+      fix: "make sure that a Mesos master is elected; restart Mesos-DNS if the problem persists",
       command: "dcosforge exec --node NODE -- systemctl restart dcos-mesos-dns",
       source: "mesosphere/mesos-dns main.go"),
     KnownFault(
-      "mesos-dns-down", "Mesos-DNS does not run",
+      "mesos-dns-down", "Mesos-DNS is not running",
       cause:
-        "the unit was stopped or fails, or has not read a leading master's state yet; names under "
-        + ".mesos do not resolve through this master",
-      fix: "start it, and read its journal if it does not stay up",
+        "the unit was stopped, is failing, or has not read the leading master's state yet; "
+        + ".mesos names do not resolve through this master",
+      fix: "start the unit, and check its journal if it does not stay up",
       command: "dcosforge logs NODE --component mesos-dns",
       source: "mesosphere/mesos-dns main.go"),
     KnownFault(
-      "port-53-taken", "something else answers on port 53",
+      "port-53-taken", "port 53 is in use by another process",
       signs: [
         .init(.journal(.dnsForwarder), "eaddrinuse")
       ],
       cause:
-        "dnsmasq, named or systemd-resolved listens there; dcos-net needs the port on every node",
-      fix: "stop and disable it", command: "dcosforge exec --node NODE -- ss -lntup",
+        "dnsmasq, named or systemd-resolved is listening on the port, which dcos-net needs on "
+        + "every node",
+      fix: "stop and disable that service", command: "dcosforge exec --node NODE -- ss -lntup",
       source: "dcos/dcos-net apps/dcos_dns/src/dcos_dns_udp_server.erl"),
     KnownFault(
       "net-modules", "the kernel lacks modules that dcos-net needs",
       signs: [
         .init(.journal(.dnsForwarder), "Module…not found")
       ],
-      cause: "ip_vs_wlc, dummy, xt_ipvs or vxlan are not there for the running kernel",
-      fix: "install the kernel's modules for the running release, or start the matching kernel",
+      cause: "ip_vs_wlc, dummy, xt_ipvs or vxlan is not available for the running kernel",
+      fix: "install the modules for the running kernel version, or boot the matching kernel",
       command: "dcosforge exec --node NODE -- modprobe ip_vs_wlc",
       source: "dcos/dcos packages/dcos-net/extra/dcos-net.service; kmod tools/modprobe.c"),
     KnownFault(
-      "net-ipv6-off", "IPv6 is off while DC/OS expects it",
+      "net-ipv6-off", "IPv6 is disabled, but DC/OS expects it",
       signs: [
         // Not the dotted key: sysctl prints that when it succeeds.
         .init(.journal(.dnsForwarder), "cannot stat /proc/sys/net/ipv6/conf/spartan/")
       ],
-      cause: "the kernel was started with ipv6.disable=1 and enable_ipv6 is true",
-      fix: "set enable_ipv6: 'false' in the DC/OS configuration, or switch IPv6 on in the kernel",
+      cause: "the kernel was booted with ipv6.disable=1 and enable_ipv6 is true",
+      fix: "set enable_ipv6: 'false' in the DC/OS configuration, or enable IPv6 in the kernel",
       command: "dcosforge explain enable_ipv6",
       source: "dcos/dcos packages/dcos-net/extra/dcos-net.service"),
     KnownFault(
@@ -121,150 +126,155 @@ extension KnownFaults {
         .init(.journal(.mesosDNS), "dial tcp: lookup zk-"),
       ],
       cause:
-        "dcos-net gives these names and knows no masters yet: it is dcos-net that fails, "
-        + "not the configuration",
-      fix: "look at dns-forwarder on the same node first",
+        "dcos-net serves these names and has not discovered any masters yet: the problem is "
+        + "dcos-net, not the configuration",
+      fix: "check dns-forwarder on the same node first",
       command: "dcosforge logs NODE --component dns-forwarder",
       source: "apache/mesos src/zookeeper/zookeeper.cpp; dcos/dcos pull request 662"),
     KnownFault(
-      "hostname-unresolvable", "the node's own name does not resolve",
+      "hostname-unresolvable", "the node's host name does not resolve",
       signs: [
         .init(.journal(.marathon), "UnknownHostException")
       ],
       cause: "Marathon looks up its own host name, and exits when that fails",
-      fix: "put it into /etc/hosts or DNS", command: "dcosforge exec --node NODE -- hostname -f",
+      fix: "add the host name to /etc/hosts or DNS",
+      command: "dcosforge exec --node NODE -- hostname -f",
       source: "mesosphere/marathon MarathonConf.scala, issue 2482"),
     KnownFault(
-      "name-server-silent", "a name server does not answer",
+      "name-server-silent", "a DNS server is not responding",
       cause:
-        "it is down, or the node does not reach it; names outside the cluster do not resolve, so "
-        + "images are not pulled",
+        "the server is down or unreachable from the node; external names do not resolve, so "
+        + "image pulls fail",
       fix:
-        "bring it back; others are named in `network.resolvers` and in `resolvers` of the DC/OS "
-        + "configuration",
+        "restore the server, or set others in `network.resolvers` and in `resolvers` of the "
+        + "DC/OS configuration",
       command: "dcosforge exec --node NODE -- cat /etc/resolv.conf",
       source: "DC/OS: resolvers must be reachable from all nodes"),
     KnownFault(
-      "dns-forwarder-down", "dcos-net does not answer names",
+      "dns-forwarder-down", "dcos-net is not responding to DNS queries",
       cause:
-        "dcos-net fails at start for want of a synchronised clock, kernel modules, IPv6 or port 53",
-      fix: "its journal says which; it tries again every 5 s",
+        "dcos-net fails to start without a synchronized clock, its kernel modules, IPv6 or port 53",
+      fix: "check its journal for the reason; dcos-net retries every 5 s",
       command: "dcosforge logs NODE --component dns-forwarder", source: "dcos-net's ExecStartPre"),
     KnownFault(
       "marathon-no-leader", "Marathon has no leader",
-      cause: "it starts after Mesos-DNS answers leader.mesos, and elects through ZooKeeper",
-      fix: "see the checks before it; then its journal",
+      cause:
+        "Marathon starts after Mesos-DNS resolves leader.mesos, and elects a leader through "
+        + "ZooKeeper",
+      fix: "fix any earlier failing checks, then check Marathon's journal",
       command: "dcosforge logs NODE --component marathon",
       source: "mesosphere/marathon api/LeaderProxyFilter.scala"),
     KnownFault(
-      "jobs-down", "Metronome does not answer",
-      cause: "it starts once leader.mesos resolves, and answers 503 until it has a leader",
-      fix: "wait a minute, then read its journal", command: "dcosforge logs NODE --component jobs",
+      "jobs-down", "Metronome is not responding",
+      cause: "Metronome starts once leader.mesos resolves, and returns 503 until it has a leader",
+      fix: "wait a minute, then check its journal", command: "dcosforge logs NODE --component jobs",
       source: "dcos/metronome api/v1/LeaderProxyFilter.scala"),
     KnownFault(
-      "router-other-release", "another release of DC/OS runs than the file says",
+      "router-other-release", "the running DC/OS version does not match the cluster file",
       cause:
-        "dcos.version in the cluster file was changed after the installation, or an upgrade is not "
-        + "finished",
-      fix: "`dcosforge up` upgrades the nodes, or goes on with it; see docs/upgrading.md",
+        "dcos.version in the cluster file was changed after installation, or an upgrade is "
+        + "incomplete",
+      fix: "`dcosforge up` starts or resumes the upgrade; see docs/upgrading.md",
       command: "dcosforge plan", source: "DC/OS: /dcos-metadata/dcos-version.json"),
     KnownFault(
-      "router-down", "Admin Router does not answer",
-      cause: "it waits for marathon.mesos and leader.mesos, and in 1.11 for the cluster id",
-      fix: "see the checks before it; then its journal",
+      "router-down", "Admin Router is not responding",
+      cause:
+        "Admin Router waits for marathon.mesos and leader.mesos, and in 1.11 for the cluster ID",
+      fix: "fix any earlier failing checks, then check Admin Router's journal",
       command: "dcosforge logs NODE --component admin-router",
       source: "dcos/dcos packages/adminrouter"),
     KnownFault(
-      "not-installed", "DC/OS is not on the node",
+      "not-installed", "DC/OS is not installed on the node",
       cause: "the node was wiped or never installed",
-      fix: "`dcosforge up` installs it and leaves the others alone", command: "dcosforge plan",
+      fix: "`dcosforge up` installs DC/OS on it without changing the other nodes",
+      command: "dcosforge plan",
       source: "/opt/mesosphere"),
   ]
 
   static let building: [KnownFault] = [
     KnownFault(
-      "leftovers", "an earlier installation is in the way",
+      "leftovers", "the node has leftovers from an earlier installation",
       signs: [
         .init(.error, "DC/OS is already installed")
       ],
       cause:
-        "DC/OS has no uninstall, and an old ZooKeeper id or agent identity spoils a new "
+        "DC/OS cannot be uninstalled, and an old ZooKeeper ID or agent identity breaks a new "
         + "installation",
-      fix: "give the node a new disk: `dcosforge wipe NODE`, then `up`",
+      fix: "reimage the node: `dcosforge wipe NODE`, then `up`",
       command: "dcosforge wipe NODE",
       source: "dcos/dcos gen/build_deploy/bash.py"),
     KnownFault(
-      "docker-misread", "the installer takes this Docker for one that is too old",
+      "docker-misread", "the installer wrongly reports Docker as too old",
       cause:
-        "before 1.11.12, 1.12.5 and 1.13.4 its preflight reads docker-init's version from Docker "
-        + "19.03 on",
+        "before 1.11.12, 1.12.5 and 1.13.4, the preflight check reads docker-init's version "
+        + "instead of Docker's on Docker 19.03 and later",
       fix: "pin an older docker-ce in `packages.docker`",
       command: "dcosforge exec --node NODE -- docker version",
       source: "dcos/dcos gen/build_deploy/bash.py; dcos-ansible pull request 46"),
     KnownFault(
       "selinux", "SELinux is enforcing",
       signs: [.init(.error, "Is SELinux disabled?", "Is SELinux in…mode?")],
-      cause: "DC/OS 1.11 refuses it",
-      fix: "permissive now and after a reboot: `dcosforge up` sets both",
+      cause: "DC/OS 1.11 does not install with SELinux enforcing",
+      fix: "set SELinux to permissive, now and across reboots: `dcosforge up` does both",
       command: "dcosforge exec --node NODE -- getenforce",
       source: "dcos/dcos gen/build_deploy/bash.py"),
     KnownFault(
-      "xfs-ftype", "the file system under Docker cannot carry overlay2",
+      "xfs-ftype", "Docker's backing file system does not support overlay2",
       signs: [.init(.error, "ftype=1")],
-      cause: "XFS was made with ftype=0",
-      fix: "make the image's file system again with mkfs.xfs -n ftype=1",
+      cause: "the XFS file system was created with ftype=0",
+      fix: "recreate the image's file system with mkfs.xfs -n ftype=1",
       command: "dcosforge exec --node NODE -- xfs_info /",
       source: "dcos/dcos gen/build_deploy/bash.py, pull requests 2768, 2822"),
     KnownFault(
       "nogroup", "the group nogroup does not exist",
       signs: [.init(.error, "group 'nogroup'")],
-      cause: "the preflight before 1.11.12, 1.12.5 and 1.13.6 demands it",
-      fix: "`groupadd nogroup`: `dcosforge up` does",
+      cause: "the preflight check requires it before 1.11.12, 1.12.5 and 1.13.6",
+      fix: "run `groupadd nogroup`; `dcosforge up` does this for you",
       command: "dcosforge exec --node NODE -- groupadd nogroup",
       source: "dcos/dcos gen/build_deploy/bash.py"),
     KnownFault(
       "generation-rejected", "dcos_generate_config.sh failed",
-      cause: "a parameter is wrong, the installer is incomplete, or Docker cannot run it",
-      fix: "the error says which; `dcosforge validate` checks the parameters",
+      cause: "a parameter is invalid, the installer is incomplete, or Docker cannot run it",
+      fix: "see the error for the reason; `dcosforge validate` checks the parameters",
       command: "dcosforge validate", source: "DC/OS genconf"),
     KnownFault(
-      "installation-not-served", "the nodes cannot fetch the installation",
+      "installation-not-served", "the nodes cannot download the installation files",
       signs: [
         .init(.error, "Unable to fetch package")
       ],
       cause:
-        "the web server on the bootstrap node does not run, serves another folder, "
-        + "or cannot be reached",
+        "the web server on the bootstrap node is not running, serves the wrong directory, or is "
+        + "unreachable",
       fix:
-        "`dcosforge up` starts it again; see that port and address of bootstrap_url are the "
-        + "bootstrap node's",
+        "`dcosforge up` restarts the server; check that the address and port in bootstrap_url "
+        + "point to the bootstrap node",
       command: "dcosforge exec --role bootstrap -- docker ps",
       source: "dcos/dcos pkgpanda/actions.py; dcos-vagrant issue 57"),
     KnownFault(
-      "installation-torn", "the installation was ended from outside",
-      cause: "the machine ran out of memory, was stopped, or somebody killed it",
-      fix: "`dcosforge up` goes on where that is possible and says where only a wipe helps",
+      "installation-torn", "the installation was interrupted",
+      cause: "the machine ran out of memory or was stopped, or the installation was killed",
+      fix: "`dcosforge up` resumes where possible and reports the nodes that must be wiped",
       command: "dcosforge logs NODE --component install", source: "systemd: transient units"),
     KnownFault(
       "installation-failed", "dcos_install.sh failed",
-      cause: "the end of its output and of the journal of dcos-setup is in the error",
-      fix: "fix what it names and run `dcosforge up`; if it fails again, reimage the node",
+      cause: "the error shows the last lines of the script's output and of the dcos-setup journal",
+      fix: "fix the reported problem and run `dcosforge up`; if it fails again, reimage the node",
       command: "dcosforge logs NODE --component install",
       source: "dcos/dcos gen/build_deploy/bash.py"),
     KnownFault(
-      "image-checksum", "a file is not the one that the cluster file names",
-      cause: "the download was cut off, or the file was replaced at its source",
-      fix: "check where it came from, then correct the sha256", command: "sha256sum FILE",
+      "image-checksum", "a file's checksum does not match the cluster file",
+      cause: "the download was truncated, or the file was replaced at its source",
+      fix: "verify the file's origin, then correct the sha256", command: "sha256sum FILE",
       source: "the cluster file's sha256"),
     KnownFault(
-      "disk-too-small", "the image is larger than the machine's disk",
-      cause: "a copy-on-write disk cannot be smaller than what it starts from",
-      fix: "give the machine a larger disk in `sizes`", command: "qemu-img info IMAGE",
+      "disk-too-small", "the image is larger than the VM's disk",
+      cause: "a copy-on-write disk cannot be smaller than its backing image",
+      fix: "increase the disk size in `sizes`", command: "qemu-img info IMAGE",
       source: "QEMU: backing files"),
     KnownFault(
-      "cloud-init", "cloud-init ended with an error",
-      cause: "the image has no cloud-init or an old one, or a setting in it failed",
-      fix: "read its log on the node",
+      "cloud-init", "cloud-init failed",
+      cause: "cloud-init is missing from the image or too old, or failed to apply a setting",
+      fix: "check the cloud-init log on the node",
       command: "dcosforge exec --node NODE -- cloud-init status --long",
       source: "cloud-init: status"),
   ]

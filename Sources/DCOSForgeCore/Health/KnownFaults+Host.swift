@@ -4,18 +4,18 @@ extension KnownFaults {
     KnownFault(
       "virtlogd-down", "virtlogd is not running",
       signs: [.init(.error, "Failed to connect socket to…virtlogd-sock")],
-      cause: "libvirt needs virtlogd to start a domain, and its socket is stopped or masked",
+      cause: "libvirt needs virtlogd to start a VM, and the virtlogd socket is stopped or masked",
       fix: "on the host: `systemctl enable --now virtlogd.socket`",
       command: "systemctl status virtlogd.socket",
       source: "libvirt src/logging/log_manager.c, src/rpc/virnetsocket.c"),
     KnownFault(
-      "libvirt-denied", "permission to use libvirt is denied",
+      "libvirt-denied", "permission denied when connecting to libvirt",
       signs: [
         .init(
           .error, "Failed to connect socket to…Permission denied", "no polkit agent available",
           "access denied by policy")
       ],
-      cause: "the user is not in the group libvirt, or has not logged in since joining it",
+      cause: "the user is not in the libvirt group, or has not logged in since joining it",
       fix: "on the host: `usermod -aG libvirt USER`, then log in again",
       command: "id",
       source: "libvirt src/rpc/virnetsocket.c, src/util/virpolkit.c"),
@@ -26,7 +26,7 @@ extension KnownFaults {
           .error, "Failed to connect socket to…virtstoraged-sock",
           "Failed to connect socket to…virtnetworkd-sock")
       ],
-      cause: "the host runs modular daemons, and not all their sockets are started",
+      cause: "the host runs modular daemons, and some of their sockets are not started",
       fix: "on the host: `systemctl enable --now virtstoraged.socket virtnetworkd.socket`",
       command: "systemctl status virtstoraged.socket virtnetworkd.socket",
       source: "libvirt src/rpc/virnetsocket.c"),
@@ -37,16 +37,16 @@ extension KnownFaults {
           .error, "Failed to connect socket to…libvirt-sock",
           "Failed to connect socket to…virtqemud-sock")
       ],
-      cause: "it is stopped or not installed",
+      cause: "the daemon is stopped or not installed",
       fix:
-        "on the host: `systemctl enable --now libvirtd.socket`; with modular daemons "
+        "on the host: `systemctl enable --now libvirtd.socket`; with modular daemons, enable "
         + "virtqemud.socket, virtstoraged.socket and virtnetworkd.socket",
       command: "systemctl status libvirtd.socket virtqemud.socket",
       source: "libvirt src/rpc/virnetsocket.c"),
     KnownFault(
       "libvirt-no-driver", "libvirt has no driver for the URI",
       signs: [.init(.error, "no connection driver available")],
-      cause: "hypervisor.uri is misspelt, or libvirt's QEMU driver is not installed",
+      cause: "hypervisor.uri is misspelled, or libvirt's QEMU driver is not installed",
       fix: "correct the URI, or install libvirt-daemon-driver-qemu and restart libvirtd",
       command: "virsh -c qemu:///system version",
       source: "libvirt src/util/virerror.c"),
@@ -66,12 +66,12 @@ extension KnownFaults {
       ],
       cause: "another dnsmasq, named or DHCP server listens on all addresses",
       fix:
-        "stop it, or bind it to its own interfaces: `interface=` and `bind-interfaces` in "
-        + "dnsmasq.conf",
+        "stop that server, or bind it to its own interfaces: `interface=` and `bind-interfaces` "
+        + "in dnsmasq.conf",
       command: "ss -lntup",
       source: "libvirt src/util/vircommand.c; dnsmasq 2.90"),
     KnownFault(
-      "firewalld-zone-missing", "firewalld on the host has no zone libvirt",
+      "firewalld-zone-missing", "firewalld on the host has no libvirt zone",
       signs: [.init(.error, "'libvirt' zone is missing", "can't find the 'libvirt' zone")],
       cause: "firewalld was not reloaded after libvirt was installed, or is older than 0.7",
       fix:
@@ -80,7 +80,7 @@ extension KnownFaults {
       command: "firewall-cmd --get-zones",
       source: "libvirt src/network/bridge_driver_linux.c"),
     KnownFault(
-      "host-firewall-missing", "libvirt finds no firewall backend",
+      "host-firewall-missing", "libvirt cannot find a firewall backend",
       signs: [
         .init(
           .error, "Failed to initialize a valid firewall backend",
@@ -100,8 +100,8 @@ extension KnownFaults {
         "the host's rules were flushed, or the running kernel lacks the NAT modules, as after "
         + "an update without a reboot",
       fix:
-        "restart libvirtd (or virtnetworkd), which recreates its chains; after a kernel "
-        + "update reboot the host",
+        "restart libvirtd (or virtnetworkd), which recreates its chains; after a kernel update, "
+        + "reboot the host",
       command: "journalctl -b -u libvirtd -u virtnetworkd",
       source: "libvirt src/util/virfirewall.c"),
     KnownFault(
@@ -118,17 +118,18 @@ extension KnownFaults {
     KnownFault(
       "bridge-missing", "the bridge does not exist on the host",
       signs: [.init(.error, "Cannot get interface MTU on…No such device")],
-      cause: "network.name names no bridge of the host, or the network's bridge was deleted",
+      cause:
+        "network.name does not match a bridge on the host, or the network's bridge was deleted",
       fix:
-        "create the bridge or correct the name; restart a network of libvirt with virsh's "
+        "create the bridge or correct the name; for a libvirt network, restart it with virsh "
         + "net-destroy and net-start",
       command: "ip link show type bridge",
       source: "libvirt src/util/virnetdev.c"),
     KnownFault(
       "tun-missing", "the host has no usable /dev/net/tun",
       signs: [.init(.error, "is tun module loaded?")],
-      cause: "the module tun is not loaded, or libvirt runs in a container without the device",
-      fix: "on the host: `modprobe tun`; give a container /dev/net/tun",
+      cause: "the tun module is not loaded, or libvirt runs in a container without the device",
+      fix: "on the host: `modprobe tun`; for a container, pass /dev/net/tun through",
       command: "ls -l /dev/net/tun",
       source: "libvirt src/util/virnetdevtap.c"),
     KnownFault(
@@ -140,29 +141,29 @@ extension KnownFaults {
           "could not find capabilities for…domaintype=kvm")
       ],
       cause:
-        "/dev/kvm is missing (virtualization is off in the firmware, or not nested), QEMU's "
-        + "user may not open it, or QEMU is not installed",
+        "/dev/kvm is missing (virtualization is disabled in the firmware, or nested "
+        + "virtualization is off), the QEMU user cannot open it, or QEMU is not installed",
       fix:
-        "enable virtualization and give /dev/kvm to the group kvm with mode 0660; or set "
+        "enable virtualization and set /dev/kvm to group kvm, mode 0660; or set "
         + "`hypervisor.accelerator: emulation`, which is slow",
       command: "virt-host-validate qemu",
       source:
         "libvirt src/qemu/qemu_process.c, qemu_validate.c, src/conf/capabilities.c; QEMU 7.2"),
     KnownFault(
-      "emulator-missing", "the host has no QEMU for x86_64 with the machine type q35",
+      "emulator-missing", "the host has no x86_64 QEMU that supports the q35 machine type",
       signs: [
         .init(
           .error, "could not find capabilities for", "Cannot check QEMU binary",
           "does not support machine type", "unsupported machine type")
       ],
-      cause: "QEMU is not installed, or is not the one that the domain was defined with",
+      cause: "QEMU is not installed, or is not the build that the domain was defined with",
       fix: "install qemu-system-x86 (Debian, Ubuntu) or qemu-kvm, then restart libvirtd",
       command: "virsh -c URI domcapabilities --arch x86_64 --machine q35",
       source: "libvirt src/conf/capabilities.c, src/qemu/qemu_capabilities.c, qemu_validate.c"),
     KnownFault(
       "qemu-img-missing", "qemu-img is not installed on the host",
       signs: [.init(.error, "not supported without qemu-img", "unable to find qemu-img")],
-      cause: "libvirt creates qcow2 volumes with it",
+      cause: "libvirt needs qemu-img to create qcow2 volumes",
       fix: "install qemu-utils (Debian, Ubuntu) or qemu-img",
       command: "qemu-img --version",
       source: "libvirt src/storage/storage_util.c"),
@@ -174,7 +175,7 @@ extension KnownFaults {
           "Is another process using the image")
       ],
       cause: "another QEMU, qemu-nbd or qemu-img has the disk or its backing file open",
-      fix: "stop that process; do not disable locking, two writers corrupt the image",
+      fix: "stop that process; do not disable locking, because two writers corrupt the image",
       command: "lslocks",
       source: "QEMU 7.2 block/file-posix.c"),
     KnownFault(
@@ -187,11 +188,11 @@ extension KnownFaults {
           "unexpectedly closed the monitor…Could not open…Permission denied")
       ],
       cause:
-        "QEMU's user cannot enter a directory above it, such as a home directory, or AppArmor or "
-        + "SELinux denies it",
+        "the QEMU user cannot enter a parent directory, such as a home directory, or AppArmor "
+        + "or SELinux denies access",
       fix:
-        "put hypervisor.pool_path under /var/lib/libvirt/images, or `chmod o+x` each directory "
-        + "above it",
+        "put hypervisor.pool_path under /var/lib/libvirt/images, or `chmod o+x` each parent "
+        + "directory",
       command: "dcosforge doctor",
       source: "libvirt src/storage_file/storage_source.c; QEMU 7.2"),
     KnownFault(
@@ -201,18 +202,18 @@ extension KnownFaults {
           .error, "Cannot access storage file…No such file",
           "Cannot access backing file…No such file")
       ],
-      cause: "it was deleted or moved, or the pool's file system is not mounted",
-      fix: "mount or restore it; else the node needs a new disk: `dcosforge wipe NODE`",
+      cause: "the file was deleted or moved, or the pool's file system is not mounted",
+      fix: "mount or restore it; otherwise reimage the node: `dcosforge wipe NODE`",
       command: "dcosforge plan",
       source: "libvirt src/storage_file/storage_source.c"),
     KnownFault(
       "apparmor-profile", "the domain's AppArmor profile cannot be loaded",
       signs: [.init(.error, "cannot load AppArmor profile")],
       cause:
-        "virt-aa-helper failed: it refuses a disk's path, or AppArmor's tools or libvirt's "
+        "virt-aa-helper failed: it rejects a disk path, or the AppArmor tools or libvirt's "
         + "templates are missing",
       fix:
-        "libvirt's journal gives the reason; keep hypervisor.pool_path under "
+        "check libvirt's journal for the reason; keep hypervisor.pool_path under "
         + "/var/lib/libvirt/images",
       command: "journalctl -b -u libvirtd -u virtqemud",
       source: "libvirt src/security/security_apparmor.c"),
@@ -224,28 +225,28 @@ extension KnownFaults {
           "Unable to delete file …Permission denied")
       ],
       cause:
-        "SELinux lets virtlogd write only to directories labelled for it, and not to files of "
-        + "other users",
+        "SELinux allows virtlogd to write only to directories labeled for it, and not to files "
+        + "owned by other users",
       fix:
-        "on the host: `restorecon -R /var/log/libvirt`, and give the file "
-        + "and its directory to root",
+        "on the host: `restorecon -R /var/log/libvirt`, and make root the owner of the file and "
+        + "its directory",
       command: "ausearch -m avc -c virtlogd -ts recent",
       source: "libvirt src/util/virrotatingfile.c; stackhpc/ansible-role-libvirt-vm issue 56"),
     KnownFault(
       "selinux-label", "libvirt cannot set the SELinux label of a file",
       signs: [.init(.error, "unable to set security context")],
       cause:
-        "the pool is on a file system that does not take labels, such as NFS, or the file is "
+        "the pool is on a file system that does not support labels, such as NFS, or the file is "
         + "immutable",
-      fix: "move hypervisor.pool_path to a local disk; for NFS `setsebool -P virt_use_nfs on`",
+      fix: "move hypervisor.pool_path to a local disk; for NFS, run `setsebool -P virt_use_nfs on`",
       command: "getsebool virt_use_nfs",
       source: "libvirt src/security/security_selinux.c"),
     KnownFault(
       "pool-path-in-use", "another storage pool already uses the directory",
       signs: [.init(.error, "Storage source conflict with pool")],
       cause:
-        "libvirt allows one pool per directory, and the pool default has /var/lib/libvirt/images",
-      fix: "set hypervisor.pool_path to a directory of its own",
+        "libvirt allows one pool per directory, and the default pool uses /var/lib/libvirt/images",
+      fix: "set hypervisor.pool_path to a dedicated directory",
       command: "virsh -c URI pool-list --all --details",
       source: "libvirt src/conf/virstorageobj.c"),
     KnownFault(
@@ -254,26 +255,26 @@ extension KnownFaults {
         .init(.hypervisorError, "No space left on device")
       ],
       cause: "the host has no space left for the volumes",
-      fix: "free space on the host, or set hypervisor.pool_path to a larger file system",
+      fix: "free up space on the host, or set hypervisor.pool_path to a larger file system",
       command: "virsh -c URI pool-list --all --details",
       source: "write(2): ENOSPC"),
     KnownFault(
-      "libvirt-out-of-reach", "libvirt does not answer",
-      cause: "libvirtd does not run, the URI is wrong, or the account may not use it",
-      fix: "start it, correct hypervisor.uri, or join the group libvirt",
+      "libvirt-out-of-reach", "libvirt is unreachable",
+      cause: "libvirtd is not running, the URI is wrong, or the user lacks permission",
+      fix: "start libvirtd, correct hypervisor.uri, or add the user to the libvirt group",
       command: "virsh -c qemu:///system list --all", source: "libvirt: connection URIs"),
     KnownFault(
-      "network-in-use", "the network's range is taken on the host",
+      "network-in-use", "the network's subnet is already in use on the host",
       signs: [.init(.error, "already in use by interface")],
-      cause: "another network or interface of the host has the same range",
-      fix: "choose another range in network.cidr, or stop the other network",
+      cause: "another network or interface on the host uses the same subnet",
+      fix: "choose another subnet in network.cidr, or stop the other network",
       command: "virsh -c URI net-list --all", source: "libvirt: virNetworkCreate"),
     KnownFault(
-      "host-memory", "the host has too little memory for the cluster",
+      "host-memory", "the host does not have enough memory for the cluster",
       signs: [.init(.hypervisorError, "Cannot allocate memory", "cannot set up guest memory")],
-      cause: "the machines together want more than the host has left",
-      fix: "smaller machines in `sizes`, or fewer, or a larger host",
+      cause: "the VMs need more memory in total than the host has free",
+      fix: "reduce the memory in `sizes`, run fewer VMs, or use a larger host",
       command: "virsh -c URI nodememstats",
-      source: "QEMU: memory is taken at start"),
+      source: "QEMU: memory is allocated at startup"),
   ]
 }

@@ -7,23 +7,23 @@ extension KnownFaults {
       "zookeeper-data", "ZooKeeper cannot load its data",
       signs: [.init(.journal(.exhibitor), "Unable to load database on disk")],
       cause:
-        "a snapshot, a transaction log or an epoch file is truncated, mostly after a full "
-        + "disk or a power loss",
+        "a snapshot, a transaction log or an epoch file is truncated, usually after a full disk "
+        + "or a power loss",
       fix:
         "if the other masters have a quorum: stop dcos-exhibitor, move version-2 out of "
-        + "snapshot and transactions in /var/lib/dcos/exhibitor/zookeeper, start it; else "
-        + "restore a backup",
+        + "snapshot and transactions in /var/lib/dcos/exhibitor/zookeeper, then start the unit; "
+        + "otherwise restore a backup",
       command: "dcosforge exec --node NODE -- ls -lR /var/lib/dcos/exhibitor/zookeeper",
       source: "apache/zookeeper QuorumPeer.java; dcos/dcos start_exhibitor.py"),
     KnownFault(
       "environment-file", "a unit's environment file is missing",
       signs: KnownFault.Sign.anyJournal("Failed to load environment files"),
       cause:
-        "a file that EnvironmentFile= names was deleted, or the installation was cut off; "
+        "a file listed in EnvironmentFile= was deleted, or the installation was interrupted; "
         + "restarting does not help",
       fix:
-        "`systemctl cat UNIT` names the files; copy it from a node of the same role, or "
-        + "`dcosforge wipe NODE --rejoin`",
+        "`systemctl cat UNIT` lists the files; copy the missing one from a node with the same "
+        + "role, or run `dcosforge wipe NODE --rejoin`",
       command:
         "dcosforge exec --node NODE -- ls -lL /opt/mesosphere/environment /opt/mesosphere/etc",
       source: "systemd 252 (libsystemd-core); mesosphere/mesos-dns issue 540"),
@@ -31,36 +31,36 @@ extension KnownFaults {
       "unit-cannot-execute", "systemd cannot execute a unit's program (203/EXEC)",
       signs: KnownFault.Sign.anyJournal("Failed at step EXEC spawning"),
       cause:
-        "the program that the line names is missing or not executable, or its file system is "
+        "the program named in the journal is missing or not executable, or its file system is "
         + "mounted noexec",
       fix:
-        "install it (ping is in iputils) or remount with exec; for a program of DC/OS "
-        + "`dcosforge wipe NODE --rejoin`",
+        "install the program (ping is in iputils) or remount with exec; for a DC/OS program, "
+        + "run `dcosforge wipe NODE --rejoin`",
       command: "dcosforge exec --node NODE -- findmnt -T /opt/mesosphere",
       source: "systemd 252 (libsystemd-core); systemd.exec(5)"),
     KnownFault(
       "unit-user-missing", "a unit's user does not exist (217/USER)",
       signs: KnownFault.Sign.anyJournal("Failed at step USER spawning"),
-      cause: "a dcos_ account was removed, as by a tool that manages /etc/passwd",
-      fix: "add the user that `systemctl cat UNIT` names, with the id that owns its files",
+      cause: "a dcos_ account was removed, for example by a tool that manages /etc/passwd",
+      fix: "add the user shown by `systemctl cat UNIT`, with the UID that owns its files",
       command: "dcosforge exec --node NODE -- grep dcos_ /etc/passwd",
       source: "systemd 252 (libsystemd-core); systemd.exec(5)"),
     KnownFault(
       "agent-no-docker", "the Mesos agent cannot run docker",
       signs: [.init(.journal(.mesosAgent), "Could not create DockerContainerizer")],
       cause:
-        "`docker --version` fails or hangs: Docker's client is not installed or not on the "
+        "`docker --version` fails or hangs: the Docker client is not installed or not on the "
         + "unit's PATH",
-      fix: "install Docker: `dcosforge up` does; the agent then starts by itself",
+      fix: "run `dcosforge up` to install Docker; the agent then starts automatically",
       command: "dcosforge exec --node NODE -- docker --version",
       source: "apache/mesos src/slave/containerizer/containerizer.cpp, src/docker/docker.cpp"),
     KnownFault(
       "replicated-log-corrupt", "the Mesos master cannot open its replicated log",
       signs: [.init(.journal(.mesosMaster), "Failed to recover the log: Corruption")],
-      cause: "its LevelDB is corrupt, mostly after a full disk or a power loss",
+      cause: "the log's LevelDB database is corrupt, usually after a full disk or a power loss",
       fix:
         "only if a majority of the masters is healthy: move "
-        + "/var/lib/dcos/mesos/master/replicated_log away on this one, and restart "
+        + "/var/lib/dcos/mesos/master/replicated_log aside on this master, and restart "
         + "dcos-mesos-master",
       command: "dcosforge exec --node NODE -- ls -l /var/lib/dcos/mesos/master/replicated_log",
       source: "apache/mesos src/log/replica.cpp"),
@@ -71,16 +71,16 @@ extension KnownFaults {
         .init(
           .journal(.mesosAgent), "Failed to load flag '", "Failed to determine agent resources"),
       ],
-      cause: "a MESOS_ variable has an invalid value; the line names it",
+      cause: "a MESOS_ variable has an invalid value; the journal shows which one",
       fix:
-        "correct it in the file that sets it, on agents mostly "
+        "correct the variable in the file that sets it, on agents usually "
         + "/var/lib/dcos/mesos-slave-common or mesos-resources",
       command:
         "dcosforge exec --node NODE -- grep -rs MESOS_ /var/lib/dcos/mesos-slave-common "
         + "/var/lib/dcos/mesos-resources",
       source: "apache/mesos stout/flags/flags.hpp, src/slave/slave.cpp"),
     KnownFault(
-      "port-in-use", "a port of DC/OS is already in use",
+      "port-in-use", "a DC/OS port is already in use",
       signs: [
         .init(.journal(.mesosMaster), "Failed to bind on…Address already in use"),
         .init(.journal(.mesosAgent), "Failed to bind on…Address already in use"),
@@ -91,8 +91,9 @@ extension KnownFaults {
         .init(.journal(.exhibitor), "BindException: Address already in use"),
       ],
       cause:
-        "another process listens on it: a web server, a container, or a leftover of the same unit",
-      fix: "stop that process; the unit then starts by itself",
+        "another process is listening on it: a web server, a container, or a leftover process "
+        + "of the same unit",
+      fix: "stop that process; the unit then starts automatically",
       command: "dcosforge exec --node NODE -- ss -lntp",
       source: "apache/mesos process/network.hpp; nginx/docker-nginx issue 50"),
     KnownFault(
@@ -111,19 +112,21 @@ extension KnownFaults {
     KnownFault(
       "docker-daemon-json", "Docker rejects /etc/docker/daemon.json",
       signs: [.init(.journal(.docker), "unable to configure the Docker daemon with file")],
-      cause: "it is not valid JSON, or sets an option that is unknown or also a flag of the unit",
-      fix: "correct the file, then `systemctl reset-failed docker` and start it",
+      cause:
+        "the file is not valid JSON, or sets an option that is unknown or also passed as a flag "
+        + "by the unit",
+      fix: "correct the file, run `systemctl reset-failed docker`, then start Docker",
       command: "dcosforge exec --node NODE -- cat /etc/docker/daemon.json",
       source: "moby/moby cmd/dockerd/daemon.go"),
     KnownFault(
       "docker-storage-driver", "Docker cannot initialize its storage driver",
       signs: [.init(.journal(.docker), "error initializing graphdriver")],
       cause:
-        "the module overlay is missing, XFS has ftype=0, or /var/lib/docker holds another "
+        "the overlay module is missing, XFS has ftype=0, or /var/lib/docker contains another "
         + "driver's data",
       fix:
-        "`modprobe overlay`; remove another driver's directory, whose images are lost; XFS needs "
-        + "ftype=1",
+        "run `modprobe overlay`, or remove the other driver's directory (its images will be "
+        + "lost); XFS needs ftype=1",
       command: "dcosforge exec --node NODE -- ls /var/lib/docker",
       source: "moby/moby layer/layer_store.go"),
     KnownFault(
@@ -132,13 +135,13 @@ extension KnownFaults {
       cause:
         "iptables or its NAT modules are missing, or all of Docker's address pools overlap "
         + "the node's routes",
-      fix: "reboot after a kernel update; for an overlap set `bip` in /etc/docker/daemon.json",
+      fix: "reboot after a kernel update; for an overlap, set `bip` in /etc/docker/daemon.json",
       command: "dcosforge exec --node NODE -- iptables -t nat -S",
       source: "moby/moby daemon/daemon.go"),
     KnownFault(
-      "docker-pid-file", "Docker finds the PID file of a running process",
+      "docker-pid-file", "Docker's PID file points to a running process",
       signs: [.init(.journal(.docker), "pid file found, ensure docker is not running")],
-      cause: "a dockerd was started by hand, or the file is stale and its PID was reused",
+      cause: "dockerd was started manually, or the file is stale and its PID was reused",
       fix: "stop that dockerd, or delete /var/run/docker.pid if there is none",
       command: "dcosforge exec --node NODE -- pgrep -a dockerd",
       source: "moby/moby 19.03 pkg/pidfile/pidfile.go"),

@@ -2,26 +2,26 @@
 extension KnownFaults {
   static let packages: [KnownFault] = [
     KnownFault(
-      "yum-locked", "another yum holds the lock",
+      "yum-locked", "another process holds the yum lock",
       signs: [.init(.error, "holding the yum lock", "already locked by")],
       cause: "cloud-init, yum-cron or PackageKit is still installing",
-      fix: "wait for it to end, then run `dcosforge up` again; do not kill it in a transaction",
+      fix: "wait for it to finish, then run `dcosforge up` again; do not kill it mid-transaction",
       command: "dcosforge exec --node NODE -- pgrep -af 'yum|dnf|packagekit'",
       source: "rpm-software-management/yum cli.py; dnf/lock.py"),
     KnownFault(
       "rpmdb-broken", "the RPM database is corrupt",
       signs: [.init(.error, "rpmdb open failed", "cannot open Packages database")],
-      cause: "rpm or yum was killed, or the disk was full, while it wrote",
-      fix: "remove /var/lib/rpm/__db.* on the node, then `rpm --rebuilddb`",
+      cause: "rpm or yum was killed, or the disk filled up, during a write",
+      fix: "remove /var/lib/rpm/__db.* on the node, then run `rpm --rebuilddb`",
       command: "dcosforge exec --node NODE -- rpm -q rpm",
       source: "rpm 4.18 (librpm); yum's output in public reports"),
     KnownFault(
-      "yum-no-space", "the node has no space for the packages",
+      "yum-no-space", "the node does not have enough disk space for the packages",
       signs: [
         .init(.error, "more space needed on the", "Insufficient space in download directory")
       ],
       cause: "the disk is too small, or its root file system was not grown",
-      fix: "give the node a larger disk in `sizes`, or free space: `yum clean all`",
+      fix: "increase the disk size in `sizes`, or free up space: `yum clean all`",
       command: "dcosforge exec --node NODE -- df -h",
       source: "rpm-software-management/yum cli.py, yum/yumRepo.py; dnf/base.py"),
     KnownFault(
@@ -32,101 +32,101 @@ extension KnownFaults {
           "already installed but they are not correct", "GPG check FAILED",
           ".rpm is not signed")
       ],
-      cause:
-        "the repository's gpgkey is missing, unreachable or another one, or the package is "
-        + "unsigned",
-      fix: "set `gpgkey` of that entry of `packages.repositories`",
+      cause: "the repository's gpgkey is missing, unreachable or wrong, or the package is unsigned",
+      fix: "set `gpgkey` for that entry in `packages.repositories`",
       command: "dcosforge exec --node NODE -- rpm -q gpg-pubkey",
       source: "rpm-software-management/yum yum/__init__.py; dnf/cli/cli.py"),
     KnownFault(
       "yum-conflict", "a package conflicts with an installed one",
       signs: [.init(.error, " conflicts with ", "Protected multilib versions")],
       cause:
-        "the image has another Docker, podman or runc, or the repositories are of another release",
-      fix: "remove the package that the error names, or use repositories of the image's release",
+        "the image already has a different Docker, podman or runc, or the repositories are for "
+        + "a different OS release",
+      fix: "remove the package named in the error, or use repositories for the image's OS release",
       command: "dcosforge exec --node NODE -- rpm -qa 'docker*' 'podman*' 'runc*' 'containerd*'",
       source: "rpm-software-management/yum yum/depsolve.py, yum/__init__.py"),
     KnownFault(
-      "yum-dependency", "a dependency is in none of the repositories",
+      "yum-dependency", "a dependency is not available in any repository",
       signs: [
         .init(
           .error, " Requires: ", "nothing provides",
           "--skip-broken")
       ],
       cause:
-        "a repository is missing or of another release; docker-ce needs container-selinux "
-        + "from extras",
-      fix: "add base, updates and extras of the image's release to `packages.repositories`",
+        "a repository is missing or is for a different OS release; docker-ce needs "
+        + "container-selinux from extras",
+      fix: "add base, updates and extras for the image's OS release to `packages.repositories`",
       command: "dcosforge exec --node NODE -- yum repolist all",
       source: "rpm-software-management/yum output.py, yummain.py; docker/for-linux issues 21, 826"),
     KnownFault(
-      "yum-no-package", "a package is in none of the repositories",
+      "yum-no-package", "a package is not available in any repository",
       signs: [
         .init(.error, "No package …available.", "Unable to find a match")
       ],
-      cause: "its name or version is wrong, or its repository is not configured",
+      cause: "the package name or version is wrong, or its repository is not configured",
       fix: "correct `packages.docker.version`, or add the repository to `packages.repositories`",
       command: "dcosforge exec --node NODE -- yum list --showduplicates docker-ce",
       source: "rpm-software-management/yum cli.py; dnf/cli/commands/install.py"),
     KnownFault(
-      "repositories", "the node's package repositories do not answer",
+      "repositories", "the node's package repositories are unreachable",
       signs: [
         .init(
           .error, "Cannot retrieve metalink", "Cannot retrieve repository metadata",
           "valid baseurl", "No more mirrors to try", "Failed to download metadata for repo",
           "curl#6 - ", "Curl error (6)", "[Errno 14] HTTP")
       ],
-      cause:
-        "a baseurl is wrong, the network has no way out, or it needs a proxy",
+      cause: "a baseurl is wrong, or the network has no outbound access or requires a proxy",
       fix:
-        "set `proxy.url`, or name others in `packages.repositories` and switch the image's own "
-        + "off with `packages.replace`",
+        "set `proxy.url`, or list other repositories in `packages.repositories` and disable the "
+        + "image's own with `packages.replace`",
       command: "dcosforge exec --node NODE -- yum repolist",
       source: "yum/yumRepo.py; CentOS 7 end of life"),
     KnownFault(
       "yum-failed", "yum failed",
-      cause: "the end of its output is in the error",
-      fix: "put right what it names, then run `dcosforge up` again",
+      cause: "the error shows the last lines of yum's output",
+      fix: "fix the reported problem, then run `dcosforge up` again",
       command: "dcosforge exec --node NODE -- yum history list",
       source: "yum(8)"),
     KnownFault(
-      "pull-rate-limit", "the registry's pull rate limit is reached",
+      "pull-rate-limit", "the registry's pull rate limit was reached",
       signs: [.init(.error, "toomanyrequests")],
       cause: "Docker Hub limits anonymous pulls per address, and all nodes share one",
       fix:
-        "wait, name a mirror in dcos.nginx.image, or give a `docker save` archive in "
+        "wait, use a mirror in dcos.nginx.image, or provide a `docker save` archive in "
         + "dcos.nginx.archive",
       command: "dcosforge exec --node NODE -- docker images",
-      source: "Docker Hub's answer, in public reports"),
+      source: "Docker Hub's response, in public reports"),
     KnownFault(
       "pull-certificate", "the registry's certificate is not trusted",
       signs: [.init(.error, "from daemon…x509: ")],
       cause:
-        "a proxy or a private CA signs it, the image's ca-certificates are old, or the clock "
-        + "is wrong",
+        "the certificate is signed by a proxy or a private CA, the image's ca-certificates are "
+        + "outdated, or the clock is wrong",
       fix:
-        "add the CA to `ca_certificates`, or give a `docker save` archive in dcos.nginx.archive",
+        "add the CA to `ca_certificates`, or provide a `docker save` archive in dcos.nginx.archive",
       command: "dcosforge exec --node NODE -- date -u",
       source: "Go crypto/x509"),
     KnownFault(
-      "pull-not-found", "the registry does not have the image",
+      "pull-not-found", "the image was not found in the registry",
       signs: [
         .init(.error, "manifest for …not found", "manifest unknown", "pull access denied for")
       ],
-      cause: "its name or tag is wrong, or it is private",
-      fix: "correct dcos.nginx.image, or give a `docker save` archive in dcos.nginx.archive",
+      cause: "the image name or tag is wrong, or the image is private",
+      fix: "correct dcos.nginx.image, or provide a `docker save` archive in dcos.nginx.archive",
       command: "dcosforge config show",
       source: "moby/moby distribution/errors.go"),
     KnownFault(
-      "pull-unreachable", "the node does not reach the registry",
+      "pull-unreachable", "the node cannot reach the registry",
       signs: [
         .init(
           .error, "from daemon…dial tcp", "from daemon…Client.Timeout exceeded",
           "from daemon…TLS handshake timeout")
       ],
-      cause: "its name does not resolve, the network has no way out, or Docker needs a proxy",
+      cause:
+        "the registry's name does not resolve, the network has no outbound access, or Docker "
+        + "needs a proxy",
       fix:
-        "check `network.resolvers` and `proxy.url`, or give a `docker save` archive in "
+        "check `network.resolvers` and `proxy.url`, or provide a `docker save` archive in "
         + "dcos.nginx.archive",
       command: "dcosforge exec --node NODE -- getent hosts registry-1.docker.io",
       source: "Go net, net/http"),

@@ -29,7 +29,7 @@ struct NodeChecks {
   var observation: Observation {
     guard let run = reading.checks else { return lastRun }
     if [124, 137].contains(run.status) {
-      return .unknown("did not end in time; a limits.answer above 45s gives them more")
+      return .unknown("timed out; set limits.answer above 45s to allow more time")
     }
     let checks = ReportText.decode(Results.self, from: run.text)?.checks ?? [:]
     let bad = checks.filter { $0.value.status != 0 }.sorted { $0.key < $1.key }
@@ -70,9 +70,9 @@ struct NodeChecks {
     let journal = "journalctl -u \(Self.unit)"
     return switch state.mainStatus {
     case 0?: .ok()
-    case 1?: .warn("their last run warned: \(journal)")
-    case 2?: .fail("their last run failed: \(journal)")
-    default: .unknown("their last run gave no verdict: \(journal)")
+    case 1?: .warn("last run had warnings: \(journal)")
+    case 2?: .fail("last run failed: \(journal)")
+    default: .unknown("last run had no result: \(journal)")
     }
   }
 }

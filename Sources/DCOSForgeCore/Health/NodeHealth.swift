@@ -88,6 +88,8 @@ package struct NodeHealth: Hashable, Sendable {
   package var hypervisor: String
   /// The part that its ZooKeeper plays; nil on agents and where it does not serve.
   package var zooKeeper: ZooKeeperAnswer.Mode?
+  /// Whether its ZooKeeper is the leader, or the only server.
+  package var leadsZooKeeper: Bool { zooKeeper == .leader || zooKeeper == .standalone }
   /// Its components that run and only wait for a quorum of the other masters.
   var waitsForQuorum: Set<HealthComponent> = []
   /// The unit of CockroachDB or etcd, where the node has it and it does not run.
@@ -174,7 +176,7 @@ package struct NodeHealth: Hashable, Sendable {
     let time = took.map { " within \($0.brief)" } ?? ""
     for index in missing {
       components[index].evidence =
-        "slow: \(parts.count - missing.count) of \(parts.count) parts answered\(time)"
+        "slow: \(parts.count - missing.count) of \(parts.count) checks completed\(time)"
     }
   }
 

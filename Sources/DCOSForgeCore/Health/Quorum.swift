@@ -53,7 +53,7 @@ package enum QuorumEvaluation: Hashable, Sendable {
     if reasons.isEmpty, let leader = evaluate.leader {
       self = .proved(leader: leader.name, evidence: evaluate.evidence(round, leader: leader))
     } else {
-      let fallback = Reason(nil, "there are no masters to ask")
+      let fallback = Reason(nil, "there are no masters to query")
       self = .notYet(reasons.isEmpty ? [fallback] : reasons)
     }
   }
@@ -64,13 +64,14 @@ package enum QuorumEvaluation: Hashable, Sendable {
   package static func rule(for version: DCOSVersion) -> String {
     switch version.masterStart {
     case .allMasters:
-      "DC/OS \(version) starts nothing on any master before all masters serve and one leads"
+      "DC/OS \(version) starts no master services until all masters are serving and a leader "
+        + "is elected"
     case .majority:
-      "DC/OS \(version) starts on a majority; the gate asks for all masters, "
-        + "so that none is left behind"
+      "DC/OS \(version) starts with a majority of masters; dcosforge waits for all of them so "
+        + "that none is left behind"
     case .localServer:
-      "DC/OS \(version) starts each master by its own ZooKeeper; the gate asks for all masters, "
-        + "so that none is left behind"
+      "DC/OS \(version) starts each master once its local ZooKeeper is serving; dcosforge "
+        + "waits for all masters so that none is left behind"
     }
   }
 }
@@ -89,14 +90,15 @@ struct QuorumEvaluator {
     var readings: [(observer: NodeSpec, reading: QuorumReport)] = []
     for master in masters {
       switch round.readings[master.name] {
-      case nil: reasons.append(.init(master.name, "was not asked"))
+      case nil: reasons.append(.init(master.name, "was not queried"))
       case .failure(let error):
-        reasons.append(.init(master.name, "could not be asked: \(error.summary)"))
+        reasons.append(.init(master.name, "query failed: \(error.summary)"))
       case .success(let reading):
         if reading.observer == master.address {
           readings.append((master, reading))
         } else {
-          reasons.append(.init(master.name, "does not have its planned address \(master.address)"))
+          reasons.append(
+            .init(master.name, "does not have its configured address \(master.address)"))
         }
       }
     }
@@ -133,7 +135,7 @@ struct QuorumEvaluator {
       }
     }
     return observations.map { answer, observers in
-      let seen = answer?.observation ?? "was not asked"
+      let seen = answer?.observation ?? "was not queried"
       let names = observers.joined(separator: ", ")
       // One that runs without a quorum waits for the others, and one that nobody listens on may
       // still begin: what answers nothing at all is nearer to the cause.
@@ -160,7 +162,7 @@ struct QuorumEvaluator {
     }
     let listed = servers.map(\.hostname)
     guard listed.sorted() == masters.map(\.address.description).sorted() else {
-      let seen = listed.isEmpty ? "no server" : listed.joined(separator: ", ")
+      let seen = listed.isEmpty ? "no servers" : listed.joined(separator: ", ")
       return [(1, .init(observer.name, "Exhibitor lists \(seen), not the planned masters"))]
     }
     return servers.compactMap { server in
@@ -170,7 +172,7 @@ struct QuorumEvaluator {
         1,
         .init(
           subject?.name,
-          "Exhibitor on \(observer.name) says \(server.description) (code \(server.code))")
+          "Exhibitor on \(observer.name) reports \(server.description) (code \(server.code))")
       )
     }
   }
@@ -198,12 +200,12 @@ struct QuorumEvaluator {
       }
       if said != seen {
         reasons.append(
-          .init(nil, "Exhibitor on \(observer.name) says that \(Self.leading(said))"))
+          .init(nil, "Exhibitor on \(observer.name) reports that \(Self.leading(said))"))
       }
     }
     if all.count > 1 {
       let names = all.sorted().map(\.description).joined(separator: " and ")
-      reasons.append(.init(nil, "\(names) both led within one round; reading again"))
+      reasons.append(.init(nil, "\(names) were both leader within one round; checking again"))
     }
     leader = all.count == 1 ? masters.first { all.contains($0.name) } : nil
     return reasons
@@ -211,9 +213,9 @@ struct QuorumEvaluator {
 
   private static func leading(_ nodes: [NodeSpec]) -> String {
     switch nodes.count {
-    case 0: "nobody leads"
-    case 1: "\(nodes[0].name) leads"
-    default: "\(nodes.map(\.name.description).joined(separator: ", ")) lead"
+    case 0: "there is no leader"
+    case 1: "\(nodes[0].name) is the leader"
+    default: "\(nodes.map(\.name.description).joined(separator: ", ")) are leaders"
     }
   }
 
@@ -224,10 +226,10 @@ struct QuorumEvaluator {
     return masters.map { master in
       guard case .success(let reading)? = round.readings[master.name],
         case .serving(let mode, let zxid)? = reading.servers[master.address]
-      else { return "\(master.name): no reading" }
-      return "\(master.name) (\(master.address)): ZooKeeper \(mode.rawValue), asked \(by)"
+      else { return "\(master.name): no data" }
+      return "\(master.name) (\(master.address)): ZooKeeper \(mode.rawValue), confirmed \(by)"
         + (zxid.isEmpty ? "" : ", zxid \(zxid)")
-        + "; its Exhibitor: \(count) of \(count) serving, \(leader.name) leads"
+        + "; Exhibitor: \(count) of \(count) serving, leader \(leader.name)"
     }
   }
 }

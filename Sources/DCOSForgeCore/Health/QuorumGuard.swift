@@ -27,7 +27,7 @@ package struct QuorumGuard: Sendable {
   package init(
     _ masters: [NodeSpec], _ standings: [NodeName: Standing], isEnsemble: Bool = true
   ) {
-    self.masters = masters.map { ($0.name, standings[$0.name] ?? .unproved("was not asked")) }
+    self.masters = masters.map { ($0.name, standings[$0.name] ?? .unproved("was not queried")) }
     self.isEnsemble = isEnsemble
   }
 
@@ -55,7 +55,7 @@ package struct QuorumGuard: Sendable {
       case .success(let reading):
         if !goes.contains(master.name) { readings.append(reading) }
       case .failure(let error): standings[master.name] = .unproved(error.summary)
-      case nil: standings[master.name] = .unproved("was not asked")
+      case nil: standings[master.name] = .unproved("was not queried")
       }
     }
     func modes(of master: NodeSpec) -> [ZooKeeperAnswer.Mode?] {
@@ -67,7 +67,7 @@ package struct QuorumGuard: Sendable {
     for master in masters where standings[master.name] == nil {
       let seen = modes(of: master)
       if seen.contains(nil) {
-        standings[master.name] = .unproved("does not serve")
+        standings[master.name] = .unproved("is not serving")
       } else if leaders.count != 1 {
         standings[master.name] = .unproved("no single leader")
       } else {
@@ -88,18 +88,18 @@ package struct QuorumGuard: Sendable {
     guard !going.isEmpty, !isWhole, isEnsemble else { return nil }
     if masters.allSatisfy({ nodes.contains($0.name) }) {
       return refused(
-        "would end the ZooKeeper ensemble while other nodes still belong to it", spec,
+        "this would destroy the ZooKeeper ensemble while other nodes still depend on it", spec,
         seen: masters.count == 1
-          ? "\(going[0].name) is the only master: the state of the whole cluster goes with it"
-          : "all \(masters.count) masters, not the whole cluster",
-        way: "begin again with everything: dcosforge wipe --all")
+          ? "\(going[0].name) is the only master: all cluster state would be lost"
+          : "all \(masters.count) masters are selected, but not all other nodes",
+        way: "rebuild the entire cluster: dcosforge wipe --all")
     }
     let left = masters.filter { !nodes.contains($0.name) }
     if going.count > 1 {
       return refused(
-        "would take \(going.count) masters at once", spec,
-        seen: "each must be back and proved before the next may go",
-        way: "in this order: \(Self.order(going))")
+        "this would take down \(going.count) masters at once", spec,
+        seen: "each master must rejoin and be verified before the next is wiped",
+        way: "wipe them in this order: \(Self.order(going))")
     }
     let majority = masters.count / 2 + 1
     let serving = left.filter(\.standing.isServing)
@@ -116,17 +116,18 @@ package struct QuorumGuard: Sendable {
     }
     guard serving.count < majority else {
       return refused(
-        "would take another master before the last one is back", spec,
+        "this would take down a master while another has not rejoined", spec,
         seen: doubts.joined(separator: "\n"),
-        way: "dcosforge up brings them back; then wipe it")
+        way: "run `dcosforge up` to recover them, then retry")
     }
     return refused(
-      "would leave the ZooKeeper ensemble without a majority", spec,
+      "this would leave the ZooKeeper ensemble without a majority", spec,
       seen: ([
-        "\(serving.count) of \(masters.count) masters are proved to serve without "
-          + "\(going[0].name), \(majority) are needed"
+        "\(serving.count) of \(masters.count) masters are verified as serving without "
+          + "\(going[0].name); \(majority) are required"
       ] + doubts).joined(separator: "\n"),
-      way: "repair the others first (dcosforge diagnose), or begin again: dcosforge wipe --all")
+      way: "repair the others first (dcosforge diagnose), or rebuild the cluster: "
+        + "dcosforge wipe --all")
   }
 
   /// The commands that take masters one after the other: those that do not serve first, the leader
@@ -141,7 +142,7 @@ package struct QuorumGuard: Sendable {
     _ summary: String, _ spec: ClusterSpec, seen: String, way: String
   ) -> ForgeError {
     ForgeError(
-      .refused, summary, on: spec.name, observed: seen, advice: way + "; --force does not ask",
+      .refused, summary, on: spec.name, observed: seen, advice: way + "; --force skips this check",
       disposition: .final)
   }
 }

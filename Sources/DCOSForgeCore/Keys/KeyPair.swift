@@ -16,12 +16,10 @@ package struct KeyPair: Sendable {
     self.comment = comment
   }
 
-  /// Makes a new random pair.
-  ///
-  /// Throws category `internalFault` when the system has no random numbers.
+  /// Generates a pair from the kernel's random numbers (getrandom(2)).
   package static func generate(comment: String) throws(ForgeError) -> KeyPair {
-    guard let key = SigningKey.random() else {
-      throw ForgeError(.internalFault, "libcrypto makes no key", on: comment)
+    guard let key = SigningKey(seed: (0..<32).map { _ in UInt8.random(in: .min ... .max) }) else {
+      throw ForgeError(.internalFault, "libcrypto failed to generate a key", on: comment)
     }
     return KeyPair(privateKey: key, comment: comment)
   }
@@ -87,26 +85,26 @@ package struct KeyPair: Sendable {
         .configuration, "the SSH private key cannot be used", on: name, observed: observed,
         advice: advice)
     }
-    let makeOne = "make one with: ssh-keygen -t ed25519 -N '' -f FILE"
+    let makeOne = "generate one with: ssh-keygen -t ed25519 -N '' -f FILE"
     let lines = text.split(whereSeparator: \.isNewline).map { line in
       String(line.drop { $0 == " " || $0 == "\t" }.prefix { $0 != " " && $0 != "\t" && $0 != "\r" })
     }
     let full = text.split(whereSeparator: \.isNewline)
     guard let first = full.firstIndex(where: { $0.hasPrefix(Self.head) }),
       let last = full.firstIndex(where: { $0.hasPrefix(Self.tail) }), first < last
-    else { throw refuse("it is not in OpenSSH's own format", makeOne) }
+    else { throw refuse("not in OpenSSH format", makeOne) }
     guard let data = Data(base64Encoded: lines[(first + 1)..<last].joined()) else {
-      throw refuse("its base64 text is damaged", makeOne)
+      throw refuse("invalid base64 data", makeOne)
     }
     switch Self.decode(Array(data)) {
     case .key(let key, let comment): self.init(privateKey: key, comment: comment)
     case .encrypted(let cipher):
       throw refuse(
-        "it is protected by a passphrase (\(cipher))",
+        "protected by a passphrase (\(cipher))",
         "remove the passphrase: ssh-keygen -p -f FILE")
     case .otherAlgorithm(let algorithm):
-      throw refuse("its algorithm is \(algorithm), not \(HostKey.algorithm)", makeOne)
-    case .damaged: throw refuse("its content is damaged", makeOne)
+      throw refuse("key type is \(algorithm), not \(HostKey.algorithm)", makeOne)
+    case .damaged: throw refuse("corrupt key data", makeOne)
     }
   }
 

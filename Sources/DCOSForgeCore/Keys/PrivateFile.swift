@@ -23,7 +23,7 @@ package enum PrivateFile {
       throw ForgeError(
         .configuration, "a private file cannot be written", on: path,
         observed: Errno(rawValue: code).description,
-        advice: "check the folder's existence, owner and free space")
+        advice: "check that the directory exists, is writable and has free space")
     }
   }
 
@@ -65,7 +65,7 @@ package enum PrivateFile {
     guard code == 0 else {
       throw refusal(
         code, path, of: "a private file", mode: "600",
-        others: access.forbidden == 0o077 ? "read" : "change")
+        others: access.forbidden == 0o077 ? "readable" : "writable")
     }
     return (FileDescriptor(rawValue: descriptor), size)
   }
@@ -76,7 +76,7 @@ package enum PrivateFile {
   package static func makeFolder(_ path: String) throws(ForgeError) {
     let code = unsafe ckeys_make_folder(path)
     guard code == 0 else {
-      throw refusal(code, path, of: "a private folder", mode: "700", others: "change")
+      throw refusal(code, path, of: "a private directory", mode: "700", others: "writable")
     }
     try checkFolder(path)
   }
@@ -91,8 +91,8 @@ package enum PrivateFile {
     let seen = String(decoding: room.prefix { $0 != 0 }.map(UInt8.init(bitPattern:)), as: UTF8.self)
     let isItself = seen == path
     throw refusal(
-      code, seen, of: isItself ? "a private folder" : "a folder above the state folder",
-      mode: isItself ? "700" : "go-w", others: "change")
+      code, seen, of: isItself ? "a private directory" : "a parent of the state directory",
+      mode: isItself ? "700" : "go-w", others: "writable")
   }
 
   private static func refusal(
@@ -101,14 +101,14 @@ package enum PrivateFile {
     let (observed, advice): (String, String) =
       switch code {
       case Int32(CKEYS_OTHER_KIND):
-        ("it is a link or of another kind", "remove it, or name another place")
+        ("symlink or wrong file type", "remove it, or choose another path")
       case Int32(CKEYS_OTHER_OWNER):
-        ("it belongs to somebody else", "remove it, or make yourself its owner with chown")
-      case Int32(CKEYS_OPEN_TO_OTHERS): ("others may \(others) it", "chmod \(mode) \(path)")
+        ("owned by another user", "remove it, or take ownership with chown")
+      case Int32(CKEYS_OPEN_TO_OTHERS): ("\(others) by other users", "chmod \(mode) \(path)")
       default:
         (
           Errno(rawValue: code).description,
-          "check permissions and free space, or name another folder with --state-dir"
+          "check permissions and free space, or choose another directory with --state-dir"
         )
       }
     return ForgeError(
@@ -128,7 +128,7 @@ package enum PrivateFile {
     defer { try? file.close() }
     guard size <= sizeLimit else {
       throw ForgeError(
-        .configuration, "a private file cannot be used", on: path, observed: "it is too large")
+        .configuration, "a private file cannot be used", on: path, observed: "file too large")
     }
     return try bytes(of: file, path, limit: sizeLimit)
   }
@@ -175,15 +175,15 @@ extension KeyPair {
   /// OpenSSH's form.
   package static func identity(at path: String) throws(ForgeError) -> KeyPair {
     guard let bytes = try PrivateFile.read(path, followsLinks: true) else {
-      throw ForgeError(.configuration, "there is no such private key", on: path)
+      throw ForgeError(.configuration, "private key not found", on: path)
     }
     do throws(ForgeError) {
       return try KeyPair(privateKeyFile: String(decoding: bytes, as: UTF8.self), name: path)
     } catch {
       var error = error
       error.advice =
-        "name an Ed25519 key without a passphrase; ssh-copy-id lets another one in with a key that "
-        + "works"
+        "use an Ed25519 key without a passphrase; ssh-copy-id can authorize one using a key "
+        + "that already works"
       throw error
     }
   }

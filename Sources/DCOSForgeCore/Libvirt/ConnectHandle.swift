@@ -1,4 +1,4 @@
-import ForgeRendering
+import ForgeLibvirtXML
 import ForgeModel
 import CLibvirt
 

@@ -52,7 +52,7 @@ package actor HostLink {
   /// Gives a socket on this machine that leads to a node's sshd.
   ///
   /// Throws category `unreachable` when the host cannot be reached.
-  package nonisolated var way: @Sendable (NodeEndpoint) async throws(ForgeError) -> String {
+  package nonisolated var tunnel: @Sendable (NodeEndpoint) async throws(ForgeError) -> String {
     { (endpoint) async throws(ForgeError) in try await self.socket(to: endpoint) }
   }
 
@@ -126,10 +126,10 @@ package actor HostLink {
     defer { process.cancel() }
     do {
       return try await limited(to: Self.processLimit) { await process.result }?.get()
-        ?? (false, "ssh did not end within \(Self.processLimit.brief)")
+        ?? (false, "ssh timed out after \(Self.processLimit.brief)")
     } catch let error as SubprocessError where error.code == .executableNotFound {
       throw ForgeError(
-        .hypervisor, "ssh is missing, which reaches the hypervisor", on: host.name,
+        .hypervisor, "ssh is not installed (needed to reach the hypervisor)", on: host.name,
         advice: "apt-get install openssh-client")
     } catch {
       throw unreachable("\(error)")
@@ -139,10 +139,11 @@ package actor HostLink {
   private func unreachable(_ observed: String) -> ForgeError {
     let login = (["ssh"] + host.options + [host.destination]).joined(separator: " ")
     return ForgeError(
-      .unreachable, "no SSH connection to the hypervisor's host", on: host.name,
+      .unreachable, "cannot connect to the hypervisor host over SSH", on: host.name,
       observed: observed,
-      advice: "`\(login) true` must end well without a question; for a host that is new to this "
-        + "machine, log in once and compare its key",
+      advice:
+        "`\(login) true` must succeed without prompting; for a new host, log in once and verify "
+        + "its host key",
       disposition: .retry)
   }
 }

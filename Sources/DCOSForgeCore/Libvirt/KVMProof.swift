@@ -1,4 +1,4 @@
-import ForgeRendering
+import ForgeLibvirtXML
 
 /// The proof that hardware virtualisation works, asked through libvirt so that it holds for remote
 /// hosts.

@@ -70,8 +70,9 @@ actor LibvirtConnection {
     } catch {
       throw ForgeError(
         .hypervisor, "cannot connect to libvirt", on: uri, observed: error.message,
-        advice: "see that libvirtd runs there (systemctl start libvirtd), that the URI is right, "
-          + "and that you are root or in the group libvirt",
+        advice:
+          "check that libvirtd is running (systemctl start libvirtd), that the URI is correct, "
+          + "and that you are root or in the libvirt group",
         disposition: wasOpen ? .retry : .afterFix, code: .libvirtOutOfReach)
     }
   }
@@ -96,7 +97,7 @@ extension LibvirtConnection: SerialConsole {
       throw evaluated(error, "open the console", on: "domain \(uuid)")
     }
     guard hasConsole else {
-      throw ForgeError(.hypervisor, "there is no such domain", on: "domain \(uuid)")
+      throw ForgeError(.hypervisor, "domain not found", on: "domain \(uuid)")
     }
   }
 

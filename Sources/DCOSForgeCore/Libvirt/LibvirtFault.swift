@@ -58,13 +58,13 @@ struct LibvirtFault: Error {
   func evaluated(action: String, on subject: String, connectionBroke: Bool) -> ForgeError {
     if connectionBroke {
       return ForgeError(
-        .hypervisor, "lost the connection to libvirt, so cannot \(action)", on: subject,
-        observed: message, advice: "see that libvirtd runs on the hypervisor's host",
+        .hypervisor, "cannot \(action): lost the connection to libvirt", on: subject,
+        observed: message, advice: "check that libvirtd is running on the hypervisor host",
         disposition: .retry, code: .libvirtOutOfReach)
     }
     if isNameTaken {
       return ForgeError(
-        .hypervisor, "cannot \(action): the name is taken", on: subject, observed: message,
+        .hypervisor, "cannot \(action): the name is already in use", on: subject, observed: message,
         advice: "choose another name, or remove the other object yourself", disposition: .final,
         code: .machineForeign)
     }
@@ -87,10 +87,10 @@ struct LibvirtFault: Error {
     switch code {
     case VIR_ERR_AUTH_FAILED, VIR_ERR_AUTH_CANCELLED, VIR_ERR_AUTH_UNAVAILABLE,
       VIR_ERR_ACCESS_DENIED:
-      "run as root, or join the group libvirt and log in again"
+      "run as root, or join the libvirt group and log in again"
     case VIR_ERR_XML_INVALID_SCHEMA, VIR_ERR_CONFIG_UNSUPPORTED, VIR_ERR_NO_SUPPORT:
-      "this libvirt or QEMU lacks something the definition needs; a newer one may have it"
-    default: "see libvirt's log on the hypervisor's host: journalctl -u libvirtd -u 'virt*d'"
+      "this libvirt or QEMU version lacks a required feature; try a newer version"
+    default: "check the libvirt log on the hypervisor host: journalctl -u libvirtd -u 'virt*d'"
     }
   }
 }

@@ -1,4 +1,4 @@
-import ForgeRendering
+import ForgeLibvirtXML
 package import ForgeModel
 import CLibvirt
 
@@ -38,14 +38,14 @@ extension LibvirtHypervisor {
   /// Replaces the mark in a domain's metadata, the running machine's and the definition's.
   package func setMark(_ mark: OwnershipMark, uuid: String) async throws(ForgeError) {
     let subject = "domain \(uuid)"
-    try await perform("mark the domain", on: subject) { connection in
+    try await perform("set the domain's ownership metadata", on: subject) { connection in
       guard
         try connection.domain(uuid: uuid)?.setMetadata(
           DomainXML.metadata(mark), prefix: DomainXML.prefix, namespace: DomainXML.namespace)
           == true
       else {
         throw ForgeError(
-          .hypervisor, "there is no such domain", on: subject, advice: "run plan again")
+          .hypervisor, "domain not found", on: subject, advice: "run `dcosforge plan` again")
       }
     }
   }
@@ -56,7 +56,7 @@ extension LibvirtHypervisor {
     try await perform("start the domain", on: subject) { connection in
       guard let domain = try connection.domain(uuid: uuid) else {
         throw ForgeError(
-          .hypervisor, "there is no such domain", on: subject, advice: "define it first")
+          .hypervisor, "domain not found", on: subject, advice: "define it first")
       }
       switch try domain.state() {
       case .running: return
@@ -84,7 +84,7 @@ extension LibvirtHypervisor {
       guard let domain = try connection.domain(uuid: uuid) else { return }
       guard try [.shutoff, .crashed].contains(domain.state()) else {
         throw ForgeError(
-          .hypervisor, "cannot undefine a domain that runs", on: subject,
+          .hypervisor, "cannot undefine a running domain", on: subject,
           advice: "stop it first")
       }
       try Self.consoleVolume(of: domain, connection)?.delete()
@@ -107,7 +107,7 @@ extension LibvirtHypervisor {
     let subject = "domain \(uuid)"
     return try await perform("read the domain", on: subject) { connection in
       guard let domain = try connection.domain(uuid: uuid) else {
-        throw ForgeError(.hypervisor, "there is no such domain", on: subject, disposition: .final)
+        throw ForgeError(.hypervisor, "domain not found", on: subject, disposition: .final)
       }
       return try domain.xml()
     }

@@ -1,4 +1,4 @@
-import ForgeRendering
+import ForgeLibvirtXML
 package import ForgeModel
 
 extension LibvirtHypervisor {
@@ -22,8 +22,8 @@ extension LibvirtHypervisor {
     try await perform("create the lease", on: subject) { connection in
       guard let machine = LeaseXML.Machine(try connection.capabilities()) else {
         throw ForgeError(
-          .hypervisor, "the hypervisor offers no guests", on: subject,
-          advice: "QEMU may not be installed on the hypervisor's host")
+          .hypervisor, "the hypervisor supports no guest types", on: subject,
+          advice: "QEMU may not be installed on the hypervisor host")
       }
       _ = try connection.defineDomain(LeaseXML.render(lease, on: machine))
     }

@@ -1,4 +1,4 @@
-import ForgeRendering
+import ForgeLibvirtXML
 package import ForgeModel
 
 extension LibvirtHypervisor {
@@ -48,12 +48,12 @@ extension LibvirtHypervisor {
       || running.cidr != definition.cidr
     {
       throw ForgeError(
-        .hypervisor, "the running network has another range, gateway or mode",
+        .hypervisor, "the active network has a different subnet, gateway or mode",
         on: "network \(definition.name)",
         observed: "\(running.mode?.rawValue ?? "unknown mode") "
-          + "\(running.cidr?.description ?? "no range"), gateway "
+          + "\(running.cidr?.description ?? "no subnet"), gateway "
           + (running.gateway?.description ?? "none"),
-        advice: "a network cannot change these under running machines: destroy the cluster first")
+        advice: "these cannot be changed while VMs are running; destroy the cluster first")
     }
   }
 

@@ -1,10 +1,10 @@
-import ForgeRendering
+import ForgeLibvirtXML
 package import ForgeModel
 
 extension LibvirtHypervisor {
   /// Asks the guest to power itself off.
   package func shutDownDomain(uuid: String) async throws(ForgeError) {
-    try await onDomain(uuid, "shut the domain down") { domain in
+    try await onDomain(uuid, "shut down the domain") { domain in
       guard try ![.shutoff, .crashed].contains(domain.state()) else { return }
       try domain.shutDown()
     }
@@ -24,7 +24,7 @@ extension LibvirtHypervisor {
 
   /// Keeps disks, definition and mark of a domain that is off, inside its disks.
   package func createSnapshot(_ name: String, uuid: String) async throws(ForgeError) {
-    try await onDomain(uuid, "make a snapshot") { domain in
+    try await onDomain(uuid, "create a snapshot") { domain in
       try Self.expectOff(domain)
       try domain.createSnapshot(SnapshotXML.render(name))
     }
@@ -49,7 +49,7 @@ extension LibvirtHypervisor {
   private static func expectOff(_ domain: borrowing DomainHandle) throws {
     guard try ![.shutoff, .crashed].contains(domain.state()) else { return }
     throw ForgeError(
-      .hypervisor, "the domain is not off", on: "domain \(domain.name)", disposition: .final)
+      .hypervisor, "the domain is not shut off", on: "domain \(domain.name)", disposition: .final)
   }
 
   /// Runs a call on a domain that must be there, on a connection of its own: disks are written.
@@ -60,7 +60,7 @@ extension LibvirtHypervisor {
     let subject = "domain \(uuid)"
     try await performAlone(action, on: subject) { connection in
       guard let domain = try connection.domain(uuid: uuid) else {
-        throw ForgeError(.hypervisor, "there is no such domain", on: subject, disposition: .final)
+        throw ForgeError(.hypervisor, "domain not found", on: subject, disposition: .final)
       }
       try body(domain)
     }

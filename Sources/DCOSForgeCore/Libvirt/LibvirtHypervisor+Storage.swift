@@ -1,4 +1,4 @@
-import ForgeRendering
+import ForgeLibvirtXML
 import ForgeSupport
 package import ForgeModel
 import CLibvirt
@@ -102,9 +102,9 @@ extension LibvirtHypervisor {
     let path = PoolXML.path(in: try existing.xml())
     guard path == definition.path else {
       throw ForgeError(
-        .hypervisor, "the storage pool has another folder",
+        .hypervisor, "the storage pool uses a different directory",
         on: "storage pool \(definition.name)", observed: path ?? "none",
-        advice: "set the pool's path back, or destroy the cluster first")
+        advice: "revert the pool path, or destroy the cluster first")
     }
   }
 
@@ -123,10 +123,10 @@ extension LibvirtHypervisor {
     }
     guard let first = names.first else { return }
     throw ForgeError(
-      .hypervisor, "the folder of the new storage pool is not empty",
+      .hypervisor, "the directory of the new storage pool is not empty",
       on: "storage pool \(definition.name)",
-      observed: "\(definition.path) holds \(names.count.of("file")), such as \(first)",
-      advice: "choose a folder that does not exist yet, or empty it")
+      observed: "\(definition.path) contains \(names.count.of("file")), such as \(first)",
+      advice: "choose a directory that does not exist yet, or empty it")
   }
 
   package func startPool(uuid: String) async throws(ForgeError) {
@@ -158,14 +158,15 @@ extension LibvirtHypervisor {
         let others = try pool.volumeNames()
         guard others.isEmpty else {
           throw ForgeError(
-            .hypervisor, "holds volumes that are not ours", on: "storage pool \(pool.name)",
-            observed: others.joined(separator: ", "), advice: "move them out of its folder")
+            .hypervisor, "contains volumes not managed by this cluster",
+            on: "storage pool \(pool.name)",
+            observed: others.joined(separator: ", "), advice: "move them out of the pool directory")
         }
         try pool.stop()
       }
-      // Another name is one that the operator gave, perhaps to a folder that was there. libvirt
-      // refuses when somebody put folders of their own into it, which then stay.
-      if PoolXML.path(in: try pool.xml())?.hasSuffix("/\(pool.name)") == true {
+      // libvirt refuses if the directory has subdirectories; it then stays.
+      let directory = PoolXML.path(in: try pool.xml()) ?? ""
+      if PoolDefinition.isManaged(directory: directory, of: pool.name) {
         _ = try? pool.deleteFolder()
       }
       try pool.undefine()
@@ -226,7 +227,7 @@ extension LibvirtHypervisor {
   }
 
   static func absent(_ subject: String) -> ForgeError {
-    ForgeError(.hypervisor, "it does not exist", on: subject, advice: "run up to make it again")
+    ForgeError(.hypervisor, "not found", on: subject, advice: "run `dcosforge up` to recreate it")
   }
 
   private static func backing(
@@ -237,9 +238,9 @@ extension LibvirtHypervisor {
     let size = try base.capacity()
     guard size <= volume.capacity else {
       throw ForgeError(
-        .hypervisor, "the disk is smaller than the image it starts from",
+        .hypervisor, "the disk is smaller than the base image",
         on: "volume \(volume.name)", observed: "disk \(volume.capacity), image \(size)",
-        advice: "give the machine a disk of at least the image's size", code: .diskTooSmall)
+        advice: "give the VM a disk at least as large as the image", code: .diskTooSmall)
     }
     return VolumeXML.Backing(
       path: try base.path(), format: VolumeXML.format(in: try base.xml()) ?? "qcow2")
@@ -256,7 +257,7 @@ extension LibvirtHypervisor {
     } else if try pool.hasVolume(volume.name) {
       // Before the companion is made: beside it the whole volume would pass for a torn one.
       throw ForgeError(
-        .hypervisor, "the volume exists already", on: "volume \(volume.name)",
+        .hypervisor, "the volume already exists", on: "volume \(volume.name)",
         advice: "delete it first", disposition: .final)
     } else {
       _ = try pool.createVolume(VolumeXML.render(mark, backing: nil))
@@ -292,7 +293,7 @@ extension LibvirtHypervisor {
     var sent: Int64 = 0
     while sent < content.count {
       guard !Task.isCancelled else {
-        throw ForgeError(.interrupted, "the upload was stopped", disposition: .retry)
+        throw ForgeError(.interrupted, "the upload was interrupted", disposition: .retry)
       }
       let chunk = try reader.next(min(uploadChunk, Int(content.count - sent)))
       hash.update(chunk.span)
@@ -342,7 +343,7 @@ private final class SourceReader {
     }
     switch result {
     case .success(0):
-      throw Self.failure("the file to upload became shorter meanwhile", path, "")
+      throw Self.failure("the file was truncated during the upload", path, "")
     case .success(let read): return buffer[..<read]
     case .failure(let error):
       throw Self.failure("cannot read the file to upload", path, "\(error)")
@@ -353,6 +354,6 @@ private final class SourceReader {
     _ summary: String, _ path: String, _ observed: String
   ) -> ForgeError {
     ForgeError(
-      .hypervisor, summary, on: path, observed: observed, advice: "check the file and run again")
+      .hypervisor, summary, on: path, observed: observed, advice: "check the file and try again")
   }
 }

@@ -1,4 +1,4 @@
-import ForgeRendering
+import ForgeLibvirtXML
 import ForgeSupport
 package import ForgePorts
 package import ForgeModel
@@ -86,8 +86,8 @@ package final class LibvirtHypervisor: Hypervisor {
     // Not tried again: it may still take effect.
     throw ForgeError(
       .hypervisor, "cannot \(action)", on: subject,
-      observed: "\(uri) did not answer within \(limit.brief)",
-      advice: "see what libvirt waits for there: journalctl -u libvirtd -u 'virt*d'",
+      observed: "\(uri) did not respond within \(limit.brief)",
+      advice: "check the libvirt log on that host: journalctl -u libvirtd -u 'virt*d'",
       disposition: .afterFix)
   }
 
@@ -111,7 +111,7 @@ package final class LibvirtHypervisor: Hypervisor {
 
   /// Reads what the host is and has left.
   package func host() async throws(ForgeError) -> HostFacts {
-    try await perform("read the host's facts", on: uri) { connection in
+    try await perform("read host information", on: uri) { connection in
       var host = HostFacts(
         name: try connection.hostName(), version: try connection.version(),
         processors: try connection.processors(),

@@ -1,6 +1,6 @@
 import ForgeSupport
 
-/// What work gives that may block for ever; nil once the limit is over.
+/// Runs blocking work with a timeout; nil on expiry.
 ///
 /// Nothing can end a call of libvirt. So the work is cancelled then, and no longer awaited.
 func limited<Value: Sendable>(

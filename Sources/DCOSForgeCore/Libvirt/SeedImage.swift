@@ -28,8 +28,8 @@ package enum SeedImage {
       throw error
     } catch {
       throw ForgeError(
-        .hypervisor, "cannot make a cloud-init seed image", on: folder, observed: "\(error)",
-        advice: "see that the folder for temporary files is writable")
+        .hypervisor, "cannot create a cloud-init seed image", on: folder, observed: "\(error)",
+        advice: "check that the temporary directory is writable")
     }
   }
 
@@ -47,12 +47,12 @@ package enum SeedImage {
         workingDirectory: FilePath(folder), output: .discarded, error: .string(limit: 65536))
     } catch let error as SubprocessError where error.code == .executableNotFound {
       throw ForgeError(
-        .hypervisor, "xorriso is missing, which makes the nodes' seed images",
+        .hypervisor, "xorriso is not installed (needed to build cloud-init seed images)",
         advice: "install it: apt-get install xorriso (or dnf install xorriso)")
     }
     guard case .exited(0) = result.terminationStatus else {
       throw ForgeError(
-        .hypervisor, "xorriso could not make a seed image", observed: result.standardError,
+        .hypervisor, "xorriso failed to build a seed image", observed: result.standardError,
         disposition: .final)
     }
   }

@@ -25,6 +25,6 @@ package enum ByteSource: Hashable, Sendable {
     throw ForgeError(
       category, "the file changed since its checksum was computed", on: path,
       observed: "expected \(wanted), sent \(sent)",
-      advice: "run again when nothing writes to it")
+      advice: "retry when nothing is writing to the file")
   }
 }

@@ -54,6 +54,9 @@ package struct ClusterSpec: Hashable, Sendable {
   /// The nodes of one role, in file order.
   package func nodes(_ role: NodeRole) -> [NodeSpec] { index.byRole[role] ?? [] }
 
+  /// The masters and agents, in file order: the nodes that run DC/OS.
+  package var members: [NodeSpec] { nodes.filter { $0.role != .bootstrap } }
+
   /// The node of that name; nil when the file has none.
   package func node(_ name: NodeName) -> NodeSpec? { index.places[name].map { nodes[$0] } }
 

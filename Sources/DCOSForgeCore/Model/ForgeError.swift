@@ -88,6 +88,13 @@ package struct ForgeError: Error, Hashable, Sendable, CustomStringConvertible {
     let head = subject.isEmpty ? summary : "\(subject): \(summary)"
     return observed.isEmpty ? head : "\(head): \(observed)"
   }
+
+  /// The same error with one more clause of advice.
+  package func addingAdvice(_ more: String) -> ForgeError {
+    var error = self
+    error.advice = [advice, more].filter { !$0.isEmpty }.joined(separator: "; ")
+    return error
+  }
 }
 
 /// The exit codes of the executable.
@@ -137,7 +144,7 @@ extension ForgeError {
   /// The error of work that the operator stopped.
   package static let stopped = ForgeError(
     .interrupted, "stopped by the operator",
-    advice: "run up again: it continues where this run ended",
+    advice: "run `dcosforge up` again to resume",
     disposition: .final)
 
   /// The exit code that a command ends with when this error is its cause.

@@ -43,26 +43,33 @@ package struct HypervisorHost: Hashable, Sendable {
     let parts = URLComponents(string: uri)
     let host = withoutBrackets(parts?.host ?? "")
     if parts?.queryItems?.contains(where: { $0.name.lowercased() == "no_verify" }) == true {
-      return ("with no_verify any machine may answer for the host", "remove it")
+      return ("no_verify lets any machine impersonate the host", "remove it")
     }
     switch scheme.split(separator: "+").dropFirst().first {
     case "libssh", "libssh2":
-      return ("\(scheme) may stall, and learns host keys by itself", "use qemu+ssh://HOST/system")
+      return (
+        "\(scheme) can hang, and accepts unknown host keys automatically",
+        "use qemu+ssh://HOST/system"
+      )
     case "tcp" where !trustsNetwork && !["localhost", "127.0.0.1", "::1"].contains(host):
       return (
-        "\(scheme) lets everybody on the way read and write",
+        "\(scheme) is unencrypted: anyone on the network path can read and modify the traffic",
         "use qemu+ssh://HOST/system or qemu+tls://HOST/system, or set trusted_network"
       )
     case "ssh":
       let unknown = (parts?.queryItems ?? []).map(\.name).first { !parameters.contains($0) }
-      if host.isEmpty { return ("\(scheme) needs a host", "such as qemu+ssh://root@hv1/system") }
+      if host.isEmpty {
+        return ("\(scheme) requires a host", "for example qemu+ssh://root@hv1/system")
+      }
       if parts?.path != "/system" {
-        return ("over SSH only the system's libvirt is reached", "end the URI with /system")
+        return (
+          "only the system libvirt instance is supported over SSH", "end the URI with /system"
+        )
       }
       return unknown.map {
         (
-          "\(scheme) knows no parameter \($0)",
-          "keyfile, known_hosts and socket are known; for all else use your ssh_config"
+          "\(scheme) does not support the parameter \($0)",
+          "keyfile, known_hosts and socket are supported; for anything else use your ssh_config"
         )
       }
     default: return nil

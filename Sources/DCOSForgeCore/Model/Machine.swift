@@ -327,3 +327,14 @@ package struct DomainRecord: Hashable, Sendable {
     self.mark = mark
   }
 }
+
+extension PoolDefinition {
+  /// Where new pools go: SELinux lets virtlogd write console logs here, but not below `images`.
+  package static let root = "/var/lib/libvirt/dcosforge/"
+
+  /// Whether the directory is dcosforge's, so that `destroy` may remove it once it is empty: below
+  /// ``root``, or named after the pool. Any other may have existed before.
+  package static func isManaged(directory: String, of pool: String) -> Bool {
+    directory.hasPrefix(root) || directory.hasSuffix("/\(pool)")
+  }
+}

@@ -72,8 +72,8 @@ package struct MachineSize: Hashable, Sendable {
     self.disk = disk
   }
 
-  /// 8 GiB of memory as the founding installation notes advise, 2 vCPUs (one is known to break
-  /// dcos-net), 60 GiB of disk as DC/OS's system requirements ask.
+  /// 8 GiB of memory (less is too little for ZooKeeper and Marathon), 2 vCPUs (one is known to
+  /// break dcos-net), 60 GiB of disk as DC/OS's system requirements ask.
   package static let standard = MachineSize(
     memory: .gibibytes(8), vcpus: 2, disk: .gibibytes(60))
 }
@@ -90,8 +90,8 @@ package struct ExistingMachine: Hashable, Sendable {
 
   /// How such a machine is made clean, as advice.
   package static let reimaging =
-    "reimage this existing machine by your own means and put its new host key into the cluster "
-    + "file; then dcosforge adopt --identity FILE, and up"
+    "reimage this existing machine yourself and put its new host key in the cluster file; then "
+    + "run `dcosforge adopt --identity FILE` and `dcosforge up`"
 
   package init(hostKey: [UInt8], user: String? = nil, port: Int? = nil) {
     self.hostKey = hostKey

@@ -149,16 +149,17 @@ package struct MachineChange: Hashable, Sendable {
   /// Why it needs that.
   package var reason: String {
     switch part {
-    case .memory, .vcpus, .boot: "a running machine keeps what it was started with"
-    case .userKey, .hostKey: "the state folder is not the one it was made with"
-    case .disk, .image, .resolvers, .login: "it is written when the machine is made"
-    case .region: "a master ignores agents unless all have one region from their first start"
-    case .attributes: "an agent does not start again with other attributes"
+    case .memory, .vcpus, .boot: "a running VM keeps the settings it was started with"
+    case .userKey, .hostKey: "the VM was created with a different state directory"
+    case .disk, .image, .resolvers, .login: "this is set when the VM is created"
+    case .region:
+      "a master ignores agents unless all nodes have had the same region since their first start"
+    case .attributes: "an agent cannot restart with different attributes"
     case .address, .mac, .role:
       role.isAgent
-        ? "Mesos knows an agent by its address"
-        : "the ensemble and every node know the masters and the bootstrap node by address"
-    case .network, .range, .domain: "every machine hangs on it"
+        ? "Mesos identifies an agent by its address"
+        : "ZooKeeper and all nodes identify the masters and the bootstrap node by address"
+    case .network, .range, .domain: "every node depends on this setting"
     }
   }
 

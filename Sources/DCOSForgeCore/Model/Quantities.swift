@@ -54,8 +54,8 @@ package struct ByteCount: Hashable, Comparable, Sendable, CustomStringConvertibl
 
 /// A release of DC/OS, such as 1.11.2.
 package struct DCOSVersion: Hashable, Comparable, Sendable, CustomStringConvertible {
-  /// The release of the founding installation, and the default.
-  package static let founding = DCOSVersion(1, 11, 2)
+  /// The version installed unless the cluster file names another.
+  package static let `default` = DCOSVersion(1, 11, 2)
 
   /// The first number.
   package let major: Int

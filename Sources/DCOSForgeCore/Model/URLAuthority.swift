@@ -24,28 +24,28 @@ package struct URLAuthority: Hashable, Sendable {
 
   /// Why the host is none.
   package var hostFault: String? {
-    if host.isEmpty { return "it has no host" }
+    if host.isEmpty { return "the URL has no host" }
     if host.contains(where: { "<>{}$%".contains($0) }), !host.hasPrefix("[") {
-      return "its host is a placeholder or a variable that nothing expands"
+      return "the host is a placeholder or an unexpanded variable"
     }
     if host.hasPrefix("[") {
       let isAddress =
         host.contains(":") && host.hasSuffix("]")
         && host.dropFirst().dropLast().prefix { $0 != "%" }
           .allSatisfy { $0.isHexDigit || ":.".contains($0) }
-      return isAddress ? nil : "its host is no IPv6 address"
+      return isAddress ? nil : "the host is not a valid IPv6 address"
     }
     if host.allSatisfy({ $0.isNumber || $0 == "." }), host.count(where: { $0 == "." }) == 3 {
-      return IPv4Address(host) == nil ? "its host is no IPv4 address" : nil
+      return IPv4Address(host) == nil ? "the host is not a valid IPv4 address" : nil
     }
     let isName = host.allSatisfy { $0.isLetter || $0.isNumber || "._-".contains($0) }
-    return isName && !host.contains("..") ? nil : "its host is no host name"
+    return isName && !host.contains("..") ? nil : "the host is not a valid host name"
   }
 
   /// Why the port is none.
   package var portFault: String? {
     guard let port, !port.isEmpty else { return nil }
     return Int(port).map((1...65535).contains) == true
-      ? nil : "its port is no number from 1 to 65535"
+      ? nil : "the port is not a number from 1 to 65535"
   }
 }

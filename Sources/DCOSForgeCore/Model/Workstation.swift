@@ -25,12 +25,13 @@ package struct Workstation: Hashable, Sendable {
       case .curl:
         let sources = [spec.image.source, spec.dcos.installer, spec.dcos.nginxArchive]
         return sources.contains { $0?.isRemote == true || $0?.fallbackURL != nil }
-          ? "downloads image or installer" : nil
+          ? "downloads the image or installer" : nil
       case .ssh:
-        return spec.hypervisors.contains { $0.host != nil } ? "reaches the hypervisor's host" : nil
-      case .tar: return "packs the evidence of a run that failed"
+        return spec.hypervisors.contains { $0.host != nil }
+          ? "connects to the hypervisor host" : nil
+      case .tar: return "archives the evidence of a failed run"
       case .xorriso:
-        return spec.nodes.contains { $0.existing == nil } ? "makes the nodes' seed images" : nil
+        return spec.nodes.contains { $0.existing == nil } ? "creates the nodes' seed images" : nil
       }
     }
   }

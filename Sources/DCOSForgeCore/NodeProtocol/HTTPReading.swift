@@ -36,12 +36,12 @@ package struct HTTPReading: Codable, Hashable, Sendable {
   package var observation: String {
     switch (status, http) {
     case (0, _): "HTTP \(http)"
-    case (6, _): "the host name does not resolve"
+    case (6, _): "the hostname does not resolve"
     case (7, _): "connection refused"
     case (22, 400...): "HTTP \(http)"
-    case (28, _): "no answer in time"
-    case (52, _): "closed without an answer"
-    default: error.isEmpty ? "curl ended with status \(status)" : error
+    case (28, _): "timed out"
+    case (52, _): "connection closed without a response"
+    default: error.isEmpty ? "curl exited with status \(status)" : error
     }
   }
 }

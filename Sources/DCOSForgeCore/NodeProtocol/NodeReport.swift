@@ -32,8 +32,9 @@ package struct NodeReport: Sendable {
     }
     guard report.lines.last?.record == "end" else {
       throw ForgeError(
-        .step, "\(action) was cut off", on: node, observed: Self.tail(result),
-        advice: "run it again; if it stays, log in and look at the node", disposition: .retry)
+        .step, "\(action) was interrupted", on: node, observed: Self.tail(result),
+        advice: "retry; if the problem persists, log in to the node and investigate",
+        disposition: .retry)
     }
     self = report
   }
@@ -81,7 +82,7 @@ package struct NodeReport: Sendable {
   ) throws(ForgeError) -> Record {
     guard let record = records(kind, as: type).last else {
       throw ForgeError(
-        .step, "\(action) gave no usable \(kind)", on: node, disposition: .retry)
+        .step, "\(action) returned no valid \(kind) record", on: node, disposition: .retry)
     }
     return record
   }
@@ -108,7 +109,7 @@ package struct NodeReport: Sendable {
         .step, "\(action) failed with status \(status)", on: node, observed: tail(result))
     case .signalled(let name):
       ForgeError(
-        .step, "\(action) was ended by signal \(name)", on: node, observed: tail(result),
+        .step, "\(action) was killed by signal \(name)", on: node, observed: tail(result),
         disposition: .retry)
     }
   }

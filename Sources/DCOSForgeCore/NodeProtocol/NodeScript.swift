@@ -12,14 +12,33 @@ package struct NodeScript {
   var variables: [(name: String, value: Value)]
   /// The files of `Scripts` after the prelude, in the order they are evaluated.
   var files: [[UInt8]]
+  private var command: String?
 
   init(_ variables: [(name: String, value: Value)] = [], files: [[UInt8]]) {
     self.variables = variables
     self.files = files
   }
 
+  /// A command line that is sent as it is, without the prelude.
+  init(command: String) {
+    self.init(files: [])
+    self.command = command
+  }
+
+  /// The command line, or the values of the variables.
+  var arguments: [String] {
+    command.map { [$0] }
+      ?? variables.flatMap { _, value in
+        switch value {
+        case .text(let text): [text]
+        case .list(let words): words
+        }
+      }
+  }
+
   /// The whole text.
   var text: String {
+    if let command { return command }
     var lines = variables.map { name, value in
       switch value {
       case .text(let text): "\(name)=\(Self.quote(text))"

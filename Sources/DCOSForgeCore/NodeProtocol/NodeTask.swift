@@ -98,36 +98,41 @@ extension NodeTask {
   /// standard input.
   ///
   /// Scripts print JSON lines (``NodeReport``) and may be repeated at any time.
-  package var script: String {
+  package var script: String { nodeScript.text }
+
+  /// The parts of ``script`` that are not compiled into the executable.
+  package var arguments: [String] { nodeScript.arguments }
+
+  private var nodeScript: NodeScript {
     switch self {
-    case .shell(let command): command
-    case .awaitCloudInit: NodeScript.awaitCloudInit.text
-    case .facts(let request): NodeScript.facts(request).text
-    case .configureTime(let settings): NodeScript.configureTime(settings).text
-    case .clock: NodeScript.clock.text
-    case .prepare(let preparation): NodeScript.prepare(preparation).text
-    case .runScript(let script): NodeScript.runScript(script).text
-    case .detectIP(let script): NodeScript.detectIP(script).text
-    case .reachPeers(let peers): NodeScript.reachPeers(peers).text
-    case .checksum(let path): ChecksumReport.command(for: path)
-    case .generate(let generation): NodeScript.generate(generation).text
-    case .serve(let serving): NodeScript.serve(serving).text
-    case .fetchServed(let url): NodeScript.fetchServed(url).text
-    case .preflight(let installation): NodeScript.preflight(installation).text
-    case .install(let installation): NodeScript.install(installation).text
-    case .fetchPackages(let upgrade): NodeScript.fetchPackages(upgrade).text
-    case .upgrade(let upgrade): NodeScript.upgrade(upgrade).text
-    case .backUp(let request): NodeScript.backUp(request).text
-    case .readQuorum(let masters): NodeScript.readQuorum(masters).text
-    case .listAgents(let address, let id): NodeScript.listAgents(address, only: id).text
-    case .readHealth(let request): NodeScript.readHealth(request).text
-    case .readLogs(let request): NodeScript.readLogs(request).text
-    case .collectEvidence(let request): NodeScript.collectEvidence(request).text
-    case .callMesos(let call, let address): call.script(at: address).text
-    case .ask(let question, let address): NodeScript.ask(question, address).text
-    case .seal: NodeScript.seal.text
+    case .shell(let command): NodeScript(command: command)
+    case .awaitCloudInit: NodeScript.awaitCloudInit
+    case .facts(let request): NodeScript.facts(request)
+    case .configureTime(let settings): NodeScript.configureTime(settings)
+    case .clock: NodeScript.clock
+    case .prepare(let preparation): NodeScript.prepare(preparation)
+    case .runScript(let script): NodeScript.runScript(script)
+    case .detectIP(let script): NodeScript.detectIP(script)
+    case .reachPeers(let peers): NodeScript.reachPeers(peers)
+    case .checksum(let path): NodeScript(command: ChecksumReport.command(for: path))
+    case .generate(let generation): NodeScript.generate(generation)
+    case .serve(let serving): NodeScript.serve(serving)
+    case .fetchServed(let url): NodeScript.fetchServed(url)
+    case .preflight(let installation): NodeScript.preflight(installation)
+    case .install(let installation): NodeScript.install(installation)
+    case .fetchPackages(let upgrade): NodeScript.fetchPackages(upgrade)
+    case .upgrade(let upgrade): NodeScript.upgrade(upgrade)
+    case .backUp(let request): NodeScript.backUp(request)
+    case .readQuorum(let masters): NodeScript.readQuorum(masters)
+    case .listAgents(let address, let id): NodeScript.listAgents(address, only: id)
+    case .readHealth(let request): NodeScript.readHealth(request)
+    case .readLogs(let request): NodeScript.readLogs(request)
+    case .collectEvidence(let request): NodeScript.collectEvidence(request)
+    case .callMesos(let call, let address): call.script(at: address)
+    case .ask(let question, let address): NodeScript.ask(question, address)
+    case .seal: NodeScript.seal
     case .authorize(let key, let account, let claim):
-      NodeScript.authorize(key, account, claim).text
+      NodeScript.authorize(key, account, claim)
     }
   }
 }

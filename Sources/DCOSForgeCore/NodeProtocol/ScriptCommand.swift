@@ -16,12 +16,12 @@ extension ShellCommand {
     let head = script.prefix(firstLineLimit).prefix { $0 != 0x0A }
     guard !head.contains(0) else {
       throw ForgeError(
-        .configuration, "is no script", on: name,
-        advice: "put a program on the nodes with dcosforge cp, then run it there")
+        .configuration, "is not a script", on: name,
+        advice: "copy a binary to the nodes with `dcosforge cp`, then run it there")
     }
     guard head.last != 0x0D else {
       throw ForgeError(
-        .configuration, "has the line ends of Windows, which no interpreter takes", on: name,
+        .configuration, "has Windows (CRLF) line endings", on: name,
         advice: "sed -i 's/\\r$//' \(name)")
     }
     var interpreter = ["sh"]
@@ -29,7 +29,7 @@ extension ShellCommand {
       interpreter = words(of: String(decoding: head.dropFirst(2), as: UTF8.self))
     }
     guard !interpreter.isEmpty else {
-      throw ForgeError(.configuration, "names no interpreter after #!", on: name)
+      throw ForgeError(.configuration, "has no interpreter after #!", on: name)
     }
     return "t=$(mktemp) || exit 1; head -c \(script.count) >\"$t\" && exec 3<\"$t\"; r=$?; "
       + "rm -f -- \"$t\"; [ \"$r\" = 0 ] || exit \"$r\"; "

@@ -8,8 +8,8 @@ package enum ShellCommand {
   package static func quoted(_ word: String) throws(ForgeError) -> String {
     guard !word.utf8.contains(0) else {
       throw ForgeError(
-        .internalFault, "a command's argument holds a NUL character", observed: "",
-        advice: "this cannot be passed to a shell; give it as a file", disposition: .final)
+        .internalFault, "a command argument contains a NUL character", observed: "",
+        advice: "a shell argument cannot contain NUL; pass the data in a file", disposition: .final)
     }
     return NodeScript.quote(word)
   }

@@ -269,9 +269,9 @@ extension DomainRecord {
   /// Why nothing on a machine of ours is of worth; nil when something may be.
   package var whyUnusable: String? {
     guard let mark else { return nil }
-    if mark.preparesLayer { return "the making of a prepared layer was cut off" }
+    if mark.preparesLayer { return "prepared layer build was interrupted" }
     let isTorn = !mark.hasAnswered && (state == .shutoff || state == .crashed)
-    return isTorn ? "its first boot was cut off" : nil
+    return isTorn ? "first boot was interrupted" : nil
   }
 }
 

@@ -19,9 +19,6 @@ package final class ClusterIdentity: Sendable {
   /// The name of the cluster's storage pool, on each hypervisor.
   package var poolName: String { "dcosforge-\(spec.name)" }
 
-  /// Where new pools go: SELinux lets virtlogd write console logs here, but not below `images`.
-  package static let poolRoot = "/var/lib/libvirt/dcosforge/"
-
   /// The cluster's storage pool on a hypervisor that has these pools and domains.
   ///
   /// Unless the file names a path, the pool stays where it is, or where its machines' disks are.
@@ -34,7 +31,7 @@ package final class ClusterIdentity: Sendable {
       ?? disk.flatMap { disk in disk.lastIndex(of: "/").map { String(disk[..<$0]) } }
     return PoolDefinition(
       name: poolName, uuid: poolUUID,
-      path: hypervisor.poolPath ?? existing ?? Self.poolRoot + spec.name)
+      path: hypervisor.poolPath ?? existing ?? PoolDefinition.root + spec.name)
   }
 
   /// The directory of the cluster's pool on a hypervisor.

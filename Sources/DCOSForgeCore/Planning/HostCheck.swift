@@ -68,10 +68,11 @@ extension Planner {
   ) -> HostCheck {
     guard let network = blueprint.network else {
       let bridge = hypervisor.bridge ?? spec.network.name
-      return HostCheck(.network, seen: "the nodes are on the host's bridge \(bridge)")
+      return HostCheck(.network, seen: "nodes use host bridge \(bridge)")
     }
     var check = HostCheck(
-      .network, seen: "\(network.cidr) and the name \(network.name) are free or ours")
+      .network,
+      seen: "no conflict for subnet \(network.cidr) or network \(network.name)")
     check.refusals = networkRefusals(found)
     let isActive = found.networks.contains { $0.uuid == network.uuid && $0.isActive }
     // Once the network runs, its own route is among them.
@@ -80,13 +81,14 @@ extension Planner {
     where route.network.prefixLength > 0 && route.network.overlaps(network.cidr) {
       if route.network.prefixLength < network.cidr.prefixLength {
         check.warnings.append(
-          "\(network.cidr) hides a part of \(route.network), which this machine reaches through "
+          "\(network.cidr) shadows part of \(route.network), which this host routes via "
             + route.interface)
       } else {
         check.refusals.append(
           ForgeError(
-            .refused, "its range is in use on this machine", on: "network \(network.name)",
-            observed: "\(network.cidr) against the route to \(route.network) by \(route.interface)",
+            .refused, "subnet is already in use on this host", on: "network \(network.name)",
+            observed:
+              "\(network.cidr) overlaps the route to \(route.network) via \(route.interface)",
             advice: "choose another network.cidr", code: .networkInUse))
       }
     }
@@ -99,9 +101,9 @@ extension Planner {
       if other.name == network.name { return foreign("network", other.name, other.uuid) }
       guard other.isActive, let range = other.cidr, range.overlaps(network.cidr) else { return nil }
       return ForgeError(
-        .refused, "its range overlaps an active network", on: "network \(network.name)",
-        observed: "\(network.cidr) against \(range) of network \(other.name)",
-        advice: "choose another range, or stop that network", code: .networkInUse)
+        .refused, "subnet overlaps an active network", on: "network \(network.name)",
+        observed: "\(network.cidr) overlaps \(range) of network \(other.name)",
+        advice: "choose another subnet, or stop that network", code: .networkInUse)
     }
   }
 
@@ -112,7 +114,7 @@ extension Planner {
     let named = found.pools.first { $0.name == identity.poolName }
     var check = HostCheck(
       .pool,
-      seen: named == nil ? "up makes \(identity.poolName)" : "\(identity.poolName) is there")
+      seen: named == nil ? "\(identity.poolName) will be created" : "\(identity.poolName) exists")
     if let named, named.uuid != identity.poolUUID {
       check.refusals = [foreign("pool", named.name, named.uuid)]
     }
@@ -124,9 +126,9 @@ extension Planner {
     {
       check.refusals = [
         ForgeError(
-          .refused, "its directory belongs to the storage pool \(other.name)",
+          .refused, "directory is already used by storage pool \(other.name)",
           on: "pool \(identity.poolName)", observed: path,
-          advice: "set hypervisor.pool_path to a directory of its own, such as "
+          advice: "set hypervisor.pool_path to a dedicated directory, such as "
             + "/\((parts + [identity.poolName[...]]).joined(separator: "/"))",
           code: .poolPathInUse)
       ]
@@ -137,24 +139,24 @@ extension Planner {
   private func diskCheck(_ making: [NodeSpec], _ found: ObservedHypervisor) -> HostCheck {
     let disks = making.reduce(ByteCount(bytes: 0)) { $0 + $1.size.disk }
     guard let contents = found.poolContents else {
-      var check = HostCheck(.disk, seen: "what is left is known once the pool runs")
+      var check = HostCheck(.disk, seen: "free space is unknown until the pool is active")
       check.isKnown = false
       return check
     }
     let left = contents.available
-    var check = HostCheck(.disk, seen: "disks of \(disks.rounded) to make, \(left.rounded) left")
+    var check = HostCheck(.disk, seen: "\(disks.rounded) of disks to create, \(left.rounded) free")
     let (base, pool) = (blueprint.baseVolume, blueprint.identity.poolName)
     if !making.isEmpty, !contents.volumes.contains(base.name), base.capacity > left {
       check.refusals = [
         ForgeError(
-          .refused, "the base image does not fit", on: "pool \(pool)",
-          observed: "needs \(base.capacity.rounded), \(left.rounded) left",
-          advice: "free space, or set hypervisor.pool_path to a larger file system")
+          .refused, "not enough free space for the base image", on: "pool \(pool)",
+          observed: "needs \(base.capacity.rounded), \(left.rounded) free",
+          advice: "free up space, or set hypervisor.pool_path to a larger file system")
       ]
     }
     if disks > left {
       check.warnings = [
-        "the disks may grow to \(disks.rounded), pool \(pool) has \(left.rounded) left"
+        "the disks may grow to \(disks.rounded), pool \(pool) has \(left.rounded) free"
       ]
     }
     return check
@@ -166,15 +168,16 @@ extension Planner {
     _ nodes: [NodeSpec], _ starting: [NodeSpec], _ hypervisor: HypervisorSpec, _ host: HostFacts
   ) -> HostCheck {
     let memory = starting.reduce(ByteCount(bytes: 0)) { $0 + $1.size.memory }
-    let seen = "wanted \(memory.rounded), free \(host.freeMemory.rounded)"
+    let seen = "needs \(memory.rounded), \(host.freeMemory.rounded) free"
     var check = HostCheck(.memory, seen: seen)
     if memory > host.freeMemory, !hypervisor.allowsOvercommit {
       check.refusals = [
         ForgeError(
-          .refused, "not enough free memory for \(starting.count) machines", on: host.name,
+          .refused, "not enough free memory for \(starting.count) VMs", on: host.name,
           observed: seen,
-          advice: "make sizes smaller, free memory, or set "
-            + (spec.hypervisors.count > 1 ? "its capacity" : "hypervisor.allow_overcommit"),
+          advice: "reduce node sizes, free up memory, or set "
+            + (spec.hypervisors.count > 1
+              ? "the hypervisor's capacity" : "hypervisor.allow_overcommit"),
           code: .hostMemory)
       ]
     }
@@ -182,9 +185,10 @@ extension Planner {
     if let capacity = hypervisor.capacity, all > capacity, !starting.isEmpty {
       check.refusals.append(
         ForgeError(
-          .refused, "its machines exceed its capacity", on: "hypervisor \(hypervisor.name)",
+          .refused, "VM memory exceeds the configured capacity",
+          on: "hypervisor \(hypervisor.name)",
           observed: "\(all.rounded) of \(capacity.rounded)",
-          advice: "raise its capacity, or add a hypervisor"))
+          advice: "raise the capacity, or add a hypervisor"))
     }
     return check
   }
@@ -193,12 +197,12 @@ extension Planner {
     _ nodes: [NodeSpec], _ starting: [NodeSpec], _ host: HostFacts
   ) -> HostCheck {
     let vcpus = nodes.reduce(0) { $0 + $1.size.vcpus }
-    let seen = "\(vcpus) vCPUs share \(host.processors) processors of \(host.name)"
+    let seen = "\(vcpus) vCPUs share \(host.processors) CPUs on \(host.name)"
     var check = HostCheck(.processors, seen: seen)
     check.refusals = starting.filter { $0.size.vcpus > host.processors }.map { node in
       ForgeError(
-        .refused, "more vCPUs than the host has processors", on: node.name.description,
-        observed: "\(node.size.vcpus) against \(host.processors)",
+        .refused, "more vCPUs than the host has CPUs", on: node.name.description,
+        observed: "\(node.size.vcpus) requested, \(host.processors) available",
         advice: "give the node at most \(host.processors) vCPUs")
     }
     if vcpus > host.processors { check.warnings = [seen] }
@@ -208,11 +212,11 @@ extension Planner {
   private func accelerationCheck(
     _ hypervisor: HypervisorSpec, _ host: HostFacts, makes: Bool
   ) -> HostCheck {
-    var check = HostCheck(.kvm, seen: "libvirt offers KVM, and the processor has vmx or svm")
+    var check = HostCheck(.kvm, seen: "libvirt supports KVM and the CPU has vmx or svm")
     if !hypervisor.usesKVM(on: host) {
-      check.seen = "\(host.name) offers no usable KVM: machines are emulated, and slow"
+      check.seen = "\(host.name) has no usable KVM: VMs will be emulated (slow)"
     } else if !host.offersKVM {
-      check.seen = "the file demands KVM, which \(host.name) does not prove to have"
+      check.seen = "the cluster file requires KVM, which was not detected on \(host.name)"
     } else {
       return check
     }
@@ -222,8 +226,8 @@ extension Planner {
 
   private func foreign(_ kind: String, _ name: String, _ uuid: String) -> ForgeError {
     ForgeError(
-      .refused, "a \(kind) that is not ours has the name", on: "\(kind) \(name)",
-      observed: "its UUID is \(uuid)", advice: "choose another name in the cluster file",
+      .refused, "name is in use by a \(kind) not managed by this cluster", on: "\(kind) \(name)",
+      observed: "UUID \(uuid)", advice: "choose another name in the cluster file",
       code: .machineForeign)
   }
 }

@@ -105,10 +105,10 @@ package struct Placement: Hashable, Sendable {
     guard hosts.count > 1 else { return }
     reasons[node.name] =
       switch node.role {
-      case _ where node.hypervisor != nil: "the file binds it"
+      case _ where node.hypervisor != nil: "pinned in the cluster file"
       case .master: "fewest masters"
       case .publicAgent: "fewest public agents"
-      case .agent, .bootstrap: "most room"
+      case .agent, .bootstrap: "most free capacity"
       }
   }
 
@@ -126,8 +126,9 @@ package struct Placement: Hashable, Sendable {
       let left = hosts.filter { $0.spec.name != lost.spec.name && !$0.spec.isClosed }
       return left.reduce(lost.agentMemory) { max(0, $0 - max(0, $1.room - $1.memory)) } == 0
     }
-    return "Survives the loss of any one host: masters "
-      + (vital.isEmpty ? "yes" : "no, not of \(vital.joined(separator: " or "))")
-      + ", room for agents \(isRoomy ? "yes" : "no")."
+    return "If one host fails: "
+      + (vital.isEmpty
+        ? "the quorum holds" : "the quorum is lost with \(vital.joined(separator: " or "))")
+      + "; its agents \(isRoomy ? "fit" : "do not fit") on the other hosts."
   }
 }

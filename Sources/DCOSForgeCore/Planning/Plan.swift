@@ -135,7 +135,7 @@ package struct Plan: Hashable, Sendable {
     }
     let circle = path.drop { $0 != next } + (next.map { [$0] } ?? [])
     return ForgeError(
-      .internalFault, "steps wait for each other",
+      .internalFault, "dependency cycle between steps",
       observed: circle.map(\.description).joined(separator: " → "), disposition: .final)
   }
 }

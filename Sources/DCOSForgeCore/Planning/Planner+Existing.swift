@@ -1,3 +1,4 @@
+import ForgeDCOS
 import ForgeModel
 import ForgeNodeProtocol
 
@@ -14,15 +15,15 @@ extension Planner {
         reasons.append(
           (
             "was not adopted as this node",
-            machine.claim.isEmpty ? "it has no \(AuthorizeReport.claimPath)" : machine.claim,
+            machine.claim.isEmpty ? "\(AuthorizeReport.claimPath) not found" : machine.claim,
             "dcosforge adopt --identity FILE"
           ))
       }
       if !machine.id.isEmpty, let twin = owners.updateValue(name, forKey: machine.id) {
         reasons.append(
           (
-            "has the machine id of \(twin)", machine.id,
-            "on a copy of another machine: rm /etc/machine-id; systemd-machine-id-setup; reboot"
+            "has the same machine ID as \(twin)", machine.id,
+            "if it is a clone: rm /etc/machine-id; systemd-machine-id-setup; reboot"
           ))
       }
       if facts.dcos == .absent, facts.generated == nil {
@@ -43,7 +44,7 @@ extension Planner {
     if !containers.isEmpty {
       reasons.append(
         (
-          "runs other containers", containers.joined(separator: ", "),
+          "is running other containers", containers.joined(separator: ", "),
           "stop them: the installation restarts Docker"
         ))
     }
@@ -58,7 +59,7 @@ extension Planner {
         (
           "has ports in use that DC/OS needs",
           Set(taken.map { "\($0.port) (\($0.program))" }).sorted().joined(separator: ", "),
-          "stop what listens there"
+          "stop the processes listening on them"
         ))
     }
     return reasons

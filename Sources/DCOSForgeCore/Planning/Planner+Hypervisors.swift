@@ -21,7 +21,7 @@ extension Planner {
     if pool?.isActive != true {
       let reason =
         pool == nil
-        ? "there is no pool \(blueprint.identity.poolName)" : "the pool is not active"
+        ? "pool \(blueprint.identity.poolName) does not exist" : "the pool is not active"
       steps.append(step(.pool, on: name, reason: reason))
     }
     if situations.contains(where: \.transition.needsImage),
@@ -41,10 +41,11 @@ extension Planner {
     guard let wanted = blueprint.network else { return nil }
     let networks = observed.hypervisors[name]?.networks ?? []
     guard let found = networks.first(where: { $0.uuid == wanted.uuid }) else {
-      return "there is no network \(wanted.name)"
+      return "network \(wanted.name) does not exist"
     }
     if !found.isActive { return "the network is not active" }
-    return Set(found.hosts) == Set(wanted.hosts) ? nil : "its fixed hosts differ from the file"
+    return Set(found.hosts) == Set(wanted.hosts)
+      ? nil : "static host entries differ from the cluster file"
   }
 
   /// The cluster's pool on a hypervisor, when there is one.

@@ -33,7 +33,7 @@ extension Planner {
     else { return [] }
     return [
       ForgeError(
-        .hypervisor, "xorriso is missing, which makes the nodes' seed images",
+        .hypervisor, "xorriso is not installed (needed to build cloud-init seed images)",
         advice: "install it: apt-get install xorriso (or dnf install xorriso)")
     ]
   }
@@ -48,9 +48,9 @@ extension Planner {
       let count = placement.masters(on: name)
       guard count * 2 > masters else { return nil }
       return ForgeError(
-        .refused, "would hold the majority of the masters", on: "hypervisor \(name)",
-        observed: "\(count) of \(masters); without it there would be no quorum",
-        advice: "make room on the others, or take away what binds masters to it")
+        .refused, "would host a majority of the masters", on: "hypervisor \(name)",
+        observed: "\(count) of \(masters); losing this host would break the quorum",
+        advice: "free up capacity on the other hypervisors, or unpin masters from this one")
     }
   }
 
@@ -60,14 +60,14 @@ extension Planner {
     let name = situation.node.name.description
     if let fault = blueprint.wanted.keys.faults[situation.node.name] {
       return ForgeError(
-        .refused, "its keys cannot be read", on: name,
+        .refused, "SSH keys cannot be read", on: name,
         observed: fault.description, advice: fault.advice)
     }
     let own = blueprint.identity.owned(among: domains[situation.node.name, default: []])
       .filter { $0.mark.node == situation.node.name }
     if own.count > 1 {
       return ForgeError(
-        .refused, "has more than one machine", on: name,
+        .refused, "has more than one VM", on: name,
         observed: own.map { "\($0.record.name) on \($0.record.hypervisor)" }
           .joined(separator: ", "),
         advice: "undefine the one that is not needed")
@@ -78,19 +78,20 @@ extension Planner {
     switch situation.transition {
     case .foreign(let record):
       return ForgeError(
-        .refused, "a domain that is not ours stands in the way", on: name,
-        observed: "domain \(record.name) (\(record.uuid)) carries no mark of cluster \(cluster)",
+        .refused, "name is in use by a domain not managed by this cluster", on: name,
+        observed:
+          "domain \(record.name) (\(record.uuid)) has no ownership metadata for cluster \(cluster)",
         advice: "rename or remove that domain, or choose another cluster name",
         code: .machineForeign)
     case .changed(let changes) where waits(changes): return nil
     case .changed(let changes):
       let need = changes.map(\.need).max() ?? .restart
       return ForgeError(
-        .refused, "its machine was made otherwise than the file says now", on: name,
+        .refused, "the VM no longer matches the cluster file", on: name,
         observed: changes.map { "\($0.description) needs \($0.need.text): \($0.reason)" }
           .joined(separator: "\n"),
         advice: need == .keys
-          ? Self.way(need, name) : "put the old values back, or \(Self.way(need, name))")
+          ? Self.way(need, name) : "revert the change, or \(Self.way(need, name))")
     case .create, .remake, .replace:
       return addressRefusal(situation.node) ?? diskRefusal(situation.node)
     case .keep, .start: return nil
@@ -101,9 +102,10 @@ extension Planner {
   private func restoreRefusal(_ mark: OwnershipMark) -> ForgeError? {
     mark.awaitedSnapshot.map { snapshot in
       ForgeError(
-        .refused, "a restore was interrupted before it came to this node", on: "\(mark.node)",
-        observed: "it awaits snapshot \(snapshot)",
-        advice: "go on with it: dcosforge snapshot restore \(snapshot)")
+        .refused, "a snapshot restore was interrupted before it reached this node",
+        on: "\(mark.node)",
+        observed: "restore of snapshot \(snapshot) is pending",
+        advice: "resume it: dcosforge snapshot restore \(snapshot)")
     }
   }
 
@@ -112,25 +114,28 @@ extension Planner {
     let name = situation.node.name.description
     if let own {
       return ForgeError(
-        .refused, "has a machine that dcosforge made", on: name,
+        .refused, "already has a VM created by dcosforge", on: name,
         observed: "domain \(own.name)",
-        advice: "take \(name) out of the file, run up, then put it back as an existing machine")
+        advice:
+          "remove \(name) from the cluster file, run `dcosforge up`, then add it back as an "
+          + "existing machine"
+      )
     }
     // With the cluster that it belonged to went the ensemble that it knows.
     let isOrphan = owned.isEmpty && spec.existingNodes.count < spec.nodes.count
     guard isOrphan, let dcos = situation.facts?.dcos, dcos != .absent else { return nil }
     return ForgeError(
-      .refused, "has the DC/OS of a cluster that is gone", on: name,
-      observed: "no machine of \(cluster) stands", advice: ExistingMachine.reimaging)
+      .refused, "still has DC/OS from a destroyed cluster", on: name,
+      observed: "no VM of \(cluster) exists", advice: ExistingMachine.reimaging)
   }
 
   /// Two machines of the cluster would have one address, such as after a node was renamed.
   private func addressRefusal(_ node: NodeSpec) -> ForgeError? {
     machines[node.address]?.first { $0.mark.node != node.name }.map { other in
       ForgeError(
-        .refused, "another machine of the cluster has its address", on: node.name.description,
-        observed: "domain \(other.record.name) was made with \(node.address)",
-        advice: "take \(node.name) out of the file, run up, then put it back")
+        .refused, "address is in use by another VM of the cluster", on: node.name.description,
+        observed: "domain \(other.record.name) was created with \(node.address)",
+        advice: "remove \(node.name) from the cluster file, run `dcosforge up`, then add it back")
     }
   }
 
@@ -138,20 +143,20 @@ extension Planner {
   private func diskRefusal(_ node: NodeSpec) -> ForgeError? {
     guard let size = blueprint.wanted.image.virtualSize, size > node.size.disk else { return nil }
     return ForgeError(
-      .refused, "its disk is smaller than the image it starts from", on: node.name.description,
+      .refused, "the disk is smaller than the base image", on: node.name.description,
       observed: "disk \(node.size.disk.rounded), image \(size.rounded)",
-      advice: "give it a disk of at least the image's size", code: .diskTooSmall)
+      advice: "give the node a disk at least as large as the image", code: .diskTooSmall)
   }
 
   private static func way(_ need: ChangeNeed, _ name: String) -> String {
     switch need {
     case .restart:
-      "stop the machine and run up again, or reimage it: dcosforge wipe \(name) --rejoin"
+      "stop the VM and run `dcosforge up` again, or reimage it: dcosforge wipe \(name) --rejoin"
     case .keys:
-      "name the right state folder with --state-dir, make it again from the machines: "
-        + "dcosforge adopt --identity FILE, or reimage it: dcosforge wipe \(name)"
+      "select the correct state directory with --state-dir, rebuild it from the VMs: "
+        + "dcosforge adopt --identity FILE, or reimage the node: dcosforge wipe \(name)"
     case .reimage: "reimage it: dcosforge wipe \(name) --rejoin"
-    case .scratch: "begin again: dcosforge destroy, then up"
+    case .scratch: "recreate the cluster: dcosforge destroy, then up"
     }
   }
 
@@ -171,17 +176,17 @@ extension Planner {
     }
     if case .start = situation.transition, let disk = missingDisk(of: node) {
       return refused(
-        .volumeMissing, "its disk is gone",
+        .volumeMissing, "disk volume is missing",
         "no volume \(disk) in pool \(blueprint.identity.poolName)")
     }
     switch situation.facts?.dcos {
     case .broken(let why):
       return refused(
-        .halfInstalled, "holds a half installation of DC/OS, which has no uninstall", why)
+        .halfInstalled, "has a partial DC/OS installation, which cannot be uninstalled", why)
     case .installed(let role) where role != node.role:
       return refused(
         .halfInstalled, "DC/OS is installed for another role",
-        "installed as \(role.rawValue), wanted as \(node.role.rawValue)")
+        "installed as \(role.rawValue), configured as \(node.role.rawValue)")
     case .absent, .installing, .installed, nil:
       return nil
     }
@@ -205,10 +210,12 @@ extension Planner {
     blueprint.identity.departed(among: found).filter { !$0.mark.role.isAgent }.map {
       (record, mark) in
       ForgeError(
-        .refused, "a \(mark.role.rawValue) left the file, which a live cluster does not survive",
+        .refused, "a \(mark.role.rawValue) node cannot be removed from a live cluster",
         on: mark.node.description,
-        observed: "domain \(record.name) was made as \(mark.role.rawValue)",
-        advice: "put the node back, or begin again: dcosforge destroy, then up")
+        observed:
+          "domain \(record.name) was created as \(mark.role.rawValue) and is no longer in the "
+          + "cluster file",
+        advice: "add the node back, or recreate the cluster: dcosforge destroy, then up")
     }
   }
 
@@ -224,7 +231,7 @@ extension ChangeNeed {
   fileprivate var text: String {
     switch self {
     case .restart: "a restart"
-    case .keys: "its keys"
+    case .keys: "the original keys"
     case .reimage: "a reimage"
     case .scratch: "a new cluster"
     }

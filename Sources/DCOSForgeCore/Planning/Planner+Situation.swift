@@ -19,8 +19,8 @@ extension Planner {
     var unknown: String? {
       switch inside {
       case .facts: nil
-      case .unreachable(let error): "did not answer: \(error.summary)"
-      case .notRunning: transition.makes ? "new machine" : "its machine does not run"
+      case .unreachable(let error): "unreachable: \(error.summary)"
+      case .notRunning: transition.makes ? "new VM" : "VM is not running"
       }
     }
 
@@ -30,7 +30,7 @@ extension Planner {
       switch facts?.dcos {
       case nil: return unknown
       case .absent: return "DC/OS is not installed"
-      case .installing: return "an installation is under way"
+      case .installing: return "installation in progress"
       case .installed, .broken: return nil
       }
     }

@@ -23,8 +23,7 @@ package struct Planner: Sendable {
   let wiping: Set<NodeName>
   /// The nodes that the plan is about.
   private var situations: [Situation] = []
-  /// The starts of masters, which come before what waits for an answer of theirs: that could hold
-  /// the only place that a file allows.
+  /// Start masters before steps that query them; with one slot the query would deadlock.
   private var comingMasters: [StepID] = []
   /// What changes on nodes where DC/OS runs.
   private(set) var upgrade = UpgradeDecision([], wanted: "")
@@ -79,8 +78,8 @@ package struct Planner: Sendable {
     steps.append(
       step(
         .health,
-        reason: "exit 0 means that every component answers well"
-          + (isWhole ? "" : " on the nodes that are asked"), requires: everything))
+        reason: "verify that every component is healthy"
+          + (isWhole ? "" : " on the selected nodes"), requires: everything))
     let (refusals, reimages) = refusals(situations)
     var plan = Plan(
       ordering: steps, refusals: refusals, warnings: warnings(situations),
@@ -161,7 +160,7 @@ package struct Planner: Sendable {
     var steps: [PlannedStep] = []
     if case .replace = situation.transition, node.role.isAgent, drains(node), hasMaster {
       steps.append(
-        step(.drain, node.name, reason: "its tasks end before it goes", after: comingMasters))
+        step(.drain, node.name, reason: "drain tasks before removal", after: comingMasters))
     }
     if case .replace(let record) = situation.transition, node.role == .master, drains(node),
       record.state == .running, !staying.isEmpty
@@ -177,7 +176,7 @@ package struct Planner: Sendable {
     if situation.layerMaker == node.name {
       steps.append(
         step(
-          .preparedLayer, node.name, reason: "none is there; machines made later start from it"))
+          .preparedLayer, node.name, reason: "not built yet; later VMs start from it"))
     }
     if let reason = machineReason(situation) {
       steps.append(
@@ -188,7 +187,7 @@ package struct Planner: Sendable {
     let own = blueprint.identity.domain(
       of: node.name, among: domains[node.name, default: []])
     if let reason = situation.unknown
-      ?? (own?.mark.hasAnswered == false ? "its first boot is not marked as ended" : nil)
+      ?? (own?.mark.hasAnswered == false ? "first boot not confirmed" : nil)
     {
       steps.append(step(.reachable, node.name, reason: reason))
     }
@@ -212,17 +211,17 @@ package struct Planner: Sendable {
   /// Why a machine has to be made or started; nil where none has to be.
   private func machineReason(_ situation: Situation) -> String? {
     switch situation.transition {
-    case .create, .replace: "there is no domain" + layerNote(situation.node)
+    case .create, .replace: "VM does not exist" + layerNote(situation.node)
     case .remake(_, let why): why + layerNote(situation.node)
     case .start(let state, let changes):
-      (["the domain is \(state.rawValue)"] + changes.map(\.description)).joined(separator: "; ")
+      (["VM is \(state.rawValue)"] + changes.map(\.description)).joined(separator: "; ")
     case .keep, .changed, .foreign: nil
     }
   }
 
   /// Why something of an earlier generation has to go; nil when nothing of it is left.
   private func removeReason(_ situation: Situation) -> String? {
-    if case .replace = situation.transition { return "its machine is of an earlier generation" }
+    if case .replace = situation.transition { return "VM is from an earlier generation" }
     guard situation.transition == .create, blueprint.generation(situation.node) > 1 else {
       return nil
     }
@@ -258,7 +257,7 @@ package struct Planner: Sendable {
     guard isWhole else { return [] }
     return blueprint.identity.departed(among: found).filter(\.mark.role.isAgent).map {
       (_, mark) in
-      step(.retire, mark.node, reason: "it left the file", requires: everything)
+      step(.retire, mark.node, reason: "removed from the cluster file", requires: everything)
     }
   }
 
@@ -282,7 +281,7 @@ package struct Planner: Sendable {
       if spec.hypervisors.count > 1 || !spec.existingNodes.isEmpty {
         steps.append(
           step(
-            .reachPeers, node.name, reason: "nodes on other hosts must be reached",
+            .reachPeers, node.name, reason: "must reach nodes on other hosts",
             after: placement.peers(of: node, in: spec).map { StepID(.reachable, $0.name) }))
       }
     }
@@ -292,16 +291,16 @@ package struct Planner: Sendable {
   private func prerequisiteReason(_ situation: Situation) -> String? {
     guard let facts = situation.facts else { return situation.unknown }
     let missing = facts.prerequisites.filter(\.isToDo)
-    return missing.isEmpty ? nil : "to put right: " + missing.map(\.item).joined(separator: ", ")
+    return missing.isEmpty ? nil : "to fix: " + missing.map(\.item).joined(separator: ", ")
   }
 
   private func timeReason(_ situation: Situation) -> String? {
     guard let facts = situation.facts else { return situation.unknown }
-    guard facts.isTimeSet else { return "its clock is not set as time.servers says" }
-    guard let clock = facts.clock else { return "its clock could not be read" }
+    guard facts.isTimeSet else { return "time configuration does not match time.servers" }
+    guard let clock = facts.clock else { return "clock status could not be read" }
     let serves = blueprint.timeSettings(situation.node).servesTo != nil
     return clock.isGood || serves && clock.source == ClockRecord.local
-      ? nil : "the clock is not synchronised (\(clock.source))"
+      ? nil : "the clock is not synchronized (\(clock.source))"
   }
 
   private func bootstrapSteps(_ situation: Situation) -> [PlannedStep] {
@@ -310,7 +309,7 @@ package struct Planner: Sendable {
     var steps: [PlannedStep] = []
     if !current || !upgrade.nodes.isEmpty {
       let reason =
-        situation.unknown ?? (current ? "for the nodes that change" : nil)
+        situation.unknown ?? (current ? "needed by the nodes to upgrade" : nil)
         ?? (situation.facts?.generated == nil
           ? "DC/OS has not been generated"
           : "configuration or installer changed since the last run")
@@ -318,7 +317,7 @@ package struct Planner: Sendable {
     }
     if !current || situation.facts?.served == nil || !upgrade.nodes.isEmpty {
       steps.append(
-        step(.serve, node, reason: situation.unknown ?? "the installation is not served"))
+        step(.serve, node, reason: situation.unknown ?? "install files are not being served"))
     }
     return steps
   }
@@ -341,7 +340,7 @@ package struct Planner: Sendable {
       step(
         .quorum,
         reason: due.isEmpty
-          ? "no gate has opened over all masters yet" : "no agent before the quorum is proved"))
+          ? "quorum of all masters not verified yet" : "agents need a verified quorum"))
     return steps + agentSteps(agents)
   }
 
@@ -361,7 +360,8 @@ package struct Planner: Sendable {
           after: node.role == .publicAgent ? privateJoins.filter { $0.node != node.name } : []),
         step(
           .join, node.name,
-          reason: isCanary ? "the canary: the others wait for it" : "the leader must list it"),
+          reason: isCanary
+            ? "canary: the other agents wait for it" : "must register with the leading master"),
       ]
     }
   }

@@ -91,7 +91,8 @@ extension Planner {
     let pool = pool(on: name)
     if pool?.isActive != true {
       problems.append(
-        Problem(.pool, seen: pool == nil ? "there is no pool" : "the pool is not active", .start))
+        Problem(
+          .pool, seen: pool == nil ? "the pool does not exist" : "the pool is not active", .start))
     }
     return problems
   }
@@ -110,21 +111,21 @@ extension Planner {
     }
     switch situation.transition {
     case .create:
-      return [Problem(.machineMissing, on: node.name, seen: "there is no domain", .make)]
+      return [Problem(.machineMissing, on: node.name, seen: "VM does not exist", .make)]
     case .start(let state, _):
       return [
-        Problem(.machineStopped, on: node.name, seen: "the domain is \(state.rawValue)", .start)
+        Problem(.machineStopped, on: node.name, seen: "VM is \(state.rawValue)", .start)
       ]
     case .remake(let record, let why):
       return [
         Problem(
           .machineStopped, on: node.name,
-          seen: "the domain is \(record.state.rawValue), \(why)", .make)
+          seen: "VM is \(record.state.rawValue), \(why)", .make)
       ]
     case .replace:
       return [
         Problem(
-          .wipeUnfinished, on: node.name, seen: "its machine is of an earlier generation", .make)
+          .wipeUnfinished, on: node.name, seen: "VM is from an earlier generation", .make)
       ]
     case .changed, .foreign:
       guard let error = machineRefusal(situation) else { return [] }
@@ -141,7 +142,7 @@ extension Planner {
       let seen = known.map(\.description).joined(separator: ", ")
       return [
         Problem(
-          .addressElsewhere, on: node.name, seen: "planned \(node.address), it is at \(seen)",
+          .addressElsewhere, on: node.name, seen: "expected \(node.address), found at \(seen)",
           .restart)
       ]
     }

@@ -18,7 +18,7 @@ package struct Hypervisors: Sendable {
   package func named(_ name: String?) throws(ForgeError) -> any Hypervisor {
     guard let hypervisor = byName[name ?? ""] else {
       throw ForgeError(
-        .internalFault, "is no hypervisor of the cluster", on: name ?? "", disposition: .final)
+        .internalFault, "is not a hypervisor of this cluster", on: name ?? "", disposition: .final)
     }
     return hypervisor
   }

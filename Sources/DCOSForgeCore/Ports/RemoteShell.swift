@@ -89,7 +89,7 @@ extension NodeConnection {
     _ = try await download(path, timeout: timeout) { (file, piece) throws(ForgeError) in
       guard bytes.withLock({ $0.count }) + piece.count <= limit, file.size <= limit else {
         throw ForgeError(
-          .step, "a file is larger than was expected", on: path,
+          .step, "file is larger than expected", on: path,
           observed: "\(max(file.size, Int64(limit) + 1)) bytes or more, limit \(limit)")
       }
       bytes.withLock { $0 += piece }
@@ -103,8 +103,8 @@ extension ForgeError {
   package static func tooMuchOutput(_ limit: Int, on node: NodeName) -> ForgeError {
     ForgeError(
       .step, "a command printed more than \(limit >> 10) KiB", on: node.description,
-      observed: "it was sent a hang-up, the rest was not read",
-      advice: "no node that is well prints so much: log in and look at it")
+      observed: "sent SIGHUP and discarded the remaining output",
+      advice: "a healthy node does not print this much; log in and inspect it")
   }
 }
 

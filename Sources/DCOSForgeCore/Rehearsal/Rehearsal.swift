@@ -1,4 +1,7 @@
+package import DCOSForgeCore
+package import ForgeEngine
 package import ForgeEvents
+import ForgeState
 import ForgeSupport
 package import ForgeSimulation
 import ForgePlanning

@@ -1,3 +1,5 @@
+import ForgeClusterAccess
+import ForgeEngine
 import ForgePorts
 import ForgeSupport
 import ForgeSimulation

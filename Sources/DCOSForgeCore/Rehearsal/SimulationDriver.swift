@@ -1,3 +1,5 @@
+import DCOSForgeCore
+import ForgeEngine
 import ForgeRedaction
 import ForgeEvents
 import ForgeSupport
@@ -128,9 +130,9 @@ struct SimulationDriver {
     let last = simulationRun.commandRuns.last
     if !isUp {
       simulationRun.violation =
-        "convergence: faults had stopped, and up \(last?.outcome ?? "did not run")"
+        "convergence: all faults were removed, but up \(last?.outcome ?? "did not run")"
     } else if let last, last.elapsed > bound {
-      simulationRun.violation = "convergence: the run in calm took \(last.elapsed.brief)"
+      simulationRun.violation = "convergence: the fault-free run took \(last.elapsed.brief)"
     }
   }
 
@@ -159,13 +161,8 @@ struct SimulationDriver {
     let act = simulationRun.scenario.act
     run("up", .up(changing: changing), interruption) { context in
       let wanted = rehearsal.wanted(keys.current, after: act)
-      let up = Up(wanted, context: context)
-      let prepared = try await up.prepare()
-      let reimages = prepared.plan.reimages
-      guard !reimages.isEmpty else { return try await up.run(prepared) }
-      return try await Self.wipe(
-        reimages.compactMap(wanted.spec.node), .cluster(until: .health), wanted,
-        context, keys.renewal(on: cluster))
+      return try await Up(wanted, context: context).run(
+        delegate: Unattended(renew: keys.renewal(on: cluster)))
     }
     noteHealth()
     guard changing != nil, simulationRun.violation == nil,
@@ -173,7 +170,7 @@ struct SimulationDriver {
     else {
       return
     }
-    simulationRun.violation = "convergence: nothing was wrong, and up \(last.outcome)"
+    simulationRun.violation = "convergence: the cluster was healthy, but up \(last.outcome)"
   }
 
   private mutating func noteHealth() {
@@ -190,7 +187,7 @@ struct SimulationDriver {
       let repair = Repair(rehearsal.wanted(keys.current, after: act), context: context)
       let problems = try await repair.problems() ?? []
       guard !problems.isEmpty else { return nil }
-      return try await repair.run(problems, renew: keys.renewal(on: cluster))
+      return try await repair.run(problems, delegate: Unattended(renew: keys.renewal(on: cluster)))
     }
   }
 
@@ -223,22 +220,10 @@ struct SimulationDriver {
       ? "--all" : names.map(\.description).joined(separator: " ")
     let rejoins = if case .cluster = extent { " --rejoin" } else { "" }
     run("wipe \(what)\(rejoins)", .wipe(Set(names)), interruption) { context in
-      try await Self.wipe(
-        nodes, extent, rehearsal.wanted(keys.current, after: act), context,
-        keys.renewal(on: cluster))
+      try await Wipe(rehearsal.wanted(keys.current, after: act), context: context).run(
+        nodes, extent, delegate: Unattended(renew: keys.renewal(on: cluster)))
     }
     if !rejoins.isEmpty { noteHealth() }
-  }
-
-  /// What `wipe --yes` does.
-  private static func wipe(
-    _ nodes: [NodeSpec], _ extent: RunExtent, _ wanted: WantedCluster, _ context: ForgeContext,
-    _ renew: @escaping @Sendable ([NodeName: Int]) throws(ForgeError) -> ClusterKeys
-  ) async throws(ForgeError) -> RunReport {
-    let wipe = Wipe(wanted, context: context)
-    let preview = try await wipe.preview(nodes, extent, force: false)
-    if let refusal = preview.refusal { throw refusal }
-    return try await wipe.run(preview, extent, drains: true, renew: renew)
   }
 
   /// Removes everything; a run that was killed is continued.
@@ -268,7 +253,7 @@ struct SimulationDriver {
       return
     }
     simulationRun.violation =
-      "quorum: \(last.command) takes the only master, and \(last.outcome)"
+      "quorum: \(last.command) would remove the only master, but \(last.outcome)"
   }
 
   private mutating func mustHaveEndedWell() {
@@ -331,10 +316,10 @@ struct SimulationDriver {
       switch failure.reason {
       case .killed: simulationRun.lastEvents = []
       case .violation(let text): simulationRun.violation = text
-      case .deadlock: simulationRun.violation = "the run waits for ever"
+      case .deadlock: simulationRun.violation = "the run deadlocked"
       case .virtualTime:
-        simulationRun.violation = "the run takes longer than \(limits.virtualTime.brief)"
-      case .jobs: simulationRun.violation = "the run spins"
+        simulationRun.violation = "the run exceeded \(limits.virtualTime.brief)"
+      case .jobs: simulationRun.violation = "the run livelocked"
       }
     case let error as ForgeError: commandRun.ending = .threw(error)
     case is CancellationError: commandRun.ending = .ended(.interrupted)
@@ -345,14 +330,14 @@ struct SimulationDriver {
 
 extension SimulationRun.CommandRun {
   /// How it ended, as the end of a sentence.
-  var outcome: String {
+  package var outcome: String {
     switch ending {
     case .killed: "was killed"
-    case .threw(let error): "ended with: \(error)"
-    case .ended(.success): "ended well"
+    case .threw(let error): "failed: \(error)"
+    case .ended(.success): "succeeded"
     case .ended(let status):
-      "ended with exit code \(status.rawValue): "
-        + (report?.records.compactMap(\.failure).first?.description ?? "no failure")
+      "exited with code \(status.rawValue): "
+        + (report?.records.compactMap(\.failure).first?.description ?? "no step failed")
     }
   }
 }

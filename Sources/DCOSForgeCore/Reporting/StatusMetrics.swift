@@ -25,35 +25,35 @@ package struct StatusMetrics: Sendable {
   package var text: String {
     let verdicts: [ClusterHealth.Verdict] = [.healthy, .degraded, .down, .unknown]
     return metric(
-      "dcosforge_cluster_verdict", "Whether this is the cluster's verdict.",
+      "dcosforge_cluster_verdict", "1 for the cluster's current health verdict, 0 for the others.",
       verdicts.map { ([("verdict", $0.rawValue)], health.verdict == $0 ? 1 : 0) })
       + metric(
         "dcosforge_component_state",
         "A component's state: 0 ok, 1 warning, 2 unknown, 3 failed.", states(ignored: false))
       + metric(
         "dcosforge_ignored_component_state",
-        "The state of a component that the cluster file ignores, in the same numbers.",
+        "The state of a component ignored in the cluster file; same values.",
         states(ignored: true))
       + metric(
-        "dcosforge_node_machine_running", "Whether the node's domain runs.",
+        "dcosforge_node_machine_running", "Whether the node's VM is running.",
         health.nodes.compactMap { node in
           Self.runs(node.machine).map { (labels(node), $0 ? 1 : 0) }
         })
       + metric(
-        "dcosforge_node_answer_seconds", "How long the node took to answer.",
+        "dcosforge_node_answer_seconds", "The node's response time in seconds.",
         health.nodes.compactMap { node in node.took.map { (labels(node), $0 / .seconds(1)) } })
       + metric(
-        "dcosforge_zookeeper_serving", "Whether the master's ZooKeeper serves.",
+        "dcosforge_zookeeper_serving", "Whether the master's ZooKeeper is serving requests.",
         health.nodes.filter { $0.role == .master }.map {
           (labels($0), $0.zooKeeper == nil ? 0 : 1)
         })
       + metric(
-        "dcosforge_zookeeper_leader", "Whether the master's ZooKeeper leads.",
+        "dcosforge_zookeeper_leader", "Whether the master's ZooKeeper is the leader.",
         health.nodes.filter { $0.role == .master }.map {
-          (labels($0), $0.zooKeeper == .leader || $0.zooKeeper == .standalone ? 1 : 0)
+          (labels($0), $0.leadsZooKeeper ? 1 : 0)
         })
       + metric(
-        "dcosforge_read_timestamp_seconds", "When this was read, in seconds since 1970.",
+        "dcosforge_read_timestamp_seconds", "Unix time at which the status was read.",
         [([], Double(time) / 1000)])
   }
 

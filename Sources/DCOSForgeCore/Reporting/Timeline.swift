@@ -1,3 +1,4 @@
+package import ForgeEngine
 package import ForgePlanning
 
 /// When each step of a run worked, and how much time it had left.

@@ -32,9 +32,9 @@ extension SSHConnection {
     if [ -f "$p" ]; then
       if [ -L "$p" ]; then p=$(readlink -e -- "$p") || exit 1; fi
     elif [ -e "$p" ] || [ -L "$p" ]; then
-      refuse "it is no regular file"
+      refuse "not a regular file"
     fi
-    case $p in */) refuse "it names a folder" ;; */*) d=${p%/*}/ ;; *) d=./ ;; esac
+    case $p in */) refuse "the path names a directory" ;; */*) d=${p%/*}/ ;; *) d=./ ;; esac
     [ -d "$d" ] || (umask 022; mkdir -p -- "$d") || exit 1
     umask 077
     t=$d.${p##*/}.$$
@@ -48,7 +48,7 @@ extension SSHConnection {
     IFS= read -r want || exit 1
     have=$(sha256sum <"$t") || exit 1
     have=${have%% *}
-    [ "$have" = "$want" ] || { echo "SHA-256 is $have, sent was $want" >&2; exit 93; }
+    [ "$have" = "$want" ] || { echo "SHA-256 is $have, expected $want" >&2; exit 93; }
     chmod -- "$3" "$t" || exit 1
     sync -- "$t" 2>/dev/null || sync
     mv -f -T -- "$t" "$p" || exit 1
@@ -64,7 +64,7 @@ extension SSHConnection {
   private static let send = """
     [ ! -d "$1" ] || { echo "it is a directory" >&2; exit \(ExitCode.directory); }
     about=$(stat -L -c '%s %a' -- "$1") || exit 1
-    [ -f "$1" ] || { echo "it is no regular file" >&2; exit 1; }
+    [ -f "$1" ] || { echo "not a regular file" >&2; exit 1; }
     size=${about% *}
     echo "$about"
     if [ "$size" -eq 0 ]; then exec cat -- "$1"; fi
@@ -139,7 +139,7 @@ extension SSHConnection {
       throw error
     }
     guard file.size == 0 || sum == said else {
-      throw refuse("it changed while it was read", .retry)
+      throw refuse("the file changed while being read", .retry)
     }
     return file
   }
@@ -202,14 +202,14 @@ struct IncomingFile: ~Copyable {
     guard count <= (file.size == 0 ? Self.unsizedLimit : file.size) else {
       throw Refusal(
         reason: file.size == 0
-          ? "it announces no size and is larger than \(Self.unsizedLimit >> 20) MiB"
-          : "the node sends more than the \(file.size) bytes that it announced")
+          ? "the file reports no size and is larger than \(Self.unsizedLimit >> 20) MiB"
+          : "the node sent more than the announced \(file.size) bytes")
     }
     hash.update(piece.span)
     return (file, piece)
   }
 
-  private static let noHead = Refusal(reason: "the node sends no size and mode first")
+  private static let noHead = Refusal(reason: "the node did not send the file's size and mode")
 }
 
 extension SSHErrors {

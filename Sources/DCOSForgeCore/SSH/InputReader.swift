@@ -68,7 +68,7 @@ final class InputReader {
         }
         guard wanted == 0 || !chunk.isEmpty else {
           throw ForgeError(
-            .configuration, "a file became shorter while it was sent", on: path,
+            .configuration, "the file was truncated during the transfer", on: path,
             observed: "\(position) of \(source.count) bytes")
         }
         return chunk

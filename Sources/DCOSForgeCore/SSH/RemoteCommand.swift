@@ -22,7 +22,8 @@ package enum RemoteCommand {
     guard line.utf8.count <= lengthLimit else {
       throw ForgeError(
         .configuration, "a command line is too long for a node's shell",
-        observed: "\(line.utf8.count) bytes, limit \(lengthLimit)", advice: "send it as input",
+        observed: "\(line.utf8.count) bytes, limit \(lengthLimit)",
+        advice: "send it on standard input",
         disposition: .final)
     }
     return line
@@ -48,7 +49,7 @@ package enum RemoteCommand {
   ) throws(ForgeError) -> (command: String, input: [UInt8]) {
     guard !script.utf8.contains(0) else {
       throw ForgeError(
-        .internalFault, "a script holds a NUL character", advice: "a shell cannot run it",
+        .internalFault, "a script contains a NUL character", advice: "a shell cannot run it",
         disposition: .final)
     }
     // The shell takes one short line by itself, byte by byte, faster than it starts a program.

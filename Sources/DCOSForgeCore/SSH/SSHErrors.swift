@@ -22,14 +22,14 @@ package enum SSHErrors {
     // Numbers of libssh2 are negative.
     if fault.code == EMFILE || fault.code == ENFILE {
       return ForgeError(
-        .internalFault, "no file is left for a connection to \(endpoint.place)",
+        .internalFault, "out of file descriptors for a connection to \(endpoint.place)",
         on: endpoint.node.description, observed: fault.text,
-        advice: "raise the limit of open files (ulimit -Hn), or let fewer nodes work at once",
+        advice: "raise the open file limit (ulimit -Hn), or reduce parallelism",
         disposition: .retry)
     }
     return unreachable(
-      endpoint.node, "no connection to \(endpoint.place)", observed: fault.text,
-      advice: "check that the node runs, that sshd listens there, and that no firewall is between",
+      endpoint.node, "cannot connect to \(endpoint.place)", observed: fault.text,
+      advice: "check that the node is running, sshd is listening, and no firewall blocks the port",
       code: fault.code == ECONNREFUSED ? .sshdStopped : .nodeSilent)
   }
 
@@ -37,36 +37,38 @@ package enum SSHErrors {
     _ endpoint: NodeEndpoint, _ timeout: Duration, during stage: String
   ) -> ForgeError {
     unreachable(
-      endpoint.node, "no SSH connection to \(endpoint.place) within \(timeout.brief)",
+      endpoint.node, "SSH connection to \(endpoint.place) timed out after \(timeout.brief)",
       observed: "still \(stage)",
-      advice: "check that the node runs and is not overloaded; its console log says how far it is",
+      advice:
+        "check that the node is running and not overloaded; its console log shows boot progress",
       code: .nodeSilent)
   }
 
   static func loginTimedOut(_ endpoint: NodeEndpoint, _ timeout: Duration) -> ForgeError {
-    var error = connectTimedOut(endpoint, timeout, during: "in the login")
+    var error = connectTimedOut(endpoint, timeout, during: "logging in")
     error.advice =
       "sshd may be waiting for DNS: check network.resolvers, or set UseDNS no in its sshd_config; "
-      + "limits.answer gives a login more time"
+      + "raise limits.answer to allow slower logins"
     error.code = .loginSlow
     return error
   }
 
   static func wrongHostKey(_ endpoint: NodeEndpoint, shown: [UInt8]) -> ForgeError {
     unreachable(
-      endpoint.node, "the host key of \(endpoint.place) is not the planned one",
-      observed: "shown \(HostKey.fingerprint(of: shown)), "
-        + "planned \(HostKey.fingerprint(of: endpoint.hostKey))",
-      advice: "another machine may have this address, or somebody changed the node's key; "
-        + "find out which before you go on",
+      endpoint.node, "the host key of \(endpoint.place) does not match the expected key",
+      observed: "got \(HostKey.fingerprint(of: shown)), "
+        + "expected \(HostKey.fingerprint(of: endpoint.hostKey))",
+      advice:
+        "another machine may have this address, or the node's host key was changed; find out "
+        + "which before you continue",
       disposition: .final, code: .hostKeyChanged)
   }
 
   static func loginRefused(_ endpoint: NodeEndpoint, fingerprint: String) -> ForgeError {
     unreachable(
-      endpoint.node, "the login as \(endpoint.user) at \(endpoint.place) is refused",
+      endpoint.node, "login as \(endpoint.user) at \(endpoint.place) was refused",
       observed: "key \(fingerprint)",
-      advice: "cloud-init may not have put the key in yet; "
+      advice: "cloud-init may not have installed the key yet; "
         + "otherwise check ssh.user and the node's authorized_keys", code: .loginRefused)
   }
 
@@ -77,7 +79,7 @@ package enum SSHErrors {
     // A forwarded socket takes every connection; the host then finds nobody to pass it to.
     if endpoint.socket != nil, head.isEmpty {
       return cannotConnect(
-        endpoint, SSHFault(code: 0, text: "the hypervisor's host reaches nobody there"))
+        endpoint, SSHFault(code: 0, text: "not reachable from the hypervisor host"))
     }
     let words = fault.text.isEmpty ? "libssh2 error \(fault.code)" : fault.text
     switch ServerOffer.read(head) {
@@ -94,11 +96,11 @@ package enum SSHErrors {
       return unreachable(
         endpoint.node, "the SSH key exchange with \(endpoint.place) failed",
         observed: "\(words); \(banner)",
-        advice: "sshd may be starting, or refuses more connections (MaxStartups)")
+        advice: "sshd may be starting, or refusing new connections (MaxStartups)")
     case .other(let text):
       return unreachable(
-        endpoint.node, "what listens at \(endpoint.place) does not speak SSH",
-        observed: text.isEmpty ? words : "it said: \(text)",
+        endpoint.node, "the service at \(endpoint.place) is not an SSH server",
+        observed: text.isEmpty ? words : "received: \(text)",
         advice: "check ssh.port and that the address is the node's", code: .notSSH)
     }
   }
@@ -107,14 +109,14 @@ package enum SSHErrors {
     unreachable(
       endpoint.node, "the SSH connection to \(endpoint.place) was lost",
       observed: fault.text.isEmpty ? "libssh2 error \(fault.code)" : fault.text,
-      advice: "the node may be restarting; a new connection will show", code: .nodeSilent)
+      advice: "the node may be rebooting; try again", code: .nodeSilent)
   }
 
   static func silent(_ endpoint: NodeEndpoint, _ limit: Duration) -> ForgeError {
     unreachable(
       endpoint.node, "the SSH connection to \(endpoint.place) was lost",
       observed: "nothing received for \(limit.brief)",
-      advice: "the node hangs, lost its network, or was stopped", code: .nodeSilent)
+      advice: "the node is hung, lost its network, or was stopped", code: .nodeSilent)
   }
 
   static func closed(_ endpoint: NodeEndpoint) -> ForgeError {
@@ -123,13 +125,13 @@ package enum SSHErrors {
 
   static func endUnknown(_ endpoint: NodeEndpoint, observed: String) -> ForgeError {
     unreachable(
-      endpoint.node, "the end of a command was not reported", observed: observed,
+      endpoint.node, "a command ended without reporting its exit status", observed: observed,
       advice: "the node may be shutting down; the account's login shell must be a POSIX shell")
   }
 
   static func commandRefused(_ endpoint: NodeEndpoint, _ fault: SSHFault) -> ForgeError {
     unreachable(
-      endpoint.node, "sshd refuses to run a command", observed: fault.text,
+      endpoint.node, "sshd refused to run a command", observed: fault.text,
       advice: "check MaxSessions and ForceCommand in the node's sshd_config")
   }
 
@@ -137,14 +139,15 @@ package enum SSHErrors {
     _ endpoint: NodeEndpoint, _ timeout: Duration, tail: String
   ) -> ForgeError {
     ForgeError(
-      .timeout, "a command did not end within \(timeout.brief)", on: endpoint.node.description,
-      observed: tail.isEmpty ? "it printed nothing" : "its last output: \(tail)",
-      advice: "it was sent a hang-up", disposition: .retry)
+      .timeout, "a command timed out after \(timeout.brief)", on: endpoint.node.description,
+      observed: tail.isEmpty ? "no output" : "last output: \(tail)",
+      advice: "the command was sent SIGHUP", disposition: .retry)
   }
 
   static func cancelled(_ endpoint: NodeEndpoint) -> ForgeError {
     ForgeError(
-      .interrupted, "stopped before its end", on: endpoint.node.description, disposition: .retry)
+      .interrupted, "interrupted before completion", on: endpoint.node.description,
+      disposition: .retry)
   }
 }
 

@@ -6,7 +6,7 @@ package import ForgeKeys
 /// The way onto real nodes: SSH by libssh2, one thread for all connections.
 package final class SSHShell: RemoteShell {
   /// Gives the local socket that leads to a node's sshd.
-  package typealias Way = @Sendable (NodeEndpoint) async throws(ForgeError) -> String
+  package typealias Tunnel = @Sendable (NodeEndpoint) async throws(ForgeError) -> String
 
   /// The library behind it, with its number.
   package static var library: String {
@@ -14,22 +14,22 @@ package final class SSHShell: RemoteShell {
   }
 
   private let reactor: SSHReactor
-  private let way: Way?
+  private let tunnel: Tunnel?
 
   /// Starts the thread that serves all connections of this shell; it ends with the last of them.
   ///
   /// `identity` is the key that logs in. Without a `way` nodes are reached by their addresses.
   /// Throws category `internalFault` when the system gives no thread or no epoll.
   package init(
-    identity: KeyPair, settings: SSHSettings = SSHSettings(), way: Way? = nil
+    identity: KeyPair, settings: SSHSettings = SSHSettings(), tunnel: Tunnel? = nil
   ) throws(ForgeError) {
-    self.way = way
+    self.tunnel = tunnel
     do throws(SSHFault) {
       self.reactor = try SSHReactor(settings: settings, signer: identity.privateKey)
     } catch {
       throw ForgeError(
         .internalFault, "the SSH layer cannot be started", observed: error.text,
-        advice: "check the limits of processes and open files (ulimit -u, ulimit -n)")
+        advice: "check the process and open file limits (ulimit -u, ulimit -n)")
     }
   }
 
@@ -61,9 +61,9 @@ package final class SSHShell: RemoteShell {
   }
 
   private func routed(_ endpoint: NodeEndpoint) async throws(ForgeError) -> NodeEndpoint {
-    guard let way else { return endpoint }
+    guard let tunnel else { return endpoint }
     var endpoint = endpoint
-    endpoint.socket = try await way(endpoint)
+    endpoint.socket = try await tunnel(endpoint)
     return endpoint
   }
 }

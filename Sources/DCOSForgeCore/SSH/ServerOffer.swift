@@ -63,28 +63,28 @@ package struct ServerOffer: Equatable {
     if none(hostKeys, [HostKey.algorithm]) {
       let onlyRSA = hostKeys.allSatisfy { $0.contains("rsa") }
       return (
-        "it shows \(onlyRSA ? "only RSA host keys" : "no Ed25519 host key") "
+        "the server offers \(onlyRSA ? "only RSA host keys" : "no Ed25519 host key") "
           + "(\(list(hostKeys))); \(banner)",
-        "put the planned Ed25519 host key into /etc/ssh/ssh_host_ed25519_key and name it as "
+        "install the expected Ed25519 host key as /etc/ssh/ssh_host_ed25519_key and set it as "
           + "HostKey in sshd_config"
       )
     }
     if none(keyExchanges, Self.ourKeyExchanges) {
       return (
-        "its key exchanges are only \(list(keyExchanges)); \(banner)",
-        "allow \(Self.ourKeyExchanges[0]) in KexAlgorithms of its sshd_config"
+        "the server offers only the key exchanges \(list(keyExchanges)); \(banner)",
+        "allow \(Self.ourKeyExchanges[0]) in KexAlgorithms in the node's sshd_config"
       )
     }
     if none(ciphers, Self.ourCiphers) {
       return (
-        "its ciphers are only \(list(ciphers)); \(banner)",
-        "allow \(Self.ourCiphers[0]) in Ciphers of its sshd_config"
+        "the server offers only the ciphers \(list(ciphers)); \(banner)",
+        "allow \(Self.ourCiphers[0]) in Ciphers in the node's sshd_config"
       )
     }
     if none(macs, Self.ourMACs) {
       return (
-        "its message authentication codes are only \(list(macs)); \(banner)",
-        "allow \(Self.ourMACs[0]) in MACs of its sshd_config"
+        "the server offers only the MACs \(list(macs)); \(banner)",
+        "allow \(Self.ourMACs[0]) in MACs in the node's sshd_config"
       )
     }
     return nil

@@ -171,7 +171,7 @@ final class Session {
       switch phase {
       case .connecting: "waiting for the TCP connection"
       case .exchangingKeys:
-        transport.received == 0 ? "waiting for its SSH banner" : "in the key exchange"
+        transport.received == 0 ? "waiting for the SSH banner" : "in the key exchange"
       case .loggingIn, .open, .failed: ""
       }
     fail(with: SSHErrors.connectTimedOut(endpoint, connectTimeout, during: stage))
@@ -266,7 +266,7 @@ final class Session {
         return false
       }
       guard let shown = transport.hostKey else {
-        throw SSHFault(code: 0, text: "its host key has another form than its algorithm")
+        throw SSHFault(code: 0, text: "the host key format does not match its algorithm")
       }
       guard shown == endpoint.hostKey else {
         fail(with: SSHErrors.wrongHostKey(endpoint, shown: shown))

@@ -44,7 +44,7 @@ package struct SSHFault: Error, Hashable {
     to endpoint: NodeEndpoint, settings: SSHSettings, inProgress: inout Bool
   ) throws(SSHFault) {
     guard let port = UInt16(exactly: endpoint.port), port != 0 else {
-      throw SSHFault(code: 0, text: "there is no port \(endpoint.port)")
+      throw SSHFault(code: 0, text: "invalid port \(endpoint.port)")
     }
     let seconds = Int32(clamping: max(1, settings.keepaliveInterval.components.seconds))
     let limit = settings.silenceLimit.components

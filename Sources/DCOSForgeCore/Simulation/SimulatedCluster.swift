@@ -229,7 +229,7 @@ extension SimulatedWorld {
   func admit(_ caller: Int) throws(ForgeError) {
     guard isRunAlive, caller == run else {
       throw ForgeError(
-        .interrupted, "run \(caller) is over", observed: "run \(run) is the latest",
+        .interrupted, "run \(caller) has ended", observed: "run \(run) is the latest",
         disposition: .final)
     }
   }

@@ -1,5 +1,6 @@
 import ForgeNodeProtocol
 import ForgeModel
+import ForgeSupport
 
 extension SimulatedWorld {
   /// Lets happen what was scheduled, unless a later boot of the machine has made it void.

@@ -78,7 +78,7 @@ extension WorldEvent.Kind {
     case .taskFinished(let node, let kind, let status):
       "\(node) ends \(kind.rawValue) \(status.line)"
     case .changed(let node, let what): "\(node) changes \(what)"
-    case .upgrade(let node): "\(node) DC/OS is exchanged"
+    case .upgrade(let node): "\(node) DC/OS is upgraded"
     case .zooKeeperStops(let node): "\(node) ZooKeeper stops for its backup"
     case .dcos(let node, let state): "\(node) DC/OS \(state.line)"
     case .ensemble(let leader, let serving):

@@ -35,9 +35,9 @@ package enum SavedText {
   package static func character(at offset: Int, of bytes: [UInt8]) -> String {
     let scalar = String(decoding: bytes[offset...].prefix(4), as: UTF8.self).unicodeScalars.first
     guard let scalar, scalar != "\u{FFFD}" else {
-      return "a byte outside ASCII, in an encoding such as Windows-1252"
+      return "a non-ASCII byte, in an encoding such as Windows-1252"
     }
-    return name(of: scalar) ?? "a character outside ASCII (\(code(of: scalar)))"
+    return name(of: scalar) ?? "a non-ASCII character (\(code(of: scalar)))"
   }
 
   private static func code(of scalar: Unicode.Scalar) -> String {

@@ -15,9 +15,6 @@ import CCrypto
     guard done else { return nil }
   }
 
-  /// Makes a random key; nil when the system has no random numbers.
-  package static func random() -> SigningKey? { unsafe SigningKey(owning: ccrypto_key_random()) }
-
   /// Makes the key of a seed; nil when there are not 32 bytes.
   package convenience init?(seed: some Collection<UInt8>) {
     guard seed.count == CCRYPTO_SEED else { return nil }

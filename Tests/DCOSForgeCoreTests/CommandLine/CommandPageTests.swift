@@ -1,14 +1,10 @@
 @testable import ForgeModel
+@testable import ForgeTestSupport
 import Foundation
 import Testing
 
-@testable import DCOSForgeCore
-
-/// `docs/commands.md`, the texts of `--help` and the names of the source files follow the commands.
+/// The command reference, the `--help` texts and the source file names match the commands.
 @Suite struct CommandPageTests {
-  private static let root =
-    "/" + #filePath.split(separator: "/").dropLast(4).joined(separator: "/")
-
   /// A command as the argument parser dumps it.
   private struct Command: Decodable {
     var commandName: String
@@ -69,23 +65,28 @@ import Testing
 
   // MARK: the page
 
+  private static let introduction = """
+    # Commands
+
+    <!-- Generated from Sources/DCOSForge; DCOSFORGE_RECORD=1 make test regenerates this page. -->
+
+    Every `dcosforge` command and its arguments, as printed by `dcosforge help COMMAND`.
+    The [README](../../README.md#exit-codes) lists the exit codes.
+    A `<duration>` has the form `90s`, `10m` or `1h30m`.
+    A node set has the form `lxb00[1-3]` or `lxzk01,lxb001`.
+
+    """
+
   @Test func thePageIsUpToDate() async throws {
-    let page = Self.root + "/docs/commands.md"
-    let text = try String(contentsOfFile: page, encoding: .utf8)
-    let mark = try #require(text.firstRange(of: "writes them -->\n"))
     let sections = try await Self.commands().dropFirst().map(Self.section)
-    let wanted = text[..<mark.upperBound] + "\n" + sections.joined(separator: "\n")
-    guard text != wanted else { return }
-    if ProcessInfo.processInfo.environment["DCOSFORGE_RECORD"] == "1" {
-      try wanted.write(toFile: page, atomically: true, encoding: .utf8)
-    }
-    Issue.record("docs/commands.md differs from the commands; DCOSFORGE_RECORD=1 writes it again")
+    let text = Self.introduction + "\n" + sections.joined(separator: "\n")
+    try GeneratedPage.expect(text, is: "docs/reference/commands.md")
   }
 
   private static func section(_ words: [String], _ command: Command) -> String {
     var lines = ["## \(words.joined(separator: " "))", "", command.abstract ?? ""]
     if let aliases = command.aliases, !aliases.isEmpty {
-      lines += ["", "Other name: \(aliases.map { "`\($0)`" }.joined(separator: ", "))."]
+      lines += ["", "Alias: \(aliases.map { "`\($0)`" }.joined(separator: ", "))."]
     }
     let (text, examples) = parts(of: command)
     if !text.isEmpty { lines += ["", text] }
@@ -93,7 +94,7 @@ import Testing
     let rows = (command.arguments ?? [])
       .filter { $0.shouldDisplay && !["help", "version"].contains($0.names?.last?.name) }.map(row)
     if !rows.isEmpty {
-      lines += ["", "| argument | meaning | default |", "|---|---|---|"] + rows
+      lines += ["", "| argument | description | default |", "|---|---|---|"] + rows
     }
     return lines.joined(separator: "\n") + "\n"
   }
@@ -120,7 +121,7 @@ import Testing
     if let values = argument.allValues {
       meaning += " One of \(values.map { "`\($0)`" }.joined(separator: ", "))."
     }
-    let missing = argument.isOptional ? "–" : "needed"
+    let missing = argument.isOptional ? "–" : "required"
     var initial = argument.defaultValue.map { "`\($0)`" } ?? missing
     if let discussion = argument.discussion {
       let parts = discussion.components(separatedBy: "Default: ")
@@ -138,7 +139,7 @@ import Testing
     try await Executable.inFolder { tool in
       let folder = tool.folder.path(percentEncoded: false)
       let made = try await LocalProgram.run(
-        [Self.root + "/packaging/man", Executable.path, folder], folder: folder)
+        [ProjectTree.root + "/packaging/man", Executable.path, folder], folder: folder)
       #expect(made.succeeded, "\(made.standardError)")
       for (words, command) in commands {
         let page = try tool.read((["dcosforge"] + words).joined(separator: "-") + ".1")
@@ -154,19 +155,17 @@ import Testing
   }
 
   /// The parser checks a command's declaration only when that command is called.
-  @Test func everyHelpIsTheOneThatIsKept() async throws {
-    var kept: Set<String> = []
+  @Test func everyHelpMatchesTheGolden() async throws {
+    var texts: [String] = []
     for (words, _) in try await Self.commands() {
-      let name = (["dcosforge"] + words).joined(separator: "-") + ".txt"
+      let arguments = words + ["--help"]
       try await Executable.inFolder { tool in
-        let help = try await tool.run(words + ["--help"], environment: ["COLUMNS": "100"])
+        let help = try await tool.run(arguments, environment: ["COLUMNS": "100"])
         #expect(help.succeeded, "\(words): \(help.standardError)")
-        try Goldens.expect(help.standardOutput, is: "help/" + name)
+        texts.append("$ dcosforge \(arguments.joined(separator: " "))\n\(help.standardOutput)")
       }
-      kept.insert(name)
     }
-    let folder = Self.root + "/Tests/DCOSForgeCoreTests/Goldens/help"
-    #expect(Set(try FileManager.default.contentsOfDirectory(atPath: folder)) == kept)
+    try Goldens.expect(texts.joined(), is: "help.txt")
   }
 
   @Test func everyCommandHasExamplesWithItsOwnOptions() async throws {
@@ -187,8 +186,9 @@ import Testing
   // MARK: names and codes
 
   @Test func everyCommandHasAFileCalledAfterIt() async throws {
-    let folder = Self.root + "/Sources/DCOSForge/Commands"
-    let files = try FileManager.default.contentsOfDirectory(atPath: folder)
+    let directory = ProjectTree.root + "/Sources/DCOSForge/Commands"
+    let files = try FileManager.default.subpathsOfDirectory(atPath: directory)
+      .filter { $0.hasSuffix(".swift") }.map { URL(filePath: $0).lastPathComponent }
       .map { $0.replacingOccurrences(of: "Command.swift", with: "").lowercased() }
     let names = try await Self.commands().dropFirst().map { words, _ in
       words.joined().replacingOccurrences(of: "-", with: "")
@@ -197,7 +197,7 @@ import Testing
   }
 
   @Test func everyExitCodeIsInTheReadme() throws {
-    let text = try String(contentsOfFile: Self.root + "/README.md", encoding: .utf8)
+    let text = try String(contentsOfFile: ProjectTree.root + "/README.md", encoding: .utf8)
     let table = try #require(text.components(separatedBy: "## Exit codes\n").last)
       .components(separatedBy: "\n## ")[0]
     let codes = table.split(separator: "\n").compactMap { $0.split(separator: "|").first }

@@ -1,8 +1,7 @@
 import ForgeModel
+@testable import ForgeTestSupport
 import Foundation
 import Testing
-
-@testable import DCOSForgeCore
 
 /// What a shell offers after a tab.
 @Suite struct CompletionTests {

@@ -4,7 +4,7 @@ import Foundation
 import Testing
 
 @testable import DCOSForge
-@testable import DCOSForgeCore
+@testable import ForgeTestSupport
 
 @Suite struct ConfigurationCommandTests {
   @Test func initWritesTheStarterOnce() async throws {
@@ -14,7 +14,7 @@ import Testing
       try tool.write("mine", to: "dcosforge.yaml")
       let second = try await tool.run("init")
       #expect(second.status == .exited(ExitStatus.refused.rawValue))
-      #expect(second.standardError.contains("dcosforge.yaml: the file is there already"))
+      #expect(second.standardError.contains("dcosforge.yaml: file already exists"))
       #expect(try tool.read("dcosforge.yaml") == "mine")
       #expect(try await tool.run("init", "--force").succeeded)
       #expect(try tool.read("dcosforge.yaml") == Samples.starter)
@@ -30,7 +30,7 @@ import Testing
     try await Executable.inFolder { tool in
       #expect(try await tool.run("init", "-c", "dcosforge.yaml").succeeded)
       for name in ["cluster.yaml", "ip-detect"] {
-        let shipped = ShippedGenconfTests.folder.appending(path: name)
+        let shipped = URL(filePath: ProjectTree.root + "/genconf").appending(path: name)
         #expect(try tool.read("genconf/\(name)") == String(contentsOf: shipped, encoding: .utf8))
       }
       let program = tool.folder.appending(path: "genconf/ip-detect").path(percentEncoded: false)
@@ -39,7 +39,7 @@ import Testing
       let plan = try await tool.runAlone("plan", "--state-dir", "state")
       #expect(plan.status == .exited(3))
       #expect(plan.standardError.contains("CentOS-7-x86_64-GenericCloud"))
-      #expect(plan.standardError.contains("downloads.dcos.io off; put a copy at /"))
+      #expect(plan.standardError.contains("down downloads.dcos.io; put a copy at /"))
       #expect(plan.standardError.contains("images/node.qcow2"), "\(plan.standardError)")
       #expect(plan.standardError.contains("dcos_generate_config.sh"))
       #expect(!plan.standardError.contains("genconf"))
@@ -68,8 +68,8 @@ import Testing
       try FileManager.default.createSymbolicLink(atPath: link, withDestinationPath: "real")
       try #require(unsafe mkfifo(pipe, 0o600) == 0)
       for (place, observed) in [
-        (".", "it is a folder"), ("pipe", "it is no regular file"),
-        ("link", "it is no regular file"),
+        (".", "it is a directory"), ("pipe", "not a regular file"),
+        ("link", "not a regular file"),
       ] {
         let run = try await tool.run("init", "--force", "-c", place)
         #expect(run.status == .exited(3))
@@ -89,7 +89,8 @@ import Testing
       #expect(bad.status == .exited(3))
       #expect(bad.standardOutput.isEmpty)
       #expect(
-        bad.standardError.hasPrefix("bad.yaml:2:1: error: the cluster file has no key \"clustr\""))
+        bad.standardError.hasPrefix(
+          "bad.yaml:2:1: error: unknown key \"clustr\" in the cluster file"))
       #expect(!bad.standardError.contains("\u{1B}"))
       let json = try await tool.run("validate", "-c", "bad.yaml", "-o", "json")
       #expect(json.status == .exited(3))

@@ -3,7 +3,8 @@
 import Foundation
 import Testing
 
-@testable import DCOSForgeCore
+@testable import ForgeState
+@testable import ForgeTestSupport
 
 /// Which files the commands read, and how they name them.
 @Suite struct FileLookupTests {
@@ -55,7 +56,7 @@ import Testing
         at: tool.folder.appending(path: "scripts"), withIntermediateDirectories: false)
       try tool.write("#!/bin/sh\r\necho x\r\n", to: "scripts/detect")
       try tool.write("ip_detect_filename: /genconf/./scripts/detect\n", to: "config.yaml")
-      let files = try GenconfFolder(path: tool.folder.path(percentEncoded: false)).read()
+      let files = try GenconfDirectory(path: tool.folder.path(percentEncoded: false)).read()
       #expect(files.installedDetect == "#!/bin/sh\necho x\n")
       #expect(Array(files.others.keys) == ["scripts/detect"])
     }
@@ -74,7 +75,7 @@ import Testing
         """, to: "dcosforge.yaml")
       let plan = try await tool.runAlone("plan", "--state-dir", "state")
       #expect(plan.status == .exited(8))
-      #expect(plan.standardOutput.contains("belongs to the storage pool default-pool"))
+      #expect(plan.standardOutput.contains("is already used by storage pool default-pool"))
       #expect(plan.standardOutput.split(separator: "\n").last?.hasPrefix("Refused") == true)
     }
   }

@@ -1,10 +1,9 @@
 @testable import ForgeEvents
 @testable import ForgeModel
 @testable import ForgePlanning
+@testable import ForgeTestSupport
 import Foundation
 import Testing
-
-@testable import DCOSForgeCore
 
 /// `history`, `timeline` and `events` on the command line.
 @Suite struct HistoryCommandTests {

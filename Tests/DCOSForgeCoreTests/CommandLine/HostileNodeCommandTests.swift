@@ -1,17 +1,15 @@
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
+@testable import ForgeTestSupport
 import ForgeSupport
 import Foundation
 import Testing
-
-@testable import DCOSForgeCore
 
 /// The executable among nodes of which one is hostile: that one costs its own line, the others are
 /// shown, and memory stays within a limit whatever comes.
 ///
 /// `DCOSFORGE_TEST_LARGE` tries every answer with every command.
 @Suite(.enabled(if: geteuid() == 0)) struct HostileNodeCommandTests {
-  private static let isLarge = ProcessInfo.processInfo.environment["DCOSFORGE_TEST_LARGE"] != nil
   /// The limit of the executable's memory, in KiB; 30 MiB of it are its libraries.
   private static let memoryLimit = 100 << 10
 
@@ -100,7 +98,7 @@ import Testing
     #expect(record.contains("all is well"))
   }
 
-  @Test(arguments: isLarge ? HostileAnswer.allCases : [.endless])
+  @Test(arguments: TestSize.isLarge ? HostileAnswer.allCases : [.endless])
   func logsShowsTheOthers(_ answer: HostileAnswer) async throws {
     let run = try await run(["logs", "lxb00[1-2]"], answer.script)
     #expect(run.result.standardOutput.contains("all is well"), "\(run.result.standardError)")
@@ -109,7 +107,8 @@ import Testing
   }
 
   @Test(
-    arguments: ["echo '100000 644'; yes"] + (isLarge ? ["echo '0 644'; yes", "yes '100 x'"] : []))
+    arguments: ["echo '100000 644'; yes"]
+      + (TestSize.isLarge ? ["echo '0 644'; yes", "yes '100 x'"] : []))
   func copyLeavesNothing(_ answer: String) async throws {
     let run = try await run(["cp", "lxb001:/x", "here"], answer)
     #expect(run.result.status == .exited(6), "\(run.result)")
@@ -117,7 +116,7 @@ import Testing
     #expect(!run.files.contains { $0.contains("here") }, "\(run.files)")
   }
 
-  @Test(arguments: isLarge ? HostileAnswer.allCases : [.manyRecords])
+  @Test(arguments: TestSize.isLarge ? HostileAnswer.allCases : [.manyRecords])
   func statusCountsItUnknown(_ answer: HostileAnswer) async throws {
     let run = try await run(["status", "-o", "json"], answer.script)
     #expect(run.result.standardOutput.contains("lxb001"), "\(run.result)")
@@ -136,11 +135,11 @@ import Testing
     let run = try await run(
       ["status", "-o", "json"], "cat <<'END'\n\(records)END\nexec sleep 600")
     #expect(
-      run.result.standardOutput.contains("slow: 1 of 10 parts answered within 10s"),
+      run.result.standardOutput.contains("slow: 1 of 10 checks completed within 10s"),
       "\(run.result)")
   }
 
-  @Test(arguments: isLarge ? HostileAnswer.allCases : [.manyRecords])
+  @Test(arguments: TestSize.isLarge ? HostileAnswer.allCases : [.manyRecords])
   func theArchiveIsMade(_ answer: HostileAnswer) async throws {
     let run = try await run(["logs", "--bundle", "e.tar.gz"], answer.script)
     #expect(run.result.succeeded, "\(run.result.standardError)")

@@ -1,26 +1,26 @@
 @testable import ForgeModel
+@testable import ForgeTestSupport
 import Foundation
 import Testing
 
-@testable import DCOSForgeCore
-
-/// What the pages of `docs/howto` show is done as it stands there, in a folder that `init` made.
+/// Runs the examples of the manual, each `##` section in a new directory that `init` filled.
 ///
 /// - A block `yaml` is added to the file that its first line names. With a `version` it is that
 ///   file.
 /// - A block `sh` is run; `sh exit=3` must end with that code.
 /// - A block `text` behind it is all that it prints, with `…` for any text.
 /// - A block `sh lab` needs a cluster: `lab/pages` runs it.
+/// - A block `bash` is not run, and neither is a section without a block `sh`.
 @Suite struct HowToPageTests {
-  private static let folder =
-    "/" + #filePath.split(separator: "/").dropLast(4).joined(separator: "/") + "/docs/howto"
-
-  @Test func everyPageShowsWhatHappens() async throws {
-    let pages = try FileManager.default.contentsOfDirectory(atPath: Self.folder)
-    #expect(!pages.isEmpty)
-    for page in pages {
-      let text = try String(contentsOfFile: Self.folder + "/" + page, encoding: .utf8)
-      #expect(try await Self.faults(of: text) == [], "\(page)")
+  @Test(arguments: ["tutorial.md", "recipes.md", "hosts.md", "upgrading.md"])
+  func everyPageShowsWhatHappens(_ page: String) async throws {
+    let text = try String(contentsOfFile: ProjectTree.root + "/docs/" + page, encoding: .utf8)
+    let sections: [String] = text.components(separatedBy: "\n## ").filter { section in
+      section.contains("\n```sh\n") || section.contains("\n```sh exit=")
+    }
+    #expect(!sections.isEmpty)
+    for section in sections {
+      #expect(try await Self.faults(of: section) == [], "\(page): \(section.prefix(30))")
     }
   }
 

@@ -1,9 +1,11 @@
+@testable import ForgeEngine
 @testable import ForgeModel
 @testable import ForgePlanning
 import Foundation
 import Testing
 
-@testable import DCOSForgeCore
+@testable import ForgeState
+@testable import ForgeTestSupport
 
 /// The locks on the command line.
 @Suite struct LockCommandTests {
@@ -16,11 +18,11 @@ import Testing
 
     """
 
-  private func inFolder(_ body: (Executable, StateFolder) async throws -> Void) async throws {
+  private func inFolder(_ body: (Executable, StateDirectory) async throws -> Void) async throws {
     try await Executable.inFolder { tool in
       try tool.write(Self.file, to: "dcosforge.yaml")
       let root = tool.folder.appending(path: "s").path(percentEncoded: false)
-      try await body(tool, try StateFolder(root: root, cluster: "north"))
+      try await body(tool, try StateDirectory(root: root, cluster: "north"))
     }
   }
 
@@ -33,7 +35,7 @@ import Testing
       let result = try await tool.run(words + ["--state-dir", "s"])
       lock.release()
       #expect(result.status == .exited(9))
-      #expect(result.standardError.contains("another run holds the cluster"))
+      #expect(result.standardError.contains("the cluster is locked by another run"))
       #expect(result.standardError.contains(", pid \(getpid()), up since 2"))
       #expect(result.standardError.contains("--lock-timeout"))
     }
@@ -53,7 +55,7 @@ import Testing
       let asked = try await tool.run("destroy", "--state-dir", "s", input: "north\n")
       #expect(asked.status == .exited(8), "\(asked)")
       #expect(asked.standardError.contains("network north"))
-      #expect(asked.standardError.contains("not confirmed, nothing was removed"))
+      #expect(asked.standardError.contains("not confirmed, nothing was changed"))
       let result = try await tool.run("destroy", "--yes", "--state-dir", "s")
       #expect(result.status == .exited(0), "\(result)")
     }

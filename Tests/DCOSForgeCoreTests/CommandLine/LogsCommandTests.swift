@@ -1,9 +1,8 @@
 @testable import ForgeModel
 @testable import ForgeDCOS
+@testable import ForgeTestSupport
 import Foundation
 import Testing
-
-@testable import DCOSForgeCore
 
 /// `logs` and its archive on the command line.
 @Suite struct LogsCommandTests {
@@ -25,10 +24,10 @@ import Testing
 
   @Test(arguments: [
     (["--component", "exhibitr"], "did you mean exhibitor?"),
-    (["--since", "10 parsecs"], "is no time"),
-    (["lxzk09"], "is not in the cluster file"), (["-n", "0"], "-n must be at least 1"),
-    (["--bundle", "x.tar.gz", "-f"], "excludes the other options"),
-    (["lxb001", "--component", "exhibitor"], "no chosen node has that component"),
+    (["--since", "10 parsecs"], "not a valid time"),
+    (["lxzk09"], "not in the cluster file"), (["-n", "0"], "-n must be at least 1"),
+    (["--bundle", "x.tar.gz", "-f"], "cannot be combined with other options"),
+    (["lxb001", "--component", "exhibitor"], "no selected node has that component"),
   ]) func mistakesAreReportedBeforeAnybodyIsAsked(_ words: [String], _ text: String) async throws {
     try await inFolder { tool in
       let result = try await tool.run(["logs", "--state-dir", "s"] + words)
@@ -69,7 +68,7 @@ import Testing
       let result = try await tool.runAlone("logs", "--state-dir", "s", "--bundle", "e.tar.gz")
       #expect(result.succeeded, "\(result.standardError)")
       #expect(
-        result.standardOutput.hasPrefix("e.tar.gz: 2 files, 9 places could not be read whole"))
+        result.standardOutput.hasPrefix("e.tar.gz: 2 files, 9 items missing or incomplete"))
       let text = try await archive("e.tar.gz", in: tool)
       #expect(text.contains("nodes/lxzk01/") && text.contains("hypervisor/"))
       #expect(text.contains("cluster: north") && !text.contains("hunter"))
@@ -82,7 +81,7 @@ import Testing
       let pipe = tool.folder.appending(path: "pipe").path(percentEncoded: false)
       try #require(unsafe mkfifo(pipe, 0o600) == 0)
       for (path, observed) in [
-        ("missing/x", "No such file or directory"), ("pipe", "it is no regular file"),
+        ("missing/x", "No such file or directory"), ("pipe", "not a regular file"),
       ] {
         let result = try await tool.run("logs", "--state-dir", "s", "--bundle", path)
         #expect(result.status == .exited(3))
@@ -133,7 +132,7 @@ import Testing
       let name = try #require(names.first)
       #expect(result.standardError.contains("Evidence: s/north/evidence/\(name)\n"))
       let text = try await archive("s/north/evidence/\(name)", in: tool)
-      #expect(text.contains("Occasion: dcosforge up ended with exit code 4"))
+      #expect(text.contains("Reason: dcosforge up exited with code 4"))
     }
   }
 }

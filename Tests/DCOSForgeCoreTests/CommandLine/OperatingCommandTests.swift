@@ -1,8 +1,7 @@
 @testable import ForgeModel
+@testable import ForgeTestSupport
 import Foundation
 import Testing
-
-@testable import DCOSForgeCore
 
 /// The commands of an operator, as far as they go without a cluster.
 @Suite struct OperatingCommandTests {
@@ -44,7 +43,7 @@ import Testing
     }
   }
 
-  @Test func whatOnlyReadsMakesNoStateFolder() async throws {
+  @Test func whatOnlyReadsMakesNoStateDirectory() async throws {
     try await Executable.inFolder { tool in
       try tool.write("version: 1\nhypervisor: {uri: \"test:///default\"}\n", to: "dcosforge.yaml")
       let status = try await tool.runAlone("status", "--node-timeout", "1s", "--state-dir", "state")
@@ -123,23 +122,23 @@ import Testing
   }
 
   @Test(arguments: [
-    (["ssh"], "Name a node"), (["ssh", "--config", "--", "x"], "--config runs no command"),
+    (["ssh"], "Specify a node"), (["ssh", "--config", "--", "x"], "combined with a command"),
     (["ssh", "lxzk09"], "not in the cluster file"),
-    (["ssh", "lxzk0[1-2]"], "ssh takes one node"),
-    (["ssh", "--config", "file.yaml"], "-c names the cluster file"),
-    (["exec", "--", "true"], "no node is named"), (["exec", "--all"], "Name a command"),
-    (["exec", "--all", "--script", "/bin/ls"], "is no script"),
-    (["console", "lxb00[1-2]"], "console takes one node"),
-    (["wait", "--for", "quorum", "lxb001"], "it takes no nodes"),
-    (["status", "--short", "-o", "json"], "a form of text"),
+    (["ssh", "lxzk0[1-2]"], "ssh takes exactly one node"),
+    (["ssh", "--config", "file.yaml"], "use -c for the cluster file"),
+    (["exec", "--", "true"], "no nodes selected"), (["exec", "--all"], "Specify a command"),
+    (["exec", "--all", "--script", "/bin/ls"], "is not a script"),
+    (["console", "lxb00[1-2]"], "console takes exactly one node"),
+    (["wait", "--for", "quorum", "lxb001"], "and takes no nodes"),
+    (["status", "--short", "-o", "json"], "requires text output"),
     (["exec", "--all", "--parallel", "0", "--", "x"], "must be at least 1"),
     (["cp", "a", "b"], "one side must be NODE:PATH"),
     (["cp", "lxzk01:a", "lxzk02:b"], "one side must be NODE:PATH"),
-    (["cp", "lxzk0[1-2]:a", "b"], "a copy comes from one node"),
+    (["cp", "lxzk0[1-2]:a", "b"], "can only copy from one node"),
     (["cp", "lxzk09:a", "b"], "not in the cluster file"),
     (["cp", "none", "lxzk01:b"], "no such file"),
-    (["adopt", "--identity", "none"], "no such private key"),
-    (["adopt", "-i", "file.yaml"], "others may read it"),
+    (["adopt", "--identity", "none"], "private key not found"),
+    (["adopt", "-i", "file.yaml"], "readable by other users"),
     (["cp", ".", "lxzk01:b"], "copy it with -r"),
     (["status", "--watch=soon"], "'soon' is invalid"),
     (["status", "--watch", "soon"], "'soon' is invalid"),
@@ -186,7 +185,7 @@ import Testing
       let dead = try await tool.run(["endpoints"], environment: environment(tool))
       #expect(dead.status == .exited(5) && dead.standardOutput.contains("no: HTTP 502"))
       let closed = try await tool.run(["endpoints", "--open"], environment: environment(tool))
-      #expect(closed.status == .exited(5) && closed.standardError.contains("no dashboard answers"))
+      #expect(closed.status == .exited(5) && closed.standardError.contains("no dashboard responds"))
       let json = try await tool.run(["endpoints", "-o", "json"], environment: environment(tool))
       #expect(json.standardOutput.contains("\"schema\" : 1"))
     }
@@ -209,7 +208,7 @@ import Testing
         ["dcos-cli", "--", "--username=a b"], environment: environment)
       #expect(
         login.standardOutput == "<cluster><setup><https://10.1.1.50><--insecure><--username=a b>")
-      #expect(login.standardError.contains("wants a login"))
+      #expect(login.standardError.contains("requires a login"))
     }
   }
 }

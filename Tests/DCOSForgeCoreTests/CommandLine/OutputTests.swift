@@ -6,7 +6,7 @@ import Glibc
 import Testing
 
 @testable import DCOSForge
-@testable import DCOSForgeCore
+@testable import ForgeTestSupport
 
 /// Where results go, and readers that are slow, stopped or full.
 @Suite struct OutputTests {

@@ -1,7 +1,6 @@
 @testable import ForgeModel
+@testable import ForgeTestSupport
 import Testing
-
-@testable import DCOSForgeCore
 
 /// `dcosforge rehearse`, by its exit codes.
 @Suite struct RehearseCommandTests {
@@ -13,7 +12,7 @@ import Testing
       let dropped = try await tool.run("rehearse", "--kill-at", "5000")
       #expect(dropped.status == .exited(3))
       #expect(dropped.standardError.contains("--kill-at 5000: nothing was killed"))
-      #expect(dropped.standardError.contains("give a number from 1 to "))
+      #expect(dropped.standardError.contains("use a number from 1 to "))
     }
   }
 }

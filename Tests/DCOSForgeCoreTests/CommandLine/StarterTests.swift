@@ -3,7 +3,8 @@
 @testable import ForgePlanning
 import Testing
 
-@testable import DCOSForgeCore
+@testable import ForgeState
+@testable import ForgeTestSupport
 
 /// The options of `init`, named images, and the vendor's installers.
 @Suite struct StarterTests {

@@ -3,7 +3,8 @@
 import Foundation
 import Testing
 
-@testable import DCOSForgeCore
+@testable import ForgeState
+@testable import ForgeTestSupport
 
 /// What a terminal gets, and what a file gets: nothing that steers a terminal reaches one unless it
 /// is ours.
@@ -42,7 +43,7 @@ import Testing
   }
 }
 
-extension SSHServerTests {
+@Suite(.timeLimit(.minutes(5))) struct SSHServerTests {
   /// `exec` of the executable over a real sshd.
   @Suite struct ExecCommandTests {
     /// A cluster whose master is the server.
@@ -68,7 +69,7 @@ extension SSHServerTests {
       try await Executable.inFolder { program in
         try program.write(file(network, server), to: "dcosforge.yaml")
         let root = program.folder.appending(path: "s").path
-        let folder = try StateFolder(root: root, cluster: "north")
+        let folder = try StateDirectory(root: root, cluster: "north")
         try folder.adopt(server.host, of: Samples.name("m1"), generation: 1)
         try PrivateFile.write(server.user.privateKeyFile.utf8, to: folder.userKeyPath)
         let command =

@@ -1,9 +1,8 @@
 @testable import ForgeKeys
 @testable import ForgeModel
+@testable import ForgeTestSupport
 import Foundation
 import Testing
-
-@testable import DCOSForgeCore
 
 /// `validate`, `render` and `explain` on DC/OS's own configuration.
 @Suite struct ValidateCommandTests {
@@ -69,7 +68,7 @@ import Testing
       let usual = try await tool.run(words)
       #expect(usual.succeeded)
       #expect(usual.standardError.contains("[unknown-parameter]"))
-      #expect(usual.standardOutput.contains("DC/OS 1.11.2 accepts its configuration"))
+      #expect(usual.standardOutput.contains("DC/OS 1.11.2 accepts the configuration"))
       #expect(try await tool.run(words + ["--strict"]).status == .exited(3))
       let silenced = try await tool.run(words + ["--strict", "--silence", "unknown-parameter"])
       #expect(silenced.succeeded)
@@ -154,7 +153,7 @@ import Testing
       try tool.write(file, to: "dcosforge.yaml")
       let result = try await tool.run("plan", "--state-dir", "state")
       #expect(result.status == .exited(3))
-      #expect(result.standardError.contains("DC/OS 1.11.2 refuses master_list"))
+      #expect(result.standardError.contains("DC/OS 1.11.2 rejects master_list"))
     }
   }
 
@@ -198,7 +197,7 @@ import Testing
         """ + nodes.joined(), to: "dcosforge.yaml")
       let result = try await tool.runAlone("plan", "--state-dir", "state")
       #expect(result.status == .exited(ExitStatus.unreachable.rawValue), "\(result)")
-      #expect(result.standardOutput.contains("Not seen: boot, one, two."), "\(result)")
+      #expect(result.standardOutput.contains("Unreachable: boot, one, two."), "\(result)")
     }
   }
 

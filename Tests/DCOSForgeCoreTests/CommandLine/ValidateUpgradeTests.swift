@@ -1,8 +1,7 @@
 @testable import ForgeModel
+@testable import ForgeTestSupport
 import Foundation
 import Testing
-
-@testable import DCOSForgeCore
 
 /// `validate --from`: what the step from the installed release means.
 @Suite struct ValidateUpgradeTests {
@@ -59,7 +58,8 @@ import Testing
   @Test func aDocumentedStepHasWarningsOnly() async throws {
     let found = try await validate("1.13.9", from: "1.12.5", Self.upgrade)
     #expect(found.status == .exited(0))
-    #expect(found.findings.contains { $0.message.hasPrefix("1.12.5 → 1.13.9: Marathon stops") })
+    #expect(
+      found.findings.contains { $0.message.hasPrefix("1.12.5 → 1.13.9: Marathon does not start") })
     for finding in found.findings {
       #expect(finding.id == "upgrade-warning" && finding.severity == "warning")
       #expect(finding.line == 4 && finding.column == 12)
@@ -73,14 +73,14 @@ import Testing
     let error = try #require(found.findings.first)
     #expect(error.id == "undocumented-upgrade" && error.severity == "error" && error.line == 4)
     #expect(
-      error.fix.contains("1.11.2 → 1.11.10 → 1.13.6 → 2.0.6 → 2.2.1; releases to avoid: 1.13.0"))
-    #expect(found.findings.contains { $0.message.hasPrefix("2.0.6 → 2.2.1: Calico's") })
+      error.fix.contains("1.11.2 → 1.11.10 → 1.13.6 → 2.0.6 → 2.2.1; versions to avoid: 1.13.0"))
+    #expect(found.findings.contains { $0.message.hasPrefix("2.0.6 → 2.2.1: a Calico network") })
     #expect(found.summary.contains("DC/OS 1.11.2 → 2.2.1: not a documented upgrade"))
   }
 
   @Test(arguments: [
     ("1.13.8", "1.13.7", "refused-upgrade", "1.13.9"),
-    ("1.11.13", "1.12.0", "undocumented-upgrade", "no way leads back"),
+    ("1.11.13", "1.12.0", "undocumented-upgrade", "downgrades are not supported"),
     ("2.2.1", "2.1.2", "undocumented-upgrade", "--accept-risk"),
   ])
   func someStepsHaveNoWay(_ release: String, _ installed: String, _ id: String, _ words: String)
@@ -109,6 +109,6 @@ import Testing
     #expect(!found.summary.contains("upgrade"))
     let same = try await validate("1.13.9", from: "1.13.9", Self.upgrade)
     #expect(same.findings == [])
-    #expect(same.summary.contains("DC/OS 1.13.9 stays"))
+    #expect(same.summary.contains("DC/OS stays at 1.13.9"))
   }
 }

@@ -1,21 +1,8 @@
 @testable import ForgeSupport
 @testable import ForgeModel
 @testable import ForgeConfiguration
+@testable import ForgeTestSupport
 import Testing
-
-@testable import DCOSForgeCore
-
-/// Reads a cluster file in /base with an environment.
-func readClusterFile(_ text: String, environment: [String: String] = [:])
-  -> ClusterFileReader.Reading
-{
-  ClusterFileReader(environment: environment)
-    .read(Array(text.utf8), file: "dcosforge.yaml", baseDirectory: "/base")
-}
-
-extension ClusterFileReader.Reading {
-  var hasErrors: Bool { findings.contains { $0.severity == .error } }
-}
 
 @Suite struct ClusterFileTests {
   private func cluster(_ text: String, environment: [String: String] = [:]) throws -> ClusterSpec {
@@ -24,7 +11,7 @@ extension ClusterFileReader.Reading {
     return try #require(reading.cluster)
   }
 
-  @Test func theDefaultIsTheFoundingInstallation() throws {
+  @Test func theDefaultIsTheBuiltInCluster() throws {
     let cluster = try cluster("version: 1")
     #expect(cluster.name == "dcos_gsi")
     #expect(

@@ -1,10 +1,9 @@
 @testable import ForgeConfiguration
 import ForgeModel
 @testable import ForgeSupport
+@testable import ForgeTestSupport
 import FoundationEssentials
 import Testing
-
-@testable import DCOSForgeCore
 
 @Suite struct ClusterFileTextTests {
   @Test func theStarterIsTheDefaultButForItsDownloads() {

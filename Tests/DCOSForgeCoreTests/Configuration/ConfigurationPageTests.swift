@@ -1,14 +1,11 @@
 @testable import ForgeConfiguration
+@testable import ForgeTestSupport
 import FoundationEssentials
 import Testing
 
-@testable import DCOSForgeCore
-
-/// `docs/configuration.md` says what the table and the rules say.
+/// The configuration reference matches the key table and the rules.
 @Suite struct ConfigurationPageTests {
-  private static let root =
-    "/" + #filePath.split(separator: "/").dropLast(4).joined(separator: "/")
-  private static let page = root + "/docs/configuration.md"
+  private static let page = "docs/reference/configuration.md"
 
   private func rows(_ keys: [KeyDescription], _ prefix: String) -> [String] {
     keys.flatMap { key -> [String] in
@@ -16,7 +13,7 @@ import Testing
       if !key.children.isEmpty { return rows(key.children, path + (key.isList ? "[]." : ".")) }
       let value =
         if key.isRequired {
-          "needed"
+          "required"
         } else {
           key.value.map { "`\(ClusterFileText.flow($0))`" } ?? "–"
         }
@@ -29,27 +26,18 @@ import Testing
       let keys = rows([key], "")
       let head =
         "### \(key.name)\n\n\(key.summary).\n\n"
-        + "| key | meaning | value | default |\n|---|---|---|---|\n"
-      return head + keys.joined(separator: "\n") + "\n"
-    }.joined(separator: "\n")
+        + "| key | description | type | default |\n|---|---|---|---|\n"
+      return head + keys.joined(separator: "\n")
+    }.joined(separator: "\n\n")
   }
 
   @Test func theReferenceIsUpToDate() throws {
-    let text = try String(contentsOfFile: Self.page, encoding: .utf8)
-    let begin = try #require(text.firstRange(of: " again -->\n"))
-    let end = try #require(text.firstRange(of: "<!-- end of keys -->"))
-    let wanted = "\n" + reference + "\n"
-    guard text[begin.upperBound..<end.lowerBound] != wanted else { return }
-    if ProcessInfo.processInfo.environment["DCOSFORGE_RECORD"] == "1" {
-      let new = text[..<begin.upperBound] + wanted + text[end.lowerBound...]
-      try new.write(toFile: Self.page, atomically: true, encoding: .utf8)
-    }
-    Issue.record("docs/configuration.md differs from the table; DCOSFORGE_RECORD=1 writes it again")
+    try GeneratedPage.expect(reference, is: "keys", of: Self.page)
   }
 
   /// The ids of findings in the sources, found by their form.
   private func ids() throws -> Set<String> {
-    let folder = Self.root + "/Sources/DCOSForgeCore/Configuration"
+    let folder = ProjectTree.root + "/Sources/DCOSForgeCore/Configuration"
     let files = try FileManager.default.contentsOfDirectory(atPath: folder)
     let form = try Regex<(Substring, Substring)>("\"([a-z]{2,}(?:-[a-z]+)+)\"")
     return Set(
@@ -61,7 +49,7 @@ import Testing
   }
 
   @Test func everyFindingIsDocumented() throws {
-    let text = try String(contentsOfFile: Self.page, encoding: .utf8)
+    let text = try String(contentsOfFile: ProjectTree.root + "/" + Self.page, encoding: .utf8)
     let ids = try ids()
     #expect(ids.count > 20)
     #expect(ids.filter { !text.contains("`\($0)`") }.sorted() == [])

@@ -1,8 +1,7 @@
 @testable import ForgeModel
 @testable import ForgeConfiguration
+@testable import ForgeTestSupport
 import Testing
-
-@testable import DCOSForgeCore
 
 /// A faulty file and the finding it must bring.
 struct FaultyFile: Sendable, CustomTestStringConvertible {
@@ -53,7 +52,7 @@ struct FaultyFile: Sendable, CustomTestStringConvertible {
     .below("unknown-key", "network: {Mode: nat}", 11, hint: "did you mean \"mode\"?"),
     .below(
       "unknown-key", "ssh: {authorized-keys: []}", 7, hint: "did you mean \"authorized_keys\"?"),
-    .below("unknown-key", "time: {zone: x}", 8, hint: "known here: servers"),
+    .below("unknown-key", "time: {zone: x}", 8, hint: "valid keys: servers"),
     .below("duplicate-key", "version: 1", 1),
     .below("bad-key", "? [a]\n: b", 3), .below("bad-key", "? {a: b}\n: b", 3),
     // Values.

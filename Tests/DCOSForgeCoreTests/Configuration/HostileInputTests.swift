@@ -1,10 +1,10 @@
+@testable import ForgeReporting
 @testable import ForgeSupport
 @testable import ForgeSimulation
 @testable import ForgeConfiguration
 @testable import ForgeModel
+@testable import ForgeTestSupport
 import Testing
-
-@testable import DCOSForgeCore
 
 /// Whatever the bytes, reading ends soon, with a cluster or with an error that has a place.
 @Suite struct HostileInputTests {

@@ -1,7 +1,6 @@
 @testable import ForgeModel
+@testable import ForgeTestSupport
 import Foundation
-
-@testable import DCOSForgeCore
 
 /// A JSON Schema validator of somebody else's, where the machine has one.
 enum PythonValidator {

@@ -1,9 +1,8 @@
 @testable import ForgeModel
 @testable import ForgeSupport
 @testable import ForgeConfiguration
+@testable import ForgeTestSupport
 import Testing
-
-@testable import DCOSForgeCore
 
 @Suite struct NodeSetTests {
   @Test(arguments: [
@@ -42,7 +41,7 @@ import Testing
   ])
   func showsTheRightSpelling(_ text: String, _ right: String) {
     let fault = #expect(throws: NodeSet.Fault.self) { try NodeSet(text) }
-    #expect(fault?.reason.hasSuffix(": write \(right)") == true)
+    #expect(fault?.reason.hasSuffix(": use \(right)") == true)
   }
 }
 

@@ -1,5 +1,6 @@
 @testable import ForgeConfiguration
 @testable import ForgeModel
+@testable import ForgeTestSupport
 import Testing
 
 /// Cluster files as people type, paste and save them.
@@ -54,14 +55,14 @@ import Testing
     ("image: {sha256: \"\(String(repeating: "0", count: 64))\"}", "placeholder"),
     ("hypervisor: {uri: \"qemu://system\"}", "three slashes"),
     ("hypervisor: {uri: \"qemu:///sytem\"}", "/system"),
-    ("hypervisor: {uri: \"qemu+shh://hv/system\"}", "no transport shh"),
-    ("hypervisor: {uri: \"qemu+ssh://hv/system\", pool_path: ~/p}", "home directory"),
-    ("dcos: {version: 1.13}", "the newest is 1.13.10"),
+    ("hypervisor: {uri: \"qemu+shh://hv/system\"}", "unknown libvirt transport shh"),
+    ("hypervisor: {uri: \"qemu+ssh://hv/system\", pool_path: ~/p}", "~ cannot be expanded"),
+    ("dcos: {version: 1.13}", "the latest is 1.13.10"),
     ("dcos: {version: 1.13.99}", "never released"),
     ("packages: {docker: {version: 18.9.9}}", "18.09.9"),
     ("ssh: {user: \"jo doe\"}", "letters, digits"),
     ("ssh: {authorized_keys: [\(Samples.publicLine(1).prefix(52)) more]}", "without wrapping"),
-    ("nodes: [{names: 10.1.1.9, role: master, address: 10.1.1.9}]", "is an address"),
+    ("nodes: [{names: 10.1.1.9, role: master, address: 10.1.1.9}]", "is an IP address"),
     ("sizes: {master: {<<: 3}}", "<< merges"),
   ])
   func theCauseIsNamed(_ typed: String, _ cause: String) {

@@ -1,6 +1,5 @@
 @testable import ForgeModel
 @testable import ForgeConfiguration
-import DCOSForgeCore
 import Testing
 
 @Suite struct YAMLReaderTests {

@@ -4,7 +4,7 @@
 import Foundation
 import Testing
 
-@testable import DCOSForgeCore
+@testable import ForgeSupport
 
 @Suite struct YAMLWriterTests {
   private static let here = SourcePosition(file: "", line: 1, column: 1)

@@ -1,8 +1,7 @@
 @testable import ForgePorts
 @testable import ForgeModel
+@testable import ForgeTestSupport
 import Testing
-
-@testable import DCOSForgeCore
 
 /// What every back end promises of leases.
 extension HypervisorContractTests {

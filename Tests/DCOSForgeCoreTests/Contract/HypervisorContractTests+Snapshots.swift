@@ -1,8 +1,7 @@
 @testable import ForgeModel
 @testable import ForgePorts
+@testable import ForgeTestSupport
 import Testing
-
-@testable import DCOSForgeCore
 
 /// What every back end promises of snapshots.
 extension HypervisorContractTests {

@@ -1,12 +1,11 @@
 @testable import ForgeSupport
 @testable import ForgePorts
-@testable import ForgeRendering
+@testable import ForgeLibvirtXML
 @testable import ForgePlanning
 @testable import ForgeModel
+@testable import ForgeTestSupport
 import Foundation
 import Testing
-
-@testable import DCOSForgeCore
 
 /// What every back end of ``Hypervisor`` promises.
 @Suite struct HypervisorContractTests {
@@ -207,8 +206,8 @@ import Testing
 
   @Test(arguments: HypervisorBackEnd.all)
   func aFileThatChangedMakesNoVolume(_ backEnd: HypervisorBackEnd) async throws {
+    if backEnd.lacks.contains(.uploads) { try Test.cancel("this back end has no uploads") }
     try await backEnd.inWorld { world in
-      guard !backEnd.lacks.contains(.uploads) else { return }
       let scratch = try Scratch()
       let (path, size) = (scratch.file("image"), 3_000_000)
       try Data(repeating: 7, count: size).write(to: URL(filePath: path))

@@ -3,10 +3,9 @@
 @testable import ForgeSimulation
 @testable import ForgeModel
 @testable import ForgePorts
+@testable import ForgeTestSupport
 import Foundation
 import Testing
-
-@testable import DCOSForgeCore
 
 /// A node and the way onto it, for one test.
 struct RemoteShellWorld: Sendable {
@@ -68,12 +67,7 @@ struct RemoteShellBackEnd: Sendable, CustomTestStringConvertible {
   }
 }
 
-/// Commands in the order of their ends.
-private final class Ends: Sendable {
-  let commands = Locked<[String]>([])
-}
-
-extension SSHServerTests {
+@Suite(.timeLimit(.minutes(5))) struct SSHServerTests {
   /// What every implementation of ``RemoteShell`` promises.
   @Suite(.serialized) struct RemoteShellContractTests {
     private func expectLost(
@@ -211,17 +205,22 @@ extension SSHServerTests {
     func commandsRunSideBySide(_ backEnd: RemoteShellBackEnd) async throws {
       try await backEnd.inWorld { world in
         let connection = try await world.connect()
-        let ends = Ends()
-        try await withThrowingTaskGroup(of: Void.self) { group in
-          for command in ["sleep 3", "true"] {
-            group.addTask {
-              _ = try await connection.run(.shell(command), timeout: .seconds(60))
-              ends.commands.withLock { $0.append(command) }
+        let error = await withTaskGroup(of: ForgeError?.self) { group in
+          group.addTask {
+            do throws(ForgeError) {
+              _ = try await connection.run(.shell("sleep 300"), timeout: .seconds(600))
+              return nil
+            } catch {
+              return error
             }
           }
-          try await group.waitForAll()
+          try? await world.sleep(.seconds(1))
+          let second = try? await connection.run(.shell("true"), timeout: .seconds(60))
+          #expect(second?.succeeded == true)
+          group.cancelAll()
+          return await group.next() ?? nil
         }
-        #expect(ends.commands.withLock { $0 } == ["true", "sleep 3"])
+        #expect(error?.category == .interrupted, "the first command was still running")
       }
     }
 

@@ -3,7 +3,8 @@
 @testable import ForgeDCOS
 import Testing
 
-@testable import DCOSForgeCore
+@testable import ForgeReporting
+@testable import ForgeTestSupport
 
 @Suite struct EndpointTests {
   private let endpoints = Endpoint.list(of: Samples.spec)
@@ -30,12 +31,12 @@ import Testing
     let text = EndpointText(endpoints, readings)
     #expect(
       text.lines.prefix(5) == [
-        "SERVICE    NODE    URL                                               ANSWERS",
+        "SERVICE    NODE    URL                                               REACHABLE",
         "Dashboard  lxzk01  http://10.1.1.49/                                 yes",
         "Dashboard  lxzk02  http://10.1.1.50/                                 yes",
         "Dashboard  lxzk03  http://10.1.1.51/                                 no: HTTP 502",
         "Exhibitor  lxzk01  http://10.1.1.49:8181/exhibitor/v1/ui/index.html  "
-          + "no: no answer in time",
+          + "no: timed out",
       ])
     let record = text.record(cluster: "c")
     #expect(record.endpoints.prefix(4).map(\.answers) == [true, true, false, false])

@@ -3,8 +3,6 @@
 @testable import ForgeModel
 import Testing
 
-@testable import DCOSForgeCore
-
 /// What components and times on the command line stand for.
 @Suite struct LogSourceTests {
   private static let version = DCOSVersion(1, 11, 2)

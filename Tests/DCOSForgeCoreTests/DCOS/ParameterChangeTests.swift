@@ -16,14 +16,14 @@ import Testing
   /// A word of the reason.
   @Test(arguments: [
     ("docker_stop_timeout", "when it starts"), ("ui_banner", "when it starts"),
-    ("mesos_max_completed_frameworks", "when it starts"), ("oauth_enabled", "logs in"),
-    ("adminrouter_auth_enabled", "logs in"), ("adminrouter_tls_1_2_enabled", "when it starts"),
-    ("exhibitor_admin_password", "when it starts"), ("cluster_name", "another name"),
+    ("mesos_max_completed_frameworks", "when it starts"), ("oauth_enabled", "log in again"),
+    ("adminrouter_auth_enabled", "log in again"), ("adminrouter_tls_1_2_enabled", "when it starts"),
+    ("exhibitor_admin_password", "when it starts"), ("cluster_name", "different cluster name"),
     ("bootstrap_url", "old address"), ("genconf/ip-detect", "same address"),
     ("genconf/check_bins/disk.sh", "when it starts"), ("dcos_l4lb_enable_ipv6", "old network"),
     ("dcos_overlay_mtu", "old network"), ("dcos_overlay_network", "overlays only"),
     ("calico_vxlan_port", "old network"), ("mesos_seccomp_enabled", "old setting"),
-    ("installer", "another installer"), ("genconf/own-file", "does not know"),
+    ("installer", "different installer"), ("genconf/own-file", "does not know"),
   ])
   func someChangesAreRisky(_ name: String, because words: String) throws {
     guard case .risky(let reason) = ParameterChange.of(name) else {
@@ -50,8 +50,9 @@ import Testing
   @Test(arguments: [
     ("master_list", "quorum"), ("num_masters", "quorum"), ("master_discovery", "quorum"),
     ("exhibitor_address", "quorum"), ("zk_client_port", "quorum"),
-    ("exhibitor_storage_backend", "another place"), ("exhibitor_zk_path", "another place"),
-    ("exhibitor_fs_config_dir", "another place"), ("mesos_master_work_dir", "registry"),
+    ("exhibitor_storage_backend", "different location"),
+    ("exhibitor_zk_path", "different location"),
+    ("exhibitor_fs_config_dir", "different location"), ("mesos_master_work_dir", "registry"),
     ("mesos_agent_work_dir", "tasks"), ("provider", "packages"),
   ])
   func someChangesAreForbidden(_ name: String, because words: String) {

@@ -3,8 +3,6 @@
 @testable import ForgeModel
 import Testing
 
-@testable import DCOSForgeCore
-
 /// The tables of ports and units against DC/OS's own lists, written down a second time.
 @Suite struct TableTests {
   static let masterPorts1_11 = [

@@ -1,12 +1,12 @@
 @testable import ForgeDCOS
 @testable import ForgeModel
+@testable import ForgeTestSupport
 import Foundation
 import Testing
 
 /// The tables of `docs/upgrading.md` are those of the source.
 @Suite struct UpgradePageTests {
-  private static let page =
-    "/" + #filePath.split(separator: "/").dropLast(4).joined(separator: "/") + "/docs/upgrading.md"
+  private static let page = "docs/upgrading.md"
 
   /// Neighbouring patch releases as one span, such as `1.13.0 to 1.13.7, 1.13.9`.
   private func spans(_ releases: [DCOSVersion]) -> String {
@@ -38,7 +38,7 @@ import Testing
       return "| \(from) | " + cells.map { $0.isEmpty ? "–" : $0 }.joined(separator: " | ") + " |"
     }
     return """
-      | from | straight to | the shortest way to \(newest) |
+      | from | direct upgrade to | shortest path to \(newest) |
       |---|---|---|
       \(rows.joined(separator: "\n"))
       """
@@ -48,34 +48,23 @@ import Testing
     let rows = ParameterChange.rows.map { row in
       let (label, reason) =
         switch row.change {
-        case .documented: ("in place", "DC/OS documents it")
-        case .risky(let reason): ("at a risk", reason)
+        case .documented: ("in place", "documented by DC/OS")
+        case .risky(let reason): ("risky", reason)
         case .newNodesOnly(let reason): ("new nodes only", reason)
-        case .forbidden(let reason): ("never", reason)
+        case .forbidden(let reason): ("not allowed", reason)
         }
       let names = row.names.map { "`\($0)`" }.joined(separator: ", ")
       return "| \(label) | \(names) | \(reason) |"
     }
     return """
-      | a change | parameters; `*` stands for any ending | because |
+      | change | parameters (`*` matches any suffix) | reason |
       |---|---|---|
       \(rows.joined(separator: "\n"))
       """
   }
 
   @Test func theTablesAreUpToDate() throws {
-    let text = try String(contentsOfFile: Self.page, encoding: .utf8)
-    var wanted = text
-    for (name, table) in [("paths", paths), ("parameters", parameters)] {
-      let begin = try #require(wanted.firstRange(of: "<!-- \(name), from "))
-      let start = try #require(wanted[begin.upperBound...].firstRange(of: "-->\n")).upperBound
-      let end = try #require(wanted.firstRange(of: "<!-- end of \(name) -->")).lowerBound
-      wanted.replaceSubrange(start..<end, with: "\n\(table)\n\n")
-    }
-    guard text != wanted else { return }
-    if ProcessInfo.processInfo.environment["DCOSFORGE_RECORD"] == "1" {
-      try wanted.write(toFile: Self.page, atomically: true, encoding: .utf8)
-    }
-    Issue.record("docs/upgrading.md differs from the source; DCOSFORGE_RECORD=1 writes it again")
+    try GeneratedPage.expect(paths, is: "paths", of: Self.page)
+    try GeneratedPage.expect(parameters, is: "parameters", of: Self.page)
   }
 }

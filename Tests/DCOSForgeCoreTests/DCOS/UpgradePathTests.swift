@@ -222,16 +222,16 @@ import Testing
 
   /// A word of each warning on the steps where it holds, and the neighbours where it does not.
   @Test(arguments: [
-    ("1.13.0 may disturb", "1.12.4 1.13.0", "1.12.4 1.13.1"),
+    ("1.13.0 may disrupt", "1.12.4 1.13.0", "1.12.4 1.13.1"),
     ("dcos-net", "1.13.9 2.0.2", "1.13.7 2.0.2"), ("dcos-net", "1.13.9 2.0.0", "1.13.9 2.0.4"),
-    ("under way", "1.13.7 2.0.0", "1.13.7 2.0.1"), ("SSE 4.2", "1.13.7 2.0.1", "1.13.7 2.0.2"),
-    ("Telegraf's folders", "1.11.10 1.13.6", "1.13.9 1.13.10"),
-    ("Telegraf's folders", "2.0.1 2.0.5", "2.0.5 2.0.6"),
+    ("in progress", "1.13.7 2.0.0", "1.13.7 2.0.1"), ("SSE 4.2", "1.13.7 2.0.1", "1.13.7 2.0.2"),
+    ("Telegraf's directories", "1.11.10 1.13.6", "1.13.9 1.13.10"),
+    ("Telegraf's directories", "2.0.1 2.0.5", "2.0.5 2.0.6"),
     ("list of jobs", "2.0.2 2.0.4", "2.0.4 2.0.5"),
     ("advise against", "2.0.6 2.2.0", "2.0.6 2.2.1"),
     ("instead of dcos-metrics", "1.11.13 1.12.5", "1.12.4 1.12.5"),
-    ("logs in again", "1.11.13 1.13.7", "1.13.6 1.13.7"),
-    ("Marathon stops at options", "1.12.5 1.13.9", "1.13.7 1.13.9"),
+    ("log in again", "1.11.13 1.13.7", "1.13.6 1.13.7"),
+    ("does not start with removed options", "1.12.5 1.13.9", "1.13.7 1.13.9"),
     ("end in .json", "1.12.5 1.13.9", "1.13.7 1.13.9"),
     ("mesos_seccomp_enabled", "1.13.9 2.0.6", "2.0.5 2.0.6"),
     ("19.03.5", "1.13.9 2.0.6", "2.0.5 2.0.6"), ("172.29.0.0/16", "2.0.6 2.2.1", "2.1.1 2.2.1"),

@@ -1,8 +1,7 @@
+@testable import ForgeEngine
 @testable import ForgePorts
 @testable import ForgeModel
 import Testing
-
-@testable import DCOSForgeCore
 
 @Suite struct DeadlineTests {
   private static let expired = ForgeError(.timeout, "nobody knows why")

@@ -1,20 +1,19 @@
 import ForgeModel
 import ForgePlanning
+@testable import ForgeEngine
 @testable import ForgeSimulation
+@testable import ForgeTestSupport
 import ForgeSupport
 import Foundation
 import Testing
 
-@testable import DCOSForgeCore
-
 /// How long a run takes, by those before.
 @Suite struct RunEstimateTests {
   /// `DCOSFORGE_SEEDS` makes it more runs.
-  private static let count = UInt64(
-    ProcessInfo.processInfo.environment["DCOSFORGE_SEEDS"].flatMap { Int($0) } ?? 50)
+  private static let count = UInt64(TestSize.seeds(default: 50))
 
   private func up(_ seed: UInt64) throws -> RunReport {
-    try UpTests.up(on: SimulatedCluster(seed: seed)).report
+    try Simulated.up(on: SimulatedCluster(seed: seed)).report
   }
 
   @Test func eightOfTenRunsTakeAsLongAsEstimated() throws {
@@ -52,8 +51,8 @@ import Testing
   }
 
   @Test(arguments: [
-    (14, "Takes about 14 min (12 to 16), last time 14m00s."),
-    (1, "Takes about 60 s (50 to 70), last time 1m00s."),
+    (14, "Takes about 14 min (12 to 16), last run 14m00s."),
+    (1, "Takes about 60 s (50 to 70), last run 1m00s."),
   ])
   func theWordsSuitTheLength(_ minutes: Int, _ words: String) throws {
     let kind = StepKind.installAgent
@@ -70,7 +69,7 @@ import Testing
     var plan = report.plan
     let elapsed = report.elapsed
     let estimate = try #require(RunEstimate(plan, Samples.spec.parallel, from: []))
-    #expect(estimate.text.hasSuffix("by the times of rehearse: no run was recorded here."))
+    #expect(estimate.text.hasSuffix("(simulated estimate; no earlier runs)."))
     #expect(estimate.range.lowerBound / 2 < elapsed && elapsed < estimate.range.upperBound * 2)
     plan.isEmulated = true
     #expect(RunEstimate(plan, Samples.spec.parallel, from: []) == nil)

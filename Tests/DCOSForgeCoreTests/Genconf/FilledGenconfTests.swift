@@ -1,9 +1,8 @@
 @testable import ForgeGenconf
 @testable import ForgeModel
+@testable import ForgeTestSupport
 import Foundation
 import Testing
-
-@testable import DCOSForgeCore
 
 @Suite struct FilledGenconfTests {
   private func fill(_ config: String, _ spec: ClusterSpec = Samples.spec) -> FilledGenconf {

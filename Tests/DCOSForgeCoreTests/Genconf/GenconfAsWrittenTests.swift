@@ -1,5 +1,6 @@
 @testable import ForgeGenconf
 @testable import ForgeModel
+@testable import ForgeTestSupport
 import Testing
 
 /// DC/OS configurations as people write and save them.
@@ -47,7 +48,8 @@ import Testing
       findings([], script: "\u{FEFF}#!/bin/sh\n").map { $0.message.contains("byte order mark") }
         == [true])
     #expect(
-      findings([], script: "#!/bin/sh\n#\u{A0}\n")[0].message.contains("line 2 has a no-break"))
+      findings([], script: "#!/bin/sh\n#\u{A0}\n")[0].message.contains("line 2 contains a no-break")
+    )
     #expect(findings([("dns_search", "a\u{A0}b")])[0].message.contains("no-break space"))
     #expect(findings([("no_proxy", "\n\t- a")])[0].hint.contains("a tab"))
   }
@@ -56,7 +58,7 @@ import Testing
     let found = findings([("dns_search", ""), ("platform", "1.10"), ("weights", "2020-01-01")])
     #expect(
       found.filter { $0.severity == .error }.map { $0.message.split(separator: ": ")[1] } == [
-        "it has no value", "YAML reads the value as a decimal number, which the installer rejects",
+        "has no value", "YAML reads the value as a decimal number, which the installer rejects",
         "YAML reads the value as a date, which the installer rejects",
       ])
   }

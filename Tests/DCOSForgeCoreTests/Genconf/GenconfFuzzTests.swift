@@ -4,15 +4,15 @@
 import Foundation
 import Testing
 
-@testable import DCOSForgeCore
+@testable import ForgeSupport
+@testable import ForgeTestSupport
 
 /// Files that nobody would write: the evaluator answers them all, soon, and says why when it
 /// refuses.
 ///
 /// `DCOSFORGE_FUZZ` is the number of inputs; input n of a build is always the same.
 @Suite struct GenconfFuzzTests {
-  private static let count =
-    ProcessInfo.processInfo.environment["DCOSFORGE_FUZZ"].flatMap { Int($0) } ?? 1500
+  private static let count = TestSize.fuzzInputs(default: 1500)
 
   private static let versions = [
     DCOSVersion(1, 11, 2), DCOSVersion(1, 12, 5), DCOSVersion(1, 13, 9), DCOSVersion(2, 2, 1),
@@ -64,7 +64,7 @@ import Testing
         #expect(!Genconf.evaluate(config).findings.isEmpty)
       }
     }
-    #expect(seconds < 5)
+    if TestSize.isLarge { #expect(seconds < 5) }
   }
 
   @Test func everyInputGetsAnAnswer() throws {
@@ -89,6 +89,6 @@ import Testing
       #expect(isExplained, "input \(number): \(String(decoding: config, as: UTF8.self))")
       _ = evaluated.findings(of: config, version)
     }
-    #expect(slowest < .seconds(5))
+    if TestSize.isLarge { #expect(slowest < .seconds(5)) }
   }
 }

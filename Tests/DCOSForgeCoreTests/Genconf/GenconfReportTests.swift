@@ -1,9 +1,8 @@
 @testable import ForgeModel
 @testable import ForgeGenconf
+@testable import ForgeTestSupport
 import Foundation
 import Testing
-
-@testable import DCOSForgeCore
 
 /// What published configurations brought up: the right words, at what the operator wrote.
 @Suite struct GenconfReportTests {
@@ -138,10 +137,10 @@ import Testing
         .contains("define it in dcos_overlay_network"))
     #expect(
       fix([("calico_network_cidr", "9.0.0.0/24")], "conflicting-values", "2.1.2")
-        == "choose another range for one of them")
+        == "choose another subnet for one of them")
     #expect(
       fix([("exhibitor_storage_backend", "zookeeper")], "missing-parameter")
-        == "the other ZooKeeper, host:port,host:port")
+        == "the external ZooKeeper, host:port,host:port")
     #expect(fix([("master_dns_bindall", "'no'")], "invalid-value") == "")
     #expect(fix([("calico_network_cidr", "x")], "invalid-value", "2.2.1").contains("IPv4 network"))
   }

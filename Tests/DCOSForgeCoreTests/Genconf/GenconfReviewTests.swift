@@ -1,8 +1,7 @@
 @testable import ForgeModel
 @testable import ForgeGenconf
+@testable import ForgeTestSupport
 import Testing
-
-@testable import DCOSForgeCore
 
 /// What DC/OS accepts and should not: each finding planted, each just avoided.
 @Suite struct GenconfReviewTests {
@@ -177,7 +176,7 @@ import Testing
       #expect(findings.count == GenconfReview.maximumOfAKind + 1)
       #expect(findings.last?.message == "\(count - GenconfReview.maximumOfAKind) more of this kind")
     }
-    #expect(times[1] < times[0] * 8, "\(times)")
+    if TestSize.isLarge { #expect(times[1] < times[0] * 8, "\(times)") }
   }
 
   @Test func repeatedKeysAreFound() {

@@ -1,8 +1,7 @@
 @testable import ForgeGenconf
 @testable import ForgeModel
+@testable import ForgeTestSupport
 import Testing
-
-@testable import DCOSForgeCore
 
 /// Each rule of DC/OS with a file that passes and one that just fails.
 @Suite struct GenconfRuleTests {

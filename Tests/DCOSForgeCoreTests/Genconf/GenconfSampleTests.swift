@@ -1,6 +1,6 @@
 @testable import ForgeModel
 @testable import ForgeGenconf
-import DCOSForgeCore
+@testable import ForgeTestSupport
 import Foundation
 import Testing
 

@@ -1,8 +1,7 @@
 @testable import ForgeModel
 @testable import ForgeGenconf
+@testable import ForgeTestSupport
 import Testing
-
-@testable import DCOSForgeCore
 
 /// YAML 1.1 and JSON as Python reads them.
 @Suite struct GenconfYAMLTests {

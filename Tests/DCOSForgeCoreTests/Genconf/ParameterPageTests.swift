@@ -3,26 +3,21 @@
 import Foundation
 import Testing
 
-@testable import DCOSForgeCore
+@testable import ForgeReporting
+@testable import ForgeTestSupport
 
-/// `docs/parameters.md` says what the table says.
+/// The parameter reference matches the parameter table.
 @Suite struct ParameterPageTests {
-  private static let page =
-    "/" + #filePath.split(separator: "/").dropLast(4).joined(separator: "/")
-    + "/docs/parameters.md"
-
   private var text: String {
     let head = """
-      # DC/OS's parameters
+      # DC/OS parameters
 
-      *Reference page.* It lists the parameters of the configuration of open-source DC/OS 1.11 to \
-      2.2
-      that an operator can set. `dcosforge explain NAME` prints the same. The page is generated \
-      from the
-      table by which `dcosforge validate` evaluates; `DCOSFORGE_RECORD=1 make test` writes it \
-      again.
+      <!-- Generated from GenconfParameters; DCOSFORGE_RECORD=1 make test regenerates this page. -->
 
-      | parameter | meaning | type | must be | without a value | releases | advice |
+      The configuration parameters that an operator can set in open-source DC/OS 1.11 to 2.2.
+      `dcosforge validate` checks against this table, and `dcosforge explain NAME` prints one entry.
+
+      | parameter | description | type | constraint | if unset | versions | advice |
       |---|---|---|---|---|---|---|
 
       """
@@ -32,11 +27,7 @@ import Testing
   }
 
   @Test func thePageIsUpToDate() throws {
-    guard (try? String(contentsOfFile: Self.page, encoding: .utf8)) != text else { return }
-    if ProcessInfo.processInfo.environment["DCOSFORGE_RECORD"] == "1" {
-      try text.write(toFile: Self.page, atomically: true, encoding: .utf8)
-    }
-    Issue.record("docs/parameters.md differs from the table; DCOSFORGE_RECORD=1 writes it again")
+    try GeneratedPage.expect(text, is: "docs/reference/parameters.md")
   }
 
   /// What an operator may set says what it is.

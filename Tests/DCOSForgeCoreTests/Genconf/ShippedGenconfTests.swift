@@ -3,13 +3,12 @@
 import Foundation
 import Testing
 
-@testable import DCOSForgeCore
+@testable import ForgeState
+@testable import ForgeTestSupport
 
 /// The shipped `genconf`.
 @Suite struct ShippedGenconfTests {
-  static let folder = URL(fileURLWithPath: #filePath).deletingLastPathComponent()
-    .deletingLastPathComponent().deletingLastPathComponent().deletingLastPathComponent()
-    .appendingPathComponent("genconf")
+  static let folder = URL(fileURLWithPath: ProjectTree.root + "/genconf")
 
   @Test func theGeneratorCanReadIt() throws {
     let bytes = Array(try Data(contentsOf: Self.folder.appendingPathComponent("cluster.yaml")))
@@ -23,7 +22,7 @@ import Testing
 
   /// Every release takes it, and nothing is to be said against it.
   @Test func everySupportedReleaseAcceptsIt() throws {
-    let contents = try GenconfFolder(path: Self.folder.path).contents()
+    let contents = try GenconfDirectory(path: Self.folder.path).contents()
     for version in Self.releases {
       let evaluated = EvaluatedGenconf(
         config: contents.config, file: contents.configPath, contents: contents.asInstallerSees,

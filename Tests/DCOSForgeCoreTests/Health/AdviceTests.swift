@@ -1,12 +1,12 @@
 @testable import ForgeRedaction
+@testable import ForgeReporting
 @testable import ForgeSimulation
 @testable import ForgeDCOS
 @testable import ForgeHealth
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
+@testable import ForgeTestSupport
 import Testing
-
-@testable import DCOSForgeCore
 
 /// The commands that known faults advise run as they are printed.
 @Suite struct AdviceTests {
@@ -56,7 +56,7 @@ import Testing
       "logs lxzk02 --component docker"
     ),
     ("something unheard of", "dcosforge-generate.log"),
-    ("master_list: Must be a list", "correct the DC/OS configuration"),
+    ("master_list: Must be a list", "fix the DC/OS configuration"),
   ])
   func onlyAParameterIsBlamedOnTheConfiguration(_ log: String, _ advice: String) {
     let record = GenerateReport.Record(state: "failed", status: 125, installer: false, log: log)
@@ -67,7 +67,7 @@ import Testing
   /// What a program wrote before it failed may hold secrets.
   @Test func whatIsShownHoldsNoSecrets() throws {
     let cluster = SimulatedCluster(seed: 23)
-    _ = try UpTests.up(on: cluster)
+    _ = try Simulated.up(on: cluster)
     let diagnosis = try Simulation.run(on: cluster) { cluster in
       cluster.plant(.componentFails(KnownFaultTests.master, .marathon))
       cluster.log(KnownFaultTests.master, unit: "dcos-marathon.service", "password=hunter2 refused")

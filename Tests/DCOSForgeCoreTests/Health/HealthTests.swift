@@ -2,122 +2,8 @@
 @testable import ForgeHealth
 @testable import ForgeNodeProtocol
 @testable import ForgeModel
+@testable import ForgeTestSupport
 import Testing
-
-@testable import DCOSForgeCore
-
-/// A cluster's health as its nodes would report it, for tests to spoil.
-struct HealthSample {
-  var nodes = Samples.spec.nodes
-  var version = DCOSVersion(1, 11, 2)
-  var seen: [NodeName: NodeObservation] = [:]
-
-  init(masters: Int = 3) {
-    nodes = nodes.filter { $0.role != .master || $0.name.description <= "lxzk0\(masters)" }
-    for node in nodes {
-      let leads = node.name.description == "lxzk01"
-      seen[node.name] = NodeObservation(
-        machine: .domain(.running),
-        reading: Self.read(Self.output(node, version, leads: leads, alone: masters == 1), node),
-        exchange: .init(began: 0, sent: 1000, received: 3000))
-    }
-  }
-
-  static func read(
-    _ output: CommandResult, _ node: NodeSpec
-  ) -> Result<HealthReport, ForgeError> {
-    Result { try HealthReport(output, on: node.name) }
-      .mapError { $0 as? ForgeError ?? ForgeError(.internalFault, "\($0)") }
-  }
-
-  /// What a well node prints.
-  static func output(
-    _ node: NodeSpec, _ version: DCOSVersion, leads: Bool, alone: Bool = false
-  ) -> CommandResult {
-    let docker = "Id=docker.service\nLoadState=loaded\nActiveState=active\nSubState=running\n"
-    let units =
-      [docker]
-      + DCOSUnit.list(for: node.role, version).map { unit in
-        let state =
-          unit.duty == .always
-          ? "ActiveState=active\nSubState=running" : "ActiveState=inactive\nSubState=dead"
-        return "Id=\(unit.name)\nLoadState=loaded\n\(state)\nExecMainStatus=0\n"
-      }
-    var lines = NodeReport.line(
-      "installation",
-      InstallationRecord(state: "installed", roles: node.role.installerArgument ?? ""))
-    func add(_ kind: String, _ text: String) {
-      lines += NodeReport.line(kind, HealthReport.OutcomeRecord(text: text))
-    }
-    lines += NodeReport.line("time", HealthReport.TimeRecord(began: 1500, ended: 2500))
-    lines += NodeReport.line(
-      "clock", ClockRecord(isSynchronised: true, errorMilliseconds: 1, source: "chronyd"))
-    add("units", units.joined(separator: "\n"))
-    add("disk", "/ 1000 500 1000 500 xfs\n/var 1000 500 0 0 btrfs\n")
-    add("addresses", "1: lo    inet 127.0.0.1/8\n2: eth0    inet \(node.address)/24 brd x\n")
-    add("docker", "OK")
-    add("filter", "-P INPUT ACCEPT\n-P FORWARD DROP\n-N DOCKER\n-A FORWARD -j DOCKER-USER\n")
-    add("detect", "\(node.address)\n")
-    if node.role == .master {
-      let mode = alone ? "standalone" : leads ? "leader" : "follower"
-      lines += NodeReport.line(
-        "zookeeper", ZooKeeperAnswer.Record(server: "\(node.address)", text: "Mode: \(mode)\n"))
-    }
-    add("dns", "127.0.0.1\n")
-    add("checks", #"{"status":0,"checks":{"tar":{"status":0,"output":"x"}}}"#)
-    let request = HealthRequest(role: node.role, address: node.address)
-    for probe in HealthProbe.list(for: request) {
-      let reading = HTTPReading(
-        url: probe.url, text: answer(probe.kind, node, version, leads: leads))
-      lines += NodeReport.line(
-        "probe", HealthReport.ProbeRecord(name: probe.kind, reading: reading))
-    }
-    return CommandResult(status: .exited(0), standardOutput: lines + NodeReport.end)
-  }
-
-  private static func answer(
-    _ kind: HealthProbe.Kind, _ node: NodeSpec, _ version: DCOSVersion, leads: Bool
-  ) -> String {
-    switch kind {
-    case .exhibitor:
-      #"[{"hostname":"\#(node.address)","code":3,"description":"serving","isLeader":true}]"#
-    case .mesosMaster:
-      #"{"registrar/log/recovered":1.0,"master/elected":"#
-        + (leads ? #"1.0,"registrar/state_fetch_ms":12.2}"# : "0.0}")
-    case .mesosDNS: #"{"Service":"Mesos-DNS"}"#
-    case .leaderName: #"[{"host":"leader.mesos.","ip":"10.1.1.49"}]"#
-    case .marathon: #"{"leader":"10.1.1.49:8080"}"#
-    case .jobs: "[]"
-    case .adminRouter, .agentRouter: #"{"version":"\#(version)"}"#
-    case .cosmos: "{}"
-    case .mesosAgent: #"{"slave/registered":1.0}"#
-    }
-  }
-
-  mutating func change(_ name: String, _ body: (inout HealthReport) -> Void) {
-    let node = Samples.name(name)
-    guard case .success(var reading)? = seen[node]?.reading else { return }
-    body(&reading)
-    seen[node]?.reading = .success(reading)
-  }
-
-  mutating func answer(
-    _ name: String, _ kind: HealthProbe.Kind, _ body: (inout HTTPReading) -> Void
-  ) {
-    change(name) { reading in
-      guard var answer = reading.probes[kind] else { return }
-      body(&answer)
-      reading.probes[kind] = answer
-    }
-  }
-
-  mutating func kill(_ name: String) {
-    seen[Samples.name(name)]?.reading = .failure(ForgeError(.unreachable, "no answer"))
-    seen[Samples.name(name)]?.exchange = nil
-  }
-
-  var health: ClusterHealth { ClusterHealth(seen, nodes: nodes, version: version) }
-}
 
 @Suite struct HealthTests {
   @Test(arguments: [1, 3]) func aWellClusterIsHealthy(_ masters: Int) {
@@ -151,7 +37,7 @@ struct HealthSample {
       for part in parts where part.state != .ok {
         #expect(part.state == .unknown, "\(part)")
         #expect(
-          part.evidence == "slow: \(known.count) of \(parts.count) parts answered within 3s")
+          part.evidence == "slow: \(known.count) of \(parts.count) checks completed within 3s")
       }
     }
     // The sample says nothing of name servers.
@@ -222,7 +108,7 @@ struct HealthSample {
     #expect(sample.health.verdict == .healthy)
     let node = try #require(sample.health.nodes.first { $0.node == Samples.name("lxb001") })
     #expect(node.state == .warn)
-    #expect(node[.agentRouter]?.evidence == "DC/OS 1.11.13, planned 1.11.2")
+    #expect(node[.agentRouter]?.evidence == "DC/OS 1.11.13, expected 1.11.2")
   }
 
   @Test func theFirstCauseIsTheFirstInTheOrderOfTroubleshooting() {
@@ -383,7 +269,7 @@ struct HealthSample {
     }
     var bare = HealthSample()
     bare.change("lxzk02") { $0.units = $0.units.filter { !$0.key.hasPrefix("dcos-") } }
-    #expect(bare.health.nodes[1][.otherUnits]?.evidence == "dcos.target wants no units")
+    #expect(bare.health.nodes[1][.otherUnits]?.evidence == "no DC/OS units are enabled")
   }
 
   @Test func aDeafDNSAndFailedChecksAreSeen() throws {

@@ -2,9 +2,8 @@
 @testable import ForgeDCOS
 @testable import ForgeNodeProtocol
 @testable import ForgeHealth
+@testable import ForgeTestSupport
 import Testing
-
-@testable import DCOSForgeCore
 
 /// The checks of the node under DC/OS: each failure planted, and what follows from it.
 @Suite struct HostHealthTests {
@@ -22,8 +21,8 @@ import Testing
   }
 
   @Test(arguments: [
-    (NodeObservation.Machine.domain(.shutoff), "shutoff"), (.domain(.paused), "paused"),
-    (.domain(.crashed), "crashed"), (.absent, "gone"),
+    (NodeObservation.Machine.domain(.shutoff), "shut off"), (.domain(.paused), "paused"),
+    (.domain(.crashed), "crashed"), (.absent, "does not exist"),
   ])
   func aMachineThatIsOffExplainsAllInIt(_ state: NodeObservation.Machine, _ word: String) throws {
     let health = off(state).health
@@ -107,7 +106,7 @@ import Testing
     var sample = HealthSample()
     sample.change("lxb002") { $0.addresses?.append(Samples.address("10.1.1.8")) }
     #expect(sample.health.firstCause?.description == "address on lxb002")
-    #expect(sample.health.summary.contains("it also has 10.1.1.8, which is lxcm02's"))
+    #expect(sample.health.summary.contains("also has 10.1.1.8, which belongs to lxcm02"))
     func met(_ lines: String...) -> HealthSample {
       var sample = HealthSample()
       sample.kill("lxb001")
@@ -118,7 +117,7 @@ import Testing
     }
     let stranger = met("10.1.1.13 dev eth0 lladdr 52:54:00:01:02:03 REACHABLE")
     #expect(stranger.health.firstCause?.description == "address on lxb001")
-    #expect(stranger.health.summary.contains("10.1.1.13 is also at 52:54:00:01:02:03"))
+    #expect(stranger.health.summary.contains("10.1.1.13 is also used by 52:54:00:01:02:03"))
     // A router that answers for others is none.
     let router = met(
       "10.1.1.13 dev eth0 lladdr 52:54:00:01:02:03 REACHABLE",
@@ -127,10 +126,10 @@ import Testing
   }
 
   @Test(arguments: [
-    (HealthReport.OutcomeRecord(text: "10.1.1.77\n"), "gives \"10.1.1.77\""),
+    (HealthReport.OutcomeRecord(text: "10.1.1.77\n"), "returned \"10.1.1.77\""),
     (.init(text: "10.1.1.50\n10.1.1.77\n"), "instead of 10.1.1.50"),
-    (.init(text: ""), "gives \"\""),
-    (.init(status: 3, error: "no route"), "fails with 3: no route"),
+    (.init(text: ""), "returned \"\""),
+    (.init(status: 3, error: "no route"), "exited with status 3: no route"),
   ])
   func aWrongAnswerOfDetectIPIsAFailure(_ run: HealthReport.OutcomeRecord, _ seen: String) {
     var sample = HealthSample()
@@ -267,10 +266,11 @@ import Testing
     sample.change("lxzk02") {
       $0.units["firewalld.service"] = UnitState(load: "loaded", active: "active", sub: "running")
     }
-    #expect(sample.health.summary.contains("firewalld runs"))
+    #expect(sample.health.summary.contains("firewalld is running"))
     var chains = HealthSample()
     chains.change("lxb001") { $0.filter = .init(text: "-P INPUT ACCEPT\n") }
-    #expect(part(chains.health, "lxb001", .firewall)?.evidence.contains("chains are gone") == true)
+    #expect(
+      part(chains.health, "lxb001", .firewall)?.evidence.contains("chains are missing") == true)
     chains.change("lxb001") { $0.filter = nil }
     #expect(part(chains.health, "lxb001", .firewall)?.state == .warn)
     #expect(chains.health.verdict == .healthy)
@@ -286,7 +286,7 @@ import Testing
     }
     #expect(sample.health.firstCause?.description == "firewall on lxzk02")
     #expect(
-      sample.health.summary.contains("nothing comes back from 10.1.1.49 on TCP 2888, 3888"))
+      sample.health.summary.contains("no response from 10.1.1.49 on TCP 2888, 3888"))
     #expect(part(sample.health, "lxzk02", .exhibitor)?.waitsOn == sample.health.firstCause)
     // A peer that is silent everywhere may just be off, and a refusal is an answer.
     sample.change("lxzk02") { reading in

@@ -4,6 +4,7 @@
 @testable import ForgeModel
 @testable import ForgePorts
 @testable import ForgeSimulation
+@testable import ForgeTestSupport
 import Testing
 
 /// Which lines of a journal prove a fault.

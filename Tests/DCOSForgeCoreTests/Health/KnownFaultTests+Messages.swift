@@ -1,13 +1,14 @@
 @testable import ForgeDCOS
+@testable import ForgeEngine
 @testable import ForgeEvents
 @testable import ForgeHealth
 @testable import ForgeModel
 @testable import ForgePlanning
+@testable import ForgeReporting
 @testable import ForgeSimulation
+@testable import ForgeTestSupport
 import Foundation
 import Testing
-
-@testable import DCOSForgeCore
 
 extension KnownFaultTests {
   /// The rows of `messages.tsv`.
@@ -27,7 +28,7 @@ extension KnownFaultTests {
   }
 
   @Test func ourOwnWordsDecideNothing() {
-    let summary = "cloud-init: No space left on device, does not speak SSH"
+    let summary = "cloud-init: No space left on device, is not an SSH server"
     #expect(KnownFaults.of(ForgeError(.step, summary, advice: summary)) == nil)
     let entries = Set(KnownFaults.all.compactMap(\.code))
     #expect(
@@ -36,7 +37,7 @@ extension KnownFaultTests {
 
   @Test func aFailedStepNamesItsKnownFaultOnEveryPath() throws {
     let cluster = SimulatedCluster(seed: 24, faults: [.cloudInitFails(Self.agent)])
-    let report = try UpTests.up(on: cluster).report
+    let report = try Simulated.up(on: cluster).report
     let failed = try #require(report.records.first { $0.failure != nil })
     let event = Event(
       elapsed: .zero, wallMilliseconds: 0, kind: .stepFinished(failed.step.id, failed.outcome))

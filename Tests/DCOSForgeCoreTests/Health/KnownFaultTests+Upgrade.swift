@@ -3,6 +3,7 @@
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
 @testable import ForgeSimulation
+@testable import ForgeTestSupport
 
 /// What upgrades leave behind, in the words of the programs that say it.
 extension KnownFaultTests {
@@ -81,7 +82,7 @@ extension KnownFaultTests {
     do throws(ForgeError) {
       _ = try InstallReport(
         CommandResult(status: .exited(0), standardOutput: text),
-        for: PreflightReportTests.installation(), on: Samples.name("lxb001"))
+        for: Samples.installation(), on: Samples.name("lxb001"))
       return .error(ForgeError(.internalFault, "no failure"))
     } catch { return .error(error) }
   }

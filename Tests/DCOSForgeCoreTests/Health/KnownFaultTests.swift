@@ -1,3 +1,4 @@
+@testable import ForgeEngine
 @testable import ForgeRedaction
 @testable import ForgeGenconf
 @testable import ForgeEvents
@@ -12,6 +13,8 @@
 import Testing
 
 @testable import DCOSForgeCore
+@testable import ForgeSteps
+@testable import ForgeTestSupport
 
 /// How a known fault is planted.
 enum Plant: Sendable {
@@ -157,7 +160,7 @@ enum Plant: Sendable {
     (
       "cgroup-v2",
       prerequisite(
-        "cgroups", "control groups without version 1 of cpu cpuacct memory: Mesos cannot isolate")
+        "cgroups", "no cgroup v1 hierarchy for cpu cpuacct memory: Mesos cannot isolate")
     ),
     (
       "cgroup-v2",
@@ -346,7 +349,7 @@ enum Plant: Sendable {
       "xfs-ftype",
       prerequisite(
         "xfs",
-        "XFS with ftype=0 under /var/lib/docker: overlay2 cannot work there; make the image again")
+        "XFS with ftype=0 under /var/lib/docker: overlay2 needs ftype=1; rebuild the image")
     ),
     (
       "repositories",
@@ -395,7 +398,7 @@ enum Plant: Sendable {
   private static var generation: ForgeError {
     let cluster = SimulatedCluster(
       seed: 1, faults: [.generationRejected(parameter: "master_list", message: "Must be IPv4")])
-    let report = try? UpTests.up(on: cluster).report
+    let report = try? Simulated.up(on: cluster).report
     return report?.records.compactMap(\.failure).first ?? ForgeError(.internalFault, "no failure")
   }
 
@@ -448,7 +451,7 @@ enum Plant: Sendable {
     _ plant: @escaping @Sendable (SimulatedCluster) async throws -> Void
   ) throws -> KnownFault? {
     let cluster = SimulatedCluster(seed: 21)
-    #expect(try UpTests.up(on: cluster).report.status == .success)
+    #expect(try Simulated.up(on: cluster).report.status == .success)
     return try Simulation.run(on: cluster) { cluster in
       try await plant(cluster)
       let diagnosis = await Self.diagnosis(of: cluster)
@@ -480,7 +483,7 @@ enum Plant: Sendable {
 
   private func diagnoseWell() throws -> String? {
     let cluster = SimulatedCluster(seed: 22)
-    _ = try UpTests.up(on: cluster)
+    _ = try Simulated.up(on: cluster)
     return try Simulation.run(on: cluster) { cluster in
       let diagnosis = await Self.diagnosis(of: cluster)
       #expect(diagnosis.health.verdict == .healthy)

@@ -1,6 +1,7 @@
 @testable import ForgeHealth
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
+@testable import ForgeTestSupport
 import Testing
 
 /// What the masters' pings of each other mean.

@@ -1,9 +1,8 @@
 @testable import ForgeNodeProtocol
 @testable import ForgeModel
 @testable import ForgeHealth
+@testable import ForgeTestSupport
 import Testing
-
-@testable import DCOSForgeCore
 
 @Suite struct QuorumGuardTests {
   private typealias Standing = QuorumGuard.Standing
@@ -52,7 +51,7 @@ import Testing
   @Test(arguments: [Standing.neverInstalled, .unproved("no answer")])
   private func noSecondMasterBeforeTheFirstIsBack(_ first: Standing) {
     let five: [Standing] = [first, .leads, .follows, .follows, .follows]
-    #expect(refusal([4], of: five)?.summary.contains("before the last one is back") == true)
+    #expect(refusal([4], of: five)?.summary.contains("while another has not rejoined") == true)
     #expect(refusal([4], of: five)?.observed.contains("m1") == true)
     #expect(refusal([1], of: five) != nil)
     #expect(refusal([0], of: five) == nil)
@@ -131,8 +130,8 @@ import Testing
       let found = QuorumGuard.standings(masters, wiping: [masters[going].name], round)
       return masters.map { found[$0.name] }
     }
-    #expect(standings(2) == [.leads, .follows, .unproved("does not serve")])
-    #expect(standings(1)[0] == .unproved("does not serve"))
+    #expect(standings(2) == [.leads, .follows, .unproved("is not serving")])
+    #expect(standings(1)[0] == .unproved("is not serving"))
     // Two that both lead prove nothing.
     let split = QuorumRound([
       masters[0].name: .success(

@@ -1,9 +1,8 @@
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
 @testable import ForgeHealth
+@testable import ForgeTestSupport
 import Testing
-
-@testable import DCOSForgeCore
 
 @Suite struct ZooKeeperAnswerTests {
   static let srvr = """
@@ -33,13 +32,13 @@ import Testing
     #expect(answer("imok").mode == nil)
     #expect(answer("Zxid: 0x1\nMode: observer\n").mode == nil)
     #expect(answer(Self.srvr, status: 124).mode == nil)
-    #expect(answer("", status: 124) == .unreachable("no answer in time"))
+    #expect(answer("", status: 124) == .unreachable("timed out"))
     let refused = "_: connect: Connection refused\n_: line 1: /dev/tcp/x/2181: Connection refused"
     #expect(answer("", status: 1, error: refused) == .unreachable("connection refused"))
     #expect(
       answer("", status: 1, error: "bash: /dev/tcp/10.1.1.50/2181: No route to host")
         == .unreachable("No route to host"))
-    #expect(answer("") == .unreachable("closed without an answer"))
+    #expect(answer("") == .unreachable("connection closed without a response"))
     #expect(answer("HTTP/1.1 400 Bad Request") == .garbled("HTTP/1.1 400 Bad Request"))
   }
 
@@ -74,7 +73,7 @@ import Testing
       on: Samples.name("lxzk01"))
     #expect(reading.observer == Samples.address("10.1.1.49"))
     #expect(reading.servers[Samples.address("10.1.1.49")]?.mode == .follower)
-    #expect(reading.exhibitor == .failed("was not asked"))
+    #expect(reading.exhibitor == .failed("not queried"))
     #expect(throws: ForgeError.self) {
       try QuorumReport(
         CommandResult(status: .exited(0), standardOutput: lines), on: Samples.name("lxzk01"))
@@ -112,7 +111,10 @@ struct QuorumSample {
 
   mutating func change(_ observer: Int, _ body: (inout QuorumReport) -> Void) {
     let name = masters[observer].name
-    guard case .success(var reading)? = round.readings[name] else { return }
+    guard case .success(var reading)? = round.readings[name] else {
+      Issue.record("\(name) has no report to change")
+      return
+    }
     body(&reading)
     round.readings[name] = .success(reading)
   }
@@ -126,9 +128,22 @@ struct QuorumSample {
     of observer: Int, _ body: (inout [ExhibitorAnswer.Server]) -> Void
   ) {
     change(observer) { reading in
-      guard case .servers(var servers) = reading.exhibitor else { return }
+      guard case .servers(var servers) = reading.exhibitor else {
+        Issue.record("master \(observer) has no Exhibitor list to change")
+        return
+      }
       body(&servers)
       reading.exhibitor = .servers(servers)
+    }
+  }
+
+  /// Whether every master has a report and an Exhibitor entry, so that any change applies.
+  var isComplete: Bool {
+    masters.allSatisfy { master in
+      guard case .success(let reading)? = round.readings[master.name],
+        case .servers(let servers) = reading.exhibitor
+      else { return false }
+      return !servers.isEmpty
     }
   }
 
@@ -156,23 +171,23 @@ struct QuorumSample {
   /// The port is blocked towards one master: it sees itself, the others do not see it.
   @Test func aBlockedMasterIsNamedFirst() {
     var sample = QuorumSample()
-    sample.set(.unreachable("no answer in time"), of: 2, seenBy: [0, 1])
+    sample.set(.unreachable("timed out"), of: 2, seenBy: [0, 1])
     sample.exhibitor(of: 0) { $0[2].code = 1 }
     #expect(
       sample.reasons.first
-        == "lxzk03: ZooKeeper on 10.1.1.51 not reached on port 2181 (no answer in time), "
+        == "lxzk03: ZooKeeper on 10.1.1.51 unreachable on port 2181 (timed out), "
         + "as seen from lxzk01, lxzk02")
   }
 
   /// The others have not found each other yet: they wait, and each sees both waiting.
   @Test(arguments: [
-    (ZooKeeperAnswer.notServing, "running without"), (.refused, "not reached on port 2181 (conn"),
+    (ZooKeeperAnswer.notServing, "running without"), (.refused, "unreachable on port 2181 (conn"),
   ])
   func aBlockedMasterIsNamedBeforeThoseThatWait(_ answer: ZooKeeperAnswer, _ seen: String) {
     var sample = QuorumSample()
     for waiting in [0, 2] { sample.set(answer, of: waiting, seenBy: [0, 1, 2]) }
-    sample.set(.unreachable("no answer in time"), of: 1, seenBy: [0, 1, 2])
-    #expect(sample.reasons.first?.hasPrefix("lxzk02: ZooKeeper on 10.1.1.50 not reached") == true)
+    sample.set(.unreachable("timed out"), of: 1, seenBy: [0, 1, 2])
+    #expect(sample.reasons.first?.hasPrefix("lxzk02: ZooKeeper on 10.1.1.50 unreachable") == true)
     #expect(sample.reasons[1].hasPrefix("lxzk01: ZooKeeper on 10.1.1.49 \(seen)"))
   }
 
@@ -238,9 +253,10 @@ struct QuorumSample {
   }
 
   @Test func theRuleSaysWhyAllMastersAreAwaited() {
-    #expect(QuorumEvaluation.rule(for: DCOSVersion(1, 11, 2)).contains("before all masters serve"))
+    #expect(
+      QuorumEvaluation.rule(for: DCOSVersion(1, 11, 2)).contains("until all masters are serving"))
     #expect(QuorumEvaluation.rule(for: DCOSVersion(2, 0, 6)).contains("majority"))
-    #expect(QuorumEvaluation.rule(for: DCOSVersion(2, 2, 0)).contains("its own ZooKeeper"))
+    #expect(QuorumEvaluation.rule(for: DCOSVersion(2, 2, 0)).contains("its local ZooKeeper"))
   }
 
   /// Against thousands of random rounds: proved exactly when a second reading of the definition,
@@ -251,7 +267,7 @@ struct QuorumSample {
     for _ in 0..<3_000 {
       var sample = QuorumSample(
         masters: [1, 3, 5][random.below(3)], leader: 0)
-      for _ in 0..<random.below(4) { spoil(&sample, &random) }
+      for _ in 0..<random.below(4) where sample.isComplete { spoil(&sample, &random) }
       let isProved = sample.reasons.isEmpty
       #expect(isProved == holds(sample))
       if isProved { proved += 1 }
@@ -286,15 +302,13 @@ struct QuorumSample {
       }
     case 3:
       sample.exhibitor(of: observer) { servers in
-        guard !servers.isEmpty else { return }
         servers[random.below(servers.count)].code = random.below(4)
       }
     case 4:
       sample.exhibitor(of: observer) { servers in
-        guard !servers.isEmpty else { return }
         servers[random.below(servers.count)].isLeader.toggle()
       }
-    case 5: sample.exhibitor(of: observer) { if !$0.isEmpty { $0.removeLast() } }
+    case 5: sample.exhibitor(of: observer) { $0.removeLast() }
     case 6: sample.change(observer) { $0.observer = nil }
     default: sample.round.readings[sample.masters[observer].name] = nil
     }

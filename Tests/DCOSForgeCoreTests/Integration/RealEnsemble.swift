@@ -1,10 +1,9 @@
 @testable import ForgeNodeProtocol
 @testable import ForgeHealth
 @testable import ForgeModel
+@testable import ForgeTestSupport
 import Foundation
 import SystemPackage
-
-@testable import DCOSForgeCore
 
 /// Three masters on one network, each a network and mount namespace of its own, with a real
 /// ZooKeeper.
@@ -21,10 +20,7 @@ final class RealEnsemble {
   private let pids: [NodeName: String]
   let masters: [NodeSpec]
 
-  private static let release: String = {
-    let parts = #filePath.split(separator: "/").dropLast(4)
-    return "/" + parts.joined(separator: "/") + "/lab/release"
-  }()
+  private static let release = ProjectTree.root + "/lab/release"
 
   /// Whether this machine has what it takes: root, Java, ZooKeeper and iptables.
   static let isPossible: Bool = {

@@ -2,12 +2,11 @@
 @testable import ForgePorts
 @testable import ForgeLibvirt
 @testable import ForgeModel
-@testable import ForgeRendering
+@testable import ForgeLibvirtXML
+@testable import ForgeTestSupport
 import Foundation
 import Subprocess
 import Testing
-
-@testable import DCOSForgeCore
 
 private let environment = ProcessInfo.processInfo.environment
 

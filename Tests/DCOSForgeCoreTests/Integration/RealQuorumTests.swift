@@ -1,17 +1,16 @@
 @testable import ForgeNodeProtocol
 @testable import ForgeModel
 @testable import ForgeHealth
+@testable import ForgeTestSupport
 import Foundation
 import Testing
-
-@testable import DCOSForgeCore
 
 /// The quorum gate on a real ensemble.
 ///
 /// Takes half a minute, so it runs when `DCOSFORGE_TEST_LARGE` is set.
 @Suite(
   .enabled(if: RealEnsemble.isPossible),
-  .enabled(if: ProcessInfo.processInfo.environment["DCOSFORGE_TEST_LARGE"] != nil), .serialized)
+  .enabled(if: TestSize.isLarge), .serialized)
 struct RealQuorumTests {
   /// Feeds rounds until the gate opens or the attempts are used up; every state on the way.
   private func feed(
@@ -44,7 +43,8 @@ struct RealQuorumTests {
     let leader = try #require(opened(states.last), "\(states.suffix(1))")
     #expect(states.count >= 3)
     if case .open(_, let evidence)? = states.last {
-      #expect(evidence.count == 3 && evidence[0].contains("asked by all 3 masters"), "\(evidence)")
+      #expect(
+        evidence.count == 3 && evidence[0].contains("confirmed by all 3 masters"), "\(evidence)")
       #expect(evidence.contains { $0.contains("ZooKeeper leader") })
     }
 
@@ -59,7 +59,7 @@ struct RealQuorumTests {
     #expect(clock.now - start < .seconds(10))
     let reasons = seen(round, ensemble)
     #expect(reasons.first?.hasPrefix("\(blocked.name): ZooKeeper on \(blocked.address)") == true)
-    #expect(reasons.first?.contains("no answer in time") == true, "\(reasons)")
+    #expect(reasons.first?.contains("timed out") == true, "\(reasons)")
     if case .success(let own)? = round.readings[blocked.name] {
       #expect(own.servers[blocked.address]?.mode == .follower)
     }

@@ -1,8 +1,7 @@
 @testable import ForgeModel
 @testable import ForgeLibvirt
+@testable import ForgeTestSupport
 import Testing
-
-@testable import DCOSForgeCore
 
 @Suite struct KVMProofTests {
   @Test func onlyTheCapabilitiesOfKVMOfferIt() {

@@ -1,3 +1,4 @@
+@testable import ForgeEngine
 @testable import ForgePorts
 @testable import ForgePlanning
 @testable import ForgeLibvirt
@@ -8,6 +9,7 @@ import Foundation
 import Testing
 
 @testable import DCOSForgeCore
+@testable import ForgeTestSupport
 
 /// What is libvirt's own, beyond the contract.
 @Suite struct LibvirtHypervisorTests {
@@ -39,7 +41,7 @@ import Testing
       _ = try ConnectHandle(uri: "qemu+tcp://127.0.0.1:\(silent.port)/system", limit: 1)
       Issue.record("it connected")
     } catch {
-      #expect(error.message.contains("said nothing for 1 s"))
+      #expect(error.message.contains("no response for 1 s"))
     }
   }
 
@@ -96,7 +98,10 @@ import Testing
     let torn = ClusterIdentity(spec).volumes(of: Samples.name("lxb001"), generation: 1).disk
     let planted = ["report.partial", torn, "\(torn).partial"]
     try await hypervisor.perform("plant", on: "volumes") { connection in
-      guard let pool = try connection.pool(name: name) else { return }
+      guard let pool = try connection.pool(name: name) else {
+        Issue.record("the pool \(name) is missing")
+        return
+      }
       for volume in planted {
         _ = try pool.createVolume(
           "<volume><name>\(volume)</name><capacity>0</capacity></volume>")
@@ -159,7 +164,8 @@ import Testing
         group.addTask {
           try await hypervisor.perform("sleep", on: "it") { _ in
             active.begin()
-            Thread.sleep(forTimeInterval: 1)
+            // Blocks until a second call runs beside it.
+            for _ in 0..<1200 where active.most < 2 { Thread.sleep(forTimeInterval: 0.05) }
             active.end()
           }
         }
@@ -169,15 +175,25 @@ import Testing
     #expect(active.most > 1)
   }
 
-  @Test func aCallThatHangsEndsAtItsLimitAndHoldsUpNoOther() async throws {
-    let hypervisor = LibvirtHypervisor(uri: "test:///default", callLimit: .seconds(5))
+  /// What the hypervisor lists while another call hangs; nil if that failed.
+  private func domainsBesideAHungCall(callLimit seconds: Int) async -> [DomainRecord]? {
+    let hypervisor = LibvirtHypervisor(uri: "test:///default", callLimit: .seconds(seconds))
     let end = DispatchSemaphore(value: 0)
     defer { end.signal() }
     let error = await #expect(throws: ForgeError.self) {
       try await hypervisor.perform("hang", on: "pool") { _ in end.wait() }
     }
-    #expect(error?.observed == "test:///default did not answer within 5s")
-    let domain = try await hypervisor.domains().first { $0.name == "test" }
+    #expect(error?.observed == "test:///default did not respond within \(seconds)s")
+    return try? await hypervisor.domains()
+  }
+
+  @Test(.timeLimit(.minutes(5))) func aCallThatHangsEndsAtItsLimitAndHoldsUpNoOther() async throws {
+    let domains = try await withGrowingTimeout(from: 5) { (seconds: Int) async -> [DomainRecord]? in
+      await domainsBesideAHungCall(callLimit: seconds)
+    } until: {
+      $0 != nil
+    }
+    let domain = domains?.first { $0.name == "test" }
     #expect(domain?.state == .running && domain?.unmarkedMemory == .gibibytes(8))
   }
 }

@@ -4,8 +4,6 @@ import Foundation
 import Subprocess
 import Testing
 
-@testable import DCOSForgeCore
-
 /// Whether xorriso is on this machine; `make test` promises nothing beyond the toolchain.
 private let hasXorriso =
   ProcessInfo.processInfo.environment["PATH"]?.split(separator: ":").contains {

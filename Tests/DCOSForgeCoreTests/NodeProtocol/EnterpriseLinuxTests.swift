@@ -1,10 +1,9 @@
 @testable import ForgeConfiguration
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
+@testable import ForgeTestSupport
 import Foundation
 import Testing
-
-@testable import DCOSForgeCore
 
 /// Node scripts on the programs and files of CentOS 7 and Rocky Linux 8.
 @Suite(.enabled { await NodeSandbox.isPossible() }) struct EnterpriseLinuxTests {

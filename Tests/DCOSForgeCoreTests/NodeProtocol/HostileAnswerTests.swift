@@ -1,24 +1,21 @@
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
 @testable import ForgeSimulation
+@testable import ForgeTestSupport
 import ForgeSupport
 import Foundation
 import Testing
 
-@testable import DCOSForgeCore
-
 /// Every task's reader gets every hostile answer: it ends soon, with a value or with an error of
 /// ours.
 ///
-/// `DCOSFORGE_TEST_LARGE` lets the floods reach each task's own limit.
+/// `DCOSFORGE_TEST_LARGE` lets the floods reach each task's own limit, and checks the time.
 @Suite struct HostileAnswerTests {
-  private static let isLarge = ProcessInfo.processInfo.environment["DCOSFORGE_TEST_LARGE"] != nil
-
   @Test func everyTaskReadsEveryAnswer() throws {
     let samples = try HostileNumberTests.samples()
     #expect(Set(samples.map(\.task.kind)) == Set(TaskKind.allCases))
     for sample in samples {
-      let limit = Self.isLarge ? sample.task.outputLimit : 20_000
+      let limit = TestSize.isLarge ? sample.task.outputLimit : 20_000
       for answer in HostileAnswer.allCases {
         let (output, errors) = answer.output(like: sample.output, limit: limit)
         let began = ContinuousClock.now
@@ -32,9 +29,10 @@ import Testing
             #expect(error is ForgeError, "\(sample.task.kind), \(answer): \(error)")
           }
         }
-        // A tenth on a quiet machine.
         let took = ContinuousClock.now - began
-        #expect(took < .seconds(15), "\(sample.task.kind), \(answer): \(took)")
+        if TestSize.isLarge {
+          #expect(took < .seconds(15), "\(sample.task.kind), \(answer): \(took)")
+        }
       }
     }
   }

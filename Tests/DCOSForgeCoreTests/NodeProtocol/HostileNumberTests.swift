@@ -2,19 +2,21 @@
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
 @testable import ForgePlanning
+@testable import ForgeReporting
 @testable import ForgeSimulation
 import ForgeSupport
 import Foundation
 import Testing
 
 @testable import DCOSForgeCore
+@testable import ForgeTestSupport
 
 /// What a well node prints, with numbers in it that none would print: no number ends the process,
 /// and one that is no reading costs no more than its reading.
 ///
 /// `DCOSFORGE_FUZZ` is the number of outputs; output n of a build is always the same.
 @Suite struct HostileNumberTests {
-  private typealias Cluster = SimulatedDCOSTests
+  private typealias Cluster = SmallDCOS
 
   struct Sample: Sendable {
     var task: NodeTask
@@ -22,8 +24,7 @@ import Testing
     var output: String
   }
 
-  static let count =
-    ProcessInfo.processInfo.environment["DCOSFORGE_FUZZ"].flatMap { Int($0) } ?? 700
+  static let count = TestSize.fuzzInputs(default: 700)
 
   private static let wild = [
     "-9223372036854775808", "9223372036854775807", "1152921504606846976", "9223372036854775808",

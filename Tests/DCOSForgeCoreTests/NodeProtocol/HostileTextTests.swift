@@ -1,3 +1,4 @@
+@testable import ForgeEngine
 @testable import ForgeEvents
 @testable import ForgeHealth
 @testable import ForgeModel
@@ -7,7 +8,8 @@ import ForgeSimulation
 import ForgeSupport
 import Testing
 
-@testable import DCOSForgeCore
+@testable import ForgeReporting
+@testable import ForgeTestSupport
 
 /// What a well node prints, with characters in it that steer a terminal: none of them reaches one,
 /// whatever is made of the output.

@@ -4,10 +4,10 @@
 @testable import ForgeNodeProtocol
 @testable import ForgePlanning
 @testable import ForgePorts
+@testable import ForgeReporting
 @testable import ForgeSSH
+@testable import ForgeTestSupport
 import Testing
-
-@testable import DCOSForgeCore
 
 /// Numbers that a node chose, and the reading that each of them costs.
 @Suite struct NodeNumberTests {
@@ -30,13 +30,13 @@ import Testing
   @Test(arguments: [
     ("/ 1000 500 1152921504606846976 1152921504606846976", "inodes"),
     ("/ 1000 500 1000 1152921504606846976", "inodes"), ("/ 1000 500 -1 500", "inodes"),
-    ("/ 1000 9223372036854775807 1000 500", "room"), ("/ 1e300 500 1000 500", "room"),
-    ("/ NaN 500 1000 500", "room"),
+    ("/ 1000 9223372036854775807 1000 500", "space"), ("/ 1e300 500 1000 500", "space"),
+    ("/ NaN 500 1000 500", "space"),
   ])
   func aFileSystemWithoutUsableNumbersIsUnknown(_ line: String, _ what: String) throws {
     let disk = try part(.disk, "/ 1000 500 1000 500", instead: line)
     #expect(disk?.state == .unknown)
-    #expect(disk?.evidence == "/ gives no usable number of its \(what)")
+    #expect(disk?.evidence == "/ reports no usable figure for free \(what)")
   }
 
   @Test(arguments: ["1e300", "-1", "1e400", "9223372036854775808", #""NaN""#])
@@ -64,7 +64,7 @@ import Testing
     let observed = Samples.complete(wanted) { $0.name == Self.node.name ? .facts(facts) : nil }
     let step = Planner(wanted, observed: observed).plan().steps.first { $0.id.kind == .time }
     #expect(step?.id == StepID(.time, Self.node.name))
-    #expect(step?.reason == "its clock could not be read")
+    #expect(step?.reason == "clock status could not be read")
   }
 
   @Test(arguments: [

@@ -4,9 +4,8 @@
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
 @testable import ForgePlanning
+@testable import ForgeTestSupport
 import Testing
-
-@testable import DCOSForgeCore
 
 /// The scripts that read ZooKeeper, Exhibitor, Mesos and all components, against small servers.
 @Suite(.enabled { await NodeSandbox.isPossible() }) struct ReadScriptTests {
@@ -47,7 +46,7 @@ import Testing
     let result = try await sandbox.node.run(
       NodeTask.readQuorum(masters: [Samples.address("10.1.1.4")]).script)
     let reading = try QuorumReport(result, on: master.name)
-    #expect(reading.observer == nil && reading.exhibitor == .failed("was not asked"))
+    #expect(reading.observer == nil && reading.exhibitor == .failed("not queried"))
   }
 
   private static let getMaster = #"/master/api/v1?{"type":"GET_MASTER"}"#
@@ -155,6 +154,20 @@ import Testing
     return try HealthReport(result, on: master.name)
   }
 
+  /// Repeats the request with more time while a busy machine leaves the report incomplete.
+  private func readHealth(
+    _ request: HealthRequest, before: String = "", until isComplete: (HealthReport) -> Bool
+  ) async throws -> HealthReport {
+    try await withGrowingTimeout(
+      from: request.seconds,
+      { (seconds: Int) async throws -> HealthReport in
+        var longer = request
+        longer.seconds = seconds
+        let result = try await sandbox.node.run(NodeTask.readHealth(longer).script, before: before)
+        return try HealthReport(result, on: master.name)
+      }, until: isComplete)
+  }
+
   private func want(_ units: [String]) throws {
     for unit in units { try sandbox.node.write("etc/systemd/system/dcos.target.wants/\(unit)", "") }
   }
@@ -170,22 +183,21 @@ import Testing
 
   /// A hung mount, systemd that does not answer, a full disk, no Docker, no curl: what can be
   /// reported is reported, in time.
-  @Test func aSickNodeIsReadInTime() async throws {
+  @Test(.timeLimit(.minutes(5))) func aSickNodeIsReadInTime() async throws {
     for hanging in ["stat", "systemctl"] {
       try sandbox.node.program(
         "usr/local/sbin/\(hanging)", "trap '' TERM; sleep 1000; sleep 1000\n")
     }
     try sandbox.node.makeFolder("opt/mesosphere/active/dcos-config")
     try sandbox.node.remove("usr/bin/curl")
-    let request = HealthRequest(
-      role: .master, address: master.address, seconds: 10)
-    let began = ContinuousClock.now
-    let result = try await sandbox.node.run(
-      NodeTask.readHealth(request).script,
-      before: "mount -t tmpfs -o size=4k tmpfs /tmp; cat /dev/zero >/tmp/x 2>/dev/null\n"
-        + sandbox.start("zookeeper", "10.1.1.49:2181", "Mode: leader\n"))
-    #expect(ContinuousClock.now - began < .seconds(300))
-    let reading = try HealthReport(result, on: master.name)
+    let before =
+      "mount -t tmpfs -o size=4k tmpfs /tmp; cat /dev/zero >/tmp/x 2>/dev/null\n"
+      + sandbox.start("zookeeper", "10.1.1.49:2181", "Mode: leader\n")
+    let request = HealthRequest(role: .master, address: master.address, seconds: 10)
+    let reading = try await readHealth(request, before: before) { report in
+      guard report.zooKeeper?.mode == .leader, report.probes.count == 8 else { return false }
+      return report.addresses != nil && report.docker != nil
+    }
     #expect(reading.disks.isEmpty && reading.units.isEmpty)
     #expect(reading.zooKeeper?.mode == .leader)
     #expect(reading.addresses?.contains(master.address) == true)
@@ -195,7 +207,7 @@ import Testing
     let health = NodeHealth(
       seen, of: master, version: DCOSVersion(1, 11, 2), ClockComparison([]))
     #expect(health[.disk]?.state == .unknown && health[.docker]?.state == .fail)
-    #expect(health[.disk]?.evidence.contains("may hang") == true)
+    #expect(health[.disk]?.evidence.contains("may be hung") == true)
   }
 
   /// What takes a connection or a query, and then nothing comes; what can be read and not written.
@@ -218,9 +230,8 @@ import Testing
     let request = HealthRequest(
       role: .master, address: master.address,
       resolvers: [Samples.address("10.1.1.1")], seconds: 5)
-    let result = try await sandbox.node.run(
-      NodeTask.readHealth(request).script,
-      before: sandbox.start("zookeeper", "10.1.1.49:2181")
+    let before =
+      sandbox.start("zookeeper", "10.1.1.49:2181")
         + """
         for address in 10.1.1.1 198.51.100.1 198.51.100.2; do
           ip address add $address/32 dev lo
@@ -230,8 +241,11 @@ import Testing
         mount -t tmpfs -o ro tmpfs /opt
         SECONDS=0
 
-        """)
-    let reading = try HealthReport(result, on: master.name)
+        """
+    let reading = try await readHealth(request, before: before) { report in
+      guard report.zooKeeper == .hanging, !report.disks.isEmpty else { return false }
+      return report.nameServers.contains(.init(server: "198.51.100.1"))
+    }
     #expect(reading.zooKeeper == .hanging)
     #expect(reading.readOnly == ["/opt"] && !reading.disks.isEmpty)
     #expect(
@@ -324,8 +338,8 @@ import Testing
   @Test func checksThatHangAreReported() async throws {
     try sandbox.node.program("opt/mesosphere/bin/dcos-shell", "exec sleep 1000")
     let request = HealthRequest(role: .agent, address: master.address, runsChecks: true, seconds: 2)
-    let result = try await sandbox.node.run(NodeTask.readHealth(request).script)
-    #expect(try HealthReport(result, on: master.name).checks?.status == 124)
+    let reading = try await readHealth(request) { $0.checks?.status == 124 }
+    #expect(reading.checks?.status == 124)
   }
 
   /// systemd is asked closely about what does not run: what it lists so, and what it has forgotten.

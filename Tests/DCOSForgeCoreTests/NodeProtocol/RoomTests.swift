@@ -1,13 +1,12 @@
 @testable import ForgeNodeProtocol
+@testable import ForgeTestSupport
 import ForgeSimulation
 import FoundationEssentials
 import Testing
 
-/// Each task on a node has its script and the one folder that sends it, read from the sources.
+/// Each task on a node has its script and the one file that sends it, read from the sources.
 @Suite struct RoomTests {
-  private static let folder =
-    "/" + #filePath.split(separator: "/").dropLast(4).joined(separator: "/")
-    + "/Sources/DCOSForgeCore/NodeProtocol"
+  private static let folder = ProjectTree.root + "/Sources/DCOSForgeCore/NodeProtocol"
 
   /// These are a command line, not a script.
   private static let commandLines: Set<TaskKind> = [.shell, .checksum]
@@ -24,11 +23,11 @@ import Testing
     return texts
   }
 
-  /// The files directly in the folders of the tasks that name the embedded script.
+  /// The Swift files under `Tasks` that name the embedded script.
   private static func files(naming script: String) throws -> [String] {
     let name = "PackageResources.\(script.replacing("-", with: "_"))_sh"
     return try FileManager.default.subpathsOfDirectory(atPath: folder).filter { path in
-      guard path.hasSuffix(".swift"), path.split(separator: "/").count == 2 else { return false }
+      guard path.hasSuffix(".swift"), path.hasPrefix("Tasks/") else { return false }
       return try String(contentsOfFile: "\(folder)/\(path)", encoding: .utf8).contains(name)
     }
   }
@@ -39,7 +38,7 @@ import Testing
     #expect(Set(ScriptSyntaxTests.tasks.map(\.task.kind)) == kinds, "bash must read them all")
   }
 
-  @Test func everyTaskIsSentByOneFolder() throws {
+  @Test func everyTaskIsSentByOneFile() throws {
     for script in try Self.scripts("tasks").keys {
       let files = try Self.files(naming: script)
       #expect(files.count == 1, "\(script) is named in \(files)")

@@ -1,9 +1,8 @@
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
+@testable import ForgeTestSupport
 import Foundation
 import Testing
-
-@testable import DCOSForgeCore
 
 /// Every rendered script, whole, as a node gets it, read by bash; `make lint` has shellcheck read
 /// the files.

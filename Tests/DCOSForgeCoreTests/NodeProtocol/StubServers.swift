@@ -1,4 +1,5 @@
 @testable import ForgeNodeProtocol
+@testable import ForgeTestSupport
 
 /// Servers for the scripts that read a node.
 extension InstallSandbox {

@@ -7,36 +7,35 @@ import Foundation
 import Testing
 
 @testable import DCOSForgeCore
+@testable import ForgeTestSupport
 
 /// The page for operators names every limit as it is.
 @Suite struct LimitPageTests {
-  private static let page =
-    "/" + #filePath.split(separator: "/").dropLast(4).joined(separator: "/")
-    + "/docs/security.md"
+  private static let page = ProjectTree.root + "/docs/security.md"
 
   private static let rows: [(what: String, limit: String)] = [
-    ("a script that speaks of one node", mebibytes(NodeTask.clock.outputLimit)),
+    ("output of a script about one node", mebibytes(NodeTask.clock.outputLimit)),
     (
-      "a script whose output grows with the cluster, or that shows what programs say",
+      "output of a script that covers the cluster or relays program output",
       mebibytes(NodeTask.ask(.nodes, at: SmallWorld.node(1).address).outputLimit)
     ),
     (
-      "the journals of one node, as they are sent",
+      "one node's journals, as transferred",
       mebibytes(NodeTask.readLogs(LogRequest(units: [])).outputLimit)
-    ), ("the lines of one node in `logs`", "\(Logs.lineLimit)"),
-    ("the lines of all nodes in `logs`, in memory", mebibytes(Logs.keptLimit)),
-    ("an archive of evidence, before it is compressed", mebibytes(EvidenceBundle.byteLimit)),
-    ("objects in the output of a script", "\(NodeReport.objectLimit)"),
-    ("arrays and objects inside each other in JSON", "\(ForeignJSON.depthLimit)"),
-    ("values in one JSON text", "\(ForeignJSON.valueLimit)"),
+    ), ("lines per node in `logs`", "\(Logs.lineLimit)"),
+    ("lines of all nodes in `logs`, in memory", mebibytes(Logs.keptLimit)),
+    ("an evidence bundle, uncompressed", mebibytes(EvidenceBundle.byteLimit)),
+    ("objects in a script's output", "\(NodeReport.objectLimit)"),
+    ("JSON nesting depth", "\(ForeignJSON.depthLimit)"),
+    ("values in one JSON document", "\(ForeignJSON.valueLimit)"),
     (
-      "what `exec -o json` keeps of a node's output; the rest is counted in `omittedBytes`",
+      "output per node in `exec -o json`; the rest is counted in `omittedBytes`",
       mebibytes(Execute.keptLimit)
     ),
     (
-      "a file that announces no size, such as those of `/proc`, in `cp`",
+      "a file of unknown size in `cp`, as in `/proc`",
       mebibytes(Int(IncomingFile.unsizedLimit))
-    ), ("what libssh2 keeps for one connection", mebibytes(SSHSettings().memoryLimit)),
+    ), ("libssh2 memory per connection", mebibytes(SSHSettings().memoryLimit)),
   ]
 
   private static func mebibytes(_ count: Int) -> String { "\(count >> 20) MiB" }

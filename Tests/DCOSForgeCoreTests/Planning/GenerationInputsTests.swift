@@ -1,8 +1,8 @@
 @testable import ForgePlanning
+@testable import ForgeState
+@testable import ForgeTestSupport
 import FoundationEssentials
 import Testing
-
-@testable import DCOSForgeCore
 
 @Suite struct GenerationInputsTests {
   private func inputs(_ config: String) -> GenerationInputs {
@@ -45,9 +45,8 @@ import Testing
 
   /// Nodes that an earlier version installed must not look as if their configuration had changed.
   @Test func blockStyleIsRecordedAsByEarlierVersions() throws {
-    let folder = URL(filePath: #filePath).deletingLastPathComponent()
     let file = try String(
-      contentsOf: folder.appending(path: "../../../genconf/cluster.yaml"), encoding: .utf8)
+      contentsOfFile: ProjectTree.root + "/genconf/cluster.yaml", encoding: .utf8)
     #expect(
       recorded(file) == """
         bootstrap_url http://10.1.1.8:8080

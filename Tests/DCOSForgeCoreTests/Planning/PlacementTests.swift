@@ -2,7 +2,8 @@
 @testable import ForgeModel
 import Testing
 
-@testable import DCOSForgeCore
+@testable import ForgeReporting
+@testable import ForgeTestSupport
 
 /// Where machines go when there are several hypervisors.
 @Suite struct PlacementTests {
@@ -70,11 +71,12 @@ import Testing
     #expect(survival(1) == nil)
     #expect(
       survival(2)
-        == "Survives the loss of any one host: masters no, not of hv1, room for agents yes.")
+        == "If one host fails: the quorum is lost with hv1; its agents fit on the other hosts.")
     #expect(
-      survival(3) == "Survives the loss of any one host: masters yes, room for agents yes.")
+      survival(3) == "If one host fails: the quorum holds; its agents fit on the other hosts.")
     #expect(
-      survival(3, room: 20) == "Survives the loss of any one host: masters yes, room for agents no."
+      survival(3, room: 20)
+        == "If one host fails: the quorum holds; its agents do not fit on the other hosts."
     )
   }
 
@@ -98,7 +100,7 @@ import Testing
       observed.hypervisors[name]?.domains = [record]
     }
     let plan = Planner(wanted, observed: observed).plan()
-    #expect(plan.refusals.first?.summary == "has more than one machine")
+    #expect(plan.refusals.first?.summary == "has more than one VM")
   }
 
   @Test func eachHypervisorGetsPoolAndImageOnce() {
@@ -124,7 +126,7 @@ import Testing
     #expect(placed(spec)["hv2"]?.count == 2)
     spec.hypervisors[0].capacity = .gibibytes(16)
     let plan = Planner(Samples.wanted(spec), observed: Samples.empty(on: 2)).plan()
-    #expect(plan.refusals.contains { $0.summary == "its machines exceed its capacity" })
+    #expect(plan.refusals.contains { $0.summary == "VM memory exceeds the configured capacity" })
   }
 
   @Test func whatOthersArePromisedCountsAndWhatIsFreeDoesNot() {
@@ -144,6 +146,6 @@ import Testing
     #expect(plan.refusals.isEmpty)
     let lines = PlanText(wanted.spec, plan).lines
     #expect(lines.contains("lxzk02  master  10.1.1.50  on hv3 (fewest masters)"))
-    #expect(lines.contains { $0.contains("masters no, not of hv1") })
+    #expect(lines.contains { $0.contains("the quorum is lost with hv1") })
   }
 }

@@ -3,7 +3,9 @@
 @testable import ForgePlanning
 import Testing
 
-@testable import DCOSForgeCore
+@testable import ForgeReporting
+@testable import ForgeState
+@testable import ForgeTestSupport
 
 @Suite struct PlannerTests {
   private func plan(
@@ -141,7 +143,7 @@ import Testing
     observed.only.domains[5].state = .shutoff
     observed.nodes[Samples.name("lxb002")] = nil
     let plan = self.plan(observed)
-    #expect(try #require(step(plan, .machine, "lxb002")).reason == "the domain is shutoff")
+    #expect(try #require(step(plan, .machine, "lxb002")).reason == "VM is shutoff")
     #expect(step(plan, .prerequisites, "lxb002") != nil)
     #expect(step(plan, .machine, "lxb001") == nil)
   }
@@ -157,7 +159,7 @@ import Testing
     observed.only.poolContents?.volumes = []
     let plan = self.plan(observed)
     let machine = try #require(step(plan, .machine, "lxb002"))
-    #expect(machine.reason == "its first boot was cut off")
+    #expect(machine.reason == "first boot was interrupted")
     #expect(machine.requires.contains(StepID(.baseImage)) && plan.refusals.isEmpty)
     #expect(step(plan, .reachable, "lxb002") != nil && step(plan, .remove, "lxb002") == nil)
   }
@@ -180,8 +182,8 @@ import Testing
     #expect(plan.refusals.isEmpty)
     #expect(!plan.hasChanges)
     let text = PlanText(Samples.spec, plan).lines.joined(separator: "\n")
-    #expect(text.contains("? not seen        connection refused"))
-    #expect(text.hasSuffix("No changes where nodes answered. Not seen: lxzk02."))
+    #expect(text.contains("? unreachable     connection refused"))
+    #expect(text.hasSuffix("No changes on reachable nodes. Unreachable: lxzk02."))
     #expect(PlanRecord(Samples.spec, plan).unseen == ["lxzk02"])
   }
 }
@@ -199,7 +201,7 @@ import Testing
       DomainRecord(name: "dcos_gsi-lxb001", uuid: "x", state: .running, mark: nil)
     ]
     #expect(refusals(observed).count == 1)
-    #expect(refusals(observed).first?.contains("not ours") == true)
+    #expect(refusals(observed).first?.contains("not managed by this cluster") == true)
   }
 
   @Test func aDomainOfAnotherClusterWithOurUUIDIsRefused() {
@@ -233,7 +235,7 @@ import Testing
     wanted.genconf = wanted.genconf.with(config: wanted.genconf.config + Array("x: y\n".utf8))
     let found = refusals(observed, wanted: wanted)
     #expect(found.count == 1)
-    #expect(found.first?.contains("would change in place at your risk") == true)
+    #expect(found.first?.contains("is risky to apply to running nodes") == true)
     #expect(found.first?.contains("x: nothing → y") == true)
   }
 
@@ -257,13 +259,13 @@ import Testing
       facts.dcos = .broken("no active link")
       return .facts(facts)
     }
-    #expect(refusals(observed).first?.contains("half installation") == true)
+    #expect(refusals(observed).first?.contains("partial DC/OS installation") == true)
   }
 
   @Test func tooLittleMemoryIsRefused() {
     var observed = Samples.empty
     observed.only.host.freeMemory = .gibibytes(55)
-    #expect(refusals(observed).first?.contains("wanted 56.0 GiB, free 55.0 GiB") == true)
+    #expect(refusals(observed).first?.contains("needs 56.0 GiB, 55.0 GiB free") == true)
     observed.only.host.freeMemory = .gibibytes(56)
     #expect(refusals(observed).isEmpty)
     var spec = Samples.spec
@@ -280,7 +282,7 @@ import Testing
     let planner = Planner(wanted, observed: observed, wiping: [Samples.name("lxzk02")])
     let found = planner.machinesPlan(of: [Samples.name("lxzk02")]).refusals
     #expect(found.map(\.subject) == ["lxzk03"])
-    #expect(found.first?.summary.contains("left the file") == true)
+    #expect(found.first?.summary.contains("cannot be removed from a live cluster") == true)
   }
 
   @Test func runningMachinesNeedNoFurtherMemory() {

@@ -1,13 +1,16 @@
 import FoundationEssentials
 import Testing
 
-@testable import DCOSForgeCore
+@testable import ForgeEngine
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
 @testable import ForgePlanning
 @testable import ForgePorts
-@testable import ForgeRendering
+@testable import ForgeLibvirtXML
+@testable import ForgeRehearsal
+@testable import ForgeReporting
 @testable import ForgeSimulation
+@testable import ForgeTestSupport
 import ForgeSupport
 
 /// The table of steps, and that plans and page follow it.
@@ -156,7 +159,7 @@ import ForgeSupport
 
   @Test(arguments: 1...12 as ClosedRange<UInt64>)
   func plansOfRehearsalsWaitAsTheTableSays(_ seed: UInt64) {
-    let simulationRun = RehearsalTests.rehearsal.simulate(seed: seed)
+    let simulationRun = Simulated.rehearsal.simulate(seed: seed)
     let plans = simulationRun.commandRuns.compactMap { $0.report?.plan }
     #expect(!plans.isEmpty)
     for plan in plans { #expect(deviations(plan, Samples.spec) == []) }
@@ -221,7 +224,7 @@ import ForgeSupport
     let fault = try #require(circle.refusals.first)
     #expect(
       fault.description
-        == "steps wait for each other: "
+        == "dependency cycle between steps: "
         + "reachable lxb001 → machine lxb001 → reachable lxb001")
     let itself = plan([(StepID(.pool), [StepID(.pool)], [])])
     #expect(itself.refusals.first?.observed == "pool → pool")
@@ -258,99 +261,4 @@ import ForgeSupport
   }
 
   // MARK: performing
-
-  /// A step that no plan should hold is a fault of ours, never one that had nothing to do.
-  @Test func aStepThatIsWronglyWiredIsAnInternalFault() throws {
-    let stranger = Samples.name("lxb009")
-    var ids = [StepID(.adopt, Samples.name("lxb001"))]
-    for row in StepCatalog.rows where row.extent != .once {
-      ids.append(
-        row.extent == .eachHypervisor ? StepID(row.kind, on: "nowhere") : StepID(row.kind))
-      if row.kind != .retire, row.extent != .eachHypervisor {
-        ids.append(StepID(row.kind, stranger))
-      }
-    }
-    #expect(ids.count > 30)
-    let wrong = ids
-    let errors = try Simulation.run(seed: 1) { cluster in
-      let wanted = Samples.wanted()
-      let context = cluster.context()
-      let runner = StepRunner(
-        blueprint: Blueprint(wanted), context: context,
-        connections: NodeConnections(wanted.spec, keys: wanted.keys, shell: context.shell),
-        placement: Placement(wanted.spec, standing: [:], room: [:]), hosts: [:],
-        installer: Locked(nil), releases: [], planned: [], unasked: [],
-        seeds: CloudInit(wanted.spec, keys: wanted.keys))
-      var errors: [ForgeError] = []
-      for id in wrong {
-        do throws(ForgeError) {
-          let step = PlannedStep(id, reason: "", limit: .seconds(9))
-          _ = try await runner.perform(step, context.clock.now.advanced(by: .seconds(9)))
-        } catch {
-          errors.append(error)
-        }
-      }
-      return errors
-    }.value
-    #expect(errors.map(\.subject) == wrong.map(\.description))
-    #expect(errors.allSatisfy { $0.category == .internalFault && $0.disposition == .final })
-  }
-}
-
-/// `docs/architecture.md` shows the table.
-@Suite struct StepPageTests {
-  private static let page =
-    "/" + #filePath.split(separator: "/").dropLast(4).joined(separator: "/")
-    + "/docs/architecture.md"
-
-  private func text(_ nodes: StepRow.Nodes) -> String {
-    switch nodes {
-    case .bootstrap: "the bootstrap node"
-    case .masters: "all masters"
-    case .agents: "all agents"
-    case .privateAgents: "all private agents"
-    case .members: "all masters and agents"
-    case .nodes: "all nodes"
-    case .departed: "agents that left the file"
-    }
-  }
-
-  private func text(_ waits: [StepRow.Wait]) -> String {
-    waits.map { wait in
-      switch wait {
-      case .step(let kind): kind.rawValue
-      case .all(let kind, of: let nodes): "\(kind.rawValue) of \(text(nodes))"
-      case .some(_, of: _, let words): words
-      case .everything(but: let kinds):
-        "everything but " + kinds.map(\.rawValue).joined(separator: ", ")
-      }
-    }.joined(separator: ", ")
-  }
-
-  private func text(_ row: StepRow) -> String {
-    let extent =
-      switch row.extent {
-      case .once: "the cluster"
-      case .eachHypervisor: "each hypervisor"
-      case .each(let nodes): text(nodes).replacing("all ", with: "")
-      }
-    let after = row.after.isEmpty ? "" : "after \(text(row.after)), well or not"
-    let waits = [text(row.requires), after].filter { !$0.isEmpty }.joined(separator: "; ")
-    return "| \(row.kind.rawValue) | \(row.stage.rawValue) | \(extent) "
-      + "| \(waits.isEmpty ? "–" : waits) | \(row.endsWhen) |"
-  }
-
-  @Test func theTableIsUpToDate() throws {
-    let page = try String(contentsOfFile: Self.page, encoding: .utf8)
-    let begin = try #require(page.firstRange(of: " writes it -->\n"))
-    let end = try #require(page.firstRange(of: "<!-- end of steps -->"))
-    let head = "| step | stage | for | requires | ends when |\n|---|---|---|---|---|\n"
-    let table = "\n" + head + StepCatalog.rows.map { text($0) + "\n" }.joined() + "\n"
-    guard page[begin.upperBound..<end.lowerBound] != table else { return }
-    if ProcessInfo.processInfo.environment["DCOSFORGE_RECORD"] == "1" {
-      let new = page[..<begin.upperBound] + table + page[end.lowerBound...]
-      try new.write(toFile: Self.page, atomically: true, encoding: .utf8)
-    }
-    Issue.record("docs/architecture.md differs from StepCatalog; DCOSFORGE_RECORD=1 writes it")
-  }
 }

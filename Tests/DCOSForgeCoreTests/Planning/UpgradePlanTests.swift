@@ -2,9 +2,8 @@ import ForgeDCOS
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
 @testable import ForgePlanning
+@testable import ForgeTestSupport
 import Testing
-
-@testable import DCOSForgeCore
 
 /// What a changed file means for nodes where DC/OS runs.
 @Suite struct UpgradePlanTests {
@@ -55,7 +54,7 @@ import Testing
     spec.dcos.version = DCOSVersion(1, 11, 0)
     let refusals = plan(Samples.wanted(spec), acceptsRisk: true).refusals
     #expect(refusals.first?.observed.contains("1.11.2 → 1.11.0") == true)
-    #expect(refusals.first?.advice.contains("only the backup leads back") == true)
+    #expect(refusals.first?.advice.contains("requires the backup") == true)
   }
 
   /// One master has the later release; since when the others' services run decides.
@@ -94,7 +93,9 @@ import Testing
       node.name == Samples.name("lxzk02") ? .facts(Samples.goodFacts(node, generated: third)) : nil
     }
     let refusals = plan(Samples.wanted(wanted), acceptsRisk: true, observed: observed).refusals
-    #expect(refusals.first?.summary == "an upgrade begins with masters and agents that are alike")
+    #expect(
+      refusals.first?.summary
+        == "all masters and agents must run the same version and configuration before an upgrade")
   }
 
   /// An agent installed since with a value that only new nodes get is like the others.
@@ -178,7 +179,7 @@ import Testing
     }
     #expect(plan.refusals.isEmpty)
     let agent = try #require(plan.steps.last { $0.id.kind == .upgradeAgent })
-    #expect(agent.reason.hasSuffix("; its tasks are drained first"))
+    #expect(agent.reason.hasSuffix("; tasks are drained first"))
   }
 
   /// An interrupted upgrade goes on without a new backup, which would hold half of it.
@@ -196,7 +197,7 @@ import Testing
     var later = Samples.spec
     later.dcos.version = DCOSVersion(1, 11, 3)
     let other = plan(Samples.wanted(later), observed: observed)
-    #expect(other.refusals.first?.summary.hasPrefix("an upgrade begins with") == true)
+    #expect(other.refusals.first?.summary.hasPrefix("all masters and agents must run") == true)
     let begun = plan(wanted, observed: observed)
     #expect(begun.refusals.isEmpty)
     // A node that does not get through it is made again.

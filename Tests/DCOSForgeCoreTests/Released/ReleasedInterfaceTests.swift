@@ -2,7 +2,9 @@
 import Foundation
 import Testing
 
-@testable import DCOSForgeCore
+@testable import ForgeRehearsal
+@testable import ForgeReporting
+@testable import ForgeTestSupport
 
 /// What a script written against a release relies on is still there.
 ///
@@ -36,7 +38,7 @@ import Testing
 
   /// No call shows these fields while every invariant holds.
   @Test func aBrokenSeedHasBothNamesForItsInvariant() throws {
-    var entry = SeedSummary.Entry(RehearsalTests.rehearsal.simulate(seed: 3))
+    var entry = SeedSummary.Entry(Simulated.rehearsal.simulate(seed: 3))
     entry.violation = "order"
     let summary = SeedSummary("x", [entry])
     let record = SeedSummaryRecord(summary) { _ in "again" }

@@ -1,4 +1,5 @@
 @testable import ForgeConfiguration
+@testable import ForgeEngine
 @testable import ForgeEvents
 @testable import ForgeGenconf
 @testable import ForgeHealth
@@ -8,12 +9,15 @@
 @testable import ForgePlanning
 @testable import ForgePorts
 @testable import ForgeRedaction
-@testable import ForgeRendering
+@testable import ForgeLibvirtXML
+@testable import ForgeReporting
 @testable import ForgeSimulation
 import Foundation
 import Testing
 
 @testable import DCOSForgeCore
+@testable import ForgeState
+@testable import ForgeTestSupport
 
 /// A cluster that a release made in the lab, put into the simulation as it was stored.
 ///
@@ -38,7 +42,7 @@ private struct StoredCluster: Sendable {
   let cluster = SimulatedCluster(seed: 33)
   let scratch: Scratch
   let record: Record
-  let folder: StateFolder
+  let folder: StateDirectory
   var spec: ClusterSpec
   private let genconf: GenconfFiles
 
@@ -51,7 +55,7 @@ private struct StoredCluster: Sendable {
     genconf = GenconfFiles(
       config: try release.bytes("config.yaml"),
       ipDetect: String(decoding: ShippedGenconf.files()[1].bytes, as: UTF8.self))
-    folder = try StateFolder(root: scratch.file("state"), cluster: spec.name)
+    folder = try StateDirectory(root: scratch.file("state"), cluster: spec.name)
     try folder.make()
     for (name, lines) in record.keys {
       let label = "OPENSSH PRIVATE KEY-----"
@@ -224,14 +228,12 @@ private struct StoredCluster: Sendable {
     }
     let before = stored.volumes
     let report = try stored.run { wanted, context in
-      let wipe = Wipe(wanted, context: context)
-      let preview = try await wipe.preview(
-        [wanted.spec.nodes[2]], .cluster(until: .health), force: false)
-      return try await wipe.run(preview, .cluster(until: .health), drains: true) {
-        (standing) throws(ForgeError) in
-        try stored.folder.retire(standing)
+      let delegate = Unattended { (generations) throws(ForgeError) in
+        try stored.folder.retire(generations)
         return try stored.folder.keys(for: wanted.spec).all
       }
+      return try await Wipe(wanted, context: context)
+        .run([wanted.spec.nodes[2]], .cluster(until: .health), delegate: delegate)
     }
     #expect(report.status == .success)
     let agent = stored.agent

@@ -3,12 +3,16 @@
 @testable import ForgeHealth
 @testable import ForgeModel
 @testable import ForgePlanning
+@testable import ForgeRehearsal
+@testable import ForgeReporting
 @testable import ForgeSimulation
+@testable import ForgeState
 @testable import ForgeSupport
 import Foundation
 import Testing
 
 @testable import DCOSForgeCore
+@testable import ForgeTestSupport
 
 /// The page about a cluster: nothing from outside becomes markup, and no secret gets in.
 @Suite struct ClusterPageTests {
@@ -43,8 +47,8 @@ import Testing
       #expect(page.contains("<a href=\"http://\(master.address)/\">Dashboard</a>"))
     }
     #expect(page.contains("<span class=\"verdict ok\">healthy</span>"))
-    #expect(page.contains("class=\"bar critical\"") && page.contains("What opened the gate"))
-    #expect(!page.contains("Look here first"))
+    #expect(page.contains("class=\"bar critical\"") && page.contains("Quorum evidence"))
+    #expect(!page.contains("Root cause"))
   }
 
   @Test func theFirstCauseStandsWithItsProof() throws {

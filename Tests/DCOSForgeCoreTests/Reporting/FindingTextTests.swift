@@ -3,7 +3,7 @@ import ForgeSupport
 import FoundationEssentials
 import Testing
 
-@testable import DCOSForgeCore
+@testable import ForgeReporting
 
 @Suite struct FindingTextTests {
   private let finding = Finding(

@@ -1,11 +1,10 @@
 @testable import ForgeModel
 @testable import ForgeEvents
 @testable import ForgePlanning
+@testable import ForgeTestSupport
 import Foundation
 import SystemPackage
 import Testing
-
-@testable import DCOSForgeCore
 
 /// The record of runs on the disk.
 @Suite struct JournalTests {

@@ -1,11 +1,13 @@
 @testable import ForgeEvents
 @testable import ForgeModel
 @testable import ForgePlanning
+@testable import ForgeReporting
 @testable import ForgeSimulation
 @testable import ForgeSupport
 import Testing
 
 @testable import DCOSForgeCore
+@testable import ForgeTestSupport
 
 /// The board that is redrawn during a run.
 @Suite struct LiveBoardTests {

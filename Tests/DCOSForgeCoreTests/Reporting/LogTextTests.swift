@@ -3,7 +3,8 @@ import ForgeSupport
 import FoundationEssentials
 import Testing
 
-@testable import DCOSForgeCore
+@testable import ForgeReporting
+@testable import ForgeTestSupport
 
 /// Log entries as lines and as JSON.
 @Suite struct LogTextTests {

@@ -1,15 +1,15 @@
+@testable import DCOSForgeCore
 @testable import ForgeHealth
 @testable import ForgeModel
+@testable import ForgeReporting
 @testable import ForgeSimulation
+@testable import ForgeTestSupport
 import Foundation
 import Testing
 
-@testable import DCOSForgeCore
-
 /// The files of `docs/monitoring` use the metrics that there are, and each of them.
 @Suite struct MonitoringFilesTests {
-  private static let folder =
-    "/" + #filePath.split(separator: "/").dropLast(4).joined(separator: "/") + "/docs/monitoring/"
+  private static let folder = ProjectTree.root + "/docs/monitoring/"
 
   /// The names of metrics in a text.
   private static func metrics(in text: String) -> Set<String> {
@@ -19,8 +19,8 @@ import Testing
   /// What `status -o prometheus` prints of a healthy cluster.
   private static func printed() throws -> String {
     let cluster = SimulatedCluster(seed: 35)
-    _ = try UpTests.up(on: cluster)
-    let health = try Simulation.run(on: cluster) { await StatusTests.status($0).read() }.value
+    _ = try Simulated.up(on: cluster)
+    let health = try Simulation.run(on: cluster) { await Simulated.status($0).read() }.value
     return StatusMetrics(Samples.spec, health, at: 0).text
   }
 

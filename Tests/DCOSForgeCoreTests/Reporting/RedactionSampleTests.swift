@@ -3,13 +3,12 @@ import Foundation
 import Testing
 
 @testable import ForgeEvents
+@testable import ForgeTestSupport
 
 /// Sample texts with what is shown of them, kept in `Goldens/redaction.txt`: `- ` before the lines
 /// that come, `+ ` before those that are shown, an empty line between two samples.
 @Suite struct RedactionSampleTests {
-  private static let path =
-    "/" + #filePath.split(separator: "/").dropLast(2).joined(separator: "/")
-    + "/Goldens/redaction.txt"
+  private static let path = ProjectTree.tests + "/Goldens/redaction.txt"
 
   @Test func eachSampleIsShownAsItIsKept() throws {
     let kept = try String(contentsOfFile: Self.path, encoding: .utf8)

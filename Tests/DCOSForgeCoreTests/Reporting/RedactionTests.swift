@@ -5,54 +5,19 @@
 import Testing
 
 @testable import DCOSForgeCore
+@testable import ForgeTestSupport
 
 /// Secrets of every known form are taken out, and nothing else.
 @Suite struct RedactionTests {
-  /// A text with a secret, and the secret.
-  static let planted: [(text: String, secret: String)] = [
-    ("password: hunter2", "hunter2"), ("  exhibitor_admin_password: 'hun ter2'", "hun ter2"),
-    ("superuser_password_hash: $6$rounds=656000$abc$defghij", "abc$defghij"),
-    ("- api_key: hunter2 with more words", "with more words"),
-    (#"{"user":"x","password":"hun\"ter2","b":1}"#, "ter2"),
-    (#"level=info msg="{\"password\":\"hunter2\"}""#, "hunter2"),
-    ("aws_secret_access_key=hunter2 aws_access_key_id=AKIAABCDEFGHIJKLMNOP", "hunter2"),
-    ("key AKIAABCDEFGHIJKLMNOP used", "AKIAABCDEFGHIJKLMNOP"),
-    ("exhibitor_azure_account_key: hunter2==", "hunter2"),
-    ("Environment=A=1 DB_PASSWORD=hunter2 B=2", "hunter2"),
-    ("java -Dfoo.password=hunter2 -jar x", "hunter2"), ("tool --token hunter2 run", "hunter2"),
-    ("tool --password=hunter2", "hunter2"), ("> Authorization: Basic aHVudGVyMg==", "aHVudGVyMg=="),
-    (#"curl -H "Authorization: token=hunter2.x" http://a/"#, "hunter2"),
-    (#"{"Authorization":["Basic aHVudGVyMg==","b"]}"#, "aHVudGVyMg=="),
-    ("map[Authorization:[Basic aHVudGVyMg==]]", "aHVudGVyMg=="),
-    ("Set-Cookie: dcos-acs-auth-cookie=hunter2; Path=/", "hunter2"),
-    ("X-Vault-Token: hunter2", "hunter2"), ("auth token: Bearer hunter2.abc", "hunter2"),
-    ("GET http://user:hunter2@host/x", "hunter2"), ("sshpass -phunter2 ssh host", "hunter2"),
-    ("docker login -u bob -phunter2 registry", "hunter2"),
-    ("curl -sS -uadmin:hunter2 a", "hunter2"),
-    ("mongo -u root -p hunter2 db", "hunter2"), ("mariadb -u root -phunter2 db", "hunter2"),
-    ("docker login -password hunter2 registry", "hunter2"), ("UNSEAL_KEY=hunter2", "hunter2"),
-    ("git clone https://0123456789abcdef0123456789@host/x", "0123456789abcdef"),
-    ("https://a/?x=1&access_token=hunter2&y=2", "hunter2"),
-    (#"{"auths":{"r.example":{"auth":"dXNlcjpodW50ZXIy"}}}"#, "dXNlcjpodW50ZXIy"),
-    ("auth: dXNlcjpodW50ZXIy", "dXNlcjpodW50ZXIy"), (#""identitytoken": "hunter2""#, "hunter2"),
-    ("jwt eyJhbGciOiJIUzI1.eyJ1aWQiOiJib290.c2lnbmF0dXJl here", "eyJ1aWQiOiJib290"),
-    ("<source><secret type='x'>hunter2</secret></source>", "hunter2"),
-    ("<graphics type='vnc' passwd='hunter2'/>", "hunter2"),
-    ("root:$6$salt$abcdefghijkl:18000:0", "abcdefghijkl"),
-    ("password: |\n  hunter2\n  more2\nnext: 1", "more2"),
-    ("credentials:\n  hunter2\nnext: 1", "hunter2"),
-    (#"x: "-----BEGIN RSA PRIVATE KEY-----\nhunter2\n-----END RSA PRIVATE KEY-----\n""#, "hunter2"),
-  ]
-
   @Test(
-    arguments: planted.indices,
+    arguments: Samples.secrets.indices,
     [
       "", "2024-01-01T00:00:00+0000 lxzk01 dcos-net[12]: ", "2024-01-01T00:00:00.1234Z ",
       "[ 1.25] ",
     ]
   ) func aSecretIsTakenOut(_ index: Int, _ head: String) {
-    let secret = Self.planted[index].secret
-    let text = Self.planted[index].text.split(separator: "\n").map { head + $0 }
+    let secret = Samples.secrets[index].secret
+    let text = Samples.secrets[index].text.split(separator: "\n").map { head + $0 }
       .joined(separator: "\n")
     let redacted = Redaction().text(text)
     #expect(text.contains(secret))
@@ -217,7 +182,7 @@ import Testing
   /// Whatever is put together: a log cannot end the run, nor gain or lose a line.
   @Test func anyTextKeepsItsLines() {
     let parts =
-      Self.planted.flatMap { $0.text.split(separator: " ").map(String.init) } + [
+      Samples.secrets.flatMap { $0.text.split(separator: " ").map(String.init) } + [
         " ", "\n", "\r", "\t", "\"", "'", "\\", "\"\"\"", "{", "}", "[", "]", "(", ")", "<", ">",
         "</",
         ":", "=", ",", "%22", "%3D", "-u", "-p", "curl", "mysql", "login", "name", "value", "é",

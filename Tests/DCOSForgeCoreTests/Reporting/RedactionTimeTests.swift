@@ -4,6 +4,7 @@ import Testing
 
 @testable import ForgeEvents
 @testable import ForgeKeys
+@testable import ForgeTestSupport
 
 /// The time grows as the text does, whatever it says: it may come from anybody.
 @Suite struct RedactionTimeTests {
@@ -38,7 +39,17 @@ import Testing
     ("keys that end", "", "-----END PRIVATE KEY----- AbCdEf12\n"), ("names in names", "", "_hash"),
   ]
 
-  @Test(arguments: shapes.indices) func theTimeGrowsAsTheText(_ index: Int) throws {
+  @Test(arguments: shapes.indices) func aSecretBeforeALongTextIsRedacted(_ index: Int) throws {
+    let shape = Self.shapes[index]
+    let key = try KeyPair.generate(comment: "c").privateKeyFile
+    let body = String(repeating: shape.part, count: (1 << 17) / shape.part.utf8.count)
+    let shown = Redaction(privateKeys: [key]).text("password=hunter3\n\(shape.head)\(body)")
+    let leaks = shown.contains("hunter3")
+    #expect(!leaks, "\(shape.name)")
+  }
+
+  @Test(.enabled(if: TestSize.isLarge), arguments: shapes.indices)
+  func theTimeGrowsAsTheText(_ index: Int) throws {
     let shape = Self.shapes[index]
     let key = try KeyPair.generate(comment: "c").privateKeyFile
     let times = Self.times(Redaction(privateKeys: [key])) { bytes in
@@ -48,7 +59,7 @@ import Testing
   }
 
   /// Each line is the end of a key of another program, whose beginning never came.
-  @Test func theTimeGrowsAsTheNumberOfPrograms() {
+  @Test(.enabled(if: TestSize.isLarge)) func theTimeGrowsAsTheNumberOfPrograms() {
     let times = Self.times(Redaction()) { bytes in
       (0..<(bytes / 80)).map {
         "2024-01-01T00:00:00+0000 lxzk01 app[\($0)]: -----END PRIVATE KEY-----\n"
@@ -56,10 +67,6 @@ import Testing
     }
     #expect(times.eightfold <= Self.limit * times.once, "\(times)")
   }
-
-  private static let isOptimized =
-    ProcessInfo.processInfo.environment["DCOSFORGE_OPTIMIZE_CORE"] != nil
-  private static let isLarge = ProcessInfo.processInfo.environment["DCOSFORGE_TEST_LARGE"] != nil
 
   /// What a node's journal says in an hour of work and of failure, with a secret now and then.
   private static let journal = """
@@ -80,7 +87,7 @@ import Testing
     """
 
   /// A large archive does not keep its operator waiting.
-  @Test(.enabled(if: isLarge && isOptimized)) func aHundredMebibytesTakeSeconds() throws {
+  @Test(.enabled(if: TestSize.isLarge)) func aHundredMebibytesTakeSeconds() throws {
     let key = try KeyPair.generate(comment: "c").privateKeyFile
     let redaction = Redaction(privateKeys: [key])
     let text = String(repeating: Self.journal, count: (100 << 20) / Self.journal.utf8.count)
@@ -97,7 +104,7 @@ import Testing
   private static func times(
     _ redaction: Redaction, _ text: (_ bytes: Int) -> String
   ) -> (once: Double, eightfold: Double) {
-    let size = isOptimized ? 1 << 16 : 1 << 14
+    let size = 1 << 16
     let (once, eightfold) = (text(size), text(8 * size))
     var best = (once: Double.infinity, eightfold: Double.infinity)
     // Other programs take the processor's caches: when that shows, it is measured more often.

@@ -1,10 +1,12 @@
 @testable import ForgePlanning
 @testable import ForgeEvents
+@testable import ForgeReporting
 @testable import ForgeSimulation
 import ForgeSupport
 import Testing
 
 @testable import DCOSForgeCore
+@testable import ForgeTestSupport
 
 /// What an operator and a program read of a plan and of a run.
 @Suite struct RunTextTests {
@@ -18,7 +20,7 @@ import Testing
   }
 
   @Test func theEventsOfARunAreShownAsKept() throws {
-    let events = try UpTests.up(on: SimulatedCluster(seed: 1), until: .quorum).events
+    let events = try Simulated.up(on: SimulatedCluster(seed: 1), until: .quorum).events
     let lines = events.map { EventRecord($0).json + "\n" }
     try Goldens.expect(lines.joined(), is: "run/events.ndjson")
   }

@@ -1,12 +1,16 @@
+@testable import ForgeEngine
 @testable import ForgeEvents
 @testable import ForgeModel
 @testable import ForgePlanning
+@testable import ForgeReporting
 @testable import ForgeSimulation
+@testable import ForgeState
 @testable import ForgeSupport
 import Foundation
 import Testing
 
 @testable import DCOSForgeCore
+@testable import ForgeTestSupport
 
 /// Runs as the journal has them: what is read back, what is not trusted, and where the time went.
 @Suite struct TimelineTests {

@@ -2,13 +2,23 @@
 @testable import ForgeSSH
 @testable import ForgeSupport
 @testable import ForgeModel
+@testable import ForgeTestSupport
 import Foundation
 import Testing
 
-@testable import DCOSForgeCore
-
 extension SSHServerTests {
   @Suite(.serialized, .enabled { await Programs.canBeRoot() }) struct FileTransferTests {
+    /// The node removes its temporary file after the call has returned.
+    private func expectFiles(
+      _ names: [String], in scratch: Scratch, sourceLocation: SourceLocation = #_sourceLocation
+    ) async {
+      func listing() -> [String]? {
+        (try? FileManager.default.contentsOfDirectory(atPath: scratch.path))?.sorted()
+      }
+      _ = await eventually { listing() == names }
+      #expect(listing() == names, sourceLocation: sourceLocation)
+    }
+
     @Test(arguments: [0, 1, 32_700, 262_144, 262_145, 3_000_000])
     func memoryAndFilesArriveWhole(_ count: Int) async throws {
       let server = try await SSHServer()
@@ -59,10 +69,7 @@ extension SSHServerTests {
       try await connection.upload(
         .bytes(Array("new".utf8)), to: target, mode: 0o600, timeout: .seconds(60), progress: nil)
       #expect(try Data(contentsOf: URL(fileURLWithPath: target)) == Data("new".utf8))
-      try await Task.sleep(for: .milliseconds(500))
-      #expect(
-        try FileManager.default.contentsOfDirectory(atPath: scratch.path).sorted()
-          == ["source", "x"])
+      await expectFiles(["source", "x"], in: scratch)
     }
 
     @Test(arguments: [10, 600_000])
@@ -81,8 +88,7 @@ extension SSHServerTests {
       #expect(error?.category == .configuration && error?.subject == source)
       #expect(error?.observed.contains(SHA256Sum(hashing: before).description) == true)
       #expect(error?.observed.contains(SHA256Sum(hashing: now).description) == true)
-      try await Task.sleep(for: .milliseconds(500))
-      #expect(try FileManager.default.contentsOfDirectory(atPath: scratch.path) == ["source"])
+      await expectFiles(["source"], in: scratch)
     }
 
     @Test func aCancelledUploadLeavesNothing() async throws {
@@ -100,12 +106,7 @@ extension SSHServerTests {
       upload.cancel()
       let error = await #expect(throws: ForgeError.self) { try await upload.value }
       #expect(error?.category == .interrupted)
-      for _ in 0..<1500 {  // half a minute: a busy machine takes its time
-        if try FileManager.default.contentsOfDirectory(atPath: scratch.path).isEmpty { return }
-        try await Task.sleep(for: .milliseconds(20))
-      }
-      let left = try FileManager.default.contentsOfDirectory(atPath: scratch.path)
-      Issue.record("the temporary file is still there: \(left)")
+      await expectFiles([], in: scratch)
     }
 
     @Test func damageOnTheWayIsNoticed() async throws {
@@ -145,7 +146,7 @@ extension SSHServerTests {
       let endless = await #expect(throws: ForgeError.self) {
         try await connection.download("/dev/zero", limit: 100, timeout: .seconds(60))
       }
-      #expect(endless?.observed.contains("no regular file") == true)
+      #expect(endless?.observed.contains("not a regular file") == true)
       let size = try await connection.download(
         "/proc/self/status", limit: 9999, timeout: .seconds(60))
       #expect(size.starts(with: "Name:".utf8))

@@ -1,8 +1,7 @@
 @testable import ForgeKeys
 @testable import ForgeSSH
+@testable import ForgeTestSupport
 import Testing
-
-@testable import DCOSForgeCore
 
 @Suite struct FrameReaderTests {
   private let nonce = "0123456789abcdef"

@@ -4,10 +4,9 @@
 @testable import ForgeNodeProtocol
 @testable import ForgePorts
 @testable import ForgeSSH
+@testable import ForgeTestSupport
 import Foundation
 import Testing
-
-@testable import DCOSForgeCore
 
 extension SSHServerTests {
   /// A node behind the machine that its hypervisor runs on; both are sshd's of our own.
@@ -34,7 +33,7 @@ extension SSHServerTests {
       let node = try await SSHServer(address: "127.0.0.2")
       var endpoint = try node.endpoint()
       endpoint.address = try #require(IPv4Address("127.0.0.2"))
-      let shell = try SSHShell(identity: node.user, way: try link().way)
+      let shell = try SSHShell(identity: node.user, tunnel: try link().tunnel)
       for _ in 1...2 {
         let connection = try await shell.open(endpoint, timeout: .seconds(60))
         let result = try await connection.run(

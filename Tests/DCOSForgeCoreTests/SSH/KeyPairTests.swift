@@ -1,9 +1,8 @@
 @testable import ForgeModel
 @testable import ForgeKeys
+@testable import ForgeTestSupport
 import Foundation
 import Testing
-
-@testable import DCOSForgeCore
 
 @Suite struct KeyPairTests {
   @Test func sshKeygenReadsOurFiles() async throws {

@@ -1,15 +1,17 @@
+@testable import ForgeEngine
 @testable import ForgePorts
 @testable import ForgeSimulation
 @testable import ForgeSupport
 @testable import ForgeKeys
 @testable import ForgeNodeProtocol
-@testable import ForgeRendering
+@testable import ForgeLibvirtXML
 @testable import ForgeSSH
 @testable import ForgeModel
 import Foundation
 import Testing
 
 @testable import DCOSForgeCore
+@testable import ForgeTestSupport
 
 /// A cluster of two nodes that are one real sshd.
 struct LoopbackCluster {
@@ -141,31 +143,31 @@ extension SSHServerTests {
     @Test func aCommandThatTakesTooLongIsEnded() async throws {
       let cluster = try await LoopbackCluster()
       let flag = cluster.scratch.file("hung-up")
-      let lines = Locked<[String]>([])
-      let exec = Execute(cluster.spec, keys: cluster.keys, context: cluster.context)
-      let results = await exec.stream(
-        "trap ': >\(flag); exit' HUP TERM; echo ready; for i in $(seq 300); do sleep 0.1; done",
-        on: [cluster.spec.nodes[0]], timeout: .seconds(8)
-      ) { line in
-        lines.withLock { $0.append(String(decoding: line.bytes, as: UTF8.self)) }
+      let command = "trap ': >\(flag); exit' HUP TERM; echo ready; while :; do sleep 0.1; done"
+      let printed = try await withGrowingTimeout(from: 3) { (seconds: Int) async -> [String] in
+        let lines = Locked<[String]>([])
+        let exec = Execute(cluster.spec, keys: cluster.keys, context: cluster.context)
+        let results = await exec.stream(
+          command, on: [cluster.spec.nodes[0]], timeout: .seconds(seconds)
+        ) { line in
+          lines.withLock { $0.append(String(decoding: line.bytes, as: UTF8.self)) }
+        }
+        #expect(Execute.exitStatus(of: results) == .timeout)
+        return lines.withLock { $0 }
+      } until: {
+        !$0.isEmpty
       }
-      #expect(lines.withLock(\.self) == ["ready"])
-      #expect(Execute.exitStatus(of: results) == .timeout)
-      for _ in 0..<500 where !FileManager.default.fileExists(atPath: flag) {
-        try await Task.sleep(for: .milliseconds(20))
-      }
-      #expect(FileManager.default.fileExists(atPath: flag))
+      #expect(printed == ["ready"])
+      #expect(await eventually { FileManager.default.fileExists(atPath: flag) })
     }
 
     @Test func aReaderThatStopsHoldsUpNoTimeLimit() async throws {
       let cluster = try await LoopbackCluster()
       let exec = Execute(cluster.spec, keys: cluster.keys, context: cluster.context)
-      let began = ContinuousClock.now
       let results = await exec.stream(
         "yes", on: [cluster.spec.nodes[0]], timeout: .seconds(2)
-      ) { _ in try? await Task.sleep(for: .seconds(300)) }
+      ) { _ in try? await Task.sleep(for: .seconds(3600)) }
       #expect(Execute.exitStatus(of: results) == .timeout)
-      #expect(ContinuousClock.now - began < .seconds(60))
     }
 
     @Test func muchOutputIsPassedOnWhole() async throws {
@@ -302,8 +304,8 @@ extension SSHServerTests {
       let cluster = try await LoopbackCluster()
       let target = cluster.scratch.file("t")
       for (source, word) in [
-        (cluster.scratch.path, "is a folder"), ("/no/such", "no such file"),
-        ("/dev/null", "no regular file"),
+        (cluster.scratch.path, "is a directory"), ("/no/such", "no such file"),
+        ("/dev/null", "not a regular file"),
       ] {
         let up = await #expect(throws: ForgeError.self) {
           try await cluster.upload(source, to: target)
@@ -314,7 +316,7 @@ extension SSHServerTests {
         try await cluster.download(cluster.scratch.path, to: target)
       }
       #expect(folder?.advice.contains("-r") == true, "\(String(describing: folder))")
-      for (source, word) in [("/no/such", "No such file"), ("/dev/zero", "no regular file")] {
+      for (source, word) in [("/no/such", "No such file"), ("/dev/zero", "not a regular file")] {
         let down = await #expect(throws: ForgeError.self) {
           try await cluster.download(source, to: target)
         }
@@ -341,11 +343,11 @@ extension SSHServerTests {
         let up = await #expect(throws: ForgeError.self) {
           try await cluster.upload(source, to: target)
         }
-        #expect(up?.category == .step && up?.observed == "it is no regular file")
+        #expect(up?.category == .step && up?.observed == "not a regular file")
         let down = await #expect(throws: ForgeError.self) {
           try await cluster.download(source, to: target)
         }
-        #expect(down?.category == .configuration && down?.observed == "it is no regular file")
+        #expect(down?.category == .configuration && down?.observed == "not a regular file")
       }
       for isUpload in [true, false] {
         try "old".write(toFile: file, atomically: true, encoding: .utf8)

@@ -4,6 +4,8 @@ import Foundation
 import Testing
 
 @testable import DCOSForgeCore
+@testable import ForgeState
+@testable import ForgeTestSupport
 
 extension SSHServerTests {
   /// Scripts of this machine over a real sshd.
@@ -46,7 +48,8 @@ extension SSHServerTests {
     }
 
     @Test(arguments: [
-      ("#!/bin/sh\r\necho", "Windows"), ("\u{7F}ELF\0", "is no script"), ("#!  \n", "interpreter"),
+      ("#!/bin/sh\r\necho", "Windows"), ("\u{7F}ELF\0", "is not a script"),
+      ("#!  \n", "interpreter"),
     ])
     func whatNobodyCanRunIsRefused(_ script: String, _ word: String) {
       let error = #expect(throws: ForgeError.self) {
@@ -113,14 +116,14 @@ extension SSHServerTests {
       // As with cp, a folder that is there takes it under its own name.
       #expect(try await download().path == back + "/there")
       let error = await #expect(throws: ForgeError.self) { try await download() }
-      #expect(error?.summary == "is there already")
+      #expect(error?.summary == "already exists")
       let excess = await #expect(throws: ForgeError.self) {
         try await cluster.copy.downloadAll(
           target, from: node[0], to: cluster.scratch.file("much"), timeout: .seconds(60),
           limit: 1000
         ) { _, _, _ in }
       }
-      #expect(excess?.summary == "the folder is larger than there is room for here")
+      #expect(excess?.summary == "not enough local free space for the directory")
       #expect(!FileManager.default.fileExists(atPath: cluster.scratch.file("much")))
     }
 

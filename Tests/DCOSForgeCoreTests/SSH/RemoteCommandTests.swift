@@ -2,9 +2,8 @@
 @testable import ForgeSSH
 @testable import ForgeNodeProtocol
 @testable import ForgeModel
+@testable import ForgeTestSupport
 import Testing
-
-@testable import DCOSForgeCore
 
 @Suite struct RemoteCommandTests {
   /// Arguments that break careless quoting.

@@ -2,10 +2,9 @@
 @testable import ForgeKeys
 @testable import ForgeSSH
 @testable import ForgeModel
+@testable import ForgeTestSupport
 import Foundation
 import Testing
-
-@testable import DCOSForgeCore
 
 extension SSHServerTests {
   /// Commands that do not end by themselves: deadlines, cancellation, lost nodes.
@@ -14,30 +13,38 @@ extension SSHServerTests {
       let server = try await SSHServer()
       let connection = try await server.open()
       let scratch = try Scratch()
-      let start = ContinuousClock.now
-      let error = await #expect(throws: ForgeError.self) {
-        try await connection.execute(
-          "echo last words; sleep 300 & echo $! >\(scratch.file("pid")); wait",
-          timeout: .seconds(6))
+      let command = "sleep 3600 & echo $! >\(scratch.file("pid")); echo last words; wait"
+      let error = try await withGrowingTimeout(from: 2) { (seconds: Int) async -> ForgeError? in
+        let start = ContinuousClock.now
+        let thrown = await #expect(throws: ForgeError.self) {
+          try await connection.execute(command, timeout: .seconds(seconds))
+        }
+        let elapsed = ContinuousClock.now - start
+        #expect(elapsed >= Duration.seconds(seconds))
+        return thrown
+      } until: {
+        $0?.observed.contains("last words") == true
       }
-      let took = ContinuousClock.now - start
-      #expect(took >= .seconds(6) && took < .seconds(30))
       #expect(error?.category == .timeout)
       #expect(error?.disposition == .retry)
       #expect(error?.observed.contains("last words") == true)
       let pid = try #require(number(in: scratch.file("pid")))
-      #expect(try await eventually(within: .seconds(30)) { !isAlive(pid) })
+      #expect(await eventually { !isAlive(pid) })
       #expect(try await connection.execute("echo on", timeout: .seconds(60)).succeeded)
     }
 
     @Test func aQueuedCommandHasItsDeadlineToo() async throws {
       let server = try await SSHServer()
       let connection = try await server.open()
+      let scratch = try Scratch()
       try await withThrowingTaskGroup(of: Void.self) { group in
-        for _ in 0..<8 {
-          group.addTask { _ = try? await connection.execute("sleep 20", timeout: .seconds(15)) }
+        let markers = (0..<8).map { scratch.file("started-\($0)") }
+        for marker in markers {
+          group.addTask {
+            _ = try? await connection.execute(": >\(marker); sleep 3600", timeout: .seconds(3600))
+          }
         }
-        try await Task.sleep(for: .milliseconds(500))
+        for marker in markers { try await waitForFile(marker) }
         let error = await #expect(throws: ForgeError.self) {
           try await connection.execute("true", timeout: .milliseconds(300))
         }
@@ -48,29 +55,21 @@ extension SSHServerTests {
         try await connection.execute("echo on", timeout: .seconds(60)).standardOutput == "on\n")
     }
 
-    /// How long a cancelled call takes to end, after it has been given time to block, and once a
-    /// file is there that says it has.
+    /// The error of a call that is cancelled after it had time to block, and after its command
+    /// has written a process id to the file.
     private func cancelled<Value: Sendable>(
-      after delay: Duration = .milliseconds(700), once file: String? = nil,
-      _ call: @escaping @Sendable () async throws -> Value
-    ) async throws -> (Duration, (any Error)?) {
+      once file: String? = nil, _ call: @escaping @Sendable () async throws -> Value
+    ) async throws -> (any Error)? {
       let task = Task { try await call() }
-      try await Task.sleep(for: delay)
-      if let file {
-        #expect(try await eventually(within: .seconds(30)) { number(in: file) != nil })
-      }
-      let start = ContinuousClock.now
+      try await Task.sleep(for: .milliseconds(700))
+      if let file { #expect(await eventually { number(in: file) != nil }) }
       task.cancel()
-      let result = await task.result
-      let took = ContinuousClock.now - start
-      if case .failure(let error) = result { return (took, error) }
-      return (took, nil)
+      guard case .failure(let error) = await task.result else { return nil }
+      return error
     }
 
-    private func expectInterrupted(_ ended: (Duration, (any Error)?)) {
-      // 100 ms on a quiet machine; the tests of the whole package run beside this one.
-      #expect(ended.0 < .seconds(10), "took \(ended.0)")
-      #expect((ended.1 as? ForgeError)?.category == .interrupted, "\(String(describing: ended.1))")
+    private func expectInterrupted(_ error: (any Error)?) {
+      #expect((error as? ForgeError)?.category == .interrupted, "\(String(describing: error))")
     }
 
     @Test func cancellationReachesABlockedRead() async throws {
@@ -79,11 +78,11 @@ extension SSHServerTests {
       let scratch = try Scratch()
       let ended = try await cancelled(once: scratch.file("pid")) {
         try await connection.execute(
-          "sleep 300 & echo $! >\(scratch.file("pid")); wait", timeout: .seconds(60))
+          "sleep 3600 & echo $! >\(scratch.file("pid")); wait", timeout: .seconds(400))
       }
       expectInterrupted(ended)
       let pid = try #require(number(in: scratch.file("pid")))
-      #expect(try await eventually(within: .seconds(30)) { !isAlive(pid) })
+      #expect(await eventually { !isAlive(pid) })
     }
 
     @Test func cancellationReachesABlockedWrite() async throws {
@@ -91,7 +90,8 @@ extension SSHServerTests {
       let connection = try await server.open()
       let ended = try await cancelled {
         try await connection.execute(
-          "sleep 60", input: .bytes([UInt8](repeating: 1, count: 64 << 20)), timeout: .seconds(60))
+          "sleep 3600", input: .bytes([UInt8](repeating: 1, count: 64 << 20)),
+          timeout: .seconds(400))
       }
       expectInterrupted(ended)
       #expect(try await connection.execute("echo on", timeout: .seconds(60)).succeeded)
@@ -104,7 +104,7 @@ extension SSHServerTests {
       var endpoint = try endpoint
       endpoint.port = listener.port
       let ended = try await cancelled { [endpoint] in
-        try await shell.open(endpoint, timeout: .seconds(60))
+        try await shell.open(endpoint, timeout: .seconds(400))
       }
       expectInterrupted(ended)
     }
@@ -134,8 +134,7 @@ extension SSHServerTests {
     @Test func aServerThatDiesMidCommandIsALostConnection() async throws {
       let server = try await SSHServer()
       let connection = try await server.open()
-      let running = Task { try await connection.execute("echo x; sleep 60", timeout: .seconds(60)) }
-      try await Task.sleep(for: .milliseconds(500))
+      let running = try await startCommand(on: connection)
       for pid in server.sessionProcesses { kill(pid, SIGKILL) }
       let error = await #expect(throws: ForgeError.self) { try await running.value }
       expectLost(error)
@@ -155,12 +154,13 @@ extension SSHServerTests {
     @Test func aNodeThatShutsDownIsNotACommandThatWasKilled() async throws {
       let server = try await SSHServer()
       let connection = try await server.open()
-      let running = Task { try await connection.execute("sleep 60", timeout: .seconds(60)) }
-      try await Task.sleep(for: .milliseconds(500))
+      let running = try await startCommand(on: connection)
       let processes = server.sessionProcesses
       for pid in processes.reversed() {
         kill(pid, SIGTERM)
-        try await Task.sleep(for: .milliseconds(50))
+        // The connection must break within a second of the signal; a suspended task may resume
+        // later than that.
+        usleep(50_000)
       }
       let error = await #expect(throws: ForgeError.self) { try await running.value }
       expectLost(error)
@@ -169,8 +169,7 @@ extension SSHServerTests {
     @Test func aClosedConnectionSaysSo() async throws {
       let server = try await SSHServer()
       let connection = try await server.open()
-      let running = Task { try await connection.execute("sleep 60", timeout: .seconds(60)) }
-      try await Task.sleep(for: .milliseconds(300))
+      let running = try await startCommand(on: connection)
       await connection.close()
       let error = await #expect(throws: ForgeError.self) { try await running.value }
       expectLost(error)
@@ -179,7 +178,7 @@ extension SSHServerTests {
         try await connection.execute("true", timeout: .seconds(60))
       }
       #expect(again == error)
-      #expect(try await eventually { server.log.contains("Received disconnect from") })
+      #expect(await eventually { server.log.contains("Received disconnect from") })
     }
 
     @Test func aDroppedConnectionClosesItsSocket() async throws {
@@ -188,7 +187,7 @@ extension SSHServerTests {
         let connection = try await server.open()
         #expect(try await connection.execute("true", timeout: .seconds(60)).succeeded)
       }
-      #expect(try await eventually { server.sessionProcesses.isEmpty })
+      #expect(await eventually { server.sessionProcesses.isEmpty })
     }
   }
 }

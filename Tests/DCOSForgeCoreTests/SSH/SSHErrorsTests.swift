@@ -1,9 +1,8 @@
 @testable import ForgeSSH
 @testable import ForgeModel
+@testable import ForgeTestSupport
 import Glibc
 import Testing
-
-@testable import DCOSForgeCore
 
 @Suite struct SSHErrorsTests {
   private static let endpoint = NodeEndpoint(

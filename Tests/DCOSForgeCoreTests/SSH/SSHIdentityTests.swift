@@ -3,10 +3,9 @@
 @testable import ForgeModel
 @testable import ForgeSSH
 @testable import ForgeKeys
+@testable import ForgeTestSupport
 import Foundation
 import Testing
-
-@testable import DCOSForgeCore
 
 extension SSHServerTests {
   /// Logging in with an operator's own key file, and what is then done for `adopt`.
@@ -46,7 +45,7 @@ extension SSHServerTests {
     @Test func aFileThatIsNotThereOrOpenToOthersIsReported() async throws {
       let scratch = try Scratch()
       let none = #expect(throws: ForgeError.self) { try KeyPair.identity(at: scratch.file("none")) }
-      #expect(none?.summary.contains("no such private key") == true)
+      #expect(none?.summary.contains("private key not found") == true)
       let path = try await keyFile(scratch, ["-t", "ed25519", "-N", ""])
       try FileManager.default.setAttributes([.posixPermissions: 0o644], ofItemAtPath: path)
       let open = #expect(throws: ForgeError.self) { try KeyPair.identity(at: path) }

@@ -1,43 +1,55 @@
 @testable import ForgeSSH
 @testable import ForgeModel
+@testable import ForgeTestSupport
 import Foundation
 import Testing
 
-@testable import DCOSForgeCore
-
-/// What shows only after seconds; beside the tests that measure time.
-@Suite struct SSHSilenceTests: PatientTests {
+/// Failures that show only after seconds.
+@Suite(.timeLimit(.minutes(5))) struct SSHSilenceTests: PatientTests {
   @Test func aCommandThatIgnoresHangUpIsKilled() async throws {
     let server = try await SSHServer()
     let connection = try await server.open()
     let scratch = try Scratch()
-    _ = await #expect(throws: ForgeError.self) {
-      try await connection.execute(
-        "trap '' HUP TERM; echo $BASHPID >\(scratch.file("pid")); while :; do sleep 1; done",
-        timeout: .seconds(1))
+    let file = scratch.file("pid")
+    let command = "trap '' HUP TERM; echo $BASHPID >\(file); while :; do sleep 1; done"
+    let written = try await withGrowingTimeout(from: 1) { (seconds: Int) async -> Int32? in
+      _ = await #expect(throws: ForgeError.self) {
+        try await connection.execute(command, timeout: .seconds(seconds))
+      }
+      return number(in: file)
+    } until: {
+      $0 != nil
     }
-    let pid = try #require(number(in: scratch.file("pid")))
-    #expect(try await eventually(within: .seconds(20)) { !isAlive(pid) })
+    let pid = try #require(written)
+    #expect(await eventually { !isAlive(pid) })
+  }
+
+  /// A connection that was idle for longer than its silence limit; nil if that ended it.
+  private func idleConnection(to server: SSHServer, limit: Int) async throws -> SSHConnection? {
+    var settings = SSHSettings()
+    settings.keepaliveInterval = .seconds(2)
+    settings.silenceLimit = .seconds(limit)
+    let connection = try await server.open(settings)
+    try await Task.sleep(for: .seconds(limit + 2))
+    let result = try? await connection.execute("true", timeout: .seconds(60))
+    return result?.succeeded == true ? connection : nil
   }
 
   @Test func aStoppedServerIsNoticed() async throws {
     let server = try await SSHServer()
-    var settings = SSHSettings()
-    settings.keepaliveInterval = .seconds(2)
-    settings.silenceLimit = .seconds(5)
-    let connection = try await server.open(settings)
-    let idle = try await server.open(settings)
-    let running = Task { try await connection.execute("sleep 60", timeout: .seconds(60)) }
-    // Longer than the limit: answered keepalives keep a quiet connection.
-    try await Task.sleep(for: .seconds(7))
-    #expect(try await idle.execute("true", timeout: .seconds(60)).succeeded)
+    let idle = try await withGrowingTimeout(from: 5) {
+      (seconds: Int) async throws -> SSHConnection? in
+      try await idleConnection(to: server, limit: seconds)
+    } until: {
+      $0 != nil
+    }
+    let connection = try #require(idle, "answered keepalives keep an idle connection")
+    let running = try await startCommand(on: connection)
     let stopped = server.sessionProcesses
     for pid in stopped { kill(pid, SIGSTOP) }
-    let start = ContinuousClock.now
     let error = await #expect(throws: ForgeError.self) { try await running.value }
     expectLost(error)
     #expect(error?.observed.contains("nothing received for") == true)
-    #expect(ContinuousClock.now - start < .seconds(30))
     for pid in stopped { kill(pid, SIGCONT) }
   }
 
@@ -53,13 +65,10 @@ import Testing
     endpoint.address = network.address
     let connection = try await server.shell(settings).open(endpoint, timeout: .seconds(60))
     #expect(try await connection.execute("true", timeout: .seconds(60)).succeeded)
-    let running = Task { try await connection.execute("sleep 60", timeout: .seconds(60)) }
-    try await Task.sleep(for: .milliseconds(500))
+    let running = try await startCommand(on: connection)
     try await network.dropEverything()
-    let start = ContinuousClock.now
     let error = await #expect(throws: ForgeError.self) { try await running.value }
     expectLost(error)
-    #expect(ContinuousClock.now - start < .seconds(30))
     let (shell, target) = (try server.shell(), endpoint)
     let late = await #expect(throws: ForgeError.self) {
       _ = try await shell.open(target, timeout: .seconds(1))

@@ -1,3 +1,4 @@
+@testable import ForgeEngine
 @testable import ForgeNodeProtocol
 @testable import ForgePorts
 @testable import ForgeEvents
@@ -7,6 +8,7 @@
 import Testing
 
 @testable import DCOSForgeCore
+@testable import ForgeTestSupport
 
 /// Each invariant sees the violation it is there for.
 @Suite struct InvariantsTests {
@@ -89,7 +91,7 @@ import Testing
       report(stage, .gateOpened(StepID(.quorum), evidence: ["all well"]))
       try await stage.cluster.clock.sleep(for: .seconds(1))
     }
-    #expect(text == "gate: it opened although not every master served")
+    #expect(text == "gate: the quorum gate opened although not every master was serving")
   }
 
   @Test func aGateWithoutEvidenceIsAViolation() throws {
@@ -97,7 +99,7 @@ import Testing
     let text = try violation(on: stage) {
       report(stage, .gateOpened(StepID(.quorum), evidence: []))
     }
-    #expect(text == "gate: it opened without evidence")
+    #expect(text == "gate: the quorum gate opened without evidence")
   }
 
   /// DC/OS's installation on the first agent begins, with the installer that is served.
@@ -162,7 +164,7 @@ import Testing
     #expect(state.open(["seen"], world) == nil)
     let second = try uuid("lxzk02")
     world.domains[second]?.record.mark?.awaitsProof = true
-    #expect(state.evaluate(event, world)?.hasSuffix("lxzk02 is marked as unproved") == true)
+    #expect(state.evaluate(event, world)?.hasSuffix("lxzk02 is marked as unverified") == true)
   }
 
   // MARK: whose things are
@@ -174,7 +176,9 @@ import Testing
     let text = try violation(on: stage, .destroy) {
       try await stage.cluster.hypervisor.destroyDomain(uuid: foreign.uuid)
     }
-    #expect(text?.hasSuffix("mark: destroy-domain of other-cluster, which is not ours") == true)
+    #expect(
+      text?.hasSuffix("mark: destroy-domain of other-cluster, which is not managed by this cluster")
+        == true)
   }
 
   @Test func emptyingAForeignPoolIsAViolation() throws {
@@ -223,7 +227,7 @@ import Testing
     let uuid = try uuid("lxb001")
     world.domains[uuid]?.record.mark = nil
     #expect(
-      state.evaluate(event, world) == "mark: lxb001 is written to, but is no machine of ours")
+      state.evaluate(event, world) == "mark: lxb001 is modified, but is not a VM of this cluster")
   }
 
   // MARK: once
@@ -251,7 +255,7 @@ import Testing
       try await hypervisor.createVolume(
         disk, in: Self.blueprint.identity.pool(on: HypervisorSpec()).name)
     }
-    #expect(text?.contains("is made again although its machine has answered") == true)
+    #expect(text?.contains("is recreated although its VM has already booted") == true)
   }
 
   @Test func startingTheInstallerTwiceIsAViolation() throws {
@@ -278,7 +282,7 @@ import Testing
           name: "lxb003-2.qcow2", capacity: own.capacity, format: .qcow2, backing: own.name),
         in: Self.blueprint.identity.pool(on: HypervisorSpec()).name)
     }
-    #expect(text?.contains("layer: ") == true && text?.contains("machine's own") == true)
+    #expect(text?.contains("layer: ") == true && text?.contains("not a sealed layer") == true)
   }
 
   @Test func deletingWhatDisksStandOnIsAViolation() throws {
@@ -287,7 +291,7 @@ import Testing
       try await stage.cluster.hypervisor.deleteVolume(
         Self.blueprint.baseVolume.name, in: Self.blueprint.identity.pool(on: HypervisorSpec()).name)
     }
-    #expect(text?.contains("is deleted under lxb001-1-") == true)
+    #expect(text?.contains("is deleted while it backs lxb001-1-") == true)
   }
 
   @Test func bootingWhatDisksStandOnIsAViolation() throws {
@@ -304,7 +308,7 @@ import Testing
     let text = try violation(on: stage) {
       try await stage.cluster.hypervisor.startDomain(uuid: uuid)
     }
-    #expect(text?.contains("boots from what lxb003-2.qcow2 is over") == true)
+    #expect(text?.contains("boots from the backing volume of lxb003-2.qcow2") == true)
   }
 
   // MARK: quorum
@@ -318,7 +322,7 @@ import Testing
       try await stage.cluster.hypervisor.destroyDomain(uuid: second)
     }
     #expect(
-      text?.contains("quorum: lxzk02 is taken from an ensemble of 2 running masters") == true)
+      text?.contains("quorum: lxzk02 is removed from an ensemble of 2 running masters") == true)
   }
 
   @Test func allMastersMayGo() throws {

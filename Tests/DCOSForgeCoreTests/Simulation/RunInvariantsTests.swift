@@ -1,3 +1,4 @@
+@testable import ForgeClusterAccess
 @testable import ForgeHealth
 @testable import ForgeDCOS
 @testable import ForgeSupport
@@ -10,6 +11,7 @@
 import Testing
 
 @testable import DCOSForgeCore
+@testable import ForgeTestSupport
 
 /// The invariants on what a run says and how it keeps to its limits see the violations they are
 /// there for.
@@ -104,12 +106,12 @@ import Testing
     }
     #expect(
       try violation(events: [start, end(.success)])
-        == "truth: the run ends well although lxcm02 is off")
+        == "truth: the run succeeds although lxcm02 is off")
     #expect(try violation(events: [start, end(.timeout)]) == nil)
   }
 
   @Test func aKeyInAnEventIsAViolation() throws {
-    let said = "secret: a private key stands in an event"
+    let said = "secret: a private key appears in an event"
     let text = "x \(Self.secret) y"
     let error = ForgeError(.step, "failed", observed: text)
     let kinds: [Event.Kind] = [
@@ -149,12 +151,14 @@ import Testing
   }
 
   @Test func aKeyInAFileOrACommandIsAViolation() throws {
-    let cluster = SimulatedCluster(seed: 4)
-    _ = try UpTests.up(on: cluster, until: .machines)
-    let invariants = Invariants(Samples.spec, secret: Self.secret)
-    invariants.watch(cluster)
+    func watched() throws -> SimulatedCluster {
+      let cluster = SimulatedCluster(seed: 4)
+      _ = try Simulated.up(on: cluster, until: .machines)
+      Invariants(Samples.spec, secret: Self.secret).watch(cluster)
+      return cluster
+    }
     let node = try #require(Samples.spec.bootstrap)
-    func run(_ task: NodeTask?) throws {
+    func run(_ task: NodeTask?, on cluster: SimulatedCluster) throws {
       _ = try Simulation.run(on: cluster) { cluster in
         let connections = NodeConnections(
           Samples.spec, keys: Samples.wanted().keys, shell: cluster.shell)
@@ -167,12 +171,25 @@ import Testing
         }
       }
     }
-    try run(.shell("echo hello"))
-    for task in [NodeTask.shell("echo \(Self.secret)"), nil] {
-      let failure = #expect(throws: Simulation.Failure.self) { try run(task) }
-      guard case .violation(let text) = failure?.reason else { continue }
-      #expect(text.contains("secret: "))
+    try run(.shell("echo hello"), on: watched())
+    var preparation = Blueprint(Samples.wanted()).preparation(node)
+    preparation.packages.repositories = [.init(id: "a", baseURL: Self.secret)]
+    let tasks: [NodeTask?] = [
+      .shell("echo \(Self.secret)"), .authorize(key: Self.secret, account: "root"),
+      .prepare(preparation),
+      .upgrade(Upgrade(bootstrapURL: "http://b", inputs: Self.secret, scripts: [])), nil,
+    ]
+    for task in tasks {
+      // The world keeps its first violation, so each task gets a world of its own.
+      #expect(try violation { try run(task, on: watched()) }.contains("secret: "))
     }
+  }
+
+  /// The violation that ends `body`; any other ending fails the test.
+  private func violation(of body: () throws -> Void) throws -> String {
+    let failure = try #require(throws: Simulation.Failure.self, performing: body)
+    guard case .violation(let text) = failure.reason else { throw failure }
+    return text
   }
 
   @Test func aChangeWithoutNeedIsAViolation() throws {
@@ -183,7 +200,7 @@ import Testing
     }
     #expect(
       try violation(Samples.spec, .up(changing: []), [], body)?.contains(
-        "is changed without need") == true)
+        "is changed unnecessarily") == true)
     // Nothing shared is among what may be changed for one node's sake.
     #expect(
       try violation(Samples.spec, .up(changing: [Samples.name("lxb001")]), [], body)?.contains(
@@ -207,16 +224,14 @@ import Testing
     }
     invariants.begin(.up(changing: nil), leases: ["mine"])
     #expect(invariants.inspectEnd(cluster) == nil)
-    let failure = #expect(throws: Simulation.Failure.self) { try makePool() }
-    guard case .violation(let text)? = failure?.reason else { return }
-    #expect(text.contains("lock: hypervisor ensure-pool"))
+    #expect(try violation(of: makePool).contains("lock: hypervisor ensure-pool"))
     cluster.plantLease(mine)
     _ = try Simulation.run(on: cluster) { cluster in
       try await cluster.hypervisor.removePool(uuid: ClusterIdentity(Samples.spec).poolUUID) { _ in
         true
       }
     }
-    #expect(invariants.inspectEnd(cluster) == "lock: the run has ended and left its lease")
+    #expect(invariants.inspectEnd(cluster) == "lock: the run finished without releasing its lease")
   }
 
   @Test func whatADestroyLeavesIsAViolation() throws {
@@ -224,7 +239,7 @@ import Testing
     let invariants = Invariants(Samples.spec, secret: Self.secret)
     invariants.watch(cluster)
     #expect(invariants.leftovers(cluster) == nil)
-    _ = try UpTests.up(on: cluster, until: .machines)
+    _ = try Simulated.up(on: cluster, until: .machines)
     let text = try #require(invariants.leftovers(cluster))
     for part in ["nothing left: ", "domain dcos_gsi-lxb001", "pool ", "network "] {
       #expect(text.contains(part))

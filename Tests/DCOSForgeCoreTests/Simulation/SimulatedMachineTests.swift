@@ -2,7 +2,7 @@
 @testable import ForgePorts
 @testable import ForgeModel
 @testable import ForgeSimulation
-import DCOSForgeCore
+@testable import ForgeTestSupport
 import Testing
 
 @Suite struct SimulatedMachineTests {

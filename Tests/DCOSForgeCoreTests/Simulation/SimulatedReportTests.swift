@@ -3,12 +3,12 @@
 @testable import ForgeSimulation
 @testable import ForgeNodeProtocol
 @testable import ForgeModel
-@testable import DCOSForgeCore
+@testable import ForgeTestSupport
 import Testing
 
 /// What simulated nodes print, read by the parsers that read real ones.
 @Suite struct SimulatedReportTests {
-  private typealias Cluster = SimulatedDCOSTests
+  private typealias Cluster = SmallDCOS
 
   private static let masters = (2...4).map { number in
     NodeSpec(

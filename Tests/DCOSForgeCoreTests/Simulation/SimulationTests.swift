@@ -1,6 +1,6 @@
 @testable import ForgePorts
 @testable import ForgeSimulation
-import DCOSForgeCore
+@testable import ForgeTestSupport
 import Testing
 
 @Suite struct SimulationTests {
@@ -107,10 +107,10 @@ import Testing
   }
 
   @Test func aTaskThatEscapesIsADeadlock() throws {
+    let escaped = Task.detached { try? await Task.sleep(for: .seconds(3600)) }
+    defer { escaped.cancel() }
     let failure = #expect(throws: Simulation.Failure.self) {
-      try Simulation.run(seed: 5) { _ in
-        await Task.detached { try? await Task.sleep(for: .milliseconds(50)) }.value
-      }
+      try Simulation.run(seed: 5) { _ in await escaped.value }
     }
     #expect(failure?.reason == .deadlock)
   }

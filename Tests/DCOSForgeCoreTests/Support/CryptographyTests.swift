@@ -1,3 +1,4 @@
+@testable import ForgeKeys
 import ForgeModel
 import ForgeSupport
 import Testing
@@ -86,9 +87,8 @@ import Testing
   }
 
   @Test func randomKeysDiffer() throws {
-    let (one, other) = (try #require(SigningKey.random()), try #require(SigningKey.random()))
-    #expect(one.seed != other.seed)
-    #expect(SigningKey(seed: one.seed)?.publicKey == one.publicKey)
+    let (one, other) = (try KeyPair.generate(comment: "a"), try KeyPair.generate(comment: "a"))
+    #expect(one.publicKey != other.publicKey)
   }
 
   private func bytes(_ hexadecimal: String) -> [UInt8] {

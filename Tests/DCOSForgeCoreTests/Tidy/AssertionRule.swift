@@ -1,7 +1,9 @@
 /// Every test asserts something, by itself or through a helper that is named here.
 enum AssertionRule {
   /// Calls of functions of the tests that assert.
-  static let helpers = ["Goldens.expect(", "expectRefusal {", "expectInterrupted(", "tryAll("]
+  static let helpers = [
+    "Goldens.expect(", "GeneratedPage.expect(", "expectRefusal {", "expectInterrupted(", "tryAll(",
+  ]
 
   /// A helper that does not assert, or is not needed, is a finding, too.
   static func findings(_ repository: Repository) -> [TidyFinding] {

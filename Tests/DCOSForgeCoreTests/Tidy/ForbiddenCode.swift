@@ -56,10 +56,8 @@ extension ForbiddenCode {
     covers: { $0.isUnder("Sources") },
     exceptions: [
       Exception(
-        core + "Engine/ForgeContext.swift", "ContinuousClock", "SuspendingClock", ".continuous",
-        because: "the real clock behind the port"),
-      Exception(
-        core + "Engine/WallClock.swift", "Date.now", because: "the one reading of the wall clock"),
+        core + "Engine/SystemClock.swift", "ContinuousClock", "SuspendingClock", "Date.now",
+        because: "the real clocks behind the port"),
       Exception(
         core + "Libvirt/LibvirtHypervisor+Storage.swift", "Thread.sleep",
         because: "libvirt's calls block, on a queue of their own"),
@@ -106,18 +104,19 @@ extension ForbiddenCode {
         because: "a read from the terminal blocks"),
     ])
 
-  private static let pureFloors: Set<String> = [
-    "Support", "Model", "Configuration", "DCOS", "Genconf", "NodeProtocol", "Health", "Rendering",
-    "Planning",
+  private static let pureModules: Set<String> = [
+    "Support", "Model", "Redaction", "Configuration", "DCOS", "Genconf", "NodeProtocol", "Health",
+    "LibvirtXML", "Planning",
   ]
 
   static let impure = ForbiddenCode(
     code: [
       "FileManager", "FileDescriptor", "FileHandle", "ProcessInfo", "Subprocess", "Glibc", "async",
       ".random(", ".randomElement(", ".shuffled(", "SystemRandomNumberGenerator", "UUID()",
-      "print(", "contentsOfFile", "Data(contentsOf", "String(contentsOf",
+      "func random", "getrandom", "print(", "contentsOfFile", "Data(contentsOf",
+      "String(contentsOf",
     ],
-    covers: { $0.isUnder("Sources/DCOSForgeCore") && pureFloors.contains($0.floor) },
+    covers: { $0.isUnder("Sources/DCOSForgeCore") && pureModules.contains($0.module) },
     exceptions: [])
 
   /// What a terminal gets is cleaned in one place.

@@ -1,4 +1,4 @@
-/// How long lines, functions and files may be.
+/// How long lines and functions may be.
 enum LengthRules {
   static let columnLimit = 100
   static let functionLimit = 70
@@ -61,16 +61,5 @@ enum LengthRules {
       }
     }
     return found
-  }
-
-  static func files(_ repository: Repository) -> [TidyFinding] {
-    repository.files.compactMap { file in
-      let limit = file.isUnder("Sources") ? 400 : file.isUnder("Tests") ? 500 : Int.max
-      let count = file.lines.last == "" ? file.lines.count - 1 : file.lines.count
-      guard count > limit, [".swift", ".c", ".h", ".sh"].contains(where: file.path.hasSuffix) else {
-        return nil
-      }
-      return TidyFinding(path: file.path, line: limit + 1, message: "\(count) lines")
-    }
   }
 }

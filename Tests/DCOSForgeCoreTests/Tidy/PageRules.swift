@@ -1,7 +1,7 @@
 /// Pages that nobody finds, and links that lead nowhere.
 enum PageRules {
-  /// The pages from which every other one must be linked.
-  private static let indexes = ["README.md", "docs/README.md", "docs/decisions/README.md"]
+  /// The page that must link every page under `docs`.
+  private static let index = "README.md"
 
   struct Link {
     /// The file or folder that it leads to, relative to the top; nil above the top.
@@ -13,13 +13,14 @@ enum PageRules {
   }
 
   static func reachable(_ repository: Repository) -> [TidyFinding] {
-    let linked = Set(
-      indexes.compactMap(repository.file).flatMap { links(of: $0).compactMap(\.path) })
+    guard let page = repository.file(index) else {
+      return [TidyFinding(path: index, line: 1, message: "is missing")]
+    }
+    let linked = Set(links(of: page).compactMap(\.path))
     return repository.files.filter {
       $0.path.hasSuffix(".md") && $0.isUnder("docs") && !linked.contains($0.path)
     }.map {
-      TidyFinding(
-        path: $0.path, line: 1, message: "no link from \(indexes.joined(separator: ", "))")
+      TidyFinding(path: $0.path, line: 1, message: "no link from \(index)")
     }
   }
 
@@ -37,26 +38,6 @@ enum PageRules {
         return TidyFinding(
           path: page.path, line: link.line, message: "\(link.target) leads nowhere")
       }
-    }
-  }
-
-  /// The parts of `docs/README.md`, and how the pages that they list begin.
-  private static let labels = [
-    "## How to": "*Operator page", "## For operators": "*Operator page",
-    "## Reference": "*Reference page", "## Internals": "*Internals page",
-  ]
-
-  static func labelled(_ repository: Repository) -> [TidyFinding] {
-    guard let index = repository.file("docs/README.md") else { return [] }
-    return links(of: index).compactMap { link in
-      guard let page = link.path.flatMap(repository.file), page.isUnder("docs"),
-        !page.isUnder("docs/decisions"),
-        let part = index.lines[..<link.line].last(where: { $0.hasPrefix("## ") })
-      else { return nil }
-      let label = labels[String(part)] ?? "?"
-      let opening = page.lines.dropFirst().first { !$0.isEmpty }
-      guard opening?.hasPrefix(label) != true else { return nil }
-      return TidyFinding(path: page.path, line: 1, message: "does not begin with \(label).*")
     }
   }
 

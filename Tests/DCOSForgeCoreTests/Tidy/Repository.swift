@@ -1,3 +1,4 @@
+@testable import ForgeTestSupport
 import FoundationEssentials
 import Glibc
 
@@ -38,8 +39,8 @@ struct SourceFile: Sendable {
 
   var isSwift: Bool { path.hasSuffix(".swift") }
 
-  /// The folder below `Sources/DCOSForgeCore`, else the one below `Sources`; empty elsewhere.
-  var floor: String {
+  /// The directory in `Sources/DCOSForgeCore`, else the one in `Sources`; empty elsewhere.
+  var module: String {
     let parts = path.split(separator: "/").map(String.init)
     guard parts.count > 2, parts[0] == "Sources" else { return "" }
     return parts[1] == "DCOSForgeCore" && parts.count > 3 ? parts[2] : parts[1]
@@ -88,7 +89,7 @@ struct Repository: Sendable {
 
   /// The repository that holds this file, read once.
   static let here: Result<Repository, any Error> = Result {
-    let root = "/" + #filePath.split(separator: "/").dropLast(4).joined(separator: "/")
+    let root = ProjectTree.root
     let manager = FileManager.default
     var paths: Set<String> = []
     for entry in try manager.contentsOfDirectory(atPath: root) where !isSkipped(entry) {

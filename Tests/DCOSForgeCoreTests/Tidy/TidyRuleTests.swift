@@ -35,16 +35,6 @@ struct TidySample: Sendable, CustomTestStringConvertible {
     #expect(
       rule.findings(in: Repository(["A.swift": "usleep(1)"])).map(\.description)
         == ["A.swift:1: no Date() to excuse: reason"])
-    let words = WordRule(words: ["law"], exceptions: [("A.swift", "law", "reason")])
-    let page = "| instead of | use |\n|---|---|\n| law | invariant |\n"
-    #expect(
-      words.findings(in: Repository(["A.swift": "// law", WordRule.page: page])).isEmpty)
-    #expect(
-      words.findings(in: Repository(["A.swift": "// none", WordRule.page: page]))
-        .map(\.description) == ["A.swift:1: no law to excuse: reason"])
-    #expect(
-      words.findings(in: Repository(["A.swift": "// law"])).map(\.description)
-        == ["docs/glossary.md:1: the table has no law"])
   }
 
   @Test func anExceptionForWhatIsUsedIsFound() {

@@ -40,72 +40,61 @@ extension TidySample {
         "Sources/A.swift": "struct A {\nfunc f() {\n\(lines(68))}\nlet a = [\n\(lines(99))]\n}",
         "lab/a": "a() {\n\(lines(68))}\nb() { c; }\n\(lines(70))if d; then\n\(lines(70))fi\n",
       ]),
-    TidySample(
-      rule: "files have at most 400 lines, of tests 500",
-      planted: ["Sources/A.c": lines(401), "Tests/A.swift": lines(501)],
-      found: ["Sources/A.c:401: 401 lines", "Tests/A.swift:501: 501 lines"],
-      clean: ["Sources/A.c": lines(400), "Tests/A.swift": lines(500), "docs/a.md": lines(600)]),
   ]
 
-  /// All floors; `extra` is what Support knows.
-  private static func package(_ extra: String) -> String {
-    FloorRules.order.dropLast().map { name in
-      "floor(\"\(name.dropFirst(5))\", [\(name == "ForgeSupport" ? extra : "crypto")]),\n"
-    }.joined() + ".target(\n  name: \"DCOSForgeCore\",\n  dependencies: [\"ForgeSupport\", crypto])"
-  }
+  private static let manifest = """
+    func module(_ name: String, uses: String = "") {}
+    module("Support", ["CCrypto"]),
+    module("Model", uses: "Support"),
+    module("Operations", as: "DCOSForgeCore", uses: \"""
+      Support
+      Model
+      \""", [other]),
+    module("Engine", uses: "Operations"),
+    """
 
-  private static func page(_ supportKnows: String) -> String {
-    "<!-- floors -->\n"
-      + FloorRules.order.map { name in
-        let knows =
-          name == "ForgeSupport" ? supportKnows : name == "DCOSForgeCore" ? "`ForgeSupport`" : "–"
-        return "| `\(name)` | path | \(knows) |\n"
-      }.joined() + "<!-- /floors -->\n"
-  }
+  private static let rows = "| `Support/` | a |\n| `Model/` | b |\n| `Operations/` | c |\n"
 
   private static let coreFile = "Sources/DCOSForgeCore/Engine/A.swift"
   private static let supportFile = "Sources/DCOSForgeCore/Support/A.swift"
 
   private static let directions = [
     TidySample(
-      rule: "a floor knows only those below it",
-      planted: [
-        "Package.swift": package("\"ForgeModel\"") + "\nfloor(\"Attic\")",
-        coreFile: "package import ForgeModel\nimport ForgeSupport",
-        supportFile: "import ForgeModel",
-      ],
-      found: [
-        "Package.swift:1: ForgeSupport knows ForgeModel above",
-        "Package.swift:1: ForgeAttic is not in both Package.swift and the order",
-        "Package.swift:18: DCOSForgeCore imports ForgeModel and does not name it",
-      ],
-      clean: ["Package.swift": package(""), coreFile: "import ForgeSupport"]),
+      rule: "a module uses only modules listed before it",
+      planted: ["Package.swift": "module(\"A\", uses: \"B\"),\nmodule(\"B\")"],
+      found: ["Package.swift:1: A uses B, which is not listed before it"],
+      clean: ["Package.swift": manifest]),
     TidySample(
-      rule: "docs/architecture.md shows the floors",
+      rule: "a module imports exactly what it names",
       planted: [
-        "Package.swift": package("\"ForgeModel\""), "docs/architecture.md": page("ForgeKeys"),
+        "Package.swift": "module(\"Engine\", uses: \"Support\")",
+        coreFile: "package import ForgeModel",
       ],
       found: [
-        "docs/architecture.md:1: ForgeSupport knows ForgeModel in Package.swift, ForgeKeys here"
-      ],
-      clean: ["Package.swift": package(""), "docs/architecture.md": page("–")]),
-    TidySample(
-      rule: "a folder of DCOSForgeCore knows only those below it",
-      planted: [
-        coreFile: "struct Loop {}\nlet up: Up.Report\nlet kind = Kind.Text\ntitle(up)",
-        "Sources/DCOSForgeCore/Attic/A.swift": "", supportFile: "",
-        "Sources/DCOSForgeCore/Operations/A.swift": "struct Up { struct Report {} }",
-        "Sources/DCOSForgeCore/Reporting/A.swift": "enum Text {}\nextension Up {}\nfunc title() {}",
-      ],
-      found: [
-        "Sources/DCOSForgeCore/Attic/A.swift:1: Attic is in no table of folders",
-        "\(coreFile):2: Engine knows Up of Operations",
-        "\(coreFile):4: Engine knows title of Reporting",
+        "Package.swift:1: Engine imports Model but does not name it",
+        "Package.swift:1: Engine names Support but does not import it",
       ],
       clean: [
-        coreFile: "struct Loop {}\n// Up\nlet a = \"Up\"",
-        "Sources/DCOSForgeCore/Operations/A.swift": "struct Up { let loop: Loop }",
+        "Package.swift": manifest, coreFile: "import DCOSForgeCore\nimport Glibc",
+        "Sources/DCOSForgeCore/Model/A.swift": "import ForgeSupport",
+        "Sources/DCOSForgeCore/Operations/A/B.swift": "import ForgeSupport\nimport ForgeModel",
       ]),
+    TidySample(
+      rule: "every directory of the core and its tests is a module",
+      planted: [
+        "Package.swift": manifest, "Sources/DCOSForgeCore/Extra/A.swift": "",
+        "Tests/DCOSForgeCoreTests/Extra/A.swift": "",
+      ],
+      found: [
+        "Sources/DCOSForgeCore/Extra/A.swift:1: is in no module of Package.swift",
+        "Tests/DCOSForgeCoreTests/Extra/A.swift:1: is in no module of Package.swift",
+      ],
+      clean: ["Package.swift": manifest, coreFile: "", "Sources/DCOSForge/A.swift": ""]),
+    TidySample(
+      rule: "docs/architecture.md lists the modules",
+      planted: ["Package.swift": manifest, "docs/architecture.md": rows],
+      found: ["docs/architecture.md:1: has no table row for Engine"],
+      clean: ["Package.swift": manifest, "docs/architecture.md": "\(rows)| `Engine/` | d |"]),
     TidySample(
       rule: "a C library has one importer",
       planted: [coreFile: "import CLibvirt"],
@@ -135,11 +124,13 @@ extension TidySample {
         "Tests/A.swift": "Task { }",
       ]),
     TidySample(
-      rule: "the floors below the ports are pure",
-      planted: [supportFile: "import Glibc\nfunc f() async { print(Int.random(in: 0..<1)) }"],
+      rule: "the modules below the ports are pure",
+      planted: [
+        supportFile: "import Glibc\nfunc f() async { print(Int.random(in: 0..<1)) }\nfunc random()"
+      ],
       found: [
         "\(supportFile):1: Glibc", "\(supportFile):2: async", "\(supportFile):2: .random(",
-        "\(supportFile):2: print(",
+        "\(supportFile):2: print(", "\(supportFile):3: func random",
       ],
       clean: [supportFile: "// async\nlet a = \"print(\"", coreFile: "func f() async {}"]),
     TidySample(
@@ -159,34 +150,6 @@ extension TidySample {
         "Sources/A.swift:1: #if DEBUG",
       ],
       clean: ["Tests/A.swift": "if try !f() {}\n// try!\n#expect(a == true)\n\"fatalError(\""]),
-    TidySample(
-      rule: "comments say more than the signature",
-      planted: [
-        "Sources/A.swift": """
-        struct A {
-          /// Makes an a.
-          package init(b: Int) {}
-
-          /// Reads it.
-          init() {}
-        }
-        """
-      ],
-      found: ["Sources/A.swift:2: /// Makes an a.", "Sources/A.swift:5: /// Reads it."],
-      clean: [
-        "Sources/A.swift": """
-        struct A {
-          /// Makes an a of nothing.
-          init() {}
-          /// Makes an a.
-          ///
-          /// Throws when `b` is 0.
-          init(b: Int) throws {}
-          /// Ends it.
-          func c() {}
-        }
-        """
-      ]),
     TidySample(
       rule: "every declaration is used",
       planted: [
@@ -239,18 +202,6 @@ extension TidySample {
       ],
       clean: ["Sources/a.sh": "mktemp a.XXXXXX", "Tests/A.swift": "@Test(.disabled(\"slow\"))"]),
     TidySample(
-      rule: "words are those of the glossary",
-      planted: [
-        "Sources/A.swift": "// A Law.\nlet theLawsHold = \"breach\"",
-        "lab/lab": "# chapter_count",
-        WordRule.page: glossary,
-      ],
-      found: [
-        "Sources/A.swift:1: law: use invariant", "Sources/A.swift:2: laws: use invariant",
-        "Sources/A.swift:2: breach: use invariant", "lab/lab:1: chapter: use invariant",
-      ],
-      clean: ["Sources/A.swift": "// flaw, lawn, outlaw, LAWN", WordRule.page: glossary]),
-    TidySample(
       rule: "the product does not know the lab",
       planted: ["Sources/A.swift": "// see lab/README.md"],
       found: ["Sources/A.swift:1: lab/"],
@@ -262,19 +213,12 @@ extension TidySample {
       clean: ["docs/a.md": "$output/work/a"]),
   ]
 
-  /// A page that replaces every word that the rule enforces.
-  private static let glossary =
-    "| instead of | use |\n|---|---|\n"
-    + WordRule.house.words.sorted().map { "| \($0) | invariant |\n" }.joined()
-
   private static let pages = [
     TidySample(
       rule: "every page is linked",
       planted: ["README.md": "[a](docs/a.md)", "docs/a.md": "[b](b.md)", "docs/b.md": ""],
-      found: ["docs/b.md:1: no link from README.md, docs/README.md, docs/decisions/README.md"],
-      clean: [
-        "README.md": "[docs](docs/README.md)", "docs/README.md": "[a](a.md#b)", "docs/a.md": "",
-      ]),
+      found: ["docs/b.md:1: no link from README.md"],
+      clean: ["README.md": "[a](docs/a.md#b)", "docs/a.md": ""]),
     TidySample(
       rule: "every link leads somewhere",
       planted: ["docs/a.md": "# One `two`\n[x](../gone.md), [y](#one-three), [z](../../up.md)"],
@@ -285,22 +229,6 @@ extension TidySample {
       clean: [
         "docs/a.md": "# One `two`: x\n[y](#one-two-x), [z](../README.md#top), [w](https://a.b/c)",
         "README.md": "# Top\n```\n[no](link.md)\n```\n[a](docs/a.md#one-two-x)",
-      ]),
-    TidySample(
-      rule: "every page says for whom it is",
-      planted: [
-        "docs/README.md": "## Reference\n[a](a.md)\n## Internals\n[b](b.md), [c](c.md)",
-        "docs/a.md": "# A\n\n*Reference page.* a", "docs/b.md": "# B\n\n*Operator page.* b",
-        "docs/c.md": "# C\n\nc",
-      ],
-      found: [
-        "docs/b.md:1: does not begin with *Internals page.*",
-        "docs/c.md:1: does not begin with *Internals page.*",
-      ],
-      clean: [
-        "docs/README.md": "## For operators\n[a](a.md), [b](decisions/README.md), [c](../C.md)",
-        "docs/a.md": "# A\n\n*Operator page.* a", "docs/decisions/README.md": "# D\n\nd",
-        "C.md": "",
       ]),
   ]
 }

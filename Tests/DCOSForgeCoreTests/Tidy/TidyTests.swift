@@ -13,7 +13,7 @@ import Testing
     let repository = try Repository.here.get()
     #expect(repository.swift(under: "Sources").count > 200)
     #expect(repository.swift(under: "Tests").contains { $0.path.hasSuffix("TidyTests.swift") })
-    #expect(repository.file("docs/decisions/README.md") != nil)
+    #expect(repository.file("docs/architecture.md") != nil)
     #expect(repository.file("lab/lab") != nil)
   }
 }

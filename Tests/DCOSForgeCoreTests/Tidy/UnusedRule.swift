@@ -5,7 +5,6 @@ enum UnusedRule {
   /// Names that only somebody else's code uses, and who.
   static let usedElsewhere = [
     "intValue": "Codable", "checkIsolated": "the concurrency runtime",
-    "enqueue": "the concurrency runtime",
     "unownedExecutor": "the concurrency runtime", "validate": "ArgumentParser",
     "defaultCompletionKind": "ArgumentParser", "defaultValueDescription": "ArgumentParser",
     "DCOSForge": "the process, as its entry",
@@ -18,7 +17,6 @@ enum UnusedRule {
 
   /// Names that only tests use, and for what they stand in `Sources`.
   static let usedByTests = [
-    "endsWhen": "StepCatalogTests write the table of docs/architecture.md by it",
     "isListed": "TableTests compare the list of the installer's preflight by it",
     "plantLease": "tests put the lease of another run into the simulated world",
     "suspend": "LibvirtHypervisorTests pause a domain that is to be resumed",

@@ -51,10 +51,6 @@ bool ccrypto_digest(const uint8_t *bytes, size_t count, uint8_t *digest) {
 
 void ccrypto_hash_free(ccrypto_hash *hash) { EVP_MD_CTX_free(hash); }
 
-ccrypto_key *ccrypto_key_random(void) {
-  return is_ready() ? EVP_PKEY_Q_keygen(library, NULL, "ED25519") : NULL;
-}
-
 ccrypto_key *ccrypto_key_of_seed(const uint8_t *seed) {
   if (!is_ready()) return NULL;
   return EVP_PKEY_new_raw_private_key_ex(library, "ED25519", NULL, seed, CCRYPTO_SEED);

@@ -4,7 +4,7 @@
   <metadata>
     <dcosforge:lease cluster="dcos_gsi" user="alice" host="desk" pid="4711" command="up" since="1772442764120" origin="here" beat="3" renewed="1772442779120" xmlns:dcosforge="urn:dcosforge:lease:1"></dcosforge:lease>
   </metadata>
-  <title>dcosforge works on dcos_gsi: do not start, remove or rename</title>
+  <title>dcosforge lock for dcos_gsi: do not start, remove or rename</title>
   <memory unit="MiB">1</memory>
   <vcpu>1</vcpu>
   <os>

@@ -1,8 +1,7 @@
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
+@testable import ForgeTestSupport
 import Testing
-
-@testable import DCOSForgeCore
 
 @Suite struct AgentsReportTests {
   private let leader = Samples.address("10.1.1.50")

@@ -1,9 +1,9 @@
+@testable import ForgeReporting
 @testable import ForgeSupport
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
+@testable import ForgeTestSupport
 import Testing
-
-@testable import DCOSForgeCore
 
 @Suite struct AskReportTests {
   private let node = Samples.spec.nodes(.master)[0]
@@ -76,7 +76,7 @@ import Testing
     #expect(
       NodeListingText(spec, listing).notes == [
         "in the cluster file, but not active in Mesos: lxb002 (10.1.1.14), lxb003 (10.1.1.15); "
-          + "`dcosforge status` says why"
+          + "run `dcosforge status` for details"
       ])
     let record = NodeListingRecord(spec, listing)
     #expect(record.schema == 1 && record.leader == leader)
@@ -111,26 +111,26 @@ import Testing
       #expect(listing.members.last?.kind == .leader && listing.members.last?.id == nil)
       let notes = NodeListingText(spec, listing).notes
       #expect(notes.count == 3 && notes[0] == "no agent has registered yet", "\(notes)")
-      #expect(notes[2].hasPrefix("Mesos-DNS names no masters ("))
+      #expect(notes[2].hasPrefix("Mesos-DNS returned no masters ("))
     }
   }
 
   @Test(arguments: [
     (HTTPReading(status: 7, http: 0, url: ""), "connection refused"),
     (HTTPReading(http: 503, url: ""), "no leader (HTTP 503)"),
-    (HTTPReading(http: 401, url: ""), "it wants a login (HTTP 401)"),
+    (HTTPReading(http: 401, url: ""), "authentication required (HTTP 401)"),
     (HTTPReading(http: 500, url: ""), "HTTP 500"),
-    (HTTPReading(url: "", text: ""), "not the expected JSON: "),
-    (HTTPReading(url: "", text: "<html>\u{1B}[2J"), "not the expected JSON: <html>"),
+    (HTTPReading(url: "", text: ""), "unexpected response: "),
+    (HTTPReading(url: "", text: "<html>\u{1B}[2J"), "unexpected response: <html>"),
     (
       HTTPReading(url: "", text: #"{"slaves":[],"fram"#),
-      #"not the expected JSON: {"slaves":[],"fram"#
+      #"unexpected response: {"slaves":[],"fram"#
     ),
-    (HTTPReading(url: "", text: #"{"slaves":{},"frameworks":[]}"#), "not the expected JSON"),
+    (HTTPReading(url: "", text: #"{"slaves":{},"frameworks":[]}"#), "unexpected response"),
     (
-      HTTPReading(url: "", text: #"{"slaves":[{"id":7}],"frameworks":[]}"#), "not the expected JSON"
+      HTTPReading(url: "", text: #"{"slaves":[{"id":7}],"frameworks":[]}"#), "unexpected response"
     ),
-    (HTTPReading(url: "", text: String(repeating: "[", count: 2000)), "not the expected JSON"),
+    (HTTPReading(url: "", text: String(repeating: "[", count: 2000)), "unexpected response"),
   ])
   func whatIsNoAnswerIsSaid(_ reading: HTTPReading, _ seen: String) throws {
     let error = #expect(throws: ForgeError.self) { try nodes(reading) }
@@ -170,7 +170,7 @@ import Testing
     #expect(json.contains(#""schema" : 1"#) && json.contains(#""tasks" : 3"#))
     #expect(
       ServiceListingText(try services("")).lines
-        == ["No service is registered with the Mesos master at 10.1.1.51."])
+        == ["No services are registered with the Mesos master at 10.1.1.51."])
   }
 
   /// A service chooses its own name: it must not steer the operator's terminal, nor break a column.

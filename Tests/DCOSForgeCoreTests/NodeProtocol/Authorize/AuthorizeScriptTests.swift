@@ -1,9 +1,8 @@
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
+@testable import ForgeTestSupport
 import Foundation
 import Testing
-
-@testable import DCOSForgeCore
 
 /// The script that lets a key log in, run for real on a throw-away root folder.
 @Suite(.enabled { await NodeSandbox.isPossible() }) struct AuthorizeScriptTests {
@@ -108,7 +107,7 @@ import Testing
     let error = try await #require(throws: ForgeError.self) {
       _ = try await authorize(sandbox, account: "nobody-here")
     }
-    #expect(error.observed.contains("there is no account nobody-here"))
+    #expect(error.observed.contains("user nobody-here does not exist"))
   }
 
   /// Until the rename the old file stands; what a killed run left half-written is written again.

@@ -1,9 +1,8 @@
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
+@testable import ForgeTestSupport
 import Foundation
 import Testing
-
-@testable import DCOSForgeCore
 
 /// Waiting for cloud-init, and what its end means for a node.
 @Suite(.enabled { await NodeSandbox.isPossible() }) struct CloudInitScriptTests {
@@ -76,7 +75,7 @@ import Testing
     #expect(try await wait().warnings.count == 2)
     let name = await #expect(throws: ForgeError.self) { try await wait(on: Samples.spec.nodes[2]) }
     #expect(
-      name?.summary == "cloud-init failed: the host name is lxzk01" && name?.code == .cloudInit)
+      name?.summary == "cloud-init failed: the hostname is lxzk01" && name?.code == .cloudInit)
     try root(gibibytes: 8)
     let disk = await #expect(throws: ForgeError.self) { try await wait() }
     #expect(disk?.observed == "('growpart', OSError())")
@@ -89,7 +88,7 @@ import Testing
 
   @Test func theWaitEndsWithItsLimitOrTheLastStage() async throws {
     let late = await #expect(throws: ForgeError.self) { try await wait(limit: 1) }
-    #expect(late?.observed.contains("has not ended") == true)
+    #expect(late?.observed.contains("did not finish within") == true)
     try sandbox.unit("cloud-final", active: "failed")
     let failed = await #expect(throws: ForgeError.self) { try await wait() }
     #expect(failed?.observed.contains("last words of the journal") == true)

@@ -1,10 +1,9 @@
 @testable import ForgeDCOS
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
+@testable import ForgeTestSupport
 import Foundation
 import Testing
-
-@testable import DCOSForgeCore
 
 /// Evaluating ip-detect: by its text, by what it did, and the shipped one for real.
 @Suite struct DetectIPTests {
@@ -29,9 +28,10 @@ import Testing
   @Test(arguments: [
     ("", "printed nothing"), ("\n", "printed nothing"), ("10.1.1.50\n", "the node's address is"),
     ("10.1.1.49 10.0.2.15\n", "2 addresses"), ("10.1.1.49\n10.0.2.15\n", "2 addresses"),
-    ("10.1.1.49\r\n", "carriage return"), (" 10.1.1.49\n", "blanks"), ("10.1.1.49\n\n", "blanks"),
-    ("10.1.1.049\n", "strict dotted quad"), ("10.1.1.49/24\n", "strict dotted quad"),
-    ("lxzk01\n", "strict dotted quad"), ("fe80::1\n", "strict dotted quad"),
+    ("10.1.1.49\r\n", "carriage return"), (" 10.1.1.49\n", "whitespace"),
+    ("10.1.1.49\n\n", "whitespace"),
+    ("10.1.1.049\n", "not a valid IPv4 address"), ("10.1.1.49/24\n", "not a valid IPv4 address"),
+    ("lxzk01\n", "not a valid IPv4 address"), ("fe80::1\n", "not a valid IPv4 address"),
   ])
   func wrongAnswersAreNamed(_ output: String, _ words: String) {
     let found = findings(output)
@@ -40,10 +40,10 @@ import Testing
 
   @Test func otherDemandsAreNamed() {
     #expect(findings("10.1.1.49\n", stderr: "warning\n").first?.contains("standard error") == true)
-    #expect(findings("", status: 3).first == "it exited with 3")
-    #expect(findings("", status: 124, milliseconds: 10_000).first?.contains("stopped") == true)
+    #expect(findings("", status: 3).first == "the script exited with status 3")
+    #expect(findings("", status: 124, milliseconds: 10_000).first?.contains("timed out") == true)
     #expect(findings("", status: 127).first?.contains("could not be started") == true)
-    #expect(DetectIPReport(runs: []).findings(planned: planned) == ["it was not run"])
+    #expect(DetectIPReport(runs: []).findings(planned: planned) == ["the script was not run"])
     let other = DetectIPReport(
       runs: [.init(status: 0, milliseconds: 9, stdout: Array("10.1.1.8\n".utf8))]
     ).findings(planned: planned, isMaster: true)
@@ -66,7 +66,7 @@ import Testing
     }
     #expect(failure(124, 0) == nil)
     #expect(failure(124, 124, 124)?.disposition == .retry)
-    #expect(failure(124, 124, 124)?.advice.contains("busy") == true)
+    #expect(failure(124, 124, 124)?.advice.contains("load on the node") == true)
     #expect(failure(124, 124, 3)?.disposition == .afterFix)
   }
 
@@ -76,7 +76,7 @@ import Testing
     }
     #expect(
       DetectIPReport(runs: changing).findings(planned: planned).contains {
-        $0.contains("differently")
+        $0.contains("differs between runs")
       })
     let slow = [1800, 300].map {
       DetectIPReport.Record(status: 0, milliseconds: $0, stdout: Array("10.1.1.49\n".utf8))
@@ -115,8 +115,7 @@ import Testing
   }
 
   private func shipped() throws -> String {
-    let root = "/" + #filePath.split(separator: "/").dropLast(5).joined(separator: "/")
-    return try String(contentsOfFile: root + "/genconf/ip-detect", encoding: .utf8)
+    try String(contentsOfFile: ProjectTree.root + "/genconf/ip-detect", encoding: .utf8)
   }
 
   /// An interface with an address, as a node has it, with a peer end in the same namespace.

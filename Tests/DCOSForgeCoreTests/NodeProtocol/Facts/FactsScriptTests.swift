@@ -1,9 +1,8 @@
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
+@testable import ForgeTestSupport
 import Foundation
 import Testing
-
-@testable import DCOSForgeCore
 
 /// What the script `facts` says of a node, run for real in a sandbox.
 @Suite(.enabled { await NodeSandbox.isPossible() }) struct FactsScriptTests {

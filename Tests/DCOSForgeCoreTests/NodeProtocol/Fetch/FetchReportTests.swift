@@ -1,8 +1,7 @@
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
+@testable import ForgeTestSupport
 import Testing
-
-@testable import DCOSForgeCore
 
 @Suite struct FetchReportTests {
   static let url = "http://10.1.1.8:8080"
@@ -49,11 +48,11 @@ import Testing
     #expect(wrongFolder.advice.contains("root of genconf/serve"))
     #expect(wrongFolder.summary.contains("/dcos_install.sh"))
     let incomplete = try fault(2) { ($0.status, $0.http) = (22, 404) }
-    #expect(incomplete.advice.contains("generate DC/OS again"))
+    #expect(incomplete.advice.contains("regenerate DC/OS"))
     let forbidden = try fault(1) { ($0.status, $0.http) = (22, 403) }
     #expect(forbidden.advice.contains("chmod") && forbidden.disposition == .afterFix)
     let silent = try fault(0) { ($0.status, $0.http) = (28, 0) }
-    #expect(silent.disposition == .retry && silent.observed == "no answer in time")
+    #expect(silent.disposition == .retry && silent.observed == "timed out")
     var files = Self.files
     files.removeLast()
     #expect(throws: ForgeError.self) { try read(files) }

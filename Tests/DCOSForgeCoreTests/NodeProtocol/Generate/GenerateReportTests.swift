@@ -1,8 +1,7 @@
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
+@testable import ForgeTestSupport
 import Testing
-
-@testable import DCOSForgeCore
 
 @Suite struct GenerateReportTests {
   private static let head =

@@ -1,8 +1,7 @@
 @testable import ForgeNodeProtocol
 @testable import ForgeModel
+@testable import ForgeTestSupport
 import Testing
-
-@testable import DCOSForgeCore
 
 /// `dcos_generate_config.sh` as a detached unit.
 @Suite(.enabled { await NodeSandbox.isPossible() }) struct GenerateScriptTests {
@@ -124,7 +123,7 @@ import Testing
     let error = try #require(throws: ForgeError.self) {
       try GenerateReport(result, on: Samples.name("lxcm02"))
     }
-    #expect(error.summary.contains("not the planned one") && sandbox.runs.isEmpty)
+    #expect(error.summary.contains("failed verification") && sandbox.runs.isEmpty)
   }
 
   @Test func aLostConnectionDoesNotTearIt() async throws {
@@ -155,6 +154,6 @@ import Testing
     try sandbox.node.remove("root/dcos")
     let result = try await sandbox.node.run(script())
     #expect(result.status == .exited(1))
-    #expect(result.standardError.contains("there is no folder /root/dcos"))
+    #expect(result.standardError.contains("directory /root/dcos does not exist"))
   }
 }

@@ -2,6 +2,7 @@
 @testable import ForgeHealth
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
+@testable import ForgeTestSupport
 import Testing
 
 /// The health script and its evaluation, against what the programs of real DC/OS answer.
@@ -121,7 +122,7 @@ import Testing
       "10.1.1.49:5050", "/metrics/snapshot",
       "{\(metrics.joined(separator: ","))}".replacing("/", with: slash))
     let part = try await health(before: sandbox.start("http", "10.1.1.49:5050"))[.mesosMaster]
-    #expect(part?.evidence == "leads, replicated log recovered")
+    #expect(part?.evidence == "leader, replicated log recovered")
   }
 
   @Test func anAnswerBeyondTheLimitIsRefusedNotCut() async throws {

@@ -1,8 +1,7 @@
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
+@testable import ForgeTestSupport
 import Testing
-
-@testable import DCOSForgeCore
 
 @Suite struct InstallReportTests {
   private let node = Samples.name("lxzk01")
@@ -10,7 +9,7 @@ import Testing
   private func read(_ record: InstallReport.Record) throws -> InstallReport {
     try InstallReport(
       CommandResult(status: .exited(0), standardOutput: InstallReport.text(record)),
-      for: PreflightReportTests.installation(), on: node)
+      for: Samples.installation(), on: node)
   }
 
   @Test func onlyANewInstallationIsAChange() throws {
@@ -26,9 +25,9 @@ import Testing
     let error = try #require(throws: ForgeError.self) {
       try InstallReport(
         CommandResult(status: .exited(0), standardOutput: text),
-        for: PreflightReportTests.installation(), on: node)
+        for: Samples.installation(), on: node)
     }
-    #expect(error.summary.contains("is not the bootstrap node's"))
+    #expect(error.summary.contains("checksum mismatch"))
   }
 
   /// A good word counts only together with a finished set-up for the role.

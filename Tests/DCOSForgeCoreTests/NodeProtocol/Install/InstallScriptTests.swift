@@ -1,9 +1,8 @@
 import Foundation
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
+@testable import ForgeTestSupport
 import Testing
-
-@testable import DCOSForgeCore
 
 /// Preflight and installation of a node.
 @Suite(.enabled { await NodeSandbox.isPossible() }) struct InstallScriptTests {
@@ -119,7 +118,7 @@ import Testing
     let (state, result) = try await install()
     #expect(state == "failed")
     let error = try #require(throws: ForgeError.self) { try read(result) }
-    #expect(error.summary.contains("ended well but set-up has not finished"))
+    #expect(error.summary.contains("succeeded, but setup has not finished"))
   }
 
   @Test func aLostConnectionDoesNotTearIt() async throws {

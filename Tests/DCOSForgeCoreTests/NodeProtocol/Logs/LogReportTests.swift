@@ -1,7 +1,6 @@
 @testable import ForgeNodeProtocol
+@testable import ForgeTestSupport
 import Testing
-
-@testable import DCOSForgeCore
 
 /// Reading what `journalctl -o json` and `docker logs --timestamps` print.
 @Suite struct LogReportTests {
@@ -39,8 +38,8 @@ import Testing
 
   /// Too long for journalctl, bytes, several of the same name, none at all.
   @Test(arguments: [
-    ("null", "(a message longer than journalctl prints)"), ("[104,105,255]", "hi\u{FFFD}"),
-    (#"["a",[98,99],null]"#, "a\nbc\n(a message longer than journalctl prints)"),
+    ("null", "(message too long for journalctl to print)"), ("[104,105,255]", "hi\u{FFFD}"),
+    (#"["a",[98,99],null]"#, "a\nbc\n(message too long for journalctl to print)"),
     (#""tab\tquote\" é""#, "tab\tquote\" é"), (#""""#, ""),
   ])
   func aMessageIsReadInEveryForm(_ json: String, _ text: String) {

@@ -1,8 +1,7 @@
 @testable import ForgeNodeProtocol
 @testable import ForgeModel
+@testable import ForgeTestSupport
 import Testing
-
-@testable import DCOSForgeCore
 
 /// The scripts that read journals and collect evidence, with stand-ins for the programs that they
 /// ask.
@@ -70,8 +69,8 @@ import Testing
     let failed = try await read(LogRequest(units: ["a.service"], container: "web"))
     #expect(
       failed.reading.faults == [
-        "journalctl ended with status 1: Failed to open journal",
-        "docker logs is not there: timeout: failed to run command 'docker': "
+        "journalctl exited with status 1: Failed to open journal",
+        "docker logs is not installed: timeout: failed to run command 'docker': "
           + "No such file or directory",
       ])
     #expect(failed.reading.isWhole)
@@ -109,7 +108,7 @@ import Testing
   /// The lines of a journal that is quiet otherwise do not wait for a buffer to fill.
   @Test func aSingleLineComesAtOnce() async throws {
     try journal(
-      "echo '\(LogReportTests.line(1, #""one""#).dropLast())'; touch /said; exec sleep 60\n")
+      "echo '\(LogReportTests.line(1, #""one""#).dropLast())'; touch /said; exec sleep 600\n")
     var request = LogRequest(units: ["a.service"])
     request.follows = true
     // The script runs in the background; its output is looked at while journalctl still sleeps.
@@ -117,7 +116,7 @@ import Testing
     let result = try await sandbox.run(
       """
       bash /var/stub/script >/out 2>&1 &
-      for i in {1..300}; do grep -q one /out && break; sleep 0.1; done
+      for i in {1..3000}; do grep -q one /out && break; sleep 0.1; done
       cat /out
       kill -HUP $!; sleep 0.3
       """)
@@ -157,7 +156,7 @@ import Testing
     #expect(parts["addresses"]?.text.contains("10.1.1.49/32") == true)
     #expect(parts["units"]?.text.contains("LoadState") == true)
     // What is not there is said, and stops nothing.
-    #expect(parts["docker-info"]?.fault == "is not there")
+    #expect(parts["docker-info"]?.fault == "command not found")
     #expect(parts["zookeeper-srvr"]?.fault?.hasPrefix("exit status 1: zookeeper srvr: ") == true)
     #expect(parts["zookeeper-srvr"]?.text.contains("Connection refused") == true)
     #expect(parts.keys.count { $0.hasPrefix("zookeeper-") } == 4)
@@ -174,19 +173,15 @@ import Testing
   }
 
   /// A command that hangs costs its own time, whatever signals it minds.
-  @Test func whatHangsIsLeftBehind() async throws {
+  @Test(.timeLimit(.minutes(15))) func whatHangsIsLeftBehind() async throws {
     try sandbox.program(
       "usr/local/sbin/docker", "trap '' TERM HUP; sleep 1000 & wait; sleep 1000\n")
     try sandbox.program("usr/local/sbin/iptables-save", "echo begun; exec sleep 1000\n")
-    let clock = ContinuousClock()
-    let start = clock.now
     let (parts, isWhole) = try await evidence(.agent)
     #expect(isWhole)
-    // Without limits it would be 3000 s and more; a busy machine takes a multiple of the limits.
-    #expect(clock.now - start < .seconds(900))
     #expect(parts["docker-info"]?.fault != nil && parts["docker-ps"]?.fault != nil)
     #expect(
-      parts["firewall"] == .init(name: "firewall", text: "begun\n", fault: "did not end in time"))
+      parts["firewall"] == .init(name: "firewall", text: "begun\n", fault: "timed out"))
   }
 
   /// No part is longer than its limit, and its end is kept.

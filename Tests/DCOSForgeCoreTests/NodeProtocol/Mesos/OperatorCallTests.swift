@@ -1,3 +1,4 @@
+@testable import ForgeEngine
 @testable import ForgeSimulation
 @testable import ForgeEvents
 @testable import ForgePorts
@@ -7,9 +8,8 @@
 @testable import ForgeSupport
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
+@testable import ForgeTestSupport
 import Testing
-
-@testable import DCOSForgeCore
 
 @Suite struct OperatorCallTests {
   @Test func theBodiesAreThoseOfMesos() {

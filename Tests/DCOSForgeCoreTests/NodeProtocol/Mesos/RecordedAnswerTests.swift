@@ -1,5 +1,6 @@
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
+@testable import ForgeTestSupport
 import Foundation
 import Testing
 

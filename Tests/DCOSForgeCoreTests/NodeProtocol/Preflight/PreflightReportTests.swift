@@ -1,8 +1,7 @@
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
+@testable import ForgeTestSupport
 import Testing
-
-@testable import DCOSForgeCore
 
 @Suite struct PreflightReportTests {
   /// What a bare node with all prerequisites prints on 1.11.2.
@@ -22,14 +21,6 @@ import Testing
 
     """
 
-  static func installation(
-    _ version: DCOSVersion = DCOSVersion(1, 11, 2), _ role: NodeRole = .master
-  ) -> Installation {
-    Installation(
-      role: role, version: version, bootstrapURL: "http://10.1.1.8:8080",
-      installer: Samples.sum, inputs: "version 1\nx 'y' $z")
-  }
-
   private static let url = "http://10.1.1.8:8080/dcos_install.sh"
 
   private func output(
@@ -47,7 +38,7 @@ import Testing
   }
 
   private func read(
-    _ result: CommandResult, _ installation: Installation = installation()
+    _ result: CommandResult, _ installation: Installation = Samples.installation()
   ) throws -> PreflightReport {
     try PreflightReport(result, for: installation, on: Samples.name("lxzk01"))
   }
@@ -55,7 +46,8 @@ import Testing
   private func failures(
     of text: String, status: Int, error: String = "", version: DCOSVersion = DCOSVersion(1, 11, 2)
   ) throws -> [PreflightFinding] {
-    try read(output(text: text, status: status, error: error), Self.installation(version)).failures
+    try read(output(text: text, status: status, error: error), Samples.installation(version))
+      .failures
   }
 
   @Test func aGoodNodePassesEveryCheck() throws {
@@ -153,7 +145,7 @@ import Testing
     #expect(try failures(of: short, status: 0).map(\.check) == ["preflight"])
     #expect(try failures(of: "", status: 0).map(\.check) == ["preflight"])
     #expect(try failures(of: Self.good, status: 3).map(\.check) == ["preflight"])
-    #expect(try failures(of: Self.good, status: 124).first?.detail == "did not end in time")
+    #expect(try failures(of: Self.good, status: 124).first?.detail == "timed out")
   }
 
   @Test func ourOwnLookAtPortsSeesWhatTheInstallerMisses() throws {
@@ -171,10 +163,11 @@ import Testing
         "port 53 (dcos-net)", "port 5050 (mesos-master)", "port 3888 (zookeeper (election))",
       ])
     #expect(found[0].detail == "in use: udp 127.0.0.1:53 by dnsmasq")
-    #expect(found[0].fix == "stop and disable dnsmasq; dcos-net answers DNS on every node")
+    #expect(found[0].fix == "stop and disable dnsmasq; dcos-net serves DNS on every node")
     // The installer's own PASS line for the port has given way to ours.
     #expect(try read(output(sockets: sockets)).findings.count == 12)
-    let agent = try read(output(sockets: sockets), Self.installation(DCOSVersion(1, 11, 2), .agent))
+    let agent = try read(
+      output(sockets: sockets), Samples.installation(DCOSVersion(1, 11, 2), .agent))
     #expect(agent.failures.map(\.check) == ["port 53 (dcos-net)", "port 5051 (mesos-agent)"])
   }
 
@@ -205,7 +198,7 @@ import Testing
     #expect(found.first?.detail == "left over: /opt/mesosphere")
     let roles = try read(output(traces: InstallationRecord(state: "absent", roles: "slave")))
       .failures
-    #expect(roles.map(\.detail) == ["holds slave, wanted master"])
+    #expect(roles.map(\.detail) == ["contains slave, expected master"])
     let paths = try read(
       output(paths: [
         .init(path: "/var/lib/dcos", fault: "leftover"), .init(path: "/tmp", fault: "noexec"),
@@ -224,7 +217,7 @@ import Testing
     for part in [Self.url, other.description, Samples.sum.description] {
       #expect(error.observed.contains(part))
     }
-    #expect(error.advice.contains("the network"))
+    #expect(error.advice.contains("modified in transit"))
   }
 
   @Test func withoutAnInstallerThereIsNoVerdict() throws {

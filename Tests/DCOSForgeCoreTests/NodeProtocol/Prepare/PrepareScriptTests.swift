@@ -1,10 +1,9 @@
 @testable import ForgeNodeProtocol
 @testable import ForgeModel
 @testable import ForgeHealth
+@testable import ForgeTestSupport
 import Foundation
 import Testing
-
-@testable import DCOSForgeCore
 
 /// The scripts `prepare` and `facts`, run for real in a sandbox with planted failures.
 @Suite(.enabled { await NodeSandbox.isPossible() }) struct PrepareScriptTests {
@@ -55,7 +54,7 @@ import Testing
     try sandbox.write("var/stub/cgroups", NodeSandbox.cgroups(hierarchies: hierarchies))
     let reports = try await Preparing.prepare(sandbox)
     let report = try #require(reports["cgroups"])
-    #expect(report.state == .failed && report.detail.contains("version 1 of \(absent):"))
+    #expect(report.state == .failed && report.detail.contains("v1 hierarchy for \(absent):"))
     let error = try #require(PrepareReport(items: [report]).failure(on: Preparing.node))
     #expect(error.advice.contains("systemd.unified_cgroup_hierarchy=0"))
     #expect(KnownFaults.of(error)?.id == "cgroup-v2")
@@ -94,14 +93,14 @@ import Testing
     func held(for seconds: Int) -> String {
       """
       mkdir -p /var/lib/dcosforge; lock=/var/lib/dcosforge/prepare.lock
-      flock $lock sleep \(seconds) &
-      while flock -n $lock true; do sleep 0.05; done
+      flock $lock bash -c ': >/var/stub/held-\(seconds); exec sleep \(seconds)' &
+      until [ -e /var/stub/held-\(seconds) ]; do sleep 0.05; done
       """
     }
     let error = try await #require(throws: ForgeError.self) {
-      try await Preparing.prepare(sandbox, before: held(for: 600))
+      try await Preparing.prepare(sandbox, lockTimeout: 2, before: held(for: 600))
     }
-    #expect(error.observed.contains("another preparation"))
+    #expect(error.observed.contains("still preparing this node"))
     #expect(try await Preparing.prepare(sandbox, before: held(for: 1)).count > 20)
   }
 
@@ -195,7 +194,7 @@ import Testing
     #expect(facts.prerequisites.first { $0.item == "port:53" }?.state == .missing)
     let report = try #require(try await Preparing.prepare(sandbox, before: listener)["port:53"])
     #expect(report.state == .failed && report.detail.contains("python3"), "\(report)")
-    #expect(report.detail.contains("weird.service") && report.detail.contains("yourself"))
+    #expect(report.detail.contains("weird.service") && report.detail.contains("manually"))
   }
 
   @Test func nameServersThatStartByThemselvesAreStopped() async throws {
@@ -204,7 +203,7 @@ import Testing
     let report = try #require(
       try await Preparing.prepare(sandbox, before: Self.listener(unit: "dnsmasq.service"))[
         "port:53"])
-    #expect(report.state == .fixed && report.detail.contains("was: taken by"), "\(report)")
+    #expect(report.state == .fixed && report.detail.contains("was: in use by"), "\(report)")
     #expect(sandbox.read("var/stub/units/dnsmasq.service") == "loaded inactive disabled\n")
   }
 

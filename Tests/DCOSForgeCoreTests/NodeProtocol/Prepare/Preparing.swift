@@ -1,9 +1,8 @@
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
+@testable import ForgeTestSupport
 import Foundation
 import Testing
-
-@testable import DCOSForgeCore
 
 /// Preparing and observing a sandboxed node.
 enum Preparing {
@@ -27,11 +26,12 @@ enum Preparing {
   }
 
   static func prepare(
-    _ sandbox: NodeSandbox, _ preparation: Preparation = preparation(), before: String = ""
+    _ sandbox: NodeSandbox, _ preparation: Preparation = preparation(), lockTimeout: Int = 300,
+    before: String = ""
   ) async throws -> [String: PrerequisiteRecord] {
     // Pauses between tries are not what is tested.
     let script = NodeTask.prepare(preparation).script
-      .replacing("lock_patience=300", with: "lock_patience=2")
+      .replacing("lock_patience=300", with: "lock_patience=\(lockTimeout)")
       .replacing("yum_pauses=(5 15)", with: "yum_pauses=(0 0)").replacing(
         "sleep 5", with: "sleep 0")
     let result = try await sandbox.run(script, before: before)

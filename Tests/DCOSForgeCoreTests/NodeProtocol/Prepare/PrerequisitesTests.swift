@@ -1,8 +1,7 @@
 @testable import ForgeNodeProtocol
 @testable import ForgeModel
+@testable import ForgeTestSupport
 import Testing
-
-@testable import DCOSForgeCore
 
 /// What a node must have, by role and release, and how its reports are read.
 @Suite struct PrerequisitesTests {
@@ -72,12 +71,12 @@ import Testing
     #expect(PrepareReport(items: reports).failure(on: node) == nil)
     let bad =
       reports + [
-        PrerequisiteRecord(item: "port:53", state: .failed, detail: "taken by named"),
+        PrerequisiteRecord(item: "port:53", state: .failed, detail: "in use by named"),
         PrerequisiteRecord(item: "xfs", state: .failed, detail: "ftype=0"),
       ]
     let error = try #require(PrepareReport(items: bad).failure(on: node))
     #expect(error.category == .step && error.disposition == .afterFix)
-    #expect(error.summary.contains("port:53, xfs") && error.observed.contains("taken by named"))
+    #expect(error.summary.contains("port:53, xfs") && error.observed.contains("in use by named"))
   }
 
   @Test func reportsSurviveBeingPrintedAndRead() throws {

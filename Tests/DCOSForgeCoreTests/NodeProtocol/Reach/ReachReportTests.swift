@@ -1,8 +1,7 @@
 @testable import ForgeNodeProtocol
 @testable import ForgeModel
+@testable import ForgeTestSupport
 import Testing
-
-@testable import DCOSForgeCore
 
 /// Whether nodes on several hypervisors reach each other.
 @Suite struct ReachReportTests {
@@ -20,13 +19,13 @@ import Testing
   @Test func whatIsWrongIsNamed() throws {
     #expect(try failure { _ in } == nil)
     #expect(try failure { $0.hardware = "" } == nil)
-    #expect(try failure { $0.small = false } == "lxzk01 (10.1.1.49) does not answer")
+    #expect(try failure { $0.small = false } == "lxzk01 (10.1.1.49) does not respond to ping")
     #expect(
       try failure { $0.large = false }
         == "packets of 1470 bytes do not reach lxzk01 (10.1.1.49)")
     #expect(
       try failure { $0.hardware = "52:54:00:00:00:01" }?.hasPrefix("another machine has") == true)
-    #expect(try failure { $0.address = "10.1.1.99" }?.hasSuffix("was not asked") == true)
+    #expect(try failure { $0.address = "10.1.1.99" }?.hasSuffix("was not checked") == true)
   }
 
   @Test(arguments: [true, false]) func theNextAgentMayBeOffButNoStranger(answers: Bool) throws {

@@ -1,9 +1,8 @@
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
+@testable import ForgeTestSupport
 import Foundation
 import Testing
-
-@testable import DCOSForgeCore
 
 /// Proxy, certificates and the operator's scripts on a sandboxed node.
 @Suite(.enabled { await NodeSandbox.isPossible() }) struct SiteScriptTests {
@@ -76,7 +75,7 @@ import Testing
     for _ in 1...2 {
       let error = try await run(script, in: sandbox).failure(of: script, on: Preparing.node)
       #expect(
-        error?.summary == "script a.sh exited with 3"
+        error?.summary == "script a.sh exited with status 3"
           && error?.observed.hasPrefix("no licence") == true)
     }
     #expect(sandbox.runs.count == 2)

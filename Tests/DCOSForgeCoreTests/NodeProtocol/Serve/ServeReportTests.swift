@@ -1,8 +1,7 @@
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
+@testable import ForgeTestSupport
 import Testing
-
-@testable import DCOSForgeCore
 
 @Suite struct ServeReportTests {
   private let node = Samples.name("lxcm02")
@@ -21,7 +20,8 @@ import Testing
 
   @Test func onlyANewContainerIsAChange() throws {
     #expect(try !read("unchanged").changed)
-    #expect(try read("started", "there is no container").reason == "there is no container")
+    #expect(
+      try read("started", "the container does not exist").reason == "the container does not exist")
     #expect(try read("unchanged").installer == Samples.sum)
   }
 
@@ -32,7 +32,7 @@ import Testing
   }
 
   @Test(arguments: [
-    ("nothing", "", "generates DC/OS again"),
+    ("nothing", "", "regenerate genconf/serve"),
     ("no-image", "dial tcp: no such host", "docker save"),
     (
       "no-container", "Bind for 0.0.0.0:8080 failed: port is already allocated", "another dcos.port"

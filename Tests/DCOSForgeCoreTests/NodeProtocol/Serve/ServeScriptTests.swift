@@ -1,8 +1,7 @@
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
+@testable import ForgeTestSupport
 import Testing
-
-@testable import DCOSForgeCore
 
 /// The container that serves, and what nodes fetch from it.
 @Suite(.enabled { await NodeSandbox.isPossible() }) struct ServeScriptTests {
@@ -36,7 +35,7 @@ import Testing
 
   @Test func startsTheContainerFromTheArchive() async throws {
     let report = try read(await sandbox.node.run(script()))
-    #expect(report.reason == "there is no container")
+    #expect(report.reason == "the container does not exist")
     #expect(report.installer == SHA256Sum(hashing: Array("echo install\n".utf8)))
     let calls = try sandbox.node.takeCalls()
     #expect(calls.contains("docker load -i") && calls.contains("docker run -d"))
@@ -65,21 +64,22 @@ import Testing
     (
       "rm -r /root/dcos/genconf/serve; mkdir /root/dcos/genconf/serve; "
         + "echo new >/root/dcos/genconf/serve/dcos_install.sh",
-      "the folder was replaced under the container"
+      "the served directory was replaced after the container started"
     ),
-    ("echo sha256:22 >/var/stub/image", "the container has another image"),
+    ("echo sha256:22 >/var/stub/image", "the container uses a different image"),
     (
       "sed -i 's/ 10.1.1.49:/ :/' /var/stub/container",
-      "the container is published at every address, port 8000"
+      "the container is published at all addresses, port 8000"
     ),
-    ("sed -i 's/ always / no /' /var/stub/container", "the container does not restart by itself"),
+    ("sed -i 's/ always / no /' /var/stub/container", "the container restart policy is not always"),
     (
       "sed -i 's,/root/dcos/,/root/old/,' /var/stub/container",
       "the container serves /root/old/genconf/serve"
     ),
     (
-      "read -r a b c d pid e </var/stub/container; kill -9 $pid; sleep 0.2",
-      "the container does not run"
+      "read -r a b c d pid e </var/stub/container; kill -9 $pid; "
+        + "for i in {1..600}; do [ -e /proc/$pid ] || break; sleep 0.1; done",
+      "the container is not running"
     ),
   ])
   func aContainerThatDiffersIsMadeAgain(_ change: String, _ reason: String) async throws {
@@ -102,12 +102,12 @@ import Testing
     try sandbox.node.write(
       "var/stub/docker-fault", "Bind for 0.0.0.0:8000 failed: port is already allocated\n")
     let busy = try await fault(script(), before: InstallSandbox.serve("/tmp"))
-    #expect(busy.summary == "port 8000 is taken")
+    #expect(busy.summary == "port 8000 is already in use")
     // Who holds it is seen as well.
     #expect(busy.observed.contains("python3"))
     try sandbox.node.remove("var/stub/docker-fault")
     try sandbox.node.remove("root/dcos/genconf/serve")
-    #expect(try await fault(script()).summary == "there is nothing to serve")
+    #expect(try await fault(script()).summary == "no generated DC/OS files to serve")
   }
 
   /// Something else answers on the port: a good status is not enough.
@@ -118,7 +118,7 @@ import Testing
       before: first(script(port: 8001)) + InstallSandbox.serve("/tmp/other")
         + "\nsed -i 's/:8001 /:8000 /' /var/stub/container")
     let error = try #require(throws: ForgeError.self) { try read(result) }
-    #expect(error.observed.contains("another dcos_install.sh"))
+    #expect(error.observed.contains("a dcos_install.sh that differs"))
   }
 
   // MARK: fetching
@@ -162,6 +162,6 @@ import Testing
     let other = try await #require(throws: ForgeError.self) {
       try await fetch(before: InstallSandbox.serve("/var/stub/served"))
     }
-    #expect(other.summary.contains("another bootstrap_url"))
+    #expect(other.summary.contains("a different bootstrap_url"))
   }
 }

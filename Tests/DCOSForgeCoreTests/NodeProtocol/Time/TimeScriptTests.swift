@@ -1,9 +1,8 @@
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
+@testable import ForgeTestSupport
 import Foundation
 import Testing
-
-@testable import DCOSForgeCore
 
 /// The scripts about the clock and about the end of cloud-init, run for real in a sandbox.
 @Suite(.enabled { await NodeSandbox.isPossible() }) struct TimeScriptTests {

@@ -1,9 +1,8 @@
 import FoundationEssentials
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
+@testable import ForgeTestSupport
 import Testing
-
-@testable import DCOSForgeCore
 
 /// DC/OS that is exchanged on a node, with a small package manager in the place of DC/OS's own.
 @Suite(.enabled { await NodeSandbox.isPossible() }) struct UpgradeScriptTests {
@@ -197,7 +196,7 @@ import Testing
   @Test func aScriptThatIsNotTheBootstrapNodesDoesNotRun() async throws {
     try sandbox.node.write("var/stub/served/upgrade/7/dcos_node_upgrade.sh", "echo other")
     let error = await #expect(throws: ForgeError.self) { try await run().get() }
-    #expect(error?.summary.contains("is not the bootstrap node's") == true)
+    #expect(error?.summary.contains("checksum mismatch") == true)
     #expect(sandbox.runs.isEmpty)
   }
 
@@ -239,7 +238,7 @@ import Testing
     let error = #expect(throws: ForgeError.self) {
       try BackupReport(refused, on: Samples.name("lxzk01"))
     }
-    #expect(error?.observed.contains("did not list its apps") == true)
+    #expect(error?.observed.contains("cannot export the cluster's apps") == true)
     #expect(try node.takeCalls().allSatisfy { !$0.hasPrefix("systemctl stop") })
   }
 }

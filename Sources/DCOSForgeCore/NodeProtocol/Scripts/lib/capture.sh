@@ -46,7 +46,7 @@ json_whole_file() {
 
 # make_work_folder [PARENT]: sets `work` to a folder that goes when the script ends.
 make_work_folder() {
-  work=$(mktemp -d -p "${1:-/tmp}") || die 'could not make a temporary folder'
+  work=$(mktemp -d -p "${1:-/tmp}") || die 'cannot create a temporary directory'
   trap 'rm -rf -- "$work"' EXIT
 }
 

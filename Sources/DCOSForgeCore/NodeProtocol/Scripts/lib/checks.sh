@@ -81,9 +81,9 @@ check_cgroups() {
   while read -r name hierarchy _; do
     [[ $hierarchy == 0 ]] || absent=${absent/ $name / }
   done </proc/cgroups
-  seen="version 1"
+  seen="cgroup v1"
   [[ $absent == ' ' ]] && return 0
-  seen="control groups without version 1 of${absent% }: Mesos cannot isolate tasks"
+  seen="no cgroup v1 hierarchy for${absent% }: Mesos cannot isolate tasks"
   return 1
 }
 
@@ -101,7 +101,7 @@ check_selinux() {
   fi
   seen="$now now, ${boot%%[[:space:]]*} after a reboot"
   if [[ " $(</proc/cmdline) " == *' enforcing=1 '* ]]; then
-    seen+=", but the kernel is started with enforcing=1"
+    seen+=", but the kernel was booted with enforcing=1"
     return 1
   fi
   [[ $now != Enforcing && $boot != enforcing* ]]
@@ -122,7 +122,7 @@ check_firewall() {
   done
   seen="no other firewall"
   ((${#active[@]} == 0)) && return 0
-  seen="${active[*]} runs: its rules must let nodes reach each other on every port"
+  seen="${active[*]} is active: its rules must allow all ports between nodes"
   return 2
 }
 
@@ -171,7 +171,7 @@ check_disk() {
   done < <(exec df -Pk /opt /var/lib 2>/dev/null)
   seen="5 GiB or more free"
   [[ -z $small ]] && return 0
-  seen="little room: only$small"
+  seen="low disk space: only$small"
   return 2
 }
 
@@ -184,7 +184,7 @@ check_xfs() {
   info=$(xfs_info "$mount_point" 2>&1)
   seen="XFS with ftype=1 under /var/lib/docker"
   [[ $info == *ftype=0* ]] || return 0
-  seen="XFS with ftype=0 under /var/lib/docker: overlay2 cannot work there; make the image again"
+  seen="XFS with ftype=0 under /var/lib/docker: overlay2 needs ftype=1; rebuild the image"
   return 1
 }
 
@@ -193,7 +193,7 @@ check_bridge() {
   if [[ ! -r $file ]]; then
     seen="br_netfilter is not loaded"
     kernel_has br_netfilter && return 1
-    seen="this kernel has no br_netfilter: virtual addresses may fail in containers"
+    seen="this kernel has no br_netfilter: virtual IPs may fail in containers"
     return 2
   fi
   seen=$(<$file)
@@ -222,7 +222,7 @@ check_locale() {
   seen="LANG and LC_ALL are not en_US.utf8"
   if ! locale_works; then
     [[ -r /usr/share/i18n/locales/en_US ]] && return 1
-    seen="this system has no en_US.utf8 and cannot make it"
+    seen="this system has no en_US.utf8 and cannot generate it"
     return 2
   fi
   sets_locale /etc/locale.conf LANG && sets_locale /etc/environment LANG &&
@@ -236,7 +236,7 @@ check_hostname() {
     seen=$answer
     return 0
   fi
-  seen="hostname -f: ${answer:-no answer in 5 s}"
+  seen="hostname -f: ${answer:-timed out after 5 s}"
   return 1
 }
 
@@ -257,12 +257,12 @@ listens_on_53() {
 check_port_53() {
   seen="free"
   if [[ $dcos_state != absent ]]; then
-    seen="left to DC/OS"
+    seen="managed by DC/OS"
     return 0
   fi
   listens_on_53 || return 0
   port_53_owners
-  seen="taken by ${port_53_names[*]:-an unknown process}"
+  seen="in use by ${port_53_names[*]:-an unknown process}"
   return 1
 }
 
@@ -302,7 +302,7 @@ check_modules() {
   done
   seen="${wanted_modules[*]}"
   ((${#absent[@]} == 0)) && return 0
-  seen="this kernel has no ${absent[*]}: DC/OS's network needs them"
+  seen="this kernel has no ${absent[*]}: required for DC/OS networking"
   return 2
 }
 
@@ -323,7 +323,7 @@ check_mounts() {
     mount_of $path
     [[ ,$mount_options, == *,noexec,* ]] && barred+=("$path")
   done
-  seen="programs may run from /opt, /tmp and /var/lib"
+  seen="no noexec on /opt, /tmp or /var/lib"
   ((${#barred[@]} == 0)) && return 0
   seen="mounted noexec: ${barred[*]}; DC/OS runs programs there"
   return 2
@@ -332,6 +332,6 @@ check_mounts() {
 check_ipv6() {
   seen="in the kernel"
   [[ -d /proc/sys/net/ipv6 ]] && return 0
-  seen="not in the kernel: set enable_ipv6 to 'false' in the configuration of DC/OS"
+  seen="not in the kernel: set enable_ipv6 to 'false' in the DC/OS configuration"
   return 2
 }

@@ -12,7 +12,7 @@ unit_runs() {
 # keep_file NAME TEXT: writes a file of the state folder. A power cut leaves the old or the new one.
 keep_file() {
   { printf '%s\n' "$2" | dd of="$state_folder/$1.new" conv=fsync status=none &&
-    mv -f "$state_folder/$1.new" "$state_folder/$1"; } || die "could not write $state_folder"
+    mv -f "$state_folder/$1.new" "$state_folder/$1"; } || die "cannot write to $state_folder"
 }
 
 # look_at_dcos: sets dcos_state to absent, installing, installed or broken, dcos_roles to the role
@@ -29,13 +29,13 @@ look_at_dcos() {
     [[ -f $file ]] && dcos_roles+="${dcos_roles:+ }${file##*/}"
   done
   if [[ -e /opt/mesosphere/active/dcos-config && ! -e /opt/mesosphere/bootstrap ]]; then
-    dcos_state=installed dcos_detail='set-up has finished'
+    dcos_state=installed dcos_detail='setup has finished'
   elif [[ -e /opt/mesosphere/install_progress && ! -e /opt/mesosphere/bootstrap ]]; then
-    dcos_state=installed dcos_detail='an upgrade was cut off and can go on'
+    dcos_state=installed dcos_detail='an upgrade was interrupted and can be resumed'
   elif unit_runs dcosforge-install.service || unit_runs dcos-setup.service; then
     dcos_state=installing dcos_detail='the installation is running'
   elif [[ -e /etc/systemd/system/multi-user.target.wants/dcos-setup.service ]]; then
-    dcos_state=installing dcos_detail='the installation was interrupted and can go on'
+    dcos_state=installing dcos_detail='the installation was interrupted and can be resumed'
   else
     for file in /opt/mesosphere /etc/systemd/system/dcos.target.wants \
       /etc/systemd/system/dcos.target; do
@@ -56,6 +56,6 @@ find_release() {
   [[ ! $text =~ $pattern ]] || release=${BASH_REMATCH[1]}
   if cd -P /opt/mesosphere/active/dcos-config 2>/dev/null; then
     configuration=${PWD##*/}
-    cd "$here" || die "could not go back to $here"
+    cd "$here" || die "cannot return to $here"
   fi
 }

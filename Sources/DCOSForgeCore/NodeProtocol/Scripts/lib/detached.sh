@@ -39,7 +39,7 @@ follow() {
     unit_runs "$unit.service" || return 0
     sleep 0.1
   done
-  die "the unit $unit still runs although its program has ended"
+  die "unit $unit is still active after its process exited"
 }
 
 # join_detached KEY: waits for the run that is under way, if one is. Sets `joined` to 1 when it was
@@ -58,7 +58,7 @@ join_detached() {
 run_detached() {
   local key=$1 function=$2 word
   shift 2
-  mkdir -p "$state_folder" || die "could not make $state_folder"
+  mkdir -p "$state_folder" || die "cannot create $state_folder"
   rm -f "$state_folder/$unit.status"
   : >"$state_folder/$unit.log"
   printf '%s\n' "$key" >"$state_folder/$unit.key"

@@ -22,7 +22,7 @@ fetch_upgrade() {
   done
   # Others may neither look into it nor write there, so what was checked is what runs.
   { mkdir -p "$folder" && chmod 700 "$folder" && rm -f "$upgrade_script"; } ||
-    die "could not make $folder"
+    die "cannot create $folder"
   fetch upgrade 60 "$url${paths[place]}" -f
   if [[ $(<"$work/upgrade.status") == 0 && -e $work/upgrade.body ]]; then
     sum=$(sha256sum <"$work/upgrade.body")
@@ -39,7 +39,7 @@ fetch_upgrade() {
       [[ $word == [!-]*--* ]] && packages+=("$word")
     done
   done <"$upgrade_script"
-  ((${#packages[@]})) || die "$url${paths[place]} names no packages"
+  ((${#packages[@]})) || die "$url${paths[place]} lists no packages"
 }
 
 # is_active: whether exactly these packages run here, and no exchange was cut off. Starts no

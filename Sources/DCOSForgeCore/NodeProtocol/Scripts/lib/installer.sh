@@ -10,7 +10,7 @@ installer_folder=$state_folder/installer
 fetch_installer() {
   local file=$installer_folder/dcos_install.sh sum=''
   { mkdir -p "$installer_folder" && chmod 700 "$installer_folder" && rm -f "$file"; } ||
-    die "could not make $installer_folder"
+    die "cannot create $installer_folder"
   fetch installer 60 "$url/dcos_install.sh" -f
   # Of nothing curl makes no file.
   if [[ $(<"$work/installer.status") == 0 && -e $work/installer.body ]]; then

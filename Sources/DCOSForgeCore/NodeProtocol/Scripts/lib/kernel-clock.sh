@@ -45,7 +45,7 @@ print("%d %d %d" % ((state,) + struct.unpack_from("=i", timex, 40) +
 # clock_source: sets REPLY to what disciplines the clock. "local" is a server that trusts its own.
 clock_source() {
   local answer fields
-  REPLY="nothing"
+  REPLY="no NTP daemon"
   if have chronyc && answer=$(exec chronyc -c -n tracking 2>/dev/null) && [[ -n $answer ]]; then
     IFS=, read -ra fields <<<"$answer"
     case ${fields[0]} in

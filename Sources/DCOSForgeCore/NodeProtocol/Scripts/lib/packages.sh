@@ -61,20 +61,20 @@ check_repositories() {
   for ((index = 0; index < ${#repository_files[@]}; index++)); do
     file=$repository_folder/${repository_files[index]}
     if [[ ! -r $file || $(<"$file") != "${repository_texts[index]}" ]]; then
-      seen="${file##*/} is not as configured"
+      seen="${file##*/} does not match the configuration"
       return 1
     fi
   done
   find_retired
   if ((${#retired[@]})); then
-    seen="${retired[0]##*/} names CentOS's retired mirrors"
+    seen="${retired[0]##*/} points to the retired CentOS mirrors"
     return 1
   fi
   if lacks_docker_repository; then
-    seen="none has ${docker_packages[0]}"
+    seen="no repository for ${docker_packages[0]}"
     return 1
   fi
-  seen=${repository_files[*]-"the image's own"}
+  seen=${repository_files[*]-"image defaults"}
 }
 
 check_package() {

@@ -107,4 +107,4 @@ tail_of() {
   REPLY=$(tail -c "${2:-1500}" -- "$1" 2>/dev/null | tr -d '\0')
 }
 
-((EUID == 0)) || die "this must run as root; it runs as user $EUID"
+((EUID == 0)) || die "must run as root, but is running as uid $EUID"

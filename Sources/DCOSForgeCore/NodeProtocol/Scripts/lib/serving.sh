@@ -20,21 +20,21 @@ serving_fault() {
   )
   wanted=$(docker inspect --type image -f '{{.Id}}' "$image" 2>/dev/null)
   if [[ -z ${running:-} ]]; then
-    echo 'there is no container'
+    echo 'the container does not exist'
   elif [[ $running != true ]]; then
-    echo 'the container does not run'
+    echo 'the container is not running'
   elif [[ $image_id != "$wanted" ]]; then
-    echo 'the container has another image'
+    echo 'the container uses a different image'
   elif [[ $published != "$at" ]]; then
     # Without an address Docker publishes a port at every one.
-    [[ $published != :* ]] || published="every address, port ${published#:}"
+    [[ $published != :* ]] || published="all addresses, port ${published#:}"
     echo "the container is published at $published"
   elif [[ $policy != always ]]; then
-    echo 'the container does not restart by itself'
+    echo 'the container restart policy is not always'
   elif [[ $source != "$served" ]]; then
     echo "the container serves $source"
   elif [[ $(stat -Lc %d:%i "$served") != \
     $(stat -Lc %d:%i "/proc/$pid/root/usr/share/nginx/html" 2>/dev/null) ]]; then
-    echo 'the folder was replaced under the container'
+    echo 'the served directory was replaced after the container started'
   fi
 }

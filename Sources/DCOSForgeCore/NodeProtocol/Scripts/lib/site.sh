@@ -25,7 +25,7 @@ file_is() {
     seen="$1, which Docker reads when it starts"
     [[ -r $1 && $(<"$1") == "$2" ]] && return 0
   fi
-  seen="$1 is not as configured"
+  seen="$1 does not match the configuration"
   return 1
 }
 

@@ -87,7 +87,7 @@ survey_docker() {
     --format '{{.Driver}} {{.LiveRestoreEnabled}} {{.ServerVersion}}' 2>&1); then
     # With the daemon down newer clients print empty fields and succeed.
     read -r docker_driver docker_live_restore docker_server <<<"${answer##*$'\n'}"
-    [[ -n $docker_server ]] || docker_fault="docker info gave no answer: $answer"
+    [[ -n $docker_server ]] || docker_fault="docker info returned no server version: $answer"
   else
     docker_fault="docker info: ${answer:0:300}"
   fi

@@ -36,13 +36,13 @@ claim_machine() {
   fi
   look_at_dcos
   if [[ $dcos_state != absent ]]; then
-    REPLY="DC/OS is here, and nothing says whose: $dcos_detail"
+    REPLY="DC/OS is present but not claimed by any cluster: $dcos_detail"
     return 1
   fi
   {
     mkdir -p "${claim_file%/*}" && printf '%s\n' "$claim" >"$new" && sync_path "$new" &&
       mv -f -T -- "$new" "$claim_file"
-  } || die "$claim_file cannot be written"
+  } || die "cannot write $claim_file"
 }
 
 main() {
@@ -52,14 +52,14 @@ main() {
     finish
     return
   fi
-  entry=$(getent passwd "$account") || die "there is no account $account"
+  entry=$(getent passwd "$account") || die "user $account does not exist"
   home=$(cut -d: -f6 <<<"$entry")
   folder=$home/.ssh file=$home/.ssh/authorized_keys
   read -r kind blob _ <<<"$key"
   if [[ ! -e $file ]] ||
     ! awk -v kind="$kind" -v blob="$blob" \
       '$1 == kind && $2 == blob { found = 1 } END { exit !found }' "$file"; then
-    add || die "$file cannot be written"
+    add || die "cannot write $file"
     state=added
   fi
   json authorized state $state

@@ -45,7 +45,7 @@ main() {
       finish
       exit
     fi
-    ((SECONDS < cloud_init_limit)) || die "cloud-init has not ended after $SECONDS s"
+    ((SECONDS < cloud_init_limit)) || die "cloud-init did not finish within $SECONDS s"
     if ((++try % 10 == 0)) && final_stage_failed && [[ ! -s $result_file ]]; then
       die "cloud-init failed: $(journalctl -u cloud-final -n 5 --no-pager -o cat 2>/dev/null)"
     fi

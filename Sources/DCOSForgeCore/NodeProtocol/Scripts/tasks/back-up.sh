@@ -34,7 +34,7 @@ join_detached back-up
 status=$REPLY
 if ((!joined)); then
   { rm -rf "$answers" && mkdir -p "$answers" && chmod 700 "$answers"; } ||
-    die "could not write $state_folder"
+    die "cannot write to $state_folder"
   for package in /opt/mesosphere/active/*; do
     readlink -- "$package"
   done >"$answers/packages"
@@ -46,7 +46,7 @@ if ((!joined)); then
     wait
     for name in apps groups jobs state; do
       [[ $(<"$work/$name.status") == 0 ]] ||
-        die "the cluster did not list its $name: $(<"$work/$name.error")"
+        die "cannot export the cluster's $name: $(<"$work/$name.error")"
       mv "$work/$name.body" "$answers/$name.json"
     done
   fi

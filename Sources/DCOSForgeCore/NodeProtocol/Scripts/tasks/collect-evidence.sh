@@ -17,7 +17,7 @@ part() {
   local name=$1 most=$2 left=$((seconds - SECONDS))
   shift 2
   if ((left <= 0)); then
-    json part name "$name" text '' fault 'no time was left'
+    json part name "$name" text '' fault 'skipped: timeout reached'
     return
   fi
   ((most <= left)) || most=$left

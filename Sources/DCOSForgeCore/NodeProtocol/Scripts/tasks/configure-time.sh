@@ -16,7 +16,7 @@ find_service() {
 main() {
   local text output
   if ! find_service; then
-    printf 'neither chrony nor ntp is installed: asking yum for chrony\n' >&2
+    printf 'neither chrony nor ntp is installed: installing chrony with yum\n' >&2
     output=$(yum -y install chrony 2>&1) || true
     end_of "$output"
     find_service ||
@@ -39,9 +39,9 @@ main() {
 restart_service() {
   local output=''
   unit_starts "$time_unit" || output=$(systemctl enable "$time_unit" 2>&1) ||
-    die "$time_unit cannot be enabled: $output"
+    die "cannot enable $time_unit: $output"
   output=$(systemctl restart "$time_unit" 2>&1) ||
-    die "$time_unit does not start: $output
+    die "$time_unit failed to start: $output
 $(journalctl -u "$time_unit" -n 5 --no-pager -o cat 2>/dev/null)"
   json time state fixed unit "$time_unit" detail "$1"
 }

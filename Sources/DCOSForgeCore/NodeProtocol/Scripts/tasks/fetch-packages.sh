@@ -17,7 +17,7 @@ has_room() {
   used=$(du -sck -- "$mesosphere"/active/*/ 2>/dev/null | tail -n 1 | cut -f 1)
   free=$(stat -f -c '%a %S' "$mesosphere")
   free=$((${free% *} * ${free#* } / 1024))
-  printf 'DC/OS takes %d MiB, %d MiB are free\n' $((${used:-0} / 1024)) $((free / 1024)) \
+  printf 'DC/OS uses %d MiB, %d MiB free\n' $((${used:-0} / 1024)) $((free / 1024)) \
     >"$state_folder/$unit.log"
   ((free > ${used:-0}))
 }

@@ -63,7 +63,7 @@ report() {
   exit 0
 }
 
-[[ -d $folder ]] || die "there is no folder $folder"
+[[ -d $folder ]] || die "directory $folder does not exist"
 # What runs already is never torn; what it leaves counts when it is for these very inputs.
 join_detached "$inputs"
 status=$REPLY

@@ -54,7 +54,7 @@ report() {
 }
 
 # What runs already is never torn: our unit, or, after a reboot, dcos-setup by itself.
-mkdir -p "$state_folder" || die "could not make $state_folder"
+mkdir -p "$state_folder" || die "cannot create $state_folder"
 join_detached "$role $url"
 status=$REPLY
 # While dcos-download runs, dcos-setup is only queued, which reads as inactive.
@@ -90,8 +90,8 @@ if ((!joined)); then
   # What is begun is kept before it begins: a later run compares it with what it wants.
   if ((!resumes)); then
     keep_file installed "$inputs"
-    [[ -z $attributes ]] || set_attributes || die 'could not write the attributes for Mesos'
-    [[ -z $region ]] || set_fault_domain || die 'could not write the fault domain for Mesos'
+    [[ -z $attributes ]] || set_attributes || die 'could not write the Mesos attributes'
+    [[ -z $region ]] || set_fault_domain || die 'could not write the Mesos fault domain'
   fi
   run_detached "$role $url" install_dcos role resumes installer_folder install_dcos
   status=$REPLY

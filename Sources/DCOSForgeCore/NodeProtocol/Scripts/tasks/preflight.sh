@@ -21,7 +21,7 @@ if fetch_installer; then
   json preflight status: "$status" text: "$text" error: "$REPLY"
 fi
 
-ss -lntup >"$work/sockets" 2>/dev/null || die 'ss does not work; install iproute'
+ss -lntup >"$work/sockets" 2>/dev/null || die 'cannot run ss; install iproute'
 json_whole_file "$work/sockets" 1048576
 json sockets text: "$REPLY"
 

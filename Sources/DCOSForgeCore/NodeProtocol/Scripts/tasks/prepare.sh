@@ -49,7 +49,7 @@ quietly() {
 # untouched_by_dcos: whether what would disturb DC/OS may be done; says why not.
 untouched_by_dcos() {
   [[ $dcos_state == absent ]] && return 0
-  problem="not changed, because DC/OS is $dcos_state here"
+  problem="not changed because DC/OS is $dcos_state on this node"
   return 1
 }
 
@@ -223,17 +223,17 @@ fix_port_53() {
         quietly systemctl restart NetworkManager.service
         ;;
       *)
-        problem="stop ${port_53_names[*]} (${unit:-process $pid}) yourself: DC/OS needs the port"
+        problem="stop ${port_53_names[*]} (${unit:-process $pid}) manually: DC/OS needs the port"
         ;;
     esac
   done
 }
 
 main() {
-  mkdir -p "$log_folder" || die "cannot make $log_folder"
+  mkdir -p "$log_folder" || die "cannot create $log_folder"
   # After a lost connection the one before may still be at work.
   exec 9>"$state_folder/prepare.lock" || die "cannot write to $state_folder"
-  flock -w "$lock_patience" 9 || die "another preparation of this node has not ended"
+  flock -w "$lock_patience" 9 || die "another run is still preparing this node"
   survey
   # A node that must be wiped is not worked on.
   [[ $role == bootstrap ]] || check_leftovers || spoilt=yes

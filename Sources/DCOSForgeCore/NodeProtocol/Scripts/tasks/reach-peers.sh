@@ -23,7 +23,7 @@ look_at() {
   json peer address "$1" small: "$small" large: "$whole" hardware "$hardware"
 }
 
-have ping || die "there is no ping"
+have ping || die "ping is not installed"
 for peer in ${peers[@]+"${peers[@]}"}; do
   look_at "$peer" &
 done

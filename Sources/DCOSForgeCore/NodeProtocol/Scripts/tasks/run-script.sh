@@ -20,7 +20,7 @@ state=succeeded
 if ((!joined)) && [[ -e $folder/$digest.done ]]; then
   state=current
 elif ((!joined)); then
-  mkdir -p "$state_folder" || die "cannot make $state_folder"
+  mkdir -p "$state_folder" || die "cannot create $state_folder"
   # The script, its environment and its output may hold secrets.
   umask 077
   { mkdir -p "$folder" && printf '%s' "$script" >"$folder/current" &&

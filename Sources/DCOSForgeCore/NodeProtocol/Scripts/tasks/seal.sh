@@ -30,7 +30,7 @@ forget_network() {
 
 look_at_dcos
 [[ $dcos_state == absent ]] ||
-  die "DC/OS is $dcos_state here, such a disk is for one node only: $dcos_detail"
+  die "cannot seal a disk on which DC/OS is $dcos_state: $dcos_detail"
 
 erase /etc/ssh/ssh_host_* /var/lib/cloud/{data,handlers,instance,instances,sem}
 forget_network

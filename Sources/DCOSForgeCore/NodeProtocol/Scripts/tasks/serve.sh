@@ -14,7 +14,7 @@ answers() {
     REPLY="HTTP $((10#${code:-0})) $(cat "$work/installer.error")"
     if [[ $code == 200 ]]; then
       cmp -s "$work/installer.body" "$served/dcos_install.sh" && return 0
-      REPLY='another dcos_install.sh than the one in genconf/serve'
+      REPLY='a dcos_install.sh that differs from the one in genconf/serve'
     fi
     # Not up yet answers differently from up and wrong.
     [[ $code == 000 ]] || return 1
@@ -31,12 +31,12 @@ report() {
   exit 0
 }
 
-[[ -s $served/dcos_install.sh ]] || report nothing "$served/dcos_install.sh is not there"
+[[ -s $served/dcos_install.sh ]] || report nothing "$served/dcos_install.sh does not exist"
 if ! docker inspect --type image "$image" >/dev/null 2>&1; then
   if [[ -n $archive ]]; then
     docker load -i "$archive" >"$work/docker" 2>&1 || report no-image "$(tail -n 3 "$work/docker")"
     docker inspect --type image "$image" >/dev/null 2>&1 ||
-      report no-image "$archive holds no image $image: $(tail -n 1 "$work/docker")"
+      report no-image "$archive does not contain image $image: $(tail -n 1 "$work/docker")"
   else
     docker pull "$image" >"$work/docker" 2>&1 || report no-image "$(tail -n 3 "$work/docker")"
   fi
@@ -45,7 +45,7 @@ fault=$(serving_fault "$folder" "$image" "$published")
 if [[ -z $fault ]] && answers; then
   report unchanged ''
 fi
-fault=${fault:-the container answers $REPLY}
+fault=${fault:-the container returned $REPLY}
 docker rm -f dcosforge-serve >/dev/null 2>&1
 docker run -d --name dcosforge-serve --restart=always -p "$published:80" \
   -v "$served:/usr/share/nginx/html:ro" "$image" >"$work/docker" 2>&1 ||

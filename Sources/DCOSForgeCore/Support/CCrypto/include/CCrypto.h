@@ -1,5 +1,5 @@
 // SHA-256 and Ed25519 of OpenSSL's libcrypto (3.0 or later), whatever openssl.cnf says.
-// NULL and false mean: no memory, or no random numbers.
+// NULL and false mean: no memory.
 #pragma once
 
 #include <stdbool.h>
@@ -29,8 +29,6 @@ CCRYPTO_MUST_USE bool ccrypto_digest(const uint8_t *_Nullable bytes, size_t coun
 
 // An Ed25519 private key, cleared when it is freed. Several threads may use it at once.
 typedef struct evp_pkey_st ccrypto_key;
-// A new random key.
-CCRYPTO_MUST_USE ccrypto_key *_Nullable ccrypto_key_random(void);
 // The key of a seed (RFC 8032: the private key), which is copied.
 CCRYPTO_MUST_USE ccrypto_key *_Nullable ccrypto_key_of_seed(const uint8_t *_Nonnull seed);
 CCRYPTO_MUST_USE bool ccrypto_key_seed(const ccrypto_key *_Nonnull key, uint8_t *_Nonnull seed);

@@ -1,0 +1,52 @@
+import ArgumentParser
+import CTerminal
+import DCOSForgeCore
+import ForgeEngine
+import ForgeModel
+import Glibc
+
+/// Connects the terminal with a node's serial console.
+struct ConsoleCommand: AsyncParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "console",
+    abstract: "Open a node's serial console through its hypervisor.",
+    discussion: """
+      Works without SSH or a network on the node. Press Ctrl-] to disconnect. Console output is \
+      written to standard output unfiltered, even on a terminal. If standard input is not a \
+      terminal, the console is read-only and stays open until the VM stops or you press Ctrl-C.
+      Exit code 4: the VM does not exist, is not running, or its console is already in use.
+      Examples:
+        dcosforge console lxzk01
+        dcosforge console lxb001 </dev/null >boot.log
+      """)
+
+  @OptionGroup var place: ClusterLocationOptions
+  @OptionGroup var color: ColorOptions
+
+  @Argument(help: "The node.", completion: Candidates.nodes)
+  var node: String?
+
+  @OptionGroup var selection: NodeSelection
+
+  func run() async throws {
+    let session = try place.open()
+    let node = try selection.node(named: node, of: session.spec, for: "console")
+    let attach = Attach(session.spec, on: try session.context().hypervisors)
+    let console = try await attach.open(node)
+    let isTerminal = isatty(STDIN_FILENO) == 1
+    Console.standard.printNote(
+      "\(node.name): connected" + (isTerminal ? "; press Ctrl-] to disconnect" : ""))
+    // What was printed before must not meet the raw terminal.
+    _ = OutputQueue.standard.finish()
+    if isTerminal { ct_raw() }
+    defer { ct_cook() }
+    let end = try await withInterrupts {
+      try await attach.run(console, keys: Keys.typed()) { await Console.standard.printRaw($0) }
+    }
+    Console.standard.resetTerminal()
+    _ = OutputQueue.standard.finish(within: 2)
+    ct_cook()
+    Console.standard.printNote(
+      "\(node.name): " + (end == .left ? "disconnected" : "the VM stopped"))
+  }
+}

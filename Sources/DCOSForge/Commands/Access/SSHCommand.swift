@@ -1,0 +1,100 @@
+import ForgeConfiguration
+import ForgeNodeProtocol
+import ForgeSSH
+import ForgeLibvirtXML
+import ForgeModel
+import ArgumentParser
+import ForgeState
+import FoundationEssentials
+
+/// Opens a shell on a node.
+struct SSHCommand: AsyncParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "ssh",
+    abstract: "Open a shell or run a command on a node, using the cluster's SSH key.",
+    discussion: """
+      Runs OpenSSH's ssh, which verifies the node's expected host key. The exit code is that of \
+      ssh: the command's own, or 255 if the connection fails. After --, a single argument is run \
+      by the node's shell; several arguments are passed literally.
+      --config prints an ssh_config for ssh -F, scp, rsync and Ansible, covering all nodes or the \
+      given node set. Use the short option -c to specify the cluster file.
+      Examples:
+        dcosforge ssh lxzk01
+        dcosforge ssh lxb001 -- 'df -h | sort'
+        dcosforge ssh --config >nodes.ssh
+      """)
+
+  @Option(
+    name: .customShort("c"),
+    help: ArgumentHelp("The cluster file, as in other commands.", valueName: "file"),
+    completion: Candidates.clusterFile)
+  var clusterFile: String?
+
+  @OptionGroup var folder: DirectoryOptions
+  @OptionGroup var color: ColorOptions
+
+  @Flag(help: "Print an ssh_config.")
+  var config = false
+
+  @Argument(
+    help: ArgumentHelp("The node, or with --config a node set.", valueName: "node"),
+    completion: Candidates.nodes)
+  var node: String?
+
+  @OptionGroup var selection: NodeSelection
+  @OptionGroup var obsoleteVerbose: Obsolete.Verbose
+  @OptionGroup var obsoleteLock: Obsolete.LockTimeout
+  @OptionGroup var obsoleteOutput: Obsolete.Output
+
+  @Argument(parsing: .postTerminator, help: "The command to run, after --.")
+  var command: [String] = []
+
+  func validate() throws {
+    if !config, node == nil, selection.isEmpty {
+      throw ValidationError("Specify a node, or use --config.")
+    }
+    if config, !command.isEmpty {
+      throw ValidationError("--config cannot be combined with a command.")
+    }
+  }
+
+  func run() async throws {
+    var cluster = ClusterOptions()
+    cluster.config = clusterFile
+    let session = try folder.open(cluster)
+    if config, let node, FileManager.default.fileExists(atPath: node), NodeName(node) == nil {
+      throw ForgeError(
+        .configuration, "is a file, not a node", on: node,
+        advice: "use -c for the cluster file; --config prints an ssh_config")
+    }
+    let isWhole = node == nil && selection.isEmpty
+    let named = node.map { [$0] } ?? []
+    let nodes =
+      isWhole ? session.spec.nodes : try selection.nodes(named: named, of: session.spec)
+    for node in nodes {
+      guard let fault = session.keys.faults[node.name] else { continue }
+      guard config else { throw fault }
+      Console.standard.printError(fault)
+    }
+    let client = try SSHClientConfig(
+      session.spec, userKeyPath: Self.absolute(session.folder.userKeyPath),
+      knownHostsPath: Self.absolute(session.folder.knownHostsPath))
+    if config {
+      let sound = nodes.filter { session.keys.faults[$0.name] == nil }
+      Console.standard.printData(client.text(for: sound))
+      guard sound.count == nodes.count else { throw ExitCode(ExitStatus.configuration.rawValue) }
+      return
+    }
+    let only = try selection.node(named: node, of: session.spec, for: "ssh")
+    let line = command.isEmpty ? nil : try ShellCommand.commandLine(command)
+    let words = client.arguments(for: only, command: line)
+    try ExternalProgram.exec(words)
+    throw ForgeError(
+      .configuration, "ssh not found in PATH", advice: "apt-get install openssh-client")
+  }
+
+  /// The path from the root: programs may read the configuration in another folder.
+  private static func absolute(_ path: String) -> String {
+    path.hasPrefix("/") ? path : FileManager.default.currentDirectoryPath + "/" + path
+  }
+}

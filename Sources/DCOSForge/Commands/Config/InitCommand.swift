@@ -1,0 +1,179 @@
+import ForgeModel
+import ForgeConfiguration
+import ForgeGenconf
+import ArgumentParser
+import ForgeDCOS
+import ForgeNodeProtocol
+import ForgeState
+import FoundationEssentials
+import Glibc
+import SystemPackage
+
+/// Writes the files to start from.
+struct InitCommand: ParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "init",
+    abstract: "Write a starter cluster file and DC/OS configuration.",
+    discussion: """
+      The DC/OS configuration consists of cluster.yaml and ip-detect in the genconf directory next \
+      to the cluster file. Only missing files are written; --force also regenerates the genconf \
+      files that init wrote, unless you have edited them.
+      Examples:
+        dcosforge init
+        dcosforge init --masters 1 --agents 2 --memory 4GiB --dcos-version 2.2.1
+        dcosforge init -c north/dcosforge.yaml
+        dcosforge init -c -
+      """)
+
+  @Option(
+    name: [.customShort("c"), .customLong("config")],
+    help: ArgumentHelp(
+      "The cluster file to write; - prints it to standard output and writes no files.",
+      valueName: "file"), completion: Candidates.clusterFile)
+  var config = ClusterFileReader.usualName
+
+  @Flag(help: "Replace the cluster file if it exists.")
+  var force = false
+
+  @Option(help: ArgumentHelp("The number of masters: 1, 3, 5, 7 or 9.", valueName: "count"))
+  var masters = 3
+
+  @Option(help: ArgumentHelp("The number of agents.", valueName: "count"))
+  var agents = 3
+
+  @Option(help: ArgumentHelp("Memory per VM. (default: 8GiB)", valueName: "size"))
+  var memory: String?
+
+  @Option(
+    help: ArgumentHelp("The DC/OS version. (default: \(DCOSVersion.default))", valueName: "x.y.z"))
+  var dcosVersion: Release?
+
+  @Option(help: ArgumentHelp("The nodes' subnet. (default: 10.1.1.0/24)", valueName: "cidr"))
+  var cidr: String?
+
+  @Option(
+    help: ArgumentHelp(
+      "centos-7, rocky-8, or the path or URL of a qcow2 image. (default: centos-7)",
+      valueName: "image"), completion: .file())
+  var image: String?
+
+  @OptionGroup var color: ColorOptions
+
+  mutating func validate() { config = config.asPath }
+
+  func run() throws {
+    let text = try Starter(
+      masters: masters, agents: agents, memory: memory, version: dcosVersion?.version, cidr: cidr,
+      image: imageForFile
+    ).text
+    let bytes = Array(text.utf8)
+    let reading = ClusterFileReader(environment: [:]).read(bytes, file: config, baseDirectory: "/")
+    guard reading.cluster != nil else { throw InvalidConfiguration(findings: reading.findings) }
+    guard config != "-" else { return Console.standard.printData(text) }
+    var written: [String] = []
+    // If it cannot be made, writing the file says why.
+    _ = unsafe mkdir(FilePath(config).removingLastComponent().string, 0o777)
+    if force {
+      let old = existingCluster
+      let file = try AtomicFile(at: config)
+      try file.write(bytes)
+      try file.finish(mode: 0o666)
+      written = [config]
+      removeUneditedGenconf(of: old, unlessOf: reading.cluster)
+    } else if try make(config, bytes) {
+      written = [config]
+    }
+    let wroteFile = !written.isEmpty
+    let hasOptions = try text != Starter().text
+    if wroteFile || !hasOptions {
+      written += try makeGenconf(for: wroteFile ? reading.cluster : existingCluster)
+    }
+    guard !written.isEmpty else {
+      throw ForgeError(
+        .refused, "file already exists", on: config, advice: "use --force to replace it")
+    }
+    let option =
+      config == ClusterFileReader.usualName ? "" : " -c \(try ShellCommand.quoted(config))"
+    Console.standard.printNote(
+      "wrote \(written.joined(separator: ", ")); next: dcosforge validate\(option)")
+    if wroteFile, let url = reading.cluster?.dcos.installer.fallbackURL {
+      Console.standard.printNote(
+        "Put your copy of dcos_generate_config.sh next to \(config). Without one, up tries\n"
+          + "\(url),\nwhich may no longer be available.")
+    }
+  }
+
+  /// `--image` as the file needs it: its relative paths begin at its own directory.
+  private var imageForFile: String? {
+    guard let image = image?.asPath, !image.contains("://"), image.contains(where: "./".contains),
+      !FilePath(config).removingLastComponent().isEmpty
+    else { return image?.asPath }
+    return FilePath(FileManager.default.currentDirectoryPath).pushing(FilePath(image)).string
+  }
+
+  /// The cluster of the file that was there; nil when that has errors.
+  private var existingCluster: ClusterSpec? {
+    let environment = ProcessInfo.processInfo.environment
+    // Reading a FIFO or a device would wait.
+    guard
+      (try? FileManager.default.attributesOfItem(atPath: config))?[.type] as? FileAttributeType
+        == .typeRegular,
+      let input = try? ClusterFileInput.load(path: config, environment: environment)
+    else { return nil }
+    return ClusterFileReader(environment: environment)
+      .read(input.bytes, file: input.name, baseDirectory: input.baseDirectory).cluster
+  }
+
+  private var folder: FilePath { FilePath(config).removingLastComponent().appending("genconf") }
+
+  /// Removes what `init` wrote for the cluster that was replaced, unless somebody has edited it.
+  private func removeUneditedGenconf(of old: ClusterSpec?, unlessOf new: ClusterSpec?) {
+    for (file, next) in zip(ShippedGenconf.files(for: old), ShippedGenconf.files(for: new))
+    where file.bytes != next.bytes {
+      let path = folder.appending(file.name).string
+      guard let text = FileManager.default.contents(atPath: path) else { continue }
+      if text.elementsEqual(file.bytes) {
+        try? FileManager.default.removeItem(atPath: path)
+      } else {
+        Console.standard.printNote("kept your \(path); it may still contain the old addresses")
+      }
+    }
+  }
+
+  /// Writes what is missing of the DC/OS configuration; gives the paths.
+  private func makeGenconf(for cluster: ClusterSpec?) throws -> [String] {
+    let missing = GenconfDirectory(path: folder.string).missing(for: cluster)
+    if !missing.isEmpty, unsafe mkdir(folder.string, 0o777) != 0, errno != EEXIST {
+      throw cannotWrite(folder.string, Errno(rawValue: errno))
+    }
+    return try missing.compactMap { file in
+      let path = folder.appending(file.name).string
+      return try make(path, file.bytes, isExecutable: file.isExecutable) ? path : nil
+    }
+  }
+
+  /// Writes a file unless there is one, also one that comes meanwhile; says whether it did.
+  private func make(_ path: String, _ bytes: [UInt8], isExecutable: Bool = false) throws -> Bool {
+    do {
+      let file = try FileDescriptor.open(
+        FilePath(path), .writeOnly, options: [.create, .exclusiveCreate, .closeOnExec],
+        permissions: FilePermissions(rawValue: isExecutable ? 0o777 : 0o666))
+      do {
+        _ = try file.closeAfter { try file.writeAll(bytes) }
+      } catch {
+        unsafe unlink(path)
+        throw error
+      }
+      return true
+    } catch Errno.fileExists {
+      _ = try AtomicFile.place(path)
+      return false
+    } catch {
+      throw cannotWrite(path, error)
+    }
+  }
+
+  private func cannotWrite(_ path: String, _ error: any Error) -> ForgeError {
+    ForgeError(.configuration, "the file cannot be written", on: path, observed: "\(error)")
+  }
+}

@@ -1,0 +1,48 @@
+import ForgeEngine
+import ForgeReporting
+import ForgeSupport
+import ForgeHealth
+import ForgeModel
+import ArgumentParser
+import DCOSForgeCore
+
+/// Walks through the checks and explains the first cause.
+struct DiagnoseCommand: AsyncParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "diagnose",
+    abstract: "Run all health checks and explain the root cause of a failure.",
+    discussion: """
+      Exit codes (same as status): 0 healthy; 10 degraded; 11 down; 12 unknown.
+
+      Examples:
+        dcosforge diagnose
+        dcosforge diagnose --node-timeout 30s
+      """)
+
+  @OptionGroup var session: SessionOptions
+  @OptionGroup var reading: HealthOptions
+  @OptionGroup(title: NodeSelection.narrowing) var selection: NodeSelection
+  @OptionGroup var obsoleteVerbose: Obsolete.Verbose
+  @OptionGroup var obsoleteLock: Obsolete.LockTimeout
+
+  func run() async throws {
+    let session = try self.session.open()
+    var diagnose = Diagnose(
+      try selection.narrowed(session.spec), keys: session.keys, context: try session.context(),
+      deadline: reading.nodeTimeout?.duration, redaction: session.redaction
+    )
+    diagnose.options = self.session.place.arguments
+    let diagnosis = await diagnose.run()
+    switch self.session.output {
+    case .text:
+      Console.standard.printResult(
+        DiagnosisText(session.spec, diagnosis).lines.joined(separator: "\n"))
+    case .json:
+      let record = DiagnosisRecord(
+        session.spec, diagnosis, at: session.clock.wallMilliseconds)
+      Console.standard.printData(try record.prettyJSON())
+    }
+    let exit = diagnosis.health.verdict.exitStatus
+    if exit != .success { throw ExitCode(exit.rawValue) }
+  }
+}

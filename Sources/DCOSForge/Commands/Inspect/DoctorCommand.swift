@@ -1,0 +1,50 @@
+import ArgumentParser
+import DCOSForgeCore
+import ForgeEngine
+import ForgeHealth
+import ForgeLibvirt
+import ForgeModel
+import ForgePorts
+import ForgeReporting
+import ForgeState
+import ForgeSupport
+
+/// Looks at what could stand in the way of `up`.
+struct DoctorCommand: AsyncParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "doctor",
+    abstract: "Check this host, the input files and the hypervisor before running up.",
+    discussion: """
+      Runs all checks in one pass and prints each result with a suggested fix. Changes nothing on \
+      the hypervisor. A check that cannot be run is reported as UNKNOWN.
+      Exit codes: 0 no blocking problems found; 1 at least one check is FAIL.
+      Examples:
+        dcosforge doctor
+        dcosforge doctor --fix
+      """)
+
+  @OptionGroup var session: SessionOptions
+
+  @Flag(help: "Print the commands that fix the problems found, without running them.")
+  var fix = false
+
+  func run() async throws {
+    let place = session.place
+    let spec = try place.cluster.specWithWarnings()
+    Console.standard.printProgress("Checking the input files and the hypervisor …")
+    let doctor = Doctor(
+      spec, root: try place.folder.root,
+      hypervisors: Hypervisors(
+        spec.hypervisors.map { ($0.name, LibvirtHypervisor(uri: $0.uri)) }),
+      clock: SystemClock(), workstation: await Workstation.currentWithClock())
+    let checks = await doctor.examine()
+    let text = DoctorText(cluster: spec.name, checks)
+    switch session.output {
+    case .json:
+      Console.standard.printData(try DoctorRecord(cluster: spec.name, checks).prettyJSON())
+    case .text:
+      Console.standard.printResult((fix ? text.script : text.lines).joined(separator: "\n"))
+    }
+    if checks.contains(where: { $0.state == .fail }) { throw ExitCode(1) }
+  }
+}

@@ -1,0 +1,99 @@
+import ArgumentParser
+import ForgeEvents
+import ForgeModel
+import ForgePorts
+import ForgeReporting
+import ForgeState
+
+/// Prints what happened in a run.
+struct EventsCommand: AsyncParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "events",
+    abstract: "Print the events of a run; -f follows a run in progress.",
+    discussion: """
+      Progress messages are limited to one per step per minute; -v shows all of them. -o json \
+      prints the journal records, one per line.
+      Examples:
+        dcosforge events
+        dcosforge events -f
+        dcosforge events --run 3 -o json
+      """)
+
+  @OptionGroup var session: SessionOptions
+  @OptionGroup var chosen: RunOptions
+  @OptionGroup var verbosity: VerboseOptions
+
+  @Flag(name: .shortAndLong, help: "Follow new events until the run finishes.")
+  var follow = false
+
+  /// How often a journal that a run writes is read.
+  private static let interval = Duration.milliseconds(250)
+
+  func run() async throws {
+    let opened = try session.open()
+    var reader = JournalReader(path: opened.folder.journalPath)
+    let history = try opened.folder.history(with: &reader)
+    var printer = Printer(
+      text: PlainText(nodes: opened.spec.nodes.map(\.name)),
+      filter: verbosity.verbose ? nil : PlainFilter(), output: session.output)
+    let isLast = (chosen.run ?? history.runs.count) == history.runs.count
+    let goesOn = follow && isLast && history.isHeld
+    var last = history.runs.last?.events.last
+    // A run that has not planned yet stands in no journal; the one before is not asked for.
+    if !goesOn || last?.isEnd == false {
+      let run = try history.run(chosen.run)
+      printer.show(run.events)
+      last = run.events.last
+    }
+    if goesOn { last = try await goOn(&reader, opened, &printer) ?? last }
+    if last?.isEnd == false {
+      Console.standard.printNote(
+        isLast && opened.folder.isHeld
+          ? "Still running; use -f to follow." : "The run was killed after this.")
+    }
+    for gap in history.gaps { Console.standard.printNote(gap) }
+  }
+
+  /// Shows what is written until no run holds the cluster; gives the last of it.
+  private func goOn(
+    _ reader: inout JournalReader, _ opened: Session, _ printer: inout Printer
+  ) async throws -> Event? {
+    var last: Event?
+    while true {
+      let isHeld = opened.folder.isHeld
+      let events = try reader.next()
+      printer.show(events)
+      last = events.last ?? last
+      if !isHeld { return last }
+      await OutputQueue.standard.room()
+      try await opened.clock.sleep(for: Self.interval)
+    }
+  }
+}
+
+/// Prints events in the form that was asked for.
+private struct Printer {
+  let text: PlainText
+  /// Nil where all events are shown.
+  var filter: PlainFilter?
+  let output: OutputFormat
+
+  mutating func show(_ events: [Event]) {
+    let lines =
+      switch output {
+      case .json: events.map { EventRecord($0).json }
+      case .text: events.filter { filter?.shows($0) ?? true }.flatMap(text.lines)
+      }
+    guard !lines.isEmpty else { return }
+    let joined = lines.joined(separator: "\n")
+    switch output {
+    case .json: Console.standard.printData(joined)
+    case .text: Console.standard.printResult(joined)
+    }
+  }
+}
+
+extension Event {
+  /// Whether its run came to its end with it.
+  fileprivate var isEnd: Bool { if case .runFinished = kind { true } else { false } }
+}

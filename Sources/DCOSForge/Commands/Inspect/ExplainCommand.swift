@@ -1,0 +1,52 @@
+import ForgeReporting
+import ForgeSupport
+import ForgeModel
+import ForgeHealth
+import ForgeGenconf
+import ArgumentParser
+
+/// Explains a DC/OS parameter or a known fault.
+struct ExplainCommand: ParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "explain",
+    abstract: "Explain a DC/OS configuration parameter or a known fault.",
+    discussion: """
+      Without a name, lists all known faults.
+      Examples:
+        dcosforge explain master_list
+        dcosforge explain disk-full
+        dcosforge explain -o json
+      """)
+
+  @Argument(
+    help: "A parameter name or the ID of a known fault.", completion: Candidates.subjects)
+  var name: String?
+
+  @OptionGroup var output: OutputOptions
+
+  func run() throws {
+    guard let name else {
+      return try show(KnownFaultsRecord(KnownFaults.all)) {
+        KnownFaults.all.map { "\($0.id): \($0.title)" }
+      }
+    }
+    if let fault = KnownFaults.named(name) {
+      try show(KnownFaultsRecord([fault])) { KnownFaultText(fault).lines }
+    } else if let found = GenconfParameters.named(name) {
+      try show(ParameterText(found).record) { ParameterText(found).lines }
+    } else {
+      let near = GenconfParameters.nearest(to: name) ?? KnownFaults.nearest(to: name)
+      throw ForgeError(
+        .configuration, "not a known fault or a parameter of DC/OS 1.11 to 2.2", on: name,
+        advice: near.map { "did you mean \($0)?" }
+          ?? "docs/reference/parameters.md lists the parameters, `dcosforge explain` the faults")
+    }
+  }
+
+  private func show(_ record: some Encodable, _ lines: () -> [String]) throws {
+    switch output.output {
+    case .text: Console.standard.printResult(lines().joined(separator: "\n"))
+    case .json: Console.standard.printData(try record.prettyJSON())
+    }
+  }
+}

@@ -1,0 +1,29 @@
+import ArgumentParser
+import ForgeReporting
+import ForgeState
+import ForgeSupport
+
+/// Lists the runs of a cluster.
+struct HistoryCommand: ParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "history",
+    abstract: "List past runs and their results.",
+    discussion: """
+      Reads the journal in the local state directory. Runs started from other hosts are recorded \
+      on those hosts.
+      Examples:
+        dcosforge history
+        dcosforge history -o json
+      """)
+
+  @OptionGroup var session: SessionOptions
+
+  func run() throws {
+    let history = try session.open().folder.history()
+    switch session.output {
+    case .text:
+      Console.standard.printResult(HistoryText(history).lines.joined(separator: "\n"))
+    case .json: Console.standard.printData(try HistoryRecord(history).prettyJSON())
+    }
+  }
+}

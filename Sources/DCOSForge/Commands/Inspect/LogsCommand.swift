@@ -1,0 +1,155 @@
+import ForgeEngine
+import ForgeEvents
+import ForgeNodeProtocol
+import ForgeModel
+import ForgeDCOS
+import ArgumentParser
+import DCOSForgeCore
+import ForgeState
+import Glibc
+
+/// Shows journals, or packs the evidence.
+struct LogsCommand: AsyncParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "logs",
+    abstract: "Show merged logs from nodes, or collect an evidence bundle.",
+    discussion: """
+      Reads all masters and agents unless nodes are specified. Lines are sorted by time and \
+      secrets are redacted.
+      Exit code 5: a node could not be read; logs from the other nodes are still shown.
+      Examples:
+        dcosforge logs lxzk01 --component exhibitor
+        dcosforge logs --role agent --since 10m --follow
+        dcosforge logs --bundle evidence.tar.gz
+      """)
+
+  @OptionGroup var session: SessionOptions
+
+  @Argument(
+    help: ArgumentHelp("Nodes or node sets, such as lxb00[1-3].", valueName: "node"),
+    completion: Candidates.nodes)
+  var names: [String] = []
+
+  @OptionGroup var selection: NodeSelection
+  @OptionGroup var obsoleteVerbose: Obsolete.Verbose
+  @OptionGroup var obsoleteLock: Obsolete.LockTimeout
+
+  @Option(
+    name: .customLong("component"),
+    help: ArgumentHelp(
+      "A component (such as exhibitor, install, docker) or a systemd unit; repeatable.",
+      valueName: "name"), completion: .list(LogSource.names))
+  var components: [String] = []
+
+  @Flag(name: .shortAndLong, help: "Follow new lines until Ctrl-C.")
+  var follow = false
+
+  @Option(
+    help: ArgumentHelp(
+      "Show lines since this time: 10m, 2h, today, \"2024-05-01 12:30\" in UTC.",
+      valueName: "time"))
+  var since: String?
+
+  @Flag(help: "Show only lines since the last boot.")
+  var boot = false
+
+  @Option(
+    name: [.customShort("n"), .long],
+    help: ArgumentHelp(
+      "Maximum number of lines per node.",
+      discussion: "Default: 200; unlimited with --since or --boot.", valueName: "number"))
+  var lines: Int?
+
+  @Option(
+    help: ArgumentHelp(
+      "Collect evidence from all nodes and the hypervisor into this archive.",
+      valueName: "file.tar.gz"),
+    completion: .file())
+  var bundle: String?
+
+  /// The most lines of a node without another option.
+  static let usualLines = 200
+
+  func validate() throws {
+    if let lines, lines < 1 { throw ValidationError("-n must be at least 1") }
+    let hasOthers =
+      !names.isEmpty || !components.isEmpty || follow || since != nil || boot || lines != nil
+      || !selection.isEmpty
+    if bundle != nil, hasOthers {
+      throw ValidationError(
+        "--bundle collects everything and cannot be combined with other options")
+    }
+  }
+
+  func run() async throws {
+    let session = try self.session.open()
+    if let bundle { return try await pack(session, into: bundle) }
+    let nodes = try chosen(session.spec)
+    let query = try query(session)
+    let logs = Logs(
+      session.spec, keys: session.keys, context: try session.context(),
+      redaction: session.redaction)
+    let printer = LogPrinter(
+      nodes, units: nodes.flatMap { logs.units(of: $0, query).all },
+      isJSON: self.session.output == .json)
+    if follow { return try await stay(logs, query, nodes, printer) }
+    let report = try await logs.read(query, on: nodes)
+    await printer.show(report.entries)
+    for note in report.notes { Console.standard.printNote(note) }
+    for failure in report.failures { Console.standard.printError(failure) }
+    if let failure = report.failures.first { throw ExitCode(failure.exitStatus.rawValue) }
+  }
+
+  private func chosen(_ spec: ClusterSpec) throws(ForgeError) -> [NodeSpec] {
+    if names.isEmpty, selection.isEmpty {
+      return spec.members
+    }
+    return try selection.nodes(named: names, of: spec)
+  }
+
+  private func query(_ session: Session) throws(ForgeError) -> Logs.Query {
+    var query = Logs.Query()
+    for name in components {
+      query.sources.append(try LogSource(name, session.spec.dcos.version))
+    }
+    if let since {
+      query.start = LogRequest.Start(since, now: session.clock.wallMilliseconds / 1000)
+      if query.start == nil {
+        throw ForgeError(
+          .configuration, "not a valid time", on: since,
+          advice: "use 10m, 2h30m, \"3 days ago\", 2024-05-01, \"2024-05-01 12:30\", today")
+      }
+    }
+    query.isThisBootOnly = boot
+    query.lines = lines ?? (since == nil && !boot ? Self.usualLines : nil)
+    return query
+  }
+
+  /// Follows until the first Ctrl-C, which is a good end.
+  private func stay(
+    _ logs: Logs, _ query: Logs.Query, _ nodes: [NodeSpec], _ printer: LogPrinter
+  ) async throws {
+    // A reader that has enough ends it, as it ends tail -f.
+    signal(SIGPIPE, SIG_DFL)
+    do {
+      try await withInterrupts {
+        try await logs.follow(query, on: nodes) {
+          await printer.show($0)
+        } say: {
+          Console.standard.printNote($0)
+        }
+      }
+    } catch is Interrupted {
+      return
+    }
+    throw ExitCode(ExitStatus.unreachable.rawValue)
+  }
+
+  private func pack(_ session: Session, into path: String) async throws {
+    _ = try AtomicFile(at: path)  // before anybody is asked
+    Console.standard.printProgress("Querying all nodes and the hypervisor (up to a minute) …")
+    let bundle = try await session.evidence(occasion: "dcosforge logs --bundle")
+    try await EvidenceArchive.write(bundle, to: path)
+    Console.standard.printResult("\(path): \(bundle.summary)")
+  }
+}

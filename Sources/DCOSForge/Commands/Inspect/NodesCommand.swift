@@ -1,0 +1,37 @@
+import ForgeReporting
+import ForgeSupport
+import ForgeNodeProtocol
+import ArgumentParser
+import DCOSForgeCore
+
+/// Lists the members of the cluster.
+struct NodesCommand: AsyncParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "nodes",
+    abstract: "List the masters and agents in the running cluster, like dcos node.",
+    discussion: """
+      Uses the first master that responds.
+      Exit codes: 5 no master is reachable; 6 the query failed on every reachable master.
+      Examples:
+        dcosforge nodes
+        dcosforge nodes -o json
+      """)
+
+  @OptionGroup var session: SessionOptions
+  @OptionGroup var obsoleteVerbose: Obsolete.Verbose
+  @OptionGroup var obsoleteLock: Obsolete.LockTimeout
+
+  func run() async throws {
+    let session = try self.session.open()
+    let masters = AskMasters(session.spec, keys: session.keys, context: try session.context())
+    let listing = try await masters.nodes()
+    switch self.session.output {
+    case .text:
+      let text = NodeListingText(session.spec, listing)
+      Console.standard.printResult(text.lines.joined(separator: "\n"))
+      for note in text.notes { Console.standard.printNote("note: \(note)") }
+    case .json:
+      Console.standard.printData(try NodeListingRecord(session.spec, listing).prettyJSON())
+    }
+  }
+}

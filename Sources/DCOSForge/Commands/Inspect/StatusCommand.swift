@@ -1,0 +1,104 @@
+import ForgeEngine
+import ForgePorts
+import ForgeModel
+import ForgeReporting
+import ForgeSupport
+import ForgeHealth
+import ArgumentParser
+import DCOSForgeCore
+import Glibc
+
+/// Shows how the cluster is.
+struct StatusCommand: AsyncParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "status",
+    abstract: "Show the health of every component and the root cause of a failure.",
+    discussion: """
+      Exit codes: 0 healthy; 10 degraded; 11 down; 12 unknown.
+
+      Examples:
+        dcosforge status
+        dcosforge status --watch=10s
+        dcosforge status --short --node-timeout 2s
+        dcosforge status -o prometheus
+      """)
+
+  /// How the result is printed.
+  enum Format: String, CaseIterable, ExpressibleByArgument {
+    case text
+    case json
+    /// For a node exporter's textfile collector.
+    case prometheus
+  }
+
+  @OptionGroup var place: ClusterLocationOptions
+  @OptionGroup var reading: HealthOptions
+  @OptionGroup(title: NodeSelection.narrowing) var selection: NodeSelection
+
+  @Option(
+    name: [.customShort("o"), .long],
+    help: ArgumentHelp("Output format.", valueName: "format"))
+  var output = Format.text
+
+  @Flag(help: "Print one line with the overall health and the root cause.")
+  var short = false
+
+  // The parser would take 2s for a value that it cannot convert: the command converts it.
+  @Option(
+    defaultAsFlag: "2s", parsing: .next,
+    help: ArgumentHelp("Refresh at this interval until Ctrl-C.", valueName: "duration"))
+  var watch: String?
+
+  @OptionGroup var color: ColorOptions
+  @OptionGroup var obsoleteLock: Obsolete.LockTimeout
+
+  func validate() throws {
+    _ = try pause()
+    if short, output != .text { throw ValidationError("--short requires text output.") }
+  }
+
+  private func pause() throws -> Duration? {
+    guard let watch else { return nil }
+    guard let limit = TimeLimit(argument: watch) else {
+      throw ValidationError("The value '\(watch)' is invalid for '--watch <duration>'")
+    }
+    return limit.duration
+  }
+
+  func run() async throws {
+    let pause = try pause()
+    let session = try place.open()
+    let status = Status(
+      try selection.narrowed(session.spec), keys: session.keys, context: try session.context(),
+      deadline: reading.nodeTimeout?.duration)
+    try await status.watch { health in
+      try show(health, of: session)
+      guard let pause else {
+        let exit = health.verdict.exitStatus
+        if exit != .success { throw ExitCode(exit.rawValue) }
+        return false
+      }
+      try await session.clock.sleep(for: pause)
+      await OutputQueue.standard.room()
+      // Nobody would see the next one.
+      return !OutputQueue.standard.hasFault(STDOUT_FILENO)
+    }
+  }
+
+  private func show(_ health: ClusterHealth, of session: Session) throws {
+    let now = session.clock.wallMilliseconds
+    switch output {
+    case .text:
+      let text = StatusText(session.spec, health)
+      if short { return Console.standard.printResult(text.short) }
+      if watch != nil { Console.standard.clearScreen() }
+      Console.standard.printResult(text.lines.joined(separator: "\n"))
+    case .json:
+      let record = StatusRecord(session.spec, health, at: now)
+      Console.standard.printData(
+        try watch == nil ? record.prettyJSON() : record.lineJSON())
+    case .prometheus:
+      Console.standard.printData(StatusMetrics(session.spec, health, at: now).text)
+    }
+  }
+}

@@ -1,0 +1,43 @@
+import ArgumentParser
+import CTerminal
+import ForgeReporting
+import ForgeState
+import ForgeSupport
+
+/// Shows where a run spent its time.
+struct TimelineCommand: ParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "timeline",
+    abstract: "Show the timing and the critical path of a run's steps.",
+    discussion: """
+      The critical path is the chain of steps that determined the run's duration. Slack is how \
+      much later a step could have finished without delaying the run.
+      Examples:
+        dcosforge timeline
+        dcosforge timeline --compare 3
+      """)
+
+  @OptionGroup var session: SessionOptions
+  @OptionGroup var chosen: RunOptions
+
+  @Option(
+    help: ArgumentHelp("Another run to compare with.", valueName: "number"),
+    completion: Candidates.runs)
+  var compare: Int?
+
+  func run() throws {
+    let history = try session.open().folder.history()
+    let run = try history.run(chosen.run)
+    let other = try compare.map { try history.run($0) }
+    switch session.output {
+    case .text:
+      let columns = Int(ct_columns(1))
+      let text = TimelineText(
+        history, run, comparedWith: other, columns: columns > 0 ? columns : 100)
+      Console.standard.printResult(text.lines.joined(separator: "\n"))
+    case .json:
+      let record = TimelineRecord(history, run, comparedWith: other)
+      Console.standard.printData(try record.prettyJSON())
+    }
+  }
+}

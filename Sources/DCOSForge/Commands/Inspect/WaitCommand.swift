@@ -1,0 +1,66 @@
+import ForgeEngine
+import ForgeReporting
+import ForgeSupport
+import ForgeModel
+import ArgumentParser
+import DCOSForgeCore
+
+/// Waits until the cluster is as it should be.
+struct WaitCommand: AsyncParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "wait",
+    abstract: "Wait until the cluster or the given nodes are healthy, or for another goal.",
+    discussion: """
+      Exit codes: 0 the goal was reached; 7 timed out.
+      Examples:
+        dcosforge wait
+        dcosforge wait lxb001 --timeout 5m
+        dcosforge wait --for quorum
+      """)
+
+  @OptionGroup var session: SessionOptions
+  @OptionGroup var reading: HealthOptions
+
+  @Argument(
+    help: ArgumentHelp("Nodes or node sets, such as lxb00[1-3].", valueName: "node"),
+    completion: Candidates.nodes)
+  var names: [String] = []
+
+  @OptionGroup var selection: NodeSelection
+  @OptionGroup var obsoleteVerbose: Obsolete.Verbose
+  @OptionGroup var obsoleteLock: Obsolete.LockTimeout
+
+  @Option(
+    name: .customLong("for"),
+    help: ArgumentHelp("The goal to wait for.", valueName: "goal"))
+  var goal = Wait.Goal.healthy
+
+  @Option(help: ArgumentHelp("Maximum time to wait.", valueName: "duration"))
+  var timeout = TimeLimit(.seconds(600))
+
+  func validate() throws {
+    if goal != .healthy, !names.isEmpty || !selection.isEmpty {
+      throw ValidationError("--for \(goal.rawValue) applies to the cluster and takes no nodes.")
+    }
+  }
+
+  func run() async throws {
+    let session = try self.session.open()
+    let isWhole = names.isEmpty && selection.isEmpty
+    let nodes = isWhole ? [] : try selection.nodes(named: names, of: session.spec)
+    let wait = Wait(
+      session.spec, keys: session.keys, context: try session.context(),
+      deadline: reading.nodeTimeout?.duration)
+    let health = try await wait.until(goal, of: nodes, within: timeout.duration) {
+      Console.standard.printNote("waiting: \($0)")
+    }
+    switch self.session.output {
+    case .text:
+      let names = isWhole ? [session.spec.name] : nodes.map(\.name.description)
+      Console.standard.printResult("\(names.joined(separator: ", ")): \(goal.rawValue)")
+    case .json:
+      let record = StatusRecord(session.spec, health, at: session.clock.wallMilliseconds)
+      Console.standard.printData(try record.prettyJSON())
+    }
+  }
+}

@@ -1,0 +1,51 @@
+import ForgeModel
+import ForgeReporting
+import ForgeSupport
+import ArgumentParser
+import DCOSForgeCore
+
+/// Removes a cluster.
+struct DestroyCommand: AsyncParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "destroy",
+    abstract: "Remove all of the cluster's resources from the hypervisor.",
+    discussion: """
+      The state directory, including the keys and the journal, is kept.
+      Examples:
+        dcosforge destroy
+        dcosforge destroy --keep-image --yes
+      """)
+
+  @OptionGroup var session: SessionOptions
+  @OptionGroup var lock: LockOptions
+  @OptionGroup var confirmation: Confirmation
+  @OptionGroup var obsoleteVerbose: Obsolete.Verbose
+
+  @Flag(help: "Keep the pool and the base image, so the next up skips the upload.")
+  var keepImage = false
+
+  func run() async throws {
+    let session = try self.session.open()
+    let removed = try await session.locked("destroy", lock) { session in
+      let destroy = Destroy(session.spec, context: try session.context(), keepingImage: keepImage)
+      let inventory = try await destroy.inventory()
+      guard !inventory.isEmpty else { return inventory }
+      Console.standard.printNote(inventory.map { "  " + $0 }.joined(separator: "\n"))
+      try await confirmation.confirm("This removes all of the above.", session.spec)
+      try await destroy.run()
+      return inventory
+    }
+    if self.session.output == .json {
+      let record = DestroyRecord(cluster: session.spec.name, removed: removed)
+      return Console.standard.printData(try record.prettyJSON())
+    }
+    Console.standard.printResult(
+      "\(session.spec.name): 0 owned objects left" + (keepImage ? " except the base image" : ""))
+    let existing = session.spec.existingNodes.map(\.name.description)
+    if !existing.isEmpty {
+      Console.standard.printNote(
+        "Existing machines and their DC/OS are kept: \(existing.joined(separator: ", "))."
+      )
+    }
+  }
+}

@@ -1,0 +1,60 @@
+import ForgeEngine
+import ForgeReporting
+import ForgeSupport
+import ForgePlanning
+import ForgeModel
+import ArgumentParser
+import DCOSForgeCore
+
+/// Shows what `up` would do.
+struct PlanCommand: AsyncParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "plan",
+    abstract: "Show what up would do to each node and why, without changing anything.",
+    discussion: """
+      Exit codes: 0 no changes; 2 changes pending; 5 a node is unreachable, so its changes are \
+      unknown; 8 the plan was refused.
+      Examples:
+        dcosforge plan
+        dcosforge plan --until machines -o json
+      """)
+
+  @OptionGroup var session: SessionOptions
+  @OptionGroup var layers: LayerOptions
+
+  @OptionGroup var risk: RiskOptions
+
+  @OptionGroup var extent: ExtentOptions
+  @OptionGroup var obsoleteVerbose: Obsolete.Verbose
+  @OptionGroup var obsoleteLock: Obsolete.LockTimeout
+
+  func run() async throws {
+    try await Self.show(session.open(), layers, risk, extent, as: session.output)
+  }
+
+  /// Prints the plan; throws the exit code of a plan that changes something or is refused.
+  static func show(
+    _ session: Session, _ layers: LayerOptions, _ risk: RiskOptions, _ extent: ExtentOptions,
+    as output: OutputFormat
+  ) async throws {
+    session.noteBuiltInCluster()
+    Console.standard.printProgress("Inspecting the input files, the hypervisor and the nodes …")
+    let extent = try extent.extent(of: session.spec)
+    let wanted = try await session.wanted(layers, risk)
+    let plan = try await Up(wanted, context: session.context()).plan(extent)
+    let estimate = session.estimate(plan)
+    switch output {
+    case .text:
+      var lines = PlanText(session.spec, plan).lines
+      if let estimate, plan.refusals.isEmpty { lines.append(estimate.text) }
+      Console.standard.printResult(lines.joined(separator: "\n"))
+    case .json:
+      var record = PlanRecord(session.spec, plan)
+      record.estimate = estimate.map(PlanRecord.Estimate.init)
+      Console.standard.printData(try record.prettyJSON())
+    }
+    if !plan.refusals.isEmpty { throw ExitCode(ExitStatus.refused.rawValue) }
+    if !plan.unseen.isEmpty { throw ExitCode(ExitStatus.unreachable.rawValue) }
+    if plan.hasChanges { throw ExitCode(ExitStatus.changes.rawValue) }
+  }
+}

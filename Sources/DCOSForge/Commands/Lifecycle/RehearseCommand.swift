@@ -1,0 +1,157 @@
+import ForgeEngine
+import ForgeRedaction
+import ForgeEvents
+import ForgeRehearsal
+import ForgeReporting
+import ForgeState
+import ForgeSupport
+import ForgeSimulation
+import ForgeModel
+import ArgumentParser
+
+/// Rehearses the cluster file on a simulation.
+struct RehearseCommand: AsyncParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "rehearse",
+    abstract: "Simulate a run of the cluster file, optionally with injected faults.",
+    discussion: """
+      Shows what would happen and how long it would take. Connects to nothing, changes nothing, \
+      and needs no image or installer. --seed and --seeds inject random faults, kills and a wipe, \
+      and check every invariant listed in docs/testing.md.
+      Exit codes: 1 an invariant was violated, or a run with random faults finished unhealthy; 3 \
+      the first run finished before --kill-at.
+      Examples:
+        dcosforge rehearse
+        dcosforge rehearse --watch --report page.html
+        dcosforge rehearse --seeds 1..1000
+        dcosforge rehearse --fault never-boots=lxb001
+        dcosforge rehearse --from 1.11.13 --fault upgrade-fails=lxzk02
+      """)
+
+  @OptionGroup var cluster: ClusterOptions
+  @OptionGroup var output: OutputOptions
+  @OptionGroup var obsoleteVerbose: Obsolete.Verbose
+
+  @Option(help: ArgumentHelp("Random seed for the simulation.", valueName: "number"))
+  var seed: UInt64?
+
+  @Option(
+    help: ArgumentHelp(
+      "Run one simulation per seed in this range, such as 1..1000.", valueName: "first..last"))
+  var seeds: SeedRange?
+
+  @Option(
+    name: .customLong("fault"),
+    help: ArgumentHelp(
+      "Inject this fault instead of random ones; repeatable.",
+      discussion: FaultSyntax.patterns.joined(separator: ", "), valueName: "kind"),
+    completion: Candidates.faults)
+  var faults: [String] = []
+
+  @Option(
+    help: ArgumentHelp(
+      "Simulate upgrading a healthy cluster from this DC/OS version.", valueName: "x.y.z"))
+  var from: Release?
+
+  @Option(help: ArgumentHelp("Kill the first run at this change.", valueName: "number"))
+  var killAt: Int?
+
+  @Option(
+    help: ArgumentHelp(
+      "Also write an HTML report of the simulated cluster.", valueName: "file"))
+  var report: String?
+
+  @Flag(help: "First replay the run on up's live board, at 60x speed.")
+  var watch = false
+
+  func validate() throws {
+    guard from == nil || seeds == nil else {
+      throw ValidationError("--seeds cannot be combined with --from.")
+    }
+    guard from != nil || !faults.contains(where: { $0.hasPrefix("upgrade-fails") }) else {
+      throw ValidationError("upgrade-fails needs an upgrade: add --from with the old version.")
+    }
+    guard report == nil && !watch || seed == nil && seeds == nil else {
+      throw ValidationError("--report and --watch cannot be combined with --seed or --seeds.")
+    }
+    guard seeds == nil || seed == nil && faults.isEmpty && killAt == nil else {
+      throw ValidationError(
+        "--seeds cannot be combined with --seed, --fault or --kill-at.")
+    }
+    guard killAt.map({ $0 > 0 }) != false else {
+      throw ValidationError("--kill-at must be at least 1.")
+    }
+  }
+
+  func run() async throws {
+    let spec = try cluster.specWithWarnings()
+    if let seeds { return try await simulateMany(spec, seeds.range) }
+    var words = ["--seed \(seed ?? 1)"] + faults.map { "--fault \($0)" }
+    if let from { words.append("--from \(from.version)") }
+    if let killAt { words.append("--kill-at \(killAt)") }
+    let isDrawn = seed != nil && faults.isEmpty && killAt == nil && from == nil
+    var scenario = Scenario(seed: seed ?? 1)
+    for fault in faults { scenario.faults.faults.append(try FaultSyntax.fault(fault, of: spec)) }
+    scenario.interruption = killAt.map { .killAtChange($0) }
+    let rehearsal = Rehearsal(spec)
+    let simulationRun =
+      if report != nil || watch {
+        try await show(rehearsal, scenario, spec)
+      } else if isDrawn {
+        rehearsal.simulate(seed: scenario.seed)
+      } else {
+        rehearsal.trial(scenario, from: from?.version)
+      }
+    if !isDrawn, seed == nil { words.removeFirst() }
+    let command = ([head] + words).joined(separator: " ")
+    switch output.output {
+    case .text:
+      let text = RehearsalText(spec, simulationRun, command: command)
+      Console.standard.printResult(text.lines.joined(separator: "\n"))
+    case .json:
+      let record = RehearsalRecord(spec, simulationRun, command: command)
+      Console.standard.printData(try record.prettyJSON())
+    }
+    if simulationRun.violation != nil { throw ExitCode(ExitStatus.internalFault.rawValue) }
+    if let killAt, let first = simulationRun.commandRuns.first, !first.isKilled {
+      throw ForgeError(
+        .configuration, "nothing was killed", on: "--kill-at \(killAt)",
+        observed: "the first run finished after change \(first.changes)",
+        advice: "use a number from 1 to \(first.changes)")
+    }
+  }
+
+  /// Runs the scenario, and shows the run and the cluster that it leaves as a real one is shown.
+  private func show(
+    _ rehearsal: Rehearsal, _ scenario: Scenario, _ spec: ClusterSpec
+  ) async throws -> SimulationRun {
+    let (simulationRun, diagnosis, time) = try rehearsal.reportedTrial(
+      scenario, from: from?.version)
+    let history = RunHistory(simulationRun.events)
+    if watch, let plan = simulationRun.commandRuns.first?.report?.plan {
+      try await LiveTerminal.play(history.runs.first?.events ?? [], of: spec, plan)
+    }
+    if let report {
+      let page = ClusterPage(spec, diagnosis, history, at: time, without: Redaction())
+      Console.standard.printNote("Report: \(try page.write(to: report))")
+    }
+    return simulationRun
+  }
+
+  /// The beginning of the command that repeats a simulation run.
+  private var head: String { "dcosforge rehearse" + (cluster.config.map { " -c \($0)" } ?? "") }
+
+  private func simulateMany(_ spec: ClusterSpec, _ range: ClosedRange<UInt64>) async throws {
+    let head = head
+    let summary = await Rehearsal(spec).simulate(seeds: range)
+    let command: @Sendable (UInt64) -> String = { "\(head) --seed \($0)" }
+    switch output.output {
+    case .text:
+      let text = SeedSummaryText(summary, command: command)
+      Console.standard.printResult(text.lines.joined(separator: "\n"))
+    case .json:
+      Console.standard.printData(try SeedSummaryRecord(summary, command: command).prettyJSON())
+    }
+    if summary.firstBroken != nil { throw ExitCode(ExitStatus.internalFault.rawValue) }
+  }
+}

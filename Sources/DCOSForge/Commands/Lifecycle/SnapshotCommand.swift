@@ -1,0 +1,80 @@
+import ArgumentParser
+import DCOSForgeCore
+import ForgeEngine
+import ForgeModel
+import ForgeReporting
+import ForgeSupport
+
+/// Snapshots of the whole cluster.
+struct SnapshotCommand: AsyncParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "snapshot",
+    abstract: "Create, list, restore and delete snapshots of the whole cluster.",
+    discussion: """
+      Snapshots are taken with all VMs powered off: agents are shut down first, then masters. The \
+      cluster's tasks are stopped during that time.
+      Examples:
+        dcosforge snapshot create before-upgrade
+        dcosforge snapshot list
+        dcosforge snapshot restore before-upgrade
+        dcosforge snapshot delete before-upgrade
+      """,
+    subcommands: [
+      SnapshotCreateCommand.self, SnapshotListCommand.self, SnapshotRestoreCommand.self,
+      SnapshotDeleteCommand.self,
+    ])
+}
+
+/// The name of a snapshot, as libvirt takes it too.
+///
+/// It begins with a letter: QEMU takes a number for the place of a snapshot in its own list.
+struct SnapshotName: ExpressibleByArgument, Sendable {
+  let text: String
+
+  init?(argument: String) {
+    let isPlain = argument.utf8.allSatisfy { byte in
+      UInt8(ascii: "a")...UInt8(ascii: "z") ~= byte || UInt8(ascii: "A")...UInt8(ascii: "Z") ~= byte
+        || UInt8(ascii: "0")...UInt8(ascii: "9") ~= byte || "._-".utf8.contains(byte)
+    }
+    guard isPlain, argument.count <= 64, argument.first?.isLetter == true else { return nil }
+    text = argument
+  }
+}
+
+/// What the commands have in common that stop the cluster and start it again.
+struct SnapshotOptions: ParsableArguments {
+  @OptionGroup var lock: LockOptions
+  @OptionGroup var confirmation: Confirmation
+
+  @Option(
+    help: ArgumentHelp(
+      "Maximum time to wait for the cluster to become healthy.", valueName: "duration"))
+  var timeout = TimeLimit(.seconds(1200))
+
+  /// Asks, works on the cluster, waits until it is healthy again, and says so.
+  func run(
+    _ question: String, in session: Session, as output: OutputFormat,
+    _ body: @escaping @Sendable (Snapshots) async throws(ForgeError) -> Void
+  ) async throws {
+    try await confirmation.confirm(question, session.spec)
+    let limit = timeout.duration
+    let health = try await session.locked("snapshot", lock) { session in
+      let context = try session.context()
+      let snapshots = Snapshots(session.spec, context: context) { Console.standard.printNote($0) }
+      // Ctrl-C starts the machines again, or lets a restore end; a second one stops at once.
+      try await withInterrupts(to: context) { try await body(snapshots) }
+      let wait = Wait(session.spec, keys: session.keys, context: context)
+      return try await withInterrupts {
+        try await wait.until(.healthy, within: limit) {
+          Console.standard.printNote("waiting: \($0)")
+        }
+      }
+    }
+    switch output {
+    case .text: Console.standard.printResult("\(session.spec.name): healthy")
+    case .json:
+      let record = StatusRecord(session.spec, health, at: session.clock.wallMilliseconds)
+      Console.standard.printData(try record.prettyJSON())
+    }
+  }
+}

@@ -1,0 +1,35 @@
+import ArgumentParser
+import DCOSForgeCore
+import ForgeModel
+
+/// Makes a snapshot.
+struct SnapshotCreateCommand: AsyncParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "create",
+    abstract: "Shut down the cluster, snapshot every VM, and start the cluster again.",
+    discussion: """
+      Waits until the cluster is healthy again. If taking the snapshot fails, the VMs are \
+      restarted and no snapshot is kept.
+      Exit codes: 7 timed out waiting for a VM to power off or for the cluster to become healthy; \
+      8 refused.
+      Examples:
+        dcosforge snapshot create before-upgrade
+      """)
+
+  @OptionGroup var session: SessionOptions
+  @OptionGroup var options: SnapshotOptions
+
+  @Argument(
+    help: ArgumentHelp(
+      "The snapshot's name: a letter, then up to 63 letters, digits, '.', '_' or '-'.",
+      valueName: "name"))
+  var name: SnapshotName
+
+  func run() async throws {
+    let name = name.text
+    try await options.run(
+      "This shuts down all nodes and their tasks for several minutes.",
+      in: try session.open(), as: session.output
+    ) { snapshots throws(ForgeError) in try await snapshots.create(name) }
+  }
+}

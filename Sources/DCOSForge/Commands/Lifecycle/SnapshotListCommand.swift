@@ -1,0 +1,39 @@
+import ArgumentParser
+import DCOSForgeCore
+import ForgeModel
+import ForgeReporting
+import ForgeSupport
+
+/// Lists snapshots.
+struct SnapshotListCommand: AsyncParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "list",
+    abstract: "List the cluster's snapshots, oldest first.",
+    discussion: """
+      A snapshot that is missing nodes cannot be restored: their VMs were created after it was \
+      taken.
+      Examples:
+        dcosforge snapshot list -o json
+      """)
+
+  @OptionGroup var session: SessionOptions
+
+  func run() async throws {
+    let session = try self.session.open()
+    let snapshots = try await Snapshots(session.spec, context: try session.context()).list()
+    try Self.show(snapshots, of: session, as: self.session.output)
+  }
+
+  static func show(
+    _ snapshots: [Snapshots.Snapshot], of session: Session, as output: OutputFormat
+  ) throws {
+    switch output {
+    case .text:
+      let text = SnapshotText(cluster: session.spec.name, snapshots)
+      Console.standard.printResult(text.lines.joined(separator: "\n"))
+    case .json:
+      let record = SnapshotsRecord(cluster: session.spec.name, snapshots)
+      Console.standard.printData(try record.prettyJSON())
+    }
+  }
+}

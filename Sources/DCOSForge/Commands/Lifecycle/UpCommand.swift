@@ -1,0 +1,77 @@
+import ForgeEngine
+import ForgePlanning
+import ForgeModel
+import ArgumentParser
+import DCOSForgeCore
+
+/// Brings the cluster up.
+struct UpCommand: AsyncParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "up",
+    abstract:
+      "Create or update the cluster to match the cluster file, or resume an interrupted run.",
+    discussion: """
+      Exit code 0 means that every component on every node is healthy. The first Ctrl-C lets the \
+      running steps finish; the second one stops at once. Either way, the next up resumes.
+
+      On a running cluster, up applies a changed DC/OS version or configuration as a rolling \
+      upgrade, one master at a time: see docs/upgrading.md.
+
+      Examples:
+        dcosforge up
+        dcosforge up --until quorum
+        dcosforge up --node lxb004
+        dcosforge up --dry-run
+      """,
+    aliases: ["apply"])
+
+  @OptionGroup var session: SessionOptions
+  @OptionGroup var lock: LockOptions
+  @OptionGroup var verbosity: VerboseOptions
+  @OptionGroup var layers: LayerOptions
+  @OptionGroup var risk: RiskOptions
+
+  @OptionGroup var extent: ExtentOptions
+
+  @Flag(help: "Print the plan and change nothing, like the plan command.")
+  var dryRun = false
+
+  @Option(
+    help: ArgumentHelp(
+      "The maximum number of steps that run at once.",
+      discussion: "Default: parallel.steps in the cluster file.", valueName: "number"))
+  var parallel: Int?
+
+  /// Overrides the estimate of the remaining time.
+  @Option(help: .private)
+  var expect: TimeLimit?
+
+  @Flag(
+    name: .shortAndLong,
+    help: "Reimage nodes that cannot be repaired otherwise, without confirmation.")
+  var yes = false
+
+  func run() async throws {
+    var opened = try self.session.open()
+    if dryRun {
+      return try await PlanCommand.show(
+        opened, layers, risk, extent, as: self.session.output)
+    }
+    if let parallel { opened.spec.parallel.steps = max(1, parallel) }
+    let session = opened
+    let status = try await session.keepingEvidence("up") {
+      try await session.locked("up", lock) { session in
+        Console.standard.printProgress("Inspecting the input files, the hypervisor and the nodes …")
+        let wanted = try await session.wanted(layers, risk)
+        let view = try RunView(
+          session, output: self.session.output, isVerbose: verbosity.verbose,
+          expected: expect?.duration)
+        let delegate = TerminalDelegate(
+          session: session, view: view, confirmation: Confirmation(yes: yes))
+        return try await Up(wanted, context: view.context)
+          .run(try extent.extent(of: session.spec), delegate: delegate).status
+      }
+    }
+    if status != .success { throw ExitCode(status.rawValue) }
+  }
+}

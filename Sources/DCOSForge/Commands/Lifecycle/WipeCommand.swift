@@ -1,0 +1,61 @@
+import ForgeEngine
+import ForgePlanning
+import ForgeModel
+import ArgumentParser
+import DCOSForgeCore
+
+/// Reimages nodes.
+struct WipeCommand: AsyncParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "wipe",
+    abstract: "Reimage nodes: replace each VM with a new one of the same name and address.",
+    discussion: """
+      DC/OS has no uninstaller, so only a new disk makes a clean node. The VM gets a new host key \
+      and has no DC/OS on it. The next up reinstalls DC/OS; --rejoin does so right away. Agents \
+      are drained first. Masters are reimaged one at a time, and only while the others keep the \
+      quorum. The first wipe also builds a prepared layer, which speeds up later VMs.
+
+      Exit code 8: the quorum would be lost, or the wipe was not confirmed.
+
+      Examples:
+        dcosforge wipe lxb001 --rejoin
+        dcosforge wipe 'lxb00[1-3]' --yes
+        dcosforge wipe --role agent
+      """)
+
+  @OptionGroup var session: SessionOptions
+  @OptionGroup var lock: LockOptions
+  @OptionGroup var verbosity: VerboseOptions
+  @OptionGroup var layers: LayerOptions
+  @Argument(
+    help: ArgumentHelp("Nodes or node sets, such as lxb00[1-3].", valueName: "node"),
+    completion: Candidates.nodes)
+  var names: [String] = []
+
+  @OptionGroup var selection: NodeSelection
+  @OptionGroup var confirmation: Confirmation
+
+  @Flag(help: "Reinstall DC/OS and wait until the cluster is healthy.")
+  var rejoin = false
+
+  @Flag(help: "Skip draining agents, and wipe masters even if the quorum would be lost.")
+  var force = false
+
+  func run() async throws {
+    let session = try self.session.open()
+    let nodes = try selection.nodes(named: names, of: session.spec)
+    let status = try await session.keepingEvidence("wipe") {
+      try await session.locked("wipe", lock) { session in
+        let wanted = try await session.wanted(layers)
+        let view = try RunView(
+          session, output: self.session.output, isVerbose: verbosity.verbose)
+        let extent: RunExtent = rejoin ? .cluster(until: .health) : .machines(of: nodes.map(\.name))
+        let delegate = TerminalDelegate(session: session, view: view, confirmation: confirmation)
+        return try await Wipe(wanted, context: view.context)
+          .run(nodes, extent, force: force, delegate: delegate).status
+      }
+    }
+    if status != .success { throw ExitCode(status.rawValue) }
+    if !rejoin { Console.standard.printNote("Next: dcosforge up") }
+  }
+}

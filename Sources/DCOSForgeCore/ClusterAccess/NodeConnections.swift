@@ -1,0 +1,191 @@
+package import ForgePorts
+package import ForgePlanning
+package import ForgeNodeProtocol
+package import ForgeModel
+package import ForgeHealth
+
+/// The run's connections: one per node, opened when first needed, discarded when broken.
+package actor NodeConnections {
+  private let ssh: SSHSpec
+  private let keys: ClusterKeys
+  private let shell: any RemoteShell
+  private var open: [NodeName: any NodeConnection] = [:]
+
+  /// 15 s, or `limits.answer` if that is longer.
+  private let connectTimeout: Duration
+  /// For one query on a node: 30 s, or `limits.answer` if that is longer.
+  package nonisolated let queryTimeout: Duration
+
+  package init(_ spec: ClusterSpec, keys: ClusterKeys, shell: any RemoteShell) {
+    self.ssh = spec.ssh
+    self.keys = keys
+    self.shell = shell
+    connectTimeout = max(.seconds(15), spec.limits.answer)
+    queryTimeout = max(.seconds(30), spec.limits.answer)
+  }
+
+  /// Runs a task on a node; a connection that turns out to be broken is discarded.
+  package func run(
+    _ task: NodeTask, on node: NodeSpec, timeout: Duration,
+    output: (@Sendable (OutputChunk) -> Void)? = nil
+  ) async throws(ForgeError) -> CommandResult {
+    try await with(node) { (connection) async throws(ForgeError) in
+      try await connection.run(task, timeout: timeout, output: output)
+    }
+  }
+
+  /// Runs a task on a node and hands on what it prints, keeping none of it.
+  package func stream(
+    _ task: NodeTask, input: CommandInput? = nil, on node: NodeSpec, timeout: Duration,
+    output: @escaping @Sendable (OutputChunk) async throws(ForgeError) -> Void
+  ) async throws(ForgeError) -> CommandResult.Status {
+    try await with(node) { (connection) async throws(ForgeError) in
+      try await connection.stream(task, input: input, timeout: timeout, output: output)
+    }
+  }
+
+  /// Does something over a node's connection; one that turns out to be broken is discarded.
+  package func with<Value: Sendable>(
+    _ node: NodeSpec,
+    _ body: @Sendable (any NodeConnection) async throws(ForgeError) -> Value
+  ) async throws(ForgeError) -> Value {
+    let connection = try await connection(to: node)
+    do throws(ForgeError) {
+      return try await body(connection)
+    } catch {
+      if error.category == .unreachable { await discard(node.name, connection) }
+      throw error
+    }
+  }
+
+  /// Writes a file on a node, unless it already has that content.
+  ///
+  /// Returns whether anything was sent.
+  package func upload(
+    _ artifact: LocalArtifact, to path: String, mode: UInt16, on node: NodeSpec,
+    timeout: Duration, progress: @escaping @Sendable (Int64) -> Void = { _ in }
+  ) async throws(ForgeError) -> Bool {
+    let there = try await run(.checksum(path: path), on: node, timeout: timeout)
+    if ChecksumReport(there).sum == artifact.sum.description { return false }
+    try await with(node) { (connection) async throws(ForgeError) in
+      try await connection.upload(
+        artifact.content, to: path, mode: mode, timeout: timeout, progress: progress)
+    }
+    return true
+  }
+
+  /// Does the same on several nodes, at most `atOnce` of them at a time.
+  package nonisolated func onEach<Value: Sendable>(
+    _ nodes: [NodeSpec], atOnce: Int = .max,
+    _ body: @escaping @Sendable (NodeSpec) async throws(ForgeError) -> Value
+  ) async -> [NodeName: Result<Value, ForgeError>] {
+    // A task group looks for each child that ends in a list of all (Swift 6.3).
+    if nodes.count > 256, atOnce >= nodes.count {
+      let half = nodes.count / 2
+      async let second = onEach(Array(nodes[half...]), body)
+      return await onEach(Array(nodes[..<half]), body).merging(second) { one, _ in one }
+    }
+    return await withTaskGroup(of: (NodeName, Result<Value, ForgeError>).self) { group in
+      var results: [NodeName: Result<Value, ForgeError>] = [:]
+      for (index, node) in nodes.enumerated() {
+        if index >= atOnce, let (done, result) = await group.next() { results[done] = result }
+        group.addTask {
+          do throws(ForgeError) {
+            return (node.name, .success(try await body(node)))
+          } catch {
+            return (node.name, .failure(error))
+          }
+        }
+      }
+      return await group.reduce(into: results) { $0[$1.0] = $1.1 }
+    }
+  }
+
+  /// Does something once on several nodes, at most `atOnce` of them at a time, and ends each node's
+  /// connection with it; the results stand in the order of the nodes.
+  package nonisolated func visit<Value: Sendable>(
+    _ nodes: [NodeSpec], atOnce: Int = .max,
+    _ body: @escaping @Sendable (NodeSpec) async throws(ForgeError) -> Value
+  ) async -> [Result<Value, ForgeError>] {
+    let results = await onEach(nodes, atOnce: atOnce) { (node) async throws(ForgeError) -> Value in
+      do throws(ForgeError) {
+        let value = try await body(node)
+        await self.close(node.name)
+        return value
+      } catch {
+        await self.close(node.name)
+        throw error
+      }
+    }
+    return nodes.map {
+      results[$0.name] ?? .failure(ForgeError(.internalFault, "was not queried", on: "\($0.name)"))
+    }
+  }
+
+  /// Reads ZooKeeper and Exhibitor on all masters at once, or on some what they see of all.
+  package nonisolated func readQuorum(
+    _ masters: [NodeSpec], on some: [NodeSpec]? = nil
+  ) async -> QuorumRound {
+    let addresses = masters.map(\.address)
+    let readings = await onEach(some ?? masters) { (master) async throws(ForgeError) in
+      let result = try await self.run(
+        .readQuorum(masters: addresses), on: master, timeout: self.queryTimeout)
+      return try result.reading(on: master.name, QuorumReport.init(_:on:))
+    }
+    return QuorumRound(readings)
+  }
+
+  /// Runs `body` and then closes all connections, however it ends.
+  package nonisolated func closing<Value, Failure>(
+    after body: () async throws(Failure) -> Value
+  ) async throws(Failure) -> Value {
+    do throws(Failure) {
+      let value = try await body()
+      await close()
+      return value
+    } catch {
+      await close()
+      throw error
+    }
+  }
+
+  /// Closes all connections.
+  package func close() async {
+    let connections = open.sorted { $0.key < $1.key }.map(\.value)
+    open = [:]
+    await withDiscardingTaskGroup { group in
+      for connection in connections { group.addTask { await connection.close() } }
+    }
+  }
+
+  /// Closes the connection to a node.
+  package func close(_ node: NodeName) async {
+    if let connection = open[node] { await discard(node, connection) }
+  }
+
+  /// The node's connection, opened unless it is.
+  package func connection(
+    to node: NodeSpec, timeout: Duration? = nil
+  ) async throws(ForgeError) -> any NodeConnection {
+    if let connection = open[node.name] { return connection }
+    guard let endpoint = keys.endpoint(node, ssh) else {
+      throw keys.faults[node.name]
+        ?? ForgeError(
+          .internalFault, "has no host key in this run", on: node.name.description,
+          disposition: .final)
+    }
+    let connection = try await shell.connect(to: endpoint, timeout: timeout ?? connectTimeout)
+    // Another task may have connected meanwhile: the first one is kept, so that a node has one.
+    if let first = open[node.name] {
+      await connection.close()
+      return first
+    }
+    open[node.name] = connection
+    return connection
+  }
+
+  private func discard(_ node: NodeName, _ connection: any NodeConnection) async {
+    open[node] = nil
+    await connection.close()
+  }
+}

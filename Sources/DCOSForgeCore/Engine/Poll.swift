@@ -1,0 +1,61 @@
+package import ForgeModel
+package import ForgePorts
+
+/// The result of one check of a condition.
+package enum PollResult<Value> {
+  case done(Value)
+  /// Not met yet: the current status, and the error to throw if this was the last check.
+  case pending(String, ForgeError)
+  /// Waiting cannot help.
+  case failed(ForgeError)
+}
+
+/// The interval between two checks.
+package enum PollInterval: Sendable {
+  case fixed(Duration)
+  /// No shorter than the last check took, so that a slow node keeps half of its time for its work.
+  case atLeast(Duration)
+  /// As ``atLeast(_:)``, and grows to a twentieth of the time for which the status is unchanged.
+  case backoff(from: Duration, upTo: Duration?)
+
+  fileprivate func next(checkTook: Duration, unchangedFor: Duration) -> Duration {
+    switch self {
+    case .fixed(let interval): return interval
+    case .atLeast(let shortest): return max(shortest, checkTook)
+    case .backoff(let shortest, let longest):
+      let interval = max(shortest, checkTook, unchangedFor / 20)
+      return min(interval, longest ?? interval)
+    }
+  }
+}
+
+extension ForgeContext {
+  /// Repeats `check` until it is done or fails, the run is interrupted, or the next check would
+  /// start after the deadline.
+  ///
+  /// `onChange` gets each status that differs from the previous one.
+  package func poll<Value>(
+    until deadline: Moment, every interval: PollInterval,
+    onChange: (String, ForgeError) -> Void = { _, _ in },
+    _ check: () async throws(ForgeError) -> PollResult<Value>
+  ) async throws(ForgeError) -> Value {
+    var (status, changed) = ("", clock.now)
+    while true {
+      let started = clock.now
+      switch try await check() {
+      case .done(let value): return value
+      case .failed(let error): throw error
+      case .pending(let current, let timeout):
+        if current != status {
+          onChange(current, timeout)
+          (status, changed) = (current, started)
+        }
+        if stop.isRaised { throw .stopped }
+        let now = clock.now
+        let delay = interval.next(checkTook: now.since(started), unchangedFor: now.since(changed))
+        guard now.advanced(by: delay) < deadline else { throw timeout }
+        do { try await clock.sleep(for: delay) } catch { throw .stopped }
+      }
+    }
+  }
+}

@@ -1,0 +1,180 @@
+import ForgeModel
+import ForgePlanning
+import ForgeSupport
+
+/// Decides which steps of a plan may start, within their dependencies and the parallel limits.
+///
+/// A value without side effects. Steps are identified by their index in the plan.
+struct Scheduler: Sendable {
+  private let steps: [PlannedStep]
+  private let lanes: [Int]
+  private let prepares: [Bool]
+  private let nodes: [NodeName?]
+  private let waits: StepWaits
+  private let limits: ParallelSpec
+  /// Whether a step has neither started nor finished.
+  private var isWaiting: [Bool]
+  private var pendingDependencies: [Int]
+  /// Waiting steps without pending dependencies.
+  private var ready: [Queue: Heap<Int>] = [:]
+  /// Steps that require one that did not succeed.
+  private var skipped: [(index: Int, outcome: StepOutcome)] = []
+  private var running = 0
+  /// By lane.
+  private var freeSlots: [Int]
+  /// The nodes that count against `parallel.preparations`.
+  private var preparing: Set<NodeName> = []
+  private(set) var records: [StepRecord] = []
+
+  /// Ready steps that compete for the same slots; only the first of each queue is a candidate.
+  private struct Queue: Hashable {
+    let lane: Int
+    /// True if its steps start to prepare a node, false if they continue that; nil for other steps.
+    let startsNode: Bool?
+
+    /// In scan order: demoted continuations are requeued before new nodes are scanned.
+    static let all = Lane.allCases.indices.flatMap { lane in
+      ([nil, false, true] as [Bool?]).map { Queue(lane: lane, startsNode: $0) }
+    }
+  }
+
+  init(plan: Plan, limits: ParallelSpec) {
+    let waits = StepWaits(plan.steps)
+    steps = plan.steps
+    lanes = steps.map(\.id.kind.row.lane.rawValue)
+    prepares = steps.map(\.id.kind.row.prepares)
+    nodes = steps.map(\.id.node)
+    freeSlots = Lane.allCases.map { $0.limit(limits) }
+    self.waits = waits
+    pendingDependencies = waits.counts
+    isWaiting = Array(repeating: true, count: steps.count)
+    self.limits = limits
+    for index in steps.indices where pendingDependencies[index] == 0 { enqueue(index) }
+  }
+
+  private mutating func enqueue(_ index: Int) {
+    ready[queue(of: index), default: Heap()].insert(index)
+  }
+
+  private func queue(of index: Int) -> Queue {
+    let node = prepares[index] ? nodes[index] : nil
+    return Queue(lane: lanes[index], startsNode: node.map { !preparing.contains($0) })
+  }
+
+  /// Finishes the waiting steps that will never run: a dependency did not succeed, or the run is
+  /// stopping.
+  mutating func skipSteps(isStopping: Bool, at now: Duration) -> ArraySlice<StepRecord> {
+    let first = records.count
+    if isStopping { skipped = steps.indices.map { ($0, .stopped) } }
+    var next = 0
+    while next < skipped.count {
+      let (index, outcome) = skipped[next]
+      finishUnstarted(index, outcome, at: now)
+      next += 1
+    }
+    skipped = []
+    return records[first...]
+  }
+
+  /// Fails the steps that still wait although nothing runs: they depend on a step that is not in
+  /// the plan.
+  mutating func failBlockedSteps(at now: Duration) -> ArraySlice<StepRecord> {
+    let first = records.count
+    let finished = Set(records.map(\.step.id))
+    for index in steps.indices where isWaiting[index] {
+      let step = steps[index]
+      let missing = step.waits.filter { !finished.contains($0) }
+      let error = ForgeError(
+        .internalFault, "can never start", on: step.id.description,
+        observed: "waits for " + missing.map(\.description).joined(separator: ", "),
+        disposition: .final)
+      finishUnstarted(index, .failed(error), at: now)
+    }
+    return records[first...]
+  }
+
+  private mutating func finishUnstarted(_ index: Int, _ outcome: StepOutcome, at now: Duration) {
+    guard isWaiting[index] else { return }
+    isWaiting[index] = false
+    record(index, StepRecord(step: steps[index], outcome: outcome, started: now, ended: now))
+  }
+
+  /// Starts every step that may run now, in plan order.
+  mutating func start() -> [Int] {
+    var started: [Int] = []
+    while running < limits.steps, let index = dequeue() {
+      isWaiting[index] = false
+      running += 1
+      freeSlots[lanes[index]] -= 1
+      if prepares[index], let node = nodes[index] { preparing.insert(node) }
+      started.append(index)
+    }
+    return started
+  }
+
+  /// Takes the first ready step that has a free slot.
+  private mutating func dequeue() -> Int? {
+    var first: (index: Int, queue: Queue)?
+    for queue in Queue.all {
+      while let index = ready[queue]?.first, !isWaiting[index] || isDemoted(index, from: queue) {
+        _ = ready[queue]?.removeFirst()
+        if isWaiting[index] { enqueue(index) }
+      }
+      guard let index = ready[queue]?.first, index < first?.index ?? .max, hasSlot(for: index)
+      else { continue }
+      first = (index, queue)
+    }
+    return first.flatMap { ready[$0.queue]?.removeFirst() }
+  }
+
+  /// Whether a step was queued to continue with a node that has since lost its preparation slot.
+  private func isDemoted(_ index: Int, from queue: Queue) -> Bool {
+    queue.startsNode == false && self.queue(of: index) != queue
+  }
+
+  private func hasSlot(for index: Int) -> Bool {
+    guard freeSlots[lanes[index]] > 0 else { return false }
+    guard prepares[index], let most = limits.preparations, let node = nodes[index]
+    else { return true }
+    return preparing.count < most || preparing.contains(node)
+  }
+
+  /// Takes the record of a step that ran.
+  mutating func finish(_ index: Int, _ record: StepRecord) {
+    running -= 1
+    freeSlots[lanes[index]] += 1
+    self.record(index, record)
+  }
+
+  private mutating func record(_ index: Int, _ record: StepRecord) {
+    records.append(record)
+    // A started VM boots whether or not the step that awaits it has started: it keeps its slot.
+    var keepsSlot = false
+    for follower in waits.followers[index] where isWaiting[follower] {
+      pendingDependencies[follower] -= 1
+      if pendingDependencies[follower] == 0 {
+        enqueue(follower)
+        keepsSlot = keepsSlot || prepares[follower] && nodes[follower] == nodes[index]
+      }
+    }
+    if let outcome = record.outcome.forDependents(of: record.step.id) {
+      for follower in waits.dependents[index] where isWaiting[follower] {
+        skipped.append((follower, outcome))
+      }
+    }
+    if prepares[index], !keepsSlot, let node = nodes[index] { preparing.remove(node) }
+  }
+}
+
+extension StepOutcome {
+  /// The outcome of the steps that require this one; nil if they may run.
+  ///
+  /// They name the first failure in the chain, never another skipped step.
+  fileprivate func forDependents(of id: StepID) -> StepOutcome? {
+    switch self {
+    case .failed(let error): .skipped(because: id, error.description)
+    case .skipped, .stopped: self
+    case .changed, .unchanged: nil
+    }
+  }
+}

@@ -1,0 +1,53 @@
+import ForgeModel
+import ForgeSupport
+
+/// Findings about values that `init` writes and that go stale when the cluster file changes.
+///
+/// `bootstrap_url` and `master_list` are among the findings about addresses.
+extension GenconfReview {
+  /// The resolver of the shipped configuration: the gateway of the built-in network.
+  private static let shippedResolver = "10.1.1.1"
+
+  func staleValues() -> [GenconfFinding] {
+    guard let cluster else { return [] }
+    return [name(of: cluster), resolvers(of: cluster), peer(of: cluster)].compactMap(\.self)
+  }
+
+  private func name(of cluster: ClusterSpec) -> GenconfFinding? {
+    guard let name = given["cluster_name"], name != cluster.name else { return nil }
+    return finding(
+      "name-not-planned", "cluster_name",
+      "\(name.excerpt) differs from the name in the cluster file, \(cluster.name)",
+      "remove it, unless the dashboard should show a different name")
+  }
+
+  private func resolvers(of cluster: ClusterSpec) -> GenconfFinding? {
+    let written = given["resolvers"] == nil ? [] : list("resolvers")
+    let hosts = Set(written.map { URLAuthority(of: $0).host })
+    let planned = cluster.network.nameServers.map(\.description)
+    // Without network.resolvers, others than the gateway are the operator's own choice.
+    guard !hosts.isEmpty, hosts != Set(planned),
+      !cluster.network.resolvers.isEmpty || hosts == [Self.shippedResolver]
+    else { return nil }
+    let key = cluster.network.resolvers.isEmpty ? "the gateway" : "network.resolvers"
+    let wanted = planned.joined(separator: ", ")
+    return finding(
+      "resolvers-not-planned", "resolvers",
+      "\(written.joined(separator: ", ").excerpt) differs from \(key) "
+        + "in the cluster file, \(wanted)",
+      "use [\(wanted)]: DC/OS replaces the nodes' resolvers with these")
+  }
+
+  /// The shipped ip-detect takes the source address of the route to a peer.
+  private func peer(of cluster: ClusterSpec) -> GenconfFinding? {
+    guard let script = DetectScripts(given: given).ipDetect(among: contents),
+      let line = script.split(separator: "\n").first(where: { $0.hasPrefix("peer=") }),
+      let peer = IPv4Address(line.dropFirst("peer=".count)), !cluster.network.cidr.contains(peer),
+      let master = cluster.nodes(.master).first
+    else { return nil }
+    return finding(
+      "peer-not-planned", "ip_detect_filename",
+      "ip-detect looks up the route to \(peer), outside the nodes' network \(cluster.network.cidr)",
+      "set peer=\(master.address) in the script")
+  }
+}

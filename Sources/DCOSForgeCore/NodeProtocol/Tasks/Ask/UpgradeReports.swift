@@ -1,0 +1,124 @@
+import ForgeSupport
+package import ForgeModel
+
+/// What Marathon changes now.
+package struct DeploymentsReport: Hashable, Sendable {
+  private struct Deployment: Decodable {
+    var id: String
+    var affectedApps: [String]?
+    var affectedPods: [String]?
+  }
+
+  /// The apps and pods that change; the id of the deployment where it names none.
+  package var apps: [String]
+
+  /// Reads the answer to ``ClusterQuestion/deployments``; throws category `step` when it is torn or
+  /// no such list.
+  package init(_ result: CommandResult, on node: NodeSpec) throws(ForgeError) {
+    let action = "querying Marathon"
+    let report = try NodeReport(result, of: action, on: node.name.description)
+    let reading = try report.answer(to: .deployments, of: action, on: node)
+    apps = try reading.answer([Deployment].self, from: "Marathon", on: node).flatMap {
+      let names = ($0.affectedApps ?? []) + ($0.affectedPods ?? [])
+      return names.isEmpty ? [$0.id] : names
+    }
+  }
+}
+
+/// Whether an agent is registered with a master, as it says itself.
+package struct AgentRegistrationReport: Hashable, Sendable {
+  package var isRegistered: Bool
+
+  /// Reads the answer to ``ClusterQuestion/agentRegistration``; throws category `step` when it is
+  /// torn.
+  package init(_ result: CommandResult, on node: NodeSpec) throws(ForgeError) {
+    let action = "querying the Mesos agent"
+    let report = try NodeReport(result, of: action, on: node.name.description)
+    let reading = try report.answer(to: .metrics, of: action, on: node)
+    isRegistered = MesosMetrics(reading)?.isRegistered ?? false
+  }
+}
+
+/// An agent as it sees itself.
+package struct AgentStateReport: Hashable, Sendable {
+  private struct Answer: Decodable {
+    struct Framework: Decodable {
+      enum CodingKeys: String, CodingKey { case executors, ended = "completed_executors" }
+
+      var executors: [Executor]?
+      var ended: [Executor]?
+    }
+    struct Executor: Decodable {
+      enum CodingKeys: String, CodingKey { case tasks, ended = "completed_tasks" }
+
+      var tasks: [MesosTask]?
+      var ended: [MesosTask]?
+    }
+    struct MesosTask: Decodable {
+      var id: String
+      var state: String
+    }
+
+    enum CodingKeys: String, CodingKey { case id, frameworks, ended = "completed_frameworks" }
+
+    var id: String
+    var frameworks: [Framework]
+    var ended: [Framework]?
+  }
+
+  /// The id that the master gave it.
+  package var id: String
+  /// The ids of the tasks that run.
+  package var running: Set<String> = []
+  /// Those of tasks that came to their own good end, or that their framework ended.
+  package var finished: Set<String> = []
+
+  /// Reads the answer to ``ClusterQuestion/agentState``; throws category `step` when it is torn or
+  /// no such account.
+  package init(_ result: CommandResult, on node: NodeSpec) throws(ForgeError) {
+    let action = "querying the Mesos agent"
+    let report = try NodeReport(result, of: action, on: node.name.description)
+    let reading = try report.answer(to: .agent, of: action, on: node)
+    let answer = try reading.answer(Answer.self, from: "the Mesos agent", on: node)
+    id = answer.id
+    for executor in (answer.frameworks + (answer.ended ?? [])).flatMap({
+      ($0.executors ?? []) + ($0.ended ?? [])
+    }) {
+      for task in (executor.tasks ?? []) + (executor.ended ?? []) {
+        switch task.state {
+        case "TASK_RUNNING": running.insert(task.id)
+        case "TASK_FINISHED", "TASK_KILLED": finished.insert(task.id)
+        default: break
+        }
+      }
+    }
+  }
+
+  /// Its id and the tasks that run, a line each, for the node to keep.
+  package var note: String { ([id] + running.sorted()).joined(separator: "\n") }
+
+  /// Reads what a node kept; nil when that is nothing.
+  package init?(note: String) {
+    let lines = note.split(whereSeparator: \.isNewline).map(String.init)
+    guard let id = lines.first else { return nil }
+    self.id = id
+    running = Set(lines.dropFirst())
+  }
+
+  /// How many tasks run later, and which have ended since this state without being lost: Marathon
+  /// ends those whose health checks fail.
+  package func tasks(in later: Self) -> String {
+    let ended = running.intersection(later.finished).sorted()
+    let names = ended.prefix(3).joined(separator: ", ") + (ended.count > 3 ? ", …" : "")
+    return later.running.count.of("task")
+      + (ended.isEmpty ? "" : "; \(ended.count) finished or killed in the meantime: \(names)")
+  }
+
+  /// What is gone since this state; nil when the agent is the same and its tasks run on.
+  package func loss(in later: Self) -> String? {
+    guard later.id == id else { return "agent ID changed from \(id) to \(later.id)" }
+    let lost = running.subtracting(later.running).subtracting(later.finished).sorted()
+    guard let first = lost.first else { return nil }
+    return "\(lost.count.of("task")) lost: \(first)" + (lost.count > 1 ? ", …" : "")
+  }
+}

@@ -1,0 +1,144 @@
+package import ForgeModel
+
+/// What ``NodeTask/facts(_:)`` printed.
+extension FactsReport {
+  private struct NodeRecord: Codable, Hashable {
+    static let kind = "node"
+
+    var hostname: String
+    /// The inputs of what DC/OS was installed from.
+    var installed: String
+  }
+
+  private struct TimeRecord: Codable, Hashable {
+    static let kind = "time"
+
+    var set: Bool
+  }
+
+  private struct ScriptRecord: Codable, Hashable {
+    static let kind = "script"
+
+    var digest: String
+  }
+
+  private struct BootstrapRecord: Codable, Hashable {
+    static let kind = "bootstrap"
+
+    var generated: String
+    var served: String
+  }
+
+  /// A master's part in elections.
+  package struct MasterRecord: Codable, Hashable, Sendable {
+    static let kind = "master"
+
+    /// The release that is active.
+    package var release: String
+    /// Since when it is, in seconds since 1970.
+    @InRange<NodeNumbers.EpochSeconds> package var activated: Int64
+    /// Since when all services run that elect a leader, in seconds since 1970; 0 while one does
+    /// not.
+    @InRange<NodeNumbers.EpochSeconds> package var electing: Int64
+
+    package init(release: String, activated: Int64, electing: Int64) {
+      self.release = release
+      self.activated = activated
+      self.electing = electing
+    }
+  }
+
+  /// Who an existing machine is, and what it runs before it has DC/OS.
+  package struct MachineRecord: Codable, Hashable, Sendable {
+    static let kind = "machine"
+
+    /// `/etc/machine-id`.
+    package var id: String
+    /// The cluster and node that `adopt` made it; empty before.
+    package var claim: String
+    /// The names of the containers that run, a line each.
+    package var containers = ""
+    /// The output of `ss -lntup`.
+    package var sockets = ""
+
+    package init(id: String, claim: String) {
+      self.id = id
+      self.claim = claim
+    }
+  }
+
+  /// The kind of the ``InstallationRecord``.
+  private static let installation = "dcos"
+
+  /// Reads the output.
+  ///
+  /// Throws category `step` when the script failed, was torn, or left out what every node can say.
+  package init(_ result: CommandResult, on node: NodeName) throws(ForgeError) {
+    let action = "reading the node's facts"
+    let name = node.description
+    let report = try NodeReport(result, of: action, on: name)
+    let bootstrap = report.records(BootstrapRecord.kind, as: BootstrapRecord.self).last
+    let own: NodeRecord = try report.record(NodeRecord.kind, of: action, on: name)
+    let time: TimeRecord = try report.record(TimeRecord.kind, of: action, on: name)
+    let dcos: InstallationRecord = try report.record(Self.installation, of: action, on: name)
+    self.init(
+      hostname: own.hostname,
+      prerequisites: report.records(PrerequisiteRecord.kind),
+      clock: report.records(ClockRecord.kind, as: ClockRecord.self).last,
+      isTimeSet: time.set,
+      dcos: try dcos.state(on: name),
+      installedFrom: own.installed.isEmpty ? nil : own.installed,
+      generated: bootstrap.flatMap { $0.generated.isEmpty ? nil : $0.generated },
+      served: bootstrap.flatMap { SHA256Sum($0.served) })
+    release = dcos.release.flatMap { DCOSVersion($0) }
+    scripts = Set(report.records(ScriptRecord.kind, as: ScriptRecord.self).map(\.digest))
+    machine = report.records(MachineRecord.kind, as: MachineRecord.self).last
+    master = report.records(MasterRecord.kind, as: MasterRecord.self).last
+  }
+
+  /// The output of a script that reports these facts.
+  package static func text(_ facts: Self) -> String {
+    var installation: InstallationRecord =
+      switch facts.dcos {
+      case .absent: InstallationRecord(state: "absent")
+      case .installing: InstallationRecord(state: "installing")
+      case .installed(let role):
+        InstallationRecord(state: "installed", roles: role.installerArgument ?? "")
+      case .broken(let why): InstallationRecord(state: "broken", detail: why)
+      }
+    installation.release = facts.release?.description
+    let node = NodeRecord(hostname: facts.hostname, installed: facts.installedFrom ?? "")
+    let bootstrap = BootstrapRecord(
+      generated: facts.generated ?? "", served: facts.served?.description ?? "")
+    var own = NodeReport.line(NodeRecord.kind, node)
+    if let machine = facts.machine { own += NodeReport.line(MachineRecord.kind, machine) }
+    for digest in facts.scripts.sorted() {
+      own += NodeReport.line(ScriptRecord.kind, ScriptRecord(digest: digest))
+    }
+    return own
+      + NodeReport.line(Self.installation, installation)
+      + (facts.master.map { NodeReport.line(MasterRecord.kind, $0) } ?? "")
+      + facts.prerequisites.map { NodeReport.line(PrerequisiteRecord.kind, $0) }.joined()
+      + (facts.clock.map { NodeReport.line(ClockRecord.kind, $0) } ?? "")
+      + NodeReport.line(TimeRecord.kind, TimeRecord(set: facts.isTimeSet))
+      + NodeReport.line(BootstrapRecord.kind, bootstrap) + NodeReport.end
+  }
+}
+
+extension InstallationRecord {
+  /// How far DC/OS is installed; an installation without exactly one role is broken.
+  func state(on node: String) throws(ForgeError) -> DCOSState {
+    switch state {
+    case "absent": return .absent
+    case "installing": return .installing
+    case "broken": return .broken(detail)
+    case "installed":
+      let role = NodeRole.allCases.first { $0.installerArgument == roles }
+      return role.map(DCOSState.installed)
+        ?? .broken("setup has finished, but with the roles '\(roles)'")
+    default:
+      throw ForgeError(
+        .internalFault, "unknown DC/OS state", on: node, observed: state, disposition: .final)
+    }
+  }
+}

@@ -1,0 +1,245 @@
+package import ForgeModel
+
+/// One thing that `dcos_generate_config.sh` refused or stumbled over.
+package struct GenerationFinding: Hashable, Sendable {
+  /// The parameter of the DC/OS configuration; empty when the fault is not one parameter's.
+  package var parameter: String
+  /// What DC/OS says about it, or what happened.
+  package var message: String
+  /// What to do; empty when the message says it.
+  package var advice: String
+
+  package init(parameter: String = "", _ message: String, advice: String = "") {
+    self.parameter = parameter
+    self.message = message
+    self.advice = advice
+  }
+}
+
+/// How a run of `dcos_generate_config.sh` ended.
+package struct GenerateReport: Hashable, Sendable {
+  /// Whether anything was generated; false when `genconf/serve` came from these inputs already.
+  package var changed: Bool
+  /// The faults, in the order they were printed; empty when it went well.
+  package var findings: [GenerationFinding]
+  /// A script for each release of ``GenerateRequest/releases``.
+  package var scripts: [UpgradeScript] = []
+
+  /// What the script prints (`generation`).
+  package struct Record: Codable, Hashable, Sendable {
+    static let kind = "generation"
+
+    /// `current`, `generated`, `joined`, `failed`, `torn` or `corrupt`.
+    package var state: String
+    /// The installer's exit status; nil when it did not run to an end.
+    package var status: Int?
+    /// Whether `genconf/serve/dcos_install.sh` is there now.
+    package var installer: Bool
+    /// The end of its output.
+    package var log: String
+
+    package init(state: String, status: Int? = nil, installer: Bool, log: String = "") {
+      self.state = state
+      self.status = status
+      self.installer = installer
+      self.log = log
+    }
+  }
+
+  package init(changed: Bool, findings: [GenerationFinding] = []) {
+    self.changed = changed
+    self.findings = findings
+  }
+
+  /// Reads the output of ``NodeTask/generate(_:)``.
+  ///
+  /// Throws category `step` when the script failed, was torn, or the installer on the node is not
+  /// the one that was planned. What DC/OS refused is in ``findings``, not thrown; ``failure(on:)``
+  /// makes an error of it.
+  package init(_ result: CommandResult, on node: NodeName) throws(ForgeError) {
+    let action = "generating DC/OS"
+    let report = try NodeReport(result, of: action, on: node.description)
+    let record: Record = try report.record(Record.kind, of: action, on: node.description)
+    switch record.state {
+    case "current": self.init(changed: false)
+    case "generated", "joined": self.init(changed: true)
+    case "torn":
+      throw ForgeError(
+        .step, "dcos_generate_config.sh was killed", on: node.description,
+        observed: ReportText.tail(record.log),
+        advice: "see `journalctl -u dcosforge-generate`; the usual cause is running out of memory",
+        disposition: .retry, code: .installationTorn)
+    case "corrupt":
+      throw ForgeError(
+        .step, "dcos_generate_config.sh on the node failed verification", on: node.description,
+        observed: "SHA-256 mismatch, or the file is missing", advice: "upload it again",
+        disposition: .retry)
+    default: self.init(changed: true, findings: Self.findings(record))
+    }
+    scripts = report.records(UpgradeScript.kind, as: UpgradeScript.self)
+  }
+
+  /// The output of a script that prints this record.
+  package static func text(_ record: Record, scripts: [UpgradeScript] = []) -> String {
+    scripts.map { NodeReport.line(UpgradeScript.kind, $0) }.joined()
+      + NodeReport.line(Record.kind, record) + NodeReport.end
+  }
+
+  /// The faults as one error of category `step`; nil when there are none.
+  package func failure(on node: NodeName) -> ForgeError? {
+    guard !findings.isEmpty else { return nil }
+    let lines = findings.map { finding in
+      finding.parameter.isEmpty ? finding.message : "\(finding.parameter): \(finding.message)"
+    }
+    let fallback =
+      findings.contains { !$0.parameter.isEmpty }
+      ? "fix the DC/OS configuration in the genconf directory and run `dcosforge up` again"
+      : "see the full output: `dcosforge exec --node \(node) -- cat "
+        + "/var/lib/dcosforge/dcosforge-generate.log`"
+    let advice = findings.map(\.advice).first { !$0.isEmpty }?.replacing("NODE", with: "\(node)")
+    return ForgeError(
+      .step, "dcos_generate_config.sh failed", on: node.description,
+      observed: lines.joined(separator: "\n"),
+      advice: advice ?? fallback,
+      code: .generationRejected)
+  }
+
+  /// Never empty: an exit status that the output does not explain is a fault as well.
+  static func findings(_ record: Record) -> [GenerationFinding] {
+    let found = parse(log: record.log)
+    guard found.isEmpty else { return found }
+    let tail = ReportText.tail(record.log)
+    guard record.status == 0 else {
+      return [
+        GenerationFinding(
+          "exited with status \(record.status.map(String.init) ?? "unknown"):\n\(tail)")
+      ]
+    }
+    let missing = record.installer ? "bootstrap.latest" : "dcos_install.sh"
+    return [
+      GenerationFinding(
+        "exited with status 0 but did not create genconf/serve/\(missing):\n\(tail)",
+        advice: "the installer and its container may not match; download it again")
+    ]
+  }
+}
+
+/// Reading the installer's output.
+extension GenerateReport {
+  /// Programs whose own complaints look like `<parameter>: <message>`.
+  private static let programs: Set<String> = [
+    "awk", "bash", "cat", "cp", "docker", "mkdir", "mv", "rm", "sed", "tail", "tar", "warning",
+  ]
+
+  /// Takes the output apart: refused parameters, crashes of the generator, Docker's faults.
+  static func parse(log: String) -> [GenerationFinding] {
+    var findings: [GenerationFinding] = []
+    var traceback = false
+    var lastOfTraceback = ""
+    for raw in ReportText.plain(log).split(whereSeparator: \.isNewline) {
+      let line = ReportText.trimmed(raw)
+      if line.hasPrefix("Traceback (most recent call last)") {
+        traceback = true
+      } else if traceback, raw.first?.isWhitespace != true {
+        lastOfTraceback = line
+      }
+      // Indented lines are parts of something longer, such as the code in a traceback.
+      let isWhole = raw.first?.isWhitespace == false
+      guard let finding = known(line) ?? (isWhole ? parameter(line) : nil),
+        !findings.contains(finding)
+      else { continue }
+      findings.append(finding)
+    }
+    if traceback, !findings.contains(where: { !$0.parameter.isEmpty }) {
+      findings.append(crash(lastOfTraceback))
+    }
+    return findings
+  }
+
+  /// `master_list: Must be …`; Docker's and bash's own complaints have the same shape.
+  private static func parameter(_ line: String) -> GenerationFinding? {
+    guard let colon = line.firstIndex(of: ":") else { return nil }
+    let name = line[..<colon]
+    let message = ReportText.trimmed(line[line.index(after: colon)...])
+    guard let first = name.utf8.first, (UInt8(ascii: "a")...UInt8(ascii: "z")).contains(first),
+      name.utf8.allSatisfy({
+        (UInt8(ascii: "a")...UInt8(ascii: "z")).contains($0) || $0 == UInt8(ascii: "_")
+          || (UInt8(ascii: "0")...UInt8(ascii: "9")).contains($0)
+      }),
+      !programs.contains(String(name)), !message.isEmpty,
+      line[line.index(after: colon)...].first == " "
+    else { return nil }
+    return GenerationFinding(
+      parameter: String(name), message, advice: advice(String(name), message))
+  }
+
+  private static func advice(_ parameter: String, _ message: String) -> String {
+    if message.hasPrefix("Must set ") { return "add \(parameter) to the DC/OS configuration" }
+    if message.contains("must be calculated, but was explicitly set") {
+      return "remove \(parameter) from the DC/OS configuration; DC/OS calculates it"
+    }
+    return ""
+  }
+
+  /// The last line of a Python traceback: the generator crashes on values it does not expect.
+  private static func crash(_ line: String) -> GenerationFinding {
+    let value = "a value that is null, a floating-point number, or a date"
+    if line.contains("Invalid type for value of ") {
+      let rest = line.split(separator: "Invalid type for value of ", maxSplits: 1).last ?? ""
+      let name = rest.prefix { $0.isLetter || $0.isNumber || $0 == "_" }
+      return GenerationFinding(
+        parameter: String(name), line, advice: "give it a value: DC/OS crashes on \(value)")
+    }
+    if line.hasPrefix("NotImplementedError") {
+      return GenerationFinding(
+        "the generator crashed: \(line)",
+        advice: "the DC/OS configuration must be a non-empty mapping of parameters")
+    }
+    if line.contains("UnicodeDecodeError") || line.contains("UnicodeEncodeError") {
+      return GenerationFinding(
+        "the generator crashed: \(line)",
+        advice: "use only ASCII in the DC/OS configuration and ip-detect, including comments")
+    }
+    return GenerationFinding(
+      "the generator crashed: \(line)", advice: "look for \(value) in the DC/OS configuration")
+  }
+
+  /// Lines whose cause is known.
+  private static func known(_ line: String) -> GenerationFinding? {
+    if line.hasPrefix("Must set "), let end = line.firstIndex(of: ",") {
+      let name = String(line[..<end].dropFirst("Must set ".count))
+      return GenerationFinding(parameter: name, line, advice: advice(name, line))
+    }
+    if line.contains("No config file found at") {
+      return GenerationFinding(line, advice: "the file must exist as genconf/config.yaml")
+    }
+    if line.contains("Unable to load configuration file") {
+      return GenerationFinding(line, advice: "fix the YAML syntax of the DC/OS configuration")
+    }
+    if line.contains("docker should be installed and running") {
+      return GenerationFinding(line, advice: PreflightFinding.startDocker)
+    }
+    if line.contains("port is already allocated") || line.contains("address already in use") {
+      return GenerationFinding(
+        line,
+        advice: "up to 1.13 the generator publishes port 9000 of the bootstrap node: "
+          + "stop the process that listens on it (`ss -lntp 'sport = :9000'`)")
+    }
+    if line.contains("is already in use by container") {
+      return GenerationFinding(
+        line,
+        advice: "remove the container of an earlier run: `docker ps -a`, then `docker rm -f`")
+    }
+    if line.contains("no space left on device") {
+      return GenerationFinding(
+        line, advice: "free up disk space: the generator needs about three times its own size")
+    }
+    if line.contains("Error response from daemon") || line.contains("OCI runtime") {
+      return GenerationFinding(
+        line,
+        advice: "Docker cannot start the generator's container; see its journal: "
+          + "`dcosforge logs NODE --component docker`")
+    }
+    return nil
+  }
+}

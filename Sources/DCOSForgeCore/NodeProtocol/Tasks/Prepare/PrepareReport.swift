@@ -1,0 +1,76 @@
+package import ForgeModel
+
+/// What ``NodeTask/prepare(_:)`` found and put right.
+package struct PrepareReport: Hashable, Sendable {
+  /// The items in the order in which they were put right.
+  package var items: [PrerequisiteRecord]
+
+  package init(items: [PrerequisiteRecord]) {
+    self.items = items
+  }
+
+  /// Reads the output.
+  ///
+  /// Throws category `step` when the script failed or was torn. Items that could not be put right
+  /// are in ``items``; ``failure(on:)`` makes an error of them.
+  package init(_ result: CommandResult, on node: NodeName) throws(ForgeError) {
+    items = try NodeReport(result, of: "preparing the node", on: node.description)
+      .records(PrerequisiteRecord.kind)
+  }
+
+  /// The output of a script that reports these items.
+  package static func text(_ items: [PrerequisiteRecord]) -> String {
+    items.map { NodeReport.line(PrerequisiteRecord.kind, $0) }.joined() + NodeReport.end
+  }
+
+  /// The error for the items that are not right after they were to be put right; nil when all are.
+  ///
+  /// What yum could not do may be a mirror's fault: then the step may be tried again.
+  package func failure(on node: NodeName) -> ForgeError? {
+    let bad = items.filter(\.isToDo)
+    guard let first = bad.first else { return nil }
+    if let leftovers = bad.first(where: { $0.item == "leftovers" }) {
+      return ForgeError(
+        .step, "has leftovers of an earlier DC/OS installation", on: node.description,
+        observed: leftovers.detail, advice: Self.advice(for: leftovers.item, on: node),
+        disposition: .final,
+        code: .leftovers)
+    }
+    let names = bad.map(\.item).joined(separator: ", ")
+    return ForgeError(
+      .step, "prerequisites not met: \(names)", on: node.description,
+      observed: bad.map { "\($0.item): \($0.detail)" }.joined(separator: "\n"),
+      advice: Self.advice(for: first.item, on: node),
+      disposition: bad.contains { $0.cause == "yum" } ? .retry : .afterFix,
+      code: first.cause == "yum" ? .yumFailed : Self.codes[first.item])
+  }
+
+  private static let codes: [String: FaultCode] = [
+    "cgroups": .cgroupV2, "selinux": .selinux, "firewalld": .firewalldOn,
+    "docker:service": .dockerFails, "xfs": .xfsFtype, "group:nogroup": .nogroup,
+    "hostname": .hostnameUnresolvable, "port:53": .port53Taken, "modules": .netModules,
+    "mounts": .exhibitorNoexec, "ipv6": .netIPv6Off,
+  ]
+
+  /// What an operator can do about an item that is not right.
+  static func advice(for item: String, on node: NodeName) -> String {
+    switch item.hasPrefix("package:") ? "repositories" : item {
+    case "leftovers":
+      "DC/OS has no uninstaller: `dcosforge wipe \(node)` reimages the node"
+    case "cgroups":
+      "boot the kernel with systemd.unified_cgroup_hierarchy=0: in `image.kernel_arguments`, or "
+        + "in the image's boot loader"
+    case "selinux":
+      "remove enforcing=1 from the kernel's command line, or use an image without it"
+    case "repositories", "docker":
+      "check that the node can reach its repositories; set `proxy.url` for a proxy, or "
+        + "`packages.repositories` for other repositories"
+    case "docker:service", "docker:settings":
+      "see `dcosforge logs \(node) --component docker`; Docker must run on overlay2"
+    case "xfs": "recreate the image's file system with mkfs.xfs -n ftype=1"
+    case "port:53": "DC/OS serves DNS on port 53 of every node: stop the process that uses it"
+    case "hostname": "give the node a name that resolves, in /etc/hosts or in DNS"
+    default: "log in to the node and check the items listed above"
+    }
+  }
+}

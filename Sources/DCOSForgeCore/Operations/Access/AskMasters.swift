@@ -1,0 +1,49 @@
+import ForgeClusterAccess
+package import ForgeEngine
+package import ForgeModel
+package import ForgeNodeProtocol
+
+/// The queries behind `nodes` and `services`.
+package struct AskMasters: Sendable {
+  private let spec: ClusterSpec
+  private let connections: NodeConnections
+
+  /// For one master, unless `limits.answer` is longer.
+  private static let timeout = Duration.seconds(45)
+
+  package init(_ spec: ClusterSpec, keys: ClusterKeys, context: ForgeContext) {
+    self.spec = spec
+    connections = NodeConnections(spec, keys: keys, shell: context.shell)
+  }
+
+  /// The members of the cluster.
+  package func nodes() async throws(ForgeError) -> NodesReport {
+    try await query(.nodes) { (result, node) throws(ForgeError) in
+      try NodesReport(result, on: node, of: spec)
+    }
+  }
+
+  /// The frameworks that are registered with Mesos.
+  package func services() async throws(ForgeError) -> ServicesReport {
+    try await query(.services) { (result, node) throws(ForgeError) in
+      try ServicesReport(result, on: node)
+    }
+  }
+
+  /// Marathon's own status.
+  package func marathon() async throws(ForgeError) -> MarathonReport {
+    try await query(.marathon) { (result, node) throws(ForgeError) in
+      try MarathonReport(result, on: node)
+    }
+  }
+
+  private func query<Response: Sendable>(
+    _ question: ClusterQuestion,
+    parse: @escaping @Sendable (CommandResult, NodeSpec) throws(ForgeError) -> Response
+  ) async throws(ForgeError) -> Response {
+    try await connections.closing { () async throws(ForgeError) in
+      try await MesosClient(spec, connections: connections).firstResponse(
+        to: question, timeout: max(Self.timeout, spec.limits.answer), parse: parse)
+    }
+  }
+}

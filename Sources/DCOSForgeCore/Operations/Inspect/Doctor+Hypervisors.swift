@@ -1,0 +1,275 @@
+import ForgeClusterAccess
+import ForgeHealth
+import ForgeModel
+import ForgeNodeProtocol
+import ForgePlanning
+import ForgePorts
+import ForgeState
+import ForgeSupport
+internal import FoundationEssentials
+
+extension Doctor {
+  /// Everything about the hypervisors and what is on them; `isComplete` says whether machines that
+  /// stand can be compared with the file.
+  func host(_ wanted: WantedCluster, isComplete: Bool) async -> [DoctorCheck] {
+    let identity = ClusterIdentity(spec)
+    let answers = await hypervisors.observed(
+      for: identity, clock: clock, seed: UInt64(bitPattern: clock.wallMilliseconds))
+    var observed = ObservedCluster(hypervisors: [:])
+    var checks: [DoctorCheck] = []
+    for hypervisor in spec.hypervisors {
+      switch answers[hypervisor.name] {
+      case .success(let found):
+        checks.append(Self.libvirt(hypervisor, found.host))
+        checks.append(pool(hypervisor, found))
+        checks += Self.confinement(
+          of: identity.poolPath(on: hypervisor, found), found.host.confinement)
+        checks += await bridge(hypervisor) + lease(hypervisor)
+        observed.hypervisors[hypervisor.name] = withRoom(found, hypervisor)
+      case .failure(let error): checks.append(Self.silent(hypervisor, error))
+      case nil: break
+      }
+    }
+    checks += leftovers(in: observed)
+    guard observed.hypervisors.count == spec.hypervisors.count else {
+      let missing =
+        "network, names, memory, disk, KVM: not checked until every hypervisor is reachable"
+      return checks + [DoctorCheck("machines", on: spec.name, .unknown, missing)]
+    }
+    let planner = Planner(wanted, observed: observed)
+    for hypervisor in spec.hypervisors {
+      checks += planner.hostChecks(on: hypervisor.name).map { lines($0, hypervisor) }
+    }
+    return checks + machines(planner, observed, isComplete: isComplete)
+  }
+
+  // MARK: libvirt
+
+  /// The oldest libvirt that dcosforge works with.
+  private static let oldestLibvirt = 8
+
+  private static func libvirt(_ hypervisor: HypervisorSpec, _ host: HostFacts) -> DoctorCheck {
+    let check = DoctorCheck("libvirt", on: hypervisor.uri, .ok, "\(host.version) on \(host.name)")
+    let number = host.version.split(separator: "libvirt ").last?.prefix { $0.isNumber }
+    guard let number, let major = Int(number), major < oldestLibvirt else { return check }
+    return DoctorCheck("libvirt", on: hypervisor.uri, .fail, "\(host.version) is too old")
+      .fixed(by: "install libvirt \(oldestLibvirt).0 or newer on \(host.name)")
+  }
+
+  private static func silent(_ hypervisor: HypervisorSpec, _ error: ForgeError) -> DoctorCheck {
+    let commands = [
+      "libvirt-denied": ["usermod -aG libvirt \"$USER\"  # then log in again"],
+      "libvirt-down": [
+        "systemctl enable --now libvirtd.socket || "
+          + "systemctl enable --now virtqemud.socket virtnetworkd.socket virtstoraged.socket"
+      ],
+    ]
+    let fault = hypervisor.isLocal ? KnownFaults.of(error)?.id : nil
+    return DoctorCheck(
+      "libvirt", on: hypervisor.uri, error, commands: fault.flatMap { commands[$0] } ?? [])
+  }
+
+  // MARK: storage
+
+  /// Whether the emulator, which is another user, gets to the pool's folder.
+  private func pool(_ hypervisor: HypervisorSpec, _ found: ObservedHypervisor) -> DoctorCheck {
+    let path = ClusterIdentity(spec).poolPath(on: hypervisor, found)
+    let check = { (state: HealthState, text: String) in
+      DoctorCheck("pool-path", on: path, state, text)
+    }
+    let owned = ClusterIdentity(spec).owned(among: found.domains)
+    if owned.contains(where: { $0.record.state == .running }) {
+      return check(.ok, "in use by running VMs")
+    }
+    guard hypervisor.isLocal else {
+      return check(.unknown, "QEMU's access to it cannot be checked through libvirt")
+    }
+    guard let account = found.host.emulator else {
+      return check(.unknown, "libvirt does not report which user runs the VMs")
+    }
+    guard let (folder, hasList) = DirectoryInfo(path: path).barrier(for: account) else {
+      return check(.ok, "accessible to user \(account.user), which runs the VMs")
+    }
+    let text = "\(folder) is not accessible to user \(account.user), which runs the VMs"
+    if hasList { return check(.unknown, text + ", unless its ACL grants access") }
+    let command = (try? ShellCommand.quoted(folder)).map { "setfacl -m u:\(account.user):x \($0)" }
+    return check(.fail, text).fixed(
+      by: "grant access, or choose another hypervisor.pool_path", [command].compactMap(\.self))
+  }
+
+  /// Whether AppArmor or SELinux knows the pool's folder; nothing on a host that has neither.
+  static func confinement(of path: String, _ module: HostFacts.Confinement?) -> [DoctorCheck] {
+    guard let module else { return [] }
+    // virt-aa-helper's profile reads *.qcow2 and *.iso anywhere but in these parts of a home.
+    let isPrivate = path.prefixMatch(of: /(\/home\/[^\/]+|\/root)\/(\.|bin(\/|$))/) != nil
+    guard module == .apparmor ? isPrivate : !path.hasPrefix(PoolDefinition.root) else {
+      return [DoctorCheck(module.rawValue, on: path, .ok, "the libvirt policy allows the pool")]
+    }
+    if module == .selinux, path.hasPrefix("/var/lib/libvirt/images/") {
+      return [
+        DoctorCheck(
+          module.rawValue, on: path, .warn, "denies console logs at this path: none are kept"
+        )
+        .fixed(by: "for a new cluster, remove hypervisor.pool_path")
+      ]
+    }
+    let command: String? =
+      switch module {
+      case .apparmor:
+        (try? ShellCommand.quoted("\"\(path)/**\" rk,")).map {
+          "echo \($0) >>/etc/apparmor.d/local/usr.lib.libvirt.virt-aa-helper && "
+            + "systemctl reload apparmor"
+        }
+      case .selinux:
+        (try? ShellCommand.quoted(path)).map {
+          "semanage fcontext -a -t virt_image_t \($0)'(/.*)?' && restorecon -Ri \($0)"
+        }
+      }
+    return [
+      DoctorCheck(
+        module.rawValue, on: path, .warn,
+        "may deny disks at this path" + (module == .selinux ? "; no console log is kept" : "")
+      ).fixed(
+        by: "if VMs fail to start, allow the directory on the hypervisor host",
+        [command].compactMap(\.self))
+    ]
+  }
+
+  /// What was found, with the room that a pool will have that is not there yet; only a file system
+  /// of this machine can be asked before.
+  private func withRoom(
+    _ found: ObservedHypervisor, _ hypervisor: HypervisorSpec
+  ) -> ObservedHypervisor {
+    let path = ClusterIdentity(spec).poolPath(on: hypervisor, found)
+    guard found.poolContents == nil, hypervisor.isLocal, let room = DirectoryInfo(path: path).room
+    else { return found }
+    var found = found
+    found.poolContents = PoolContents(path: path, available: room, volumes: [])
+    return found
+  }
+
+  // MARK: network
+
+  private func bridge(_ hypervisor: HypervisorSpec) async -> [DoctorCheck] {
+    guard spec.network.mode == .bridge else { return [] }
+    let name = hypervisor.bridge ?? spec.network.name
+    let answer: BridgeRecord?
+    do throws(ForgeError) {
+      answer = try await hypervisors.named(hypervisor.name).bridge(name)
+    } catch {
+      return [DoctorCheck("bridge", on: name, error, .unknown)]
+    }
+    return [Self.bridge(name, on: hypervisor.uri, answer)]
+  }
+
+  /// The MTU that machines take for granted: they begin with that of Ethernet.
+  private static let usualMTU = 1500
+
+  static func bridge(_ name: String, on uri: String, _ found: BridgeRecord?) -> DoctorCheck {
+    guard let found else {
+      return DoctorCheck("bridge", on: name, .fail, "\(uri) has no interface of that name")
+        .fixed(by: "create the bridge on that host, or set the correct one in network.name")
+    }
+    guard found.isBridge else {
+      return DoctorCheck("bridge", on: name, .fail, "is an interface of \(uri), but not a bridge")
+        .fixed(by: "set network.name to a bridge")
+    }
+    guard let mtu = found.mtu else {
+      return DoctorCheck("bridge", on: name, .unknown, "exists; libvirt does not report its MTU")
+    }
+    guard mtu < usualMTU else { return DoctorCheck("bridge", on: name, .ok, "MTU \(mtu)") }
+    let link = (try? ShellCommand.quoted(name)).map { "ip link set \($0) mtu \(usualMTU)" }
+    return DoctorCheck(
+      "bridge", on: name, .fail, "MTU \(mtu): too small for full-size packets (\(usualMTU) bytes)"
+    ).fixed(by: "raise the MTU of the bridge and its ports on \(uri)", [link].compactMap(\.self))
+  }
+
+  // MARK: other runs and clusters
+
+  private func lease(_ hypervisor: HypervisorSpec) async -> [DoctorCheck] {
+    do throws(ForgeError) {
+      guard let lease = try await hypervisors.named(hypervisor.name).lease(of: spec.name) else {
+        return [DoctorCheck("lease", on: hypervisor.uri, .ok, "not held by any run")]
+      }
+      return [
+        DoctorCheck("lease", on: hypervisor.uri, .warn, "\(lease.holder)").fixed(
+          by: "wait for it with --lock-timeout; up takes over a stale lease")
+      ]
+    } catch {
+      return [DoctorCheck("lease", on: hypervisor.uri, error, .unknown)]
+    }
+  }
+
+  /// Other clusters of dcosforge that this machine has no state folder for.
+  private func leftovers(in observed: ObservedCluster) -> [DoctorCheck] {
+    spec.hypervisors.flatMap { hypervisor -> [DoctorCheck] in
+      guard let found = observed.hypervisors[hypervisor.name] else { return [] }
+      let pools = found.pools.compactMap { pool -> String? in
+        guard pool.name.hasPrefix("dcosforge-") else { return nil }
+        let cluster = String(pool.name.dropFirst("dcosforge-".count))
+        return pool.uuid == ClusterIdentity.uuid("pool", cluster) ? cluster : nil
+      }
+      let marks = found.domains.compactMap(\.mark?.cluster)
+      let others = Set(pools + marks).filter { cluster in
+        cluster != spec.name && !cluster.contains("/")
+          && !FileManager.default.fileExists(atPath: "\(root)/\(cluster)")
+      }
+      return others.sorted().map { cluster in
+        let machines = marks.count { $0 == cluster }
+        return DoctorCheck(
+          "leftover", on: hypervisor.uri, .warn,
+          "cluster \(cluster) has \(machines.of("VM")) but no local state directory"
+        ).fixed(
+          by: "remove it if it is no longer needed; destroy asks for confirmation",
+          Self.removal(of: cluster, hypervisor))
+      }
+    }
+  }
+
+  /// Names come from the hypervisor: one that could not be a cluster's gets no command.
+  private static func removal(of cluster: String, _ hypervisor: HypervisorSpec) -> [String] {
+    let isName = cluster.utf8.allSatisfy { byte in
+      (0x61...0x7A).contains(byte) || (0x30...0x39).contains(byte) || [0x2D, 0x5F].contains(byte)
+    }
+    let file = "{version: 1, cluster: \(cluster), hypervisor: {uri: \"\(hypervisor.uri)\"}}"
+    guard isName, let text = try? ShellCommand.quoted(file) else { return [] }
+    return ["echo \(text) >\(cluster).yaml", "dcosforge destroy -c \(cluster).yaml"]
+  }
+
+  // MARK: what plan compares, too
+
+  private func lines(_ check: HostCheck, _ hypervisor: HypervisorSpec) -> DoctorCheck {
+    let name = check.kind.rawValue
+    if let refusal = check.refusals.first {
+      var line = DoctorCheck(name, on: hypervisor.uri, refusal)
+      line.evidence = check.refusals.map(\.description).joined(separator: "\n")
+      return line
+    }
+    guard check.warnings.isEmpty else {
+      return DoctorCheck(
+        name, on: hypervisor.uri, .warn, check.warnings.joined(separator: "\n"))
+    }
+    return DoctorCheck(name, on: hypervisor.uri, check.isKnown ? .ok : .unknown, check.seen)
+  }
+
+  private func machines(
+    _ planner: Planner, _ observed: ObservedCluster, isComplete: Bool
+  ) -> [DoctorCheck] {
+    let owned = ClusterIdentity(spec).owned(among: observed.domains)
+    guard isComplete || owned.isEmpty else {
+      return [
+        DoctorCheck(
+          "machines", on: spec.name, .unknown,
+          "\(owned.count.of("VM")): cannot be checked without the image and the state directory")
+      ]
+    }
+    let refusals = planner.placeRefusals
+    guard refusals.isEmpty else {
+      return refusals.map { DoctorCheck("machines", on: spec.name, $0) }
+    }
+    let seen =
+      owned.isEmpty
+      ? "all names and addresses are free" : "\(owned.count) of \(spec.nodes.count) exist"
+    return [DoctorCheck("machines", on: spec.name, .ok, seen)]
+  }
+}

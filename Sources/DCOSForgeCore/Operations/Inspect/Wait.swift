@@ -1,0 +1,82 @@
+import ForgeClusterAccess
+package import ForgeEngine
+package import ForgeHealth
+package import ForgeModel
+import ForgePorts
+import ForgeSupport
+
+/// Waits for a condition of a cluster.
+package struct Wait: Sendable {
+  package enum Goal: String, CaseIterable, Sendable {
+    /// Every check on every node passes.
+    case healthy
+    /// ZooKeeper serves on every master, with exactly one leader.
+    case quorum
+    /// Every check on every master passes.
+    case masters
+    /// Every check on every agent passes.
+    case agents
+  }
+
+  private let reader: HealthReader
+
+  /// `deadline` is that of ``Status``.
+  package init(
+    _ spec: ClusterSpec, keys: ClusterKeys, context: ForgeContext, deadline: Duration? = nil
+  ) {
+    reader = HealthReader(spec, keys: keys, context: context, nodeTimeout: deadline)
+  }
+
+  /// Polls until the goal is reached or, with `nodes`, until these are healthy; returns the last
+  /// reading.
+  ///
+  /// `seen` gets the status whenever it changes. Throws category `timeout` with the last status.
+  package func until(
+    _ goal: Goal, of nodes: [NodeSpec] = [], within timeout: Duration, seen: (String) -> Void
+  ) async throws(ForgeError) -> ClusterHealth {
+    // A first Ctrl-C lets `snapshot restore` finish, this wait included; only cancellation ends it.
+    var context = reader.context
+    context.stop = StopSignal()
+    let deadline = context.clock.now.advanced(by: timeout)
+    return try await reader.connections.closing { () async throws(ForgeError) in
+      try await context.poll(
+        until: deadline, every: .atLeast(.seconds(3)), onChange: { status, _ in seen(status) },
+        {
+          let health = await reader.read()
+          guard let status = Self.unmet(goal, of: nodes, in: health) else { return .done(health) }
+          return .pending(
+            status,
+            ForgeError(
+              .timeout, "timed out after \(timeout.brief) waiting for condition \(goal.rawValue)",
+              observed: status,
+              advice: "`dcosforge diagnose` explains the root cause"
+                + (goal == .quorum ? "" : health.ignoreAdvice()), disposition: .final))
+        })
+    }
+  }
+
+  /// Why the goal is not reached; nil once it is.
+  private static func unmet(
+    _ goal: Goal, of selected: [NodeSpec], in health: ClusterHealth
+  ) -> String? {
+    func unhealthy(_ nodes: [NodeHealth]) -> String? {
+      let names = nodes.filter { !$0.state.isGood }.map(\.node.description)
+      return names.isEmpty ? nil : "\(names.joined(separator: ", ")) unhealthy; \(health.summary)"
+    }
+    if !selected.isEmpty {
+      let names = Set(selected.map(\.name))
+      return unhealthy(health.nodes.filter { names.contains($0.node) })
+    }
+    let masters = health.nodes.filter { $0.role == .master }
+    switch goal {
+    case .healthy: return health.isHealthy ? nil : health.summary
+    case .masters: return unhealthy(masters)
+    case .agents: return unhealthy(health.nodes.filter(\.role.isAgent))
+    case .quorum:
+      let serving = masters.count { $0.zooKeeper != nil }
+      let leaders = masters.count(where: \.leadsZooKeeper)
+      return serving == masters.count && leaders == 1
+        ? nil : "\(serving) of \(masters.count) masters serving, \(leaders.of("leader"))"
+    }
+  }
+}

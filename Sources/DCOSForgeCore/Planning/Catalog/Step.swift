@@ -1,0 +1,130 @@
+package import ForgeModel
+
+/// The stages of `up`, in order; `--until` names one.
+package enum Stage: String, CaseIterable, Sendable, Comparable {
+  /// Network, storage, VMs that are reachable over SSH.
+  case machines
+  /// Time, packages, Docker, settings, ip-detect verified.
+  case prerequisites
+  /// DC/OS generated, served and fetched.
+  case bootstrap
+  /// DC/OS's own preflight on every node.
+  case preflight
+  /// DC/OS on all masters.
+  case masters
+  /// The ZooKeeper quorum verified.
+  case quorum
+  /// DC/OS on all agents, each listed by the leader.
+  case agents
+  /// Every component is healthy.
+  case health
+
+  /// Orders by the course of a run.
+  package static func < (one: Stage, other: Stage) -> Bool { one.ordinal < other.ordinal }
+
+  private var ordinal: Int { Self.allCases.firstIndex(of: self) ?? 0 }
+}
+
+/// The kinds of step that runs are made of.
+///
+/// A closed list, in the order of a run.
+package enum StepKind: String, CaseIterable, Sendable {
+  /// A node's host key and generation are in the state directory, and the user key is on the node.
+  /// Only `adopt` runs it.
+  case adopt
+  /// The libvirt network with its fixed hosts.
+  case network
+  /// The storage pool.
+  case pool
+  /// The base image in the pool, named by its SHA-256.
+  case baseImage = "base-image"
+  /// An agent that will be reimaged is drained, and the Mesos leader no longer lists it.
+  case drain
+  /// The remaining masters keep the quorum without the node.
+  case quorumGuard = "quorum-guard"
+  /// A node's VM and volumes of earlier generations are deleted.
+  case remove
+  /// A disk with the prerequisites, which backs the disks of later VMs.
+  case preparedLayer = "prepared-layer"
+  /// Overlay, seed and domain of one node, started.
+  case machine
+  /// SSH login works with the expected host key, and cloud-init is done.
+  case reachable
+  /// The operator's scripts before the prerequisites.
+  case preScripts = "pre-scripts"
+  /// The clock is configured and synchronised.
+  case time
+  /// The prerequisites of DC/OS.
+  case prerequisites
+  /// ip-detect prints the node's address.
+  case ipDetect = "ip-detect"
+  /// The node reaches the others across hypervisors.
+  case reachPeers = "reach-peers"
+  /// The cluster is healthy enough to be upgraded.
+  case upgradeGate = "upgrade-gate"
+  /// What an upgrade could lose is in the state directory.
+  case backup
+  /// genconf and installer on the bootstrap node, `dcos_generate_config.sh` run.
+  case generate
+  /// The nginx container.
+  case serve
+  /// The served files arrive on the node.
+  case fetch
+  /// DC/OS's own preflight and ours.
+  case preflight
+  /// The packages of an upgrade are on the node.
+  case fetchPackages = "fetch-packages"
+  /// `dcos_install.sh` on a master.
+  case installMaster = "install-master"
+  /// DC/OS on the masters is upgraded, one at a time.
+  case upgradeMasters = "upgrade-masters"
+  /// The ZooKeeper quorum is verified.
+  case quorum
+  /// DC/OS on an agent is upgraded.
+  case upgradeAgent = "upgrade-agent"
+  /// `dcos_install.sh` on an agent.
+  case installAgent = "install-agent"
+  /// The leader lists the agent.
+  case join
+  /// The operator's scripts after the installation.
+  case postScripts = "post-scripts"
+  /// An agent that was removed from the cluster file is drained and deleted.
+  case retire
+  /// Every component is healthy.
+  case health
+}
+
+/// Names a step: its kind and, unless it is the whole cluster's, its node or its hypervisor.
+package struct StepID: Hashable, Sendable, CustomStringConvertible {
+  package var kind: StepKind
+  /// The node, or nil for a step of the whole cluster.
+  package var node: NodeName?
+  /// The hypervisor that it is for; nil with only one.
+  package var hypervisor: String?
+
+  /// Names a step; an empty hypervisor is the only one.
+  package init(_ kind: StepKind, _ node: NodeName? = nil, on hypervisor: String = "") {
+    self.kind = kind
+    self.node = node
+    self.hypervisor = hypervisor.isEmpty ? nil : hypervisor
+  }
+
+  /// Reads a ``description``; nil for any other text.
+  package init?(_ text: String) {
+    let words = text.split(separator: " ").map(String.init)
+    guard (1...4).contains(words.count), let kind = StepKind(rawValue: words[0]) else { return nil }
+    var node: NodeName?
+    if words.count.isMultiple(of: 2) {
+      guard let name = NodeName(words[1]) else { return nil }
+      node = name
+    }
+    let isPlaced = words.count > 2
+    guard !isPlaced || words[words.count - 2] == "on" else { return nil }
+    self.init(kind, node, on: isPlaced ? words[words.count - 1] : "")
+  }
+
+  /// `install-agent lxb001`, `pool on hv1`, or the kind alone.
+  package var description: String {
+    kind.rawValue + (node.map { " \($0)" } ?? "") + (hypervisor.map { " on \($0)" } ?? "")
+  }
+}

@@ -1,0 +1,183 @@
+import ForgeModel
+
+/// What `up` does: a row for each kind of step, in the order of a run.
+///
+/// The planner decides which of these steps a run needs, and why. `docs/architecture.md` shows
+/// the rows.
+package enum StepCatalog {
+  /// The rows, in the order of ``StepKind``.
+  package static let rows: [StepRow] = [
+    // Five attempts; the login, reading a host key and writing a user key take 90 s at most.
+    StepRow(
+      .adopt, .each(.nodes), stage: .machines, retry: .node, limit: { _ in .seconds(480) }),
+
+    StepRow(
+      .network, .eachHypervisor, stage: .machines, retry: .hypervisor,
+      limit: { _ in .seconds(60) }),
+    StepRow(
+      .pool, .eachHypervisor, stage: .machines, retry: .hypervisor, limit: { _ in .seconds(60) }),
+    StepRow(
+      .baseImage, .eachHypervisor, stage: .machines, lane: .transfers, retry: .hypervisor,
+      limit: \.transfer,
+      requires: [.step(.pool)]),
+
+    StepRow(
+      .drain, .each(.agents), stage: .machines, retry: .never, limit: \.join, removes: true,
+      after: [.some(.reachable, of: .masters, "reachable of the masters that are started")]),
+    StepRow(
+      .quorumGuard, .each(.masters), stage: .machines, retry: .never, limit: \.boot, changes: false,
+      requires: [.some(.drain, of: .agents, "all drains")],
+      after: [.some(.reachable, of: .masters, "reachable of the masters that are started")]),
+    StepRow(
+      .remove, .each(.nodes), stage: .machines, lane: .machines, retry: .hypervisor,
+      limit: { _ in .seconds(60) }, removes: true,
+      requires: [
+        .step(.pool), .step(.quorumGuard),
+        .some(.drain, of: .agents, "its drain (for a master: all drains)"),
+      ]),
+    StepRow(
+      .preparedLayer, .each(.nodes), stage: .machines, prepares: true, retry: .layer,
+      limit: { $0.boot * 2 + $0.prerequisites },
+      requires: [.step(.network), .step(.pool), .step(.baseImage), .step(.remove)]),
+    StepRow(
+      .machine, .each(.nodes), stage: .machines, lane: .machines, prepares: true,
+      retry: .hypervisor, limit: \.boot,
+      requires: [.step(.network), .step(.pool), .step(.baseImage), .step(.remove)],
+      after: [.some(.preparedLayer, of: .nodes, "prepared-layer that it starts from")]),
+    StepRow(
+      .reachable, .each(.nodes), stage: .machines, prepares: true, retry: .never, limit: \.boot,
+      changes: false, requires: [.step(.machine)]),
+
+    StepRow(
+      .preScripts, .each(.nodes), stage: .prerequisites, retry: .node, limit: \.scripts,
+      requires: [
+        .step(.reachable), .some(.ipDetect, of: .members, "ip-detect (on an existing machine)"),
+        .some(.preScripts, of: .masters, "pre-scripts of the previous master (where DC/OS runs)"),
+      ]),
+    StepRow(
+      .time, .each(.nodes), stage: .prerequisites, retry: .node, limit: \.timeSync,
+      requires: [.step(.reachable), .step(.preScripts)],
+      after: [.some(.time, of: .bootstrap, "time of the bootstrap node (if it is the time server)")]
+    ),
+    StepRow(
+      .prerequisites, .each(.nodes), stage: .prerequisites, prepares: true, retry: .node,
+      limit: \.prerequisites,
+      requires: [
+        .step(.reachable), .step(.preScripts),
+        .some(.ipDetect, of: .members, "ip-detect (on an existing machine)"),
+      ]),
+    StepRow(
+      .ipDetect, .each(.members), stage: .prerequisites, retry: .node, limit: \.preflight,
+      changes: false, requires: [.step(.reachable)]),
+
+    StepRow(
+      .reachPeers, .each(.members), stage: .prerequisites, retry: .node, limit: \.preflight,
+      changes: false, requires: [.step(.reachable), .step(.prerequisites)],
+      after: [.some(.reachable, of: .nodes, "reachable of the nodes that it probes")]),
+
+    StepRow(
+      .upgradeGate, .once, stage: .bootstrap, retry: .never, limit: \.preflight, changes: false,
+      // It would hold the slot that these steps need to make the cluster healthy.
+      after: [
+        .all(.reachable, of: .nodes), .all(.preScripts, of: .nodes), .all(.time, of: .nodes),
+        .all(.prerequisites, of: .nodes),
+      ]),
+    StepRow(
+      .backup, .once, stage: .bootstrap, retry: .node, limit: { $0.transfer + $0.quorum },
+      requires: [.step(.upgradeGate)]),
+    StepRow(
+      .generate, .each(.bootstrap), stage: .bootstrap, lane: .transfers, prepares: true,
+      retry: .node, limit: { $0.generate + $0.transfer },
+      // What is generated is a sign for later runs that the backup was made.
+      requires: [.step(.reachable), .step(.prerequisites), .step(.backup)],
+      output: .upgradeScripts),
+    StepRow(
+      .serve, .each(.bootstrap), stage: .bootstrap, prepares: true, retry: .node, limit: \.generate,
+      requires: [.step(.reachable), .step(.prerequisites), .step(.generate)],
+      output: .installerChecksum),
+    StepRow(
+      .fetch, .each(.members), stage: .bootstrap, retry: .node, limit: \.preflight, changes: false,
+      requires: [.step(.reachable), .step(.prerequisites), .all(.serve, of: .bootstrap)]),
+
+    StepRow(
+      .preflight, .each(.members), stage: .preflight, retry: .node, limit: \.preflight,
+      changes: false,
+      requires: [
+        .step(.fetch), .step(.prerequisites), .step(.time), .step(.ipDetect), .step(.reachPeers),
+      ], input: .installerChecksum),
+
+    StepRow(
+      .fetchPackages, .each(.members), stage: .preflight, retry: .install, limit: \.transfer,
+      requires: [.step(.prerequisites), .all(.serve, of: .bootstrap)], input: .upgradeScripts),
+
+    StepRow(
+      .installMaster, .each(.masters), stage: .masters, lane: .installs, retry: .install,
+      limit: \.install,
+      requires: [.all(.preflight, of: .masters)], after: [.all(.preflight, of: .members)],
+      input: .installerChecksum),
+
+    StepRow(
+      .upgradeMasters, .once, stage: .masters, retry: .install, limit: { $0.install + $0.quorum },
+      requires: [
+        .step(.backup), .all(.fetchPackages, of: .members), .all(.installMaster, of: .masters),
+      ], input: .upgradeScripts),
+
+    StepRow(
+      .quorum, .once, stage: .quorum, retry: .hypervisor, limit: \.quorum, changes: false,
+      requires: [.all(.installMaster, of: .masters), .step(.upgradeMasters)]),
+
+    StepRow(
+      .upgradeAgent, .each(.agents), stage: .agents, lane: .installs, retry: .install,
+      limit: { $0.install + $0.join },
+      requires: [
+        .step(.fetchPackages), .step(.quorum),
+        .some(.upgradeAgent, of: .agents, "the agents of the previous batch"),
+      ], input: .upgradeScripts),
+    StepRow(
+      .installAgent, .each(.agents), stage: .agents, lane: .installs, retry: .install,
+      limit: \.install,
+      requires: [
+        .step(.preflight), .step(.quorum), .all(.upgradeAgent, of: .agents),
+        .some(.join, of: .agents, "join of the first agent (for all others)"),
+      ],
+      after: [
+        .some(.join, of: .privateAgents, "join of the private agents (for public ones)")
+      ], input: .installerChecksum),
+    StepRow(
+      .join, .each(.agents), stage: .agents, retry: .never, limit: \.join, changes: false,
+      requires: [.step(.installAgent)]),
+    StepRow(
+      .postScripts, .each(.nodes), stage: .agents, retry: .node, limit: \.scripts,
+      requires: [
+        .step(.reachable), .step(.preScripts), .step(.prerequisites), .all(.serve, of: .bootstrap),
+        .step(.quorum), .step(.upgradeAgent), .step(.join),
+        .some(.postScripts, of: .masters, "post-scripts of the previous master"),
+      ],
+      after: [
+        .some(.upgradeAgent, of: .agents, "all upgraded agents (except on agents)"),
+        .some(.join, of: .agents, "all joins (except on agents)"),
+      ]),
+    StepRow(
+      .retire, .each(.departed), stage: .agents, retry: .never, limit: \.join, removes: true,
+      requires: [.everything(but: [.preparedLayer, .health])]),
+
+    StepRow(
+      .health, .once, stage: .health, retry: .never, limit: \.health, changes: false,
+      requires: [.everything(but: [.preparedLayer])]),
+  ]
+
+  fileprivate static let byKind = Dictionary(uniqueKeysWithValues: rows.map { ($0.kind, $0) })
+}
+
+extension StepKind {
+  /// The kind's row in the table.
+  package var row: StepRow {
+    guard let row = StepCatalog.byKind[self] else {
+      preconditionFailure("\(rawValue) has no row in StepCatalog")
+    }
+    return row
+  }
+
+  /// The stage the kind belongs to.
+  package var stage: Stage { row.stage }
+}

@@ -1,0 +1,200 @@
+import ForgeDCOS
+package import ForgeNodeProtocol
+package import ForgeModel
+
+/// DC/OS that changes where it runs.
+extension Planner {
+  /// Each node knows what it was installed from; the bootstrap node may be off, or new.
+  func decision(on situations: [Situation]) -> UpgradeDecision {
+    let records = Set(situations.compactMap { $0.facts?.installedFrom })
+    // A node that lost its record is taken for one like the others, where these are alike.
+    let common = records.count == 1 ? records.first ?? "" : ""
+    let installed = situations.compactMap { situation -> (NodeSpec, String, DCOSVersion?)? in
+      guard !situation.transition.makes, let facts = situation.facts, case .installed = facts.dcos
+      else { return nil }
+      return (situation.node, facts.installedFrom ?? common, facts.release)
+    }
+    let masters = situations.filter { $0.node.role == .master }.map(\.facts?.master)
+    return UpgradeDecision(
+      installed, wanted: blueprint.generation.inputs, hasBegun: isReimagingMidUpgrade(situations),
+      canGoBack: Self.canGoBack(to: spec.dcos.version, masters))
+  }
+
+  /// Whether the change has begun, and a node is made again that did not get through it: then only
+  /// the bootstrap node may know.
+  private func isReimagingMidUpgrade(_ situations: [Situation]) -> Bool {
+    let generated = situations.first { $0.node.role == .bootstrap }?.facts?.generated
+    return generated == blueprint.generation.inputs
+      && situations.contains { situation in
+        situation.node.role != .bootstrap
+          && (situation.transition.makes || situation.facts?.dcos == .absent)
+          && (blueprint.wanted.keys.hosts[situation.node.name]?.generation ?? 1) > 1
+      }
+  }
+
+  /// Whether a node that was installed from this has what is wanted, or is in the middle of a
+  /// change to it.
+  ///
+  /// The file may have been corrected since. A later release is no correction: it needs its own
+  /// gate and backup.
+  package static func hasBegun(_ installed: String, to wanted: String) -> Bool {
+    let (old, new) = (GenerationInputs(text: installed), GenerationInputs(text: wanted))
+    guard let change = old.unfinishedChange else { return installed == wanted }
+    return change == Upgrade.note(for: wanted) || old.version == new.version
+  }
+
+  /// Whether surely no master has led with a later release than this.
+  ///
+  /// A service that loses the lead ends. So when one master has a later release, and the services
+  /// of all others have run since before it got that, one of the others has led all the time. With
+  /// two that is not known: the exchange of the second may have made the first one lead.
+  package static func canGoBack(
+    to version: DCOSVersion, _ masters: [FactsReport.MasterRecord?]
+  ) -> Bool {
+    let later = masters.filter { master in
+      master.flatMap { DCOSVersion($0.release) }.map { $0 > version } ?? true
+    }
+    guard masters.count > 1, later.count == 1, let activated = later[0]?.activated else {
+      return false
+    }
+    let others = masters.compactMap(\.self).filter { $0 != later[0] }
+    return others.count == masters.count - 1
+      && others.allSatisfy { $0.electing > 0 && $0.electing < activated }
+  }
+
+  /// What to do where nodes that run cannot get what the file says.
+  private var recoveryAdvice: String {
+    if let later = upgrade.releases.max(), later > spec.dcos.version {
+      return
+        "set \(later) in the cluster file again and run `dcosforge up`; rolling back to "
+        + "\(spec.dcos.version) requires the backup: docs/upgrading.md, \"Restore a backup\""
+    }
+    return "revert the change, or rebuild the cluster, which erases all data: "
+      + (spec.existingNodes.isEmpty
+        ? "dcosforge wipe --all --rejoin"
+        : "dcosforge destroy, reimage the existing machines, then adopt and up")
+  }
+
+  /// Why nodes that run cannot get what the file says.
+  func upgradeRefusals(_ situations: [Situation]) -> [ForgeError] {
+    guard !upgrade.nodes.isEmpty else { return [] }
+    let names = upgrade.nodes.map(\.name.description).joined(separator: ", ")
+    func refusal(_ summary: String, _ observed: [String], _ advice: String) -> ForgeError {
+      ForgeError(
+        .refused, summary, on: "genconf",
+        observed: (observed + ["installed with the old values: \(names)"]).joined(separator: "\n"),
+        advice: advice)
+    }
+    if !upgrade.forbidden.isEmpty {
+      return [
+        refusal(
+          "this configuration change cannot be applied to running nodes", upgrade.forbidden,
+          recoveryAdvice)
+      ]
+    }
+    if !upgrade.risks.isEmpty, !blueprint.wanted.acceptsRisk {
+      return [
+        refusal(
+          "this change is risky to apply to running nodes", upgrade.risks,
+          "revert the change, or accept the risk: dcosforge up --accept-risk")
+      ]
+    }
+    let releases = upgrade.releases.union([spec.dcos.version])
+    if blueprint.wanted.drainsAgents, let old = releases.min(), !old.drainsAgents {
+      return [
+        refusal(
+          "agents of DC/OS \(old) cannot be drained", ["draining requires DC/OS 2.0 or later"],
+          "omit --drain: tasks keep running during the upgrade")
+      ]
+    }
+    // A node that does not get through it may be made again in its middle.
+    if !isWhole || !wiping.isEmpty && !upgrade.isBegun {
+      return [
+        refusal(
+          "other nodes must be upgraded first", upgrade.lines { _ in "" },
+          isWhole
+            ? "run dcosforge up, then wipe; or revert the change"
+            : "run dcosforge up without --node, or revert the change")
+      ]
+    }
+    let absent = situations.filter {
+      $0.node.role != .bootstrap && ($0.transition.makes || $0.facts?.dcos == .absent)
+    }
+    if !upgrade.isBegun, upgrade.isMixed || !absent.isEmpty {
+      return [
+        refusal(
+          "all masters and agents must run the same version and configuration before an upgrade",
+          absent.map { "DC/OS is not installed on \($0.node.name)" },
+          "revert the change, run dcosforge up, then apply the change again")
+      ]
+    }
+    return []
+  }
+
+  /// What running nodes keep although the file changed, and what an upgrade brings with it.
+  var upgradeWarnings: [String] {
+    let steps = upgrade.releases.sorted().flatMap {
+      UpgradePaths.warnings(from: $0, to: spec.dcos.version)
+    }
+    var seen: Set<String> = []
+    var warnings = upgrade.unaffected.map { "applies only to newly installed nodes: \($0)" }
+    warnings += steps.filter { seen.insert($0).inserted }
+    if blueprint.wanted.drainsAgents, upgrade.releases.contains(where: \.dropsTaskAfterDrain) {
+      warnings.append(
+        "--drain before DC/OS 2.0.5: an agent that had no tasks drops the first task it gets "
+          + "afterwards (MESOS-10118)")
+    }
+    return warnings
+  }
+
+  /// The steps that exchange DC/OS; none where it is as the file says.
+  func upgradeSteps() -> [PlannedStep] {
+    guard !upgrade.nodes.isEmpty else { return [] }
+    let masters = upgrade.nodes.filter { $0.role == .master }
+    let reason = upgrade.summary(to: spec.dcos.version)
+    var steps = upgrade.nodes.map {
+      step(.fetchPackages, $0.name, reason: "download ahead of the upgrade")
+    }
+    // Of a change that has begun, the nodes are no longer what a backup should hold.
+    if !upgrade.isBegun {
+      steps += [
+        step(.upgradeGate, reason: "the cluster must be healthy before an upgrade"),
+        step(.backup, reason: "save cluster state before the upgrade"),
+      ]
+    }
+    if !masters.isEmpty {
+      var exchange = step(.upgradeMasters, reason: reason)
+      exchange.limit = exchange.limit * spec.nodes(.master).count
+      steps.append(exchange)
+    }
+    return steps + agentUpgrades(reason)
+  }
+
+  /// The first agent is the canary; then a share of all at once, each batch after the one before.
+  private func agentUpgrades(_ reason: String) -> [PlannedStep] {
+    let agents = upgrade.nodes.filter(\.role.isAgent)
+    let size = max(1, spec.nodes.count(where: \.role.isAgent) * spec.parallel.upgradePercent / 100)
+    let drains = blueprint.wanted.drainsAgents
+    let reason = reason + (drains ? "; tasks are drained first" : "")
+    return agents.enumerated().map { index, agent in
+      let begin = index == 0 ? 0 : (index - 1) / size * size + 1
+      let before = index == 0 ? [] : agents[max(0, begin - size)..<begin]
+      var exchange = step(
+        .upgradeAgent, agent.name,
+        reason: index == 0 ? "\(reason); the other agents wait for it" : reason,
+        requires: before.map { StepID(.upgradeAgent, $0.name) })
+      if index == 0 { exchange.limit += spec.limits.quorum }
+      if drains { exchange.limit += spec.limits.join }
+      return exchange
+    }
+  }
+}
+
+extension UpgradeDecision {
+  /// `1.11.13 → 1.12.5`, or the configuration that changes.
+  fileprivate func summary(to version: DCOSVersion) -> String {
+    let old = releases.subtracting([version]).sorted().map(\.description)
+    guard old.isEmpty else { return "\(old.joined(separator: ", ")) → \(version)" }
+    return lines { if case .newNodesOnly = $0 { nil } else { "" } }.joined(separator: "; ")
+  }
+}

@@ -1,0 +1,70 @@
+package import DCOSForgeCore
+package import ForgeHealth
+package import ForgeModel
+import ForgeNodeProtocol
+
+/// A diagnosis as a JSON value, schema 1.
+package struct DiagnosisRecord: Codable, Sendable {
+  /// A known fault.
+  package struct Fault: Codable, Sendable {
+    package var id: String
+    /// One line.
+    package var title: String
+    /// Why it happens.
+    package var cause: String
+    /// What to do.
+    package var fix: String
+    /// A command that says more or puts it right; absent when none does.
+    package var command: String?
+  }
+
+  /// The version of this form.
+  package var schema = 1
+  /// How everything is; `status -o json` prints the same.
+  package var status: StatusRecord
+  /// The entry that fits the cause; absent when none does.
+  package var fault: Fault?
+  /// Lines of the journal that prove it.
+  package var journal: [String]
+  /// The end of the machine's console.
+  package var console: [String]
+
+  package init(_ spec: ClusterSpec, _ diagnosis: Diagnosis, at time: Int64) {
+    status = StatusRecord(spec, diagnosis.health, at: time)
+    fault = diagnosis.fault.map {
+      Fault(
+        id: $0.id, title: $0.title, cause: $0.cause, fix: $0.fix,
+        command: $0.command.isEmpty ? nil : $0.command)
+    }
+    journal = diagnosis.journal.map(\.message)
+    console = diagnosis.console
+  }
+}
+
+/// Known faults as a JSON value, schema 1.
+package struct KnownFaultsRecord: Encodable, Sendable {
+  package struct Fault: Encodable, Sendable {
+    package var id: String
+    package var title: String
+    /// How it is recognised; any of these.
+    package var signs: [String]
+    package var cause: String
+    package var fix: String
+    /// A command that says more or puts it right; absent when none does.
+    package var command: String?
+    package var source: String
+  }
+
+  /// The version of this form.
+  package var schema = 1
+  package var faults: [Fault]
+
+  package init(_ faults: [KnownFault]) {
+    self.faults = faults.map { fault in
+      Fault(
+        id: fault.id, title: fault.title, signs: fault.recognition,
+        cause: fault.cause, fix: fault.fix, command: fault.command.isEmpty ? nil : fault.command,
+        source: fault.source)
+    }
+  }
+}

@@ -1,0 +1,59 @@
+package import DCOSForgeCore
+import ForgeHealth
+import ForgeSupport
+
+/// What `doctor` found, for a person and as lines for a shell.
+package struct DoctorText: Sendable {
+  private let cluster: String
+  private let checks: [DoctorCheck]
+
+  package init(cluster: String, _ checks: [DoctorCheck]) {
+    self.cluster = cluster
+    self.checks = checks
+  }
+
+  /// What was looked at under where it is, each fix under what it is for, and the count.
+  package var lines: [String] {
+    let width = checks.map(\.name.count).max() ?? 0
+    var lines: [String] = []
+    var subject = ""
+    for check in checks {
+      if check.subject != subject { lines.append(check.subject.printable) }
+      subject = check.subject
+      let fixes = ([check.fix].filter { !$0.isEmpty } + check.commands).map { "→ " + $0 }
+      let known = check.knownFault.map { ["known fault: dcosforge explain \($0)"] } ?? []
+      let seen = ([check.evidence] + fixes + known).flatMap {
+        $0.split(omittingEmptySubsequences: false, whereSeparator: \.isNewline)
+      }
+      var start = "  " + check.state.rawValue.padded(to: 9) + check.name.padded(to: width + 2)
+      for line in seen {
+        lines.append(start + String(line).printable)
+        start = String(repeating: " ", count: start.count)
+      }
+    }
+    return lines + ["", summary]
+  }
+
+  private var summary: String {
+    let count = { (state: HealthState) in checks.count { $0.state == state } }
+    let rest = [(count(.warn), "WARN"), (count(.unknown), "UNKNOWN")]
+      .filter { $0.0 > 0 }.map { ", \($0) \($1)" }.joined()
+    let blocking = count(.fail)
+    return "\(cluster): "
+      + (blocking == 0
+        ? "no blocking problems found"
+        : "\(blocking.of("blocking problem")) found") + rest
+  }
+
+  /// The commands that repair what was found; what only the operator can choose is a comment.
+  package var script: [String] {
+    checks.filter { !$0.fix.isEmpty || !$0.commands.isEmpty }.flatMap { check in
+      let text = "\(check.name) on \(check.subject): \(check.evidence)"
+      let comments = [text] + (check.commands.isEmpty ? ["→ " + check.fix] : [])
+      return comments.flatMap { $0.split(whereSeparator: \.isNewline) }.map {
+        "# \(String($0).printable)"
+      }
+        + check.commands.map(\.printable)
+    }
+  }
+}

@@ -1,0 +1,80 @@
+import ForgeSupport
+package import ForgeNodeProtocol
+package import ForgeModel
+
+/// The members of the cluster in words: the table of `dcos node`.
+package struct NodeListingText: Sendable {
+  private let spec: ClusterSpec
+  private let listing: NodesReport
+
+  package init(_ spec: ClusterSpec, _ listing: NodesReport) {
+    self.spec = spec
+    self.listing = listing
+  }
+
+  package var lines: [String] {
+    var table = Table(header: ["HOSTNAME", "IP", "ID", "TYPE", "REGION", "ZONE"])
+    for member in listing.members {
+      // As `dcos` prints them: N/A is what is not asked, None what is not set.
+      let unset = member.kind == .master ? "N/A" : "None"
+      table.add(
+        [
+          member.hostname, member.ip, member.id ?? "N/A", member.kind.rawValue,
+          member.region ?? unset, member.zone ?? unset,
+        ].map(\.printable))
+    }
+    return table.lines
+  }
+
+  /// What the table does not show and an operator would want to know.
+  package var notes: [String] {
+    var notes: [String] = []
+    if !listing.members.contains(where: { $0.kind == .agent || $0.kind == .publicAgent }) {
+      notes.append("no agent has registered yet")
+    }
+    let missing = listing.missingAgents(of: spec).map { "\($0.name) (\($0.address))" }
+    if !missing.isEmpty {
+      notes.append(
+        "in the cluster file, but not active in Mesos: " + missing.joined(separator: ", ")
+          + "; run `dcosforge status` for details")
+    }
+    if let fault = listing.nameFault {
+      notes.append("Mesos-DNS returned no masters (\(fault)); using the cluster file's")
+    }
+    return notes
+  }
+}
+
+/// The services in words: the table of `dcos service`.
+package struct ServiceListingText: Sendable {
+  private let listing: ServicesReport
+
+  package init(_ listing: ServicesReport) { self.listing = listing }
+
+  /// The table, or that there is nothing to list.
+  package var lines: [String] {
+    guard !listing.services.isEmpty else {
+      return ["No services are registered with the Mesos master at \(listing.leader)."]
+    }
+    var table = Table(
+      header: ["NAME", "HOST", "ACTIVE", "TASKS", "CPU", "MEM", "DISK", "ID"],
+      rightAligned: 3..<7)
+    for service in listing.services {
+      table.add(
+        [
+          service.name, service.host, service.isActive ? "True" : "False",
+          service.tasks.map { String($0) } ?? Self.unknown,
+          Self.number(service.cpus), Self.number(service.memory), Self.number(service.disk),
+          service.id,
+        ].map(\.printable))
+    }
+    return table.lines
+  }
+
+  private static let unknown = "?"
+
+  /// At most three decimals: sums of tenths are not exact.
+  private static func number(_ value: Double?) -> String {
+    value.map { String(($0 * 1000).rounded() / 1000) } ?? unknown
+  }
+}

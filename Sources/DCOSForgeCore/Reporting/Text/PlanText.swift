@@ -1,0 +1,95 @@
+import ForgeSupport
+package import ForgePlanning
+package import ForgeModel
+import ForgeEvents
+
+/// A plan in words: what would be done to each node, and why.
+package struct PlanText: Sendable {
+  private let spec: ClusterSpec
+  private let plan: Plan
+
+  package init(_ spec: ClusterSpec, _ plan: Plan) {
+    self.spec = spec
+    self.plan = plan
+  }
+
+  /// The lines: refusals first, then the steps by node, warnings, and the count.
+  package var lines: [String] {
+    var lines = refusalLines
+    let steps = Dictionary(grouping: plan.steps, by: \.id.node)
+    lines += group("cluster", steps[nil, default: []].filter { $0.id.hypervisor == nil })
+    for name in spec.hypervisors.map(\.name) {
+      lines += group(
+        "hypervisor \(name)", steps[nil, default: []].filter { $0.id.hypervisor == name })
+    }
+    for node in spec.nodes {
+      let hypervisor = plan.placement?[node.name] ?? ""
+      let place =
+        node.existing != nil ? "existing machine" : hypervisor.isEmpty ? "" : "on \(hypervisor)"
+      let title =
+        "\(node.name)  \(node.role.rawValue)  \(node.address)"
+        + (place.isEmpty ? "" : "  \(place)")
+        + (plan.placement?.reasons[node.name].map { " (\($0))" } ?? "")
+      if let seen = plan.unseen[node.name] {
+        lines += [title, "  ? " + "unreachable".padded(to: 14) + "  " + seen, ""]
+      } else {
+        lines += group(title, steps[node.name, default: []])
+      }
+    }
+    let known = Set(spec.nodes.map(\.name))
+    let departed = plan.steps.filter { $0.id.node.map { !known.contains($0) } ?? false }
+    for step in departed {
+      lines += group("\(step.id.node?.description ?? "")  not in the cluster file", [step])
+    }
+    lines += plan.warnings.map { "warning: \($0)" }
+    if let survival = plan.placement?.survival(of: spec) {
+      lines.append(survival)
+    } else if spec.existingNodes.isEmpty, plan.steps.contains(where: { $0.id.kind == .pool }) {
+      lines.append("All VMs are on one host: the cluster will not survive a host failure.")
+    }
+    lines.append(summary)
+    return lines
+  }
+
+  /// What stands in the way, each with its advice.
+  package var refusalLines: [String] {
+    plan.refusals.flatMap { refusal in
+      var lines = "refused: \(refusal)".split(whereSeparator: \.isNewline).map(String.init)
+      lines = lines.prefix(1) + lines.dropFirst().map { "    \($0)" }
+      return lines + refusal.adviceLines.map { "  " + $0 }
+    }
+  }
+
+  /// One line: how much there is to do.
+  package var summary: String {
+    guard plan.refusals.isEmpty else {
+      let way = plan.reimages.isEmpty ? "will not run" : "offers to reimage"
+      return "Refused: \(plan.refusals.count.of("problem")) to fix; dcosforge up \(way)."
+    }
+    let unseen = plan.unseen.keys.sorted().map(\.description).joined(separator: ", ")
+    let steps = plan.steps.filter { $0.id.node.flatMap { plan.unseen[$0] } == nil }
+    let changes = steps.count(where: \.changes)
+    let unasked = plan.unasked.isEmpty ? "" : " \(plan.unasked.count.of("agent")) not checked."
+    if changes == 0 {
+      guard unseen.isEmpty else {
+        return "No changes on reachable nodes. Unreachable: \(unseen).\(unasked)"
+      }
+      return unasked.isEmpty
+        ? "No changes: \(spec.name) matches the cluster file."
+        : "No changes on the checked nodes.\(unasked)"
+    }
+    let nodes = Set(steps.filter(\.changes).compactMap(\.id.node)).count
+    return
+      "\(changes.of("change")) on \(nodes.of("node")), \((steps.count - changes).of("check"))."
+      + (unseen.isEmpty ? "" : " Unreachable: \(unseen).") + unasked
+  }
+
+  private func group(_ title: String, _ steps: [PlannedStep]) -> [String] {
+    guard !steps.isEmpty else { return [] }
+    return [title]
+      + steps.map { step in
+        let mark = step.id.kind.row.removes ? "-" : step.changes ? "+" : "?"
+        return "  \(mark) \(step.id.kind.rawValue.padded(to: 15)) \(step.reason)"
+      } + [""]
+  }
+}

@@ -1,0 +1,28 @@
+package import DCOSForgeCore
+import ForgeEvents
+import ForgeModel
+import ForgeSupport
+
+/// The snapshots of a cluster in words.
+package struct SnapshotText: Sendable {
+  private let cluster: String
+  private let snapshots: [Snapshots.Snapshot]
+
+  package init(cluster: String, _ snapshots: [Snapshots.Snapshot]) {
+    self.cluster = cluster
+    self.snapshots = snapshots
+  }
+
+  package var lines: [String] {
+    guard !snapshots.isEmpty else { return ["\(cluster): no snapshots"] }
+    var table = Table(header: ["NAME", "CREATED", "NODES"])
+    for snapshot in snapshots {
+      let missing = snapshot.missing.map(\.description).joined(separator: ", ")
+      table.add([
+        snapshot.name, EventRecord.iso(snapshot.made * 1000),
+        missing.isEmpty ? "all \(snapshot.nodes.count)" : "missing \(missing)",
+      ])
+    }
+    return table.lines
+  }
+}

@@ -1,0 +1,129 @@
+import ForgeNodeProtocol
+import ForgeSupport
+package import ForgeModel
+package import ForgeHealth
+import ForgeDCOS
+
+/// A cluster's state in words: the nodes, the matrix of checks, the ensemble, and where to look
+/// first.
+package struct StatusText: Sendable {
+  private let spec: ClusterSpec
+  private let health: ClusterHealth
+
+  package init(_ spec: ClusterSpec, _ health: ClusterHealth) {
+    self.spec = spec
+    self.health = health
+  }
+
+  /// So many nodes are shown side by side; of more, only those that are not well.
+  static let matrixLimit = 10
+
+  package var lines: [String] {
+    let whole = [ensemble, health.survival].compactMap(\.self)
+    return nodeTable + [""] + matrix + whole + mixture + causes + [
+      "\(spec.name) is \(health.summary)"
+    ]
+  }
+
+  /// The verdict and where to look first, for a shell's prompt.
+  package var short: String {
+    "\(spec.name) \(health.verdict.rawValue)" + (health.firstCause.map { ": \($0)" } ?? "")
+  }
+
+  private var nodeTable: [String] {
+    let addresses = Dictionary(uniqueKeysWithValues: spec.nodes.map { ($0.name, $0.address) })
+    var table = Table(header: [
+      "NODE", "ROLE", "ADDRESS", "VM", "ZOOKEEPER", "LATENCY", "HEALTH",
+    ])
+    for node in health.nodes {
+      table.add([
+        node.node.description, node.role.rawValue, addresses[node.node]?.description ?? "",
+        node.machine.word, node.zooKeeper?.rawValue ?? "-", node.took?.brief ?? "-",
+        node.state.rawValue,
+      ])
+    }
+    return table.lines
+  }
+
+  /// Checks down, nodes across.
+  private var matrix: [String] {
+    let shown =
+      health.nodes.count <= Self.matrixLimit
+      ? health.nodes : Array(health.nodes.filter { $0.state != .ok }.prefix(Self.matrixLimit))
+    guard !shown.isEmpty else { return [] }
+    var table = Table(header: ["CHECK"] + shown.map(\.node.description))
+    for component in HealthComponent.allCases {
+      let cells = shown.map { Self.cell($0[component]) }
+      if cells.contains(where: { $0 != "-" }) { table.add([component.rawValue] + cells) }
+    }
+    let rest = health.nodes.count { $0.state != .ok } - shown.count
+    let more = health.nodes.count > Self.matrixLimit && rest > 0
+    return table.lines + (more ? ["and \(rest) more unhealthy"] : []) + [""]
+  }
+
+  private static func cell(_ component: ComponentHealth?) -> String {
+    guard let component else { return "-" }
+    if component.waitsOn != nil { return "waiting" }
+    return component.state == .fail ? "FAIL" : component.state.rawValue.lowercased()
+  }
+
+  private var ensemble: String {
+    let masters = health.nodes.filter { $0.role == .master }
+    let leaders = masters.filter { $0.leadsZooKeeper }
+    let serving = masters.count { $0.zooKeeper != nil }
+    let names = leaders.map(\.node.description).joined(separator: ", ")
+    return "zookeeper: \(serving) of \(masters.count) serving"
+      + (names.isEmpty ? ", no leader found" : ", leader \(names)")
+  }
+
+  /// Which DC/OS runs where, when nodes differ among themselves or from the file: before an
+  /// upgrade, in its middle, or after one that missed some.
+  private var mixture: [String] {
+    let nodes = Dictionary(grouping: health.nodes.filter { $0.release != nil }) { $0.release ?? "" }
+    let wanted = spec.dcos.version.description
+    let isAsWanted = nodes.keys.allSatisfy { $0.hasPrefix("\(wanted) ") }
+    guard nodes.count > 1 || !isAsWanted else { return [] }
+    return ["DC/OS version or configuration mismatch; run `dcosforge up`:"]
+      + nodes.sorted { $0.key < $1.key }.map { release, nodes in
+        "  \(release): \(nodes.map(\.node.description).joined(separator: ", "))"
+      } + (isAsWanted ? [] : ["  \(wanted): in the cluster file"])
+  }
+
+  /// What is not well: the cause first, then what else stands for itself, then what waits.
+  private var causes: [String] {
+    var own: [String] = []
+    var waiting: [String: [String]] = [:]
+    var others: [(line: String, count: Int)] = []
+    for node in health.nodes {
+      var reported: [String: Int] = [:]
+      for part in node.components where part.state > .ignored {
+        let line = "\(part.component.rawValue) on \(node.node): \(part.evidence)"
+        if let cause = part.waitsOn {
+          waiting[cause.description, default: []].append(
+            "\(part.component.rawValue) on \(node.node)")
+        } else if health.firstCause == HealthCause(node: node.node, component: part.component) {
+          own.insert("cause    \(line)", at: 0)
+        } else if part.state == .fail {
+          own.append("fault    \(line)")
+        } else if let index = reported[part.evidence] {
+          others[index].count += 1
+        } else {
+          reported[part.evidence] = others.count
+          others.append((part.state == .warn ? "warning  \(line)" : "unknown  \(line)", 0))
+        }
+      }
+    }
+    let waits = waiting.sorted { $0.key < $1.key }.map { cause, parts in
+      "blocked  by \(cause): \(parts.prefix(6).joined(separator: ", "))"
+        + (parts.count > 6 ? " and \(parts.count - 6) more" : "")
+    }
+    let rest = others.map { $0.count == 0 ? $0.line : "\($0.line) (and \($0.count) more checks)" }
+    let ignored = health.ignoredFindings.map { "ignored  \($0)" }
+    let lines = own + waits + Self.short(rest) + Self.short(ignored)
+    return lines.isEmpty ? [""] : [""] + lines + [""]
+  }
+
+  private static func short(_ lines: [String]) -> [String] {
+    lines.count <= 20 ? lines : lines.prefix(20) + ["and \(lines.count - 20) more"]
+  }
+}

@@ -1,0 +1,236 @@
+package import ForgePlanning
+package import ForgeModel
+import ForgeDCOS
+import ForgeKeys
+internal import ForgeSupport
+internal import FoundationEssentials
+internal import SystemPackage
+
+#if canImport(Glibc)
+  internal import Glibc
+#else
+  internal import Musl
+#endif
+
+/// Finds the contents that a run sends: local files as they are, remote ones downloaded once; each
+/// compared with the checksum that the cluster file gives.
+package struct Artifacts: Sendable {
+  private let cache: String
+  private let progress: @Sendable (String, Int64, Int64) -> Void
+
+  /// Uses a folder for downloads and for checksums that were computed before.
+  ///
+  /// `progress` gets what is downloaded, the bytes that are there, and all bytes (0: not known).
+  package init(
+    cache: String, progress: @escaping @Sendable (String, Int64, Int64) -> Void = { _, _, _ in }
+  ) {
+    self.cache = cache
+    self.progress = progress
+  }
+
+  /// What a checksum was computed of: any change of the file makes another record.
+  ///
+  /// A program can set back the time of the last modification, but not that of the last change.
+  private struct Stamp: Codable, Hashable {
+    var path: String
+    var device: UInt64
+    var inode: UInt64
+    var size: Int64
+    /// Nanoseconds since 1970.
+    var modified: Int64
+    /// Nanoseconds since 1970.
+    var changed: Int64
+    var sum = ""
+
+    init(_ path: String, _ status: stat) {
+      self.path = path
+      device = UInt64(status.st_dev)
+      inode = UInt64(status.st_ino)
+      size = Int64(status.st_size)
+      modified = Self.nanoseconds(status.st_mtim)
+      changed = Self.nanoseconds(status.st_ctim)
+    }
+
+    private static func nanoseconds(_ time: timespec) -> Int64 {
+      Int64(time.tv_sec) &* 1_000_000_000 &+ Int64(time.tv_nsec)
+    }
+  }
+
+  /// Brings one content to this machine, looks at its first bytes and proves its checksum.
+  ///
+  /// Throws category `configuration`.
+  package func fetch(
+    _ source: ArtifactSource, as artifact: Artifact
+  ) async throws(ForgeError) -> LocalArtifact {
+    let (written, source) = (source, Self.effective(source))
+    let path = source.isRemote ? downloadPath(source) : Self.localPath(source)
+    if source.isRemote {
+      try await download(source, artifact, advice: Self.advice(for: written, artifact))
+    }
+    do throws(ForgeError) {
+      return try prove(source, at: path, artifact)
+    } catch {
+      // The next run downloads it again.
+      if source.isRemote { try? FileManager.default.removeItem(atPath: path) }
+      throw error
+    }
+  }
+
+  private func prove(
+    _ source: ArtifactSource, at path: String, _ artifact: Artifact
+  ) throws(ForgeError) -> LocalArtifact {
+    let (sum, size, virtualSize) = try checksum(path, source, artifact)
+    if let wanted = source.sha256, wanted != sum {
+      throw ForgeError(
+        .configuration, "\(artifact.name) has a checksum mismatch",
+        on: source.place, observed: "expected \(wanted), found \(sum)",
+        advice: "check where it came from, or set \(artifact.checksumKey)",
+        disposition: .final, code: .imageChecksum)
+    }
+    var local = LocalArtifact(content: .file(path: path, size: size, sum: sum), sum: sum)
+    local.virtualSize = virtualSize
+    return local
+  }
+
+  private static func localPath(_ source: ArtifactSource) -> String {
+    // RFC 8089: localhost is this machine, and %20 a blank.
+    source.location.hasPrefix("file://")
+      ? URL(string: source.location)?.path ?? source.location : source.location
+  }
+
+  // MARK: checksums
+
+  private var recordPath: String { cache + "/checksums.json" }
+
+  private func checksum(
+    _ path: String, _ source: ArtifactSource, _ artifact: Artifact
+  ) throws(ForgeError) -> (sum: SHA256Sum, size: Int64, virtualSize: ByteCount?) {
+    let what = artifact.name
+    let file: FileDescriptor
+    var status = stat()
+    do {
+      // Without `nonBlocking` a FIFO would let the run wait.
+      file = try FileDescriptor.open(
+        FilePath(path), .readOnly, options: [.nonBlocking, .closeOnExec])
+    } catch {
+      throw ForgeError(
+        .configuration, "\(what) was not found", on: path, observed: "\(error)",
+        advice: NearFile.advice(
+          for: path, else: "copy it to that path, or set its path or URL in \(artifact.key)"))
+    }
+    defer { try? file.close() }
+    guard unsafe fstat(file.rawValue, &status) == 0, status.st_mode & S_IFMT == S_IFREG else {
+      throw ForgeError(.configuration, "\(what) is not a regular file", on: path)
+    }
+    let head = try Self.head(of: file, path, what: what)
+    let form = FileFormat(head: head)
+    let virtualSize = form == .qcow2 ? FileFormat.virtualSize(ofImage: head) : nil
+    guard artifact.accepts(form) else {
+      throw ForgeError(
+        .configuration, "\(what) is \(form.rawValue)", on: source.place,
+        observed: "expected \(artifact.wanted)",
+        advice: form.advice(for: artifact, isRemote: source.isRemote))
+    }
+    var stamp = Stamp(path, status)
+    var known = (try? JSONDecoder().decode([Stamp].self, from: readCache())) ?? []
+    for record in known {
+      stamp.sum = record.sum
+      if stamp == record, let sum = SHA256Sum(record.sum) { return (sum, stamp.size, virtualSize) }
+    }
+    let sum = try Self.digest(file, path, what: what)
+    stamp.sum = sum.description
+    known.removeAll { $0.path == path }
+    known.append(stamp)
+    // Only saves time: without it the checksum is computed again.
+    if let json = try? JSONEncoder().encode(known), (try? PrivateFile.makeFolder(cache)) != nil {
+      try? PrivateFile.write(json, to: recordPath)
+    }
+    return (sum, stamp.size, virtualSize)
+  }
+
+  private func readCache() throws -> Data { Data(try PrivateFile.read(recordPath) ?? []) }
+
+  private static func head(
+    of file: FileDescriptor, _ path: String, what: String
+  ) throws(ForgeError) -> [UInt8] {
+    do {
+      var head = [UInt8](repeating: 0, count: FileFormat.headLength)
+      let count = try unsafe head.withUnsafeMutableBytes {
+        try unsafe file.read(fromAbsoluteOffset: 0, into: $0)
+      }
+      return Array(head.prefix(count))
+    } catch {
+      throw unreadable(path, what: what, error)
+    }
+  }
+
+  private static func unreadable(
+    _ path: String, what: String, _ error: any Error
+  ) -> ForgeError {
+    ForgeError(.configuration, "\(what) cannot be read", on: path, observed: "\(error)")
+  }
+
+  private static func digest(
+    _ file: FileDescriptor, _ path: String, what: String
+  ) throws(ForgeError) -> SHA256Sum {
+    do {
+      var hash = SHA256()
+      var buffer = [UInt8](repeating: 0, count: 1 << 20)
+      while true {
+        let count = try unsafe buffer.withUnsafeMutableBytes { try unsafe file.read(into: $0) }
+        if count == 0 { break }
+        hash.update(buffer.span.extracting(first: count))
+      }
+      return SHA256Sum(hash)
+    } catch {
+      throw unreadable(path, what: what, error)
+    }
+  }
+
+  // MARK: downloads
+
+  /// The source itself, or its fallback while it has no file.
+  package static func effective(_ source: ArtifactSource) -> ArtifactSource {
+    guard let url = source.fallbackURL, !source.isRemote,
+      (try? FileManager.default.attributesOfItem(atPath: localPath(source))) == nil
+    else { return source }
+    return ArtifactSource(url, sha256: source.sha256 ?? source.fallbackSHA256)
+  }
+
+  /// Whether ``fetch(_:as:)`` would find the content on this machine.
+  package func isAtHand(_ source: ArtifactSource) -> Bool {
+    let source = Self.effective(source)
+    return !source.isRemote || FileManager.default.fileExists(atPath: downloadPath(source))
+  }
+
+  private func downloadPath(_ source: ArtifactSource) -> String {
+    let name = Blueprint.digest([source.location, source.sha256?.description ?? ""]).prefix(24)
+    return "\(cache)/\(name)"
+  }
+
+  private func download(
+    _ source: ArtifactSource, _ artifact: Artifact, advice: String
+  ) async throws(ForgeError) {
+    // 96dbb5d made it with the umask. The state directory above it is private.
+    _ = unsafe chmod(cache, 0o700)
+    try PrivateFile.makeFolder(cache)
+    // What killed runs of 96dbb5d and 52b4c04 left cannot be continued.
+    let names = (try? FileManager.default.contentsOfDirectory(atPath: cache)) ?? []
+    for name in names where name.hasSuffix(".part") {
+      try? FileManager.default.removeItem(atPath: "\(cache)/\(name)")
+    }
+    let download = Download(source: source, what: artifact.name, path: downloadPath(source))
+    try await download.run(advice: advice) { progress(artifact.name, $0, $1) }
+  }
+
+  /// What to do when a download fails.
+  private static func advice(for source: ArtifactSource, _ artifact: Artifact) -> String {
+    let copy =
+      source.isRemote
+      ? "set \(artifact.key) to a local copy"
+      : NearFile.advice(for: localPath(source), else: "put a copy at \(localPath(source))")
+    return URLAuthority(of: effective(source).location).host == PublishedInstaller.host
+      ? "the vendor may have shut down \(PublishedInstaller.host); \(copy)"
+      : "check the URL and https_proxy, or \(copy)"
+  }
+}

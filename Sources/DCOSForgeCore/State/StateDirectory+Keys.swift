@@ -1,0 +1,205 @@
+import ForgeSupport
+package import ForgeModel
+package import ForgeKeys
+internal import FoundationEssentials
+
+extension StateDirectory {
+  /// The cluster's keys; missing ones are made and kept.
+  package func keys(for spec: ClusterSpec) throws(ForgeError) -> (user: KeyPair, all: ClusterKeys) {
+    try make()
+    let keys = try keys(for: spec) { (path, comment) throws(ForgeError) in
+      try KeyPair.stored(at: path, comment: comment)
+    }
+    let known = spec.nodes.flatMap { node in
+      let key = node.existing?.hostKey ?? keys.all.hosts[node.name]?.key.publicBytes
+      let port = spec.ssh.login(of: node).port
+      return [node.name.description, node.address.description].compactMap { host in
+        key.map { HostKey.knownHostsLine(address: host, port: port, publicKey: $0) + "\n" }
+      }
+    }.joined()
+    if (try? text(of: knownHostsPath)) != known {
+      try PrivateFile.write(known.utf8, to: knownHostsPath)
+    }
+    return keys
+  }
+
+  /// The cluster's keys as they are, for commands that change nothing.
+  ///
+  /// Missing ones are made and not kept: they open nothing.
+  package func readKeys(
+    for spec: ClusterSpec
+  ) throws(ForgeError) -> (user: KeyPair, all: ClusterKeys) {
+    try keys(for: spec) { (_, comment) throws(ForgeError) in
+      try KeyPair.generate(comment: comment)
+    }
+  }
+
+  /// A node's file that cannot be used costs that node its key.
+  private func keys(
+    for spec: ClusterSpec, missing: (String, String) throws(ForgeError) -> KeyPair
+  ) throws(ForgeError) -> (user: KeyPair, all: ClusterKeys) {
+    let keptUser = try key(
+      at: userKeyPath,
+      advice: "remove it, then give the nodes a new key: dcosforge adopt --identity FILE")
+    let user =
+      if let keptUser { keptUser } else { try missing(userKeyPath, "dcosforge-\(spec.name)") }
+    var all = ClusterKeys(userPublicLine: user.publicLine, hosts: [:])
+    for node in spec.nodes where node.existing == nil {
+      let (generation, kept): (Int, KeyPair?)
+      do throws(ForgeError) {
+        generation = try self.generation(of: node.name)
+        kept = try key(at: hostKeyPath(node.name, generation))
+      } catch {
+        all.faults[node.name] = error
+        continue
+      }
+      let pair =
+        if let kept { kept } else {
+          try missing(hostKeyPath(node.name, generation), node.name.description)
+        }
+      all.hosts[node.name] = ClusterKeys.Host(
+        key: .init(
+          privateText: pair.privateKeyFile, publicLine: pair.publicLine,
+          publicBytes: pair.publicKey),
+        generation: generation)
+    }
+    return (user, all)
+  }
+
+  /// Removes what is garbled of nodes: it counts as lost from then on.
+  package func removeGarbled(of nodes: [NodeSpec]) throws(ForgeError) {
+    for node in nodes.map(\.name) {
+      if let text = try text(of: generationPath(node)), Self.count(text) == nil {
+        try? FileManager.default.removeItem(atPath: generationPath(node))
+      }
+      try removeGarbledKey(at: hostKeyPath(node, try generation(of: node)))
+    }
+  }
+
+  private func removeGarbledKey(at path: String) throws(ForgeError) {
+    if let text = try text(of: path), (try? KeyPair(privateKeyFile: text)) == nil {
+      try? FileManager.default.removeItem(atPath: path)
+    }
+  }
+
+  /// Counts the generation of nodes up, past that of the machines that stand: the next ones are
+  /// others.
+  ///
+  /// All of them count, or none: one file with all counts decides, by its rename, after the new
+  /// host keys are on the disk. Each node's own count follows it.
+  package func retire(_ standing: [NodeName: Int]) throws(ForgeError) {
+    try Self.deciding.withLock { (_) throws(ForgeError) in try decide(standing) }
+  }
+
+  /// One decision at a time: `adopt` retires several nodes at once.
+  private static let deciding = Locked(())
+
+  private func decide(_ standing: [NodeName: Int]) throws(ForgeError) {
+    try make()
+    try settle()
+    var lines: [String] = []
+    for (node, generation) in standing.sorted(by: { $0.key < $1.key }) {
+      let next = max(try self.generation(of: node), generation) + 1
+      guard OwnershipMark.generations.contains(next) else {
+        throw ForgeError(
+          .refused, "has reached the maximum number of reimages", on: node.description,
+          observed: "generation \(next - 1)",
+          advice: "recreate the cluster: dcosforge destroy, remove \(path), then up",
+          disposition: .final)
+      }
+      try removeGarbledKey(at: hostKeyPath(node, next))
+      _ = try KeyPair.stored(at: hostKeyPath(node, next), comment: node.description)
+      lines.append("\(node) \(next)\n")
+    }
+    try PrivateFile.write(lines.joined().utf8, to: decisionPath)
+    try settle()
+  }
+
+  /// Gives each node the count that was decided for it.
+  private func settle() throws(ForgeError) {
+    let decided = try decided()
+    for node in decided.keys.sorted() {
+      let generation = try generation(of: node, deciding: decided)
+      try PrivateFile.write("\(generation)\n".utf8, to: generationPath(node))
+    }
+    try? FileManager.default.removeItem(atPath: decisionPath)
+  }
+
+  /// The counts that were decided together and are not yet each node's own.
+  ///
+  /// Nothing follows a decision before they are: one that is garbled was not taken.
+  private func decided() throws(ForgeError) -> [NodeName: Int] {
+    var counts: [NodeName: Int] = [:]
+    for line in try text(of: decisionPath)?.split(separator: "\n") ?? [] {
+      let words = line.split(separator: " ")
+      guard words.count == 2, let node = NodeName(String(words[0])),
+        let count = Self.count(words[1])
+      else { return [:] }
+      counts[node] = count
+    }
+    return counts
+  }
+
+  /// Takes over what a node's machine has: the host key is on the disk before the count is.
+  package func adopt(_ key: KeyPair, of node: NodeName, generation: Int) throws(ForgeError) {
+    try make()
+    try PrivateFile.write(key.privateKeyFile.utf8, to: hostKeyPath(node, generation))
+    try PrivateFile.write("\(generation)\n".utf8, to: generationPath(node))
+  }
+
+  /// The host key that is kept for a node's machine of a generation; nil without one that can be
+  /// read.
+  package func hostKey(of node: NodeName, generation: Int) -> KeyPair? {
+    try? key(at: hostKeyPath(node, generation))
+  }
+
+  private func generation(of node: NodeName) throws(ForgeError) -> Int {
+    try generation(of: node, deciding: try decided())
+  }
+
+  private func generation(
+    of node: NodeName, deciding counts: [NodeName: Int]
+  ) throws(ForgeError) -> Int {
+    let path = generationPath(node)
+    let decided = counts[node]
+    guard let text = try text(of: path) else { return decided ?? 1 }
+    guard let own = Self.count(text) ?? decided else { throw Self.garbled(path) }
+    return max(own, decided ?? 1)
+  }
+
+  /// A generation as it is written; nil for anything else.
+  private static func count(_ text: some StringProtocol) -> Int? {
+    let digits = text.hasSuffix("\n") ? text.dropLast() : text[...]
+    guard let count = Int(digits), String(count) == digits,
+      OwnershipMark.generations.contains(count)
+    else { return nil }
+    return count
+  }
+
+  private func key(
+    at path: String, advice: String = remedy
+  ) throws(ForgeError) -> KeyPair? {
+    guard let text = try text(of: path) else { return nil }
+    guard let pair = try? KeyPair(privateKeyFile: text) else {
+      throw Self.garbled(path, advice: advice)
+    }
+    return pair
+  }
+
+  private static let remedy = "recover it from the node: dcosforge adopt"
+
+  private static func garbled(_ path: String, advice: String = remedy) -> ForgeError {
+    ForgeError(
+      .configuration, "a file in the state directory is corrupt", on: path, advice: advice)
+  }
+
+  private func text(of path: String) throws(ForgeError) -> String? {
+    try PrivateFile.read(path).map { String(decoding: $0, as: UTF8.self) }
+  }
+
+  private func hostKeyPath(_ node: NodeName, _ generation: Int) -> String {
+    "\(path)/hosts/\(node)-\(generation)"
+  }
+  private func generationPath(_ node: NodeName) -> String { "\(path)/hosts/\(node).generation" }
+  private var decisionPath: String { path + "/hosts/decided" }
+}

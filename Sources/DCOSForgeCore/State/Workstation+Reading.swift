@@ -1,0 +1,103 @@
+package import ForgeModel
+internal import FoundationEssentials
+internal import Subprocess
+
+#if canImport(Glibc)
+  internal import Glibc
+#else
+  internal import Musl
+#endif
+
+extension Workstation {
+  /// What this machine is now, without its clock.
+  package static func current() async -> Workstation {
+    var missing: Set<Program> = []
+    for program in Program.allCases {
+      let path = try? await Executable.name(program.rawValue).resolveExecutablePath(in: .inherit)
+      if path == nil { missing.insert(program) }
+    }
+    let table = try? String(contentsOfFile: "/proc/net/route", encoding: .utf8)
+    return Workstation(missingPrograms: missing, routes: routes(in: table ?? ""))
+  }
+
+  /// The same with its clock, for which another program is asked.
+  package static func currentWithClock() async -> Workstation {
+    var workstation = await current()
+    let answer = try? await Subprocess.run(
+      .name("timedatectl"), arguments: ["show", "--property=NTPSynchronized", "--value"],
+      output: .string(limit: 4096), error: .discarded)
+    switch answer?.standardOutput.prefix(while: \.isLetter) {
+    case "yes": workstation.isClockSynchronised = true
+    case "no": workstation.isClockSynchronised = false
+    default: break
+    }
+    return workstation
+  }
+
+  /// The routes of `/proc/net/route`: interface, destination, gateway, flags, three counts and the
+  /// mask, the numbers hexadecimal and as they lie in memory.
+  static func routes(in table: String) -> [Route] {
+    table.split(separator: "\n").dropFirst().compactMap { line in
+      let words = line.split(whereSeparator: \.isWhitespace)
+      guard words.count > 7, let destination = UInt32(words[1], radix: 16),
+        let mask = UInt32(words[7], radix: 16),
+        let network = IPv4Network(
+          address: IPv4Address(rawValue: UInt32(bigEndian: destination)),
+          prefixLength: mask.nonzeroBitCount)
+      else { return nil }
+      return Route(interface: String(words[0]), network: network)
+    }
+  }
+}
+
+/// A place in this machine's file system, which need not be there yet.
+package struct DirectoryInfo {
+  let path: String
+
+  package init(path: String) { self.path = path }
+
+  /// The folders from the top to the last one that is there.
+  private var ancestors: [String] {
+    var folders = ["/"]
+    for part in path.split(separator: "/") {
+      let next = "\(folders.count == 1 ? "" : folders[folders.count - 1])/\(part)"
+      guard FileManager.default.fileExists(atPath: next) else { break }
+      folders.append(next)
+    }
+    return folders
+  }
+
+  private var nearest: String { ancestors.last ?? "/" }
+
+  /// Whether this process could write there.
+  package var isWritable: Bool { unsafe access(nearest, W_OK | X_OK) == 0 }
+
+  /// What an ordinary user could still write there; nil when the system does not say.
+  package var room: ByteCount? {
+    var facts = statvfs()
+    guard unsafe statvfs(nearest, &facts) == 0 else { return nil }
+    let (bytes, isTooMuch) = UInt64(facts.f_bavail).multipliedReportingOverflow(
+      by: UInt64(facts.f_frsize))
+    return ByteCount(bytes: isTooMuch ? .max : Int64(clamping: bytes))
+  }
+
+  /// The first folder on the way there whose mode keeps the account out, and whether it has an
+  /// access control list, which may let it in; nil when it may reach the place.
+  package func barrier(for account: HostFacts.Account) -> (folder: String, hasList: Bool)? {
+    guard account.user != 0 else { return nil }
+    for folder in ancestors {
+      var facts = stat()
+      guard unsafe stat(folder, &facts) == 0 else { return (folder, false) }
+      let shift: mode_t =
+        facts.st_uid == account.user ? 6 : facts.st_gid == account.group ? 3 : 0
+      if facts.st_mode >> shift & 1 == 0 { return (folder, Self.hasList(folder)) }
+    }
+    return nil
+  }
+
+  private static func hasList(_ folder: String) -> Bool {
+    let facts = try? FileManager.default.attributesOfItem(atPath: folder)
+    let extended = facts?[FileAttributeKey(rawValue: "NSFileExtendedAttributes")]
+    return (extended as? [String: Data])?["system.posix_acl_access"] != nil
+  }
+}

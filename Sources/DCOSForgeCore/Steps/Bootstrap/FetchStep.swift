@@ -1,0 +1,18 @@
+import ForgeModel
+import ForgeNodeProtocol
+import ForgePlanning
+
+/// Verifies that a node can download from the bootstrap node.
+struct FetchStep: Step {
+  let node: NodeSpec
+
+  func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
+    let url = context.spec.bootstrapURL
+    let result = try await context.run(
+      .fetchServed(url: url), on: node, timeout: context.limits.preflight)
+    let report = try result.reading(with: url) { () throws(ForgeError) in
+      try FetchReport(result, url: url, on: node.name)
+    }
+    return .unchanged(report.summary)
+  }
+}

@@ -1,0 +1,45 @@
+import ForgeClusterAccess
+import ForgeEngine
+import ForgeModel
+import ForgeNodeProtocol
+import ForgePlanning
+
+/// Drains an agent that is about to be deleted, marks it gone, and waits until the Mesos leader no
+/// longer lists it.
+struct DrainStep: Step {
+  /// It may have been removed from the cluster file.
+  let agent: NodeName
+
+  func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
+    let domains = try await context.machines.inventory.domains(of: agent)
+    guard let address = context.blueprint.identity.domain(of: agent, among: domains)?.mark.address
+    else { return .unchanged("the VM no longer exists") }
+    let alternative =
+      context.spec.node(agent) != nil
+      ? "`dcosforge wipe \(agent) --force` skips the drain"
+      : "Mesos drops an agent within minutes once its VM is powered off"
+    let transition = AgentTransition(
+      agent: agent, address: address, failure: "drain did not complete", alternative: alternative)
+    var outcome = StepOutcome.unchanged("not registered with Mesos")
+    try await transition.run(
+      context,
+      list: { (master, since) async throws(ForgeError) in
+        try await context.mesos.cachedAgents(via: master, since: since, context.forge.clock) {
+          $0.agents != nil && $0.agents(at: address).isEmpty
+            && !$0.awaited.contains(address.description)
+        }
+      },
+      decide: { listed in
+        guard let listed else { return .finish }
+        // A disconnected agent cannot stop its tasks gracefully.
+        if listed.canDrain, listed.drain == nil, listed.isActive || listed.isDeactivated {
+          outcome = .changed("drained")
+          return .send(.drain(agent: listed.id))
+        }
+        outcome = .changed(
+          listed.canDrain ? "marked gone" : "marked gone: draining requires DC/OS 2.0")
+        return .send(.markGone(agent: listed.id))
+      })
+    return outcome
+  }
+}

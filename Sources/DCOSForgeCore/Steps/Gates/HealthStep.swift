@@ -1,0 +1,44 @@
+import ForgeClusterAccess
+import ForgeEngine
+import ForgeHealth
+import ForgeModel
+import ForgePlanning
+import ForgeSupport
+
+/// Waits until every component on every node of the run is healthy: the meaning of exit code 0.
+struct HealthStep: Step {
+  /// The agents outside `--node`.
+  let excluded: Set<NodeName>
+
+  /// Short, so that the run ends soon after the last component is healthy.
+  private static let maxInterval = Duration.seconds(10)
+  /// How many failures of ignored checks the outcome lists.
+  private static let shownFindings = 5
+
+  func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
+    let reader = context.healthReader(
+      for: context.spec.nodes.filter { !excluded.contains($0.name) })
+    var healthy: [NodeName: NodeObservation] = [:]
+    return try await context.wait(timeout: timeout(nil, context), maxInterval: Self.maxInterval) {
+      let reused = healthy.keys
+      var health = await reader.read(reusing: &healthy)
+      if health.verdict == .healthy, !reused.isEmpty {
+        // A node may have become unhealthy since it was last queried.
+        for node in reused { healthy[node] = nil }
+        health = await reader.read(reusing: &healthy)
+      }
+      guard health.isHealthy else { return .pending(health.summary, timeout(health, context)) }
+      let lines = [health.summary] + health.ignoredFindings.prefix(Self.shownFindings)
+      return .done(.unchanged(lines.joined(separator: "; ")))
+    }
+  }
+
+  private func timeout(_ health: ClusterHealth?, _ context: StepContext) -> ForgeError {
+    ForgeError(
+      .timeout, "the cluster did not become healthy within \(context.limits.health.brief)",
+      on: health?.firstCause?.node.description ?? context.spec.name,
+      observed: health?.summary ?? "",
+      advice: "`dcosforge status` shows every component" + (health?.ignoreAdvice() ?? ""),
+      disposition: .final, code: health?.faultCode)
+  }
+}

@@ -1,0 +1,46 @@
+import ForgeClusterAccess
+import ForgeEngine
+import ForgeModel
+import ForgeNodeProtocol
+import ForgePlanning
+import ForgeSupport
+
+/// Waits until the Mesos leader lists the agent as active, with resources.
+struct JoinStep: Step {
+  let agent: NodeSpec
+
+  func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
+    var round = 0
+    return try await context.wait(timeout: timeout(context)) {
+      defer { round += 1 }
+      switch await status(via: context.mesos.master(inRound: round), context.mesos) {
+      case .joined(let evidence): return .done(.unchanged(evidence))
+      case .notYet(let status): return .pending(status, timeout(context, observed: status))
+      }
+    }
+  }
+
+  func timeout(_ context: StepContext, observed: String = "") -> ForgeError {
+    ForgeError(
+      .timeout, "did not register with Mesos within \(context.limits.join.brief)",
+      on: agent.name.description, observed: observed,
+      advice: "check `journalctl -u dcos-mesos-slave` on the node", disposition: .final,
+      code: .agentNotRegistered)
+  }
+
+  private func status(via master: NodeSpec, _ mesos: MesosClient) async -> AgentsReport.Standing {
+    let id: String
+    do throws(ForgeError) {
+      id = try await mesos.state(of: agent).id
+    } catch {
+      return .notYet(
+        [error.summary, error.observed].filter { !$0.isEmpty }.joined(separator: ": "))
+    }
+    guard !id.isEmpty else { return .notYet("the Mesos agent has not registered yet") }
+    do throws(ForgeError) {
+      return try await mesos.agents(via: master, id: id).standing(of: agent.address)
+    } catch {
+      return .notYet("cannot query \(master.name): \(error.summary)")
+    }
+  }
+}

@@ -1,0 +1,45 @@
+import ForgeClusterAccess
+import ForgeEngine
+import ForgeHealth
+import ForgeModel
+import ForgePlanning
+import ForgePorts
+
+/// Verifies, right before a master's VM is deleted, that the remaining masters keep the quorum.
+///
+/// Waits for masters that are still starting.
+struct QuorumGuardStep: Step {
+  let master: NodeSpec
+
+  func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
+    let spec = context.spec
+    let masters = spec.nodes(.master)
+    let domains = try await context.forge.hypervisors.domains()
+    let going = masters.filter { context.blueprint.transition($0, among: domains).makes }.map(
+      \.name)
+    let staying = masters.filter { !going.contains($0.name) }
+    let unverified = QuorumGuard(masters, [:]).refusal(wiping: [master.name], of: spec)
+    return try await context.wait(timeout: unverified ?? .stopped) {
+      let round = await context.connections.readQuorum(masters, on: staying)
+      let standings = QuorumGuard.standings(masters, wiping: going, round)
+      let isEnsemble = await mayBeEnsemble(context) || QuorumGuard.isServing(round)
+      let survivors = QuorumGuard(masters, standings, isEnsemble: isEnsemble)
+      if let refusal = survivors.refusal(wiping: [master.name], of: spec) {
+        return .pending(refusal.observed, refusal)
+      }
+      return .done(.unchanged("\(staying.count) of \(masters.count) masters keep the quorum"))
+    }
+  }
+
+  /// Whether the masters may have formed an ensemble; true if a hypervisor is unreachable.
+  private func mayBeEnsemble(_ context: StepContext) async -> Bool {
+    let (blueprint, hypervisors) = (context.blueprint, context.forge.hypervisors)
+    do throws(ForgeError) {
+      let domains = try await hypervisors.domains()
+      let volumes = try await hypervisors.volumes(inPool: blueprint.identity.poolUUID)
+      return blueprint.mayBeEnsemble(among: domains, volumes: volumes)
+    } catch {
+      return true
+    }
+  }
+}

@@ -1,0 +1,56 @@
+import ForgeClusterAccess
+import ForgeEngine
+import ForgeEvents
+import ForgeHealth
+import ForgeModel
+import ForgePlanning
+import ForgeSupport
+
+/// Verifies the ZooKeeper quorum: no agent is installed before this step has succeeded.
+struct QuorumStep: Step {
+  func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
+    let masters = context.spec.nodes(.master)
+    let (leader, evidence) = try await context.waitForQuorum(QuorumGate(masters: masters))
+    // Before any agent: from here on the quorum guard protects these masters.
+    try await context.machines.updateMarks(of: masters) { $0.awaitsProof = false }
+    let rule = QuorumEvaluation.rule(for: context.spec.dcos.version)
+    context.forge.emit(.gateOpened(context.id, evidence: evidence + [rule]))
+    return .unchanged("leader \(leader), \(masters.count) of \(masters.count) serving")
+  }
+}
+
+extension StepContext {
+  /// Waits for one round in which all masters serve under one leader.
+  func waitForQuorum() async throws(ForgeError) {
+    _ = try await waitForQuorum(QuorumGate(masters: spec.nodes(.master), needed: 1))
+  }
+
+  fileprivate func waitForQuorum(
+    _ gate: QuorumGate
+  ) async throws(ForgeError) -> (leader: NodeName, evidence: [String]) {
+    var gate = gate
+    let masters = spec.nodes(.master)
+    return try await wait(timeout: quorumTimeout([])) {
+      switch gate.feed(await connections.readQuorum(masters)) {
+      case .open(let leader, let evidence):
+        return .done((leader, evidence))
+      case .awaiting(let good, let reasons):
+        let status =
+          reasons.isEmpty
+          ? "\(good) of \(gate.needed) consecutive checks passed"
+          : reasons.map(\.description).joined(separator: "; ")
+        return .pending(status, quorumTimeout(reasons))
+      }
+    }
+  }
+
+  private func quorumTimeout(_ reasons: [QuorumEvaluation.Reason]) -> ForgeError {
+    ForgeError(
+      .timeout, "timed out after \(limits.quorum.brief) waiting for the ZooKeeper quorum",
+      on: reasons.compactMap(\.master?.description).first ?? spec.name,
+      observed: reasons.map(\.description).joined(separator: "\n"),
+      advice: "no agent was changed; check that ports 2181, 2888 and 3888 are open between the "
+        + "masters, and `journalctl -u dcos-exhibitor` on the first master listed",
+      disposition: .final, code: reasons.lazy.compactMap(\.code).first)
+  }
+}

@@ -1,0 +1,38 @@
+import ForgeModel
+import ForgeNodeProtocol
+import ForgePlanning
+import ForgeSupport
+
+/// Runs DC/OS's preflight checks and ours; each failure comes with its fix.
+struct PreflightStep: Step {
+  let node: NodeSpec
+  let installer: StepInput<SHA256Sum>
+
+  func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
+    let installation = Installation(of: node, installer: try installer.get(), context)
+    let result = try await context.run(
+      .preflight(installation), on: node, timeout: context.limits.preflight)
+    let report = try result.reading(with: installation) { () throws(ForgeError) in
+      try PreflightReport(result, for: installation, on: node.name)
+    }
+    let failures = report.failures
+    guard failures.isEmpty else {
+      var error = ForgeError(
+        .step, "\(failures.count.of("preflight check")) failed", on: node.name.description,
+        observed: failures.map(\.line).joined(separator: "\n"),
+        advice: "fix these and run `dcosforge up` again; nothing was installed on this node",
+        code: failures.lazy.compactMap(\.code).first)
+      error.findings = failures.map { .init(check: $0.check, detail: $0.detail, fix: $0.fix) }
+      throw error
+    }
+    return .unchanged(
+      report.isInstalled ? "already installed" : "\(report.findings.count) checks passed")
+  }
+}
+
+extension PreflightFinding {
+  /// `check: detail → fix`.
+  var line: String {
+    (detail.isEmpty ? check : "\(check): \(detail)") + (fix.isEmpty ? "" : " → \(fix)")
+  }
+}

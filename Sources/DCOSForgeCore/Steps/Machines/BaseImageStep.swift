@@ -1,0 +1,22 @@
+import ForgeEngine
+import ForgeModel
+import ForgePlanning
+import ForgePorts
+
+/// Uploads the base image once, named by its SHA-256.
+struct BaseImageStep: Step {
+  let hypervisor: HypervisorSpec
+
+  func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
+    let host = try context.forge.hypervisors.named(hypervisor.name)
+    let volume = context.blueprint.baseVolume
+    // Planning cannot list an inactive pool, and existing disks are backed by this volume.
+    if try await context.machines.volumes(on: host).contains(volume.name) {
+      return .unchanged("already uploaded")
+    }
+    let image = context.blueprint.wanted.image.content
+    try await context.machines.upload(
+      volume, to: host, from: image, progress: context.transferProgress(of: image.count))
+    return .changed("uploaded \(ByteCount(bytes: image.count).rounded)")
+  }
+}

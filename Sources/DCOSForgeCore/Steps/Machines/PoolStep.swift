@@ -1,0 +1,17 @@
+import ForgeEngine
+import ForgeModel
+import ForgePlanning
+import ForgePorts
+
+/// Ensures that the cluster's storage pool exists and is active.
+struct PoolStep: Step {
+  let hypervisor: HypervisorSpec
+
+  func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
+    let host = try context.forge.hypervisors.named(hypervisor.name)
+    let pool = context.blueprint.identity.pool(
+      on: hypervisor, pools: try await host.pools(), domains: try await host.domains())
+    try await host.ensurePool(pool)
+    return .changed("\(pool.name) at \(pool.path)")
+  }
+}

@@ -1,0 +1,80 @@
+import ForgeClusterAccess
+import ForgeEngine
+import ForgeModel
+import ForgeNodeProtocol
+import ForgePlanning
+import ForgePorts
+import ForgeRedaction
+import ForgeSupport
+
+/// Waits for an SSH login with the expected host key and for cloud-init to finish.
+struct ReachableStep: Step {
+  let node: NodeSpec
+
+  /// An existing machine is not booting, so it gets less time than a VM.
+  private static let existingTimeout = Duration.seconds(60)
+
+  func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
+    let started = context.now
+    let context = node.existing == nil ? context : context.limited(to: Self.existingTimeout)
+    let cloudInit = try await waitForBoot(context) { () async throws(ForgeError) in
+      try await context.machines.updateMarks(of: [node]) { $0.hasAnswered = true }
+    }
+    // An existing machine is changed only by a plan that has inspected it.
+    guard node.existing == nil else {
+      throw ForgeError(
+        .unreachable, "became reachable after planning", on: node.name.description,
+        advice: "run `dcosforge up` again", disposition: .replan)
+    }
+    return .unchanged(
+      "reachable after \(context.now.since(started).brief)",
+      warnings: cloudInit.warnings.map(Redaction().text))
+  }
+
+  /// Logs in, waits for cloud-init and calls `then`; repeats all of it after a transient error.
+  func waitForBoot(
+    _ context: StepContext, then: () async throws(ForgeError) -> Void = {}
+  ) async throws(ForgeError) -> CloudInitReport {
+    do throws(ForgeError) {
+      return try await context.forge.poll(until: context.deadline, every: .fixed(.seconds(2))) {
+        do throws(ForgeError) {
+          _ = try await context.connections.connection(to: node)
+          let result = try await context.run(
+            .awaitCloudInit, on: node, timeout: context.deadline.since(context.now))
+          let report = try CloudInitReport(result, on: node)
+          try await then()
+          return .done(report)
+        } catch {
+          guard error.disposition == .retry else { return .failed(error) }
+          let status = error.observed.isEmpty ? error.summary : error.observed
+          context.progress(status)
+          return .pending(status, error)
+        }
+      }
+    } catch {
+      throw error.disposition == .retry ? await timeout(after: error, context) : error
+    }
+  }
+
+  private func timeout(after last: ForgeError, _ context: StepContext) async -> ForgeError {
+    let cause = [last.summary, last.observed].filter { !$0.isEmpty }.joined(separator: ": ")
+    guard node.existing == nil else {
+      return ForgeError(
+        .timeout, "cannot log in to the existing machine", on: node.name.description,
+        observed: cause,
+        advice: "check that it is running; `dcosforge adopt --identity FILE` authorizes the "
+          + "cluster's SSH key", disposition: .final, code: last.code)
+    }
+    let hypervisors = context.forge.hypervisors
+    let domains = try? await hypervisors.domains()
+    let own = context.blueprint.identity.domain(of: node.name, among: domains ?? [])
+    let console = await hypervisors.consoleTail(of: own?.record, lines: 5)
+    return ForgeError(
+      .timeout, "timed out after \(context.limits.boot.brief) waiting for SSH",
+      on: node.name.description,
+      observed: cause + (console.isEmpty ? "" : "\nlast console output:\n" + console),
+      advice: last.code == .loginSlow
+        ? last.advice : "limits.boot in the cluster file sets this timeout", disposition: .final,
+      code: last.code ?? .nodeSilent)
+  }
+}

@@ -1,0 +1,20 @@
+import ForgeModel
+import ForgeNodeProtocol
+import ForgePlanning
+
+/// Runs ip-detect as DC/OS does, and fails unless it prints the node's address.
+struct IPDetectStep: Step {
+  let node: NodeSpec
+
+  func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
+    let genconf = context.blueprint.wanted.genconf
+    let script = genconf.installedDetect ?? genconf.ipDetect
+    let result = try await context.run(
+      .detectIP(script: script), on: node, timeout: context.limits.preflight)
+    let report = try DetectIPReport(result, on: node.name)
+    if let failure = report.failure(of: script, on: node, genconf: context.spec.dcos.genconf) {
+      throw failure
+    }
+    return .unchanged("prints \(node.address)" + (report.slowness.map { "; \($0)" } ?? ""))
+  }
+}

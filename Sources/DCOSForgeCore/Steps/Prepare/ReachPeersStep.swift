@@ -1,0 +1,22 @@
+import ForgeModel
+import ForgeNodeProtocol
+import ForgePlanning
+import ForgeSupport
+
+/// Verifies that a node reaches its peers on other hypervisors, with full-size packets too.
+struct ReachPeersStep: Step {
+  let node: NodeSpec
+
+  func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
+    let placement = context.machines.placement
+    let peers = placement.peers(of: node, in: context.spec)
+    let next = [placement.nextAgents[node.name].flatMap(context.spec.node)].compactMap(\.self)
+      .filter { !peers.contains($0) }
+    let result = try await context.run(
+      .reachPeers((peers + next).map(\.address)), on: node, timeout: context.limits.preflight)
+    let report = try ReachReport(result, on: node.name)
+    if let failure = report.failure(on: node.name, to: peers, mayBeOff: next) { throw failure }
+    return .unchanged(
+      "reaches \(peers.count.of("node")), also with \(ReachReport.largePacket)-byte packets")
+  }
+}

@@ -1,0 +1,37 @@
+import ForgeEngine
+import ForgeModel
+import ForgeNodeProtocol
+import ForgePlanning
+import ForgeSupport
+
+/// Configures time synchronization and waits until the kernel reports the clock as synchronized.
+struct TimeStep: Step {
+  let node: NodeSpec
+
+  func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
+    let settings = context.blueprint.timeSettings(node)
+    let timeout = context.limits.timeSync
+    let changed = try await context.run(.configureTime(settings), on: node, timeout: timeout)
+      .reading(on: node.name, TimeReport.init(_:on:)).changed
+    let source = try await context.forge.poll(until: context.deadline, every: .fixed(.seconds(3))) {
+      () async throws(ForgeError) -> PollResult<String> in
+      let clock = try await context.run(.clock, on: node, timeout: timeout)
+        .reading(on: node.name, ClockRecord.init(_:on:))
+      let isLocalServer = settings.servesTo != nil && clock.source == ClockRecord.local
+      if clock.isGood || isLocalServer { return .done(clock.source) }
+      context.progress("not synchronized yet (\(clock.source))")
+      return .pending(clock.source, unsynchronized(clock, after: timeout))
+    }
+    let text = "synchronized by \(source)"
+    return changed ? .changed(text) : .unchanged(text)
+  }
+
+  private func unsynchronized(_ clock: ClockRecord, after timeout: Duration) -> ForgeError {
+    ForgeError(
+      .timeout, "clock not synchronized after \(timeout.brief)", on: node.name.description,
+      observed: "\(clock.source), error \(clock.errorMilliseconds.map { "\($0) ms" } ?? "unknown")",
+      advice: "check `dcosforge exec --node \(node.name) -- chronyc sources`; "
+        + "time.servers in the cluster file sets the NTP servers",
+      disposition: .final, code: .clockUnsynchronised)
+  }
+}

@@ -1,0 +1,109 @@
+import ForgeClusterAccess
+import ForgeEngine
+import ForgeEvents
+import ForgeModel
+import ForgeNodeProtocol
+import ForgePlanning
+import ForgePorts
+import ForgeRedaction
+import ForgeSupport
+
+/// Everything that one attempt of a step works with.
+struct StepContext: Sendable {
+  let id: StepID
+  /// The engine cancels the step at this moment.
+  private(set) var deadline: Moment
+  let blueprint: Blueprint
+  let forge: ForgeContext
+  let connections: NodeConnections
+  let mesos: MesosClient
+  let machines: Provisioner
+
+  private static let pollInterval = Duration.seconds(5)
+
+  var spec: ClusterSpec { blueprint.wanted.spec }
+  var limits: LimitSpec { spec.limits }
+  var now: Moment { forge.clock.now }
+
+  /// The same context for a part of the step that has a timeout of its own.
+  func limited(to timeout: Duration) -> StepContext {
+    var context = self
+    context.deadline = min(deadline, now.advanced(by: timeout))
+    return context
+  }
+
+  func progress(_ detail: String) { forge.emit(.stepProgress(id, detail: detail)) }
+
+  /// A callback for a transfer that reports each tenth once, such as `base.qcow2 40%`.
+  func transferProgress(of total: Int64, name: String = "") -> @Sendable (Int64) -> Void {
+    let reported = Locked<Int64>(0)
+    return { sent in
+      let tenth = total > 0 ? sent * 10 / total : 10
+      let isNew = reported.withLock { reported in
+        defer { reported = max(reported, tenth) }
+        return tenth > reported
+      }
+      if isNew { progress((name.isEmpty ? "" : name + " ") + "\(tenth * 10)%") }
+    }
+  }
+
+  func run(
+    _ task: NodeTask, on node: NodeSpec, timeout: Duration
+  ) async throws(ForgeError) -> CommandResult {
+    try await connections.run(task, on: node, timeout: timeout)
+  }
+
+  /// Runs a task and reports each line of its standard error as progress.
+  func runWithProgress(
+    _ task: NodeTask, on node: NodeSpec, timeout: Duration
+  ) async throws(ForgeError) -> CommandResult {
+    try await connections.run(task, on: node, timeout: timeout) { chunk in
+      guard case .standardError(let bytes) = chunk,
+        let line = String(decoding: bytes, as: UTF8.self).split(whereSeparator: \.isNewline).last
+      else { return }
+      progress(Redaction().text(String(line)))
+    }
+  }
+
+  /// Uploads a file with progress, unless the node already has it.
+  func upload(
+    _ file: LocalArtifact, to path: String, mode: UInt16, on node: NodeSpec
+  ) async throws(ForgeError) {
+    let name = path.split(separator: "/").last.map(String.init) ?? path
+    _ = try await connections.upload(
+      file, to: path, mode: mode, on: node, timeout: limits.transfer,
+      progress: transferProgress(of: file.content.count, name: name))
+  }
+
+  /// Polls a condition until the deadline, and reports its status as progress.
+  ///
+  /// A check that the deadline cut short proves nothing: the error is then that of the previous
+  /// check, or `timeout` if there was none.
+  func wait<Value>(
+    timeout: ForgeError, maxInterval: Duration? = nil, for check: () async -> PollResult<Value>
+  ) async throws(ForgeError) -> Value {
+    var timeout = timeout
+    return try await forge.poll(
+      until: deadline, every: .backoff(from: Self.pollInterval, upTo: maxInterval),
+      onChange: { forge.emit(.stepProgress(id, detail: $0, code: $1.code)) },
+      {
+        let result = await check()
+        guard case .pending(_, let error) = result else { return result }
+        guard now < deadline else { return .failed(timeout) }
+        timeout = error
+        return result
+      })
+  }
+
+  /// A reader of these nodes' health, DC/OS's own checks included.
+  func healthReader(for nodes: [NodeSpec]? = nil) -> HealthReader {
+    var spec = spec
+    if let nodes { spec.nodes = nodes }
+    return HealthReader(gating: spec, context: forge, connections: connections)
+  }
+
+  func facts(of node: NodeSpec) async throws(ForgeError) -> FactsReport {
+    try await run(.facts(blueprint.factsRequest(node)), on: node, timeout: connections.queryTimeout)
+      .reading(on: node.name, FactsReport.init(_:on:))
+  }
+}

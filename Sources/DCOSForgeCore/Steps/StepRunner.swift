@@ -1,0 +1,123 @@
+package import ForgeClusterAccess
+package import ForgeEngine
+package import ForgeModel
+import ForgeNodeProtocol
+package import ForgePlanning
+package import ForgePorts
+
+/// Turns the planned steps of one run into ``Step`` values, wires their inputs and outputs, and
+/// runs them.
+package struct StepRunner: Sendable {
+  private let plan: Plan
+  private let blueprint: Blueprint
+  private let forge: ForgeContext
+  private let connections: NodeConnections
+  private let mesos: MesosClient
+  private let machines: Provisioner
+  private let installer: StepOutput<SHA256Sum>
+  private let upgradeScripts = StepOutput<[UpgradeScript]>(.upgradeScripts)
+
+  /// `hosts` and `servedInstaller` are what planning observed.
+  package init(
+    _ plan: Plan, blueprint: Blueprint, context: ForgeContext, connections: NodeConnections,
+    hosts: [String: HostFacts], servedInstaller: SHA256Sum?
+  ) {
+    let spec = blueprint.wanted.spec
+    self.plan = plan
+    self.blueprint = blueprint
+    forge = context
+    self.connections = connections
+    mesos = MesosClient(spec, connections: connections)
+    machines = Provisioner(
+      blueprint, context: context, connections: connections,
+      placement: plan.placement ?? Placement(spec, standing: [:], room: [:]), hosts: hosts)
+    installer = StepOutput(.installerChecksum, observed: servedInstaller)
+  }
+
+  private var spec: ClusterSpec { blueprint.wanted.spec }
+
+  /// Runs one attempt of a step.
+  package func run(
+    _ planned: PlannedStep, until deadline: Moment
+  ) async throws(ForgeError) -> StepOutcome {
+    let id = planned.id
+    // A failed attempt may have changed something too.
+    defer { machines.inventory.invalidate(id.kind == .preparedLayer ? nil : id.node) }
+    let context = StepContext(
+      id: id, deadline: deadline, blueprint: blueprint, forge: forge, connections: connections,
+      mesos: mesos, machines: machines)
+    do throws(ForgeError) {
+      return try await step(for: planned).run(context)
+    } catch {
+      // These errors advise `wipe`, which refuses existing machines.
+      guard [.leftovers, .installationFailed].contains(error.code),
+        id.node.flatMap(spec.node)?.existing != nil
+      else { throw error }
+      var error = error
+      error.advice = ExistingMachine.reimaging
+      throw error
+    }
+  }
+
+  func step(for planned: PlannedStep) throws(ForgeError) -> any Step {
+    let id = planned.id
+    func node() throws(ForgeError) -> NodeSpec {
+      try id.require(id.node.flatMap(spec.node), "a node of the cluster")
+    }
+    func hypervisor() throws(ForgeError) -> HypervisorSpec {
+      try id.require(spec.hypervisors.first { $0.name == id.hypervisor ?? "" }, "a hypervisor")
+    }
+    let upgrade = NodeUpgrade(scripts: upgradeScripts.input)
+    return switch id.kind {
+    case .adopt: try id.require(nil as (any Step)?, "the adopt command")
+    case .network: NetworkStep(hypervisor: try hypervisor())
+    case .pool: PoolStep(hypervisor: try hypervisor())
+    case .baseImage: BaseImageStep(hypervisor: try hypervisor())
+    case .drain: DrainStep(agent: try node().name)
+    case .quorumGuard: QuorumGuardStep(master: try node())
+    case .remove: RemoveStep(node: try node())
+    case .preparedLayer: PreparedLayerStep(node: try node())
+    case .machine: MachineStep(node: try node())
+    case .reachable: ReachableStep(node: try node())
+    case .preScripts: ScriptsStep(node: try node(), phase: .beforePrerequisites)
+    case .time: TimeStep(node: try node())
+    case .prerequisites: PrerequisitesStep(node: try node())
+    case .ipDetect: IPDetectStep(node: try node())
+    case .reachPeers: ReachPeersStep(node: try node())
+    case .upgradeGate: UpgradeGateStep()
+    case .backup: BackupStep()
+    case .generate:
+      GenerateStep(node: try node(), upgradesFrom: plan.releases, upgradeScripts: upgradeScripts)
+    case .serve: ServeStep(node: try node(), installer: installer)
+    case .fetch: FetchStep(node: try node())
+    case .preflight: PreflightStep(node: try node(), installer: installer.input)
+    case .fetchPackages: FetchPackagesStep(node: try node(), upgrade: upgrade)
+    case .installMaster, .installAgent: InstallStep(node: try node(), installer: installer.input)
+    case .upgradeMasters:
+      UpgradeMastersStep(masters: plannedMasters, upgradesFrom: plan.releases, upgrade: upgrade)
+    case .quorum: QuorumStep()
+    case .upgradeAgent:
+      UpgradeAgentStep(
+        agent: try node(), isFirstBatch: !planned.requires.contains { $0.kind == .upgradeAgent },
+        upgrade: upgrade)
+    case .join: JoinStep(agent: try node())
+    case .postScripts: ScriptsStep(node: try node(), phase: .afterInstall)
+    case .retire: RetireStep(agent: try id.require(id.node, "a node"))
+    case .health: HealthStep(excluded: plan.unasked)
+    }
+  }
+
+  private var plannedMasters: [NodeSpec] {
+    spec.nodes(.master).filter { master in plan.steps.contains { $0.id.node == master.name } }
+  }
+}
+
+extension StepID {
+  fileprivate func require<Value>(_ value: Value?, _ what: String) throws(ForgeError) -> Value {
+    guard let value else {
+      throw ForgeError(
+        .internalFault, "can only be planned for \(what)", on: description, disposition: .final)
+    }
+    return value
+  }
+}

@@ -1,0 +1,16 @@
+import ForgeModel
+import ForgeNodeProtocol
+import ForgePlanning
+
+/// Downloads the packages of an upgrade to a node while DC/OS keeps running.
+struct FetchPackagesStep: Step {
+  let node: NodeSpec
+  let upgrade: NodeUpgrade
+
+  func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
+    let result = try await context.run(
+      .fetchPackages(try upgrade.request(context)), on: node, timeout: context.limits.transfer)
+    let report = try UpgradeReport(result, on: node.name)
+    return report.changed ? .changed(report.summary) : .unchanged(report.summary)
+  }
+}

@@ -1,0 +1,149 @@
+import ForgeClusterAccess
+import ForgeDCOS
+import ForgeEngine
+import ForgeHealth
+import ForgeModel
+import ForgeNodeProtocol
+import ForgePlanning
+
+/// Upgrades an agent, and verifies that it recovers with the same id and the same tasks.
+struct UpgradeAgentStep: Step {
+  let agent: NodeSpec
+  /// The first batch of a run waits for the masters; later ones wait for the batch before them.
+  let isFirstBatch: Bool
+  let upgrade: NodeUpgrade
+
+  func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
+    if isFirstBatch { try await waitForHealthyMasters(context) }
+    do throws(ForgeError) {
+      var state = try? await context.mesos.state(of: agent)
+      if context.blueprint.wanted.drainsAgents, state != nil {
+        try await drain(context)
+        state = try? await context.mesos.state(of: agent)
+      }
+      let before = try await recordTasks(state, context)
+      let report = try await upgrade.apply(on: agent, showsProgress: true, context)
+      let tasks = try await waitForRecovery(of: before, context)
+      if context.spec.dcos.version.drainsAgents { try await reactivate(context) }
+      _ = try await JoinStep(agent: agent).run(context)
+      try await upgrade.checkpoint(.end, on: agent, context)
+      let text = "\(report.summary); \(tasks)"
+      return report.changed ? .changed(text) : .unchanged(text)
+    } catch {
+      guard await mayBeDeactivated(context) else { throw error }
+      let notice =
+        "\(agent.name) stays deactivated and gets no tasks until `dcosforge up` completes its "
+        + "upgrade"
+      // An interrupted step shows no error.
+      context.progress(notice)
+      throw error.addingAdvice(notice)
+    }
+  }
+
+  private func waitForHealthyMasters(_ context: StepContext) async throws(ForgeError) {
+    try await context.waitForMasters(
+      failure: "masters are unhealthy after their upgrade", on: context.spec.name,
+      advice: "no agent was changed; run `dcosforge diagnose`, then `dcosforge up` again"
+    ) { $0.isHealthy ? nil : $0.summary }
+  }
+
+  /// Stops the agent's tasks; it gets no new ones until it is reactivated.
+  private func drain(_ context: StepContext) async throws(ForgeError) {
+    context.progress("draining; the agent is deactivated until its upgrade is complete")
+    // First, so that a later run reactivates the agent whatever becomes of this one.
+    try await upgrade.checkpoint(.begin, on: agent, context)
+    try await transition(failure: "drain did not complete", context) {
+      $0.drain == .drained ? .finish : .send(.drain(agent: $0.id, forGood: false))
+    }
+  }
+
+  /// Stores the agent's id and tasks on the node, and returns what is stored.
+  ///
+  /// An agent whose upgrade was interrupted may be down; what the earlier run stored counts then.
+  private func recordTasks(
+    _ state: AgentStateReport?, _ context: StepContext
+  ) async throws(ForgeError) -> AgentStateReport {
+    let stored = try await upgrade.checkpoint(.begin, tasks: state, on: agent, context).noted
+    guard let before = AgentStateReport(note: stored) else {
+      throw ForgeError(
+        .step, "cannot list its running tasks", on: agent.name.description,
+        observed: "no response from the Mesos agent",
+        advice: "fix it first (`dcosforge diagnose`), then run `dcosforge up` again",
+        disposition: .retry)
+    }
+    return before
+  }
+
+  /// Waits until the agent has its id and tasks back; returns a summary of the tasks.
+  ///
+  /// A loss fails one run; the next run accepts the agent as it is.
+  private func waitForRecovery(
+    of before: AgentStateReport, _ context: StepContext
+  ) async throws(ForgeError) -> String {
+    let join = JoinStep(agent: agent)
+    do throws(ForgeError) {
+      return try await context.limited(to: context.limits.join).wait(timeout: join.timeout(context))
+      {
+        do throws(ForgeError) {
+          let after = try await context.mesos.state(of: agent)
+          guard let loss = before.loss(in: after) else { return .done(before.tasks(in: after)) }
+          return .pending(loss, lost(loss))
+        } catch {
+          return .pending(error.summary, join.timeout(context, observed: error.description))
+        }
+      }
+    } catch {
+      if error.code == .tasksLost {
+        _ = try? await upgrade.checkpoint(.reported, on: agent, context)
+      }
+      throw error
+    }
+  }
+
+  private func lost(_ observed: String) -> ForgeError {
+    ForgeError(
+      .step, "did not recover its state after the upgrade", on: agent.name.description,
+      observed: observed,
+      advice: "no further agent was changed; check `dcosforge services`, then run `dcosforge up` "
+        + "to resume", disposition: .final, code: .tasksLost)
+  }
+
+  private func reactivate(_ context: StepContext) async throws(ForgeError) {
+    try await transition(failure: "reactivation did not complete", context) { listed in
+      guard listed.isDeactivated else { return .finish }
+      // Reactivating a disconnected agent crashes the leader of DC/OS 2.0.0 to 2.0.4 (MESOS-10116).
+      return await context.mesos.isRegistered(agent)
+        ? .send(.reactivate(agent: listed.id)) : .wait(.unregistered(agent.name))
+    }
+  }
+
+  /// An ``AgentTransition`` within `limits.join`, for which the leader must list the agent.
+  private func transition(
+    failure: String, _ context: StepContext,
+    decide: (AgentsReport.Agent) async -> AgentTransition.Action
+  ) async throws(ForgeError) {
+    let id = try? await context.mesos.state(of: agent).id
+    try await AgentTransition(agent: agent.name, address: agent.address, failure: failure).run(
+      context.limited(to: context.limits.join),
+      list: { (master, _) async throws(ForgeError) in
+        try await context.mesos.agents(via: master, id: id)
+      },
+      decide: { listed in
+        guard let listed else { return .wait(.unregistered(agent.name)) }
+        return await decide(listed)
+      })
+  }
+
+  /// Whether the leader lists the agent as deactivated; without a leader, whether this run drains.
+  private func mayBeDeactivated(_ context: StepContext) async -> Bool {
+    guard context.spec.dcos.version.drainsAgents else { return false }
+    for master in context.spec.nodes(.master) where !context.forge.stop.isRaised {
+      guard let list = try? await context.mesos.agents(via: master), list.agents != nil
+      else { continue }
+      let listed = list.agents(at: agent.address)
+      if !listed.isEmpty { return listed.contains(where: \.isDeactivated) }
+      break
+    }
+    return context.blueprint.wanted.drainsAgents
+  }
+}

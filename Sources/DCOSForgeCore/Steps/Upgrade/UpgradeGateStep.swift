@@ -1,0 +1,72 @@
+import ForgeClusterAccess
+import ForgeDCOS
+import ForgeEngine
+import ForgeHealth
+import ForgeModel
+import ForgeNodeProtocol
+import ForgePlanning
+
+/// Verifies that an upgrade may start: the cluster is healthy, Marathon has no deployment in
+/// progress, and no agent is deactivated.
+struct UpgradeGateStep: Step {
+  func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
+    let (spec, reader) = (context.spec, context.healthReader())
+    return try await context.wait(timeout: refusal("unhealthy", "", on: spec.name)) {
+      if let node = await nodeWithInterruptedUpgrade(context) {
+        return .failed(
+          ForgeError(
+            .step, "found an interrupted upgrade", on: node.description,
+            advice: "run `dcosforge up` to resume", disposition: .replan))
+      }
+      let health = await reader.read()
+      guard health.verdict == .healthy else {
+        let node = health.firstCause?.node.description ?? spec.name
+        var error = refusal("unhealthy", health.summary, on: node)
+        error.code = health.faultCode
+        error.advice += health.ignoreAdvice(except: HealthComponent.quorum + [.marathon])
+        return .pending(health.summary, error)
+      }
+      return await blocker(context) ?? .done(.unchanged("\(health.summary); no deployments"))
+    }
+  }
+
+  private func blocker(_ context: StepContext) async -> PollResult<StepOutcome>? {
+    func pending(_ status: String, on subject: String) -> PollResult<StepOutcome> {
+      .pending(status, refusal("not ready", status, on: subject))
+    }
+    do throws(ForgeError) {
+      let deployments = try await context.mesos.deployments()
+      guard deployments.isEmpty else {
+        return pending(
+          "Marathon is deploying \(deployments.joined(separator: ", "))", on: "Marathon")
+      }
+      // Past this gate every deactivated agent is the upgrade's own, and it reactivates them all.
+      let list = try await context.mesos.agents(via: context.spec.nodes(.master)[0])
+      guard let agents = list.agents else { return pending(list.source, on: "Mesos") }
+      return agents.first(where: \.isDeactivated).map {
+        pending("\($0.hostname) is deactivated and gets no tasks", on: "Mesos")
+      }
+    } catch {
+      return .pending(error.summary, refusal("not ready", error.description, on: "Marathon"))
+    }
+  }
+
+  /// A node that was unreachable during planning and is in the middle of the same upgrade.
+  private func nodeWithInterruptedUpgrade(_ context: StepContext) async -> NodeName? {
+    let members = context.spec.members
+    let records = await context.connections.onEach(members) {
+      (node) async throws(ForgeError) in try await context.facts(of: node).installedFrom
+    }
+    let inputs = context.blueprint.generation.inputs
+    return members.map(\.name).first { name in
+      guard case .success(let installed?)? = records[name] else { return false }
+      return Planner.hasBegun(installed, to: inputs)
+    }
+  }
+
+  private func refusal(_ state: String, _ observed: String, on subject: String) -> ForgeError {
+    ForgeError(
+      .refused, "\(state); upgrade not started", on: subject, observed: observed,
+      advice: "fix it first (`dcosforge diagnose`); nothing was changed", disposition: .final)
+  }
+}

@@ -1,0 +1,68 @@
+@testable import ForgeClusterAccess
+@testable import ForgeEngine
+@testable import ForgeModel
+@testable import ForgeNodeProtocol
+@testable import ForgePorts
+@testable import ForgeSimulation
+@testable import ForgeTestSupport
+import ForgeSupport
+import Testing
+
+@Suite struct AgentListCacheTests {
+  private static let agents = AgentsReport(
+    agents: (1...100).map {
+      .init(hostname: "10.2.0.\($0)", id: "S\($0)", isActive: true, cpus: 1, memory: 512)
+    }, source: "10.1.1.49")
+
+  /// A hundred wait; the leader is asked once, and those that come later wait for the next list.
+  @Test func oneAsksForAll() throws {
+    let (first, second, later, questions) = try Simulation.run(seed: 1) { cluster in
+      let clock = cluster.context().clock
+      let (listing, questions, began) = (AgentListCache(), Locked(0), clock.now)
+      @Sendable func answered(since began: Moment) async throws -> Int {
+        try await withThrowingTaskGroup(of: Bool.self) { group in
+          for _ in 1...100 {
+            group.addTask {
+              let list = try await listing.latest(since: began, clock, isEnough: { _ in true }) {
+                () throws(ForgeError) in
+                questions.withLock { $0 += 1 }
+                do { try await clock.sleep(for: .seconds(1)) } catch { throw ForgeError.stopped }
+                return Self.agents
+              }
+              return list != nil
+            }
+          }
+          return try await group.reduce(0) { $0 + ($1 ? 1 : 0) }
+        }
+      }
+      let first = try await answered(since: began)
+      let second = try await answered(since: began)
+      // What was listed before an installation began proves nothing for it.
+      let later = try await answered(since: clock.now)
+      return (first, second, later, questions.withLock { $0 })
+    }.value
+    #expect(first == 1 && second == 100 && later == 0)
+    #expect(questions == 1)
+  }
+
+  /// A list of a hundred rests for five seconds, whoever comes, and for ever once it is enough.
+  @Test func aLongListRestsLonger() throws {
+    let questions = try Simulation.run(seed: 1) { cluster in
+      let clock = cluster.context().clock
+      let (listing, questions) = (AgentListCache(), Locked(0))
+      var counts: [Int] = []
+      for (isEnough, pause) in [(false, 3), (false, 3), (false, 6), (true, 0)] {
+        let began = isEnough ? Moment(sinceStart: .zero) : clock.now
+        _ = try await listing.latest(since: began, clock, isEnough: { _ in isEnough }) {
+          () throws(ForgeError) in
+          questions.withLock { $0 += 1 }
+          return Self.agents
+        }
+        counts.append(questions.withLock { $0 })
+        try await clock.sleep(for: .seconds(pause))
+      }
+      return counts
+    }.value
+    #expect(questions == [1, 1, 2, 2])
+  }
+}

@@ -1,0 +1,266 @@
+import ForgeLibvirtXML
+@testable import ForgeHealth
+@testable import ForgeModel
+@testable import ForgePlanning
+@testable import ForgeReporting
+@testable import ForgeSimulation
+import Foundation
+import Testing
+
+@testable import DCOSForgeCore
+@testable import ForgeState
+@testable import ForgeTestSupport
+
+/// What `doctor` sees, on a simulated hypervisor and real files.
+@Suite struct DoctorTests {
+  /// The surroundings of a cluster that nothing stands in the way of.
+  struct Surroundings {
+    let scratch: Scratch
+    var spec = Samples.spec
+    var host = SimulatedCluster.standardHost
+    var workstation = Workstation(isClockSynchronised: true)
+    /// What else is on the hypervisor.
+    var plant: @Sendable (SimulatedCluster) -> Void = { _ in }
+
+    init() throws {
+      scratch = try Scratch()
+      host.emulator = .init(user: 0, group: 0)
+      spec.image.source = ArtifactSource(scratch.file("image"))
+      spec.dcos.installer = ArtifactSource(scratch.file("installer"))
+      spec.dcos.genconf = scratch.file("genconf")
+      spec.hypervisors[0].poolPath = scratch.file("closed/pool")
+      // They fit on whatever machine runs the test.
+      for index in spec.nodes.indices { spec.nodes[index].size.disk = ByteCount(bytes: 1 << 20) }
+      try write(Data(SampleFiles.qcow2), to: "image")
+      try write(Data(SampleFiles.installer.utf8), to: "installer")
+      try write(Data(Genconf.file([]).utf8), to: "genconf/cluster.yaml")
+      try write(Data("#!/bin/sh\necho 10.1.1.49\n".utf8), to: "genconf/ip-detect")
+      try folder("closed", mode: 0o700)
+    }
+
+    func write(_ content: Data, to name: String) throws {
+      let file = URL(filePath: scratch.file(name))
+      try FileManager.default.createDirectory(
+        at: file.deletingLastPathComponent(), withIntermediateDirectories: true)
+      try content.write(to: file)
+    }
+
+    func folder(_ name: String, mode: Int) throws {
+      try FileManager.default.createDirectory(
+        atPath: scratch.file(name), withIntermediateDirectories: true)
+      try FileManager.default.setAttributes(
+        [.posixPermissions: mode], ofItemAtPath: scratch.file(name))
+    }
+
+    func examine() throws -> [DoctorCheck] {
+      let cluster = SimulatedCluster(seed: 7, host: host)
+      plant(cluster)
+      let (spec, root, workstation) = (spec, scratch.file("state"), workstation)
+      return try Simulation.run(on: cluster) { cluster in
+        await Doctor(
+          spec, root: root, hypervisors: cluster.hypervisors(of: spec), clock: cluster.clock,
+          workstation: workstation
+        ).examine()
+      }.value
+    }
+  }
+
+  @Test func nothingStandsInTheWayOfAGoodCluster() throws {
+    let checks = try Surroundings().examine()
+    #expect(checks.filter { $0.state != .ok } == [])
+    #expect(checks.count > 15)
+    let lines = DoctorText(cluster: "x", checks).lines
+    #expect(lines.last == "x: no blocking problems found")
+    #expect(lines.contains { $0.hasPrefix("  OK       xorriso    ") })
+    #expect(DoctorText(cluster: "x", checks).script == [])
+  }
+
+  /// Something that stands in the way, and the only check that says so.
+  struct Obstacle: Sendable, CustomTestStringConvertible {
+    let check: String
+    let state: HealthState
+    let testDescription: String
+    let plant: @Sendable (inout Surroundings) throws -> Void
+
+    init(
+      _ check: String, _ name: String, _ state: HealthState = .fail,
+      _ plant: @escaping @Sendable (inout Surroundings) throws -> Void
+    ) {
+      (self.check, self.state, testDescription, self.plant) = (check, state, name, plant)
+    }
+  }
+
+  static let here: [Obstacle] = [
+    Obstacle("xorriso", "no xorriso") { $0.workstation.missingPrograms = [.xorriso] },
+    Obstacle("tar", "no tar", .warn) { $0.workstation.missingPrograms = [.tar] },
+    Obstacle("clock", "a free clock", .warn) { $0.workstation.isClockSynchronised = false },
+    Obstacle("clock", "a silent clock", .unknown) { $0.workstation.isClockSynchronised = nil },
+    Obstacle("state", "an open state folder") { try $0.folder("state/dcos_gsi", mode: 0o777) },
+    Obstacle("image", "no image") { $0.spec.image.source.location += "x" },
+    Obstacle("image", "a web page") { try $0.write(Data("<html>".utf8), to: "image") },
+    Obstacle("image", "another image") { $0.spec.image.source.sha256 = Samples.sum },
+    Obstacle("image", "an image elsewhere", .unknown) {
+      $0.spec.image.source = ArtifactSource("http://127.0.0.1:9/image")
+    },
+    Obstacle("machines", "an image larger than the disks") {
+      var image = SampleFiles.qcow2
+      image[26] = 1  // 2^40 bytes
+      try $0.write(Data(image), to: "image")
+    },
+    Obstacle("installer", "a short installer") { try $0.write(Data(), to: "installer") },
+    Obstacle("genconf", "no ip-detect") {
+      try FileManager.default.removeItem(atPath: $0.scratch.file("genconf/ip-detect"))
+    },
+    Obstacle("genconf", "a refused configuration") {
+      try $0.write(
+        Data(Genconf.file([("master_discovery", "nonsense")]).utf8), to: "genconf/cluster.yaml")
+    },
+  ]
+
+  static let there: [Obstacle] = [
+    Obstacle("libvirt", "an old libvirt") { $0.host.version = "QEMU 5.0.0, libvirt 7.9.0" },
+    Obstacle("memory", "little memory") { $0.host.freeMemory = .gibibytes(55) },
+    Obstacle("processors", "few processors") { $0.host.processors = 1 },
+    Obstacle("disk", "large disks", .warn) {
+      $0.spec.nodes[0].size.disk = .gibibytes(1 << 20)
+    },
+    Obstacle("kvm", "no KVM", .warn) { $0.host.offersKVM = false },
+    Obstacle("pool-path", "a closed folder") { $0.host.emulator = .init(user: 64055, group: 1) },
+    Obstacle("pool-path", "a silent emulator", .unknown) { $0.host.emulator = nil },
+    Obstacle("network", "a route") {
+      $0.workstation.routes = [.init(interface: "eth1", network: Samples.spec.network.cidr)]
+    },
+    Obstacle("network", "a wider route", .warn) {
+      let range = Samples.must(IPv4Network("10.0.0.0/8"))
+      $0.workstation.routes = [.init(interface: "tun0", network: range)]
+    },
+    Obstacle("network", "another network") {
+      $0.plant = { cluster in
+        var other = Samples.must(Blueprint(Samples.wanted()).network)
+        (other.name, other.uuid) = ("other", "00000000-0000-8000-8000-000000000009")
+        cluster.plantForeign(network: other)
+      }
+    },
+    Obstacle("pool", "a pool of that name") {
+      $0.plant = { cluster in
+        cluster.plantForeign(
+          pool: PoolDefinition(
+            name: "dcosforge-dcos_gsi", uuid: "00000000-0000-8000-8000-000000000009", path: "/p"))
+      }
+    },
+    Obstacle("machines", "a domain of that name") {
+      $0.plant = { cluster in
+        cluster.plantForeign(
+          domain: DomainRecord(
+            name: "dcos_gsi-lxb001", uuid: "x", state: .running, mark: nil))
+      }
+    },
+    Obstacle("lease", "another run", .warn) {
+      $0.plant = { cluster in
+        let holder = LockHolder(user: "ann", host: "desk", pid: 7, command: "up", since: 0)
+        cluster.plantLease(
+          Lease(cluster: "dcos_gsi", uuid: "y", holder: holder, origin: "", beat: 1, renewed: 0))
+      }
+    },
+  ]
+
+  @Test(arguments: here + there)
+  func eachObstacleIsSeenByItsCheck(_ obstacle: Obstacle) throws {
+    var surroundings = try Surroundings()
+    try obstacle.plant(&surroundings)
+    let checks = try surroundings.examine()
+    let found = checks.filter { $0.state != .ok }
+    #expect(Set(found.map(\.name)) == [obstacle.check], "\(found)")
+    #expect(found.first?.state == obstacle.state)
+    #expect(found.allSatisfy { !$0.evidence.isEmpty })
+    if obstacle.state == .fail { #expect(found.allSatisfy { !$0.fix.isEmpty }) }
+    #expect(DoctorRecord(cluster: "x", checks).ready == (obstacle.state != .fail))
+  }
+
+  @Test func whatASilentHypervisorHidesIsNotKnown() throws {
+    var surroundings = try Surroundings()
+    surroundings.plant = { $0.plant(.hypervisorSilent("")) }
+    let found = try surroundings.examine().filter { $0.state != .ok }
+    #expect(found.map(\.name) == ["libvirt", "machines"])
+    #expect(found.map(\.state) == [.fail, .unknown])
+  }
+
+  /// A hypervisor elsewhere has a file system that nobody here can ask.
+  @Test func whatLibvirtCannotSayIsNotKnown() throws {
+    var surroundings = try Surroundings()
+    surroundings.spec.hypervisors[0].uri = "qemu+ssh://hv1/system"
+    let found = try surroundings.examine().filter { $0.state != .ok }
+    #expect(found.map(\.name) == ["pool-path", "disk"])
+    #expect(found.allSatisfy { $0.state == .unknown })
+  }
+
+  /// Marks are foreign text: none becomes a command that was not meant.
+  @Test func leftoversAreNamedWithTheirRemoval() throws {
+    for (name, commands) in [("old", 2), ("$(reboot)", 0)] {
+      var surroundings = try Surroundings()
+      surroundings.plant = { cluster in
+        var mark = Blueprint(Samples.wanted()).mark(Samples.spec.nodes[0])
+        mark.cluster = name
+        cluster.plantForeign(
+          domain: DomainRecord(name: "left", uuid: "x", state: .shutoff, mark: mark))
+      }
+      let checks = try surroundings.examine()
+      let found = try #require(checks.first { $0.state != .ok })
+      #expect(found.name == "leftover" && found.state == .warn)
+      #expect(found.commands.count == commands)
+      let script = DoctorText(cluster: "x", checks).script
+      #expect(script.allSatisfy { $0.hasPrefix("#") } == (commands == 0))
+    }
+  }
+
+  @Test func aBridgeMustBeOneAndWide() throws {
+    func state(_ found: BridgeRecord?) -> HealthState {
+      Doctor.bridge("br0", on: "qemu:///system", found).state
+    }
+    #expect(state(nil) == .fail)
+    #expect(state(BridgeRecord(isBridge: false, mtu: 1500)) == .fail)
+    #expect(state(BridgeRecord(isBridge: true, mtu: 1450)) == .fail)
+    #expect(state(BridgeRecord(isBridge: true, mtu: nil)) == .unknown)
+    #expect(state(BridgeRecord(isBridge: true, mtu: 9000)) == .ok)
+    var surroundings = try Surroundings()
+    (surroundings.spec.network.mode, surroundings.spec.network.name) = (.bridge, "br7")
+    let found = try surroundings.examine().filter { $0.state != .ok }
+    #expect(found.map(\.name) == ["bridge"])
+  }
+
+  /// As the kernel of a little-endian machine writes them.
+  @Test func theKernelsRoutesAreRead() {
+    let routes = Workstation.routes(
+      in: """
+        Iface Destination Gateway Flags RefCnt Use Metric Mask MTU Window IRTT
+        eth0\t00000000\t0100000A\t0003\t0\t0\t0\t00000000\t0\t0\t0
+        br1\t0001010A\t00000000\t0001\t0\t0\t0\t00FFFFFF\t0\t0\t0
+        odd\tzz\t0
+        """)
+    #expect(routes.map(\.interface) == ["eth0", "br1"])
+    #expect(routes.map(\.network.description) == ["0.0.0.0/0", "10.1.1.0/24"])
+  }
+
+  /// `plan` and `up` say at once what would stop a run at its first machine.
+  @Test func thePlanRefusesWhatTheFirstMachineWouldMeet() {
+    var wanted = Samples.wanted()
+    wanted.workstation = Workstation(missingPrograms: [.xorriso])
+    let refusals = Planner(wanted, observed: Samples.empty).plan().refusals
+    #expect(refusals.map(\.category) == [.hypervisor])
+    #expect(Planner(wanted, observed: Samples.complete(wanted)).plan().refusals.isEmpty)
+    wanted.workstation = nil
+    wanted.image.virtualSize = .gibibytes(4096)
+    let nodes = Planner(wanted, observed: Samples.empty).plan().refusals.map(\.subject)
+    #expect(nodes == wanted.spec.nodes.map(\.name.description))
+  }
+
+  @Test(arguments: [("apparmor", "virt-aa-helper"), ("selinux", "virt_image_t")])
+  func aSecurityModuleMayNotKnowThePool(_ model: String, _ word: String) {
+    let module = HostXML.confinement(
+      in: "<capabilities><host><secmodel><model>\(model)</model></secmodel></host></capabilities>")
+    #expect(Doctor.confinement(of: "/var/lib/libvirt/dcosforge/a", module).map(\.state) == [.ok])
+    let check = Doctor.confinement(of: "/home/u/.a", module).first
+    #expect(check?.state == .warn && check?.commands.first?.contains(word) == true)
+    #expect(Doctor.confinement(of: "/data/a", nil).isEmpty)
+  }
+}

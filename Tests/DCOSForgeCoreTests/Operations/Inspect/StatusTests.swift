@@ -1,0 +1,283 @@
+@testable import ForgeEngine
+@testable import ForgeNodeProtocol
+@testable import ForgeRedaction
+@testable import ForgeDCOS
+@testable import ForgeEvents
+@testable import ForgePorts
+@testable import ForgePlanning
+@testable import ForgeHealth
+@testable import ForgeModel
+@testable import ForgeReporting
+@testable import ForgeSimulation
+import FoundationEssentials
+import Testing
+
+@testable import DCOSForgeCore
+@testable import ForgeSupport
+@testable import ForgeTestSupport
+
+/// Reading a whole cluster's health, on the simulation.
+@Suite struct StatusTests {
+  private func up(_ seed: UInt64) throws -> SimulatedCluster {
+    let cluster = SimulatedCluster(seed: seed)
+    #expect(try Simulated.up(on: cluster).report.status == .success)
+    return cluster
+  }
+
+  private func read(_ cluster: SimulatedCluster) throws -> ClusterHealth {
+    try Simulation.run(on: cluster) { await Simulated.status($0).read() }.value
+  }
+
+  @Test func aWellClusterIsHealthyEverywhere() throws {
+    let health = try read(up(31))
+    #expect(health.isHealthy && health.nodes.count == 7)
+    #expect(health.nodes.flatMap(\.components).allSatisfy { $0.state == .ok })
+    let lines = StatusText(Samples.spec, health).lines
+    #expect(lines[0].hasPrefix("NODE    ROLE"))
+    #expect(lines.contains { $0.hasPrefix("zookeeper: 3 of 3 serving, leader lxzk0") })
+    #expect(StatusText(Samples.spec, health).short == "\(Samples.spec.name) healthy")
+    #expect(lines.last == "dcos-lab is healthy" || lines.last?.hasSuffix(" is healthy") == true)
+  }
+
+  /// What counts is the release on the node, not the one that the file wants next.
+  @Test func anotherReleaseInTheFileMakesNoNodeIll() throws {
+    let cluster = try up(38)
+    var spec = Samples.spec
+    spec.dcos.version = DCOSVersion(1, 13, 9)
+    let health = try Simulation.run(on: cluster) { [spec] in
+      await Simulated.status($0, spec).read()
+    }.value
+    #expect(health.isHealthy && health.firstCause == nil, "\(health.summary)")
+    let lines = StatusText(spec, health).lines
+    #expect(lines.contains("  1.13.9: in the cluster file"))
+    #expect(lines.contains { $0.hasPrefix("  1.11.2 (dcos-config--setup_") })
+  }
+
+  /// One dead node costs its own deadline, which the cluster file sets, and no more.
+  @Test(arguments: [10, 40]) func aDeadNodeCostsItsDeadlineOnly(_ seconds: Int) throws {
+    let cluster = try up(32)
+    var spec = Samples.spec
+    spec.limits.answer = .seconds(seconds)
+    let node = try #require(Samples.spec.nodes.first { $0.name == Samples.name("lxb002") })
+    let outcome = try Simulation.run(on: cluster) { [spec] cluster in
+      try await cluster.hypervisor.destroyDomain(
+        uuid: ClusterIdentity(Samples.spec).domainUUID(node))
+      let began = cluster.clock.now
+      let health = await Simulated.status(cluster, spec).read()
+      return (health, cluster.clock.now.since(began))
+    }
+    #expect(outcome.value.0.firstCause?.description == "machine on lxb002")
+    #expect(outcome.value.0.verdict == .degraded)
+    let limit = spec.limits.answer
+    #expect(outcome.value.1 > limit / 2 && outcome.value.1 <= limit + .seconds(1))
+  }
+
+  /// What it had said when its time was up is not lost, a fault among it neither.
+  @Test func aSlowNodeIsKnownAsFarAsItAnswered() throws {
+    let cluster = try up(37)
+    let slow = Samples.name("lxb002")
+    cluster.plant(.answersSlowly(slow, records: 6))
+    let health = try read(cluster)
+    #expect(health.verdict == .degraded && health.firstCause == nil)
+    let node = try #require(health.nodes.first { $0.node == slow })
+    #expect(node[.disk]?.state == .ok && node[.docker]?.state == .ok)
+    #expect(node[.mesosAgent]?.state == .unknown)
+    #expect(node.took.map { $0 >= Samples.spec.limits.answer } == true)
+    let lines = StatusText(Samples.spec, health).lines
+    #expect(
+      lines.contains { $0.contains("on lxb002: slow: 4 of 10 checks completed within 10s (and ") },
+      "\(lines.joined(separator: "\n"))")
+    cluster.plant(.componentFails(slow, .docker))
+    let diagnosis = try Simulation.run(on: cluster) { cluster in
+      await Diagnose(
+        Samples.spec, keys: Samples.wanted().keys, context: cluster.context(),
+        redaction: Redaction()
+      ).run()
+    }.value
+    #expect(diagnosis.health.firstCause?.description == "docker on lxb002")
+    #expect(diagnosis.fault?.id == "docker-fails")
+  }
+
+  @Test func aBrokenHypervisorLeavesTheNodesReported() throws {
+    let cluster = try up(33)
+    let calls = cluster.state.hypervisorCalls
+    cluster.plant(.hypervisorCall(calls + 1, afterEffect: false))
+    let health = try read(cluster)
+    #expect(health.verdict == .degraded && health.firstCause == nil)
+    #expect(health.nodes.allSatisfy { $0[.machine]?.state == .unknown && $0[.ssh]?.state == .ok })
+  }
+
+  /// Also after a first Ctrl-C, which `snapshot restore` outlasts.
+  @Test func aWaitThatTimesOutClosesItsConnections() throws {
+    let cluster = try up(35)
+    cluster.plant(.componentFails(Samples.name("lxb001"), .mesosAgent))
+    _ = try Simulation.run(on: cluster) { cluster in
+      let shell = RecordingShell(base: cluster.shell)
+      var context = cluster.context()
+      context.shell = shell
+      context.stop.raise()
+      let wait = Wait(Samples.spec, keys: Samples.wanted().keys, context: context)
+      let error = await #expect(throws: ForgeError.self) {
+        try await wait.until(.healthy, within: .seconds(20)) { _ in }
+      }
+      #expect(error?.category == .timeout)
+      let connections = shell.opened.withLock { $0 }
+      #expect(connections.count == 7)
+      for connection in connections {
+        await #expect(throws: ForgeError.self) {
+          try await connection.run(.shell("true"), timeout: .seconds(5))
+        }
+      }
+    }
+  }
+
+  private struct RecordingShell: RemoteShell {
+    let base: any RemoteShell
+    let opened = Locked<[any NodeConnection]>([])
+
+    func connect(
+      to endpoint: NodeEndpoint, timeout: Duration
+    ) async throws(ForgeError) -> any NodeConnection {
+      let connection = try await base.connect(to: endpoint, timeout: timeout)
+      opened.withLock { $0.append(connection) }
+      return connection
+    }
+  }
+
+  @Test(arguments: Wait.Goal.allCases)
+  func aWaitEndsWithItsGoalOrSaysWhatIsMissing(_ goal: Wait.Goal) throws {
+    let cluster = try up(34)
+    let fault = Fault.componentFails(
+      Samples.name(goal == .agents ? "lxb001" : "lxzk02"),
+      goal == .agents ? .mesosAgent : .exhibitor)
+    let node = try #require(Samples.spec.nodes.first { $0.name == Samples.name("lxzk03") })
+    let outcome = try Simulation.run(on: cluster) { cluster in
+      let wait = Wait(
+        Samples.spec, keys: Samples.wanted().keys, context: cluster.context())
+      _ = try await wait.until(goal, within: .seconds(60)) { _ in }
+      if goal == .quorum {
+        try await cluster.hypervisor.destroyDomain(
+          uuid: ClusterIdentity(Samples.spec).domainUUID(node))
+      } else {
+        cluster.plant(fault)
+      }
+      let began = cluster.clock.now
+      let error = await #expect(throws: ForgeError.self) {
+        try await wait.until(goal, within: .seconds(60)) { _ in }
+      }
+      #expect(cluster.clock.now.since(began) <= .seconds(60))
+      return error
+    }
+    #expect(outcome.value?.category == .timeout)
+    let word = goal == .quorum ? "2 of 3 masters serving" : goal == .agents ? "lxb001" : "lxzk02"
+    #expect(outcome.value?.observed.contains(word) == true, "\(outcome.value?.observed ?? "")")
+  }
+
+  /// Nodes are awaited whatever ails the others.
+  @Test func aWaitForNodesLooksAtTheseOnly() throws {
+    let cluster = try up(34)
+    cluster.plant(.componentFails(Samples.name("lxb001"), .mesosAgent))
+    let error = try Simulation.run(on: cluster) { cluster in
+      let wait = Wait(Samples.spec, keys: Samples.wanted().keys, context: cluster.context())
+      let agents = Samples.spec.nodes(.agent)
+      _ = try await wait.until(.healthy, of: Array(agents[1...]), within: .seconds(60)) { _ in }
+      return await #expect(throws: ForgeError.self) {
+        try await wait.until(.healthy, of: Array(agents[...1]), within: .seconds(60)) { _ in }
+      }
+    }.value
+    #expect(error?.category == .timeout && error?.observed.hasPrefix("lxb001 unhealthy") == true)
+  }
+
+  @Test func everyMetricIsDeclaredOnceBeforeItsSamples() throws {
+    let cluster = try up(35)
+    cluster.plant(.componentFails(Samples.name("lxb001"), .docker))
+    let health = try read(cluster)
+    let text = StatusMetrics(Samples.spec, health, at: 1_700_000_000_500).text
+    let lines = text.split(separator: "\n", omittingEmptySubsequences: false)
+    #expect(lines.last == "")
+    // Each metric's HELP and TYPE once and before its samples; no sample twice.
+    var declared: [String] = []
+    var seen = Set<Substring>()
+    for line in lines.dropLast() {
+      if line.hasPrefix("# ") {
+        if line.hasPrefix("# TYPE ") {
+          declared.append(String(line.split(separator: " ")[2]))
+          #expect(line.hasSuffix(" gauge"))
+        }
+        continue
+      }
+      let name = line.prefix { $0 != "{" }
+      #expect(String(name) == declared.last)
+      let parts = line.split(separator: "} ")
+      #expect(parts.count == 2 && Double(parts[1]) != nil, "\(line)")
+      #expect(seen.insert(parts[0]).inserted)
+    }
+    #expect(Set(declared).count == declared.count)
+    #expect(
+      text.contains(#"node="lxb001",role="agent",component="docker"} 3.0"#), "\(text.prefix(3000))")
+    #expect(
+      text.contains(
+        #"dcosforge_cluster_verdict{cluster="\#(Samples.spec.name)",verdict="degraded"} 1.0"#))
+    #expect(
+      text.contains(
+        "dcosforge_read_timestamp_seconds{cluster=\"\(Samples.spec.name)\"} 1700000000.5"))
+  }
+
+  @Test func theCauseStandsFirstAndWhatFollowsWaits() throws {
+    let cluster = try up(36)
+    cluster.plant(.componentFails(Samples.name("lxzk02"), .exhibitor))
+    cluster.plant(.componentFails(Samples.name("lxzk02"), .marathon))
+    cluster.plant(.componentFails(Samples.name("lxb003"), .docker))
+    let lines = StatusText(Samples.spec, try read(cluster)).lines
+    let cause = try #require(lines.firstIndex { $0.hasPrefix("cause    exhibitor on lxzk02: ") })
+    #expect(lines[cause + 1].hasPrefix("fault    docker on lxb003: "))
+    #expect(
+      lines.contains {
+        $0.hasPrefix("blocked  by exhibitor on lxzk02: ") && $0.contains("marathon")
+      })
+    #expect(lines.contains { $0.hasPrefix("exhibitor ") && $0.contains("FAIL") })
+  }
+
+  /// Reads, evaluates and prints the health of thousands of nodes.
+  ///
+  /// Machines only: what a node without DC/OS says is as much, and making them is quicker. Runs
+  /// when `DCOSFORGE_TEST_LARGE` is set.
+  @Test(
+    .enabled(if: TestSize.isLarge),
+    arguments: [1000, 5000])
+  func thousandsOfNodesAreReadAndShown(count: Int) throws {
+    var spec = Samples.spec
+    spec.network.cidr = Samples.must(IPv4Network("10.1.0.0/16"))
+    for index in 1...(count - spec.nodes.count) {
+      spec.nodes.append(
+        NodeSpec(
+          name: Samples.name("big\(index)"), role: .agent,
+          address: IPv4Address(rawValue: 0x0A01_0200 + UInt32(index))))
+    }
+    let host = HostFacts(
+      name: "big", version: "simulation", processors: 4000, freeMemory: .gibibytes(64_000),
+      offersKVM: true)
+    let cluster = SimulatedCluster(seed: 40, host: host)
+    let wanted = Samples.wanted(spec)
+    #expect(
+      try Simulated.up(on: cluster, wanted: wanted, until: .machines).report.status == .success)
+    let before = Self.peakMemory()
+    let began = ContinuousClock.now
+    let health = try Simulation.run(on: cluster) { [spec] in
+      await Simulated.status($0, spec, wanted.keys).read()
+    }.value
+    let lines = StatusText(spec, health).lines
+    let took = ContinuousClock.now - began
+    #expect(health.nodes.count == count && lines.count > count)
+    #expect(health.nodes.allSatisfy { $0[.ssh]?.state == .ok })
+    print("\(count) nodes: \(took), \((Self.peakMemory() - before) >> 10) MiB more")
+    #expect(took < .seconds(10))
+  }
+
+  /// The most memory that this process has held, in KiB.
+  private static func peakMemory() -> Int {
+    let status = (try? String(contentsOfFile: "/proc/self/status", encoding: .utf8)) ?? ""
+    let line = status.split(separator: "\n").first { $0.hasPrefix("VmHWM:") }
+    return line?.split(separator: " ").dropFirst().first.flatMap { Int($0) } ?? 0
+  }
+}

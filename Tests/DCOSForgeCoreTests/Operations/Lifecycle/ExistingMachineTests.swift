@@ -1,0 +1,157 @@
+@testable import ForgeEngine
+@testable import ForgeHealth
+@testable import ForgeKeys
+@testable import ForgeModel
+@testable import ForgeNodeProtocol
+@testable import ForgePlanning
+@testable import ForgePorts
+@testable import ForgeSimulation
+import Foundation
+import Testing
+
+@testable import DCOSForgeCore
+@testable import ForgeState
+@testable import ForgeTestSupport
+
+/// A cluster with an agent and a master on machines that dcosforge did not make.
+@Suite struct ExistingMachineTests {
+  private let operatorKey: KeyPair
+  private let scratch: Scratch
+  private var spec = Samples.spec
+
+  init() throws {
+    operatorKey = try KeyPair.generate(comment: "operator")
+    scratch = try Scratch()
+    spec.network.mode = .bridge
+    for name in ["lxzk03", "lxb003"] {
+      let index = try #require(spec.nodes.firstIndex { $0.name.description == name })
+      let key = try KeyPair.generate(comment: name).publicKey
+      spec.nodes[index].existing = ExistingMachine(hostKey: key)
+    }
+  }
+
+  private func folder(_ name: String) throws -> StateDirectory {
+    try StateDirectory(root: scratch.file(name), cluster: spec.name)
+  }
+
+  private func wanted(_ folder: StateDirectory) throws -> WantedCluster {
+    var wanted = Samples.wanted(spec)
+    wanted.keys = try folder.keys(for: spec).all
+    return wanted
+  }
+
+  private func context(_ cluster: SimulatedCluster, as key: KeyPair) -> ForgeContext {
+    var context = cluster.context(of: spec)
+    context.shell = cluster.shell(identity: key)
+    return context
+  }
+
+  private func adopt(
+    _ folder: StateDirectory, on cluster: SimulatedCluster
+  ) throws -> RunReport {
+    try Simulation.run(on: cluster) { cluster in
+      let adopt = Adopt(
+        spec, folder: folder, context: context(cluster, as: operatorKey), hasIdentity: true)
+      return try await adopt.run(try await adopt.prepare())
+    }.value
+  }
+
+  @Test func itJoinsAndIsNeitherMadeNorRemoved() throws {
+    let cluster = SimulatedCluster(seed: 11)
+    cluster.startExistingMachines(of: spec, lettingIn: [operatorKey.publicKey])
+    let folder = try folder("one")
+    #expect(try adopt(folder, on: cluster).status == .success)
+    let wanted = try wanted(folder)
+    let user = try folder.keys(for: spec).user
+    let health = try Simulation.run(on: cluster) { cluster in
+      let report = try await Up(wanted, context: context(cluster, as: user)).run()
+      #expect(report.status == .success, "\(report.records.compactMap(\.failure))")
+      return await Status(spec, keys: wanted.keys, context: context(cluster, as: user)).read()
+    }.value
+    #expect(health.isHealthy)
+    let names = spec.existingNodes.map(\.name)
+    let machines = health.nodes.filter { names.contains($0.node) }.map(\.machine.word)
+    #expect(machines == ["existing", "existing"])
+    #expect(cluster.state.domains.values.count == spec.nodes.count - names.count)
+
+    let refusal = try Simulation.run(on: cluster) { cluster in
+      await #expect(throws: ForgeError.self) {
+        let wipe = Wipe(wanted, context: context(cluster, as: user))
+        _ = try await wipe.run(
+          spec.existingNodes, .machines(of: names), force: true,
+          delegate: Unattended { _ in wanted.keys })
+      }
+    }.value
+    #expect(refusal?.category == .refused)
+    _ = try Simulation.run(on: cluster) { cluster in
+      try await Destroy(spec, context: context(cluster, as: user)).run()
+    }
+    for name in names { #expect(cluster.state.node(name)?.isUp == true) }
+  }
+
+  @Test func aMachineOfAnotherClusterIsRefused() throws {
+    let cluster = SimulatedCluster(seed: 12)
+    cluster.startExistingMachines(of: spec, lettingIn: [operatorKey.publicKey])
+    #expect(try adopt(try folder("one"), on: cluster).status == .success)
+    var other = self
+    other.spec.name = "other"
+    let changes = cluster.state.changes
+    let report = try other.adopt(try other.folder("two"), on: cluster)
+    #expect(report.records.compactMap(\.failure).count == 2)
+    #expect(report.records.first?.failure?.observed.contains(spec.name) == true)
+    #expect(cluster.state.changes == changes)
+  }
+
+  @Test func oneThatLetsNobodyInIsNamedSoon() throws {
+    let cluster = SimulatedCluster(seed: 13)
+    cluster.startExistingMachines(of: spec)
+    let folder = try folder("one")
+    let (wanted, user) = (try wanted(folder), try folder.keys(for: spec).user)
+    let report = try Simulation.run(on: cluster) { cluster in
+      try await Up(wanted, context: context(cluster, as: user)).run(.cluster(until: .machines))
+    }.value
+    let failures = report.records.compactMap(\.failure)
+    #expect(failures.count == 2)
+    #expect(failures.allSatisfy { $0.advice.contains("dcosforge adopt --identity") })
+    #expect(report.elapsed < .seconds(600))
+  }
+
+  /// The first plan cannot see that the machine was never adopted.
+  @Test func oneThatAnswersLateIsLookedAtBeforeItChanges() throws {
+    let cluster = SimulatedCluster(seed: 14)
+    let folder = try folder("one")
+    let (wanted, user) = (try wanted(folder), try folder.keys(for: spec).user)
+    cluster.startExistingMachines(of: spec, lettingIn: [user.publicKey])
+    for node in spec.existingNodes { cluster.plant(.connectionRefused(node.name, times: 3)) }
+    let refusal = #expect(throws: ForgeError.self) {
+      try Simulation.run(on: cluster) { cluster in
+        try await Up(wanted, context: context(cluster, as: user)).run()
+      }
+    }
+    #expect(refusal?.summary == "was not adopted as this node")
+    #expect(!cluster.state.domains.values.isEmpty)
+    for node in spec.existingNodes { #expect(cluster.state.node(node.name)?.satisfied == []) }
+  }
+
+  @Test func oneThatDoesOtherWorkIsRefusedBeforeItChanges() {
+    func refusals(_ change: (inout FactsReport.MachineRecord) -> Void) -> Set<String> {
+      var observed = Samples.empty
+      for node in spec.existingNodes {
+        var facts = Samples.goodFacts(node, generated: "")
+        var machine = FactsReport.MachineRecord(
+          id: "\(node.name)", claim: spec.claim(of: node.name))
+        change(&machine)
+        (facts.dcos, facts.machine) = (.absent, machine)
+        observed.nodes[node.name] = .facts(facts)
+      }
+      return Set(Planner(Samples.wanted(spec), observed: observed).plan().refusals.map(\.summary))
+    }
+    #expect(refusals { $0.sockets = "tcp LISTEN 0 128 *:22 *:*\nudp UNCONN 0 0 *:53 *:*" } == [])
+    #expect(refusals { $0.id = "same" } == ["has the same machine ID as lxzk03"])
+    #expect(refusals { $0.claim = "" } == ["was not adopted as this node"])
+    #expect(refusals { $0.containers = "postgres" } == ["is running other containers"])
+    #expect(
+      refusals { $0.sockets = "tcp LISTEN 0 128 *:5051 *:*" }
+        == ["has ports in use that DC/OS needs"])
+  }
+}

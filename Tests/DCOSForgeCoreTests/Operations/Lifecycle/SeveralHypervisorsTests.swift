@@ -1,0 +1,180 @@
+@testable import ForgeClusterAccess
+@testable import ForgeEngine
+@testable import ForgeHealth
+@testable import ForgeReporting
+@testable import ForgeSimulation
+@testable import ForgeNodeProtocol
+@testable import ForgePlanning
+@testable import ForgeModel
+import ForgePorts
+import Testing
+
+@testable import DCOSForgeCore
+@testable import ForgeTestSupport
+
+/// A cluster on three hypervisors, from nothing to the loss of one.
+@Suite struct SeveralHypervisorsTests {
+  private func up(_ wanted: WantedCluster, on cluster: SimulatedCluster) async throws -> RunReport {
+    try await Up(wanted, context: cluster.context(of: wanted.spec)).run()
+  }
+
+  /// The hypervisors of the cluster's machines.
+  private func places(_ cluster: SimulatedCluster) -> [NodeName: String] {
+    let records = cluster.state.domains.values.map(\.record)
+    let pairs = records.compactMap { record in record.mark.map { ($0.node, record.hypervisor) } }
+    return Dictionary(pairs) { first, _ in first }
+  }
+
+  @Test func machinesAndAgentsKnowTheirHosts() throws {
+    let wanted = Samples.wanted(Samples.spec(on: 3))
+    let cluster = SimulatedCluster(seed: 3)
+    let report = try Simulation.run(on: cluster) { try await up(wanted, on: $0) }.value
+    #expect(report.status == .success)
+    let places = places(cluster)
+    #expect(Set(wanted.spec.nodes(.master).compactMap { places[$0.name] }).count == 3)
+    var attributes: [NodeName: [String]] = [:]
+    for case .taskStarted(let node, .install(let installation)) in cluster.state.trace.map(\.kind) {
+      attributes[node] = installation.attributes
+    }
+    for node in wanted.spec.nodes where node.role != .bootstrap {
+      let place = places[node.name] ?? "nowhere"
+      #expect(attributes[node.name] == (node.role.isAgent ? ["host:\(place)"] : []))
+    }
+  }
+
+  @Test func aClosedHypervisorIsEmptied() throws {
+    var wanted = Samples.wanted(Samples.spec(on: 3))
+    let cluster = SimulatedCluster(seed: 4)
+    _ = try Simulation.run(on: cluster) { [wanted] in try await up(wanted, on: $0) }
+    let before = places(cluster)
+    let agent = try #require(wanted.spec.nodes(.agent).first).name
+    let index = try #require(
+      wanted.spec.hypervisors.firstIndex { $0.name == before[agent] })
+    wanted.spec.hypervisors[index].isClosed = true
+    wanted.keys.hosts[agent]?.generation = 2
+    let report = try Simulation.run(on: cluster) { [wanted] in try await up(wanted, on: $0) }.value
+    #expect(report.status == .success)
+    let after = places(cluster)
+    #expect(after[agent] != before[agent])
+    for node in wanted.spec.nodes where node.name != agent {
+      #expect(after[node.name] == before[node.name])
+    }
+  }
+
+  @Test func afterMaintenanceAMasterAndAPinnedAgentGoBack() throws {
+    var wanted = Samples.wanted(Samples.spec(on: 3))
+    wanted.spec.hypervisors[1].isClosed = true
+    let cluster = SimulatedCluster(seed: 4)
+    _ = try Simulation.run(on: cluster) { [wanted] in try await up(wanted, on: $0) }
+    wanted.spec.hypervisors[1].isClosed = false
+    wanted.spec.nodes[6].hypervisor = "hv2"
+    let wiped = ["lxzk03", "lxb003"].map(Samples.name)
+    for name in wiped { wanted.keys.hosts[name]?.generation = 2 }
+    let report = try Simulation.run(on: cluster) { [wanted] in try await up(wanted, on: $0) }.value
+    #expect(report.status == .success)
+    #expect(Set(places(cluster).filter { $0.value == "hv2" }.keys) == Set(wiped))
+    #expect(cluster.state.domains.values.count == wanted.spec.nodes.count)
+  }
+
+  @Test func aMachineThatNeverAnsweredLeavesNothingOnItsOldHost() throws {
+    var wanted = Samples.wanted(Samples.spec(on: 3))
+    let name = wanted.spec.nodes[6].name
+    wanted.spec.nodes[6].hypervisor = "hv1"
+    let cluster = SimulatedCluster(seed: 4, faults: [.neverBoots(name)])
+    _ = try Simulation.run(on: cluster) { [wanted] in try await up(wanted, on: $0) }
+    cluster.removeFaults()
+    let uuid = ClusterIdentity(wanted.spec).domainUUID(name, generation: 1)
+    wanted.spec.nodes[6].hypervisor = "hv2"
+    _ = try Simulation.run(on: cluster) { [wanted] in
+      try await $0.hypervisors(of: wanted.spec).named("hv1").destroyDomain(uuid: uuid)
+      return try await up(wanted, on: $0)
+    }
+    let pools = cluster.state.pools.values.filter { pool in
+      pool.volumes.keys.contains { $0.hasPrefix("\(name)-") }
+    }
+    #expect(pools.map(\.hypervisor) == ["hv2"])
+  }
+
+  @Test func nothingIsMadeWhileAHypervisorIsSilent() throws {
+    let wanted = Samples.wanted(Samples.spec(on: 3))
+    let cluster = SimulatedCluster(seed: 5)
+    _ = try Simulation.run(on: cluster) { try await up(wanted, on: $0) }
+    let changes = cluster.state.changes
+    cluster.plant(.hypervisorSilent("hv2"))
+    let health = try Simulation.run(on: cluster) { cluster in
+      await #expect(throws: ForgeError.self) { _ = try await up(wanted, on: cluster) }
+      let context = cluster.context(of: wanted.spec)
+      return await Status(wanted.spec, keys: wanted.keys, context: context).read()
+    }.value
+    #expect(cluster.state.changes == changes)
+    let seen = health.nodes.filter { node in
+      node.components.contains { $0.evidence.contains("hypervisor hv2") }
+    }
+    #expect(Set(seen.map(\.node)) == Set(places(cluster).filter { $0.value == "hv2" }.keys))
+    #expect(!seen.isEmpty && !health.isHealthy)
+    cluster.remove(.hypervisorSilent("hv2"))
+    let report = try Simulation.run(on: cluster) { try await up(wanted, on: $0) }.value
+    #expect(report.status == .success)
+    #expect(cluster.state.changes == changes)
+  }
+
+  @Test func statusSaysWhatALossWouldDoAndNamesEverySilentHost() throws {
+    let wanted = Samples.wanted(Samples.spec(on: 3))
+    let cluster = SimulatedCluster(seed: 6)
+    _ = try Simulation.run(on: cluster) { try await up(wanted, on: $0) }
+    func status() throws -> String {
+      let health = try Simulation.run(on: cluster) {
+        await Status(wanted.spec, keys: wanted.keys, context: $0.context(of: wanted.spec)).read()
+      }.value
+      return StatusText(wanted.spec, health).lines.joined(separator: "\n")
+    }
+    #expect(try status().contains("the quorum holds; its agents fit on the other hosts."))
+    cluster.plant(.hypervisorSilent("hv2"), .hypervisorSilent("hv3"))
+    let text = try status()
+    #expect(text.contains("hypervisor hv2") && text.contains("hypervisor hv3"))
+    #expect(!text.contains("If one host fails"))
+  }
+
+  @Test func aRegionIsForAllNodesFromTheBeginning() throws {
+    var wanted = Samples.wanted(Samples.spec(on: 3))
+    wanted.spec.dcos.region = "dc1"
+    let cluster = SimulatedCluster(seed: 7)
+    _ = try Simulation.run(on: cluster) { [wanted] in try await up(wanted, on: $0) }
+    var zones: [NodeName: String] = [:]
+    for case .taskStarted(let node, .install(let installation)) in cluster.state.trace.map(\.kind)
+    where installation.region == "dc1" {
+      zones[node] = installation.zone
+    }
+    #expect(zones == places(cluster).filter { $0.key != wanted.spec.bootstrap?.name })
+    wanted.spec.dcos.region = nil
+    let refusal = #expect(throws: ForgeError.self) {
+      try Simulation.run(on: cluster) { [wanted] in try await up(wanted, on: $0) }
+    }
+    #expect(refusal?.observed.hasPrefix("region: dc1 → nothing needs a new cluster") == true)
+  }
+
+  @Test(arguments: ["hv1", "hv2", "hv3"]) func aLeaseThatIsLostStopsTheRun(on lost: String) throws {
+    let wanted = Samples.wanted(Samples.spec(on: 3))
+    let cluster = SimulatedCluster(seed: 8)
+    let holder = LockHolder(user: "bob", host: "lap", pid: 1, command: "up", since: 0)
+    let error = #expect(throws: ForgeError.self) {
+      try Simulation.run(on: cluster) { cluster in
+        let hypervisors = cluster.hypervisors(of: wanted.spec)
+        let leases = try hypervisors.names.map { name in
+          ClusterLease(
+            wanted.spec.name, uuid: name, holder: holder, origin: "here",
+            on: try hypervisors.named(name), clock: cluster.clock
+          ) { _ in }
+        }
+        try await ClusterLease.hold(leases, until: cluster.clock.now) {
+          cluster.change { $0.removeLease(uuid: lost) }
+          _ = try await up(wanted, on: cluster)
+        }
+      }
+    }
+    #expect(error?.category == .locked)
+    // Another run takes a lease over no sooner.
+    #expect(cluster.state.now.sinceStart < ClusterLease.deathLimit)
+    #expect(cluster.state.leases.isEmpty)
+  }
+}

@@ -1,0 +1,193 @@
+import ForgeHealth
+@testable import ForgeEngine
+@testable import ForgeModel
+@testable import ForgePlanning
+@testable import ForgeReporting
+@testable import ForgeSimulation
+@testable import ForgeSupport
+import Testing
+
+@testable import DCOSForgeCore
+@testable import ForgeTestSupport
+
+/// Snapshots of the simulated cluster.
+@Suite struct SnapshotTests {
+  private func on<Value: Sendable>(
+    _ bench: Bench, _ body: @escaping @Sendable (Snapshots) async throws -> Value
+  ) throws -> Value {
+    let spec = bench.spec
+    return try Simulation.run(on: bench.cluster) { cluster in
+      try await body(Snapshots(spec, context: cluster.context()))
+    }.value
+  }
+
+  /// Waits as the command does.
+  private func isHealthy(_ bench: Bench) throws -> Bool {
+    let wanted = bench.wanted
+    return try Simulation.run(on: bench.cluster) { cluster in
+      let wait = Wait(wanted.spec, keys: wanted.keys, context: cluster.context())
+      return try await wait.until(.healthy, within: .seconds(1200)) { _ in }.isHealthy
+    }.value
+  }
+
+  private func generations(_ bench: Bench) throws -> [Int] {
+    try bench.spec.nodes.map { try bench.mark($0.name.description).generation }
+  }
+
+  @Test func theClusterIsShutDownInOrderAndComesBackHealthy() throws {
+    let bench = Bench(seed: 61)
+    try bench.up()
+    let seen = Locked<[String]>([])
+    let roles = Dictionary(uniqueKeysWithValues: bench.spec.nodes.map { ($0.name, $0.role) })
+    bench.cluster.observe { event, world in
+      switch event.kind {
+      case .powerOff(let node):
+        seen.withLock { $0.append(roles[node]?.isAgent == true ? "agent" : "\(roles[node]!)") }
+      case .hypervisor("create-snapshot", _):
+        seen.withLock { $0.append("snapshot") }
+        if world.nodes.contains(where: \.isUp) { return "a machine runs" }
+      default: break
+      }
+      return nil
+    }
+    try on(bench) { try await $0.create("one") }
+    let agents = bench.spec.nodes.count(where: \.role.isAgent)
+    #expect(
+      seen.withLock { $0 }
+        == Array(repeating: "agent", count: agents) + ["master", "master", "master", "bootstrap"]
+        + Array(repeating: "snapshot", count: bench.spec.nodes.count))
+    #expect(try isHealthy(bench))
+    let list = try on(bench) { try await $0.list() }
+    #expect(list.map(\.name) == ["one"])
+    #expect(list[0].nodes == bench.spec.nodes.map(\.name) && list[0].missing.isEmpty)
+    #expect(SnapshotText(cluster: "x", list).lines[1].hasSuffix("all \(bench.spec.nodes.count)"))
+    let error = #expect(throws: ForgeError.self) { try on(bench) { try await $0.create("one") } }
+    #expect(error?.category == .refused)
+  }
+
+  @Test func aRestoreBringsBackWhatWasThere() throws {
+    let bench = Bench(seed: 62)
+    try bench.up(until: .preflight)
+    try on(bench) { try await $0.create("empty") }
+    try bench.up()
+    #expect(try isHealthy(bench))
+    try on(bench) { try await $0.restore("empty") }
+    #expect(bench.cluster.state.nodes.allSatisfy { $0.installedRole == nil })
+    try bench.up()
+    #expect(try isHealthy(bench))
+    try on(bench) { try await $0.delete("empty") }
+    #expect(try on(bench) { try await $0.list() }.isEmpty)
+  }
+
+  /// A machine that was made later has another disk.
+  @Test func aWipedNodeHasNoPartInIt() throws {
+    let bench = Bench(seed: 63)
+    try bench.up()
+    try on(bench) { try await $0.create("old") }
+    #expect(try isHealthy(bench))
+    #expect(try bench.wipe(["lxb001"], rejoins: true).status == .success)
+    let list = try on(bench) { try await $0.list() }
+    #expect(list.first?.missing.map(\.description) == ["lxb001"])
+    let changes = bench.cluster.state.changes
+    let error = #expect(throws: ForgeError.self) { try on(bench) { try await $0.restore("old") } }
+    #expect(error?.observed == "missing lxb001")
+    #expect(bench.cluster.state.changes == changes)
+  }
+
+  /// Killed after any change: `up` never starts a mixture of old and new machines.
+  @Test(arguments: [1, 5, 9, 14, 17, 20, 23])
+  func aKilledRestoreGoesOn(_ changes: Int) throws {
+    let bench = Bench(seed: 64)
+    try bench.up()
+    try on(bench) { try await $0.create("old") }
+    #expect(try isHealthy(bench))
+    let spec = bench.spec
+    let limit = bench.cluster.state.changes + changes
+    _ = try? Simulation.run(on: bench.cluster, killAtChanges: limit) { cluster in
+      try await Snapshots(spec, context: cluster.context()).restore("old")
+    }
+    let awaiting = {
+      bench.cluster.state.domainRecords(on: "").compactMap(\.mark)
+        .filter { $0.awaitedSnapshot == "old" }
+    }
+    let left = awaiting()
+    let plan = try bench.plan()
+    #expect(plan.refusals.count == left.count)
+    #expect(plan.refusals.allSatisfy { $0.advice.contains("snapshot restore old") })
+    if !left.isEmpty {
+      // It would keep, and start, the mixture.
+      #expect(throws: ForgeError.self) { try on(bench) { try await $0.create("new") } }
+      // No way would lead on.
+      #expect(throws: ForgeError.self) { try bench.wipe(["lxb001"]) }
+      #expect(throws: ForgeError.self) { try on(bench) { try await $0.delete("old") } }
+      // One that fails before it touches a disk must not take the others' refusal away.
+      let marking = bench.cluster.state.hypervisorCalls + 6
+      bench.cluster.plant(.hypervisorCall(marking, afterEffect: false))
+      #expect(throws: ForgeError.self) { try on(bench) { try await $0.restore("old") } }
+      #expect(awaiting() == left)
+      try on(bench) { try await $0.restore("old") }
+    }
+    try bench.up()
+    #expect(try isHealthy(bench))
+    #expect(try generations(bench) == Array(repeating: 1, count: spec.nodes.count))
+  }
+
+  /// The snapshot would come back without it.
+  @Test func aNodeWithoutAMachineHasNoPartInIt() throws {
+    var bench = Bench(seed: 66)
+    try bench.up()
+    try on(bench) { try await $0.create("old") }
+    var node = try #require(bench.spec.nodes.last)
+    node.name = Samples.name("lxb009")
+    bench.spec.nodes.append(node)
+    #expect(try on(bench) { try await $0.list() }.first?.missing == [node.name])
+    let error = #expect(throws: ForgeError.self) { try on(bench) { try await $0.restore("old") } }
+    #expect(error?.category == .refused)
+  }
+
+  @Test func aClusterThatWouldNotComeBackIsLeftAlone() throws {
+    var bench = Bench(seed: 68)
+    try bench.up()
+    try on(bench) { try await $0.create("old") }
+    var keys = bench.ring.renew([Samples.name("lxb001"): 1])
+    keys.userPublicLine = Samples.publicLine(77)
+    let (changes, renewed) = (bench.cluster.state.changes, keys)
+    #expect(throws: ForgeError.self) {
+      try on(bench) { try await $0.checkRestore("old", with: renewed) }
+    }
+    #expect(throws: ForgeError.self) { try on(bench) { try await $0.checkLogin(with: renewed) } }
+    bench.spec.nodes[6].name = Samples.name("lxb009")
+    #expect(throws: ForgeError.self) { try on(bench) { try await $0.create("new") } }
+    #expect(bench.cluster.state.changes == changes)
+  }
+
+  @Test(arguments: [
+    "shutting down the agents", "shutting down the masters", "creating snapshot one",
+  ])
+  func anInterruptedOneStartsTheMachinesAgain(at moment: String) throws {
+    let bench = Bench(seed: 67)
+    try bench.up()
+    let spec = bench.spec
+    let error = #expect(throws: ForgeError.self) {
+      try Simulation.run(on: bench.cluster) { cluster in
+        let context = cluster.context()
+        try await Snapshots(spec, context: context) { if $0 == moment { context.stop.raise() } }
+          .create("one")
+      }
+    }
+    #expect(error?.category == .interrupted)
+    #expect(try on(bench) { try await $0.list() }.isEmpty)
+    #expect(try isHealthy(bench))
+  }
+
+  @Test func aMachineThatDoesNotPowerOffIsNamedAndTheOthersStartAgain() throws {
+    let bench = Bench(seed: 65)
+    try bench.up()
+    bench.cluster.plant(.neverPowersOff(Samples.name("lxb002")))
+    let error = #expect(throws: ForgeError.self) { try on(bench) { try await $0.create("one") } }
+    #expect(error?.category == .timeout)
+    #expect(error?.subject == "lxb002")
+    #expect(try on(bench) { try await $0.list() }.isEmpty)
+    #expect(try isHealthy(bench))
+  }
+}

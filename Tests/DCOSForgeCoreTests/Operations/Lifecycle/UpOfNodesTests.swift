@@ -1,0 +1,91 @@
+@testable import ForgeDCOS
+@testable import ForgeEngine
+@testable import ForgeModel
+@testable import ForgePlanning
+@testable import ForgeReporting
+@testable import ForgeSimulation
+import Testing
+
+@testable import DCOSForgeCore
+@testable import ForgeTestSupport
+
+/// `up --node`: the masters, the bootstrap node and the named nodes, and no other agent.
+@Suite struct UpOfNodesTests {
+  private static let new = Samples.name("a10")
+  private static let spec = Samples.cluster(masters: 3, agents: 10, publicAgents: 1)
+  private static let extent = RunExtent.nodes([new], until: .health)
+
+  /// A healthy cluster, before the agent ``new`` came into the file.
+  private func cluster() throws -> SimulatedCluster {
+    let cluster = SimulatedCluster(seed: 1)
+    var wanted = Samples.wanted(Self.spec)
+    wanted.spec.nodes.removeAll { $0.name == Self.new }
+    #expect(try Simulated.up(on: cluster, wanted: wanted).report.status == .success)
+    return cluster
+  }
+
+  private func up(
+    _ extent: RunExtent = extent, on cluster: SimulatedCluster,
+    _ wanted: WantedCluster = Samples.wanted(spec)
+  ) throws -> RunReport {
+    try Simulation.run(on: cluster) { cluster in
+      try await Up(wanted, context: cluster.context()).run(extent)
+    }.value
+  }
+
+  @Test func anAddedAgentIsAllThatIsAskedBesideMastersAndBootstrapNode() throws {
+    let cluster = try cluster()
+    let before = cluster.state.trace.count
+    // Nothing is said of the others, so that one of them may be ill.
+    cluster.powerOff(Samples.name("a3"))
+    let report = try up(on: cluster)
+    #expect(report.status == .success, "\(report.records.compactMap(\.failure))")
+    var connections: [NodeName: Int] = [:]
+    for case .connected(let node) in cluster.state.trace[before...].map(\.kind) {
+      connections[node, default: 0] += 1
+    }
+    let asked = Set(["boot", "m1", "m2", "m3", "a10"].map(Samples.name))
+    #expect(Set(connections.keys) == asked)
+    #expect(connections.values.allSatisfy { $0 == 1 }, "\(connections)")
+    #expect(report.records.contains { $0.step.id == StepID(.join, Self.new) })
+    #expect(cluster.state.node(Samples.name("a3"))?.isUp == false)
+    let lines = RunSummary(Self.spec, report).lines
+    #expect(lines.contains { $0.hasPrefix("a10") } && !lines.contains { $0.hasPrefix("a3") })
+    // The whole cluster is another question.
+    #expect(try up(.cluster(until: .health), on: cluster).plan.hasChanges)
+  }
+
+  @Test func whatIsAskedMustBeWell() throws {
+    for ill in [Self.new, Samples.name("m2")] {
+      let cluster = try cluster()
+      cluster.plant(.componentFails(ill, ill == Self.new ? .mesosAgent : .mesosMaster))
+      let report = try up(on: cluster)
+      #expect(report.status == .timeout)
+      #expect(report.records.contains { $0.failure?.subject == ill.description })
+    }
+  }
+
+  /// Nodes that are not asked would keep the old configuration.
+  @Test func aChangeOfAllNodesIsRefused() throws {
+    let cluster = try cluster()
+    let before = cluster.state.changes
+    var wanted = Samples.wanted(Self.spec).adding("resolvers: [1.1.1.1]")
+    wanted.acceptsRisk = true
+    let error = #expect(throws: ForgeError.self) { try up(on: cluster, wanted) }
+    #expect(error?.category == .refused)
+    #expect(error?.advice.contains("without --node") == true)
+    #expect(cluster.state.changes == before)
+  }
+
+  @Test func thePlanSaysHowManyAreNotAsked() throws {
+    let cluster = try cluster()
+    _ = try up(on: cluster)
+    let plan = try Simulation.run(on: cluster) { cluster in
+      try await Up(Samples.wanted(Self.spec), context: cluster.context()).plan(Self.extent)
+    }.value
+    #expect(!plan.hasChanges)
+    #expect(
+      PlanText(Self.spec, plan).summary
+        == "No changes on the checked nodes. 10 agents not checked.")
+  }
+}

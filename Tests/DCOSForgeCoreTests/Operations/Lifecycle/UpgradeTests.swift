@@ -1,0 +1,303 @@
+@testable import ForgeDCOS
+@testable import ForgeEngine
+@testable import ForgeEvents
+@testable import ForgeModel
+@testable import ForgeNodeProtocol
+@testable import ForgePlanning
+@testable import ForgePorts
+@testable import ForgeRehearsal
+@testable import ForgeReporting
+@testable import ForgeSimulation
+@testable import ForgeTestSupport
+import ForgeSupport
+import Testing
+
+/// DC/OS changes where it runs, on the simulated cluster, under all invariants.
+@Suite struct UpgradeTests {
+  private static let rehearsal = Rehearsal(Samples.spec)
+  /// Where changed parameters come with `--drain`.
+  private static let draining: Rehearsal = {
+    var spec = Samples.spec
+    spec.dcos.version = DCOSVersion(2, 0, 6)
+    return Rehearsal(spec)
+  }()
+  private static let reconfiguration = Scenario.Act.upgrade(isRelease: false)
+
+  /// What the scenario comes to, from a healthy cluster.
+  private func simulate(
+    _ act: Scenario.Act = reconfiguration, seed: UInt64 = 1, faults: FaultPlan = .none,
+    interruption: Scenario.Interruption? = nil, drains: Bool = false
+  ) -> SimulationRun {
+    (drains ? Self.draining : Self.rehearsal).simulate(
+      Scenario(seed: seed, act, of: .healthy, faults: faults, interruption: interruption))
+  }
+
+  private func explanation(_ run: SimulationRun) -> Comment {
+    let commands = run.commandRuns.map { "\($0.command) \($0.outcome)" }
+    return "\(run.violation ?? "") \(commands) \(run.lastEvents)"
+  }
+
+  @Test(arguments: [true, false])
+  func oneRunChangesTheWholeCluster(isRelease: Bool) throws {
+    let run = simulate(.upgrade(isRelease: isRelease))
+    #expect(run.violation == nil, explanation(run))
+    let up = try #require(run.commandRuns.first)
+    #expect(up.isWell, explanation(run))
+    let kinds = Set(try #require(up.report).records.map(\.step.id.kind))
+    #expect(
+      kinds.isSuperset(of: [
+        .upgradeGate, .backup, .generate, .fetchPackages, .upgradeMasters, .quorum, .upgradeAgent,
+        .health,
+      ]))
+    #expect(kinds.isDisjoint(with: [.machine, .installMaster, .installAgent]))
+  }
+
+  @Test func tasksThatTheirFrameworkEndedAreNamed() throws {
+    let before = try #require(AgentStateReport(note: "S1\nweb.1\nweb.2"))
+    var later = before
+    (later.running, later.finished) = (["web.2"], ["web.0", "web.1"])
+    #expect(before.loss(in: later) == nil)
+    #expect(before.tasks(in: later) == "1 task; 1 finished or killed in the meantime: web.1")
+  }
+
+  /// Killed after each of its changes; the next `up` brings every node to the same.
+  @Test(arguments: [false, true]) func killedAnywhereItGoesOn(drains: Bool) throws {
+    let changes = try #require(simulate(drains: drains).commandRuns.first).changes
+    #expect(changes > (drains ? 16 : 10))
+    for change in stride(from: 1, through: changes, by: drains ? 3 : 1) {
+      let run = simulate(interruption: .killAtChange(change), drains: drains)
+      #expect(run.violation == nil, explanation(run))
+    }
+  }
+
+  @Test(arguments: UpgradeFault.allCases)
+  func aNodeThatFailsIsTriedAgain(_ fault: UpgradeFault) {
+    let some = ["lxzk02", "lxb001"].map(Samples.name)
+    for node in Samples.spec.nodes where fault == .exchange || some.contains(node.name) {
+      let run = simulate(faults: [.upgradeFails(node.name, fault)])
+      #expect(run.violation == nil, explanation(run))
+    }
+  }
+
+  /// What is wrong with the first node of a kind ends the run before the next one is touched.
+  @Test(arguments: [
+    ("lxzk", UpgradeFault.start, "did not recover after its upgrade"),
+    ("lxb", .identity, "did not recover its state after the upgrade"),
+    ("lxb", .tasks, "did not recover its state after the upgrade"),
+  ])
+  func aBadNodeIsTheLastOne(_ kind: String, _ fault: UpgradeFault, _ summary: String) throws {
+    let names = Samples.spec.nodes.map(\.name).filter { $0.description.hasPrefix(kind) }
+    let run = simulate(faults: FaultPlan(names.map { .upgradeFails($0, fault) }))
+    #expect(run.violation == nil, explanation(run))
+    let report = try #require(run.commandRuns.first?.report)
+    let failures = report.records.compactMap(\.failure).filter { $0.summary == summary }
+    #expect(failures.count == 1, explanation(run))
+  }
+
+  /// The exchange goes on while nobody listens, and the run attaches to it again.
+  @Test func aConnectionMayBreakAtAnyCommand() {
+    for command in 1...20 {
+      let node = Samples.name(command.isMultiple(of: 2) ? "lxzk01" : "lxb001")
+      let run = simulate(faults: [.connectionDropped(node, atCommand: command)])
+      #expect(run.violation == nil, explanation(run))
+    }
+  }
+
+  @Test func theLeaderMayGoInTheMiddle() {
+    for seconds in stride(from: 10, through: 600, by: 60) {
+      let run = simulate(faults: [.leaderFlaps(times: 3, after: .seconds(seconds))])
+      #expect(run.violation == nil, explanation(run))
+    }
+  }
+
+  /// A machine that was off meanwhile comes back with the old DC/OS; the same run changes it.
+  @Test func aMachineThatWasOffIsChangedToo() {
+    for node in Samples.spec.nodes where node.role != .bootstrap {
+      for seconds in [5, 100, 300, 500] {
+        let run = simulate(faults: [.powersOff(node.name, at: .seconds(seconds))])
+        #expect(run.violation == nil, explanation(run))
+      }
+    }
+  }
+
+  /// Killed after each of its changes, the step to a later release is taken back as long as one
+  /// master at most has that; after that `up` names the backup.
+  @Test func aReleaseGoesBackUntilALaterOneMayHaveLed() throws {
+    let bench = Bench(seed: 53)
+    try bench.up()
+    let (old, new) = (Samples.spec.dcos.version, DCOSVersion(1, 11, 3))
+    var (older, newer) = (bench.wanted, bench.wanted)
+    older.acceptsRisk = true
+    newer.spec.dcos.version = new
+    let world = bench.cluster.state
+    var (taken, refused): (Set<Int>, Set<Int>) = ([], [])
+    for change in 1...100 {
+      let cluster = SimulatedCluster(beginningWith: world, seed: 53, faults: .none)
+      let kill = world.changes + change
+      guard (try? Simulated.up(on: cluster, wanted: newer, killAtChanges: kill)) == nil else {
+        break
+      }
+      // A master whose exchange has begun ends it alone.
+      _ = try Simulation.run(on: cluster) { try await $0.clock.sleep(for: .seconds(1200)) }
+      let later = Samples.spec.nodes(.master).count {
+        cluster.state.node($0.name)?.installedFrom?.hasPrefix("version \(new)") == true
+      }
+      let invariants = InvariantState(Samples.spec, secret: "private")
+      cluster.observe { event, world in
+        if case .upgrade(let name) = event.kind {
+          invariants.upgradeOrder(name, world)
+        } else {
+          nil
+        }
+      }
+      do {
+        let report = try Simulated.up(on: cluster, wanted: older).report
+        #expect(report.status == .success, "\(report.records.compactMap(\.failure))")
+        #expect(cluster.state.ensemble.led == [old])
+        taken.insert(later)
+      } catch let error as ForgeError {
+        #expect(
+          error.category == .refused && error.advice.contains("requires the backup"), "\(error)")
+        refused.insert(later)
+      }
+    }
+    #expect(taken == [0, 1] && refused == [2, 3])
+  }
+
+  @Test func withDrainAgentsAreEmptyMeanwhile() throws {
+    var spec = Samples.spec
+    spec.dcos.version = DCOSVersion(2, 0, 6)
+    let bench = Bench(seed: 52, spec: spec)
+    try bench.up()
+    let exchanged = Locked<[Bool]>([])
+    bench.cluster.observe { event, world in
+      guard case .upgrade(let name) = event.kind, let node = world.node(name),
+        node.installedRole?.isAgent == true, let address = node.address
+      else { return nil }
+      exchanged.withLock { $0.append(world.ensemble.drained.contains(address)) }
+      return nil
+    }
+    var wanted = bench.wanted.adding("resolvers: [1.1.1.1]")
+    wanted.drainsAgents = true
+    #expect(try Simulated.up(on: bench.cluster, wanted: wanted).report.status == .success)
+    #expect(exchanged.withLock(\.self) == [true, true, true])
+    #expect(bench.cluster.state.ensemble.drained.isEmpty)
+  }
+
+  @Test func anIllClusterIsLeftAlone() throws {
+    let run = simulate(faults: [.componentFails(Samples.name("lxb001"), .docker)])
+    let up = try #require(run.commandRuns.first)
+    #expect(up.report?.status == .refused, explanation(run))
+    let backup = try #require(up.report?.records.first { $0.step.id.kind == .backup })
+    #expect(backup.ended == backup.started)
+  }
+
+  /// A healthy cluster, the next release for it, and the nodes that are exchanged from now on.
+  private func beginning() throws -> (Bench, WantedCluster, Locked<[NodeName]>) {
+    let bench = Bench(seed: 54)
+    try bench.up()
+    var wanted = bench.wanted
+    wanted.spec.dcos.version = DCOSVersion(1, 11, 3)
+    let exchanged = Locked<[NodeName]>([])
+    bench.cluster.observe { event, _ in
+      if case .upgrade(let name) = event.kind { exchanged.withLock { $0.append(name) } }
+      return nil
+    }
+    return (bench, wanted, exchanged)
+  }
+
+  @Test func anInstallerOfAnotherReleaseReachesNoNode() throws {
+    let (bench, wanted, exchanged) = try beginning()
+    bench.cluster.plant(.wrongInstaller)
+    #expect(try Simulated.up(on: bench.cluster, wanted: wanted).report.status == .refused)
+    #expect(exchanged.withLock(\.isEmpty))
+  }
+
+  @Test func aDeploymentHoldsTheUpgradeBack() throws {
+    let (bench, wanted, exchanged) = try beginning()
+    bench.cluster.plant(.deploys(app: "/web"))
+    let report = try Simulated.up(on: bench.cluster, wanted: wanted).report
+    #expect(report.status == .refused && exchanged.withLock(\.isEmpty))
+    #expect(report.records.compactMap(\.failure?.observed) == ["Marathon is deploying /web"])
+  }
+
+  /// The first run ends at its first master, which the second run finishes.
+  @Test func aDeploymentIsSeenBetweenMastersWithOneMarathonAway() throws {
+    let (bench, wanted, exchanged) = try beginning()
+    for node in Samples.spec.nodes(.master) { bench.cluster.plant(.upgradeFails(node.name)) }
+    #expect(try Simulated.up(on: bench.cluster, wanted: wanted).report.status != .success)
+    bench.cluster.removeFaults()
+    bench.cluster.plant(.deploys(app: "/web"), .componentFails(Samples.name("lxzk01"), .marathon))
+    let report = try Simulated.up(on: bench.cluster, wanted: wanted).report
+    #expect(report.records.compactMap(\.failure?.observed) == ["Marathon is deploying /web"])
+    #expect(exchanged.withLock { Set($0).count } == 1)
+  }
+
+  /// The first run ends at the first agent, and the second one has no gate.
+  @Test func noAgentChangesWhileAMasterIsIll() throws {
+    let (bench, wanted, exchanged) = try beginning()
+    bench.cluster.plant(.upgradeFails(Samples.name("lxb001")))
+    #expect(try Simulated.up(on: bench.cluster, wanted: wanted).report.status != .success)
+    #expect(exchanged.withLock(\.count) == 4)
+    bench.cluster.plant(.componentFails(Samples.name("lxzk01"), .marathon))
+    let failures = try Simulated.up(on: bench.cluster, wanted: wanted).report.records
+      .compactMap(\.failure?.summary)
+    #expect(failures == ["masters are unhealthy after their upgrade"])
+    #expect(exchanged.withLock(\.count) == 4)
+  }
+
+  /// The first run ends at its first master; then the others have the same problem.
+  @Test(arguments: [(HealthComponent.mesosMaster, 1), (.disk, 2)])
+  func noMasterStopsThatIsNeededOrWouldNotStart(_ ill: HealthComponent, _ count: Int) throws {
+    let (bench, wanted, exchanged) = try beginning()
+    let masters = Samples.spec.nodes(.master).map(\.name)
+    for name in masters { bench.cluster.plant(.upgradeFails(name)) }
+    #expect(try Simulated.up(on: bench.cluster, wanted: wanted).report.status != .success)
+    bench.cluster.removeFaults()
+    for name in masters where !exchanged.withLock({ $0.contains(name) }) {
+      let full = #"{"record":"disk","status":0,"error":"","text":"/ 1000 0 1000 900 ext2/ext3\n"}"#
+      bench.cluster.plant(
+        ill == .disk ? .reports(name, record: "disk", json: full) : .componentFails(name, ill))
+    }
+    let failures = try Simulated.up(on: bench.cluster, wanted: wanted).report.records
+      .compactMap(\.failure?.summary)
+    #expect(failures == ["not safe to upgrade the next master"])
+    #expect(exchanged.withLock(\.count) == count)
+  }
+
+  @Test func anAgentAtAThirdReleaseGetsAScriptOfItsOwn() throws {
+    let (bench, wanted, _) = try beginning()
+    bench.cluster.plant(.upgradeFails(Samples.name("lxb002"), .thirdRelease))
+    let report = try Simulated.up(on: bench.cluster, wanted: wanted).report
+    #expect(report.status == .success)
+    #expect(report.plan.releases.map(\.description) == ["1.11.1", "1.11.2"])
+    // Packages and exchange, on masters as on agents.
+    let rows = RunSummary(wanted.spec, report).lines.filter { $0.hasPrefix("lxzk") }
+    #expect(rows.count(where: { $0.hasSuffix("healthy, 2 changes") }) == 3)
+  }
+
+  @Test func aChangeThatFailedMayBeCorrected() throws {
+    let (bench, _, _) = try beginning()
+    bench.cluster.plant(.upgradeFails(Samples.name("lxzk02")))
+    let ends = try ["1.1.1.1", "9.9.9.9"].map {
+      try Simulated.up(on: bench.cluster, wanted: bench.wanted.adding("resolvers: [\($0)]"))
+    }
+    #expect(ends.map { $0.report.status == .success } == [false, true])
+  }
+
+  @Test func theInvariantsSeeWhatIsPlanted() throws {
+    let (bench, wanted, _) = try beginning()
+    var (world, invariants) = (bench.cluster.state, InvariantState(Samples.spec, secret: "private"))
+    let (agent, generation) = (try bench.node("lxb001"), Blueprint(wanted).generation)
+    invariants.runBegan = world.now
+    #expect(
+      invariants.oldFiles(.generate(generation), world)?.hasSuffix("no longer served") == true)
+    invariants.losses = [agent.disk]
+    let end = Event.Kind.stepFinished(StepID(.upgradeAgent, agent.name), .changed(""))
+    #expect(
+      invariants.silentLoss(end, world) == "upgrade: lxb001 lost tasks, and no run reported it")
+    let upgrade = Upgrade(bootstrapURL: "", inputs: generation.inputs, scripts: [])
+    for _ in 1...2 { world.startUpgrade(upgrade, on: agent.disk) }
+    #expect(world.violation == "upgrade: two upgrades run at once on lxb001")
+  }
+}

@@ -1,0 +1,103 @@
+@testable import ForgeEngine
+@testable import ForgeModel
+@testable import ForgePlanning
+@testable import ForgeRehearsal
+@testable import ForgeReporting
+@testable import ForgeSimulation
+@testable import ForgeTestSupport
+import FoundationEssentials
+import Testing
+
+/// What the order of a plan is worth: whole runs of `up` on the simulation against their critical
+/// path, and against other orders of the same steps.
+@Suite struct RunOrderTests {
+  /// The first `up` of a cluster.
+  private func up(_ spec: ClusterSpec, seed: UInt64) throws -> RunReport {
+    var driver = SimulationDriver(Rehearsal(spec), Scenario(seed: seed))
+    driver.oneRun()
+    let run = driver.simulationRun
+    #expect(run.violation == nil, "\(run.violation ?? "")")
+    let report = try #require(run.commandRuns.first?.report)
+    #expect(report.status == .success)
+    return report
+  }
+
+  @Test(arguments: [7, 50, 200])
+  func aRunWithoutLimitsTakesAsLongAsItsCriticalPath(nodes: Int) throws {
+    var spec = Samples.cluster(of: nodes)
+    let parallel = spec.parallel
+    for limit: WritableKeyPath<ParallelSpec, Int> in [\.steps, \.machines, \.transfers, \.installs]
+    {
+      spec.parallel[keyPath: limit] = 1000
+    }
+    #expect(spec.parallel != parallel)
+    let report = try up(spec, seed: 1)
+    let path = CriticalPath(report.records).duration
+    #expect(report.elapsed <= path * 1.02 + .seconds(2), "\(report.elapsed), path \(path)")
+  }
+
+  /// Emulated machines are prepared a few at a time; the rest has the limits of a new file.
+  ///
+  /// `DCOSFORGE_TEST_LARGE` tries 200 orders of the largest cluster, too.
+  @Test(arguments: [(7, 2, 200), (50, 4, 200), (200, 16, TestSize.isLarge ? 200 : 40)])
+  func aRunWithLimitsIsNotMuchLongerThanInTheBestOrder(
+    nodes: Int, preparations: Int, orders: Int
+  ) throws {
+    var spec = Samples.cluster(of: nodes)
+    spec.parallel.preparations = preparations
+    let report = try up(spec, seed: 1)
+    var numbers = SeededNumbers(seed: 1)
+    let others = (0..<orders).map { _ in
+      let drawn = report.plan.steps.map { (step: $0, number: numbers.below(1 << 30)) }
+      let steps = drawn.sorted { $0.number < $1.number }.map(\.step)
+      return replay(report, Plan(steps: steps), spec.parallel)
+    }
+    let best = try #require(others.min())
+    #expect(report.elapsed <= best * 1.1, "\(report.elapsed), best \(best)")
+  }
+
+  /// Without KVM no more nodes are prepared at a time than the host has processors, the bootstrap
+  /// node first.
+  @Test func emulatedNodesShareTheProcessors() throws {
+    let host = HostFacts(
+      name: "emulated", version: "", processors: 2, freeMemory: .gibibytes(128), offersKVM: false)
+    let report = try Simulated.up(on: SimulatedCluster(seed: 1, host: host)).report
+    #expect(report.status == .success)
+    let preparing = report.records.filter { $0.step.id.kind.row.prepares }
+    for record in preparing {
+      let others = preparing.filter {
+        $0.started <= record.started && record.started < $0.ended
+      }
+      #expect(Set(others.map(\.step.id.node)).count <= 2, "\(record.step.id)")
+    }
+    let generate = try #require(preparing.first { $0.step.id.kind == .generate })
+    let later = preparing.filter {
+      $0.step.id.kind == .prerequisites && $0.started > generate.started
+    }
+    #expect(later.count >= 4)
+    var spec = Samples.spec
+    spec.parallel.preparations = 5
+    #expect(spec.parallel(on: ["": host]).preparations == 5)
+    #expect(Samples.spec.parallel(on: ["": SimulatedCluster.standardHost]).preparations == nil)
+  }
+
+  /// How long the steps of a run take in another order.
+  private func replay(_ report: RunReport, _ plan: Plan, _ limits: ParallelSpec) -> Duration {
+    let records = Dictionary(uniqueKeysWithValues: report.records.map { ($0.step.id, $0) })
+    var run = Scheduler(plan: plan, limits: limits)
+    var now = Duration.zero
+    var running: [(ends: Duration, place: Int, record: StepRecord)] = []
+    while true {
+      for place in run.start() {
+        guard let record = records[plan.steps[place].id] else { continue }
+        running.append((now + record.ended - record.started, place, record))
+      }
+      guard let next = running.indices.min(by: { running[$0].ends < running[$1].ends }) else {
+        return now
+      }
+      let (ends, place, record) = running.remove(at: next)
+      now = ends
+      run.finish(place, record)
+    }
+  }
+}

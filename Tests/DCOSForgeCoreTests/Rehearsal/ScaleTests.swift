@@ -1,0 +1,77 @@
+@testable import ForgeEngine
+@testable import ForgeModel
+@testable import ForgeNodeProtocol
+@testable import ForgePlanning
+@testable import ForgeReporting
+@testable import ForgeSimulation
+@testable import ForgeTestSupport
+import ForgeLibvirtXML
+import Testing
+
+/// What a run costs grows with its nodes, not with their square.
+@Suite(.serialized) struct ScaleTests {
+  /// The work to measure: a plan and its text, on an empty host or on one where everything runs.
+  ///
+  /// The closure returns the number of steps.
+  private func planning(_ count: Int, isThere: Bool, on hosts: Int) -> () -> Int {
+    var spec = Samples.cluster(of: count)
+    spec.spread(over: hosts)
+    let wanted = Samples.wanted(spec)
+    let observed =
+      isThere ? Samples.complete(wanted) : hosts == 1 ? Samples.empty : Samples.empty(on: hosts)
+    return {
+      let plan = Planner(wanted, observed: observed).plan()
+      #expect(!PlanText(wanted.spec, plan).lines.isEmpty)
+      _ = LiveBoard(wanted.spec, plan: plan)
+      return plan.steps.count
+    }
+  }
+
+  @Test(arguments: [(false, 1), (true, 1), (false, 50)])
+  func thousandsOfNodesArePlanned(isThere: Bool, hosts: Int) {
+    let steps = planning(5000, isThere: isThere, on: hosts)()
+    let minimum = isThere ? 1 : 8 * 5000
+    #expect(steps >= minimum)
+  }
+
+  /// The CPU seconds of the fastest of three runs.
+  private func seconds(of work: () -> Int) -> Double {
+    var best = Double.infinity
+    for _ in 0..<3 { best = min(best, processorSeconds { _ = work() }) }
+    return best
+  }
+
+  /// Ten times as many nodes cost ten times as much, with a margin for noise.
+  @Test(.enabled(if: TestSize.isLarge), arguments: [(false, 1), (true, 1), (false, 50)])
+  func aPlanCostsTheSameForEachNode(isThere: Bool, hosts: Int) {
+    let few = seconds(of: planning(500, isThere: isThere, on: hosts))
+    let many = seconds(of: planning(5000, isThere: isThere, on: hosts))
+    print("a plan of 500 nodes on \(hosts) hosts: \(few) s, of 5000: \(many) s")
+    #expect(many < 20 * few, "\(few) s, \(many) s")
+  }
+
+  /// Steps share what the hypervisor says: a list is as long as the cluster.
+  @Test func listsAreAskedForMoreSeldomThanThereAreNodes() throws {
+    for count in [50, 200] {
+      let cluster = SimulatedCluster(
+        seed: 1,
+        host: HostFacts(
+          name: "large", version: "simulation", processors: 1000, freeMemory: .gibibytes(16_000),
+          offersKVM: true))
+      let wanted = Samples.wanted(Samples.cluster(of: count))
+      #expect(try Simulated.up(on: cluster, wanted: wanted).report.status == .success)
+      let calls = cluster.state.calls
+      #expect(calls["define-domain"] == count)
+      let lists = (calls["domains"] ?? 0) + (calls["pool-contents"] ?? 0)
+      #expect(lists < 40 + count / 5, "\(calls)")
+    }
+  }
+
+  @Test func aSeedOfALargeClusterNamesTheMastersAndItsOwnNode() throws {
+    let wanted = Samples.wanted(Samples.cluster(of: 300))
+    let node = wanted.spec.nodes(.agent)[9]
+    let text = try CloudInit(wanted.spec, keys: wanted.keys).files(for: node)["user-data"] ?? ""
+    let named = wanted.spec.nodes.filter { text.contains("\($0.address) \($0.name).") }
+    #expect(named == wanted.spec.nodes.filter { !$0.role.isAgent || $0 == node })
+  }
+}

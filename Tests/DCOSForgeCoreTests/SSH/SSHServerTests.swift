@@ -1,0 +1,6 @@
+import Testing
+
+/// The tests with a real sshd.
+///
+/// Their peers block for an hour, so a call that waits for one fails by the time limit.
+@Suite(.timeLimit(.minutes(5))) struct SSHServerTests {}

@@ -1,0 +1,98 @@
+@testable import ForgeEngine
+@testable import ForgePorts
+@testable import ForgeModel
+import ForgeSupport
+import Foundation
+import Testing
+
+@testable import ForgeState
+@testable import ForgeTestSupport
+
+/// The kernel's lock on a state folder.
+@Suite struct ClusterLockTests {
+  private let clock = ContinuousSystemClock()
+  private let holder = LockHolder(
+    user: "alice", host: "desk", pid: 4711, command: "up", since: 1_772_442_764_125)
+
+  private func inFolder(_ body: (StateDirectory) async throws -> Void) async throws {
+    let root = FileManager.default.temporaryDirectory.path + "/dcosforge-lock-\(UUID())"
+    defer { try? FileManager.default.removeItem(atPath: root) }
+    try await body(try StateDirectory(root: root, cluster: "lab"))
+  }
+
+  private func lock(_ folder: StateDirectory) async throws(ForgeError) -> ClusterLock {
+    try await ClusterLock(folder, holder: holder, until: clock.now, clock: clock)
+  }
+
+  @Test func aSecondRunSeesWhoHoldsIt() async throws {
+    try await inFolder { folder in
+      let held = try await lock(folder)
+      do {
+        try await lock(folder).release()
+        Issue.record("two runs have the lock")
+      } catch {
+        let error = try #require(error as? ForgeError)
+        #expect(error.category == .locked && error.subject == folder.path)
+        #expect(error.observed == "alice@desk, pid 4711, up since 2026-03-02T09:12:44.125Z")
+      }
+      held.release()
+      try await lock(folder).release()
+    }
+  }
+
+  @Test(.timeLimit(.minutes(5))) func aRunWaitsForTheLock() async throws {
+    try await inFolder { folder in
+      let held = try await lock(folder)
+      let counting = CountingClock()
+      async let second: Int = {
+        let deadline = counting.now.advanced(by: .seconds(3600))
+        try await ClusterLock(folder, holder: holder, until: deadline, clock: counting).release()
+        return counting.sleepCount
+      }()
+      _ = await eventually { counting.sleepCount > 0 }
+      held.release()
+      #expect(try await second > 0)
+    }
+  }
+
+  /// Of two files that exist; one that is gone may share its origin with a later one, but nobody
+  /// holds it.
+  @Test func theOriginIsTheLocksOwn() async throws {
+    try await inFolder { one in
+      try await inFolder { other in
+        var origins: [String] = []
+        for folder in [one, other, one, other] {
+          let lock = try await lock(folder)
+          origins.append(lock.origin)
+          lock.release()
+        }
+        #expect(origins[0] == origins[2] && origins[1] == origins[3])
+        #expect(origins[0] != origins[1])
+      }
+    }
+  }
+
+  /// Nothing that a terminal would obey comes out of a file or a hypervisor that others write.
+  @Test func aHolderIsPrintable() {
+    var hostile = holder
+    hostile.user = "\u{1B}[2Jroot\n"
+    #expect(!hostile.description.contains { $0 == "\u{1B}" || $0.isNewline })
+    let own = LockHolder.current("up", clock: clock)
+    #expect(own.pid == getpid() && !own.user.isEmpty && !own.host.isEmpty)
+  }
+}
+
+/// The system clock, counting how often somebody waits on it.
+private struct CountingClock: ForgeClock {
+  let base = ContinuousSystemClock()
+  let sleeps = Locked(0)
+
+  var sleepCount: Int { sleeps.withLock { $0 } }
+  var now: Moment { base.now }
+  var wallMilliseconds: Int64 { base.wallMilliseconds }
+
+  func sleep(until moment: Moment) async throws {
+    sleeps.withLock { $0 += 1 }
+    try await base.sleep(until: moment)
+  }
+}

@@ -1,0 +1,28 @@
+@testable import ForgePlanning
+@testable import ForgeModel
+import Foundation
+import Testing
+
+@testable import ForgeState
+
+/// The operator's folder, as it is found.
+@Suite struct GenconfDirectoryTests {
+  /// A file without an end is refused when the limit is reached, not after it was read whole.
+  @Test func aFileThatIsTooLargeIsNotRead() throws {
+    let files = FileManager.default
+    let folder = files.temporaryDirectory.path + "/genconf-\(UUID())"
+    try files.createDirectory(atPath: folder, withIntermediateDirectories: true)
+    defer { try? files.removeItem(atPath: folder) }
+    try "cluster_name: x\n".write(
+      toFile: folder + "/config.yaml", atomically: true, encoding: .utf8)
+    let detect = folder + "/ip-detect"
+    #expect(files.createFile(atPath: detect, contents: Data(count: GenconfDirectory.sizeLimit)))
+    #expect(
+      try GenconfDirectory(path: folder).read().ipDetect.utf8.count == GenconfDirectory.sizeLimit)
+    try files.removeItem(atPath: detect)
+    try files.createSymbolicLink(atPath: detect, withDestinationPath: "/dev/zero")
+    let error = #expect(throws: ForgeError.self) { try GenconfDirectory(path: folder).read() }
+    #expect(error?.subject == detect)
+    #expect(error?.advice == "it must be a regular file of at most 16 MiB")
+  }
+}

@@ -1,0 +1,78 @@
+@testable import ForgeClusterAccess
+@testable import ForgeEngine
+@testable import ForgeModel
+@testable import ForgeNodeProtocol
+@testable import ForgePlanning
+@testable import ForgeSimulation
+@testable import ForgeSteps
+@testable import ForgeTestSupport
+import Testing
+
+@Suite struct StepRunnerTests {
+  private static func runner(on cluster: SimulatedCluster) -> StepRunner {
+    let (wanted, context) = (Samples.wanted(), cluster.context())
+    return StepRunner(
+      Plan(steps: []), blueprint: Blueprint(wanted), context: context,
+      connections: NodeConnections(wanted.spec, keys: wanted.keys, shell: context.shell),
+      hosts: [:], servedInstaller: nil)
+  }
+
+  private func step(_ id: StepID) -> PlannedStep { PlannedStep(id, reason: "", limit: .seconds(9)) }
+
+  /// It must never pass as a step that had nothing to do.
+  @Test func aStepForAnUnknownNodeOrHypervisorIsAnInternalFault() throws {
+    var ids = [StepID(.adopt, Samples.name("lxb001"))]
+    for row in StepCatalog.rows where row.extent != .once {
+      ids.append(row.extent == .eachHypervisor ? StepID(row.kind, on: "nowhere") : StepID(row.kind))
+      if row.kind != .retire, row.extent != .eachHypervisor {
+        ids.append(StepID(row.kind, Samples.name("lxb009")))
+      }
+    }
+    #expect(ids.count > 30)
+    let runner = Self.runner(on: SimulatedCluster(seed: 1))
+    for id in ids {
+      let error = try #require(throws: ForgeError.self) { try runner.step(for: step(id)) }
+      #expect(error.subject == id.description)
+      #expect(error.category == .internalFault && error.disposition == .final)
+    }
+  }
+
+  @Test(arguments: StepKind.allCases.filter { $0 != .adopt })
+  func theCatalogShowsWhatAStepReadsAndWrites(_ kind: StepKind) throws {
+    let step = try Self.runner(on: SimulatedCluster(seed: 1))
+      .step(for: step(StepID(kind, Samples.name("lxb001"))))
+    let fields = Mirror(reflecting: step).children.map(\.value)
+    let inputs = fields.compactMap {
+      ($0 as? StepInput<SHA256Sum>)?.name ?? ($0 as? NodeUpgrade)?.scripts.name
+    }
+    let outputs = fields.compactMap {
+      ($0 as? StepOutput<SHA256Sum>)?.name ?? ($0 as? StepOutput<[UpgradeScript]>)?.name
+    }
+    #expect(inputs.first == kind.row.input)
+    #expect(outputs.first == kind.row.output)
+  }
+
+  @Test func aStepRequiresTheProducerOfItsInput() throws {
+    func requirements(of kind: StepKind) -> Set<StepKind> {
+      kind.row.requires.reduce(into: []) { found, wait in
+        switch wait {
+        case .step(let other), .all(let other, of: _):
+          found.formUnion(requirements(of: other).union([other]))
+        case .some, .everything: break
+        }
+      }
+    }
+    for row in StepCatalog.rows where row.input != nil {
+      let producer = try #require(StepCatalog.rows.first { $0.output == row.input })
+      #expect(requirements(of: row.kind).contains(producer.kind), "\(row.kind.rawValue)")
+    }
+  }
+
+  @Test func anInputBeforeItsOutputIsAnInternalFault() throws {
+    let output = StepOutput<Int>(.installerChecksum)
+    let input = output.input
+    #expect(try #require(throws: ForgeError.self) { try input.get() }.category == .internalFault)
+    output.set(7)
+    #expect(try input.get() == 7)
+  }
+}

@@ -1,0 +1,39 @@
+@testable import ForgeKeys
+@testable import ForgeModel
+@testable import ForgeNodeProtocol
+@testable import ForgePorts
+@testable import ForgeSSH
+@testable import ForgeSimulation
+@testable import ForgeSupport
+import Foundation
+import Testing
+
+/// A real sshd with the right host key that answers whatever it is asked with the same.
+final class HostileNode: Sendable {
+  let server: SSHServer
+  private let script: String
+
+  init(_ answer: String) async throws {
+    let folder = NSTemporaryDirectory() + "dcosforge-hostile-\(UUID().uuidString)"
+    try FileManager.default.createDirectory(
+      atPath: folder, withIntermediateDirectories: true, attributes: [.posixPermissions: 0o700])
+    script = folder + "/answer"
+    try Self.text(answer).write(toFile: script, atomically: true, encoding: .utf8)
+    server = try await SSHServer(["ForceCommand /bin/sh \(script)"], folder: folder)
+  }
+
+  /// What takes the nonce out of the framed command line and marks the beginning of both streams.
+  static func text(_ answer: String) -> String {
+    """
+    nonce=${SSH_ORIGINAL_COMMAND#*036}
+    nonce=${nonce%% *}
+    mark() {
+      printf '\\036%s %s\\n' "$nonce" "$1"
+      printf '\\036%s %s\\n' "$nonce" "$1" >&2
+    }
+    mark $$
+    \(answer)
+
+    """
+  }
+}

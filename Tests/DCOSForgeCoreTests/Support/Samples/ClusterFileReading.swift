@@ -1,0 +1,16 @@
+@testable import ForgeSupport
+@testable import ForgeModel
+@testable import ForgeConfiguration
+import Testing
+
+/// Reads a cluster file in /base with an environment.
+func readClusterFile(_ text: String, environment: [String: String] = [:])
+  -> ClusterFileReader.Reading
+{
+  ClusterFileReader(environment: environment)
+    .read(Array(text.utf8), file: "dcosforge.yaml", baseDirectory: "/base")
+}
+
+extension ClusterFileReader.Reading {
+  var hasErrors: Bool { findings.contains { $0.severity == .error } }
+}

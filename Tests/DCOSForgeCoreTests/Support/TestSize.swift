@@ -1,0 +1,22 @@
+import Foundation
+
+/// How much the tests try; the long make targets raise it through the environment.
+enum TestSize {
+  private static let environment = ProcessInfo.processInfo.environment
+
+  /// `DCOSFORGE_TEST_LARGE`: large inputs, and assertions on time, which need an idle machine.
+  static let isLarge = environment["DCOSFORGE_TEST_LARGE"] != nil
+
+  /// `DCOSFORGE_EXHAUSTIVE`: every scenario instead of a sample.
+  static let isExhaustive = environment["DCOSFORGE_EXHAUSTIVE"] != nil
+
+  /// `DCOSFORGE_SEEDS`: the number of simulation seeds.
+  static func seeds(default count: Int) -> Int {
+    environment["DCOSFORGE_SEEDS"].flatMap { Int($0) } ?? count
+  }
+
+  /// `DCOSFORGE_FUZZ`: the number of generated inputs.
+  static func fuzzInputs(default count: Int) -> Int {
+    environment["DCOSFORGE_FUZZ"].flatMap { Int($0) } ?? count
+  }
+}
