@@ -53,13 +53,13 @@ package struct KnownFault: Sendable {
       }
     }
 
-    /// The sign in words.
+    /// The sign in words; scripts parse this form in `explain -o json`.
     package var description: String {
       let words = texts.map { "\"\($0)\"" }.joined(separator: " or ")
       return switch place {
-      case .journal(let component): "the \(component.rawValue) journal contains \(words)"
-      case .error: "an error contains \(words)"
-      case .hypervisorError: "a libvirt error contains \(words)"
+      case .journal(let component): "the journal of \(component.rawValue) says \(words)"
+      case .error: "an error says \(words)"
+      case .hypervisorError: "libvirt says \(words)"
       }
     }
   }

@@ -332,8 +332,9 @@ extension PoolDefinition {
   /// Where new pools go: SELinux lets virtlogd write console logs here, but not below `images`.
   package static let root = "/var/lib/libvirt/dcosforge/"
 
-  /// Whether the directory is dcosforge's, so that `destroy` may remove it once it is empty: below
-  /// ``root``, or named after the pool. Any other may have existed before.
+  /// Whether `destroy` may remove the pool's directory once it is empty.
+  ///
+  /// One that is neither below ``root`` nor named after the pool may have existed before.
   package static func isManaged(directory: String, of pool: String) -> Bool {
     directory.hasPrefix(root) || directory.hasSuffix("/\(pool)")
   }

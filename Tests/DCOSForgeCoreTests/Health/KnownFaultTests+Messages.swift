@@ -49,3 +49,14 @@ extension KnownFaultTests {
     }
   }
 }
+
+@Suite struct KnownFaultSignTests {
+  @Test func signsKeepTheFormThatExplainReleased() {
+    let places: [KnownFault.Sign.Place] = [.journal(.exhibitor), .error, .hypervisorError]
+    #expect(
+      places.map { KnownFault.Sign($0, "a", "b").description } == [
+        #"the journal of exhibitor says "a" or "b""#, #"an error says "a" or "b""#,
+        #"libvirt says "a" or "b""#,
+      ])
+  }
+}
