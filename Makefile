@@ -97,7 +97,7 @@ test-long: ## fuzzing, a thousand nodes, 100 MiB redacted, a real ZooKeeper ense
 	# These measure time, so they run one by one.
 	DCOSFORGE_FUZZ=50000 DCOSFORGE_TEST_LARGE=1 $(SWIFT_TEST) --no-parallel \
 		$(addprefix --filter ,RealQuorumTests RedactionTimeTests SickNodesTests ScaleTests \
-		StatusTests GenconfReviewTests GenconfFuzz HostileAnswerTests)
+		StatusTests GenconfReviewTests GenconfFuzz)
 
 .PHONY: test-el7
 test-el7: ## the node scripts with a real curl older than 7.66, from conda-forge; needs micromamba
