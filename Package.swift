@@ -86,12 +86,16 @@ let modules: [Target] = [
   module(
     "Libvirt", uses: "Support Model LibvirtXML Ports Keys",
     ["CLibvirt", subprocess, systemPackage]),
-  module("SSH", uses: "Support Model NodeProtocol Ports Keys", ["CSSH2", systemPackage]),
+  module(
+    "SSH", uses: "Support Model NodeProtocol Ports Keys", ["CSSH2", subprocess, systemPackage]),
   module(
     "Simulation", uses: "Support Model DCOS NodeProtocol LibvirtXML Planning Ports Keys Events"),
   module("Engine", uses: "Support Model Redaction Planning Ports Events"),
   module(
-    "State", uses: "Support Model DCOS Configuration Genconf Planning Ports Keys Events Engine",
+    "State",
+    uses: """
+      Support Model DCOS Configuration Genconf NodeProtocol Planning Ports Keys Events Engine
+      """,
     [subprocess, systemPackage]),
   module("ClusterAccess", uses: "Support Model NodeProtocol Health Planning Ports Engine State"),
   module(
@@ -103,8 +107,8 @@ let modules: [Target] = [
   module(
     "Operations", as: "DCOSForgeCore",
     uses: """
-      Support Model Redaction DCOS Genconf NodeProtocol Health LibvirtXML Planning Ports Keys
-      Events SSH Engine State ClusterAccess Steps
+      Support Model Redaction DCOS Configuration Genconf NodeProtocol Health LibvirtXML Planning
+      Ports Keys Events SSH Engine State ClusterAccess Steps
       """, [subprocess, systemPackage]),
   module(
     "Rehearsal",

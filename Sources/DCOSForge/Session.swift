@@ -73,13 +73,15 @@ struct Session {
   func context(
     identity: KeyPair? = nil, sink: @escaping @Sendable (Event) -> Void = { _ in }
   ) throws(ForgeError) -> ForgeContext {
-    ForgeContext(
+    let shell: any RemoteShell =
+      spec.imported != nil
+      ? OpenSSHShell()
+      : try SSHShell(
+        identity: identity ?? user, tunnel: spec.jumpHost.map { HostLink(to: $0).tunnel })
+    return ForgeContext(
       hypervisors: Hypervisors(
         spec.hypervisors.map { ($0.name, LibvirtHypervisor(uri: $0.uri)) }),
-      shell: try SSHShell(
-        identity: identity ?? user, tunnel: spec.jumpHost.map { HostLink(to: $0).tunnel }),
-      clock: clock,
-      buildSeed: SeedImage.build,
+      shell: shell, clock: clock, buildSeed: SeedImage.build,
       sink: sink, jitterSeed: UInt64(bitPattern: clock.wallMilliseconds),
       backups: folder.backupsPath)
   }
@@ -89,7 +91,9 @@ struct Session {
     _ layers: LayerOptions, _ risk: RiskOptions? = nil
   ) async throws -> WantedCluster {
     Console.standard.print(warnings)
-    let evaluated = try evaluatedConfig()  // before anything is downloaded
+    // Before anything is downloaded. Without a bootstrap node nothing is generated.
+    let generates = spec.bootstrap != nil
+    let evaluated = generates ? try evaluatedConfig() : nil
     let site = SiteFiles(spec.site)
     guard site.errors.isEmpty else { throw Faults(errors: site.errors) }
     let progress = DownloadProgress(clock: clock)
@@ -105,8 +109,8 @@ struct Session {
         return nil
       }
     }
-    let image = await find(spec.image.source, .image)
-    let installer = await find(spec.dcos.installer, .installer)
+    let image = spec.imported == nil ? await find(spec.image.source, .image) : .unneeded
+    let installer = generates ? await find(spec.dcos.installer, .installer) : .unneeded
     let nginx = await find(spec.dcos.nginxArchive, .nginxArchive)
     var genconf: GenconfFiles?
     do throws(ForgeError) {

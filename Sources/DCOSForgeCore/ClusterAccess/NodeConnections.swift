@@ -135,6 +135,16 @@ package actor NodeConnections {
     return QuorumRound(readings)
   }
 
+  /// What each node knows of its cluster.
+  package nonisolated func describe(
+    _ nodes: [NodeSpec]
+  ) async -> [NodeName: Result<NodeDescription, ForgeError>] {
+    await onEach(nodes) { (node) async throws(ForgeError) in
+      try NodeDescription(
+        try await self.run(.describe, on: node, timeout: self.queryTimeout * 2), on: "\(node.name)")
+    }
+  }
+
   /// Runs `body` and then closes all connections, however it ends.
   package nonisolated func closing<Value, Failure>(
     after body: () async throws(Failure) -> Value

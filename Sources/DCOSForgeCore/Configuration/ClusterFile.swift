@@ -12,6 +12,7 @@ package struct ClusterFile: Hashable, Sendable {
 
   var version = supportedVersion
   var cluster = "dcos_gsi"
+  var imported = Imported()
   var hypervisor = HypervisorSpec()
   var hypervisors: [HypervisorSpec] = []
   var network = Network()
@@ -41,6 +42,15 @@ extension ClusterFile {
 
     /// The gateway given, or the first address of the range.
     var effectiveGateway: IPv4Address { gateway ?? cidr.address.advanced(by: 1) ?? cidr.address }
+  }
+
+  /// The imported section.
+  struct Imported: Hashable, Sendable {
+    /// Nil for a cluster that is not imported.
+    var clusterID: String?
+    var variant: ImportedSpec.Variant?
+    var bootstrapURL: String?
+    var login = OperatorLogin()
   }
 
   /// The proxy section.
@@ -109,6 +119,7 @@ extension ClusterFile {
   struct Existing: Hashable, Sendable {
     /// The line of its `.pub` file; nil where dcosforge makes the machine.
     var hostKey: String?
+    var host: String?
     var user: String?
     var port: Int?
   }
@@ -157,6 +168,8 @@ extension ClusterFile {
     }
     file.dcos.installer.location = absolute(dcos.installer.location)
     file.dcos.genconf = absolute(dcos.genconf)
+    file.imported.login.identityFile = imported.login.identityFile.map(absolute)
+    file.imported.login.configFile = imported.login.configFile.map(absolute)
     file.dcos.nginx.archive = dcos.nginx.archive.map(absolute)
     file.site.certificates = site.certificates.map(absolute)
     for (index, script) in site.scripts.enumerated() {

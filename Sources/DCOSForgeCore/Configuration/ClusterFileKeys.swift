@@ -11,6 +11,9 @@ extension ClusterFile {
       "version", \.version, .integer(1...999), "Version of the cluster file format", required: true,
       example: .integer(supportedVersion)),
     .value("cluster", \.cluster, .clusterName, "Cluster name, used for libvirt objects and state"),
+    .section(
+      "imported", \.imported, importedKeys,
+      "A cluster that dcosforge did not install; import writes this section"),
     .section("hypervisor", \.hypervisor, hypervisorKeys, "The libvirt host that runs the VMs"),
     .sections(
       "hypervisors", \.hypervisors, of: HypervisorSpec(), hypervisorsKeys,
@@ -45,6 +48,30 @@ extension ClusterFile {
 
   /// Every key with its default.
   static let description = keys.map { $0.describe(ClusterFile()) }
+
+  private static let importedKeys: [Key<Imported>] = [
+    .optional(
+      "cluster_id", \.clusterID, .clusterID, "The ID that DC/OS gave the cluster", required: true,
+      example: "7231c375-2f80-4727-a516-4737d7c253af"),
+    .optional("variant", \.variant, .choice, "DC/OS edition; defaults to open", example: "open"),
+    .optional(
+      "bootstrap_url", \.bootstrapURL, .httpURL,
+      "Where new agents download DC/OS, unless nodes has a bootstrap node",
+      example: "http://10.1.1.8:8080"),
+    .section("ssh", \.login, loginKeys, "Options for your own ssh; they override your ssh_config"),
+  ]
+
+  private static let loginKeys: [Key<OperatorLogin>] = [
+    .optional("user", \.user, .account, "root, or a user with passwordless sudo", example: "centos"),
+    .optional("port", \.port, .integer(1...65535), "SSH port", example: .integer(22)),
+    .optional(
+      "identity_file", \.identityFile, .path, "Private key, as for ssh -i", example: "keys/dcos"),
+    .optional(
+      "jump_host", \.jumpHost, .sshDestination, "Jump host, as for ssh -J",
+      example: "admin@bastion"),
+    .optional(
+      "config_file", \.configFile, .path, "ssh_config, as for ssh -F", example: "ssh_config"),
+  ]
 
   private static let hypervisorKeys: [Key<HypervisorSpec>] = [
     .value("uri", \.uri, .libvirtURI, "libvirt connection URI"),
@@ -315,8 +342,12 @@ extension ClusterFile {
   private static let existingKeys: [Key<Existing>] = [
     .optional(
       "host_key", \.hostKey, .hostKey,
-      "Contents of the machine's /etc/ssh/ssh_host_ed25519_key.pub", required: true,
+      "Contents of the machine's /etc/ssh/ssh_host_ed25519_key.pub; required unless imported",
       example: .string(HostKey.line(of: Array(repeating: 1, count: 32)))),
+    .optional(
+      "host", \.host, .sshDestination,
+      "In an imported cluster, the name or alias that ssh uses; defaults to address",
+      example: "master1.example.com"),
     .optional("user", \.user, .account, "SSH user; defaults to ssh.user", example: "centos"),
     .optional(
       "port", \.port, .integer(1...65535), "SSH port; defaults to ssh.port",

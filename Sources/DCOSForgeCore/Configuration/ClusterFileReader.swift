@@ -54,6 +54,8 @@ package struct ClusterFileReader: Sendable {
     guard document.isUsable else {
       return finish(nil, decoder.findings, bytes)
     }
+    // The nodes' logins are made from it.
+    decoded.imported = decoded.resolvingPaths(from: baseDirectory).imported
     var rules = ClusterRules(file: decoded, decoder: decoder, start: start)
     let nodes = rules.check()
     let findings = rules.decoder.findings

@@ -1,9 +1,17 @@
 import ForgeModel
 
+extension ClusterFile {
+  var isImported: Bool { imported.clusterID != nil }
+}
+
 extension ClusterFile.Existing {
-  /// The machine; nil where dcosforge makes one.
-  var machine: ExistingMachine? {
-    hostKey.flatMap(HostKey.publicKey).map {
+  /// The machine at an address; nil where dcosforge makes one.
+  func machine(at address: IPv4Address, in file: ClusterFile) -> ExistingMachine? {
+    guard !file.isImported else {
+      return ExistingMachine(
+        login: file.imported.login.at(host ?? address.description, user: user, port: port))
+    }
+    return hostKey.flatMap(HostKey.publicKey).map {
       ExistingMachine(hostKey: $0, user: user, port: port)
     }
   }
@@ -12,7 +20,20 @@ extension ClusterFile.Existing {
 /// Rules over machines that are there already.
 extension ClusterRules {
   mutating func checkExisting(_ set: ClusterFile.Nodes, count: Int, at path: String) {
-    guard set.existing.hostKey != nil else { return }
+    guard decoder.isSound("imported.cluster_id") else { return }
+    guard !file.isImported else {
+      refuse(Self.machineKeys + ["existing.host_key"], at: path, "in an imported cluster")
+      if count > 1 { refuse(["existing.host"], at: path, "for several nodes") }
+      return
+    }
+    refuse(["existing.host"], at: path, "unless the cluster is imported")
+    guard set.existing.hostKey != nil else {
+      if let position = decoder.places["\(path).existing"], decoder.isSound("\(path).existing") {
+        error(
+          "missing-key", "\(path).existing is missing the required key \"host_key\"", at: position)
+      }
+      return
+    }
     if count > 1 {
       error(
         "shared-host-key", "\(count) machines cannot share one host key",
@@ -25,10 +46,33 @@ extension ClusterRules {
         hint: "set network.mode: bridge, with a bridge to the machine's network",
         at: place("\(path).existing", "network.mode"))
     }
-    for key in ["hypervisor", "mac", "memory", "vcpus", "disk"]
-    where decoder.places["\(path).\(key)"] != nil {
+    refuse(Self.machineKeys, at: path, "for an existing machine")
+  }
+
+  /// Settings that an imported cluster would silently ignore.
+  mutating func checkImported() {
+    guard file.isImported else { return }
+    let standard = ClusterFile()
+    let ignored = [
+      ("ssh", file.ssh != standard.ssh, "set the login under imported.ssh"),
+      ("hypervisor", file.hypervisor != standard.hypervisor, "remove it: all nodes exist already"),
+      ("hypervisors", !file.hypervisors.isEmpty, "remove it: all nodes exist already"),
+    ]
+    for (key, isSet, hint) in ignored where isSet {
+      error("idle-key", "\(key) cannot be set in an imported cluster", hint: hint, at: place(key))
+    }
+    if decoder.places["nodes"] == nil {
+      error("missing-key", "an imported cluster requires nodes", at: place("imported"))
+    }
+  }
+
+  /// The keys of a node that describe a VM.
+  private static let machineKeys = ["hypervisor", "mac", "memory", "vcpus", "disk"]
+
+  private mutating func refuse(_ keys: [String], at path: String, _ condition: String) {
+    for key in keys where decoder.places["\(path).\(key)"] != nil {
       error(
-        "idle-key", "\(key) cannot be set for an existing machine", hint: "remove the key",
+        "idle-key", "\(key) cannot be set \(condition)", hint: "remove the key",
         at: place("\(path).\(key)"))
     }
   }

@@ -27,6 +27,7 @@ struct ClusterRules {
   mutating func check() -> [NodeSpec] {
     checkVersion()
     checkRelease()
+    checkImported()
     checkHypervisor(file.hypervisor, at: "hypervisor")
     for (index, hypervisor) in file.hypervisors.enumerated() {
       checkHypervisor(hypervisor, at: "hypervisors[\(index)]")
@@ -39,7 +40,7 @@ struct ClusterRules {
     checkStockImage()
     checkInstallerURL()
     let entries = expandNodes()
-    if decoder.isSound("network.cidr"), decoder.isSound("network.gateway") {
+    if !file.isImported, decoder.isSound("network.cidr"), decoder.isSound("network.gateway") {
       for entry in entries { checkAddress(of: entry) }
     }
     checkUnique(entries)
@@ -87,7 +88,8 @@ struct ClusterRules {
         "unknown-release", "DC/OS \(version) was never released",
         hint: "the latest version in that series is \(newest)", at: place("dcos.version"))
     }
-    guard !version.isSupported else { return }
+    // An imported cluster runs what it runs; the commands that would change it refuse.
+    guard !version.isSupported, !file.isImported else { return }
     error(
       "unsupported-release", "DC/OS \(version) is not supported",
       hint: "supported versions: \(DCOSVersion.supported), each with its matching installer",
@@ -176,7 +178,7 @@ struct ClusterRules {
         let node = NodeSpec(
           name: name, role: set.role, address: address, mac: set.mac, size: size,
           attributes: set.attributes, hypervisor: set.hypervisor,
-          existing: set.existing.machine)
+          existing: set.existing.machine(at: address, in: file))
         entries.append(Entry(node: node, path: path))
       }
     }
@@ -277,7 +279,7 @@ struct ClusterRules {
         hint: "ZooKeeper's quorum needs 1, 3, 5, 7 or 9", at: place("nodes"))
     }
     let bootstraps = entries.filter { $0.node.role == .bootstrap }
-    if bootstraps.isEmpty {
+    if bootstraps.isEmpty, !file.isImported {
       error(
         "bootstrap-count", "the cluster has no bootstrap node",
         hint: "give one node the role bootstrap: it generates and serves the installation files",
@@ -337,6 +339,12 @@ struct ClusterRules {
       image: resolved.image, dcos: dcos, ssh: resolved.ssh,
       packages: resolved.packages, time: resolved.time, limits: resolved.limits,
       parallel: resolved.parallel, nodes: nodes)
+    if let id = resolved.imported.clusterID {
+      spec.imported = ImportedSpec(
+        clusterID: id, variant: resolved.imported.variant ?? .open,
+        bootstrapURL: resolved.imported.bootstrapURL, login: resolved.imported.login)
+      (spec.hypervisors, spec.network.mode) = ([], .bridge)
+    }
     spec.ignoredChecks = resolved.ignoredChecks
     spec.site = resolved.site
     spec.site.proxy = resolved.proxy.url.map {

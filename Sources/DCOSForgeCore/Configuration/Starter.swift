@@ -79,7 +79,7 @@ package struct Starter: Sendable {
   package var text: String {
     ClusterFileText.commented(
       zip(ClusterFile.keys.map { $0.describe(file) }, ClusterFile.description)
-        .map(Self.settingChanges))
+        .map(Self.settingChanges).filter { $0.name != "imported" })
   }
 
   /// A key that differs from its default is no comment.

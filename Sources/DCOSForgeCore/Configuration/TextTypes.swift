@@ -81,6 +81,17 @@ extension ScalarType where Value == String {
     }
   }
 
+  static var clusterID: ScalarType {
+    word("a cluster ID", first: "A-Za-z0-9", rest: "A-Za-z0-9-", length: 1...64)
+  }
+
+  /// A host as `ssh` takes it; it cannot be mistaken for an option.
+  static var sshDestination: ScalarType {
+    word(
+      "a host name, an address or an ssh_config alias", first: "A-Za-z0-9_",
+      rest: "A-Za-z0-9_.:,@-", length: 1...255)
+  }
+
   /// The name of an RPM package, or the id of a repository.
   static var packageName: ScalarType {
     word(

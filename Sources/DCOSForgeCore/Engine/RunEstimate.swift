@@ -58,6 +58,8 @@ package struct RunEstimate: Hashable, Sendable {
     switch kind {
     case .adopt, .network, .pool, .quorumGuard, .remove, .machine, .ipDetect, .reachPeers, .fetch:
       .seconds(1)
+    case .verifyServed, .resumeServices: .seconds(1)
+    case .stageBackup, .replaceData, .restoreUsers: .seconds(10)
     case .baseImage, .upgradeGate, .serve, .preflight: .seconds(5)
     case .drain, .preScripts, .postScripts, .time, .join, .retire, .health: .seconds(15)
     case .reachable, .backup, .fetchPackages, .upgradeAgent: .seconds(50)

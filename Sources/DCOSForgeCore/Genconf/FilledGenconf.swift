@@ -73,6 +73,8 @@ package struct FilledGenconf: Sendable {
   // MARK: what follows from the nodes
 
   private static func implied(by cluster: ClusterSpec, given: PythonYAML.Document) -> [Entry] {
+    // Its nodes run the file as it is.
+    guard cluster.imported == nil else { return [] }
     var entries = [
       entry("bootstrap_url", cluster.bootstrapURL, "the bootstrap node and dcos.port"),
       entry("cluster_name", cluster.name, "cluster"),

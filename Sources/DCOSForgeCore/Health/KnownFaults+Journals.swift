@@ -4,6 +4,12 @@ import ForgeDCOS
 extension KnownFaults {
   static let journals: [KnownFault] = [
     KnownFault(
+      "restore-interrupted", "a restore was interrupted",
+      signs: [.init(.journal(.exhibitor), "a restore is in progress")],
+      cause: "restore keeps ZooKeeper stopped until every master has the data of the backup",
+      fix: "run `dcosforge restore` again with the same backup", command: "dcosforge history",
+      source: "dcosforge, docs/backup.md"),
+    KnownFault(
       "zookeeper-data", "ZooKeeper cannot load its data",
       signs: [.init(.journal(.exhibitor), "Unable to load database on disk")],
       cause:

@@ -42,6 +42,9 @@ package struct ClusterKeys: Hashable, Sendable {
 
   /// Where a node's sshd is, with the key it must show; nil for a node without a key.
   package func endpoint(_ node: NodeSpec, _ ssh: SSHSpec) -> NodeEndpoint? {
+    if let login = node.existing?.login {
+      return NodeEndpoint(node: node.name, address: node.address, login: login)
+    }
     let login = ssh.login(of: node)
     return (node.existing?.hostKey ?? hosts[node.name]?.key.publicBytes).map {
       NodeEndpoint(

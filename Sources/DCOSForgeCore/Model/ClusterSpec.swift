@@ -5,7 +5,7 @@ package struct ClusterSpec: Hashable, Sendable {
   /// A lower-case DNS label,
   /// underscores allowed inside.
   package var name: String
-  /// Where the machines run, in file order; at least one.
+  /// Where the machines run, in file order; none for an imported cluster, else at least one.
   package var hypervisors: [HypervisorSpec]
   /// The network they share.
   package var network: NetworkSpec
@@ -27,6 +27,8 @@ package struct ClusterSpec: Hashable, Sendable {
   package var parallel: ParallelSpec
   /// The health checks that do not count, by the names that `status` shows.
   package var ignoredChecks: [String] = []
+  /// Nil for a cluster that dcosforge installs.
+  package var imported: ImportedSpec?
   /// The nodes in file order.
   package var nodes: [NodeSpec] { didSet { index = NodeIndex(nodes) } }
   private var index: NodeIndex
@@ -80,12 +82,12 @@ package struct ClusterSpec: Hashable, Sendable {
   /// The nodes on machines that dcosforge did not make, in file order.
   package var existingNodes: [NodeSpec] { index.existing }
 
-  /// The bootstrap node; a checked cluster has exactly one.
+  /// The bootstrap node; only an imported cluster may have none.
   package var bootstrap: NodeSpec? { nodes(.bootstrap).first }
 
   /// The URL that nodes fetch DC/OS from: the root of `genconf/serve` on the bootstrap node.
   package var bootstrapURL: String {
-    "http://\(bootstrap?.address.description ?? "bootstrap"):\(dcos.port)"
+    bootstrap.map { "http://\($0.address):\(dcos.port)" } ?? imported?.bootstrapURL ?? ""
   }
 
   /// How many steps may run at once on these hosts, by the names of their hypervisors.

@@ -92,6 +92,7 @@ package enum FaultCode: String, CaseIterable, Sendable {
   case hostMemory = "host-memory"
 
   // Without an entry among the known faults.
+  case hostKeyUnknown = "host-key-unknown"
   case isDirectory = "is-directory"
   case openPermissions = "open-permissions"
   case tasksLost = "tasks-lost"

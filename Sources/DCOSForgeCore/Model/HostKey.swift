@@ -32,7 +32,12 @@ package enum HostKey {
 
   /// The fingerprint of a 32-byte public key as `ssh-keygen -l` prints it.
   package static func fingerprint(of publicKey: [UInt8]) -> String {
-    let text = Data(SHA256.digest(of: blob(of: publicKey))).base64EncodedString()
+    fingerprint(ofBlob: blob(of: publicKey))
+  }
+
+  /// The same for a key of any type in its wire form.
+  package static func fingerprint(ofBlob blob: [UInt8]) -> String {
+    let text = Data(SHA256.digest(of: blob)).base64EncodedString()
     return "SHA256:" + text.prefix { $0 != "=" }
   }
 

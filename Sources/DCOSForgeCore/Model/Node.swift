@@ -81,12 +81,15 @@ package struct MachineSize: Hashable, Sendable {
 /// A machine that was there before the cluster: it is prepared and gets DC/OS, and is never made,
 /// started, reimaged or removed.
 package struct ExistingMachine: Hashable, Sendable {
-  /// Its public Ed25519 host key: 32 bytes.
+  /// Its public Ed25519 host key: 32 bytes, or none with a ``login``.
   package var hostKey: [UInt8]
   /// The account that logs in; nil for the cluster's.
   package var user: String?
   /// The port of its sshd; nil for the cluster's.
   package var port: Int?
+
+  /// How a node of an imported cluster is reached.
+  package var login: OperatorLogin?
 
   /// How such a machine is made clean, as advice.
   package static let reimaging =
@@ -97,6 +100,11 @@ package struct ExistingMachine: Hashable, Sendable {
     self.hostKey = hostKey
     self.user = user
     self.port = port
+  }
+
+  package init(login: OperatorLogin) {
+    self.init(hostKey: [])
+    self.login = login
   }
 }
 

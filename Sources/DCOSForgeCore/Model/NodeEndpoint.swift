@@ -10,6 +10,8 @@ package struct NodeEndpoint: Hashable, Sendable {
   package var hostKey: [UInt8]
   /// The local socket that leads to its sshd; nil where address and port do.
   package var socket: String?
+  /// On an imported cluster, takes the place of address, port, user and host key.
+  package var login: OperatorLogin?
 
   package init(node: NodeName, address: IPv4Address, port: Int, user: String, hostKey: [UInt8]) {
     self.node = node
@@ -17,5 +19,10 @@ package struct NodeEndpoint: Hashable, Sendable {
     self.port = port
     self.user = user
     self.hostKey = hostKey
+  }
+
+  package init(node: NodeName, address: IPv4Address, login: OperatorLogin) {
+    self.init(node: node, address: address, port: 0, user: "", hostKey: [])
+    self.login = login
   }
 }

@@ -27,6 +27,7 @@ package struct Workstation: Hashable, Sendable {
         return sources.contains { $0?.isRemote == true || $0?.fallbackURL != nil }
           ? "downloads the image or installer" : nil
       case .ssh:
+        if spec.imported != nil { return "connects to the nodes" }
         return spec.hypervisors.contains { $0.host != nil }
           ? "connects to the hypervisor host" : nil
       case .tar: return "archives the evidence of a failed run"

@@ -45,8 +45,17 @@ package enum NodeTask: Hashable, Sendable {
   /// Exchanges the packages of DC/OS, detached as ``install(_:)``, or ends an exchange that was cut
   /// off; all units of DC/OS stop and start.
   case upgrade(Upgrade)
-  /// Keeps what an upgrade could lose in a file of the node.
+  /// Archives the node's settings, and on request the masters' data, in a file of the node.
   case backUp(BackupRequest)
+  /// One part of restoring a backup on a master.
+  case restore(RestoreRequest)
+  /// Prints ``NodeDescription``; changes nothing.
+  case describe
+  /// Marks a node of an imported cluster as managed, with the inputs of its DC/OS; prints
+  /// ``AuthorizeReport``.
+  case claim(String, inputs: String)
+  /// Compares what an unmanaged bootstrap node serves with what this master runs.
+  case inspectServed(url: String)
   /// Reads ZooKeeper and Exhibitor as this master sees them.
   case readQuorum(masters: [IPv4Address])
   /// Asks the leading Mesos master which agents it lists, beginning at this master's own address.
@@ -82,12 +91,12 @@ extension NodeTask {
   package var outputLimit: Int {
     switch self {
     case .shell, .awaitCloudInit, .facts, .configureTime, .clock, .detectIP, .reachPeers, .checksum,
-      .serve, .fetchServed, .backUp, .readQuorum, .callMesos, .seal, .authorize:
+      .serve, .fetchServed, .backUp, .readQuorum, .callMesos, .seal, .authorize, .restore, .claim, .inspectServed:
       Self.briefLimit
     case .prepare, .runScript, .generate, .preflight, .install, .fetchPackages, .upgrade,
       .listAgents,
       .readHealth, .collectEvidence,
-      .ask:
+      .ask, .describe:
       Self.fullLimit
     case .readLogs: 2 * LogRequest.byteLimit + Self.briefLimit
     }
@@ -123,6 +132,10 @@ extension NodeTask {
     case .fetchPackages(let upgrade): NodeScript.fetchPackages(upgrade)
     case .upgrade(let upgrade): NodeScript.upgrade(upgrade)
     case .backUp(let request): NodeScript.backUp(request)
+    case .restore(let request): NodeScript.restore(request)
+    case .describe: NodeScript.describe
+    case .claim(let claim, let inputs): NodeScript.claim(claim, inputs: inputs)
+    case .inspectServed(let url): NodeScript.inspectServed(url)
     case .readQuorum(let masters): NodeScript.readQuorum(masters)
     case .listAgents(let address, let id): NodeScript.listAgents(address, only: id)
     case .readHealth(let request): NodeScript.readHealth(request)

@@ -27,7 +27,7 @@ extension Planner {
           ))
       }
       if facts.dcos == .absent, facts.generated == nil {
-        reasons += otherWork(on: machine, as: situation.node.role)
+        reasons += otherWork(on: machine, situation)
       }
       return reasons.map {
         ForgeError(.refused, $0.summary, on: "\(name)", observed: $0.seen, advice: $0.advice)
@@ -37,11 +37,12 @@ extension Planner {
 
   private typealias Reason = (summary: String, seen: String, advice: String)
 
-  private func otherWork(on machine: FactsReport.MachineRecord, as role: NodeRole) -> [Reason] {
+  private func otherWork(on machine: FactsReport.MachineRecord, _ situation: Situation) -> [Reason] {
+    let role = situation.node.role
     var reasons: [Reason] = []
     let containers = machine.containers.split(whereSeparator: \.isWhitespace)
       .filter { !$0.hasPrefix("dcosforge-") }
-    if !containers.isEmpty {
+    if !containers.isEmpty, !keepsSystem(situation) {
       reasons.append(
         (
           "is running other containers", containers.joined(separator: ", "),
@@ -49,9 +50,10 @@ extension Planner {
         ))
     }
     // The prerequisites free port 53.
-    let needed = role == .bootstrap ? [] : RequiredPort.list(for: role, spec.dcos.version)
+    let needed = RequiredPort.list(for: role, spec.dcos.version)
     let taken = ListeningSocket.parse(machine.sockets).filter { socket in
-      socket.port != 53
+      if role == .bootstrap { return socket.port == spec.dcos.port }
+      return socket.port != 53
         && needed.contains { $0.number == socket.port && $0.transports.contains(socket.transport) }
     }
     if !taken.isEmpty {

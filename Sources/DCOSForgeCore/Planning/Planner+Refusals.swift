@@ -4,6 +4,7 @@ package import ForgeModel
 extension Planner {
   /// What stands in the way of the whole run, and the nodes whose reimage takes a refusal away.
   func refusals(_ situations: [Situation]) -> ([ForgeError], reimages: [NodeName]) {
+    if let refusal = importRefusal(situations) { return ([refusal], []) }
     let broken = situations.filter { brokenRefusal($0) != nil }
     return (
       machineRefusals(situations) + broken.compactMap { brokenRefusal($0)?.0 } + departureRefusals

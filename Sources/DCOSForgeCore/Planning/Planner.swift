@@ -264,12 +264,14 @@ package struct Planner: Sendable {
   private func preparationSteps(_ situation: Situation) -> [PlannedStep] {
     let node = situation.node
     var steps: [PlannedStep] = []
-    if let reason = prerequisiteReason(situation) {
+    let isPrepared = keepsSystem(situation)
+    if !isPrepared, let reason = prerequisiteReason(situation) {
       // An existing machine with another address stays as it is.
       let look = node.existing == nil ? [] : [StepID(.ipDetect, node.name)]
       steps.append(step(.prerequisites, node.name, reason: reason, requires: look))
     }
-    if let reason = timeReason(situation) {
+    let servesTime = blueprint.timeSettings(node).servesTo != nil
+    if !isPrepared || servesTime, let reason = timeReason(situation) {
       let server = blueprint.timeSettings(node).servers.isEmpty ? nil : spec.bootstrap?.name
       steps.append(
         step(
@@ -332,6 +334,9 @@ package struct Planner: Sendable {
       [StepKind.fetch, .preflight].map {
         step($0, situation.node.name, reason: situation.install ?? "")
       }
+    }
+    if !due.isEmpty, spec.bootstrap == nil {
+      steps.append(step(.verifyServed, reason: "new nodes install from \(spec.bootstrapURL)"))
     }
     steps += masters.map { step(.installMaster, $0.node.name, reason: $0.install ?? "") }
     let isUnproved = owned.contains(where: \.mark.awaitsProof)

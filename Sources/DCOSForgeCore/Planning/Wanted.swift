@@ -22,6 +22,8 @@ package struct WantedCluster: Hashable, Sendable {
   package var acceptsRisk = false
   /// Whether the tasks of an agent end before DC/OS changes there.
   package var drainsAgents = false
+  /// The backup that the run restores.
+  package var backup: BackupArchive?
   /// The machine that the run begins on; nil when nothing of it counts.
   package var workstation: Workstation?
 
@@ -36,6 +38,13 @@ package struct WantedCluster: Hashable, Sendable {
     self.nginxArchive = nginxArchive
     self.genconf = genconf
   }
+
+  /// For runs that neither create VMs nor generate DC/OS.
+  package init(spec: ClusterSpec, keys: ClusterKeys) {
+    self.init(
+      spec: spec, keys: keys, image: .unneeded, installer: .unneeded,
+      genconf: GenconfFiles(config: [], parameters: [], ipDetect: ""))
+  }
 }
 
 /// A content that is at hand on this machine, with its checksum.
@@ -49,6 +58,9 @@ package struct LocalArtifact: Hashable, Sendable {
     self.content = content
     self.sum = sum
   }
+
+  /// In the place of a file that no step of the run sends.
+  package static let unneeded = LocalArtifact(bytes: [])
 
   /// Makes an artifact of bytes in memory.
   package init(bytes: [UInt8]) {

@@ -15,10 +15,10 @@ extension ClusterSpec {
   package var nodeTable: [String] {
     var table = Table(header: ["NODE", "ROLE", "ADDRESS", "MAC", "MEMORY", "VCPUS", "DISK"])
     for node in nodes {
-      table.add([
-        node.name.description, node.role.rawValue, node.address.description, node.mac.description,
-        node.size.memory.description, String(node.size.vcpus), node.size.disk.description,
-      ])
+      let hardware = ["\(node.mac)", "\(node.size.memory)", "\(node.size.vcpus)", "\(node.size.disk)"]
+      table.add(
+        ["\(node.name)", node.role.rawValue, "\(node.address)"]
+          + hardware.map { node.existing == nil ? $0 : "-" })
     }
     return table.lines
   }

@@ -3,15 +3,16 @@ import ForgeSupport
 package import ForgePorts
 package import ForgeModel
 
-extension SSHConnection {
-  private enum ExitCode {
+/// The node's side of a file transfer.
+private enum Transfer {
+  enum ExitCode {
     static let damaged: Int32 = 93
     /// The path names a directory.
     static let directory: Int32 = 94
   }
 
   /// The most bytes that a node may say to an upload: a line of one of the tools.
-  private static let answerLimit = 64 << 10
+  static let answerLimit = 64 << 10
 
   /// Puts a file in place as a whole or not at all; missing folders above it are made.
   ///
@@ -25,7 +26,7 @@ extension SSHConnection {
   /// `exec`): a hang-up at any time removes the file, and what still writes has no name to make it
   /// again. Both traps remove it: a signal that strikes as the shell begins to exit ends it without
   /// its `EXIT` trap.
-  private static let receive = """
+  static let receive = """
     p=$1
     refuse() { echo "$1" >&2; exit 1; }
     [ ! -d "$p" ] || { echo "it is a directory" >&2; exit \(ExitCode.directory); }
@@ -61,7 +62,7 @@ extension SSHConnection {
   ///
   /// Takes: path. A file that grows is read up to the size it had; one without a size, such as
   /// those of `/proc`, cannot be read twice alike and goes without a checksum.
-  private static let send = """
+  static let send = """
     [ ! -d "$1" ] || { echo "it is a directory" >&2; exit \(ExitCode.directory); }
     about=$(stat -L -c '%s %a' -- "$1") || exit 1
     [ -f "$1" ] || { echo "not a regular file" >&2; exit 1; }
@@ -72,8 +73,11 @@ extension SSHConnection {
     sum=$(head -c "$size" -- "$1" | sha256sum) && echo "${sum%% *}" >&2
     """
 
+}
+
+extension CommandChannel {
   private func rootShell(_ script: String, _ words: [String]) throws(ForgeError) -> String {
-    (endpoint.user == "root" ? "" : "sudo -n ")
+    endpoint.sudo
       + (try ShellCommand.line(["sh", "-c", script, "sh"] + words))
   }
 
@@ -89,17 +93,17 @@ extension SSHConnection {
     progress: (@Sendable (Int64) -> Void)?
   ) async throws(ForgeError) {
     let line = try rootShell(
-      Self.receive, [path, String(content.count), String(mode & 0o7777, radix: 8)])
+      Transfer.receive, [path, String(content.count), String(mode & 0o7777, radix: 8)])
     let outcome = try await perform(
       line, input: InputReader(content, trailer: .checksum, progress: progress),
-      limit: Self.answerLimit, isPrivileged: true, timeout: timeout)
+      limit: Transfer.answerLimit, isPrivileged: true, timeout: timeout)
     guard outcome.status != .exited(0) else { return }
     let said = CommandResult(outcome).standardError
     throw ForgeError(
       .step, "\(path) cannot be written", on: endpoint.node.description,
       observed: said.isEmpty ? "\(outcome.status)" : SSHErrors.oneLine(said),
-      disposition: outcome.status == .exited(ExitCode.damaged) ? .retry : .afterFix,
-      code: outcome.status == .exited(ExitCode.directory) ? .isDirectory : nil)
+      disposition: outcome.status == .exited(Transfer.ExitCode.damaged) ? .retry : .afterFix,
+      code: outcome.status == .exited(Transfer.ExitCode.directory) ? .isDirectory : nil)
   }
 
   /// Reads a regular file in pieces, checked by SHA-256 at the end.
@@ -119,7 +123,7 @@ extension SSHConnection {
     }
     let incoming = Locked(IncomingFile())
     let outcome = try await perform(
-      rootShell(Self.send, [path]), collects: false, isPrivileged: true, timeout: timeout
+      rootShell(Transfer.send, [path]), collects: false, isPrivileged: true, timeout: timeout
     ) { (chunk) throws(ForgeError) in
       let taken: (RemoteFile, [UInt8])?
       do throws(IncomingFile.Refusal) {
@@ -135,7 +139,7 @@ extension SSHConnection {
     let (came, sum, said) = incoming.withLock { ($0.file, $0.sum, $0.said) }
     guard outcome.status == .exited(0), let file = came else {
       var error = refuse(said.isEmpty ? "\(outcome.status)" : said, .afterFix)
-      if outcome.status == .exited(ExitCode.directory) { error.code = .isDirectory }
+      if outcome.status == .exited(Transfer.ExitCode.directory) { error.code = .isDirectory }
       throw error
     }
     guard file.size == 0 || sum == said else {
@@ -145,7 +149,7 @@ extension SSHConnection {
   }
 }
 
-/// A file on its way from a node, as the stream of ``SSHConnection/download(_:timeout:receive:)``
+/// A file on its way from a node, as the stream of ``CommandChannel/download(_:timeout:receive:)``
 /// brings it.
 struct IncomingFile: ~Copyable {
   /// Why no more is taken.

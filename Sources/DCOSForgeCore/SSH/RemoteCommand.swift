@@ -33,8 +33,8 @@ package enum RemoteCommand {
   enum Interpreter {
     /// The login shell itself.
     case loginShell
-    /// `bash`, as root: through `sudo -n` when the account is another one.
-    case rootBash(viaSudo: Bool)
+    /// `bash`, as root: behind ``NodeEndpoint/sudo``.
+    case rootBash(sudo: String)
   }
 
   /// A command that takes a script of so many bytes from its standard input and runs it; and the
@@ -61,8 +61,7 @@ package enum RemoteCommand {
     let command =
       switch interpreter {
       case .loginShell: runner
-      case .rootBash(let viaSudo):
-        (viaSudo ? "sudo -n " : "") + "bash -c " + (try ShellCommand.quoted(runner))
+      case .rootBash(let sudo): sudo + "bash -c " + (try ShellCommand.quoted(runner))
       }
     return (command, Array("\(script)\(isLine ? "\n" : "")\(nonce)\n".utf8))
   }
@@ -71,12 +70,12 @@ package enum RemoteCommand {
   /// 5 s KILL.
   ///
   /// One signal at a time, so that a script can clean up in its trap.
-  static func hangUp(group: Int32, viaSudo: Bool) throws(ForgeError) -> String {
+  static func hangUp(group: Int32, sudo: String) throws(ForgeError) -> String {
     let text =
       "kill -s HUP -- -\(group);kill -s CONT -- -\(group);"
       + "(sleep 1;kill -s TERM -- -\(group);sleep 4;kill -s KILL -- -\(group)) "
       + "</dev/null >/dev/null 2>&1 &"
-    return viaSudo ? "sudo -n sh -c " + (try ShellCommand.quoted(text)) : text
+    return sudo.isEmpty ? text : sudo + "sh -c " + (try ShellCommand.quoted(text))
   }
 
   /// 128 random bits in hexadecimal.

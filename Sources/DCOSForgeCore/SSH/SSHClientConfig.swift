@@ -38,6 +38,14 @@ package struct SSHClientConfig: Sendable {
 
   /// The options for one node, in the order they are written.
   private func options(_ node: NodeSpec) -> [(key: String, value: String)] {
+    if let login = node.existing?.login {
+      let settings: [(String, String?)] = [
+        ("HostName", node.address.description), ("User", login.user),
+        ("Port", login.port.map(String.init)), ("ProxyJump", login.jumpHost),
+        ("IdentityFile", login.identityFile.flatMap { try? Self.quoted($0) }),
+      ]
+      return settings.compactMap { key, value in value.map { (key, $0) } }
+    }
     let login = spec.ssh.login(of: node)
     return [
       ("HostName", node.address.description), ("User", login.user),
@@ -74,6 +82,9 @@ package struct SSHClientConfig: Sendable {
   /// The words of a call of `ssh` for one node; `command` as ``RemoteCommand/commandLine(_:)``
   /// makes it.
   package func arguments(for node: NodeSpec, command: String?) -> [String] {
+    if let login = node.existing?.login {
+      return ["ssh"] + login.arguments + (command.map { [$0] } ?? [])
+    }
     let settings: [String] = options(node).flatMap { ["-o", "\($0.key)=\($0.value)"] }
     let rest: [String] = command.map { ["--", $0] } ?? []
     return ["ssh"] + settings + [node.name.description] + rest

@@ -153,5 +153,5 @@ package enum SSHErrors {
 
 extension NodeEndpoint {
   /// Address and port as operators write them.
-  var place: String { "\(address):\(port)" }
+  var place: String { login?.host ?? "\(address):\(port)" }
 }

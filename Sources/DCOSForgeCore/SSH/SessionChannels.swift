@@ -134,7 +134,7 @@ extension Session {
       let nonce = RemoteCommand.nonce()
       guard
         let text = try? RemoteCommand.hangUp(
-          group: group, viaSudo: operation.request.isPrivileged && endpoint.user != "root"),
+          group: group, sudo: operation.request.isPrivileged ? endpoint.sudo : ""),
         let line = try? RemoteCommand.framed(text, nonce: nonce)
       else { continue }
       let request = CommandRequest(

@@ -38,8 +38,6 @@ package struct WorldEvent: Hashable, Sendable, CustomStringConvertible {
     case changed(NodeName, String)
     /// DC/OS on a node stops, to be exchanged.
     case upgrade(NodeName)
-    /// ZooKeeper on a master stops for its backup.
-    case zooKeeperStops(NodeName)
     /// DC/OS on a node reached a state.
     case dcos(NodeName, DCOSState)
     /// The ensemble changed: its leader and its serving members, sorted.
@@ -79,7 +77,6 @@ extension WorldEvent.Kind {
       "\(node) ends \(kind.rawValue) \(status.line)"
     case .changed(let node, let what): "\(node) changes \(what)"
     case .upgrade(let node): "\(node) DC/OS is upgraded"
-    case .zooKeeperStops(let node): "\(node) ZooKeeper stops for its backup"
     case .dcos(let node, let state): "\(node) DC/OS \(state.line)"
     case .ensemble(let leader, let serving):
       "ensemble leader \(leader?.description ?? "none") serving \(serving)"

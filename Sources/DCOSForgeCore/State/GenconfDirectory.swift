@@ -192,3 +192,13 @@ extension GenconfFiles {
     return files
   }
 }
+
+extension GenconfFiles {
+  /// As ``GenconfDirectory/read()`` finds them once `import` has written them.
+  package init(_ recovered: RecoveredGenconf) {
+    var others = recovered.scripts
+    let ipDetect = others.removeValue(forKey: "ip-detect") ?? []
+    self.init(
+      config: recovered.config, ipDetect: String(decoding: ipDetect, as: UTF8.self), others: others)
+  }
+}

@@ -10,7 +10,7 @@ extension StateDirectory {
     let keys = try keys(for: spec) { (path, comment) throws(ForgeError) in
       try KeyPair.stored(at: path, comment: comment)
     }
-    let known = spec.nodes.flatMap { node in
+    let known = spec.nodes.filter { $0.existing?.login == nil }.flatMap { node in
       let key = node.existing?.hostKey ?? keys.all.hosts[node.name]?.key.publicBytes
       let port = spec.ssh.login(of: node).port
       return [node.name.description, node.address.description].compactMap { host in

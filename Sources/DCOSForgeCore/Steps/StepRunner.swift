@@ -89,13 +89,18 @@ package struct StepRunner: Sendable {
     case .generate:
       GenerateStep(node: try node(), upgradesFrom: plan.releases, upgradeScripts: upgradeScripts)
     case .serve: ServeStep(node: try node(), installer: installer)
+    case .verifyServed: VerifyServedStep(installer: installer)
     case .fetch: FetchStep(node: try node())
     case .preflight: PreflightStep(node: try node(), installer: installer.input)
     case .fetchPackages: FetchPackagesStep(node: try node(), upgrade: upgrade)
     case .installMaster, .installAgent: InstallStep(node: try node(), installer: installer.input)
     case .upgradeMasters:
       UpgradeMastersStep(masters: plannedMasters, upgradesFrom: plan.releases, upgrade: upgrade)
+    case .stageBackup: StageBackupStep(master: try node())
+    case .replaceData: ReplaceDataStep(master: try node())
+    case .resumeServices: ResumeServicesStep(master: try node())
     case .quorum: QuorumStep()
+    case .restoreUsers: RestoreUsersStep()
     case .upgradeAgent:
       UpgradeAgentStep(
         agent: try node(), isFirstBatch: !planned.requires.contains { $0.kind == .upgradeAgent },

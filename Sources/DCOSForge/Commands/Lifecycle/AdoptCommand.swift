@@ -6,13 +6,16 @@ import ArgumentParser
 import DCOSForgeCore
 import ForgeState
 
-/// Rebuilds a lost state folder.
+/// Takes over an imported cluster, or rebuilds a lost state directory.
 struct AdoptCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "adopt",
-    abstract: "Rebuild a lost state directory, or adopt existing machines.",
+    abstract: "Manage an imported cluster, adopt existing machines, or rebuild a lost state.",
     discussion: """
-      Generations and public host keys are read from the VMs' ownership metadata. Private host \
+      On an imported cluster, adopt shows the two files that it writes on each node, and asks. \
+      Run it again after adding a node to the cluster file.
+
+      Otherwise, generations and public host keys are read from the VMs' ownership metadata. Private host \
       keys are fetched from the nodes and must match that metadata. The state directory's user key \
       is then authorized on each node. Anything already in the state directory is kept. If a node \
       is unreachable, the others are still adopted and the exit code is 5.
@@ -24,6 +27,7 @@ struct AdoptCommand: AsyncParsableCommand {
   @OptionGroup var session: SessionOptions
   @OptionGroup var lock: LockOptions
   @OptionGroup var verbosity: VerboseOptions
+  @OptionGroup var confirmation: Confirmation
 
   @Option(
     name: .shortAndLong,
@@ -35,12 +39,39 @@ struct AdoptCommand: AsyncParsableCommand {
   var identity: String?
 
   func run() async throws {
+    let session = try self.session.open()
+    if session.spec.imported != nil, identity != nil {
+      throw ValidationError("--identity does not apply: set imported.ssh.identity_file instead.")
+    }
     let identity = try identity.map { path throws(ForgeError) in
       try KeyPair.identity(at: path.asPath)
     }
-    let session = try self.session.open()
-    let status = try await session.locked("adopt", lock) { try await adopt($0, as: identity) }
+    let status = try await session.locked("adopt", lock) {
+      $0.spec.imported == nil ? try await adopt($0, as: identity) : try await adoptImported($0)
+    }
     if status != .success { throw ExitCode(status.rawValue) }
+  }
+
+  private func adoptImported(_ session: Session) async throws -> ExitStatus {
+    let view = try RunView(session, output: self.session.output, isVerbose: verbosity.verbose)
+    let adopt = AdoptImported(session.spec, keys: session.keys, context: view.context)
+    Console.standard.printProgress("Inspecting the nodes …")
+    let prepared = try await adopt.prepare()
+    guard prepared.plan.hasChanges || self.session.output == .json else {
+      Console.standard.printResult("Nothing to adopt: all nodes are managed already.")
+      return .success
+    }
+    if !prepared.nodes.isEmpty {
+      Console.standard.printNote(
+        """
+        adopt writes on \(prepared.nodes.map(\.description).joined(separator: ", ")):
+          /var/lib/dcosforge/claim      the names of the cluster and the node
+          /var/lib/dcosforge/installed  the DC/OS version and parameters, secrets as digests
+        It adds no key, restarts nothing, and leaves Docker and the system as they are.
+        """)
+      try await confirmation.confirm("From then on, up and restore may change them.", session.spec)
+    }
+    return try await view.run { show in await adopt.run(prepared, show: show) }.status
   }
 
   private func adopt(_ session: Session, as identity: KeyPair?) async throws -> ExitStatus {

@@ -9,7 +9,7 @@ extension GenconfReview {
   private static let shippedResolver = "10.1.1.1"
 
   func staleValues() -> [GenconfFinding] {
-    guard let cluster else { return [] }
+    guard let cluster, cluster.imported == nil else { return [] }
     return [name(of: cluster), resolvers(of: cluster), peer(of: cluster)].compactMap(\.self)
   }
 

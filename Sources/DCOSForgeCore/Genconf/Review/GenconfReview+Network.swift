@@ -43,13 +43,13 @@ extension GenconfReview {
           "the bootstrap node is also a master, and their ports conflict",
           "use a dedicated bootstrap node"))
     }
-    if let cluster, url != cluster.bootstrapURL {
+    if let cluster, cluster.bootstrap != nil, url != cluster.bootstrapURL {
       findings.append(
         finding(
           "bootstrap-url-not-planned", name, error: true,
           "the bootstrap node in the cluster file serves at \(cluster.bootstrapURL), not at "
             + "\(url.excerpt)",
-          "remove it, or set it to \(cluster.bootstrapURL)"))
+          (cluster.imported == nil ? "remove it, or " : "") + "set it to \(cluster.bootstrapURL)"))
     }
     return findings
   }

@@ -71,7 +71,7 @@ package struct Diagnose: Sendable {
     if spec.hypervisors.count > 1, let domains = try? await reader.context.hypervisors.domains() {
       name = identity.domain(of: node.name, among: domains)?.record.hypervisor ?? name
     }
-    let uri = (spec.hypervisors.first { $0.name == name } ?? spec.hypervisors[0]).uri
+    let uri = (spec.hypervisors.first { $0.name == name } ?? spec.hypervisors.first)?.uri ?? "URI"
     return fault.addressed(
       to: node, domain: identity.domainName(node.name),
       uri: (try? ShellCommand.quoted(redaction.text(uri))) ?? "URI", options: options)

@@ -82,13 +82,11 @@ package struct Doctor: Sendable {
   package func examine() async -> [DoctorCheck] {
     let (keys, folder) = stateFolder()
     let (image, contents) = await self.contents()
-    var wanted = WantedCluster(
-      spec: spec, keys: keys ?? ClusterKeys(userPublicLine: "", hosts: [:]),
-      image: image ?? LocalArtifact(bytes: []), installer: LocalArtifact(bytes: []),
-      genconf: GenconfFiles(config: [], ipDetect: ""))
-    wanted.workstation = workstation
-    return programs + [timeOfDay, folder] + contents + [genconf]
-      + (await host(wanted, isComplete: keys != nil && image != nil))
+    let local = programs + [timeOfDay, folder] + contents + [genconf]
+    guard spec.imported == nil else { return local }
+    var wanted = WantedCluster(spec: spec, keys: keys ?? ClusterKeys(userPublicLine: "", hosts: [:]))
+    (wanted.image, wanted.workstation) = (image ?? .unneeded, workstation)
+    return local + (await host(wanted, isComplete: keys != nil && image != nil))
   }
 
   // MARK: this machine
@@ -145,7 +143,8 @@ package struct Doctor: Sendable {
     var image: LocalArtifact?
     var checks: [DoctorCheck] = []
     let sources: [(String, ArtifactSource?, Artifact)] = [
-      ("image", spec.image.source, .image), ("installer", spec.dcos.installer, .installer),
+      ("image", spec.imported == nil ? spec.image.source : nil, .image),
+      ("installer", spec.bootstrap == nil ? nil : spec.dcos.installer, .installer),
       ("nginx", spec.dcos.nginxArchive, .nginxArchive),
     ]
     for (name, source, artifact) in sources {

@@ -68,6 +68,8 @@ package enum StepKind: String, CaseIterable, Sendable {
   case generate
   /// The nginx container.
   case serve
+  /// The original bootstrap node of an imported cluster serves what the masters run.
+  case verifyServed = "verify-served"
   /// The served files arrive on the node.
   case fetch
   /// DC/OS's own preflight and ours.
@@ -78,8 +80,16 @@ package enum StepKind: String, CaseIterable, Sendable {
   case installMaster = "install-master"
   /// DC/OS on the masters is upgraded, one at a time.
   case upgradeMasters = "upgrade-masters"
+  /// A backup is unpacked on a master. This and the next two belong to `restore`.
+  case stageBackup = "stage-backup"
+  /// The master's services are stopped, and its data are those of the backup.
+  case replaceData = "replace-data"
+  /// The master's services are started again.
+  case resumeServices = "resume-services"
   /// The ZooKeeper quorum is verified.
   case quorum
+  /// The IAM database is that of the backup.
+  case restoreUsers = "restore-users"
   /// DC/OS on an agent is upgraded.
   case upgradeAgent = "upgrade-agent"
   /// `dcos_install.sh` on an agent.

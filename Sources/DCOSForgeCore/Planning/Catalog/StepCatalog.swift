@@ -96,8 +96,13 @@ package enum StepCatalog {
       requires: [.step(.reachable), .step(.prerequisites), .step(.generate)],
       output: .installerChecksum),
     StepRow(
+      .verifyServed, .once, stage: .bootstrap, retry: .node, limit: \.preflight, changes: false,
+      output: .installerChecksum),
+    StepRow(
       .fetch, .each(.members), stage: .bootstrap, retry: .node, limit: \.preflight, changes: false,
-      requires: [.step(.reachable), .step(.prerequisites), .all(.serve, of: .bootstrap)]),
+      requires: [
+        .step(.reachable), .step(.prerequisites), .all(.serve, of: .bootstrap), .step(.verifyServed),
+      ]),
 
     StepRow(
       .preflight, .each(.members), stage: .preflight, retry: .node, limit: \.preflight,
@@ -123,9 +128,23 @@ package enum StepCatalog {
       ], input: .upgradeScripts),
 
     StepRow(
+      .stageBackup, .each(.masters), stage: .masters, lane: .transfers, retry: .node,
+      limit: \.transfer),
+    StepRow(
+      .replaceData, .each(.masters), stage: .masters, retry: .install, limit: \.install,
+      requires: [.all(.stageBackup, of: .masters)]),
+    StepRow(
+      .resumeServices, .each(.masters), stage: .masters, retry: .install, limit: \.install,
+      requires: [.all(.replaceData, of: .masters)]),
+    StepRow(
       .quorum, .once, stage: .quorum, retry: .hypervisor, limit: \.quorum, changes: false,
-      requires: [.all(.installMaster, of: .masters), .step(.upgradeMasters)]),
-
+      requires: [
+        .all(.installMaster, of: .masters), .step(.upgradeMasters),
+        .all(.resumeServices, of: .masters),
+      ]),
+    StepRow(
+      .restoreUsers, .once, stage: .quorum, retry: .install, limit: \.install,
+      requires: [.step(.quorum)]),
     StepRow(
       .upgradeAgent, .each(.agents), stage: .agents, lane: .installs, retry: .install,
       limit: { $0.install + $0.join },

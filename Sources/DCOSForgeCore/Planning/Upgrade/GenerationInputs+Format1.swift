@@ -54,8 +54,9 @@ extension ObservedCluster {
     var known = [wanted: wanted]
     func translate(_ recorded: String) -> String {
       if let text = known[recorded] { return text }
-      let text = GenerationInputs(text: wanted)
-        .translating(recorded, of: blueprint.wanted.genconf.config)
+      let inputs = GenerationInputs(text: wanted)
+      let text = inputs.matchingInstaller(
+        in: inputs.translating(recorded, of: blueprint.wanted.genconf.config))
       known[recorded] = text
       return text
     }

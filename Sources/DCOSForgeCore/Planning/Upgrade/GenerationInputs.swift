@@ -1,4 +1,4 @@
-import ForgeModel
+package import ForgeModel
 
 /// Everything that DC/OS is generated from, one named value each: kept on the bootstrap node beside
 /// what was generated, so that a later run can report what changed.
@@ -25,20 +25,39 @@ package struct GenerationInputs: Hashable, Sendable {
   /// The longest value that is kept as it is.
   private static let longest = 200
 
+  /// In the place of the installer's checksum, on a cluster that was installed by hand.
+  private static let unknownInstaller = "unknown"
+
   init(_ wanted: WantedCluster) {
+    let installer = wanted.spec.bootstrap == nil ? nil : wanted.installer.sum
+    self.init(wanted.spec.dcos.version, installer: installer, wanted.genconf)
+  }
+
+  package init(_ version: DCOSVersion, installer: SHA256Sum?, _ genconf: GenconfFiles) {
     var inputs = [
-      Input(name: Self.version, value: wanted.spec.dcos.version.description),
-      Input(name: Self.installer, value: Blueprint.short(wanted.installer.sum.description)),
-      Input(name: "genconf/ip-detect", value: Self.digest(wanted.genconf.ipDetect)),
+      Input(name: Self.version, value: version.description),
+      Input(
+        name: Self.installer,
+        value: installer.map { Blueprint.short($0.description) } ?? Self.unknownInstaller),
+      Input(name: "genconf/ip-detect", value: Self.digest(genconf.ipDetect)),
     ]
-    for (name, content) in wanted.genconf.others.sorted(by: { $0.key < $1.key }) {
+    for (name, content) in genconf.others.sorted(by: { $0.key < $1.key }) {
       inputs.append(
         Input(
           name: "genconf/\(name)",
           value: Blueprint.short(SHA256Sum(hashing: content).description)))
     }
-    self.inputs =
-      inputs + wanted.genconf.parameters.map { Input(name: $0.name, value: Self.value(of: $0)) }
+    self.inputs = inputs + genconf.parameters.map { Input(name: $0.name, value: Self.value(of: $0)) }
+  }
+
+  /// A node's record, in which an unknown installer counts as any other of the same version.
+  func matchingInstaller(in recorded: String) -> String {
+    let old = GenerationInputs(text: recorded)
+    guard old.version == version, let theirs = old[Self.installer], let ours = self[Self.installer],
+      [theirs, ours].contains(Self.unknownInstaller)
+    else { return recorded }
+    return recorded.replacing(
+      "\(Self.installer) \(theirs)", with: "\(Self.installer) \(ours)", maxReplacements: 1)
   }
 
   /// Reads ``text``; lines that have no value are left out.
@@ -50,7 +69,7 @@ package struct GenerationInputs: Hashable, Sendable {
   }
 
   /// A line for each input: its name, a blank, its value.
-  var text: String { inputs.map(\.line).joined(separator: "\n") }
+  package var text: String { inputs.map(\.line).joined(separator: "\n") }
 
   /// An input that became another value.
   struct Change: Hashable, Sendable, CustomStringConvertible {

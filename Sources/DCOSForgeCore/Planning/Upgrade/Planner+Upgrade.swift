@@ -69,6 +69,7 @@ extension Planner {
         "set \(later) in the cluster file again and run `dcosforge up`; rolling back to "
         + "\(spec.dcos.version) requires the backup: docs/upgrading.md, \"Restore a backup\""
     }
+    guard spec.imported == nil else { return "revert the change" }
     return "revert the change, or rebuild the cluster, which erases all data: "
       + (spec.existingNodes.isEmpty
         ? "dcosforge wipe --all --rejoin"

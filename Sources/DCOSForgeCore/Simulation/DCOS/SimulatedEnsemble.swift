@@ -100,6 +100,7 @@ extension SimulatedWorld {
     let others = connected.filter { $0 != leader }
     ensemble.leader = leader
     ensemble.serving = [leader]
+    beginEpoch(of: leader, among: connected)
     for address in others { scheduleFollower(address) }
     if let rival = others.first,
       case .twoLeaders(let lasting)? = strike(where: {
@@ -118,6 +119,9 @@ extension SimulatedWorld {
       isConnected(address), !ensemble.serving.contains(address)
     else { return }
     ensemble.serving = (ensemble.serving + [address]).sorted()
+    if let data = ensemble.leader.flatMap(self.disk).flatMap({ machines[$0]?.data }) {
+      machines[disk]?.data = data
+    }
     ensembleChanged()
   }
 

@@ -49,7 +49,10 @@ extension SimulatedWorld {
     machines[disk]?.generated = SimulatedNode.Generated(
       inputs: wanted.inputs, releases: wanted.releases,
       installer: SimulatedCluster.installer(of: wanted.inputs),
-      masters: masters)
+      masters: masters, genconf: ["config": config])
+    if case .bytes(let script)? = node.files[wanted.folder + "/genconf/ip-detect"] {
+      machines[disk]?.generated?.genconf["detect_ip"] = script
+    }
   }
 
   /// The addresses under `master_list`, in a list of either style.
@@ -82,7 +85,7 @@ extension SimulatedWorld {
   mutating func startInstallation(_ wanted: Installation, on disk: String) {
     guard var node = machines[disk] else { return }
     if let served = served(at: wanted.bootstrapURL) {
-      node.masters = served.masters
+      (node.masters, node.genconf, node.hasRecord) = (served.masters, served.genconf, true)
     } else if node.dcos == .absent {
       machines[disk]?.installationFailure = "curl: (7) Failed to connect to \(wanted.bootstrapURL)"
       return
@@ -159,7 +162,7 @@ extension SimulatedWorld {
   }
 
   mutating func startZooKeeper(_ disk: String) {
-    guard machines[disk]?.runsZooKeeper == false else { return }
+    guard let node = machines[disk], !node.runsZooKeeper, !node.isFenced else { return }
     machines[disk]?.runsZooKeeper = true
     machines[disk]?.electing = now
     schedule(.exhibitorPolls, within: .zero...timings.exhibitorPoll, disk: disk)

@@ -72,6 +72,7 @@ extension SimulatedWorld {
     }
     faults.removeAll { $0 == .upgradeFails(node.name, .thirdRelease) }
     machines[disk]?.isHalfUpgraded = false
+    if let genconf = served(for: upgrade.wanted)?.genconf { machines[disk]?.genconf = genconf }
     machines[disk]?.installedFrom = upgrade.wanted.inputs
     startDCOS(disk)
   }
@@ -148,30 +149,9 @@ extension SimulatedWorld {
 
   /// What a node says that it was installed from.
   func installedFrom(_ node: SimulatedNode) -> String? {
-    node.unfinishedChange.map { "\(node.installedFrom ?? "")\nunfinished \($0)" }
+    guard node.hasRecord else { return nil }
+    return node.unfinishedChange.map { "\(node.installedFrom ?? "")\nunfinished \($0)" }
       ?? node.installedFrom
   }
 
-  func backedUp(_ node: SimulatedNode) -> CommandResult {
-    let content = node.files[Self.backupPath]
-    return Self.printed(
-      BackupReport.text(
-        .init(
-          status: 0, path: Self.backupPath,
-          sum: content.map { SimulatedCluster.checksum(of: $0).description } ?? "")))
   }
-
-  static let backupPath = "/var/lib/dcosforge/backup.tar.gz"
-
-  /// Keeps a file; ZooKeeper stops for its data, and starts again.
-  mutating func backUp(_ request: BackupRequest, on disk: String) {
-    guard let node = machines[disk] else { return }
-    machines[disk]?.files[Self.backupPath] = .bytes(Array("backup of \(node.name)".utf8))
-    machines[disk]?.modes[Self.backupPath] = 0o600
-    guard request.keepsZooKeeper, node.runsZooKeeper else { return }
-    machines[disk]?.runsZooKeeper = false
-    change(.zooKeeperStops(node.name))
-    membershipChanged()
-    schedule(.zooKeeperStarts, within: timings.zooKeeperStart, disk: disk)
-  }
-}

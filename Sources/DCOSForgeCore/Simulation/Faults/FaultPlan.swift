@@ -128,6 +128,8 @@ package enum TaskKind: String, CaseIterable, Sendable {
   case upgrade
   /// Keeping what an upgrade could lose.
   case backUp = "back-up"
+  case restore, describe, claim
+  case inspectServed = "inspect-served"
   /// Reading the ensemble.
   case readQuorum = "read-quorum"
   /// Reading the list of agents.
@@ -168,6 +170,10 @@ extension NodeTask {
     case .fetchPackages: .fetchPackages
     case .upgrade: .upgrade
     case .backUp: .backUp
+    case .restore: .restore
+    case .describe: .describe
+    case .claim: .claim
+    case .inspectServed: .inspectServed
     case .readQuorum: .readQuorum
     case .listAgents: .listAgents
     case .callMesos: .callMesos

@@ -50,10 +50,11 @@ extension InvariantState {
     for id in running.keys {
       switch id.kind {
       case .remove, .machine: machines += 1
-      case .baseImage, .generate: transfers += 1
+      case .baseImage, .generate, .stageBackup: transfers += 1
       case .installMaster, .installAgent: installs += 1
       case .upgradeMasters, .upgradeAgent: installs += 1
-      case .upgradeGate, .backup, .fetchPackages: break
+      case .upgradeGate, .backup, .fetchPackages, .verifyServed: break
+      case .replaceData, .resumeServices, .restoreUsers: break
       case .adopt, .network, .pool, .drain, .quorumGuard, .preparedLayer, .reachable, .time,
         .preScripts, .postScripts, .prerequisites, .ipDetect, .reachPeers, .serve, .fetch,
         .preflight, .quorum, .join, .health,

@@ -33,7 +33,7 @@ extension InvariantState {
   }
 
   /// No master is stopped while another is down, unless that has just happened.
-  func outage(of name: NodeName, _ world: SimulatedWorld) -> String? {
+  private func outage(of name: NodeName, _ world: SimulatedWorld) -> String? {
     guard world.now.since(lastDisturbance) > Self.lookAge else { return nil }
     let down = spec.nodes(.master).first { master in
       master.name != name

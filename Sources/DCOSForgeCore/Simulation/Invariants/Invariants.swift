@@ -205,7 +205,6 @@ package struct InvariantState: Sendable {
     case .upgrade(let node):
       return ownership(of: node, world) ?? upgradeOrder(node, world)
         ?? (isChange ? idle(node) : nil)
-    case .zooKeeperStops(let node): return ownership(of: node, world) ?? outage(of: node, world)
     case .changed(let node, _):
       return ownership(of: node, world) ?? (isChange ? idle(node) : nil)
     case .dcos(let node, .installing):

@@ -26,6 +26,8 @@ package struct SimulatedNode: Sendable {
     var installer: SHA256Sum
     /// The masters that its configuration names.
     var masters: [IPv4Address]
+    /// As ``NodeDescription/files``.
+    var genconf: [String: [UInt8]] = [:]
   }
 
   /// The node that the domain's mark names.
@@ -89,6 +91,16 @@ package struct SimulatedNode: Sendable {
   var exhibitorView: [SimulatedEnsemble.Member] = []
   /// What DC/OS was installed from; a fresh disk has none.
   package internal(set) var installedFrom: String?
+  /// Whether dcosforge has recorded that on the node.
+  var hasRecord = true
+  /// The configuration that DC/OS has installed.
+  var genconf: [String: [UInt8]] = [:]
+  package internal(set) var data = SimulatedData()
+  var stagedData: SimulatedData?
+  /// The contents that restores have replaced and kept.
+  package internal(set) var replacedData: [String] = []
+  /// Whether a restore keeps ZooKeeper from starting.
+  var isFenced = false
   var generated: Generated?
   var generation: (wanted: GenerateRequest, ends: Moment)?
   var generationFailure: String?

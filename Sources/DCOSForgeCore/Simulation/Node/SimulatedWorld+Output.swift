@@ -50,6 +50,12 @@ extension SimulatedWorld {
     case .fetchPackages(let wanted): return fetchedPackages(wanted, course, node)
     case .upgrade(let wanted): return upgraded(wanted, course, node)
     case .backUp: return backedUp(node)
+    case .restore: return Self.printed(RestoreReport(kept: "").text)
+    case .describe: return description(of: node)
+    case .claim(let claim, _):
+      let other = node.claim == claim ? nil : node.claim
+      return Self.printed(other.map(AuthorizeReport.text) ?? AuthorizeReport.text(isNew: true))
+    case .inspectServed(let url): return inspection(of: url, by: node)
     case .readQuorum(let masters): return quorum(masters, node)
     case .listAgents(_, let id): return agents(node, only: id)
     case .callMesos: return called(course, node)

@@ -25,10 +25,11 @@ extension SimulatedWorld {
     case fetchPackages(Upgrade)
     case startUpgrade(Upgrade)
     case backUp(BackupRequest)
+    case restore(RestoreRequest.Part)
     case callMesos(OperatorCall)
     case seal
     case authorize([UInt8])
-    case claim(String)
+    case claim(String, inputs: String = "")
   }
 
   /// What a task can wait for on its node.
@@ -106,7 +107,10 @@ extension SimulatedWorld {
         machines[disk]?.installedFrom = wanted.inputs
       }
     case .backUp(let request):
-      course.steps = [.work(drawn(timings.backup, disk), .backUp(request))]
+      let time = drawn(request.removes ? timings.exchange : timings.backup, disk)
+      course.steps = [.work(time, .backUp(request))]
+    case .restore(let request): course.steps = [.work(.seconds(5), .restore(request.part))]
+    case .claim(let claim, let inputs): course.steps = [.work(.zero, .claim(claim, inputs: inputs))]
     case .callMesos(let call, _):
       if ensemble.mesosLeader == nil || strike(where: { $0 == .callRefused }) == nil {
         course.steps = [.work(.seconds(1), .callMesos(call))]
@@ -122,7 +126,7 @@ extension SimulatedWorld {
     case .readLogs(let request) where request.follows:
       course.steps = [.work(Self.followTime, .nothing)]
     case .readLogs, .collectEvidence, .facts, .clock, .detectIP, .reachPeers, .checksum,
-      .fetchServed, .readQuorum, .listAgents, .readHealth, .ask:
+      .fetchServed, .readQuorum, .listAgents, .readHealth, .ask, .describe, .inspectServed:
       course.steps = [.work(drawn(timings.exchange, disk), .nothing)]
     }
     return course
@@ -242,14 +246,13 @@ extension SimulatedWorld {
       change(.changed(node.name, "packages"))
     case .startUpgrade(let wanted): startUpgrade(wanted, on: disk)
     case .backUp(let request): backUp(request, on: disk)
+    case .restore(let part): restore(part, on: disk)
     case .callMesos(let call): course.mesosAnswer = obey(call, through: node)
     case .seal: seal(disk)
     case .authorize(let key):
       machines[disk]?.authorizedKeys.append(key)
       change(.changed(node.name, "authorized keys"))
-    case .claim(let claim):
-      machines[disk]?.claim = claim
-      change(.changed(node.name, "claim"))
+    case .claim(let name, let inputs): claim(name, inputs: inputs, on: disk)
     }
   }
 

@@ -62,8 +62,10 @@ struct ReachableStep: Step {
       return ForgeError(
         .timeout, "cannot log in to the existing machine", on: node.name.description,
         observed: cause,
-        advice: "check that it is running; `dcosforge adopt --identity FILE` authorizes the "
-          + "cluster's SSH key", disposition: .final, code: last.code)
+        advice: node.existing?.login != nil
+          ? last.advice
+          : "check that it is running; `dcosforge adopt --identity FILE` authorizes the "
+            + "cluster's SSH key", disposition: .final, code: last.code)
     }
     let hypervisors = context.forge.hypervisors
     let domains = try? await hypervisors.domains()

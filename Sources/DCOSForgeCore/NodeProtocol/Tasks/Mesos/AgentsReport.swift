@@ -1,3 +1,4 @@
+import ForgeSupport
 package import ForgeModel
 
 extension NodeScript {
@@ -31,6 +32,8 @@ package struct AgentsReport: Hashable, Sendable {
     package var drain: DrainState?
     /// Whether it has the capability `AGENT_DRAINING`: from Mesos 1.9 (DC/OS 2.0) on.
     package var canDrain = false
+    /// As `NAME:VALUE`, sorted.
+    package var attributes: [String] = []
     /// How many CPUs it offers.
     package var cpus: Double
     /// How much memory it offers, in MiB.
@@ -74,10 +77,13 @@ package struct AgentsReport: Hashable, Sendable {
     struct Slave: Decodable {
       struct Drain: Decodable { var state: String? }
       enum CodingKeys: String, CodingKey {
-        case id, hostname, active, deactivated, resources, capabilities, drain = "drain_info"
+        case id, pid, hostname, attributes, active, deactivated, resources, capabilities, drain = "drain_info"
       }
       var id: String
+      /// `slave(1)@10.1.1.13:5051`.
+      var pid: String?
       var hostname: String
+      var attributes: [String: JSONValue]?
       var active: Bool
       /// Mesos 1.9 and later has both.
       var deactivated: Bool?
@@ -117,9 +123,19 @@ package struct AgentsReport: Hashable, Sendable {
     }
     let leader = slaves.host ?? address.description
     let agents = answer.slaves.map { slave in
+      // An operator may have set MESOS_HOSTNAME.
+      let address = slave.pid?.split(separator: "@").last.flatMap { IPv4Address($0.prefix { $0 != ":" }) }
       var agent = Agent(
-        hostname: slave.hostname, id: slave.id, isActive: slave.active,
+        hostname: address?.description ?? slave.hostname, id: slave.id, isActive: slave.active,
         cpus: slave.resources?.cpus ?? 0, memory: slave.resources?.memory ?? 0)
+      agent.attributes = (slave.attributes ?? [:]).compactMap { name, value in
+        switch value {
+        case .string(let text): "\(name):\(text)"
+        case .integer(let number): "\(name):\(number)"
+        case .number(let number): "\(name):\(Self.short(number))"
+        default: nil
+        }
+      }.sorted()
       agent.isDeactivated = slave.deactivated ?? false
       agent.drain = slave.drain?.state.flatMap(DrainState.init)
       agent.canDrain = slave.capabilities?.contains("AGENT_DRAINING") ?? false

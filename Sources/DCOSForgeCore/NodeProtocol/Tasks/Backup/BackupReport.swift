@@ -1,19 +1,25 @@
+import ForgeSupport
 package import ForgeModel
 
 /// What ``NodeTask/backUp(_:)`` must know.
 package struct BackupRequest: Hashable, Sendable {
   /// The address of a master, which is asked for apps, jobs and agents; nil on agents.
   package var master: IPv4Address?
-  /// Whether ZooKeeper's data belong to it; ZooKeeper stops meanwhile.
-  package var keepsZooKeeper: Bool
+  /// Whether ZooKeeper's data, the IAM database and etcd belong to it.
+  package var includesData: Bool
+  /// The cluster's name, for the manifest.
+  package var cluster: String
+  /// Whether the archive of an earlier request is only removed from the node.
+  package var removes = false
 
-  package init(master: IPv4Address? = nil, keepsZooKeeper: Bool = false) {
+  package init(of cluster: String, master: IPv4Address? = nil, includesData: Bool = false) {
+    self.cluster = cluster
     self.master = master
-    self.keepsZooKeeper = keepsZooKeeper
+    self.includesData = includesData
   }
 }
 
-/// The archive that a node made of what an upgrade could lose.
+/// The archive that a node has made.
 package struct BackupReport: Hashable, Sendable {
   /// What the script prints (`backup`).
   package struct Record: Codable, Hashable, Sendable {
@@ -24,10 +30,15 @@ package struct BackupReport: Hashable, Sendable {
     package var path: String
     /// The SHA-256 of the archive; empty without one.
     package var sum: String
+    /// In bytes.
+    @InRange<NodeNumbers.Size> package var size: Int64
+    /// The files that the cluster's schedulers did not provide.
+    package var missing = ""
     /// What went wrong.
     package var log: String
 
-    package init(status: Int?, path: String, sum: String, log: String = "") {
+    package init(status: Int?, path: String, sum: String, size: Int64, log: String = "") {
+      self.size = size
       self.status = status
       self.path = path
       self.sum = sum
@@ -38,6 +49,9 @@ package struct BackupReport: Hashable, Sendable {
   /// Where the archive is on the node.
   package var path: String
   package var sum: SHA256Sum
+  package var size: ByteCount
+  /// The files that the cluster's schedulers did not provide; empty if it is complete.
+  package var missing: String
 
   /// Reads the output; throws category `step` when there is no archive.
   package init(_ result: CommandResult, on node: NodeName) throws(ForgeError) {
@@ -48,10 +62,11 @@ package struct BackupReport: Hashable, Sendable {
       throw ForgeError(
         .step, "backup failed", on: node.description,
         observed: ReportText.tail(record.log),
-        advice: "nothing was changed; run `dcosforge up` again",
+        advice: "nothing was changed; fix the cause and run the command again",
         disposition: .retry)
     }
-    (path, self.sum) = (record.path, sum)
+    (path, self.sum, size) = (record.path, sum, ByteCount(bytes: record.size))
+    missing = record.missing.shortened(to: 100)
   }
 
   /// The output of a script that prints this record.
@@ -65,7 +80,8 @@ extension NodeScript {
     NodeScript(
       [
         ("address", .text(request.master?.description ?? "")),
-        ("with_zookeeper", .text(request.keepsZooKeeper ? "1" : "0")),
+        ("with_data", .text(request.includesData ? "1" : "0")),
+        ("cluster", .text(request.cluster)), ("removes", .text(request.removes ? "1" : "0")),
       ],
       files: [
         PackageResources.capture_sh, PackageResources.dcos_sh, PackageResources.detached_sh,

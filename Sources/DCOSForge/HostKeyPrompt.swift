@@ -1,0 +1,38 @@
+import ForgeModel
+import ForgeSSH
+import ForgeSupport
+
+/// The question that `ssh` asks about an unknown host key, once for many hosts.
+enum HostKeyPrompt {
+  /// Scans at once: a jump host's sshd drops connections beyond ten (`MaxStartups`).
+  private static let width = 8
+
+  /// Shows the keys and adds them to known_hosts; throws category `refused` unless the operator
+  /// agrees. A host that offers no key stays unknown.
+  static func verify(_ hosts: [OperatorLogin], accepting: Bool) async throws(ForgeError) {
+    let keys = await withTaskGroup(of: OpenSSH.OfferedKey?.self) { group in
+      var keys: [OpenSSH.OfferedKey] = []
+      for (index, host) in hosts.enumerated() {
+        if index >= width, let key = await group.next() ?? nil { keys.append(key) }
+        group.addTask { try? await OpenSSH.offeredKey(of: host) }
+      }
+      for await case let key? in group { keys.append(key) }
+      return keys.sorted { $0.host < $1.host }
+    }
+    guard !keys.isEmpty else { return }
+    var table = Table(header: ["HOST", "UNKNOWN HOST KEY"])
+    for key in keys { table.add([key.host, key.fingerprint]) }
+    let console = Console.standard
+    console.printNote(table.lines.joined(separator: "\n"))
+    if !accepting {
+      console.printNote("Add \(keys.count.of("host key")) to your known_hosts? Type yes:")
+      guard console.isInteractive, await console.readAnswer() == "yes" else {
+        throw ForgeError(
+          .refused, "host keys not confirmed, nothing was written",
+          advice: "compare them with `ssh-keygen -lf /etc/ssh/ssh_host_*_key.pub` on the nodes; "
+            + "then type yes, or use --accept-host-keys", disposition: .final)
+      }
+    }
+    for key in keys { try OpenSSH.trust(key) }
+  }
+}

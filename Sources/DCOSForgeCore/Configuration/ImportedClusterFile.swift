@@ -1,0 +1,77 @@
+package import ForgeModel
+import ForgeSupport
+
+/// The cluster file that `import` writes.
+package struct ImportedClusterFile: Sendable {
+  package let name: String
+  package let text: String
+  /// What the file cannot hold, a line each.
+  package private(set) var omissions: [String] = []
+
+  /// `title` is DC/OS's `cluster_name`; `docker` is the version of the masters' docker-ce.
+  package init(
+    title: String, _ imported: ImportedSpec, version: DCOSVersion, docker: String,
+    nodes: [NodeSpec]
+  ) {
+    name = Self.label(title, allowing: "_") ?? "dcos"
+    var file = ClusterFile()
+    file.imported = ClusterFile.Imported(
+      clusterID: Self.valid(imported.clusterID, .clusterID) ?? ImportedSpec.unknownID,
+      variant: imported.variant == .open ? nil : imported.variant,
+      bootstrapURL: imported.bootstrapURL.flatMap { Self.valid($0, .httpURL) },
+      login: imported.login)
+    var settings = JSONValue.object(["version": .integer(file.version), "cluster": .string(name)])
+      .adding(
+        JSONValue.values(of: ClusterFile.keys.map { $0.describe(file) }).members
+          .filter { $0.name == "imported" }
+      )
+      .adding([.init(name: "dcos", value: .object(["version": .string("\(version)")]))])
+    if let docker = Self.valid(docker, .packageVersion) {
+      let packages = JSONValue.object(["docker": .object(["version": .string(docker)])])
+      settings = settings.adding([.init(name: "packages", value: packages)])
+    }
+    var entries: [JSONValue] = []
+    for var node in nodes {
+      for attribute in node.attributes where Self.valid(attribute, .mesosAttribute) == nil {
+        omissions.append("\(node.name) keeps the attribute \(attribute), but the file omits it")
+        node.attributes.removeAll { $0 == attribute }
+      }
+      entries.append(Self.entry(node, imported.login))
+    }
+    text =
+      "# Written by `dcosforge import`. The packages section applies only to new nodes.\n"
+      + ClusterFileText.yaml(settings.adding([.init(name: "nodes", value: .array(entries))]))
+  }
+
+  /// The text as a DNS label; nil if nothing of it is left.
+  package static func label(_ text: String, allowing more: String = "") -> String? {
+    let words = text.lowercased().prefix(63).split {
+      !($0.isASCII && ($0.isLetter || $0.isNumber) || more.contains($0))
+    }
+    return valid(words.joined(separator: "-"), .clusterName)
+  }
+
+  private static func valid(_ text: String, _ type: ScalarType<String>) -> String? {
+    try? type.read(text)
+  }
+
+  private static func entry(_ node: NodeSpec, _ common: OperatorLogin) -> JSONValue {
+    var members = JSONValue.object([
+      "names": .string("\(node.name)"), "role": .string(node.role.rawValue),
+      "address": .string("\(node.address)"),
+    ]).members
+    if !node.attributes.isEmpty {
+      members.append(.init(name: "attributes", value: .array(node.attributes.map { .string($0) })))
+    }
+    guard let login = node.existing?.login else { return .object(members) }
+    var own: [JSONValue.Member] = []
+    if login.host != "\(node.address)" { own.append(.init(name: "host", value: .string(login.host))) }
+    if let user = login.user, user != common.user {
+      own.append(.init(name: "user", value: .string(user)))
+    }
+    if let port = login.port, port != common.port {
+      own.append(.init(name: "port", value: .integer(port)))
+    }
+    return .object(members + (own.isEmpty ? [] : [.init(name: "existing", value: .object(own))]))
+  }
+}

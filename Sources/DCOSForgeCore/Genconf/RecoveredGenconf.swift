@@ -1,0 +1,69 @@
+import ForgeConfiguration
+package import ForgeModel
+
+/// The `genconf/` that a node's DC/OS was generated from, rebuilt from the node's own files.
+///
+/// The same files always give the same bytes: `adopt` relies on it.
+package struct RecoveredGenconf: Sendable {
+  /// `cluster.yaml`; it holds the configuration's secrets.
+  package let config: [UInt8]
+  /// The detect scripts, by their names in `genconf/`.
+  package let scripts: [String: [UInt8]]
+  /// The parameters that are text; DC/OS stores lists and mappings as JSON.
+  package let values: [String: String]
+
+  /// The parameter with a script's path, the script's usual name, and its name on a node.
+  private static let detectors = [
+    (parameter: "ip_detect_filename", usual: "ip-detect", installed: "detect_ip"),
+    ("ip_detect_public_filename", "ip-detect-public", "detect_ip_public"),
+    ("ip6_detect_filename", "ip6-detect", "detect_ip6"),
+  ]
+
+  /// `files` are `user.config.full.yaml` as `config`, and the scripts of `/opt/mesosphere/bin`.
+  package init(_ files: [String: [UInt8]], of node: String) throws(ForgeError) {
+    let reading = YAMLReader().read(files["config"] ?? [], file: "user.config.full.yaml")
+    guard case .mapping(let pairs)? = reading.documents.first?.content, reading.fault == nil else {
+      throw ForgeError(
+        .step, "cannot read the DC/OS configuration", on: node,
+        observed: "/opt/mesosphere/etc/user.config.full.yaml is missing or not a YAML mapping",
+        advice: "try another node", disposition: .final)
+    }
+    var values: [String: String] = [:]
+    for pair in pairs {
+      guard case .scalar(let name, _) = pair.key.content,
+        case .scalar(let text, _) = pair.value.content
+      else { continue }
+      values[name] = text
+    }
+    var scripts: [String: [UInt8]] = [:]
+    for (parameter, usual, installed) in Self.detectors {
+      let path = values[parameter] ?? (usual == "ip-detect" ? "genconf/\(usual)" : "")
+      guard !path.isEmpty, let script = files[installed] else { continue }
+      // The path is part of the configuration's ID, so it changes only where it has to.
+      let name = path.wholeMatch(of: /genconf\/([A-Za-z0-9][A-Za-z0-9_-]*(?:\.sh)?)/)?.1
+      scripts[name.map(String.init) ?? usual] = script
+      if name == nil { values[parameter] = "genconf/\(usual)" }
+    }
+    self.values = values
+    self.scripts = scripts
+    let lines = values.sorted { $0.key < $1.key }.compactMap { YAMLWriter.text(of: Self.pair($0, $1)) }
+    config = Array(lines.joined().utf8)
+  }
+
+  /// The masters of a cluster with static master discovery.
+  package var masters: [IPv4Address] {
+    (values["master_list"] ?? "").split { !"0123456789.".contains($0) }.compactMap(IPv4Address.init)
+  }
+
+  private static func pair(_ name: String, _ text: String) -> YAMLNode {
+    func node(_ content: YAMLNode.Content) -> YAMLNode {
+      YAMLNode(content, position: SourcePosition(file: "", line: 0, column: 0))
+    }
+    // Only a list that the installer turns into the same text again (json.dumps).
+    let isList = text.wholeMatch(of: /\["[0-9A-Za-z.:-]+"(?:, "[0-9A-Za-z.:-]+")*\]/) != nil
+    let items = text.split { "[]\", ".contains($0) }.map { node(.scalar(String($0), .singleQuoted)) }
+    let value: YAMLNode.Content =
+      isList ? .sequence(items) : .scalar(text, text.contains("\n") ? .literal : .singleQuoted)
+    return node(.mapping([YAMLPair(key: node(.scalar(name, .plain)), value: node(value))]))
+  }
+}

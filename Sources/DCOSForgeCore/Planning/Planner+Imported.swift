@@ -1,0 +1,36 @@
+import ForgeDCOS
+import ForgeModel
+import ForgeNodeProtocol
+import ForgeSupport
+
+/// Clusters that somebody else installed.
+extension Planner {
+  /// Whether the node's packages, Docker and settings stay as they are: they work.
+  func keepsSystem(_ situation: Situation) -> Bool {
+    guard spec.imported != nil, let facts = situation.facts else { return false }
+    guard situation.node.role == .bootstrap else { return facts.dcos.isFinished }
+    return facts.prerequisites.contains { $0.item == "docker:service" && !$0.isToDo }
+  }
+
+  /// The one refusal that makes all others pointless; nil if there is none.
+  func importRefusal(_ situations: [Situation]) -> ForgeError? {
+    guard spec.imported != nil else { return nil }
+    if let unsupported = spec.unsupported { return unsupported }
+    let unclaimed = situations.filter { $0.facts?.machine?.claim.isEmpty == true }
+    guard unclaimed.isEmpty else {
+      let names = unclaimed.prefix(5).map(\.node.name.description).joined(separator: ", ")
+      return ForgeError(
+        .refused, "\(unclaimed.count.of("node")) not adopted yet", on: spec.name,
+        observed: names + (unclaimed.count > 5 ? ", …" : ""),
+        advice: "run `dcosforge adopt`, which shows what it writes and asks first")
+    }
+    guard spec.bootstrap == nil, !upgrade.nodes.isEmpty, upgrade.forbidden.isEmpty else {
+      return nil
+    }
+    return ForgeError(
+      .refused, "this change needs a bootstrap node and the installer", on: spec.name,
+      observed: upgrade.lines { _ in "" }.joined(separator: "\n"),
+      advice: "add a node with the role bootstrap, put dcos_generate_config.sh next to the "
+        + "cluster file and run `dcosforge adopt`; or revert the change")
+  }
+}

@@ -1,0 +1,23 @@
+import ForgeModel
+package import ForgePlanning
+
+/// The archive that `backup` wrote as a JSON value, schema 1.
+package struct BackupRecord: Encodable, Sendable {
+  var schema = 1
+  var cluster: String
+  var path: String
+  var bytes: Int64
+  var sha256: String
+  var version: String
+  /// ISO 8601 in UTC.
+  var created: String?
+  /// The files that the cluster's schedulers did not provide.
+  var missing: [String]
+
+  package init(cluster: String, _ archive: BackupArchive, missing: String) {
+    self.cluster = cluster
+    (path, bytes, sha256) = (archive.path, archive.file.content.count, "\(archive.file.sum)")
+    (version, created) = (archive.release, archive.created)
+    self.missing = missing.split(separator: ", ").map(String.init)
+  }
+}

@@ -1,0 +1,35 @@
+package import DCOSForgeCore
+package import ForgeModel
+
+/// What `import` found and wrote as a JSON value, schema 1.
+package struct ImportRecord: Encodable, Sendable {
+  struct Node: Encodable, Sendable {
+    var name: String
+    var role: String
+    var address: String
+    var attributes: [String]
+    /// Why it could not be inspected.
+    var unreachable: String?
+  }
+
+  var schema = 1
+  var cluster: String
+  var version: String
+  var variant: String
+  var nodes: [Node]
+  var files: [String]
+  var warnings: [String]
+
+  package init(_ spec: ClusterSpec, _ found: ImportedCluster, files: [String]) {
+    cluster = spec.name
+    version = "\(spec.dcos.version)"
+    variant = (spec.imported?.variant ?? .open).rawValue
+    nodes = spec.nodes.map {
+      Node(
+        name: "\($0.name)", role: $0.role.rawValue, address: "\($0.address)",
+        attributes: $0.attributes, unreachable: found.unreachable[$0.name]?.description)
+    }
+    self.files = files
+    warnings = ImportText(spec, found).warnings
+  }
+}

@@ -1,0 +1,94 @@
+package import ForgeModel
+package import ForgeNodeProtocol
+package import ForgePorts
+
+/// Runs framed command lines on a node; tasks and file transfers are built on that.
+protocol CommandChannel: NodeConnection {
+  typealias OutputHandler = @Sendable (OutputChunk) async throws(ForgeError) -> Void
+
+  var endpoint: NodeEndpoint { get }
+
+  /// Runs a command to its end; what `output` throws ends the command, and is thrown.
+  func perform(
+    _ request: CommandRequest, input: InputReader?, output: OutputHandler?
+  ) async throws(ForgeError) -> CommandOutcome
+}
+
+extension CommandChannel {
+  /// Runs a task on the node and collects what it printed.
+  ///
+  /// The script travels as standard input, so that nothing of it stands in a process list. Tasks
+  /// other than ``NodeTask/shell(_:)`` run in bash as root, through `sudo -n` for another account.
+  package func run(
+    _ task: NodeTask, timeout: Duration, output: (@Sendable (OutputChunk) -> Void)?
+  ) async throws(ForgeError) -> CommandResult {
+    CommandResult(
+      try await perform(
+        task, collects: true, limit: task.outputLimit, timeout: timeout, output: output))
+  }
+
+  /// Runs a task on the node and hands on what it prints, keeping none of it.
+  package func stream(
+    _ task: NodeTask, input: CommandInput?, timeout: Duration,
+    output: @escaping @Sendable (OutputChunk) async throws(ForgeError) -> Void
+  ) async throws(ForgeError) -> CommandResult.Status {
+    var limit: Int? = task.outputLimit
+    if case .shell = task { limit = nil }
+    return try await perform(
+      task, input: input, collects: false, limit: limit, timeout: timeout, output: output
+    ).status
+  }
+
+  private func perform(
+    _ task: NodeTask, input: CommandInput? = nil, collects: Bool, limit: Int?, timeout: Duration,
+    output: (@Sendable (OutputChunk) async throws(ForgeError) -> Void)?
+  ) async throws(ForgeError) -> CommandOutcome {
+    let nonce = RemoteCommand.nonce()
+    let interpreter: RemoteCommand.Interpreter =
+      if case .shell = task { .loginShell } else { .rootBash(sudo: endpoint.sudo) }
+    let (command, script) = try RemoteCommand.scriptRunner(
+      task.script, interpreter, nonce: nonce, readsOn: input != nil)
+    let reader = InputReader(
+      input?.content ?? .bytes([]), after: script, progress: input?.progress)
+    return try await perform(
+      command, nonce: nonce, input: reader, collects: collects,
+      quotesEnd: !collects && !interpreter.isPrivileged, limit: limit,
+      isPrivileged: interpreter.isPrivileged, timeout: timeout, output: output)
+  }
+
+  func perform(
+    _ command: String, nonce: String = RemoteCommand.nonce(), input: InputReader? = nil,
+    collects: Bool = true, quotesEnd: Bool = false, limit: Int? = nil, isPrivileged: Bool = false,
+    timeout: Duration, output: OutputHandler? = nil
+  ) async throws(ForgeError) -> CommandOutcome {
+    let request = CommandRequest(
+      line: Array(try RemoteCommand.framed(command, nonce: nonce).utf8), nonce: nonce,
+      hasInput: input != nil, collects: collects, quotesEnd: quotesEnd, streams: output != nil,
+      limit: limit, isPrivileged: isPrivileged, timeout: timeout)
+    return try await perform(request, input: input, output: output)
+  }
+}
+
+extension NodeEndpoint {
+  /// What makes a command run as root; with an operator's login only the node knows the user.
+  var sudo: String {
+    guard login == nil else { return #"$([ "${USER-}" = root ] || echo sudo -n) "# }
+    return user == "root" ? "" : "sudo -n "
+  }
+}
+
+extension RemoteCommand.Interpreter {
+  /// Whether ending it takes root.
+  var isPrivileged: Bool {
+    if case .rootBash = self { true } else { false }
+  }
+}
+
+extension CommandResult {
+  init(_ outcome: CommandOutcome) {
+    self.init(
+      status: outcome.status,
+      standardOutput: String(decoding: outcome.standardOutput, as: UTF8.self),
+      standardError: String(decoding: outcome.standardError, as: UTF8.self))
+  }
+}

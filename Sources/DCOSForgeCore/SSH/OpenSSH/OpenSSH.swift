@@ -1,0 +1,161 @@
+package import ForgeModel
+import ForgeSupport
+import FoundationEssentials
+import Subprocess
+import SystemPackage
+
+/// What the operator's `ssh` knows and says.
+package enum OpenSSH {
+  /// Settings that keep `ssh` from prompting, and from doing more than run a command.
+  static func options(_ more: [String]) -> [String] {
+    let always = [
+      "BatchMode=yes", "ClearAllForwardings=yes", "ForwardAgent=no", "ForwardX11=no",
+      "RemoteCommand=none", "RequestTTY=no", "LogLevel=ERROR",
+    ]
+    return (more + always).flatMap { ["-o", $0] }
+  }
+
+  /// Without a terminal: Ctrl-C is ours to handle, and a jump host's `ssh` cannot prompt.
+  static var platformOptions: PlatformOptions {
+    var options = PlatformOptions()
+    options.createSession = true
+    return options
+  }
+
+  // MARK: ssh_config
+
+  /// The login for the other nodes: with what the ssh_config sets for this host alone.
+  ///
+  /// Mesos knows nodes by address, so the settings of an alias would not apply to them.
+  package static func generalized(_ login: OperatorLogin) async throws(ForgeError) -> OperatorLogin
+  {
+    var common = login
+    common.host = ""
+    guard IPv4Address(login.host) == nil else { return common }
+    let (own, others) = (try await settings(of: login), try await settings(of: login.at("0.0.0.0")))
+    func particular(_ name: String) -> String? {
+      own[name]?.first { others[name]?.contains($0) != true }
+    }
+    common.user = login.user ?? particular("user")
+    common.port = login.port ?? particular("port").flatMap { Int($0) }
+    common.identityFile = login.identityFile ?? particular("identityfile")
+    common.jumpHost = login.jumpHost ?? particular("proxyjump")?.filter { !"[]".contains($0) }
+    return common
+  }
+
+  /// `ssh -G`, by lower-case keyword.
+  private static func settings(
+    of login: OperatorLogin
+  ) async throws(ForgeError) -> [String: [String]] {
+    let result = try await run(["-G"] + login.arguments)
+    guard result.isSuccess else {
+      throw ForgeError(
+        .configuration, "ssh rejects its configuration", on: login.host,
+        observed: SSHErrors.oneLine(result.error))
+    }
+    return result.output.split(separator: "\n").reduce(into: [:]) { settings, line in
+      let words = line.split(separator: " ", maxSplits: 1).map(String.init)
+      if words.count == 2 { settings[words[0], default: []].append(words[1]) }
+    }
+  }
+
+  // MARK: host keys
+
+  /// A host key that is not in known_hosts yet.
+  package struct OfferedKey: Sendable {
+    package let host: String
+    /// As `ssh-keygen -l` prints it, after the key type.
+    package let fingerprint: String
+    fileprivate let lines: String
+    fileprivate let file: String
+  }
+
+  /// The key that a host offers; no login is attempted. Nil if it offers none.
+  package static func offeredKey(of login: OperatorLogin) async throws(ForgeError) -> OfferedKey? {
+    let path = FileManager.default.temporaryDirectory.path + "/dcosforge-host-key-\(UUID())"
+    guard
+      let scratch = try? FileDescriptor.open(
+        FilePath(path), .writeOnly, options: [.create, .exclusiveCreate, .closeOnExec],
+        permissions: .ownerReadWrite)
+    else { throw ForgeError(.configuration, "cannot be written", on: path) }
+    try? scratch.close()
+    defer { try? FileManager.default.removeItem(atPath: path) }
+    let scan = [
+      "UserKnownHostsFile=\"\(path)\"", "StrictHostKeyChecking=no", "ControlPath=none",
+      "PreferredAuthentications=none", "ConnectTimeout=20", "ServerAliveInterval=10",
+    ]
+    _ = try await run(options(scan) + login.arguments + ["true"])
+    let lines = String(decoding: FileManager.default.contents(atPath: path) ?? Data(), as: UTF8.self)
+    let words = lines.split(whereSeparator: \.isWhitespace)
+    guard words.count >= 3, let blob = Data(base64Encoded: String(words[2])),
+      let file = try await settings(of: login)["userknownhostsfile"]?.first?.split(separator: " ").first
+    else { return nil }
+    return OfferedKey(
+      host: login.host, fingerprint: "\(words[1]) \(HostKey.fingerprint(ofBlob: Array(blob)))",
+      lines: lines, file: String(file).expandingHome(ProcessInfo.processInfo.environment))
+  }
+
+  /// Appends a key to the operator's known_hosts, as `ssh` does after its own prompt.
+  package static func trust(_ key: OfferedKey) throws(ForgeError) {
+    let path = FilePath(key.file)
+    let last = FileManager.default.contents(atPath: key.file)?.last ?? 0x0A
+    do {
+      try FileManager.default.createDirectory(
+        atPath: path.removingLastComponent().string, withIntermediateDirectories: true,
+        attributes: [.posixPermissions: 0o700])
+      let file = try FileDescriptor.open(
+        path, .writeOnly, options: [.create, .append, .closeOnExec], permissions: .ownerReadWrite)
+      _ = try file.closeAfter { try file.writeAll(((last == 0x0A ? "" : "\n") + key.lines).utf8) }
+    } catch {
+      throw ForgeError(.configuration, "cannot be written", on: key.file, observed: "\(error)")
+    }
+  }
+
+  // MARK: running it
+
+  private static func run(
+    _ words: [String]
+  ) async throws(ForgeError) -> (isSuccess: Bool, output: String, error: String) {
+    do {
+      let result = try await Subprocess.run(
+        .name("ssh"), arguments: Arguments(words), platformOptions: platformOptions,
+        output: .string(limit: 1 << 20), error: .string(limit: 1 << 20))
+      return (result.terminationStatus.isSuccess, result.standardOutput, result.standardError)
+    } catch {
+      throw Self.error(starting: error)
+    }
+  }
+
+  static func error(starting error: any Error) -> ForgeError {
+    guard (error as? SubprocessError)?.code == .executableNotFound else {
+      return ForgeError(.internalFault, "cannot run ssh", observed: "\(error)", disposition: .retry)
+    }
+    return ForgeError(
+      .configuration, "ssh not found in PATH", advice: "apt-get install openssh-client")
+  }
+
+  /// Why a command has no result, from what `ssh` said; `said` is nil if the command had started.
+  static func error(_ said: String?, _ endpoint: NodeEndpoint) -> ForgeError {
+    guard let said else { return SSHErrors.lost(endpoint, SSHFault(code: 0, text: "ssh exited")) }
+    let words = (endpoint.login?.arguments ?? []).filter { $0 != "--" }
+    let ssh = "`ssh \(words.joined(separator: " ")) true`"
+    var error = SSHErrors.unreachable(
+      endpoint.node, "cannot connect to \(endpoint.place)", observed: SSHErrors.oneLine(said),
+      advice: "\(ssh) must succeed without prompting",
+      code: said.contains("Connection refused") ? .sshdStopped : .nodeSilent)
+    if said.contains("HOST IDENTIFICATION HAS CHANGED") {
+      error.summary = "the host key of \(endpoint.place) does not match known_hosts"
+      error.advice = "find out why it changed before you continue; \(ssh) shows both keys"
+      (error.code, error.disposition) = (.hostKeyChanged, .final)
+    } else if said.contains("Host key verification failed") {
+      error.summary = "the host key of \(endpoint.place), or of its jump host, is not known"
+      error.advice = "run \(ssh) and verify the fingerprint"
+      (error.code, error.disposition) = (.hostKeyUnknown, .final)
+    } else if said.contains("Permission denied") || said.contains("authentication failures") {
+      error.summary = "login at \(endpoint.place) was refused"
+      error.advice += "; a key with a passphrase needs ssh-add"
+      error.code = .loginRefused
+    }
+    return error
+  }
+}

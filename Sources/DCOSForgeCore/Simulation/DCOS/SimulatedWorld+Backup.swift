@@ -1,0 +1,68 @@
+import ForgeModel
+import ForgeNodeProtocol
+
+/// ZooKeeper's data on one master.
+package struct SimulatedData: Hashable, Sendable {
+  package var content = "initial"
+  /// Grows with each election, which the server with the highest one wins.
+  var epoch = 0
+}
+
+/// Backups, and the data that they hold.
+extension SimulatedWorld {
+  private static let backupPath = "/var/lib/dcosforge/backup.tar.gz"
+
+  func backedUp(_ node: SimulatedNode) -> CommandResult {
+    let content = node.files[Self.backupPath]
+    return Self.printed(
+      BackupReport.text(
+        .init(
+          status: 0, path: Self.backupPath,
+          sum: content.map { SimulatedCluster.checksum(of: $0).description } ?? "",
+          size: content?.count ?? 0)))
+  }
+
+  mutating func backUp(_ request: BackupRequest, on disk: String) {
+    let content = request.includesData ? machines[disk]?.data.content ?? "" : "settings"
+    machines[disk]?.files[Self.backupPath] = request.removes ? nil : .bytes(Array(content.utf8))
+    machines[disk]?.modes[Self.backupPath] = 0o600
+  }
+
+  /// A client writes to ZooKeeper.
+  package mutating func store(_ content: String) {
+    for disk in ensemble.serving.compactMap(disk) { machines[disk]?.data.content = content }
+  }
+
+  /// The newest data among the voters become those of the leader.
+  mutating func beginEpoch(of leader: IPv4Address, among voters: [IPv4Address]) {
+    let newest = voters.compactMap(disk).compactMap { machines[$0]?.data }.max { $0.epoch < $1.epoch }
+    guard var data = newest, let disk = disk(at: leader) else { return }
+    data.epoch += 1
+    machines[disk]?.data = data
+  }
+
+  mutating func restore(_ part: RestoreRequest.Part, on disk: String) {
+    guard var node = machines[disk] else { return }
+    switch part {
+    case .space: return
+    case .stage:
+      guard case .bytes(let bytes)? = node.files[RestoreRequest.archivePath] else { return }
+      node.stagedData = SimulatedData(content: String(decoding: bytes, as: UTF8.self))
+    case .replace:
+      (node.isFenced, node.runsZooKeeper, node.isSettled) = (true, false, false)
+      node.exhibitorView = []
+      if let staged = node.stagedData.take() {
+        node.replacedData.append(node.data.content)
+        node.data = staged
+      }
+    case .resume:
+      node.isFenced = false
+      node.files[RestoreRequest.archivePath] = nil
+    case .users: break
+    }
+    machines[disk] = node
+    change(.changed(node.name, "restore \(part.rawValue)"))
+    if part == .replace { membershipChanged() }
+    if part == .resume { schedule(.zooKeeperStarts, within: timings.zooKeeperStart, disk: disk) }
+  }
+}
