@@ -23,6 +23,7 @@ struct DCOSForge: AsyncParsableCommand {
       UpCommand.self,
       StatusCommand.self, WaitCommand.self, DiagnoseCommand.self, LogsCommand.self,
       NodesCommand.self, ServicesCommand.self, EndpointsCommand.self, DCOSCLICommand.self,
+      ExportCommand.self,
       HistoryCommand.self, TimelineCommand.self, EventsCommand.self, ReportCommand.self,
       WipeCommand.self, RepairCommand.self, SnapshotCommand.self, BackupCommand.self,
       RestoreCommand.self, AdoptCommand.self,

@@ -1,6 +1,7 @@
 package import ForgeModel
 package import ForgeNodeProtocol
 package import ForgePorts
+import ForgeSupport
 
 /// Queries and operator calls to Mesos and Marathon.
 ///
@@ -62,6 +63,28 @@ package struct MesosClient: Sendable {
 
   private func deployments(via master: NodeSpec) async throws(ForgeError) -> [String] {
     try DeploymentsReport(try await query(.deployments, on: master), on: master).apps
+  }
+
+  /// The definitions of Marathon and Metronome, from the first master that returns every kind, or
+  /// else from the one that returns most.
+  package func workloads(timeout: Duration) async throws(ForgeError) -> Workloads {
+    // A master whose own Metronome is down responds first.
+    let partial = Locked<[Workloads]>([])
+    do throws(ForgeError) {
+      return try await firstResponse(to: .workloads, timeout: timeout) {
+        (result, node) throws(ForgeError) -> Workloads in
+        let response = try Workloads(result, on: node)
+        if response.failures.isEmpty { return response }
+        partial.withLock { $0.append(response) }
+        throw ForgeError(.step, "the response is incomplete")
+      }
+    } catch {
+      let responses = partial.withLock { $0 }
+      guard let best = responses.min(by: { $0.failures.count < $1.failures.count }) else {
+        throw error
+      }
+      return best
+    }
   }
 
   /// Queries all masters at once and returns the first valid response, so that an operator never

@@ -294,6 +294,7 @@ import Testing
       return clean(ServiceListingText(listing).lines)
         + [try ServiceListingRecord(Samples.spec, listing).prettyJSON().escaped]
     case .deployments: return clean(try DeploymentsReport(result, on: node).apps)
+    case .workloads: return clean(ExportText(try Workloads(result, on: node), directory: "x").lines)
     case .agentState: return clean(try AgentStateReport(result, on: node).running.sorted())
     case .agentRegistration: return ["\(try AgentRegistrationReport(result, on: node))"]
     case .marathon:

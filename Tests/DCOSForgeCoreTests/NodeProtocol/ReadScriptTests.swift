@@ -130,6 +130,32 @@ import Testing
     #expect(marathon.content.members.map(\.value) == [.null, .string("marathon")])
   }
 
+  private func readWorkloads(apps: String, jobs: String) async throws -> CommandResult {
+    try sandbox.answer("10.1.1.49:8080", "/v2/apps", apps)
+    try sandbox.answer("10.1.1.49:8080", "/v2/pods", WorkloadSamples.pods)
+    try sandbox.answer("10.1.1.49:8080", "/v2/groups?embed=group.groups", WorkloadSamples.groups)
+    try sandbox.answer("10.1.1.49:9000", "/v1/jobs?embed=schedules", jobs)
+    return try await ask(
+      .workloads,
+      before: sandbox.start("http", "10.1.1.49:8080") + sandbox.start("http", "10.1.1.49:9000"))
+  }
+
+  @Test func definitionsArriveUnchanged() async throws {
+    let result = try await readWorkloads(apps: WorkloadSamples.apps, jobs: WorkloadSamples.jobs)
+    #expect(try Workloads(result, on: master) == WorkloadSamples.workloads())
+  }
+
+  @Test func definitionsPastTheLimitCostOnlyTheirKind() async throws {
+    let result = try await readWorkloads(
+      apps: WorkloadSamples.apps + String(repeating: " ", count: 5_990_000),
+      jobs: WorkloadSamples.jobs + String(repeating: " ", count: 10_000))
+    #expect(
+      result.standardOutput.utf8.count < NodeTask.ask(.workloads, at: master.address).outputLimit)
+    let workloads = try Workloads(result, on: master)
+    #expect(workloads.definitions == WorkloadSamples.workloads(jobs: nil).definitions)
+    #expect(workloads.failures[.job]?.contains("exceeds the 6 MB limit") == true)
+  }
+
   @Test(arguments: ClusterQuestion.allCases.filter { $0 != .agentRegistration })
   func aMasterWithoutDCOSGivesNoAnswer(_ question: ClusterQuestion) async throws {
     let result = try await ask(question)
@@ -139,6 +165,7 @@ import Testing
       case .services: _ = try ServicesReport(result, on: master)
       case .marathon: _ = try MarathonReport(result, on: master)
       case .deployments: _ = try DeploymentsReport(result, on: master)
+      case .workloads: _ = try Workloads(result, on: master)
       case .agentState, .agentRegistration: _ = try AgentStateReport(result, on: master)
       }
     }

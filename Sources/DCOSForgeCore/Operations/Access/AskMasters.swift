@@ -3,7 +3,7 @@ package import ForgeEngine
 package import ForgeModel
 package import ForgeNodeProtocol
 
-/// The queries behind `nodes` and `services`.
+/// The queries behind `nodes`, `services` and `export`.
 package struct AskMasters: Sendable {
   private let spec: ClusterSpec
   private let connections: NodeConnections
@@ -34,6 +34,14 @@ package struct AskMasters: Sendable {
   package func marathon() async throws(ForgeError) -> MarathonReport {
     try await query(.marathon) { (result, node) throws(ForgeError) in
       try MarathonReport(result, on: node)
+    }
+  }
+
+  /// The definitions of Marathon and Metronome.
+  package func workloads() async throws(ForgeError) -> Workloads {
+    try await connections.closing { () async throws(ForgeError) in
+      try await MesosClient(spec, connections: connections).workloads(
+        timeout: max(Self.timeout, spec.limits.answer))
     }
   }
 

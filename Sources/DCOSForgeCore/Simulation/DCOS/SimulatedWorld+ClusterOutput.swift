@@ -1,6 +1,7 @@
 import ForgeDCOS
 import ForgeNodeProtocol
 import ForgeModel
+import FoundationEssentials
 
 /// What a simulated master prints when it is asked about the cluster.
 extension SimulatedWorld {
@@ -35,6 +36,7 @@ extension SimulatedWorld {
       let hosts = ensemble.members.map { #"{"host":"master.mesos.","ip":"\#($0)"}"# }
       return HTTPReading(url: url, text: "[\(hosts.joined(separator: ","))]")
     case .deployments: return deployments(url, node)
+    case .apps, .pods, .groups, .jobs: return definitions(kind, url, node)
     case .agent, .metrics: return agent(kind, url, node)
     case .marathon:
       return HTTPReading(
@@ -49,6 +51,21 @@ extension SimulatedWorld {
       return HTTPReading(url: url, text: #"[{"id":"1","affectedApps":["\#(app)"]}]"#)
     }
     return HTTPReading(url: url, text: "[]")
+  }
+
+  private func definitions(
+    _ kind: ClusterQuestion.Request.Kind, _ url: String, _ node: SimulatedNode
+  ) -> HTTPReading {
+    if faults.contains(.componentFails(node.name, kind == .jobs ? .jobs : .marathon)) {
+      return Self.refused(url)
+    }
+    let body: String =
+      switch kind {
+      case .apps: #"{"apps":[{"id":"/web","cmd":"sleep 86400","tasksRunning":1}]}"#
+      case .groups: #"{"id":"/","groups":[]}"#
+      default: "[]"
+      }
+    return HTTPReading(url: url, text: Data(body.utf8).base64EncodedString())
   }
 
   private func agent(

@@ -1,3 +1,4 @@
+@testable import ForgeDCOS
 @testable import ForgeEngine
 @testable import ForgeReporting
 @testable import ForgeSupport
@@ -41,6 +42,16 @@ import Testing
       try ask { try await $0.services() }.answer.services.map(\.name) == ["marathon", "metronome"])
     let marathon = try ask { try await $0.marathon() }.answer
     #expect(marathon.content.members.contains { $0.name == "leader" })
+  }
+
+  @Test(arguments: 0...3) func jobsAreUnknownOnlyIfEveryMetronomeFails(_ count: Int) throws {
+    let masters = Samples.spec.nodes(.master)
+    let outcome = try ask({ cluster in
+      for node in masters.prefix(count) { cluster.plant(.componentFails(node.name, .jobs)) }
+    }) { try await $0.workloads() }
+    let expected: [Workload.Kind: String] = count == 3 ? [.job: "connection refused"] : [:]
+    #expect(outcome.answer.failures == expected)
+    #expect(outcome.answer.definitions.map(\.id) == ["/web"])
   }
 
   @Test func aDeadFollowerCostsNothing() throws {

@@ -115,7 +115,7 @@ extension HTTPReading {
 }
 
 extension ForgeError {
-  fileprivate static func noAnswer(from who: String, on node: NodeSpec, _ seen: String) -> Self {
+  static func noAnswer(from who: String, on node: NodeSpec, _ seen: String) -> Self {
     ForgeError(
       .step, "query to \(who) failed", on: node.name.description, observed: seen,
       advice: "`dcosforge status` shows which component is unhealthy", disposition: .retry)

@@ -6,7 +6,7 @@ extension NodeScript {
       question.requests.map {
         ($0.kind.rawValue, "http://\(address):\($0.port)\($0.path)", $0.body)
       },
-      PackageResources.ask_sh)
+      question == .workloads ? PackageResources.ask_workloads_sh : PackageResources.ask_sh)
   }
 
   /// A script that sends HTTP requests, each answered by a record of its name.

@@ -12,6 +12,8 @@ package enum ClusterQuestion: String, CaseIterable, Sendable {
   case marathon
   /// What Marathon changes now.
   case deployments
+  /// The definitions of Marathon and Metronome; the bodies come in base64.
+  case workloads
   /// The identity and the tasks of an agent, which is asked itself.
   case agentState = "agent-state"
   /// Whether an agent, which is asked itself, is registered with a master.
@@ -31,6 +33,8 @@ package enum ClusterQuestion: String, CaseIterable, Sendable {
       case marathon
       /// Marathon's list of deployments.
       case deployments
+      /// The lists of definitions.
+      case apps, pods, groups, jobs
       /// An agent's account of itself.
       case agent
       /// An agent's metrics.
@@ -61,6 +65,14 @@ package enum ClusterQuestion: String, CaseIterable, Sendable {
     case .services: [summary, master]
     case .marathon: [Request(kind: .marathon, port: 8080, path: "/v2/info")]
     case .deployments: [Request(kind: .deployments, port: 8080, path: "/v2/deployments")]
+    case .workloads:
+      [
+        Request(kind: .apps, port: 8080, path: "/v2/apps"),
+        Request(kind: .pods, port: 8080, path: "/v2/pods"),
+        // Without `embed`, the response repeats every app and pod.
+        Request(kind: .groups, port: 8080, path: "/v2/groups?embed=group.groups"),
+        Request(kind: .jobs, port: 9000, path: "/v1/jobs?embed=schedules"),
+      ]
     case .agentState: [Request(kind: .agent, port: 5051, path: "/state")]
     case .agentRegistration: [Request(kind: .metrics, port: 5051, path: "/metrics/snapshot")]
     }

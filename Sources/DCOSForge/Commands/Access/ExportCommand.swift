@@ -1,0 +1,54 @@
+import ArgumentParser
+import DCOSForgeCore
+import ForgeModel
+import ForgeNodeProtocol
+import ForgeReporting
+import ForgeSupport
+
+/// Writes the definitions of Marathon and Metronome to files.
+struct ExportCommand: AsyncParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "export",
+    abstract: "Write the apps, pods, groups and jobs to files that the dcos CLI can add.",
+    discussion: """
+      Writes one file per ID to apps/, pods/, groups/ and jobs/, and lists what downloads from \
+      the vendor's hosts and will fail at its next restart. Add the groups first, parents before \
+      children. The files may contain secrets.
+      Exit codes: 5 no master is reachable; 6 the export failed or is incomplete; 8 the directory \
+      is not empty.
+      Examples:
+        dcosforge export
+        dcosforge export workloads --force
+      """)
+
+  @Argument(help: "The directory to write.", completion: .directory)
+  var directory = "export"
+
+  @OptionGroup var session: SessionOptions
+
+  @Flag(
+    help: "Write to a non-empty directory, and remove other JSON files in its four directories.")
+  var force = false
+
+  func run() async throws {
+    let session = try self.session.open()
+    let target = try ExportDirectory(directory.asPath, force: force)
+    let masters = AskMasters(session.spec, keys: session.keys, context: try session.context())
+    let workloads = try await masters.workloads()
+    try target.write(workloads)
+    if self.session.output == .json {
+      let record = ExportRecord(session.spec, workloads, directory: target.path)
+      Console.standard.printData(try record.prettyJSON())
+    } else {
+      let text = ExportText(workloads, directory: target.path)
+      Console.standard.printResult(text.lines.joined(separator: "\n"))
+    }
+    Console.standard.printNote(ExportText.secretsNote)
+    let missing = workloads.failures.map { "\($0.key.plural) were not exported: \($0.value)" }
+    guard missing.isEmpty else {
+      throw ForgeError(
+        .step, "the export is incomplete", observed: missing.sorted().joined(separator: "\n"),
+        advice: "check `dcosforge status`, then export again with --force")
+    }
+  }
+}

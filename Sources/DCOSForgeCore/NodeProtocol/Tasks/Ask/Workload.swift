@@ -1,0 +1,115 @@
+package import ForgeDCOS
+import ForgeModel
+package import ForgeSupport
+
+/// One definition of Marathon or Metronome, in the form that the `dcos` CLI adds.
+package struct Workload: Hashable, Sendable {
+  package enum Kind: String, CaseIterable, Sendable {
+    case app, pod, group, job
+
+    /// Also the name of its directory in an export.
+    package var plural: String { rawValue + "s" }
+
+    /// The fields of a GET response that are no part of the definition.
+    ///
+    /// From Marathon's `app.raml`, `pod.raml` and `group.raml`, and Metronome's
+    /// `jobspec.schema.json`. Marathon 1.6 and later do not return `ports`, `uris` or `ipAddress`,
+    /// which would conflict with their successors.
+    fileprivate var readOnly: Set<String> {
+      switch self {
+      case .app:
+        [
+          "version", "versionInfo", "deployments", "tasks", "tasksStaged", "tasksRunning",
+          "tasksHealthy", "tasksUnhealthy", "taskStats", "tasksStats", "lastTaskFailure",
+          "readinessCheckResults",
+        ]
+      case .pod: ["version"]
+      // Its members have files of their own, and a version would ask for a rollback.
+      case .group: ["version", "apps", "pods", "groups"]
+      case .job: ["activeRuns", "history", "historySummary"]
+      }
+    }
+  }
+
+  package let kind: Kind
+  package let id: String
+  package let content: JSONValue
+
+  /// Nil for an item without an id.
+  init?(_ kind: Kind, response: JSONValue) {
+    guard let id = response["id"]?.text else { return nil }
+    self.kind = kind
+    self.id = id
+    guard kind == .job, let schedules = response["schedules"]?.items else {
+      content = response.removing(kind.readOnly)
+      return
+    }
+    let job = response.removing(kind.readOnly.union(["schedules"]))
+    let kept = JSONValue.array(schedules.map { $0.removing(["nextRunAt"]) })
+    // The Python CLI's `dcos job add` fails on an empty list.
+    content =
+      schedules.isEmpty ? job : job.adding([JSONValue.Member(name: "schedules", value: kept)])
+  }
+
+  /// Its file in an export: `apps/prod_web.json` for `/prod/web`.
+  ///
+  /// Valid ids have no underscore, so names do not collide. Any other id, and one that is too long
+  /// for a file name, is named by an underscore and its SHA-256.
+  package var path: String {
+    let prefix = kind == .job ? "" : "/"
+    let rest = id.utf8.dropFirst(prefix.utf8.count)
+    let isPlain =
+      id.utf8.starts(with: prefix.utf8) && rest.count <= 200
+      && rest.allSatisfy { Self.idBytes.contains($0) }
+    guard isPlain, let first = rest.first, !"./-".utf8.contains(first) else {
+      return "\(kind.plural)/_\(SHA256Sum(hashing: Array(id.utf8))).json"
+    }
+    let name = String(decoding: rest, as: UTF8.self).replacing("/", with: "_")
+    return "\(kind.plural)/\(name).json"
+  }
+
+  private static let idBytes = Set("abcdefghijklmnopqrstuvwxyz0123456789./-".utf8)
+
+  /// The name and version of the package that Cosmos installed it from.
+  package var packageName: String? {
+    guard let labels = content["labels"], let name = labels["DCOS_PACKAGE_NAME"]?.text else {
+      return nil
+    }
+    guard let version = labels["DCOS_PACKAGE_VERSION"]?.text else { return name }
+    return "\(name) \(version)"
+  }
+
+  /// The vendor's hosts that it names outside its descriptive fields.
+  ///
+  /// Not only in `fetch`: SDK schedulers keep the URIs of their tasks in the environment.
+  package var vendorHosts: [VendorHost] {
+    let texts = content.removing(["id", "labels", "description"]).texts
+    let named = Set(texts.flatMap { VendorHost.named(in: $0) })
+    return VendorHost.allCases.filter { named.contains($0) }
+  }
+}
+
+extension JSONValue {
+  subscript(name: String) -> JSONValue? { members.first(where: { $0.name == name })?.value }
+
+  var items: [JSONValue]? {
+    if case .array(let items) = self { items } else { nil }
+  }
+
+  fileprivate var text: String? {
+    if case .string(let text) = self { text } else { nil }
+  }
+
+  /// The strings at any depth.
+  fileprivate var texts: [String] {
+    if let text { return [text] }
+    let children: [JSONValue] = items ?? members.map(\.value)
+    return children.flatMap { $0.texts }
+  }
+
+  fileprivate func removing(_ names: Set<String>) -> JSONValue {
+    guard case .object(let members) = self else { return self }
+    let kept: [Member] = members.filter { !names.contains($0.name) }
+    return .object(kept)
+  }
+}

@@ -1,0 +1,80 @@
+import ForgeKeys
+package import ForgeModel
+package import ForgeNodeProtocol
+import ForgeSupport
+import FoundationEssentials
+import Glibc
+import SystemPackage
+
+/// The local directory that `export` writes.
+package struct ExportDirectory: Sendable {
+  package let path: String
+
+  /// Throws category `refused` for a directory that is not empty, unless forced.
+  package init(_ path: String, force: Bool) throws(ForgeError) {
+    self.path = path
+    guard FileManager.default.fileExists(atPath: path) else { return }
+    let names = try Self.names(in: path)
+    guard force || names.isEmpty else {
+      throw ForgeError(
+        .refused, "directory is not empty", on: path,
+        advice: "choose another directory, or use --force to replace an earlier export")
+    }
+  }
+
+  /// Writes a file for each definition, then removes the other JSON files of its kind.
+  ///
+  /// The files of an unknown kind stay: they may be the only copy. Throws category `configuration`.
+  package func write(_ workloads: Workloads) throws(ForgeError) {
+    try Self.create(path)
+    for kind in Workload.Kind.allCases where workloads.failures[kind] == nil {
+      let directory = "\(path)/\(kind.plural)"
+      try Self.create(directory)
+      // A symlink would lead the secrets, and the removal, out of the export.
+      guard Self.fileType(of: directory) == .typeDirectory else {
+        throw Self.failure(directory, "symlink or wrong file type")
+      }
+      guard unsafe chmod(directory, 0o700) == 0 else {
+        throw Self.failure(directory, Errno(rawValue: errno).description)
+      }
+      let names = try Self.names(in: directory)
+      var stale = Set(names.filter { $0.hasSuffix(".json") }.map { "\(directory)/\($0)" })
+      for workload in workloads.definitions where workload.kind == kind {
+        let file = "\(path)/\(workload.path)"
+        guard let text = try? workload.content.prettyJSON() else {
+          throw ForgeError(.internalFault, "cannot encode the definition", on: file)
+        }
+        try PrivateFile.write((text + "\n").utf8, to: file)
+        stale.remove(file)
+      }
+      for file in stale.sorted() {
+        guard unsafe unlink(file) == 0 else {
+          throw Self.failure(file, Errno(rawValue: errno).description)
+        }
+      }
+    }
+  }
+
+  private static func create(_ path: String) throws(ForgeError) {
+    if unsafe mkdir(path, 0o700) == 0 { return }
+    let fault = Errno(rawValue: errno)
+    guard fault == .fileExists else { throw failure(path, fault.description) }
+  }
+
+  private static func names(in path: String) throws(ForgeError) -> [String] {
+    guard let names = try? FileManager.default.contentsOfDirectory(atPath: path) else {
+      throw failure(path, "not a readable directory")
+    }
+    return names
+  }
+
+  private static func fileType(of path: String) -> FileAttributeType? {
+    (try? FileManager.default.attributesOfItem(atPath: path))?[.type] as? FileAttributeType
+  }
+
+  private static func failure(_ path: String, _ observed: String) -> ForgeError {
+    ForgeError(
+      .configuration, "cannot write the export", on: path, observed: observed,
+      advice: "check that the parent directory exists and is writable, or choose another directory")
+  }
+}

@@ -1,0 +1,52 @@
+import ForgeDCOS
+package import ForgeNodeProtocol
+import ForgeSupport
+
+/// The result of `export` in words.
+package struct ExportText: Sendable {
+  private let workloads: Workloads
+  private let directory: String
+
+  package init(_ workloads: Workloads, directory: String) {
+    self.workloads = workloads
+    self.directory = directory
+  }
+
+  /// For standard error, in every output format.
+  package static let secretsNote =
+    "note: the files may contain secrets, so they have mode 0600 and their directories 0700"
+
+  package var lines: [String] {
+    let counts = Workload.Kind.allCases.filter { workloads.failures[$0] == nil }.map { kind in
+      workloads.definitions.filter { $0.kind == kind }.count.of(kind.rawValue)
+    }
+    return ["Exported \(counts.joined(separator: ", ")) to \(directory)."] + hosts + packages
+  }
+
+  private var hosts: [String] {
+    var table = Table(header: ["KIND", "ID", "HOST", "STATUS"])
+    for workload in workloads.definitions {
+      for host in workload.vendorHosts {
+        let status = host.isKnownGone ? "gone since 2023" : "probably gone"
+        table.add([workload.kind.rawValue, workload.id.printable, host.rawValue, status])
+      }
+    }
+    let rows = table.lines
+    guard rows.count > 1 else { return ["No exported definition names the vendor's hosts."] }
+    return ["", "Downloads from the vendor's hosts will fail at the next restart:"] + rows
+      + ["Copy the files from a running task's sandbox to your own server, and change the URLs."]
+  }
+
+  private var packages: [String] {
+    var table = Table(header: ["ID", "PACKAGE"])
+    for workload in workloads.definitions {
+      if let name = workload.packageName { table.add([workload.id.printable, name.printable]) }
+    }
+    let rows = table.lines
+    guard rows.count > 1 else { return [] }
+    let advice =
+      "Cosmos's default catalog, \(VendorHost.catalog.rawValue), is gone: "
+      + "reinstalling these needs another repository."
+    return ["", "Installed from packages, whose data is not exported:"] + rows + [advice]
+  }
+}

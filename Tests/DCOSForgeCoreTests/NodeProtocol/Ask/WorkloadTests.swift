@@ -1,0 +1,108 @@
+@testable import ForgeDCOS
+@testable import ForgeModel
+@testable import ForgeNodeProtocol
+@testable import ForgeReporting
+@testable import ForgeSupport
+@testable import ForgeTestSupport
+import Testing
+
+@Suite struct WorkloadTests {
+  private let sample = WorkloadSamples.workloads()
+
+  private func json(_ id: String) throws -> String {
+    let workload = try #require(sample.definitions.first(where: { $0.id == id }))
+    return try workload.content.lineJSON()
+  }
+
+  @Test func readOnlyFieldsAreRemoved() throws {
+    let web = try #require(sample.definitions.first(where: { $0.id == "/prod/web" }))
+    let names: [String] = web.content.members.map(\.name)
+    #expect(
+      names == [
+        "backoffFactor", "cmd", "container", "cpus", "env", "id", "instances", "labels", "mem",
+        "portDefinitions",
+      ])
+    #expect(try json("/prod/web").contains(#""version":"1""#))
+    #expect(try !json("/prod/pair").contains("version"))
+    #expect(try json("/prod") == #"{"dependencies":["/kafka"],"enforceRole":true,"id":"/prod"}"#)
+    #expect(try json("once") == #"{"id":"once","run":{"cmd":"true"}}"#)
+    // The Go CLI reads `mem` as an integer, and would refuse 32.0.
+    let nightly =
+      #"{"id":"nightly","run":{"cmd":"true","mem":32},"#
+      + #""schedules":[{"cron":"0 3 * * *","id":"default"}]}"#
+    #expect(try json("nightly") == nightly)
+  }
+
+  @Test(arguments: ["Grüße 日本語 😀", #""cpus":0.1,"#, ":1.15,", ":9007199254740993}"])
+  func textAndNumbersSurvive(_ part: String) throws {
+    #expect(try json("/prod/web").contains(part))
+  }
+
+  @Test(arguments: [
+    "", "<html>", "[]", "{}", #"{"apps":[{}]}"#, #"{"apps":[{"id":"/a"},{"id":"/a"}]}"#,
+  ])
+  func anInvalidBodyMakesOnlyItsKindUnknown(_ body: String) {
+    let workloads = WorkloadSamples.workloads(apps: body)
+    #expect(Array(workloads.failures.keys) == [Workload.Kind.app])
+    #expect(workloads.definitions == sample.definitions.filter { $0.kind != .app })
+  }
+
+  @Test(arguments: [Workload.Kind.app, Workload.Kind.job])
+  func noIDEscapesOrCollides(_ kind: Workload.Kind) throws {
+    let ids: [String] = [
+      "/a/b", "/a_b", "a/b", "/A/b", "/a//b", "/a/b/", "", "/", ".", "..", "/..", "/../../x",
+      "/a/../../x", "/-rf", "/a\u{0}b", "/a\nb", "/é", "/" + String(repeating: "a", count: 300),
+    ]
+    var paths: Set<String> = []
+    for id in ids {
+      let response = JSONValue.object([JSONValue.Member(name: "id", value: .string(id))])
+      let workload = try #require(Workload(kind, response: response))
+      let parts: [String] = workload.path.split(separator: "/").map { String($0) }
+      #expect(parts.count == 2 && parts[0] == kind.plural, "\(workload.path)")
+      #expect(!parts[1].hasPrefix(".") && parts[1].utf8.count < 230, "\(workload.path)")
+      paths.insert(workload.path.lowercased())
+    }
+    #expect(paths.count == ids.count)
+  }
+
+  @Test(arguments: [
+    ("https://downloads.mesosphere.com/a.zip", 1), ("wget HTTP://Downloads.DCOS.io:80/a", 1),
+    ("curl 'universe.mesosphere.com/repo'", 1), ("https://mirror/downloads.mesosphere.com/a", 0),
+    ("${MIRROR}/downloads.dcos.io/a", 0), ("https://downloads.mesosphere.com.example.org/a", 0),
+  ])
+  func onlyAHostCountsAsTheVendors(text: String, count: Int) {
+    #expect(VendorHost.named(in: text).count == count)
+  }
+
+  @Test func whatWillFailIsListed() {
+    let lines = ExportText(sample, directory: "out").lines
+    #expect(lines[0] == "Exported 2 apps, 1 pod, 2 groups, 2 jobs to out.")
+    let rows: [String] = [
+      "KIND  ID          HOST                      STATUS",
+      "app   /kafka      downloads.mesosphere.com  gone since 2023",
+      "app   /kafka      downloads.dcos.io         probably gone",
+      "pod   /prod/pair  downloads.mesosphere.io   probably gone",
+    ]
+    #expect(Array(lines[3...6]) == rows)
+    #expect(lines.contains("/kafka  kafka 2.3.0"))
+    let record = ExportRecord(Samples.spec, WorkloadSamples.workloads(jobs: nil), directory: "out")
+    #expect(record.files[0].goneHosts == ["downloads.mesosphere.com"])
+    #expect(record.files[0].probablyGoneHosts == ["downloads.dcos.io"])
+    #expect(record.files[1].goneHosts.isEmpty)
+    #expect(record.missing == ["job": "no response"])
+  }
+
+  @Test func differencesSayWhatARestoreDoes() {
+    let live = WorkloadSamples.workloads(
+      apps: #"{"apps":[{"id":"/web"},{"id":"/db","mem":2},{"id":"/same","tasksRunning":1}]}"#,
+      jobs: "[]")
+    let backup = WorkloadSamples.workloads(
+      apps: #"{"apps":[{"id":"/db","mem":1},{"id":"/same","tasksRunning":0}]}"#,
+      jobs: #"[{"id":"nightly"}]"#)
+    let expected = ["app /db: reverted", "app /web: removed", "job nightly: restored"]
+    #expect(live.differences(from: backup) == expected)
+    #expect(
+      sample.differences(from: WorkloadSamples.workloads(jobs: nil))
+        == ["jobs: cannot be compared; those of the backup are unknown"])
+  }
+}

@@ -1,0 +1,69 @@
+@testable import ForgeModel
+@testable import ForgeNodeProtocol
+import Foundation
+import Testing
+
+@testable import DCOSForgeCore
+@testable import ForgeTestSupport
+
+@Suite struct ExportDirectoryTests {
+  private let scratch: Scratch
+  private var path: String { scratch.file("export") }
+
+  init() throws { scratch = try Scratch() }
+
+  private func export(_ workloads: Workloads, force: Bool = false) throws {
+    try ExportDirectory(path, force: force).write(workloads)
+  }
+
+  private func entries() throws -> [String] {
+    try FileManager.default.subpathsOfDirectory(atPath: path).sorted()
+  }
+
+  @Test func everyDefinitionGetsAPrivateFile() throws {
+    try export(WorkloadSamples.workloads())
+    let names = try entries()
+    #expect(
+      names == [
+        "apps", "apps/kafka.json", "apps/prod_web.json", "groups", "groups/prod.json",
+        "groups/prod_empty.json", "jobs", "jobs/nightly.json", "jobs/once.json", "pods",
+        "pods/prod_pair.json",
+      ])
+    for name in names + ["."] {
+      let attributes = try FileManager.default.attributesOfItem(atPath: "\(path)/\(name)")
+      let mode = attributes[.posixPermissions] as? Int
+      let expected: Int = name.hasSuffix(".json") ? 0o600 : 0o700
+      #expect(mode == expected, "\(name)")
+    }
+    let web = try String(contentsOfFile: path + "/apps/prod_web.json", encoding: .utf8)
+    #expect(web.contains("Grüße 日本語 😀"))
+  }
+
+  @Test func onlyForceReplacesAnExport() throws {
+    try export(WorkloadSamples.workloads())
+    try Data().write(to: URL(filePath: path + "/apps/notes.txt"))
+    let later = WorkloadSamples.workloads(apps: #"{"apps":[{"id":"/new"}]}"#, jobs: nil)
+    let error = #expect(throws: ForgeError.self) { try export(later) }
+    #expect(error?.category == .refused)
+    try export(later, force: true)
+    let names = try entries()
+    #expect(names.filter { $0.hasPrefix("apps/") } == ["apps/new.json", "apps/notes.txt"])
+    // The jobs are unknown now, so their files may be the only copy.
+    #expect(names.contains("jobs/nightly.json"))
+  }
+
+  @Test func aSymlinkDoesNotLeadOutOfTheExport() throws {
+    let files = FileManager.default
+    let other = scratch.file("other")
+    for directory in [path, other] {
+      try files.createDirectory(atPath: directory, withIntermediateDirectories: true)
+    }
+    try Data().write(to: URL(filePath: other + "/mine.json"))
+    try files.createSymbolicLink(atPath: path + "/apps", withDestinationPath: other)
+    let error = #expect(throws: ForgeError.self) {
+      try export(WorkloadSamples.workloads(), force: true)
+    }
+    #expect(error?.category == .configuration)
+    #expect(try files.contentsOfDirectory(atPath: other) == ["mine.json"])
+  }
+}
