@@ -14,6 +14,18 @@ from .service import ApiError, invalid, timestamp, validate_run, with_defaults
 KEPT_VERSIONS = 10
 BACKOFF_STATES = (FINISHED, "TASK_FAILED", "TASK_ERROR")
 VIABLE_SECONDS = 60  # a task that ran this long resets the backoff
+# Marathon returns these, and ignores them in a new app.
+READ_ONLY = (
+    "version",
+    "versionInfo",
+    "deployments",
+    "tasks",
+    "tasksStaged",
+    "tasksRunning",
+    "tasksHealthy",
+    "tasksUnhealthy",
+    "lastTaskFailure",
+)
 DEFAULTS: Json = {
     "id": "",
     "cmd": None,
@@ -59,17 +71,27 @@ class Backoff(NamedTuple):
     until: float = 0
 
 
+def parse_id(given: str) -> str:
+    absolute = "/" + given.strip("/")
+    if not re.fullmatch(r"(/[a-z0-9]([a-z0-9.-]*[a-z0-9])?)+", absolute):
+        raise invalid("/id", "must fully match regular expression")
+    return absolute
+
+
 def parse_app(given: Json) -> Json:
     """Returns the definition with its defaults, or raises ApiError."""
-    spec = with_defaults(given, DEFAULTS)
-    spec["id"] = "/" + spec["id"].strip("/")
-    if not re.fullmatch(r"(/[a-z0-9]([a-z0-9.-]*[a-z0-9])?)+", spec["id"]):
-        raise invalid("/id", "must fully match regular expression")
+    spec = with_defaults({key: given[key] for key in given if key not in READ_ONLY}, DEFAULTS)
+    spec["id"] = parse_id(spec["id"])
+    if spec.get("uris") and spec["fetch"]:
+        raise invalid("/uris", "may not be set in conjunction with fetch")
     validate_run(spec)
     if spec["container"] not in (None, {"type": "MESOS"}) or spec["fetch"] or spec["healthChecks"]:
         raise invalid("/", "the stand-in runs plain commands: no images, URIs or health checks")
     if not all(isinstance(one, dict) for one in spec["portDefinitions"]):
         raise invalid("/portDefinitions", "must hold objects")
+    ports = [one.get("port", 0) for one in spec["portDefinitions"]]
+    if spec.pop("ports", ports) != ports and given.get("portDefinitions") is not None:
+        raise invalid("/", "cannot specify both ports and port definitions")
     for constraint in spec["constraints"]:
         try:
             _host_pattern(constraint)
@@ -94,6 +116,7 @@ class AppScheduler(Scheduler):
         super().__init__(session, info)
         self.apps: dict[str, App] = self.state.setdefault("apps", {})
         self.deployments: dict[str, Json] = self.state.setdefault("deployments", {})  # by app id
+        self.groups: dict[str, Json] = self.state.setdefault("groups", {})  # the posted ones
         self.backoffs: dict[str, Backoff] = {}
 
     def put(self, spec: Json, *, force: bool, restart: bool = False) -> Json:

@@ -61,6 +61,9 @@ class Job(TypedDict):
 
 def parse_job(given: Json) -> Json:
     """Returns the definition with its defaults, or raises ApiError."""
+    # jobspec.schema.json allows no other fields, so none that `embed` adds but the schedules.
+    if unknown := given.keys() - {*JOB_DEFAULTS, "dependencies", "schedules"}:
+        raise invalid("/", f"Additional properties are not allowed: {', '.join(sorted(unknown))}")
     spec = with_defaults({key: given.get(key) for key in JOB_DEFAULTS}, JOB_DEFAULTS)
     run = spec["run"]
     if not re.fullmatch(r"[a-z0-9]([a-z0-9.-]*[a-z0-9])?", spec["id"]):

@@ -2,12 +2,22 @@
 
 import re
 import time
+from posixpath import dirname
 
-from .. import mesos, web, zookeeper
-from .apps import App, AppScheduler, Backoff, parse_app
+from .. import mesos, node, web, zookeeper
+from .apps import App, AppScheduler, Backoff, parse_app, parse_id
 from .driver import Json
 from .scheduler import FAILOVER_SECONDS, RUNNING, STAGING, STARTING, Task
-from .service import ApiError, Service, flag, json_body, json_response, timestamp
+from .service import (
+    ApiError,
+    Service,
+    flag,
+    invalid,
+    json_body,
+    json_response,
+    timestamp,
+    with_defaults,
+)
 
 PORT = 8080
 ROLE = "slave_public"  # DC/OS reserves the resources of public agents for this role
@@ -52,20 +62,45 @@ def app_view(scheduler: AppScheduler, app: App) -> Json:
     return view | ({"lastTaskFailure": app["last_failure"]} if "last_failure" in app else {})
 
 
-def group_view(scheduler: AppScheduler, group_id: str) -> Json:
-    """Groups are not stored: they follow from the ids of the apps."""
-    prefix = group_id.rstrip("/") + "/"
-    names = [app_id[len(prefix) :] for app_id in scheduler.apps if app_id.startswith(prefix)]
-    if not names and prefix != "/":
+def group_ids(scheduler: AppScheduler) -> set[str]:
+    """The posted groups, and those that follow from the ids of apps and groups."""
+    ids = [*scheduler.apps, *scheduler.groups]
+    parents = (one[: slash.start()] or "/" for one in ids for slash in re.finditer("/", one))
+    return {"/", *scheduler.groups, *parents}
+
+
+def group_view(scheduler: AppScheduler, group_id: str, embeds: list[str]) -> Json:
+    ids = group_ids(scheduler)
+    if group_id not in ids:
         raise ApiError(404, f"Group '{group_id}' does not exist")
-    groups = sorted({name.partition("/")[0] for name in names if "/" in name})
-    return {
-        "id": group_id,
-        "apps": [app_view(scheduler, scheduler.apps[prefix + n]) for n in names if "/" not in n],
-        "groups": [group_view(scheduler, prefix + name) for name in groups],
+    apps = [app for app_id, app in scheduler.apps.items() if dirname(app_id) == group_id]
+    groups = [one for one in sorted(ids - {"/"}) if dirname(one) == group_id]
+    versions = [one["version"] for one in scheduler.apps.values()]
+    view: Json = {"id": group_id, "dependencies": [], "version": max([timestamp(0), *versions])}
+    members: Json = {
+        "apps": [app_view(scheduler, app) for app in apps],
+        "groups": [group_view(scheduler, one, embeds) for one in groups],
         "pods": [],
-        "dependencies": [],
     }
+    embedded = {name: members[name] for name in members if not embeds or f"group.{name}" in embeds}
+    return view | scheduler.groups.get(group_id, {}) | embedded
+
+
+def create_group(scheduler: AppScheduler, request: web.Message) -> web.Message:
+    given = with_defaults(json_body(request), {"id": "", "dependencies": []})
+    group_id = parse_id(given["id"])
+    if "version" in given:
+        raise invalid("/version", "not allowed in conjunction with other properties.")
+    if given.get("apps") or given.get("groups"):
+        raise invalid("/", "the stand-in creates only empty groups")
+    if group_id in group_ids(scheduler):
+        raise ApiError(409, f"Group {group_id} is already created. Use PUT to change this group.")
+    if group_id in scheduler.apps:
+        raise ApiError(409, f"An app with the path {group_id} already exists.")
+    version = timestamp(time.time())
+    kept = {name: given[name] for name in ("dependencies", "enforceRole") if name in given}
+    scheduler.groups[group_id] = kept | {"version": version}
+    return deployment_result({"id": node.new_id(), "version": version}, 201)
 
 
 def queue_view(scheduler: AppScheduler) -> list[Json]:
@@ -121,7 +156,10 @@ def route_app(scheduler: AppScheduler, request: web.Message, path: re.Match[str]
     app_id, resource, item = path.groups()
     app, force = scheduler.apps.get(app_id), flag(request, "force")
     if (request.method, resource) == ("PUT", None):
-        spec = parse_app((app["spec"] if app else {}) | json_body(request) | {"id": app_id})
+        update = json_body(request)
+        if "version" in update and update.keys() - {"id", "version"}:
+            raise invalid("/", "The 'version' field may only be combined with the 'id' field.")
+        spec = parse_app((app["spec"] if app else {}) | update | {"id": app_id})
         return deployment_result(scheduler.put(spec, force=force), 200 if app else 201)
     if app is None:
         raise ApiError(404, f"App '{app_id}' does not exist")
@@ -190,7 +228,12 @@ class Marathon(Service[AppScheduler]):
             case "GET", "v2", "queue":
                 return json_response({"queue": queue_view(scheduler)})
             case "GET", "v2", "groups", *parts:
-                return json_response(group_view(scheduler, "/" + "/".join(filter(None, parts))))
+                group_id, embeds = "/" + "/".join(filter(None, parts)), request.query().get("embed")
+                return json_response(group_view(scheduler, group_id, embeds or []))
+            case "POST", "v2", "groups":
+                return create_group(scheduler, request)
+            case "GET", "v2", "pods":
+                return json_response([])
             case "GET", "v2", "apps":
                 apps = scheduler.apps.values()
                 return json_response({"apps": [app_view(scheduler, app) for app in apps]})
