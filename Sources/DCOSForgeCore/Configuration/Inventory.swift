@@ -1,0 +1,278 @@
+package import ForgeModel
+import ForgeSupport
+
+/// The masters and agents in dcos-ansible's inventory (INI or YAML) or in DC/OS's config.yaml.
+package struct Inventory: Sendable {
+  /// A node and how SSH reaches it.
+  package struct Host: Hashable, Sendable {
+    /// A host name or an IPv4 address, safe as an argument of ssh.
+    package var host: String
+    package var role: NodeRole
+    package var user: String?
+    package var port: Int?
+
+    package init(host: String, role: NodeRole, user: String? = nil, port: Int? = nil) {
+      self.host = host
+      self.role = role
+      self.user = user
+      self.port = port
+    }
+  }
+
+  /// In file order, each once; never empty.
+  package let hosts: [Host]
+
+  /// Recognizes the format by the content; throws category `configuration`.
+  package init(_ bytes: [UInt8], file: String) throws(ForgeError) {
+    let limit = YAMLReader.Limits().bytes
+    guard bytes.count <= limit else {
+      throw ForgeError(
+        .configuration, "the file is larger than \(ByteCount(bytes: Int64(limit)))", on: file,
+        advice: "pass an inventory with only this cluster's hosts")
+    }
+    if let encoding = SavedText.foreignEncoding(of: bytes) {
+      throw ForgeError(
+        .configuration, "the file is \(encoding)", on: file, advice: "save it as UTF-8")
+    }
+    var reader = InventoryReader(source: SourceText(bytes), file: file)
+    if reader.isYAML { try reader.readYAML(bytes) } else { try reader.readINI() }
+    hosts = try reader.hosts()
+    guard !hosts.isEmpty else {
+      throw ForgeError(
+        .configuration, "no masters or agents found", on: file,
+        advice: "pass an Ansible inventory with the groups masters, agents_private and "
+          + "agents_public, or a DC/OS config.yaml with master_list and agent_list")
+    }
+  }
+}
+
+/// Ansible's model of an inventory, which all formats are read into: hosts in nested groups, both
+/// with variables.
+///
+/// Only the values that masters and agents use are checked, and no message quotes a line:
+/// inventories hold passwords.
+struct InventoryReader {
+  /// The value of a variable.
+  struct Setting {
+    var text: String
+    var line: Int
+    /// The highest wins: the host's own, then the deepest group's, then the last group's by name.
+    var rank = (depth: Int.max, group: "")
+  }
+
+  /// What a group or a host has, with all that it inherits.
+  private struct Scope {
+    var depth = 0
+    var roles: Set<NodeRole> = []
+    var variables: [String: Setting] = [:]
+
+    mutating func inherit(_ parent: Scope) {
+      depth = max(depth, parent.depth + 1)
+      roles.formUnion(parent.roles)
+      variables.merge(parent.variables) { one, other in one.rank < other.rank ? other : one }
+    }
+
+    /// Ansible prefers the variable of its SSH plugin to the general one.
+    subscript(name: String) -> Setting? {
+      variables["ansible_ssh_" + name] ?? variables["ansible_" + name]
+    }
+  }
+
+  /// The variables that are read.
+  static let variables: Set<String> = [
+    "ansible_host", "ansible_user", "ansible_port", "ansible_ssh_host", "ansible_ssh_user",
+    "ansible_ssh_port",
+  ]
+  /// Source: inventory.example of dcos/dcos-ansible.
+  private static let roles: [String: NodeRole] = [
+    "masters": .master, "agents_private": .agent, "agents_public": .publicAgent,
+  ]
+  /// Bounds the work on repeated ranges; a host may be in several groups.
+  private static let maximumEntries = 8 * NodeSet.maximumCount
+  private static let maximumNesting = 32
+  /// In bytes (RFC 1035).
+  private static let maximumNameLength = 253
+
+  let source: SourceText
+  let file: String
+  var groupVariables: [String: [String: Setting]] = [:]
+  var parents: [String: [(name: String, line: Int)]] = [:]
+  private var entries: [(name: String, group: String, line: Int)] = []
+  private var hostScopes: [String: Scope] = [:]
+  private var groupScopes: [String: Scope] = [:]
+
+  init(source: SourceText, file: String) {
+    self.source = source
+    self.file = file
+  }
+
+  /// An error on a line, with the character there that cannot be seen.
+  func fault(_ summary: String, line: Int, _ advice: String) -> ForgeError {
+    let text = source.line(at: SourcePosition(file: file, line: line, column: 1)) ?? ""
+    let hidden = text.unicodeScalars.filter { !$0.isASCII }.compactMap { SavedText.name(of: $0) }
+    return ForgeError(
+      .configuration, summary, on: "\(file):\(line)",
+      observed: hidden.first.map { "the line has \($0)" } ?? "", advice: advice)
+  }
+
+  // MARK: adding hosts
+
+  mutating func add(
+    host name: String, to group: String, _ variables: [String: Setting] = [:], line: Int
+  ) throws(ForgeError) {
+    entries.append((name, group, line))
+    hostScopes[name, default: Scope()].variables.merge(variables) { _, later in later }
+    guard hostScopes.count <= NodeSet.maximumCount, entries.count <= Self.maximumEntries else {
+      throw tooMany(line: line)
+    }
+  }
+
+  /// Adds the hosts of a pattern such as `agent[01:20].example.com:2222`.
+  mutating func add(
+    pattern: String, to group: String, _ variables: [String: Setting], line: Int
+  ) throws(ForgeError) {
+    // An IPv6 address is refused later, and only for a master or an agent.
+    guard !pattern.contains("::"), pattern.utf8.count <= Self.maximumNameLength else {
+      return try add(host: pattern, to: group, variables, line: line)
+    }
+    var rest = pattern[...]
+    var own = variables
+    if let colon = rest.lastIndex(of: ":"), !rest[colon...].contains("]") {
+      let port = Setting(text: String(rest[colon...].dropFirst()), line: line)
+      own.merge(["ansible_port": port]) { given, _ in given }
+      rest = rest[..<colon]
+    }
+    var names = [""]
+    while let opening = rest.firstIndex(of: "[") {
+      guard let closing = rest[opening...].firstIndex(of: "]"),
+        let items = Self.items(inRange: rest[opening..<closing].dropFirst())
+      else {
+        throw fault(
+          "invalid host range or section header", line: line,
+          "use an ascending range such as agent[01:20] or agent-[a:f], or a header such as "
+            + "[masters]")
+      }
+      guard names.count * items.count <= NodeSet.maximumCount else { throw tooMany(line: line) }
+      let text = String(rest[..<opening])
+      names = names.flatMap { head in items.map { "\(head)\(text)\($0)" } }
+      rest = rest[closing...].dropFirst()
+    }
+    for name in names { try add(host: name + String(rest), to: group, own, line: line) }
+  }
+
+  /// The items of `FIRST:LAST` or `FIRST:LAST:STEP`, up to one more than the limit.
+  ///
+  /// Source: `expand_hostname_range` in Ansible's plugins/inventory/__init__.py.
+  private static func items(inRange text: Substring) -> [String]? {
+    let bounds = text.split(separator: ":", omittingEmptySubsequences: false).map { String($0) }
+    guard (2...3).contains(bounds.count), let step = UInt16(bounds.count == 3 ? bounds[2] : "1"),
+      step > 0
+    else { return nil }
+    let letters = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ".map { String($0) }
+    if let first = letters.firstIndex(of: bounds[0]), let last = letters.firstIndex(of: bounds[1]),
+      first <= last
+    {
+      return stride(from: first, through: last, by: Int(step)).map { letters[$0] }
+    }
+    let width = bounds[0].hasPrefix("0") ? bounds[0].count : 1
+    guard let first = UInt32(bounds[0].isEmpty ? "0" : bounds[0]), let last = UInt32(bounds[1]),
+      first <= last, width == 1 || width == bounds[1].count
+    else { return nil }
+    let end = min(Int(last), Int(first) + NodeSet.maximumCount * Int(step))
+    return stride(from: Int(first), through: end, by: Int(step)).map { number -> String in
+      let digits = String(number)
+      return String(repeating: "0", count: max(0, width - digits.count)) + digits
+    }
+  }
+
+  private func tooMany(line: Int) -> ForgeError {
+    fault(
+      "too many hosts", line: line,
+      "list only this cluster's hosts, at most \(NodeSet.maximumCount)")
+  }
+
+  // MARK: the result
+
+  mutating func hosts() throws(ForgeError) -> [Inventory.Host] {
+    for entry in entries {
+      let group = try scope(of: entry.group, level: 0, line: entry.line)
+      hostScopes[entry.name]?.inherit(group)
+    }
+    var found: [Inventory.Host] = []
+    var seen: [String: (role: NodeRole, line: Int)] = [:]
+    for entry in entries {
+      for role in NodeRole.allCases where groupScopes[entry.group]?.roles.contains(role) == true {
+        let host = try checkedHost(entry.name, role: role, line: entry.line)
+        // Behind a port forwarder, nodes differ only in their ports.
+        let key = "\(host.host.lowercased()):\(host.port ?? 22)"
+        guard let earlier = seen[key] else {
+          seen[key] = (role, entry.line)
+          found.append(host)
+          continue
+        }
+        guard earlier.role == role else {
+          throw fault(
+            "\(host.host) has two roles, \(earlier.role.rawValue) and \(role.rawValue)",
+            line: entry.line, "remove it here or on line \(earlier.line)")
+        }
+      }
+    }
+    return found
+  }
+
+  private mutating func scope(of group: String, level: Int, line: Int) throws(ForgeError) -> Scope {
+    if let known = groupScopes[group] { return known }
+    guard level <= Self.maximumNesting else {
+      throw fault(
+        "a group contains itself, or is nested more than \(Self.maximumNesting) levels deep",
+        line: line, "remove the group from these children")
+    }
+    var result = Scope()
+    if group != "all" {
+      result.inherit(try scope(of: "all", level: 0, line: line))
+      for parent in parents[group] ?? [] {
+        result.inherit(try scope(of: parent.name, level: level + 1, line: parent.line))
+      }
+    }
+    if let role = Self.roles[group] { result.roles.insert(role) }
+    for (name, setting) in groupVariables[group] ?? [:] {
+      let rank = (depth: result.depth, group: group)
+      result.variables[name] = Setting(text: setting.text, line: setting.line, rank: rank)
+    }
+    groupScopes[group] = result
+    return result
+  }
+
+  private func checkedHost(_ name: String, role: NodeRole, line: Int) throws(ForgeError)
+    -> Inventory.Host
+  {
+    let settings = hostScopes[name] ?? Scope()
+    let address = settings["host"] ?? Setting(text: name, line: line)
+    guard Self.isHost(address.text) else {
+      throw fault(
+        "invalid host", line: address.line,
+        "use an IPv4 address, or a host name of letters, digits, dots, hyphens and underscores "
+          + "that does not start with a hyphen")
+    }
+    let user = try value(of: settings["user"], ScalarType<String>.account, "SSH user")
+    let port = try value(of: settings["port"], ScalarType<Int>.integer(1...65535), "SSH port")
+    return Inventory.Host(host: address.text, role: role, user: user, port: port)
+  }
+
+  private static func isHost(_ text: String) -> Bool {
+    text.utf8.count <= maximumNameLength && !text.hasPrefix("-") && !text.hasPrefix(".")
+      && text.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "._-".contains($0)) }
+      && URLAuthority(of: text).hostFault == nil
+  }
+
+  private func value<Value: Sendable>(
+    of setting: Setting?, _ type: ScalarType<Value>, _ what: String
+  ) throws(ForgeError) -> Value? {
+    guard let setting else { return nil }
+    do throws(ScalarFault) { return try type.read(setting.text) } catch {
+      throw fault(
+        "invalid \(what)", line: setting.line,
+        "use \(error.reason.isEmpty ? type.name : error.reason)")
+    }
+  }
+}

@@ -1,0 +1,153 @@
+@testable import ForgeConfiguration
+@testable import ForgeModel
+import Testing
+
+@Suite struct InventoryTests {
+  private static let ini = """
+    ; production
+    m1 ansible_host=10.0.0.1 note="two words" # an alias
+    [bootstraps]
+    boot.example.com
+
+    [masters] # control plane
+    m1
+    [agents_public]
+    edge.example.com:2200 ansible_user='core'
+    [agents_private:children]
+    rack1
+    [rack1]
+    a[09:10].example.com
+    a09.example.com
+    [agents_windows]
+    [2001:db8::1]:5986 ansible_user=CORP\\admin ansible_password=<secret>
+    [rack1:vars]
+    ansible_user = "rack"
+    [agents_private:vars]
+    ansible_user=agent
+    ansible_ssh_port=2222
+    [all:vars]
+    ansible_user=centos
+    motd=it's ours
+
+    """
+
+  private static let expected = [
+    "master centos@10.0.0.1:-", "public_agent core@edge.example.com:2200",
+    "agent rack@a09.example.com:2222", "agent rack@a10.example.com:2222",
+  ]
+
+  private func hosts(_ text: String) throws -> [String] {
+    try Inventory(Array(text.utf8), file: "hosts").hosts.map { host -> String in
+      let port = host.port.map { String($0) } ?? "-"
+      return "\(host.role.rawValue) \(host.user ?? "-")@\(host.host):\(port)"
+    }
+  }
+
+  private func refusal(_ bytes: [UInt8]) -> ForgeError? {
+    do throws(ForgeError) {
+      _ = try Inventory(bytes, file: "hosts")
+      return nil
+    } catch { return error }
+  }
+
+  @Test func anINIInventoryIsReadHoweverItWasSaved() throws {
+    let ini = Self.ini
+    let variants: [String] = [
+      ini, "\u{FEFF}" + ini, ini.replacing("\n", with: "\r\n"), ini.replacing("\n", with: "\r"),
+      ini.replacing("\n", with: " \t\n  "), ini.replacing(" ", with: "\t"), String(ini.dropLast()),
+    ]
+    for text in variants { #expect(try hosts(text) == Self.expected) }
+  }
+
+  @Test func aYAMLInventoryGivesTheSame() throws {
+    let text = """
+      all:
+        vars: {ansible_user: centos}
+        children:
+          masters:
+            hosts:
+              m1: {ansible_host: 10.0.0.1}
+          agents_public:
+            hosts:
+              edge.example.com:2200: {ansible_user: core}
+          agents_private:
+            vars: {ansible_user: agent, ansible_ssh_port: 2222}
+            children:
+              rack1:
+      rack1:
+        vars: {ansible_user: rack}
+        hosts:
+          a[09:10].example.com:
+      """
+    #expect(try hosts(text) == Self.expected)
+  }
+
+  @Test func aConfigHasListsOrJSONText() throws {
+    let text = """
+      ---
+      agent_list: |-
+        ["10.0.1.1", "10.0.1.1"]
+      master_list:
+      - 10.0.0.1
+      public_agent_list:
+      ssh_port: '2222'
+      ssh_user: core
+      """
+    #expect(try hosts(text) == ["agent core@10.0.1.1:2222", "master core@10.0.0.1:2222"])
+  }
+
+  @Test func rangesHaveStepsAndLetters() throws {
+    let found = try Inventory(Array("[masters]\n[a:b]-[8:12:4].x".utf8), file: "hosts").hosts
+    #expect(found.map(\.host) == ["a-8.x", "a-12.x", "b-8.x", "b-12.x"])
+    #expect(try hosts("[agents_private]\na[1:8192]").count == NodeSet.maximumCount)
+  }
+
+  @Test func portsTellHostsApart() throws {
+    let text = "[masters]\nm ansible_host=gate ansible_port=1\n[agents_private]\ngate:2"
+    #expect(try hosts(text) == ["master -@gate:1", "agent -@gate:2"])
+  }
+
+  private static let faults: [(String, String)] = [
+    ("", "hosts: no masters or agents"),
+    ("[bootstraps]\nboot", "hosts: no masters or agents"),
+    ("cluster_name: x", "hosts: no masters or agents"),
+    ("[masters]\n-v", "hosts:2: invalid host"),
+    ("m ansible_host='a;b'\n[masters]\nm", "hosts:1: invalid host"),
+    ("[masters]\n10.0.0.256", "hosts:2: invalid host"),
+    ("[masters]\nm\u{2013}1", "hosts:2: invalid host: the line has a typographic dash"),
+    ("[masters]\nm\n[all:vars]\nansible_user=-v", "hosts:4: invalid SSH user"),
+    ("[masters]\nm:0", "hosts:2: invalid SSH port"),
+    ("[masters]\nm ansible_password=top secret", "hosts:2: expected NAME=VALUE"),
+    ("[masters]\nm ansible_password='secret", "hosts:2: unclosed quote"),
+    ("[masters]\nm[3:1]", "hosts:2: invalid host range"),
+    ("[masters]\nm[01:100]", "hosts:2: invalid host range"),
+    ("[masters]\nm[0:4000000000]", "hosts:2: too many hosts"),
+    ("[masters]\nm[1:999]-[1:999]-[1:999]", "hosts:2: too many hosts"),
+    ("[masters]\na[1:8192]\nb", "hosts:3: too many hosts"),
+    ("[ masters ]\nm", "hosts:1: invalid section header"),
+    ("[masters:children]\ntypo", "hosts:2: undefined group"),
+    ("[masters]\nm\n[masters:children]\nmasters", "hosts:4: a group contains itself"),
+    ("[masters]\nm\n[agents_public]\nM", "hosts:4: M has two roles"),
+    ("master_list: 10.0.0.1", "hosts:1: master_list is not a list"),
+    ("ssh_user: a\nmaster_list: '[\"-v\"]'", "hosts:2: invalid host"),
+    ("master_list:\n\t- 10.0.0.1", "hosts:2: invalid YAML"),
+    ("masters:\n  hosts: [m]", "hosts:2: expected a mapping"),
+    ("masters:\n  vars: {<<: {ansible_user: a}}", "hosts:2: merge keys"),
+  ]
+
+  @Test func aFaultIsNamedWithItsLine() throws {
+    for (text, message) in Self.faults {
+      let error = try #require(refusal(Array(text.utf8)), "\(text)")
+      #expect(error.category == .configuration)
+      #expect(error.description.hasPrefix(message), "\(error)")
+      #expect(!error.description.contains("secret"))
+    }
+  }
+
+  @Test func aWideOrHugeFileIsRefused() {
+    let wide: [UInt8] = Self.ini.utf8.flatMap { byte -> [UInt8] in [byte, 0] }
+    #expect(refusal(wide)?.summary == "the file is UTF-16")
+    let huge = [UInt8](repeating: 0x0A, count: 2 << 20)
+    #expect(refusal(huge)?.summary.hasPrefix("the file is larger") == true)
+  }
+}
