@@ -26,6 +26,51 @@ package struct Starter: Sendable {
     try place(masters: masters, agents: agents)
   }
 
+  /// A small copy of a cluster, with names of its own; an option that is nil follows the original.
+  package init(
+    copying source: ClusterSpec, masters: Int?, agents: Int?, memory: String?,
+    version: DCOSVersion?, cidr: String, image: String?
+  ) throws(ForgeError) {
+    let masters = masters ?? source.nodes(.master).count
+    let agents = agents ?? min(3, source.nodes(.agent).count)
+    let publicAgents = min(1, source.nodes(.publicAgent).count)
+    // A count that is out of range is passed on as it is, to be refused.
+    let all = (0...ClusterRules.maximumNodes).contains(agents) ? agents + publicAgents : agents
+    try self.init(
+      masters: masters, agents: all, memory: memory, version: version ?? source.dcos.version,
+      cidr: cidr, image: image)
+    // Names have at most 63 characters, and the shortened one must not be the original's.
+    let head = String(source.name.prefix(54))
+    file.cluster = head + (head + "-practice" == source.name ? "-copy" : "-practice")
+    file.network.name = file.cluster
+    file.packages.dockerPackage = source.packages.dockerPackage
+    file.packages.dockerVersion = source.packages.dockerVersion
+    file.packages.el8DockerVersion = source.packages.el8DockerVersion
+    // A VM has its node's name, and the original may be on the same hypervisor.
+    let short = String(head.prefix(12)).replacing("_", with: "-") + "-practice"
+    let stem = short + "-"
+    // Linux limits a host name, which may include the domain, to 64 characters.
+    if head.count > 12 { file.network.domain = short + ".internal" }
+    file.nodes[0].names = try? NodeSet(stem + "boot")
+    file.nodes[1].names = try? NodeSet(Self.names(stem + "m", masters, digits: 1))
+    guard all > 0 else { return }
+    let first = file.nodes.removeLast().addresses
+    for (role, letter, count) in [(NodeRole.agent, "a", agents), (.publicAgent, "p", publicAgents)]
+    {
+      var seen: Set<Set<String>> = []
+      let sets = source.nodes(role).map(\.attributes).filter { seen.insert(Set($0)).inserted }
+      for index in 0..<count {
+        let offset = file.nodes.count - 2
+        var node = ClusterFile.Nodes()
+        node.names = try? NodeSet("\(stem)\(letter)\(index + 1)")
+        node.role = role
+        node.addresses = first.compactMap { $0.advanced(by: offset) }
+        node.attributes = sets.isEmpty ? [] : sets[index % sets.count]
+        file.nodes.append(node)
+      }
+    }
+  }
+
   private mutating func choose(_ image: String) throws(ForgeError) {
     file.image.name = CloudImage(rawValue: image.lowercased())
     guard file.image.name == nil else { return }

@@ -58,7 +58,7 @@ package struct FilledGenconf: Sendable {
   }
 
   /// Nil when a value cannot be written.
-  private static func text(_ entries: [Entry], _ comment: (Entry) -> String?) -> String? {
+  static func text(_ entries: [Entry], _ comment: (Entry) -> String?) -> String? {
     var text = ""
     for entry in entries {
       let key = YAMLNode(.scalar(entry.name, .plain), position: entry.value.position)
@@ -101,7 +101,7 @@ package struct FilledGenconf: Sendable {
     if case .scalar(let text, _) = document.nodes[name]?.content { text } else { nil }
   }
 
-  private static func scalar(_ text: String) -> YAMLNode {
+  static func scalar(_ text: String) -> YAMLNode {
     YAMLNode(
       .scalar(text, .singleQuoted), position: SourcePosition(file: "", line: 0, column: 0))
   }
@@ -110,7 +110,7 @@ package struct FilledGenconf: Sendable {
     entry(name, scalar(text).content, origin)
   }
 
-  private static func entry(
+  static func entry(
     _ name: String, _ content: YAMLNode.Content, _ origin: String
   ) -> Entry {
     Entry(

@@ -18,11 +18,16 @@ struct InitCommand: ParsableCommand {
       The DC/OS configuration consists of cluster.yaml and ip-detect in the genconf directory next \
       to the cluster file. Only missing files are written; --force also regenerates the genconf \
       files that init wrote, unless you have edited them.
+      With --from, init writes a practice copy of another cluster, on which to try an upgrade: the \
+      same DC/OS version, configuration and number of masters, on VMs in a free subnet, with up to \
+      three private agents and one public agent. Parameters that tie the configuration to the \
+      original are omitted. --force then replaces all of the copy's files, but never the original's.
       Examples:
         dcosforge init
         dcosforge init --masters 1 --agents 2 --memory 4GiB --dcos-version 2.2.1
         dcosforge init -c north/dcosforge.yaml
         dcosforge init -c -
+        dcosforge init --from dcosforge.yaml -c practice/dcosforge.yaml
       """)
 
   @Option(
@@ -35,11 +40,18 @@ struct InitCommand: ParsableCommand {
   @Flag(help: "Replace the cluster file if it exists.")
   var force = false
 
-  @Option(help: ArgumentHelp("The number of masters: 1, 3, 5, 7 or 9.", valueName: "count"))
-  var masters = 3
+  @Option(
+    help: ArgumentHelp(
+      "Write a practice copy of this cluster file; other options override its values.",
+      valueName: "file"), completion: Candidates.clusterFile)
+  var from: String?
 
-  @Option(help: ArgumentHelp("The number of agents.", valueName: "count"))
-  var agents = 3
+  @Option(
+    help: ArgumentHelp("The number of masters: 1, 3, 5, 7 or 9. (default: 3)", valueName: "count"))
+  var masters: Int?
+
+  @Option(help: ArgumentHelp("The number of agents. (default: 3)", valueName: "count"))
+  var agents: Int?
 
   @Option(help: ArgumentHelp("Memory per VM. (default: 8GiB)", valueName: "size"))
   var memory: String?
@@ -62,9 +74,10 @@ struct InitCommand: ParsableCommand {
   mutating func validate() { config = config.asPath }
 
   func run() throws {
+    if let from { return try writeCopy(of: from) }
     let text = try Starter(
-      masters: masters, agents: agents, memory: memory, version: dcosVersion?.version, cidr: cidr,
-      image: imageForFile
+      masters: masters ?? 3, agents: agents ?? 3, memory: memory, version: dcosVersion?.version,
+      cidr: cidr, image: imageForFile
     ).text
     let bytes = Array(text.utf8)
     let reading = ClusterFileReader(environment: [:]).read(bytes, file: config, baseDirectory: "/")
@@ -92,11 +105,16 @@ struct InitCommand: ParsableCommand {
       throw ForgeError(
         .refused, "file already exists", on: config, advice: "use --force to replace it")
     }
+    try printNext(after: written, for: wroteFile ? reading.cluster : nil)
+  }
+
+  /// `cluster` is nil when its file was there already.
+  func printNext(after written: [String], for cluster: ClusterSpec?) throws {
     let option =
       config == ClusterFileReader.usualName ? "" : " -c \(try ShellCommand.quoted(config))"
     Console.standard.printNote(
       "wrote \(written.joined(separator: ", ")); next: dcosforge validate\(option)")
-    if wroteFile, let url = reading.cluster?.dcos.installer.fallbackURL {
+    if let url = cluster?.dcos.installer.fallbackURL {
       Console.standard.printNote(
         "Put your copy of dcos_generate_config.sh next to \(config). Without one, up tries\n"
           + "\(url),\nwhich may no longer be available.")
@@ -104,7 +122,7 @@ struct InitCommand: ParsableCommand {
   }
 
   /// `--image` as the file needs it: its relative paths begin at its own directory.
-  private var imageForFile: String? {
+  var imageForFile: String? {
     guard let image = image?.asPath, !image.contains("://"), image.contains(where: "./".contains),
       !FilePath(config).removingLastComponent().isEmpty
     else { return image?.asPath }
@@ -124,7 +142,7 @@ struct InitCommand: ParsableCommand {
       .read(input.bytes, file: input.name, baseDirectory: input.baseDirectory).cluster
   }
 
-  private var folder: FilePath { FilePath(config).removingLastComponent().appending("genconf") }
+  var folder: FilePath { FilePath(config).removingLastComponent().appending("genconf") }
 
   /// Removes what `init` wrote for the cluster that was replaced, unless somebody has edited it.
   private func removeUneditedGenconf(of old: ClusterSpec?, unlessOf new: ClusterSpec?) {

@@ -4,7 +4,7 @@ import ForgeSupport
 /// Findings about ranges that DC/OS and Docker take on every node.
 extension GenconfReview {
   /// A range that DC/OS or Docker uses on every node.
-  private struct AddressRange {
+  struct AddressRange {
     var name: String
     /// What an operator can choose it with; empty for a fixed one.
     var parameter: String
@@ -14,11 +14,13 @@ extension GenconfReview {
     var isRouted = false
 
     /// Whether the address is out of reach for certain.
-    func shadows(_ outer: OuterAddress) -> Bool { isRouted || outer.parameter == "master_list" }
+    fileprivate func shadows(_ outer: OuterAddress) -> Bool {
+      isRouted || outer.parameter == "master_list"
+    }
   }
 
   /// An address that nodes must reach outside their own ranges.
-  private struct OuterAddress {
+  fileprivate struct OuterAddress {
     var what: String
     var parameter: String
     var item: String
@@ -88,7 +90,7 @@ extension GenconfReview {
     }
   }
 
-  private func range(
+  private static func range(
     _ name: String, _ parameter: String, _ network: PythonValue?, isRouted: Bool = false
   ) -> AddressRange? {
     guard let network, case .v4(let bits, let length)? = PythonNetwork(network) else { return nil }
@@ -112,9 +114,16 @@ extension GenconfReview {
   }
 
   private func ranges() -> [AddressRange] {
+    let docker = dockerBridge.flatMap {
+      Self.range("Docker's bridge \($0)", "", .string("\($0)"), isRouted: true)
+    }
+    return [docker].compactMap(\.self) + Self.ranges(with: values)
+  }
+
+  /// The ranges that DC/OS takes with these values, whatever the nodes' network is.
+  static func ranges(with values: [String: String]) -> [AddressRange] {
     var ranges: [AddressRange?] = [
-      dockerBridge.flatMap { range("Docker's bridge \($0)", "", .string("\($0)"), isRouted: true) },
-      range("DC/OS's own DNS 198.51.100.0/29", "", .string("198.51.100.0/29"), isRouted: true),
+      range("DC/OS's own DNS 198.51.100.0/29", "", .string("198.51.100.0/29"), isRouted: true)
     ]
     if let bridge = values["dcos_ucr_default_bridge_subnet"] {
       ranges.append(

@@ -1,0 +1,108 @@
+import ForgeConfiguration
+import ForgeGenconf
+import ForgeModel
+import ForgeState
+import FoundationEssentials
+import Glibc
+import SystemPackage
+
+/// `init --from`: a practice copy of another cluster.
+extension InitCommand {
+  private struct Output {
+    var path: String
+    var bytes: [UInt8]
+    var mode: UInt16
+  }
+
+  func writeCopy(of path: String) throws {
+    guard config != "-" else {
+      throw ForgeError(
+        .configuration, "--from writes several files and cannot be used with -c -",
+        advice: Self.elsewhere)
+    }
+    let environment = ProcessInfo.processInfo.environment
+    let input = try ClusterFileInput.load(path: path, environment: environment)
+    let reading = ClusterFileReader(environment: environment)
+      .read(input.bytes, file: input.name, baseDirectory: input.baseDirectory)
+    guard let source = reading.cluster else {
+      throw InvalidConfiguration(findings: reading.findings)
+    }
+    let genconf = try GenconfDirectory(path: source.dcos.genconf).contents()
+    let practice = try PracticeCopy(of: source, config: genconf.config, file: genconf.configPath)
+    let network = try cidr ?? practice.freeNetwork().description
+    let starter = try Starter(
+      copying: source, masters: masters, agents: agents, memory: memory,
+      version: dcosVersion?.version, cidr: network, image: imageForFile)
+    let bytes = Array(starter.text.utf8)
+    let result = ClusterFileReader(environment: [:]).read(bytes, file: config, baseDirectory: "/")
+    guard let cluster = result.cluster else {
+      throw InvalidConfiguration(findings: result.findings)
+    }
+    try practice.check(cluster.network.cidr)
+    var outputs = try genconfFiles(practice.config(for: cluster), for: cluster, from: genconf)
+    // Last, so that an interrupted run leaves no cluster file next to another configuration.
+    outputs.append(Output(path: config, bytes: bytes, mode: 0o666))
+    var originals = [input.name, source.dcos.genconf, genconf.configPath]
+    originals += genconf.files.keys.map { "\(source.dcos.genconf)/\($0)" }
+    try write(outputs, sparing: originals)
+    if !practice.omitted.isEmpty {
+      Console.standard.printNote(
+        "omitted parameters specific to \(source.name): \(practice.omitted.joined(separator: ", "))"
+      )
+    }
+    try printNext(after: outputs.map(\.path), for: cluster)
+  }
+
+  private static let elsewhere =
+    "write the copy to its own directory, such as with -c practice/dcosforge.yaml"
+
+  private func genconfFiles(
+    _ configuration: [UInt8], for cluster: ClusterSpec, from original: GenconfDirectory.Contents
+  ) -> [Output] {
+    func output(_ name: String, _ bytes: [UInt8], _ mode: UInt16) -> Output {
+      Output(path: folder.appending(name).string, bytes: bytes, mode: mode)
+    }
+    // The directory may have only one of the two names.
+    let hasOther = FileManager.default.fileExists(atPath: folder.appending("config.yaml").string)
+    var outputs = [output(hasOther ? "config.yaml" : "cluster.yaml", configuration, 0o600)]
+    for file in ShippedGenconf.files(for: cluster) where file.name == "ip-detect" {
+      outputs.append(output(file.name, file.bytes, 0o777))
+    }
+    for name in original.files.keys.sorted() where name.hasPrefix("check_bins/") {
+      outputs.append(output(name, original.files[name] ?? [], 0o700))
+    }
+    return outputs
+  }
+
+  /// Refuses before it writes anything.
+  private func write(_ outputs: [Output], sparing originals: [String]) throws {
+    let directories = outputs.map { FilePath($0.path).removingLastComponent().string }
+    let spared = Set(originals.compactMap { Self.identity(of: $0) })
+    for path in outputs.map(\.path) + directories {
+      guard let identity = Self.identity(of: path), spared.contains(identity) else { continue }
+      throw ForgeError(
+        .refused, "belongs to the original cluster", on: path, advice: Self.elsewhere)
+    }
+    for output in outputs {
+      _ = try AtomicFile.place(output.path)
+      guard force || Self.identity(of: output.path) == nil else {
+        throw ForgeError(
+          .refused, "file already exists", on: output.path, advice: "use --force to replace it")
+      }
+    }
+    // Parents sort first. If one cannot be made, writing the file says why.
+    for directory in directories.sorted() { _ = unsafe mkdir(directory, 0o777) }
+    for output in outputs {
+      let file = try AtomicFile(at: output.path)
+      try file.write(output.bytes)
+      try file.finish(mode: output.mode)
+    }
+  }
+
+  /// The device and inode behind any links; nil where there is no file.
+  private static func identity(of path: String) -> [UInt64]? {
+    var status = stat()
+    guard unsafe stat(path, &status) == 0 else { return nil }
+    return [UInt64(status.st_dev), UInt64(status.st_ino)]
+  }
+}

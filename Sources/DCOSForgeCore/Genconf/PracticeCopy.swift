@@ -1,0 +1,173 @@
+import ForgeConfiguration
+package import ForgeModel
+
+/// A cluster's DC/OS configuration for a copy on VMs, which must never join or touch the original.
+package struct PracticeCopy: Sendable {
+  /// Addresses that the copy's network must keep clear of.
+  private struct Obstacle {
+    var name: String
+    var span: ClosedRange<UInt32>
+  }
+
+  /// The parameters that are left out, by name.
+  package let omitted: [String]
+  private let kept: [FilledGenconf.Entry]
+  private let given: [String: String]
+  private let obstacles: [Obstacle]
+  private let file: String
+
+  /// Reads the original's configuration; throws category `configuration`.
+  package init(of source: ClusterSpec, config: [UInt8], file: String) throws(ForgeError) {
+    let version = source.dcos.version
+    guard let document = try? PythonYAML.load(config, file: file, version: version),
+      case .dictionary(let pairs) = document.value
+    else {
+      throw ForgeError(
+        .configuration, "the DC/OS configuration cannot be parsed", on: file,
+        advice: "run `dcosforge validate` on the original to see why")
+    }
+    let given = GenconfTexts(pairs).texts
+    let tied = Self.tied(among: Array(document.nodes.keys), given: given, to: source)
+    omitted = tied.sorted()
+    kept = document.nodes.filter { !tied.contains($0.key) }
+      .sorted { $0.value.position < $1.value.position }
+      .map { FilledGenconf.Entry(name: $0.key, value: $0.value, origin: file) }
+    obstacles = Self.obstacles(of: source, given: given)
+    self.given = given
+    self.file = file
+  }
+
+  // MARK: parameters
+
+  /// The original's identity, nodes, load balancers, shared storage, volumes and detect scripts.
+  ///
+  /// Masters that share Exhibitor's storage form one ZooKeeper ensemble. Source: `gen/calc.py` and
+  /// `gen/dcos-config.yaml` of 1.11.13 to 2.2.1.
+  private static let tiedNames: Set<String> = [
+    "agent_list", "bootstrap_id", "bootstrap_url", "cluster_name", "enable_mesos_ipv6_discovery",
+    "extra_ssh_options", "master_discovery", "master_external_loadbalancer", "master_list",
+    "num_masters", "process_timeout", "public_agent_list",
+  ]
+  private static let tiedPrefixes = [
+    "aws_", "exhibitor_", "fault_domain_detect_", "ip6_detect_", "ip_detect_", "rexray_", "s3_",
+    "ssh_",
+  ]
+
+  /// Where a resolver is out of a new VM's reach: on the node, in a cloud's link-local range, or
+  /// behind Docker's default bridge.
+  private static let unreachable = ["127.0.0.0/8", "169.254.0.0/16", "172.17.0.0/16"]
+    .compactMap { IPv4Network($0) }
+
+  private static func tied(
+    among names: [String], given: [String: String], to source: ClusterSpec
+  ) -> Set<String> {
+    var own = Set(source.nodes.map(\.address))
+    if !source.hypervisors.isEmpty, source.network.mode != .bridge {
+      own.insert(source.network.gateway)
+    }
+    var found: Set<String> = []
+    // Neither of the two makes a node connect anywhere.
+    for name in names where name != "no_proxy" && name != "exhibitor_admin_password" {
+      let named = addresses(in: given[name] ?? "")
+      let isListed = tiedNames.contains(name) || tiedPrefixes.contains { name.hasPrefix($0) }
+      let isLost =
+        name == "resolvers"
+        && unreachable.contains { range in named.contains(where: range.contains) }
+      if isListed || isLost || !own.isDisjoint(with: named) { found.insert(name) }
+    }
+    // With use_proxy, DC/OS requires both proxies.
+    if !found.isDisjoint(with: ["http_proxy", "https_proxy"]) {
+      let proxy = ["use_proxy", "http_proxy", "https_proxy", "no_proxy"]
+      found.formUnion(proxy.filter { names.contains($0) })
+    }
+    return found
+  }
+
+  private static func addresses(in text: String) -> [IPv4Address] {
+    text.split { !$0.isNumber && $0 != "." }.compactMap { IPv4Address($0) }
+  }
+
+  /// The copy's configuration, without what ``FilledGenconf`` derives from its nodes.
+  package func config(for copy: ClusterSpec) throws(ForgeError) -> [UInt8] {
+    var entries = kept
+    if !entries.contains(where: { $0.name == "resolvers" }) {
+      entries.append(list("resolvers", [copy.network.gateway.description]))
+    }
+    // A proxy cannot reach into the copy's network.
+    if given["use_proxy"] == "true", !omitted.contains("use_proxy") {
+      let exceptions: [String] = (try? GenconfRule.texts(given["no_proxy"] ?? "[]")) ?? []
+      entries.removeAll { $0.name == "no_proxy" }
+      entries.append(list("no_proxy", exceptions + copy.nodes.map(\.address.description)))
+    }
+    guard let text = FilledGenconf.text(entries, { _ in nil }) else {
+      throw ForgeError(
+        .configuration, "the DC/OS configuration has a value that cannot be copied", on: file)
+    }
+    let head = """
+      # The DC/OS configuration of a practice copy; it may contain the original's secrets.
+      # bootstrap_url, cluster_name and the masters come from the cluster file.
+
+      """
+    return Array((head + text).utf8)
+  }
+
+  private func list(_ name: String, _ items: [String]) -> FilledGenconf.Entry {
+    FilledGenconf.entry(name, YAMLNode.Content.sequence(items.map(FilledGenconf.scalar)), name)
+  }
+
+  // MARK: the network
+
+  private static func obstacles(of source: ClusterSpec, given: [String: String]) -> [Obstacle] {
+    func single(_ address: IPv4Address, _ what: String) -> Obstacle {
+      Obstacle(name: "\(address) (\(what))", span: address.rawValue...address.rawValue)
+    }
+    var found = source.nodes.map { single($0.address, "node \($0.name)") }
+    // A cluster without hypervisors has no network of its own.
+    if !source.hypervisors.isEmpty {
+      let cidr = source.network.cidr
+      found.append(Obstacle(name: "the original's network \(cidr)", span: span(of: cidr)))
+    }
+    for name in given.keys.sorted() where name != "no_proxy" {
+      found += addresses(in: given[name] ?? "").map { single($0, name) }
+    }
+    // The defaults of later releases count too: the copy is there to be upgraded.
+    var values = given
+    for parameter in GenconfParameters.all where values[parameter.name] == nil {
+      values[parameter.name] = parameter.defaultValue(in: source.dcos.version)
+    }
+    for range in GenconfReview.ranges(with: values) {
+      found.append(Obstacle(name: range.name, span: range.first...range.last))
+    }
+    return found
+  }
+
+  private static func span(of network: IPv4Network) -> ClosedRange<UInt32> {
+    network.address.rawValue...network.broadcast.rawValue
+  }
+
+  private func obstacle(in network: IPv4Network) -> Obstacle? {
+    let wanted = Self.span(of: network)
+    return obstacles.first { $0.span.overlaps(wanted) }
+  }
+
+  /// A private /24 that the original does not use; throws category `configuration`.
+  package func freeNetwork() throws(ForgeError) -> IPv4Network {
+    // High numbers: the original's subnets reach beyond its nodes, and sites count from the bottom.
+    for (head, tail) in [("10.", ".1.0/24"), ("192.168.", ".0/24"), ("172.16.", ".0/24")] {
+      for number in 201...254 {
+        guard let network = IPv4Network("\(head)\(number)\(tail)") else { continue }
+        if obstacle(in: network) == nil { return network }
+      }
+    }
+    throw ForgeError(
+      .configuration, "no free subnet found for the copy", advice: "choose one with --cidr")
+  }
+
+  /// Throws category `configuration` if the original or its configuration uses a part of it.
+  package func check(_ network: IPv4Network) throws(ForgeError) {
+    guard let found = obstacle(in: network) else { return }
+    throw ForgeError(
+      .configuration, "--cidr \(network) overlaps \(found.name)",
+      advice: "choose another subnet, or omit --cidr to get a free one")
+  }
+}
