@@ -218,6 +218,21 @@ def groups(version):
     return ["systemd-journal"] + (["docker"] if version[:2] <= (2, 0) else [])
 
 
+def secret_parameters(version):
+    """Those that user.config.yaml hides (`secret` in gen/calc.py)."""
+    names = ["cluster_docker_credentials", "exhibitor_admin_password"]
+    if since(version, b1_11=11, b1_12=4):
+        names += ["aws_secret_access_key", "exhibitor_azure_account_key"]
+    return names
+
+
+def absent_programs(version):
+    """The files of node/bin that came with later releases."""
+    first = {"dcos-check-runner": (1, 12), "iam-database-backup": (1, 13),
+             "iam-database-restore": (1, 13), "etcd.sh": (2, 1), "etcdctl": (2, 1)}
+    return [name for name, branch in first.items() if version[:2] < branch]
+
+
 def fixed_parameters(version):
     """Keys an operator may not give because DC/OS calculates them (the user-plausible ones)."""
     names = """fault_domain_enabled licensing_enabled master_quorum dcos_version provider

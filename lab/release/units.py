@@ -29,6 +29,7 @@ def services(version):
         "dcos-metronome": ("Jobs Service", ["clock", LEADER], f"{STANDIN} metronome"),
         "dcos-cosmos": ("Package Service", [LEADER], f"{STANDIN} simple cosmos"),
         "dcos-history": ("History Service", [LEADER], f"{STANDIN} simple history"),
+        "dcos-etcd": ("etcd", [], f"{BIN}/etcd.sh"),
         "dcos-oauth": users,
         "dcos-bouncer": users,
         "dcos-adminrouter": ("Admin Router Master", router_waits, f"{STANDIN} adminrouter"),

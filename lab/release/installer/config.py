@@ -47,7 +47,7 @@ def as_text(key, value):
     if isinstance(value, (str, int)):
         return str(value)
     if isinstance(value, (list, dict)):
-        return json.dumps(value, sort_keys=True)
+        return json.dumps(value)
     raise TypeError(f"Invalid type for value of {key} in config. Got {type(value)}")
 
 

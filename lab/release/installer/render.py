@@ -10,6 +10,7 @@ import uuid
 import archive
 import mesos_flags
 import release
+import yaml
 
 ARTIFACTS = "/artifacts"
 HERE = os.path.dirname(os.path.abspath(__file__))
@@ -45,17 +46,38 @@ def write_package(path, files):
                                    for name, (text, mode) in files.items()}))
 
 
+def script(parameters, name, default_path="", default=""):
+    """The text of a detect script: NAME_contents, which is YAML, or the file NAME_filename."""
+    if f"{name}_contents" in parameters:
+        return yaml.safe_load(parameters[f"{name}_contents"]) or ""
+    path = parameters.get(f"{name}_filename", default_path)
+    if not path:
+        return default
+    with open(path, encoding="utf-8") as file:
+        return file.read()
+
+
+def user_config(parameters, hidden=()):
+    """As user_arguments_to_yaml in DC/OS's gen/__init__.py: quoted keys, and block scalars."""
+    shown = {name: "**HIDDEN**" if name in hidden else value for name, value in parameters.items()}
+    return yaml.dump(shown, default_style="|", default_flow_style=False, indent=2)
+
+
 def expanded(parameters, version):
     """Every value the generated files hold, with the defaults this release would put in."""
-    with open(parameters.get("ip_detect_filename", "genconf/ip-detect"), encoding="utf-8") as file:
-        ip_detect = file.read()
+    ip_detect = script(parameters, "ip_detect", "genconf/ip-detect")
+    scripts = {
+        "ip_detect_contents": ip_detect,
+        "ip_detect_public_contents": script(parameters, "ip_detect_public", default=ip_detect),
+    }
+    if version[:2] >= (1, 12):
+        scripts["ip6_detect_contents"] = script(parameters, "ip6_detect")
     defaults = {
         "bootstrap_tmp_dir": "tmp", "check_time": "true", "oauth_enabled": "true",
         "mesos_agent_work_dir": "/var/lib/mesos/slave", "resolvers": '["8.8.8.8", "8.8.4.4"]',
-        "dcos_version": release.text(version), "ip_detect_contents": ip_detect, "master_list": "[]",
-        "dns_search": "",
+        "dcos_version": release.text(version), "master_list": "[]", "dns_search": "",
     }
-    return defaults | parameters
+    return defaults | parameters | scripts
 
 
 def node_settings(values, version):
@@ -74,7 +96,7 @@ def node_settings(values, version):
     }
 
 
-def write_config_package(serve, values, version, digest):
+def write_config_package(serve, parameters, values, version, digest):
     """dcos-config: the parameters, detect_ip and what the programs of a node read."""
     name = f"dcos-config--setup_{digest}"
     settings = node_settings(values, version)
@@ -82,12 +104,19 @@ def write_config_package(serve, values, version, digest):
                    "PROVIDER": "onprem"}
     files = {
         "bin/detect_ip": (values["ip_detect_contents"], 0o755),
+        "bin/detect_ip_public": (values["ip_detect_public_contents"], 0o755),
         "etc/standin.json": (as_json(settings), 0o644),
         "etc/gate.env": (gate_environment(settings), 0o644),
         "etc/expanded.config.full.json": (as_json(values), 0o600),
-        "etc/user.config.full.yaml": (as_json(values), 0o600),
+        "etc/user.config.full.yaml": (user_config(parameters), 0o600),
+        "etc/user.config.yaml": (user_config(parameters, release.secret_parameters(version)),
+                                 0o644),
         "pkginfo.json": (as_json({"environment": environment}), 0o644),
     }
+    if version[:2] >= (1, 12):
+        files["bin/detect_ip6"] = (values["ip6_detect_contents"], 0o755)
+    if values["master_discovery"] == "static":
+        files["etc/master_list"] = (values["master_list"] + "\n", 0o644)
     files |= {f"etc/{name}": (text, 0o644)
               for name, text in mesos_flags.files(values, settings["masters"]).items()}
     checks = {"poststart": release.poststart_checks(version, settings["check_time"])}
@@ -167,8 +196,8 @@ def write_tree(parameters, version, root):
     values = expanded(parameters, version)
     if "\n" in values["bootstrap_url"] or "\n" in values["cluster_name"]:
         raise ValueError("cannot render a value with a line end")
-    digest = sha1(as_json(values | {"dcos_image_commit": artifact("commit")}))
-    made = [write_config_package(serve, values, version, digest),
+    digest = sha1(as_json(values | {"dcos_image_commit": artifact("commit"), "user": parameters}))
+    made = [write_config_package(serve, parameters, values, version, digest),
             write_metadata_package(serve, version, digest)]
     copy_artifacts(serve, bootstrap, components)
     packages = sorted(components + made)

@@ -244,7 +244,7 @@ def main(arguments):
     os.makedirs(STATE, exist_ok=True)
     words = [word for word in arguments if not word.startswith("-")]
     verb, names = (words[0] if words else "version"), words[1:]
-    if verb not in ("show", "list-units"):
+    if verb not in ("show", "list-units", "is-active"):
         note(" ".join(["systemctl", *arguments]))
     if verb == "supervise":
         supervise(names[0])
@@ -257,6 +257,9 @@ def main(arguments):
         show(names, keys.split(","))
     elif verb == "list-units":
         list_active(names)
+    elif verb == "is-active":
+        known = os.path.exists(f"{STATE}/{names[0]}.json")
+        sys.exit(0 if known and state_of(names[0])["ActiveState"] == "active" else 3)
     elif verb == "version":
         print("systemd 252 (252-test)")
     elif verb == "start" and names == ["dcos.target"]:

@@ -94,6 +94,12 @@ class Cluster(clusters.Cluster):
             self.assertEqual(
                 node.run("getent", "ahostsv4", "zk-2.zk").stdout.split()[0], world.MASTERS[1]
             )
+
+        def named_masters():
+            found = self.master().run("getent", "ahostsv4", "master.mesos").stdout
+            return sorted({line.split()[0] for line in found.splitlines()})
+
+        world.wait_for("master.mesos", lambda: named_masters() == world.MASTERS)
         identities = {
             node.get_json("http://127.0.0.1/metadata")["CLUSTER_ID"]
             for node in self.masters.values()

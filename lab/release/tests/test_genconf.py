@@ -3,6 +3,7 @@
 import glob
 import json
 import os
+import tarfile
 import unittest
 
 import world
@@ -58,6 +59,44 @@ class Genconf(unittest.TestCase):
             [len(os.path.basename(name)) for name in archives], [len("dcos-genconf.-.tar") + 36]
         )
         self.assertFalse(os.path.exists(f"{serve}/upgrade"))
+
+    def config_package(self, config, version):
+        """{path: (text, mode)} of dcos-config."""
+        made = self.bootstrap(config, version=version)
+        done = made.generate()
+        self.assertEqual(done.returncode, 0, done.stderr)
+        (path,) = glob.glob(f"{made.folder}/genconf/serve/packages/dcos-config/*")
+        with tarfile.open(path) as package:
+            return {
+                entry.name: (package.extractfile(entry).read().decode(), entry.mode)
+                for entry in package
+                if entry.isfile()
+            }
+
+    def test_nodes_get_the_users_own_parameters(self):
+        files = self.config_package(world.CONFIG + "exhibitor_admin_password: s3cret\n", "1.11.13")
+        full, mode = files["etc/user.config.full.yaml"]
+        self.assertEqual(mode, 0o600)
+        self.assertEqual(
+            full.splitlines()[:4],
+            ['"bootstrap_url": |-', "  http://10.1.1.8:8080", '"check_time": |-', "  false"],
+        )
+        self.assertIn('"resolvers": |-\n  ["10.1.1.1"]\n', full)
+        self.assertIn("s3cret", full)
+        self.assertNotIn("dcos_version", full)
+        self.assertEqual(
+            files["etc/user.config.yaml"], (full.replace("s3cret", "**HIDDEN**"), 0o644)
+        )
+        self.assertEqual(json.loads(files["etc/master_list"][0]), world.MASTERS)
+
+    def test_detect_scripts(self):
+        files = self.config_package(world.CONFIG, "1.11.13")
+        self.assertEqual(files["bin/detect_ip_public"], (world.IP_DETECT, 0o755))
+        self.assertNotIn("bin/detect_ip6", files)
+        own = "ip_detect_public_contents: '\"echo 192.0.2.1\"'\n"
+        files = self.config_package(world.CONFIG + own, "2.1.2")
+        self.assertEqual(files["bin/detect_ip_public"], ("echo 192.0.2.1", 0o755))
+        self.assertEqual(files["bin/detect_ip6"], ("", 0o755))
 
     def test_scripts_for_nodes_are_clean_shell(self):
         for version in ("1.11.2", "2.1.2"):

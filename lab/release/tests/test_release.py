@@ -85,6 +85,18 @@ class Tables(unittest.TestCase):
         text = units.unit_text("dcos-checks-poststart.service", (1, 11, 13))
         self.assertNotRegex(text, "(?m)^(Type|Restart)=")
 
+    def test_programs_come_with_their_units(self):
+        for version in ("1.12.5", "1.13.0", "2.0.6", "2.1.0"):
+            absent = release.absent_programs(release.parse(version))
+            for program, unit in (("iam-database-backup", "cockroach"), ("etcdctl", "etcd")):
+                runs = f"dcos-{unit}.service" in unit_names(version, "master")
+                self.assertEqual(program not in absent, runs, (version, program))
+
+    def test_secrets_by_release(self):
+        for version in ("1.11.10", "1.11.11", "1.12.3", "1.12.4", "1.13.0"):
+            hidden = "aws_secret_access_key" in release.secret_parameters(release.parse(version))
+            self.assertEqual(hidden, version not in ("1.11.10", "1.12.3"), version)
+
     def test_quorum_rule(self):
         for version, rule in (
             ("1.13.9", "all"),
