@@ -2,10 +2,15 @@
 # shellcheck shell=bash
 
 app=outlives
-masters=()
+bootstrap=10.1.1.8 masters=() agents=()
 for ((index = 0; index < ${DCOSFORGE_LAB_MASTERS:-0}; index++)); do
   masters+=("10.1.1.$((49 + index))")
 done
+for ((index = 0; index < ${DCOSFORGE_LAB_AGENTS:-0}; index++)); do
+  agents+=("10.1.1.$((13 + index))")
+done
+# shellcheck disable=SC2034 # for those that source this
+spare=10.1.1.$((13 + ${#agents[@]}))
 
 http() { curl -sS --fail --connect-timeout 3 -m 20 "$@"; }
 
@@ -15,7 +20,13 @@ json() { python3 -c "import json, sys; doc = json.load(sys.stdin); print(*($1))"
 # node_name ADDRESS, as in lab/dcosforge.yaml.
 node_name() {
   local host=${1##*.}
-  if ((host >= 49)); then echo "lxzk0$((host - 48))"; else echo "lxb00$((host - 12))"; fi
+  if [ "$1" = "$bootstrap" ]; then
+    echo lxcm02
+  elif ((host >= 49)); then
+    echo "lxzk0$((host - 48))"
+  else
+    echo "lxb00$((host - 12))"
+  fi
 }
 
 # The address of the master that has read the registry. One that is only elected lists no agents.
@@ -71,10 +82,10 @@ start_app() {
 
 # runs_mesos VERSION: /version of every master and every agent.
 runs_mesos() {
-  local agents address version
-  agents=$(mesos_state "agent['hostname'] + ':5051' for agent in doc['slaves']") || return
-  [ "$(wc -w <<<"$agents")" = "$DCOSFORGE_LAB_AGENTS" ] || { echo "agents: $agents"; return 1; }
-  for address in "${masters[@]/%/:5050}" $agents; do
+  local joined address version
+  joined=$(mesos_state "agent['hostname'] + ':5051' for agent in doc['slaves']") || return
+  [ "$(wc -w <<<"$joined")" = "$DCOSFORGE_LAB_AGENTS" ] || { echo "agents: $joined"; return 1; }
+  for address in "${masters[@]/%/:5050}" $joined; do
     version=$(http "http://$address/version" | json "[doc['version']]") || return
     [ "$version" = "$1" ] || { echo "$address runs Mesos $version"; return 1; }
   done
