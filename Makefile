@@ -204,6 +204,10 @@ lab-pages: build ## run the manual's examples on a cluster, snapshots among it; 
 lab-existing: build ## a cluster with an agent on an existing machine (root)
 	DCOSFORGE=.build/$(CONFIG)/dcosforge lab/existing
 
+.PHONY: lab-import
+lab-import: build ## import and operate a cluster that was installed by hand (STAGES="a b"; root)
+	DCOSFORGE=.build/$(CONFIG)/dcosforge lab/import $(STAGES)
+
 .PHONY: lab-stock
 lab-stock: build ## from `init` to `destroy` on a stock host and cloud image (STAGES="a b"; root)
 	DCOSFORGE=.build/$(CONFIG)/dcosforge lab/stock $(STAGES)
