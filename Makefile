@@ -99,6 +99,12 @@ test-long: ## fuzzing, a thousand nodes, 100 MiB redacted, a real ZooKeeper ense
 		$(addprefix --filter ,RealQuorumTests RedactionTimeTests SickNodesTests ScaleTests \
 		StatusTests GenconfReviewTests GenconfFuzz)
 
+.PHONY: test-hostile
+test-hostile: ## the largest malformed responses of nodes; needs an idle host
+	$(call install,$(BUILD_PACKAGES) $(TEST_PACKAGES))
+	DCOSFORGE_FUZZ=50000 DCOSFORGE_TEST_LARGE=1 $(SWIFT_TEST) --no-parallel \
+		--filter 'Hostile(Answer|NodeCommand|Text)Tests'
+
 .PHONY: test-el7
 test-el7: ## the node scripts with a real curl older than 7.66, from conda-forge; needs micromamba
 	[ -x .build/el7/bin/curl ] || \

@@ -103,6 +103,8 @@ def cases():
         for number in range(7):
             (folder / f"m{number}.xml").write_text(DOMAIN.format(name=f"m{number}", folder=folder))
         said("virsh", "net-create", folder / "network.xml")
+        # Else each virt-install would define it, and they would collide.
+        said("virsh", "pool-create-as", "disks", "dir", "--target", folder)
         # virt-install puts its seeds there.
         said("virsh", "pool-create-as", "boot", "dir", "--build",
              "--target", "/var/lib/libvirt/boot")

@@ -101,6 +101,9 @@ def write_hosts(folder, first, count):
     for path in (place, place / "bench", place / "bench/hosts"):
         path.chmod(0o700)
     (place / "cluster.yaml").write_text(CLUSTER.format(hosts[0], hosts[1], count, hosts[2]))
+    (place / "imported.yaml").write_text(
+        (place / "cluster.yaml").read_text()
+        + f"imported: {{cluster_id: bench, ssh: {{config_file: {folder}/ssh_config}}}}\n")
     (place / "hosts").write_text("\n".join(hosts))
     (place / "hosts.py").write_text(f"hosts = {hosts}\n")
     return place, hosts
@@ -140,6 +143,8 @@ def clients(folder, first, count, file=None):
     commands = {
         "C and libssh2": [*floor, AT_ONCE],
         "dcosforge": [*forge, "--all", "--", "true"],
+        "dcosforge, imported": [DCOSFORGE, "exec", "-c", place / "imported.yaml",
+                                "--state-dir", place, "--all", "--", "true"],
         "asyncssh": [*peers, "asyncssh", *library],
         "parallel-ssh": [*peers, "parallel-ssh", *library],
         "OpenSSH and xargs": [*xargs, "ssh", *config.split(), "{}", "true"],
@@ -151,8 +156,8 @@ def clients(folder, first, count, file=None):
     if count >= 200:
         del commands["ClusterShell"], commands["Ansible"]
     if count == 1000:
-        commands = {name: commands[name] for name in ("C and libssh2", "dcosforge")}
-        commands["C and libssh2, all at once"] = [*floor, count]
+        commands = {name: commands[name]
+                    for name in ("C and libssh2", "dcosforge", "dcosforge, imported")}
         commands["dcosforge, all at once"] = [*forge, "--parallel", count, "--all", "--", "true"]
     return commands
 
@@ -162,6 +167,9 @@ def run(command, folder, count, file):
     def logins():
         return (folder / "log").read_text().count("Accepted publickey")
 
+    # A login that an earlier round has left open would spare this one its handshake.
+    for socket in pathlib.Path(f"/tmp/dcosforge-{os.getuid()}").glob("*-node"):
+        socket.unlink(missing_ok=True)
     before = logins()
     cost = Cost(command)
     served = logins() - before

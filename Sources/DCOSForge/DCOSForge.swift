@@ -18,7 +18,8 @@ struct DCOSForge: AsyncParsableCommand {
       """,
     version: VersionText.text,
     subcommands: [
-      InitCommand.self, ImportCommand.self, ValidateCommand.self, ConfigCommand.self, DoctorCommand.self,
+      InitCommand.self, ImportCommand.self, ValidateCommand.self, ConfigCommand.self,
+      DoctorCommand.self,
       PlanCommand.self,
       UpCommand.self,
       StatusCommand.self, WaitCommand.self, DiagnoseCommand.self, LogsCommand.self,

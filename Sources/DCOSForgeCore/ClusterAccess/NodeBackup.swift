@@ -19,7 +19,8 @@ package struct NodeBackup: Sendable {
   /// leader. One that does not serve may have stale data.
   package func source() async throws(ForgeError) -> NodeSpec {
     let masters = spec.nodes(.master)
-    let standings = QuorumGuard.standings(masters, wiping: [], await connections.readQuorum(masters))
+    let standings = QuorumGuard.standings(
+      masters, wiping: [], await connections.readQuorum(masters))
     guard
       let source = masters.first(where: { standings[$0.name] == .follows })
         ?? masters.first(where: { standings[$0.name] == .leads })
@@ -39,7 +40,8 @@ package struct NodeBackup: Sendable {
     let file = try path.map { (path) throws(ForgeError) in try AtomicFile(at: path) }
     var request = BackupRequest(
       of: spec.name, master: node.role == .master ? node.address : nil, includesData: includingData)
-    let result = try await connections.run(.backUp(request), on: node, timeout: spec.limits.transfer)
+    let result = try await connections.run(
+      .backUp(request), on: node, timeout: spec.limits.transfer)
     let report = try BackupReport(result, on: node.name)
     var failure: ForgeError?
     do throws(ForgeError) {

@@ -62,7 +62,8 @@ extension ClusterFile {
   ]
 
   private static let loginKeys: [Key<OperatorLogin>] = [
-    .optional("user", \.user, .account, "root, or a user with passwordless sudo", example: "centos"),
+    .optional(
+      "user", \.user, .account, "root, or a user with passwordless sudo", example: "centos"),
     .optional("port", \.port, .integer(1...65535), "SSH port", example: .integer(22)),
     .optional(
       "identity_file", \.identityFile, .path, "Private key, as for ssh -i", example: "keys/dcos"),

@@ -65,7 +65,9 @@ package struct ImportedClusterFile: Sendable {
     }
     guard let login = node.existing?.login else { return .object(members) }
     var own: [JSONValue.Member] = []
-    if login.host != "\(node.address)" { own.append(.init(name: "host", value: .string(login.host))) }
+    if login.host != "\(node.address)" {
+      own.append(.init(name: "host", value: .string(login.host)))
+    }
     if let user = login.user, user != common.user {
       own.append(.init(name: "user", value: .string(user)))
     }

@@ -69,11 +69,11 @@ package struct PracticeCopy: Sendable {
     // Neither of the two makes a node connect anywhere.
     for name in names where name != "no_proxy" && name != "exhibitor_admin_password" {
       let named = addresses(in: given[name] ?? "")
-      let isListed = tiedNames.contains(name) || tiedPrefixes.contains { name.hasPrefix($0) }
+      let isTied = tiedNames.contains(name) || tiedPrefixes.contains { name.hasPrefix($0) }
       let isLost =
         name == "resolvers"
         && unreachable.contains { range in named.contains(where: range.contains) }
-      if isListed || isLost || !own.isDisjoint(with: named) { found.insert(name) }
+      if isTied || isLost || !own.isDisjoint(with: named) { found.insert(name) }
     }
     // With use_proxy, DC/OS requires both proxies.
     if !found.isDisjoint(with: ["http_proxy", "https_proxy"]) {

@@ -22,17 +22,18 @@ package struct RecoveredGenconf: Sendable {
   /// `files` are `user.config.full.yaml` as `config`, and the scripts of `/opt/mesosphere/bin`.
   package init(_ files: [String: [UInt8]], of node: String) throws(ForgeError) {
     let reading = YAMLReader().read(files["config"] ?? [], file: "user.config.full.yaml")
+    let unreadable = ForgeError(
+      .step, "cannot read the DC/OS configuration", on: node,
+      observed: "/opt/mesosphere/etc/user.config.full.yaml is missing or not as DC/OS writes it",
+      advice: "try another node", disposition: .final)
     guard case .mapping(let pairs)? = reading.documents.first?.content, reading.fault == nil else {
-      throw ForgeError(
-        .step, "cannot read the DC/OS configuration", on: node,
-        observed: "/opt/mesosphere/etc/user.config.full.yaml is missing or not a YAML mapping",
-        advice: "try another node", disposition: .final)
+      throw unreadable
     }
     var values: [String: String] = [:]
     for pair in pairs {
       guard case .scalar(let name, _) = pair.key.content,
         case .scalar(let text, _) = pair.value.content
-      else { continue }
+      else { throw unreadable }
       values[name] = text
     }
     var scripts: [String: [UInt8]] = [:]
@@ -46,7 +47,9 @@ package struct RecoveredGenconf: Sendable {
     }
     self.values = values
     self.scripts = scripts
-    let lines = values.sorted { $0.key < $1.key }.compactMap { YAMLWriter.text(of: Self.pair($0, $1)) }
+    let lines = values.sorted { $0.key < $1.key }.compactMap {
+      YAMLWriter.text(of: Self.pair($0, $1))
+    }
     config = Array(lines.joined().utf8)
   }
 
@@ -61,7 +64,9 @@ package struct RecoveredGenconf: Sendable {
     }
     // Only a list that the installer turns into the same text again (json.dumps).
     let isList = text.wholeMatch(of: /\["[0-9A-Za-z.:-]+"(?:, "[0-9A-Za-z.:-]+")*\]/) != nil
-    let items = text.split { "[]\", ".contains($0) }.map { node(.scalar(String($0), .singleQuoted)) }
+    let items = text.split { "[]\", ".contains($0) }.map {
+      node(.scalar(String($0), .singleQuoted))
+    }
     let value: YAMLNode.Content =
       isList ? .sequence(items) : .scalar(text, text.contains("\n") ? .literal : .singleQuoted)
     return node(.mapping([YAMLPair(key: node(.scalar(name, .plain)), value: node(value))]))

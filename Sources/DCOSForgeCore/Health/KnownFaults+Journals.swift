@@ -7,7 +7,7 @@ extension KnownFaults {
       "restore-interrupted", "a restore was interrupted",
       signs: [.init(.journal(.exhibitor), "a restore is in progress")],
       cause: "restore keeps ZooKeeper stopped until every master has the data of the backup",
-      fix: "run `dcosforge restore` again with the same backup", command: "dcosforge history",
+      fix: "run the same restore command again", command: "dcosforge history",
       source: "dcosforge, docs/backup.md"),
     KnownFault(
       "zookeeper-data", "ZooKeeper cannot load its data",

@@ -91,7 +91,8 @@ extension NodeTask {
   package var outputLimit: Int {
     switch self {
     case .shell, .awaitCloudInit, .facts, .configureTime, .clock, .detectIP, .reachPeers, .checksum,
-      .serve, .fetchServed, .backUp, .readQuorum, .callMesos, .seal, .authorize, .restore, .claim, .inspectServed:
+      .serve, .fetchServed, .backUp, .readQuorum, .callMesos, .seal, .authorize, .restore, .claim,
+      .inspectServed:
       Self.briefLimit
     case .prepare, .runScript, .generate, .preflight, .install, .fetchPackages, .upgrade,
       .listAgents,

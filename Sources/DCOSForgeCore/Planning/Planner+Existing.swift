@@ -37,7 +37,8 @@ extension Planner {
 
   private typealias Reason = (summary: String, seen: String, advice: String)
 
-  private func otherWork(on machine: FactsReport.MachineRecord, _ situation: Situation) -> [Reason] {
+  private func otherWork(on machine: FactsReport.MachineRecord, _ situation: Situation) -> [Reason]
+  {
     let role = situation.node.role
     var reasons: [Reason] = []
     let containers = machine.containers.split(whereSeparator: \.isWhitespace)

@@ -15,7 +15,9 @@ extension ClusterSpec {
   package var nodeTable: [String] {
     var table = Table(header: ["NODE", "ROLE", "ADDRESS", "MAC", "MEMORY", "VCPUS", "DISK"])
     for node in nodes {
-      let hardware = ["\(node.mac)", "\(node.size.memory)", "\(node.size.vcpus)", "\(node.size.disk)"]
+      let hardware = [
+        "\(node.mac)", "\(node.size.memory)", "\(node.size.vcpus)", "\(node.size.disk)",
+      ]
       table.add(
         ["\(node.name)", node.role.rawValue, "\(node.address)"]
           + hardware.map { node.existing == nil ? $0 : "-" })

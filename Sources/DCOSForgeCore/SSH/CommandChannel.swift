@@ -1,6 +1,6 @@
-package import ForgeModel
-package import ForgeNodeProtocol
-package import ForgePorts
+import ForgeModel
+import ForgeNodeProtocol
+import ForgePorts
 
 /// Runs framed command lines on a node; tasks and file transfers are built on that.
 protocol CommandChannel: NodeConnection {

@@ -1,7 +1,7 @@
 import ForgeNodeProtocol
 import ForgeSupport
-package import ForgePorts
-package import ForgeModel
+import ForgePorts
+import ForgeModel
 
 /// The node's side of a file transfer.
 private enum Transfer {
@@ -72,7 +72,6 @@ private enum Transfer {
     head -c "$size" -- "$1" || exit 1
     sum=$(head -c "$size" -- "$1" | sha256sum) && echo "${sum%% *}" >&2
     """
-
 }
 
 extension CommandChannel {

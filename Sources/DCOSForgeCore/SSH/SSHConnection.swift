@@ -1,5 +1,5 @@
 package import ForgePorts
-package import ForgeNodeProtocol
+import ForgeNodeProtocol
 package import ForgeModel
 
 /// One open SSH connection to a node.

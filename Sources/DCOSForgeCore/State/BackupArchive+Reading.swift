@@ -1,3 +1,4 @@
+import Glibc
 import ForgeKeys
 package import ForgeModel
 import ForgeNodeProtocol
@@ -10,10 +11,9 @@ import SystemPackage
 extension BackupArchive {
   private struct Manifest: Decodable {
     var format: Int
+    var version: String?
     var created: String?
   }
-
-  private struct Version: Decodable { var version: String }
 
   private static let zooKeeper = "var/lib/dcos/exhibitor/zookeeper/"
 
@@ -22,8 +22,8 @@ extension BackupArchive {
   private static let inspection = """
     name=${TAR_FILENAME#./} copy=/dev/null
     case $name in
-      MANIFEST.json | SHA256SUMS | apps.json | pods.json | jobs.json | var/lib/dcos/cluster-id | \\
-        opt/mesosphere/etc/dcos-version.json) [ "$TAR_SIZE" -gt 67108864 ] || copy=${name##*/} ;;
+      MANIFEST.json | SHA256SUMS | apps.json | pods.json | jobs.json | packages | \\
+        var/lib/dcos/cluster-id) [ "$TAR_SIZE" -gt 67108864 ] || copy=${name##*/} ;;
     esac
     sum=$(tee "$copy" | sha256sum) && printf '%s %s %s\\n' "${sum%% *}" "$TAR_SIZE" "$name"
     """
@@ -36,7 +36,8 @@ extension BackupArchive {
     var candidates = [path]
     if let names = try? FileManager.default.contentsOfDirectory(atPath: path) {
       candidates = names.filter { $0.hasSuffix(".tar.gz") }.map { "\(path)/\($0)" }
-      guard !names.contains(where: { $0.wholeMatch(of: /.*[0-9]T[0-9]+Z(\.tar\.gz)?/) != nil }) else {
+      guard !names.contains(where: { $0.wholeMatch(of: /.*[0-9]T[0-9]+Z(\.tar\.gz)?/) != nil })
+      else {
         throw ForgeError(
           .configuration, "holds several backups", on: path, advice: "name one of them")
       }
@@ -51,16 +52,14 @@ extension BackupArchive {
     }
     throw ForgeError(
       .configuration, "holds no ZooKeeper data", on: path,
-      advice: "pass an archive of `dcosforge backup`, or the whole directory of an upgrade's backup")
+      advice: "pass an archive of `dcosforge backup`, or the whole directory of an upgrade's backup"
+    )
   }
 
   private static func size(ofFile path: String) -> Int64? {
-    let real = URL(filePath: path).resolvingSymlinksInPath().path
-    guard let attributes = try? FileManager.default.attributesOfItem(atPath: real),
-      attributes[.type] as? FileAttributeType == .typeRegular
-    else { return nil }
-    return (attributes[.size] as? UInt).map { Int64(clamping: $0) }
-      ?? (attributes[.size] as? UInt64).map { Int64(clamping: $0) }
+    var status = stat()
+    guard unsafe stat(path, &status) == 0, status.st_mode & S_IFMT == S_IFREG else { return nil }
+    return Int64(status.st_size)
   }
 
   /// Nil for an intact archive without ZooKeeper's data.
@@ -70,7 +69,9 @@ extension BackupArchive {
     let directory = FileManager.default.temporaryDirectory.path + "/dcosforge-backup-\(UUID())"
     try PrivateFile.makeFolder(directory)
     defer { try? FileManager.default.removeItem(atPath: directory) }
-    func kept(_ name: String) -> Data? { FileManager.default.contents(atPath: "\(directory)/\(name)") }
+    func kept(_ name: String) -> Data? {
+      FileManager.default.contents(atPath: "\(directory)/\(name)")
+    }
     let absolute = FilePath(FileManager.default.currentDirectoryPath).pushing(FilePath(path)).string
     let listing = try await run(
       "tar", ["-xzf", absolute, "--to-command=\(inspection)"], in: directory, path)
@@ -89,8 +90,8 @@ extension BackupArchive {
     var archive = BackupArchive(
       path: path, file: LocalArtifact(content: .file(path: path, size: size, sum: sum), sum: sum),
       clusterID: ReportText.trimmed(String(decoding: kept("cluster-id") ?? Data(), as: UTF8.self)),
-      release: kept("dcos-version.json").flatMap { try? ForeignJSON.decode(Version.self, from: $0) }?
-        .version ?? "")
+      release: manifest?.version ?? "")
+    archive.packages = String(decoding: kept("packages") ?? Data(), as: UTF8.self)
     (archive.unpackedSize, archive.created) = (ByteCount(bytes: unpacked), manifest?.created)
     (archive.hasUsers, archive.hasEtcd) = (sums["iam.sql"] != nil, sums["etcd.db"] != nil)
     archive.workloads = Workloads(
@@ -104,7 +105,8 @@ extension BackupArchive {
     _ found: [String: String], manifest: Data?, _ checksums: Data?, _ path: String
   ) throws(ForgeError) -> Manifest? {
     guard manifest != nil || checksums != nil else { return nil }
-    guard let checksums, let manifest = try? ForeignJSON.decode(Manifest.self, from: manifest ?? Data())
+    guard let checksums,
+      let manifest = try? ForeignJSON.decode(Manifest.self, from: manifest ?? Data())
     else { throw corrupt(path, "MANIFEST.json or SHA256SUMS is missing or invalid") }
     guard manifest.format == 1 else {
       throw ForgeError(
@@ -115,7 +117,9 @@ extension BackupArchive {
     for line in String(decoding: checksums, as: UTF8.self).split(separator: "\n") {
       listed[String(line.dropFirst(64).trimmingPrefix("  ./"))] = String(line.prefix(64))
     }
-    if let name = Set(listed.keys).union(found.keys).sorted().first(where: { listed[$0] != found[$0] }) {
+    if let name = Set(listed.keys).union(found.keys).sorted().first(where: {
+      listed[$0] != found[$0]
+    }) {
       throw corrupt(path, "checksum mismatch: \(name.shortened(to: 200))")
     }
     return manifest

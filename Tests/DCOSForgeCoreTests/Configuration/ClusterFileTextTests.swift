@@ -38,7 +38,9 @@ import Testing
     func paths(_ value: JSONValue, _ prefix: String) -> [String] {
       value.members.flatMap { [prefix + $0.name] + paths($0.value, prefix + $0.name + ".") }
     }
-    #expect(paths(try #require(reading.settings), "") == paths(ClusterFile.description, ""))
+    // Only `import` writes that section.
+    let keys = ClusterFile.description.filter { $0.name != "imported" }
+    #expect(paths(try #require(reading.settings), "") == paths(keys, ""))
   }
 
   @Test func theStarterFitsTheScreen() {

@@ -1,3 +1,4 @@
+@testable import ForgeSSH
 @testable import ForgeNodeProtocol
 @testable import ForgeSupport
 @testable import ForgeSimulation
@@ -31,7 +32,7 @@ struct RemoteShellBackEnd: Sendable, CustomTestStringConvertible {
   let testDescription: String
   let inWorld: @Sendable (@escaping Body) async throws -> Void
 
-  static let all = [simulated, real]
+  static let all = [simulated, real, openSSH]
   /// Those on which files can be written as root.
   static func withRoot() async -> [RemoteShellBackEnd] {
     await Programs.canBeRoot() ? all : [simulated]
@@ -46,6 +47,20 @@ struct RemoteShellBackEnd: Sendable, CustomTestStringConvertible {
     try await body(
       RemoteShellWorld(
         shell: try server.shell(), endpoint: endpoint, nowhere: nowhere,
+        sleep: { try await Task.sleep(for: $0) },
+        cutOff: { for pid in server.sessionProcesses { kill(pid, SIGKILL) } }))
+  }
+
+  /// The same server through the operator's own `ssh`.
+  static let openSSH = RemoteShellBackEnd(testDescription: "OpenSSH") { body in
+    let server = try await SSHServer()
+    var endpoint = try server.endpoint()
+    endpoint.login = try server.operatorLogin()
+    var nowhere = endpoint
+    nowhere.login?.port = try SSHServer.freePort()
+    try await body(
+      RemoteShellWorld(
+        shell: OpenSSHShell(directory: server.folder), endpoint: endpoint, nowhere: nowhere,
         sleep: { try await Task.sleep(for: $0) },
         cutOff: { for pid in server.sessionProcesses { kill(pid, SIGKILL) } }))
   }
@@ -145,7 +160,8 @@ struct RemoteShellBackEnd: Sendable, CustomTestStringConvertible {
       }
     }
 
-    @Test(arguments: RemoteShellBackEnd.all)
+    /// OpenSSH has its own known_hosts: `OpenSSHTests`.
+    @Test(arguments: [RemoteShellBackEnd.simulated, .real])
     func anotherHostKeyIsFinal(_ backEnd: RemoteShellBackEnd) async throws {
       try await backEnd.inWorld { world in
         var endpoint = world.endpoint

@@ -32,7 +32,9 @@ extension KnownFaultTests {
     #expect(KnownFaults.of(ForgeError(.step, summary, advice: summary)) == nil)
     let entries = Set(KnownFaults.all.compactMap(\.code))
     #expect(
-      Set(FaultCode.allCases).subtracting(entries) == [.isDirectory, .openPermissions, .tasksLost])
+      Set(FaultCode.allCases).subtracting(entries) == [
+        .hostKeyUnknown, .isDirectory, .openPermissions, .tasksLost,
+      ])
   }
 
   @Test func aFailedStepNamesItsKnownFaultOnEveryPath() throws {

@@ -107,7 +107,8 @@ import Testing
           role: .master, version: Cluster.version, bootstrapURL: Cluster.url,
           installer: Cluster.served, inputs: "x 1")),
       .readQuorum(masters: (2...4).map { SmallWorld.node($0).address }),
-      .listAgents(at: master.address),
+      .listAgents(at: master.address), .describe, .claim("x", inputs: ""),
+      .inspectServed(url: Cluster.url),
       .readHealth(
         HealthRequest(role: .master, address: master.address)),
       .readLogs(LogRequest(units: ["docker.service", "dcos-exhibitor.service"])),
@@ -117,10 +118,12 @@ import Testing
     + ClusterQuestion.allCases.filter { !ofAgents.contains($0) }.map {
       .ask($0, at: master.address)
     }
-    // Last: the agent leaves, and ZooKeeper stops.
+    // Last: the agent leaves, and DC/OS stops.
     + [
       .callMesos(.markGone(agent: "S-\(SmallWorld.node(5).address)"), at: master.address),
-      .fetchPackages(upgrade), .upgrade(upgrade), .backUp(BackupRequest(master: master.address)),
+      .fetchPackages(upgrade), .upgrade(upgrade),
+      .backUp(BackupRequest(of: "x", master: master.address)),
+      .restore(RestoreRequest(.space, on: master, of: Samples.spec)),
     ]
 
   private static let ofAgents: [ClusterQuestion] = [.agentState, .agentRegistration]
@@ -237,7 +240,12 @@ import Testing
     case .fetchPackages, .upgrade: return clean([try UpgradeReport(result, on: name).summary])
     case .backUp: return clean([try BackupReport(result, on: name).path])
     case .seal: try SealReport.check(result, on: name)
-    case .authorize: _ = try AuthorizeReport(result, on: name)
+    case .restore: return clean([try RestoreReport(result, on: name).kept])
+    case .describe:
+      let own = try NodeDescription(result, on: "\(name)")
+      return clean([own.release, "\(own.version ?? .default)", own.address?.description ?? ""])
+    case .inspectServed(let url): _ = try ServedInstallation(result, url: url, on: name)
+    case .authorize, .claim: _ = try AuthorizeReport(result, on: name)
     }
     return []
   }

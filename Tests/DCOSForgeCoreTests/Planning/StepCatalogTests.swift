@@ -126,7 +126,14 @@ import ForgeSupport
       wanted.spec.site.scripts = ScriptSpec.Phase.allCases.map { ScriptSpec(file: "/s", phase: $0) }
       return (wanted.spec, Planner(wanted, observed: observed).plan())
     }
+    var restoring = Samples.wanted()
+    restoring.backup = BackupArchive(path: "", file: .unneeded, clusterID: "", release: "")
+    restoring.backup?.hasUsers = true
+    var imported = Samples.wanted()
+    imported.spec.nodes.removeAll { $0.role == .bootstrap }
     return scripted + [
+      (restoring.spec, Planner.restorePlan(restoring)),
+      (imported.spec, Planner(imported, observed: Samples.empty).plan()),
       (mixed, Planner(Samples.wanted(mixed), observed: Samples.empty).plan()),
       (Samples.spec, Planner(Samples.wanted(), observed: Samples.empty).plan()),
       (spec, Planner(Samples.wanted(spec), observed: Samples.empty).plan()),

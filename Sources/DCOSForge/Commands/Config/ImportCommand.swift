@@ -1,3 +1,4 @@
+import ForgeNodeProtocol
 import ArgumentParser
 import DCOSForgeCore
 import ForgeConfiguration
@@ -42,7 +43,8 @@ struct ImportCommand: AsyncParsableCommand {
   @Option(
     help: ArgumentHelp(
       "A dcos-ansible inventory, or a config.yaml with agent_list; repeatable.",
-      discussion: "Adds agents that Mesos no longer lists.", valueName: "file"), completion: .file())
+      discussion: "Adds agents that Mesos no longer lists.", valueName: "file"), completion: .file()
+  )
   var inventory: [String] = []
 
   @Option(
@@ -79,7 +81,9 @@ struct ImportCommand: AsyncParsableCommand {
     }
   }
 
-  private var genconf: String { FilePath(config).removingLastComponent().appending("genconf").string }
+  private var genconf: String {
+    FilePath(config).removingLastComponent().appending("genconf").string
+  }
 
   func run() async throws {
     let taken = [config, genconf].first { FileManager.default.fileExists(atPath: $0) }
@@ -111,7 +115,8 @@ struct ImportCommand: AsyncParsableCommand {
     } else {
       Console.standard.printResult(text.lines.joined(separator: "\n"))
     }
-    let option = config == ClusterFileReader.usualName ? "" : " -c \(try ShellCommand.quoted(config))"
+    let option =
+      config == ClusterFileReader.usualName ? "" : " -c \(try ShellCommand.quoted(config))"
     Console.standard.printNote(
       (text.warnings.map { "warning: \($0)" } + [
         "Wrote \(files.joined(separator: ", ")).",
@@ -141,7 +146,9 @@ struct ImportCommand: AsyncParsableCommand {
     }
     let files: [(path: String, bytes: [UInt8], mode: UInt16)] =
       [("\(genconf)/cluster.yaml", recovered.config, 0o600)]
-      + recovered.scripts.sorted { $0.key < $1.key }.map { ("\(genconf)/\($0.key)", $0.value, 0o755) }
+      + recovered.scripts.sorted { $0.key < $1.key }.map {
+        ("\(genconf)/\($0.key)", $0.value, 0o755)
+      }
       + [(config, file, 0o666)]
     for (path, bytes, mode) in files {
       let file = try AtomicFile(at: path)

@@ -15,10 +15,11 @@ struct AdoptCommand: AsyncParsableCommand {
       On an imported cluster, adopt shows the two files that it writes on each node, and asks. \
       Run it again after adding a node to the cluster file.
 
-      Otherwise, generations and public host keys are read from the VMs' ownership metadata. Private host \
-      keys are fetched from the nodes and must match that metadata. The state directory's user key \
-      is then authorized on each node. Anything already in the state directory is kept. If a node \
-      is unreachable, the others are still adopted and the exit code is 5.
+      Otherwise, generations and public host keys are read from the VMs' ownership metadata. \
+      Private host keys are fetched from the nodes and must match that metadata. The state \
+      directory's user key is then authorized on each node. Anything already in the state \
+      directory is kept. If a node is unreachable, the others are still adopted and the exit code \
+      is 5.
       Examples:
         dcosforge adopt
         dcosforge adopt --identity ~/.ssh/id_ed25519

@@ -30,7 +30,8 @@ struct RestoreCommand: AsyncParsableCommand {
 
   @Argument(
     help: ArgumentHelp(
-      "An archive of backup, or the directory that up wrote before an upgrade.", valueName: "backup"),
+      "An archive of backup, or the directory that up wrote before an upgrade.", valueName: "backup"
+    ),
     completion: .file())
   var backup: String
 
@@ -44,7 +45,8 @@ struct RestoreCommand: AsyncParsableCommand {
     let status = try await session.keepingEvidence("restore") {
       try await session.locked("restore", lock) { session in
         let view = try RunView(session, output: self.session.output, isVerbose: verbosity.verbose)
-        let restore = Restore(archive, onto: session.spec, keys: session.keys, context: view.context)
+        let restore = Restore(
+          archive, onto: session.spec, keys: session.keys, context: view.context)
         Console.standard.printNote(summary(archive, try await restore.check(force: force)))
         try await confirmation.confirm("The masters' services will be stopped.", session.spec)
         return try await view.run { show in await restore.run(show: show) }.status

@@ -57,7 +57,9 @@ extension GenconfReview {
     }
     return ranges().flatMap { range -> [GenconfFinding] in
       let isChosen = document.keys[range.parameter] != nil
-      if let cluster, cluster.imported == nil, let (first, last) = network, first <= range.last, range.first <= last {
+      if let cluster, cluster.imported == nil, let (first, last) = network, first <= range.last,
+        range.first <= last
+      {
         let used = cluster.nodes.map(\.address) + [cluster.network.gateway]
         let isHit = used.contains { (range.first...range.last).contains($0.rawValue) }
         return [

@@ -60,11 +60,12 @@ package struct Restore: Sendable {
     if master.existing != nil, own.about.claim != spec.claim(of: master.name) {
       return refused("is not adopted", "", "run `dcosforge adopt` first")
     }
-    if own.release != backup.release {
+    if !backup.hasVersion(of: own) {
       return refused(
         "the backup is of another DC/OS version",
-        "backup \(backup.release), running \(own.release)",
-        "use a backup of the running version, or reinstall DC/OS \(backup.release) first")
+        "running \(own.release), backup "
+          + (backup.release.isEmpty ? "with other packages" : backup.release),
+        "use a backup of the running version, or first reinstall that of the backup")
     }
     guard !force, own.about.clusterID != backup.clusterID else { return nil }
     return refused(

@@ -11,7 +11,7 @@ import ForgeSupport
 /// Takes over the management of an imported cluster: marks its nodes, and records on each what its
 /// DC/OS was installed from.
 ///
-/// The record comes from the node, not from `genconf/`, so an edit since the import shows in `plan`.
+/// The record comes from the node, not from `genconf/`: an edit since the import shows in `plan`.
 package struct AdoptImported: Sendable {
   private let spec: ClusterSpec
   private let context: ForgeContext

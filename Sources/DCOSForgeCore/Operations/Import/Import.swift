@@ -71,6 +71,12 @@ package struct Import: Sendable {
     add(start + (try await describe(named)), to: &nodes, like: origin, &warnings)
 
     let masters = Self.masters(of: origin)
+    guard !masters.isEmpty else {
+      throw ForgeError(
+        .step, "does not know its masters", on: first.host,
+        observed: "the configuration has no master_list, and master.mesos does not resolve",
+        advice: "try another node", disposition: .final)
+    }
     let unknownMasters = masters.filter { nodes[$0] == nil }.map { candidate($0, .master) }
     add(try await describe(unknownMasters), to: &nodes, like: origin, &warnings)
     // An inventory may list masters that have left.
@@ -188,7 +194,8 @@ package struct Import: Sendable {
             warnings.append("the agent \(host.shortened(to: 80)) is left out: it has no address")
             return nil
           }
-          var agent = candidate(address, attributes.contains("public_ip:true") ? .publicAgent : .agent)
+          var agent = candidate(
+            address, attributes.contains("public_ip:true") ? .publicAgent : .agent)
           agent.attributes = attributes.filter { !$0.hasPrefix("public_ip:") }
           return agent
         }

@@ -84,7 +84,8 @@ package struct Doctor: Sendable {
     let (image, contents) = await self.contents()
     let local = programs + [timeOfDay, folder] + contents + [genconf]
     guard spec.imported == nil else { return local }
-    var wanted = WantedCluster(spec: spec, keys: keys ?? ClusterKeys(userPublicLine: "", hosts: [:]))
+    var wanted = WantedCluster(
+      spec: spec, keys: keys ?? ClusterKeys(userPublicLine: "", hosts: [:]))
     (wanted.image, wanted.workstation) = (image ?? .unneeded, workstation)
     return local + (await host(wanted, isComplete: keys != nil && image != nil))
   }

@@ -59,7 +59,7 @@ package struct Adopt: Sendable {
     var knowsUser: Bool
 
     var isTorn: Bool { record.whyUnusable != nil }
-    var fingerprint: String { hostKey.map(HostKey.fingerprint) ?? "unknown" }
+    var fingerprint: String { hostKey.map(HostKey.fingerprint(of:)) ?? "unknown" }
 
     /// What is missing, in words; nil when nothing is.
     var lack: String? {

@@ -128,7 +128,7 @@ package struct Snapshots: Sendable {
         .refused,
         "disks are not managed by dcosforge, so a snapshot cannot cover the whole cluster",
         on: existing.joined(separator: ", "), observed: "an existing machine in the cluster file",
-        advice: "back up the cluster as described in docs/upgrading.md", disposition: .final)
+        advice: "back up the cluster with `dcosforge backup`", disposition: .final)
     }
     let whole = Set(
       machines.filter { $0.mark.hasAnswered && !$0.mark.preparesLayer }.map(\.mark.node))

@@ -6,7 +6,10 @@ package struct BackupArchive: Hashable, Sendable {
   package var path: String
   package var file: LocalArtifact
   package var clusterID: String
+  /// Empty in an archive of 52b4c04, which holds only a link to `dcos-version.json`.
   package var release: String
+  /// As ``NodeDescription/Record/packages``.
+  package var packages = ""
   package var unpackedSize = ByteCount(bytes: 0)
   /// ISO 8601; nil without a manifest.
   package var created: String?
@@ -20,6 +23,18 @@ package struct BackupArchive: Hashable, Sendable {
     self.file = file
     self.clusterID = clusterID
     self.release = release
+  }
+
+  /// Whether a node runs the DC/OS version that the backup was taken from.
+  package func hasVersion(of node: NodeDescription) -> Bool {
+    guard release.isEmpty else { return release == node.release }
+    // The IDs of all packages but those of the configuration follow from the version.
+    let ids = [packages, node.about.packages].map { links in
+      Set(
+        links.split(separator: "\n").compactMap { $0.split(separator: "/").last }
+          .filter { !$0.contains("--setup_") })
+    }
+    return !ids[0].isEmpty && ids[0] == ids[1]
   }
 
   /// The data that a restore replaces.

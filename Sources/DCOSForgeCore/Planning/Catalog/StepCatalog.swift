@@ -101,7 +101,8 @@ package enum StepCatalog {
     StepRow(
       .fetch, .each(.members), stage: .bootstrap, retry: .node, limit: \.preflight, changes: false,
       requires: [
-        .step(.reachable), .step(.prerequisites), .all(.serve, of: .bootstrap), .step(.verifyServed),
+        .step(.reachable), .step(.prerequisites), .all(.serve, of: .bootstrap),
+        .step(.verifyServed),
       ]),
 
     StepRow(

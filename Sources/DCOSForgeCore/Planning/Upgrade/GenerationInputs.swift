@@ -47,7 +47,8 @@ package struct GenerationInputs: Hashable, Sendable {
           name: "genconf/\(name)",
           value: Blueprint.short(SHA256Sum(hashing: content).description)))
     }
-    self.inputs = inputs + genconf.parameters.map { Input(name: $0.name, value: Self.value(of: $0)) }
+    self.inputs =
+      inputs + genconf.parameters.map { Input(name: $0.name, value: Self.value(of: $0)) }
   }
 
   /// A node's record, in which an unknown installer counts as any other of the same version.

@@ -85,10 +85,12 @@ package enum OpenSSH {
       "PreferredAuthentications=none", "ConnectTimeout=20", "ServerAliveInterval=10",
     ]
     _ = try await run(options(scan) + login.arguments + ["true"])
-    let lines = String(decoding: FileManager.default.contents(atPath: path) ?? Data(), as: UTF8.self)
+    let lines = String(
+      decoding: FileManager.default.contents(atPath: path) ?? Data(), as: UTF8.self)
     let words = lines.split(whereSeparator: \.isWhitespace)
     guard words.count >= 3, let blob = Data(base64Encoded: String(words[2])),
-      let file = try await settings(of: login)["userknownhostsfile"]?.first?.split(separator: " ").first
+      let file = try await settings(of: login)["userknownhostsfile"]?.first?.split(separator: " ")
+        .first
     else { return nil }
     return OfferedKey(
       host: login.host, fingerprint: "\(words[1]) \(HostKey.fingerprint(ofBlob: Array(blob)))",

@@ -40,7 +40,8 @@ final class OpenSSHConnection: CommandChannel {
     var command = FramedCommand(request, endpoint: endpoint)
     do {
       _ = try await Subprocess.run(
-        .name("ssh"), arguments: Arguments(arguments + [String(decoding: request.line, as: UTF8.self)]),
+        .name("ssh"),
+        arguments: Arguments(arguments + [String(decoding: request.line, as: UTF8.self)]),
         platformOptions: platform, input: .inputWriter, output: .sequence, error: .sequence
       ) { process in await drive(process, &command, input, output) }
     } catch {

@@ -28,14 +28,11 @@ extension SimulatedWorld {
     machines[disk]?.modes[Self.backupPath] = 0o600
   }
 
-  /// A client writes to ZooKeeper.
-  package mutating func store(_ content: String) {
-    for disk in ensemble.serving.compactMap(disk) { machines[disk]?.data.content = content }
-  }
-
   /// The newest data among the voters become those of the leader.
   mutating func beginEpoch(of leader: IPv4Address, among voters: [IPv4Address]) {
-    let newest = voters.compactMap(disk).compactMap { machines[$0]?.data }.max { $0.epoch < $1.epoch }
+    let newest = voters.compactMap(disk).compactMap { machines[$0]?.data }.max {
+      $0.epoch < $1.epoch
+    }
     guard var data = newest, let disk = disk(at: leader) else { return }
     data.epoch += 1
     machines[disk]?.data = data

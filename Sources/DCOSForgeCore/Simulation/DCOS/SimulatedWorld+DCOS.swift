@@ -49,10 +49,19 @@ extension SimulatedWorld {
     machines[disk]?.generated = SimulatedNode.Generated(
       inputs: wanted.inputs, releases: wanted.releases,
       installer: SimulatedCluster.installer(of: wanted.inputs),
-      masters: masters, genconf: ["config": config])
+      masters: masters, genconf: ["config": Self.stored(config, masters: masters)])
     if case .bytes(let script)? = node.files[wanted.folder + "/genconf/ip-detect"] {
       machines[disk]?.generated?.genconf["detect_ip"] = script
     }
+  }
+
+  /// As DC/OS keeps a configuration on its nodes, where a list is JSON in a string.
+  private static func stored(_ config: [UInt8], masters: [IPv4Address]) -> [UInt8] {
+    let others = config.split(separator: 0x0A).filter {
+      !$0.starts(with: "master_list:".utf8) && $0.first != UInt8(ascii: "-")
+    }
+    let list = masters.map { "\"\($0)\"" }.joined(separator: ", ")
+    return Array(others.joined(separator: [0x0A])) + Array("\nmaster_list: '[\(list)]'\n".utf8)
   }
 
   /// The addresses under `master_list`, in a list of either style.

@@ -3,20 +3,14 @@ import ForgeNodeProtocol
 
 /// Nodes of a cluster that dcosforge did not install.
 extension SimulatedWorld {
-  /// Removes all that dcosforge has recorded on the nodes, as if they were installed by hand.
-  package mutating func forgetRecords() {
-    for disk in machines.keys {
-      machines[disk]?.hasRecord = false
-      machines[disk]?.claim = nil
-    }
-  }
-
   func description(of node: SimulatedNode) -> CommandResult {
     var about = NodeDescription.Record(
       hostname: node.hostname, address: node.address?.description ?? "")
     about.claim = node.claim ?? ""
     about.hasRecord = node.hasRecord && node.installedFrom != nil
-    if node.installedRole == .master, ensemble.firstComplete != nil { about.clusterID = "simulated" }
+    if node.installedRole == .master, ensemble.firstComplete != nil {
+      about.clusterID = "simulated"
+    }
     return Self.printed(NodeDescription.text(about, installation(of: node), files: node.genconf))
   }
 

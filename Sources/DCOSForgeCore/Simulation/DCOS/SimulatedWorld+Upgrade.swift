@@ -153,5 +153,4 @@ extension SimulatedWorld {
     return node.unfinishedChange.map { "\(node.installedFrom ?? "")\nunfinished \($0)" }
       ?? node.installedFrom
   }
-
-  }
+}

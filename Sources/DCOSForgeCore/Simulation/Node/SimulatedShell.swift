@@ -48,7 +48,9 @@ extension SimulatedWorld {
       emit(.fault(.connectionRefused(name, times: times)))
       throw Self.refused(endpoint, observed: "connection refused", .sshdStopped)
     }
-    guard node.hostKey == endpoint.hostKey || endpoint.login != nil, !faults.contains(.wrongHostKey(node.name)) else {
+    guard node.hostKey == endpoint.hostKey || endpoint.login != nil,
+      !faults.contains(.wrongHostKey(node.name))
+    else {
       throw ForgeError(
         .unreachable, "the host key does not match the expected key", on: endpoint.node.description,
         observed: "another Ed25519 key at \(endpoint.address)",

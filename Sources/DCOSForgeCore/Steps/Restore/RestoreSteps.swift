@@ -1,3 +1,4 @@
+import ForgePorts
 import ForgeModel
 import ForgeNodeProtocol
 import ForgePlanning
@@ -38,7 +39,8 @@ struct RestoreUsersStep: Step {
 
 extension StepContext {
   /// Runs one part of a restore; returns a clause that names the replaced data, if any.
-  func restore(_ part: RestoreRequest.Part, on master: NodeSpec) async throws(ForgeError) -> String {
+  func restore(_ part: RestoreRequest.Part, on master: NodeSpec) async throws(ForgeError) -> String
+  {
     do throws(ForgeError) {
       let request = RestoreRequest(part, on: master, of: spec)
       let result = try await run(.restore(request), on: master, timeout: deadline.since(now))

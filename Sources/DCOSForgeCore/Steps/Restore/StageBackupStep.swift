@@ -1,3 +1,4 @@
+import ForgeClusterAccess
 import ForgeModel
 import ForgeNodeProtocol
 import ForgePlanning
@@ -11,7 +12,9 @@ struct StageBackupStep: Step {
       throw ForgeError(.internalFault, "planned without a backup", disposition: .final)
     }
     var space = RestoreRequest(.space, on: master, of: context.spec)
-    (space.size, space.unpacked) = (ByteCount(bytes: backup.file.content.count), backup.unpackedSize)
+    (space.size, space.unpacked) = (
+      ByteCount(bytes: backup.file.content.count), backup.unpackedSize
+    )
     let result = try await context.run(
       .restore(space), on: master, timeout: context.connections.queryTimeout)
     _ = try RestoreReport(result, on: master.name)

@@ -40,5 +40,4 @@ struct BackupStep: Step {
     try PrivateFile.makeFolder(directory)
     return directory
   }
-
-  }
+}

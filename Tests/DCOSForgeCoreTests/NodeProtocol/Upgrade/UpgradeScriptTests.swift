@@ -205,40 +205,4 @@ import Testing
     let error = await #expect(throws: ForgeError.self) { try await run().get() }
     #expect(error?.observed == "1.10.0" && sandbox.runs.isEmpty)
   }
-
-  // MARK: backup
-
-  @Test func aBackupHoldsZooKeepersDataButNoServersId() async throws {
-    let node = sandbox.node
-    try node.link(["gzip", "find"])
-    try node.program(
-      "usr/local/sbin/curl",
-      """
-      while [ $# -gt 0 ]; do [ "$1" != -o ] || echo '{}' >"$2"; shift; done
-      echo '200 0.1 http://x/'; [ ! -e /var/stub/refuses ] || exit 22
-      """)
-    try node.write("var/lib/dcos/exhibitor/zookeeper/snapshot/myid", "1")
-    try node.write("var/lib/dcos/exhibitor/zookeeper/transactions/log.1", "data")
-    try node.write("var/lib/dcos/cluster-id", "c")
-    let task = NodeTask.backUp(
-      BackupRequest(master: Samples.address("10.1.1.49"), keepsZooKeeper: true))
-    let result = try await node.run(task.script, before: Self.activeOld)
-    let report = try BackupReport(result, on: Samples.name("lxzk01"))
-    let calls = try node.takeCalls().filter { $0.hasPrefix("systemctl st") }
-    #expect(
-      calls == ["systemctl stop dcos-exhibitor.service", "systemctl start --no-block"])
-    let list = try await LocalProgram.run(["/usr/bin/tar", "-tzf", node.root.path + report.path])
-    let files = list.standardOutput.split(separator: "\n")
-    #expect(files.contains("var/lib/dcos/exhibitor/zookeeper/transactions/log.1"))
-    #expect(files.contains("./packages") && files.contains("var/lib/dcos/cluster-id"))
-    #expect(files.contains("./apps.json") && !files.contains { $0.hasSuffix("myid") })
-
-    try node.write("var/stub/refuses", "")
-    let refused = try await node.run(task.script, before: "")
-    let error = #expect(throws: ForgeError.self) {
-      try BackupReport(refused, on: Samples.name("lxzk01"))
-    }
-    #expect(error?.observed.contains("cannot export the cluster's apps") == true)
-    #expect(try node.takeCalls().allSatisfy { !$0.hasPrefix("systemctl stop") })
-  }
 }

@@ -79,6 +79,28 @@ final class SSHServer: Sendable {
       port: port, user: name, hostKey: host.publicKey)
   }
 
+  /// A login by the alias `node` of an ssh_config in the server's directory.
+  func operatorLogin(knowing key: KeyPair? = nil) throws -> OperatorLogin {
+    let line = HostKey.knownHostsLine(
+      address: "127.0.0.1", port: port, publicKey: (key ?? host).publicKey)
+    try PrivateFile.write("\(line)\n".utf8, to: folder + "/known_hosts")
+    try PrivateFile.write(user.privateKeyFile.utf8, to: folder + "/id")
+    try PrivateFile.write(
+      """
+      Host node
+        HostName 127.0.0.1
+        Port \(port)
+        IdentityFile \(folder)/id
+      Host *
+        UserKnownHostsFile \(folder)/known_hosts
+        IdentityAgent none
+
+      """.utf8, to: folder + "/ssh_config")
+    var login = OperatorLogin()
+    login.configFile = folder + "/ssh_config"
+    return login.at("node")
+  }
+
   func shell(_ settings: SSHSettings = SSHSettings()) throws -> SSHShell {
     try SSHShell(identity: user, settings: settings)
   }

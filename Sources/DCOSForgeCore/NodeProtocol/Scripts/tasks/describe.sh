@@ -27,7 +27,9 @@ fi
 [[ ! -e $state_folder/installed && ! -e $state_folder/generated ]] || record=true
 [[ ! -e $mesosphere/active/custom-check-bins ]] || checks=true
 docker=$(rpm -q --qf '%{VERSION}' docker-ce 2>/dev/null) || docker=''
-json description hostname "$HOSTNAME" address "${address:0:64}" masters "${masters:0:4096}" \
+packages=$(find $mesosphere/active/ -maxdepth 1 -type l -printf '%l\n' 2>/dev/null)
+json description packages "${packages:0:65536}" \
+  hostname "$HOSTNAME" address "${address:0:64}" masters "${masters:0:4096}" \
   clusterID "${id:0:64}" claim "${claim:0:512}" docker "${docker:0:64}" \
   isEnterprise: $enterprise hasRecord: $record hasCheckPrograms: $checks
 

@@ -6,18 +6,22 @@ extension NodeScript {
       question.requests.map {
         ($0.kind.rawValue, "http://\(address):\($0.port)\($0.path)", $0.body)
       },
-      question == .workloads ? PackageResources.ask_workloads_sh : PackageResources.ask_sh)
+      PackageResources.ask_sh, isExact: question == .workloads)
   }
 
-  /// A script that sends HTTP requests, each answered by a record of its name.
+  /// A script that sends HTTP requests, each answered by a record of its name; with `isExact`
+  /// its text is base64.
   static func requests(
-    _ requests: [(name: String, url: String, body: String)], _ task: [UInt8]
+    _ requests: [(name: String, url: String, body: String)], _ task: [UInt8], isExact: Bool = false
   ) -> NodeScript {
     NodeScript(
       [
         ("names", .list(requests.map(\.name))), ("urls", .list(requests.map(\.url))),
         ("bodies", .list(requests.map(\.body))),
       ],
-      files: [PackageResources.capture_sh, PackageResources.requests_sh, task])
+      files: [
+        PackageResources.capture_sh,
+        isExact ? PackageResources.bodies_sh : PackageResources.requests_sh, task,
+      ])
   }
 }

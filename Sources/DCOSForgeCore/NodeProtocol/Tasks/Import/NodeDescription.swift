@@ -30,6 +30,8 @@ package struct NodeDescription: Hashable, Sendable {
     package var clusterID = ""
     /// ``ClusterSpec/claim(of:)`` of an adopted node.
     package var claim = ""
+    /// The targets of the links in `/opt/mesosphere/active`, a line each.
+    package var packages = ""
     /// The version of the package docker-ce.
     package var docker = ""
     package var isEnterprise = false
@@ -61,7 +63,7 @@ package struct NodeDescription: Hashable, Sendable {
 
   /// The first three numbers of the release.
   package var version: DCOSVersion? {
-    let numbers = release.prefix { $0 != "-" }.split(separator: ".") + ["0"]
+    let numbers = release.prefix { $0 != "-" }.split(separator: ".").map { String($0) } + ["0"]
     return DCOSVersion(numbers.prefix(3).joined(separator: "."))
   }
 
@@ -81,9 +83,10 @@ package struct NodeDescription: Hashable, Sendable {
   package static func text(
     _ about: Record, _ installation: InstallationRecord, files: [String: [UInt8]]
   ) -> String {
-    NodeReport.line("dcos", installation) + NodeReport.line(Record.kind, about)
-      + files.sorted { $0.key < $1.key }.map {
-        NodeReport.line(FileRecord.kind, FileRecord(name: $0.key, base64: Data($0.value)))
-      }.joined() + NodeReport.end
+    let records: [String] = files.sorted { $0.key < $1.key }.map {
+      NodeReport.line(FileRecord.kind, FileRecord(name: $0.key, base64: Data($0.value)))
+    }
+    let head = NodeReport.line("dcos", installation) + NodeReport.line(Record.kind, about)
+    return head + records.joined() + NodeReport.end
   }
 }

@@ -27,7 +27,8 @@ package struct ServedInstallation: Hashable, Sendable {
     let (action, name) = ("inspecting the bootstrap URL", node.description)
     let report = try NodeReport(result, of: action, on: name)
     let script: FetchedInstaller = try report.record(FetchedInstaller.kind, of: action, on: name)
-    let fetched = HTTPReading(status: script.status, http: script.http, url: url, error: script.error)
+    let fetched = HTTPReading(
+      status: script.status, http: script.http, url: url, error: script.error)
     let ids: Configuration = try report.record(Configuration.kind, of: action, on: name)
     let alternative = "or add a bootstrap node and the installer: docs/importing.md"
     guard fetched.isGood, let sum = SHA256Sum(script.sum) else {

@@ -77,7 +77,8 @@ package struct AgentsReport: Hashable, Sendable {
     struct Slave: Decodable {
       struct Drain: Decodable { var state: String? }
       enum CodingKeys: String, CodingKey {
-        case id, pid, hostname, attributes, active, deactivated, resources, capabilities, drain = "drain_info"
+        case id, pid, hostname, attributes, active, deactivated, resources, capabilities, drain =
+          "drain_info"
       }
       var id: String
       /// `slave(1)@10.1.1.13:5051`.
@@ -124,7 +125,9 @@ package struct AgentsReport: Hashable, Sendable {
     let leader = slaves.host ?? address.description
     let agents = answer.slaves.map { slave in
       // An operator may have set MESOS_HOSTNAME.
-      let address = slave.pid?.split(separator: "@").last.flatMap { IPv4Address($0.prefix { $0 != ":" }) }
+      let address = slave.pid?.split(separator: "@").last.flatMap {
+        IPv4Address($0.prefix { $0 != ":" })
+      }
       var agent = Agent(
         hostname: address?.description ?? slave.hostname, id: slave.id, isActive: slave.active,
         cpus: slave.resources?.cpus ?? 0, memory: slave.resources?.memory ?? 0)

@@ -1,0 +1,170 @@
+@testable import DCOSForgeCore
+@testable import ForgeConfiguration
+@testable import ForgeEngine
+@testable import ForgeHealth
+@testable import ForgeModel
+@testable import ForgeNodeProtocol
+@testable import ForgePlanning
+@testable import ForgeSimulation
+@testable import ForgeState
+@testable import ForgeTestSupport
+import ForgeDCOS
+import ForgeGenconf
+import Testing
+
+/// A simulated cluster from whose nodes all traces of dcosforge are gone.
+@Suite struct ImportTests {
+  private let cluster = SimulatedCluster(seed: 5)
+  private let keys = ClusterKeys(userPublicLine: "", hosts: [:])
+
+  /// lxb003 is a spare machine without DC/OS.
+  init() throws {
+    var wanted = Samples.wanted().adding("bootstrap_url: http://10.1.1.8:8080")
+    _ = try Simulated.up(on: cluster, wanted: wanted, until: .machines)
+    wanted = wanted.adding("dns_search: old.example")
+    _ = try Simulation.run(on: cluster) { [wanted] cluster in
+      try await Up(wanted, context: cluster.context())
+        .run(.nodes(["lxb001", "lxb002"].map(Samples.name), until: .health))
+    }
+    cluster.change { world in
+      for disk in world.machines.keys { world.machines[disk]?.hasRecord = false }
+    }
+  }
+
+  private func imported(_ inventory: String? = nil) throws -> ImportedCluster {
+    let listed = try inventory.map { try Inventory(Array($0.utf8), file: "hosts").hosts } ?? []
+    return try Simulation.run(on: cluster) { cluster in
+      try await Import(shell: cluster.shell, login: OperatorLogin()) { _ in }
+        .run(from: OperatorLogin().at("10.1.1.50"), listed: listed)
+    }.value
+  }
+
+  /// What the commands read from the files, with more nodes.
+  private func wanted(adding nodes: String = "") throws -> WantedCluster {
+    let found = try imported()
+    let spec = try #require(readClusterFile(found.file.text + nodes).cluster)
+    var wanted = WantedCluster(spec: spec, keys: keys)
+    wanted.genconf = GenconfFiles(found.genconf)
+    if spec.bootstrap != nil { wanted.installer = Samples.wanted().installer }
+    return wanted
+  }
+
+  @discardableResult private func adopt(_ spec: ClusterSpec) throws -> RunReport {
+    try Simulation.run(on: cluster) { cluster in
+      let adopt = AdoptImported(spec, keys: keys, context: cluster.context(of: spec))
+      return await adopt.run(try await adopt.prepare())
+    }.value
+  }
+
+  private func plan(_ wanted: WantedCluster) throws -> Plan {
+    try Simulation.run(on: cluster) {
+      try await Up(wanted, context: $0.context(of: wanted.spec)).plan()
+    }.value
+  }
+
+  private func up(_ wanted: WantedCluster) throws -> RunReport {
+    try Simulation.run(on: cluster) {
+      try await Up(wanted, context: $0.context(of: wanted.spec)).run()
+    }.value
+  }
+
+  @Test func importingAndLookingChangeNothing() throws {
+    let changes = cluster.state.changes
+    let spec = try wanted().spec
+    #expect(
+      spec.nodes.map { "\($0.name) \($0.role) \($0.address)" }
+        == Samples.spec.nodes[1...5].map { "\($0.name) \($0.role) \($0.address)" })
+    #expect(spec.hypervisors.isEmpty && spec.bootstrapURL == "http://10.1.1.8:8080")
+    let health = try Simulation.run(on: cluster) {
+      await Status(spec, keys: keys, context: $0.context(of: spec)).read()
+    }.value
+    #expect(health.isHealthy, "\(health.summary)")
+    #expect(try plan(wanted()).refusals.map(\.summary) == ["5 nodes not adopted yet"])
+    #expect(cluster.state.changes == changes)
+  }
+
+  @Test func anInventoryAddsAnAgentThatMesosHasLost() throws {
+    cluster.powerOff(Samples.name("lxb002"))
+    #expect(try !imported().file.text.contains("10.1.1.14"))
+    let found = try imported("[agents_public]\n10.1.1.14\n10.1.1.15\nfar.example\n")
+    #expect(found.unreachable.keys.map(\.description) == ["agent-10-1-1-14"])
+    #expect(found.file.text.contains("role: public_agent, address: 10.1.1.14"))
+    #expect(
+      found.warnings == [
+        "10.1.1.15 is left out: it is not a node of this cluster",
+        "far.example is unreachable, so its address is unknown",
+      ])
+  }
+
+  @Test func afterAdoptionThePlanIsEmptyWhateverTheSystemLooksLike() throws {
+    let wanted = try wanted()
+    cluster.change { world in
+      for disk in world.machines.keys {
+        world.machines[disk]?.satisfied = []
+        world.machines[disk]?.time = nil
+      }
+    }
+    #expect(try adopt(wanted.spec).status == .success)
+    #expect(try adopt(wanted.spec).plan.steps.isEmpty)
+    let plan = try plan(wanted)
+    #expect(plan.steps.map(\.id.kind) == [.health] && plan.refusals.isEmpty)
+  }
+
+  @Test func anAgentIsAddedFromTheOriginalBootstrapNode() throws {
+    let wanted = try wanted(adding: "  - {names: lxb003, role: agent, address: 10.1.1.15}\n")
+    try adopt(wanted.spec)
+    let report = try up(wanted)
+    #expect(report.status == .success)
+    #expect(Set(report.plan.steps.filter(\.changes).map(\.id.node)) == [Samples.name("lxb003")])
+    #expect(try !plan(wanted).hasChanges)
+  }
+
+  @Test func aChangeNeedsABootstrapNodeAndThenRolls() throws {
+    func changed(_ wanted: WantedCluster) -> WantedCluster {
+      var wanted = wanted
+      wanted.genconf = wanted.genconf.with(
+        config: Array(wanted.genconf.config.replacing("old.example".utf8, with: "new.example".utf8))
+      )
+      return wanted
+    }
+    // The edit comes first: adopt must not record it as installed.
+    let alone = changed(try wanted())
+    try adopt(alone.spec)
+    #expect(
+      try plan(alone).refusals.map(\.summary)
+        == ["this change needs a bootstrap node and the installer"])
+
+    // The spare machine; the original bootstrap node is marked as dcosforge's own.
+    var next = changed(
+      try wanted(adding: "  - {names: lxb003, role: bootstrap, address: 10.1.1.15}\n"))
+    try adopt(next.spec)
+    #expect(try up(next).records.contains { $0.step.id.kind == .upgradeMasters })
+    #expect(try !plan(next).hasChanges)
+    next.spec.dcos.version = DCOSVersion(1, 11, 9)
+    #expect(try up(next).status == .success)
+    #expect(cluster.state.node(Samples.name("lxb002")).map(cluster.state.release) == "1.11.9")
+  }
+
+  @Test func nodesOfOtherClustersAreNotAdopted() throws {
+    var spec = try wanted().spec
+    spec.imported?.clusterID = "another"
+    let first = try adopt(spec).records.compactMap(\.failure)
+    #expect(first.map(\.summary) == Array(repeating: "belongs to another cluster", count: 3))
+
+    // The agents do not know the ID, and have been claimed under the old name.
+    spec = try wanted().spec
+    spec.name = "renamed"
+    let second = try adopt(spec).records.compactMap(\.failure)
+    #expect(second.map(\.subject).sorted() == ["lxb001", "lxb002"])
+  }
+
+  @Test(arguments: ["variant: enterprise}\n", "}\ndcos: {version: 1.10.11}\n"])
+  func whatIsNotSupportedOpensButIsNotChanged(_ rest: String) throws {
+    let text =
+      "version: 1\nnodes: [{names: m, role: master, address: 192.0.2.7}]\n"
+      + "imported: {cluster_id: a, \(rest)"
+    let spec = try #require(readClusterFile(text).cluster)
+    #expect(spec.unsupported?.advice.hasPrefix("ssh, exec, cp") == true)
+    #expect(throws: spec.unsupported ?? .stopped) { try adopt(spec) }
+  }
+}
