@@ -201,6 +201,10 @@ lab-drains: build ## drains and lost masters (STAGES="a b": some); after `make u
 	lab/drains --build
 	DCOSFORGE=.build/$(CONFIG)/dcosforge lab/lab run lab/drains $(STAGES)
 
+.PHONY: lab-day-two
+lab-day-two: build ## power cuts, resizes, data disks and repairs (STAGES="a b"); after `make up`
+	DCOSFORGE=.build/$(CONFIG)/dcosforge lab/lab run lab/day-two $(STAGES)
+
 .PHONY: lab-pages
 lab-pages: build ## run the manual's examples on a cluster, snapshots among it; after `make up`
 	lab/clients --install

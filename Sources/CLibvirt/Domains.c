@@ -33,8 +33,25 @@ unsigned long clv_domain_memory(virDomainPtr domain) {
   return libvirt.virDomainGetMaxMemory(domain);
 }
 
-int clv_domain_xml(virDomainPtr domain, char **out, clv_error *error) {
-  POINTER(libvirt.virDomainGetXMLDesc(domain, VIR_DOMAIN_XML_INACTIVE));
+int clv_domain_xml(virDomainPtr domain, unsigned flags, char **out, clv_error *error) {
+  POINTER(libvirt.virDomainGetXMLDesc(domain, flags));
+}
+
+int clv_domain_autostart(virDomainPtr domain, int on, clv_error *error) {
+  return number(libvirt.virDomainSetAutostart(domain, on), error);
+}
+
+int clv_domain_update_device(
+    virDomainPtr domain, const char *xml, unsigned flags, clv_error *error) {
+  return number(libvirt.virDomainUpdateDeviceFlags(domain, xml, flags), error);
+}
+
+int clv_domain_set_live_metadata(
+    virDomainPtr domain, const char *xml, const char *prefix, const char *uri, clv_error *error) {
+  return number(
+      libvirt.virDomainSetMetadata(
+          domain, VIR_DOMAIN_METADATA_ELEMENT, xml, prefix, uri, VIR_DOMAIN_AFFECT_LIVE),
+      error);
 }
 
 int clv_domain_metadata(virDomainPtr domain, const char *uri, char **out, clv_error *error) {

@@ -17,6 +17,7 @@
   F(virDomainGetUUIDString) F(virDomainGetXMLDesc) F(virDomainInterfaceAddresses) \
   F(virDomainInterfaceFree) F(virDomainIsActive) F(virDomainLookupByUUIDString) \
   F(virDomainGetMaxMemory) F(virDomainOpenConsole) \
+  F(virDomainSetAutostart) F(virDomainUpdateDeviceFlags) F(virStorageVolResize) \
   F(virDomainListAllSnapshots) \
   F(virDomainPMWakeup) F(virDomainResume) F(virDomainRevertToSnapshot) F(virDomainSetMetadata) \
   F(virDomainShutdown) F(virDomainSnapshotCreateXML) F(virDomainSnapshotDelete) \

@@ -115,6 +115,10 @@ int clv_volume_info(virStorageVolPtr volume, virStorageVolInfo *out, clv_error *
   return number(libvirt.virStorageVolGetInfo(volume, out), error);
 }
 
+int clv_volume_resize(virStorageVolPtr volume, unsigned long long bytes, clv_error *error) {
+  return number(libvirt.virStorageVolResize(volume, bytes, 0), error);
+}
+
 int clv_volume_delete(virStorageVolPtr volume, clv_error *error) {
   return number(libvirt.virStorageVolDelete(volume, VIR_STORAGE_VOL_DELETE_NORMAL), error);
 }

@@ -102,6 +102,8 @@ def unit_text(unit, version):
         pause = 15 if name == "dcos-mesos-master" else 5
         behaviour = ["Restart=always", f"RestartSec={pause}", "TimeoutStartSec=400"]
     before = [f"ExecStartPre=/opt/mesosphere/bin/await {name} {' '.join(waits)}"] if waits else []
+    if name.startswith("dcos-mesos-slave"):
+        before.append(f"ExecStartPre={BIN}/make-disk-resources /var/lib/dcos/mesos-resources")
     lines = ["[Unit]", f"Description={description} (stand-in)", "StartLimitIntervalSec=0",
              "[Service]",
              *behaviour, "EnvironmentFile=/opt/mesosphere/environment",

@@ -115,6 +115,8 @@ const char *clv_volume_name(virStorageVolPtr volume);
 CLV_CHECKED int clv_volume_path(virStorageVolPtr volume, char **out, clv_error *error);
 CLV_CHECKED int clv_volume_xml(virStorageVolPtr volume, char **out, clv_error *error);
 CLV_CHECKED int clv_volume_info(virStorageVolPtr volume, virStorageVolInfo *out, clv_error *error);
+CLV_CHECKED int clv_volume_resize(
+    virStorageVolPtr volume, unsigned long long bytes, clv_error *error);
 CLV_CHECKED int clv_volume_delete(virStorageVolPtr volume, clv_error *error);
 void clv_volume_free(virStorageVolPtr volume);
 
@@ -153,7 +155,13 @@ CLV_CHECKED int clv_domain_uuid(virDomainPtr domain, char *out, clv_error *error
 /// The most memory that it may have, in KiB; 0 when libvirt does not say.
 unsigned long clv_domain_memory(virDomainPtr domain);
 CLV_CHECKED int clv_domain_state(virDomainPtr domain, int *reason, clv_error *error);
-CLV_CHECKED int clv_domain_xml(virDomainPtr domain, char **out, clv_error *error);
+CLV_CHECKED int clv_domain_xml(virDomainPtr domain, unsigned flags, char **out, clv_error *error);
+CLV_CHECKED int clv_domain_autostart(virDomainPtr domain, int on, clv_error *error);
+CLV_CHECKED int clv_domain_update_device(
+    virDomainPtr domain, const char *xml, unsigned flags, clv_error *error);
+/// Sets metadata that is gone when the domain stops.
+CLV_CHECKED int clv_domain_set_live_metadata(
+    virDomainPtr domain, const char *xml, const char *prefix, const char *uri, clv_error *error);
 /// The metadata element of the namespace in the persistent definition.
 CLV_CHECKED int clv_domain_metadata(
   virDomainPtr domain, const char *uri, char **out, clv_error *error);

@@ -41,7 +41,7 @@ struct RiskOptions: ParsableArguments {
 
   @Flag(
     help: ArgumentHelp(
-      "Drain each agent before upgrading or reconfiguring DC/OS on it.",
+      "Drain each agent before upgrading, reconfiguring or resizing it.",
       discussion: "Requires DC/OS 2.0 or later on the agents. Default: tasks keep running."))
   var drain = false
 }

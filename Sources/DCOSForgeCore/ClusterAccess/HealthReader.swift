@@ -85,6 +85,7 @@ package struct HealthReader: Sendable {
         machine: vms[name]?.machine ?? .absent, reading: outcome.map(\.0),
         exchange: try? outcome.get().1)
       observation.hypervisor = vms[name]?.record?.hypervisor ?? ""
+      observation.isLinkDown = vms[name]?.record?.isLinkDown ?? false
       observation.knownAddresses = await otherAddresses(of: vms[name]?.record, observation)
       observations[name] = observation
     }

@@ -1,3 +1,5 @@
+import ForgeSupport
+package import ForgeHealth
 package import ForgeEngine
 package import ForgePorts
 package import ForgePlanning
@@ -23,27 +25,78 @@ package struct Observer: Sendable {
   /// Reads everything, but asks no node of `unasked`; throws only when the hypervisor cannot be
   /// asked, a broken connection tried again.
   package func observe(
-    without unasked: Set<NodeName> = []
+    without unasked: Set<NodeName> = [], awaitingShutdowns: Bool = false
   ) async throws(ForgeError) -> ObservedCluster {
-    let answers = await context.hypervisors.observed(
-      for: blueprint.identity, clock: context.clock, seed: context.jitterSeed)
-    var observed = ObservedCluster(hypervisors: [:], unasked: unasked)
-    for name in context.hypervisors.names {
-      // One that does not answer may hold any node: without it nothing is planned.
-      observed.hypervisors[name] = try answers[name]?.get()
-    }
+    var observed = try await observeHypervisors(awaitingShutdowns: awaitingShutdowns)
+    observed.unasked = unasked
     let domains = blueprint.identity.candidates(among: observed.domains)
+    var restarting: [NodeSpec] = []
     let running = blueprint.wanted.spec.nodes.filter {
       guard !unasked.contains($0.name) else { return false }
-      return switch blueprint.transition($0, among: domains[$0.name, default: []]) {
-      case .keep: true
+      let transition = blueprint.transition($0, among: domains[$0.name, default: []])
+      if case .restart = transition { restarting.append($0) }
+      return switch transition {
+      case .keep, .restart: true
       case .changed(let changes): !changes.contains { $0.need == .keys }
       case .create, .remake, .start, .replace, .foreign: false
       }
     }
     observed.nodes = await connections.onEach(running) { await ask($0) }
       .compactMapValues { try? $0.get() }
+    if restarting.contains(where: { $0.role == .master }) {
+      observed.masterOrder = await readMasters(stopping: []).order
+    }
+    let mesos = MesosClient(blueprint.wanted.spec, connections: connections)
+    let agents = restarting.filter(\.role.isAgent)
+    observed.tasks = await connections.onEach(agents) { (agent) async throws(ForgeError) in
+      try await mesos.state(of: agent).running.sorted().map { $0.shortened(to: 80) }
+    }.compactMapValues { try? $0.get() }
     return observed
+  }
+
+  /// The hypervisors' objects alone.
+  ///
+  /// A VM that an interrupted run has asked to shut down still looks as if it will keep running:
+  /// `awaitingShutdowns` waits until it is off, or has had its time.
+  package func observeHypervisors(
+    awaitingShutdowns: Bool
+  ) async throws(ForgeError) -> ObservedCluster {
+    let clock = context.clock
+    while true {
+      let answers = await context.hypervisors.observed(
+        for: blueprint.identity, clock: clock, seed: context.jitterSeed)
+      var observed = ObservedCluster(hypervisors: [:])
+      for name in context.hypervisors.names {
+        // One that does not answer may hold any node: without it nothing is planned.
+        observed.hypervisors[name] = try answers[name]?.get()
+      }
+      let now = clock.wallMilliseconds / 1000
+      let recent = (now - LimitSpec.powerOff.wholeSeconds)...now
+      let stopping = observed.domains.filter {
+        $0.state == .running && $0.shutdownRequested.map(recent.contains) == true
+      }
+      guard awaitingShutdowns, !blueprint.identity.owned(among: stopping).isEmpty else {
+        return observed
+      }
+      do { try await clock.sleep(for: .seconds(2)) } catch { throw .stopped }
+    }
+  }
+
+  /// The masters' roles in ZooKeeper, and the order in which they should go down.
+  package func readMasters(
+    stopping: [NodeName]
+  ) async -> (quorum: QuorumGuard, order: [NodeName]) {
+    let spec = blueprint.wanted.spec
+    let masters = spec.nodes(.master)
+    let round = await connections.readQuorum(masters)
+    let quorum = QuorumGuard(masters, QuorumGuard.standings(masters, wiping: stopping, round))
+    var leader: String?
+    if let serving = quorum.masters.first(where: \.standing.isServing).flatMap({
+      spec.node($0.name)
+    }) {
+      leader = try? await MesosClient(spec, connections: connections).agents(via: serving).source
+    }
+    return (quorum, quorum.order(mesosLeader: masters.first { "\($0.address)" == leader }?.name))
   }
 
   private func ask(_ node: NodeSpec) async -> ObservedCluster.Node {

@@ -81,6 +81,9 @@ extension ClusterFile {
     .optional(
       "pool_path", \.poolPath, .hostPath, "Storage pool directory on the hypervisor host",
       example: "/var/lib/libvirt/dcosforge/dcos_gsi"),
+    .optional(
+      "autostart", \.autostart, .boolean, "Start the VMs when the host boots",
+      example: .boolean(true)),
     .value(
       "allow_overcommit", \.allowsOvercommit, .boolean,
       "Allow VMs to exceed the host's free memory",
@@ -310,6 +313,25 @@ extension ClusterFile {
     .optional("memory", \.memory, .memory, "Memory", example: "16GiB"),
     .optional("vcpus", \.vcpus, .integer(1...512), "Virtual CPUs", example: .integer(4)),
     .optional("disk", \.disk, .disk, "System disk", example: "120GiB"),
+    dataDisks(\.dataDisks, "Additional disks"),
+  ]
+
+  private static func dataDisks<Root>(
+    _ target: any WritableKeyPath<Root, [DataDisk]> & Sendable, _ summary: String
+  ) -> Key<Root> {
+    .sections(
+      "data_disks", target, of: DataDisk(mount: "", size: .gibibytes(1)), dataDiskKeys, summary,
+      minor: true, hidesEmpty: true,
+      example: .array([.object(["mount": "/var/lib/docker", "size": "100GiB"])]))
+  }
+
+  private static let dataDiskKeys: [Key<DataDisk>] = [
+    .required("mount", \.mount, .mountPoint, "Mount point", example: "/dcos/volume0"),
+    .required("size", \.size, .disk, "Virtual size", example: "100GiB"),
+    .value("filesystem", \.fileSystem, .choice, "File system of a new disk"),
+    .optional(
+      "pool", \.pool, .networkName, "An existing libvirt directory pool; defaults to the cluster's",
+      example: "ssd"),
   ]
 
   private static let nodeKeys: [Key<Nodes>] = [
@@ -328,6 +350,7 @@ extension ClusterFile {
     .optional("memory", \.size.memory, .memory, "Memory", example: "16GiB"),
     .optional("vcpus", \.size.vcpus, .integer(1...512), "Virtual CPUs", example: .integer(4)),
     .optional("disk", \.size.disk, .disk, "System disk", example: "120GiB"),
+    dataDisks(\.size.dataDisks, "Additional disks, instead of those of the role"),
     .list(
       "attributes", \.attributes, .mesosAttribute,
       "Mesos attributes of agents, for placement constraints",

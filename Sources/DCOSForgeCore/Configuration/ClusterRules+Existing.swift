@@ -67,7 +67,7 @@ extension ClusterRules {
   }
 
   /// The keys of a node that describe a VM.
-  private static let machineKeys = ["hypervisor", "mac", "memory", "vcpus", "disk"]
+  private static let machineKeys = ["hypervisor", "mac", "memory", "vcpus", "disk", "data_disks"]
 
   private mutating func refuse(_ keys: [String], at path: String, _ condition: String) {
     for key in keys where decoder.places["\(path).\(key)"] != nil {

@@ -39,6 +39,7 @@ struct ClusterRules {
     checkDependentKeys()
     checkStockImage()
     checkInstallerURL()
+    checkDataDisks()
     let entries = expandNodes()
     if !file.isImported, decoder.isSound("network.cidr"), decoder.isSound("network.gateway") {
       for entry in entries { checkAddress(of: entry) }
@@ -294,6 +295,26 @@ struct ClusterRules {
       warn(
         "no-agents", "the cluster has no agents", hint: "no tasks can run without agents",
         at: place("nodes"))
+    }
+  }
+
+  private mutating func checkDataDisks() {
+    let roles = NodeRole.allCases.map {
+      ("sizes.\($0.rawValue)", file.sizes.size(of: $0).dataDisks)
+    }
+    let nodes = file.nodes.enumerated().map { ("nodes[\($0)]", $1.size.dataDisks) }
+    for (owner, disks) in roles + nodes {
+      let path = "\(owner).data_disks"
+      if disks.count > DataDisk.maximumCount {
+        error("bad-value", "a VM has at most \(DataDisk.maximumCount) data disks", at: place(path))
+      }
+      var mounts: Set<String> = []
+      for (index, disk) in disks.enumerated()
+      where !mounts.insert(disk.mount).inserted && !disk.mount.isEmpty {
+        error(
+          "duplicate-name", "two data disks are mounted at \(disk.mount)",
+          at: place("\(path)[\(index)].mount", path))
+      }
     }
   }
 

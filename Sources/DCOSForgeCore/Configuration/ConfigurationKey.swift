@@ -118,7 +118,8 @@ extension Key {
   /// A list of mappings, each read into a copy of `blank`.
   static func sections<Part: Sendable>(
     _ name: String, _ target: Target<[Part]>, of blank: Part, _ keys: [Key<Part>],
-    _ summary: String, minor isMinor: Bool = false, example: JSONValue? = nil
+    _ summary: String, minor isMinor: Bool = false, hidesEmpty: Bool = false,
+    example: JSONValue? = nil
   ) -> Key {
     Key(name: name, isRequired: false) { node, path, decoder, root in
       if let parts = decoder.sections(node, of: blank, keys, at: path) {
@@ -132,7 +133,8 @@ extension Key {
       return KeyDescription(
         name: name, summary: summary, kind: "a list of sections",
         schema: .object(["type": "array", "items": .section(children)]),
-        isMinor: isMinor, value: .array(parts), example: example, children: children, isList: true)
+        isMinor: isMinor, value: hidesEmpty && parts.isEmpty ? nil : .array(parts),
+        example: example, children: children, isList: true)
     }
   }
 }

@@ -21,6 +21,7 @@ package struct Starter: Sendable {
     if let memory { file.sizes.standard.memory = try Self.read(memory, .memory, "--memory") }
     if let cidr { file.network.cidr = try Self.read(cidr, .network, "--cidr") }
     if let version { file.dcos.version = version }
+    file.hypervisor.autostart = true
     file.dcos.installer.fallbackURL = PublishedInstaller.url(of: file.dcos.version)
     try choose(image ?? CloudImage.centOS7.rawValue)
     try place(masters: masters, agents: agents)

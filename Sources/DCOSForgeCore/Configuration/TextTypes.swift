@@ -121,6 +121,30 @@ extension ScalarType where Value == String {
     }
   }
 
+  /// Where a data disk may be mounted: not over what the guest needs before it mounts the disk.
+  static var mountPoint: ScalarType {
+    let trees = [
+      "/bin", "/boot", "/dev", "/etc", "/lib", "/lib64", "/proc", "/root", "/run", "/sbin", "/sys",
+      "/usr", "/var/run", "/var/lib/cloud", "/var/lib/dcosforge",
+    ]
+    @Sendable func isReserved(_ path: String) -> Bool {
+      ["/", "/home", "/var", "/var/lib"].contains(path)
+        || trees.contains { (path + "/").hasPrefix($0 + "/") }
+    }
+    return text(
+      "an absolute path such as /var/lib/mesos", pattern: "^(/[A-Za-z0-9_][A-Za-z0-9_.-]*)+$"
+    ) { path in
+      let parts = path.split(separator: "/", omittingEmptySubsequences: false)
+      let name = word("", first: "A-Za-z0-9_", rest: "A-Za-z0-9_.-", length: 1...60)
+      return path.hasPrefix("/") && path.utf8.count <= 120 && !isReserved(path)
+        && parts.dropFirst().allSatisfy { name.accepts($0) }
+    }.explained {
+      isReserved($0)
+        ? "the operating system needs this directory on the system disk"
+        : "at most 120 letters, digits and _.-/, without a trailing slash"
+    }
+  }
+
   /// A reference to a container image.
   static var containerImage: ScalarType {
     word(

@@ -58,12 +58,13 @@ package struct RunEstimate: Hashable, Sendable {
     switch kind {
     case .adopt, .network, .pool, .quorumGuard, .remove, .machine, .ipDetect, .reachPeers, .fetch:
       .seconds(1)
-    case .verifyServed, .resumeServices: .seconds(1)
+    case .verifyServed, .resumeServices, .start, .autostart, .stepClock: .seconds(1)
+    case .stop, .disks, .reactivate, .resyncZooKeeper: .seconds(10)
     case .stageBackup, .replaceData, .restoreUsers: .seconds(10)
     case .baseImage, .upgradeGate, .serve, .preflight: .seconds(5)
     case .drain, .preScripts, .postScripts, .time, .join, .retire, .health: .seconds(15)
     case .reachable, .backup, .fetchPackages, .upgradeAgent: .seconds(50)
-    case .prerequisites, .quorum: .seconds(80)
+    case .prerequisites, .quorum, .restart: .seconds(80)
     case .preparedLayer, .generate: .seconds(150)
     case .installMaster, .installAgent, .upgradeMasters: .seconds(220)
     }

@@ -42,7 +42,7 @@ struct Scheduler: Sendable {
     let waits = StepWaits(plan.steps)
     steps = plan.steps
     lanes = steps.map(\.id.kind.row.lane.rawValue)
-    prepares = steps.map(\.id.kind.row.prepares)
+    prepares = steps.map(\.prepares)
     nodes = steps.map(\.id.node)
     freeSlots = Lane.allCases.map { $0.limit(limits) }
     self.waits = waits

@@ -25,6 +25,8 @@ struct HostEvaluator {
 
   private var machine: Observation {
     switch seen.machine {
+    case .domain(.running) where seen.isLinkDown:
+      .fail("the VM's network link is down in libvirt", .linkDown)
     case .domain(.running): .ok("running")
     case .domain(.paused): .fail("the VM is paused", .machinePaused)
     case .domain(.crashed): .fail("the VM has crashed", .machineCrashed)
@@ -155,6 +157,9 @@ struct HostEvaluator {
   private func disk(_ reading: HealthReport) -> Observation {
     guard !reading.disks.isEmpty else {
       return .unknown("timed out: a mounted file system may be hung", .mountHangs)
+    }
+    if let path = reading.unmounted.first {
+      return .fail("the data disk at \(path) is not mounted", .notMounted)
     }
     if let path = reading.readOnly.first { return .fail("\(path) is read-only", .readOnly) }
     let observations: [Observation] = reading.disks.flatMap { disk in

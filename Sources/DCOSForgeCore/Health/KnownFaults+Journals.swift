@@ -16,9 +16,8 @@ extension KnownFaults {
         "a snapshot, a transaction log or an epoch file is truncated, usually after a full disk "
         + "or a power loss",
       fix:
-        "if the other masters have a quorum: stop dcos-exhibitor, move version-2 out of "
-        + "snapshot and transactions in /var/lib/dcos/exhibitor/zookeeper, then start the unit; "
-        + "otherwise restore a backup",
+        "if the other masters have a quorum, `dcosforge repair --auto` moves the files aside and "
+        + "synchronizes this server from them; otherwise restore a backup",
       command: "dcosforge exec --node NODE -- ls -lR /var/lib/dcos/exhibitor/zookeeper",
       source: "apache/zookeeper QuorumPeer.java; dcos/dcos start_exhibitor.py"),
     KnownFault(

@@ -14,7 +14,7 @@ extension KnownFaults {
       cause:
         "the VM was suspended manually, or QEMU paused it on a write error, usually because the "
         + "host's disk is full",
-      fix: "free up disk space on the hypervisor host, then resume the VM: `dcosforge up`",
+      fix: "free up disk space on the hypervisor host, then resume the VM: `dcosforge start NODE`",
       command: "virsh -c URI domblkerror DOMAIN", source: "libvirt: VIR_DOMAIN_PAUSED_IOERROR"),
     KnownFault(
       "machine-crashed", "the node's VM crashed",
@@ -25,8 +25,13 @@ extension KnownFaults {
     KnownFault(
       "machine-off", "the node's VM is not running",
       cause: "the VM was powered off, from the guest or manually, or its host rebooted",
-      fix: "`dcosforge up` starts the VM; its services start automatically",
-      command: "dcosforge up", source: "libvirt: VIR_DOMAIN_SHUTOFF"),
+      fix: "start the VM; its services start automatically", command: "dcosforge start NODE",
+      source: "libvirt: VIR_DOMAIN_SHUTOFF"),
+    KnownFault(
+      "link-down", "the VM's network link is down",
+      cause: "the interface was disconnected in libvirt, with virsh domif-setlink or virt-manager",
+      fix: "`dcosforge repair --auto` brings the link up", command: "dcosforge repair",
+      source: "libvirt: the link element of an interface"),
     KnownFault(
       "machine-foreign", "the node's name is taken by an unmanaged object",
       cause:
@@ -153,7 +158,7 @@ extension KnownFaults {
       cause:
         "the clock jumped (it was set manually or by a second time service, or the machine was "
         + "paused), or it drifted while unsynchronized",
-      fix: "restart chronyd: it steps the clock when it starts",
+      fix: "`dcosforge repair --auto` restarts chronyd, which steps the clock when it starts",
       command: "dcosforge exec --node NODE -- systemctl restart chronyd",
       source: "dcos/dcos pull request 3594; acs-engine issue 565"),
     KnownFault(
@@ -219,6 +224,13 @@ extension KnownFaults {
         + "the failed units",
       command: "dcosforge exec --node NODE -- du -xh --max-depth=2 /var", source: "write(2): ENOSPC"
     ),
+    KnownFault(
+      "not-mounted", "a data disk is not mounted",
+      cause: "it was unmounted or detached, or its file system is damaged; Docker and DC/OS do not "
+        + "start without it",
+      fix: "check the disk; `dcosforge restart NODE` mounts it and starts the services",
+      command: "dcosforge exec --node NODE -- lsblk -o NAME,SERIAL,FSTYPE,MOUNTPOINT",
+      source: "systemd.mount(5)"),
     KnownFault(
       "mount-hangs", "a mounted file system is not responding",
       cause:

@@ -50,6 +50,8 @@ package struct NodeObservation: Sendable {
   /// The name of its hypervisor in the cluster file; empty with only one, and where there is no
   /// machine.
   package var hypervisor = ""
+  /// Whether libvirt has its network interface disconnected.
+  package var isLinkDown = false
   /// What the node reported, or why it did not.
   package var reading: Result<HealthReport, ForgeError>
   /// When it was reported; nil when it was not.

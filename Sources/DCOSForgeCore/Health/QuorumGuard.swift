@@ -130,6 +130,31 @@ package struct QuorumGuard: Sendable {
         + "dcosforge wipe --all")
   }
 
+  /// Why these masters must not be shut down; nil if a majority keeps serving without them.
+  package func refusal(stopping nodes: [NodeName], of spec: ClusterSpec) -> ForgeError? {
+    let others = masters.filter { !nodes.contains($0.name) }
+    let (serving, majority) = (others.count(where: \.standing.isServing), masters.count / 2 + 1)
+    guard serving < majority else { return nil }
+    let doubts = others.compactMap { master -> String? in
+      if case .unproved(let why) = master.standing { "\(master.name): \(why)" } else { nil }
+    }
+    let names = nodes.map(\.description).joined(separator: ", ")
+    let count = "\(serving) of \(masters.count) masters are verified as serving without \(names)"
+    return refused(
+      "this would leave the ZooKeeper ensemble without a majority", spec,
+      seen: (["\(count); \(majority) are required"] + doubts).joined(separator: "\n"),
+      way: (doubts.isEmpty ? "select fewer masters" : "repair the others (dcosforge diagnose)")
+        + ", or stop the entire cluster: dcosforge stop")
+  }
+
+  /// The masters in the order that costs the fewest elections: those that do not serve first, then
+  /// followers, the Mesos leader and ZooKeeper's leader.
+  package func order(mesosLeader: NodeName?) -> [NodeName] {
+    masters.enumerated().map { index, master in
+      (rank: (master.standing.rank, master.name == mesosLeader ? 1 : 0, index), name: master.name)
+    }.sorted { $0.rank < $1.rank }.map(\.name)
+  }
+
   /// The commands that take masters one after the other: those that do not serve first, the leader
   /// last.
   private static func order(_ going: [(name: NodeName, standing: Standing)]) -> String {

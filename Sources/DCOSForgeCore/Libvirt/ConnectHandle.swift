@@ -164,9 +164,10 @@ struct ConnectHandle: ~Copyable {
 
   /// Calls the body with each domain; those that vanish meanwhile are left out.
   func domains<T>(
-    onlyRunning: Bool = false, _ body: (borrowing DomainHandle) throws(LibvirtFault) -> T
+    only filter: virConnectListAllDomainsFlags? = nil,
+    _ body: (borrowing DomainHandle) throws(LibvirtFault) -> T
   ) throws(LibvirtFault) -> [T] {
-    let flags = onlyRunning ? VIR_CONNECT_LIST_DOMAINS_RUNNING.rawValue : 0
+    let flags = filter?.rawValue ?? 0
     let list = try unsafe handles { unsafe clv_domains(pointer, flags, $0, $1) }
     return try unsafe eachPresent(list) { (pointer) throws(LibvirtFault) in
       try body(unsafe DomainHandle(owning: pointer))

@@ -51,9 +51,25 @@ struct DomainHandle: ~Copyable {
     return ByteCount(bytes: min(Int64(clamping: kibibytes), .max / 1024) * 1024)
   }
 
-  /// The persistent definition.
-  func xml() throws(LibvirtFault) -> String {
-    try unsafe text { unsafe clv_domain_xml(pointer, $0, $1) }
+  /// The persistent definition; with `live`, that of the running guest, if it runs.
+  func xml(live: Bool = false) throws(LibvirtFault) -> String {
+    let flags = live ? 0 : VIR_DOMAIN_XML_INACTIVE.rawValue
+    return try unsafe text { unsafe clv_domain_xml(pointer, flags, $0, $1) }
+  }
+
+  func setAutostart(_ isOn: Bool) throws(LibvirtFault) {
+    try unsafe checked { unsafe clv_domain_autostart(pointer, isOn ? 1 : 0, $0) }
+  }
+
+  /// Replaces a device of the persistent definition; with `live`, of the current one.
+  func updateDevice(_ xml: String, live: Bool) throws(LibvirtFault) {
+    let flags = (live ? VIR_DOMAIN_AFFECT_CURRENT : VIR_DOMAIN_AFFECT_CONFIG).rawValue
+    try unsafe checked { unsafe clv_domain_update_device(pointer, xml, flags, $0) }
+  }
+
+  /// Sets metadata that is gone when the guest stops.
+  func setLiveMetadata(_ xml: String, prefix: String, namespace: String) throws(LibvirtFault) {
+    try unsafe checked { unsafe clv_domain_set_live_metadata(pointer, xml, prefix, namespace, $0) }
   }
 
   /// The metadata element of the namespace, or nil.

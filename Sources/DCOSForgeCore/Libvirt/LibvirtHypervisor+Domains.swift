@@ -7,7 +7,9 @@ extension LibvirtHypervisor {
   package func domains() async throws(ForgeError) -> [DomainRecord] {
     try await perform("list the domains", on: uri) { connection in
       // One call for the state of most. libvirt has none for the metadata of many.
-      let running = Set(try connection.domains(onlyRunning: true) { $0.name })
+      let running = Set(try connection.domains(only: VIR_CONNECT_LIST_DOMAINS_RUNNING) { $0.name })
+      let autostarting = Set(
+        try connection.domains(only: VIR_CONNECT_LIST_DOMAINS_AUTOSTART) { $0.name })
       return try connection.domains { (domain) throws(LibvirtFault) -> DomainRecord? in
         guard try !Self.isLease(domain) else { return nil }
         var record = DomainRecord(
@@ -15,7 +17,8 @@ extension LibvirtHypervisor {
           state: running.contains(domain.name) ? .running : try domain.state().reported,
           mark: try domain.metadata(DomainXML.namespace).flatMap(DomainXML.mark(in:)))
         if record.mark == nil, record.state == .running { record.unmarkedMemory = domain.memory }
-        if record.mark != nil { record.diskPath = DomainXML.diskFile(in: try domain.xml()) }
+        record.autostarts = autostarting.contains(domain.name)
+        if record.mark != nil { DomainXML.read(try domain.xml(live: true), into: &record) }
         return record
       }.compactMap(\.self).sorted { $0.name < $1.name }
     }
@@ -30,7 +33,10 @@ extension LibvirtHypervisor {
       let paths = DomainXML.Paths(
         disk: try Self.path(of: definition.diskVolume, in: pool),
         seed: try Self.path(of: definition.seedVolume, in: pool),
-        console: definition.consoleVolume.flatMap { name in folder.map { "\($0)/\(name)" } })
+        console: definition.consoleVolume.flatMap { name in folder.map { "\($0)/\(name)" } },
+        data: try definition.dataVolumes.map {
+          try Self.path(of: $0.volume.name, in: try Self.pool($0.pool, connection))
+        })
       _ = try connection.defineDomain(DomainXML.render(definition, paths: paths))
     }
   }
@@ -63,6 +69,26 @@ extension LibvirtHypervisor {
       case .paused: try domain.resume()
       case .asleep: try domain.wake()
       case .shutoff, .crashed: try domain.start()
+      }
+    }
+  }
+
+  package func setAutostart(_ isOn: Bool, uuid: String) async throws(ForgeError) {
+    let subject = "domain \(uuid)"
+    try await perform("set autostart", on: subject) { connection in
+      guard let domain = try connection.domain(uuid: uuid) else { throw Self.absent(subject) }
+      try domain.setAutostart(isOn)
+    }
+  }
+
+  package func setLinkUp(uuid: String) async throws(ForgeError) {
+    let subject = "domain \(uuid)"
+    try await perform("bring the network link up", on: subject) { connection in
+      guard let domain = try connection.domain(uuid: uuid) else { throw Self.absent(subject) }
+      for live in [false, true] {
+        if let interface = DomainXML.reconnectedInterface(in: try domain.xml(live: live)) {
+          try domain.updateDevice(interface, live: live)
+        }
       }
     }
   }

@@ -1,3 +1,4 @@
+import FoundationEssentials
 import ForgeLibvirtXML
 package import ForgeModel
 
@@ -6,7 +7,15 @@ extension LibvirtHypervisor {
   package func shutDownDomain(uuid: String) async throws(ForgeError) {
     try await onDomain(uuid, "shut down the domain") { domain in
       guard try ![.shutoff, .crashed].contains(domain.state()) else { return }
-      try domain.shutDown()
+      do throws(LibvirtFault) {
+        try domain.setLiveMetadata(
+          DomainXML.shutdown(at: Int64(Date().timeIntervalSince1970)), prefix: "dcosforge-shutdown",
+          namespace: DomainXML.shutdownNamespace)
+        try domain.shutDown()
+      } catch {
+        // It may have powered off meanwhile.
+        guard try !domain.state().reported.isOn else { throw error }
+      }
     }
   }
 

@@ -185,6 +185,17 @@ extension LibvirtHypervisor {
     }
   }
 
+  package func ensureVolume(_ volume: VolumeDefinition, in pool: String) async throws(ForgeError) {
+    let exists = try await perform("grow the volume", on: "volume \(volume.name)") { connection in
+      let pool = try Self.pool(pool, connection)
+      guard try !pool.hasVolume(companion(of: volume.name)) else { return false }
+      guard let found = try pool.volume(volume.name) else { return false }
+      if try found.capacity() < volume.capacity { try found.resize(to: volume.capacity) }
+      return true
+    }
+    if !exists { try await createVolume(volume, in: pool) }
+  }
+
   /// Creates a volume and fills it through a stream.
   package func uploadVolume(
     _ volume: VolumeDefinition, in pool: String, from content: ByteSource,

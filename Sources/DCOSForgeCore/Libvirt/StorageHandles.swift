@@ -135,6 +135,10 @@ struct VolumeHandle: ~Copyable {
     return ByteCount(bytes: Int64(clamping: info.capacity))
   }
 
+  func resize(to size: ByteCount) throws(LibvirtFault) {
+    try unsafe checked { unsafe clv_volume_resize(pointer, UInt64(size.bytes), $0) }
+  }
+
   /// Deletes the volume unless it is gone.
   func delete() throws(LibvirtFault) {
     try unsafe ignoringAbsence { unsafe clv_volume_delete(pointer, $0) }

@@ -19,8 +19,11 @@ package enum DomainXML {
     var seed: String
     /// The file that takes the serial console.
     var console: String?
+    /// In the order of ``DomainDefinition/dataVolumes``.
+    var data: [String]
 
-    package init(disk: String, seed: String, console: String? = nil) {
+    package init(disk: String, seed: String, console: String? = nil, data: [String] = []) {
+      self.data = data
       self.disk = disk
       self.seed = seed
       self.console = console
@@ -91,11 +94,20 @@ package enum DomainXML {
   }
 
   private static func devices(_ domain: DomainDefinition, _ paths: Paths) -> XMLElement {
-    XMLElement(
-      "devices", [:],
+    let data = zip(zip(domain.dataVolumes, paths.data), "cdefghijklmnopqrstuvwxyz").map {
+      own, letter in
+      let element = disk(own.1, format: .qcow2, target: "vd\(letter)", isReadOnly: false)
+      element.addChild(XMLElement("serial", text: own.0.serial))
+      return element
+    }
+    let disks: [XMLElement?] =
       [
         disk(paths.disk, format: .qcow2, target: "vda", isReadOnly: false),
         disk(paths.seed, format: .raw, target: "vdb", isReadOnly: true),
+      ] + data
+    return XMLElement(
+      "devices", [:],
+      disks + [
         XMLElement("controller", ["type": "usb", "model": "none"]),
         interface(domain),
         serial(log: domain.logsConsole ? paths.console : nil),
@@ -171,6 +183,9 @@ package enum DomainXML {
         mark.parts[part].map { XMLElement(prefix + part.rawValue, text: $0) }
       })
     if mark.preparesLayer { element.add("prepares-layer", "yes") }
+    if !mark.pending.isEmpty {
+      element.add("pending", mark.pending.map(\.rawValue).sorted().joined(separator: " "))
+    }
     if mark.awaitsProof { element.add("proved", "no") }
     if let snapshot = mark.awaitedSnapshot { element.add("awaits-snapshot", snapshot) }
     return element
@@ -196,6 +211,8 @@ package enum DomainXML {
     mark.preparesLayer = root["prepares-layer"] == "yes"
     mark.awaitsProof = root["proved"] == "no"
     mark.awaitedSnapshot = root["awaits-snapshot"]
+    let pending = root["pending"]?.split(separator: " ") ?? []
+    mark.pending = Set(pending.compactMap { OwnershipMark.PendingWork(rawValue: String($0)) })
     return mark
   }
 
@@ -208,10 +225,34 @@ package enum DomainXML {
     }
   }
 
-  /// The file of the system disk in a domain that libvirt dumped; nil when it is no file.
-  package static func diskFile(in xml: String) -> String? {
-    let disks = XMLTree(xml, root: "domain")?.first("devices")?.elements("disk") ?? []
-    return disks.first { $0.first("target")?["dev"] == "vda" }?.first("source")?["file"]
+  /// The namespace of the note that a running guest was asked to shut down.
+  package static let shutdownNamespace = "urn:dcosforge:shutdown:1"
+
+  /// That note, for a time in seconds since 1970.
+  package static func shutdown(at time: Int64) -> String {
+    XMLElement("shutdown", ["requested": String(time)]).rendered
+  }
+
+  /// Fills in what only the XML that libvirt dumped says of a domain.
+  package static func read(_ xml: String, into record: inout DomainRecord) {
+    let root = XMLTree(xml, root: "domain")
+    let disks = root?.first("devices")?.elements("disk") ?? []
+    record.diskPath = disks.first { $0.first("target")?["dev"] == "vda" }?.first("source")?["file"]
+    record.isLinkDown = disconnectedInterface(of: root) != nil
+    record.shutdownRequested = root?.first("metadata")?.first(localName: "shutdown")?
+      .number("requested", in: 0...Int64(UInt32.max))
+  }
+
+  /// The node's interface with its link up; nil unless the link is down.
+  package static func reconnectedInterface(in xml: String) -> String? {
+    disconnectedInterface(of: XMLTree(xml, root: "domain"))?.rendered
+      .replacing(#"<link state="down""#, with: #"<link state="up""#)
+  }
+
+  /// The first interface is the node's; an operator may have added others.
+  private static func disconnectedInterface(of root: XMLTree?) -> XMLTree? {
+    let interface = root?.first("devices")?.first("interface")
+    return interface?.first("link")?["state"] == "down" ? interface : nil
   }
 
   /// The file that takes the serial console in a domain that libvirt dumped; nil when there is

@@ -21,7 +21,7 @@ package enum VolumeXML {
   /// overlays; overlays and seeds hold secrets and are for their owner, whom libvirt changes when a
   /// domain starts.
   package static func render(_ volume: VolumeDefinition, backing: Backing?) -> String {
-    let isBase = volume.format == .qcow2 && backing == nil
+    let isBase = volume.format == .qcow2 && backing == nil && !volume.isPrivate
     return XMLElement(
       "volume", ["type": "file"],
       [

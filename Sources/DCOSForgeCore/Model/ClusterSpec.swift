@@ -149,6 +149,8 @@ package struct HypervisorSpec: Hashable, Sendable {
   package var weight = 1
   /// Whether libvirt may reach it without encryption.
   package var trustsNetwork = false
+  /// Whether the VMs start with the host; nil leaves libvirt's setting alone.
+  package var autostart: Bool?
 
   /// Makes the default: the system's own libvirt.
   package init() {}
@@ -381,6 +383,8 @@ package struct LimitSpec: Hashable, Sendable {
   package var health: Duration = .seconds(900)
   /// Connecting to one node and one answer of it, when its health is read.
   package var answer: Duration = .seconds(10)
+  /// Until a guest is off: systemd gives each unit 90 s, and emulated guests are slow.
+  package static let powerOff = Duration.seconds(300)
 
   package init() {}
 }

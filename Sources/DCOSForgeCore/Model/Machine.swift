@@ -79,6 +79,8 @@ package struct VolumeDefinition: Hashable, Sendable {
   package var format: Format
   /// The volume in the same pool that this one is a copy-on-write overlay of; qcow2 only.
   package var backing: String?
+  /// Whether only the emulator may read it, although it has no backing volume.
+  package var isPrivate = false
 
   package init(name: String, capacity: ByteCount, format: Format, backing: String? = nil) {
     self.name = name
@@ -119,6 +121,22 @@ package struct DomainDefinition: Hashable, Sendable {
   package var consoleVolume: String?
   /// Whether the console's output goes into ``consoleVolume``.
   package var logsConsole = true
+  package var dataVolumes: [DataVolume] = []
+
+  /// A data disk and where it is stored.
+  package struct DataVolume: Hashable, Sendable {
+    package let volume: VolumeDefinition
+    package let pool: String
+    package let serial: String
+
+    package init(_ disk: DataDisk, named name: String, defaultPool: String) {
+      var volume = VolumeDefinition(name: name, capacity: disk.size, format: .qcow2)
+      volume.isPrivate = true
+      self.volume = volume
+      pool = disk.pool ?? defaultPool
+      serial = disk.serial
+    }
+  }
 
   /// What a network interface is plugged into.
   package enum Attachment: Hashable, Sendable {
@@ -301,6 +319,9 @@ package struct DomainRecord: Hashable, Sendable {
     case shutoff
     /// The guest or the emulator crashed.
     case crashed
+
+    /// Whether the VM has power.
+    package var isOn: Bool { self == .running || self == .paused }
   }
 
   /// libvirt's name.
@@ -316,6 +337,12 @@ package struct DomainRecord: Hashable, Sendable {
   package var unmarkedMemory: ByteCount?
   /// The path of its system disk on the hypervisor's host; read only for a domain with a mark.
   package var diskPath: String?
+  /// Whether it starts with its host.
+  package var autostarts = false
+  /// Whether libvirt has its network interface disconnected.
+  package var isLinkDown = false
+  /// When dcosforge last asked it to shut down during this boot, in seconds since 1970.
+  package var shutdownRequested: Int64?
 
   /// The file name of its system disk.
   package var diskName: String? { diskPath?.split(separator: "/").last.map(String.init) }

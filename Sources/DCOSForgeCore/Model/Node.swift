@@ -65,6 +65,7 @@ package struct MachineSize: Hashable, Sendable {
   package var vcpus: Int
   /// Virtual size of the system disk; the overlay on the base image grows up to it.
   package var disk: ByteCount
+  package var dataDisks: [DataDisk] = []
 
   package init(memory: ByteCount, vcpus: Int, disk: ByteCount) {
     self.memory = memory

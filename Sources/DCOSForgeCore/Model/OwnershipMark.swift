@@ -41,6 +41,20 @@ package struct OwnershipMark: Hashable, Sendable {
   ///
   /// The snapshot's own mark, which takes this one's place, does not say so.
   package var awaitedSnapshot: String?
+  /// What a run has begun or decided for this VM, and any later run finishes.
+  package var pending: Set<PendingWork> = []
+
+  package enum PendingWork: String, CaseIterable, Sendable {
+    /// DC/OS is not installed yet; on the bootstrap node, not served yet.
+    case installation
+    /// Disks were attached or grown; their file systems have yet to follow.
+    case disks
+    /// The agent was drained for a restart.
+    case reactivation
+  }
+
+  /// The data disks that the VM has.
+  package var dataDisks: [DataDisk] { DataDisk.list(in: parts[.dataDisks] ?? "") }
 
   package init(
     cluster: String, node: NodeName, role: NodeRole, address: IPv4Address, generation: Int,
@@ -64,6 +78,7 @@ package enum MachinePart: String, CaseIterable, Sendable {
   case vcpus
   /// The size of its disk.
   case disk
+  case dataDisks = "data-disks"
   /// The base image, by checksum.
   case image
   /// Kernel, initrd and arguments of a direct boot.
@@ -140,18 +155,34 @@ package struct MachineChange: Hashable, Sendable {
     switch part {
     case .memory, .vcpus, .boot: .restart
     case .userKey, .hostKey: .keys
-    case .disk, .image, .resolvers, .login, .attributes: .reimage
+    case .disk: isSmaller ? .reimage : .restart
+    case .dataDisks:
+      DataDisk.canChange(from: DataDisk.list(in: made), to: DataDisk.list(in: wanted))
+        ? .restart : .reimage
+    case .image, .resolvers, .login, .attributes: .reimage
     case .address, .mac, .role: role.isAgent ? .reimage : .scratch
     case .network, .range, .domain, .region: .scratch
     }
   }
+
+  /// Whether a size or a count goes down.
+  package var isSmaller: Bool {
+    func amount(_ text: String) -> Int64? { ByteCount(text)?.bytes ?? Int64(text) }
+    guard let old = amount(made), let new = amount(wanted) else { return part == .disk }
+    return new < old
+  }
+
+  /// Whether a file system in the guest has to follow.
+  package var concernsDisks: Bool { part == .disk || part == .dataDisks }
 
   /// Why it needs that.
   package var reason: String {
     switch part {
     case .memory, .vcpus, .boot: "a running VM keeps the settings it was started with"
     case .userKey, .hostKey: "the VM was created with a different state directory"
-    case .disk, .image, .resolvers, .login: "this is set when the VM is created"
+    case .disk: isSmaller ? "a disk cannot shrink" : "a disk grows while its VM is off"
+    case .dataDisks: "in place, data disks can only grow, or be added as /dcos/volumeN"
+    case .image, .resolvers, .login: "this is set when the VM is created"
     case .region:
       "a master ignores agents unless all nodes have had the same region since their first start"
     case .attributes: "an agent cannot restart with different attributes"

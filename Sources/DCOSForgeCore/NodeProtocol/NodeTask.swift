@@ -49,6 +49,12 @@ package enum NodeTask: Hashable, Sendable {
   case backUp(BackupRequest)
   /// One part of restoring a backup on a master.
   case restore(RestoreRequest)
+  /// Formats blank data disks, mounts them, and grows every file system to its disk.
+  case setUpDisks(DiskSetup)
+  /// Steps the clock to its time source; one without a source to this time, in seconds since 1970.
+  case stepClock(to: Int64?)
+  /// Moves a master's ZooKeeper data aside, so that it synchronizes from the leader.
+  case resetZooKeeper
   /// Prints ``NodeDescription``; changes nothing.
   case describe
   /// Marks a node of an imported cluster as managed, with the inputs of its DC/OS; prints
@@ -92,7 +98,7 @@ extension NodeTask {
     switch self {
     case .shell, .awaitCloudInit, .facts, .configureTime, .clock, .detectIP, .reachPeers, .checksum,
       .serve, .fetchServed, .backUp, .readQuorum, .callMesos, .seal, .authorize, .restore, .claim,
-      .inspectServed:
+      .inspectServed, .setUpDisks, .stepClock, .resetZooKeeper:
       Self.briefLimit
     case .prepare, .runScript, .generate, .preflight, .install, .fetchPackages, .upgrade,
       .listAgents,
@@ -134,6 +140,9 @@ extension NodeTask {
     case .upgrade(let upgrade): NodeScript.upgrade(upgrade)
     case .backUp(let request): NodeScript.backUp(request)
     case .restore(let request): NodeScript.restore(request)
+    case .setUpDisks(let setup): NodeScript.setUpDisks(setup)
+    case .stepClock(let time): NodeScript.stepClock(to: time)
+    case .resetZooKeeper: NodeScript.resetZooKeeper
     case .describe: NodeScript.describe
     case .claim(let claim, let inputs): NodeScript.claim(claim, inputs: inputs)
     case .inspectServed(let url): NodeScript.inspectServed(url)

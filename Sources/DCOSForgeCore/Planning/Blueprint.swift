@@ -80,7 +80,7 @@ package final class Blueprint: Sendable {
     _ node: NodeSpec, on hypervisor: HypervisorSpec, usesKVM: Bool
   ) -> DomainDefinition {
     let volumes = volumes(node)
-    return DomainDefinition(
+    var domain = DomainDefinition(
       name: identity.domainName(node.name),
       uuid: identity.domainUUID(node.name, generation: generation(node)),
       mark: mark(node), size: node.size, usesKVM: usesKVM, pool: identity.poolName,
@@ -93,6 +93,10 @@ package final class Blueprint: Sendable {
           kernel: $0, initrd: spec.image.initrd, arguments: spec.image.kernelArguments ?? "")
       },
       consoleVolume: volumes.console)
+    domain.dataVolumes = node.size.dataDisks.map {
+      .init($0, named: volumes.name(of: $0), defaultPool: identity.poolName)
+    }
+    return domain
   }
 
   /// The mark on the domain of a node's new machine.
@@ -101,6 +105,7 @@ package final class Blueprint: Sendable {
       cluster: spec.name, node: node.name, role: node.role, address: node.address,
       generation: generation(node), parts: parts(node))
     mark.awaitsProof = node.role == .master
+    mark.pending = node.size.dataDisks.isEmpty ? [.installation] : [.installation, .disks]
     return mark
   }
 
@@ -114,6 +119,7 @@ package final class Blueprint: Sendable {
     parts[.memory] = node.size.memory.description
     parts[.vcpus] = String(node.size.vcpus)
     parts[.disk] = node.size.disk.description
+    parts[.dataDisks] = DataDisk.text(node.size.dataDisks)
     parts[.address] = node.address.description
     parts[.mac] = node.mac.description
     parts[.hostKey] =
@@ -222,8 +228,10 @@ package enum MachineTransition: Hashable, Sendable {
   /// It is ours, was cut off before it ever answered or only makes a prepared layer, and is made
   /// again: nothing on it is of worth; why.
   case remake(DomainRecord, String)
-  /// It is ours and does not run; the changes of the file become true when it starts.
+  /// It is ours and is off, paused or disconnected; if it is off, it starts with these changes.
   case start(DomainRecord.State, [MachineChange])
+  /// It runs, and a restart applies these changes.
+  case restart([MachineChange])
   /// It is of an earlier generation: a wipe was decided and has not come to its end.
   case replace(DomainRecord)
   /// It is ours, but made from other values than the file now has.
@@ -245,9 +253,9 @@ package enum MachineTransition: Hashable, Sendable {
       }
       let changes = MachineChange.changes(from: mark, to: wanted)
       switch (record.state, changes.map(\.need).max()) {
-      case (.running, nil): self = .keep
-      case (.shutoff, .restart), (.crashed, .restart), (_, nil):
-        self = .start(record.state, changes)
+      case (.running, nil) where !record.isLinkDown: self = .keep
+      case (.running, .restart) where !record.isLinkDown: self = .restart(changes)
+      case (let state, .restart), (let state, nil): self = .start(state, state.isOn ? [] : changes)
       default: self = .changed(changes)
       }
     }
@@ -257,7 +265,15 @@ package enum MachineTransition: Hashable, Sendable {
   package var makes: Bool {
     switch self {
     case .create, .remake, .replace: true
-    case .keep, .start, .changed, .foreign: false
+    case .keep, .start, .restart, .changed, .foreign: false
+    }
+  }
+
+  /// What a start or restart changes.
+  package var appliedChanges: [MachineChange] {
+    switch self {
+    case .start(_, let changes), .restart(let changes): changes
+    case .keep, .create, .remake, .replace, .changed, .foreign: []
     }
   }
 

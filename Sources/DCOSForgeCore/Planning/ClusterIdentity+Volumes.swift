@@ -16,12 +16,21 @@ package struct MachineVolumes: Hashable, Sendable {
   package let disk: String
   package let seed: String
   package let console: String
+  private let stem: String
 
   fileprivate init(stem: String) {
+    self.stem = stem
     (disk, seed, console) = (stem + ".qcow2", stem + "-seed.iso", stem + "-console.log")
   }
 
   package var all: [String] { [disk, seed, console] }
+
+  func name(of disk: DataDisk) -> String { "\(stem).\(disk.serial).qcow2" }
+
+  fileprivate func isDataDisk(_ name: String) -> Bool {
+    name.hasPrefix(stem + ".data-") && name.hasSuffix(".qcow2")
+      && name.utf8.count == stem.utf8.count + ".data-01234567.qcow2".utf8.count
+  }
 
   /// Whether it is one of them; virtlogd rotates the console log to `NAME.0` and so on.
   fileprivate func contains(_ name: String) -> Bool {
@@ -65,7 +74,8 @@ extension ClusterIdentity {
       guard let generation = Int(name.dropFirst(prefix.count).prefix(while: \.isNumber)),
         generation < limit
       else { return false }
-      if volumes(of: node, generation: generation).contains(name) { return true }
+      let current = volumes(of: node, generation: generation)
+      if current.contains(name) || current.isDataDisk(name) { return true }
       let plain = volumes(of: node, generation: generation, format: .plain)
       guard plain.contains(name), generation <= domain?.mark.generation ?? .max else {
         return false
@@ -97,6 +107,14 @@ extension ClusterIdentity {
     guard let generation = parts.dropLast().last.flatMap({ Int($0) }),
       let node = NodeName(parts.dropLast(2).joined(separator: "-"))
     else { return nil }
-    return volumes(of: node, generation: generation).contains(volume) ? node : nil
+    let volumes = volumes(of: node, generation: generation)
+    return volumes.contains(volume) || volumes.isDataDisk(volume) ? node : nil
+  }
+
+  /// The pools besides the cluster's own in which the file or a VM has data disks.
+  package func dataPools(among domains: [DomainRecord]) -> Set<String> {
+    let disks =
+      spec.nodes.flatMap(\.size.dataDisks) + owned(among: domains).flatMap(\.mark.dataDisks)
+    return Set(disks.compactMap(\.pool)).subtracting([poolName])
   }
 }

@@ -37,17 +37,25 @@ extension Planner {
       let hypervisor = spec.hypervisors.first(where: { $0.name == name })
     else { return [] }
     let own = situations.filter { $0.node.existing == nil && placement[$0.node.name] == name }
-    let starting = own.filter {
-      switch $0.transition {
-      case .create, .start: true
-      case .remake(let record, _), .replace(let record): record.state != .running
-      case .keep, .changed, .foreign: false
+    // Each with the memory that it takes in addition.
+    let starting = own.compactMap { situation -> NodeSpec? in
+      var node = situation.node
+      switch situation.transition {
+      case .create: return node
+      case .start(let state, _): return state.isOn ? nil : node
+      case .remake(let record, _), .replace(let record):
+        return record.state == .running ? nil : node
+      case .restart(let changes):
+        let used = changes.first { $0.part == .memory }.flatMap { ByteCount($0.made) }
+        node.size.memory = ByteCount(bytes: used.map { node.size.memory.bytes - $0.bytes } ?? 0)
+        return node
+      case .keep, .changed, .foreign: return nil
       }
     }
     return [
-      networkCheck(found, hypervisor), poolCheck(found, hypervisor),
-      memoryCheck(own.map(\.node), starting.map(\.node), hypervisor, found.host),
-      processorCheck(own.map(\.node), starting.map(\.node), found.host),
+      networkCheck(found, hypervisor), poolCheck(found, hypervisor, for: starting),
+      memoryCheck(own.map(\.node), starting, hypervisor, found.host),
+      processorCheck(own.map(\.node), starting, found.host),
       diskCheck(own.filter(\.transition.makes).map(\.node), found),
       accelerationCheck(hypervisor, found.host, makes: own.contains(where: \.transition.makes)),
     ]
@@ -109,7 +117,9 @@ extension Planner {
 
   // MARK: storage
 
-  private func poolCheck(_ found: ObservedHypervisor, _ hypervisor: HypervisorSpec) -> HostCheck {
+  private func poolCheck(
+    _ found: ObservedHypervisor, _ hypervisor: HypervisorSpec, for starting: [NodeSpec] = []
+  ) -> HostCheck {
     let identity = blueprint.identity
     let named = found.pools.first { $0.name == identity.poolName }
     var check = HostCheck(
@@ -133,11 +143,25 @@ extension Planner {
           code: .poolPathInUse)
       ]
     }
+    let others = Set(starting.flatMap(\.size.dataDisks).compactMap(\.pool))
+    for name in others.subtracting([identity.poolName]).sorted() {
+      let pool = found.pools.first { $0.name == name }
+      let holdsFiles = pool?.path.map { $0.hasPrefix("/") && !$0.hasPrefix("/dev") } ?? false
+      guard pool?.isActive != true || !holdsFiles else { continue }
+      check.refusals.append(
+        ForgeError(
+          .refused, "cannot hold data disks", on: "pool \(name)",
+          observed: pool.map { $0.isActive ? "it is not a directory" : "it is not active" }
+            ?? "\(found.host.name) has no such pool",
+          advice: "name an active directory pool in data_disks: virsh pool-list --details"))
+    }
     return check
   }
 
   private func diskCheck(_ making: [NodeSpec], _ found: ObservedHypervisor) -> HostCheck {
-    let disks = making.reduce(ByteCount(bytes: 0)) { $0 + $1.size.disk }
+    let disks = making.reduce(ByteCount(bytes: 0)) {
+      $1.size.dataDisks.filter { $0.pool == nil }.map(\.size).reduce($0 + $1.size.disk, +)
+    }
     guard let contents = found.poolContents else {
       var check = HostCheck(.disk, seen: "free space is unknown until the pool is active")
       check.isKnown = false

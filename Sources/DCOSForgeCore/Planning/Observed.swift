@@ -21,6 +21,10 @@ package struct ObservedCluster: Sendable {
   package var nodes: [NodeName: Node]
   /// The planned nodes that the run is not about: nothing is known of their inside.
   package var unasked: Set<NodeName>
+  /// The masters in the order in which they should go down; empty unless some will.
+  package var masterOrder: [NodeName] = []
+  /// The running tasks of the agents that will be restarted.
+  package var tasks: [NodeName: [String]] = [:]
 
   package init(
     hypervisors: [String: ObservedHypervisor], nodes: [NodeName: Node] = [:],

@@ -11,6 +11,8 @@ package struct PlannedStep: Hashable, Sendable {
   package var after: [StepID]
   /// The longest it may take, all its attempts included.
   package var limit: Duration
+  /// Whether it counts against `parallel.preparations`.
+  package var prepares: Bool
   /// Whether it changes something, or only looks and waits.
   package var changes: Bool { id.kind.row.changes }
 
@@ -23,6 +25,7 @@ package struct PlannedStep: Hashable, Sendable {
     self.requires = requires
     self.after = after
     self.limit = limit
+    prepares = id.kind.row.prepares
   }
 }
 
@@ -47,6 +50,14 @@ package struct Plan: Hashable, Sendable {
   package var releases: [DCOSVersion] = []
   /// Whether machines are emulated, which takes many times as long as KVM.
   package var isEmulated = false
+  /// The nodes that only their VM's metadata says are installed; they are checked once they answer.
+  package var assumedInstalled: Set<NodeName> = []
+  /// The nodes that stay off, and that the health check leaves out.
+  package var offline: Set<NodeName> = []
+  /// Whether VMs start as they are defined, whatever the cluster file says.
+  package var keepsDefinitions = false
+  /// Whether the quorum guard is skipped, and VMs that do not shut down are powered off.
+  package var isForced = false
 
   package init(
     steps: [PlannedStep], refusals: [ForgeError] = [], warnings: [String] = [],

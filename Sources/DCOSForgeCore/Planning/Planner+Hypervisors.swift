@@ -1,3 +1,4 @@
+import ForgeSupport
 import ForgeModel
 
 extension Planner {
@@ -12,7 +13,8 @@ extension Planner {
     }
   }
 
-  private func sharedSteps(_ situations: [Situation], on name: String) -> [PlannedStep] {
+  /// The network and the pool.
+  func infrastructureSteps(on name: String) -> [PlannedStep] {
     var steps: [PlannedStep] = []
     if let reason = networkReason(on: name) {
       steps.append(step(.network, on: name, reason: reason))
@@ -24,10 +26,25 @@ extension Planner {
         ? "pool \(blueprint.identity.poolName) does not exist" : "the pool is not active"
       steps.append(step(.pool, on: name, reason: reason))
     }
+    return steps
+  }
+
+  private func sharedSteps(_ situations: [Situation], on name: String) -> [PlannedStep] {
+    var steps = infrastructureSteps(on: name)
+    if let isOn = spec.hypervisors.first(where: { $0.name == name })?.autostart {
+      let count = situations.count {
+        isOn != (!$0.transition.makes && $0.vm?.record.autostarts == true)
+      }
+      if count > 0 {
+        steps.append(
+          step(.autostart, on: name, reason: "\(isOn ? "enable" : "disable") for \(count.of("VM"))")
+        )
+      }
+    }
     if situations.contains(where: \.transition.needsImage),
       volumes[name]?.contains(blueprint.baseVolume.name) != true
     {
-      let isSeen = pool == nil || observed.hypervisors[name]?.poolContents != nil
+      let isSeen = pool(on: name) == nil || observed.hypervisors[name]?.poolContents != nil
       steps.append(
         step(
           .baseImage, on: name,

@@ -8,7 +8,8 @@ extension Planner {
     let broken = situations.filter { brokenRefusal($0) != nil }
     return (
       machineRefusals(situations) + broken.compactMap { brokenRefusal($0)?.0 } + departureRefusals
-        + inspectionRefusals(situations) + upgradeRefusals(situations),
+        + inspectionRefusals(situations) + upgradeRefusals(situations)
+        + drainRefusals(restarting: situations.filter(\.rolls).map(\.node)),
       broken.map(\.node).filter { $0.existing == nil }.map(\.name)
     )
   }
@@ -89,18 +90,20 @@ extension Planner {
       let need = changes.map(\.need).max() ?? .restart
       return ForgeError(
         .refused, "the VM no longer matches the cluster file", on: name,
-        observed: changes.map { "\($0.description) needs \($0.need.text): \($0.reason)" }
-          .joined(separator: "\n"),
+        observed: changes.filter { $0.need != .restart }.map {
+          "\($0.description) needs \($0.need.text): \($0.reason)"
+        }
+        .joined(separator: "\n"),
         advice: need == .keys
           ? Self.way(need, name) : "revert the change, or \(Self.way(need, name))")
     case .create, .remake, .replace:
       return addressRefusal(situation.node) ?? diskRefusal(situation.node)
-    case .keep, .start: return nil
+    case .keep, .start, .restart: return nil
     }
   }
 
   /// Some machines are those of the snapshot, and this one is not yet.
-  private func restoreRefusal(_ mark: OwnershipMark) -> ForgeError? {
+  func restoreRefusal(_ mark: OwnershipMark) -> ForgeError? {
     mark.awaitedSnapshot.map { snapshot in
       ForgeError(
         .refused, "a snapshot restore was interrupted before it reached this node",
@@ -151,12 +154,10 @@ extension Planner {
 
   private static func way(_ need: ChangeNeed, _ name: String) -> String {
     switch need {
-    case .restart:
-      "stop the VM and run `dcosforge up` again, or reimage it: dcosforge wipe \(name) --rejoin"
     case .keys:
       "select the correct state directory with --state-dir, rebuild it from the VMs: "
         + "dcosforge adopt --identity FILE, or reimage the node: dcosforge wipe \(name)"
-    case .reimage: "reimage it: dcosforge wipe \(name) --rejoin"
+    case .restart, .reimage: "reimage it: dcosforge wipe \(name) --rejoin"
     case .scratch: "recreate the cluster: dcosforge destroy, then up"
     }
   }

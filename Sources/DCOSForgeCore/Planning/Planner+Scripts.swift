@@ -20,7 +20,7 @@ extension Planner {
         let due = blueprint.scripts(phase, on: node).filter {
           situation.facts?.scripts.contains($0.digest) != true
         }
-        guard !due.isEmpty else { return nil }
+        guard !due.isEmpty, !situation.isAssumedInstalled else { return nil }
         // An existing machine with another address stays as it is.
         var requires = isAfter || node.existing == nil ? [] : [StepID(.ipDetect, node.name)]
         if node.role == .master, isAfter || situation.facts?.dcos.isFinished == true {

@@ -9,6 +9,12 @@ extension Planner {
     var inside: ObservedCluster.Node
     /// The node in whose place the prepared layer is made that this one waits for; nil for none.
     var layerMaker: NodeName?
+    /// The node's own VM.
+    var vm: (record: DomainRecord, mark: OwnershipMark)?
+    /// Whether it cannot be asked, and its VM's metadata is trusted that it is installed.
+    var isAssumedInstalled = false
+    /// Whether its VM changes in the rolling restart, not before it is prepared.
+    var rolls = false
 
     /// The facts, when the node answered.
     var facts: FactsReport? {
@@ -26,7 +32,7 @@ extension Planner {
 
     /// Why DC/OS has to be installed; nil on the bootstrap node and where it is installed.
     var install: String? {
-      guard node.role != .bootstrap else { return nil }
+      guard node.role != .bootstrap, !isAssumedInstalled else { return nil }
       switch facts?.dcos {
       case nil: return unknown
       case .absent: return "DC/OS is not installed"
@@ -37,9 +43,18 @@ extension Planner {
   }
 
   func situation(_ node: NodeSpec) -> Situation {
-    Situation(
-      node: node, transition: transition(node),
-      inside: observed.nodes[node.name] ?? .notRunning)
+    var situation = Situation(
+      node: node, transition: transition(node), inside: observed.nodes[node.name] ?? .notRunning,
+      vm: blueprint.identity.domain(of: node.name, among: domains[node.name, default: []]))
+    guard case .restart = situation.transition, wiping.isEmpty else { return situation }
+    let facts = situation.facts
+    // A larger VM may be what the installation needs.
+    situation.rolls =
+      node.role == .bootstrap
+      ? facts?.served != nil && facts?.generated == blueprint.generation.inputs
+      : facts?.dcos.isFinished ?? (situation.vm?.mark.pending.contains(.installation) == false)
+    if !situation.rolls { situation.inside = .notRunning }
+    return situation
   }
 
   func transition(_ node: NodeSpec) -> MachineTransition {

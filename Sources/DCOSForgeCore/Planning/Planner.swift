@@ -50,6 +50,7 @@ package struct Planner: Sendable {
     self.wiping = Set(wiping)
     situations = spec.nodes.filter { !observed.unasked.contains($0.name) }.map(situation)
     upgrade = decision(on: situations)
+    situations = assumingInstalled(situations)
     comingMasters = situations.filter { situation in
       guard situation.node.role == .master, case .start = situation.transition else { return false }
       return true
@@ -72,6 +73,7 @@ package struct Planner: Sendable {
     var steps = sharedSteps(situations)
     for situation in situations { steps += nodeSteps(situation) }
     steps += installSteps(situations) + upgradeSteps() + scriptSteps(situations)
+    steps += restartSteps(situations, after: steps.map(\.id).filter { $0.kind != .preparedLayer })
     // Without a layer nothing is amiss with the cluster.
     steps += departureSteps(after: steps.map(\.id).filter { $0.kind != .preparedLayer })
     let everything = steps.map(\.id).filter { $0.kind != .preparedLayer }
@@ -94,6 +96,7 @@ package struct Planner: Sendable {
       observed.hosts[hypervisor.name].map { !hypervisor.usesKVM(on: $0) } ?? false
     }
     plan.unasked = observed.unasked
+    plan.assumedInstalled = Set(situations.filter(\.isAssumedInstalled).map(\.node.name))
     return plan
   }
 
@@ -110,7 +113,9 @@ package struct Planner: Sendable {
   }
 
   private var unseen: [NodeName: String] {
-    observed.nodes.compactMapValues { inside in
+    // A restart is planned whether or not the node answers.
+    let restarting = Set(situations.filter(\.rolls).map(\.node.name))
+    return observed.nodes.filter { !restarting.contains($0.key) }.compactMapValues { inside in
       if case .unreachable(let error) = inside { error.summary } else { nil }
     }
   }
@@ -157,6 +162,7 @@ package struct Planner: Sendable {
 
   private func nodeSteps(_ situation: Situation) -> [PlannedStep] {
     let node = situation.node
+    guard !situation.isAssumedInstalled else { return situation.rolls ? [] : startSteps(situation) }
     var steps: [PlannedStep] = []
     if case .replace = situation.transition, node.role.isAgent, drains(node), hasMaster {
       steps.append(
@@ -178,19 +184,17 @@ package struct Planner: Sendable {
         step(
           .preparedLayer, node.name, reason: "not built yet; later VMs start from it"))
     }
-    if let reason = machineReason(situation) {
+    if let reason = machineReason(situation), !situation.rolls {
       steps.append(
         step(
           .machine, node.name, reason: reason,
           after: situation.layerMaker.map { [StepID(.preparedLayer, $0)] } ?? []))
     }
-    let own = blueprint.identity.domain(
-      of: node.name, among: domains[node.name, default: []])
-    if let reason = situation.unknown
-      ?? (own?.mark.hasAnswered == false ? "first boot not confirmed" : nil)
-    {
+    let isUnconfirmed = situation.vm?.mark.hasAnswered == false
+    if let reason = situation.unknown ?? (isUnconfirmed ? "first boot not confirmed" : nil) {
       steps.append(step(.reachable, node.name, reason: reason))
     }
+    steps += stepsAfterBoot(situation)
     steps += preparationSteps(situation)
     if node.role == .bootstrap { steps += bootstrapSteps(situation) }
     return steps
@@ -213,15 +217,19 @@ package struct Planner: Sendable {
     switch situation.transition {
     case .create, .replace: "VM does not exist" + layerNote(situation.node)
     case .remake(_, let why): why + layerNote(situation.node)
-    case .start(let state, let changes):
-      (["VM is \(state.rawValue)"] + changes.map(\.description)).joined(separator: "; ")
+    case .start: startReason(situation)
+    case .restart(let changes):
+      wiping.isEmpty ? (["restart"] + changes.map(\.description)).joined(separator: "; ") : nil
     case .keep, .changed, .foreign: nil
     }
   }
 
   /// Why something of an earlier generation has to go; nil when nothing of it is left.
   private func removeReason(_ situation: Situation) -> String? {
-    if case .replace = situation.transition { return "VM is from an earlier generation" }
+    if case .replace(let record) = situation.transition {
+      return "VM is from an earlier generation"
+        + (record.mark?.parts[.dataDisks].map { "; erases its data disks: \($0)" } ?? "")
+    }
     guard situation.transition == .create, blueprint.generation(situation.node) > 1 else {
       return nil
     }
@@ -340,7 +348,9 @@ package struct Planner: Sendable {
     }
     steps += masters.map { step(.installMaster, $0.node.name, reason: $0.install ?? "") }
     let isUnproved = owned.contains(where: \.mark.awaitsProof)
-    guard !due.isEmpty || isUnproved || !upgrade.nodes.isEmpty else { return steps }
+    guard !due.isEmpty || isUnproved || !upgrade.nodes.isEmpty || !comingMasters.isEmpty else {
+      return steps
+    }
     steps.append(
       step(
         .quorum,

@@ -75,11 +75,18 @@ extension Blueprint {
     -> VolumeDefinition
   {
     var disk = diskVolume(node)
-    guard usesLayers, volumes.contains(where: PreparedLayer.owns) else { return disk }
+    guard usesLayers, node.fitsLayer, volumes.contains(where: PreparedLayer.owns) else {
+      return disk
+    }
     let layer = layer(node)
     if layer.isSealed(among: volumes) { disk.backing = layer.disk.name }
     return disk
   }
+}
+
+extension NodeSpec {
+  /// On a layer, Docker has started before any data disk is mounted.
+  fileprivate var fitsLayer: Bool { size.dataDisks.isEmpty }
 }
 
 /// A layer in the pool of one hypervisor.
@@ -108,7 +115,9 @@ extension Planner {
     }
     let unfinished = owned.filter(\.mark.preparesLayer)
     let places = Dictionary(
-      grouping: situations.indices.filter { situations[$0].transition.makes }
+      grouping: situations.indices.filter {
+        situations[$0].transition.makes && situations[$0].node.fitsLayer
+      }
     ) { place in
       let node = situations[place].node
       return LayerPlace(layer: blueprint.layer(node), hypervisor: placement[node.name])

@@ -6,6 +6,12 @@ package struct Problem: Hashable, Sendable {
   package enum Kind: String, CaseIterable, Sendable {
     /// The domain exists and does not run.
     case machineStopped = "machine-stopped"
+    /// The domain's network interface is disconnected.
+    case linkDown = "link-down"
+    /// The node's clock differs from the others.
+    case clockApart = "clock-apart"
+    /// A master's ZooKeeper cannot load its data.
+    case zooKeeperData = "zookeeper-data"
     /// There is no domain, although the cluster has others.
     case machineMissing = "machine-missing"
     /// A wipe was decided and has not come to its end.
@@ -30,8 +36,12 @@ package struct Problem: Hashable, Sendable {
 
   /// What repairs a problem.
   package enum Resolution: String, CaseIterable, Sendable {
-    /// Starts what is stopped.
+    /// Starts what is stopped, paused or disconnected.
     case start
+    /// Steps the clock to its time source.
+    case stepClock = "step-clock"
+    /// Moves ZooKeeper's data aside, so that it synchronizes from the other masters.
+    case resync
     /// Makes what is missing, and installs it.
     case make
     /// Cuts the machine's power and starts it again, so that it takes its planned address.
@@ -74,6 +84,27 @@ extension Planner {
       + blueprint.wanted.spec.nodes.flatMap { nodeProblems(situation($0), addresses) }
   }
 
+  /// The plan for the problems that are repaired inside running nodes; nil if there are none.
+  package static func repairPlan(_ problems: [Problem], of wanted: WantedCluster) -> Plan? {
+    let planner = Planner(wanted, observed: ObservedCluster(hypervisors: [:]))
+    var steps = problems.compactMap { problem -> PlannedStep? in
+      guard let node = problem.node.flatMap(wanted.spec.node) else { return nil }
+      return switch problem.resolution {
+      case .stepClock: planner.clockStep(node, reason: problem.seen)
+      case .resync: planner.step(.resyncZooKeeper, node.name, reason: problem.seen)
+      case .start, .make, .restart, .reimage, .byHand: nil
+      }
+    }
+    guard !steps.isEmpty else { return nil }
+    if steps.contains(where: { $0.id.kind == .resyncZooKeeper }) {
+      steps.append(planner.step(.quorum, reason: "every master must serve again"))
+    }
+    steps.append(
+      planner.step(
+        .health, reason: "verify that every component is healthy", requires: steps.map(\.id)))
+    return Plan(ordering: steps, refusals: [], warnings: [])
+  }
+
   /// Whether a hypervisor has anything of the cluster.
   package var hasObjects: Bool {
     !owned.isEmpty || spec.hypervisors.contains { pool(on: $0.name) != nil }
@@ -113,8 +144,13 @@ extension Planner {
     case .create:
       return [Problem(.machineMissing, on: node.name, seen: "VM does not exist", .make)]
     case .start(let state, _):
+      let kind: Problem.Kind = state == .running ? .linkDown : .machineStopped
+      return [Problem(kind, on: node.name, seen: startReason(situation), .start)]
+    case .restart(let changes):
       return [
-        Problem(.machineStopped, on: node.name, seen: "VM is \(state.rawValue)", .start)
+        Problem(
+          .machineChanged, on: node.name, seen: changes.map(\.description).joined(separator: "\n"),
+          .byHand, advice: "revert the change, or apply it with a restart: dcosforge up")
       ]
     case .remake(let record, let why):
       return [

@@ -50,6 +50,11 @@ package protocol Hypervisor: Sendable {
 
   /// Creates an empty or overlay volume; an overlay smaller than its backing volume throws.
   func createVolume(_ volume: VolumeDefinition, in pool: String) async throws(ForgeError)
+  /// Creates a volume unless it exists, and grows it if it is smaller; its content stays.
+  ///
+  /// Growing throws while a running domain uses the volume.
+  func ensureVolume(_ volume: VolumeDefinition, in pool: String) async throws(ForgeError)
+
   /// Creates a volume and fills it through a stream.
   ///
   /// The name appears in ``PoolContents/volumes`` only once the content is whole; what an upload
@@ -69,6 +74,12 @@ package protocol Hypervisor: Sendable {
   func defineDomain(_ definition: DomainDefinition) async throws(ForgeError)
   /// Starts a domain; one that runs already is left as it is, a paused one is resumed.
   func startDomain(uuid: String) async throws(ForgeError)
+  /// Sets whether a domain starts with its host.
+  func setAutostart(_ isOn: Bool, uuid: String) async throws(ForgeError)
+
+  /// Connects a domain's network interface, in the running guest and in the definition.
+  func setLinkUp(uuid: String) async throws(ForgeError)
+
   /// Stops a domain at once, as if its power was cut.
   func destroyDomain(uuid: String) async throws(ForgeError)
   /// Asks the guest to power itself off; a domain that is off already is left as it is.

@@ -23,6 +23,13 @@ package struct Rehearsal: Sendable {
 
   /// Makes a rehearsal of a cluster file; every content that the file names is stood in for.
   package init(_ spec: ClusterSpec) {
+    var spec = spec
+    // The simulated hypervisor has no pools of its own.
+    spec.nodes = spec.nodes.map { node in
+      var node = node
+      for index in node.size.dataDisks.indices { node.size.dataDisks[index].pool = nil }
+      return node
+    }
     self.spec = spec
     let masters = spec.nodes(.master).map(\.address.description).joined(separator: ", ")
     let config = "cluster_name: \(spec.name)\nmaster_list: [\(masters)]\n"
@@ -44,9 +51,11 @@ package struct Rehearsal: Sendable {
       let now = spec.dcos.version
       spec.dcos.version = DCOSVersion(now.major, now.minor, now.patch + 1)
     case .upgrade(isRelease: false): genconf = changedGenconf
-    case .up, .wipe, .repair, .destroy: break
+    case .resize: spec.nodes = spec.nodes.map(Self.resized)
+    case .up, .wipe, .power, .repair, .destroy: break
     }
-    let drains = act == .upgrade(isRelease: false) && spec.dcos.version.drainsAgents
+    let drains =
+      [.upgrade(isRelease: false), .resize].contains(act) && spec.dcos.version.drainsAgents
     var wanted = WantedCluster(
       spec: spec, keys: keys,
       image: Self.artifact("/rehearsed/image.qcow2", size: 1_000_000_000, spec.image.source),
@@ -59,6 +68,16 @@ package struct Rehearsal: Sendable {
     wanted.acceptsRisk = true
     wanted.drainsAgents = drains
     return wanted
+  }
+
+  private static func resized(_ node: NodeSpec) -> NodeSpec {
+    var node = node
+    node.size.memory = ByteCount(bytes: node.size.memory.bytes - (1 << 20))
+    node.size.disk = node.size.disk + .gibibytes(1)
+    if node.role.isAgent {
+      node.size.dataDisks.append(DataDisk(mount: "/dcos/volume-rehearsed", size: .gibibytes(1)))
+    }
+    return node
   }
 
   private static func artifact(

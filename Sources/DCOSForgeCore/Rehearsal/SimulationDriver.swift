@@ -1,3 +1,4 @@
+import ForgeDCOS
 import DCOSForgeCore
 import ForgeEngine
 import ForgeRedaction
@@ -105,7 +106,8 @@ struct SimulationDriver {
 
   mutating func act() {
     switch simulationRun.scenario.act {
-    case .up, .upgrade: up(cutShort: simulationRun.scenario.interruption)
+    case .power(let action, let names): power(action, names)
+    case .up, .upgrade, .resize: up(cutShort: simulationRun.scenario.interruption)
     case .repair: repair()
     case .destroy: destroy(simulationRun.scenario.interruption)
     case .wipe(let names, let rejoins): wipe(names, rejoins: rejoins)
@@ -177,6 +179,27 @@ struct SimulationDriver {
     if simulationRun.commandRuns.last?.isWell == true, simulationRun.timeToHealthy == nil {
       simulationRun.timeToHealthy = cluster.virtualClock.now.since(began)
     }
+  }
+
+  /// One `stop`, `start` or `restart`; undisturbed, only the quorum guard may refuse it.
+  private mutating func power(_ action: PowerAction, _ names: [NodeName]) {
+    let (spec, keys, scenario) = (rehearsal.spec, self.keys, simulationRun.scenario)
+    if action == .start { names.forEach(cluster.powerOff) }
+    let what = names.count == spec.nodes.count ? [] : names.map(\.description)
+    let command = ([action.rawValue] + what).joined(separator: " ")
+    run(command, .power(action, Set(names)), scenario.interruption) { context in
+      try await Power(
+        action, names.compactMap(spec.node), of: spec, keys: keys.current, context: context,
+        drain: action == .restart && spec.dcos.version.drainsAgents
+      ).run()
+    }
+    guard scenario.faults.faults.isEmpty, scenario.interruption == nil else { return }
+    if action == .stop, case .threw(let error)? = simulationRun.commandRuns.last?.ending,
+      error.category == .refused, !what.isEmpty
+    {
+      return
+    }
+    mustHaveEndedWell()
   }
 
   /// One `repair --auto`.

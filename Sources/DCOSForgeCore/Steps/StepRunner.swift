@@ -78,7 +78,15 @@ package struct StepRunner: Sendable {
     case .remove: RemoveStep(node: try node())
     case .preparedLayer: PreparedLayerStep(node: try node())
     case .machine: MachineStep(node: try node())
-    case .reachable: ReachableStep(node: try node())
+    case .stop: StopStep(node: try node(), isForced: plan.isForced)
+    case .start: StartStep(node: try node(), appliesChanges: !plan.keepsDefinitions)
+    case .reachable:
+      ReachableStep(
+        node: try node(), isAssumedInstalled: plan.assumedInstalled.contains(try node().name))
+    case .disks: DisksStep(node: try node())
+    case .autostart: AutostartStep(hypervisor: try hypervisor())
+    case .stepClock: StepClockStep(node: try node())
+    case .reactivate: ReactivateStep(agent: try node())
     case .preScripts: ScriptsStep(node: try node(), phase: .beforePrerequisites)
     case .time: TimeStep(node: try node())
     case .prerequisites: PrerequisitesStep(node: try node())
@@ -99,6 +107,7 @@ package struct StepRunner: Sendable {
     case .stageBackup: StageBackupStep(master: try node())
     case .replaceData: ReplaceDataStep(master: try node())
     case .resumeServices: ResumeServicesStep(master: try node())
+    case .resyncZooKeeper: ResyncZooKeeperStep(master: try node())
     case .quorum: QuorumStep()
     case .restoreUsers: RestoreUsersStep()
     case .upgradeAgent:
@@ -107,8 +116,10 @@ package struct StepRunner: Sendable {
         upgrade: upgrade)
     case .join: JoinStep(agent: try node())
     case .postScripts: ScriptsStep(node: try node(), phase: .afterInstall)
+    case .restart:
+      RestartStep(node: try node(), appliesChanges: !plan.keepsDefinitions, isForced: plan.isForced)
     case .retire: RetireStep(agent: try id.require(id.node, "a node"))
-    case .health: HealthStep(excluded: plan.unasked)
+    case .health: HealthStep(excluded: plan.unasked.union(plan.offline))
     }
   }
 

@@ -40,6 +40,26 @@ extension HypervisorContractTests {
   }
 
   @Test(arguments: HypervisorBackEnd.all)
+  func autostartOutlastsARedefinitionAndASnapshotsRestore(_ backEnd: HypervisorBackEnd) async throws
+  {
+    try await backEnd.inWorld { world in
+      let hypervisor = world.hypervisor
+      try await world.makeGround()
+      var domain = world.domain()
+      domain.mark.pending = [.disks, .installation]
+      try await hypervisor.defineDomain(domain)
+      try await hypervisor.createSnapshot("before", uuid: domain.uuid)
+      #expect(try await world.record(domain.uuid)?.autostarts == false)
+      try await hypervisor.setAutostart(true, uuid: domain.uuid)
+      try await hypervisor.defineDomain(domain)
+      try await hypervisor.revertDomain(uuid: domain.uuid, to: "before")
+      try await hypervisor.setLinkUp(uuid: domain.uuid)
+      let record = try #require(await world.record(domain.uuid))
+      #expect(record.autostarts && !record.isLinkDown && record.mark == domain.mark)
+    }
+  }
+
+  @Test(arguments: HypervisorBackEnd.all)
   func aDomainThatRunsIsNeitherKeptNorReverted(_ backEnd: HypervisorBackEnd) async throws {
     try await backEnd.inWorld { world in
       let hypervisor = world.hypervisor

@@ -124,6 +124,7 @@ import Testing
       .fetchPackages(upgrade), .upgrade(upgrade),
       .backUp(BackupRequest(of: "x", master: master.address)),
       .restore(RestoreRequest(.space, on: master, of: Samples.spec)),
+      .setUpDisks(DiskSetup([], role: .master)), .stepClock(to: nil), .resetZooKeeper,
     ]
 
   private static let ofAgents: [ClusterQuestion] = [.agentState, .agentRegistration]
@@ -241,6 +242,8 @@ import Testing
     case .backUp: return clean([try BackupReport(result, on: name).path])
     case .seal: try SealReport.check(result, on: name)
     case .restore: return clean([try RestoreReport(result, on: name).kept])
+    case .setUpDisks, .stepClock, .resetZooKeeper:
+      return clean([try MaintenanceReport(result, of: "maintenance", on: name).detail])
     case .describe:
       let own = try NodeDescription(result, on: "\(name)")
       return clean([own.release, "\(own.version ?? .default)", own.address?.description ?? ""])

@@ -44,6 +44,11 @@ import Testing
       ("fetch-packages", .fetchPackages(upgrade)), ("upgrade", .upgrade(upgrade)),
       ("back-up", .backUp(BackupRequest(of: "it's", includesData: true))),
       ("restore", .restore(RestoreRequest(.stage, on: Samples.spec.nodes[1], of: Samples.spec))),
+      (
+        "set-up-disks",
+        .setUpDisks(DiskSetup([DataDisk(mount: "/a", size: .gibibytes(1))], role: .agent))
+      ),
+      ("step-clock", .stepClock(to: 1)), ("reset-zookeeper", .resetZooKeeper),
       ("describe", .describe), ("claim", .claim("a b", inputs: "x 'y'")),
       ("inspect-served", .inspectServed(url: "http://10.1.1.8:8080")),
       ("quorum", .readQuorum(masters: [Samples.address("10.1.1.49")])),

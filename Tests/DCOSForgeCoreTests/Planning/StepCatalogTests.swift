@@ -131,7 +131,7 @@ import ForgeSupport
     restoring.backup?.hasUsers = true
     var imported = Samples.wanted()
     imported.spec.nodes.removeAll { $0.role == .bootstrap }
-    return scripted + [
+    return scripted + dayTwoPlans + [
       (restoring.spec, Planner.restorePlan(restoring)),
       (imported.spec, Planner(imported, observed: Samples.empty).plan()),
       (mixed, Planner(Samples.wanted(mixed), observed: Samples.empty).plan()),
@@ -151,6 +151,42 @@ import ForgeSupport
       (spec, Planner(changed, observed: complete).plan()),
       (spec, Planner(changed, observed: begun).plan()),
     ]
+  }
+
+  /// Plans that stop, resize, resume and repair.
+  private var dayTwoPlans: [(spec: ClusterSpec, plan: Plan)] {
+    let complete = Samples.complete()
+    var spec = Samples.spec
+    spec.hypervisors[0].autostart = true
+    spec.site.scripts = [ScriptSpec(file: "/s", phase: .beforePrerequisites)]
+    for index in spec.nodes.indices {
+      spec.nodes[index].size.dataDisks = [DataDisk(mount: "/dcos/volume0", size: .gibibytes(1))]
+    }
+    var paused = complete
+    for index in paused.only.domains.indices {
+      paused.only.domains[index].state = .paused
+      paused.only.domains[index].mark?.pending = [.disks, .reactivation]
+    }
+    (paused.nodes, paused.only.networks, paused.only.pools, paused.only.poolContents) = (
+      [:], [], [], nil
+    )
+    var drained = complete
+    drained.only.domains[4].mark?.pending = [.reactivation]
+    let problems = [Problem.Resolution.stepClock, .resync].map {
+      Problem(.unhealthy, on: Samples.name("lxzk01"), seen: "", $0)
+    }
+    let plans =
+      [
+        Planner(Samples.wanted(spec), observed: Samples.empty).plan(),
+        Planner(Samples.wanted(spec), observed: complete).plan(),
+        Planner(Samples.wanted(), observed: paused).plan(),
+        Planner(Samples.wanted().adding("resolvers: [1.1.1.1]"), observed: drained).plan(),
+        Planner.repairPlan(problems, of: Samples.wanted()),
+      ]
+      + PowerAction.allCases.map {
+        Planner(Samples.wanted(), observed: paused).plan($0, of: spec.nodes)
+      }
+    return plans.compactMap { $0.map { (spec, $0) } }
   }
 
   @Test func stepsThatTakeAMachineAwayAreShownWithAMinus() {

@@ -34,6 +34,18 @@ import Testing
     let report = try up(spec, seed: 1)
     let path = CriticalPath(report.records).duration
     #expect(report.elapsed <= path * 1.02 + .seconds(2), "\(report.elapsed), path \(path)")
+    let install = try #require(report.plan.steps.first { $0.id.kind == .installMaster })
+    #expect(install.waits.allSatisfy { $0.node.flatMap(spec.node)?.role == .master })
+  }
+
+  @Test func theCriticalPathAddsUpToARunThatWaitsForSlots() throws {
+    var spec = Samples.spec
+    spec.parallel.preparations = 1
+    let report = try up(spec, seed: 1)
+    let path = CriticalPath(report.records)
+    #expect(path.total == report.elapsed)
+    #expect(path.duration < report.elapsed * 0.8)
+    #expect(path.text.contains("wait for a slot ("))
   }
 
   /// Emulated machines are prepared a few at a time; the rest has the limits of a new file.

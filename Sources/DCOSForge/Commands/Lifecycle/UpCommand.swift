@@ -15,7 +15,8 @@ struct UpCommand: AsyncParsableCommand {
       running steps finish; the second one stops at once. Either way, the next up resumes.
 
       On a running cluster, up applies a changed DC/OS version or configuration as a rolling \
-      upgrade, one master at a time: see docs/upgrading.md.
+      upgrade, one master at a time: see docs/upgrading.md. It applies changed VM sizes as a \
+      rolling restart, which ends the tasks of the agents: plan shows which.
 
       Examples:
         dcosforge up

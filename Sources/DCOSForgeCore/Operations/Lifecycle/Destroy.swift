@@ -1,3 +1,4 @@
+import ForgeClusterAccess
 package import ForgeEngine
 import ForgeSupport
 import ForgePorts
@@ -33,7 +34,9 @@ package struct Destroy: Sendable {
     let networks = try await hypervisor.networks().filter { $0.uuid == identity.networkUUID }
     let pools = try await hypervisor.pools().filter { $0.uuid == identity.poolUUID }
     let contents = try await hypervisor.poolContents(uuid: identity.poolUUID)
+    let data = try await hypervisor.dataVolumes(of: identity, domains: domains)
     return identity.owned(among: domains).map { "domain \($0.record.name)" }
+      + data.map { "data disk \($0.name) in pool \($0.pool)" }
       + pools.compactMap { inventory(of: $0, contents, domains) }
       + networks.map { "network \($0.name)" }
   }
@@ -86,6 +89,14 @@ package struct Destroy: Sendable {
 
   private func remove(_ found: Found) async throws(ForgeError) {
     let hypervisor = found.hypervisor
+    let data = try await hypervisor.dataVolumes(of: identity, domains: found.domains)
+    if !data.isEmpty {
+      // Before the domains, whose metadata may be all that names the pool.
+      for (record, _) in identity.owned(among: found.domains) {
+        try await hypervisor.destroyDomain(uuid: record.uuid)
+      }
+      for volume in data { try await hypervisor.deleteVolume(volume.name, in: volume.pool) }
+    }
     for (record, mark) in identity.owned(among: found.domains) {
       try await hypervisor.destroyDomain(uuid: record.uuid)
       // Of a node that left the file, only the domain says that these volumes are ours.

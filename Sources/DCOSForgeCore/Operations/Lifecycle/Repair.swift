@@ -1,3 +1,5 @@
+import ForgeDCOS
+import ForgeRedaction
 import ForgeClusterAccess
 package import ForgeEngine
 import ForgeHealth
@@ -42,14 +44,42 @@ package struct Repair: Sendable {
 
   /// The root cause that `status` reports, if any.
   private func healthProblems(_ plan: Plan) async -> [Problem] {
-    let health = await Status(wanted.spec, keys: wanted.keys, context: context).read()
+    let diagnosis = await Diagnose(
+      wanted.spec, keys: wanted.keys, context: context, redaction: Redaction()
+    ).run()
+    let health = diagnosis.health
     guard !health.isHealthy else { return [] }
+    let repairable = plan.refusals.isEmpty ? nodeProblems(diagnosis) : []
+    guard repairable.isEmpty else { return repairable }
     // An upgrade is the operator's decision, not a repair.
     let upHelps = plan.hasChanges && plan.refusals.isEmpty && plan.releases.isEmpty
     return [
       Problem(
         .unhealthy, on: health.firstCause?.node, seen: health.summary, upHelps ? .make : .byHand,
         advice: upHelps ? "" : "run `dcosforge diagnose` to find the cause")
+    ]
+  }
+
+  /// Clocks that are apart, and ZooKeeper data that a master cannot load.
+  private func nodeProblems(_ diagnosis: Diagnosis) -> [Problem] {
+    let health = diagnosis.health
+    let clocks = health.nodes.compactMap { node -> Problem? in
+      guard let clock = node[.clock], clock.state == .fail, clock.codes.contains(.clockApart) else {
+        return nil
+      }
+      return Problem(.clockApart, on: node.node, seen: clock.evidence, .stepClock)
+    }
+    guard diagnosis.fault?.id == Problem.Kind.zooKeeperData.rawValue,
+      let master = health.firstCause?.node
+    else { return clocks }
+    let masters = health.nodes.filter { $0.role == .master }
+    let hasQuorum = masters.count { $0.node != master && $0.zooKeeper != nil } > masters.count / 2
+    return clocks + [
+      Problem(
+        .zooKeeperData, on: master, seen: "ZooKeeper cannot load its data",
+        hasQuorum ? .resync : .byHand,
+        advice: hasQuorum
+          ? "" : "the other masters have no quorum: start them, or run `dcosforge restore`")
     ]
   }
 
@@ -70,6 +100,9 @@ package struct Repair: Sendable {
         delegate: delegate, first: { () async throws(ForgeError) in try await powerOff(problems) })
     }
     let up = Up(wanted, context: context, command: "repair")
+    if let plan = Planner.repairPlan(problems, of: wanted) {
+      return try await delegate.supervise { try await up.run(plan, show: $0) }
+    }
     if let refusal = try await up.plan().refusals.first { throw refusal }
     return try await delegate.supervise { show in
       try await powerOff(problems)

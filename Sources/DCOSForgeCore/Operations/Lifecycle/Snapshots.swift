@@ -26,9 +26,6 @@ package struct Snapshots: Sendable {
   private let context: ForgeContext
   private let report: @Sendable (String) -> Void
 
-  /// How long a guest may take to power off: systemd gives each unit 90 s, and emulated guests are
-  /// slow.
-  static let powerOffLimit = Duration.seconds(300)
   /// The most calls under way: the wait for its turn counts towards the limit of each.
   private static let atOnce = 16
   /// The pause between two looks at machines that power off.
@@ -175,7 +172,7 @@ package struct Snapshots: Sendable {
   }
 
   private func awaitPowerOff(of group: [Machine]) async throws(ForgeError) {
-    let end = context.clock.now.advanced(by: Self.powerOffLimit)
+    let end = context.clock.now.advanced(by: LimitSpec.powerOff)
     let awaited = Set(group.map(\.record.uuid))
     while true {
       let left = try await machines().filter {
@@ -185,7 +182,7 @@ package struct Snapshots: Sendable {
       guard context.clock.now < end else {
         let names = left.map(\.mark.node.description)
         throw ForgeError(
-          .timeout, "did not power off within \(Self.powerOffLimit.brief)",
+          .timeout, "did not power off within \(LimitSpec.powerOff.brief)",
           on: names.joined(separator: ", "),
           advice: "see what is blocking the shutdown: dcosforge console \(names[0]); "
             + "once it is off, run `dcosforge up` to start it", disposition: .final)
@@ -328,9 +325,4 @@ package struct Snapshots: Sendable {
     }
     if let failure = failures.first { throw failure }
   }
-}
-
-extension DomainRecord.State {
-  /// Whether the machine has power.
-  fileprivate var isOn: Bool { self == .running || self == .paused }
 }

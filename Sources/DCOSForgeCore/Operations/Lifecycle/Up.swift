@@ -41,7 +41,9 @@ package struct Up: Sendable {
   package func plan(
     _ extent: RunExtent = .cluster(until: .health)
   ) async throws(ForgeError) -> Plan {
-    try await connections.closing { () async throws(ForgeError) in try await prepare(extent).plan }
+    try await connections.closing { () async throws(ForgeError) in
+      try await prepare(extent, awaitingShutdowns: false).plan
+    }
   }
 
   /// The command `up`: plans and runs, and reimages the nodes that nothing else repairs once the
@@ -68,10 +70,12 @@ package struct Up: Sendable {
   }
 
   /// Observes and plans, and leaves the connections open for the run.
-  func prepare(_ extent: RunExtent = .cluster(until: .health)) async throws(ForgeError) -> Prepared
+  func prepare(_ extent: RunExtent = .cluster(until: .health), awaitingShutdowns: Bool = true)
+    async throws(ForgeError) -> Prepared
   {
     let observer = Observer(blueprint: blueprint, context: context, connections: connections)
-    let observed = try await observer.observe(without: extent.unasked(of: spec))
+    let observed = try await observer.observe(
+      without: extent.unasked(of: spec), awaitingShutdowns: awaitingShutdowns)
     let planner = Planner(blueprint.wanted, observed: observed, drains: drains, wiping: wiping)
     var served: SHA256Sum?
     if let node = spec.bootstrap, case .facts(let facts)? = observed.nodes[node.name] {
@@ -91,6 +95,15 @@ package struct Up: Sendable {
     let isOutdated = report.records.contains { $0.failure?.disposition == .replan }
     guard isOutdated, !context.stop.isRaised else { return report }
     return try await execute(try await prepare(prepared.extent), show: show)
+  }
+
+  /// Runs a plan of another command once.
+  func run(
+    _ plan: Plan, hosts: [String: HostFacts] = [:], show: @Sendable (Plan) -> Void
+  ) async throws(ForgeError) -> RunReport {
+    try await execute(
+      Prepared(plan: plan, hosts: hosts, servedInstaller: nil, extent: .cluster(until: .health)),
+      show: show)
   }
 
   private func execute(

@@ -32,6 +32,7 @@ package struct Wipe: Sendable {
         guard let (record, mark) = vms[node.name] else { return "\(node.name): no VM" }
         return "\(node.name): domain \(record.name), \(record.state.rawValue), "
           + "generation \(mark.generation)"
+          + mark.dataDisks.map { ", data disk \($0.mount) (\($0.size))" }.joined()
       })
     let names = nodes.map(\.name)
     return try await delegate.supervise { show in

@@ -48,8 +48,20 @@ package enum StepKind: String, CaseIterable, Sendable {
   case preparedLayer = "prepared-layer"
   /// Overlay, seed and domain of one node, started.
   case machine
+  /// A VM is shut down. Only `stop` runs it.
+  case stop
+  /// The VM of an installed node is started or resumed, with its network link up.
+  case start
   /// SSH login works with the expected host key, and cloud-init is done.
   case reachable
+  /// Data disks are formatted and mounted, and file systems fill their disks.
+  case disks
+  /// The VMs start with their host, or not, as the cluster file says.
+  case autostart
+  /// A clock that has fallen behind or jumped is stepped.
+  case stepClock = "step-clock"
+  /// An agent that was drained for an interrupted restart gets tasks again.
+  case reactivate
   /// The operator's scripts before the prerequisites.
   case preScripts = "pre-scripts"
   /// The clock is configured and synchronised.
@@ -86,6 +98,8 @@ package enum StepKind: String, CaseIterable, Sendable {
   case replaceData = "replace-data"
   /// The master's services are started again.
   case resumeServices = "resume-services"
+  /// A master's corrupt ZooKeeper data are replaced by those of the others. Only `repair` runs it.
+  case resyncZooKeeper = "resync-zookeeper"
   /// The ZooKeeper quorum is verified.
   case quorum
   /// The IAM database is that of the backup.
@@ -98,6 +112,8 @@ package enum StepKind: String, CaseIterable, Sendable {
   case join
   /// The operator's scripts after the installation.
   case postScripts = "post-scripts"
+  /// A node is rebooted, with its new size if it has one, and is back in the cluster.
+  case restart
   /// An agent that was removed from the cluster file is drained and deleted.
   case retire
   /// Every component is healthy.

@@ -45,13 +45,34 @@ package enum StepCatalog {
       requires: [.step(.network), .step(.pool), .step(.baseImage), .step(.remove)],
       after: [.some(.preparedLayer, of: .nodes, "prepared-layer that it starts from")]),
     StepRow(
+      .stop, .each(.nodes), stage: .machines, retry: .hypervisor,
+      limit: { _ in LimitSpec.powerOff + .seconds(60) },
+      requires: [.some(.stop, of: .nodes, "stop of the agents, then followers, then leader")]),
+    StepRow(
+      .start, .each(.nodes), stage: .machines, lane: .machines, retry: .hypervisor, limit: \.boot,
+      requires: [.step(.network), .step(.pool), .step(.baseImage)]),
+    StepRow(
       .reachable, .each(.nodes), stage: .machines, prepares: true, retry: .never, limit: \.boot,
-      changes: false, requires: [.step(.machine)]),
-
+      changes: false, requires: [.step(.machine), .step(.start)]),
+    StepRow(
+      .disks, .each(.nodes), stage: .machines, retry: .node, limit: \.prerequisites,
+      requires: [.step(.reachable)]),
+    StepRow(
+      .autostart, .eachHypervisor, stage: .machines, retry: .hypervisor, limit: \.boot,
+      after: [.all(.reachable, of: .nodes)]),
+    StepRow(
+      .stepClock, .each(.nodes), stage: .machines, retry: .node, limit: \.timeSync,
+      requires: [.step(.reachable)],
+      after: [.some(.stepClock, of: .bootstrap, "step-clock of the bootstrap node")]),
+    StepRow(
+      .reactivate, .each(.agents), stage: .machines, retry: .hypervisor,
+      limit: { $0.quorum + $0.join }, requires: [.step(.reachable), .step(.disks)],
+      after: [.all(.reachable, of: .masters)]),
     StepRow(
       .preScripts, .each(.nodes), stage: .prerequisites, retry: .node, limit: \.scripts,
       requires: [
-        .step(.reachable), .some(.ipDetect, of: .members, "ip-detect (on an existing machine)"),
+        .step(.reachable), .step(.disks),
+        .some(.ipDetect, of: .members, "ip-detect (on an existing machine)"),
         .some(.preScripts, of: .masters, "pre-scripts of the previous master (where DC/OS runs)"),
       ]),
     StepRow(
@@ -63,7 +84,7 @@ package enum StepCatalog {
       .prerequisites, .each(.nodes), stage: .prerequisites, prepares: true, retry: .node,
       limit: \.prerequisites,
       requires: [
-        .step(.reachable), .step(.preScripts),
+        .step(.reachable), .step(.disks), .step(.preScripts),
         .some(.ipDetect, of: .members, "ip-detect (on an existing machine)"),
       ]),
     StepRow(
@@ -80,7 +101,7 @@ package enum StepCatalog {
       // It would hold the slot that these steps need to make the cluster healthy.
       after: [
         .all(.reachable, of: .nodes), .all(.preScripts, of: .nodes), .all(.time, of: .nodes),
-        .all(.prerequisites, of: .nodes),
+        .all(.prerequisites, of: .nodes), .all(.reactivate, of: .agents),
       ]),
     StepRow(
       .backup, .once, stage: .bootstrap, retry: .node, limit: { $0.transfer + $0.quorum },
@@ -119,7 +140,9 @@ package enum StepCatalog {
     StepRow(
       .installMaster, .each(.masters), stage: .masters, lane: .installs, retry: .install,
       limit: \.install,
-      requires: [.all(.preflight, of: .masters)], after: [.all(.preflight, of: .members)],
+
+      // A fault that all nodes share fails the masters too, so they need not wait for the agents.
+      requires: [.all(.preflight, of: .masters)],
       input: .installerChecksum),
 
     StepRow(
@@ -138,10 +161,14 @@ package enum StepCatalog {
       .resumeServices, .each(.masters), stage: .masters, retry: .install, limit: \.install,
       requires: [.all(.replaceData, of: .masters)]),
     StepRow(
+      .resyncZooKeeper, .each(.masters), stage: .masters, retry: .node, limit: \.quorum,
+      requires: [.step(.stepClock)]),
+    StepRow(
       .quorum, .once, stage: .quorum, retry: .hypervisor, limit: \.quorum, changes: false,
       requires: [
         .all(.installMaster, of: .masters), .step(.upgradeMasters),
-        .all(.resumeServices, of: .masters),
+        .all(.resumeServices, of: .masters), .all(.resyncZooKeeper, of: .masters),
+        .all(.reachable, of: .masters), .all(.reachable, of: .bootstrap),
       ]),
     StepRow(
       .restoreUsers, .once, stage: .quorum, retry: .install, limit: \.install,
@@ -176,6 +203,13 @@ package enum StepCatalog {
       after: [
         .some(.upgradeAgent, of: .agents, "all upgraded agents (except on agents)"),
         .some(.join, of: .agents, "all joins (except on agents)"),
+      ]),
+    StepRow(
+      .restart, .each(.nodes), stage: .agents, retry: .hypervisor,
+      limit: { LimitSpec.powerOff + $0.boot + $0.quorum * 2 + $0.join * 2 },
+      requires: [
+        .everything(but: [.preparedLayer, .retire, .health]),
+        .some(.restart, of: .nodes, "restart of the previous master or batch of agents"),
       ]),
     StepRow(
       .retire, .each(.departed), stage: .agents, retry: .never, limit: \.join, removes: true,

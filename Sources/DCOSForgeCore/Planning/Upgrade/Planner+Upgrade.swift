@@ -171,20 +171,15 @@ extension Planner {
     return steps + agentUpgrades(reason)
   }
 
-  /// The first agent is the canary; then a share of all at once, each batch after the one before.
   private func agentUpgrades(_ reason: String) -> [PlannedStep] {
-    let agents = upgrade.nodes.filter(\.role.isAgent)
-    let size = max(1, spec.nodes.count(where: \.role.isAgent) * spec.parallel.upgradePercent / 100)
     let drains = blueprint.wanted.drainsAgents
     let reason = reason + (drains ? "; tasks are drained first" : "")
-    return agents.enumerated().map { index, agent in
-      let begin = index == 0 ? 0 : (index - 1) / size * size + 1
-      let before = index == 0 ? [] : agents[max(0, begin - size)..<begin]
+    return batched(upgrade.nodes.filter(\.role.isAgent)).map { agent, before in
       var exchange = step(
         .upgradeAgent, agent.name,
-        reason: index == 0 ? "\(reason); the other agents wait for it" : reason,
+        reason: before.isEmpty ? "\(reason); the other agents wait for it" : reason,
         requires: before.map { StepID(.upgradeAgent, $0.name) })
-      if index == 0 { exchange.limit += spec.limits.quorum }
+      if before.isEmpty { exchange.limit += spec.limits.quorum }
       if drains { exchange.limit += spec.limits.join }
       return exchange
     }

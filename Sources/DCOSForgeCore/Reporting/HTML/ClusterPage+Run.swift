@@ -35,8 +35,7 @@ extension ClusterPage {
       ("Steps", "\(run.planned.of("step")), \(run.changes.of("change"))"),
     ]
     if !timeline.path.steps.isEmpty {
-      let path = timeline.path.steps.map(\.description).joined(separator: " → ")
-      facts.append(("Critical path", "\(timeline.path.duration.brief): \(path)"))
+      facts.append(("Critical path", "\(timeline.path.total.brief): \(timeline.path.text)"))
     }
     if let before {
       let difference = TimelineText.difference(run.elapsed, before.elapsed)

@@ -100,11 +100,15 @@ package struct RehearsalText: Sendable {
     let path = CriticalPath(report.records)
     let byID = Dictionary(report.records.map { ($0.step.id, $0) }) { one, _ in one }
     var table = Table(header: ["CRITICAL PATH", "TOOK", "FINISHED"], rightAligned: 1..<3)
+    table.add(["plan", path.planning.brief, path.planning.brief])
     for id in path.steps {
       guard let record = byID[id] else { continue }
+      if let wait = path.shownWait(before: id) {
+        table.add(["wait for a slot", wait.brief, record.started.brief])
+      }
       table.add([id.description, (record.ended - record.started).brief, record.ended.brief])
     }
-    table.add(["", path.duration.brief, report.elapsed.brief])
+    table.add(["", path.total.brief, report.elapsed.brief])
     return table.lines
   }
 
@@ -248,6 +252,8 @@ extension Fault {
     case .slowBoot(let node, let time): "\(node) boots \(time.brief) slower"
     case .powersOff(let node, let time): "\(node) loses power at \(time.brief)"
     case .diskFull(let number): "the disk is full when volume \(number) is created"
+    case .clockJumps(let node): "the clock of \(node) jumps"
+    case .zooKeeperCorrupt(let node): "ZooKeeper's data on \(node) are corrupt"
     case .neverBoots(let node): "\(node) never boots"
     case .neverPowersOff(let node): "\(node) never powers off"
     case .cloudInitFails(let node): "cloud-init fails on \(node)"

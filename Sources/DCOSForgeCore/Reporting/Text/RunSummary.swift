@@ -1,6 +1,6 @@
 package import ForgeEngine
 import ForgeSupport
-package import ForgePlanning
+import ForgePlanning
 package import ForgeModel
 import ForgeDCOS
 
@@ -127,35 +127,8 @@ package struct RunSummary: Sendable {
 
   private var timeLines: [String] {
     let path = CriticalPath(report.records)
-    let names = path.steps.map(\.description).joined(separator: " → ")
     var line = "Took \(report.elapsed.brief)"
-    if !path.steps.isEmpty { line += "; critical path \(path.duration.brief): \(names)" }
+    if !path.steps.isEmpty { line += "; critical path \(path.total.brief): \(path.text)" }
     return [line]
-  }
-}
-
-/// The chain of steps that decided how long a run took: from the step that ended last, back through
-/// the one that each waited for last.
-package struct CriticalPath: Hashable, Sendable {
-  /// The chain, first step first; steps that took no time are left out.
-  package let steps: [StepID]
-  /// The sum of the steps' times.
-  ///
-  /// What the run took beyond it is waiting and dcosforge's own share.
-  package let duration: Duration
-
-  /// Finds the path in the records of a run.
-  package init(_ records: [StepRecord]) {
-    let ran = records.filter { $0.ended > $0.started }
-    let byID = Dictionary(ran.map { ($0.step.id, $0) }) { first, _ in first }
-    var chain: [StepRecord] = []
-    var current = ran.max { $0.ended < $1.ended }
-    while let record = current {
-      chain.append(record)
-      let before = (record.step.requires + record.step.after).compactMap { byID[$0] }
-      current = before.max { $0.ended < $1.ended }
-    }
-    steps = chain.reversed().map(\.step.id)
-    duration = chain.reduce(.zero) { $0 + ($1.ended - $1.started) }
   }
 }

@@ -138,8 +138,10 @@ package struct TimelineText: Sendable {
   private var legend: [String] {
     let isFailed = timeline.bars.contains { $0.record.failure != nil }
     let hidden = timeline.bars.count - visible.count
+    let waited = timeline.path.waits.values.reduce(.zero, +)
     return [
       "█ critical path, \(timeline.path.duration.brief) of \(run.elapsed.brief)"
+        + (waited < .seconds(1) ? "" : ", \(waited.brief) waiting for slots")
         + "   ░ has slack" + (isFailed ? "   × failed" : "")
     ]
       + (hidden > 0

@@ -59,7 +59,7 @@ extension SimulatedWorld {
   /// Whether the member runs and its peers reach it.
   private func isConnected(_ address: IPv4Address) -> Bool {
     guard let disk = disk(at: address), let node = machines[disk] else { return false }
-    return node.isUp && node.runsZooKeeper
+    return node.isUp && node.runsZooKeeper && !isCutOff(disk)
       && (ensemble.members.count == 1 || !faults.contains(.portsBlocked(node.name)))
   }
 

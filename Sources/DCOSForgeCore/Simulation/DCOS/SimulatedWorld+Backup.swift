@@ -38,6 +38,17 @@ extension SimulatedWorld {
     machines[disk]?.data = data
   }
 
+  mutating func resetZooKeeper(on disk: String) {
+    guard var node = machines[disk] else { return }
+    node.replacedData.append(node.data.content)
+    (node.data, node.runsZooKeeper, node.isSettled) = (SimulatedData(content: ""), false, false)
+    machines[disk] = node
+    faults.removeAll { $0 == .zooKeeperCorrupt(node.name) }
+    change(.changed(node.name, "ZooKeeper's data"))
+    membershipChanged()
+    schedule(.zooKeeperStarts, within: timings.zooKeeperStart, disk: disk)
+  }
+
   mutating func restore(_ part: RestoreRequest.Part, on disk: String) {
     guard var node = machines[disk] else { return }
     switch part {

@@ -172,6 +172,13 @@ extension SimulatedWorld {
 
   mutating func startZooKeeper(_ disk: String) {
     guard let node = machines[disk], !node.runsZooKeeper, !node.isFenced else { return }
+    guard !faults.contains(.zooKeeperCorrupt(node.name)) else {
+      journal.append(
+        JournalLine(
+          moment: now, node: node.name, unit: "dcos-exhibitor.service",
+          text: "Unable to load database on disk"))
+      return schedule(.zooKeeperStarts, after: .seconds(30), disk: disk)
+    }
     machines[disk]?.runsZooKeeper = true
     machines[disk]?.electing = now
     schedule(.exhibitorPolls, within: .zero...timings.exhibitorPoll, disk: disk)

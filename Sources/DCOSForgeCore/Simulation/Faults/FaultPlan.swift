@@ -38,6 +38,10 @@ package enum Fault: Hashable, Sendable {
   case portsBlocked(NodeName)
   /// The clock stays unsynchronised.
   case clockNeverSyncs(NodeName)
+  /// The clock is two minutes ahead until it is stepped.
+  case clockJumps(NodeName)
+  /// From its next start on, the master's ZooKeeper cannot load its data until they are moved.
+  case zooKeeperCorrupt(NodeName)
   /// Putting prerequisites right fails so many times; nil for ever.
   case prerequisiteFails(NodeName, times: Int?)
   /// ip-detect prints this instead of the address.
@@ -130,6 +134,9 @@ package enum TaskKind: String, CaseIterable, Sendable {
   case backUp = "back-up"
   case restore, describe, claim
   case inspectServed = "inspect-served"
+  case setUpDisks = "set-up-disks"
+  case stepClock = "step-clock"
+  case resetZooKeeper = "reset-zookeeper"
   /// Reading the ensemble.
   case readQuorum = "read-quorum"
   /// Reading the list of agents.
@@ -172,6 +179,9 @@ extension NodeTask {
     case .backUp: .backUp
     case .restore: .restore
     case .describe: .describe
+    case .setUpDisks: .setUpDisks
+    case .stepClock: .stepClock
+    case .resetZooKeeper: .resetZooKeeper
     case .claim: .claim
     case .inspectServed: .inspectServed
     case .readQuorum: .readQuorum

@@ -1,3 +1,4 @@
+package import ForgePlanning
 package import ForgeModel
 import ForgeSupport
 
@@ -32,6 +33,10 @@ package struct Scenario: Hashable, Sendable {
     case wipe([NodeName], rejoins: Bool)
     /// `up` with another configuration of DC/OS than the cluster has, or with the next release.
     case upgrade(isRelease: Bool)
+    /// `stop`, `start` or `restart` of these nodes; before `start` they lose their power.
+    case power(PowerAction, [NodeName])
+    /// `up` with other sizes than the VMs have, and one more disk on the agents.
+    case resize
     case repair
     case destroy
   }
@@ -76,6 +81,7 @@ package struct Scenario: Hashable, Sendable {
     if draw.chance(percent: 80), !spec.nodes.isEmpty {
       scenario.beginning = .healthy
       scenario.act = Act.drawn(for: spec.nodes, &draw)
+      if let operation = Act.operation(on: spec.nodes, seed: seed) { scenario.act = operation }
       machines = if case .wipe(let names, _) = scenario.act { names.count } else { 1 }
     }
     scenario.faults = .drawn(seed: seed, for: spec, making: machines)
@@ -102,6 +108,14 @@ package struct Scenario: Hashable, Sendable {
       let kinds = UpgradeFault.allCases
       scenario.faults.faults.append(.upgradeFails(name, kinds[draw.index(below: kinds.count)]))
     }
+    if scenario.act == .repair, draw.chance(percent: 40) {
+      let master = spec.nodes(.master).last?.name
+      let faults: [[Fault]] =
+        master.map {
+          [[.clockJumps($0)], [.zooKeeperCorrupt($0), .powersOff($0, at: .zero)]]
+        } ?? [[]]
+      scenario.faults.faults += faults[draw.index(below: faults.count)]
+    }
     if case .wipe = scenario.act, draw.chance(percent: 20) {
       scenario.faults.faults.append(.callRefused)
     }
@@ -110,6 +124,18 @@ package struct Scenario: Hashable, Sendable {
 }
 
 extension Scenario.Act {
+  /// Now and then a stop, start, restart or resize, from a stream of its own.
+  fileprivate static func operation(on nodes: [NodeSpec], seed: UInt64) -> Self? {
+    var draw = SeededGenerator(seed: seed, stream: "operation")
+    guard draw.chance(percent: 25) else { return nil }
+    let isWhole = draw.chance(percent: 50)
+    let one = draw.index(below: nodes.count)
+    let names = nodes.indices.filter { isWhole || $0 == one || draw.chance(percent: 20) }
+    let index = draw.index(below: PowerAction.allCases.count + 1)
+    let action = PowerAction.allCases.dropFirst(index).first
+    return action.map { .power($0, names.map { nodes[$0].name }) } ?? .resize
+  }
+
   /// Draws what is done with a cluster that is up.
   fileprivate static func drawn(
     for nodes: [NodeSpec], _ draw: inout SeededGenerator

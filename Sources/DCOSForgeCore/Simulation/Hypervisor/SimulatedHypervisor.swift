@@ -174,6 +174,30 @@ package struct SimulatedHypervisor: Hypervisor {
     }
   }
 
+  package func ensureVolume(_ volume: VolumeDefinition, in pool: String) async throws(ForgeError) {
+    try await call("ensure-volume", volume.name) { world throws(ForgeError) in
+      try world.ensureVolume(volume, in: pool, on: name)
+    }
+  }
+
+  package func setAutostart(_ isOn: Bool, uuid: String) async throws(ForgeError) {
+    try await call("set-autostart", uuid) { world throws(ForgeError) in
+      let name = try world.domain(uuid).record.name
+      world.domains[uuid]?.record.autostarts = isOn
+      world.change(.hypervisor(verb: "set-autostart", object: name))
+    }
+  }
+
+  package func setLinkUp(uuid: String) async throws(ForgeError) {
+    try await call("set-link", uuid) { world throws(ForgeError) in
+      let record = try world.domain(uuid).record
+      guard record.isLinkDown else { return }
+      world.domains[uuid]?.record.isLinkDown = false
+      world.change(.hypervisor(verb: "set-link", object: record.name))
+      world.membershipChanged()
+    }
+  }
+
   /// Stops a domain at once.
   package func destroyDomain(uuid: String) async throws(ForgeError) {
     try await call("destroy-domain", uuid) { world throws(ForgeError) in

@@ -149,6 +149,26 @@ extension SimulatedWorld {
     change(.hypervisor(verb: "create-volume", object: object))
   }
 
+  mutating func ensureVolume(
+    _ volume: VolumeDefinition, in pool: String, on hypervisor: String
+  ) throws(ForgeError) {
+    let key = try activePool(pool, on: hypervisor)
+    guard let old = pools[key]?.volumes[volume.name] else {
+      return try createVolume(volume, in: pool, on: hypervisor)
+    }
+    guard old.definition.capacity < volume.capacity else { return }
+    let object = Self.volume(volume.name, in: pool, on: hypervisor)
+    for domain in domains.values where domain.record.state.isOn {
+      let isData =
+        domain.definition?.dataVolumes.contains { $0.volume.name == volume.name } ?? false
+      if isData || domain.disk == object {
+        throw Self.fault("Failed to get \"write\" lock", on: object)
+      }
+    }
+    pools[key]?.volumes[volume.name]?.definition.capacity = volume.capacity
+    change(.hypervisor(verb: "resize-volume", object: object))
+  }
+
   mutating func deleteVolume(
     _ name: String, in pool: String, on hypervisor: String
   ) throws(ForgeError) {
@@ -186,6 +206,7 @@ extension SimulatedWorld {
       name: wanted.name, uuid: wanted.uuid, state: old?.record.state ?? .shutoff,
       mark: wanted.mark)
     record.hypervisor = hypervisor
+    record.autostarts = old?.record.autostarts ?? false
     record.diskPath = pools(on: hypervisor).first { $0.definition.name == wanted.pool }
       .map { "\($0.definition.path)/\(wanted.diskVolume)" }
     domains[wanted.uuid] = Domain(record: record, definition: wanted)
@@ -212,7 +233,9 @@ extension SimulatedWorld {
     let wasPaused = domain.record.state == .paused
     if !wasPaused { try prepareMachine(of: domain) }
     domains[uuid]?.record.state = .running
+    domains[uuid]?.record.shutdownRequested = nil
     change(.hypervisor(verb: "start-domain", object: domain.record.name))
+    if wasPaused { membershipChanged() }
     guard !wasPaused, let definition = domain.definition, let disk = domain.disk else { return }
     if let console = definition.consoleVolume,
       let pool = try? activePool(definition.pool, on: domain.record.hypervisor)
@@ -231,6 +254,10 @@ extension SimulatedWorld {
     let volumes = pools[try activePool(definition.pool, on: hypervisor)]?.volumes ?? [:]
     for name in [definition.diskVolume, definition.seedVolume] where volumes[name] == nil {
       throw Self.fault("no storage volume \(name)", on: definition.name)
+    }
+    for data in definition.dataVolumes
+    where try pools[activePool(data.pool, on: hypervisor)]?.volumes[data.volume.name] == nil {
+      throw Self.fault("no storage volume \(data.volume.name)", on: definition.name)
     }
     var hosts: [NetworkDefinition.Host] = []
     if case .network(let name) = definition.attachment {
@@ -298,7 +325,13 @@ extension SimulatedWorld {
       definition,
       paths: DomainXML.Paths(
         disk: "\(folder)/\(definition.diskVolume)", seed: "\(folder)/\(definition.seedVolume)",
-        console: definition.consoleVolume.map { "\(folder)/\($0)" }))
+        console: definition.consoleVolume.map { "\(folder)/\($0)" },
+        data: definition.dataVolumes.map { "\(folder)/\($0.volume.name)" }))
+  }
+
+  /// Whether a guest is paused or has its link down.
+  func isCutOff(_ disk: String) -> Bool {
+    domains.on(disk: disk).map { $0.record.state == .paused || $0.record.isLinkDown } ?? false
   }
 
   // MARK: records

@@ -15,6 +15,8 @@ extension SimulatedWorld {
   mutating func shutDownDomain(uuid: String) throws(ForgeError) {
     let domain = try domain(uuid)
     guard ![.shutoff, .crashed].contains(domain.record.state) else { return }
+    domains[uuid]?.record.shutdownRequested =
+      (VirtualClock.calendarStart + now.sinceStart.wholeMilliseconds) / 1000
     change(.hypervisor(verb: "shut-down-domain", object: domain.record.name))
     guard let disk = domain.disk, machines[disk]?.isListening == true else { return }
     schedule(.shutsDown, within: timings.powerOff, disk: disk)
@@ -44,6 +46,7 @@ extension SimulatedWorld {
       throw Self.fault("no snapshot \(name)", on: domain.record.name)
     }
     domains[uuid] = snapshot.domain
+    domains[uuid]?.record.autostarts = domain.record.autostarts
     if let disk = snapshot.domain.disk, var machine = snapshot.machine {
       // What was scheduled for an earlier boot stays void.
       machine.boots = max(machine.boots, machines[disk]?.boots ?? 0)

@@ -15,7 +15,7 @@ extension InvariantState {
       let there = world.pools.values.first { $0.definition.name == object }
       isOurs = object == poolName && (there.map { $0.definition.uuid == poolUUID } ?? true)
     case "create-lease", "remove-lease": isOurs = object == Lease.domainName(of: spec.name)
-    case "create-volume", "delete-volume":
+    case "create-volume", "delete-volume", "resize-volume":
       isOurs = object.hasPrefix(poolName + "/")
     default:
       let there = world.domains.named(object)
@@ -75,6 +75,7 @@ extension InvariantState {
     switch act {
     case .up(let nodes): nodes
     case .wipe(let nodes): nodes.count == spec.nodes.count ? nil : nodes
+    case .power(_, let nodes): nodes
     case .destroy: nil
     }
   }

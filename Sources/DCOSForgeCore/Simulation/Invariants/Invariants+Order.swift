@@ -1,3 +1,4 @@
+import ForgePlanning
 import ForgePorts
 import ForgeNodeProtocol
 import ForgeModel
@@ -99,6 +100,7 @@ extension InvariantState {
     case "destroy-domain", "undefine-domain":
       guard let node = nodesByDomain[name], node.role == .master else { return nil }
       return loss(of: node, world)
+    case "shut-down-domain": return shutdown(of: name, world)
     case "delete-volume":
       guard let domain = node(of: object).flatMap({ domain($0, world) }),
         domain.record.state == .running, domain.definition?.seedVolume == name
@@ -109,6 +111,39 @@ extension InvariantState {
       return left.map { "quorum: \(object) is removed while the VM of \($0.name) exists" }
     default: return nil
     }
+  }
+
+  /// A step shuts a master down only if the quorum outlasts it, or the whole cluster stops.
+  private func shutdown(of domain: String, _ world: SimulatedWorld) -> String? {
+    guard let node = nodesByDomain[domain], node.role == .master, !running.isEmpty,
+      !shuttingDown.contains(domain), world.ensemble.members.count > 1,
+      world.now.since(lastFault) > .seconds(60)
+    else { return nil }
+    if case .power(.stop, let nodes) = act,
+      spec.nodes(.master).allSatisfy({
+        nodes.contains($0.name) || world.node($0.name)?.isUp != true
+      })
+    {
+      let agent = spec.nodes.first {
+        $0.role.isAgent && $0.existing == nil && world.node($0.name)?.isUp == true
+      }
+      return agent.map { "quorum: the masters are stopped while \($0.name) runs" }
+    }
+    let staying = spec.nodes(.master).count {
+      $0.name != node.name && world.node($0.name)?.runsZooKeeper == true
+        && !shuttingDown.contains(identity.domainName($0.name))
+    }
+    return staying >= world.ensemble.quorum
+      ? nil : "quorum: \(node.name) is shut down while \(staying) other masters run"
+  }
+
+  /// Data disks are mounted before Docker and DC/OS come onto a node.
+  func unmounted(_ name: NodeName, _ task: NodeTask, _ world: SimulatedWorld) -> String? {
+    guard [.prepare, .install].contains(task.kind), let node = world.node(name),
+      node.dcos == .absent,
+      let disks = domain(name, world)?.record.mark?.dataDisks, disks != node.mounted
+    else { return nil }
+    return "disks: \(task.kind.rawValue) on \(name) before its data disks are mounted"
   }
 
   /// A machine stops in whatever way, but not because its disk went.

@@ -46,10 +46,18 @@ extension InvariantState {
     let parallel = spec.parallel(
       on: Dictionary(uniqueKeysWithValues: spec.hypervisors.map { ($0.name, world.host) }))
     var (machines, transfers, installs) = (0, 0, 0)
-    let preparing = Set(running.keys.filter { Self.preparing.contains($0.kind) }.map(\.node)).count
+    let preparing = Set(
+      running.keys.filter { id in
+        // An installed node that boots is not being prepared.
+        let mark = id.node.flatMap { domain($0, world)?.record.mark }
+        return Self.preparing.contains(id.kind)
+          && (id.kind != .reachable || mark?.pending.contains(.installation) != false)
+      }.map(\.node)
+    ).count
     for id in running.keys {
       switch id.kind {
-      case .remove, .machine: machines += 1
+      case .remove, .machine, .start: machines += 1
+      case .stop, .disks, .autostart, .stepClock, .reactivate, .resyncZooKeeper, .restart: break
       case .baseImage, .generate, .stageBackup: transfers += 1
       case .installMaster, .installAgent: installs += 1
       case .upgradeMasters, .upgradeAgent: installs += 1
@@ -74,7 +82,7 @@ extension InvariantState {
   ///
   /// What went wrong by itself within the last minute may not have been seen.
   private func truth(of status: ExitStatus, _ world: SimulatedWorld) -> String? {
-    guard command == "up" || reportedHealthy, status == .success,
+    guard command == "up" || reportedHealthy && !act.isPartial, status == .success,
       world.now.since(lastDisturbance) > .seconds(60)
     else {
       return nil

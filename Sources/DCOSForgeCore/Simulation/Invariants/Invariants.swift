@@ -1,7 +1,7 @@
 import ForgeNodeProtocol
 import ForgeSupport
 import ForgePorts
-import ForgePlanning
+package import ForgePlanning
 package import ForgeModel
 package import ForgeEvents
 
@@ -17,7 +17,12 @@ package final class Invariants: Sendable {
     case up(changing: Set<NodeName>?)
     /// Making these nodes again.
     case wipe(Set<NodeName>)
+    /// Stopping, starting or restarting these nodes.
+    case power(PowerAction, Set<NodeName>)
     case destroy
+
+    /// Whether the run leaves other nodes out of its health check.
+    var isPartial: Bool { if case .power = self { true } else { false } }
   }
 
   private let state: Locked<InvariantState>
@@ -128,6 +133,10 @@ package struct InvariantState: Sendable {
   var wasComplete = false
   /// When something last happened to a machine that was not our doing.
   var lastDisturbance = Moment(sinceStart: .zero)
+  /// When a planned fault last struck.
+  var lastFault = Moment(sinceStart: .zero)
+  /// The domains that were asked to shut down and have not been started since.
+  var shuttingDown: Set<String> = []
   var runBegan = Moment(sinceStart: .zero)
   /// The disks of agents that lost tasks in an upgrade, until a run says so.
   var losses: Set<String> = []
@@ -212,7 +221,7 @@ package struct InvariantState: Sendable {
         ?? (isChange ? idle(node) : nil)
     case .taskStarted(let node, let task):
       return gate(node, task, world) ?? unchecked(node, task, world) ?? secrets(in: task)
-        ?? oldFiles(task, world)
+        ?? oldFiles(task, world) ?? unmounted(node, task, world)
     default: return nil
     }
   }
@@ -221,7 +230,9 @@ package struct InvariantState: Sendable {
   private mutating func note(_ event: WorldEvent, _ world: SimulatedWorld) {
     changes = world.changes
     switch event.kind {
-    case .hypervisor(_, let object):
+    case .hypervisor(let verb, let object):
+      if verb == "shut-down-domain" { shuttingDown.insert(object) }
+      if verb == "start-domain" { shuttingDown.remove(object) }
       if let domain = world.domains.named(object), domain.record.mark?.hasAnswered == true,
         let disk = domain.disk
       {
@@ -237,7 +248,7 @@ package struct InvariantState: Sendable {
       guard let node = world.node(name), let address = node.address else { break }
       if !world.ensemble.drained.contains(address) { losses.insert(node.disk) }
     case .fault(let fault):
-      lastDisturbance = event.moment
+      (lastDisturbance, lastFault) = (event.moment, event.moment)
       if case .installFails(let node) = fault, let disk = world.node(node)?.disk {
         installing.remove(disk)
       }

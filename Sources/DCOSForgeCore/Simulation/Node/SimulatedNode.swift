@@ -74,6 +74,8 @@ package struct SimulatedNode: Sendable {
   var modes: [String: UInt16] = [:]
   /// The container that serves the installation.
   package internal(set) var serving: Serving?
+  /// The data disks that are mounted.
+  package internal(set) var mounted: [DataDisk] = []
   /// How far DC/OS is installed.
   package internal(set) var dcos = DCOSState.absent
   /// Whether ZooKeeper and Exhibitor run.

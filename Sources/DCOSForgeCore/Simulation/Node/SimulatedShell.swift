@@ -17,7 +17,8 @@ package struct SimulatedShell: RemoteShell {
     try await cluster.pause(within: cluster.timings.exchange)
     let isThere = try cluster.change { world throws(ForgeError) in
       try world.admit(run)
-      return world.disk(at: endpoint.address).flatMap { world.machines[$0] }?.isUp == true
+      guard let disk = world.disk(at: endpoint.address) else { return false }
+      return world.machines[disk]?.isUp == true && !world.isCutOff(disk)
     }
     if !isThere || cluster.virtualClock.now > limit {
       try await cluster.sleep(until: limit)

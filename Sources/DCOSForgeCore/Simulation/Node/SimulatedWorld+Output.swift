@@ -51,6 +51,13 @@ extension SimulatedWorld {
     case .upgrade(let wanted): return upgraded(wanted, course, node)
     case .backUp: return backedUp(node)
     case .restore: return Self.printed(RestoreReport(kept: "").text)
+    case .setUpDisks(let setup):
+      return node.mounted == setup.disks
+        ? Self.printed(MaintenanceReport(detail: "all disks are set up").text)
+        : Self.failed("a data disk is not attached")
+    case .stepClock:
+      return Self.printed(MaintenanceReport(detail: "restarted chronyd.service").text)
+    case .resetZooKeeper: return Self.printed(MaintenanceReport(detail: "previous data kept").text)
     case .describe: return description(of: node)
     case .claim(let claim, _):
       let other = node.claim == claim ? nil : node.claim

@@ -28,6 +28,9 @@ extension SimulatedWorld {
     case restore(RestoreRequest.Part)
     case callMesos(OperatorCall)
     case seal
+    case mount([DataDisk])
+    case stepClock
+    case resetZooKeeper
     case authorize([UInt8])
     case claim(String, inputs: String = "")
   }
@@ -110,6 +113,9 @@ extension SimulatedWorld {
       let time = drawn(request.removes ? timings.exchange : timings.backup, disk)
       course.steps = [.work(time, .backUp(request))]
     case .restore(let request): course.steps = [.work(.seconds(5), .restore(request.part))]
+    case .setUpDisks(let setup): course.steps = [.work(.seconds(3), .mount(setup.disks))]
+    case .stepClock: course.steps = [.work(.seconds(1), .stepClock)]
+    case .resetZooKeeper: course.steps = [.work(.seconds(3), .resetZooKeeper)]
     case .claim(let claim, let inputs): course.steps = [.work(.zero, .claim(claim, inputs: inputs))]
     case .callMesos(let call, _):
       if ensemble.mesosLeader == nil || strike(where: { $0 == .callRefused }) == nil {
@@ -249,6 +255,14 @@ extension SimulatedWorld {
     case .restore(let part): restore(part, on: disk)
     case .callMesos(let call): course.mesosAnswer = obey(call, through: node)
     case .seal: seal(disk)
+    case .mount(let disks):
+      let attached = domains.on(disk: disk)?.definition?.dataVolumes.map(\.serial) ?? []
+      machines[disk]?.mounted = disks.filter { attached.contains($0.serial) }
+      change(.changed(node.name, "disks"))
+    case .stepClock:
+      faults.removeAll { $0 == .clockJumps(node.name) }
+      change(.changed(node.name, "clock"))
+    case .resetZooKeeper: resetZooKeeper(on: disk)
     case .authorize(let key):
       machines[disk]?.authorizedKeys.append(key)
       change(.changed(node.name, "authorized keys"))

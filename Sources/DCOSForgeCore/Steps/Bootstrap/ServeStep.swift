@@ -17,6 +17,7 @@ struct ServeStep: Step {
       .serve(serving), on: node, timeout: context.limits.generate)
     let report = try ServeReport(result, serving, on: node.name)
     installer.set(report.installer)
+    try await context.machines.updateMarks(of: [node]) { $0.pending.remove(.installation) }
     let text = "serving \(context.spec.bootstrapURL)"
     return report.reason.map { .changed("\(text) (before: \($0))") } ?? .unchanged(text)
   }

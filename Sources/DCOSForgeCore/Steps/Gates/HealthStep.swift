@@ -7,7 +7,7 @@ import ForgeSupport
 
 /// Waits until every component on every node of the run is healthy: the meaning of exit code 0.
 struct HealthStep: Step {
-  /// The agents outside `--node`.
+  /// The agents outside `--node`, and nodes that stay off.
   let excluded: Set<NodeName>
 
   /// Short, so that the run ends soon after the last component is healthy.

@@ -35,7 +35,7 @@ struct PreparedLayerStep: Step {
     {
     case .create: break
     case .remake(let record, _): try await machines.deleteUnfinished(record, of: node)
-    case .keep, .start, .replace, .changed, .foreign: throw .stalePlan(on: node.name)
+    case .keep, .start, .restart, .replace, .changed, .foreign: throw .stalePlan(on: node.name)
     }
     let builder = layer.builder(inPlaceOf: try await machines.definition(of: node))
     try await hypervisor.deleteVolume(layer.seal.name, in: builder.pool)

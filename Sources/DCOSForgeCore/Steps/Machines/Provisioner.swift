@@ -48,6 +48,15 @@ struct Provisioner: Sendable {
     layer.isSealed(among: try await volumes(on: hypervisor))
   }
 
+  /// The VM of a node that planning found to have one.
+  func vm(of node: NodeSpec) async throws(ForgeError) -> (record: DomainRecord, mark: OwnershipMark)
+  {
+    guard
+      let own = identity.domain(of: node.name, among: try await inventory.domains(of: node.name))
+    else { throw .stalePlan(on: node.name) }
+    return own
+  }
+
   // MARK: creating
 
   /// The domain that the cluster file asks for.
@@ -78,6 +87,7 @@ struct Provisioner: Sendable {
     try await hypervisor.deleteVolume(disk.name, in: domain.pool)
     try await hypervisor.createVolume(disk, in: domain.pool)
     try await uploadSeed(of: domain, for: node)
+    try await ensureDataVolumes(of: domain, for: node)
     progress("starting VM")
     try await hypervisor.defineDomain(domain)
     try await hypervisor.startDomain(uuid: domain.uuid)
@@ -86,6 +96,13 @@ struct Provisioner: Sendable {
       try await hypervisor.deleteVolume(log, in: domain.pool)
       try await hypervisor.createVolume(
         VolumeDefinition(name: log, capacity: ByteCount(bytes: 0), format: .raw), in: domain.pool)
+    }
+  }
+
+  /// Creates the missing data volumes and grows the others; none loses its content.
+  func ensureDataVolumes(of domain: DomainDefinition, for node: NodeSpec) async throws(ForgeError) {
+    for data in domain.dataVolumes {
+      try await hypervisor(of: node).ensureVolume(data.volume, in: data.pool)
     }
   }
 
@@ -148,6 +165,7 @@ struct Provisioner: Sendable {
     }
     let deleted =
       owned.map { "domain \($0.record.name)" } + (count == 0 ? [] : [count.of("volume")])
+      + owned.flatMap(\.mark.dataDisks).map { "data disk \($0.mount)" }
     return deleted.isEmpty
       ? .unchanged("nothing to delete") : .changed(deleted.joined(separator: ", "))
   }
@@ -162,7 +180,11 @@ struct Provisioner: Sendable {
     for volume in volumes {
       try await hypervisor.deleteVolume(volume, in: identity.poolName)
     }
-    return volumes.count
+    let data = try await hypervisor.dataVolumes(of: identity, domains: domains).filter {
+      !identity.volumes(of: name, before: generation, among: [$0.name], domains: []).isEmpty
+    }
+    for volume in data { try await hypervisor.deleteVolume(volume.name, in: volume.pool) }
+    return volumes.count + data.count
   }
 
   /// Deletes a VM that never completed its first boot, and the unsealed layer that it was building.

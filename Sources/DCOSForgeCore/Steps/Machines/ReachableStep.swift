@@ -10,6 +10,8 @@ import ForgeSupport
 /// Waits for an SSH login with the expected host key and for cloud-init to finish.
 struct ReachableStep: Step {
   let node: NodeSpec
+  /// Whether the plan has no steps for the node's inside because its VM's metadata was trusted.
+  var isAssumedInstalled = false
 
   /// An existing machine is not booting, so it gets less time than a VM.
   private static let existingTimeout = Duration.seconds(60)
@@ -17,8 +19,15 @@ struct ReachableStep: Step {
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
     let started = context.now
     let context = node.existing == nil ? context : context.limited(to: Self.existingTimeout)
+    var difference: String?
     let cloudInit = try await waitForBoot(context) { () async throws(ForgeError) in
       try await context.machines.updateMarks(of: [node]) { $0.hasAnswered = true }
+      if isAssumedInstalled { difference = try await findDifference(context) }
+    }
+    if let difference {
+      throw ForgeError(
+        .step, "needs more than a start", on: node.name.description, observed: difference,
+        advice: "`dcosforge up` plans again", disposition: .replan)
     }
     // An existing machine is changed only by a plan that has inspected it.
     guard node.existing == nil else {
@@ -29,6 +38,19 @@ struct ReachableStep: Step {
     return .unchanged(
       "reachable after \(context.now.since(started).brief)",
       warnings: cloudInit.warnings.map(Redaction().text))
+  }
+
+  private func findDifference(_ context: StepContext) async throws(ForgeError) -> String? {
+    // A VM that was paused or disconnected still has its old size.
+    let vm = try await context.machines.vm(of: node)
+    if let change = context.blueprint.transition(node, among: [vm.record]).appliedChanges.first {
+      return change.description
+    }
+    let request = context.blueprint.factsRequest(node)
+    let result = try await context.run(
+      .facts(request), on: node, timeout: context.deadline.since(context.now))
+    return context.blueprint.difference(
+      on: node, try result.reading(on: node.name, FactsReport.init(_:on:)))
   }
 
   /// Logs in, waits for cloud-init and calls `then`; repeats all of it after a transient error.

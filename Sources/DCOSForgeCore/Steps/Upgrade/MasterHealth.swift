@@ -27,6 +27,24 @@ extension ClusterHealth {
 }
 
 extension StepContext {
+  /// Waits until a majority of the masters is healthy without this one.
+  func waitForMajority(without master: NodeSpec, before action: String) async throws(ForgeError) {
+    let masters = spec.nodes(.master)
+    try await waitForMasters(
+      failure: "not safe to \(action): the other masters would not keep the quorum",
+      on: master.name.description, advice: "repair them first (`dcosforge diagnose`)"
+    ) { health in
+      let problems = masters.filter { $0.name != master.name }.compactMap { other in
+        health.problem(on: other, in: HealthComponent.quorum)
+          ?? health.nodes.first { $0.node == other.name }?.stoppedDatabase.map {
+            "\(other.name): \($0) is not active"
+          }
+      }
+      let healthy = masters.count - 1 - problems.count
+      return healthy > masters.count / 2 ? nil : problems.first ?? "there is no other master"
+    }
+  }
+
   /// Polls the masters' health for `limits.quorum` at most, until `blocker` returns nil.
   func waitForMasters(
     failure: String, on subject: String, advice: String, blocker: (ClusterHealth) async -> String?

@@ -24,7 +24,9 @@ struct UpgradeAgentStep: Step {
       let before = try await recordTasks(state, context)
       let report = try await upgrade.apply(on: agent, showsProgress: true, context)
       let tasks = try await waitForRecovery(of: before, context)
-      if context.spec.dcos.version.drainsAgents { try await reactivate(context) }
+      if context.spec.dcos.version.drainsAgents {
+        try await AgentMaintenance(agent: agent).reactivate(context)
+      }
       _ = try await JoinStep(agent: agent).run(context)
       try await upgrade.checkpoint(.end, on: agent, context)
       let text = "\(report.summary); \(tasks)"
@@ -52,9 +54,7 @@ struct UpgradeAgentStep: Step {
     context.progress("draining; the agent is deactivated until its upgrade is complete")
     // First, so that a later run reactivates the agent whatever becomes of this one.
     try await upgrade.checkpoint(.begin, on: agent, context)
-    try await transition(failure: "drain did not complete", context) {
-      $0.drain == .drained ? .finish : .send(.drain(agent: $0.id, forGood: false))
-    }
+    try await AgentMaintenance(agent: agent).drain(context)
   }
 
   /// Stores the agent's id and tasks on the node, and returns what is stored.
@@ -106,32 +106,6 @@ struct UpgradeAgentStep: Step {
       observed: observed,
       advice: "no further agent was changed; check `dcosforge services`, then run `dcosforge up` "
         + "to resume", disposition: .final, code: .tasksLost)
-  }
-
-  private func reactivate(_ context: StepContext) async throws(ForgeError) {
-    try await transition(failure: "reactivation did not complete", context) { listed in
-      guard listed.isDeactivated else { return .finish }
-      // Reactivating a disconnected agent crashes the leader of DC/OS 2.0.0 to 2.0.4 (MESOS-10116).
-      return await context.mesos.isRegistered(agent)
-        ? .send(.reactivate(agent: listed.id)) : .wait(.unregistered(agent.name))
-    }
-  }
-
-  /// An ``AgentTransition`` within `limits.join`, for which the leader must list the agent.
-  private func transition(
-    failure: String, _ context: StepContext,
-    decide: (AgentsReport.Agent) async -> AgentTransition.Action
-  ) async throws(ForgeError) {
-    let id = try? await context.mesos.state(of: agent).id
-    try await AgentTransition(agent: agent.name, address: agent.address, failure: failure).run(
-      context.limited(to: context.limits.join),
-      list: { (master, _) async throws(ForgeError) in
-        try await context.mesos.agents(via: master, id: id)
-      },
-      decide: { listed in
-        guard let listed else { return .wait(.unregistered(agent.name)) }
-        return await decide(listed)
-      })
   }
 
   /// Whether the leader lists the agent as deactivated; without a leader, whether this run drains.

@@ -48,6 +48,41 @@ import Testing
     #expect(found.first?.seen.hasPrefix("degraded: marathon on lxzk02") == true)
   }
 
+  @Test func aPausedVMALinkAndAClockAreRepaired() throws {
+    let bench = Bench(seed: 43)
+    try bench.up()
+    bench.changeDomain("lxzk02") { $0.state = .paused }
+    bench.changeDomain("lxb001") { $0.isLinkDown = true }
+    #expect(try problems(bench).map(\.kind) == [.machineStopped, .linkDown])
+    let changes = try repair(bench).plan.steps.filter(\.changes).map(\.id.description)
+    #expect(changes.sorted() == ["start lxb001", "start lxzk02", "step-clock lxzk02"])
+    bench.cluster.plant(.clockJumps(Samples.name("lxb002")))
+    #expect(try problems(bench).map(\.resolution) == [.stepClock])
+    #expect(try repair(bench).status == .success)
+    #expect(try problems(bench).isEmpty && bench.node("lxzk02").boots == 1)
+  }
+
+  @Test(arguments: [1, 2])
+  func corruptZooKeeperDataAreReplacedOnlyUnderAQuorum(count: Int) throws {
+    let bench = Bench(seed: 44)
+    try bench.up()
+    let masters = bench.spec.nodes(.master).prefix(count).map(\.name)
+    for master in masters {
+      bench.cluster.plant(.zooKeeperCorrupt(master))
+      bench.cluster.reboot(master)
+    }
+    _ = try Simulation.run(on: bench.cluster) { try await $0.clock.sleep(for: .seconds(300)) }
+    #expect(try problems(bench).map(\.kind) == [.zooKeeperData])
+    if count == 1 {
+      #expect(try repair(bench).status == .success)
+    } else {
+      let error = #expect(throws: ForgeError.self) { try repair(bench) }
+      #expect(error?.category == .refused)
+    }
+    #expect(try bench.node("lxzk01").replacedData == (count == 1 ? ["initial"] : []))
+    #expect(try bench.node("lxzk01").data.content == "initial")
+  }
+
   @Test func stoppedMissingAndHalfMadeThingsAreNamedAndRepaired() throws {
     let bench = Bench(seed: 42)
     try bench.up()

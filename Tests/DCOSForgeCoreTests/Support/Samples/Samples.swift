@@ -151,6 +151,7 @@ enum Samples {
       var domain = blueprint.domain(node, on: HypervisorSpec(), usesKVM: true)
       domain.mark.hasAnswered = true
       domain.mark.awaitsProof = false
+      domain.mark.pending = []
       var record = DomainRecord(
         name: domain.name, uuid: domain.uuid, state: .running, mark: domain.mark)
       record.diskPath = observed.only.poolContents.map { "\($0.path)/\(domain.diskVolume)" }

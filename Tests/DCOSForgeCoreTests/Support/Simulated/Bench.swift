@@ -93,6 +93,39 @@ struct Bench {
     }.value
   }
 
+  /// `stop`, `start` or `restart` of these nodes, or of all.
+  @discardableResult
+  func power(
+    _ action: PowerAction, _ names: [String] = [], drain: Bool = false, force: Bool = false,
+    killAtChanges: Int? = nil
+  ) throws -> RunReport {
+    let (keys, spec) = (wanted.keys, spec)
+    let nodes = spec.nodes.filter { names.isEmpty || names.contains($0.name.description) }
+    return try Simulation.run(on: cluster, killAtChanges: killAtChanges) { cluster in
+      try await Power(
+        action, nodes, of: spec, keys: keys, context: cluster.context(), drain: drain, force: force
+      ).run()
+    }.value
+  }
+
+  /// The objects of a verb of the hypervisor so far, without the cluster's name.
+  func objects(of verb: String) -> [String] {
+    cluster.state.trace.compactMap {
+      guard case .hypervisor(verb, let object) = $0.kind else { return nil }
+      return String(object.trimmingPrefix(spec.name + "-"))
+    }
+  }
+
+  /// Changes a node's domain as an operator would with virsh.
+  func changeDomain(_ name: String, _ change: (inout DomainRecord) -> Void) {
+    cluster.change { world in
+      guard var domain = world.domains.named("\(spec.name)-\(name)") else { return }
+      change(&domain.record)
+      world.domains[domain.record.uuid] = domain
+      world.membershipChanged()
+    }
+  }
+
   func destroy(keepingImage: Bool = false) throws {
     let spec = spec
     _ = try Simulation.run(on: cluster) { cluster in

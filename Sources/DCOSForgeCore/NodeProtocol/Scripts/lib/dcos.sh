@@ -59,3 +59,15 @@ find_release() {
     cd "$here" || die "cannot return to $here"
   fi
 }
+
+# holds_something FOLDER: whether it has any entry but lost+found and empty data disks.
+holds_something() {
+  local entry mounts=''
+  { read -r mounts <"$state_folder/mounts"; } 2>/dev/null
+  for entry in "$1"/* "$1"/.[!.]*; do
+    [[ $entry == */lost+found ]] && continue
+    [[ ${mounts// // }/ == *"$entry/"* ]] && ! holds_something "$entry" && continue
+    [[ -e $entry || -L $entry ]] && return 0
+  done
+  return 1
+}

@@ -92,13 +92,3 @@ survey_docker() {
     docker_fault="docker info: ${answer:0:300}"
   fi
 }
-
-# holds_something FOLDER: whether it has any entry but lost+found.
-holds_something() {
-  local entry
-  for entry in "$1"/* "$1"/.[!.]*; do
-    [[ $entry == */lost+found ]] && continue
-    [[ -e $entry || -L $entry ]] && return 0
-  done
-  return 1
-}

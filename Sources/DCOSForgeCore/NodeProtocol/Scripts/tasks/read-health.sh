@@ -179,9 +179,17 @@ check_node() {
   exec "$bin/dcos-shell" "$runner" check node-poststart
 }
 
-# look_at_disks: first the paths that cannot be written to.
+# look_at_disks: first the data disks that are not mounted, and the paths that cannot be written to.
 look_at_disks() {
-  local path
+  local path mounts=() table=''
+  { read -ra mounts <"$state_folder/mounts" && IFS= read -r -d '' table </proc/mounts; } 2>/dev/null
+  for path in ${mounts[@]+"${mounts[@]}"}; do
+    if [[ $table != *" $path "* ]]; then
+      printf 'not-mounted %s\n' "$path"
+    elif [[ " ${paths[*]} " != *" $path "* ]]; then
+      paths+=("$path")
+    fi
+  done
   for path in "${paths[@]}"; do
     [[ ! -e $path || -w $path ]] || printf 'read-only %s\n' "$path"
   done

@@ -58,6 +58,8 @@ package struct HealthReport: Hashable, Sendable {
   package var disks: [FileSystem]
   /// Those of the paths that DC/OS writes to that cannot be written to.
   package var readOnly: [String]
+  /// The mount points of data disks that are not mounted.
+  package var unmounted: [String]
   /// The guest's own addresses.
   package var addresses: [IPv4Address]?
   /// Who has which address in the node's own ARP table; masters and the bootstrap node report it.
@@ -212,7 +214,8 @@ package struct HealthReport: Hashable, Sendable {
     clock = report.records(ClockRecord.kind, as: ClockRecord.self).last
     let disk = Self.lines(outcome(.disk))
     disks = disk.compactMap { FileSystem($0) }
-    readOnly = disk.compactMap(Self.readOnlyPath)
+    readOnly = disk.compactMap { Self.path(in: $0, that: "read-only") }
+    unmounted = disk.compactMap { Self.path(in: $0, that: "not-mounted") }
     // Part of a list would pass for all of it.
     func complete(_ question: Question) -> OutcomeRecord? {
       outcome(question).flatMap { $0.status == 0 ? $0 : nil }
@@ -242,10 +245,10 @@ package struct HealthReport: Hashable, Sendable {
     outcome?.text.split(whereSeparator: \.isNewline) ?? []
   }
 
-  /// The path of a line `read-only /var/log`; nil for anything else.
-  private static func readOnlyPath(_ line: Substring) -> String? {
+  /// The path of a line such as `read-only /var/log`; nil for anything else.
+  private static func path(in line: Substring, that state: String) -> String? {
     let words = line.split(separator: " ")
-    return words.count == 2 && words[0] == "read-only" ? String(words[1]) : nil
+    return words.count == 2 && words[0] == state ? String(words[1]) : nil
   }
 
   /// The address of a line of `ip -o -4 address show`: `2: eth0    inet 10.1.1.49/24 brd …`.

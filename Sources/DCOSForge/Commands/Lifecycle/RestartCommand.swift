@@ -1,0 +1,32 @@
+import ArgumentParser
+import ForgePlanning
+
+/// Reboots VMs in turn.
+struct RestartCommand: AsyncParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "restart",
+    abstract: "Reboot the cluster, a role or nodes in a rolling restart.",
+    discussion: """
+      Masters restart one at a time, the leader last, and only while the others keep the quorum. \
+      Agents follow in batches of parallel.upgrade_percent. The first node that does not come \
+      back ends the run.
+      Exit code 8: the quorum would be lost, or the restart was not confirmed.
+      Examples:
+        dcosforge restart
+        dcosforge restart lxzk02 --yes
+        dcosforge restart --role agent --drain
+      """)
+
+  @OptionGroup var options: PowerOptions
+  @OptionGroup var confirmation: Confirmation
+
+  @Flag(help: "Drain each agent before its restart; requires DC/OS 2.0 or later.")
+  var drain = false
+
+  @Flag(help: "Skip the quorum guard, and power off VMs that do not shut down within 5 minutes.")
+  var force = false
+
+  func run() async throws {
+    try await options.run(.restart, confirmation, drain: drain, force: force)
+  }
+}

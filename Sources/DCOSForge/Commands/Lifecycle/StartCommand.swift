@@ -1,0 +1,20 @@
+import ArgumentParser
+import ForgePlanning
+
+/// Starts VMs.
+struct StartCommand: AsyncParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "start",
+    abstract: "Start or resume the VMs of the cluster, a role or nodes.",
+    discussion: """
+      Waits until the masters and the selected nodes are healthy, unless a master stays off. \
+      Changes in the cluster file are not applied: up does that, and starts VMs too.
+      Examples:
+        dcosforge start
+        dcosforge start lxb001
+      """)
+
+  @OptionGroup var options: PowerOptions
+
+  func run() async throws { try await options.run(.start) }
+}

@@ -1,0 +1,27 @@
+import ArgumentParser
+import ForgePlanning
+
+/// Shuts VMs down.
+struct StopCommand: AsyncParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "stop",
+    abstract: "Shut down the cluster, a role or nodes.",
+    discussion: """
+      Agents go first, then the masters with ZooKeeper's leader last, then the bootstrap node. \
+      Some of the masters are stopped only while the others keep the quorum.
+      Exit codes: 7 a VM did not power off; 8 the quorum would be lost, or the stop was not \
+      confirmed.
+      Examples:
+        dcosforge stop
+        dcosforge stop lxb001 --yes
+        dcosforge stop --role agent
+      """)
+
+  @OptionGroup var options: PowerOptions
+  @OptionGroup var confirmation: Confirmation
+
+  @Flag(help: "Skip the quorum guard, and power off VMs that do not shut down within 5 minutes.")
+  var force = false
+
+  func run() async throws { try await options.run(.stop, confirmation, force: force) }
+}

@@ -1,0 +1,86 @@
+import ForgeClusterAccess
+package import ForgeEngine
+import ForgeHealth
+package import ForgeModel
+package import ForgePlanning
+
+/// Stops, starts or restarts VMs; needs neither the image nor the installer.
+package struct Power: Sendable {
+  private let action: PowerAction
+  private let nodes: [NodeSpec]
+  private let wanted: WantedCluster
+  private let context: ForgeContext
+  private let force: Bool
+
+  /// `force` skips the quorum guard, and powers off guests that do not shut down.
+  package init(
+    _ action: PowerAction, _ nodes: [NodeSpec], of spec: ClusterSpec, keys: ClusterKeys,
+    context: ForgeContext, drain: Bool = false, force: Bool = false
+  ) {
+    var wanted = WantedCluster(spec: spec, keys: keys)
+    wanted.drainsAgents = drain
+    self.action = action
+    self.nodes = nodes
+    self.wanted = wanted
+    self.context = context
+    self.force = force
+  }
+
+  private var spec: ClusterSpec { wanted.spec }
+
+  /// Observes and plans; throws whatever refuses the run.
+  package func plan() async throws(ForgeError) -> Plan { try await prepare().plan }
+
+  /// Plans and runs; failures of steps are in the report.
+  package func run(show: @Sendable (Plan) -> Void = { _ in }) async throws(ForgeError) -> RunReport
+  {
+    let (plan, hosts) = try await prepare()
+    return try await Up(wanted, context: context, command: action.rawValue)
+      .run(plan, hosts: hosts, show: show)
+  }
+
+  private func prepare() async throws(ForgeError) -> (plan: Plan, hosts: [String: HostFacts]) {
+    if let node = nodes.first(where: { $0.existing != nil }) {
+      throw ForgeError(
+        .refused, "cannot \(action.rawValue) a machine that dcosforge did not create",
+        on: node.name.description, advice: "use its own hypervisor, or `dcosforge exec`",
+        disposition: .final)
+    }
+    let blueprint = Blueprint(wanted)
+    let connections = NodeConnections(spec, keys: wanted.keys, shell: context.shell)
+    let observer = Observer(blueprint: blueprint, context: context, connections: connections)
+    var observed = try await observer.observeHypervisors(awaitingShutdowns: !force)
+    let on = Set(
+      blueprint.identity.owned(among: observed.domains).filter(\.record.state.isOn).map(\.mark.node)
+    )
+    let masters = nodes.filter { $0.role == .master && on.contains($0.name) }.map(\.name)
+    if action != .start, !masters.isEmpty {
+      let (quorum, order) = await connections.closing {
+        await observer.readMasters(stopping: action == .stop ? masters : [])
+      }
+      observed.masterOrder = order
+      if !force, let refusal = refusal(quorum, order: order, on: on) { throw refusal }
+    }
+    var plan = Planner(wanted, observed: observed).plan(action, of: nodes)
+    if let refusal = plan.refusals.first { throw refusal }
+    plan.isForced = force
+    return (plan, observed.hosts)
+  }
+
+  private func refusal(_ quorum: QuorumGuard, order: [NodeName], on: Set<NodeName>) -> ForgeError? {
+    let selected = Set(nodes.map(\.name))
+    let masters = order.filter(selected.contains)
+    guard action == .stop else {
+      // Each later master waits for the quorum when it is its turn.
+      guard order.count > 1, let first = masters.first, on.contains(first) else { return nil }
+      return quorum.refusal(stopping: [first], of: spec)
+    }
+    // Nothing is left that needs ZooKeeper.
+    let isWhole = spec.members.allSatisfy {
+      selected.contains($0.name) || $0.existing == nil && !on.contains($0.name)
+    }
+    let isEverything = spec.nodes.allSatisfy { selected.contains($0.name) || $0.existing != nil }
+    return isWhole || isEverything && masters.count == order.count
+      ? nil : quorum.refusal(stopping: masters, of: spec)
+  }
+}

@@ -1,0 +1,104 @@
+package import ForgeModel
+
+/// The commands that change only whether VMs run.
+package enum PowerAction: String, CaseIterable, Sendable {
+  case stop, start, restart
+}
+
+extension Planner {
+  /// The plan of `stop`, `start` or `restart`: VMs stay as they are defined.
+  package func plan(_ action: PowerAction, of nodes: [NodeSpec]) -> Plan {
+    let all = spec.nodes.filter { $0.existing == nil }.map(powerSituation)
+    let names = Set(nodes.map(\.name))
+    var selected = all.filter { names.contains($0.node.name) }
+    guard action != .stop else { return powerPlan(stopSteps(selected), of: names) }
+
+    let places = Set(selected.map { placement[$0.node.name] }).sorted()
+    let refusals =
+      selected.compactMap(startRefusal)
+      + places.flatMap { hostChecks(selected, on: $0).flatMap(\.refusals) }
+      + drainRefusals(restarting: nodes)
+    var steps = places.flatMap(infrastructureSteps)
+    if action == .start {
+      steps += selected.flatMap(startSteps)
+    } else {
+      for index in selected.indices { selected[index].rolls = true }
+      steps += restartSteps(selected, after: steps.map(\.id))
+    }
+
+    let offline = all.filter { !names.contains($0.node.name) && $0.transition != .keep }
+    let masters = all.filter { $0.node.role == .master }
+    let isUninstalled = (selected + masters).contains {
+      $0.vm?.mark.pending.contains(.installation) == true
+    }
+    var warnings: [String] = []
+    if let master = offline.first(where: { $0.node.role == .master }) {
+      warnings = ["health is not checked: \(master.node.name) is not running"]
+    } else if isUninstalled {
+      warnings = ["health is not checked: `dcosforge up` has yet to install DC/OS"]
+    } else {
+      if action == .start, masters.contains(where: { $0.transition != .keep }) {
+        steps.append(step(.quorum, reason: "the masters must elect a leader again"))
+      }
+      steps.append(
+        step(.health, reason: "verify that every component is healthy", requires: steps.map(\.id)))
+    }
+    var plan = powerPlan(steps, of: names, refusals: refusals, warnings: warnings)
+    plan.offline = Set(offline.map(\.node.name))
+    return plan
+  }
+
+  private func powerSituation(_ node: NodeSpec) -> Situation {
+    var situation = situation(node)
+    let record = situation.vm?.record
+    let runs = record?.state == .running && record?.isLinkDown == false
+    situation.transition = runs ? .keep : .start(record?.state ?? .shutoff, [])
+    situation.rolls = false
+    return situation
+  }
+
+  private func powerPlan(
+    _ steps: [PlannedStep], of selected: Set<NodeName>, refusals: [ForgeError] = [],
+    warnings: [String] = []
+  ) -> Plan {
+    var plan = Plan(ordering: steps, refusals: refusals, warnings: warnings)
+    plan.placement = placement
+    plan.keepsDefinitions = true
+    plan.unasked = Set(spec.nodes.filter(\.role.isAgent).map(\.name)).subtracting(selected)
+    return plan
+  }
+
+  /// Agents first, so that ZooKeeper serves as long as anyone writes; then its followers; its
+  /// leader, which has every transaction; and last the bootstrap node, which may serve the time.
+  private func stopSteps(_ situations: [Situation]) -> [PlannedStep] {
+    let on = Set(situations.filter { $0.vm?.record.state.isOn == true }.map(\.node.name))
+    let masters = orderedMasters
+    let groups = [
+      spec.nodes.filter(\.role.isAgent), Array(masters.dropLast()), Array(masters.suffix(1)),
+      spec.nodes(.bootstrap),
+    ].map { $0.map(\.name).filter(on.contains) }.filter { !$0.isEmpty }
+    return zip(groups, [[]] + groups).flatMap { group, before in
+      group.map {
+        step(.stop, $0, reason: "VM is running", requires: before.map { StepID(.stop, $0) })
+      }
+    }
+  }
+
+  private func startRefusal(_ situation: Situation) -> ForgeError? {
+    let node = situation.node
+    let why: String
+    if let vm = situation.vm {
+      if let refusal = restoreRefusal(vm.mark) { return refusal }
+      let isWiped = vm.mark.generation < blueprint.generation(node)
+      guard let reason = isWiped ? "a wipe was interrupted" : vm.record.whyUnusable else {
+        return nil
+      }
+      why = reason
+    } else {
+      why = "VM does not exist"
+    }
+    return ForgeError(
+      .refused, "has no VM that can be started", on: node.name.description, observed: why,
+      advice: "run `dcosforge up` to create it")
+  }
+}

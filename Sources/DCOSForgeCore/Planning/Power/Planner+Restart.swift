@@ -1,0 +1,77 @@
+import ForgeDCOS
+import ForgeModel
+import ForgeSupport
+
+/// Rolling restarts.
+extension Planner {
+  /// How many task IDs the plan shows for one agent.
+  private static let shownTasks = 3
+
+  /// The bootstrap node, then one master at a time with the leader last, then batches of agents.
+  func restartSteps(_ situations: [Situation], after others: [StepID]) -> [PlannedStep] {
+    let rolling = Dictionary(
+      uniqueKeysWithValues: situations.filter(\.rolls).map { ($0.node.name, $0) })
+    guard !rolling.isEmpty else { return [] }
+    func restart(_ node: NodeSpec, after previous: some Collection<NodeSpec>) -> PlannedStep {
+      let changes = rolling[node.name]?.transition.appliedChanges ?? []
+      return step(
+        .restart, node.name,
+        reason: (changes.map(\.description) + [downtime(of: node, changes)]).joined(
+          separator: "; "),
+        requires: others + previous.map { StepID(.restart, $0.name) })
+    }
+    let single = (spec.nodes(.bootstrap) + orderedMasters).filter { rolling[$0.name] != nil }
+    let agents = spec.nodes.filter { $0.role.isAgent && rolling[$0.name] != nil }
+    return single.indices.map { restart(single[$0], after: single[..<$0].suffix(1)) }
+      + batched(agents).map { restart($0, after: $1.isEmpty ? single.suffix(1) : $1) }
+  }
+
+  /// The masters, with the leader last if it is known.
+  var orderedMasters: [NodeSpec] {
+    observed.masterOrder.isEmpty ? spec.nodes(.master) : observed.masterOrder.compactMap(spec.node)
+  }
+
+  /// Each agent with the batch that it waits for: the first is the canary, the others follow in
+  /// batches of `parallel.upgrade_percent`.
+  func batched(_ agents: [NodeSpec]) -> [(agent: NodeSpec, before: ArraySlice<NodeSpec>)] {
+    let size = max(1, spec.nodes.count(where: \.role.isAgent) * spec.parallel.upgradePercent / 100)
+    return agents.enumerated().map { index, agent in
+      let begin = index == 0 ? 0 : (index - 1) / size * size + 1
+      return (agent, agents[max(0, begin - size)..<begin])
+    }
+  }
+
+  private func downtime(of node: NodeSpec, _ changes: [MachineChange]) -> String {
+    switch node.role {
+    case .bootstrap: return "one reboot, no downtime for the cluster"
+    case .master:
+      return spec.nodes(.master).count > 1
+        ? "one reboot, the other masters keep the quorum"
+        : "one reboot, the only master: the control plane is down meanwhile"
+    case .agent, .publicAgent:
+      let verb = blueprint.wanted.drainsAgents ? "drains" : "ends"
+      let tasks = observed.tasks[node.name].map { tasks in
+        let names = tasks.prefix(Self.shownTasks) + (tasks.count > Self.shownTasks ? ["…"] : [])
+        return tasks.isEmpty
+          ? "no tasks are running"
+          : "\(verb) \(tasks.count.of("task")): \(names.joined(separator: ", "))"
+      }
+      // Mesos keeps an agent's ID only if no resource shrinks (reconfiguration_policy=additive).
+      let shrinks = changes.contains { [.memory, .vcpus].contains($0.part) && $0.isSmaller }
+      return "one reboot, \(tasks ?? "\(verb) its tasks")"
+        + (shrinks ? "; registers as a new agent, without its persistent volumes" : "")
+    }
+  }
+
+  func drainRefusals(restarting nodes: [NodeSpec]) -> [ForgeError] {
+    guard blueprint.wanted.drainsAgents, !spec.dcos.version.drainsAgents,
+      nodes.contains(where: \.role.isAgent)
+    else { return [] }
+    return [
+      ForgeError(
+        .refused, "agents of DC/OS \(spec.dcos.version) cannot be drained", on: spec.name,
+        observed: "draining requires DC/OS 2.0 or later",
+        advice: "omit --drain: Marathon restarts the tasks after the reboot")
+    ]
+  }
+}

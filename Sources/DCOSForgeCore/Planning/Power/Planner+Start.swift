@@ -1,0 +1,105 @@
+package import ForgeModel
+package import ForgeNodeProtocol
+
+/// Cold starts: a node that was installed only needs its VM started.
+extension Planner {
+  /// Marks the nodes whose VM's metadata is trusted in place of their own answer.
+  ///
+  /// Not in an upgrade, which must know what each node runs.
+  func assumingInstalled(_ situations: [Situation]) -> [Situation] {
+    guard upgrade.nodes.isEmpty else { return situations }
+    func assuming(_ situation: Situation) -> Situation {
+      guard situation.facts == nil, let mark = situation.vm?.mark, mark.hasAnswered,
+        !mark.awaitsProof, !mark.pending.contains(.installation)
+      else { return situation }
+      var situation = situation
+      situation.isAssumedInstalled =
+        switch situation.transition {
+        case .keep, .start: true
+        case .restart: situation.rolls
+        case .create, .remake, .replace, .changed, .foreign: false
+        }
+      return situation
+    }
+    let members = situations.map { $0.node.role == .bootstrap ? $0 : assuming($0) }
+    // An installation needs to know what the bootstrap node serves.
+    return members.contains { $0.install != nil } ? members : situations.map(assuming)
+  }
+
+  /// The steps that bring an installed node back.
+  func startSteps(_ situation: Situation) -> [PlannedStep] {
+    let name = situation.node.name
+    var reachable = step(.reachable, name, reason: "DC/OS is installed and starts by itself")
+    // Masters boot together, or the first would wait for a quorum in its slot.
+    reachable.prepares = false
+    guard case .start = situation.transition else { return [reachable] + stepsAfterBoot(situation) }
+    return [step(.start, name, reason: startReason(situation)), reachable]
+      + stepsAfterBoot(situation)
+  }
+
+  func startReason(_ situation: Situation) -> String {
+    let record = situation.vm?.record
+    let state = record.flatMap { $0.state == .running ? nil : "VM is \($0.state.rawValue)" }
+    let link = record?.isLinkDown == true ? "network link is down" : nil
+    return
+      ([state, link].compactMap(\.self) + situation.transition.appliedChanges.map(\.description))
+      .joined(separator: "; ")
+  }
+
+  /// What a new or resized VM, a pause or an interrupted run leaves to do once the node answers.
+  func stepsAfterBoot(_ situation: Situation) -> [PlannedStep] {
+    let (node, transition) = (situation.node, situation.transition)
+    guard node.existing == nil else { return [] }
+    guard !transition.makes else {
+      let disks = DataDisk.text(node.size.dataDisks)
+      return disks.map { [step(.disks, node.name, reason: "format and mount \($0)")] } ?? []
+    }
+    var steps: [PlannedStep] = []
+    let pending = situation.vm?.mark.pending ?? []
+    let isResized =
+      situation.facts == nil && transition.appliedChanges.contains(where: \.concernsDisks)
+    if pending.contains(.disks) || isResized {
+      steps.append(step(.disks, node.name, reason: "mount new disks and grow the file systems"))
+    }
+    if situation.vm?.record.state == .paused {
+      steps.append(clockStep(node, reason: "the clock stood still while the VM was paused"))
+    }
+    if pending.contains(.reactivation), node.role.isAgent {
+      steps.append(step(.reactivate, node.name, reason: "drained for an interrupted restart"))
+    }
+    return steps
+  }
+
+  func clockStep(_ node: NodeSpec, reason: String) -> PlannedStep {
+    let server = spec.bootstrap.flatMap { $0.name == node.name ? nil : StepID(.stepClock, $0.name) }
+    return step(.stepClock, node.name, reason: reason, after: server.map { [$0] } ?? [])
+  }
+}
+
+extension Blueprint {
+  /// What a node that was assumed to be installed lacks of the cluster file; nil for nothing.
+  package func difference(on node: NodeSpec, _ reported: FactsReport) -> String? {
+    let observed = ObservedCluster(hypervisors: [:], nodes: [node.name: .facts(reported)])
+    guard case .facts(let facts)? = observed.translated(for: self).nodes[node.name] else {
+      return nil
+    }
+    if node.role == .bootstrap {
+      guard facts.generated == generation.inputs else { return "DC/OS has to be generated" }
+    } else {
+      guard facts.dcos == .installed(node.role) else { return "DC/OS is not installed" }
+      let installed = [(node, facts.installedFrom ?? generation.inputs, facts.release)]
+      guard UpgradeDecision(installed, wanted: generation.inputs).nodes.isEmpty else {
+        return "DC/OS has another version or configuration"
+      }
+    }
+    // These settle while the node is still booting.
+    let transient = ["docker:service", "module", "sysctl:", "port:"]
+    let missing = facts.prerequisites.filter { item in
+      item.isToDo && !transient.contains { item.item.hasPrefix($0) }
+    }
+    let due = ScriptSpec.Phase.allCases.flatMap { scripts($0, on: node) }
+      .filter { !facts.scripts.contains($0.digest) }
+    let names = missing.map(\.item) + due.map(\.name) + (facts.isTimeSet ? [] : ["time.servers"])
+    return names.isEmpty ? nil : "to apply: " + names.joined(separator: ", ")
+  }
+}

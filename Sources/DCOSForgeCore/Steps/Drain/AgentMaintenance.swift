@@ -1,0 +1,41 @@
+import ForgeClusterAccess
+import ForgeModel
+import ForgeNodeProtocol
+
+/// Takes an agent out of service and puts it back; it stays registered.
+struct AgentMaintenance {
+  let agent: NodeSpec
+
+  /// Stops the agent's tasks; it gets no new ones until it is reactivated.
+  func drain(_ context: StepContext) async throws(ForgeError) {
+    try await transition(failure: "drain did not complete", context) {
+      $0.drain == .drained ? .finish : .send(.drain(agent: $0.id, forGood: false))
+    }
+  }
+
+  func reactivate(_ context: StepContext) async throws(ForgeError) {
+    try await transition(failure: "reactivation did not complete", context) { listed in
+      guard listed.isDeactivated else { return .finish }
+      // Reactivating a disconnected agent crashes the leader of DC/OS 2.0.0 to 2.0.4 (MESOS-10116).
+      return await context.mesos.isRegistered(agent)
+        ? .send(.reactivate(agent: listed.id)) : .wait(.unregistered(agent.name))
+    }
+  }
+
+  /// An ``AgentTransition`` within `limits.join`, for which the leader must list the agent.
+  private func transition(
+    failure: String, _ context: StepContext,
+    decide: (AgentsReport.Agent) async -> AgentTransition.Action
+  ) async throws(ForgeError) {
+    let id = try? await context.mesos.state(of: agent).id
+    try await AgentTransition(agent: agent.name, address: agent.address, failure: failure).run(
+      context.limited(to: context.limits.join),
+      list: { (master, _) async throws(ForgeError) in
+        try await context.mesos.agents(via: master, id: id)
+      },
+      decide: { listed in
+        guard let listed else { return .wait(.unregistered(agent.name)) }
+        return await decide(listed)
+      })
+  }
+}

@@ -1,0 +1,24 @@
+import ForgeClusterAccess
+import ForgeEngine
+import ForgeModel
+import ForgePlanning
+
+/// Lets an agent that was drained for a restart get tasks again.
+struct ReactivateStep: Step {
+  let agent: NodeSpec
+
+  func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
+    guard try await context.machines.vm(of: agent).mark.pending.contains(.reactivation) else {
+      return .unchanged("not drained")
+    }
+    // Until then its ID may still change.
+    let timeout = JoinStep(agent: agent).timeout(context)
+    try await context.wait(timeout: timeout) { () -> PollResult<Void> in
+      await context.mesos.isRegistered(agent)
+        ? .done(()) : .pending("the Mesos agent has not registered yet", timeout)
+    }
+    try await AgentMaintenance(agent: agent).reactivate(context)
+    try await context.machines.updateMarks(of: [agent]) { $0.pending.remove(.reactivation) }
+    return .changed("reactivated")
+  }
+}

@@ -1,0 +1,21 @@
+import ForgeClusterAccess
+import ForgeEngine
+import ForgeModel
+import ForgeNodeProtocol
+import ForgePlanning
+import ForgePorts
+
+/// Steps a node's clock; a time server without a source gets the time of this machine.
+struct StepClockStep: Step {
+  let node: NodeSpec
+
+  func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
+    let settings = context.blueprint.timeSettings(node)
+    let hasNoSource = settings.servesTo != nil && settings.servers.isEmpty
+    _ = try await context.connections.connection(to: node)
+    let time = hasNoSource ? context.forge.clock.wallMilliseconds / 1000 : nil
+    let result = try await context.run(
+      .stepClock(to: time), on: node, timeout: context.limits.timeSync)
+    return .changed(try MaintenanceReport(result, of: "stepping the clock", on: node.name).detail)
+  }
+}

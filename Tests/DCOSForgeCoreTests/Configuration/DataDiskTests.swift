@@ -1,0 +1,43 @@
+@testable import ForgeConfiguration
+@testable import ForgeModel
+@testable import ForgeTestSupport
+import Testing
+
+@Suite struct DataDiskTests {
+  @Test func aNodeReplacesTheDisksOfItsRole() throws {
+    let spec = try #require(
+      readClusterFile(
+        """
+        version: 1
+        sizes: {agent: {data_disks: [{mount: /var/lib/mesos, size: 9G}]}}
+        nodes:
+          - {names: b, role: bootstrap, address: 10.1.1.2}
+          - {names: m, role: master, address: 10.1.1.3}
+          - {names: a1, role: agent, address: 10.1.1.4}
+          - names: a2
+            role: agent
+            address: 10.1.1.5
+            data_disks: [{mount: /dcos/volume0, size: 1TiB, filesystem: xfs, pool: ssd}]
+        """
+      ).cluster)
+    let texts = spec.nodes.map { DataDisk.text($0.size.dataDisks) }
+    #expect(texts == [nil, nil, "/var/lib/mesos 9GiB ext4", "/dcos/volume0 1TiB xfs ssd"])
+    #expect(texts.map { DataDisk.list(in: $0 ?? "") } == spec.nodes.map(\.size.dataDisks))
+  }
+
+  @Test(arguments: [
+    "/", "/etc/x", "/var", "/var/lib", "data", "/data/", "/a/../etc", "//a", "/a b", "/a,b", "/ok",
+  ])
+  func anUnusableOrRepeatedMountPointIsAnErrorAtItsLine(mount: String) {
+    let reading = readClusterFile(
+      """
+      version: 1
+      sizes:
+        agent:
+          data_disks:
+            - {mount: /ok, size: 1G}
+            - {mount: "\(mount)", size: 1G}
+      """)
+    #expect(reading.findings.filter { $0.severity == .error }.map(\.position?.line) == [6])
+  }
+}

@@ -1,0 +1,84 @@
+@testable import ForgeModel
+@testable import ForgeNodeProtocol
+@testable import ForgeTestSupport
+import FoundationEssentials
+import Testing
+
+/// The scripts that set up disks and reset ZooKeeper; `lab/day-two` runs them on real disks.
+@Suite(.enabled { await NodeSandbox.isPossible() }) struct MaintenanceScriptTests {
+  private static let disk = DataDisk(mount: "/dcos/volume0", size: .gibibytes(1), fileSystem: .xfs)
+  private let node: NodeSandbox
+
+  init() throws {
+    node = try NodeSandbox()
+    try node.link(["dd", "find", "readlink", "rmdir", "sync"])
+    for name in [
+      "mkfs.xfs", "mkfs.ext4", "xfs_growfs", "resize2fs", "mount", "umount", "systemctl",
+    ] {
+      try node.program("usr/local/sbin/\(name)", "echo \"\(name) $*\" >>/var/calls")
+    }
+    try node.program("usr/local/sbin/mountpoint", "exit 1")
+    try node.program("usr/local/sbin/stat", "echo 1")
+    try node.program("usr/local/sbin/systemd-escape", "echo dcos-volume0.mount")
+    try node.write("sys/block/vdc/serial", Self.disk.serial)
+    try node.makeFolder("etc/systemd/system")
+    try node.write("var/calls", "")
+  }
+
+  private var calls: String { node.read("var/calls") ?? "" }
+
+  private func setUp(blkid: String, isReadable: Bool = true) async throws -> CommandResult {
+    try node.program("usr/local/sbin/blkid", blkid)
+    try node.program("usr/local/sbin/head", isReadable ? "true" : "false")
+    return try await node.run(NodeTask.setUpDisks(DiskSetup([Self.disk], role: .agent)).script)
+  }
+
+  @Test func aBlankDiskIsFormattedAndMountedBeforeDocker() async throws {
+    let result = try await setUp(blkid: "exit 2")
+    #expect(result.succeeded, "\(result.standardError)")
+    #expect(calls.contains("mkfs.xfs -q -n ftype=1 /dev/vdc\n"))
+    let unit = try #require(node.read("etc/systemd/system/dcos-volume0.mount"))
+    #expect(unit.contains("What=/dev/disk/by-id/virtio-\(Self.disk.serial)\n"))
+    #expect(unit.contains("RequiredBy=docker.service\n"))
+    #expect(node.read("var/lib/dcosforge/mounts") == "/dcos/volume0\n")
+  }
+
+  @Test(arguments: [
+    ("echo TYPE=ext4", true, true), ("echo TYPE=xfs", true, true), ("echo TYPE=btrfs", true, false),
+    ("echo PTTYPE=gpt", true, false), ("exit 8", true, false), ("exit 2", false, false),
+  ])
+  func noOtherDiskIsFormatted(blkid: String, isReadable: Bool, isMounted: Bool) async throws {
+    let result = try await setUp(blkid: blkid, isReadable: isReadable)
+    #expect(result.succeeded == isMounted, "\(result.standardError)")
+    #expect(isMounted || result.standardError.contains("refusing to format"))
+    #expect(!calls.contains("mkfs"))
+    #expect(calls.contains("systemctl start dcos-volume0.mount") == isMounted)
+  }
+
+  @Test func anEmptyDataDiskIsNoLeftoverOfAnInstallation() async throws {
+    let mount = "var/lib/dcos/exhibitor/zookeeper/transactions"
+    let script =
+      NodeScript(files: [PackageResources.dcos_sh]).text + "\nholds_something /var/lib/dcos"
+    try node.makeFolder(mount)
+    #expect(try await node.run(script).succeeded)
+    try node.write("var/lib/dcosforge/mounts", "/data /\(mount)\n")
+    #expect(try await node.run(script).status == .exited(1))
+    try node.write("\(mount)/log.1", "")
+    #expect(try await node.run(script).succeeded)
+  }
+
+  @Test func aResetKeepsZooKeepersFilesAndItsID() async throws {
+    let data = "var/lib/dcos/exhibitor/zookeeper"
+    for file in ["snapshot/myid", "snapshot/version-2/snapshot.0", "transactions/version-2/log.1"] {
+      try node.write("\(data)/\(file)", "x")
+    }
+    let result = try await node.run(NodeTask.resetZooKeeper.script)
+    let report = try MaintenanceReport(result, of: "resetting", on: Samples.name("lxzk01"))
+    let kept = try #require(report.detail.split(separator: "/").last)
+    #expect(node.read("\(data)/transactions/\(kept)/log.1") == "x")
+    #expect(node.read("\(data)/snapshot/\(kept)/snapshot.0") == "x")
+    #expect(node.read("\(data)/snapshot/myid") == "x")
+    #expect(node.read("\(data)/snapshot/version-2/snapshot.0") == nil)
+    #expect(calls.hasSuffix("systemctl start --no-block dcos-exhibitor.service\n"))
+  }
+}

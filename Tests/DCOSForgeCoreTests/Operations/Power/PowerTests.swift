@@ -1,0 +1,156 @@
+@testable import ForgeNodeProtocol
+@testable import DCOSForgeCore
+@testable import ForgeEngine
+@testable import ForgeModel
+@testable import ForgePlanning
+@testable import ForgePorts
+@testable import ForgeSimulation
+@testable import ForgeTestSupport
+import ForgeSupport
+import Testing
+
+/// `stop`, `start`, `restart` and cold starts on the simulated cluster.
+@Suite struct PowerTests {
+  private static let healthy: SimulatedWorld = {
+    let bench = Bench(seed: 5)
+    _ = try? bench.up()
+    return bench.cluster.state
+  }()
+
+  private let bench = Bench(
+    SimulatedCluster(beginningWith: Self.healthy, seed: 1, faults: .none), spec: Samples.spec)
+
+  private var leader: String {
+    Self.healthy.ensemble.leader.flatMap(Self.healthy.name)?.description ?? ""
+  }
+
+  private func cutPower(_ bench: Bench) {
+    bench.spec.nodes.map(\.name).forEach(bench.cluster.powerOff)
+  }
+
+  @Test func stopTakesAgentsThenFollowersThenTheLeaderAndStartBringsAllBack() throws {
+    #expect(try bench.power(.stop).status == .success)
+    let order = bench.cluster.state.trace.compactMap {
+      if case .powerOff(let node) = $0.kind { node.description } else { nil }
+    }
+    #expect(order.map { $0.prefix(3) } == ["lxb", "lxb", "lxb", "lxz", "lxz", "lxz", "lxc"])
+    #expect(order[5] == leader)
+    #expect(bench.objects(of: "destroy-domain").isEmpty)
+    #expect(try bench.power(.stop).plan.steps.isEmpty)
+    let report = try bench.power(.start)
+    #expect(report.status == .success && bench.cluster.state.ensemble.isComplete)
+    #expect(report.records.last?.step.id.kind == .health)
+  }
+
+  @Test(arguments: [["lxzk01", "lxzk02"], ["lxzk01", "lxzk02", "lxzk03"]])
+  func theQuorumIsNotStoppedUnderRunningAgents(masters: [String]) throws {
+    let error = #expect(throws: ForgeError.self) { try bench.power(.stop, masters) }
+    #expect(error?.category == .refused)
+    #expect(bench.cluster.state.changes == Self.healthy.changes)
+    #expect(try bench.power(.stop, masters, force: true).status == .success)
+  }
+
+  @Test(arguments: [PowerAction.stop, .restart])
+  func aSecondMasterDoesNotGoDown(action: PowerAction) throws {
+    #expect(try bench.power(.stop, ["lxzk01"]).status == .success)
+    let error = #expect(throws: ForgeError.self) { try bench.power(action, ["lxzk02"]) }
+    #expect(error?.category == .refused && error?.observed.contains("lxzk01") == true)
+    #expect(try bench.power(.start, ["lxb001"]).plan.warnings.count == 1)
+  }
+
+  @Test func aRestartRollsWithTheLeaderLast() throws {
+    bench.cluster.observe { _, world in
+      let down = world.nodes.filter { !$0.isUp }.map(\.name)
+      let running = world.nodes.count(where: \.runsZooKeeper)
+      return down.count > 1 || running < 2 ? "\(down) are down, \(running) masters run" : nil
+    }
+    #expect(try bench.power(.restart).status == .success)
+    let order = bench.objects(of: "start-domain")
+    #expect(order.first == "lxcm02" && order[3] == leader)
+    #expect(order.suffix(3) == ["lxb001", "lxb002", "lxb003"])
+  }
+
+  @Test func aMasterThatDoesNotComeBackEndsTheRestart() throws {
+    bench.cluster.plant(.neverBoots(Samples.name(leader == "lxzk01" ? "lxzk02" : "lxzk01")))
+    #expect(try bench.power(.restart).status == .timeout)
+    #expect(bench.cluster.state.ensemble.serving.count == 2)
+    #expect(!bench.objects(of: "shut-down-domain").contains { $0 == leader || $0.hasPrefix("lxb") })
+  }
+
+  @Test func onlyForceCutsThePowerOfAGuestThatIgnoresTheButton() throws {
+    bench.cluster.plant(.neverPowersOff(Samples.name("lxb001")))
+    #expect(try bench.power(.stop).status == .timeout)
+    #expect(try bench.node("lxb001").isUp && bench.cluster.state.ensemble.isComplete)
+    #expect(try bench.power(.stop, ["lxb001"], force: true).status == .success)
+    #expect(bench.objects(of: "destroy-domain") == ["lxb001"])
+  }
+
+  @Test func aDrainedAgentIsReactivatedWhereverTheRestartIsKilled() throws {
+    #expect(throws: ForgeError.self) { try bench.power(.restart, ["lxb001"], drain: true) }
+    var spec = Samples.spec
+    spec.dcos.version = DCOSVersion(2, 1, 0)
+    let first = Bench(seed: 2, spec: spec)
+    try first.up()
+    let world = first.cluster.state
+    #expect(try first.power(.restart, ["lxb001"], drain: true).status == .success)
+    let count = first.cluster.state.changes - world.changes
+    #expect(count == 6)
+    for change in 1...count {
+      let bench = Bench(SimulatedCluster(beginningWith: world, seed: 1, faults: .none), spec: spec)
+      #expect(throws: Simulation.Failure.self) {
+        try bench.power(.restart, ["lxb001"], drain: true, killAtChanges: world.changes + change)
+      }
+      #expect(try bench.up().status == .success, "change \(change)")
+      #expect(bench.cluster.state.ensemble.drained.isEmpty, "change \(change)")
+      #expect(try bench.mark("lxb001").pending.isEmpty)
+    }
+  }
+
+  @Test func aColdStartOnlyStartsAndAllAtOnce() throws {
+    var bench = bench
+    bench.spec.parallel.preparations = 1
+    cutPower(bench)
+    let report = try bench.up()
+    #expect(report.status == .success)
+    let kinds = Dictionary(grouping: report.plan.steps, by: \.id.kind).mapValues(\.count)
+    #expect(kinds == [.start: 7, .reachable: 7, .quorum: 1, .health: 1])
+    #expect(
+      report.records.filter { $0.step.id.kind == .start }.allSatisfy { $0.ended < .seconds(5) })
+    #expect(bench.cluster.state.changes == Self.healthy.changes + 7)
+  }
+
+  @Test func whatChangedInTheFileWhileTheClusterWasOffIsApplied() throws {
+    cutPower(bench)
+    let wanted = bench.wanted.adding("resolvers: [1.1.1.1]")
+    let report = try Simulated.up(on: bench.cluster, wanted: wanted).report
+    #expect(report.status == .success)
+    #expect(report.plan.steps.contains { $0.id.kind == .upgradeMasters })
+    #expect(try bench.node("lxb003").installedFrom == Blueprint(wanted).generation.inputs)
+  }
+
+  @Test func startLeavesChangesInTheFileToUp() throws {
+    var bench = bench
+    cutPower(bench)
+    bench.spec.nodes[4].size.memory = .gibibytes(9)
+    #expect(try bench.power(.start).status == .success)
+    #expect(bench.objects(of: "define-domain").isEmpty)
+    #expect(try bench.plan().steps.map(\.id.kind) == [.restart, .health])
+  }
+
+  @Test func autostartFollowsTheFileAndIsLeftAloneWithoutTheKey() throws {
+    var bench = bench
+    func autostarting() -> Int {
+      bench.cluster.state.domainRecords(on: "").count(where: \.autostarts)
+    }
+    bench.spec.hypervisors[0].autostart = true
+    try bench.up()
+    #expect(try autostarting() == 7 && !bench.plan().hasChanges)
+    #expect(try bench.wipe(["lxb001"], rejoins: true).status == .success)
+    #expect(autostarting() == 7)
+    bench.spec.hypervisors[0].autostart = nil
+    #expect(try !bench.plan().hasChanges)
+    bench.spec.hypervisors[0].autostart = false
+    try bench.up()
+    #expect(autostarting() == 0)
+  }
+}

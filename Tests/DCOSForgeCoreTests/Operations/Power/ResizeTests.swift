@@ -1,0 +1,120 @@
+@testable import DCOSForgeCore
+@testable import ForgeEngine
+@testable import ForgeModel
+@testable import ForgePlanning
+@testable import ForgePorts
+@testable import ForgeSimulation
+@testable import ForgeTestSupport
+import ForgeSupport
+import Testing
+@testable import ForgeReporting
+
+/// Changed sizes and data disks on the simulated cluster.
+@Suite struct ResizeTests {
+  private static let mesos = DataDisk(mount: "/var/lib/mesos", size: .gibibytes(100))
+  private static let volume = DataDisk(
+    mount: "/dcos/volume0", size: .gibibytes(10), fileSystem: .xfs, pool: "ssd")
+
+  private func bench(_ disks: [DataDisk] = [], seed: UInt64 = 1) throws -> Bench {
+    var spec = Samples.spec
+    spec.nodes[4].size.dataDisks = disks
+    let bench = Bench(seed: seed, spec: spec)
+    bench.cluster.plantForeign(
+      pool: PoolDefinition(name: "ssd", uuid: "f0f0f0f0-0000-4000-8000-000000000009", path: "/ssd"),
+      volumes: [VolumeDefinition(name: "lxb001-1.qcow2", capacity: .gibibytes(1), format: .qcow2)])
+    #expect(try bench.up().status == .success)
+    return bench
+  }
+
+  private func volumes(_ bench: Bench, _ text: String) -> [VolumeDefinition] {
+    bench.cluster.state.pools.values.flatMap(\.volumes.values).map(\.definition)
+      .filter { $0.name.contains(text) }
+  }
+
+  @Test func thePlanShowsEachChangeWithItsDowntime() throws {
+    var bench = try bench()
+    bench.spec.nodes[1].size.vcpus = 4
+    bench.spec.nodes[4].size.disk = .gibibytes(80)
+    bench.spec.nodes[5].size.memory = .gibibytes(4)
+    let reasons = try bench.plan().steps.filter { $0.id.kind == .restart }.map(\.reason)
+    try #require(reasons.count == 3)
+    #expect(reasons[0] == "vcpus: 2 → 4; one reboot, the other masters keep the quorum")
+    #expect(reasons[1].hasPrefix("disk: 60GiB → 80GiB; one reboot, ends 1 task: "))
+    #expect(reasons[2].hasSuffix("registers as a new agent, without its persistent volumes"))
+    #expect(try bench.up().status == .success)
+    #expect(bench.objects(of: "shut-down-domain") == ["lxzk01", "lxb001", "lxb002"])
+    #expect(volumes(bench, "lxb001-1-").map(\.capacity).max() == .gibibytes(80))
+    #expect(try !bench.plan().hasChanges)
+  }
+
+  @Test func aResizeEndsTheSameWhereverItIsKilled() throws {
+    var whole = try bench([Self.mesos])
+    let world = whole.cluster.state
+    whole.spec.nodes[2].size.memory = .gibibytes(9)
+    whole.spec.nodes[4].size.disk = .gibibytes(61)
+    whole.spec.nodes[4].size.dataDisks = [
+      Self.volume, DataDisk(mount: Self.mesos.mount, size: .gibibytes(200)),
+    ]
+    try whole.up()
+    let count = whole.cluster.state.changes - world.changes
+    #expect(count == 11)
+    for change in 1...count {
+      let cluster = SimulatedCluster(beginningWith: world, seed: UInt64(change), faults: .none)
+      let bench = Bench(cluster, spec: whole.spec)
+      #expect(throws: Simulation.Failure.self) {
+        try Simulated.up(on: cluster, wanted: bench.wanted, killAtChanges: world.changes + change)
+      }
+      #expect(try bench.up().status == .success, "change \(change)")
+      #expect(try bench.mark("lxb001") == whole.mark("lxb001"), "change \(change)")
+      #expect(try bench.node("lxb001").mounted == whole.spec.nodes[4].size.dataDisks)
+      #expect(
+        volumes(bench, ".data-").map(\.capacity).sorted() == [.gibibytes(10), .gibibytes(200)])
+      #expect(bench.objects(of: "delete-volume").isEmpty)
+    }
+  }
+
+  @Test func whatWouldLoseOrHideDataIsRefused() throws {
+    let bench = try bench([Self.mesos])
+    let changes: [(inout MachineSize) -> Void] = [
+      { $0.disk = .gibibytes(59) }, { $0.dataDisks[0].size = .gibibytes(99) },
+      { $0.dataDisks = [] },
+      { $0.dataDisks[0].fileSystem = .xfs }, { $0.dataDisks[0].pool = "ssd" },
+      { $0.dataDisks.append(DataDisk(mount: "/var/lib/docker", size: .gibibytes(9))) },
+      { $0.dataDisks.append(DataDisk(mount: "/dcos/volume1", size: .gibibytes(9), pool: "none")) },
+      { $0.memory = .gibibytes(128) },
+    ]
+    for (index, change) in changes.enumerated() {
+      var changed = bench
+      change(&changed.spec.nodes[4].size)
+      #expect(try changed.plan().refusals.map(\.category) == [.refused], "change \(index)")
+    }
+  }
+
+  @Test func aNodeWithoutDCOSIsResizedBeforeItIsPrepared() throws {
+    var bench = Bench(seed: 3)
+    try bench.up(until: .machines)
+    bench.spec.nodes[1].size.disk = .gibibytes(70)
+    let report = try bench.up()
+    #expect(report.status == .success)
+    let kinds = report.records.filter { $0.step.id.node == Samples.name("lxzk01") }.map(
+      \.step.id.kind)
+    let expected: [StepKind] = [.machine, .disks, .prerequisites]
+    #expect(kinds.filter { expected.contains($0) || $0 == .restart } == expected)
+  }
+
+  @Test func wipeAndDestroyDeleteDataDisksInEveryPoolAndNothingElse() throws {
+    var bench = try bench([Self.volume, Self.mesos])
+    let old = volumes(bench, ".data-").map(\.name)
+    #expect(old.count == 2)
+    let report = try bench.wipe(["lxb001"], rejoins: true)
+    #expect(report.status == .success)
+    let remove = try #require(report.plan.steps.first { $0.id.kind == .remove })
+    #expect(remove.reason.hasSuffix("/dcos/volume0 10GiB xfs ssd, /var/lib/mesos 100GiB ext4"))
+    #expect(volumes(bench, ".data-").map { old.contains($0.name) } == [false, false])
+    #expect(!report.plan.steps.contains { $0.id.kind == .preparedLayer })
+    // Only the VM's metadata names the pool now.
+    bench.spec.nodes[4].size.dataDisks = []
+    try bench.destroy()
+    #expect(bench.volumes == ["lxb001-1.qcow2"])
+  }
+}
