@@ -2,7 +2,7 @@
   <name>dcos_gsi-lxzk01</name>
   <uuid>b6a05e38-06a7-84fb-9dfd-a50b65ed3b53</uuid>
   <metadata>
-    <dcosforge:node cluster="dcos_gsi" node="lxzk01" role="master" address="10.1.1.49" generation="1" answered="no" proved="no" xmlns:dcosforge="urn:dcosforge:mark:1">
+    <dcosforge:node cluster="dcos_gsi" node="lxzk01" role="master" address="10.1.1.49" generation="1" answered="no" pending="installation" proved="no" xmlns:dcosforge="urn:dcosforge:mark:1">
       <dcosforge:memory>8.0 GiB</dcosforge:memory>
       <dcosforge:user-key>f00</dcosforge:user-key>
     </dcosforge:node>
