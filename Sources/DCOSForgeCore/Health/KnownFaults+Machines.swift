@@ -229,7 +229,7 @@ extension KnownFaults {
       cause: "it was unmounted or detached, or its file system is damaged; Docker and DC/OS do not "
         + "start without it",
       fix: "check the disk; `dcosforge restart NODE` mounts it and starts the services",
-      command: "dcosforge exec --node NODE -- lsblk -o NAME,SERIAL,FSTYPE,MOUNTPOINT",
+      command: "dcosforge exec --node NODE -- lsblk --fs",
       source: "systemd.mount(5)"),
     KnownFault(
       "mount-hangs", "a mounted file system is not responding",

@@ -147,6 +147,19 @@ package struct QuorumGuard: Sendable {
         + ", or stop the entire cluster: dcosforge stop")
   }
 
+  /// Why a rolling restart must not begin with this master; nil if it may.
+  ///
+  /// On many DC/OS versions the services of a restarted master wait for all the others.
+  package func refusal(restarting first: NodeName, of spec: ClusterSpec) -> ForgeError? {
+    if let refusal = refusal(stopping: [first], of: spec) { return refusal }
+    let down = masters.filter { !$0.standing.isServing }.map(\.name)
+    guard !down.isEmpty, !down.contains(first) else { return nil }
+    return refused(
+      "this would take down a master while another is not serving", spec,
+      seen: down.map(\.description).joined(separator: ", "),
+      way: "recover it first (dcosforge diagnose)")
+  }
+
   /// The masters in the order that costs the fewest elections: those that do not serve first, then
   /// followers, the Mesos leader and ZooKeeper's leader.
   package func order(mesosLeader: NodeName?) -> [NodeName] {

@@ -1,15 +1,14 @@
-import FoundationEssentials
 import ForgeLibvirtXML
 package import ForgeModel
 
 extension LibvirtHypervisor {
   /// Asks the guest to power itself off.
-  package func shutDownDomain(uuid: String) async throws(ForgeError) {
+  package func shutDownDomain(uuid: String, at time: Int64) async throws(ForgeError) {
     try await onDomain(uuid, "shut down the domain") { domain in
       guard try ![.shutoff, .crashed].contains(domain.state()) else { return }
       do throws(LibvirtFault) {
         try domain.setLiveMetadata(
-          DomainXML.shutdown(at: Int64(Date().timeIntervalSince1970)), prefix: "dcosforge-shutdown",
+          DomainXML.shutdown(at: time), prefix: "dcosforge-shutdown",
           namespace: DomainXML.shutdownNamespace)
         try domain.shutDown()
       } catch {

@@ -83,7 +83,9 @@ package protocol Hypervisor: Sendable {
   /// Stops a domain at once, as if its power was cut.
   func destroyDomain(uuid: String) async throws(ForgeError)
   /// Asks the guest to power itself off; a domain that is off already is left as it is.
-  func shutDownDomain(uuid: String) async throws(ForgeError)
+  ///
+  /// `time`, in seconds since 1970, becomes its ``DomainRecord/shutdownRequested``.
+  func shutDownDomain(uuid: String, at time: Int64) async throws(ForgeError)
   /// Undefines a domain that does not run, with its snapshots' metadata, managed save and console
   /// volume; one that runs throws.
   func undefineDomain(uuid: String) async throws(ForgeError)

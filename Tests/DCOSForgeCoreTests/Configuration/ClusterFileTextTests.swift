@@ -6,12 +6,14 @@ import FoundationEssentials
 import Testing
 
 @Suite struct ClusterFileTextTests {
-  @Test func theStarterIsTheDefaultButForItsDownloads() {
+  @Test func theStarterIsTheDefaultButForDownloadsAndAutostart() {
     let reading = readClusterFile(Samples.starter)
     #expect(reading.findings == [])
     var cluster = reading.cluster
     cluster?.image = ImageSpec(source: ArtifactSource("/base/images/node.qcow2"))
     cluster?.dcos.installer.fallbackURL = nil
+    #expect(cluster?.hypervisors[0].autostart == true)
+    cluster?.hypervisors[0].autostart = nil
     #expect(cluster != nil && cluster == readClusterFile("version: 1").cluster)
   }
 

@@ -66,7 +66,7 @@ extension HypervisorContractTests {
       try await world.makeGround()
       let domain = world.domain()
       try await hypervisor.defineDomain(domain)
-      try await hypervisor.shutDownDomain(uuid: domain.uuid)
+      try await hypervisor.shutDownDomain(uuid: domain.uuid, at: 0)
       try await hypervisor.createSnapshot("off", uuid: domain.uuid)
       try await hypervisor.startDomain(uuid: domain.uuid)
       await expectRefusal { try await hypervisor.createSnapshot("on", uuid: domain.uuid) }

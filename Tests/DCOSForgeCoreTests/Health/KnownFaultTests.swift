@@ -102,6 +102,7 @@ enum Plant: Sendable {
     ("machine-off", .domain { try await $0.destroyDomain(uuid: $1) }),
     ("machine-paused", machine(.domain(.paused))), ("machine-crashed", machine(.domain(.crashed))),
     ("machine-foreign", machine(.foreign)),
+    ("link-down", .seen { $0.seen[agent]?.isLinkDown = true }),
     (
       "address-elsewhere",
       .seen { sample in
@@ -205,6 +206,7 @@ enum Plant: Sendable {
       ])
     ),
     ("read-only", reports(agent, "disk", "read-only /\n/ 1000 500 1000 900 ext2/ext3\n")),
+    ("not-mounted", reports(agent, "disk", "not-mounted /data\n/ 1000 500 1000 900 xfs\n")),
     ("inodes-gone", reports(agent, "disk", "/ 1000 500 1000 0 ext2/ext3\n")),
     ("disk-full", reports(master, "disk", "/ 1000 0 1000 900 xfs\n")),
     (

@@ -9,6 +9,14 @@ import Testing
 ///
 /// `DCOSFORGE_TEST_SCRIPTS` names a folder to leave the scripts in, to run them by hand.
 @Suite struct ScriptSyntaxTests {
+  private static let maintenance: [(String, NodeTask)] = [
+    (
+      "set-up-disks",
+      .setUpDisks(DiskSetup([DataDisk(mount: "/a", size: .gibibytes(1))], role: .agent))
+    ),
+    ("step-clock", .stepClock(to: 1)), ("reset-zookeeper", .resetZooKeeper),
+  ]
+
   static var tasks: [(name: String, task: NodeTask)] {
     var packages = PackageSpec()
     packages.repositories = [.init(id: "lab", baseURL: "file:///srv/rpm", checksSignatures: false)]
@@ -44,11 +52,6 @@ import Testing
       ("fetch-packages", .fetchPackages(upgrade)), ("upgrade", .upgrade(upgrade)),
       ("back-up", .backUp(BackupRequest(of: "it's", includesData: true))),
       ("restore", .restore(RestoreRequest(.stage, on: Samples.spec.nodes[1], of: Samples.spec))),
-      (
-        "set-up-disks",
-        .setUpDisks(DiskSetup([DataDisk(mount: "/a", size: .gibibytes(1))], role: .agent))
-      ),
-      ("step-clock", .stepClock(to: 1)), ("reset-zookeeper", .resetZooKeeper),
       ("describe", .describe), ("claim", .claim("a b", inputs: "x 'y'")),
       ("inspect-served", .inspectServed(url: "http://10.1.1.8:8080")),
       ("quorum", .readQuorum(masters: [Samples.address("10.1.1.49")])),
@@ -56,6 +59,7 @@ import Testing
       ("drain", .callMesos(.drain(agent: "a-S1"), at: Samples.address("10.1.1.49"))),
       ("logs", .readLogs(LogRequest(units: ["docker.service"], container: "it's", lines: 9))),
     ]
+    tasks += maintenance
     for question in ClusterQuestion.allCases {
       tasks.append(
         ("ask-\(question.rawValue)", .ask(question, at: Samples.address("10.1.1.49"))))

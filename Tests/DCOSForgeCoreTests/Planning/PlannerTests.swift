@@ -62,7 +62,7 @@ import Testing
       #expect(!requirements(step.id, in: plan).contains(StepID(.quorum)))
       #expect(!step.requires.contains { $0.kind == .installMaster })
       #expect(step.requires.filter { $0.kind == .preflight }.count == 3)
-      #expect(step.after.filter { $0.kind == .preflight }.count == 6)
+      #expect(step.after.isEmpty)
     }
   }
 
@@ -143,9 +143,11 @@ import Testing
     observed.only.domains[5].state = .shutoff
     observed.nodes[Samples.name("lxb002")] = nil
     let plan = self.plan(observed)
-    #expect(try #require(step(plan, .machine, "lxb002")).reason == "VM is shutoff")
-    #expect(step(plan, .prerequisites, "lxb002") != nil)
-    #expect(step(plan, .machine, "lxb001") == nil)
+    #expect(plan.steps.map(\.id.description) == ["start lxb002", "reachable lxb002", "health"])
+    #expect(plan.steps[0].reason == "VM is shutoff")
+    observed.only.domains[5].mark?.pending = [.installation]
+    #expect(step(self.plan(observed), .machine, "lxb002") != nil)
+    #expect(step(self.plan(observed), .installAgent, "lxb002") != nil)
   }
 
   /// What a first boot wrote before the power went is torn; only a machine that never answered is
@@ -212,7 +214,7 @@ import Testing
 
   @Test func aMachineMadeFromOtherValuesIsRefused() {
     var spec = Samples.spec
-    spec.nodes[1].size.memory = .gibibytes(16)
+    spec.nodes[1].size.disk = .gibibytes(16)
     #expect(
       refusals(Samples.complete(), wanted: Samples.wanted(spec)).first?.contains("lxzk01") == true)
   }

@@ -63,7 +63,7 @@ import Testing
       switch self {
       case .up: (200, 50, 40, 1800)
       case .wipe: (180, 50, 40, 1800)
-      case .repair: (30, 1, 20, 600)
+      case .repair: (30, 1, 10, 600)
       case .upgrade: (50, 9, 20, 1000)
       case .destroy: (15, 11, 0, 25)
       }

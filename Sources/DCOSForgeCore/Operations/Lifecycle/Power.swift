@@ -73,7 +73,7 @@ package struct Power: Sendable {
     guard action == .stop else {
       // Each later master waits for the quorum when it is its turn.
       guard order.count > 1, let first = masters.first, on.contains(first) else { return nil }
-      return quorum.refusal(stopping: [first], of: spec)
+      return quorum.refusal(restarting: first, of: spec)
     }
     // Nothing is left that needs ZooKeeper.
     let isWhole = spec.members.allSatisfy {

@@ -165,7 +165,8 @@ package struct Snapshots: Sendable {
       report("shutting down the \(text)")
       try await onEach(group) { (hypervisor, machine) async throws(ForgeError) in
         if machine.state == .paused { try await hypervisor.startDomain(uuid: machine.uuid) }
-        try await hypervisor.shutDownDomain(uuid: machine.uuid)
+        try await hypervisor.shutDownDomain(
+          uuid: machine.uuid, at: context.clock.wallMilliseconds / 1000)
       }
       try await awaitPowerOff(of: group)
     }

@@ -29,7 +29,9 @@ extension Planner {
   /// The steps that bring an installed node back.
   func startSteps(_ situation: Situation) -> [PlannedStep] {
     let name = situation.node.name
-    var reachable = step(.reachable, name, reason: "DC/OS is installed and starts by itself")
+    let isUnreachable = situation.inside != .notRunning
+    var reachable = step(
+      .reachable, name, reason: isUnreachable ? situation.unknown ?? "" : "already installed")
     // Masters boot together, or the first would wait for a quorum in its slot.
     reachable.prepares = false
     guard case .start = situation.transition else { return [reachable] + stepsAfterBoot(situation) }

@@ -206,9 +206,9 @@ package struct SimulatedHypervisor: Hypervisor {
   }
 
   /// Asks a machine to power off, which takes it its time.
-  package func shutDownDomain(uuid: String) async throws(ForgeError) {
+  package func shutDownDomain(uuid: String, at time: Int64) async throws(ForgeError) {
     try await call("shut-down-domain", uuid) { world throws(ForgeError) in
-      try world.shutDownDomain(uuid: uuid)
+      try world.shutDownDomain(uuid: uuid, at: time)
     }
   }
 

@@ -12,11 +12,10 @@ extension SimulatedWorld {
     var machine: SimulatedNode?
   }
 
-  mutating func shutDownDomain(uuid: String) throws(ForgeError) {
+  mutating func shutDownDomain(uuid: String, at time: Int64) throws(ForgeError) {
     let domain = try domain(uuid)
     guard ![.shutoff, .crashed].contains(domain.record.state) else { return }
-    domains[uuid]?.record.shutdownRequested =
-      (VirtualClock.calendarStart + now.sinceStart.wholeMilliseconds) / 1000
+    domains[uuid]?.record.shutdownRequested = time
     change(.hypervisor(verb: "shut-down-domain", object: domain.record.name))
     guard let disk = domain.disk, machines[disk]?.isListening == true else { return }
     schedule(.shutsDown, within: timings.powerOff, disk: disk)

@@ -16,10 +16,19 @@ struct HealthStep: Step {
   private static let shownFindings = 5
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
-    let reader = context.healthReader(
-      for: context.spec.nodes.filter { !excluded.contains($0.name) })
+    let nodes = context.spec.nodes.filter { !excluded.contains($0.name) }
+    let reader = context.healthReader(for: nodes)
+    var unrecorded = nodes.filter { $0.existing == nil }
     var healthy: [NodeName: NodeObservation] = [:]
     return try await context.wait(timeout: timeout(nil, context), maxInterval: Self.maxInterval) {
+      // Every installation has succeeded by now, and one listing of the domains serves all nodes.
+      var failure: ForgeError?
+      do throws(ForgeError) {
+        try await context.machines.updateMarks(of: unrecorded) { $0.pending.remove(.installation) }
+        unrecorded = []
+      } catch {
+        failure = error
+      }
       let reused = healthy.keys
       var health = await reader.read(reusing: &healthy)
       if health.verdict == .healthy, !reused.isEmpty {
@@ -28,6 +37,7 @@ struct HealthStep: Step {
         health = await reader.read(reusing: &healthy)
       }
       guard health.isHealthy else { return .pending(health.summary, timeout(health, context)) }
+      if let failure { return .pending(failure.summary, failure) }
       let lines = [health.summary] + health.ignoredFindings.prefix(Self.shownFindings)
       return .done(.unchanged(lines.joined(separator: "; ")))
     }

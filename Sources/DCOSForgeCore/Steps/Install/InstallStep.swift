@@ -12,7 +12,6 @@ struct InstallStep: Step {
     let result = try await context.runWithProgress(
       .install(installation), on: node, timeout: context.limits.install)
     let report = try InstallReport(result, for: installation, on: node.name)
-    try await context.machines.updateMarks(of: [node]) { $0.pending.remove(.installation) }
     return report.changed ? .changed(report.summary) : .unchanged(report.summary)
   }
 }

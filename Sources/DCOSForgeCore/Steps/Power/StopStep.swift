@@ -33,7 +33,8 @@ struct StopStep: Step {
         return .changed("powered off after \(LimitSpec.powerOff.brief)")
       }
       if context.now >= nextRequest {
-        try await hypervisor.shutDownDomain(uuid: vm.uuid)
+        try await hypervisor.shutDownDomain(
+          uuid: vm.uuid, at: context.forge.clock.wallMilliseconds / 1000)
         nextRequest = context.now.advanced(by: Self.repeatInterval)
       }
       do { try await context.forge.clock.sleep(for: .seconds(1)) } catch { throw .stopped }

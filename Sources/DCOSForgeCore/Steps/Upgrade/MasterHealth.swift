@@ -27,7 +27,8 @@ extension ClusterHealth {
 }
 
 extension StepContext {
-  /// Waits until a majority of the masters is healthy without this one.
+  /// Waits until a majority of the masters is healthy without this one; all others, if it is
+  /// healthy itself, because its services may wait for all of them when they start again.
   func waitForMajority(without master: NodeSpec, before action: String) async throws(ForgeError) {
     let masters = spec.nodes(.master)
     try await waitForMasters(
@@ -41,7 +42,9 @@ extension StepContext {
           }
       }
       let healthy = masters.count - 1 - problems.count
-      return healthy > masters.count / 2 ? nil : problems.first ?? "there is no other master"
+      let isDown = health.problem(on: master, in: HealthComponent.quorum) != nil
+      return healthy > masters.count / 2 && (isDown || problems.isEmpty)
+        ? nil : problems.first ?? "there is no other master"
     }
   }
 

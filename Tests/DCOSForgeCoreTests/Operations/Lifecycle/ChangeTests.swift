@@ -47,12 +47,12 @@ import Testing
 
   @Test(arguments: [
     (
-      MachineSize(memory: .gibibytes(12), vcpus: 2, disk: .gibibytes(60)),
-      "memory: 8GiB → 12GiB needs a restart"
+      MachineSize(memory: .gibibytes(12), vcpus: 2, disk: .gibibytes(50)),
+      "disk: 60GiB → 50GiB needs a reimage"
     ),
     (
-      MachineSize(memory: .gibibytes(8), vcpus: 2, disk: .gibibytes(90)),
-      "disk: 60GiB → 90GiB needs a reimage"
+      MachineSize(memory: .gibibytes(8), vcpus: 2, disk: .gibibytes(40)),
+      "a disk cannot shrink"
     ),
   ])
   func aChangedSizeIsRefusedWithWhatItNeeds(_ size: MachineSize, _ text: String) throws {

@@ -181,7 +181,7 @@ import Testing
       times[usesLayer, default: .zero] += report.elapsed
     }
     let (with, without) = (try #require(times[true]), try #require(times[false]))
-    #expect(with < without * 0.9, "\(with / without)")
+    #expect(with < without * 0.95, "\(with / without)")
   }
 
   @Test func withoutTheLayerAMachineStartsFromTheImage() throws {

@@ -1,3 +1,4 @@
+@testable import ForgeHealth
 @testable import ForgeNodeProtocol
 @testable import DCOSForgeCore
 @testable import ForgeEngine
@@ -56,6 +57,22 @@ import Testing
     let error = #expect(throws: ForgeError.self) { try bench.power(action, ["lxzk02"]) }
     #expect(error?.category == .refused && error?.observed.contains("lxzk01") == true)
     #expect(try bench.power(.start, ["lxb001"]).plan.warnings.count == 1)
+  }
+
+  @Test func aServingMasterOfFiveIsNotRestartedWhileAnotherIsDown() {
+    let masters = (1...5).map {
+      NodeSpec(
+        name: Samples.name("m\($0)"), role: .master, address: Samples.address("10.1.1.\($0)"))
+    }
+    let serving = masters.dropLast().map { ($0.name, QuorumGuard.Standing.follows) }
+    let quorum = QuorumGuard(masters, Dictionary(uniqueKeysWithValues: serving))
+    #expect(quorum.refusal(stopping: [masters[0].name], of: Samples.spec) == nil)
+    #expect(quorum.refusal(restarting: masters[0].name, of: Samples.spec)?.observed == "m5")
+    #expect(quorum.refusal(restarting: masters[4].name, of: Samples.spec) == nil)
+    #expect(
+      quorum.order(mesosLeader: masters[0].name).map(\.description) == [
+        "m5", "m2", "m3", "m4", "m1",
+      ])
   }
 
   @Test func aRestartRollsWithTheLeaderLast() throws {

@@ -45,4 +45,4 @@ def main(output: str) -> None:
         for path in mounts] + [disk(work)]
     # systemd keeps the double quotes of a value that does not begin with one.
     text = json.dumps(resources, separators=(",", ":"))
-    node.write(output, f"MESOS_RESOURCES={text}\n")  # type: ignore[no-untyped-call]
+    node.write(output, f"MESOS_RESOURCES={text}\n")

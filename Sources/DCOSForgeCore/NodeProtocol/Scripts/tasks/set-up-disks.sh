@@ -112,7 +112,7 @@ measure_resources() {
     sleep 2
     journal=$(journalctl -u "$agent_unit" --since "$since" --no-pager -o cat)
     [[ $journal != *'Finished recovery'* ]] || return 0
-    [[ $journal == *'Incompatible agent info'* || $journal == *'change not permitted'* ]] || continue
+    [[ $journal =~ 'Incompatible agent info'|'change not permitted' ]] || continue
     notes+=('it registers as a new agent')
     rm -f "$meta/slaves/latest" && systemctl restart --no-block "$agent_unit"
     return

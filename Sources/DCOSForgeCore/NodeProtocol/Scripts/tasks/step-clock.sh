@@ -4,7 +4,7 @@
 
 [[ -z $time ]] || date -s "@$time" >/dev/null || die 'cannot set the clock'
 for unit in {chronyd,chrony,ntpd,ntp}.service; do
-  systemctl is-active --quiet "$unit" || systemctl is-enabled --quiet "$unit" 2>/dev/null || continue
+  systemctl -q is-active "$unit" || systemctl -q is-enabled "$unit" 2>/dev/null || continue
   systemctl restart "$unit" || die "cannot restart $unit"
   json 'done' detail "restarted $unit"
   finish
