@@ -31,7 +31,12 @@ def cases() -> Iterator[tuple[str, dict[str, Callable[[], Cost]]]]:
     ways: dict[str, list[object]] = {
         "virsh start, then wait": ["sh", "-c", BY_HAND, DCOSFORGE, *domains],
         "dcosforge start": [DCOSFORGE, "start"],
-        "dcosforge up": [DCOSFORGE, "up"]}
-    yield f"{len(domains)} nodes", {
-        name: functools.partial(after_power_cut, command, domains)
-        for name, command in ways.items()}
+        "dcosforge up": [DCOSFORGE, "up"],
+    }
+    yield (
+        f"{len(domains)} nodes",
+        {
+            name: functools.partial(after_power_cut, command, domains)
+            for name, command in ways.items()
+        },
+    )

@@ -8,7 +8,9 @@ enum HostKeyPrompt {
   private static let width = 8
 
   /// Shows the keys and adds them to known_hosts; throws category `refused` unless the operator
-  /// agrees. A host that offers no key stays unknown.
+  /// agrees.
+  ///
+  /// A host that offers no key stays unknown.
   static func verify(_ hosts: [OperatorLogin], accepting: Bool) async throws(ForgeError) {
     let keys = await withTaskGroup(of: OpenSSH.OfferedKey?.self) { group in
       var keys: [OpenSSH.OfferedKey] = []

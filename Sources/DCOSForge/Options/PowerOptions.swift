@@ -32,9 +32,11 @@ struct PowerOptions: ParsableArguments {
           action, nodes, of: session.spec, keys: session.keys, context: view.context, drain: drain,
           force: force)
         if !confirmation.yes, case let plan = try await power.plan(), plan.hasChanges {
-          let lines = PlanText(session.spec, plan).lines.dropLast()
-          try await confirmation.confirm(
-            (lines + ["The tasks on these nodes will end."]).joined(separator: "\n"), session.spec)
+          var lines = PlanText(session.spec, plan).lines.dropLast()
+          if nodes.contains(where: \.role.isAgent) {
+            lines.append("The tasks on these agents will end.")
+          }
+          try await confirmation.confirm(lines.joined(separator: "\n"), session.spec)
         }
         return try await view.run { show in try await power.run(show: show) }.status
       }

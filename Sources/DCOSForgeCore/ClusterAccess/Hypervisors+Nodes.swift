@@ -40,7 +40,7 @@ extension Hypervisor {
     for pool in try await pools() where names.contains(pool.name) {
       guard let contents = try await poolContents(uuid: pool.uuid) else {
         throw ForgeError(
-          .refused, "may hold data disks of this cluster, but is not active",
+          .refused, "may hold data disks of this cluster, but is inactive or transient",
           on: "pool \(pool.name)",
           advice: "start it: virsh pool-start \(pool.name)", disposition: .final)
       }

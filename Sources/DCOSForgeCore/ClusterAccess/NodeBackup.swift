@@ -16,7 +16,9 @@ package struct NodeBackup: Sendable {
   }
 
   /// The master whose data are saved: a follower, whose short pause holds no write up, else the
-  /// leader. One that does not serve may have stale data.
+  /// leader.
+  ///
+  /// One that does not serve may have stale data.
   package func source() async throws(ForgeError) -> NodeSpec {
     let masters = spec.nodes(.master)
     let standings = QuorumGuard.standings(

@@ -53,7 +53,8 @@ extension Planner {
       }
     }
     return [
-      networkCheck(found, hypervisor), poolCheck(found, hypervisor, for: starting),
+      networkCheck(found, hypervisor),
+      poolCheck(found, hypervisor, for: own.filter(\.transition.makes).map(\.node) + starting),
       memoryCheck(own.map(\.node), starting, hypervisor, found.host),
       processorCheck(own.map(\.node), starting, found.host),
       diskCheck(own.filter(\.transition.makes).map(\.node), found),
@@ -118,7 +119,7 @@ extension Planner {
   // MARK: storage
 
   private func poolCheck(
-    _ found: ObservedHypervisor, _ hypervisor: HypervisorSpec, for starting: [NodeSpec] = []
+    _ found: ObservedHypervisor, _ hypervisor: HypervisorSpec, for nodes: [NodeSpec] = []
   ) -> HostCheck {
     let identity = blueprint.identity
     let named = found.pools.first { $0.name == identity.poolName }
@@ -143,7 +144,7 @@ extension Planner {
           code: .poolPathInUse)
       ]
     }
-    let others = Set(starting.flatMap(\.size.dataDisks).compactMap(\.pool))
+    let others = Set(nodes.flatMap(\.size.dataDisks).compactMap(\.pool))
     for name in others.subtracting([identity.poolName]).sorted() {
       let pool = found.pools.first { $0.name == name }
       let holdsFiles = pool?.path.map { $0.hasPrefix("/") && !$0.hasPrefix("/dev") } ?? false
@@ -151,9 +152,12 @@ extension Planner {
       check.refusals.append(
         ForgeError(
           .refused, "cannot hold data disks", on: "pool \(name)",
-          observed: pool.map { $0.isActive ? "it is not a directory" : "it is not active" }
+          observed: pool.map {
+            $0.isActive ? "it is not a directory" : "it is inactive or transient"
+          }
             ?? "\(found.host.name) has no such pool",
-          advice: "name an active directory pool in data_disks: virsh pool-list --details"))
+          advice:
+            "name a persistent, active directory pool in data_disks: virsh pool-list --details"))
     }
     return check
   }

@@ -18,7 +18,9 @@ extension BackupArchive {
   private static let zooKeeper = "var/lib/dcos/exhibitor/zookeeper/"
 
   /// What `tar` runs for each file: prints checksum, size and name, and keeps the few files that
-  /// are parsed. Nothing else is written, whatever the archive holds.
+  /// are parsed.
+  ///
+  /// Nothing else is written, whatever the archive holds.
   private static let inspection = """
     name=${TAR_FILENAME#./} copy=/dev/null
     case $name in

@@ -137,7 +137,7 @@ struct ImportCommand: AsyncParsableCommand {
     return login.at(at.map { String(destination[$0...].dropFirst()) } ?? destination)
   }
 
-  /// The cluster file comes last: with it, the rest is there. Returns the paths.
+  /// Returns the paths; the cluster file comes last, so that with it the rest is there.
   private func write(_ recovered: RecoveredGenconf, file: [UInt8]) throws -> [String] {
     do {
       try FileManager.default.createDirectory(atPath: genconf, withIntermediateDirectories: true)

@@ -70,7 +70,7 @@ package enum OpenSSH {
     fileprivate let file: String
   }
 
-  /// The key that a host offers; no login is attempted. Nil if it offers none.
+  /// The key that a host offers, if any; no login is attempted.
   package static func offeredKey(of login: OperatorLogin) async throws(ForgeError) -> OfferedKey? {
     let path = FileManager.default.temporaryDirectory.path + "/dcosforge-host-key-\(UUID())"
     guard

@@ -90,6 +90,14 @@ import Testing
     }
   }
 
+  @Test func aWipeIsRefusedWhileThePoolOfItsDiskIsMissing() throws {
+    var bench = try bench()
+    bench.spec.nodes[4].size.dataDisks = [DataDisk(mount: "/a", size: .gibibytes(1), pool: "none")]
+    let error = #expect(throws: ForgeError.self) { try bench.wipe(["lxb001"]) }
+    #expect(error?.subject == "pool none")
+    #expect(bench.ring.all.hosts[Samples.name("lxb001")]?.generation == 1)
+  }
+
   @Test func aNodeWithoutDCOSIsResizedBeforeItIsPrepared() throws {
     var bench = Bench(seed: 3)
     try bench.up(until: .machines)
