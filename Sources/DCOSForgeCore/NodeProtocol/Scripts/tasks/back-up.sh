@@ -42,6 +42,7 @@ back_up() {
     ! ((with_etcd)) || ETCDCTL_API=3 timeout 300 "$bin/etcdctl" \
       --endpoints="http://$address:2379" snapshot save "$content/etcd.db" || return
   fi
+  # shellcheck disable=SC2094 # find skips it
   find . -type f ! -name SHA256SUMS -exec sha256sum {} + >SHA256SUMS &&
     tar -czf "$archive" .
 }

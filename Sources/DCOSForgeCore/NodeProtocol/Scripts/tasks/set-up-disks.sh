@@ -28,7 +28,7 @@ format() {
       *) "mkfs.$2" -q -F "$1" ;;
     esac >&2 || die "cannot format $1 for $3"
     notes+=("formatted $3") REPLY=$2
-  elif [[ $'\n'$found$'\n' =~ $'\n'TYPE=(ext4|xfs)$'\n' ]]; then
+  elif [[ " ${found//$'\n'/ } " =~ \ TYPE=(ext4|xfs)\  ]]; then
     REPLY=${BASH_REMATCH[1]}
     [[ $REPLY == "$2" ]] || notes+=("$3 keeps its $REPLY")
   else
