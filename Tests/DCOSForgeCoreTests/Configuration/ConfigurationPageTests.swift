@@ -38,7 +38,9 @@ import Testing
   /// The ids of findings in the sources, found by their form.
   private func ids() throws -> Set<String> {
     let folder = ProjectTree.root + "/Sources/DCOSForgeCore/Configuration"
-    let files = try FileManager.default.contentsOfDirectory(atPath: folder)
+    let files = try FileManager.default.subpathsOfDirectory(atPath: folder).filter {
+      $0.hasSuffix(".swift")
+    }
     let form = try Regex<(Substring, Substring)>("\"([a-z]{2,}(?:-[a-z]+)+)\"")
     return Set(
       try files.flatMap { file in

@@ -15,9 +15,9 @@ import Testing
   private static func scripts(_ kind: String) throws -> [String: String] {
     let path = "\(folder)/Scripts/\(kind)"
     var texts: [String: String] = [:]
-    for name in try FileManager.default.contentsOfDirectory(atPath: path) {
+    for name in try FileManager.default.subpathsOfDirectory(atPath: path) where name.contains(".") {
       try #require(name.hasSuffix(".sh"), "\(name) is no script")
-      texts[String(name.dropLast(3))] = try String(
+      texts[String(name.split(separator: "/").last?.dropLast(3) ?? "")] = try String(
         contentsOfFile: "\(path)/\(name)", encoding: .utf8)
     }
     return texts

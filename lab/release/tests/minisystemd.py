@@ -39,7 +39,8 @@ def environment(lines):
         name = value.removeprefix("-")  # a minus: it may be missing
         if key == "EnvironmentFile" and (name == value or os.path.exists(name)):
             with open(name, encoding="utf-8") as file:
-                found |= dict(line.strip().split("=", 1) for line in file if "=" in line)
+                pairs = (line.strip().split("=", 1) for line in file if "=" in line)
+                found |= {key: value.strip("'") for key, value in pairs}
     return found
 
 

@@ -11,7 +11,7 @@ import Testing
 
   init() throws {
     node = try NodeSandbox()
-    try node.link(["dd", "find", "readlink", "rmdir", "sync"])
+    try node.link(["dd", "du", "find", "readlink", "rmdir", "sync"])
     for name in [
       "mkfs.xfs", "mkfs.ext4", "xfs_growfs", "resize2fs", "mount", "umount", "systemctl",
     ] {
@@ -39,7 +39,8 @@ import Testing
     #expect(calls.contains("mkfs.xfs -q -n ftype=1 /dev/vdc\n"))
     let unit = try #require(node.read("etc/systemd/system/dcos-volume0.mount"))
     #expect(unit.contains("What=/dev/disk/by-id/virtio-\(Self.disk.serial)\n"))
-    #expect(unit.contains("RequiredBy=docker.service\n"))
+    #expect(
+      unit.contains("\nRequiredBy=docker.service ") && unit.contains("\nBefore=docker.service "))
     #expect(node.read("var/lib/dcosforge/mounts") == "/dcos/volume0\n")
   }
 
@@ -53,6 +54,40 @@ import Testing
     #expect(isMounted || result.standardError.contains("refusing to format"))
     #expect(!calls.contains("mkfs"))
     #expect(calls.contains("systemctl start dcos-volume0.mount") == isMounted)
+  }
+
+  /// The sandbox's file system has more than 1 MiB free, and less than 2^40 MiB.
+  @Test(arguments: [(root: 1, isReserved: false), (root: 1 << 40, isReserved: true)])
+  func anAgentsDiskResourcesNeverShrink(root: Int, isReserved: Bool) async throws {
+    let sizes = try await offer(root: root, volume: 1, isReserved: isReserved)
+    try #require(sizes.count == 2)
+    #expect(root == 1 ? sizes[0] > 1 : sizes[0] == root)
+    #expect(isReserved ? sizes[1] == 1 : sizes[1] > 1)
+    #expect(calls.contains("systemctl restart --no-block dcos-mesos-slave.service"))
+  }
+
+  @Test func aNewVolumeIsOffered() async throws {
+    #expect(
+      try await offer(root: 1, volume: nil, isReserved: false).map { $0 > 1 } == [true, true])
+  }
+
+  /// The disk sizes in mesos-resources after the script, from a file as DC/OS writes it.
+  private func offer(root: Int, volume: Int?, isReserved: Bool) async throws -> [Int] {
+    func disk(_ size: Int, _ more: String = "") -> String {
+      #"{"name": "disk", "role": "*", "scalar": {"value": \#(size)}, "type": "SCALAR"\#(more)}"#
+    }
+    let source = #", "disk": {"source": {"type": "MOUNT", "mount": {"root": "/dcos/volume0"}}}"#
+    let disks = [disk(root), volume.map { disk($0, source) }].compactMap(\.self)
+    let file = "var/lib/dcos/mesos-resources"
+    try node.write(file, "# Generated\n#\n\nMESOS_RESOURCES='[\(disks.joined(separator: ", "))]'\n")
+    try node.write(
+      "var/lib/mesos/slave/meta/resources/resources.info", isReserved ? Self.disk.mount : "")
+    try node.program("opt/mesosphere/bin/python3", #"exec python3 "$@""#)
+    let result = try await setUp(blkid: "echo TYPE=xfs")
+    #expect(result.standardOutput.contains("updated the agent's"), "\(result.standardError)")
+    let text = try #require(node.read(file))
+    #expect(text.hasPrefix("# Generated\n") && text.hasSuffix("\(source)}]'\n"))
+    return text.matches(of: /"value": (\d+)/).compactMap { Int($0.1) }
   }
 
   @Test func anEmptyDataDiskIsNoLeftoverOfAnInstallation() async throws {

@@ -33,7 +33,7 @@ package struct ImportedClusterFile: Sendable {
     var entries: [JSONValue] = []
     for var node in nodes {
       for attribute in node.attributes where Self.valid(attribute, .mesosAttribute) == nil {
-        omissions.append("\(node.name) keeps the attribute \(attribute), but the file omits it")
+        omissions.append("\(node.name): omitted attribute \(attribute), invalid in a cluster file")
         node.attributes.removeAll { $0 == attribute }
       }
       entries.append(Self.entry(node, imported.login))

@@ -30,7 +30,7 @@ format() {
     notes+=("formatted $3") REPLY=$2
   elif [[ " ${found//$'\n'/ } " =~ \ TYPE=(ext4|xfs)\  ]]; then
     REPLY=${BASH_REMATCH[1]}
-    [[ $REPLY == "$2" ]] || notes+=("$3 keeps its $REPLY")
+    [[ $REPLY == "$2" ]] || notes+=("$3 already has $REPLY and was not reformatted")
   else
     die "refusing to format $1 for $3: it is not blank, or cannot be read (${found//$'\n'/ })"
   fi
@@ -49,15 +49,17 @@ copy_contents() {
 }
 
 # mount_disk SERIAL DEVICE TYPE MOUNT. A missing disk holds up Docker and DC/OS, but not the boot.
+# RequiredBy= implies no order, and systemd 219 does not order the unit before local-fs.target.
 mount_disk() {
   local unit file
+  local users=({docker,dcos-{exhibitor,cockroach,etcd,net,mesos-{master,slave{,-public}}}}.service)
   unit=$(systemd-escape --path --suffix=mount "$4") || return
   file=/etc/systemd/system/$unit
   if [[ ! -s $file ]]; then
     copy_contents "$2" "$4" || return
-    printf '%s\n' '[Unit]' 'Description=Data disk of dcosforge' '[Mount]' \
-      "What=/dev/disk/by-id/virtio-$1" "Where=$4" "Type=$3" '[Install]' 'WantedBy=local-fs.target' \
-      RequiredBy={docker,dcos-{exhibitor,mesos-master,mesos-slave,mesos-slave-public}}.service \
+    printf '%s\n' '[Unit]' 'Description=Data disk of dcosforge' "Before=${users[*]}" \
+      '[Mount]' "What=/dev/disk/by-id/virtio-$1" "Where=$4" "Type=$3" \
+      '[Install]' 'WantedBy=local-fs.target' "RequiredBy=${users[*]}" \
       >"$file" && systemctl daemon-reload || return
   fi
   systemctl enable --quiet "$unit" && systemctl start "$unit"
@@ -93,30 +95,56 @@ grow_root() {
   grow "/dev/${block##*/}" "$(findmnt -no FSTYPE /)" /
 }
 
-# DC/OS measures an agent's disks only while mesos-resources is missing (make_disk_resources.py).
-measure_resources() {
-  local file=/var/lib/dcos/mesos-resources meta=/var/lib/mesos/slave/meta since journal
-  systemctl stop "$agent_unit" || return
-  if [[ -z $(find /dcos/volume* -mindepth 1 -maxdepth 1 ! -name lost+found 2>/dev/null) ]]; then
-    rm -f "$file" "$file.cache"
-  elif [[ -e $file ]]; then
-    # A MOUNT volume that is in use must keep its size in Mesos (DCOS_OSS-3921).
-    mv -f "$file" "$file.cache"
-  fi
-  printf -v since '%(%F %T)T' -1
-  systemctl start --no-block "$agent_unit" || return
-  notes+=('the agent offers the new disk space')
-  # In its first recovery after a boot, Mesos drops an incompatible identity by itself.
-  [[ -r $meta/boot_id && $(<"$meta/boot_id") == "$(</proc/sys/kernel/random/boot_id)" ]] || return 0
-  for _ in {1..90}; do
-    sleep 2
-    journal=$(journalctl -u "$agent_unit" --since "$since" --no-pager -o cat)
-    [[ $journal != *'Finished recovery'* ]] || return 0
-    [[ $journal =~ 'Incompatible agent info'|'change not permitted' ]] || continue
-    notes+=('it registers as a new agent')
-    rm -f "$meta/slaves/latest" && systemctl restart --no-block "$agent_unit"
-    return
+# DC/OS offers what was free at an agent's first start (make_disk_resources.py). Measured again, a
+# disk in use would shrink, and Mesos would not recover the agent; so the sizes are only raised.
+update_resources() {
+  /opt/mesosphere/bin/python3 - "$@" <<'END'
+import glob, json, os, re, shutil, subprocess, sys
+
+path, work, *mounts = sys.argv[1:]
+head, text, tail = re.split(r"(?m)(?<=^MESOS_RESOURCES=')([^']+)", open(path).read())
+resources = json.loads(text)
+disks = [one for one in resources if one["name"] == "disk"]
+[root] = [one for one in disks if "disk" not in one]
+checkpoint = b"".join(open(file, "rb").read() for file in glob.glob(work + "/meta/resources/*"))
+
+def offer(disk, directory, used=0):
+    size = (shutil.disk_usage(directory).free >> 20) + used - 100  # MiB; DC/OS's own tolerance
+    disk["scalar"]["value"] = max(disk["scalar"]["value"], size)
+
+# What volumes and sandboxes occupy is part of the offer.
+du = subprocess.run(["du", "-scmx", "volumes", "slaves"], cwd=work, stdout=subprocess.PIPE)
+offer(root, work, int(du.stdout.split()[-2]))
+for mount in mounts:
+    source = {"source": {"type": "MOUNT", "mount": {"root": mount}}}
+    disk = next((one for one in disks if one.get("disk") == source), None)
+    if not disk:
+        disk = dict(root, scalar={"value": 0}, disk=source)
+        resources.append(disk)
+    # A reserved MOUNT disk must keep its size exactly (DCOS_OSS-3921).
+    if mount.encode() not in checkpoint or not disk["scalar"]["value"]:
+        offer(disk, mount)
+with open(path + ".new", "w") as file:
+    file.write(head + json.dumps(resources) + tail)
+    file.flush()
+    os.fsync(file.fileno())
+os.rename(path + ".new", path)
+END
+}
+
+offer_disks() {
+  local file=/var/lib/dcos/mesos-resources work mount volumes=()
+  [[ -e $file ]] || return 0
+  work=$(sed -n 's/^MESOS_WORK_DIR=//p' /opt/mesosphere/etc/mesos-slave-common)
+  for mount in ${mounts[@]+"${mounts[@]}"}; do
+    [[ ! $mount =~ ^/dcos/volume[0-9]+$ ]] || volumes+=("$mount")
   done
+  if update_resources "$file" "${work:-/var/lib/mesos/slave}" ${volumes[@]+"${volumes[@]}"}; then
+    systemctl restart --no-block "$agent_unit" || die "cannot restart $agent_unit"
+    notes+=("updated the agent's disk resources")
+  else
+    notes+=("cannot update $file: edit its disk resources and restart $agent_unit")
+  fi
 }
 
 grow_root
@@ -131,9 +159,7 @@ for index in "${!mounts[@]}"; do
 done
 mkdir -p "$state_folder"
 keep_file mounts "${mounts[*]-}"
-if [[ -n $agent_unit ]] && has_unit "$agent_unit"; then
-  measure_resources >&2 || die "cannot restart $agent_unit"
-fi
+[[ -z $agent_unit ]] || offer_disks >&2
 sync
 printf -v detail '%s, ' "${notes[@]-all disks are set up}"
 json 'done' detail "${detail%, }"
