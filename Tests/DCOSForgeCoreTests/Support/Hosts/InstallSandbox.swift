@@ -33,8 +33,10 @@ struct InstallSandbox {
   func behave(_ body: String) throws { try node.write("var/stub/behaviour", body + "\n") }
 
   /// What DC/OS's script does while it waits for a second script that follows its log.
+  ///
+  /// POSIX syntax: a script without a shebang is run by `sh`.
   static let untilFollowed = """
-    for i in {1..3000}; do [ -e /var/stub/followed ] && break; sleep 0.1; done
+    i=0; until [ -e /var/stub/followed ] || [ $((i += 1)) -gt 3000 ]; do sleep 0.1; done
 
     """
 
