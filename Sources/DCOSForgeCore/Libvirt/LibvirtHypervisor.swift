@@ -9,7 +9,7 @@ package import ForgeModel
 /// few connections, and each upload has one of its own: a slow call holds up nothing else.
 package final class LibvirtHypervisor: Hypervisor {
   /// The most connections that short calls are spread over.
-  package static let defaultConnections = 4
+  package static let defaultConnections = 8
 
   /// The library behind it, with its number; it is loaded for that.
   package static var library: String {

@@ -145,6 +145,8 @@ package enum DomainXML {
       [
         XMLElement("mac", ["address": domain.mac.description]), source,
         XMLElement("model", ["type": "virtio"]),
+        // No node boots from the network, and the firmware would initialize iPXE at each start.
+        XMLElement("rom", ["enabled": "no"]),
       ])
   }
 

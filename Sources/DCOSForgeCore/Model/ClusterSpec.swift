@@ -394,7 +394,7 @@ package struct ParallelSpec: Hashable, Sendable {
   /// Steps of any kind, over the whole run.
   package var steps = 32
   /// Calls that create or start machines on one hypervisor.
-  package var machines = 4
+  package var machines = 8
   /// Large uploads from this machine.
   package var transfers = 4
   /// Nodes that fetch and install DC/OS from the bootstrap node at once.

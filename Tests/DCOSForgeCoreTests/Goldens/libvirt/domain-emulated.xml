@@ -43,6 +43,7 @@
       <mac address="02:dc:0a:01:01:31"></mac>
       <source network="dcosforge"></source>
       <model type="virtio"></model>
+      <rom enabled="no"></rom>
     </interface>
     <serial type="pty">
       <log file="/pool/console.log" append="on"></log>

@@ -45,6 +45,7 @@
       <mac address="02:dc:0a:01:01:31"></mac>
       <source bridge="br0"></source>
       <model type="virtio"></model>
+      <rom enabled="no"></rom>
     </interface>
     <serial type="pty">
       <target port="0"></target>
