@@ -48,8 +48,8 @@ package struct Observer: Sendable {
     }
     let mesos = MesosClient(blueprint.wanted.spec, connections: connections)
     let agents = restarting.filter(\.role.isAgent)
-    observed.tasks = await connections.onEach(agents) { (agent) async throws(ForgeError) in
-      try await mesos.state(of: agent).running.sorted().map { $0.shortened(to: 80) }
+    observed.agents = await connections.onEach(agents) { (agent) async throws(ForgeError) in
+      try await mesos.state(of: agent)
     }.compactMapValues { try? $0.get() }
     return observed
   }

@@ -81,19 +81,20 @@ extension ClusterFile {
     var memory: ByteCount?
     var vcpus: Int?
     var disk: ByteCount?
-    var dataDisks: [DataDisk] = []
+    var dataDisks: [DataDisk]?
 
     /// The size with these parts replaced.
     func applied(to size: MachineSize) -> MachineSize {
       var applied = MachineSize(
         memory: memory ?? size.memory, vcpus: vcpus ?? size.vcpus, disk: disk ?? size.disk)
-      applied.dataDisks = dataDisks.isEmpty ? size.dataDisks : dataDisks
+      applied.dataDisks = dataDisks ?? size.dataDisks
       return applied
     }
 
     /// The override that sets every part.
     init(_ size: MachineSize) {
-      (memory, vcpus, disk, dataDisks) = (size.memory, size.vcpus, size.disk, size.dataDisks)
+      (memory, vcpus, disk) = (size.memory, size.vcpus, size.disk)
+      dataDisks = size.dataDisks.isEmpty ? nil : size.dataDisks
     }
     /// The override that sets nothing.
     init() {}

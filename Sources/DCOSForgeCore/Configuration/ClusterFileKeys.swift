@@ -317,12 +317,21 @@ extension ClusterFile {
   ]
 
   private static func dataDisks<Root>(
-    _ target: any WritableKeyPath<Root, [DataDisk]> & Sendable, _ summary: String
+    _ target: any WritableKeyPath<Root, [DataDisk]?> & Sendable, _ summary: String
   ) -> Key<Root> {
-    .sections(
-      "data_disks", target, of: DataDisk(mount: "", size: .gibibytes(1)), dataDiskKeys, summary,
-      minor: true, hidesEmpty: true,
-      example: .array([.object(["mount": "/var/lib/docker", "size": "100GiB"])]))
+    let list = Key<[DataDisk]>.sections(
+      "data_disks", \.self, of: DataDisk(mount: "", size: .gibibytes(1)), dataDiskKeys, summary,
+      minor: true, example: .array([.object(["mount": "/var/lib/docker", "size": "100GiB"])]))
+    // An empty list differs from none: it overrides that of the role.
+    return Key(name: list.name, isRequired: false) { node, path, decoder, root in
+      var disks: [DataDisk] = []
+      list.decode(node, path, &decoder, &disks)
+      root[keyPath: target] = disks
+    } describe: { root in
+      var description = list.describe(root[keyPath: target] ?? [])
+      if root[keyPath: target] == nil { description.value = nil }
+      return description
+    }
   }
 
   private static let dataDiskKeys: [Key<DataDisk>] = [

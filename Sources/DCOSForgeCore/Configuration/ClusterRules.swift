@@ -302,7 +302,7 @@ struct ClusterRules {
     let roles = NodeRole.allCases.map {
       ("sizes.\($0.rawValue)", file.sizes.size(of: $0).dataDisks)
     }
-    let nodes = file.nodes.enumerated().map { ("nodes[\($0)]", $1.size.dataDisks) }
+    let nodes = file.nodes.enumerated().map { ("nodes[\($0)]", $1.size.dataDisks ?? []) }
     for (owner, disks) in roles + nodes {
       let path = "\(owner).data_disks"
       if disks.count > DataDisk.maximumCount {

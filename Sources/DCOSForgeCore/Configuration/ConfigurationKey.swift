@@ -118,7 +118,7 @@ extension Key {
   /// A list of mappings, each read into a copy of `blank`.
   static func sections<Part: Sendable>(
     _ name: String, _ target: Target<[Part]>, of blank: Part, _ keys: [Key<Part>],
-    _ summary: String, minor isMinor: Bool = false, hidesEmpty: Bool = false,
+    _ summary: String, minor isMinor: Bool = false,
     example: JSONValue? = nil
   ) -> Key {
     Key(name: name, isRequired: false) { node, path, decoder, root in
@@ -133,7 +133,7 @@ extension Key {
       return KeyDescription(
         name: name, summary: summary, kind: "a list of sections",
         schema: .object(["type": "array", "items": .section(children)]),
-        isMinor: isMinor, value: hidesEmpty && parts.isEmpty ? nil : .array(parts),
+        isMinor: isMinor, value: .array(parts),
         example: example, children: children, isList: true)
     }
   }

@@ -155,7 +155,7 @@ package struct MachineChange: Hashable, Sendable {
     switch part {
     case .memory, .vcpus, .boot: .restart
     case .userKey, .hostKey: .keys
-    case .disk: isSmaller ? .reimage : .restart
+    case .disk: diskGrows ? .restart : .reimage
     case .dataDisks:
       DataDisk.canChange(from: DataDisk.list(in: made), to: DataDisk.list(in: wanted))
         ? .restart : .reimage
@@ -165,11 +165,19 @@ package struct MachineChange: Hashable, Sendable {
     }
   }
 
-  /// Whether a size or a count goes down.
-  package var isSmaller: Bool {
-    func amount(_ text: String) -> Int64? { ByteCount(text)?.bytes ?? Int64(text) }
-    guard let old = amount(made), let new = amount(wanted) else { return part == .disk }
-    return new < old
+  /// By how many vCPUs or MiB of memory the VM shrinks; nil for any other change.
+  package var reduction: Double? {
+    func amount(_ text: String) -> Double? {
+      if part == .vcpus { return Double(text) }
+      return part == .memory ? ByteCount(text).map { Double($0.bytes >> 20) } : nil
+    }
+    guard let old = amount(made), let new = amount(wanted), new < old else { return nil }
+    return old - new
+  }
+
+  private var diskGrows: Bool {
+    guard let old = ByteCount(made), let new = ByteCount(wanted) else { return false }
+    return new >= old
   }
 
   /// Whether a file system in the guest has to follow.
@@ -180,8 +188,8 @@ package struct MachineChange: Hashable, Sendable {
     switch part {
     case .memory, .vcpus, .boot: "a running VM keeps the settings it was started with"
     case .userKey, .hostKey: "the VM was created with a different state directory"
-    case .disk: isSmaller ? "a disk cannot shrink" : "a disk grows while its VM is off"
-    case .dataDisks: "in place, data disks can only grow, or be added as /dcos/volumeN"
+    case .disk: diskGrows ? "a disk grows while its VM is off" : "a disk cannot shrink"
+    case .dataDisks: "a VM can only get larger data disks, or a new /dcos/volumeN"
     case .image, .resolvers, .login: "this is set when the VM is created"
     case .region:
       "a master ignores agents unless all nodes have had the same region since their first start"

@@ -23,8 +23,8 @@ package struct ObservedCluster: Sendable {
   package var unasked: Set<NodeName>
   /// The masters in the order in which they should go down; empty unless some will.
   package var masterOrder: [NodeName] = []
-  /// The running tasks of the agents that will be restarted.
-  package var tasks: [NodeName: [String]] = [:]
+  /// The state of the agents that will be restarted.
+  package var agents: [NodeName: AgentStateReport] = [:]
 
   package init(
     hypervisors: [String: ObservedHypervisor], nodes: [NodeName: Node] = [:],

@@ -9,6 +9,7 @@ extension Planner {
     return (
       machineRefusals(situations) + broken.compactMap { brokenRefusal($0)?.0 } + departureRefusals
         + inspectionRefusals(situations) + upgradeRefusals(situations)
+        + situations.compactMap(reservationRefusal)
         + drainRefusals(restarting: situations.filter(\.rolls).map(\.node)),
       broken.map(\.node).filter { $0.existing == nil }.map(\.name)
     )

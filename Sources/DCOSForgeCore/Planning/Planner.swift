@@ -227,13 +227,16 @@ package struct Planner: Sendable {
   /// Why something of an earlier generation has to go; nil when nothing of it is left.
   private func removeReason(_ situation: Situation) -> String? {
     if case .replace(let record) = situation.transition {
-      return "VM is from an earlier generation"
-        + (record.mark?.parts[.dataDisks].map { "; erases its data disks: \($0)" } ?? "")
+      return "VM is from an earlier generation" + erasure(record.mark)
     }
     guard situation.transition == .create, blueprint.generation(situation.node) > 1 else {
       return nil
     }
     return "an earlier generation may have left volumes"
+  }
+
+  private func erasure(_ mark: OwnershipMark?) -> String {
+    mark?.parts[.dataDisks].map { "; erases its data disks: \($0)" } ?? ""
   }
 
   /// The masters that may belong to an ensemble and are not about to be made again.
@@ -265,7 +268,9 @@ package struct Planner: Sendable {
     guard isWhole else { return [] }
     return blueprint.identity.departed(among: found).filter(\.mark.role.isAgent).map {
       (_, mark) in
-      step(.retire, mark.node, reason: "removed from the cluster file", requires: everything)
+      step(
+        .retire, mark.node, reason: "removed from the cluster file" + erasure(mark),
+        requires: everything)
     }
   }
 

@@ -18,10 +18,11 @@ import Testing
             role: agent
             address: 10.1.1.5
             data_disks: [{mount: /dcos/volume0, size: 1TiB, filesystem: xfs, pool: ssd}]
+          - {names: a3, role: agent, address: 10.1.1.6, data_disks: []}
         """
       ).cluster)
     let texts = spec.nodes.map { DataDisk.text($0.size.dataDisks) }
-    #expect(texts == [nil, nil, "/var/lib/mesos 9GiB ext4", "/dcos/volume0 1TiB xfs ssd"])
+    #expect(texts == [nil, nil, "/var/lib/mesos 9GiB ext4", "/dcos/volume0 1TiB xfs ssd", nil])
     #expect(texts.map { DataDisk.list(in: $0 ?? "") } == spec.nodes.map(\.size.dataDisks))
   }
 

@@ -144,7 +144,7 @@ import Testing
     observed.nodes[Samples.name("lxb002")] = nil
     let plan = self.plan(observed)
     #expect(plan.steps.map(\.id.description) == ["start lxb002", "reachable lxb002", "health"])
-    #expect(plan.steps[0].reason == "VM is shutoff")
+    #expect(plan.steps[0].reason == "VM is shut off")
     observed.only.domains[5].mark?.pending = [.installation]
     #expect(step(self.plan(observed), .machine, "lxb002") != nil)
     #expect(step(self.plan(observed), .installAgent, "lxb002") != nil)

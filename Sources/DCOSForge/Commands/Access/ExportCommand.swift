@@ -12,7 +12,7 @@ struct ExportCommand: AsyncParsableCommand {
     abstract: "Write the apps, pods, groups and jobs to files that the dcos CLI can add.",
     discussion: """
       Writes one file per ID to apps/, pods/, groups/ and jobs/, and lists what downloads from \
-      the vendor's hosts and will fail at its next restart. Add the groups first, parents before \
+      Mesosphere's servers and will fail at its next restart. Add the groups first, parents before \
       children. The files may contain secrets.
       Exit codes: 5 no master is reachable; 6 the export failed or is incomplete; 8 the directory \
       is not empty.
@@ -27,7 +27,8 @@ struct ExportCommand: AsyncParsableCommand {
   @OptionGroup var session: SessionOptions
 
   @Flag(
-    help: "Write to a non-empty directory, and remove other JSON files in its four directories.")
+    help:
+      "Write to a non-empty directory; deletes other JSON files in apps/, pods/, groups/, jobs/.")
   var force = false
 
   func run() async throws {

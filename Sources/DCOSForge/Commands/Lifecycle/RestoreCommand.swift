@@ -30,7 +30,7 @@ struct RestoreCommand: AsyncParsableCommand {
 
   @Argument(
     help: ArgumentHelp(
-      "An archive of backup, or the directory that up wrote before an upgrade.", valueName: "backup"
+      "An archive from the backup command, or a pre-upgrade backup directory.", valueName: "backup"
     ),
     completion: .file())
   var backup: String
@@ -49,7 +49,7 @@ struct RestoreCommand: AsyncParsableCommand {
           archive, onto: session.spec, keys: session.keys, context: view.context)
         Console.standard.printNote(summary(archive, try await restore.check(force: force)))
         try await confirmation.confirm("The masters' services will be stopped.", session.spec)
-        return try await view.run { show in await restore.run(show: show) }.status
+        return try await view.run { show in try await restore.run(show: show) }.status
       }
     }
     if status == .success {

@@ -65,7 +65,7 @@ package struct Restore: Sendable {
         "the backup is of another DC/OS version",
         "running \(own.release), backup "
           + (backup.release.isEmpty ? "with other packages" : backup.release),
-        "use a backup of the running version, or first reinstall that of the backup")
+        "use a backup of the running version, or reinstall the cluster with the backup's version")
     }
     guard !force, own.about.clusterID != backup.clusterID else { return nil }
     return refused(
@@ -75,16 +75,9 @@ package struct Restore: Sendable {
   }
 
   /// Runs to the health verdict; failures are in the report.
-  package func run(show: @Sendable (Plan) -> Void = { _ in }) async -> RunReport {
-    let plan = Planner.restorePlan(wanted)
-    show(plan)
-    let runner = StepRunner(
-      plan, blueprint: Blueprint(wanted), context: context, connections: connections, hosts: [:],
-      servedInstaller: nil)
-    return await connections.closing {
-      await Engine.run(plan, of: spec.name, within: spec.parallel, as: "restore", context) {
-        (step, deadline) async throws(ForgeError) in try await runner.run(step, until: deadline)
-      }
-    }
+  package func run(show: @Sendable (Plan) -> Void = { _ in }) async throws(ForgeError) -> RunReport
+  {
+    try await Up(wanted, context: context, command: "restore").run(
+      Planner.restorePlan(wanted), show: show)
   }
 }

@@ -73,7 +73,7 @@ package struct Import: Sendable {
     let masters = Self.masters(of: origin)
     guard !masters.isEmpty else {
       throw ForgeError(
-        .step, "does not know its masters", on: first.host,
+        .step, "cannot determine the cluster's masters", on: first.host,
         observed: "the configuration has no master_list, and master.mesos does not resolve",
         advice: "try another node", disposition: .final)
     }

@@ -35,7 +35,12 @@ package struct Destroy: Sendable {
     let pools = try await hypervisor.pools().filter { $0.uuid == identity.poolUUID }
     let contents = try await hypervisor.poolContents(uuid: identity.poolUUID)
     let data = try await hypervisor.dataVolumes(of: identity, domains: domains)
-    return identity.owned(among: domains).map { "domain \($0.record.name)" }
+    let owned = identity.owned(among: domains)
+    let disks = owned.flatMap { _, mark in
+      mark.dataDisks.filter { $0.pool ?? identity.poolName == identity.poolName }
+        .map { "data disk \($0.mount) (\($0.size)) of \(mark.node)" }
+    }
+    return owned.map { "domain \($0.record.name)" } + disks
       + data.map { "data disk \($0.name) in pool \($0.pool)" }
       + pools.compactMap { inventory(of: $0, contents, domains) }
       + networks.map { "network \($0.name)" }

@@ -53,6 +53,7 @@ package struct Power: Sendable {
     let on = Set(
       blueprint.identity.owned(among: observed.domains).filter(\.record.state.isOn).map(\.mark.node)
     )
+    if action == .restart, !force, let refusal = stoppedRefusal(on: on) { throw refusal }
     let masters = nodes.filter { $0.role == .master && on.contains($0.name) }.map(\.name)
     if action != .start, !masters.isEmpty {
       let (quorum, order) = await connections.closing {
@@ -65,6 +66,19 @@ package struct Power: Sendable {
     if let refusal = plan.refusals.first { throw refusal }
     plan.isForced = force
     return (plan, observed.hosts)
+  }
+
+  /// A restart waits for each node to rejoin, which takes a quorum.
+  private func stoppedRefusal(on: Set<NodeName>) -> ForgeError? {
+    let masters = spec.nodes(.master)
+    let off = masters.filter { $0.existing == nil && !on.contains($0.name) }
+    guard off.count > masters.count / 2, nodes.contains(where: { $0.role != .bootstrap }) else {
+      return nil
+    }
+    return ForgeError(
+      .refused, "cannot be restarted while most masters are off", on: spec.name,
+      observed: off.map(\.name.description).joined(separator: ", "),
+      advice: "run `dcosforge start`", disposition: .final)
   }
 
   private func refusal(_ quorum: QuorumGuard, order: [NodeName], on: Set<NodeName>) -> ForgeError? {

@@ -39,18 +39,22 @@ package struct Repair: Sendable {
     }
     guard planner.hasObjects || isInstalled else { return nil }
     let problems = planner.problems(addresses: addresses)
-    return problems.isEmpty ? await healthProblems(planner.plan()) : problems
+    guard problems.allSatisfy({ $0.kind == .machineChanged }) else { return problems }
+    return await healthProblems(planner.plan(), besides: problems)
   }
 
   /// The root cause that `status` reports, if any.
-  private func healthProblems(_ plan: Plan) async -> [Problem] {
+  ///
+  /// What can be repaired goes before `changes` in the cluster file: applying them needs a quorum.
+  private func healthProblems(_ plan: Plan, besides changes: [Problem]) async -> [Problem] {
     let diagnosis = await Diagnose(
       wanted.spec, keys: wanted.keys, context: context, redaction: Redaction()
     ).run()
     let health = diagnosis.health
-    guard !health.isHealthy else { return [] }
+    guard !health.isHealthy else { return changes }
     let repairable = plan.refusals.isEmpty ? nodeProblems(diagnosis) : []
     guard repairable.isEmpty else { return repairable }
+    guard changes.isEmpty else { return changes }
     // An upgrade is the operator's decision, not a repair.
     let upHelps = plan.hasChanges && plan.refusals.isEmpty && plan.releases.isEmpty
     return [

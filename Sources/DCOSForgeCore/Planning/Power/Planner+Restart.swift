@@ -1,3 +1,4 @@
+import ForgeNodeProtocol
 import ForgeDCOS
 import ForgeModel
 import ForgeSupport
@@ -50,16 +51,35 @@ extension Planner {
         : "one reboot, the only master: the control plane is down meanwhile"
     case .agent, .publicAgent:
       let verb = blueprint.wanted.drainsAgents ? "drains" : "ends"
-      let tasks = observed.tasks[node.name].map { tasks in
-        let names = tasks.prefix(Self.shownTasks) + (tasks.count > Self.shownTasks ? ["…"] : [])
+      let tasks = observed.agents[node.name].map { agent in
+        let tasks = agent.running.sorted()
+        let names =
+          tasks.prefix(Self.shownTasks).map { $0.shortened(to: 80) }
+          + (tasks.count > Self.shownTasks ? ["…"] : [])
         return tasks.isEmpty
           ? "no tasks are running"
           : "\(verb) \(tasks.count.of("task")): \(names.joined(separator: ", "))"
       }
       // Mesos keeps an agent's ID only if no resource shrinks (reconfiguration_policy=additive).
-      let shrinks = changes.contains { [.memory, .vcpus].contains($0.part) && $0.isSmaller }
+      let shrinks = changes.contains { $0.reduction != nil }
       return "one reboot, \(tasks ?? "\(verb) its tasks")"
         + (shrinks ? "; registers as a new agent, without its persistent volumes" : "")
+    }
+  }
+
+  /// An agent whose checkpointed reservations exceed its resources exits in its recovery, even
+  /// under a new ID (`Slave::recover` in Mesos).
+  func reservationRefusal(_ situation: Situation) -> ForgeError? {
+    let name = situation.node.name
+    let unreserved = observed.agents[name]?.unreserved ?? [:]
+    return situation.transition.appliedChanges.first {
+      $0.reduction ?? 0 > unreserved[$0.part] ?? .infinity
+    }.map { change in
+      ForgeError(
+        .refused, "would be too small for the resources that frameworks have reserved on it",
+        on: name.description, observed: change.description,
+        advice: "revert the change, move those services first, or reimage the node: "
+          + "dcosforge wipe \(name) --rejoin")
     }
   }
 

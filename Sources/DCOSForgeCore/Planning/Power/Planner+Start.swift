@@ -41,7 +41,9 @@ extension Planner {
 
   func startReason(_ situation: Situation) -> String {
     let record = situation.vm?.record
-    let state = record.flatMap { $0.state == .running ? nil : "VM is \($0.state.rawValue)" }
+    let state = record.flatMap {
+      $0.state == .running ? nil : "VM is \($0.state == .shutoff ? "shut off" : $0.state.rawValue)"
+    }
     let link = record?.isLinkDown == true ? "network link is down" : nil
     return
       ([state, link].compactMap(\.self) + situation.transition.appliedChanges.map(\.description))
@@ -86,7 +88,9 @@ extension Blueprint {
       return nil
     }
     if node.role == .bootstrap {
-      guard facts.generated == generation.inputs else { return "DC/OS has to be generated" }
+      guard facts.generated == generation.inputs else {
+        return "install files are missing or out of date"
+      }
     } else {
       guard facts.dcos == .installed(node.role) else { return "DC/OS is not installed" }
       let installed = [(node, facts.installedFrom ?? generation.inputs, facts.release)]

@@ -32,8 +32,8 @@ package struct ExportText: Sendable {
       }
     }
     let rows = table.lines
-    guard rows.count > 1 else { return ["No exported definition names the vendor's hosts."] }
-    return ["", "Downloads from the vendor's hosts will fail at the next restart:"] + rows
+    guard rows.count > 1 else { return ["No exported definition uses Mesosphere's servers."] }
+    return ["", "Downloads from Mesosphere's servers will fail at the next restart:"] + rows
       + ["Copy the files from a running task's sandbox to your own server, and change the URLs."]
   }
 

@@ -26,8 +26,8 @@ struct ReachableStep: Step {
     }
     if let difference {
       throw ForgeError(
-        .step, "needs more than a start", on: node.name.description, observed: difference,
-        advice: "`dcosforge up` plans again", disposition: .replan)
+        .step, "differs from the cluster file", on: node.name.description, observed: difference,
+        advice: "run `dcosforge up` to apply the changes", disposition: .replan)
     }
     // An existing machine is changed only by a plan that has inspected it.
     guard node.existing == nil else {

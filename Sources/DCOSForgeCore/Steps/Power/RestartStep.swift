@@ -19,8 +19,12 @@ struct RestartStep: Step {
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
     let vm = try await context.machines.vm(of: node)
     let isMember = node.role != .bootstrap && !vm.mark.pending.contains(.installation)
-    let guardsQuorum = node.role == .master && !isForced
-    if guardsQuorum, vm.record.state.isOn, context.spec.nodes(.master).count > 1 {
+    let masters = context.spec.nodes(.master)
+    var mustRejoin = node.role == .master
+    if mustRejoin, isForced {
+      // Without a quorum there is none to lose, and it may take the next master to form one.
+      mustRejoin = QuorumGuard.isServing(await context.connections.readQuorum(masters))
+    } else if mustRejoin, vm.record.state.isOn, masters.count > 1 {
       try await context.waitForMajority(without: node, before: "restart")
     }
     if isMember, node.role.isAgent, vm.record.state == .running,
@@ -39,7 +43,7 @@ struct RestartStep: Step {
     _ = try await ReachableStep(node: node).waitForBoot(context.limited(to: context.limits.boot))
     let disks = try await DisksStep(node: node).run(context)
 
-    if guardsQuorum {
+    if mustRejoin {
       try await context.waitForMasters(
         failure: "did not recover after its restart", on: node.name.description,
         advice: "no further node was restarted; run `dcosforge diagnose`"

@@ -103,6 +103,6 @@ import Testing
     #expect(live.differences(from: backup) == expected)
     #expect(
       sample.differences(from: WorkloadSamples.workloads(jobs: nil))
-        == ["jobs: cannot be compared; those of the backup are unknown"])
+        == ["jobs: cannot be compared: no list from the backup"])
   }
 }

@@ -49,7 +49,7 @@ import Testing
       let restore = Restore(
         backup, onto: Samples.spec, keys: Samples.wanted().keys, context: cluster.context())
       _ = try await restore.check(force: force)
-      return await restore.run()
+      return try await restore.run()
     }.value
   }
 

@@ -83,6 +83,16 @@ import Testing
     #expect(try bench.node("lxzk01").data.content == "initial")
   }
 
+  @Test func aResizeThatIsDueDoesNotHideWhatCanBeRepaired() throws {
+    var bench = Bench(seed: 45)
+    try bench.up()
+    bench.spec.nodes[2].size.memory = .gibibytes(9)
+    bench.cluster.plant(.clockJumps(Samples.name("lxb002")))
+    #expect(try problems(bench).map(\.resolution) == [.stepClock])
+    #expect(try repair(bench).status == .success)
+    #expect(try problems(bench).map(\.kind) == [.machineChanged])
+  }
+
   @Test func stoppedMissingAndHalfMadeThingsAreNamedAndRepaired() throws {
     let bench = Bench(seed: 42)
     try bench.up()

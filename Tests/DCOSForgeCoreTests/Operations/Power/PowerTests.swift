@@ -75,16 +75,23 @@ import Testing
       ])
   }
 
-  @Test func aRestartRollsWithTheLeaderLast() throws {
+  @Test(arguments: [false, true]) func aRestartRollsWithTheLeaderLast(force: Bool) throws {
     bench.cluster.observe { _, world in
       let down = world.nodes.filter { !$0.isUp }.map(\.name)
       let running = world.nodes.count(where: \.runsZooKeeper)
       return down.count > 1 || running < 2 ? "\(down) are down, \(running) masters run" : nil
     }
-    #expect(try bench.power(.restart).status == .success)
+    #expect(try bench.power(.restart, force: force).status == .success)
     let order = bench.objects(of: "start-domain")
     #expect(order.first == "lxcm02" && order[3] == leader)
     #expect(order.suffix(3) == ["lxb001", "lxb002", "lxb003"])
+  }
+
+  @Test func aStoppedClusterIsNotRestarted() throws {
+    cutPower(bench)
+    let error = #expect(throws: ForgeError.self) { try bench.power(.restart) }
+    #expect(error?.category == .refused && error?.advice == "run `dcosforge start`")
+    #expect(try bench.power(.restart, force: true).status == .success)
   }
 
   @Test func aMasterThatDoesNotComeBackEndsTheRestart() throws {

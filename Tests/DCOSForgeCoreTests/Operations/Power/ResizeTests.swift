@@ -1,3 +1,5 @@
+@testable import ForgeClusterAccess
+@testable import ForgeNodeProtocol
 @testable import DCOSForgeCore
 @testable import ForgeEngine
 @testable import ForgeModel
@@ -90,6 +92,30 @@ import Testing
     }
   }
 
+  @Test(arguments: [("DYNAMIC", 5000, true), ("DYNAMIC", 3000, false), ("STATIC", 7000, false)])
+  func anAgentDoesNotShrinkBelowItsReservations(type: String, mem: Int, isRefused: Bool) throws {
+    var bench = try bench()
+    bench.spec.nodes[4].size.memory = .gibibytes(4)
+    let (agent, wanted) = (bench.spec.nodes[4], bench.wanted)
+    let state = """
+      {"id": "S0", "frameworks": [], "resources": {"cpus": 2, "mem": 7168},
+       "reserved_resources_full": {"kafka": [{"name": "mem", "scalar": {"value": \(mem)},
+         "reservations": [{"type": "\(type)", "role": "kafka"}]}]}}
+      """
+    let output = ClusterQuestion.text([(.agent, HTTPReading(url: "/state", text: state))])
+    var observed = try Simulation.run(on: bench.cluster) { cluster in
+      let context = cluster.context()
+      let connections = NodeConnections(wanted.spec, keys: wanted.keys, shell: context.shell)
+      return try await Observer(
+        blueprint: Blueprint(wanted), context: context, connections: connections
+      ).observe()
+    }.value
+    observed.agents[agent.name] = try AgentStateReport(
+      CommandResult(status: .exited(0), standardOutput: output), on: agent)
+    let refusals = Planner(wanted, observed: observed).plan().refusals
+    #expect(refusals.map(\.observed) == (isRefused ? ["memory: 8GiB → 4GiB"] : []))
+  }
+
   @Test func aWipeIsRefusedWhileThePoolOfItsDiskIsMissing() throws {
     var bench = try bench()
     bench.spec.nodes[4].size.dataDisks = [DataDisk(mount: "/a", size: .gibibytes(1), pool: "none")]
@@ -122,6 +148,11 @@ import Testing
     #expect(!report.plan.steps.contains { $0.id.kind == .preparedLayer })
     // Only the VM's metadata names the pool now.
     bench.spec.nodes[4].size.dataDisks = []
+    let spec = bench.spec
+    let listed = try Simulation.run(on: bench.cluster) {
+      try await Destroy(spec, context: $0.context()).inventory()
+    }.value.filter { $0.hasPrefix("data disk") }
+    #expect(listed.count == 2 && listed[0] == "data disk /var/lib/mesos (100GiB) of lxb001")
     try bench.destroy()
     #expect(bench.volumes == ["lxb001-1.qcow2"])
   }

@@ -59,7 +59,24 @@ package struct AgentStateReport: Hashable, Sendable {
       var state: String
     }
 
-    enum CodingKeys: String, CodingKey { case id, frameworks, ended = "completed_frameworks" }
+    struct Totals: Decodable {
+      var cpus: Double?
+      var mem: Double?
+    }
+    struct Resource: Decodable {
+      struct Scalar: Decodable { var value: Double }
+      struct Reservation: Decodable { var type: String? }
+      var name: String
+      var scalar: Scalar?
+      var reservations: [Reservation]?
+    }
+    enum CodingKeys: String, CodingKey {
+      case id, frameworks, resources
+      case ended = "completed_frameworks"
+      case reserved = "reserved_resources_full"
+    }
+    var resources: Totals?
+    var reserved: [String: [Resource]]?
 
     var id: String
     var frameworks: [Framework]
@@ -72,6 +89,8 @@ package struct AgentStateReport: Hashable, Sendable {
   package var running: Set<String> = []
   /// Those of tasks that came to their own good end, or that their framework ended.
   package var finished: Set<String> = []
+  /// What dynamic reservations leave of its CPUs, and of its memory in MiB; no entry without any.
+  package var unreserved: [MachinePart: Double] = [:]
 
   /// Reads the answer to ``ClusterQuestion/agentState``; throws category `step` when it is torn or
   /// no such account.
@@ -81,6 +100,15 @@ package struct AgentStateReport: Hashable, Sendable {
     let reading = try report.answer(to: .agent, of: action, on: node)
     let answer = try reading.answer(Answer.self, from: "the Mesos agent", on: node)
     id = answer.id
+    let reserved = (answer.reserved ?? [:]).values.joined().filter {
+      $0.reservations?.contains { $0.type == "DYNAMIC" } == true
+    }
+    for (part, name, total) in [
+      (MachinePart.vcpus, "cpus", answer.resources?.cpus), (.memory, "mem", answer.resources?.mem),
+    ] {
+      let amounts = reserved.filter { $0.name == name }.compactMap(\.scalar?.value)
+      if let total, !amounts.isEmpty { unreserved[part] = total - amounts.reduce(0, +) }
+    }
     for executor in (answer.frameworks + (answer.ended ?? [])).flatMap({
       ($0.executors ?? []) + ($0.ended ?? [])
     }) {

@@ -59,7 +59,7 @@ package struct Workloads: Hashable, Sendable {
     for kind in Workload.Kind.allCases where kind != .group {
       guard failures[kind] == nil, backup.failures[kind] == nil else {
         let side = failures[kind] == nil ? "backup" : "cluster"
-        lines.append("\(kind.plural): cannot be compared; those of the \(side) are unknown")
+        lines.append("\(kind.plural): cannot be compared: no list from the \(side)")
         continue
       }
       let (live, saved) = (contents(of: kind), backup.contents(of: kind))

@@ -41,7 +41,7 @@ package struct ServedInstallation: Hashable, Sendable {
         .step, "\(url) serves another DC/OS configuration than the cluster runs", on: name,
         observed: "served: \(ids.served.isEmpty ? "unknown" : ids.served.shortened(to: 80)), "
           + "running: \(ids.active.shortened(to: 80))",
-        advice: "serve the genconf/serve of the last installation or upgrade, \(alternative)")
+        advice: "publish genconf/serve from the last installation or upgrade there, \(alternative)")
     }
     installer = sum
   }
