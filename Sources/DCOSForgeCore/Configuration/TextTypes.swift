@@ -131,17 +131,24 @@ extension ScalarType where Value == String {
       ["/", "/home", "/var", "/var/lib"].contains(path)
         || trees.contains { (path + "/").hasPrefix($0 + "/") }
     }
+    // DC/OS would not offer it (make_disk_resources.py).
+    @Sendable func isMisspeltVolume(_ path: String) -> Bool {
+      path.hasPrefix("/dcos/volume") && path.wholeMatch(of: #//dcos/volume[0-9]+/#) == nil
+    }
     return text(
-      "an absolute path such as /var/lib/mesos", pattern: "^(/[A-Za-z0-9_][A-Za-z0-9_.-]*)+$"
+      "a mount point such as /var/lib/mesos", pattern: "^(/[A-Za-z0-9_][A-Za-z0-9_.-]*)+$"
     ) { path in
       let parts = path.split(separator: "/", omittingEmptySubsequences: false)
       let name = word("", first: "A-Za-z0-9_", rest: "A-Za-z0-9_.-", length: 1...60)
       return path.hasPrefix("/") && path.utf8.count <= 120 && !isReserved(path)
+        && !isMisspeltVolume(path)
         && parts.dropFirst().allSatisfy { name.accepts($0) }
     }.explained {
       isReserved($0)
         ? "the operating system needs this directory on the system disk"
-        : "at most 120 letters, digits and _.-/, without a trailing slash"
+        : isMisspeltVolume($0)
+          ? "a Mesos MOUNT disk is /dcos/volume0, /dcos/volume1 and so on"
+          : "an absolute path of at most 120 letters, digits and _.-/, without a trailing slash"
     }
   }
 

@@ -168,10 +168,10 @@ extension ClusterHealth {
   }
 
   /// The way on where the first failing check is wrong, to be appended to other advice; empty where
-  /// ignoring it would not help, as for those in `needed`.
+  /// ignoring it would not help, as for those in `needed`, and for ZooKeeper and Mesos themselves.
   package func ignoreAdvice(except needed: [HealthComponent] = []) -> String {
     guard verdict == .degraded, let check = (firstCause ?? firstUnknown)?.component, check > .ssh,
-      !needed.contains(check)
+      !(needed + [.exhibitor, .mesosMaster, .mesosAgent]).contains(check)
     else { return "" }
     return
       "; if the check does not apply to this cluster, add \(check.rawValue) to health.ignore in "

@@ -25,7 +25,8 @@ extension KnownFaults {
     KnownFault(
       "machine-off", "the node's VM is not running",
       cause: "the VM was powered off, from the guest or manually, or its host rebooted",
-      fix: "start the VM; its services start automatically", command: "dcosforge start NODE",
+      fix: "start every VM that is off; its services start automatically",
+      command: "dcosforge start",
       source: "libvirt: VIR_DOMAIN_SHUTOFF"),
     KnownFault(
       "link-down", "the VM's network link is down",

@@ -28,11 +28,12 @@ package struct DataDisk: Hashable, Sendable {
     "data-" + SHA256Sum(hashing: Array(mount.utf8)).description.prefix(8)
   }
 
+  /// Its size, file system and pool.
+  private var settings: String { "\(size) \(fileSystem.rawValue)" + (pool.map { " \($0)" } ?? "") }
+
   /// The disks as ownership metadata records them, such as `/data 9GiB xfs fast`; nil for none.
   package static func text(_ disks: [DataDisk]) -> String? {
-    let entries = disks.sorted { $0.mount < $1.mount }.map {
-      "\($0.mount) \($0.size) \($0.fileSystem.rawValue)" + ($0.pool.map { " \($0)" } ?? "")
-    }
+    let entries = disks.sorted { $0.mount < $1.mount }.map { "\($0.mount) \($0.settings)" }
     return entries.isEmpty ? nil : entries.joined(separator: ", ")
   }
 
@@ -46,6 +47,17 @@ package struct DataDisk: Hashable, Sendable {
       return DataDisk(
         mount: words[0], size: size, fileSystem: fileSystem, pool: words.dropFirst(3).first)
     }
+  }
+
+  /// What differs between two ``text(_:)``s, disk by disk.
+  static func changes(from old: String, to new: String) -> String {
+    let (old, new) = (list(in: old), list(in: new))
+    let changed = old.filter { !new.contains($0) }.map { disk in
+      new.first { $0.mount == disk.mount }.map { "\(disk.mount) \(disk.settings) → \($0.settings)" }
+        ?? "remove \(disk.mount)"
+    }
+    let added = new.filter { disk in !old.contains { $0.mount == disk.mount } }
+    return (changed + added.map { "add \($0.mount) \($0.settings)" }).joined(separator: ", ")
   }
 
   /// Whether a VM gets from one list to the other without losing or hiding data: disks only grow,

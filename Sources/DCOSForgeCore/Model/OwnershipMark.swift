@@ -203,7 +203,10 @@ package struct MachineChange: Hashable, Sendable {
   }
 
   /// `memory: 8GiB → 16GiB`; of host keys the fingerprints.
-  package var description: String { "\(part.rawValue): \(brief(made)) → \(brief(wanted))" }
+  package var description: String {
+    let disks = part == .dataDisks ? DataDisk.changes(from: made, to: wanted) : ""
+    return "\(part.rawValue): " + (disks.isEmpty ? "\(brief(made)) → \(brief(wanted))" : disks)
+  }
 
   private func brief(_ value: String) -> String {
     guard part == .hostKey, let key = HostKey.publicKey(inLine: value) else { return value }

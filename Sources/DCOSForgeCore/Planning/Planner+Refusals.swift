@@ -96,7 +96,9 @@ extension Planner {
         }
         .joined(separator: "\n"),
         advice: need == .keys
-          ? Self.way(need, name) : "revert the change, or \(Self.way(need, name))")
+          ? Self.way(need, name)
+          : "revert the change, or \(Self.way(need, name))"
+            + (situation.vm?.mark.dataDisks.isEmpty == false ? " (erases its data disks)" : ""))
     case .create, .remake, .replace:
       return addressRefusal(situation.node) ?? diskRefusal(situation.node)
     case .keep, .start, .restart: return nil

@@ -26,8 +26,17 @@ import Testing
     #expect(texts.map { DataDisk.list(in: $0 ?? "") } == spec.nodes.map(\.size.dataDisks))
   }
 
+  @Test func aChangeNamesOnlyTheDisksThatDiffer() {
+    let change = MachineChange(
+      .dataDisks, made: "/a 1GiB xfs, /b 1GiB xfs, /c 1GiB xfs",
+      wanted: "/a 1GiB xfs, /b 2GiB xfs, /d 1GiB ext4 ssd", role: .agent)
+    #expect(
+      change.description == "data-disks: /b 1GiB xfs → 2GiB xfs, remove /c, add /d 1GiB ext4 ssd")
+  }
+
   @Test(arguments: [
     "/", "/etc/x", "/var", "/var/lib", "data", "/data/", "/a/../etc", "//a", "/a b", "/a,b", "/ok",
+    "/dcos/volumes0", "/dcos/volume",
   ])
   func anUnusableOrRepeatedMountPointIsAnErrorAtItsLine(mount: String) {
     let reading = readClusterFile(

@@ -77,7 +77,7 @@ package struct Power: Sendable {
     }
     return ForgeError(
       .refused, "cannot be restarted while most masters are off", on: spec.name,
-      observed: off.map(\.name.description).joined(separator: ", "),
+      observed: "shut off: " + off.map(\.name.description).joined(separator: ", "),
       advice: "run `dcosforge start`", disposition: .final)
   }
 

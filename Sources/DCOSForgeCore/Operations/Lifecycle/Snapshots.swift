@@ -113,6 +113,7 @@ package struct Snapshots: Sendable {
       }
       throw error
     }
+    report("created snapshot \(name)")
     try await start(machines)
   }
 

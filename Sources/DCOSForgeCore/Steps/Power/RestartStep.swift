@@ -27,6 +27,7 @@ struct RestartStep: Step {
     } else if mustRejoin, vm.record.state.isOn, masters.count > 1 {
       try await context.waitForMajority(without: node, before: "restart")
     }
+    var outcomes: [StepOutcome] = []
     if isMember, node.role.isAgent, vm.record.state == .running,
       context.blueprint.wanted.drainsAgents
     {
@@ -34,14 +35,15 @@ struct RestartStep: Step {
       try await context.machines.updateMarks(of: [node]) { $0.pending.insert(.reactivation) }
       context.progress("draining")
       try await AgentMaintenance(agent: node).drain(context)
+      outcomes.append(.changed("drained"))
     }
 
     _ = try await StopStep(node: node, isForced: isForced).run(context)
     let stopped = context.now
-    let start = try await StartStep(node: node, appliesChanges: appliesChanges).run(context)
+    outcomes.append(try await StartStep(node: node, appliesChanges: appliesChanges).run(context))
     context.progress("booting")
     _ = try await ReachableStep(node: node).waitForBoot(context.limited(to: context.limits.boot))
-    let disks = try await DisksStep(node: node).run(context)
+    outcomes.append(try await DisksStep(node: node).run(context))
 
     if mustRejoin {
       try await context.waitForMasters(
@@ -49,10 +51,10 @@ struct RestartStep: Step {
         advice: "no further node was restarted; run `dcosforge diagnose`"
       ) { $0.problem(on: node, in: Self.services) }
     } else if isMember, node.role.isAgent {
-      _ = try await ReactivateStep(agent: node).run(context)
+      outcomes.append(try await ReactivateStep(agent: node).run(context))
       _ = try await JoinStep(agent: node).run(context.limited(to: context.limits.join))
     }
-    let notes = [start, disks].compactMap { if case .changed(let text) = $0 { text } else { nil } }
+    let notes = outcomes.compactMap { if case .changed(let text) = $0 { text } else { nil } }
     return .changed(
       (notes + ["back after \(context.now.since(stopped).brief)"]).joined(separator: "; "))
   }

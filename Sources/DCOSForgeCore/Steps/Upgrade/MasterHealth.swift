@@ -61,7 +61,7 @@ extension StepContext {
     try await limited(to: limits.quorum).wait(timeout: timeout()) { () -> PollResult<Void> in
       let health = await reader.read()
       guard let status = await blocker(health) else { return .done(()) }
-      return .pending(status, timeout(status, health.ignoreAdvice(except: HealthComponent.quorum)))
+      return .pending(status, timeout(status, health.ignoreAdvice()))
     }
   }
 }

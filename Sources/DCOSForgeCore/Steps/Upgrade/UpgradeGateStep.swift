@@ -23,7 +23,7 @@ struct UpgradeGateStep: Step {
         let node = health.firstCause?.node.description ?? spec.name
         var error = refusal("unhealthy", health.summary, on: node)
         error.code = health.faultCode
-        error.advice += health.ignoreAdvice(except: HealthComponent.quorum + [.marathon])
+        error.advice += health.ignoreAdvice(except: [.marathon])
         return .pending(health.summary, error)
       }
       return await blocker(context) ?? .done(.unchanged("\(health.summary); no deployments"))

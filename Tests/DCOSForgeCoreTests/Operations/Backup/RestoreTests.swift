@@ -83,7 +83,12 @@ import Testing
   @Test(arguments: 1...12)
   func aDroppedConnectionIsRetried(command: Int) throws {
     let cluster = cluster(faults: [.connectionDropped(Self.masters[1], atCommand: command + 2)])
-    #expect(try restore(on: cluster).status == .success)
+    let report = try restore(on: cluster)
+    #expect(report.status == .success)
+    let replaced = try #require(
+      report.records.filter { $0.step.id.kind == .replaceData }.map(\.ended).max())
+    #expect(
+      report.records.allSatisfy { $0.step.id.kind != .resumeServices || $0.started >= replaced })
     expectRestored(cluster)
   }
 

@@ -95,6 +95,15 @@ import Testing
     #expect(health.verdict == .down && health.firstCause != nil && health.ignoreAdvice().isEmpty)
   }
 
+  @Test func nobodyIsAdvisedToIgnoreAMesosMaster() throws {
+    let bench = bench(ignoring: [])
+    try bench.up()
+    bench.cluster.plant(.componentFails(Self.master, .mesosMaster))
+    let health = try diagnose(bench).health
+    #expect(health.verdict == .degraded && health.firstCause?.component == .mesosMaster)
+    #expect(health.ignoreAdvice().isEmpty)
+  }
+
   @Test func twoFrozenMesosMastersAreNoQuorum() {
     var sample = HealthSample()
     for name in ["lxzk02", "lxzk03"] { sample.answer(name, .mesosMaster) { $0.status = 28 } }

@@ -116,7 +116,9 @@ import Testing
     let first = Bench(seed: 2, spec: spec)
     try first.up()
     let world = first.cluster.state
-    #expect(try first.power(.restart, ["lxb001"], drain: true).status == .success)
+    let report = try first.power(.restart, ["lxb001"], drain: true)
+    #expect(report.status == .success)
+    #expect("\(report.records[0].outcome)".contains("drained; started; reactivated; back after"))
     let count = first.cluster.state.changes - world.changes
     #expect(count == 6)
     for change in 1...count {
