@@ -58,7 +58,9 @@ import Testing
   @Test func anEndlessJournalIsCutOff() async throws {
     let line = LogReportTests.line(9, #""again""#).dropLast()
     try journal("yes \(NodeScript.quote(String(line)))\n")
-    let (entries, reading) = try await read(LogRequest(units: ["a.service"]))
+    // Without the script's timeout, which a busy machine would reach before the limit.
+    let (entries, reading) = try await read(
+      LogRequest(units: ["a.service"]), before: #"timeout() { "${@:4}"; }"#)
     #expect(reading.isCut && reading.isWhole && reading.faults.isEmpty)
     let size = entries.count * (line.utf8.count + 1)
     #expect((LogRequest.byteLimit - 1000...LogRequest.byteLimit).contains(size))
