@@ -30,7 +30,6 @@ def cases() -> Iterator[tuple[str, dict[str, Callable[[], Cost]]]]:
     domains = said("virsh", "list", "--name").split()
     ways: dict[str, list[object]] = {
         "virsh start, then wait": ["sh", "-c", BY_HAND, DCOSFORGE, *domains],
-        "dcosforge start": [DCOSFORGE, "start"],
         "dcosforge up": [DCOSFORGE, "up"],
     }
     yield (
