@@ -1,3 +1,4 @@
+import ForgeClusterAccess
 package import ForgeEngine
 import ForgePorts
 import ForgePlanning
@@ -28,8 +29,6 @@ package struct Snapshots: Sendable {
 
   /// The most calls under way: the wait for its turn counts towards the limit of each.
   private static let atOnce = 16
-  /// The pause between two looks at machines that power off.
-  private static let pause = Duration.seconds(1)
 
   /// Makes the operation; `report` gets what is done, while it happens.
   package init(
@@ -109,7 +108,7 @@ package struct Snapshots: Sendable {
     } catch {
       try? await delete(name, of: machines)
       do throws(ForgeError) { try await start(machines) } catch {
-        report("some VMs may be off: run `dcosforge up` to start them")
+        report("some VMs may be off: run `dcosforge start`")
       }
       throw error
     }
@@ -164,32 +163,16 @@ package struct Snapshots: Sendable {
       // Not while a group powers off: it could not be started again yet.
       if context.stop.isRaised { throw .stopped }
       report("shutting down the \(text)")
-      try await onEach(group) { (hypervisor, machine) async throws(ForgeError) in
-        if machine.state == .paused { try await hypervisor.startDomain(uuid: machine.uuid) }
-        try await hypervisor.shutDownDomain(
-          uuid: machine.uuid, at: context.clock.wallMilliseconds / 1000)
+      let stillOn = try await context.shutDown(group.map(\.record)) { () async throws(ForgeError) in
+        try await context.hypervisors.domains()
       }
-      try await awaitPowerOff(of: group)
-    }
-  }
-
-  private func awaitPowerOff(of group: [Machine]) async throws(ForgeError) {
-    let end = context.clock.now.advanced(by: LimitSpec.powerOff)
-    let awaited = Set(group.map(\.record.uuid))
-    while true {
-      let left = try await machines().filter {
-        awaited.contains($0.record.uuid) && $0.record.state.isOn
-      }
-      guard !left.isEmpty else { return }
-      guard context.clock.now < end else {
-        let names = left.map(\.mark.node.description)
-        throw ForgeError(
-          .timeout, "did not power off within \(LimitSpec.powerOff.brief)",
-          on: names.joined(separator: ", "),
-          advice: "see what is blocking the shutdown: dcosforge console \(names[0]); "
-            + "once it is off, run `dcosforge up` to start it", disposition: .final)
-      }
-      do { try await context.clock.sleep(for: Self.pause) } catch { throw .stopped }
+      let names = stillOn.compactMap(\.mark?.node.description)
+      guard let first = names.first else { continue }
+      throw ForgeError(
+        .timeout, "did not power off within \(LimitSpec.powerOff.brief)",
+        on: names.joined(separator: ", "),
+        advice: "`dcosforge console \(first)` shows what blocks the shutdown; "
+          + "once the VM is off, run `dcosforge start`", disposition: .final)
     }
   }
 

@@ -65,6 +65,16 @@ import Testing
     #expect(error?.category == .refused)
   }
 
+  @Test func aVMThatIsStillBootingIsShutDownToo() throws {
+    let bench = Bench(seed: 66)
+    try bench.up()
+    try on(bench) { snapshots in
+      try await snapshots.create("one")
+      try await snapshots.create("two")
+    }
+    #expect(try on(bench) { try await $0.list() }.map(\.name) == ["one", "two"])
+  }
+
   @Test func aRestoreBringsBackWhatWasThere() throws {
     let bench = Bench(seed: 62)
     try bench.up(until: .preflight)
