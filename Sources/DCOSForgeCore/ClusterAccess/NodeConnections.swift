@@ -12,7 +12,7 @@ package actor NodeConnections {
   private var open: [NodeName: any NodeConnection] = [:]
 
   /// 15 s, or `limits.answer` if that is longer.
-  private let connectTimeout: Duration
+  package nonisolated let connectTimeout: Duration
   /// For one query on a node: 30 s, or `limits.answer` if that is longer.
   package nonisolated let queryTimeout: Duration
 

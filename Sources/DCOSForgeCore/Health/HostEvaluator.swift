@@ -25,12 +25,8 @@ struct HostEvaluator {
 
   private var machine: Observation {
     switch seen.machine {
-    case .domain(.running) where seen.isLinkDown:
-      .fail("the VM's network link is down in libvirt", .linkDown)
-    case .domain(.running): .ok("running")
-    case .domain(.paused): .fail("the VM is paused", .machinePaused)
-    case .domain(.crashed): .fail("the VM has crashed", .machineCrashed)
-    case .domain(.shutoff): .fail("the VM is shut off", .machineOff)
+    case .domain(let state):
+      state.fault(isLinkDown: seen.isLinkDown).map { .fail($0.text, $0.code) } ?? .ok("running")
     case .absent: .fail("the VM does not exist", .machineGone)
     case .foreign: .fail("a VM with this name is not managed by this cluster", .machineForeign)
     case .existing: .ok("existing machine")

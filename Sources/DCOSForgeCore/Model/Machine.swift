@@ -322,6 +322,16 @@ package struct DomainRecord: Hashable, Sendable {
 
     /// Whether the VM has power.
     package var isOn: Bool { self == .running || self == .paused }
+
+    /// Why a VM in this state cannot be reached; nil if libvirt knows no reason.
+    package func fault(isLinkDown: Bool) -> (text: String, code: FaultCode)? {
+      switch self {
+      case .running: isLinkDown ? ("the VM's network link is down in libvirt", .linkDown) : nil
+      case .paused: ("the VM is paused", .machinePaused)
+      case .crashed: ("the VM has crashed", .machineCrashed)
+      case .shutoff: ("the VM is shut off", .machineOff)
+      }
+    }
   }
 
   /// libvirt's name.

@@ -95,6 +95,22 @@ struct StepContext: Sendable {
       })
   }
 
+  /// The error with its cause, if libvirt knows why one of these nodes does not respond.
+  func addingVMFault(of nodes: [NodeSpec], to error: ForgeError) async -> ForgeError {
+    guard [.nodeSilent, .portsSilent].contains(error.code) else { return error }
+    for node in nodes where node.existing == nil {
+      guard let vm = try? await machines.vm(of: node).record,
+        let fault = vm.state.fault(isLinkDown: vm.isLinkDown)
+      else { continue }
+      var error = error
+      error.code = fault.code
+      error.observed = "\(node.name): \(fault.text)\n\(error.observed)"
+      error.advice = "run `dcosforge up`, which brings the VM back and continues"
+      return error
+    }
+    return error
+  }
+
   /// A reader of these nodes' health, DC/OS's own checks included.
   func healthReader(for nodes: [NodeSpec]? = nil) -> HealthReader {
     var spec = spec

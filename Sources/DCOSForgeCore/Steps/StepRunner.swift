@@ -49,12 +49,12 @@ package struct StepRunner: Sendable {
     do throws(ForgeError) {
       return try await step(for: planned).run(context)
     } catch {
+      guard let node = id.node.flatMap(spec.node) else { throw error }
+      var error = await context.addingVMFault(of: [node], to: error)
       // These errors advise `wipe`, which refuses existing machines.
-      guard [.leftovers, .installationFailed].contains(error.code),
-        id.node.flatMap(spec.node)?.existing != nil
-      else { throw error }
-      var error = error
-      error.advice = ExistingMachine.reimaging
+      if [.leftovers, .installationFailed].contains(error.code), node.existing != nil {
+        error.advice = ExistingMachine.reimaging
+      }
       throw error
     }
   }

@@ -1,3 +1,4 @@
+import ForgeEngine
 @testable import ForgeModel
 @testable import ForgeRehearsal
 @testable import ForgeReporting
@@ -105,6 +106,16 @@ import Testing
     #expect(simulationRun.commandRuns.count == 2)
     #expect(simulationRun.commandRuns.first?.isWell == false)
     #expect(simulationRun.commandRuns.last?.isWell == true)
+  }
+
+  @Test(arguments: ["lxzk02@9m", "lxb001@100s", "lxb001@20s"])
+  func aStepThatLosesItsNodeSaysThatTheVMIsOff(_ when: String) throws {
+    let fault = try FaultSyntax.fault("powers-off=\(when)", of: Samples.spec)
+    let run = Simulated.rehearsal.trial(Scenario(seed: 1, faults: [fault])).commandRuns.first
+    let error = try #require(run?.report?.records.compactMap(\.failure).first)
+    #expect(error.code == .machineOff)
+    #expect(error.observed.hasPrefix("\(when.prefix(6)): the VM is shut off"))
+    #expect(error.summary.contains("waiting for SSH") == when.hasSuffix("@20s"))
   }
 
   @Test func aKilledRunIsContinuedByTheNext() throws {

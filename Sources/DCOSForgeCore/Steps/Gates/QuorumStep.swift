@@ -42,7 +42,7 @@ extension StepContext {
           reasons.isEmpty
           ? "\(good) of \(gate.needed) consecutive checks passed"
           : reasons.map(\.description).joined(separator: "; ")
-        return .pending(status, quorumTimeout(reasons))
+        return .pending(status, await addingVMFault(of: masters, to: quorumTimeout(reasons)))
       }
     }
   }

@@ -15,6 +15,8 @@ struct ReachableStep: Step {
 
   /// An existing machine is not booting, so it gets less time than a VM.
   private static let existingTimeout = Duration.seconds(60)
+  /// The wait ends this long before the engine cancels the step, to read the VM's console.
+  private static let consoleTime = Duration.seconds(2)
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
     let started = context.now
@@ -57,10 +59,13 @@ struct ReachableStep: Step {
   func waitForBoot(
     _ context: StepContext, then: () async throws(ForgeError) -> Void = {}
   ) async throws(ForgeError) -> CloudInitReport {
+    let end = context.deadline.advanced(by: .zero - Self.consoleTime)
+    var last: ForgeError?
     do throws(ForgeError) {
-      return try await context.forge.poll(until: context.deadline, every: .fixed(.seconds(2))) {
+      return try await context.forge.poll(until: end, every: .fixed(.seconds(2))) {
         do throws(ForgeError) {
-          _ = try await context.connections.connection(to: node)
+          _ = try await context.connections.connection(
+            to: node, timeout: min(context.connections.connectTimeout, end.since(context.now)))
           let result = try await context.run(
             .awaitCloudInit, on: node, timeout: context.deadline.since(context.now))
           let report = try CloudInitReport(result, on: node)
@@ -68,6 +73,9 @@ struct ReachableStep: Step {
           return .done(report)
         } catch {
           guard error.disposition == .retry else { return .failed(error) }
+          // An attempt that was cut short says less than the previous one.
+          if context.now >= end, let last { return .failed(last) }
+          last = error
           let status = error.observed.isEmpty ? error.summary : error.observed
           context.progress(status)
           return .pending(status, error)
