@@ -133,7 +133,7 @@ struct ClusterFileDecoder {
       }
       // A place for anchors, as in Compose files.
       if path.isEmpty, name.hasPrefix("x-") { continue }
-      let guess = isFull ? nil : nearest(to: name, among: known.filter { values[$0] == nil })
+      let guess = isFull ? nil : guess(name, pair.value, among: known.filter { values[$0] == nil })
       guess.map { _ = guessed.insert($0) }
       report(unknown(pair.key, name, guess: guess, known: known, at: path))
     }
@@ -159,12 +159,23 @@ struct ClusterFileDecoder {
     }
   }
 
+  /// `disks: [...]` means `data_disks`, although `disk` is spelled more like it.
+  private func guess(_ name: String, _ value: YAMLNode, among known: [String]) -> String? {
+    if case .sequence = value.content, let key = known.first(where: { $0.hasSuffix("_\(name)") }) {
+      return key
+    }
+    return nearest(to: name, among: known)
+  }
+
   private func unknown(
     _ key: YAMLNode, _ name: String, guess: String?, known: [String], at path: String
   ) -> Finding {
+    let sections = isFull ? [] : ClusterFile.sections(with: name, below: path)
     let hint =
       if let guess {
         "did you mean \"\(guess)\"?"
+      } else if !sections.isEmpty {
+        "this key belongs in \(sections.joined(separator: " or "))"
       } else {
         "valid keys: \(known.joined(separator: ", "))"
       }

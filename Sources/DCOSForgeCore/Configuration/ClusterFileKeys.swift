@@ -49,6 +49,19 @@ extension ClusterFile {
   /// Every key with its default.
   static let description = keys.map { $0.describe(ClusterFile()) }
 
+  /// The sections below a path that have this key, such as `hypervisor` and `nodes[]`.
+  static func sections(with name: String, below path: String) -> [String] {
+    func search(_ keys: [KeyDescription], prefix: String) -> [String] {
+      keys.flatMap { key in
+        let section = prefix + key.name + (key.isList ? "[]" : "")
+        return (key.children.contains { $0.name == name } ? [section] : [])
+          + search(key.children, prefix: section + ".")
+      }
+    }
+    let prefix = path.isEmpty ? "" : path.filter { !$0.isNumber } + "."
+    return search(description, prefix: "").filter { $0.hasPrefix(prefix) }
+  }
+
   private static let importedKeys: [Key<Imported>] = [
     .optional(
       "cluster_id", \.clusterID, .clusterID, "The ID that DC/OS gave the cluster", required: true,

@@ -53,6 +53,10 @@ struct FaultyFile: Sendable, CustomTestStringConvertible {
     .below(
       "unknown-key", "ssh: {authorized-keys: []}", 7, hint: "did you mean \"authorized_keys\"?"),
     .below("unknown-key", "time: {zone: x}", 8, hint: "valid keys: servers"),
+    .below("unknown-key", "time: {cidr: x}", 8, hint: "valid keys: servers"),
+    .below("unknown-key", "cidr: 10.0.0.0/24", 1, hint: "this key belongs in network"),
+    .below("unknown-key", "sizes: {agent: {disks: []}}", 17, hint: "did you mean \"data_disks\"?"),
+    .below("unknown-key", "sizes: {agent: {disks: 9GiB}}", 17, hint: "did you mean \"disk\"?"),
     .below("duplicate-key", "version: 1", 1),
     .below("bad-key", "? [a]\n: b", 3), .below("bad-key", "? {a: b}\n: b", 3),
     // Values.
