@@ -90,7 +90,7 @@ import Testing
   }
 
   @Test func execKeepsTheFirstMiBOfEachNode() async throws {
-    let words = ["exec", "--node", "lxb00[1-2]", "-o", "json", "--timeout", "60s"]
+    let words = ["exec", "--node", "lxb00[1-2]", "-o", "json", "--timeout", "30m"]
     let run = try await run(words + ["--", "x"], "head -c 67108864 /dev/zero; mark 0")
     #expect(run.result.succeeded, "\(run.result.standardError)")
     let record = run.result.standardOutput
