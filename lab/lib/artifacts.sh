@@ -43,11 +43,11 @@ artifact_build() {
   [ -d "$folder" ] && return 0
   new=$(mktemp -d "$LAB_CACHE/new.XXXXXX")
   chmod 755 "$new"
-  say "building ${folder##*/} (once per recipe; log: $LAB_CACHE/${folder##*/}.log)"
+  say "building ${folder##*/} (will be cached; log: $LAB_CACHE/${folder##*/}.log)"
   if ! "$builder" "$new" "${@:3}" >"$LAB_CACHE/${folder##*/}.log" 2>&1; then
     tail -n 20 "$LAB_CACHE/${folder##*/}.log" >&2
     rm -rf --one-file-system "$new"
-    die "building ${folder##*/} failed; the whole log: $LAB_CACHE/${folder##*/}.log"
+    die "building ${folder##*/} failed; full log: $LAB_CACHE/${folder##*/}.log"
   fi
   mv -T "$new" "$folder"
   say "built ${folder##*/} in $((SECONDS - started)) s"

@@ -52,7 +52,7 @@ hypervisor_start() {
     return 0
   fi
   emulator=$(emulator_folder)
-  [ -d "$emulator" ] || die "the emulator is missing; 'lab build' fetches it"
+  [ -d "$emulator" ] || die "the emulator is missing; run 'lab/lab build'"
   hypervisor_configure
   rm -f "$LAB_STATE"/run/{init.pid,ready}
   say "starting the private libvirtd (state in $LAB_STATE)"
@@ -78,7 +78,7 @@ hypervisor_stop() {
   kill -KILL "$pid"
   while hypervisor_pid >/dev/null; do
     tries=$((tries + 1))
-    [ "$tries" -le 300 ] || die "process $pid does not end"
+    [ "$tries" -le 300 ] || die "process $pid did not exit"
     sleep 0.1
   done
 }
@@ -104,10 +104,10 @@ choose_accelerator() {
     if [ ! -c /dev/kvm ]; then
       echo emulation >"$kept"
     elif guest_runs kvm 20; then
-      say 'KVM works: a guest ran'
+      say 'KVM works: a test guest booted'
       echo kvm >"$kept"
     else
-      say 'KVM does not work, no guest ran within 20 s: the machines are emulated'
+      say 'a KVM test guest did not boot within 20 s: the VMs will be emulated'
       echo emulation >"$kept"
     fi
   fi
@@ -119,7 +119,7 @@ choose_accelerator() {
 # The command ends when the caller does: the death signal passes what nsenter does not forward.
 hypervisor_run() {
   local pid
-  pid=$(hypervisor_pid) || die "the hypervisor is not running; 'lab start' starts it"
+  pid=$(hypervisor_pid) || die "the hypervisor is not running; run 'lab/lab start'"
   # shellcheck disable=SC2016
   exec env LIBVIRT_DEFAULT_URI="$LAB_URI" DCOSFORGE_LAB_URI="$LAB_URI" \
     nsenter --target "$pid" --net --mount --pid --ipc \

@@ -51,7 +51,7 @@ package struct UpgradeFindings: Sendable {
   }
 
   private static let noWayBack =
-    "downgrades are not supported: restore a backup instead, see docs/upgrading.md"
+    "downgrades are not supported: restore a snapshot, or rebuild the cluster (docs/upgrading.md)"
   private static let noWay =
     "no documented upgrade path reaches this version; `dcosforge up --accept-risk` upgrades anyway"
 

@@ -8,7 +8,8 @@ extension UpgradePaths {
     guard from <= to else {
       return [
         "an older version may not read data stored by Marathon, Mesos and dcos-net: roll back "
-          + "only if no \(from) master has been the leader; otherwise restore the backup"
+          + "only if no \(from) master has been the leader; otherwise restore a snapshot, or "
+          + "rebuild the cluster and restore the backup"
       ]
     }
     let faults = faults.filter { fault in

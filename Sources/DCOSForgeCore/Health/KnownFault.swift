@@ -115,6 +115,9 @@ package struct KnownFault: Sendable {
     }
     var fault = self
     (fault.fix, fault.command) = (fill(fix), fill(command))
+    if node.role == .publicAgent, command.hasSuffix(" dcos-mesos-slave") {
+      fault.command += "-public"
+    }
     // An existing machine has no domain, and no console that dcosforge could open.
     if node.existing != nil, command.contains("virsh") || command.contains("dcosforge console") {
       fault.command = ""

@@ -38,8 +38,8 @@ extension KnownFaults {
       ],
       cause: "the machine has too little memory: 8 GiB is recommended",
       fix:
-        "increase `sizes.master.memory` in the cluster file, then run `dcosforge wipe NODE "
-        + "--rejoin`",
+        "increase `sizes.master.memory` in the cluster file, then run `dcosforge up`, which "
+        + "restarts the masters one at a time",
       command: "dcosforge exec --node NODE -- free -m",
       source: "OpenJDK: OutOfMemoryError, os::commit_memory; systemd.service(5): OOMPolicy"),
     KnownFault(
@@ -146,8 +146,8 @@ extension KnownFaults {
         "the server is down or unreachable from the node; external names do not resolve, so "
         + "image pulls fail",
       fix:
-        "restore the server, or set others in `network.resolvers` and in `resolvers` of the "
-        + "DC/OS configuration",
+        "restore the server, or change `resolvers` in the DC/OS configuration and run "
+        + "`dcosforge up`; changing `network.resolvers` requires reimaging the VMs",
       command: "dcosforge exec --node NODE -- cat /etc/resolv.conf",
       source: "DC/OS: resolvers must be reachable from all nodes"),
     KnownFault(

@@ -143,9 +143,7 @@ extension ExitStatus {
 extension ForgeError {
   /// The error of work that the operator stopped.
   package static let stopped = ForgeError(
-    .interrupted, "stopped by the operator",
-    advice: "run `dcosforge up` again to resume",
-    disposition: .final)
+    .interrupted, "stopped by the operator", advice: "run the command again", disposition: .final)
 
   /// The exit code that a command ends with when this error is its cause.
   package var exitStatus: ExitStatus {

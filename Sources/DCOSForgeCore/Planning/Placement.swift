@@ -128,7 +128,7 @@ package struct Placement: Hashable, Sendable {
     }
     return "If one host fails: "
       + (vital.isEmpty
-        ? "the quorum holds" : "the quorum is lost with \(vital.joined(separator: " or "))")
+        ? "the quorum holds" : "the quorum is lost if it is \(vital.joined(separator: " or "))")
       + "; its agents \(isRoomy ? "fit" : "do not fit") on the other hosts."
   }
 }

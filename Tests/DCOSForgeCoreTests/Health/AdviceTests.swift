@@ -38,6 +38,15 @@ import Testing
     }
   }
 
+  @Test(arguments: [NodeRole.agent, .publicAgent])
+  func anAgentIsRestartedByTheUnitOfItsRole(_ role: NodeRole) throws {
+    var node = try #require(Samples.spec.nodes.last)
+    node.role = role
+    let fault = try #require(KnownFaults.named("agent-down"))
+    let unit = fault.addressed(to: node, domain: "", uri: "").command.split(separator: " ").last
+    #expect(HealthComponent.mesosAgent.units(for: role) == ["\(unit ?? "").service"])
+  }
+
   @Test func dcosforgeParsesItsOwn() async throws {
     try await Executable.inFolder { tool in
       for command in Self.commands where command.hasPrefix("dcosforge ") {

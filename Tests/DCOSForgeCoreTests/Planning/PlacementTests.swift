@@ -71,7 +71,7 @@ import Testing
     #expect(survival(1) == nil)
     #expect(
       survival(2)
-        == "If one host fails: the quorum is lost with hv1; its agents fit on the other hosts.")
+        == "If one host fails: the quorum is lost if it is hv1; its agents fit on the other hosts.")
     #expect(
       survival(3) == "If one host fails: the quorum holds; its agents fit on the other hosts.")
     #expect(
@@ -146,6 +146,6 @@ import Testing
     #expect(plan.refusals.isEmpty)
     let lines = PlanText(wanted.spec, plan).lines
     #expect(lines.contains("lxzk02  master  10.1.1.50  on hv3 (fewest masters)"))
-    #expect(lines.contains { $0.contains("the quorum is lost with hv1") })
+    #expect(lines.contains { $0.contains("the quorum is lost if it is hv1") })
   }
 }

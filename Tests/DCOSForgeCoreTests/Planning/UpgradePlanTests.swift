@@ -54,7 +54,7 @@ import Testing
     spec.dcos.version = DCOSVersion(1, 11, 0)
     let refusals = plan(Samples.wanted(spec), acceptsRisk: true).refusals
     #expect(refusals.first?.observed.contains("1.11.2 → 1.11.0") == true)
-    #expect(refusals.first?.advice.contains("requires the backup") == true)
+    #expect(refusals.first?.advice.contains("requires a snapshot") == true)
   }
 
   /// One master has the later release; since when the others' services run decides.

@@ -11,9 +11,9 @@ struct ExportCommand: AsyncParsableCommand {
     commandName: "export",
     abstract: "Write the apps, pods, groups and jobs to files that the dcos CLI can add.",
     discussion: """
-      Writes one file per ID to apps/, pods/, groups/ and jobs/, and lists what downloads from \
-      Mesosphere's servers and will fail at its next restart. Add the groups first, parents before \
-      children. The files may contain secrets.
+      Writes one file per ID to apps/, pods/, groups/ and jobs/, and lists the workloads that \
+      download from Mesosphere's servers and will fail when restarted. Add the groups first, \
+      parents before children. The files may contain secrets.
       Exit codes: 5 no master is reachable; 6 the export failed or is incomplete; 8 the directory \
       is not empty.
       Examples:

@@ -70,7 +70,7 @@ struct AdoptCommand: AsyncParsableCommand {
           /var/lib/dcosforge/installed  the DC/OS version and parameters, secrets as digests
         It adds no key, restarts nothing, and leaves Docker and the system as they are.
         """)
-      try await confirmation.confirm("From then on, up and restore may change them.", session.spec)
+      try await confirmation.confirm("up and restore can then modify the nodes.", session.spec)
     }
     return try await view.run { show in await adopt.run(prepared, show: show) }.status
   }

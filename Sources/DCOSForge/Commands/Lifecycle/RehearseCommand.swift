@@ -25,7 +25,7 @@ struct RehearseCommand: AsyncParsableCommand {
         dcosforge rehearse --watch --report page.html
         dcosforge rehearse --seeds 1..1000
         dcosforge rehearse --fault never-boots=lxb001
-        dcosforge rehearse --from 1.11.13 --fault upgrade-fails=lxzk02
+        dcosforge rehearse --from 1.11.0 --fault upgrade-fails=lxzk02
       """)
 
   @OptionGroup var cluster: ClusterOptions

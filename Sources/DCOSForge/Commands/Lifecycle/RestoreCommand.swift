@@ -15,8 +15,8 @@ struct RestoreCommand: AsyncParsableCommand {
       some minutes. The replaced data stay on the masters. If restore is interrupted, run it \
       again. Exit code 0 means that the cluster is healthy afterwards.
 
-      Exit code 3: the archive is corrupt. Exit code 8: it is of another cluster or DC/OS version, \
-      or the restore was not confirmed. Nothing has stopped in either case.
+      Exit code 3: the archive is corrupt. Exit code 8: it is from another cluster or DC/OS \
+      version, or the restore was not confirmed. Nothing has stopped in either case.
 
       Examples:
         dcosforge restore nightly.tar.gz

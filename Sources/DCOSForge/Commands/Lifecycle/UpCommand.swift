@@ -16,7 +16,7 @@ struct UpCommand: AsyncParsableCommand {
 
       On a running cluster, up applies a changed DC/OS version or configuration as a rolling \
       upgrade, one master at a time: see docs/upgrading.md. It applies changed VM sizes as a \
-      rolling restart, which ends the tasks of the agents: plan shows which.
+      rolling restart, which kills the tasks on the restarted agents; plan lists them.
 
       Examples:
         dcosforge up

@@ -169,7 +169,7 @@ package enum GenconfParameters {
       "license_key_contents", .text, .preset(""), .when("licensing_enabled", is: "true"),
       "an enterprise license"),
     Row(
-      "bootstrap_id", .text, .preset("of the installer"), "the ID of the DC/OS build",
+      "bootstrap_id", .text, .preset("the installer's ID"), "the ID of the DC/OS build",
       "leave it unset: no other ID is served"),
     Row(
       "bootstrap_variant", .text, .preset(""), .indirectly, "the variant of the DC/OS build",

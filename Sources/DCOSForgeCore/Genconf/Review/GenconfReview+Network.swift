@@ -199,8 +199,7 @@ extension GenconfReview {
         "zookeeper-is-master", "exhibitor_zk_hosts",
         error: own.contains { $0.port ?? "2181" == "2181" },
         "\(own.map(\.host).joined(separator: ", ")) is a master, "
-          + "whose own ZooKeeper starts only after "
-          + "Exhibitor has read this one",
+          + "whose ZooKeeper is started by Exhibitor and so cannot hold Exhibitor's configuration",
         "use a ZooKeeper outside the masters, or exhibitor_storage_backend: static")
     ]
   }

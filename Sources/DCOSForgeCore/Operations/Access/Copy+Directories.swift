@@ -167,7 +167,7 @@ extension Copy {
         guard isHarmless else {
           throw ForgeError(
             .configuration, "is a device, pipe or socket and cannot be copied", on: path,
-            advice: "copy the directories next to it individually")
+            advice: "copy the other files and subdirectories separately")
         }
       }
       guard unsafe rename(folder, target) == 0 else { throw Errno(rawValue: errno) }

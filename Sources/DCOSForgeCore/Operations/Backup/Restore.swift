@@ -62,14 +62,14 @@ package struct Restore: Sendable {
     }
     if !backup.hasVersion(of: own) {
       return refused(
-        "the backup is of another DC/OS version",
+        "the backup is from another DC/OS version",
         "running \(own.release), backup "
-          + (backup.release.isEmpty ? "with other packages" : backup.release),
+          + (backup.release.isEmpty ? "with a different package list" : backup.release),
         "use a backup of the running version, or reinstall the cluster with the backup's version")
     }
     guard !force, own.about.clusterID != backup.clusterID else { return nil }
     return refused(
-      "the backup is of another cluster",
+      "the backup is from another cluster",
       "cluster ID \(backup.clusterID) in the backup, \(own.about.clusterID) on the master",
       "if this cluster was rebuilt to replace that one, use --force")
   }

@@ -235,7 +235,7 @@ package struct Import: Sendable {
             existing: ExistingMachine(login: node.login)))
         if case .failure(let error)? = node.reading { unreachable[name] = error }
         if let own = node.description, (own.release, own.files) != (origin.release, origin.files) {
-          warnings.append("\(name) runs another DC/OS version or configuration than the file has")
+          warnings.append("\(name) differs from the imported DC/OS version or configuration")
         }
       }
     }

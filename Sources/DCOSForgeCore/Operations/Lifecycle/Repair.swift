@@ -83,7 +83,7 @@ package struct Repair: Sendable {
         .zooKeeperData, on: master, seen: "ZooKeeper cannot load its data",
         hasQuorum ? .resync : .byHand,
         advice: hasQuorum
-          ? "" : "the other masters have no quorum: start them, or run `dcosforge restore`")
+          ? "" : "the other masters have no quorum: start them, or run `dcosforge restore BACKUP`")
     ]
   }
 

@@ -50,7 +50,7 @@ extension Planner {
         ? "one reboot, the other masters keep the quorum"
         : "one reboot, the only master: the control plane is down meanwhile"
     case .agent, .publicAgent:
-      let verb = blueprint.wanted.drainsAgents ? "drains" : "ends"
+      let verb = blueprint.wanted.drainsAgents ? "drains" : "kills"
       let tasks = observed.agents[node.name].map { agent in
         let tasks = agent.running.sorted()
         let names =

@@ -66,7 +66,7 @@ extension Planner {
       steps.append(step(.disks, node.name, reason: "mount new disks and grow the file systems"))
     }
     if situation.vm?.record.state == .paused {
-      steps.append(clockStep(node, reason: "the clock stood still while the VM was paused"))
+      steps.append(clockStep(node, reason: "the clock is behind because the VM was paused"))
     }
     if pending.contains(.reactivation), node.role.isAgent {
       steps.append(step(.reactivate, node.name, reason: "drained for an interrupted restart"))

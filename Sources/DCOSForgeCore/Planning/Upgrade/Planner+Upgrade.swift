@@ -67,7 +67,7 @@ extension Planner {
     if let later = upgrade.releases.max(), later > spec.dcos.version {
       return
         "set \(later) in the cluster file again and run `dcosforge up`; rolling back to "
-        + "\(spec.dcos.version) requires the backup: docs/backup.md"
+        + "\(spec.dcos.version) requires a snapshot, or a rebuild and the backup: docs/upgrading.md"
     }
     guard spec.imported == nil else { return "revert the change" }
     return "revert the change, or rebuild the cluster, which erases all data: "

@@ -12,7 +12,7 @@ package struct ParameterText: Sendable {
   package var lines: [String] {
     var lines = ["\(parameter.name): \(parameter.meaning)", ""]
     lines.append("  type      \(parameter.kind.rawValue)")
-    if !parameter.ruleText.isEmpty { lines.append("  must be   \(parameter.ruleText)") }
+    if !parameter.ruleText.isEmpty { lines.append("  rule      \(parameter.ruleText)") }
     lines += standings.enumerated().map { index, standing in
       (index == 0 ? "  value     " : "            ") + standing
     }

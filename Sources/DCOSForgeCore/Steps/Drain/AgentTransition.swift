@@ -114,8 +114,8 @@ struct AgentTransition {
           try await context.mesos.send(call, via: master)
           if case .drain = call { isDeactivated = true }
           blocker = Blocker(
-            status: "the leader \(list.source) accepted the request", advice: "increase limits.join"
-          )
+            status: "waiting for the Mesos leader \(list.source) to update the agent's state",
+            advice: "increase limits.join")
         }
       } catch {
         guard error.category != .refused else { return .failed(rejected(error)) }

@@ -37,7 +37,7 @@ struct DrainStep: Step {
           return .send(.drain(agent: listed.id))
         }
         outcome = .changed(
-          listed.canDrain ? "marked gone" : "marked gone: draining requires DC/OS 2.0")
+          listed.canDrain ? "marked gone" : "marked gone (draining requires DC/OS 2.0 or later)")
         return .send(.markGone(agent: listed.id))
       })
     return outcome

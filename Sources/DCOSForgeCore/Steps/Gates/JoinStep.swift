@@ -24,7 +24,7 @@ struct JoinStep: Step {
     ForgeError(
       .timeout, "did not register with Mesos within \(context.limits.join.brief)",
       on: agent.name.description, observed: observed,
-      advice: "check `journalctl -u dcos-mesos-slave` on the node", disposition: .final,
+      advice: "check `dcosforge logs \(agent.name) --component mesos-agent`", disposition: .final,
       code: .agentNotRegistered)
   }
 

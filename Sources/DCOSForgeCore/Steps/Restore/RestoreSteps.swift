@@ -9,7 +9,7 @@ struct ReplaceDataStep: Step {
   let master: NodeSpec
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
-    .changed("stopped and replaced" + (try await context.restore(.replace, on: master)))
+    .changed("services stopped, data replaced" + (try await context.restore(.replace, on: master)))
   }
 }
 
@@ -18,7 +18,7 @@ struct ResumeServicesStep: Step {
   let master: NodeSpec
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
-    .changed("started" + (try await context.restore(.resume, on: master)))
+    .changed("services started" + (try await context.restore(.resume, on: master)))
   }
 }
 

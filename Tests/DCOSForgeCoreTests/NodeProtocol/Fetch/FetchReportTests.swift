@@ -48,7 +48,7 @@ import Testing
     #expect(wrongFolder.advice.contains("root of genconf/serve"))
     #expect(wrongFolder.summary.contains("/dcos_install.sh"))
     let incomplete = try fault(2) { ($0.status, $0.http) = (22, 404) }
-    #expect(incomplete.advice.contains("regenerate DC/OS"))
+    #expect(incomplete.advice.contains("genconf/serve is incomplete"))
     let forbidden = try fault(1) { ($0.status, $0.http) = (22, 403) }
     #expect(forbidden.advice.contains("chmod") && forbidden.disposition == .afterFix)
     let silent = try fault(0) { ($0.status, $0.http) = (28, 0) }

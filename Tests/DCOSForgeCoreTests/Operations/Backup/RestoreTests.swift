@@ -102,7 +102,7 @@ import Testing
     ]
     #expect(
       errors.map { $0?.summary }
-        == ["the backup is of another DC/OS version", "the backup is of another cluster"])
+        == ["the backup is from another DC/OS version", "the backup is from another cluster"])
     #expect(cluster.state.changes == Self.world.changes)
     #expect(try foreign.restore(on: cluster, force: true).status == .success)
   }

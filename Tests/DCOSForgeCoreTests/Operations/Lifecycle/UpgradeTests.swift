@@ -157,7 +157,7 @@ import Testing
         taken.insert(later)
       } catch let error as ForgeError {
         #expect(
-          error.category == .refused && error.advice.contains("requires the backup"), "\(error)")
+          error.category == .refused && error.advice.contains("requires a snapshot"), "\(error)")
         refused.insert(later)
       }
     }

@@ -41,7 +41,7 @@ import Testing
     let reasons = try bench.plan().steps.filter { $0.id.kind == .restart }.map(\.reason)
     try #require(reasons.count == 3)
     #expect(reasons[0] == "vcpus: 2 → 4; one reboot, the other masters keep the quorum")
-    #expect(reasons[1].hasPrefix("disk: 60GiB → 80GiB; one reboot, ends 1 task: "))
+    #expect(reasons[1].hasPrefix("disk: 60GiB → 80GiB; one reboot, kills 1 task: "))
     #expect(reasons[2].hasSuffix("registers as a new agent, without its persistent volumes"))
     #expect(try bench.up().status == .success)
     #expect(bench.objects(of: "shut-down-domain") == ["lxzk01", "lxb001", "lxb002"])

@@ -135,7 +135,8 @@ package struct FetchReport: Hashable, Sendable {
       case 404 where file.name == "script":
         "the URL must serve the root of genconf/serve; "
           + "recreate the container if that directory was replaced"
-      case 404: "genconf/serve is incomplete: regenerate DC/OS"
+      case 404:
+        "genconf/serve is incomplete: remove it on the bootstrap node, then run `dcosforge up`"
       default: "see `docker logs dcosforge-serve` on the bootstrap node"
       }
     return ForgeError(

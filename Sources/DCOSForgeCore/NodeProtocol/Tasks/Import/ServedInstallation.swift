@@ -38,7 +38,7 @@ package struct ServedInstallation: Hashable, Sendable {
     }
     guard !ids.served.isEmpty, ids.served == ids.active else {
       throw ForgeError(
-        .step, "\(url) serves another DC/OS configuration than the cluster runs", on: name,
+        .step, "\(url) serves a DC/OS configuration that is not the cluster's", on: name,
         observed: "served: \(ids.served.isEmpty ? "unknown" : ids.served.shortened(to: 80)), "
           + "running: \(ids.active.shortened(to: 80))",
         advice: "publish genconf/serve from the last installation or upgrade there, \(alternative)")
