@@ -39,6 +39,10 @@ def has_ssh_installer(version):
     return version[:2] <= (1, 13)
 
 
+def has_etcd(version):
+    return version[:2] >= (2, 1)
+
+
 def quorum_rule(version):
     """What `bootstrap` on a master waits for: all masters, a majority, or its own ZooKeeper."""
     if version >= (2, 1, 1):
@@ -229,7 +233,7 @@ def secret_parameters(version):
 def absent_programs(version):
     """The files of node/bin that came with later releases."""
     first = {"dcos-check-runner": (1, 12), "iam-database-backup": (1, 13),
-             "iam-database-restore": (1, 13), "etcd.sh": (2, 1), "etcdctl": (2, 1)}
+             "iam-database-restore": (1, 13), "etcd.sh": (2, 1)}
     return [name for name, branch in first.items() if version[:2] < branch]
 
 

@@ -29,7 +29,7 @@ def services(version):
         "dcos-metronome": ("Jobs Service", ["clock", LEADER], f"{STANDIN} metronome"),
         "dcos-cosmos": ("Package Service", [LEADER], f"{STANDIN} simple cosmos"),
         "dcos-history": ("History Service", [LEADER], f"{STANDIN} simple history"),
-        "dcos-etcd": ("etcd", [], f"{BIN}/etcd.sh"),
+        "dcos-etcd": ("etcd", ["quorum"], f"{BIN}/etcd.sh"),
         "dcos-oauth": users,
         "dcos-bouncer": users,
         "dcos-adminrouter": ("Admin Router Master", router_waits, f"{STANDIN} adminrouter"),
@@ -80,6 +80,11 @@ def mesos_settings(name):
     return []
 
 
+# dcos/dcos, packages/etcd/extra/systemd/dcos-etcd.service
+ETCD_SETTINGS = ["Type=notify", "PermissionsStartOnly=True", "User=dcos_etcd", "LimitNOFILE=65536",
+                 "WorkingDirectory=/var/lib/dcos/etcd/"]
+
+
 def unit_text(unit, version):
     """The content of a unit file."""
     name, _, kind = unit.rpartition(".")
@@ -99,11 +104,14 @@ def unit_text(unit, version):
             behaviour += ["Restart=on-failure", "RestartSec=5"]
     else:
         description, waits, command = services(version).get(name, (name, [], IDLE))
-        pause = 15 if name == "dcos-mesos-master" else 5
+        pause = {"dcos-mesos-master": 15, "dcos-etcd": 10}.get(name, 5)
         behaviour = ["Restart=always", f"RestartSec={pause}", "TimeoutStartSec=400"]
     before = [f"ExecStartPre=/opt/mesosphere/bin/await {name} {' '.join(waits)}"] if waits else []
     if name.startswith("dcos-mesos-slave"):
         before.append(f"ExecStartPre={BIN}/make-disk-resources /var/lib/dcos/mesos-resources")
+    if name == "dcos-etcd":
+        behaviour += ETCD_SETTINGS
+        before.append(f"ExecStartPre={STANDIN} etcd-discovery")
     lines = ["[Unit]", f"Description={description} (stand-in)", "StartLimitIntervalSec=0",
              "[Service]",
              *behaviour, "EnvironmentFile=/opt/mesosphere/environment",

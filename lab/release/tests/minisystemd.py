@@ -8,8 +8,10 @@ A unit is one group of processes: the one that keeps it, and what that starts.""
 import glob
 import json
 import os
+import select
 import shlex
 import signal
+import socket
 import subprocess
 import sys
 import time
@@ -44,11 +46,14 @@ def environment(lines):
     return found
 
 
-def spawn(unit, command, lines):
+def spawn(unit, command, lines, user=None):
     with open(f"{STATE}/{unit}.out", "ab") as output:
         return subprocess.Popen(
             shlex.split(command),
-            env=environment(lines),
+            env=environment(lines) | {"NOTIFY_SOCKET": f"@{unit}"},
+            cwd=dict(lines).get("WorkingDirectory"),
+            user=user,
+            group=user,
             stdin=subprocess.DEVNULL,
             stdout=output,
             stderr=output,
@@ -100,6 +105,18 @@ def start_once(unit):
     return good
 
 
+def start_main(unit, lines):
+    """The main process, once it has started; with Type=notify, once it is ready or has ended."""
+    settings = dict(lines)
+    with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as listener:
+        listener.bind(f"\0{unit}")
+        process = spawn(unit, settings["ExecStart"], lines, settings.get("User"))
+        while settings.get("Type") == "notify" and process.poll() is None:
+            if select.select([listener], [], [], 0.2)[0] and b"READY=1" in listener.recv(4096):
+                break
+    return process
+
+
 def supervise(unit):
     """A service for as long as its Restart= says."""
     lines = entries(unit)
@@ -113,7 +130,7 @@ def supervise(unit):
             ActiveEnterTimestampMonotonic=active,
         )
         if run_steps(unit, lines, ("ExecStartPre",)):
-            process = spawn(unit, dict(lines)["ExecStart"], lines)
+            process = start_main(unit, lines)
             active = active if oneshot else str(time.monotonic_ns() // 1000)
             save(
                 unit,

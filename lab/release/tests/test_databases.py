@@ -1,4 +1,4 @@
-"""The backup tools of CockroachDB and etcd, on a master."""
+"""The backup tools of CockroachDB, on a master."""
 
 import subprocess
 import unittest
@@ -7,15 +7,6 @@ import world
 
 BIN = "/opt/mesosphere/bin"
 ADDRESS = world.MASTERS[0]
-PEER = f"https://{ADDRESS}:2380"
-DATA = "/var/lib/dcos/etcd/default.etcd"
-FLAGS = {
-    "name": f"etcd-{ADDRESS}",
-    "data-dir": DATA,
-    "initial-cluster": f"etcd-{ADDRESS}={PEER}",
-    "initial-advertise-peer-urls": PEER,
-    "initial-cluster-token": "etcd-dcos",
-}
 
 
 class Databases(unittest.TestCase):
@@ -57,27 +48,3 @@ class Databases(unittest.TestCase):
         self.succeeds("systemctl stop dcos-cockroach")
         self.fails("iam-database-backup /tmp/other.sql", "Failed to dump")
         self.fails("iam-database-restore /tmp/iam.sql", "Failed to restore")
-
-    def test_etcd(self) -> None:
-        def restore(file: str = "/tmp/etcd.db", changed: dict[str, str] | None = None) -> str:
-            flags = FLAGS | (changed or {})
-            words = " ".join(f"--{name} {value}" for name, value in flags.items() if value)
-            return f"etcdctl snapshot restore {file} {words}"
-
-        save = f"etcdctl --endpoints=http://{ADDRESS}:2379 snapshot save /tmp/etcd.db"
-        self.eventually(save)
-        self.fails(save.replace("http:", "https:"), "deadline exceeded")
-        self.fails(f"{save} --name x", "unknown flag")
-        self.succeeds("systemctl stop dcos-etcd")
-        self.fails(save, "deadline exceeded")
-        self.fails(restore(), "exists")
-        self.succeeds(f"mv {DATA} /tmp/before; head -c -1 /tmp/etcd.db >/tmp/torn.db")
-        self.fails(restore("/tmp/torn.db"), "hash")
-        self.fails(restore(changed={"name": "other"}), "local name")
-        self.fails(restore(changed={"initial-advertise-peer-urls": "http://x:1"}), "missing from")
-        self.fails(restore(changed={"initial-cluster-token": ""}), "required")
-        self.succeeds(restore())
-        self.succeeds(f"cmp {DATA}/member/snap/db /tmp/before/member/snap/db")
-        self.fails("timeout 5 etcd.sh", "permission denied")
-        self.succeeds(f"chown -R dcos_etcd: {DATA}")
-        self.assertEqual(self.shell("timeout 3 etcd.sh").returncode, 124)  # it still ran

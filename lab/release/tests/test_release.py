@@ -88,9 +88,14 @@ class Tables(unittest.TestCase):
     def test_programs_come_with_their_units(self):
         for version in ("1.12.5", "1.13.0", "2.0.6", "2.1.0"):
             absent = release.absent_programs(release.parse(version))
-            for program, unit in (("iam-database-backup", "cockroach"), ("etcdctl", "etcd")):
+            for program, unit in (("iam-database-backup", "cockroach"), ("etcd.sh", "etcd")):
                 runs = f"dcos-{unit}.service" in unit_names(version, "master")
                 self.assertEqual(program not in absent, runs, (version, program))
+
+    def test_etcd_comes_with_its_unit(self):
+        for version in ("2.0.6", "2.1.0"):
+            runs = "dcos-etcd.service" in unit_names(version, "master")
+            self.assertEqual(release.has_etcd(release.parse(version)), runs, version)
 
     def test_secrets_by_release(self):
         for version in ("1.11.10", "1.11.11", "1.12.3", "1.12.4", "1.13.0"):

@@ -1,25 +1,25 @@
 #!/bin/bash
-# dcos-etcd: serves nothing, but starts only on a data directory that the real one could use.
+# Starts etcd with the flags of packages/etcd/extra/systemd/etcd.sh in dcos/dcos.
 set -o errexit -o nounset
 
-data=/var/lib/dcos/etcd/default.etcd
-peer=https://$(/opt/mesosphere/bin/detect_ip):2380
+home=/var/lib/dcos/etcd
+address=$(/opt/mesosphere/bin/detect_ip)
+nodes=$(<"$home/initial-nodes")
+# DC/OS's recovery from a lost quorum writes `new --force-new-cluster` there.
+read -ra state <<<"$(<"$home/initial-state")"
+# In ms, five times the defaults that DC/OS keeps: an emulated master can stall for seconds.
+timing=(--heartbeat-interval 500 --election-timeout 5000)
 
-if [[ ! -e $data/member ]]; then
-  mkdir -p "$data"/member/{snap,wal}
-  echo 'etcd (stand-in)' >"$data/member/snap/db"
-  echo "$peer" >"$data/member/peer"
-  chmod 700 "$data"
-  chown -R dcos_etcd: "${data%/*}"
-fi
-# The real one runs as this user.
-foreign=$(find "$data" ! -user dcos_etcd -print -quit)
-if [[ -n $foreign ]]; then
-  echo "cannot access data directory: open $foreign: permission denied" >&2
-  exit 1
-fi
-if [[ $(<"$data/member/peer") != "$peer" ]]; then
-  echo "the data directory is that of the member at $(<"$data/member/peer"), not $peer" >&2
-  exit 1
-fi
-exec sleep infinity
+exec /opt/mesosphere/active/etcd/bin/etcd \
+  --name "etcd-$address" \
+  --data-dir "$home/default.etcd/" \
+  --auto-tls --peer-auto-tls \
+  --listen-peer-urls "https://$address:2380" \
+  --listen-client-urls "http://$address:2379,http://localhost:2379" \
+  --initial-advertise-peer-urls "https://$address:2380" \
+  --initial-cluster "$nodes" \
+  --initial-cluster-state "${state[@]}" \
+  --initial-cluster-token etcd-dcos \
+  --advertise-client-urls "http://$address:2379,http://localhost:2379" \
+  --enable-v2=true \
+  "${timing[@]}"

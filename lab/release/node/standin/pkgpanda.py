@@ -169,6 +169,11 @@ def stage(packages):
         with open(f"{path}/pkginfo.json", encoding="ascii") as file:
             info = json.load(file)
         require(info.get("groups", ()), info.get("users", ()))
+        if info.get("state_directory"):
+            state = f"/var/lib/dcos/{name_of(package)}"
+            require((), [info["username"]])
+            os.makedirs(state, exist_ok=True)
+            subprocess.run(["chown", "-R", info["username"], state], check=True)
         for folder in LINKED:
             link_tree(f"{path}/{folder}", f"{HOME}/{folder}.new")
         for folder in ("dcos.target.wants", f"dcos.target.wants_{role}"):
