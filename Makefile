@@ -17,7 +17,7 @@ SWIFT_FLAGS ?= -debug-info-format none $(addprefix -Xswiftc ,\
 SWIFT_TEST = Tests/run $(SWIFT_FLAGS)
 SWIFT_SOURCES = Sources Tests Package.swift
 SHELL_SOURCES = $(shell grep -rlE --exclude='*.in' '^(\#!/.*sh$$|\# shellcheck shell)' \
-	lab packaging .ci genconf Tests/package Tests/monitoring Tests/run \
+	lab packaging .ci genconf Tests/package Tests/monitoring Tests/run Tests/lab-runner \
 	Sources/DCOSForgeCore/NodeProtocol/Scripts 2>/dev/null)
 # Without it all tests begin at once, and those with a time limit starve on two cores.
 TEST_WIDTH = --experimental-maximum-parallelization-width
@@ -33,6 +33,9 @@ REPORT_PACKAGES = chromium python3
 THREAD_TESTS = Contract Engine Libvirt Operations/Lifecycle/UpTests.swift SSH
 ADDRESS_TESTS = Configuration Contract Genconf/GenconfYAMLTests.swift Libvirt SSH
 
+SCENARIOS = $(basename $(notdir $(wildcard lab/scenarios/*.sh)))
+LAB_RUN = DCOSFORGE=.build/$(CONFIG)/dcosforge SWIFT_FLAGS="$(SWIFT_FLAGS)" lab/run
+
 # For `--version`; an archive of the sources has it in Commit.c.
 COMMIT = $(shell git describe --always --dirty --exclude='*' --abbrev=12 2>/dev/null)
 
@@ -42,7 +45,9 @@ install = @lab/lib/install-packages $(1)
 
 .PHONY: help
 help: ## list these commands
-	@sed -n 's/^\([a-z-]*\):.*## \(.*\)/  make \1|\2/p' Makefile | column -t -s '|'
+	@{ sed -n 's/^\([a-z0-9-]*\):.*## \(.*\)/  make \1|\2/p' Makefile; \
+		echo '  make lab-SCENARIO|a scenario of `lab/run --list` (STAGES="a b": some; root)'; } | \
+		column -t -s '|'
 
 .PHONY: up
 up: build ## bring a cluster up in the lab: seven nodes, or three with LAB=tiny
@@ -82,6 +87,19 @@ build-tests:
 test-mutants: ## mutation tests (MUTANTS="a b": only those)
 	Tests/mutants $(MUTANTS)
 
+.PHONY: test-release
+test-release: build ## all tests that .ci/run leaves out; resumes after an interruption (root)
+	DCOSFORGE=.build/$(CONFIG)/dcosforge SWIFT_FLAGS="$(SWIFT_FLAGS)" .ci/release
+
+.PHONY: test-seeds
+test-seeds: ## 200 simulation seeds
+	$(call install,$(BUILD_PACKAGES) $(TEST_PACKAGES))
+	DCOSFORGE_SEEDS=200 $(SWIFT_TEST) --filter 'UpTests|[.]RehearsalTests|AnyClusterTests'
+
+.PHONY: test-runner
+test-runner: ## the lab's runner, on a lab without VMs (root)
+	Tests/lab-runner
+
 .PHONY: test-simulation
 test-simulation: ## many simulation seeds, step orders and malformed responses
 	$(call install,$(BUILD_PACKAGES) $(TEST_PACKAGES))
@@ -100,7 +118,7 @@ test-long: ## fuzzing, a thousand nodes, 100 MiB redacted, a real ZooKeeper ense
 		StatusTests GenconfReviewTests GenconfFuzz)
 
 .PHONY: test-hostile
-test-hostile: ## the largest malformed responses of nodes; needs an idle host
+test-hostile: ## the largest malformed responses of nodes
 	$(call install,$(BUILD_PACKAGES) $(TEST_PACKAGES))
 	DCOSFORGE_FUZZ=50000 DCOSFORGE_TEST_LARGE=1 $(SWIFT_TEST) --no-parallel \
 		--filter 'Hostile(Answer|NodeCommand|Text)Tests'
@@ -115,7 +133,7 @@ test-el7: ## the node scripts with a real curl older than 7.66, from conda-forge
 .PHONY: test-libvirt
 test-libvirt: ## the hypervisor's contract on a real libvirtd (root)
 	$(call install,$(BUILD_PACKAGES) $(TEST_PACKAGES))
-	lab/contract
+	lab/run contract
 
 .PHONY: test-report
 test-report: ## the pages of `report` in a real browser, and the alert rules; after `make build`
@@ -132,7 +150,7 @@ test-package: ## a package of the debug build, used in a clean Debian; after `ma
 present = @ls -d $(addprefix Tests/DCOSForgeCoreTests/,$(1)) >/dev/null
 
 # $(call sanitized,NAME,TESTS,COMMAND): a build of its own. As whole modules it takes half the
-# processor's time, but one processor only: CI has both built at the same time.
+# processor's time, but one processor only.
 sanitized = DCOSFORGE_PART_OF_TESTS="$(2)" swift $(3) --scratch-path .build/$(1) --sanitize $(1) \
 	$(SWIFT_FLAGS) -Xswiftc -gline-tables-only
 
@@ -181,50 +199,22 @@ lab-clean: ## lab-down, and remove the image cache
 
 .PHONY: lab-test
 lab-test: build ## end to end: clusters, failures and repairs in the lab (root)
-	DCOSFORGE=.build/$(CONFIG)/dcosforge lab/test
-
-.PHONY: lab-hosts
-lab-hosts: build ## one cluster on two hypervisors, and one of them cut off (root)
-	DCOSFORGE=.build/$(CONFIG)/dcosforge lab/hosts
+	$(LAB_RUN) first-up inspect remote maintenance upgrade life
 
 .PHONY: lab-release
 lab-release: ## the stand-in for DC/OS on its own, without machines (root)
 	$(call install,$(shell grep '^[a-z]' lab/release/packages))
 	lab/release/test
 
-.PHONY: lab-faults
-lab-faults: build ## inject faults that `diagnose` must name (FAULTS="a b": some); after `make up`
-	DCOSFORGE=.build/$(CONFIG)/dcosforge lab/lab run lab/faults $(FAULTS)
+# These run on the cluster of `make up`, if there is one.
+lab-faults lab-drains lab-day-two lab-pages: \
+	export DCOSFORGE_LAB ?= $(if $(wildcard .lab/size),.lab)
+lab-faults: STAGES = $(subst _,-,$(FAULTS))
+lab-released: STAGES = $(FROM)
 
-.PHONY: lab-drains
-lab-drains: build ## drains and lost masters (STAGES="a b": some); after `make up` of DC/OS 1.13.7
-	lab/drains --build
-	DCOSFORGE=.build/$(CONFIG)/dcosforge lab/lab run lab/drains $(STAGES)
-
-.PHONY: lab-day-two
-lab-day-two: build ## power cuts, resizes, data disks and repairs (STAGES="a b"); after `make up`
-	DCOSFORGE=.build/$(CONFIG)/dcosforge lab/lab run lab/day-two $(STAGES)
-
-.PHONY: lab-pages
-lab-pages: build ## run the manual's examples on a cluster, snapshots among it; after `make up`
-	lab/clients --install
-	DCOSFORGE=.build/$(CONFIG)/dcosforge lab/lab run lab/pages
-
-.PHONY: lab-existing
-lab-existing: build ## a cluster with an agent on an existing machine (root)
-	DCOSFORGE=.build/$(CONFIG)/dcosforge lab/existing
-
-.PHONY: lab-import
-lab-import: build ## import and operate a cluster that was installed by hand (STAGES="a b"; root)
-	DCOSFORGE=.build/$(CONFIG)/dcosforge lab/import $(STAGES)
-
-.PHONY: lab-stock
-lab-stock: build ## from `init` to `destroy` on a stock host and cloud image (STAGES="a b"; root)
-	DCOSFORGE=.build/$(CONFIG)/dcosforge lab/stock $(STAGES)
-
-.PHONY: lab-released
-lab-released: build ## clusters that the released commits made (FROM=96dbb5d: only that one) (root)
-	DCOSFORGE=.build/$(CONFIG)/dcosforge SWIFT_FLAGS="$(SWIFT_FLAGS)" lab/released $(FROM)
+.PHONY: $(SCENARIOS:%=lab-%)
+$(SCENARIOS:%=lab-%): lab-%: build
+	$(LAB_RUN) $(or $(addprefix $*:,$(STAGES)),$*)
 
 .PHONY: format
 format: ## format the Swift sources

@@ -17,7 +17,11 @@ stock_image_folder() {
   printf '%s/image-stock-%s\n' "$LAB_CACHE" "$(hash_files "$LAB_SOURCE/image")"
 }
 emulator_folder() { printf '%s/emulator-%s\n' "$LAB_CACHE" "$(hash_files "$LAB_SOURCE/emulator")"; }
-release_version() { printf '%s\n' "${DCOSFORGE_LAB_VERSION:-1.11.13}"; } # as in dcosforge.yaml
+release_version() {
+  local kept=1.11.13
+  [ ! -e "$LAB_STATE/version" ] || kept=$(<"$LAB_STATE/version")
+  printf '%s\n' "${DCOSFORGE_LAB_VERSION:-$kept}"
+}
 release_folder() {
   printf '%s/release-%s-%s\n' "$LAB_CACHE" "$(release_version)" \
     "$(hash_files "$LAB_SOURCE/release")"
@@ -33,6 +37,8 @@ artifacts_export() {
   [ -z "${DCOSFORGE_LAB_STOCK:-}" ] || DCOSFORGE_LAB_IMAGE=$(stock_image_folder)/guest.qcow2
   [ -d "$LAB_SOURCE/release" ] || return 0
   release=$(release_folder)
+  DCOSFORGE_LAB_VERSION=$(release_version)
+  export DCOSFORGE_LAB_VERSION
   export DCOSFORGE_LAB_INSTALLER=$release/dcos_generate_config.sh
 }
 

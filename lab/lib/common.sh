@@ -3,7 +3,8 @@
 
 LAB_SOURCE=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
 LAB_PROJECT=$(dirname "$LAB_SOURCE")
-LAB_STATE=${DCOSFORGE_LAB:-$LAB_PROJECT/.lab}
+LAB_STATE=$(realpath -m "${DCOSFORGE_LAB:-$LAB_PROJECT/.lab}")
+export DCOSFORGE_LAB=$LAB_STATE
 LAB_CACHE=${DCOSFORGE_LAB_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/dcosforge-lab}
 # shellcheck disable=SC2034 # for those that source this
 LAB_MARKER=$LAB_STATE/.dcosforge-lab
@@ -20,7 +21,7 @@ require_root() {
   [ "$(id -u)" -eq 0 ] && return 0
   command -v sudo >/dev/null || die "must run as root, and sudo is not installed"
   exec sudo --preserve-env env DCOSFORGE_LAB="$LAB_STATE" DCOSFORGE_LAB_CACHE="$LAB_CACHE" \
-    "$LAB_SOURCE/lab" "$@"
+    PATH="$PATH:/usr/sbin:/sbin" "$(readlink -f "$0")" "$@"
 }
 
 # Names of the packages in the given lists that dpkg does not report as installed.

@@ -1,8 +1,8 @@
 # Checks of the lab's tests: what a command must end with, and print. Sourced by them.
 # shellcheck shell=bash
 
-work=$(mktemp -d)
-trap 'rm -rf "$work"' EXIT
+# A temporary directory, which lab/lib/run-stages makes and removes.
+work=${work:?}
 
 # expect STATUS TEXT COMMAND...: runs the command, keeps what it printed in $work/out; the status
 # may be one of several: 4|5.
@@ -33,6 +33,23 @@ not_printed() {
   cat "$work/out"
   echo "FAIL  it printed: $1"
   exit 1
+}
+
+# exits STATUS COMMAND...: whether the command ends with that exit code.
+exits() {
+  local status=0
+  "${@:2}" || status=$?
+  [ "$status" -eq "$1" ]
+}
+
+# with_rule RULE COMMAND...: runs the command while the lab's host has that iptables rule.
+with_rule() {
+  local words status=0
+  read -ra words <<<"$1"
+  iptables -I "${words[@]}" || return
+  "${@:2}" || status=$?
+  iptables -D "${words[@]}" || return
+  return $status
 }
 
 # until_true SECONDS COMMAND...: repeats the command until it succeeds.

@@ -47,6 +47,20 @@ mesos_state() {
   leader=$(mesos_leader) && http "http://$leader:5050/master/state" | json "$1"
 }
 
+# resources ADDRESS EXPRESSION: over `agent`, the active agent at that address.
+resources() {
+  mesos_state "$2 for agent in doc['slaves'] if agent['hostname'] == '$1' and agent['active']"
+}
+
+zookeeper_leader() {
+  local master
+  for master in "${masters[@]}"; do
+    if [[ $(http "http://$master:8181/exhibitor/v1/cluster/4ltr/srvr") == *'Mode: leader'* ]]; then
+      node_name "$master"
+    fi
+  done
+}
+
 # marathon PATH [CURL ARGUMENT...]: any master proxies to Marathon's leader.
 marathon() {
   local leader
@@ -77,7 +91,21 @@ start_app() {
   marathon "apps/$app" >/dev/null 2>&1 ||
     expect 0 "Marathon accepts an app" marathon apps -H 'Content-Type: application/json' \
       -d "{\"id\": \"/$app\", \"cmd\": \"sleep 86400\", \"cpus\": 0.1, \"mem\": 16}"
-  expect 0 "the app runs as a Mesos task" until_true 180 note_task
+  app_runs
+}
+
+app_runs() { expect 0 "the app runs as a Mesos task" until_true 420 note_task; }
+
+app_is_gone() {
+  [ "$(mesos_state "[sum(task['name'] == '$app'
+    for framework in doc['frameworks'] for task in framework['tasks'])]")" = 0 ] &&
+    [ "$(marathon deployments | json '[len(doc)]')" = 0 ]
+}
+
+remove_app() {
+  expect 0 "the app is deleted" marathon "apps/$app?force=true" -X DELETE
+  expect 0 "its task has ended" until_true 120 app_is_gone
+  expect 22 "Marathon does not know it" marathon "apps/$app"
 }
 
 # runs_mesos VERSION: /version of every master and every agent.

@@ -1,51 +1,32 @@
-#!/usr/bin/env bash
 # Installs a cluster without dcosforge, as DC/OS's advanced installation guide has it: with virsh,
-# ssh, yum, dcos_generate_config.sh, nginx and dcos_install.sh.
-# Usage, inside a lab without a cluster: lab/install-by-hand DIRECTORY
+# ssh, yum, dcos_generate_config.sh, nginx and dcos_install.sh. Sourced after scenario.sh.
 #
 # Names, addresses and sizes are those of lab/dcosforge.yaml. The login is switched on, lxb001 has
 # the attribute rack:r1, and the machine after the last agent is a spare without DC/OS. The operator
 # is root, because the image has no sudo.
-#
-# DIRECTORY gets the operator's key (id_rsa), all host keys (known_hosts), and each machine's disks
-# and logs. A second run replaces the machines of the first.
-set -Eeuo pipefail
-shopt -s inherit_errexit
-here=$(dirname "$(readlink -f "$0")")
-if [ $# -ne 1 ] || [ -z "${DCOSFORGE_LAB_URI:-}" ]; then
-  echo 'usage: lab/lab run lab/install-by-hand DIRECTORY' >&2
-  exit 64
-fi
-# shellcheck source=lab/lib/expect.sh
-source "$here/lib/expect.sh"
-# shellcheck source=lab/lib/workload.sh
-source "$here/lib/workload.sh"
+# shellcheck shell=bash
+# shellcheck disable=SC2034,SC2154 # the variables of scenario.sh
 
-mkdir -p "$1"
-directory=$(readlink -f "$1")
-network=by-hand domain=by-hand.internal gateway=10.1.1.1
-machines=("$bootstrap" "${masters[@]}" "${agents[@]}" "$spare")
+# Gets the operator's key, all host keys, and each machine's disks and logs.
+by_hand=$LAB_STATE/by-hand
+ssh_key=$by_hand/id_rsa host_keys=$by_hand/known_hosts
+network=by-hand dns_domain=by-hand.internal gateway=10.1.1.1
+created=("$bootstrap" "${masters[@]}" "${agents[@]}" "$spare")
 
-# feed ADDRESS SCRIPT: runs it there with our standard input.
-feed() {
-  timeout 20m ssh -F /dev/null -i "$directory/id_rsa" -o IdentitiesOnly=yes -o BatchMode=yes \
-    -o StrictHostKeyChecking=yes -o UserKnownHostsFile="$directory/known_hosts" \
-    -o ConnectTimeout=60 "root@$1" "set -ex; $2"
-}
-
-on() { feed "$@" </dev/null; }
+# as_root ADDRESS SCRIPT: traced, for the machine's log.
+as_root() { over_ssh "$1" "set -ex; $2"; }
 
 # on_each TEXT FUNCTION ADDRESS...: for all at once. Not through `expect`, which turns errexit off.
 on_each() {
   local address log failed='' began=$SECONDS
   local -A pids=()
   for address in "${@:3}"; do
-    "$2" "$address" >>"$directory/$(node_name "$address").log" 2>&1 &
+    "$2" "$address" >>"$by_hand/$(node_name "$address").log" 2>&1 &
     pids[$address]=$!
   done
   for address in "${@:3}"; do
     wait "${pids[$address]}" && continue
-    failed=yes log=$directory/$(node_name "$address").log
+    failed=yes log=$by_hand/$(node_name "$address").log
     tail -n 30 "$log" >&2
     echo "FAIL  $1: $address; see $log and ${log%.log}.console" >&2
   done
@@ -60,30 +41,30 @@ remove_machines() {
     [[ $name != "$network"-* ]] || virsh -q destroy "$name"
   done
   ! virsh -q net-info "$network" >/dev/null 2>&1 || virsh -q net-destroy "$network"
-  rm -f "$directory"/{id_rsa,id_rsa.pub,known_hosts}
-  rm -f "$directory"/lx*.{key,key.pub,iso,qcow2,log,console}
+  rm -f "$by_hand"/{id_rsa,id_rsa.pub,known_hosts}
+  rm -f "$by_hand"/lx*.{key,key.pub,iso,qcow2,log,console}
 }
 
 make_keys() {
   local address key
-  ssh-keygen -q -t rsa -b 3072 -N '' -C operator -f "$directory/id_rsa" </dev/null
-  for address in "${machines[@]}"; do
-    key=$directory/$(node_name "$address").key
+  ssh-keygen -q -t rsa -b 3072 -N '' -C operator -f "$by_hand/id_rsa" </dev/null
+  for address in "${created[@]}"; do
+    key=$by_hand/$(node_name "$address").key
     ssh-keygen -q -t ed25519 -N '' -C host -f "$key" </dev/null
-    echo "$address $(cut -d ' ' -f 1,2 "$key.pub")" >>"$directory/known_hosts"
+    echo "$address $(cut -d ' ' -f 1,2 "$key.pub")" >>"$by_hand/known_hosts"
   done
 }
 
 make_network() {
   local address hosts=''
-  for address in "${machines[@]}"; do
-    hosts+="<host ip='$address'><hostname>$(node_name "$address").$domain</hostname></host>"
+  for address in "${created[@]}"; do
+    hosts+="<host ip='$address'><hostname>$(node_name "$address").$dns_domain</hostname></host>"
   done
   cat >"$work/network.xml" <<END
 <network>
   <name>$network</name>
   <bridge name='$network' stp='off' delay='0'/>
-  <domain name='$domain' localOnly='yes'/>
+  <domain name='$dns_domain' localOnly='yes'/>
   <dns>$hosts</dns>
   <ip address='$gateway' netmask='255.255.255.0'/>
 </network>
@@ -96,25 +77,25 @@ mac_of() { printf '52:54:00:01:01:%02x\n' "${1##*.}"; }
 # make_seed ADDRESS NAME
 make_seed() {
   local seed=$work/$2 address name hosts='127.0.0.1 localhost\n::1 localhost\n'
-  for address in "${machines[@]}"; do
+  for address in "${created[@]}"; do
     name=$(node_name "$address")
-    hosts+="$address $name.$domain $name\\n"
+    hosts+="$address $name.$dns_domain $name\\n"
   done
   mkdir "$seed"
   printf '%s\n' "instance-id: $2" "local-hostname: $2" >"$seed/meta-data"
   cat >"$seed/user-data" <<END
 #cloud-config
 hostname: $2
-fqdn: $2.$domain
+fqdn: $2.$dns_domain
 manage_etc_hosts: false
 write_files:
   - {path: /etc/hosts, permissions: "0644", content: "$hosts"}
 users:
-  - {name: root, lock_passwd: false, ssh_authorized_keys: ["$(<"$directory/id_rsa.pub")"]}
+  - {name: root, lock_passwd: false, ssh_authorized_keys: ["$(<"$by_hand/id_rsa.pub")"]}
 ssh_keys:
-  ed25519_public: $(<"$directory/$2.key.pub")
+  ed25519_public: $(<"$by_hand/$2.key.pub")
   ed25519_private: |
-$(sed 's/^/    /' "$directory/$2.key")
+$(sed 's/^/    /' "$by_hand/$2.key")
 END
   cat >"$seed/network-config" <<END
 version: 1
@@ -127,14 +108,15 @@ config:
         address: $1/24
         gateway: $gateway
         dns_nameservers: [$gateway]
-        dns_search: [$domain]
+        dns_search: [$dns_domain]
 END
-  xorriso -as mkisofs -quiet -V cidata -J -r -o "$directory/$2.iso" "$seed"
+  xorriso -as mkisofs -quiet -V cidata -J -r -o "$by_hand/$2.iso" "$seed"
 }
 
 # domain_xml ADDRESS NAME
 domain_xml() {
-  local type=kvm cpu="<cpu mode='host-passthrough'/>" memory=768
+  local type=kvm cpu="<cpu mode='host-passthrough'/>" memory=768 arguments
+  arguments=$(sed -n 's/^ *kernel_arguments: "\(.*\)"$/\1/p' "$LAB_SOURCE/dcosforge.yaml")
   [[ $2 != lxzk* ]] || memory=1024
   if [ "$DCOSFORGE_LAB_ACCELERATOR" != kvm ]; then
     # QEMU emulates fast string instructions byte by byte.
@@ -150,7 +132,7 @@ domain_xml() {
     <type arch='x86_64' machine='q35'>hvm</type>
     <kernel>$DCOSFORGE_LAB_KERNEL</kernel>
     <initrd>$DCOSFORGE_LAB_INITRD</initrd>
-    <cmdline>$(sed -n 's/^ *kernel_arguments: "\(.*\)"$/\1/p' "$here/dcosforge.yaml")</cmdline>
+    <cmdline>$arguments</cmdline>
   </os>
   <features><acpi/><apic/></features>
   $cpu
@@ -158,12 +140,12 @@ domain_xml() {
   <devices>
     <disk type='file' device='disk'>
       <driver name='qemu' type='qcow2'/>
-      <source file='$directory/$2.qcow2'/>
+      <source file='$by_hand/$2.qcow2'/>
       <target dev='vda' bus='virtio'/>
     </disk>
     <disk type='file' device='disk'>
       <driver name='qemu' type='raw'/>
-      <source file='$directory/$2.iso'/>
+      <source file='$by_hand/$2.iso'/>
       <target dev='vdb' bus='virtio'/>
       <readonly/>
     </disk>
@@ -173,7 +155,7 @@ domain_xml() {
       <source network='$network'/>
       <model type='virtio'/>
     </interface>
-    <serial type='file'><source path='$directory/$2.console'/><target port='0'/></serial>
+    <serial type='file'><source path='$by_hand/$2.console'/><target port='0'/></serial>
     <rng model='virtio'><backend model='random'>/dev/urandom</backend></rng>
     <memballoon model='none'/>
   </devices>
@@ -181,19 +163,19 @@ domain_xml() {
 END
 }
 
-boot() {
+boot_machine() {
   local name
   name=$(node_name "$1")
   make_seed "$1" "$name"
-  qemu-img create -q -f qcow2 -F qcow2 -b "$DCOSFORGE_LAB_IMAGE" "$directory/$name.qcow2"
+  qemu-img create -q -f qcow2 -F qcow2 -b "$DCOSFORGE_LAB_IMAGE" "$by_hand/$name.qcow2"
   domain_xml "$1" "$name" >"$work/$name.xml"
   virsh -q create "$work/$name.xml"
-  until_true 480 on "$1" true
+  until_true 480 as_root "$1" true
 }
 
-# prepare ADDRESS CHRONY-LINES PACKAGES
-prepare() {
-  on "$1" "printf '$2' >>/etc/chrony.conf
+# prepare_machine ADDRESS CHRONY-LINES PACKAGES
+prepare_machine() {
+  as_root "$1" "printf '$2' >>/etc/chrony.conf
     systemctl restart chronyd
     setenforce 0
     sed -i 's/^SELINUX=.*/SELINUX=permissive/' /etc/selinux/config
@@ -206,8 +188,8 @@ prepare() {
 
 # The lab has no way out, so the bootstrap machine also serves the time.
 set_up_bootstrap() {
-  prepare "$1" 'local stratum 10\nallow 10.1.1.0/24\n' ''
-  feed "$1" 'mkdir genconf; cat >genconf/config.yaml' <<END
+  prepare_machine "$1" 'local stratum 10\nallow 10.1.1.0/24\n' ''
+  as_root "$1" 'mkdir genconf; cat >genconf/config.yaml' <<END
 bootstrap_url: http://$bootstrap:8080
 cluster_name: dcos_gsi
 exhibitor_storage_backend: static
@@ -219,22 +201,22 @@ resolvers:
 oauth_enabled: 'true'
 telemetry_enabled: 'false'
 END
-  feed "$1" 'cat >genconf/ip-detect' <"$here/../genconf/ip-detect"
-  feed "$1" 'cat >dcos_generate_config.sh' <"$DCOSFORGE_LAB_INSTALLER"
-  on "$1" 'bash dcos_generate_config.sh'
+  as_root "$1" 'cat >genconf/ip-detect' <"$LAB_PROJECT/genconf/ip-detect"
+  as_root "$1" 'cat >dcos_generate_config.sh' <"$DCOSFORGE_LAB_INSTALLER"
+  as_root "$1" 'bash dcos_generate_config.sh'
   # shellcheck disable=SC2016 # the node's shell expands it
-  feed "$1" 'docker load
+  as_root "$1" 'docker load
     docker run -d -p 8080:80 -v $PWD/genconf/serve:/usr/share/nginx/html:ro nginx:lab' \
     <"$DCOSFORGE_LAB_NGINX"
   until_true 120 http -o /dev/null "http://$bootstrap:8080/dcos_install.sh"
 }
 
-set_up() {
+set_up_machine() {
   case $1 in
     "$bootstrap") set_up_bootstrap "$1" ;;
     *)
       # Frequent polls: DC/OS starts only once the clock's estimated error is below 100 ms.
-      prepare "$1" "server $bootstrap iburst minpoll 3 maxpoll 6\\n" \
+      prepare_machine "$1" "server $bootstrap iburst minpoll 3 maxpoll 6\\n" \
         'unzip ipset bind-utils yum-utils device-mapper-persistent-data lvm2'
       ;;
   esac
@@ -242,7 +224,7 @@ set_up() {
 
 # install_dcos ADDRESS ROLE
 install_dcos() {
-  on "$1" "groupadd -f nogroup
+  as_root "$1" "groupadd -f nogroup
     mkdir /tmp/dcos
     cd /tmp/dcos
     curl -fsS -O http://$bootstrap:8080/dcos_install.sh
@@ -252,7 +234,7 @@ install_dcos() {
 install_master() { install_dcos "$1" master; }
 
 install_agent() {
-  [ "$1" != "${agents[0]}" ] || on "$1" 'mkdir -p /var/lib/dcos
+  [ "$1" != "${agents[0]}" ] || as_root "$1" 'mkdir -p /var/lib/dcos
     echo MESOS_ATTRIBUTES=rack:r1 >/var/lib/dcos/mesos-slave-common'
   install_dcos "$1" slave
 }
@@ -272,14 +254,15 @@ all_serve() {
     marathon apps
 }
 
-# Braces are read whole: this file may change while it runs.
-{
+# A second run replaces the machines of the first.
+install_by_hand() {
+  mkdir -p "$by_hand"
   remove_machines
   make_keys
   make_network
-  on_each "${#machines[@]} machines boot" boot "${machines[@]}"
+  on_each "${#created[@]} machines boot" boot_machine "${created[@]}"
   on_each "Docker runs, and the bootstrap machine serves DC/OS" \
-    set_up "$bootstrap" "${masters[@]}" "${agents[@]}"
+    set_up_machine "$bootstrap" "${masters[@]}" "${agents[@]}"
   on_each "dcos_install.sh master" install_master "${masters[@]}"
   expect 0 "ZooKeeper serves on all masters" until_true 600 zookeeper_serves
   on_each "dcos_install.sh slave" install_agent "${agents[@]}"

@@ -1,53 +1,15 @@
-#!/usr/bin/env bash
-# A first cluster as a user makes it: without root, on libvirt as Debian sets it up, behind NAT, and
-# from an image that boots through GRUB with its own cloud-init.
-# Usage: lab/stock                   all stages in a new lab, which stays only if one fails
-#        lab/stock STAGE...          these stages; the lab stays
-#        lab/stock --run COMMAND...  a command as that user, in the cluster's directory
-#        lab/stock --down            removes the lab
-# DCOSFORGE names the executable, DCOSFORGE_LAB the state directory.
+# From `init` to `destroy` as a user, on libvirt as Debian sets it up.
 #
-# The stages, in this order:
-#   init      `init` and the lab's edits; `validate` and `doctor` accept the result
-#   up        a healthy cluster, and a warning for the cloud-init module that fails
-#   host      QEMU does not run as root, virtlogd writes the console logs, the network has NAT
-#   guest     the nodes booted through GRUB, and their root file systems have grown
-#   logs      `logs` shows the newest lines
-#   resolver  a name server that does not answer does not delay a login
-#   wipe      the agent is wiped and joins again
-#   snapshot  a snapshot is made and restored
-#   destroy   nothing is left
-#
-# Exit 0 means that every check passed.
-set -Eeuo pipefail
-shopt -s inherit_errexit
-here=$(dirname "$(readlink -f "$0")")
-export DCOSFORGE_LAB=${DCOSFORGE_LAB:-$here/../.lab-stock}
-export DCOSFORGE_LAB_SIZE=tiny DCOSFORGE_LAB_STOCK=1
+# Without root, behind NAT, and from an image that boots through GRUB with its own cloud-init.
+# shellcheck shell=bash source=lab/lib/scenario.sh
+source "$LAB_SOURCE/lib/scenario.sh"
+scenario size=tiny version=1.11.13 start=stock
 
-all_stages=(init up host guest logs resolver wipe snapshot destroy)
-case ${1:-} in
-  --inside) shift ;;
-  --down) exec "$here/lab" down ;;
-  --run) exec "$here/lab" run "$here/stock" --inside "$@" ;;
-  *)
-    for stage in "$@"; do
-      [[ " ${all_stages[*]} " == *" $stage "* ]] || { echo "unknown stage: $stage" >&2; exit 64; }
-    done
-    "$here/lib/install-packages" python3-yaml
-    "$here/lab" build
-    (($# == 0)) || exec "$here/lab" run "$here/stock" --inside "$@"
-    "$here/lab" down
-    "$here/lab" run "$here/stock" --inside "${all_stages[@]}"
-    exec "$here/lab" down
-    ;;
-esac
-
-# shellcheck source=lab/lib/expect.sh
-source "$here/lib/expect.sh"
-home=$(getent passwd forge | cut -d : -f 6)
+home=/var/local/forge # see lab/lib/stock-host
 cluster=$home/dcos
-bootstrap=lxcm02 master=lxzk01 agent=lxb001
+master=lxzk01 agent=lxb001
+
+prepare() { "$LAB_SOURCE/lib/install-packages" python3-yaml; }
 
 # as_user COMMAND...: with none of the lab's variables.
 as_user() {
@@ -59,19 +21,17 @@ forge() { as_user dcosforge "$@"; }
 # give FILE TARGET: a copy for the user, who may not be able to enter the project or the cache.
 give() { install -C -o forge -g forge -m "$(stat -L -c %a "$1")" "$1" "$2"; }
 
-install_executable() {
-  local executable library
-  executable=$(command -v "${DCOSFORGE:-dcosforge}") ||
-    { echo "no dcosforge; build it with 'make build'" >&2; exit 1; }
+before_stage() {
+  local library
   install -d -o forge -g forge "$home"/{bin,lib} "$cluster"
-  give "$executable" "$home/bin/dcosforge"
+  give "$DCOSFORGE" "$home/bin/dcosforge"
   while read -r library; do
     as_user test -r "$library" || give "$library" "$home/lib/"
-  done < <(ldd "$executable" | awk '$3 ~ /^\// { print $3 }')
+  done < <(ldd "$DCOSFORGE" | awk '$3 ~ /^\// { print $3 }')
 }
 
 # What the lab needs beyond the options of `init`: it has no way out, and may have to emulate.
-edit_cluster_file() {
+fit_to_the_lab() {
   as_user python3 -c '
 import sys, yaml
 with open("dcosforge.yaml") as file:
@@ -99,8 +59,8 @@ stage_init() {
   give "$DCOSFORGE_LAB_NGINX" "$cluster/nginx.tar"
   rm -rf "$cluster"/{dcosforge.yaml,genconf}
   expect 0 "init" forge init --masters 1 --agents 1 --memory 1GiB \
-    --dcos-version "${DCOSFORGE_LAB_VERSION:-1.11.13}" --image node.qcow2
-  expect 0 "the lab's edits" edit_cluster_file
+    --dcos-version "$DCOSFORGE_LAB_VERSION" --image node.qcow2
+  expect 0 "the lab's edits" fit_to_the_lab
   expect 0 "validate" forge validate
   expect 0 "doctor" forge doctor
 }
@@ -140,7 +100,7 @@ has_grown() {
 
 stage_guest() {
   local node
-  for node in $bootstrap $master $agent; do has_grown "$node"; done
+  for node in lxcm02 $master $agent; do has_grown "$node"; done
   expect 0 "GRUB started the kernel" forge exec $agent -- cat /proc/cmdline
   printed 'BOOT_IMAGE='
 }
@@ -154,24 +114,16 @@ stage_logs() {
   not_printed 'line-280$'
 }
 
-# without_resolver COMMAND...: while the network's name server drops every query.
-without_resolver() {
-  local status=0 rule=(INPUT --protocol udp --dport 53 --jump DROP)
-  iptables --insert "${rule[@]}"
-  "$@" || status=$?
-  iptables --delete "${rule[@]}"
-  return $status
-}
-
 # The bootstrap node has no DC/OS, so it asks that server itself. Each lookup would take 10 s.
 stage_resolver() {
   expect 0 "a login while the name server is silent" \
-    without_resolver as_user timeout 10 dcosforge exec $bootstrap -- true
-  expect 0 "sshd looks no client up" forge exec $bootstrap -- sshd -T
+    with_rule 'INPUT -p udp --dport 53 -j DROP' as_user timeout 10 dcosforge exec lxcm02 -- true
+  expect 0 "sshd looks no client up" forge exec lxcm02 -- sshd -T
   printed 'usedns no'
 }
 
 stage_wipe() {
+  expect 8 "the only master is not wiped" forge wipe $master --yes
   expect 0 "the agent gets a file" forge exec $agent -- touch /root/before-wipe
   expect 0 "wipe --rejoin" forge wipe $agent --rejoin --yes
   expect 0 "the file is gone" forge exec $agent -- test ! -e /root/before-wipe
@@ -188,9 +140,7 @@ stage_snapshot() {
 }
 
 leftovers() {
-  virsh -q list --all --name
-  virsh -q net-list --all --name
-  virsh -q pool-list --all --name
+  hypervisor_objects
   find /var/lib/libvirt -type f ! -path '/var/lib/libvirt/qemu/*' ! -path '*/dnsmasq/*'
 }
 
@@ -199,13 +149,3 @@ stage_destroy() {
   expect 0 "no machine, network, pool or volume is left" leftovers
   not_printed '[^[:space:]]'
 }
-
-install_executable
-if [ "$1" = --run ]; then
-  as_user "${@:2}"
-  exit
-fi
-for stage in "$@"; do
-  echo "== $stage"
-  "stage_$stage"
-done

@@ -1,0 +1,123 @@
+# An operator who imports a running cluster, and what the nodes look like before and after. Sourced
+# instead of scenario.sh.
+# shellcheck shell=bash
+# shellcheck source=lab/lib/scenario.sh
+source "$LAB_SOURCE/lib/scenario.sh"
+
+desk=$LAB_STATE/import
+members=("${masters[@]}" "${agents[@]}")
+machines=("${members[@]}")
+unset SSH_AUTH_SOCK
+
+# enter NAME: an operator's directory, with a state directory of its own.
+enter() {
+  mkdir -p "$desk/$1"
+  cd "$desk/$1" || exit
+  unset DCOSFORGE_CONFIG
+  export DCOSFORGE_STATE_DIR=$desk/$1.state
+  ssh_config=$desk/$1.ssh_config known_hosts=$desk/$1.known_hosts
+}
+
+# enter_empty NAME [SSH OPTION...]: the same from scratch. No host key is known yet.
+enter_empty() {
+  cd "$LAB_STATE" || exit
+  rm -rf "${desk:?}/$1" "$desk/$1.state"
+  enter "$1"
+  : >"$known_hosts"
+  printf '%s\n' 'Host old-cluster' "  HostName ${masters[0]}" 'Host jump' "  HostName $bootstrap" \
+    'Host *' '  User root' "  UserKnownHostsFile $known_hosts" '  GlobalKnownHostsFile /dev/null' \
+    "${@:2}" >"$ssh_config"
+}
+
+enter_with_key() { enter_empty "$1" "  IdentityFile $ssh_key" '  IdentitiesOnly yes'; }
+
+# set_key KEY VALUE: replaces a top-level key of the cluster file; `nodes` stays the last.
+set_key() {
+  awk -v key="$1:" -v value="$2" '/^[a-z]/ { drop = $1 == key }
+    /^nodes:/ { print key, value }
+    !drop' dcosforge.yaml >"$work/file"
+  cat "$work/file" >dcosforge.yaml
+}
+
+lists_all_nodes() {
+  local address role
+  cat dcosforge.yaml
+  for address in "${members[@]}"; do
+    role=agent
+    [[ " ${masters[*]} " != *" $address "* ]] || role=master
+    grep -qE "names: $(node_name "$address"), role: $role, address: ${address}[,}]" \
+      dcosforge.yaml || return
+  done
+  grep -qE "address: ${agents[0]}, attributes: .*rack:r1" dcosforge.yaml
+}
+
+# What dcosforge could leave or disturb on a node. DC/OS itself rewrites resolv.conf.
+# shellcheck disable=SC2016 # the node's shell expands it
+inventory='set -e
+  rpm -qa --qf "package %{NAME} %{VERSION} %{INSTALLTIME}\n"
+  echo "docker $(cat /run/docker.pid)"
+  systemctl list-units --all --plain --no-legend "dcosforge*" | cut -d " " -f 1 | sed "s/^/unit /"
+  own=$(find /var/lib /run -maxdepth 1 -name "dcosforge*")
+  find /etc /root /home /tmp /var/tmp $own -ignore_readdir_race ! -path "/etc/resolv.conf*" \
+    \( -type d -printf "%p %m %u\n" -o -printf "%p %m %u %s %T@\n" \)'
+
+# take_inventory DIRECTORY: a file for each machine.
+take_inventory() {
+  local address pid pids=() status=0
+  mkdir -p "$1"
+  for address in "${machines[@]}"; do
+    over_ssh "$address" "$inventory" >"$1/$address" &
+    pids+=($!)
+  done
+  for pid in "${pids[@]}"; do wait "$pid" || status=$?; done
+  return $status
+}
+
+# is_unchanged PATTERN ADDRESS...: the matching lines of the inventory are as before the import.
+is_unchanged() {
+  local address status=0
+  take_inventory "$work/now" || return
+  for address in "${@:2}"; do
+    diff -U 0 --label "$address before" --label "$address now" \
+      <(grep -E "$1" "$desk/before/$address" | sort) <(grep -E "$1" "$work/now/$address" | sort) ||
+      status=1
+  done
+  return $status
+}
+
+# A script may still be removing its temporary files after its last output.
+nodes_are_unchanged() {
+  expect 0 "nothing has changed on the nodes" until_true 20 is_unchanged . "${machines[@]}"
+}
+
+begin_import() {
+  expect 0 "an inventory of the nodes" take_inventory "$desk/before"
+  enter_with_key cluster
+}
+
+# import_cluster EXECUTABLE
+import_cluster() {
+  expect 0 "import" "$1" import old-cluster -F "$ssh_config" --accept-host-keys
+  printed 'mode 0600'
+  not_printed 'unreachable'
+  expect 0 "the file lists every node, and the attribute" lists_all_nodes
+  [ "$(stat -c %a genconf/cluster.yaml)" = 600 ]
+  cmp genconf/ip-detect "$LAB_PROJECT/genconf/ip-detect"
+  set_key limits '{answer: 60s}'
+}
+
+# as_if_installed_by_hand FUNCTION: runs it while the nodes of the lab's own cluster lack
+# dcosforge's records, as a manual installation leaves them.
+as_if_installed_by_hand() {
+  local address records=/var/lib/dcosforge aside=/var/lib/records-aside
+  for address in "${members[@]}"; do
+    over_ssh "$address" "[ -e $aside ] || mv $records $aside; rm -rf $records"
+  done
+  (
+    begin_import
+    "$1"
+  )
+  for address in "${members[@]}"; do
+    over_ssh "$address" "rm -rf $records && mv $aside $records"
+  done
+}

@@ -1,0 +1,199 @@
+# What every scenario starts with: the checks, the workload, and ways to reach and change the nodes.
+# shellcheck shell=bash
+# shellcheck disable=SC2034 # the variables are for the scenarios
+
+# shellcheck source=lab/lib/common.sh
+source "$LAB_SOURCE/lib/common.sh"
+# shellcheck source=lab/lib/artifacts.sh
+source "$LAB_SOURCE/lib/artifacts.sh"
+# shellcheck source=lab/lib/expect.sh
+source "$LAB_SOURCE/lib/expect.sh"
+# shellcheck source=lab/lib/workload.sh
+source "$LAB_SOURCE/lib/workload.sh"
+
+# scenario KEY=VALUE...: lab/run reads this line.
+scenario() { :; }
+
+# Of the cluster in lab/dcosforge.yaml.
+state=$LAB_STATE/dcosforge/dcos-lab
+pool='dcosforge-dcos-lab'
+ssh_key=$state/id_ed25519 host_keys=$state/known_hosts
+# How long a reading waits for a node; emulated ones beside other work need more than the default.
+patience=(--node-timeout 60s)
+# What a scenario changes is kept with the lab, so that a later run of single stages finds it.
+own_file=$LAB_STATE/scenario.yaml own_genconf=$LAB_STATE/scenario-genconf
+[ ! -e "$own_file" ] || export DCOSFORGE_CONFIG=$own_file
+[ ! -e "$own_genconf" ] || export DCOSFORGE_LAB_GENCONF=$own_genconf
+
+# on NODE COMMAND...
+on() { dcosforge exec --node "$1" -- "${@:2}"; }
+
+# over_ssh ADDRESS SCRIPT: without dcosforge, and with our standard input.
+over_ssh() {
+  timeout 20m ssh -F /dev/null -i "$ssh_key" -o IdentitiesOnly=yes -o BatchMode=yes \
+    -o StrictHostKeyChecking=yes -o UserKnownHostsFile="$host_keys" \
+    -o GlobalKnownHostsFile=/dev/null -o ConnectTimeout=60 "root@$1" "$2"
+}
+
+ssh_to_all() {
+  local address
+  for address in "$bootstrap" "${masters[@]}" "${agents[@]}"; do
+    [ "$(over_ssh "$address" hostname)" = "$(node_name "$address")" ] || return 1
+  done
+}
+
+# etcdctl_on MASTER ARGUMENT...: the v3 API.
+etcdctl_on() { on "$1" /opt/mesosphere/bin/etcdctl --command-timeout=60s "${@:2}"; }
+
+# nothing_of_dcos NODE
+nothing_of_dcos() {
+  on "$1" 'test ! -e /opt/mesosphere && test ! -e /etc/mesosphere &&
+    test ! -e /run/systemd/transient/dcosforge-install.service'
+}
+
+plan_is_empty() {
+  expect 0 "plan has nothing to do" dcosforge plan
+  printed 'No changes'
+}
+
+# DC/OS's own checks run once a minute; what they said before is not waited for.
+wait_until_healthy() {
+  dcosforge exec --role master --role agent --timeout 60s -- \
+    systemctl start --no-block dcos-checks-poststart.service >/dev/null 2>&1 || true
+  expect 0 "the cluster is healthy" dcosforge wait --for healthy --timeout 15m "${patience[@]}"
+}
+
+# finished STEP: the nodes for which the last run, with -o json, finished that step, in their order.
+finished() {
+  grep '^{' "$work/out" | python3 -c 'import json, sys
+events = map(json.loads, sys.stdin)
+print(*(e["node"] for e in events
+    if e["event"] == "step-finished" and e["step"] == sys.argv[1]))' "$1"
+}
+
+# diagnosed CAUSE FAULT STATUS: reads until `diagnose` names the cause (a fault needs its time to be
+# felt) within 30 s (emulated machines need theirs to come to rest).
+diagnosed() {
+  local began took status seen='' limit=${LAB_DIAGNOSE_SECONDS:-30} end=$((SECONDS + 360))
+  while ((SECONDS < end)); do
+    status=0 began=$SECONDS
+    dcosforge diagnose --node-timeout 45s -o json >"$work/diagnosis" 2>"$work/error" || status=$?
+    took=$((SECONDS - began))
+    seen=$(json "[(cause := doc['status'].get('cause') or {}).get('component'), 'on',
+      cause.get('node'), (doc.get('fault') or {}).get('id')]" <"$work/diagnosis")
+    if [ "$seen $status" = "$1 $2 $3" ] && ((took <= limit)); then
+      printf 'ok  %4d.0 s  %s: %s, exit %d\n' "$took" "$1" "$2" "$status"
+      json "['      seen:', doc['status']['cause']['evidence']]" <"$work/diagnosis"
+      json "['      fix: ', doc['fault']['fix']]" <"$work/diagnosis"
+      return
+    fi
+  done
+  echo "FAIL  wanted $1 $2 exit $3 within $limit s, last seen $seen exit $status after $took s" >&2
+  dcosforge status "${patience[@]}" >&2 || true
+  return 1
+}
+
+# edit_cluster_file SED-ARGUMENT...: changes the scenario's copy of the lab's cluster file.
+edit_cluster_file() {
+  [ -e "$own_file" ] || cp "$DCOSFORGE_CONFIG" "$own_file"
+  export DCOSFORGE_CONFIG=$own_file
+  sed -i -E "$@" "$own_file"
+}
+
+# On a bridge br0 that the scenario provides, instead of a network of libvirt's.
+use_bridge() {
+  edit_cluster_file 's/^  name: dcosforge-lab$/  name: br0/; s/^  mode: isolated$/  mode: bridge/'
+}
+
+# add_bridge ADDRESS [COMMAND...]: in the namespaces in which the command runs things.
+add_bridge() {
+  "${@:2}" ip link add br0 type bridge
+  "${@:2}" ip address add "$1/24" dev br0
+  "${@:2}" ip link set br0 up
+}
+
+# set_resolvers ADDRESS...: a change of DC/OS's configuration.
+set_resolvers() {
+  [ -e "$own_genconf" ] || cp -r "$DCOSFORGE_LAB_GENCONF" "$own_genconf"
+  export DCOSFORGE_LAB_GENCONF=$own_genconf
+  sed -i '/^resolvers:/,/^$/d' "$own_genconf/cluster.yaml"
+  printf '%s\n' resolvers: "${@/#/- }" >>"$own_genconf/cluster.yaml"
+}
+
+# build_release VERSION: for `prepare`.
+build_release() { DCOSFORGE_LAB_VERSION=$1 "$LAB_SOURCE/lab" build; }
+
+# use_release VERSION: the cluster file asks for it from now on.
+use_release() {
+  export DCOSFORGE_LAB_VERSION=$1
+  echo "$1" >"$LAB_STATE/version"
+  artifacts_export
+}
+
+# start_sshd ADDRESS [COMMAND...]: a hypervisor's sshd, in the namespaces in which the command runs
+# things. It ends with them, or by the pid in sshd/ADDRESS.pid.
+start_sshd() {
+  local keys=$LAB_STATE/sshd name
+  mkdir -p "$keys" /run/sshd
+  for name in host user; do
+    [ -e "$keys/$name" ] || ssh-keygen -q -t ed25519 -N '' -f "$keys/$name"
+  done
+  "${@:2}" /usr/sbin/sshd -E "$keys/log" -f /dev/null -h "$keys/host" -o ListenAddress="$1" \
+    -o AuthorizedKeysFile="$keys/user.pub" -o StrictModes=no -o PidFile="$keys/$1.pid"
+  echo "$1 $(<"$keys/host.pub")" >>"$keys/known"
+}
+
+# sshd_uri ADDRESS
+sshd_uri() {
+  echo "qemu+ssh://root@$1/system?keyfile=$LAB_STATE/sshd/user&known_hosts=$LAB_STATE/sshd/known"
+}
+
+# The names of all domains, networks and pools.
+hypervisor_objects() {
+  local list
+  for list in list net-list pool-list; do virsh -q "$list" --all --name; done | sed '/^$/d'
+}
+
+# A domain, a network, and a pool with a volume of somebody else's, which must outlive everything.
+add_foreign_objects() {
+  mkdir "$LAB_STATE/other-pool"
+  head -c 65536 /dev/urandom >"$LAB_STATE/other-pool/other.img"
+  virsh -q pool-define-as other-pool dir --target "$LAB_STATE/other-pool"
+  virsh -q pool-start other-pool
+  virsh -q net-define /dev/stdin <<<'<network><name>other-net</name>
+    <bridge name="virbr-other"/></network>'
+  virsh -q define /dev/stdin <<<'<domain type="qemu"><name>other-vm</name>
+    <memory unit="MiB">16</memory><os><type arch="x86_64">hvm</type></os></domain>'
+  foreign_objects >"$LAB_STATE/foreign"
+}
+
+foreign_objects() {
+  hypervisor_objects | grep '^other-'
+  virsh -q vol-list other-pool
+  virsh dumpxml other-vm | sha256sum
+  sha256sum <"$LAB_STATE/other-pool/other.img"
+}
+
+foreign_objects_are_unchanged() { diff "$LAB_STATE/foreign" <(foreign_objects); }
+
+# Nothing of ours is left, and nothing else is gone.
+destroy_beside_foreign_objects() {
+  expect 8 "destroy asks" dcosforge destroy
+  expect 0 "destroy" dcosforge destroy --yes
+  printed '0 owned objects left'
+  expect 0 "the foreign domain, network, pool and volume are as they were" \
+    foreign_objects_are_unchanged
+  expect 1 "nothing else is left" grep -v '^other-' <(hypervisor_objects)
+}
+
+# Keys and generations are lost, and `adopt` gets them back. The old directory is $state.lost.
+lose_state_directory() {
+  rm -rf "$state.lost"
+  mv "$state" "$state.lost"
+  expect 8 "with a lost state directory plan is refused" dcosforge plan
+  printed 'dcosforge adopt --identity'
+  expect 3 "adopt needs a key" dcosforge adopt
+  expect 0 "adopt rebuilds it" dcosforge adopt --identity "$LAB_STATE/operator"
+  expect 0 "the host keys are the old ones" cmp "$state/known_hosts" "$state.lost/known_hosts"
+  plan_is_empty
+}

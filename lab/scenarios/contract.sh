@@ -1,0 +1,13 @@
+# The hypervisor's contract on a real libvirtd; nothing may be left there.
+# shellcheck shell=bash source=lab/lib/scenario.sh
+source "$LAB_SOURCE/lib/scenario.sh"
+scenario size=tiny version=1.11.13 start=empty tier=change
+
+stage_contract() {
+  DCOSFORGE_TEST_LIBVIRT_URI=$DCOSFORGE_LAB_URI \
+    DCOSFORGE_TEST_LIBVIRT_KERNEL=$DCOSFORGE_LAB_KERNEL \
+    make -C "$LAB_PROJECT" --no-print-directory test \
+    FILTER='RealLibvirtTests|HypervisorContractTests'
+  expect 0 "nothing is left on the hypervisor" hypervisor_objects
+  not_printed .
+}

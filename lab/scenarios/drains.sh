@@ -1,0 +1,122 @@
+# Drains and lost masters while an app runs.
+# shellcheck shell=bash source=lab/lib/scenario.sh
+source "$LAB_SOURCE/lib/scenario.sh"
+scenario size=seven version=1.13.7 start=healthy
+
+release=2.0.6
+
+prepare() { build_release "$release"; }
+before_stage() { start_app; }
+
+is_new_task() {
+  local found
+  found=$(app_task) && [ "${found% *}" != "$task" ]
+}
+has_moved() {
+  local found
+  found=$(app_task) && [ "${found#* }" != "$task_host" ]
+}
+
+# mesos_reports TEXT EXPRESSION
+mesos_reports() {
+  local found
+  found=$(mesos_state "$2") || return
+  [ "$found" = "$1" ] || { echo "Mesos reports '$found', expected '$1'"; return 1; }
+}
+all_agents_active() {
+  mesos_reports 'True True True' "agent['active'] and not agent.get('deactivated')
+    and 'drain_info' not in agent for agent in doc['slaves']"
+}
+# drain_state_is STATE, of the app's agent; empty once Mesos no longer lists it.
+drain_state_is() {
+  mesos_reports "$1" "agent.get('drain_info', {}).get('state', 'NONE')
+    for agent in doc['slaves'] if agent['hostname'] == '$task_host'"
+}
+is_elected() { http "http://$1:5050/metrics/snapshot" | grep -E '/elected": *1'; }
+
+# Wipes the app's agent, with a limit that ends a stuck drain soon.
+wipe_briefly() { DCOSFORGE_LAB_JOIN=60s dcosforge wipe "$(node_name "$task_host")" --yes; }
+
+# 1.13 to 2.0: --drain is refused, and a plain upgrade keeps the task.
+stage_release() {
+  expect 0 "every node runs Mesos 1.8.1" runs_mesos 1.8.1
+  use_release "$release"
+  expect 8 "up --drain is refused: these agents cannot be drained" dcosforge up --drain
+  expect 0 "no agent was deactivated" all_agents_active
+  expect 0 "upgrade to DC/OS $release" dcosforge up
+  expect 0 "every node runs Mesos 1.9.0" runs_mesos 1.9.0
+  expect 0 "the same task runs" until_true 120 is_same_task
+}
+
+# `up --drain` of a parameter change reactivates every agent.
+stage_configuration() {
+  # A repeated run needs a change, too.
+  if grep -q 10.1.1.2 "$DCOSFORGE_LAB_GENCONF/cluster.yaml"; then
+    set_resolvers 10.1.1.1 10.1.1.3
+  else
+    set_resolvers 10.1.1.1 10.1.1.2
+  fi
+  expect 0 "up --drain changes a parameter" dcosforge up --drain
+  expect 0 "no agent is left deactivated" all_agents_active
+  expect 0 "the drain replaced the task" until_true 120 is_new_task
+}
+
+# The leading master is powered off: degraded.
+stage_master-off() {
+  local domain
+  domain=dcos-lab-$(node_name "$(mesos_leader)")
+  expect 0 "the leading master is powered off" virsh -q destroy "$domain"
+  expect 0 "a new leader has all agents" until_true 300 all_agents_active
+  expect 0 "and the same task" until_true 180 is_same_task
+  expect 10 "status says degraded" dcosforge status
+  expect 0 "the master is powered on" virsh -q start "$domain"
+  expect 0 "the cluster is healthy again" dcosforge wait --for healthy --timeout 15m
+  expect 0 "the same task runs" until_true 120 is_same_task
+}
+
+# Mesos is stopped on two masters: down, and `wipe` leaves the agent running. The leader is among
+# the two: the survivor is then elected without a registry, and answers with no agents.
+stage_no-quorum() {
+  local leader master survivor stopped=()
+  leader=$(mesos_leader)
+  for master in "${masters[@]}"; do [ "$master" = "$leader" ] || survivor=$master; done
+  for master in "${masters[@]}"; do
+    [ "$master" = "$survivor" ] || stopped+=(--node "$(node_name "$master")")
+  done
+  expect 0 "Mesos stops on two masters" \
+    dcosforge exec "${stopped[@]}" -- systemctl stop dcos-mesos-master
+  expect 0 "the third is elected" until_true 180 is_elected "$survivor"
+  expect 11 "status says down" dcosforge status
+  expect 7 "wipe of the app's agent times out" wipe_briefly
+  printed 'has not recovered its registry|no leader'
+  not_printed 'not registered with Mesos|drain +(done|ok)'
+  expect 0 "Mesos starts again" \
+    dcosforge exec "${stopped[@]}" -- systemctl start --no-block dcos-mesos-master
+  # The agent is not healthy until its pending wipe is finished: its host key is already replaced.
+  expect 0 "the masters are healthy again" dcosforge wait --for masters --timeout 15m
+  expect 0 "the same task runs" until_true 120 is_same_task
+}
+
+# The app's agent is wiped, and the app moves.
+stage_wipe() {
+  expect 0 "the app's agent is wiped" dcosforge wipe "$(node_name "$task_host")" --yes
+  expect 0 "Mesos no longer lists it" drain_state_is ''
+  expect 0 "the app has moved" until_true 120 has_moved
+}
+
+# Mesos ends a drain only when the scheduler has acknowledged the end of every task.
+stage_no-scheduler() {
+  expect 0 "Marathon stops" dcosforge exec --role master -- systemctl stop dcos-marathon
+  expect 7 "the drain times out" wipe_briefly
+  printed DRAINING
+  expect 0 "Mesos reports DRAINING" drain_state_is DRAINING
+  expect 0 "Marathon starts" dcosforge exec --role master -- systemctl start dcos-marathon
+  expect 0 "the wipe finishes" dcosforge wipe "$(node_name "$task_host")" --yes
+  expect 0 "Mesos no longer lists the agent" drain_state_is ''
+  expect 0 "the app has moved" until_true 120 has_moved
+}
+
+stage_rejoin() {
+  expect 0 "up installs the wiped agents" dcosforge up
+  expect 0 "all agents are active" all_agents_active
+}

@@ -1,0 +1,193 @@
+# `diagnose` names each injected fault, and its advice fixes it.
+#
+# Each must be named as the first cause, with its known fault and the exit code of `status`. A fault
+# that closes the way in ends by itself: a timer on the node was started before.
+# shellcheck shell=bash source=lab/lib/scenario.sh
+source "$LAB_SOURCE/lib/scenario.sh"
+scenario size=small version=1.11.13 start=healthy leaves=healthy
+
+agent=lxb001
+
+# advised: runs the command of the last diagnosis as it is printed.
+advised() {
+  local command
+  command=$(json "[doc['fault']['command']]" <"$work/diagnosis")
+  expect 0 "$command" bash -c "$command"
+}
+
+# leader_moved ADDRESS: by the cluster's DNS.
+leader_moved() {
+  local now
+  now=$(on lxzk01 dig +short @198.51.100.1 leader.mesos A 2>/dev/null | awk '{ print $2 }')
+  [ -n "$now" ] && [ "$now" != "$1" ]
+}
+
+after_stage() { wait_until_healthy; }
+
+# Timers are a minute late by default.
+timer='systemd-run --timer-property=AccuracySec=100ms --on-active'
+# later NODE SECONDS COMMAND: on the node, by itself.
+later() { on "$1" "$timer=$2 bash -c $(printf %q "$3")"; }
+
+stage_zookeeper() {
+  on lxzk02 'systemctl stop dcos-exhibitor'
+  diagnosed 'exhibitor on lxzk02' exhibitor-down 10
+  advised
+}
+
+stage_two-zookeepers() {
+  on lxzk02 'systemctl stop dcos-exhibitor'
+  on lxzk03 'systemctl stop dcos-exhibitor'
+  diagnosed 'exhibitor on lxzk02' exhibitor-down 11
+  on lxzk02 'systemctl start dcos-exhibitor'
+  on lxzk03 'systemctl start dcos-exhibitor'
+}
+
+# ZooKeeper's process is there, and the kernel takes connections for it.
+# shellcheck disable=SC2016 # the node's shell expands it
+stage_zookeeper-hangs() {
+  on lxzk02 'kill -STOP "$(cat /var/lib/dcos/exhibitor/zk.pid)"'
+  diagnosed 'exhibitor on lxzk02' zookeeper-hangs 10
+  advised
+}
+
+stage_mesos-master() {
+  local address node
+  address=$(mesos_leader) node=$(node_name "$address")
+  on "$node" 'systemctl stop dcos-mesos-master'
+  expect 0 "leader.mesos names another master" until_true 120 leader_moved "$address"
+  expect 0 "status says degraded" until_true 300 exits 10 dcosforge status "${patience[@]}"
+  diagnosed "mesos-master on $node" mesos-master-down 10
+  advised
+}
+
+stage_firewall() {
+  local rule='INPUT -s 10.1.1.49 -p tcp --dport 2888:3888 -j DROP'
+  on lxzk02 "iptables -I $rule"
+  diagnosed 'firewall on lxzk02' filter-rule 10
+  on lxzk02 "iptables -D $rule"
+}
+
+stage_packet-loss() {
+  local rule='INPUT -s 10.1.1.49 -m statistic --mode random --probability 0.3 -j DROP'
+  on lxzk02 "iptables -I $rule"
+  diagnosed 'firewall on lxzk02' packet-loss 10
+  on lxzk02 "iptables -D $rule"
+}
+
+# A bad cable: the bridge loses the packets, and no node has a rule that says so.
+stage_lossy-link() {
+  local some='-m statistic --mode random --probability 0.3'
+  with_rule "FORWARD -s 10.1.1.49 -d 10.1.1.50 $some -j DROP" \
+    diagnosed 'firewall on lxzk01' lossy-link 10
+}
+
+# The network's own name server, which runs beside the machines.
+stage_name-server() {
+  local server
+  server=$(cat /run/libvirt/network/dcosforge-lab.pid)
+  kill -STOP "$server"
+  diagnosed 'dns-forwarder on lxzk01' name-server-silent 10
+  kill -CONT "$server"
+}
+
+stage_clock() {
+  on "$agent" 'systemctl stop chronyd; date -s "+10 seconds"'
+  diagnosed "clock on $agent" clock-apart 10
+  advised
+}
+
+# Its time service goes on, and slews: by itself the clock would take days.
+stage_clock-jump() {
+  on "$agent" 'date -s "+2 minutes"'
+  diagnosed "clock on $agent" clock-apart 10
+  advised
+}
+
+# As the kernel does when it finds an error: an orderly remount is refused while files are open.
+stage_read-only() {
+  on "$agent" 'echo u >/proc/sysrq-trigger'
+  diagnosed "disk on $agent" read-only 10
+  on "$agent" 'mount -o remount,rw /'
+}
+
+# A file system of nine inodes: filling that of the disk takes an emulated machine an hour.
+stage_inodes() {
+  on "$agent" 'mount -t tmpfs -o size=1m,nr_inodes=9 few-inodes /var/log
+    touch /var/log/{1..9} || true'
+  diagnosed "disk on $agent" inodes-gone 10
+  on "$agent" 'umount -l /var/log'
+}
+
+# shellcheck disable=SC2016 # the node's shell expands it
+stage_disk() {
+  on "$agent" 'fallocate -l $(($(stat -f -c "%f * %S" /) - (8 << 20))) /var/filled || true
+    cat /dev/zero >/var/filled2 || true'
+  diagnosed "disk on $agent" disk-full 10
+  on "$agent" 'rm -f /var/filled /var/filled2'
+}
+
+stage_docker() {
+  on "$agent" 'systemctl stop docker.socket docker.service'
+  diagnosed "docker on $agent" docker-stopped 10
+  advised
+}
+
+stage_agent() {
+  on "$agent" 'systemctl kill -s STOP dcos-mesos-slave'
+  diagnosed "mesos-agent on $agent" agent-down 10
+  advised
+}
+
+stage_address-twice() {
+  on "$agent" 'ip address add 10.1.1.8/24 dev eth0'
+  diagnosed "address on $agent" address-twice 10
+  on "$agent" 'ip address del 10.1.1.8/24 dev eth0'
+}
+
+stage_address() {
+  local address=${agents[0]}
+  on "$agent" "d=\$(ip -o -4 address show to $address | awk '{ print \$2 }')
+    $timer=2 bash -c \"ip address add 10.1.1.99/24 dev \$d; ip address del $address/24 dev \$d
+      for i in {1..90}; do ping -c 1 -W 1 10.1.1.49; sleep 1; done
+      ip address add $address/24 dev \$d; ip address del 10.1.1.99/24 dev \$d
+      ip route add default via 10.1.1.1\""
+  sleep 5
+  diagnosed "address on $agent" address-elsewhere 10
+}
+
+stage_off() {
+  virsh -q destroy "dcos-lab-$agent"
+  diagnosed "machine on $agent" machine-off 10
+  advised
+}
+
+stage_paused() {
+  virsh -q suspend "dcos-lab-$agent"
+  diagnosed "machine on $agent" machine-paused 10
+  advised
+  expect 0 "up" dcosforge up
+}
+
+stage_gone() {
+  virsh dumpxml --inactive "dcos-lab-$agent" >"$work/domain.xml"
+  virsh -q destroy "dcos-lab-$agent"
+  virsh -q undefine "dcos-lab-$agent"
+  diagnosed "machine on $agent" machine-gone 10
+  virsh -q define "$work/domain.xml"
+  virsh -q start "dcos-lab-$agent"
+}
+
+stage_sshd() {
+  later "$agent" 90 'systemctl start ssh'
+  on "$agent" "$timer=1 systemctl stop ssh.socket ssh.service"
+  sleep 4
+  diagnosed "ssh on $agent" sshd-stopped 10
+}
+
+stage_host-key() {
+  later "$agent" 90 'cd /etc/ssh; mv -f kept ssh_host_ed25519_key; systemctl restart ssh'
+  on "$agent" 'cd /etc/ssh; cp -p ssh_host_ed25519_key kept; rm ssh_host_ed25519_key
+    ssh-keygen -q -t ed25519 -N "" -f ssh_host_ed25519_key </dev/null; systemctl restart ssh'
+  diagnosed "ssh on $agent" host-key-changed 10
+}

@@ -1,0 +1,113 @@
+# One cluster on two hypervisors over `qemu+ssh`, which lose each other.
+#
+# hv1 is the lab's libvirtd. hv2 is another, in namespaces below the lab's, which end with them. A
+# link joins their bridges.
+# shellcheck shell=bash source=lab/lib/scenario.sh
+source "$LAB_SOURCE/lib/scenario.sh"
+scenario size=seven version=1.11.13 start=empty
+
+second=$LAB_STATE/hv2
+
+# at HOST COMMAND...: in that host's network.
+at() {
+  local pid=1
+  [ "$1" = hv1 ] || read -r pid _ <"$second/run/init.pid"
+  nsenter --target "$pid" --net "${@:2}"
+}
+
+# nodes_on HOST PATTERN: the running VMs.
+nodes_on() {
+  local directory=$LAB_STATE
+  [ "$1" = hv1 ] || directory=$second
+  virsh -q -c "qemu+unix:///system?socket=$directory/run/libvirt/libvirt-sock" list --name |
+    sed -n "s/^dcos-lab-\($2\)/\1/p" | sort | xargs
+}
+
+# The id of each running task, with the `host` attribute of its agent.
+tasks() {
+  mesos_state "sorted(agent['attributes']['host'] + '=' + task['id']
+    for framework in doc['frameworks'] for task in framework['tasks'] for agent in doc['slaves']
+    if (task['state'], task['slave_id']) == ('TASK_RUNNING', agent['id']))"
+}
+
+tasks_run_on_both() { [[ $(tasks) =~ ^(hv[12]=[^ ]+ ?){3}$ && $(tasks) == hv1=*hv2=* ]]; }
+
+stage_hypervisors() {
+  local pid host hosts='hypervisors:'
+  DCOSFORGE_LAB=$second "$LAB_SOURCE/lab" start
+  read -r pid _ <"$second/run/init.pid"
+  add_bridge 10.1.1.1
+  add_bridge 10.1.1.2 at hv2
+  ip link add to-hv2 master br0 up type veth peer name to-hv1 netns "$pid"
+  at hv2 ip link set to-hv1 master br0 up
+  start_sshd 10.1.1.1
+  start_sshd 10.1.1.2 nsenter --target "$pid" --net --mount --pid --ipc
+  for host in 1 2; do
+    hosts+="\n  - {name: hv$host, uri: \"$(sshd_uri 10.1.1.$host | sed 's/&/\\&/')\","
+    hosts+=" accelerator: $DCOSFORGE_LAB_ACCELERATOR}"
+  done
+  use_bridge
+  edit_cluster_file "/^  (uri|accelerator):/d; s|^hypervisor:$|$hosts|"
+}
+
+stage_up() {
+  local host
+  expect 2 "plan spreads the machines" dcosforge plan
+  printed 'If one host fails: the quorum is lost if it is hv[12]'
+  expect 0 "up ends with a healthy cluster" dcosforge up
+  printed 'reach-peers'
+  tail -n 14 "$work/out"
+  for host in hv1 hv2; do
+    expect 0 "$host has a master and an agent" nodes_on $host .
+    printed 'lxb00.*lxzk0'
+  done
+  expect 0 "every node runs Mesos 1.5.3" runs_mesos 1.5.3
+  expect 0 "status knows the hosts" dcosforge status
+  printed '^If one host fails: the quorum is lost'
+  plan_is_empty
+}
+
+stage_tasks() {
+  expect 0 "Marathon accepts an app for every agent" \
+    marathon apps -H 'Content-Type: application/json' -d '{"id": "/everywhere", "instances": 3,
+      "cmd": "sleep 86400", "cpus": 0.1, "mem": 16, "constraints": [["hostname", "UNIQUE"]]}'
+  expect 0 "a task runs on each host" until_true 300 tasks_run_on_both
+}
+
+# status_at HOST STATUS
+status_at() { exits "$2" at "$1" dcosforge status --node-timeout 30s >"$work/status" 2>&1; }
+
+# verdict_at HOST STATUS LOST-HOST
+verdict_at() {
+  until_true 300 status_at "$1" "$2" || { cat "$work/status" && return 1; }
+  cat "$work/status"
+  grep -qE "^cause +machine on .*: hypervisor $3: " "$work/status"
+}
+
+# An operator beside two masters has a degraded cluster. One beside the third cannot know.
+stage_cut() {
+  local majority=hv1 minority=hv2 before
+  [[ $(nodes_on hv1 lxzk) == *' '* ]] || majority=hv2 minority=hv1
+  before=$(nodes_on hv1 . && nodes_on hv2 .)
+  ip link set to-hv2 down
+  expect 0 "at $majority, status names $minority: degraded" verdict_at $majority 10 $minority
+  cat "$work/out"
+  expect 0 "at $minority, status names $majority: unknown" verdict_at $minority 12 $majority
+  cat "$work/out"
+  expect '4|5' "plan names the host" dcosforge plan
+  printed '10\.1\.1\.2'
+  expect '4|5' "up is refused" dcosforge up
+  expect 0 "no VM was made or stopped" test "$(nodes_on hv1 . && nodes_on hv2 .)" = "$before"
+}
+
+stage_reconnect() {
+  ip link set to-hv2 up
+  wait_until_healthy
+  expect 0 "a task runs on each host" until_true 300 tasks_run_on_both
+  plan_is_empty
+}
+
+stage_destroy() {
+  expect 0 "destroy" dcosforge destroy --yes
+  printed '0 owned objects left'
+}

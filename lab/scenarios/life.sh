@@ -1,0 +1,87 @@
+# One life of a cluster, from `up` to `destroy`, while an app runs.
+# shellcheck shell=bash source=lab/lib/imported.sh
+source "$LAB_SOURCE/lib/imported.sh"
+scenario size=small version=2.2.1 start=empty tier=change
+
+backup=$LAB_STATE/backup.tar.gz
+
+stage_up() {
+  add_foreign_objects
+  expect 2 "plan shows a cluster to be made" dcosforge plan
+  expect 0 "up ends with a healthy cluster" dcosforge up
+  tail -n 12 "$work/out"
+  expect 0 "a second up" dcosforge up
+  printed '^No changes'
+}
+
+stage_app() { start_app; }
+
+stage_stop-start() {
+  local leader
+  leader=$(zookeeper_leader)
+  expect 8 "two masters are not stopped" dcosforge stop lxzk01 lxzk02 --yes
+  expect 0 "stop" dcosforge stop --yes -o json
+  expect 0 "the agent, the followers, the leader, the bootstrap node" echo "$(finished stop)"
+  printed "^lxb001 (lxzk0. ){2}$leader lxcm02$"
+  [ -z "$(virsh -q list --name)" ]
+  expect 0 "start ends with a healthy cluster" dcosforge start
+  app_runs
+}
+
+stage_resize() {
+  local memory
+  app_runs
+  memory=$(resources "$task_host" "int(agent['resources']['mem'])")
+  edit_cluster_file \
+    's|^sizes:$|&\n  agent: {memory: 1GiB, data_disks: [{mount: /dcos/volume0, size: 1GiB}]}|'
+  expect 2 "plan shows the restart" dcosforge plan
+  printed "kills 1 task: $task"
+  expect 0 "up resizes the agent" dcosforge up
+  expect 0 "Mesos has more memory" \
+    test "$(resources "$task_host" "int(agent['resources']['mem'])")" -gt "$memory"
+  expect 0 "and the MOUNT volume" http "http://$task_host:5051/state"
+  printed '"root":"[^"]*volume0"'
+  expect 0 "the disk takes a file" on lxb001 'mountpoint /dcos/volume0 && touch /dcos/volume0/kept'
+  plan_is_empty
+  app_runs
+}
+
+stage_backup() {
+  app_runs
+  rm -f "$backup"
+  expect 0 "etcd takes a key" etcdctl_on lxzk01 put /lab/key saved
+  expect 0 "backup" dcosforge backup "$backup"
+  expect 0 "the same task runs" until_true 120 is_same_task
+}
+
+stage_restore() {
+  remove_app
+  expect 0 "the key changes" etcdctl_on lxzk02 put /lab/key later
+  expect 0 "restore ends with a healthy cluster" dcosforge restore "$backup" --yes
+  printed "app /$app: restored"
+  expect 0 "etcd has the saved key" etcdctl_on lxzk03 get /lab/key
+  printed 'saved$'
+  app_runs
+}
+
+import_and_adopt() {
+  import_cluster dcosforge
+  expect 0 "status" dcosforge status
+  nodes_are_unchanged
+  expect 0 "adopt" dcosforge adopt --yes
+  plan_is_empty
+}
+
+stage_import() { as_if_installed_by_hand import_and_adopt; }
+
+stage_wipe() {
+  expect 0 "the data disk has its file" on lxb001 test -e /dcos/volume0/kept
+  expect 8 "wipe asks" dcosforge wipe lxb001 --rejoin
+  printed 'data disk /dcos/volume0'
+  expect 0 "the agent is wiped, and rejoins" dcosforge wipe lxb001 --rejoin --yes
+  expect 0 "its data disk is blank" \
+    on lxb001 'mountpoint /dcos/volume0 && test ! -e /dcos/volume0/kept'
+  app_runs
+}
+
+stage_destroy() { destroy_beside_foreign_objects; }

@@ -1,0 +1,54 @@
+# The examples of docs/lifecycle.md and docs/tutorial.md.
+#
+# Only the blocks ```sh lab are run. ```sh lab exit=10 must end with that code. A block ```text
+# behind one is all that it prints, with … for any text.
+# shellcheck shell=bash source=lab/lib/scenario.sh
+source "$LAB_SOURCE/lib/scenario.sh"
+scenario size=tiny version=1.11.13 start=healthy
+
+prepare() { "$LAB_SOURCE/clients" --install; }
+
+# run_block KIND TEXT
+run_block() {
+  local code=${1##*[!0-9]}
+  expect "${code:-0}" "${2%%$'\n'*}" bash -euo pipefail -c "$2"
+}
+
+# shows TEXT: the last command must have printed it.
+shows() {
+  local pattern
+  pattern=$(sed 's/[][()*?\\]/\\&/g; s/…/*/g' <<<"$1")
+  # shellcheck disable=SC2053 # it is a pattern
+  [[ $(<"$work/out") == $pattern ]] && return
+  cat "$work/out"
+  printf 'FAIL  the page shows:\n%s' "$1"
+  exit 1
+}
+
+# run_page FILE: the pages name files from the root of the repository.
+run_page() {
+  cd "$LAB_PROJECT" || exit
+  local count=0 line before='' kind='' text=''
+  while IFS= read -r line; do
+    case $line in
+      '```')
+        case $kind in
+          'sh lab'*)
+            run_block "$kind" "$text"
+            count=$((count + 1))
+            ;;
+          text) [[ $before != 'sh lab'* ]] || shows "$text" ;;
+        esac
+        before=$kind kind=''
+        ;;
+      '```'*) kind=${line#'```'} text='' ;;
+      *) text+=$line$'\n' ;;
+    esac
+  done <"$1"
+  [ $count -gt 0 ] || { echo "FAIL  $1 has no such block" >&2; exit 1; }
+}
+
+stage_lifecycle() { run_page docs/lifecycle.md; }
+
+# It adds an agent, so it is last.
+stage_tutorial() { run_page docs/tutorial.md; }

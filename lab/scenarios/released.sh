@@ -1,0 +1,205 @@
+# Clusters that the released commits made, in the hands of today's executable.
+#
+# A stage is a commit. Both executables get the same cluster file. It needs the Git history;
+# SWIFT_FLAGS says how the released executable is built.
+# shellcheck shell=bash source=lab/lib/imported.sh
+source "$LAB_SOURCE/lib/imported.sh"
+scenario size=tiny version=1.11.13 start=empty
+
+nodes=(lxcm02 lxzk01 lxb001)
+
+# compile DIRECTORY COMMIT: leaves the commit's debug executable in the directory, and nothing else.
+compile() {
+  local sources=$1/sources flags
+  read -ra flags <<<"${SWIFT_FLAGS:-}"
+  mkdir "$sources" &&
+    git -C "$LAB_PROJECT" archive "$2" | tar -x -C "$sources" &&
+    swift build --package-path "$sources" "${flags[@]}" --product dcosforge &&
+    cp "$sources/.build/debug/dcosforge" "$1/" &&
+    rm -rf "$sources"
+}
+
+prepare() {
+  local commit
+  for commit; do
+    git -C "$LAB_PROJECT" cat-file -e "$commit^{commit}" || die "this clone has no commit $commit"
+    {
+      flock 8
+      artifact_build "$LAB_CACHE/executable-$commit" compile "$commit"
+    } 8>"$LAB_CACHE/lock"
+  done
+}
+
+# The commit's own cluster file of the lab, which has only keys that it knows, with the values that
+# today's lab needs.
+cluster_file() {
+  git -C "$LAB_PROJECT" show "$commit:lab/dcosforge.yaml" | python3 -c 'import re, sys
+text, today = sys.stdin.read(), open(sys.argv[1]).read()
+for key in "accelerator", "kernel_arguments", "version", "genconf":
+    line = re.compile(r"^  %s: .*" % key, re.M)
+    text = line.sub(lambda _: line.search(today)[0], text)
+print(text.replace("[1-3]", "1"), end="")' "$LAB_SOURCE/dcosforge.yaml"
+}
+
+has_snapshots() { [[ $("$old" --help) == *$'\n  snapshot '* ]]; }
+
+# volumes [NODE]: the names of all volumes, or of the node's.
+volumes() {
+  virsh -q pool-refresh "$pool"
+  virsh -q vol-list "$pool" | awk -v node="^${1:+$1-}" '$1 ~ node { print $1 }'
+}
+
+# note EXECUTABLE TEXT: leaves the text on the disk of every node.
+note() { "$1" exec --all -- "echo $2 >/root/note && sync"; }
+noted() { dcosforge exec --all -- grep -x "$1" /root/note; }
+
+nothing_lost() { not_printed '^refused|wipe|reimage|is gone|volume is missing'; }
+
+# use_commit COMMIT: sets `old`, its executable, and the cluster file.
+use_commit() {
+  commit=$1 old=$LAB_CACHE/executable-$1/dcosforge
+  cluster_file >"$own_file"
+  export DCOSFORGE_CONFIG=$own_file
+}
+
+leave_traces() {
+  expect 0 "$commit leaves a note on each node" note "$old" released
+  has_snapshots || return 0
+  expect '0|7' "and makes a snapshot" "$old" snapshot create released --yes --timeout 1s
+}
+
+looked_at() {
+  expect 0 "the cluster of $commit is healthy" dcosforge wait "${patience[@]}"
+  expect 0 "status" dcosforge status "${patience[@]}"
+  expect '0|2' "plan accepts it" dcosforge plan
+  nothing_lost
+  expect 0 "history lists the run of $commit" dcosforge history
+  printed '^ *1 .* up'
+  not_printed 'could not be read'
+  expect 0 "events shows it" dcosforge events --run 1
+  printed 'lxb001 .*install-agent'
+  not_printed 'could not be read'
+}
+
+power_cut() {
+  local node before
+  before=$(for node in "${nodes[@]}"; do volumes "$node"; done)
+  for node in "${nodes[@]}"; do virsh -q destroy "dcos-lab-$node"; done
+  expect 2 "after a power cut plan starts the machines" dcosforge plan
+  nothing_lost
+  mv "$work/out" "$work/plan"
+  expect 0 "each of them" grep -cE '^  \+ start +VM is shut off' "$work/plan"
+  printed "^${#nodes[@]}$"
+  expect 0 "up ends with a healthy cluster" dcosforge up
+  plan_is_empty
+  expect 0 "the nodes have their old volumes, and no others" \
+    diff <(echo "$before") <(for node in "${nodes[@]}"; do volumes "$node"; done)
+  expect 0 "and what was on them" noted released
+  expect 0 "diagnose" dcosforge diagnose "${patience[@]}"
+}
+
+snapshots() {
+  local name names=(today)
+  ! has_snapshots || names+=(released)
+  expect 0 "another note" note dcosforge today
+  expect 0 "snapshot create" dcosforge snapshot create today --yes
+  expect 0 "a note that no snapshot has" note dcosforge later
+  for name in "${names[@]}"; do
+    expect 0 "snapshot list has '$name'" dcosforge snapshot list
+    printed "^$name .* all ${#nodes[@]}"
+    expect 0 "snapshot restore" dcosforge snapshot restore "$name" --yes
+    expect 0 "the nodes have the note of that time" noted "$name"
+    expect 0 "snapshot delete" dcosforge snapshot delete "$name"
+  done
+  printed 'no snapshot'
+  plan_is_empty
+}
+
+wiped_agent() {
+  volumes lxb001 >"$work/volumes"
+  expect 0 "the agent has a disk, a seed image and a console log" cat "$work/volumes"
+  printed '\.qcow2$'
+  printed '-seed\.iso$'
+  printed '-console\.log$'
+  expect 0 "it is wiped, and rejoins" dcosforge wipe lxb001 --yes --rejoin
+  expect 1 "its old volumes are gone" grep -Fxf "$work/volumes" <(volumes)
+  plan_is_empty
+}
+
+# destroyed_cluster FILE SUM: the foreign volume, and what sha256sum says of it.
+destroyed_cluster() {
+  expect 8 "destroy names the foreign volume" dcosforge destroy --yes
+  printed 'debian-12\.qcow2'
+  expect 0 "which nothing has touched" sha256sum --check <(echo "$2")
+  virsh -q vol-delete --pool "$pool" debian-12.qcow2
+  expect 0 "without it, destroy removes the cluster" dcosforge destroy --yes
+  printed '0 owned objects left'
+  expect 0 "no domain, pool or network is left" hypervisor_objects
+  not_printed .
+  expect 0 "and no volume" test ! -e "${1%/*}"
+}
+
+# check_cluster [FUNCTION...]: the checks of that release's own features come before the wipe.
+check_cluster() {
+  local foreign sum check
+  # Somebody else's volume, named as 96dbb5d would name a disk of the node `debian`.
+  virsh -q vol-create-as "$pool" debian-12.qcow2 1M --format qcow2
+  foreign=$(virsh -q vol-path --pool "$pool" debian-12.qcow2)
+  sum=$(sha256sum "$foreign")
+  looked_at
+  power_cut
+  snapshots
+  for check; do "$check"; done
+  lose_state_directory
+  wiped_agent
+  destroyed_cluster "$foreign" "$sum"
+}
+
+data_disk() {
+  expect 0 "the data disk has its file" \
+    on lxb001 'mountpoint /dcos/volume0 && grep -x released /dcos/volume0/note'
+  expect 0 "Mesos offers it" http "http://${agents[0]}:5051/state"
+  printed '"root":"[^"]*volume0"'
+}
+
+old_backup() {
+  app_runs
+  remove_app
+  expect 0 "the backup of $commit is restored" dcosforge restore "$LAB_STATE/backup.tar.gz" --yes
+  printed "app /$app: restored"
+  app_runs
+}
+
+adopted_by_old() {
+  import_cluster "$old"
+  expect 0 "$commit adopts it" "$old" adopt --yes
+  expect 0 "status of the imported cluster" dcosforge status
+  plan_is_empty
+  expect 0 "adopt has nothing to do" dcosforge adopt
+  printed '^Nothing to adopt'
+}
+
+old_import() { as_if_installed_by_hand adopted_by_old; }
+
+# early_release COMMIT: it misreads Cosmos's answer and never sees a healthy cluster.
+early_release() {
+  use_commit "$1"
+  expect 0 "$commit makes a cluster" "$old" up --until agents
+  leave_traces
+  check_cluster
+}
+
+stage_96dbb5d() { early_release 96dbb5d; }
+stage_52b4c04() { early_release 52b4c04; }
+
+stage_f3c29dd() {
+  use_commit f3c29dd
+  edit_cluster_file 's|^sizes:$|&\n  agent: {data_disks: [{mount: /dcos/volume0, size: 1GiB}]}|'
+  expect 0 "$commit makes a cluster with a data disk" "$old" up
+  expect 0 "and leaves a file on it" "$old" exec lxb001 -- 'echo released >/dcos/volume0/note'
+  start_app
+  rm -f "$LAB_STATE/backup.tar.gz"
+  expect 0 "and makes a backup" "$old" backup "$LAB_STATE/backup.tar.gz"
+  leave_traces
+  check_cluster data_disk old_backup old_import
+}
