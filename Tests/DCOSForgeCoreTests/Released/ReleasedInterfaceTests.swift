@@ -1,4 +1,8 @@
+@testable import DCOSForgeCore
 @testable import ForgeModel
+@testable import ForgePlanning
+@testable import ForgeSimulation
+@testable import ForgeState
 import Foundation
 import Testing
 
@@ -17,7 +21,7 @@ import Testing
     "plan -o json", "status -o json", "status -o prometheus", "diagnose -o json",
     "repair -o json", "doctor -o json", "history -o json", "endpoints -o json",
     "exec --all -o json -- true", "cp --all -o json image :/tmp/", "snapshot list -o json",
-    "destroy --yes -o json",
+    "destroy --yes -o json", "explain resolvers",
   ]
 
   private static let today = Task { try await facts(of: Executable.path) }
@@ -45,6 +49,33 @@ import Testing
     let fields = Self.fields(
       of: try JSONSerialization.jsonObject(with: JSONEncoder().encode(record)))
     #expect(fields.isSuperset(of: [".broken[].law", ".broken[].invariant", ".broken[].repeat"]))
+  }
+
+  /// These commands need a running cluster; `output/` has what they printed for a mock one.
+  @Test(arguments: Release.sinceFormat3)
+  func importExportAndBackupKeepTheirFields(_ release: Release) async throws {
+    let cluster = SimulatedCluster(seed: 5)
+    _ = try Simulated.up(
+      on: cluster, wanted: Samples.wanted().adding("bootstrap_url: http://10.1.1.8:8080"))
+    cluster.change { world in
+      for disk in world.machines.keys { world.machines[disk]?.hasRecord = false }
+    }
+    let found = try Simulation.run(on: cluster) { cluster in
+      try await Import(shell: cluster.shell, login: OperatorLogin()) { _ in }
+        .run(from: OperatorLogin().at("10.1.1.50"), listed: [])
+    }.value
+    let archive = try await BackupArchive.read(release.url("backup.tar.gz").path)
+    let records: [String: any Encodable] = [
+      "import": ImportRecord(Samples.spec, found, files: []),
+      "export": ExportRecord(Samples.spec, archive.workloads, directory: ""),
+      "backup": BackupRecord(cluster: "", archive, missing: ""),
+    ]
+    for (command, record) in records {
+      let recorded = try JSONSerialization.jsonObject(
+        with: Data(try release.bytes("output/\(command).json")))
+      let today = try JSONSerialization.jsonObject(with: JSONEncoder().encode(record))
+      #expect(Self.fields(of: recorded).subtracting(Self.fields(of: today)) == [], "\(command)")
+    }
   }
 
   @Test func obsoleteOptionsAreAcceptedAndNotShown() async throws {
@@ -132,7 +163,8 @@ import Testing
     return Set(
       members.flatMap { name, value -> [String] in
         // In the schema only the keys of the cluster file count.
-        guard !["anyOf", "default", "description"].contains(name) else { return [] }
+        let isKeyword = path.hasPrefix(".properties") && !path.hasSuffix(".properties")
+        if isKeyword, ["anyOf", "default", "description"].contains(name) { return [] }
         let id = name == "id" ? (value as? String).map { ["\(path).id=\($0)"] } ?? [] : []
         return ["\(path).\(name)"] + id + fields(of: value, "\(path).\(name)")
       })

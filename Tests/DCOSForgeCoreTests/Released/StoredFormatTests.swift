@@ -19,19 +19,23 @@ import Testing
 @testable import ForgeState
 @testable import ForgeTestSupport
 
-/// A cluster that a release made in the lab, put into the simulation as it was stored.
+/// A cluster that a release made, put into the simulation as it was stored.
 ///
-/// The keys are throwaway keys of that lab. The marks say `disk` where the lab had a direct boot.
+/// f3c29dd made its own in its simulation, the others in the lab. The keys are throwaway keys. The
+/// marks say `disk` where the lab had a direct boot.
 private struct StoredCluster: Sendable {
   struct Record: Decodable, Sendable {
     struct Pool: Decodable { var name, uuid, path: String }
+    struct DataVolume: Decodable, Equatable { var name, pool, serial: String }
     struct Domain: Decodable {
       var name, uuid, disk, seed, console: String
       var mark: [String]
+      var data: [DataVolume]?
     }
-    /// The lines between the first and the last of each key file, by its path in the state folder.
     var keys: [String: [String]]
     var pool: Pool
+    /// Somebody else's pools that hold data disks.
+    var dataPools: [Pool]?
     var network: String
     var base: String
     var domains: [Domain]
@@ -56,14 +60,7 @@ private struct StoredCluster: Sendable {
       config: try release.bytes("config.yaml"),
       ipDetect: String(decoding: ShippedGenconf.files()[1].bytes, as: UTF8.self))
     folder = try StateDirectory(root: scratch.file("state"), cluster: spec.name)
-    try folder.make()
-    for (name, lines) in record.keys {
-      let label = "OPENSSH PRIVATE KEY-----"
-      let text = (["-----BEGIN " + label] + lines + ["-----END " + label, ""]).joined(
-        separator: "\n")
-      try PrivateFile.write(Data(text.utf8), to: "\(folder.path)/\(name)")
-    }
-    try PrivateFile.write(Data(try release.bytes("journal.ndjson")), to: folder.journalPath)
+    try release.fill(folder, keys: record.keys, journal: "journal.ndjson")
     try makeMachines()
     try #require(try run { try await Up($0, context: $1).run() }.status == .success)
     let installer = "installer \(Blueprint.short(try wanted().installer.sum.description))"
@@ -97,6 +94,9 @@ private struct StoredCluster: Sendable {
   /// Defines and starts the machines under their stored names, UUIDs and marks.
   private func makeMachines() throws {
     let (record, cluster) = (record, cluster)
+    for pool in record.dataPools ?? [] {
+      cluster.plantForeign(pool: PoolDefinition(name: pool.name, uuid: pool.uuid, path: pool.path))
+    }
     try run { wanted, _ in
       let (hypervisor, blueprint, pool) = (cluster.hypervisor, Blueprint(wanted), record.pool.name)
       var network = try #require(blueprint.network)
@@ -112,6 +112,9 @@ private struct StoredCluster: Sendable {
         (domain.name, domain.uuid, domain.mark) = (stored.name, stored.uuid, mark)
         (domain.diskVolume, domain.seedVolume) = (stored.disk, stored.seed)
         domain.consoleVolume = stored.console
+        for data in stored.data ?? [] {
+          try await hypervisor.createVolume(Self.volume(data.name), in: data.pool)
+        }
         let files = try CloudInit(wanted.spec, keys: wanted.keys).files(for: node)
         try await hypervisor.createVolume(Self.volume(stored.disk), in: pool)
         try await hypervisor.uploadVolume(
@@ -202,6 +205,19 @@ private struct StoredCluster: Sendable {
     #expect(stored.volumes == volumes)
   }
 
+  /// The guest finds a disk by its serial number.
+  @Test(arguments: Release.sinceFormat3)
+  func aDomainThatIsDefinedAgainHasItsDataDisks(_ release: Release) throws {
+    let stored = try StoredCluster(release)
+    try stored.cutPower()
+    stored.cluster.change { $0.domains[stored.agent.uuid] = nil }
+    #expect(try stored.up() == .success)
+    let attached = stored.cluster.state.domains[stored.agent.uuid]?.definition?.dataVolumes.map {
+      StoredCluster.Record.DataVolume(name: $0.volume.name, pool: $0.pool, serial: $0.serial)
+    }
+    #expect(attached == stored.agent.data && Set(attached?.map(\.pool) ?? []).count == 2)
+  }
+
   @Test(arguments: Release.all)
   func snapshotsAndDiagnosisWork(_ release: Release) throws {
     let stored = try StoredCluster(release)
@@ -237,7 +253,8 @@ private struct StoredCluster: Sendable {
     }
     #expect(report.status == .success)
     let agent = stored.agent
-    #expect(before.subtracting(stored.volumes) == [agent.disk, agent.seed, agent.console])
+    let own = [agent.disk, agent.seed, agent.console] + (agent.data ?? []).map(\.name)
+    #expect(before.subtracting(stored.volumes) == Set(own))
     let refusal = #expect(throws: ForgeError.self) { try stored.destroy() }
     #expect(refusal?.observed == foreign.sorted().joined(separator: ", "))
   }
@@ -250,7 +267,9 @@ private struct StoredCluster: Sendable {
     var kills = 0
     while kills < 50, (try? stored.destroy(killAtChanges: 1)) == nil { kills += 1 }
     #expect((5..<50).contains(kills))
-    #expect(stored.cluster.state.pools.isEmpty && stored.cluster.state.domainRecords(on: "") == [])
+    let pools = stored.cluster.state.pools.values.map(\.definition.name)
+    #expect(pools == (stored.record.dataPools ?? []).map(\.name))
+    #expect(stored.volumes == [] && stored.cluster.state.domainRecords(on: "") == [])
   }
 
   /// Each pair is a configuration and the lines that 96dbb5d recorded of it.

@@ -158,6 +158,14 @@ import Testing
     #expect(users.map { node.read("var/lib/dcosforge/\($0)") } == ["new"])
   }
 
+  @Test func aRecordedBackupOfFormat3IsRestored() async throws {
+    let recorded = ProjectTree.root + "/Tests/DCOSForgeCoreTests/Released/Recorded/f3c29dd"
+    try await shell(
+      "mkdir var/lib/dcosforge; cp '\(recorded)/backup.tar.gz' .\(RestoreRequest.archivePath)")
+    try await restore(.stage, .replace, .resume, .users)
+    #expect(Self.stores.map(node.read) == ["live\n", "-- users\n", "etcd\n"])
+  }
+
   /// As 52b4c04 wrote it: a directory with an archive for each node, without a manifest, and with
   /// a link in the place of dcos-version.json.
   @Test func aBackupOfAReleasedVersionIsRestored() async throws {
