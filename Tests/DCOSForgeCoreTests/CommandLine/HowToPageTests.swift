@@ -9,7 +9,7 @@ import Testing
 ///   file.
 /// - A block `sh` is run; `sh exit=3` must end with that code.
 /// - A block `text` behind it is all that it prints, with `…` for any text.
-/// - A block `sh lab` needs a cluster: `lab/pages` runs it.
+/// - A block `sh lab` needs a cluster: `lab/run pages` runs it.
 /// - A block `bash` is not run, and neither is a section without a block `sh`.
 @Suite struct HowToPageTests {
   @Test(arguments: ["tutorial.md", "recipes.md", "hosts.md", "upgrading.md"])

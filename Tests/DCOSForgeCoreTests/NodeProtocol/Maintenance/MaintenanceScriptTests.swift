@@ -4,7 +4,7 @@
 import FoundationEssentials
 import Testing
 
-/// The scripts that set up disks and reset ZooKeeper; `lab/day-two` runs them on real disks.
+/// The scripts that set up disks and reset ZooKeeper; `lab/run day-two` runs them on real disks.
 @Suite(.enabled { await NodeSandbox.isPossible() }) struct MaintenanceScriptTests {
   private static let disk = DataDisk(mount: "/dcos/volume0", size: .gibibytes(1), fileSystem: .xfs)
   private let node: NodeSandbox
