@@ -223,7 +223,7 @@ struct Firewall {
       let isAsked = reading.isWhole || reading.filter != nil
       return Observation(isAsked ? .warn : .unknown, "the iptables rules could not be read")
     }
-    let lines = filter.text.split(whereSeparator: \.isNewline)
+    let lines = ReportText.lines(filter.text)
     let ports = RequiredPort.list(for: node.role, release).map(\.number) + [22]
     let barring = FilterRule.barring(lines, ports: ports, for: node.address)
     if !barring.rules.isEmpty {

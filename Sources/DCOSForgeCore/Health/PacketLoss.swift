@@ -25,7 +25,7 @@ enum PacketLoss {
   /// Such a rule drops pings and nothing of DC/OS.
   private static func limitsPings(_ seen: NodeObservation?) -> Bool {
     guard let filter = try? seen?.reading.get().filter else { return false }
-    return filter.text.split(separator: "\n").contains {
+    return ReportText.lines(filter.text).contains {
       $0.contains("-p icmp") && $0.contains("limit")
     }
   }

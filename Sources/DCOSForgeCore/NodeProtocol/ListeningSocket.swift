@@ -23,7 +23,7 @@ package struct ListeningSocket: Hashable, Sendable {
   /// Reads the whole output of `ss -lntup`, with or without its heading; other lines are passed
   /// over.
   package static func parse(_ output: String) -> [ListeningSocket] {
-    output.split(whereSeparator: \.isNewline).compactMap { line in
+    ReportText.lines(output).compactMap { line in
       let words = line.split(separator: " ")
       guard words.count >= 5, let transport = RequiredPort.Transport(rawValue: String(words[0])),
         let colon = words[4].lastIndex(of: ":"),

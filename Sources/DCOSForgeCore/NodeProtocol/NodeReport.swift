@@ -9,7 +9,8 @@ import FoundationEssentials
 /// lines by `lib/prelude.sh`, the simulation by ``line(_:_:)``.
 package struct NodeReport: Sendable {
   private struct Header: Decodable {
-    var record: String
+    /// Optional, because a decoding error costs more than the decoding.
+    var record: String?
   }
 
   /// The most objects that are looked at, where a large node prints some hundred; what follows
@@ -26,10 +27,10 @@ package struct NodeReport: Sendable {
   package init(
     _ result: CommandResult, of action: String, on node: String = ""
   ) throws(ForgeError) {
-    let report = Self(reading: result.standardOutput)
     guard result.succeeded else {
       throw Self.failure(result, of: action, on: node)
     }
+    let report = Self(reading: result.standardOutput)
     guard report.lines.last?.record == "end" else {
       throw ForgeError(
         .step, "\(action) was interrupted", on: node, observed: Self.tail(result),
@@ -116,7 +117,7 @@ package struct NodeReport: Sendable {
 
   /// The last lines of what a script wrote to standard error.
   package static func tail(_ result: CommandResult, lines limit: Int = 6) -> String {
-    result.standardError.split(whereSeparator: \.isNewline).suffix(limit)
+    ReportText.lines(ReportText.end(of: result.standardError)).suffix(limit)
       .map { $0.shortened(to: 300) }
       .joined(separator: "\n")
   }

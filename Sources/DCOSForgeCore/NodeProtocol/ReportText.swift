@@ -4,6 +4,24 @@ import FoundationEssentials
 
 /// Reading what tools print.
 package enum ReportText {
+  /// The most lines of one output that are parsed.
+  ///
+  /// Journals are the longest: `journalctl` takes 400 bytes or more for a line, so 4 MiB hold
+  /// fewer, and of a container 20,000 are asked for.
+  package static let lineLimit = 50_000
+  /// How much of the end of a text is searched for its last lines, in bytes.
+  static let tailLimit = 64 << 10
+
+  /// The lines that are not empty, up to ``lineLimit``.
+  package static func lines(_ text: String) -> [Substring] {
+    Array(text.split(maxSplits: lineLimit, whereSeparator: \.isNewline).prefix(lineLimit))
+  }
+
+  /// The end of a text, up to ``tailLimit``.
+  static func end(of text: String) -> String {
+    String(decoding: text.utf8.suffix(tailLimit), as: UTF8.self)
+  }
+
   /// The text without terminal escape sequences (colours, cursor movements) and carriage returns.
   package static func plain(_ text: String) -> String {
     var plain = String.UnicodeScalarView()
@@ -23,7 +41,7 @@ package enum ReportText {
 
   /// The last lines that hold something, each cut to a readable length.
   package static func tail(_ text: String, lines limit: Int = 6) -> String {
-    plain(text).split(whereSeparator: \.isNewline)
+    lines(plain(end(of: text)))
       .filter { line in line.contains { !$0.isWhitespace } }
       .suffix(limit)
       .map { $0.shortened(to: 300) }

@@ -13,6 +13,9 @@ import Testing
   /// The limit of the executable's memory, in KiB; 30 MiB of it are its libraries.
   private static let memoryLimit = 100 << 10
 
+  /// Silence would cost `logs` its whole timeout; `HostileJournalTests` has it on a virtual clock.
+  private static let journals = HostileAnswer.allCases.filter { $0 != .silence }
+
   private static let file = """
     version: 1
     cluster: north
@@ -98,7 +101,7 @@ import Testing
     #expect(record.contains("all is well"))
   }
 
-  @Test(arguments: TestSize.isLarge ? HostileAnswer.allCases : [.endless])
+  @Test(arguments: TestSize.isLarge ? journals : [.endless])
   func logsShowsTheOthers(_ answer: HostileAnswer) async throws {
     let run = try await run(["logs", "lxb00[1-2]"], answer.script)
     #expect(run.result.standardOutput.contains("all is well"), "\(run.result.standardError)")
@@ -139,7 +142,7 @@ import Testing
       "\(run.result)")
   }
 
-  @Test(arguments: TestSize.isLarge ? HostileAnswer.allCases : [.manyRecords])
+  @Test(arguments: TestSize.isLarge ? journals : [.manyRecords])
   func theArchiveIsMade(_ answer: HostileAnswer) async throws {
     let run = try await run(["logs", "--bundle", "e.tar.gz"], answer.script)
     #expect(run.result.succeeded, "\(run.result.standardError)")

@@ -1,5 +1,6 @@
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
+@testable import ForgePlanning
 @testable import ForgeSimulation
 @testable import ForgeTestSupport
 import ForgeSupport
@@ -9,7 +10,7 @@ import Testing
 /// Every task's reader gets every hostile answer: it ends soon, with a value or with an error of
 /// ours.
 ///
-/// `DCOSFORGE_TEST_LARGE` lets the floods reach each task's own limit, and checks the time.
+/// `DCOSFORGE_TEST_LARGE` lets the floods reach each task's own limit.
 @Suite struct HostileAnswerTests {
   @Test func everyTaskReadsEveryAnswer() throws {
     let samples = try HostileNumberTests.samples()
@@ -18,22 +19,57 @@ import Testing
       let limit = TestSize.isLarge ? sample.task.outputLimit : 20_000
       for answer in HostileAnswer.allCases {
         let (output, errors) = answer.output(like: sample.output, limit: limit)
-        let began = ContinuousClock.now
-        for status in [CommandResult.Status.exited(0), .exited(255), .signalled("KILL")] {
-          let result = CommandResult(
-            status: status, standardOutput: String(decoding: output, as: UTF8.self),
-            standardError: String(decoding: errors, as: UTF8.self))
-          do {
-            _ = try HostileNumberTests.shown(sample.task, result, sample.node)
-          } catch {
-            #expect(error is ForgeError, "\(sample.task.kind), \(answer): \(error)")
+        var result = CommandResult(
+          status: .exited(0), standardOutput: String(decoding: output, as: UTF8.self),
+          standardError: String(decoding: errors, as: UTF8.self))
+        let seconds = processorSeconds {
+          for status in [CommandResult.Status.exited(0), .exited(255), .signalled("KILL")] {
+            result.status = status
+            do {
+              _ = try HostileNumberTests.shown(sample.task, result, sample.node)
+            } catch {
+              #expect(error is ForgeError, "\(sample.task.kind), \(answer): \(error)")
+            }
           }
         }
-        let took = ContinuousClock.now - began
-        if TestSize.isLarge {
-          #expect(took < .seconds(15), "\(sample.task.kind), \(answer): \(took)")
-        }
+        #expect(seconds < 15, "\(sample.task.kind), \(answer)")
       }
+    }
+  }
+
+  /// Unreadable objects, records, complaints, a container's lines and empty lines all count.
+  @Test(arguments: ["{}", #"{"record":"journal","now":1}"#, "oops", "0 x", ""])
+  func aJournalIsParsedUpToTheLineLimit(_ filler: String) throws {
+    let entry = Array(LogReportTests.line(1, #""x""#).utf8)
+    var reading = LogReport(SmallWorld.node(1).name)
+    _ = reading.feed(Array(String(repeating: filler + "\n", count: ReportText.lineLimit - 1).utf8))
+    #expect(reading.feed(entry).count == 1)
+    try reading.checkLineLimit()
+    #expect(reading.feed(entry).isEmpty)
+    #expect(throws: ForgeError.self) { try reading.checkLineLimit() }
+  }
+
+  /// The output of a program within one record.
+  @Test func aTextIsParsedUpToTheLineLimit() {
+    let readers: [(line: String, finds: (String) -> Bool)] = [
+      ("tcp LISTEN 0 1 *:53 *:*", { !ListeningSocket.parse($0).isEmpty }),
+      ("Id=a.service", { !UnitState.parse($0).isEmpty }),
+      ("Traceback (most recent call last):", { !GenerateReport.parse(log: $0).isEmpty }),
+      ("task", { AgentStateReport(note: $0)?.running.contains("task") == true }),
+      ("version 1.13.7", { GenerationInputs(text: $0).version != nil }),
+    ]
+    let filler = String(repeating: "-\n", count: ReportText.lineLimit - 1)
+    for (line, finds) in readers {
+      #expect(finds(filler + line), "\(line)")
+      #expect(!finds(filler + "-\n" + line), "\(line)")
+    }
+  }
+
+  @Test func theLastLinesAreTakenFromTheEndAlone() {
+    for (blanks, expected) in [(ReportText.tailLimit - 2, "a\nb"), (ReportText.tailLimit, "b")] {
+      let text = "a" + String(repeating: "\n", count: blanks) + "b"
+      #expect(ReportText.tail(text) == expected)
+      #expect(NodeReport.tail(CommandResult(status: .exited(1), standardError: text)) == expected)
     }
   }
 

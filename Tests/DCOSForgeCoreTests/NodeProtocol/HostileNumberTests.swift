@@ -233,7 +233,7 @@ import Testing
       case .joined(let seen), .notYet(let seen): return clean([seen])
       }
     case .readHealth: return try shown(HealthReport(result, on: name))
-    case .readLogs(let request): return shown(result.standardOutput, request, node)
+    case .readLogs(let request): return try shown(result.standardOutput, request, node)
     case .collectEvidence:
       return clean(EvidenceReport(result.standardOutput).parts.compactMap(\.fault))
     case .callMesos(let call, _): try call.check(result, on: name)
@@ -281,9 +281,10 @@ import Testing
 
   private static func shown(
     _ output: String, _ request: LogRequest, _ node: NodeSpec
-  ) -> [String] {
+  ) throws -> [String] {
     let (entries, reading) = LogReport.entries(
       in: output, of: node.name, container: request.container)
+    try reading.checkLineLimit()
     let text = LogText(
       nodes: [node.name], units: entries.map(\.unit), style: TextStyle(isColoured: true))
     return LogEntry.merged([entries]).flatMap { entry in

@@ -111,6 +111,7 @@ package struct Diagnose: Sendable {
     let result = try await reader.connections.run(
       .readLogs(request), on: node, timeout: Self.journalTimeout)
     let (entries, reading) = LogReport.entries(in: result.standardOutput, of: node.name)
+    try reading.checkLineLimit()
     var redactor = LogRedactor(redaction)
     return Self.sinceLastStart(redactor.redacted(entries), now: reading.now ?? 0)
   }

@@ -88,13 +88,14 @@ extension Logs {
       do throws(ForgeError) {
         _ = try await connections.stream(
           .readLogs(request), on: node, timeout: .seconds(LogRequest.followSeconds + 60)
-        ) { chunk in
+        ) { (chunk) async throws(ForgeError) in
           guard case .standardOutput(let bytes) = chunk else { return }
           let entries = exchange.feed(bytes)
-          if exchange.hasBegun { voice.answers() }
+          if exchange.reading.now != nil { voice.answers() }
           if !entries.isEmpty {
             await show(redactor.withLock { $0.redacted(entries) })
           }
+          try exchange.reading.checkLineLimit()
         }
         pause = Self.pauses.first
         if exchange.cursor != request.cursor || clock.now.since(began) > pause {
@@ -102,7 +103,7 @@ extension Logs {
         } else if !hasComplained {
           // One that ends at once has nothing to follow: there is no such container, no journal.
           hasComplained = true
-          voice.complain(exchange.complaint)
+          voice.complain(exchange.reading.complaint)
         }
       } catch {
         if Task.isCancelled { return }
@@ -134,8 +135,7 @@ private final class Exchange: Sendable {
   }
 
   var cursor: String? { state.withLock(\.cursor) }
-  var complaint: String { state.withLock(\.reading.complaint) }
-  var hasBegun: Bool { state.withLock { $0.reading.now != nil } }
+  var reading: LogReport { state.withLock(\.reading) }
 
   /// The new entries; Docker begins with the one that was the last before.
   func feed(_ bytes: [UInt8]) -> [LogEntry] {

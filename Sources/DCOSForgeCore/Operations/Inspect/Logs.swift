@@ -37,9 +37,6 @@ package struct Logs: Sendable {
 
   /// The most memory that the entries of all nodes take together, in bytes.
   static let keptLimit = 64 << 20
-  /// The most lines of a node: `journalctl` takes 400 bytes or more for one, so 4 MiB hold fewer,
-  /// and of a container 20,000 are asked for.
-  static let lineLimit = 50_000
 
   let spec: ClusterSpec
   let connections: NodeConnections
@@ -174,13 +171,11 @@ private struct IncomingLogs {
   private(set) var reading: LogReport
   private(set) var entries: [LogEntry] = []
   private(set) var isFull = false
-  private let node: NodeName
   private var room: Int
   private var errors: [UInt8] = []
 
   init(_ node: NodeName, container: String?, room: Int) {
     reading = LogReport(node, container: container)
-    self.node = node
     self.room = room
   }
 
@@ -191,11 +186,7 @@ private struct IncomingLogs {
         room -= Self.entrySize + entry.message.utf8.count + entry.cursor.utf8.count
         if room >= 0 { entries.append(entry) } else { isFull = true }
       }
-      guard entries.count + reading.unreadable <= Logs.lineLimit else {
-        throw ForgeError(
-          .step, "sent more than \(Logs.lineLimit) lines", on: node.description,
-          observed: "the rest was not read", advice: "specify a component or a later --since")
-      }
+      try reading.checkLineLimit(advice: "specify a component or a later --since")
     case .standardError(let bytes): errors = Array((errors + bytes).suffix(4096))
     }
   }

@@ -19,7 +19,7 @@ extension GenerationInputs {
       let name = input.name.filter { !"\"' ".contains($0) }
       lines[input.line] = self[name].map { Input(name: name, value: $0).line }
     }
-    let text = recorded.split(whereSeparator: \.isNewline)
+    let text = ReportText.lines(recorded)
       .map { lines[String($0)].flatMap(\.self) ?? String($0) }.joined(separator: "\n")
     // Of a file in braces, or one that is indented as a whole, the names were misread too.
     let files = inputs.prefix {

@@ -1,4 +1,5 @@
 package import ForgeModel
+import ForgeNodeProtocol
 
 /// Everything that DC/OS is generated from, one named value each: kept on the bootstrap node beside
 /// what was generated, so that a later run can report what changed.
@@ -63,7 +64,7 @@ package struct GenerationInputs: Hashable, Sendable {
 
   /// Reads ``text``; lines that have no value are left out.
   init(text: String) {
-    inputs = text.split(whereSeparator: \.isNewline).compactMap { line in
+    inputs = ReportText.lines(text).compactMap { line in
       let words = line.split(separator: " ", maxSplits: 1)
       return words.count == 2 ? Input(name: String(words[0]), value: String(words[1])) : nil
     }
@@ -85,11 +86,16 @@ package struct GenerationInputs: Hashable, Sendable {
 
   /// What became another value from these inputs to others.
   func changes(to others: GenerationInputs) -> [Change] {
-    let names = inputs.map(\.name) + others.inputs.map(\.name).filter { self[$0] == nil }
+    let (before, after) = (values, others.values)
+    let names = inputs.map(\.name) + others.inputs.map(\.name).filter { before[$0] == nil }
     return names.compactMap { name in
-      let (old, new) = (self[name], others[name])
+      let (old, new) = (before[name], after[name])
       return old == new ? nil : Change(name: name, old: old, new: new)
     }
+  }
+
+  private var values: [String: String] {
+    Dictionary(inputs.map { ($0.name, $0.value) }) { first, _ in first }
   }
 
   /// The release.

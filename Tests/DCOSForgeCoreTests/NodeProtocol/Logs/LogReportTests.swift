@@ -93,7 +93,7 @@ import Testing
   /// A line without an end costs no more memory than the limit, and no entry but itself.
   @Test func anEndlessLineIsDropped() {
     var reading = LogReport(Self.node)
-    let chunk = [UInt8](repeating: UInt8(ascii: "x"), count: LogReport.lineLimit / 2)
+    let chunk = [UInt8](repeating: UInt8(ascii: "x"), count: LogReport.lengthLimit / 2)
     for _ in 1...5 { #expect(reading.feed(chunk).isEmpty) }
     #expect(
       reading.feed(Array(("\n" + Self.line(3, #""after""#)).utf8)).map(\.message) == ["after"])

@@ -53,8 +53,7 @@ enum HostileAnswer: String, CaseIterable, Sendable {
   }
 
   private static func repeated(_ text: String, _ limit: Int) -> [UInt8] {
-    let piece = Array(text.utf8)
-    return Array(repeatElement(piece, count: limit / piece.count).joined())
+    Array(String(repeating: text, count: limit / text.utf8.count).utf8)
   }
 
   /// The text with every number that is a value replaced, four at most: they make it long.

@@ -127,7 +127,7 @@ package struct AgentStateReport: Hashable, Sendable {
 
   /// Reads what a node kept; nil when that is nothing.
   package init?(note: String) {
-    let lines = note.split(whereSeparator: \.isNewline).map(String.init)
+    let lines = ReportText.lines(note).map(String.init)
     guard let id = lines.first else { return nil }
     self.id = id
     running = Set(lines.dropFirst())

@@ -131,7 +131,7 @@ package struct CloudInitReport: Sendable {
   }
 
   private static func line(_ text: String) -> String {
-    ReportText.plain(text).split(whereSeparator: \.isNewline).joined(separator: " ")
+    ReportText.lines(ReportText.plain(text)).joined(separator: " ")
       .shortened(to: 200)
   }
 

@@ -91,7 +91,7 @@ package struct FetchReport: Hashable, Sendable {
     let archive = try file("archive")
     let sample = try file("sample")
 
-    let urls = burnt.text.split(whereSeparator: \.isNewline)
+    let urls = ReportText.lines(burnt.text)
     if let other = urls.first(where: { !$0.hasPrefix("\(url)/bootstrap/") }) {
       throw ForgeError(
         .step, "dcos_install.sh was generated for a different bootstrap_url", on: node.description,
@@ -146,7 +146,7 @@ package struct FetchReport: Hashable, Sendable {
   }
 
   private static func contentLength(_ header: String) -> Int64? {
-    for line in header.split(whereSeparator: \.isNewline) {
+    for line in ReportText.lines(header) {
       let parts = line.split(separator: ":", maxSplits: 1)
       guard parts.count == 2, parts[0].lowercased() == "content-length" else { continue }
       return NodeNumbers.Size.read(ReportText.trimmed(parts[1]))

@@ -134,9 +134,10 @@ extension GenerateReport {
   /// Takes the output apart: refused parameters, crashes of the generator, Docker's faults.
   static func parse(log: String) -> [GenerationFinding] {
     var findings: [GenerationFinding] = []
+    var seen: Set<GenerationFinding> = []
     var traceback = false
     var lastOfTraceback = ""
-    for raw in ReportText.plain(log).split(whereSeparator: \.isNewline) {
+    for raw in ReportText.lines(ReportText.plain(log)) {
       let line = ReportText.trimmed(raw)
       if line.hasPrefix("Traceback (most recent call last)") {
         traceback = true
@@ -146,7 +147,7 @@ extension GenerateReport {
       // Indented lines are parts of something longer, such as the code in a traceback.
       let isWhole = raw.first?.isWhitespace == false
       guard let finding = known(line) ?? (isWhole ? parameter(line) : nil),
-        !findings.contains(finding)
+        seen.insert(finding).inserted
       else { continue }
       findings.append(finding)
     }

@@ -24,8 +24,9 @@ package struct UnitState: Hashable, Sendable {
     var states: [String: UnitState] = [:]
     var values: [Substring: String] = [:]
     let lines = output.utf8.split(
-      separator: UInt8(ascii: "\n"), omittingEmptySubsequences: false)
-    for line in lines + [""[...].utf8] {
+      separator: UInt8(ascii: "\n"), maxSplits: ReportText.lineLimit,
+      omittingEmptySubsequences: false)
+    for line in lines.prefix(ReportText.lineLimit) + [""[...].utf8] {
       if let sign = line.firstIndex(of: UInt8(ascii: "=")) {
         values[Substring(line[..<sign])] = String(Substring(line[line.index(after: sign)...]))
       }
@@ -226,8 +227,8 @@ package struct HealthReport: Hashable, Sendable {
     filter = outcome(.filter)
     detected = outcome(.detect)
     knocks = report.records(KnockRecord.kind)
-    echoes = report.records(Question.echoes.rawValue, as: OutcomeRecord.self)
-      .flatMap(Self.lines).compactMap(Echo.init)
+    let replies = report.records(Question.echoes.rawValue, as: OutcomeRecord.self)
+    echoes = ReportText.lines(replies.map(\.text).joined(separator: "\n")).compactMap(Echo.init)
     units = UnitState.parse(complete(.units)?.text ?? "")
     zooKeeper = report.records(
       ZooKeeperAnswer.Record.kind, as: ZooKeeperAnswer.Record.self
@@ -242,7 +243,7 @@ package struct HealthReport: Hashable, Sendable {
   }
 
   private static func lines(_ outcome: OutcomeRecord?) -> [Substring] {
-    outcome?.text.split(whereSeparator: \.isNewline) ?? []
+    ReportText.lines(outcome?.text ?? "")
   }
 
   /// The path of a line such as `read-only /var/log`; nil for anything else.

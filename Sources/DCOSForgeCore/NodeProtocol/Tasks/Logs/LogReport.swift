@@ -1,4 +1,5 @@
 package import ForgeModel
+import ForgeSupport
 import FoundationEssentials
 
 /// Takes the output of ``NodeTask/readLogs(_:)`` apart as it arrives, in chunks that may end
@@ -27,10 +28,11 @@ package struct LogReport: Sendable {
 
   private let node: NodeName
   private let container: String
-  private let decoder = JSONDecoder()
   private var rest: [UInt8] = []
   private var isSkipping = false
   private var received = 0
+  /// Of any kind; none is parsed beyond ``ReportText/lineLimit``.
+  private var lines = 0
   /// The beginning of the last line that is no entry.
   private var lastWords: [UInt8] = []
   private var hasComplained = false
@@ -49,7 +51,7 @@ package struct LogReport: Sendable {
   package private(set) var isWhole = false
 
   /// A line longer than this is no entry, in bytes.
-  static let lineLimit = 1 << 20
+  static let lengthLimit = 1 << 20
 
   /// The last line that is no entry: what a program complained of; empty when nothing.
   package var complaint: String {
@@ -102,6 +104,8 @@ package struct LogReport: Sendable {
     var entries: [LogEntry] = []
     var from = bytes.startIndex
     while let end = bytes[from...].firstIndex(of: UInt8(ascii: "\n")) {
+      lines += 1
+      guard lines <= ReportText.lineLimit else { return entries }
       let line = rest.isEmpty ? bytes[from..<end] : (rest + bytes[from..<end])[...]
       rest = []
       if isSkipping { countUnreadable() } else { take(line, &entries) }
@@ -109,11 +113,19 @@ package struct LogReport: Sendable {
       from = end + 1
     }
     if !isSkipping { rest += bytes[from...] }
-    if rest.count > Self.lineLimit {
+    if rest.count > Self.lengthLimit {
       rest = []
       isSkipping = true
     }
     return entries
+  }
+
+  /// Throws category `step` once lines have come that were not parsed.
+  package func checkLineLimit(advice: String = "") throws(ForgeError) {
+    guard lines > ReportText.lineLimit else { return }
+    throw ForgeError(
+      .step, "sent more than \(ReportText.lineLimit) lines", on: node.description,
+      observed: "the rest was not read", advice: advice)
   }
 
   private mutating func take(_ line: ArraySlice<UInt8>, _ entries: inout [LogEntry]) {
@@ -128,8 +140,7 @@ package struct LogReport: Sendable {
       hasComplained = true
       return
     }
-    let data = Data(line)
-    if let entry = (try? decoder.decode(JournalLine.self, from: data))?.entry(on: node) {
+    if let entry = (try? ForeignJSON.decode(JournalLine.self, from: Data(line)))?.entry(on: node) {
       received += line.count + 1
       isTorn = false
       entries.append(entry)
@@ -152,7 +163,7 @@ package struct LogReport: Sendable {
     {
       // The reader had enough: the program ended by SIGPIPE (128 + 13), or saw the broken pipe
       // itself.
-      let isFull = source.status == 141 || received > LogRequest.byteLimit - Self.lineLimit / 16
+      let isFull = source.status == 141 || received > LogRequest.byteLimit - Self.lengthLimit / 16
       if isFull {
         isCut = true
         if isTorn { unreadable -= 1 }

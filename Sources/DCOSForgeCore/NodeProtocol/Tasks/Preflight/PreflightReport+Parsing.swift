@@ -14,7 +14,7 @@ extension PreflightReport {
   /// status that the lines do not explain.
   static func parse(_ run: RunRecord, for installation: Installation) -> [PreflightFinding] {
     var findings: [PreflightFinding] = []
-    for line in ReportText.plain(run.text).split(whereSeparator: \.isNewline) {
+    for line in ReportText.lines(ReportText.plain(run.text)) {
       guard let finding = parse(line: ReportText.trimmed(line), of: run) else { continue }
       findings.append(finding)
     }

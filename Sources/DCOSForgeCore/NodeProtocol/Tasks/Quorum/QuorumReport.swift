@@ -68,7 +68,7 @@ package enum ZooKeeperAnswer: Hashable, Sendable {
   package init(_ record: Record) {
     var mode: Mode?
     var zxid = ""
-    for line in record.text.split(whereSeparator: \.isNewline) {
+    for line in ReportText.lines(record.text) {
       let parts = line.split(separator: ":", maxSplits: 1).map(ReportText.trimmed)
       guard parts.count == 2 else { continue }
       if parts[0] == "Mode" { mode = Mode(rawValue: parts[1]) }
