@@ -77,7 +77,9 @@ struct HealthEvaluator {
     case .adminRouter: [probe(.adminRouter, router)]
     case .mesosAgent: [probe(.mesosAgent, mesosAgent)]
     case .agentRouter: [probe(.agentRouter, router)]
-    case .otherUnits: node.role == .master ? [probe(.cosmos) { _ in .ok() }] : []
+    case .otherUnits:
+      (node.role == .master ? [probe(.cosmos) { _ in .ok() }] : [])
+        + (reading.etcd.map { [$0] } ?? [])
     case .nodeChecks: [NodeChecks(reading: reading).observation]
     }
   }
@@ -197,5 +199,18 @@ extension HealthEvaluator {
     guard let metrics = MesosMetrics(answer) else { return .fail("no metrics") }
     return metrics.isRegistered
       ? .ok("registered") : .fail("not registered with a master", .agentNotRegistered)
+  }
+}
+
+extension HealthReport {
+  /// How etcd answers; nil unless its unit is active, which it stays when etcd hangs or loses its
+  /// quorum. The unit decides, not the version: that differs between masters during an upgrade.
+  var etcd: Observation? {
+    guard units["dcos-etcd.service"]?.active == "active" else { return nil }
+    guard let answer = probes[.etcd] else { return .unknown("etcd timed out") }
+    guard !answer.isGood else { return .ok() }
+    return answer.http == 503
+      ? .fail("etcd is unhealthy: it has no quorum, or has raised an alarm")
+      : .fail("etcd on port \(HealthProbe.Kind.etcd.target.port): \(answer.observation)")
   }
 }

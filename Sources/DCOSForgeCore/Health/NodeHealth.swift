@@ -92,8 +92,8 @@ package struct NodeHealth: Hashable, Sendable {
   package var leadsZooKeeper: Bool { zooKeeper == .leader || zooKeeper == .standalone }
   /// Its components that run and only wait for a quorum of the other masters.
   var waitsForQuorum: Set<HealthComponent> = []
-  /// The unit of CockroachDB or etcd, where the node has it and it does not run.
-  package var stoppedDatabase: String?
+  /// Why its CockroachDB or etcd does not count toward its quorum; nil if it does.
+  package var databaseProblem: String?
   /// How long connecting and answering took; nil when it did not answer.
   package var took: Duration?
   /// Its components in order.
@@ -135,9 +135,12 @@ package struct NodeHealth: Hashable, Sendable {
       let dcos = reading.installation
       release = dcos.release.flatMap { $0.isEmpty ? nil : "\($0) (\(dcos.configuration ?? ""))" }
       zooKeeper = reading.zooKeeper?.mode
-      stoppedDatabase = ["dcos-cockroach.service", "dcos-etcd.service"].first {
+      let stopped = ["dcos-cockroach.service", "dcos-etcd.service"].first {
         reading.units[$0].map { $0.active != "active" } ?? false
       }
+      databaseProblem =
+        stopped.map { "\($0) is not active" }
+        ?? reading.etcd.flatMap { $0.state.isGood ? nil : $0.seen }
       if reading.zooKeeper == .notServing { waitsForQuorum.insert(.exhibitor) }
       if reading.masterMetrics.map({ $0.isElected == true && !$0.isLeading }) == true {
         waitsForQuorum.insert(.mesosMaster)

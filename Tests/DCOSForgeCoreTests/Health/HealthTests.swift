@@ -75,6 +75,19 @@ import Testing
     #expect(sample.health.verdict == .degraded)
   }
 
+  /// Its unit stays active, so only its answer tells.
+  @Test(arguments: [(0, 503, "has no quorum"), (28, 0, "etcd on port 2379")])
+  func anEtcdThatHangsOrHasNoQuorumIsAFailure(_ status: Int, _ http: Int, _ text: String) {
+    var sample = HealthSample(version: DCOSVersion(2, 2, 1))
+    #expect(sample.health.isHealthy)
+    sample.answer("lxzk02", .etcd) { ($0.status, $0.http) = (status, http) }
+    #expect(sample.health.verdict == .degraded && sample.health.summary.contains(text))
+    #expect(sample.health.nodes.filter { $0.databaseProblem != nil }.count == 1)
+    var older = HealthSample(version: DCOSVersion(2, 0, 6))
+    older.answer("lxzk02", .etcd) { ($0.status, $0.http) = (status, http) }
+    #expect(older.health.isHealthy)
+  }
+
   @Test func aSlowExhibitorIsAWarningOnlyBesideAServingZooKeeper() {
     var sample = HealthSample()
     for name in ["lxzk01", "lxzk02"] { sample.answer(name, .exhibitor) { $0.status = 28 } }

@@ -163,7 +163,8 @@ struct SimulatedHealth: Hashable {
     case .mesosMaster: return mesosMaster ?? refused
     case .cosmos where probe.kind.accept?.hasPrefix("application/vnd.dcos.capabilities+") != true:
       return HTTPReading(http: 400, url: probe.url)
-    case .mesosDNS, .jobs, .cosmos: text = ""
+    case .etcd where !version.hasCalico: return refused
+    case .mesosDNS, .jobs, .cosmos, .etcd: text = ""
     case .leaderName: text = "[{\"ip\":\"\(mesosLeader)\"}]"
     case .marathon: text = "{\"leader\":\"\(mesosLeader):8080\"}"
     case .mesosAgent: text = "{\"slave/registered\":1}"

@@ -18,10 +18,9 @@ extension ClusterHealth {
       !(HealthComponent.quorum.contains($0.component) ? $0.found : $0.state).isGood
     }
     // CockroachDB and etcd have quorums too, which cannot be ignored either.
-    let database = components.contains(.otherUnits) ? node?.stoppedDatabase : nil
+    let database = components.contains(.otherUnits) ? node?.databaseProblem : nil
     let problem =
-      unhealthy?.evidence ?? database.map { "\($0) is not active" }
-      ?? (node?.zooKeeper == nil ? "ZooKeeper is not serving" : nil)
+      unhealthy?.evidence ?? database ?? (node?.zooKeeper == nil ? "ZooKeeper is not serving" : nil)
     return problem.map { "\(master.name): \($0)" }
   }
 }
@@ -37,8 +36,8 @@ extension StepContext {
     ) { health in
       let problems = masters.filter { $0.name != master.name }.compactMap { other in
         health.problem(on: other, in: HealthComponent.quorum)
-          ?? health.nodes.first { $0.node == other.name }?.stoppedDatabase.map {
-            "\(other.name): \($0) is not active"
+          ?? health.nodes.first { $0.node == other.name }?.databaseProblem.map {
+            "\(other.name): \($0)"
           }
       }
       let healthy = masters.count - 1 - problems.count

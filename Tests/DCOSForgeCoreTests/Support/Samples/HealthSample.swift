@@ -7,10 +7,11 @@ import Testing
 /// A cluster's health as its nodes would report it, for tests to spoil.
 struct HealthSample {
   var nodes = Samples.spec.nodes
-  var version = DCOSVersion(1, 11, 2)
+  var version: DCOSVersion
   var seen: [NodeName: NodeObservation] = [:]
 
-  init(masters: Int = 3) {
+  init(masters: Int = 3, version: DCOSVersion = DCOSVersion(1, 11, 2)) {
+    self.version = version
     nodes = nodes.filter { $0.role != .master || $0.name.description <= "lxzk0\(masters)" }
     for node in nodes {
       let leads = node.name.description == "lxzk01"
@@ -87,7 +88,7 @@ struct HealthSample {
     case .marathon: #"{"leader":"10.1.1.49:8080"}"#
     case .jobs: "[]"
     case .adminRouter, .agentRouter: #"{"version":"\#(version)"}"#
-    case .cosmos: "{}"
+    case .cosmos, .etcd: "{}"
     case .mesosAgent: #"{"slave/registered":1.0}"#
     }
   }

@@ -16,6 +16,8 @@ package struct HealthProbe: Hashable, Sendable {
     case adminRouter = "admin-router"
     /// Whether Cosmos answers; asked directly, as Admin Router may demand a login.
     case cosmos
+    /// Whether etcd can read through its quorum; it answers 503 if not.
+    case etcd
     /// Whether Marathon has a leader.
     case marathon
     /// Whether Metronome lists jobs.
@@ -36,7 +38,7 @@ package struct HealthProbe: Hashable, Sendable {
       case .marathon: .marathon
       case .jobs: .jobs
       case .adminRouter: .adminRouter
-      case .cosmos: .otherUnits
+      case .cosmos, .etcd: .otherUnits
       case .mesosAgent: .mesosAgent
       case .agentRouter: .agentRouter
       }
@@ -53,6 +55,7 @@ package struct HealthProbe: Hashable, Sendable {
       case .jobs: (9000, "/v1/jobs")
       case .adminRouter: (80, "/dcos-metadata/dcos-version.json")
       case .cosmos: (7070, "/capabilities")
+      case .etcd: (2379, "/health")
       case .mesosAgent: (5051, "/metrics/snapshot")
       case .agentRouter: (61001, "/dcos-metadata/dcos-version.json")
       }
@@ -69,7 +72,7 @@ package struct HealthProbe: Hashable, Sendable {
     var fields: String {
       switch self {
       case .mesosMaster, .mesosAgent: MesosMetrics.pattern
-      case .mesosDNS, .jobs, .cosmos: "none"
+      case .mesosDNS, .jobs, .cosmos, .etcd: "none"
       case .exhibitor, .leaderName, .marathon, .adminRouter, .agentRouter: "all"
       }
     }
@@ -84,9 +87,9 @@ package struct HealthProbe: Hashable, Sendable {
   package static func list(for request: HealthRequest) -> [HealthProbe] {
     let components = HealthComponent.list(for: request.role)
     return Kind.allCases.compactMap { kind in
-      guard components.contains(kind.component), kind != .cosmos || request.role == .master else {
-        return nil
-      }
+      guard components.contains(kind.component),
+        kind.component != .otherUnits || request.role == .master
+      else { return nil }
       let (port, path) = kind.target
       let host = kind == .cosmos ? "127.0.0.1" : request.address.description
       let authority = port == 80 ? host : "\(host):\(port)"
