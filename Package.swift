@@ -79,7 +79,7 @@ let modules: [Target] = [
   module("NodeProtocol", uses: "Support Model DCOS", resources: [.embedInCode("Scripts")]),
   module("Health", uses: "Support Model DCOS NodeProtocol"),
   module("LibvirtXML", uses: "Model"),
-  module("Planning", uses: "Support Model DCOS NodeProtocol"),
+  module("Planning", uses: "Support Model DCOS Genconf NodeProtocol"),
   module("Ports", uses: "Support Model NodeProtocol"),
   module("Keys", uses: "Support Model", ["CKeys", systemPackage], exclude: ["CKeys"]),
   module("Events", uses: "Support Model Redaction Health Planning Keys", [systemPackage]),
@@ -107,7 +107,7 @@ let modules: [Target] = [
   module(
     "Operations", as: "DCOSForgeCore",
     uses: """
-      Support Model Redaction DCOS Configuration Genconf NodeProtocol Health LibvirtXML Planning
+      Support Model Redaction DCOS Configuration Genconf NodeProtocol Health Planning
       Ports Keys Events SSH Engine State ClusterAccess Steps
       """, [subprocess, systemPackage]),
   module(

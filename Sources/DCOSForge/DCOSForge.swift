@@ -27,7 +27,7 @@ struct DCOSForge: AsyncParsableCommand {
       ExportCommand.self,
       HistoryCommand.self, TimelineCommand.self, EventsCommand.self, ReportCommand.self,
       StopCommand.self, StartCommand.self, RestartCommand.self, WipeCommand.self,
-      RepairCommand.self, SnapshotCommand.self, BackupCommand.self,
+      RepairCommand.self, SnapshotCommand.self, DisksCommand.self, BackupCommand.self,
       RestoreCommand.self, AdoptCommand.self,
       DestroyCommand.self,
       SSHCommand.self, ExecCommand.self, CpCommand.self, ConsoleCommand.self,

@@ -92,11 +92,7 @@ extension InitCommand {
     }
     // Parents sort first. If one cannot be made, writing the file says why.
     for directory in directories.sorted() { _ = unsafe mkdir(directory, 0o777) }
-    for output in outputs {
-      let file = try AtomicFile(at: output.path)
-      try file.write(output.bytes)
-      try file.finish(mode: output.mode)
-    }
+    for output in outputs { try replaceFile(output.path, with: output.bytes, mode: output.mode) }
   }
 
   /// The device and inode behind any links; nil where there is no file.

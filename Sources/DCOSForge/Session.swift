@@ -19,7 +19,7 @@ struct Session {
   let file: ClusterFileInput
   /// Those of the cluster file; a command that plans nothing does not repeat them.
   let warnings: [Finding]
-  let folder: StateDirectory
+  private(set) var folder: StateDirectory
   private(set) var user: KeyPair
   private(set) var keys: ClusterKeys
   let clock = SystemClock()
@@ -28,7 +28,8 @@ struct Session {
   var current: Session {
     get throws(ForgeError) {
       var session = self
-      (session.user, session.keys) = try folder.readKeys(for: spec)
+      session.folder = try folder.selecting(spec)
+      (session.user, session.keys) = try session.folder.readKeys(for: spec)
       return session
     }
   }
@@ -39,6 +40,22 @@ struct Session {
     guard file.isBuiltIn else { return }
     Console.standard.printNote(
       "note: no \(file.name) in this directory; using the built-in cluster \(spec.name)")
+  }
+
+  /// Throws category `refused` if the built-in cluster would work on VMs that came from a file.
+  func checkBuiltInCluster() async throws(ForgeError) {
+    guard file.isBuiltIn else { return }
+    let domains = try await context().hypervisors.domains()
+    if let refusal = ClusterIdentity(spec).builtInRefusal(among: domains) { throw refusal }
+  }
+
+  /// Lets the state directory know which cluster of its name this is.
+  private func recordHypervisors() async throws(ForgeError) {
+    var names: [String: String] = [:]
+    for uri in try folder.unrecorded(of: spec) {
+      names[uri] = try await LibvirtHypervisor(uri: uri, connections: 1).host().name
+    }
+    try folder.record(names, of: spec)
   }
 
   /// Runs the body while no other run works on the cluster, neither on this machine nor on another,
@@ -60,7 +77,9 @@ struct Session {
       ) { Console.standard.printNote($0) }
     }
     let value = try await ClusterLease.hold(leases, until: deadline) {
-      _ = try folder.keys(for: spec)
+      try await checkBuiltInCluster()
+      try await recordHypervisors()
+      _ = try folder.selecting(spec).keys(for: spec)
       return try await body(current)
     }
     lock.release()
@@ -126,6 +145,7 @@ struct Session {
       nginxArchive: nginx,
       genconf: evaluated.map(genconf.with(config:)) ?? genconf)
     wanted.siteFiles = site.texts
+    wanted.isFromFile = !file.isBuiltIn
     wanted.usesPreparedLayer = !layers.noLayer
     wanted.acceptsRisk = risk?.acceptRisk ?? false
     wanted.drainsAgents = risk?.drain ?? false

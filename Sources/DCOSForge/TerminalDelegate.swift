@@ -6,26 +6,27 @@ import ForgeReporting
 import ForgeSSH
 import ForgeState
 
-/// Runs `up`, `wipe` and `repair` for an operator at a terminal.
+/// Runs a command's plans for an operator, or a script.
 struct TerminalDelegate: RunDelegate {
   let session: Session
   let view: RunView
   let confirmation: Confirmation
 
+  var isAttended: Bool { !confirmation.yes && !view.isJSON && Console.standard.isInteractive }
+
   func showRefusals(of plan: Plan) {
     Console.standard.printNote(PlanText(session.spec, plan).refusalLines.joined(separator: "\n"))
   }
 
-  func confirmReimage(of vms: [String]) async throws(ForgeError) -> Bool {
-    let snapshots = (try? await Snapshots(session.spec, context: view.context).list()) ?? []
-    let lost = snapshots.filter(\.missing.isEmpty).map {
-      "snapshot \($0.name) cannot be restored afterwards"
-    }
-    let list = (vms + lost).map { "  " + $0 }.joined(separator: "\n")
-    try await confirmation.confirm(
-      "These VMs will be recreated, and all data on their disks will be lost:\n\(list)",
-      session.spec)
-    return !confirmation.yes
+  func show(_ losses: [Loss]) {
+    Console.standard.printNote(LossText(losses).planned.joined(separator: "\n"))
+  }
+
+  func confirm(_ plan: Plan) async throws(ForgeError) -> Bool {
+    guard !confirmation.yes else { return false }
+    Console.standard.printNote(plan.warnings.map { "warning: \($0)" }.joined(separator: "\n"))
+    try await confirmation.confirm("", session.spec, acceptingYes: !plan.needsConfirmation)
+    return true
   }
 
   func renewKeys(past generations: [NodeName: Int]) throws(ForgeError) -> ClusterKeys {
@@ -34,4 +35,14 @@ struct TerminalDelegate: RunDelegate {
   }
 
   func supervise(_ run: @escaping Run) async throws -> RunReport { try await view.run(run) }
+}
+
+extension Session {
+  /// For a command that prints a result of its own, and of its run only the progress.
+  func quietDelegate(
+    _ confirmation: Confirmation, _ output: OutputFormat
+  ) throws -> TerminalDelegate {
+    let view = try RunView(self, output: output, isVerbose: false, printsResult: false)
+    return TerminalDelegate(session: self, view: view, confirmation: confirmation)
+  }
 }

@@ -83,7 +83,7 @@ struct DirectoryOptions: ParsableArguments {
   /// Reads the cluster file and what the cluster's state folder holds.
   func open(_ cluster: ClusterOptions) throws -> Session {
     let (spec, file, warnings) = try cluster.cluster()
-    let folder = try StateDirectory(root: root, cluster: spec.name)
+    let folder = try StateDirectory(root: root, cluster: spec.name).selecting(spec)
     let (user, keys) = try folder.readKeys(for: spec)
     return Session(
       spec: spec, file: file, warnings: warnings, folder: folder, user: user, keys: keys)

@@ -12,13 +12,19 @@ struct Confirmation: ParsableArguments {
 
   /// Asks for the cluster's name; throws category `refused` when it is not given, or nobody can be
   /// asked.
-  func confirm(_ what: String, _ spec: ClusterSpec) async throws(ForgeError) {
+  func confirm(_ what: String, _ spec: ClusterSpec, acceptingYes: Bool = false)
+    async throws(ForgeError)
+  {
     if yes { return }
-    Console.standard.printNote("\(what)\nType the cluster's name (\(spec.name)) to continue:")
-    guard Console.standard.isInteractive, await Console.standard.readAnswer() == spec.name else {
+    let wanted = acceptingYes ? "yes" : "the cluster's name (\(spec.name))"
+    Console.standard.printNote(what)
+    Console.standard.printNote("Type \(wanted) to continue:")
+    let answer = Console.standard.isInteractive ? await Console.standard.readAnswer() : nil
+    guard answer == spec.name || acceptingYes && answer == "yes" else {
       throw ForgeError(
         .refused, "not confirmed, nothing was changed", on: spec.name,
-        advice: "type the cluster's name, or use --yes", disposition: .final)
+        advice: "type \(acceptingYes ? "yes" : "the cluster's name"), or use --yes",
+        disposition: .final)
     }
   }
 }

@@ -3,7 +3,6 @@ import DCOSForgeCore
 import ForgeEngine
 import ForgeModel
 import ForgePlanning
-import ForgeReporting
 import ForgeSupport
 
 /// What `stop`, `start` and `restart` share.
@@ -31,14 +30,8 @@ struct PowerOptions: ParsableArguments {
         let power = Power(
           action, nodes, of: session.spec, keys: session.keys, context: view.context, drain: drain,
           force: force)
-        if !confirmation.yes, case let plan = try await power.plan(), plan.hasChanges {
-          var lines = PlanText(session.spec, plan).lines.dropLast()
-          if nodes.contains(where: \.role.isAgent) {
-            lines.append("The tasks on these agents will end.")
-          }
-          try await confirmation.confirm(lines.joined(separator: "\n"), session.spec)
-        }
-        return try await view.run { show in try await power.run(show: show) }.status
+        let delegate = TerminalDelegate(session: session, view: view, confirmation: confirmation)
+        return try await power.run(delegate: delegate).status
       }
     }
     if status != .success { throw ExitCode(status.rawValue) }

@@ -42,7 +42,8 @@ struct RiskOptions: ParsableArguments {
   @Flag(
     help: ArgumentHelp(
       "Drain each agent before upgrading, reconfiguring or resizing it.",
-      discussion: "Requires DC/OS 2.0 or later on the agents. Default: tasks keep running."))
+      discussion: "Requires DC/OS 2.0 or later on the agents. Without it, tasks outlive an "
+        + "upgrade, and a resize kills them."))
   var drain = false
 }
 

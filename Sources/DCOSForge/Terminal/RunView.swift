@@ -12,7 +12,8 @@ import ForgeState
 /// run, and the summary to standard output.
 struct RunView {
   private let session: Session
-  private let isJSON: Bool
+  let isJSON: Bool
+  private let printsResult: Bool
   private let journal: Journal
   private let terminal: LiveTerminal
   let context: ForgeContext
@@ -20,8 +21,9 @@ struct RunView {
   /// Opens the journal and connects the run's events with it and with the view.
   init(
     _ session: Session, identity: KeyPair? = nil, output: OutputFormat, isVerbose: Bool,
-    expected: Duration? = nil
+    expected: Duration? = nil, printsResult: Bool = true
   ) throws {
+    self.printsResult = printsResult
     self.session = session
     isJSON = output == .json
     let journal = try Journal(path: session.folder.journalPath)
@@ -31,10 +33,10 @@ struct RunView {
     let printsJSON = isJSON
     context = try session.context(identity: identity) { event in
       journal.append(event)
-      if printsJSON {
-        Console.standard.printData(EventRecord(event).json)
-      } else {
+      if !printsJSON {
         terminal.receive(event)
+      } else if printsResult {
+        Console.standard.printData(EventRecord(event).json)
       }
     }
     self.journal = journal
@@ -48,7 +50,9 @@ struct RunView {
       try await operation { plan in show(plan) }
     }
     if let fault = journal.fault { Console.standard.printError(fault) }
-    if !isJSON {
+    if isJSON || !printsResult {
+      Console.standard.printNote(LossText(report.losses).gone.joined(separator: "\n"))
+    } else {
       let summary = RunSummary(session.spec, report)
       Console.standard.printResult(summary.lines.joined(separator: "\n"))
     }
@@ -56,15 +60,11 @@ struct RunView {
   }
 
   private func show(_ plan: Plan) {
-    let text = PlanText(session.spec, plan)
-    if !plan.refusals.isEmpty {
-      Console.standard.printNote(text.refusalLines.joined(separator: "\n"))
-    }
     guard !isJSON else { return }
     let estimate = session.estimate(plan)
-    Console.standard.printNote(
-      (plan.warnings.map { "warning: \($0)" } + [text.summary]
-        + (estimate.map { [$0.text] } ?? [])).joined(separator: "\n"))
+    let summary = [PlanText(session.spec, plan).summary] + (estimate.map { [$0.text] } ?? [])
+    let lines = plan.warnings.map { "warning: \($0)" } + (printsResult ? summary : [])
+    Console.standard.printNote(lines.joined(separator: "\n"))
     terminal.begin(session.spec, plan, expected: estimate?.likely)
   }
 }

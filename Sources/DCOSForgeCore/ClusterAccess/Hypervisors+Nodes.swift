@@ -1,4 +1,3 @@
-package import ForgePlanning
 import ForgePorts
 package import ForgeModel
 
@@ -24,27 +23,6 @@ extension Hypervisors {
       } else if try await hypervisor.pools().contains(where: { $0.uuid == uuid }) {
         return nil
       }
-    }
-    return volumes
-  }
-}
-
-extension Hypervisor {
-  /// The cluster's data disks in pools other than its own.
-  package func dataVolumes(
-    of identity: ClusterIdentity, domains: [DomainRecord]
-  ) async throws(ForgeError) -> [(pool: String, name: String)] {
-    let names = identity.dataPools(among: domains)
-    guard !names.isEmpty else { return [] }
-    var volumes: [(pool: String, name: String)] = []
-    for pool in try await pools() where names.contains(pool.name) {
-      guard let contents = try await poolContents(uuid: pool.uuid) else {
-        throw ForgeError(
-          .refused, "may hold data disks of this cluster, but is inactive or transient",
-          on: "pool \(pool.name)",
-          advice: "start it: virsh pool-start \(pool.name)", disposition: .final)
-      }
-      volumes += contents.all.filter { identity.owner(of: $0) != nil }.map { (pool.name, $0) }
     }
     return volumes
   }

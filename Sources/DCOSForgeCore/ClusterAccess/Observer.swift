@@ -1,4 +1,5 @@
 import ForgeSupport
+import ForgeState
 package import ForgeHealth
 package import ForgeEngine
 package import ForgePorts
@@ -22,19 +23,24 @@ package struct Observer: Sendable {
   /// How long a node may take to say its facts; the cluster file may say more.
   private static let factsTimeout = Duration.seconds(60)
 
+  /// How long to look for a node that should not be running.
+  private static let strayTimeout = Duration.seconds(3)
+
   /// Reads everything, but asks no node of `unasked`; throws only when the hypervisor cannot be
   /// asked, a broken connection tried again.
   package func observe(
-    without unasked: Set<NodeName> = [], awaitingShutdowns: Bool = false
+    without unasked: Set<NodeName> = [], awaitingShutdowns: Bool = false, forRemoval: Bool = false
   ) async throws(ForgeError) -> ObservedCluster {
-    var observed = try await observeHypervisors(awaitingShutdowns: awaitingShutdowns)
+    var observed = try await observeHypervisors(
+      awaitingShutdowns: awaitingShutdowns, forRemoval: forRemoval)
     observed.unasked = unasked
     let domains = blueprint.identity.candidates(among: observed.domains)
-    var restarting: [NodeSpec] = []
+    var (restarting, missing) = ([NodeSpec](), [NodeSpec]())
     let running = blueprint.wanted.spec.nodes.filter {
       guard !unasked.contains($0.name) else { return false }
       let transition = blueprint.transition($0, among: domains[$0.name, default: []])
       if case .restart = transition { restarting.append($0) }
+      if transition == .create { missing.append($0) }
       return switch transition {
       case .keep, .restart: true
       case .changed(let changes): !changes.contains { $0.need == .keys }
@@ -43,6 +49,8 @@ package struct Observer: Sendable {
     }
     observed.nodes = await connections.onEach(running) { await ask($0) }
       .compactMapValues { try? $0.get() }
+    observed.strays = await strays(among: missing, observed)
+    observed.generatedConfig = await generatedConfig(observed)
     if restarting.contains(where: { $0.role == .master }) {
       observed.masterOrder = await readMasters(stopping: []).order
     }
@@ -54,21 +62,60 @@ package struct Observer: Sendable {
     return observed
   }
 
-  /// The hypervisors' objects alone.
+  /// The nodes without a VM that answer all the same, as after a migration to another host.
+  ///
+  /// Not before the first quorum, when most VMs have yet to be made.
+  private func strays(among missing: [NodeSpec], _ observed: ObservedCluster) async -> Set<NodeName>
+  {
+    let marks = missing.isEmpty ? [] : blueprint.identity.owned(among: observed.domains).map(\.mark)
+    guard marks.contains(where: { $0.hasAnswered && !$0.pending.contains(.installation) }) else {
+      return []
+    }
+    let answers = await connections.onEach(missing) { (node) async throws(ForgeError) in
+      _ = try await connections.connection(to: node, timeout: Self.strayTimeout)
+    }
+    return Set(answers.filter { (try? $0.value.get()) != nil }.keys)
+  }
+
+  /// The configuration that the bootstrap node has, if a node's record differs from the file.
+  ///
+  /// A record of an earlier release may differ in spelling only, which a digest does not show.
+  private func generatedConfig(_ observed: ObservedCluster) async -> GenconfFiles? {
+    guard let node = blueprint.wanted.spec.bootstrap, case .facts? = observed.nodes[node.name],
+      blueprint.hasOtherInputs(observed)
+    else { return nil }
+    let config = try? await connections.with(node) { (connection) async throws(ForgeError) in
+      try await connection.download(
+        Blueprint.bootstrapFolder + "/genconf/config.yaml", limit: 1 << 20,
+        timeout: connections.queryTimeout)
+    }
+    return config.map { GenconfFiles(config: $0, ipDetect: "") }
+  }
+
+  /// The hypervisors' objects alone; `forRemoval` adds what depends on the cluster's VMs and disks.
   ///
   /// A VM that an interrupted run has asked to shut down still looks as if it will keep running:
   /// `awaitingShutdowns` waits until it is off, or has had its time.
   package func observeHypervisors(
-    awaitingShutdowns: Bool
+    awaitingShutdowns: Bool, forRemoval: Bool = false
   ) async throws(ForgeError) -> ObservedCluster {
     let clock = context.clock
     while true {
       let answers = await context.hypervisors.observed(
-        for: blueprint.identity, clock: clock, seed: context.jitterSeed)
+        for: blueprint.identity, clock: clock, seed: context.jitterSeed, forRemoval: forRemoval)
       var observed = ObservedCluster(hypervisors: [:])
       for name in context.hypervisors.names {
         // One that does not answer may hold any node: without it nothing is planned.
         observed.hypervisors[name] = try answers[name]?.get()
+      }
+      // In a data pool that hosts share, each sees the disks of the others' VMs.
+      let identity = blueprint.identity
+      let attached = Set(
+        identity.owned(among: observed.domains).flatMap(identity.disks).map(\.id.name))
+      for name in context.hypervisors.names {
+        observed.hypervisors[name]?.keptDisks.removeAll {
+          $0.id.pool != identity.poolName && attached.contains($0.id.name)
+        }
       }
       let now = clock.wallMilliseconds / 1000
       let recent = (now - LimitSpec.powerOff.wholeSeconds)...now
@@ -115,17 +162,19 @@ package struct Observer: Sendable {
 extension Hypervisors {
   /// The objects of each, a broken connection tried again after a pause that follows from the seed.
   package func observed(
-    for identity: ClusterIdentity, clock: any ForgeClock, seed: UInt64
+    for identity: ClusterIdentity, clock: any ForgeClock, seed: UInt64, forRemoval: Bool = false
   ) async -> [String: Result<ObservedHypervisor, ForgeError>] {
     await onEach { (name, hypervisor) async throws(ForgeError) in
-      try await hypervisor.observed(as: name, for: identity, clock: clock, seed: seed)
+      try await hypervisor.observed(
+        as: name, for: identity, clock: clock, seed: seed, forRemoval: forRemoval)
     }
   }
 }
 
 extension Hypervisor {
   fileprivate func observed(
-    as name: String, for identity: ClusterIdentity, clock: any ForgeClock, seed: UInt64
+    as name: String, for identity: ClusterIdentity, clock: any ForgeClock, seed: UInt64,
+    forRemoval: Bool
   ) async throws(ForgeError) -> ObservedHypervisor {
     let policy = RetryPolicy.hypervisor
     var attempt = 0
@@ -138,14 +187,43 @@ extension Hypervisor {
         let pools = try await pools()
         let domains = try await domains(as: name)
         // Last: the memory of a machine that powers itself off meanwhile is free.
-        return ObservedHypervisor(
+        var found = ObservedHypervisor(
           host: try await host(), networks: networks, pools: pools, poolContents: contents,
           domains: domains)
+        try await addStorage(to: &found, as: name, of: identity, forRemoval: forRemoval)
+        return found
       } catch {
         guard error.disposition == .retry, attempt < policy.attempts else { throw error }
       }
       let delay = policy.delay(after: attempt, of: StepID(.network), seed: seed)
       do { try await clock.sleep(for: delay) } catch { throw .stopped }
     }
+  }
+
+  private func addStorage(
+    to found: inout ObservedHypervisor, as name: String, of identity: ClusterIdentity,
+    forRemoval: Bool
+  ) async throws(ForgeError) {
+    let named = identity.dataPools(among: found.domains, volumes: found.poolContents?.all ?? [])
+    for pool in found.pools where named.contains(pool.name) {
+      found.dataPools[pool.name] = try await poolContents(uuid: pool.uuid).map { Set($0.volumes) }
+    }
+    let kept = Dictionary(grouping: identity.keptDisks(on: name, found), by: \.id.pool)
+    for (pool, disks) in kept.sorted(by: { $0.key < $1.key }) {
+      let records = try await volumes(disks.map(\.id.name), in: pool)
+      let byName = Dictionary(records.map { ($0.name, $0) }) { first, _ in first }
+      for var disk in disks {
+        guard let record = byName[disk.id.name] else { continue }
+        disk.volume = record
+        found.keptDisks.append(disk)
+      }
+    }
+    let isGoing = { (vm: (record: DomainRecord, mark: OwnershipMark)) in
+      vm.mark.isCondemned || identity.spec.node(vm.mark.node) == nil
+    }
+    guard forRemoval || identity.owned(among: found.domains).contains(where: isGoing) else {
+      return
+    }
+    (found.snapshots, found.diskUsers) = (try await snapshots(), try await diskUsers())
   }
 }

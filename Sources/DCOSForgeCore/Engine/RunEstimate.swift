@@ -59,7 +59,8 @@ package struct RunEstimate: Hashable, Sendable {
     case .adopt, .network, .pool, .quorumGuard, .remove, .machine, .ipDetect, .reachPeers, .fetch:
       .seconds(1)
     case .verifyServed, .resumeServices, .start, .autostart, .stepClock: .seconds(1)
-    case .stop, .disks, .reactivate, .resyncZooKeeper: .seconds(10)
+    case .stop, .disks, .reactivate, .resyncZooKeeper, .rejoin: .seconds(10)
+    case .createSnapshot, .revertSnapshot, .deleteSnapshot, .deleteDisks, .destroy: .seconds(5)
     case .stageBackup, .replaceData, .restoreUsers: .seconds(10)
     case .baseImage, .upgradeGate, .serve, .preflight: .seconds(5)
     case .drain, .preScripts, .postScripts, .time, .join, .retire, .health: .seconds(15)

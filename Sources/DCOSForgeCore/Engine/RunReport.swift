@@ -36,6 +36,14 @@ package struct RunReport: Sendable {
   package var records: [StepRecord]
   /// How long it took.
   package var elapsed: Duration
+  /// The losses that have happened.
+  package var losses: [Loss] = []
+
+  /// Throws what ended the run, for commands that report no more than that.
+  package func check() throws(ForgeError) {
+    if status == .interrupted { throw .stopped }
+    if let failure = records.lazy.compactMap(\.failure).first { throw failure }
+  }
 
   /// The exit code: an interruption, else that of the first failure, else success.
   package var status: ExitStatus {

@@ -4,9 +4,26 @@ import ForgeConfiguration
 extension WrittenParameter {
   /// The parameters at the top of a configuration, in its order.
   ///
-  /// In block style they keep the lines of the file: nodes were installed with inputs made of them.
+  /// In block style they keep the lines of the file: earlier releases recorded inputs made of them.
   /// A file that is no mapping is one parameter.
   package static func all(in config: [UInt8]) -> [WrittenParameter] {
+    let values = ParameterValue.all(in: config)
+    var parameters = written(in: config)
+    for index in parameters.indices {
+      let name = parameters[index].name.filter { !$0.isWhitespace }
+      parameters[index].value = values?[name]
+    }
+    // What a merge key brings has no lines of its own.
+    let named = Set(parameters.map { $0.name.filter { !$0.isWhitespace } })
+    for (name, value) in (values ?? [:]).sorted(by: { $0.key < $1.key }) where !named.contains(name)
+    {
+      parameters.append(WrittenParameter(name: name, lines: [value]))
+      parameters[parameters.count - 1].value = value
+    }
+    return parameters
+  }
+
+  private static func written(in config: [UInt8]) -> [WrittenParameter] {
     let lines = SourceText(config).lines
     // The repairs are the same for all releases, and keep the lines.
     let bytes = PyYAMLDialect(version: .default).read(config, file: "").bytes

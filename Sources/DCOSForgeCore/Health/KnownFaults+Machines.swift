@@ -6,8 +6,8 @@ extension KnownFaults {
     KnownFault(
       "machine-gone", "the node's VM does not exist",
       cause: "the libvirt domain was undefined or never created",
-      fix: "`dcosforge up` recreates the VM: with its old disk if that and its console log are "
-        + "still in the pool, otherwise with an empty one",
+      fix: "`dcosforge up` recreates the VM: with its old disk if that is still in the pool, "
+        + "otherwise with an empty one",
       command: "dcosforge plan", source: "libvirt: virDomainUndefine"),
     KnownFault(
       "machine-paused", "the node's VM is paused",
@@ -200,8 +200,9 @@ extension KnownFaults {
         "the kernel remounted it to protect the data after a disk or file system error, or it "
         + "was remounted manually",
       fix:
-        "check the kernel log; after a disk error, reimage the node with `dcosforge wipe NODE`; "
-        + "otherwise run `mount -o remount,rw /`",
+        "check the kernel log; after a disk error, unmount that file system and repair it with "
+        + "fsck, or reimage the node with `dcosforge wipe NODE`, which erases all of its disks; "
+        + "otherwise remount it, as with `mount -o remount,rw /`",
       command: "dcosforge exec --node NODE -- dmesg", source: "ext4(5): errors=remount-ro"),
     KnownFault(
       "inodes-gone", "a file system has no inodes left",

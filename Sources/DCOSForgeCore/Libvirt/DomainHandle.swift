@@ -57,6 +57,12 @@ struct DomainHandle: ~Copyable {
     return try unsafe text { unsafe clv_domain_xml(pointer, flags, $0, $1) }
   }
 
+  /// The persistent definition with its passwords, which a definition without them would drop.
+  func xmlWithSecrets() throws(LibvirtFault) -> String {
+    let flags = VIR_DOMAIN_XML_INACTIVE.rawValue | VIR_DOMAIN_XML_SECURE.rawValue
+    return try unsafe text { unsafe clv_domain_xml(pointer, flags, $0, $1) }
+  }
+
   func setAutostart(_ isOn: Bool) throws(LibvirtFault) {
     try unsafe checked { unsafe clv_domain_autostart(pointer, isOn ? 1 : 0, $0) }
   }

@@ -19,6 +19,10 @@ extension LibvirtHypervisor {
         if record.mark == nil, record.state == .running { record.unmarkedMemory = domain.memory }
         record.autostarts = autostarting.contains(domain.name)
         if record.mark != nil { DomainXML.read(try domain.xml(live: true), into: &record) }
+        if !record.extraDevices.isEmpty, record.state.isOn {
+          let defined = DomainXML.extraDevices(in: try domain.xml())
+          record.transientDevices = record.extraDevices.filter { !defined.contains($0) }
+        }
         return record
       }.compactMap(\.self).sorted { $0.name < $1.name }
     }
@@ -28,16 +32,33 @@ extension LibvirtHypervisor {
   /// same UUID.
   package func defineDomain(_ definition: DomainDefinition) async throws(ForgeError) {
     try await perform("define the domain", on: "domain \(definition.name)") { connection in
-      let pool = try Self.pool(definition.pool, connection)
-      let folder = PoolXML.path(in: try pool.xml())
+      let directory = try Self.directory(of: definition.pool, connection)
       let paths = DomainXML.Paths(
-        disk: try Self.path(of: definition.diskVolume, in: pool),
-        seed: try Self.path(of: definition.seedVolume, in: pool),
-        console: definition.consoleVolume.flatMap { name in folder.map { "\($0)/\(name)" } },
-        data: try definition.dataVolumes.map {
-          try Self.path(of: $0.volume.name, in: try Self.pool($0.pool, connection))
-        })
+        disk: "\(directory)/\(definition.diskVolume)",
+        seed: "\(directory)/\(definition.seedVolume)",
+        console: definition.consoleVolume.map { "\(directory)/\($0)" },
+        data: try Self.dataPaths(of: definition, connection))
       _ = try connection.defineDomain(DomainXML.render(definition, paths: paths))
+    }
+  }
+
+  package func resizeDomain(
+    to definition: DomainDefinition, parts: Set<MachinePart>
+  ) async throws(ForgeError) {
+    let subject = "domain \(definition.name)"
+    try await perform("resize the domain", on: subject) { connection in
+      guard let old = try connection.domain(uuid: definition.uuid)?.xmlWithSecrets() else {
+        throw Self.absent(subject)
+      }
+      let data = try Self.dataPaths(of: definition, connection)
+      guard let new = DomainXML.resized(old, to: definition, parts: parts, data: data) else {
+        throw ForgeError(
+          .hypervisor, "cannot edit the domain's definition", on: subject,
+          advice:
+            "check that it has its metadata, a free disk target and no NUMA cells: virsh edit",
+          disposition: .final)
+      }
+      _ = try connection.defineDomain(new)
     }
   }
 
@@ -186,10 +207,18 @@ extension LibvirtHypervisor {
     return try pool.volume(String(file[file.index(after: slash)...]))
   }
 
-  private static func path(
-    of volume: String, in pool: borrowing PoolHandle
-  ) throws -> String {
-    guard let found = try pool.volume(volume) else { throw absent("volume \(volume)") }
-    return try found.path()
+  private static func directory(of pool: String, _ connection: borrowing ConnectHandle) throws
+    -> String
+  {
+    guard let path = PoolXML.path(in: try Self.pool(pool, connection).xml()) else {
+      throw absent("the directory of storage pool \(pool)")
+    }
+    return path
+  }
+
+  private static func dataPaths(
+    of definition: DomainDefinition, _ connection: borrowing ConnectHandle
+  ) throws -> [String] {
+    try definition.dataVolumes.map { "\(try directory(of: $0.pool, connection))/\($0.volume.name)" }
   }
 }

@@ -24,7 +24,9 @@ extension LibvirtHypervisor {
       try connection.domains { (domain) throws(LibvirtFault) in
         let uuid = try domain.uuid()
         return try domain.snapshots().map { name, xml in
-          SnapshotRecord(domain: uuid, name: name, made: SnapshotXML.made(in: xml))
+          SnapshotRecord(
+            domain: uuid, name: name, made: SnapshotXML.made(in: xml),
+            disks: SnapshotXML.disks(in: xml))
         }
       }.flatMap(\.self).sorted { ($0.domain, $0.name) < ($1.domain, $1.name) }
     }

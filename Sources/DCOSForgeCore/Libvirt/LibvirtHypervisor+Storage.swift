@@ -185,15 +185,30 @@ extension LibvirtHypervisor {
     }
   }
 
-  package func ensureVolume(_ volume: VolumeDefinition, in pool: String) async throws(ForgeError) {
-    let exists = try await perform("grow the volume", on: "volume \(volume.name)") { connection in
+  package func growVolume(
+    _ volume: VolumeDefinition, in pool: String
+  ) async throws(ForgeError) -> Bool {
+    try await perform("grow the volume", on: "volume \(volume.name)") { connection in
       let pool = try Self.pool(pool, connection)
       guard try !pool.hasVolume(companion(of: volume.name)) else { return false }
       guard let found = try pool.volume(volume.name) else { return false }
       if try found.capacity() < volume.capacity { try found.resize(to: volume.capacity) }
       return true
     }
-    if !exists { try await createVolume(volume, in: pool) }
+  }
+
+  package func volumes(
+    _ names: [String], in pool: String
+  ) async throws(ForgeError) -> [VolumeRecord] {
+    try await perform("read the volumes", on: "storage pool \(pool)") { connection in
+      let pool = try Self.pool(pool, connection)
+      var records: [VolumeRecord] = []
+      for name in names where try !pool.hasVolume(companion(of: name)) {
+        guard let xml = try pool.volume(name)?.xml() else { continue }
+        records.append(VolumeXML.record(name, in: xml))
+      }
+      return records
+    }
   }
 
   /// Creates a volume and fills it through a stream.

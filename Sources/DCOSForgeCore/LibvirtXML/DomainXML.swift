@@ -54,7 +54,7 @@ package enum DomainXML {
     ).rendered
   }
 
-  private static func operatingSystem(_ boot: DomainDefinition.DirectBoot?) -> XMLElement {
+  static func operatingSystem(_ boot: DomainDefinition.DirectBoot?) -> XMLElement {
     let type = XMLElement("type", ["arch": "x86_64", "machine": "q35"], text: "hvm")
     guard let boot else {
       // "No bootable device" then reaches the console log.
@@ -94,11 +94,8 @@ package enum DomainXML {
   }
 
   private static func devices(_ domain: DomainDefinition, _ paths: Paths) -> XMLElement {
-    let data = zip(zip(domain.dataVolumes, paths.data), "cdefghijklmnopqrstuvwxyz").map {
-      own, letter in
-      let element = disk(own.1, format: .qcow2, target: "vd\(letter)", isReadOnly: false)
-      element.addChild(XMLElement("serial", text: own.0.serial))
-      return element
+    let data = zip(zip(domain.dataVolumes, paths.data), dataTargets).map { own, target in
+      dataDisk(own.0, at: own.1, target: target)
     }
     let disks: [XMLElement?] =
       [
@@ -119,6 +116,16 @@ package enum DomainXML {
           [XMLElement("backend", ["model": "random"], text: "/dev/urandom")]),
         XMLElement("memballoon", ["model": "none"]),
       ])
+  }
+
+  static let dataTargets = "cdefghijklmnopqrstuvwxyz".map { "vd\($0)" }
+
+  static func dataDisk(
+    _ volume: DomainDefinition.DataVolume, at path: String, target: String
+  ) -> XMLElement {
+    let element = disk(path, format: .qcow2, target: target, isReadOnly: false)
+    element.addChild(XMLElement("serial", text: volume.serial))
+    return element
   }
 
   private static func disk(
@@ -166,7 +173,7 @@ package enum DomainXML {
     element(mark, prefix: "").rendered
   }
 
-  private static func mark(_ mark: OwnershipMark) -> XMLElement {
+  static func mark(_ mark: OwnershipMark) -> XMLElement {
     let element = element(mark, prefix: prefix + ":")
     element.add("xmlns:\(prefix)", namespace)
     return element
@@ -188,6 +195,7 @@ package enum DomainXML {
     if !mark.pending.isEmpty {
       element.add("pending", mark.pending.map(\.rawValue).sorted().joined(separator: " "))
     }
+    if mark.isFromFile { element.add("source", "file") }
     if mark.awaitsProof { element.add("proved", "no") }
     if let snapshot = mark.awaitedSnapshot { element.add("awaits-snapshot", snapshot) }
     return element
@@ -211,20 +219,12 @@ package enum DomainXML {
       parts: parts)
     mark.hasAnswered = root["answered"] != "no"
     mark.preparesLayer = root["prepares-layer"] == "yes"
+    mark.isFromFile = root["source"] == "file"
     mark.awaitsProof = root["proved"] == "no"
     mark.awaitedSnapshot = root["awaits-snapshot"]
     let pending = root["pending"]?.split(separator: " ") ?? []
     mark.pending = Set(pending.compactMap { OwnershipMark.PendingWork(rawValue: String($0)) })
     return mark
-  }
-
-  /// Whether a domain that libvirt dumped has a disk in a storage pool.
-  package static func hasDisk(inPool pool: String, at path: String, _ xml: String) -> Bool {
-    let disks = XMLTree(xml, root: "domain")?.first("devices")?.elements("disk") ?? []
-    return disks.contains { disk in
-      let source = disk.first("source")
-      return source?["pool"] == pool || source?["file"]?.hasPrefix(path + "/") == true
-    }
   }
 
   /// The namespace of the note that a running guest was asked to shut down.
@@ -240,6 +240,7 @@ package enum DomainXML {
     let root = XMLTree(xml, root: "domain")
     let disks = root?.first("devices")?.elements("disk") ?? []
     record.diskPath = disks.first { $0.first("target")?["dev"] == "vda" }?.first("source")?["file"]
+    record.extraDevices = extraDevices(of: root)
     record.isLinkDown = disconnectedInterface(of: root) != nil
     record.shutdownRequested = root?.first("metadata")?.first(localName: "shutdown")?
       .number("requested", in: 0...Int64(UInt32.max))

@@ -14,6 +14,12 @@ package enum SnapshotXML {
     return time.flatMap { Int64($0) }.flatMap { times.contains($0) ? $0 : nil } ?? 0
   }
 
+  /// The paths of the disks that the domain of a snapshot had.
+  package static func disks(in xml: String) -> [String] {
+    DomainXML.disks(of: XMLTree(xml, root: "domainsnapshot")?.first("domain"))
+      .compactMap(DomainXML.path)
+  }
+
   /// Up to the year 9999.
-  private static let times: ClosedRange<Int64> = 0...253_402_300_799
+  static let times: ClosedRange<Int64> = 0...253_402_300_799
 }

@@ -48,6 +48,25 @@ package enum VolumeXML {
     ).rendered
   }
 
+  /// A volume that libvirt dumped; a size that cannot be read is zero.
+  package static func record(_ name: String, in xml: String) -> VolumeRecord {
+    let root = XMLTree(xml, root: "volume")
+    func size(_ element: String) -> ByteCount {
+      let bytes = root?.first(element).flatMap { Int64($0.text) } ?? 0
+      return ByteCount(bytes: (0...1 << 50).contains(bytes) ? bytes : 0)
+    }
+    let time = root?.first("target")?.first("timestamps")?.first("mtime")
+      .flatMap { Int64($0.text.prefix { $0 != "." }) }
+    return VolumeRecord(
+      name: name, capacity: size("capacity"), allocation: size("allocation"),
+      modified: time.flatMap { SnapshotXML.times.contains($0) ? $0 : nil })
+  }
+
+  /// The path of the file that backs a volume that libvirt dumped.
+  package static func backingPath(in xml: String) -> String? {
+    XMLTree(xml, root: "volume")?.first("backingStore")?.first("path")?.text
+  }
+
   /// The format of a volume that libvirt dumped; nil when it has none.
   package static func format(in xml: String) -> String? {
     XMLTree(xml, root: "volume")?.first("target")?.first("format")?["type"]

@@ -66,10 +66,15 @@ package struct XMLTree: Hashable, Sendable {
   /// The first child of that name, whatever its prefix; nil when there is none.
   func first(localName name: String) -> XMLTree? { children.first { $0.localName == name } }
 
+  /// The first child that declares this namespace.
+  func element(in namespace: String) -> XMLTree? {
+    children.first { $0.attributes.values.contains(namespace) }
+  }
+
   /// The element as XML again.
   package var rendered: String { element.rendered }
 
-  private var element: XMLElement {
+  var element: XMLElement {
     let element = XMLElement(name: name)
     for (name, value) in attributes.sorted(by: { $0.key < $1.key }) {
       element.add(name, value)
@@ -96,6 +101,10 @@ package struct XMLTree: Hashable, Sendable {
     func parser(_ parser: XMLParser, foundCharacters string: String) {
       guard !open.isEmpty else { return }
       open[open.count - 1].text += string
+    }
+
+    func parser(_ parser: XMLParser, foundCDATA block: Data) {
+      self.parser(parser, foundCharacters: String(decoding: block, as: UTF8.self))
     }
 
     func parser(

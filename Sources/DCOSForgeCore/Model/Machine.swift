@@ -353,9 +353,13 @@ package struct DomainRecord: Hashable, Sendable {
   package var isLinkDown = false
   /// When dcosforge last asked it to shut down during this boot, in seconds since 1970.
   package var shutdownRequested: Int64?
+  /// The devices that somebody else attached: a disk by its path, anything else by its kind.
+  package var extraDevices: [String] = []
+  /// Those of them that only the running guest has, and that a shutdown detaches.
+  package var transientDevices: [String] = []
 
   /// The file name of its system disk.
-  package var diskName: String? { diskPath?.split(separator: "/").last.map(String.init) }
+  package var diskName: String? { diskPath?.fileName }
 
   package init(name: String, uuid: String, state: State, mark: OwnershipMark?) {
     self.name = name

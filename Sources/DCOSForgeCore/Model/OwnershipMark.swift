@@ -41,6 +41,8 @@ package struct OwnershipMark: Hashable, Sendable {
   ///
   /// The snapshot's own mark, which takes this one's place, does not say so.
   package var awaitedSnapshot: String?
+  /// Whether a cluster file manages it, which keeps the built-in cluster away.
+  package var isFromFile = false
   /// What a run has begun or decided for this VM, and any later run finishes.
   package var pending: Set<PendingWork> = []
 
@@ -51,7 +53,16 @@ package struct OwnershipMark: Hashable, Sendable {
     case disks
     /// The agent was drained for a restart.
     case reactivation
+    /// The VM was resized, and the node has yet to be seen back in the cluster.
+    case rejoin
+    /// The operator has agreed to erase the VM with its disks.
+    case wipe
+    /// The operator has agreed to replace the VM; its disks are kept.
+    case replacement
   }
+
+  /// Whether the operator has agreed that this VM goes.
+  package var isCondemned: Bool { pending.contains(.wipe) || pending.contains(.replacement) }
 
   /// The data disks that the VM has.
   package var dataDisks: [DataDisk] { DataDisk.list(in: parts[.dataDisks] ?? "") }

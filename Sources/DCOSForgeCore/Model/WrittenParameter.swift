@@ -6,6 +6,8 @@ package struct WrittenParameter: Hashable, Sendable {
   package var lines: [String]
   /// Whether the value holds a mapping, or a text whose line breaks count.
   package var isCompound: Bool
+  /// What DC/OS makes of it, whatever its spelling; nil if DC/OS cannot read it.
+  package var value: String?
 
   package init(name: String, lines: [String], isCompound: Bool = false) {
     self.name = name

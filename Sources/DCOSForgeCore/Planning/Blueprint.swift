@@ -105,6 +105,7 @@ package final class Blueprint: Sendable {
       cluster: spec.name, node: node.name, role: node.role, address: node.address,
       generation: generation(node), parts: parts(node))
     mark.awaitsProof = node.role == .master
+    mark.isFromFile = wanted.isFromFile
     mark.pending = node.size.dataDisks.isEmpty ? [.installation] : [.installation, .disks]
     return mark
   }
@@ -232,7 +233,7 @@ package enum MachineTransition: Hashable, Sendable {
   case start(DomainRecord.State, [MachineChange])
   /// It runs, and a restart applies these changes.
   case restart([MachineChange])
-  /// It is of an earlier generation: a wipe was decided and has not come to its end.
+  /// It is of an earlier generation, and records that the operator has agreed to lose it.
   case replace(DomainRecord)
   /// It is ours, but made from other values than the file now has.
   case changed([MachineChange])
@@ -244,7 +245,7 @@ package enum MachineTransition: Hashable, Sendable {
     switch found {
     case .empty: self = .create
     case .foreign(let record): self = .foreign(record)
-    case .ours(let record, let mark) where mark.generation < wanted.generation:
+    case .ours(let record, let mark) where mark.generation < wanted.generation && mark.isCondemned:
       self = .replace(record)
     case .ours(let record, let mark):
       if let why = record.whyUnusable {

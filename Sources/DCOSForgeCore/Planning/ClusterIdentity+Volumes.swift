@@ -33,7 +33,7 @@ package struct MachineVolumes: Hashable, Sendable {
   }
 
   /// Whether it is one of them; virtlogd rotates the console log to `NAME.0` and so on.
-  fileprivate func contains(_ name: String) -> Bool {
+  package func contains(_ name: String) -> Bool {
     all.contains(name)
       || name.hasPrefix(console + ".") && UInt(name.dropFirst(console.count + 1)) != nil
   }
@@ -59,6 +59,13 @@ extension ClusterIdentity {
     guard format == .digest else { return MachineVolumes(stem: name) }
     return MachineVolumes(
       stem: "\(name)-\(Blueprint.digest(["volume", spec.name, name]).prefix(8))")
+  }
+
+  /// The names of a VM's volumes, in the format that it was made in.
+  package func volumes(of vm: (record: DomainRecord, mark: OwnershipMark)) -> MachineVolumes {
+    let plain = volumes(of: vm.mark.node, generation: vm.mark.generation, format: .plain)
+    return vm.record.diskName == plain.disk
+      ? plain : volumes(of: vm.mark.node, generation: vm.mark.generation)
   }
 
   /// The volumes of a node that were made before a generation, disks first.
@@ -90,7 +97,9 @@ extension ClusterIdentity {
   package func plainVolumes(among names: [String], domains: [DomainRecord]) -> [String] {
     let unknown = names.filter { !isOursByName($0) }
     guard !unknown.isEmpty else { return [] }
-    let nodes = spec.nodes.map(\.name) + departed(among: domains).map(\.mark.node)
+    // A retired node of format 1 leaves a volume of format 2 as the proof.
+    let others = departed(among: domains).map(\.mark.node) + names.compactMap(owner)
+    let nodes = spec.nodes.map(\.name) + Set(others.filter { spec.node($0) == nil }).sorted()
     let candidates = candidates(among: domains)
     return nodes.flatMap { volumes(of: $0, among: unknown, domains: candidates[$0, default: []]) }
   }
@@ -98,23 +107,45 @@ extension ClusterIdentity {
   /// Whether the name alone proves that we made a volume of our pool.
   package func isOursByName(_ volume: String) -> Bool {
     Blueprint.isBase(volume) || PreparedLayer.owns(volume) || owner(of: volume) != nil
+      || referencedPool(volume) != nil
+  }
+
+  /// Whether a volume of the cluster is a node's disk, which nothing can make again.
+  package func holdsData(_ volume: String) -> Bool {
+    volume.hasSuffix(".qcow2") && !Blueprint.isBase(volume) && !PreparedLayer.owns(volume)
+  }
+
+  /// The name of an empty volume which records that another pool may hold kept disks.
+  package func reference(toPool pool: String) -> String {
+    "pool-\(Blueprint.digest(["pool", spec.name, pool]).prefix(8))-\(pool).ref"
+  }
+
+  private func referencedPool(_ volume: String) -> String? {
+    guard volume.hasSuffix(".ref") else { return nil }
+    let pool = String(volume.dropFirst("pool-01234567-".count).dropLast(".ref".count))
+    return reference(toPool: pool) == volume ? pool : nil
   }
 
   /// The node that a volume of format 2 was made for, also one that has left the cluster file.
-  package func owner(of volume: String) -> NodeName? {
+  package func owner(of volume: String) -> NodeName? { origin(of: volume, isPlain: false)?.node }
+
+  /// The node and generation in the name of a volume; `isPlain` if it is known to be of format 1.
+  package func origin(of volume: String, isPlain: Bool) -> (node: NodeName, generation: Int)? {
     var parts = volume.prefix { $0 != "." }.split(separator: "-", omittingEmptySubsequences: false)
     if ["seed", "console"].contains(parts.last) { parts.removeLast() }
-    guard let generation = parts.dropLast().last.flatMap({ Int($0) }),
-      let node = NodeName(parts.dropLast(2).joined(separator: "-"))
+    if !isPlain { parts = parts.dropLast() }
+    guard let generation = parts.last.flatMap({ Int($0) }),
+      let node = NodeName(parts.dropLast().joined(separator: "-"))
     else { return nil }
-    let volumes = volumes(of: node, generation: generation)
-    return volumes.contains(volume) || volumes.isDataDisk(volume) ? node : nil
+    let volumes = volumes(of: node, generation: generation, format: isPlain ? .plain : .digest)
+    return volumes.contains(volume) || volumes.isDataDisk(volume) ? (node, generation) : nil
   }
 
-  /// The pools besides the cluster's own in which the file or a VM has data disks.
-  package func dataPools(among domains: [DomainRecord]) -> Set<String> {
+  /// The pools besides the cluster's own that the file, a VM or one of its `volumes` names.
+  package func dataPools(among domains: [DomainRecord], volumes: [String]) -> Set<String> {
     let disks =
       spec.nodes.flatMap(\.size.dataDisks) + owned(among: domains).flatMap(\.mark.dataDisks)
-    return Set(disks.compactMap(\.pool)).subtracting([poolName])
+    return Set(disks.compactMap(\.pool) + volumes.compactMap(referencedPool))
+      .subtracting([poolName])
   }
 }

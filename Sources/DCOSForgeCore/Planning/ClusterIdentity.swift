@@ -86,6 +86,24 @@ package final class ClusterIdentity: Sendable {
     return candidates
   }
 
+  /// For the built-in cluster: why it must leave these domains alone.
+  ///
+  /// A VM of an earlier release does not record its source, which shows only where it differs.
+  package func builtInRefusal(among domains: [DomainRecord]) -> ForgeError? {
+    let other = owned(among: domains).first { _, mark in
+      guard !mark.isFromFile, let node = spec.node(mark.node) else { return true }
+      let size = [node.size.memory.description, String(node.size.vcpus), "\(node.size.disk)"]
+      return mark.role != node.role || mark.address != node.address || !mark.dataDisks.isEmpty
+        || [.memory, .vcpus, .disk].map { mark.parts[$0] } != size
+    }
+    return other.map {
+      ForgeError(
+        .refused, "belongs to a cluster file, and there is none in this directory", on: spec.name,
+        observed: "domain \($0.record.name) is not a VM of the built-in cluster",
+        advice: "change to the cluster's directory, or pass its file with -c", disposition: .final)
+    }
+  }
+
   /// What stands where a node's domain belongs.
   package enum Place: Hashable, Sendable {
     /// Nothing has its name, and nothing is its.

@@ -144,6 +144,11 @@ extension Planner {
           code: .poolPathInUse)
       ]
     }
+    if let contents = found.poolContents,
+      let refusal = blueprint.emptyPoolRefusal(contents, found.domains)
+    {
+      check.refusals.append(refusal)
+    }
     let others = Set(nodes.flatMap(\.size.dataDisks).compactMap(\.pool))
     for name in others.subtracting([identity.poolName]).sorted() {
       let pool = found.pools.first { $0.name == name }

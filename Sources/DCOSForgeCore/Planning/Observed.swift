@@ -23,6 +23,10 @@ package struct ObservedCluster: Sendable {
   package var unasked: Set<NodeName>
   /// The masters in the order in which they should go down; empty unless some will.
   package var masterOrder: [NodeName] = []
+  /// The configuration on the bootstrap node; read only if a record differs from the file.
+  package var generatedConfig: GenconfFiles?
+  /// The nodes that answer although no hypervisor has their VM.
+  package var strays: Set<NodeName> = []
   /// The state of the agents that will be restarted.
   package var agents: [NodeName: AgentStateReport] = [:]
 
@@ -38,6 +42,11 @@ package struct ObservedCluster: Sendable {
   /// The domains of all hypervisors.
   package var domains: [DomainRecord] {
     hypervisors.sorted { $0.key < $1.key }.flatMap(\.value.domains)
+  }
+
+  /// The kept disks of all hypervisors.
+  package var keptDisks: [KeptDisk] {
+    hypervisors.sorted { $0.key < $1.key }.flatMap(\.value.keptDisks)
   }
 
   /// The hosts by the names of their hypervisors.
@@ -62,6 +71,12 @@ package struct ObservedHypervisor: Sendable {
   package var poolContents: PoolContents?
   /// All its domains.
   package var domains: [DomainRecord]
+  /// The volumes of the other pools that may hold data disks; a pool that does not run is left out.
+  package var dataPools: [String: Set<String>] = [:]
+  package var keptDisks: [KeptDisk] = []
+  /// The snapshots of all domains; read only if a VM or disk is to go, as are ``diskUsers``.
+  package var snapshots: [SnapshotRecord] = []
+  package var diskUsers: [DiskUser] = []
 
   package init(
     host: HostFacts, networks: [NetworkRecord], pools: [PoolRecord],

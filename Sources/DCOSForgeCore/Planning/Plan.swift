@@ -13,6 +13,9 @@ package struct PlannedStep: Hashable, Sendable {
   package var limit: Duration
   /// Whether it counts against `parallel.preparations`.
   package var prepares: Bool
+  /// What it takes away.
+  package var losses: [Loss] = []
+  package var erasedDisks: [VolumeID] { losses.compactMap(\.erasedDisk) }
   /// Whether it changes something, or only looks and waits.
   package var changes: Bool { id.kind.row.changes }
 
@@ -56,8 +59,34 @@ package struct Plan: Hashable, Sendable {
   package var offline: Set<NodeName> = []
   /// Whether VMs start as they are defined, whatever the cluster file says.
   package var keepsDefinitions = false
-  /// Whether the quorum guard is skipped, and VMs that do not shut down are powered off.
-  package var isForced = false
+  package var stopMode = StopMode.graceful
+  /// libvirt's name of the snapshot that it is about.
+  package var snapshot = ""
+  /// Whether `destroy` leaves the pool with the base images.
+  package var keepsImage = false
+  /// Whether it runs only with `--yes` or a confirmation, also where nobody can be asked.
+  package var needsConfirmation = false
+  /// The disks that no VM has, and that the plan neither uses nor erases.
+  package var keptDisks: [KeptDisk] = []
+
+  /// How VMs are stopped.
+  package enum StopMode: Sendable {
+    /// A guest that does not shut down fails the step.
+    case graceful
+    /// A guest that does not shut down is powered off, and no quorum guard runs.
+    case forced
+    /// As `forced`, but a master stops only while the others keep the quorum.
+    case guarded
+    /// The power is cut.
+    case immediate
+  }
+
+  /// What its steps take away, each once, the worst first.
+  package var losses: [Loss] {
+    var seen: Set<Loss.Key> = []
+    let all = steps.flatMap(\.losses).filter { seen.insert($0.key).inserted }
+    return Loss.Kind.allCases.flatMap { kind in all.filter { $0.key.kind == kind } }
+  }
 
   package init(
     steps: [PlannedStep], refusals: [ForgeError] = [], warnings: [String] = [],

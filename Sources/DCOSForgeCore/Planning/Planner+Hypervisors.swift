@@ -61,7 +61,10 @@ extension Planner {
       return "network \(wanted.name) does not exist"
     }
     if !found.isActive { return "the network is not active" }
-    return Set(found.hosts) == Set(wanted.hosts)
+    // The entry of an agent stays until the agent is retired.
+    let departed = Set(blueprint.identity.departed(among: self.found).map(\.mark.node))
+    let hosts = found.hosts.filter { command.may(.retire) || !departed.contains($0.name) }
+    return Set(hosts) == Set(wanted.hosts)
       ? nil : "static host entries differ from the cluster file"
   }
 
@@ -83,10 +86,15 @@ extension Placement {
     let closed = Set(spec.hypervisors.filter(\.isClosed).map(\.name))
     var standing: [NodeName: String] = [:]
     var remade: [NodeSpec] = []
+    let kept = Dictionary(grouping: observed.keptDisks, by: \.node)
     for node in spec.nodes {
       let candidates = domains[node.name, default: []]
-      guard let own = blueprint.identity.domain(of: node.name, among: candidates)?.record
-      else { continue }
+      guard let own = blueprint.identity.domain(of: node.name, among: candidates)?.record else {
+        // A node returns to its disks.
+        standing[node.name] =
+          kept[node.name]?.first { $0.generation == blueprint.generation(node) }?.id.hypervisor
+        continue
+      }
       standing[node.name] = own.hypervisor
       if blueprint.transition(node, among: candidates).makes { remade.append(node) }
     }

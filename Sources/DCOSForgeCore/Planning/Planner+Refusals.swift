@@ -88,6 +88,7 @@ extension Planner {
         code: .machineForeign)
     case .changed(let changes) where waits(changes): return nil
     case .changed(let changes):
+      if let refusal = unrecordedWipeRefusal(situation) { return refusal }
       let need = changes.map(\.need).max() ?? .restart
       return ForgeError(
         .refused, "the VM no longer matches the cluster file", on: name,
@@ -100,8 +101,11 @@ extension Planner {
           : "revert the change, or \(Self.way(need, name))"
             + (situation.vm?.mark.dataDisks.isEmpty == false ? " (erases its data disks)" : ""))
     case .create, .remake, .replace:
-      return addressRefusal(situation.node) ?? diskRefusal(situation.node)
-    case .keep, .start, .restart: return nil
+      return addressRefusal(situation.node) ?? strayRefusal(situation.node) ?? laterDiskRefusal(
+        situation)
+        ?? (situation.returns ? missingDataRefusal(situation) : diskRefusal(situation.node))
+    case .start, .restart: return missingDataRefusal(situation) ?? transientDeviceRefusal(situation)
+    case .keep: return nil
     }
   }
 
@@ -142,7 +146,8 @@ extension Planner {
       ForgeError(
         .refused, "address is in use by another VM of the cluster", on: node.name.description,
         observed: "domain \(other.record.name) was created with \(node.address)",
-        advice: "remove \(node.name) from the cluster file, run `dcosforge up`, then add it back")
+        advice: "if this is \(other.mark.node), give it that name again: a node cannot be renamed. "
+          + "To start it empty, remove it from the cluster file, run `dcosforge up`, then add it")
     }
   }
 
@@ -197,18 +202,6 @@ extension Planner {
     }
   }
 
-  /// The volume that a node's domain uses as its disk, when the pool certainly lacks it.
-  private func missingDisk(of node: NodeSpec) -> String? {
-    let hypervisor = placement[node.name]
-    // Without the base image the pool's directory may be an unmounted file system.
-    guard let volumes = volumes[hypervisor], volumes.contains(blueprint.baseVolume.name),
-      let pool = observed.hypervisors[hypervisor]?.poolContents?.path,
-      let own = blueprint.identity.domain(of: node.name, among: domains[node.name, default: []]),
-      let disk = own.record.diskName, own.record.diskPath == "\(pool)/\(disk)"
-    else { return nil }
-    return volumes.contains(disk) ? nil : disk
-  }
-
   /// Masters and bootstrap nodes that left the file: the ensemble is fixed when it is installed,
   /// and its majority is not that of the masters that the file still names.
   var departureRefusals: [ForgeError] {
@@ -226,7 +219,10 @@ extension Planner {
 
   /// Doubts that do not stop the run.
   func warnings(_ situations: [Situation]) -> [String] {
-    upgradeWarnings
+    let staying = blueprint.identity.departed(among: command.may(.retire) ? [] : found).map {
+      "\($0.mark.node) is not in the cluster file; only `dcosforge up` retires it"
+    }
+    return upgradeWarnings + resizeWarnings(situations) + staying
       + spec.hypervisors.flatMap { hostChecks(situations, on: $0.name).flatMap(\.warnings) }
   }
 }

@@ -15,6 +15,10 @@ extension Planner {
     var isAssumedInstalled = false
     /// Whether its VM changes in the rolling restart, not before it is prepared.
     var rolls = false
+    /// Whether it has no VM, and gets one over its kept disks.
+    var returns = false
+
+    var awaitsRejoin: Bool { vm?.mark.pending.contains(.rejoin) == true }
 
     /// The facts, when the node answered.
     var facts: FactsReport? {
@@ -26,7 +30,7 @@ extension Planner {
       switch inside {
       case .facts: nil
       case .unreachable(let error): "unreachable: \(error.summary)"
-      case .notRunning: transition.makes ? "new VM" : "VM is not running"
+      case .notRunning: transition.makes && !returns ? "new VM" : "VM is not running"
       }
     }
 
@@ -46,7 +50,13 @@ extension Planner {
     var situation = Situation(
       node: node, transition: transition(node), inside: observed.nodes[node.name] ?? .notRunning,
       vm: blueprint.identity.domain(of: node.name, among: domains[node.name, default: []]))
-    guard case .restart = situation.transition, wiping.isEmpty else { return situation }
+    if situation.transition == .create, let names = volumes[placement[node.name]] {
+      situation.returns = blueprint.keptVolumes(of: node, among: names) != nil
+    }
+    if rebooting.contains(node.name), situation.transition == .keep {
+      (situation.transition, situation.inside) = (.start(.running, []), .notRunning)
+    }
+    guard case .restart = situation.transition, resizes else { return situation }
     let facts = situation.facts
     // A larger VM may be what the installation needs.
     situation.rolls =

@@ -19,8 +19,22 @@ package struct Planner: Sendable {
   let volumes: [String: Set<String>]
   /// What of it belongs to prepared layers.
   let layers: [String: Set<String>]
+  /// The hypervisors whose pool has none of the disks of their VMs.
+  let emptyPools: Set<String>
+  let keptDisks: [KeptDisk]
+  /// The snapshots of the cluster's domains, by UUID.
+  let snapshots: [String: [SnapshotRecord]]
+  /// By hypervisor and file name.
+  let diskUsers: [String: [String: [DiskUser]]]
+  let command: Command
   private let drains: Bool
   let wiping: Set<NodeName>
+  /// The running VMs that are stopped and started again.
+  let rebooting: Set<NodeName>
+  /// Whether running VMs restart to get their new size.
+  let resizes: Bool
+  /// Whether an upgrade is due that the command leaves to `up`.
+  private(set) var defersUpgrade = false
   /// The nodes that the plan is about.
   private var situations: [Situation] = []
   /// Start masters before steps that query them; with one slot the query would deadlock.
@@ -34,10 +48,11 @@ package struct Planner: Sendable {
   /// again. In a wipe of some nodes, others may still differ from the file: that nodes are reimaged
   /// one after the other is how they come to it.
   package init(
-    _ wanted: WantedCluster, observed: ObservedCluster, drains: Bool = true,
-    wiping: [NodeName] = []
+    _ wanted: WantedCluster, observed: ObservedCluster, for command: Command = .up,
+    drains: Bool = true, wiping: [NodeName] = [], rebooting: Set<NodeName> = []
   ) {
-    self.blueprint = Blueprint(wanted)
+    let blueprint = Blueprint(wanted)
+    self.blueprint = blueprint
     self.observed = observed.translated(for: blueprint)
     found = observed.domains
     owned = blueprint.identity.owned(among: found)
@@ -46,14 +61,29 @@ package struct Planner: Sendable {
     volumes = observed.hypervisors.compactMapValues { $0.poolContents.map { Set($0.volumes) } }
     placement = Placement(blueprint, observed, domains)
     layers = volumes.mapValues { $0.filter(PreparedLayer.owns) }
+    emptyPools = Set(
+      observed.hypervisors.filter { _, found in
+        found.poolContents.flatMap { blueprint.emptyPoolRefusal($0, found.domains) } != nil
+      }.keys)
+    keptDisks = observed.keptDisks
+    let own = Set(owned.map(\.record.uuid))
+    snapshots = Dictionary(
+      grouping: observed.hypervisors.values.flatMap(\.snapshots).filter { own.contains($0.domain) },
+      by: \.domain)
+    diskUsers = observed.hypervisors.mapValues(\.diskUsers.byFileName)
+    self.command = command
+    self.rebooting = rebooting
+    resizes = command == .up && wiping.isEmpty
     self.drains = drains
     self.wiping = Set(wiping)
     situations = spec.nodes.filter { !observed.unasked.contains($0.name) }.map(situation)
     upgrade = decision(on: situations)
+    defersUpgrade = !upgrade.nodes.isEmpty && !command.may(.upgradeMasters)
+    if defersUpgrade { upgrade = UpgradeDecision([], wanted: "") }
     situations = assumingInstalled(situations)
     comingMasters = situations.filter { situation in
-      guard situation.node.role == .master, case .start = situation.transition else { return false }
-      return true
+      guard situation.node.role == .master else { return false }
+      return if case .start = situation.transition { true } else { situation.returns }
     }.map { StepID(.reachable, $0.node.name) }
   }
 
@@ -73,6 +103,7 @@ package struct Planner: Sendable {
     var steps = sharedSteps(situations)
     for situation in situations { steps += nodeSteps(situation) }
     steps += installSteps(situations) + upgradeSteps() + scriptSteps(situations)
+    steps += rejoinSteps(situations)
     steps += restartSteps(situations, after: steps.map(\.id).filter { $0.kind != .preparedLayer })
     // Without a layer nothing is amiss with the cluster.
     steps += departureSteps(after: steps.map(\.id).filter { $0.kind != .preparedLayer })
@@ -82,7 +113,8 @@ package struct Planner: Sendable {
         .health,
         reason: "verify that every component is healthy"
           + (isWhole ? "" : " on the selected nodes"), requires: everything))
-    let (refusals, reimages) = refusals(situations)
+    var (refusals, reimages) = refusals(situations)
+    refusals += erasureRefusals(steps)
     var plan = Plan(
       ordering: steps, refusals: refusals, warnings: warnings(situations),
       reimages: reimages.count == refusals.count ? reimages : [], unseen: unseen)
@@ -96,6 +128,14 @@ package struct Planner: Sendable {
       observed.hosts[hypervisor.name].map { !hypervisor.usesKVM(on: $0) } ?? false
     }
     plan.unasked = observed.unasked
+    plan.stopMode = rebooting.isEmpty ? .graceful : .guarded
+    let returning = Set(situations.filter(\.returns).map(\.node))
+    plan.keptDisks = keptDisks.filter { disk in
+      !erasesLeftovers(of: disk.node)
+        && !returning.contains {
+          $0.name == disk.node && blueprint.generation($0) == disk.generation
+        }
+    }
     plan.assumedInstalled = Set(situations.filter(\.isAssumedInstalled).map(\.node.name))
     return plan
   }
@@ -106,7 +146,8 @@ package struct Planner: Sendable {
     let situations = withLayers(situations.filter { nodes.contains($0.node.name) })
     let steps = sharedSteps(situations) + situations.flatMap(nodeSteps)
     var plan = Plan(
-      ordering: steps, refusals: machineRefusals(situations) + departureRefusals,
+      ordering: steps,
+      refusals: machineRefusals(situations) + departureRefusals + erasureRefusals(steps),
       warnings: warnings(situations), unseen: unseen)
     plan.placement = placement
     return plan.until(.machines)
@@ -130,10 +171,12 @@ package struct Planner: Sendable {
   ) -> PlannedStep {
     let row = kind.row
     let place = node.map { placement[$0] } ?? hypervisor
-    return PlannedStep(
+    var step = PlannedStep(
       StepID(kind, node, on: hypervisor), reason: reason,
       requires: ids(row.requires, node, place) + requires,
       after: ids(row.after, node, place) + after, limit: row.limit(spec.limits))
+    if let node, !row.losses.isEmpty { step.losses = losses(of: kind, on: node) }
+    return step
   }
 
   private func ids(
@@ -162,8 +205,14 @@ package struct Planner: Sendable {
 
   private func nodeSteps(_ situation: Situation) -> [PlannedStep] {
     let node = situation.node
-    guard !situation.isAssumedInstalled else { return situation.rolls ? [] : startSteps(situation) }
     var steps: [PlannedStep] = []
+    if rebooting.contains(node.name) {
+      steps.append(step(.stop, node.name, reason: "it takes its address when it boots"))
+      if node.role == .master { steps[0].limit += spec.limits.quorum }
+    }
+    if situation.isAssumedInstalled, !situation.returns {
+      return situation.rolls ? [] : steps + startSteps(situation)
+    }
     if case .replace = situation.transition, node.role.isAgent, drains(node), hasMaster {
       steps.append(
         step(.drain, node.name, reason: "drain tasks before removal", after: comingMasters))
@@ -195,6 +244,7 @@ package struct Planner: Sendable {
       steps.append(step(.reachable, node.name, reason: reason))
     }
     steps += stepsAfterBoot(situation)
+    guard !situation.isAssumedInstalled else { return steps }
     steps += preparationSteps(situation)
     if node.role == .bootstrap { steps += bootstrapSteps(situation) }
     return steps
@@ -215,11 +265,12 @@ package struct Planner: Sendable {
   /// Why a machine has to be made or started; nil where none has to be.
   private func machineReason(_ situation: Situation) -> String? {
     switch situation.transition {
+    case .create where situation.returns: "VM does not exist; returns with its kept disks"
     case .create, .replace: "VM does not exist" + layerNote(situation.node)
     case .remake(_, let why): why + layerNote(situation.node)
     case .start: startReason(situation)
     case .restart(let changes):
-      wiping.isEmpty ? (["restart"] + changes.map(\.description)).joined(separator: "; ") : nil
+      resizes ? (["restart"] + changes.map(\.description)).joined(separator: "; ") : nil
     case .keep, .changed, .foreign: nil
     }
   }
@@ -227,16 +278,13 @@ package struct Planner: Sendable {
   /// Why something of an earlier generation has to go; nil when nothing of it is left.
   private func removeReason(_ situation: Situation) -> String? {
     if case .replace(let record) = situation.transition {
-      return "VM is from an earlier generation" + erasure(record.mark)
+      let erases = record.mark?.pending.contains(.wipe) == true
+      return "VM is from an earlier generation; "
+        + (erases ? "erases its disks" : "keeps its disks")
     }
-    guard situation.transition == .create, blueprint.generation(situation.node) > 1 else {
-      return nil
-    }
-    return "an earlier generation may have left volumes"
-  }
-
-  private func erasure(_ mark: OwnershipMark?) -> String {
-    mark?.parts[.dataDisks].map { "; erases its data disks: \($0)" } ?? ""
+    let name = situation.node.name
+    let hasLeft = erasesLeftovers(of: name) && keptDisks.contains { $0.node == name }
+    return situation.transition == .create && hasLeft ? "erases the disks that its VM left" : nil
   }
 
   /// The masters that may belong to an ensemble and are not about to be made again.
@@ -265,11 +313,11 @@ package struct Planner: Sendable {
 
   /// Agents that left the file: drained, and removed last.
   private func departureSteps(after everything: [StepID]) -> [PlannedStep] {
-    guard isWhole else { return [] }
+    guard isWhole, command.may(.retire) else { return [] }
     return blueprint.identity.departed(among: found).filter(\.mark.role.isAgent).map {
       (_, mark) in
       step(
-        .retire, mark.node, reason: "removed from the cluster file" + erasure(mark),
+        .retire, mark.node, reason: "removed from the cluster file; its disks are kept",
         requires: everything)
     }
   }
@@ -321,6 +369,8 @@ package struct Planner: Sendable {
   private func bootstrapSteps(_ situation: Situation) -> [PlannedStep] {
     let node = situation.node.name
     let current = situation.facts?.generated == blueprint.generation.inputs
+    // What is generated tells later runs that the upgrade's backup was made.
+    guard current || !defersUpgrade else { return [] }
     var steps: [PlannedStep] = []
     if !current || !upgrade.nodes.isEmpty {
       let reason =

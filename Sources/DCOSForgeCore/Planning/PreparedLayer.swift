@@ -116,7 +116,7 @@ extension Planner {
     let unfinished = owned.filter(\.mark.preparesLayer)
     let places = Dictionary(
       grouping: situations.indices.filter {
-        situations[$0].transition.makes && situations[$0].node.fitsLayer
+        situations[$0].transition.makes && !situations[$0].returns && situations[$0].node.fitsLayer
       }
     ) { place in
       let node = situations[place].node

@@ -16,7 +16,7 @@ package struct Problem: Hashable, Sendable {
     case machineMissing = "machine-missing"
     /// A wipe was decided and has not come to its end.
     case wipeUnfinished = "wipe-unfinished"
-    /// The domain's disk is not in the pool.
+    /// One of the domain's disks is not in its pool.
     case volumeMissing = "volume-missing"
     /// DC/OS's set-up was cut off, or is there for another role.
     case halfInstalled = "half-installed"
@@ -44,7 +44,7 @@ package struct Problem: Hashable, Sendable {
     case resync
     /// Makes what is missing, and installs it.
     case make
-    /// Cuts the machine's power and starts it again, so that it takes its planned address.
+    /// Stops the machine and starts it again, so that it takes its planned address.
     case restart
     /// Makes the machine again, unless that would cost the quorum.
     case reimage
@@ -86,7 +86,7 @@ extension Planner {
 
   /// The plan for the problems that are repaired inside running nodes; nil if there are none.
   package static func repairPlan(_ problems: [Problem], of wanted: WantedCluster) -> Plan? {
-    let planner = Planner(wanted, observed: ObservedCluster(hypervisors: [:]))
+    let planner = Planner(wanted, observed: ObservedCluster(hypervisors: [:]), for: .repair)
     var steps = problems.compactMap { problem -> PlannedStep? in
       guard let node = problem.node.flatMap(wanted.spec.node) else { return nil }
       return switch problem.resolution {
@@ -113,7 +113,8 @@ extension Planner {
   private func sharedProblems(on name: String) -> [Problem] {
     var problems = sharedRefusals(on: name).map {
       Problem(
-        .foreignObject, seen: "\($0.subject): \($0.summary), \($0.observed)", .byHand,
+        emptyPools.contains(name) ? .pool : .foreignObject,
+        seen: "\($0.subject): \($0.summary), \($0.observed)", .byHand,
         advice: $0.advice)
     }
     if problems.isEmpty, let reason = networkReason(on: name) {
@@ -140,9 +141,17 @@ extension Planner {
           : Problem(kind, on: node.name, seen: seen, .byHand, advice: error.advice)
       ]
     }
+    let starts = if case .start = situation.transition { true } else { situation.returns }
+    if let error = (starts ? missingDataRefusal(situation) : nil) ?? strayRefusal(node) {
+      let kind: Problem.Kind =
+        observed.strays.contains(node.name) ? .machineMissing : .volumeMissing
+      let seen = "\(error.summary): \(error.observed)"
+      return [Problem(kind, on: node.name, seen: seen, .byHand, advice: error.advice)]
+    }
     switch situation.transition {
     case .create:
-      return [Problem(.machineMissing, on: node.name, seen: "VM does not exist", .make)]
+      let seen = "VM does not exist" + (situation.returns ? "; its disks are kept" : "")
+      return [Problem(.machineMissing, on: node.name, seen: seen, .make)]
     case .start(let state, _):
       let kind: Problem.Kind = state == .running ? .linkDown : .machineStopped
       return [Problem(kind, on: node.name, seen: startReason(situation), .start)]

@@ -22,6 +22,8 @@ package struct WantedCluster: Hashable, Sendable {
   package var acceptsRisk = false
   /// Whether the tasks of an agent end before DC/OS changes there.
   package var drainsAgents = false
+  /// Whether the cluster is that of a file, and not the built-in one.
+  package var isFromFile = false
   /// The backup that the run restores.
   package var backup: BackupArchive?
   /// The machine that the run begins on; nil when nothing of it counts.

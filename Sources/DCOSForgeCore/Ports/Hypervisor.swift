@@ -50,10 +50,12 @@ package protocol Hypervisor: Sendable {
 
   /// Creates an empty or overlay volume; an overlay smaller than its backing volume throws.
   func createVolume(_ volume: VolumeDefinition, in pool: String) async throws(ForgeError)
-  /// Creates a volume unless it exists, and grows it if it is smaller; its content stays.
+  /// Grows a volume if it is smaller, and keeps its content; false if there is no such volume.
   ///
   /// Growing throws while a running domain uses the volume.
-  func ensureVolume(_ volume: VolumeDefinition, in pool: String) async throws(ForgeError)
+  func growVolume(_ volume: VolumeDefinition, in pool: String) async throws(ForgeError) -> Bool
+  /// Those of these volumes that a running pool has whole.
+  func volumes(_ names: [String], in pool: String) async throws(ForgeError) -> [VolumeRecord]
 
   /// Creates a volume and fills it through a stream.
   ///
@@ -71,7 +73,16 @@ package protocol Hypervisor: Sendable {
   func domains() async throws(ForgeError) -> [DomainRecord]
   /// Defines a persistent domain, validated against libvirt's schema; redefines the one with the
   /// same UUID.
+  ///
+  /// Its pools must exist; its volumes need not, until it starts.
   func defineDomain(_ definition: DomainDefinition) async throws(ForgeError)
+  /// Gives the definition of a domain that is off these parts, its missing data disks and its mark;
+  /// whatever else it has stays.
+  func resizeDomain(
+    to definition: DomainDefinition, parts: Set<MachinePart>
+  ) async throws(ForgeError)
+  /// Lists all domains with the files that they need.
+  func diskUsers() async throws(ForgeError) -> [DiskUser]
   /// Starts a domain; one that runs already is left as it is, a paused one is resumed.
   func startDomain(uuid: String) async throws(ForgeError)
   /// Sets whether a domain starts with its host.

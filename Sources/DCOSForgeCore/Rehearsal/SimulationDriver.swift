@@ -17,7 +17,7 @@ struct HealthyCluster: Sendable {
 
 /// Drives one simulation run on one simulated world, run after run.
 struct SimulationDriver {
-  private let rehearsal: Rehearsal
+  let rehearsal: Rehearsal
   let cluster: SimulatedCluster
   let invariants: Invariants
   private let keys: SimulatedKeys
@@ -25,6 +25,8 @@ struct SimulationDriver {
   var simulationRun: SimulationRun
   /// Whether the simulation run gets the events of its runs.
   var keepsEvents = false
+  /// What is wrong with the cluster file or the state directory.
+  var mistake: Accident?
 
   /// How often `up` is tried while faults last.
   static let triesUnderFaults = 2
@@ -92,6 +94,7 @@ struct SimulationDriver {
     cluster.removeFaults()
     if !isUp { upWithoutFaults() }
     if isUp { up(changing: []) }
+    if isUp, let accident = scenario.accident { survive(accident) }
     if scenario.keepsImage { destroy(killedAfter: nil, keepingImage: true) }
     destroy(killedAfter: scenario.destroyKill)
     if simulationRun.violation == nil { simulationRun.violation = invariants.leftovers(cluster) }
@@ -108,7 +111,7 @@ struct SimulationDriver {
     switch simulationRun.scenario.act {
     case .power(let action, let names): power(action, names)
     case .up, .upgrade, .resize: up(cutShort: simulationRun.scenario.interruption)
-    case .repair: repair()
+    case .repair: repair(cutShort: simulationRun.scenario.interruption)
     case .destroy: destroy(simulationRun.scenario.interruption)
     case .wipe(let names, let rejoins): wipe(names, rejoins: rejoins)
     }
@@ -155,16 +158,21 @@ struct SimulationDriver {
 
   // MARK: runs
 
+  private var wanted: WantedCluster {
+    rehearsal.wanted(keys.current, after: simulationRun.scenario.act).with(mistake)
+  }
+
+  private var delegate: SimulatedOperator {
+    SimulatedOperator(invariants: invariants, renew: keys.renewal(on: cluster))
+  }
+
   /// One `up --yes`, which may change these nodes only, unless that is nil.
-  private mutating func up(
+  mutating func up(
     changing: Set<NodeName>? = nil, cutShort interruption: Scenario.Interruption? = nil
   ) {
-    let (rehearsal, keys, cluster) = (rehearsal, self.keys, self.cluster)
-    let act = simulationRun.scenario.act
+    let (wanted, delegate) = (wanted, delegate)
     run("up", .up(changing: changing), interruption) { context in
-      let wanted = rehearsal.wanted(keys.current, after: act)
-      return try await Up(wanted, context: context).run(
-        delegate: Unattended(renew: keys.renewal(on: cluster)))
+      try await Up(wanted, context: context).run(delegate: delegate)
     }
     noteHealth()
     guard changing != nil, simulationRun.violation == nil,
@@ -184,6 +192,7 @@ struct SimulationDriver {
   /// One `stop`, `start` or `restart`; undisturbed, only the quorum guard may refuse it.
   private mutating func power(_ action: PowerAction, _ names: [NodeName]) {
     let (spec, keys, scenario) = (rehearsal.spec, self.keys, simulationRun.scenario)
+    let delegate = delegate
     if action == .start { names.forEach(cluster.powerOff) }
     let what = names.count == spec.nodes.count ? [] : names.map(\.description)
     let command = ([action.rawValue] + what).joined(separator: " ")
@@ -191,7 +200,7 @@ struct SimulationDriver {
       try await Power(
         action, names.compactMap(spec.node), of: spec, keys: keys.current, context: context,
         drain: action == .restart && spec.dcos.version.drainsAgents
-      ).run()
+      ).run(delegate: delegate)
     }
     guard scenario.faults.faults.isEmpty, scenario.interruption == nil else { return }
     if action == .stop, case .threw(let error)? = simulationRun.commandRuns.last?.ending,
@@ -203,14 +212,13 @@ struct SimulationDriver {
   }
 
   /// One `repair --auto`.
-  private mutating func repair() {
-    let (rehearsal, keys, cluster) = (rehearsal, self.keys, self.cluster)
-    let act = simulationRun.scenario.act
-    run("repair --auto", .up(changing: nil), simulationRun.scenario.interruption) { context in
-      let repair = Repair(rehearsal.wanted(keys.current, after: act), context: context)
+  mutating func repair(cutShort interruption: Scenario.Interruption?) {
+    let (wanted, delegate) = (wanted, delegate)
+    run("repair --auto", .up(changing: nil), interruption) { context in
+      let repair = Repair(wanted, context: context)
       let problems = try await repair.problems() ?? []
       guard !problems.isEmpty else { return nil }
-      return try await repair.run(problems, delegate: Unattended(renew: keys.renewal(on: cluster)))
+      return try await repair.run(problems, delegate: delegate)
     }
   }
 
@@ -232,19 +240,18 @@ struct SimulationDriver {
     if !isUp { up(changing: Set(names)) }
   }
 
-  private mutating func wipe(
+  mutating func wipe(
     _ names: [NodeName], _ extent: RunExtent, _ interruption: Scenario.Interruption?
   ) {
-    let (rehearsal, keys, cluster) = (rehearsal, self.keys, self.cluster)
-    let act = simulationRun.scenario.act
+    let (wanted, delegate) = (wanted, delegate)
     let nodes = names.compactMap(rehearsal.spec.node)
     let what =
       nodes.count == rehearsal.spec.nodes.count
       ? "--all" : names.map(\.description).joined(separator: " ")
     let rejoins = if case .cluster = extent { " --rejoin" } else { "" }
     run("wipe \(what)\(rejoins)", .wipe(Set(names)), interruption) { context in
-      try await Wipe(rehearsal.wanted(keys.current, after: act), context: context).run(
-        nodes, extent, delegate: Unattended(renew: keys.renewal(on: cluster)))
+      try await Wipe(wanted, context: context).run(
+        nodes, extent, delegate: delegate)
     }
     if !rejoins.isEmpty { noteHealth() }
   }
@@ -262,10 +269,10 @@ struct SimulationDriver {
   private mutating func destroy(
     _ interruption: Scenario.Interruption?, keepingImage: Bool = false
   ) {
-    let spec = rehearsal.spec
+    let (spec, delegate) = (rehearsal.spec, delegate)
     let command = keepingImage ? "destroy --keep-image" : "destroy"
     run(command, .destroy, interruption) { context in
-      try await Destroy(spec, context: context, keepingImage: keepingImage).run()
+      try await Destroy(spec, context: context, keepingImage: keepingImage).run(delegate: delegate)
       return nil
     }
   }
@@ -279,7 +286,7 @@ struct SimulationDriver {
       "quorum: \(last.command) would remove the only master, but \(last.outcome)"
   }
 
-  private mutating func mustHaveEndedWell() {
+  mutating func mustHaveEndedWell() {
     guard simulationRun.violation == nil, let last = simulationRun.commandRuns.last, !last.isWell
     else { return }
     simulationRun.violation = "convergence: \(last.command) \(last.outcome)"

@@ -144,7 +144,12 @@ extension SimulatedWorld {
     wakes.append(node.group)
     if let address = node.address {
       ensemble.registered.removeAll { $0 == address }
-      ensemble.disconnected.remove(address)
+      // Mesos lists a silent agent for minutes; that matters to those who have drained it.
+      if ensemble.drained.contains(address) {
+        ensemble.disconnected.insert(address)
+      } else {
+        ensemble.disconnected.remove(address)
+      }
     }
     interruptInstallation(disk)
   }

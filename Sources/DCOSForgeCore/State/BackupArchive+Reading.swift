@@ -44,14 +44,21 @@ extension BackupArchive {
           .configuration, "holds several backups", on: path, advice: "name one of them")
       }
     }
-    // The one with the data is by far the largest.
-    let sizes = candidates.map { (path: $0, size: Self.size(ofFile: $0)) }
-    for candidate in sizes.sorted(by: { $0.size ?? 0 > $1.size ?? 0 }) {
-      guard let size = candidate.size else {
-        throw ForgeError(.configuration, "not found, or not a regular file", on: candidate.path)
+    var found: BackupArchive?
+    for candidate in candidates.sorted() {
+      guard let size = Self.size(ofFile: candidate) else {
+        throw ForgeError(.configuration, "not found, or not a regular file", on: candidate)
       }
-      if let archive = try await inspect(candidate.path, size: size) { return archive }
+      guard let archive = try await inspect(candidate, size: size) else { continue }
+      if let found {
+        throw ForgeError(
+          .configuration, "holds several backups", on: path,
+          observed: "\(found.path.fileName) and \(candidate.fileName) both hold ZooKeeper's data",
+          advice: "name one of them")
+      }
+      found = archive
     }
+    if let found { return found }
     throw ForgeError(
       .configuration, "holds no ZooKeeper data", on: path,
       advice: "pass an archive of `dcosforge backup`, or the whole directory of an upgrade's backup"

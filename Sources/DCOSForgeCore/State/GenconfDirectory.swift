@@ -85,7 +85,7 @@ package struct GenconfDirectory: Sendable {
       files[name] = try bytes(name)
     }
     var hasFolder = false
-    for name in try names(under: "check_bins") {
+    for name in try names(under: "check_bins") where !NumberedCopy.isCopy(name) {
       if isFolder("check_bins/\(name)") { hasFolder = true; continue }
       files["check_bins/\(name)"] = try bytes("check_bins/\(name)")
     }
@@ -101,7 +101,7 @@ package struct GenconfDirectory: Sendable {
   /// The files whose names are near to those that are read.
   private var nearNames: [(name: String, wanted: String)] {
     (Self.configNames + ["ip-detect", "check_bins"]).flatMap { wanted in
-      NearFile.beside(path + "/" + wanted).map { ($0, wanted) }
+      NearFile.beside(path + "/" + wanted).filter { !NumberedCopy.isCopy($0) }.map { ($0, wanted) }
     }
   }
 

@@ -200,6 +200,8 @@ extension StateDirectory {
   private func hostKeyPath(_ node: NodeName, _ generation: Int) -> String {
     "\(path)/hosts/\(node)-\(generation)"
   }
-  private func generationPath(_ node: NodeName) -> String { "\(path)/hosts/\(node).generation" }
-  private var decisionPath: String { path + "/hosts/decided" }
+  private func generationPath(_ node: NodeName) -> String {
+    "\(generationsPath)/\(node).generation"
+  }
+  private var decisionPath: String { generationsPath + "/decided" }
 }

@@ -9,6 +9,11 @@ import ForgeKeys
 package struct StateDirectory: Sendable {
   /// The folder's path.
   package let path: String
+  /// Which of the clusters of this name it is for, counted from 1.
+  var cluster = 1
+
+  /// The directory with the nodes' generations.
+  var generationsPath: String { path + (cluster == 1 ? "/hosts" : "/generations-\(cluster)") }
 
   /// Names the folder of a cluster below `root`; it need not be there.
   ///
@@ -24,7 +29,10 @@ package struct StateDirectory: Sendable {
   }
 
   /// Makes the folder with mode 0700 unless it is there.
-  func make() throws(ForgeError) { try PrivateFile.makeFolder(path + "/hosts") }
+  func make() throws(ForgeError) {
+    try PrivateFile.makeFolder(path + "/hosts")
+    if cluster > 1 { try PrivateFile.makeFolder(generationsPath) }
+  }
 
   /// `$DCOSFORGE_STATE_DIR`, else `$XDG_STATE_HOME/dcosforge`, else `~/.local/state/dcosforge`.
   ///

@@ -18,6 +18,7 @@ struct StepContext: Sendable {
   let connections: NodeConnections
   let mesos: MesosClient
   let machines: Provisioner
+  let gate: LossGate
 
   private static let pollInterval = Duration.seconds(5)
 
@@ -50,18 +51,22 @@ struct StepContext: Sendable {
   func run(
     _ task: NodeTask, on node: NodeSpec, timeout: Duration
   ) async throws(ForgeError) -> CommandResult {
-    try await connections.run(task, on: node, timeout: timeout)
+    try await gate.incur(task.losses(on: node.name)) { () async throws(ForgeError) in
+      try await connections.run(task, on: node, timeout: timeout)
+    }
   }
 
   /// Runs a task and reports each line of its standard error as progress.
   func runWithProgress(
     _ task: NodeTask, on node: NodeSpec, timeout: Duration
   ) async throws(ForgeError) -> CommandResult {
-    try await connections.run(task, on: node, timeout: timeout) { chunk in
-      guard case .standardError(let bytes) = chunk,
-        let line = String(decoding: bytes, as: UTF8.self).split(whereSeparator: \.isNewline).last
-      else { return }
-      progress(Redaction().text(String(line)))
+    try await gate.incur(task.losses(on: node.name)) { () async throws(ForgeError) in
+      try await connections.run(task, on: node, timeout: timeout) { chunk in
+        guard case .standardError(let bytes) = chunk,
+          let line = String(decoding: bytes, as: UTF8.self).split(whereSeparator: \.isNewline).last
+        else { return }
+        progress(Redaction().text(String(line)))
+      }
     }
   }
 
@@ -121,5 +126,18 @@ struct StepContext: Sendable {
   func facts(of node: NodeSpec) async throws(ForgeError) -> FactsReport {
     try await run(.facts(blueprint.factsRequest(node)), on: node, timeout: connections.queryTimeout)
       .reading(on: node.name, FactsReport.init(_:on:))
+  }
+}
+
+extension NodeTask {
+  /// What the task certainly takes away on a node.
+  fileprivate func losses(on node: NodeName) -> [Loss.Key] {
+    let interruption = Loss.Key(.interrupt, .services, of: node)
+    return switch self {
+    case .upgrade, .resetZooKeeper: [interruption]
+    case .restore(let request) where [.replace, .users].contains(request.part):
+      [interruption, Loss.Key(.erase, .data, of: node)]
+    default: []
+    }
   }
 }

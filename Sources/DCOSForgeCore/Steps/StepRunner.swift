@@ -14,6 +14,7 @@ package struct StepRunner: Sendable {
   private let connections: NodeConnections
   private let mesos: MesosClient
   private let machines: Provisioner
+  private let gate: LossGate
   private let installer: StepOutput<SHA256Sum>
   private let upgradeScripts = StepOutput<[UpgradeScript]>(.upgradeScripts)
 
@@ -28,13 +29,17 @@ package struct StepRunner: Sendable {
     forge = context
     self.connections = connections
     mesos = MesosClient(spec, connections: connections)
+    gate = LossGate(plan.losses, identity: blueprint.identity, context: context)
     machines = Provisioner(
-      blueprint, context: context, connections: connections,
+      blueprint, context: context, connections: connections, gate: gate,
       placement: plan.placement ?? Placement(spec, standing: [:], room: [:]), hosts: hosts)
     installer = StepOutput(.installerChecksum, observed: servedInstaller)
   }
 
   private var spec: ClusterSpec { blueprint.wanted.spec }
+
+  /// The plan's losses that have happened so far.
+  package var incurredLosses: [Loss] { gate.incurred }
 
   /// Runs one attempt of a step.
   package func run(
@@ -45,7 +50,7 @@ package struct StepRunner: Sendable {
     defer { machines.inventory.invalidate(id.kind == .preparedLayer ? nil : id.node) }
     let context = StepContext(
       id: id, deadline: deadline, blueprint: blueprint, forge: forge, connections: connections,
-      mesos: mesos, machines: machines)
+      mesos: mesos, machines: machines, gate: gate)
     do throws(ForgeError) {
       return try await step(for: planned).run(context)
     } catch {
@@ -75,10 +80,16 @@ package struct StepRunner: Sendable {
     case .baseImage: BaseImageStep(hypervisor: try hypervisor())
     case .drain: DrainStep(agent: try node().name)
     case .quorumGuard: QuorumGuardStep(master: try node())
-    case .remove: RemoveStep(node: try node())
+    case .remove: RemoveStep(node: try node(), disks: planned.erasedDisks)
     case .preparedLayer: PreparedLayerStep(node: try node())
     case .machine: MachineStep(node: try node())
-    case .stop: StopStep(node: try node(), isForced: plan.isForced)
+    case .stop: StopStep(node: try node(), mode: plan.stopMode)
+    case .createSnapshot: SnapshotStep(action: .create, name: plan.snapshot)
+    case .revertSnapshot: SnapshotStep(action: .revert, name: plan.snapshot)
+    case .deleteSnapshot: SnapshotStep(action: .delete, name: plan.snapshot)
+    case .deleteDisks: DeleteDisksStep(hypervisor: try hypervisor(), disks: planned.erasedDisks)
+    case .destroy:
+      DestroyStep(hypervisor: try hypervisor(), losses: planned.losses, keepsImage: plan.keepsImage)
     case .start: StartStep(node: try node(), appliesChanges: !plan.keepsDefinitions)
     case .reachable:
       ReachableStep(
@@ -116,8 +127,9 @@ package struct StepRunner: Sendable {
         upgrade: upgrade)
     case .join: JoinStep(agent: try node())
     case .postScripts: ScriptsStep(node: try node(), phase: .afterInstall)
+    case .rejoin: RejoinStep(node: try node())
     case .restart:
-      RestartStep(node: try node(), appliesChanges: !plan.keepsDefinitions, isForced: plan.isForced)
+      RestartStep(node: try node(), appliesChanges: !plan.keepsDefinitions, mode: plan.stopMode)
     case .retire: RetireStep(agent: try id.require(id.node, "a node"))
     case .health: HealthStep(excluded: plan.unasked.union(plan.offline))
     }

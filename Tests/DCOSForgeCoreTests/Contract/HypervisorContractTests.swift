@@ -327,14 +327,41 @@ import Testing
   }
 
   @Test(arguments: HypervisorBackEnd.all)
-  func aDomainNeedsItsVolumes(_ backEnd: HypervisorBackEnd) async throws {
+  func aDomainNeedsItsVolumesOnlyToStart(_ backEnd: HypervisorBackEnd) async throws {
     try await backEnd.inWorld { world in
       try await world.makeGround()
       try await world.hypervisor.deleteVolume("disk.qcow2", in: world.pool().name)
-      await expectRefusal {
-        try await world.hypervisor.defineDomain(world.domain())
-        try await world.hypervisor.startDomain(uuid: world.domain().uuid)
-      }
+      try await world.hypervisor.defineDomain(world.domain())
+      #expect(try await world.record(world.domain().uuid)?.diskName == "disk.qcow2")
+      // A back end without consoles runs no guest, and opens no disk.
+      guard !backEnd.lacks.contains(.consoles) else { return }
+      await expectRefusal { try await world.hypervisor.startDomain(uuid: world.domain().uuid) }
+    }
+  }
+
+  @Test(arguments: HypervisorBackEnd.all)
+  func aResizeKeepsTheDomainAndAttachesItsNewDisk(_ backEnd: HypervisorBackEnd) async throws {
+    try await backEnd.inWorld { world in
+      try await world.makeGround()
+      var wanted = world.domain()
+      try await world.hypervisor.defineDomain(wanted)
+      let devices = try await world.record(wanted.uuid)?.extraDevices
+      let disk = DataDisk(mount: "/dcos/volume0", size: .mebibytes(8))
+      wanted.dataVolumes = [.init(disk, named: "disk.data-0.qcow2", defaultPool: wanted.pool)]
+      let data = wanted.dataVolumes[0].volume
+      #expect(try await !world.hypervisor.growVolume(data, in: wanted.pool))
+      try await world.hypervisor.createVolume(data, in: wanted.pool)
+      #expect(try await world.hypervisor.growVolume(data, in: wanted.pool))
+      let found = try await world.hypervisor.volumes([data.name, "none"], in: wanted.pool)
+      #expect(found.map(\.capacity) == [data.capacity])
+
+      (wanted.size.memory, wanted.mark.parts[.memory]) = (.mebibytes(128), "128MiB")
+      for _ in 1...2 { try await world.hypervisor.resizeDomain(to: wanted, parts: [.memory]) }
+      let record = try #require(try await world.record(wanted.uuid))
+      #expect(record.mark == wanted.mark && record.extraDevices == devices)
+      let user = try await world.hypervisor.diskUsers().first { $0.uuid == wanted.uuid }
+      let names = Set(user?.paths.map(\.fileName) ?? [])
+      #expect(names.isSuperset(of: [data.name, wanted.diskVolume]))
     }
   }
 

@@ -15,6 +15,33 @@ import Testing
     return domain
   }
 
+  /// The sample domain as an operator has edited it.
+  private func edited(cpu: String) -> String {
+    let disk = "<disk><source file='/srv/mine.img'/><target dev='vdc'/></disk>"
+    let xml = DomainXML.render(domain(), paths: paths).replacing(
+      "</devices>", with: disk + "</devices>")
+    return xml.replacing("<vcpu", with: "<description>mine</description><cpu>\(cpu)</cpu><vcpu")
+  }
+
+  @Test func aResizeKeepsWhatWasAddedByHand() throws {
+    var wanted = domain()
+    (wanted.size.memory, wanted.size.vcpus) = (.mebibytes(1), 7)
+    let data = DataDisk(mount: "/dcos/volume0", size: .gibibytes(1))
+    wanted.dataVolumes = [.init(data, named: "disk.data-0.qcow2", defaultPool: wanted.pool)]
+    func resized(cpu: String) -> String? {
+      DomainXML.resized(
+        edited(cpu: cpu), to: wanted, parts: [.memory, .vcpus], data: ["/pool/disk.data-0.qcow2"])
+    }
+    let xml = try #require(resized(cpu: "<topology sockets='2'/>"))
+    let tree = try #require(XMLTree(xml, root: "domain"))
+    #expect(tree.elements("memory").map(\.text) == ["1048576"] && tree.first("vcpu")?.text == "7")
+    #expect(tree.first("description")?.text == "mine" && !xml.contains("topology"))
+    #expect(DomainXML.extraDevices(in: xml).contains("/srv/mine.img"))
+    let targets = DomainXML.disks(of: tree).compactMap { $0.first("target")?["dev"] }
+    #expect(targets.suffix(2) == ["vdc", "vdd"])
+    #expect(resized(cpu: "<numa/>") == nil)
+  }
+
   // MARK: goldens
 
   @Test func aNetworkHasItsFixedHosts() throws {

@@ -202,7 +202,7 @@ import Testing
   @Test func aNodeWithoutAnythingIsReadAsSuch() async throws {
     let reading = try await health()
     #expect(reading.installation.state == "absent")
-    #expect(reading.probes.count == 8)
+    #expect(reading.probes.count == 9)
     #expect(reading.probes.values.allSatisfy { !$0.isGood && $0.status == 7 })
     #expect(reading.zooKeeper == .unreachable("connection refused"))
     #expect(reading.dns?.status != 0 && reading.checks?.status == 127)
@@ -222,13 +222,13 @@ import Testing
       + sandbox.start("zookeeper", "10.1.1.49:2181", "Mode: leader\n")
     let request = HealthRequest(role: .master, address: master.address, seconds: 10)
     let reading = try await readHealth(request, before: before) { report in
-      guard report.zooKeeper?.mode == .leader, report.probes.count == 8 else { return false }
+      guard report.zooKeeper?.mode == .leader, report.probes.count == 9 else { return false }
       return report.addresses != nil && report.docker != nil
     }
     #expect(reading.disks.isEmpty && reading.units.isEmpty)
     #expect(reading.zooKeeper?.mode == .leader)
     #expect(reading.addresses?.contains(master.address) == true)
-    #expect(reading.probes.count == 8 && reading.probes.values.allSatisfy { $0.status == 127 })
+    #expect(reading.probes.count == 9 && reading.probes.values.allSatisfy { $0.status == 127 })
     #expect(reading.docker?.error == "No such file or directory\n")
     let seen = NodeObservation(machine: .domain(.running), reading: .success(reading))
     let health = NodeHealth(
@@ -314,7 +314,7 @@ import Testing
         """)
     let reading = try HealthReport(result, on: master.name)
     #expect(reading.units["docker.service"]?.active == "active")
-    #expect(reading.probes[.jobs]?.isGood == true && reading.probes.count == 8)
+    #expect(reading.probes[.jobs]?.isGood == true && reading.probes.count == 9)
   }
 
   /// An emulated node needs 20 ms for each process, a real one that is busy as well; a script's

@@ -22,7 +22,7 @@ import Testing
     (
       "one node's journals, as transferred",
       mebibytes(NodeTask.readLogs(LogRequest(units: [])).outputLimit)
-    ), ("lines per node in `logs`", "\(ReportText.lineLimit)"),
+    ), ("lines parsed per node", "\(ReportText.lineLimit)"),
     ("lines of all nodes in `logs`, in memory", mebibytes(Logs.keptLimit)),
     ("an evidence bundle, uncompressed", mebibytes(EvidenceBundle.byteLimit)),
     ("objects in a script's output", "\(NodeReport.objectLimit)"),

@@ -16,7 +16,7 @@ import Testing
     let new = inputs("cluster_name: b\nresolvers:\n  # another\n  - 1.1.1.1\n")
     #expect(
       old.changes(to: new).map(\.description) == [
-        "cluster_name: a → b", "resolvers: - 8.8.8.8 → - 1.1.1.1", "gone: 1 → nothing",
+        "cluster_name: a → b", "gone: 1 → nothing", #"resolvers: ["8.8.8.8"] → ["1.1.1.1"]"#,
       ])
     #expect(new.changes(to: old).map(\.description).contains("gone: nothing → 1"))
     #expect(GenerationInputs(text: old.text) == old)
@@ -43,38 +43,64 @@ import Testing
     inputs(config).text.split(separator: "\n").dropFirst(3).joined(separator: "\n")
   }
 
+  /// What is left of the difference between a configuration and the lines that a release recorded.
+  private func changes(from lines: String, to config: String) -> [String] {
+    var wanted = Samples.wanted()
+    wanted.genconf = wanted.genconf.with(config: Array(config.utf8))
+    let head = GenerationInputs(wanted).text.split(separator: "\n").prefix(3)
+    let text = RecordTranslator(Blueprint(wanted), generated: nil)
+      .translate((head + [lines[...]]).joined(separator: "\n"))
+    return GenerationInputs(text: text).changes(to: GenerationInputs(wanted)).map(\.name)
+  }
+
+  @Test(arguments: [
+    "a: static\nlist: [x, z]\noauth_enabled: 'false'\n",
+    "---\r\n'oauth_enabled': false # why\r\nlist:\r\n  - \"x\"\r\n  - z\r\na: \"static\"\r\n",
+    #"{"list": ["x", "z"], "a": "static", "oauth_enabled": "false"}"#,
+  ])
+  func aSpellingIsNoChange(_ config: String) {
+    #expect(inputs(config) == inputs("a: static\nlist:\n- x\n- z\noauth_enabled: 'false'\n"))
+    let released = "a static\nlist - x - z\noauth_enabled dd1b605547e3e5ab"
+    #expect(changes(from: released, to: config) == [])
+    #expect(
+      changes(from: released, to: config.replacing("false", with: "true")) == ["oauth_enabled"])
+    #expect(changes(from: released, to: config.replacing("z", with: "w")) == ["list"])
+  }
+
   /// Nodes that an earlier version installed must not look as if their configuration had changed.
-  @Test func blockStyleIsRecordedAsByEarlierVersions() throws {
+  @Test func theRecordsOfEarlierVersionsAreNoChange() throws {
     let file = try String(
       contentsOfFile: ProjectTree.root + "/genconf/cluster.yaml", encoding: .utf8)
     #expect(
-      recorded(file) == """
-        bootstrap_url http://10.1.1.8:8080
-        cluster_name dcos_gsi
-        master_discovery static
-        exhibitor_storage_backend static
-        master_list - 10.1.1.49 - 10.1.1.50 - 10.1.1.51
-        resolvers - 10.1.1.1
-        oauth_enabled dd1b605547e3e5ab
-        telemetry_enabled 'false'
-        """)
+      changes(
+        from: """
+          bootstrap_url http://10.1.1.8:8080
+          cluster_name dcos_gsi
+          master_discovery static
+          exhibitor_storage_backend static
+          master_list - 10.1.1.49 - 10.1.1.50 - 10.1.1.51
+          resolvers - 10.1.1.1
+          oauth_enabled dd1b605547e3e5ab
+          telemetry_enabled 'false'
+          """, to: file) == [])
     #expect(
-      recorded(Self.block) == """
-        --- e3b0c44298fc1c14
-        cluster_name  a b # and its reason
-        oauth_enabled dd1b605547e3e5ab
-        resolvers - 8.8.8.8 - "1.1.1.1"
-        master_list - 10.1.1.49 - 10.1.1.50
-        agent_list [10.1.1.52, 10.1.1.53]
-        dns_search a.example b.example
-        empty e3b0c44298fc1c14
-        exhibitor_azure_account_key 107a6b1c95a2882d
-        superuser_service_account_public_key 4ebf25ea543778aa
-        cluster_docker_credentials c479cc3f0788a256
-        other cb5266b6e7421a5c
-        fault_domain_enabled false
-        ... e3b0c44298fc1c14
-        """)
+      changes(
+        from: """
+          --- e3b0c44298fc1c14
+          cluster_name  a b # and its reason
+          oauth_enabled dd1b605547e3e5ab
+          resolvers - 8.8.8.8 - "1.1.1.1"
+          master_list - 10.1.1.49 - 10.1.1.50
+          agent_list [10.1.1.52, 10.1.1.53]
+          dns_search a.example b.example
+          empty e3b0c44298fc1c14
+          exhibitor_azure_account_key 107a6b1c95a2882d
+          superuser_service_account_public_key 4ebf25ea543778aa
+          cluster_docker_credentials c479cc3f0788a256
+          other cb5266b6e7421a5c
+          fault_domain_enabled false
+          ... e3b0c44298fc1c14
+          """, to: Self.block) == [])
   }
 
   private static let block = """
@@ -116,8 +142,8 @@ import Testing
     ("http_proxy: http://user:s3cret@proxy\n", "acfd77a347541d27"),
     ("zk_super_credentials: super:s3cret\n", "f7a6bd94335a0f88"),
   ])
-  func digestsStay(_ config: String, _ digest: String) {
-    #expect(recorded(config).split(separator: " ").last == digest[...])
+  func theDigestsOfEarlierVersionsAreNoChange(_ config: String, _ digest: String) {
+    #expect(changes(from: "\(config.prefix { $0 != ":" }) \(digest)", to: config) == [])
   }
 
   /// The same parameters in any style have the same names, and no secret is in the clear.
@@ -133,7 +159,7 @@ import Testing
   func everyStyleHasTheParametersOfTheFile(_ config: String) {
     let text = recorded(config)
     let names = text.split(separator: "\n").map { $0.prefix { $0 != " " } }
-    #expect(names == ["cluster_name", "superuser_password", "dns_search"])
+    #expect(names == ["cluster_name", "dns_search", "superuser_password"])
     #expect(!text.contains("s3cret"))
     #expect(
       inputs(config).changes(to: inputs(config.replacing("s3cret", with: "other"))).count == 1)

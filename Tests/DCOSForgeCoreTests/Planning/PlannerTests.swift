@@ -158,7 +158,8 @@ import Testing
     observed.only.domains[5].state = state
     observed.only.domains[5].mark?.hasAnswered = false
     observed.nodes[Samples.name("lxb002")] = nil
-    observed.only.poolContents?.volumes = []
+    let disk = observed.only.domains[5].diskName
+    observed.only.poolContents?.volumes.removeAll { Blueprint.isBase($0) || $0 == disk }
     let plan = self.plan(observed)
     let machine = try #require(step(plan, .machine, "lxb002"))
     #expect(machine.reason == "first boot was interrupted")
@@ -363,8 +364,8 @@ import Testing
   /// the drains.
   @Test func forceIsForItsOwnNodesOnly() {
     var wanted = Samples.wanted()
-    let observed = Samples.complete(wanted)
     let (agent, master) = (Samples.name("lxb001"), Samples.name("lxzk02"))
+    let observed = Samples.complete(wanted).recordingWipe(of: [agent, master])
     for name in [agent, master] { wanted.keys.hosts[name]?.generation = 2 }
     func steps(drains: Bool, _ wiping: NodeName) -> [PlannedStep] {
       Planner(wanted, observed: observed, drains: drains, wiping: [wiping]).plan().steps

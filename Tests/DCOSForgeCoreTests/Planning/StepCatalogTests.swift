@@ -95,11 +95,13 @@ import ForgeSupport
     var smaller = Samples.wanted(spec)
     smaller.spec.nodes.removeAll { $0.name == Samples.name("lxb003") }
     var wiped = Samples.wanted(spec)
-    for name in ["lxcm02", "lxzk02", "lxb001", "lxb002"].map(Samples.name) {
-      wiped.keys.hosts[name]?.generation = 2
-    }
+    let going = ["lxcm02", "lxzk02", "lxb001", "lxb002"].map(Samples.name)
+    for name in going { wiped.keys.hosts[name]?.generation = 2 }
     let complete = Samples.complete(Samples.wanted(spec))
     let wiping = spec.nodes.map(\.name)
+    func wipe(_ observed: ObservedCluster, drains: Bool = true) -> Planner {
+      Planner(wiped, observed: observed.recordingWipe(of: going), drains: drains, wiping: wiping)
+    }
     var stopped = complete
     for index in stopped.only.domains.indices { stopped.only.domains[index].state = .shutoff }
     stopped.nodes = [:]
@@ -126,13 +128,9 @@ import ForgeSupport
       wanted.spec.site.scripts = ScriptSpec.Phase.allCases.map { ScriptSpec(file: "/s", phase: $0) }
       return (wanted.spec, Planner(wanted, observed: observed).plan())
     }
-    var restoring = Samples.wanted()
-    restoring.backup = BackupArchive(path: "", file: .unneeded, clusterID: "", release: "")
-    restoring.backup?.hasUsers = true
     var imported = Samples.wanted()
     imported.spec.nodes.removeAll { $0.role == .bootstrap }
-    return scripted + dayTwoPlans + [
-      (restoring.spec, Planner.restorePlan(restoring)),
+    return scripted + dayTwoPlans + removalPlans + [
       (imported.spec, Planner(imported, observed: Samples.empty).plan()),
       (mixed, Planner(Samples.wanted(mixed), observed: Samples.empty).plan()),
       (Samples.spec, Planner(Samples.wanted(), observed: Samples.empty).plan()),
@@ -142,15 +140,53 @@ import ForgeSupport
         Samples.spec(on: 2),
         Planner(Samples.wanted(Samples.spec(on: 2)), observed: Samples.empty(on: 2)).plan()
       ),
-      (spec, Planner(wiped, observed: complete, wiping: wiping).plan()),
-      (spec, Planner(wiped, observed: oneDown, wiping: wiping).plan()),
-      (spec, Planner(wiped, observed: complete, wiping: wiping).machinesPlan(of: wiping)),
-      (spec, Planner(wiped, observed: complete, drains: false, wiping: wiping).plan()),
-      (spec, Planner(wiped, observed: bare, wiping: wiping).machinesPlan(of: wiping)),
+      (spec, wipe(complete).plan()),
+      (spec, wipe(oneDown).plan()),
+      (spec, wipe(complete).machinesPlan(of: wiping)),
+      (spec, wipe(complete, drains: false).plan()),
+      (spec, wipe(bare).machinesPlan(of: wiping)),
       (smaller.spec, Planner(smaller, observed: complete).plan()),
       (spec, Planner(changed, observed: complete).plan()),
       (spec, Planner(changed, observed: begun).plan()),
     ]
+  }
+
+  /// Plans about snapshots and kept disks, of `destroy` and `restore`, a reboot, a failed resize.
+  private var removalPlans: [(spec: ClusterSpec, plan: Plan)] {
+    let planner = Planner(Samples.wanted(), observed: Samples.complete())
+    let id = VolumeID("kept.qcow2", in: "pool", on: "")
+    let kept = KeptDisk(
+      id: id, node: Samples.name("lxb009"), generation: 1, purpose: "system disk",
+      volume: VolumeRecord(
+        name: id.name, capacity: .gibibytes(1), allocation: .gibibytes(1), modified: nil))
+    var (resized, failed) = (Samples.wanted(), Samples.complete())
+    resized.spec.nodes[5].size.memory = .gibibytes(9)
+    failed.only.domains[4].mark?.pending = [.rejoin, .disks, .reactivation]
+    for index in [1, 4] {
+      failed.only.domains[index].state = .shutoff
+      failed.nodes[Samples.spec.nodes[index].name] = nil
+    }
+    var restoring = Samples.wanted()
+    restoring.backup = BackupArchive(path: "", file: .unneeded, clusterID: "", release: "")
+    restoring.backup?.hasUsers = true
+    var unfinished = Samples.complete()
+    unfinished.only.domains[4].mark?.pending = [.installation]
+    let reboot = Planner(
+      Samples.wanted(), observed: unfinished, for: .repair, rebooting: [Samples.name("lxb001")])
+    return [
+      planner.plan(creatingSnapshot: "a"), planner.plan(restoringSnapshot: "a"),
+      planner.plan(deletingSnapshot: "a", labeled: "a"), planner.plan(deleting: [kept]),
+      planner.destroyPlan(keepingImage: false), Planner(resized, observed: failed).plan(),
+      reboot.plan(), Planner.restorePlan(restoring),
+    ].map { (Samples.spec, $0) }
+  }
+
+  @Test func aStepHasOnlyTheLossesThatItsRowDeclares() {
+    let steps = plans.flatMap(\.plan.steps).filter { !$0.losses.isEmpty }
+    #expect(Set(steps.map(\.id.kind)).count > 10)
+    for step in steps {
+      #expect(step.id.kind.row.losses.isSuperset(of: step.losses.map(\.key.kind)), "\(step.id)")
+    }
   }
 
   /// Plans that stop, resize, resume and repair.
@@ -193,7 +229,10 @@ import ForgeSupport
     let removing = plans.flatMap { PlanText($0.spec, $0.plan).lines }
       .filter { $0.hasPrefix("  - ") }
       .compactMap { $0.split(separator: " ").dropFirst().first }
-    #expect(Set(removing) == ["drain", "remove", "retire"])
+    #expect(
+      Set(removing) == [
+        "drain", "remove", "retire", "destroy", "delete-disks", "delete-snapshot", "replace-data",
+      ])
   }
 
   @Test func everyPlanWaitsAsTheTableSays() {

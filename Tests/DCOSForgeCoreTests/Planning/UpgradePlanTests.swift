@@ -25,7 +25,7 @@ import Testing
     #expect(plan.refusals.isEmpty)
     #expect(kinds(plan).isSuperset(of: [.upgradeGate, .backup, .upgradeMasters, .upgradeAgent]))
     let masters = try #require(plan.steps.first { $0.id.kind == .upgradeMasters })
-    #expect(masters.reason == "resolvers: nothing → [1.1.1.1]")
+    #expect(masters.reason == #"resolvers: nothing → ["1.1.1.1"]"#)
     #expect(plan.releases == [Samples.spec.dcos.version])
   }
 
@@ -207,6 +207,7 @@ import Testing
     let lost = Samples.spec.nodes(.master)[0].name
     served.nodes[lost] = nil
     again.keys.hosts[lost]?.generation = 2
+    served = served.recordingWipe(of: [lost])
     #expect(!plan(again, wiping: [lost], observed: served).refusals.isEmpty)
     let bootstrap = Samples.spec.nodes[0]
     served.nodes[bootstrap.name] = .facts(

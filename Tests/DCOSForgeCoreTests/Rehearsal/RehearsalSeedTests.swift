@@ -7,14 +7,14 @@ import Testing
 /// Simulation runs that once broke an invariant, by what was wrong then.
 @Suite struct RehearsalSeedTests {
   /// The `up` that goes on with a `wipe --all` takes every master, which was held against it when
-  /// the wipe had been cancelled between its decision and its first change.
+  /// the wipe had been cancelled between its decision and its first step.
   @Test func aWipeOfAllIsGoneOnWith() {
     let all = Samples.spec.nodes.map(\.name)
     let simulationRun = Simulated.rehearsal.simulate(
       Scenario(
         seed: 1019, .wipe(all, rejoins: false), of: .healthy, interruption: .cancelAtRecord(4)))
     #expect(simulationRun.violation == nil)
-    #expect(simulationRun.commandRuns.first?.changes == 0)
+    #expect(simulationRun.commandRuns.first?.changes == all.count, "only the records")
     #expect(simulationRun.commandRuns[1].isWell)
   }
 

@@ -222,8 +222,8 @@ private struct StoredCluster: Sendable {
   func snapshotsAndDiagnosisWork(_ release: Release) throws {
     let stored = try StoredCluster(release)
     try stored.run {
-      try await Snapshots($0.spec, context: $1).create("one")
-      try await Snapshots($0.spec, context: $1).restore("one")
+      try await Snapshots($0.spec, keys: $0.keys, context: $1).create("one")
+      try await Snapshots($0.spec, keys: $0.keys, context: $1).restore("one")
     }
     #expect(try stored.up() == .success)
     try stored.cutPower()
@@ -257,6 +257,19 @@ private struct StoredCluster: Sendable {
     #expect(before.subtracting(stored.volumes) == Set(own))
     let refusal = #expect(throws: ForgeError.self) { try stored.destroy() }
     #expect(refusal?.observed == foreign.sorted().joined(separator: ", "))
+  }
+
+  @Test(arguments: Release.all)
+  func aRetiredAgentReturnsWithItsDisks(_ release: Release) throws {
+    var stored = try StoredCluster(release)
+    let (agent, line) = (stored.agent, stored.spec.nodes.removeLast())
+    #expect(try stored.up() == .success && stored.cluster.state.domains[agent.uuid] == nil)
+    let kept = try stored.run { try await KeptDisks($0.spec, context: $1).list() }
+    #expect(Set(kept.map(\.id.name)) == Set([agent.disk] + (agent.data ?? []).map(\.name)))
+    stored.spec.nodes.append(line)
+    #expect(try stored.up() == .success)
+    #expect(stored.cluster.state.domains[agent.uuid]?.definition?.diskVolume == agent.disk)
+    #expect(try stored.run { try await KeptDisks($0.spec, context: $1).list() } == [])
   }
 
   /// The agent has left the file, so that only its domain vouches for its volumes.

@@ -51,10 +51,13 @@ import Testing
 
   /// The invariant that a run breaks.
   private func violation(
-    on stage: Stage, _ act: Invariants.Act = .up(changing: nil),
+    on stage: Stage, _ act: Invariants.Act = .up(changing: nil), isAgreed: Bool = true,
     _ body: @escaping @Sendable () async throws -> Void
   ) throws -> String? {
     stage.invariants.begin(act)
+    for record in stage.cluster.state.domainRecords(on: "") where isAgreed {
+      stage.invariants.agreeToLose(record, of: Self.spec)
+    }
     do {
       _ = try Simulation.run(on: stage.cluster) { _ in try await body() }
       return nil
@@ -246,7 +249,7 @@ import Testing
     let stage = try complete()
     let node = try #require(Self.spec.nodes.last)
     let uuid = try uuid("lxb003")
-    let text = try violation(on: stage) {
+    let text = try violation(on: stage, .wipe([node.name])) {
       let (hypervisor, disk) = (stage.cluster.hypervisor, Self.blueprint.diskVolume(node))
       try await hypervisor.destroyDomain(uuid: uuid)
       try await hypervisor.undefineDomain(uuid: uuid)
@@ -309,6 +312,22 @@ import Testing
       try await stage.cluster.hypervisor.startDomain(uuid: uuid)
     }
     #expect(text?.contains("boots from the backing volume of lxb003-2.qcow2") == true)
+  }
+
+  @Test func aLossThatWasNotShownIsAViolation() throws {
+    let uuid = try uuid("lxb003")
+    let first = try complete()
+    let stop = try violation(on: first, isAgreed: false) {
+      try await first.cluster.hypervisor.destroyDomain(uuid: uuid)
+    }
+    #expect(stop?.hasSuffix("loss: power-off vm of lxb003 was not shown") == true)
+    let second = try complete()
+    let erasure = try violation(on: second) {
+      try await second.cluster.hypervisor.destroyDomain(uuid: uuid)
+      try await second.cluster.hypervisor.deleteVolume(
+        Samples.volumes("lxb003")[0], in: Self.blueprint.identity.poolName)
+    }
+    #expect(erasure?.hasSuffix("is erased, but nobody wiped its node") == true)
   }
 
   // MARK: quorum

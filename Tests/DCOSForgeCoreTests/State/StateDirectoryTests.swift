@@ -28,6 +28,35 @@ import Testing
     for other in spec.nodes.dropFirst() { #expect(before[other.name] == after[other.name]) }
   }
 
+  @Test func clustersOfOneNameShareNoWipeUnlessTheyShareAHost() throws {
+    let scratch = try Scratch()
+    func open(_ uri: String, host: String) throws -> StateDirectory {
+      var spec = spec
+      spec.hypervisors[0].uri = uri
+      let folder = try folder(scratch)
+      if try !folder.unrecorded(of: spec).isEmpty { try folder.record([uri: host], of: spec) }
+      return try folder.selecting(spec)
+    }
+    let first = try open("qemu:///system", host: "a")
+    let second = try open("qemu+ssh://b/system", host: "b")
+    try second.retire([node: 1])
+    #expect(try first.keys(for: spec).all.hosts[node]?.generation == 1)
+    let alias = try open("qemu+ssh://root@b.example/system?keyfile=k", host: "b")
+    #expect(try alias.keys(for: spec).all.hosts[node]?.generation == 2)
+  }
+
+  @Test func eachReplacedVersionOfAFileLeavesACopy() throws {
+    let scratch = try Scratch()
+    let path = scratch.file("a.yaml")
+    #expect(try NumberedCopy.keep(path, unlessItIs: nil) == nil)
+    try Data([1]).write(to: URL(fileURLWithPath: path))
+    #expect(try NumberedCopy.keep(path, unlessItIs: [1]) == nil)
+    for number in 1...2 {
+      #expect(try NumberedCopy.keep(path, unlessItIs: [2]) == "\(path).~\(number)~")
+    }
+    #expect(FileManager.default.contents(atPath: path + ".~1~") == Data([1]))
+  }
+
   /// A machine may stand that this folder never made: the next one must be another all the same.
   @Test func theCountGoesPastWhatStands() throws {
     let scratch = try Scratch()

@@ -137,6 +137,17 @@ extension ForbiddenCode {
         because: "the exit itself")
     ])
 
+  /// What takes something away is checked against the plan in one place.
+  static let destructive = ForbiddenCode(
+    code: [
+      ".destroyDomain(", ".shutDownDomain(", ".undefineDomain(", ".revertDomain(",
+      ".deleteVolume(", ".removePool(", ".deleteSnapshot(",
+    ],
+    covers: {
+      $0.isUnder("Sources") && !["Libvirt", "Simulation"].contains($0.module)
+        && $0.path != core + "ClusterAccess/LossGate.swift"
+    }, exceptions: [])
+
   static let forced = ForbiddenCode(
     code: ["try!", "as!", "fatalError(", "#if DEBUG", "#expect(true)", "#expect(Bool(true))"],
     covers: { $0.isUnder("Sources") || $0.isUnder("Tests") },

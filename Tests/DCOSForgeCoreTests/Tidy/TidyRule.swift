@@ -26,6 +26,9 @@ struct TidyRule: Sendable, CustomTestStringConvertible {
     TidyRule(name: "all output leaves through the console") {
       ForbiddenCode.output.findings(in: $0)
     },
+    TidyRule(name: "destructive calls go through the loss gate") {
+      ForbiddenCode.destructive.findings(in: $0)
+    },
     TidyRule(name: "nothing is forced") { ForbiddenCode.forced.findings(in: $0) },
     TidyRule(name: "nothing is left open", findings: ForbiddenText.leftOpen),
     TidyRule(name: "every declaration is used", findings: UnusedRule.findings),

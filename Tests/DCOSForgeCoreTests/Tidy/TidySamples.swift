@@ -141,6 +141,11 @@ extension TidySample {
         "Sources/A.swift": "OutputQueue.standard.finish()\n// fputs(", "Tests/A.swift": "puts(a)",
       ]),
     TidySample(
+      rule: "destructive calls go through the loss gate",
+      planted: ["Sources/A.swift": "host.deleteVolume(a, in: b)"],
+      found: ["Sources/A.swift:1: .deleteVolume("],
+      clean: ["Sources/A.swift": "gate.erase(a)", "Tests/A.swift": "host.deleteVolume(a, in: b)"]),
+    TidySample(
       rule: "nothing is forced",
       planted: [
         "Tests/A.swift": "try! f()\na as! B\n#expect(true)", "Sources/A.swift": "#if DEBUG",

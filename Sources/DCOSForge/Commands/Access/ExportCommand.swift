@@ -27,8 +27,7 @@ struct ExportCommand: AsyncParsableCommand {
   @OptionGroup var session: SessionOptions
 
   @Flag(
-    help:
-      "Write to a non-empty directory; deletes other JSON files in apps/, pods/, groups/, jobs/.")
+    help: "Write to a non-empty directory; a JSON file that is replaced or removed leaves a copy.")
   var force = false
 
   func run() async throws {
@@ -36,7 +35,8 @@ struct ExportCommand: AsyncParsableCommand {
     let target = try ExportDirectory(directory.asPath, force: force)
     let masters = AskMasters(session.spec, keys: session.keys, context: try session.context())
     let workloads = try await masters.workloads()
-    try target.write(workloads)
+    let copies = try target.write(workloads)
+    Console.standard.printNote(copies.map { "kept a copy: \($0)" }.joined(separator: "\n"))
     if self.session.output == .json {
       let record = ExportRecord(session.spec, workloads, directory: target.path)
       Console.standard.printData(try record.prettyJSON())

@@ -37,7 +37,7 @@ struct ImportCommand: AsyncParsableCommand {
     completion: Candidates.clusterFile)
   var config = ClusterFileReader.usualName
 
-  @Flag(help: "Replace the cluster file and the files in genconf/ if they exist.")
+  @Flag(help: "Replace the cluster file and the files in genconf/, and keep copies of them.")
   var force = false
 
   @Option(
@@ -150,11 +150,7 @@ struct ImportCommand: AsyncParsableCommand {
         ("\(genconf)/\($0.key)", $0.value, 0o755)
       }
       + [(config, file, 0o666)]
-    for (path, bytes, mode) in files {
-      let file = try AtomicFile(at: path)
-      try file.write(bytes)
-      try file.finish(mode: mode)
-    }
+    for (path, bytes, mode) in files { try replaceFile(path, with: bytes, mode: mode) }
     return files.map(\.path)
   }
 }

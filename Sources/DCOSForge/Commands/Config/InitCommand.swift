@@ -37,7 +37,7 @@ struct InitCommand: ParsableCommand {
       valueName: "file"), completion: Candidates.clusterFile)
   var config = ClusterFileReader.usualName
 
-  @Flag(help: "Replace the cluster file if it exists.")
+  @Flag(help: "Replace the cluster file if it exists, and keep a copy of it.")
   var force = false
 
   @Option(
@@ -88,9 +88,7 @@ struct InitCommand: ParsableCommand {
     _ = unsafe mkdir(FilePath(config).removingLastComponent().string, 0o777)
     if force {
       let old = existingCluster
-      let file = try AtomicFile(at: config)
-      try file.write(bytes)
-      try file.finish(mode: 0o666)
+      try replaceFile(config, with: bytes, mode: 0o666)
       written = [config]
       removeUneditedGenconf(of: old, unlessOf: reading.cluster)
     } else if try make(config, bytes) {

@@ -10,7 +10,8 @@ struct DestroyCommand: AsyncParsableCommand {
     commandName: "destroy",
     abstract: "Remove all of the cluster's resources from the hypervisor.",
     discussion: """
-      The state directory, including the keys and the journal, is kept.
+      This erases every disk, kept disks included. The state directory, including the keys \
+      and the journal, is kept.
       Examples:
         dcosforge destroy
         dcosforge destroy --keep-image --yes
@@ -27,13 +28,11 @@ struct DestroyCommand: AsyncParsableCommand {
   func run() async throws {
     let session = try self.session.open()
     let removed = try await session.locked("destroy", lock) { session in
-      let destroy = Destroy(session.spec, context: try session.context(), keepingImage: keepImage)
-      let inventory = try await destroy.inventory()
-      guard !inventory.isEmpty else { return inventory }
-      Console.standard.printNote(inventory.map { "  " + $0 }.joined(separator: "\n"))
-      try await confirmation.confirm("This removes all of the above.", session.spec)
-      try await destroy.run()
-      return inventory
+      let delegate = try session.quietDelegate(confirmation, self.session.output)
+      return try await Destroy(
+        session.spec, context: delegate.view.context, keepingImage: keepImage
+      )
+      .run(delegate: delegate)
     }
     if self.session.output == .json {
       let record = DestroyRecord(cluster: session.spec.name, removed: removed)

@@ -38,6 +38,7 @@ struct PlanCommand: AsyncParsableCommand {
     as output: OutputFormat
   ) async throws {
     session.noteBuiltInCluster()
+    try await session.checkBuiltInCluster()
     Console.standard.printProgress("Inspecting the input files, the hypervisor and the nodes …")
     let extent = try extent.extent(of: session.spec)
     let wanted = try await session.wanted(layers, risk)

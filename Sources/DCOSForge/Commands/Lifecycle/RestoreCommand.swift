@@ -48,8 +48,8 @@ struct RestoreCommand: AsyncParsableCommand {
         let restore = Restore(
           archive, onto: session.spec, keys: session.keys, context: view.context)
         Console.standard.printNote(summary(archive, try await restore.check(force: force)))
-        try await confirmation.confirm("The masters' services will be stopped.", session.spec)
-        return try await view.run { show in try await restore.run(show: show) }.status
+        let delegate = TerminalDelegate(session: session, view: view, confirmation: confirmation)
+        return try await restore.run(delegate: delegate).status
       }
     }
     if status == .success {

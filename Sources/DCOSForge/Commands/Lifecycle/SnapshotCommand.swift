@@ -53,16 +53,15 @@ struct SnapshotOptions: ParsableArguments {
 
   /// Asks, works on the cluster, waits until it is healthy again, and says so.
   func run(
-    _ question: String, in session: Session, as output: OutputFormat,
-    _ body: @escaping @Sendable (Snapshots) async throws(ForgeError) -> Void
+    in session: Session, as output: OutputFormat,
+    _ body: @escaping @Sendable (Snapshots, TerminalDelegate) async throws -> Void
   ) async throws {
-    try await confirmation.confirm(question, session.spec)
     let limit = timeout.duration
     let health = try await session.locked("snapshot", lock) { session in
+      let delegate = try session.quietDelegate(confirmation, output)
+      try await body(
+        Snapshots(session.spec, keys: session.keys, context: delegate.view.context), delegate)
       let context = try session.context()
-      let snapshots = Snapshots(session.spec, context: context) { Console.standard.printNote($0) }
-      // Ctrl-C starts the machines again, or lets a restore end; a second one stops at once.
-      try await withInterrupts(to: context) { try await body(snapshots) }
       let wait = Wait(session.spec, keys: session.keys, context: context)
       return try await withInterrupts {
         try await wait.until(.healthy, within: limit) {

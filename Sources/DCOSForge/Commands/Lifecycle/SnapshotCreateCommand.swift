@@ -1,6 +1,5 @@
 import ArgumentParser
 import DCOSForgeCore
-import ForgeModel
 
 /// Makes a snapshot.
 struct SnapshotCreateCommand: AsyncParsableCommand {
@@ -27,9 +26,9 @@ struct SnapshotCreateCommand: AsyncParsableCommand {
 
   func run() async throws {
     let name = name.text
-    try await options.run(
-      "This shuts down all nodes and their tasks for several minutes.",
-      in: try session.open(), as: session.output
-    ) { snapshots throws(ForgeError) in try await snapshots.create(name) }
+    try await options.run(in: try session.open(), as: session.output) { snapshots, delegate in
+      try await snapshots.create(name, delegate: delegate)
+      Console.standard.printNote("created snapshot \(name)")
+    }
   }
 }

@@ -13,6 +13,7 @@ struct SnapshotDeleteCommand: AsyncParsableCommand {
 
   @OptionGroup var session: SessionOptions
   @OptionGroup var lock: LockOptions
+  @OptionGroup var confirmation: Confirmation
 
   @Argument(help: ArgumentHelp("The snapshot's name.", valueName: "name"))
   var name: SnapshotName
@@ -20,8 +21,9 @@ struct SnapshotDeleteCommand: AsyncParsableCommand {
   func run() async throws {
     let (session, name) = (try self.session.open(), name.text)
     let left = try await session.locked("snapshot", lock) { session in
-      let snapshots = Snapshots(session.spec, context: try session.context())
-      try await snapshots.delete(name)
+      let delegate = try session.quietDelegate(confirmation, self.session.output)
+      let snapshots = Snapshots(session.spec, keys: session.keys, context: delegate.view.context)
+      try await snapshots.delete(name, delegate: delegate)
       return try await snapshots.list()
     }
     try SnapshotListCommand.show(left, of: session, as: self.session.output)

@@ -20,7 +20,10 @@ struct SnapshotListCommand: AsyncParsableCommand {
 
   func run() async throws {
     let session = try self.session.open()
-    let snapshots = try await Snapshots(session.spec, context: try session.context()).list()
+    let snapshots = try await Snapshots(
+      session.spec, keys: session.keys, context: try session.context()
+    )
+    .list()
     try Self.show(snapshots, of: session, as: self.session.output)
   }
 

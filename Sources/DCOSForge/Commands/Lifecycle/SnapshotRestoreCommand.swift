@@ -1,6 +1,5 @@
 import ArgumentParser
 import DCOSForgeCore
-import ForgeModel
 
 /// Goes back to a snapshot.
 struct SnapshotRestoreCommand: AsyncParsableCommand {
@@ -23,15 +22,9 @@ struct SnapshotRestoreCommand: AsyncParsableCommand {
   var name: SnapshotName
 
   func run() async throws {
-    let (name, opened) = (name.text, try session.open())
-    try await Snapshots(opened.spec, context: opened.context()).checkRestore(
-      name, with: opened.keys)
-    try await options.run(
-      "This reverts every node to \(name). All later changes are lost.",
-      in: opened, as: session.output
-    ) { snapshots throws(ForgeError) in
-      try await snapshots.restore(name)
-      try await snapshots.checkLogin(with: opened.keys)
+    let name = name.text
+    try await options.run(in: try session.open(), as: session.output) { snapshots, delegate in
+      try await snapshots.restore(name, delegate: delegate)
     }
   }
 }

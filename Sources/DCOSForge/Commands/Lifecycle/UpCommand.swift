@@ -18,6 +18,9 @@ struct UpCommand: AsyncParsableCommand {
       upgrade, one master at a time: see docs/upgrading.md. It applies changed VM sizes as a \
       rolling restart, which kills the tasks on the restarted agents; plan lists them.
 
+      up prints such losses first, and at a terminal asks. It erases no disk: an agent that is \
+      missing from the cluster file is retired, and its disks are kept.
+
       Examples:
         dcosforge up
         dcosforge up --until quorum
@@ -49,7 +52,7 @@ struct UpCommand: AsyncParsableCommand {
 
   @Flag(
     name: .shortAndLong,
-    help: "Reimage nodes that cannot be repaired otherwise, without confirmation.")
+    help: "Do not ask for confirmation, also to replace VMs that cannot be repaired.")
   var yes = false
 
   func run() async throws {

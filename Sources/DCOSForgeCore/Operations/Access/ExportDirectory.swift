@@ -1,6 +1,7 @@
 import ForgeKeys
 package import ForgeModel
 package import ForgeNodeProtocol
+import ForgeState
 import ForgeSupport
 import FoundationEssentials
 import Glibc
@@ -24,8 +25,17 @@ package struct ExportDirectory: Sendable {
 
   /// Writes a file for each definition, then removes the other JSON files of its kind.
   ///
-  /// The files of an unknown kind stay: they may be the only copy. Throws category `configuration`.
-  package func write(_ workloads: Workloads) throws(ForgeError) {
+  /// The files of an unknown kind stay: they may be the only copy. Returns the copies that it keeps
+  /// of the files that it changes or removes. Throws category `configuration`.
+  @discardableResult
+  package func write(_ workloads: Workloads) throws(ForgeError) -> [String] {
+    var copies: [String] = []
+    func keep(_ file: String, unlessItIs text: String?) throws(ForgeError) {
+      guard Self.fileType(of: file) == .typeRegular else { return }
+      if let copy = try NumberedCopy.keep(file, unlessItIs: text.map { Array($0.utf8) }) {
+        copies.append(copy)
+      }
+    }
     try Self.create(path)
     for kind in Workload.Kind.allCases where workloads.failures[kind] == nil {
       let directory = "\(path)/\(kind.plural)"
@@ -44,15 +54,18 @@ package struct ExportDirectory: Sendable {
         guard let text = try? workload.content.prettyJSON() else {
           throw ForgeError(.internalFault, "cannot encode the definition", on: file)
         }
+        try keep(file, unlessItIs: text + "\n")
         try PrivateFile.write((text + "\n").utf8, to: file)
         stale.remove(file)
       }
       for file in stale.sorted() {
+        try keep(file, unlessItIs: nil)
         guard unsafe unlink(file) == 0 else {
           throw Self.failure(file, Errno(rawValue: errno).description)
         }
       }
     }
+    return copies
   }
 
   private static func create(_ path: String) throws(ForgeError) {

@@ -4,7 +4,6 @@ package import ForgeEngine
 package import ForgeModel
 import ForgeNodeProtocol
 package import ForgePlanning
-import ForgeSteps
 import ForgeSupport
 
 /// Replaces the data of all masters with those of a backup.
@@ -75,9 +74,10 @@ package struct Restore: Sendable {
   }
 
   /// Runs to the health verdict; failures are in the report.
-  package func run(show: @Sendable (Plan) -> Void = { _ in }) async throws(ForgeError) -> RunReport
-  {
-    try await Up(wanted, context: context, command: "restore").run(
-      Planner.restorePlan(wanted), show: show)
+  package func run(delegate: some RunDelegate) async throws -> RunReport {
+    let prepared = Prepared(
+      plan: Planner.restorePlan(wanted), blueprint: Blueprint(wanted), connections: connections)
+    return try await PlanRunner(.restore, context: context, delegate: delegate)
+      .run(prepared) { prepared }
   }
 }

@@ -40,6 +40,10 @@ extension Doctor {
     for hypervisor in spec.hypervisors {
       checks += planner.hostChecks(on: hypervisor.name).map { lines($0, hypervisor) }
     }
+    if let space = observed.keptDisks.summary {
+      checks.append(
+        DoctorCheck("kept-disks", on: spec.name, .ok, "\(space); `dcosforge disks` lists them"))
+    }
     return checks + machines(planner, observed, isComplete: isComplete)
   }
 

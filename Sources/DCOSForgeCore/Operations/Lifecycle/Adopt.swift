@@ -121,13 +121,13 @@ package struct Adopt: Sendable {
     return Prepared(plan: plan, userLine: keys.userPublicLine, machines: machines)
   }
 
-  /// A node's machine; nil without one, and where a wipe of it was decided here and is not at its
-  /// end.
+  /// A node's machine; nil without one, and where a later generation is about to replace it.
   private func machine(
     of node: NodeSpec, _ identity: ClusterIdentity, _ domains: [DomainRecord], _ keys: ClusterKeys
   ) -> Machine? {
     guard case .ours(let record, let mark) = identity.place(of: node, among: domains),
-      let host = keys.hosts[node.name], host.generation <= mark.generation
+      let host = keys.hosts[node.name],
+      host.generation <= mark.generation || !mark.isCondemned && record.whyUnusable == nil
     else { return nil }
     var there = node
     there.address = mark.address
@@ -159,7 +159,8 @@ package struct Adopt: Sendable {
         case .empty: "\(node.name) has no VM: `dcosforge up` will create it"
         case .foreign(let record):
           "\(node.name): domain \(record.name) is not managed by this cluster"
-        case .ours(_, let mark) where mark.generation < keys.hosts[node.name]?.generation ?? 1:
+        case .ours(_, let mark)
+        where mark.isCondemned && mark.generation < keys.hosts[node.name]?.generation ?? 1:
           "\(node.name) is being wiped: `dcosforge up` will finish the wipe"
         case .ours: nil
         }

@@ -28,18 +28,14 @@ package struct Power: Sendable {
 
   private var spec: ClusterSpec { wanted.spec }
 
-  /// Observes and plans; throws whatever refuses the run.
-  package func plan() async throws(ForgeError) -> Plan { try await prepare().plan }
-
   /// Plans and runs; failures of steps are in the report.
-  package func run(show: @Sendable (Plan) -> Void = { _ in }) async throws(ForgeError) -> RunReport
-  {
-    let (plan, hosts) = try await prepare()
-    return try await Up(wanted, context: context, command: action.rawValue)
-      .run(plan, hosts: hosts, show: show)
+  package func run(delegate: some RunDelegate) async throws -> RunReport {
+    try await PlanRunner(action.command, context: context, delegate: delegate)
+      .run(try await prepare()) { () async throws(ForgeError) in try await prepare() }
   }
 
-  private func prepare() async throws(ForgeError) -> (plan: Plan, hosts: [String: HostFacts]) {
+  /// Observes and plans; throws what the quorum guard refuses.
+  func prepare() async throws(ForgeError) -> Prepared {
     if let node = nodes.first(where: { $0.existing != nil }) {
       throw ForgeError(
         .refused, "cannot \(action.rawValue) a machine that dcosforge did not create",
@@ -62,10 +58,10 @@ package struct Power: Sendable {
       observed.masterOrder = order
       if !force, let refusal = refusal(quorum, order: order, on: on) { throw refusal }
     }
-    var plan = Planner(wanted, observed: observed).plan(action, of: nodes)
-    if let refusal = plan.refusals.first { throw refusal }
-    plan.isForced = force
-    return (plan, observed.hosts)
+    var plan = Planner(wanted, observed: observed, for: action.command).plan(action, of: nodes)
+    plan.stopMode = force ? .forced : .graceful
+    return Prepared(
+      plan: plan, blueprint: blueprint, connections: connections, hosts: observed.hosts)
   }
 
   /// A restart waits for each node to rejoin, which takes a quorum.

@@ -33,7 +33,7 @@ package struct Repair: Sendable {
       else { continue }
       addresses[mark.node] = try await context.hypervisors.addresses(of: record)
     }
-    let planner = Planner(wanted, observed: observed)
+    let planner = Planner(wanted, observed: observed, for: .repair)
     let isInstalled = observed.nodes.values.contains {
       if case .facts(let facts) = $0 { facts.dcos.isFinished } else { false }
     }
@@ -55,8 +55,7 @@ package struct Repair: Sendable {
     let repairable = plan.refusals.isEmpty ? nodeProblems(diagnosis) : []
     guard repairable.isEmpty else { return repairable }
     guard changes.isEmpty else { return changes }
-    // An upgrade is the operator's decision, not a repair.
-    let upHelps = plan.hasChanges && plan.refusals.isEmpty && plan.releases.isEmpty
+    let upHelps = plan.hasChanges && plan.refusals.isEmpty
     return [
       Problem(
         .unhealthy, on: health.firstCause?.node, seen: health.summary, upHelps ? .make : .byHand,
@@ -97,31 +96,31 @@ package struct Repair: Sendable {
         .refused, "manual repair required", on: problem.node?.description ?? wanted.spec.name,
         observed: problem.seen, advice: problem.advice, disposition: .final)
     }
-    let reimages = Set(problems.filter { $0.resolution == .reimage }.compactMap(\.node))
-    guard reimages.isEmpty else {
-      return try await Wipe(wanted, context: context).run(
-        wanted.spec.nodes.filter { reimages.contains($0.name) }, .cluster(until: .health),
-        delegate: delegate, first: { () async throws(ForgeError) in try await powerOff(problems) })
+    let rebooting = Set(problems.filter { $0.resolution == .restart }.compactMap(\.node))
+    try await guardQuorum(without: rebooting)
+    guard let plan = Planner.repairPlan(problems, of: wanted) else {
+      return try await Up(wanted, context: context, for: .repair, rebooting: rebooting)
+        .run(delegate: delegate)
     }
-    let up = Up(wanted, context: context, command: "repair")
-    if let plan = Planner.repairPlan(problems, of: wanted) {
-      return try await delegate.supervise { try await up.run(plan, show: $0) }
-    }
-    if let refusal = try await up.plan().refusals.first { throw refusal }
-    return try await delegate.supervise { show in
-      try await powerOff(problems)
-      return try await up.run(show: show)
-    }
+    let connections = NodeConnections(wanted.spec, keys: wanted.keys, shell: context.shell)
+    let prepared = Prepared(plan: plan, blueprint: Blueprint(wanted), connections: connections)
+    return try await PlanRunner(.repair, context: context, delegate: delegate)
+      .run(prepared) { prepared }
   }
 
-  /// Powers off the VMs that have the wrong address; the run starts them again.
-  private func powerOff(_ problems: [Problem]) async throws(ForgeError) {
-    let identity = ClusterIdentity(wanted.spec)
-    let owned = identity.owned(among: try await context.hypervisors.domains())
-    let records = Dictionary(owned.map { ($0.mark.node, $0.record) }) { first, _ in first }
-    for problem in problems where problem.resolution == .restart {
-      guard let record = problem.node.flatMap({ records[$0] }) else { continue }
-      try await context.hypervisors.named(record.hypervisor).destroyDomain(uuid: record.uuid)
-    }
+  /// Throws unless the other masters keep the quorum while these nodes reboot.
+  private func guardQuorum(without nodes: Set<NodeName>) async throws(ForgeError) {
+    let masters = wanted.spec.nodes(.master).map(\.name)
+    let going = masters.filter(nodes.contains)
+    guard !going.isEmpty, masters.count > 1 else { return }
+    let connections = NodeConnections(wanted.spec, keys: wanted.keys, shell: context.shell)
+    let observer = Observer(
+      blueprint: Blueprint(wanted), context: context, connections: connections)
+    let quorum = await connections.closing { await observer.readMasters(stopping: going).quorum }
+    guard var refusal = quorum.refusal(stopping: going, of: wanted.spec) else { return }
+    refusal.advice =
+      "check whether they serve at the other address; to reboot one all the same: "
+      + "dcosforge restart NODE --force"
+    throw refusal
   }
 }

@@ -4,55 +4,75 @@ import ForgeHealth
 package import ForgeModel
 import ForgeNodeProtocol
 package import ForgePlanning
+import ForgePorts
 
 /// Reimages nodes: DC/OS has no uninstaller, so only a new VM makes a clean node.
 ///
-/// The commit point is the increment of the nodes' generation. After an interruption, any later run
-/// that finds VMs of an earlier generation deletes and recreates them.
+/// The VMs record the operator's consent first; the commit point is then the increment of the
+/// nodes' generation. After an interruption, any later run replaces a VM that has both.
 package struct Wipe: Sendable {
   private let wanted: WantedCluster
   private let context: ForgeContext
+  private let command: Command
+  private let rebooting: Set<NodeName>
 
-  package init(_ wanted: WantedCluster, context: ForgeContext) {
+  /// Only for the command `wipe` are the old disks erased.
+  package init(
+    _ wanted: WantedCluster, context: ForgeContext, for command: Command = .wipe,
+    rebooting: Set<NodeName> = []
+  ) {
     self.wanted = wanted
     self.context = context
+    self.command = command
+    self.rebooting = rebooting
   }
 
   /// Checks, asks for confirmation, recreates the VMs and continues as far as `extent` says.
   ///
-  /// `force` skips the quorum guard and the drains. `first` runs after the confirmation, before
-  /// anything else changes.
+  /// `force` skips the quorum guard and the drains.
   package func run(
-    _ nodes: [NodeSpec], _ extent: RunExtent, force: Bool = false, delegate: some RunDelegate,
-    first: @escaping @Sendable () async throws(ForgeError) -> Void = {}
+    _ nodes: [NodeSpec], _ extent: RunExtent, force: Bool = false, delegate: some RunDelegate
   ) async throws -> RunReport {
-    let vms = try await check(nodes, extent, force: force)
-    let waited = try await delegate.confirmReimage(
-      of: nodes.map { node in
-        guard let (record, mark) = vms[node.name] else { return "\(node.name): no VM" }
-        return "\(node.name): domain \(record.name), \(record.state.rawValue), "
-          + "generation \(mark.generation)"
-          + mark.dataDisks.map { ", data disk \($0.mount) (\($0.size))" }.joined()
-      })
+    var runner = PlanRunner(command, context: context, delegate: delegate)
+    runner.name = Command.wipe.rawValue
+    let preview: PlanRunner.Preparation = { () async throws(ForgeError) in
+      try await self.preview(nodes, extent, force: force)
+    }
+    let (agreed, consent) = try await runner.confirm(try await preview(), again: preview)
     let names = nodes.map(\.name)
-    return try await delegate.supervise { show in
-      // A master may have failed while the prompt was open.
-      let vms = waited ? try await check(nodes, extent, force: force) : vms
-      let generations = names.map { ($0, vms[$0]?.mark.generation ?? 0) }
-      try await first()
+    return try await delegate.supervise { [runner] show in
+      try await record(on: Set(names))
+      let past = nodes.map { ($0.name, agreed.blueprint.generation($0) - 1) }
       var renewed = wanted
-      renewed.keys = try delegate.renewKeys(past: Dictionary(uniqueKeysWithValues: generations))
-      let up = Up(renewed, context: context, command: "wipe", drains: !force, wiping: names)
-      return try await up.run(extent, show: show)
+      renewed.keys = try delegate.renewKeys(past: Dictionary(uniqueKeysWithValues: past))
+      let up = Up(
+        renewed, context: context, for: command, drains: !force, wiping: names, rebooting: rebooting
+      )
+      let prepare: PlanRunner.Preparation = { () async throws(ForgeError) in
+        try await up.prepare(extent)
+      }
+      return try await runner.run(try await prepare(), within: consent, again: prepare, show: show)
     }
   }
 
-  private typealias VMs = [NodeName: (record: DomainRecord, mark: OwnershipMark)]
+  private func condemn(_ mark: inout OwnershipMark) {
+    mark.pending.subtract([.wipe, .replacement])
+    mark.pending.insert(command == .wipe ? .wipe : .replacement)
+  }
 
-  /// Throws whatever would refuse the reimage or the run after it; returns the nodes' current VMs.
-  private func check(
+  private func record(on nodes: Set<NodeName>) async throws(ForgeError) {
+    let vms = ClusterIdentity(wanted.spec).owned(among: try await context.hypervisors.domains())
+    for (record, old) in vms where nodes.contains(old.node) {
+      var mark = old
+      condemn(&mark)
+      try await context.hypervisors.named(record.hypervisor).setMark(mark, uuid: record.uuid)
+    }
+  }
+
+  /// The plan that would follow the commit point; throws if the quorum forbids it.
+  private func preview(
     _ nodes: [NodeSpec], _ extent: RunExtent, force: Bool
-  ) async throws(ForgeError) -> VMs {
+  ) async throws(ForgeError) -> Prepared {
     let existing = nodes.filter { $0.existing != nil }
     guard existing.isEmpty else {
       throw ForgeError(
@@ -65,33 +85,47 @@ package struct Wipe: Sendable {
     let connections = NodeConnections(wanted.spec, keys: wanted.keys, shell: context.shell)
     return try await connections.closing { () async throws(ForgeError) in
       let observer = Observer(blueprint: blueprint, context: context, connections: connections)
-      let observed = try await observer.observe(without: extent.unasked(of: wanted.spec))
-      let domains = blueprint.identity.candidates(among: observed.domains)
-      var vms = VMs()
-      for node in nodes {
-        let place = blueprint.identity.place(of: node, among: domains[node.name, default: []])
-        if case .ours(let record, let mark) = place { vms[node.name] = (record, mark) }
-      }
-      if let refusal = plan(wiping: names, vms, extent, observed).refusals.first { throw refusal }
-      if !force, nodes.contains(where: { $0.role == .master }) {
+      let observed = try await observer.observe(
+        without: extent.unasked(of: wanted.spec), forRemoval: true)
+      let (next, remaining) = afterCommit(of: Set(names), observed, blueprint.identity)
+      var plan = Planner(
+        next, observed: remaining, for: command, drains: !force, wiping: names, rebooting: rebooting
+      ).plan(extent)
+      plan.needsConfirmation = true
+      if plan.refusals.isEmpty, !force, nodes.contains(where: { $0.role == .master }) {
         let survivors = await quorumGuard(wiping: names, blueprint, observed, connections)
         if let refusal = survivors.refusal(wiping: names, of: wanted.spec) { throw refusal }
       }
-      return vms
+      return Prepared(plan: plan, blueprint: Blueprint(next), connections: connections)
     }
   }
 
-  /// The plan that would follow the commit point.
-  private func plan(
-    wiping names: [NodeName], _ vms: VMs, _ extent: RunExtent, _ observed: ObservedCluster
-  ) -> Plan {
+  /// The new generation is above that of the VM and of every kept disk, so that it starts empty.
+  private func afterCommit(
+    of nodes: Set<NodeName>, _ observed: ObservedCluster, _ identity: ClusterIdentity
+  ) -> (WantedCluster, ObservedCluster) {
     var (next, remaining) = (wanted, observed)
-    for name in names {
+    let vms = identity.owned(among: observed.domains).filter { nodes.contains($0.mark.node) }
+    let found =
+      vms.map { ($0.mark.node, $0.mark.generation) }
+      + observed.keptDisks.map { ($0.node, $0.generation) }
+    let highest = Dictionary(found, uniquingKeysWith: max)
+    for name in nodes {
       remaining.nodes[name] = nil
       let stored = next.keys.hosts[name]?.generation ?? 1
-      next.keys.hosts[name]?.generation = max(stored, vms[name]?.mark.generation ?? 0) + 1
+      next.keys.hosts[name]?.generation = max(stored, highest[name] ?? 0) + 1
     }
-    return Planner(next, observed: remaining, wiping: names).plan(extent)
+    let going = Set(vms.map(\.record.uuid))
+    for (name, hypervisor) in observed.hypervisors {
+      remaining.hypervisors[name]?.domains = hypervisor.domains.map { record in
+        guard going.contains(record.uuid), var mark = record.mark else { return record }
+        condemn(&mark)
+        var record = record
+        record.mark = mark
+        return record
+      }
+    }
+    return (next, remaining)
   }
 
   /// Queries every master for its role in the ensemble.

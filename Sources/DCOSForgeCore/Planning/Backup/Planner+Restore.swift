@@ -19,6 +19,8 @@ extension Planner {
     steps.append(
       planner.step(
         .health, reason: "verify that every component is healthy", requires: steps.map(\.id)))
-    return Plan(ordering: steps, refusals: [], warnings: [])
+    var plan = Plan(ordering: steps, refusals: [], warnings: [])
+    plan.needsConfirmation = true
+    return plan
   }
 }

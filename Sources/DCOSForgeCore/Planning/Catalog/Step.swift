@@ -42,14 +42,23 @@ package enum StepKind: String, CaseIterable, Sendable {
   case drain
   /// The remaining masters keep the quorum without the node.
   case quorumGuard = "quorum-guard"
-  /// A node's VM and volumes of earlier generations are deleted.
+  /// A node's VM of an earlier generation is gone; after `wipe`, its disks too.
   case remove
   /// A disk with the prerequisites, which backs the disks of later VMs.
   case preparedLayer = "prepared-layer"
+  /// A VM is shut down.
+  case stop
+  /// Every VM has a part of the snapshot.
+  case createSnapshot = "create-snapshot"
+  /// Every VM has the disks and the definition of the snapshot.
+  case revertSnapshot = "revert-snapshot"
+  case deleteSnapshot = "delete-snapshot"
+  /// The selected kept disks of a hypervisor are deleted.
+  case deleteDisks = "delete-disks"
+  /// Nothing of the cluster is left on a hypervisor.
+  case destroy
   /// Overlay, seed and domain of one node, started.
   case machine
-  /// A VM is shut down. Only `stop` runs it.
-  case stop
   /// The VM of an installed node is started or resumed, with its network link up.
   case start
   /// SSH login works with the expected host key, and cloud-init is done.
@@ -112,9 +121,11 @@ package enum StepKind: String, CaseIterable, Sendable {
   case join
   /// The operator's scripts after the installation.
   case postScripts = "post-scripts"
+  /// A node that an earlier run resized is back in the cluster.
+  case rejoin
   /// A node is rebooted, with its new size if it has one, and is back in the cluster.
   case restart
-  /// An agent that was removed from the cluster file is drained and deleted.
+  /// An agent that was removed from the cluster file is drained and undefined; its disks stay.
   case retire
   /// Every component is healthy.
   case health

@@ -5,6 +5,9 @@ import ForgeModel
 /// The planner decides which of these steps a run needs, and why. `docs/architecture.md` shows
 /// the rows.
 package enum StepCatalog {
+  /// A shutdown ends an agent's tasks, and detaches what only the running VM has.
+  private static let powerOff: Set<Loss.Kind> = [.powerOff, .interrupt, .detach]
+
   /// The rows, in the order of ``StepKind``.
   package static let rows: [StepRow] = [
     // Five attempts; the login, reading a host key and writing a user key take 90 s at most.
@@ -22,7 +25,8 @@ package enum StepCatalog {
       requires: [.step(.pool)]),
 
     StepRow(
-      .drain, .each(.agents), stage: .machines, retry: .never, limit: \.join, removes: true,
+      .drain, .each(.agents), stage: .machines, retry: .never, limit: \.join,
+      losses: [.markGone, .interrupt],
       after: [.some(.reachable, of: .masters, "reachable of the masters that are started")]),
     StepRow(
       .quorumGuard, .each(.masters), stage: .machines, retry: .never, limit: \.boot, changes: false,
@@ -30,7 +34,7 @@ package enum StepCatalog {
       after: [.some(.reachable, of: .masters, "reachable of the masters that are started")]),
     StepRow(
       .remove, .each(.nodes), stage: .machines, lane: .machines, retry: .hypervisor,
-      limit: { _ in .seconds(60) }, removes: true,
+      limit: { _ in .seconds(60) }, losses: [.erase, .detach, .powerOff, .interrupt],
       requires: [
         .step(.pool), .step(.quorumGuard),
         .some(.drain, of: .agents, "its drain (for a master: all drains)"),
@@ -40,23 +44,40 @@ package enum StepCatalog {
       limit: { $0.boot * 2 + $0.prerequisites },
       requires: [.step(.network), .step(.pool), .step(.baseImage), .step(.remove)]),
     StepRow(
-      .machine, .each(.nodes), stage: .machines, lane: .machines, prepares: true,
-      retry: .hypervisor, limit: \.boot,
-      requires: [.step(.network), .step(.pool), .step(.baseImage), .step(.remove)],
-      after: [.some(.preparedLayer, of: .nodes, "prepared-layer that it starts from")]),
-    StepRow(
       .stop, .each(.nodes), stage: .machines, retry: .hypervisor,
-      limit: { _ in LimitSpec.powerOff + .seconds(60) },
+      limit: { _ in LimitSpec.powerOff + .seconds(60) }, losses: powerOff,
       requires: [.some(.stop, of: .nodes, "stop of the agents, then followers, then leader")]),
     StepRow(
+      .createSnapshot, .once, stage: .machines, retry: .never, limit: \.transfer,
+      requires: [.all(.stop, of: .nodes)]),
+    StepRow(
+      .revertSnapshot, .once, stage: .machines, retry: .never, limit: \.transfer,
+      losses: [.erase, .detach], requires: [.all(.stop, of: .nodes)]),
+    StepRow(
+      .deleteSnapshot, .once, stage: .machines, retry: .hypervisor, limit: \.transfer,
+      losses: [.erase]),
+    StepRow(
+      .deleteDisks, .eachHypervisor, stage: .machines, retry: .hypervisor, limit: \.transfer,
+      losses: [.erase]),
+    StepRow(
+      .destroy, .eachHypervisor, stage: .machines, retry: .hypervisor, limit: \.transfer,
+      losses: powerOff.union([.erase])),
+    StepRow(
+      .machine, .each(.nodes), stage: .machines, lane: .machines, prepares: true,
+      retry: .hypervisor, limit: \.boot, losses: powerOff,
+      requires: [.step(.network), .step(.pool), .step(.baseImage), .step(.remove), .step(.stop)],
+      after: [.some(.preparedLayer, of: .nodes, "prepared-layer that it starts from")]),
+    StepRow(
       .start, .each(.nodes), stage: .machines, lane: .machines, retry: .hypervisor, limit: \.boot,
-      requires: [.step(.network), .step(.pool), .step(.baseImage)]),
+      requires: [
+        .step(.network), .step(.pool), .step(.baseImage), .step(.stop), .step(.revertSnapshot),
+      ]),
     StepRow(
       .reachable, .each(.nodes), stage: .machines, prepares: true, retry: .never, limit: \.boot,
       changes: false, requires: [.step(.machine), .step(.start)]),
     StepRow(
       .disks, .each(.nodes), stage: .machines, retry: .node, limit: \.prerequisites,
-      requires: [.step(.reachable)]),
+      losses: [.interrupt], requires: [.step(.reachable)]),
     StepRow(
       .autostart, .eachHypervisor, stage: .machines, retry: .hypervisor, limit: \.boot,
       after: [.all(.reachable, of: .nodes)]),
@@ -70,6 +91,7 @@ package enum StepCatalog {
       after: [.all(.reachable, of: .masters)]),
     StepRow(
       .preScripts, .each(.nodes), stage: .prerequisites, retry: .node, limit: \.scripts,
+      losses: [.interrupt],
       requires: [
         .step(.reachable), .step(.disks),
         .some(.ipDetect, of: .members, "ip-detect (on an existing machine)"),
@@ -82,7 +104,7 @@ package enum StepCatalog {
     ),
     StepRow(
       .prerequisites, .each(.nodes), stage: .prerequisites, prepares: true, retry: .node,
-      limit: \.prerequisites,
+      limit: \.prerequisites, losses: [.interrupt],
       requires: [
         .step(.reachable), .step(.disks), .step(.preScripts),
         .some(.ipDetect, of: .members, "ip-detect (on an existing machine)"),
@@ -147,6 +169,7 @@ package enum StepCatalog {
 
     StepRow(
       .upgradeMasters, .once, stage: .masters, retry: .install, limit: { $0.install + $0.quorum },
+      losses: [.interrupt],
       requires: [
         .step(.backup), .all(.fetchPackages, of: .members), .all(.installMaster, of: .masters),
       ], input: .upgradeScripts),
@@ -156,13 +179,13 @@ package enum StepCatalog {
       limit: \.transfer),
     StepRow(
       .replaceData, .each(.masters), stage: .masters, retry: .install, limit: \.install,
-      requires: [.all(.stageBackup, of: .masters)]),
+      losses: [.erase, .interrupt], requires: [.all(.stageBackup, of: .masters)]),
     StepRow(
       .resumeServices, .each(.masters), stage: .masters, retry: .install, limit: \.install,
       requires: [.all(.replaceData, of: .masters)]),
     StepRow(
       .resyncZooKeeper, .each(.masters), stage: .masters, retry: .node, limit: \.quorum,
-      requires: [.step(.stepClock)]),
+      losses: [.interrupt], requires: [.step(.stepClock)]),
     StepRow(
       .quorum, .once, stage: .quorum, retry: .hypervisor, limit: \.quorum, changes: false,
       requires: [
@@ -175,7 +198,7 @@ package enum StepCatalog {
       requires: [.step(.quorum)]),
     StepRow(
       .upgradeAgent, .each(.agents), stage: .agents, lane: .installs, retry: .install,
-      limit: { $0.install + $0.join },
+      limit: { $0.install + $0.join }, losses: [.interrupt],
       requires: [
         .step(.fetchPackages), .step(.quorum),
         .some(.upgradeAgent, of: .agents, "the agents of the previous batch"),
@@ -195,6 +218,7 @@ package enum StepCatalog {
       requires: [.step(.installAgent)]),
     StepRow(
       .postScripts, .each(.nodes), stage: .agents, retry: .node, limit: \.scripts,
+      losses: [.interrupt],
       requires: [
         .step(.reachable), .step(.preScripts), .step(.prerequisites), .all(.serve, of: .bootstrap),
         .step(.quorum), .step(.upgradeAgent), .step(.join),
@@ -205,14 +229,20 @@ package enum StepCatalog {
         .some(.join, of: .agents, "all joins (except on agents)"),
       ]),
     StepRow(
+      .rejoin, .each(.members), stage: .agents, retry: .never, limit: { $0.quorum + $0.join },
+      changes: false,
+      requires: [.step(.reachable), .step(.disks), .step(.reactivate), .step(.quorum)]),
+    StepRow(
       .restart, .each(.nodes), stage: .agents, retry: .hypervisor,
-      limit: { LimitSpec.powerOff + $0.boot + $0.quorum * 2 + $0.join * 2 },
+      limit: { LimitSpec.powerOff + $0.boot + $0.quorum * 2 + $0.join * 2 }, losses: powerOff,
       requires: [
         .everything(but: [.preparedLayer, .retire, .health]),
         .some(.restart, of: .nodes, "restart of the previous master or batch of agents"),
       ]),
     StepRow(
-      .retire, .each(.departed), stage: .agents, retry: .never, limit: \.join, removes: true,
+      .retire, .each(.departed), stage: .agents, retry: .never,
+      limit: { LimitSpec.powerOff + $0.join * 2 },
+      losses: powerOff,
       requires: [.everything(but: [.preparedLayer, .health])]),
 
     StepRow(

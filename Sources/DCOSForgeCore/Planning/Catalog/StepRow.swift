@@ -19,8 +19,8 @@ package struct StepRow: Sendable {
   package let limit: @Sendable (LimitSpec) -> Duration
   /// Whether it changes something, or only looks and waits.
   package let changes: Bool
-  /// Whether it takes a machine away or empties it: `plan` shows it with `-`.
-  package let removes: Bool
+  /// What it may take away; the planner names the objects, and a step can take no others.
+  package let losses: Set<Loss.Kind>
   /// The steps that must have succeeded.
   package let requires: [Wait]
   /// The steps that must have ended, well or not.
@@ -34,7 +34,7 @@ package struct StepRow: Sendable {
     _ kind: StepKind, _ extent: Extent, stage: Stage, lane: Lane = .steps,
     prepares: Bool = false, retry: RetryPolicy,
     limit: @escaping @Sendable (LimitSpec) -> Duration, changes: Bool = true,
-    removes: Bool = false, requires: [Wait] = [], after: [Wait] = [], input: StepValue? = nil,
+    losses: Set<Loss.Kind> = [], requires: [Wait] = [], after: [Wait] = [], input: StepValue? = nil,
     output: StepValue? = nil
   ) {
     self.kind = kind
@@ -45,7 +45,7 @@ package struct StepRow: Sendable {
     self.retry = retry
     self.limit = limit
     self.changes = changes
-    self.removes = removes
+    self.losses = losses
     self.requires = requires
     self.after = after
     self.input = input

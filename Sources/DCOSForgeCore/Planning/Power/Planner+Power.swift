@@ -3,6 +3,14 @@ package import ForgeModel
 /// The commands that change only whether VMs run.
 package enum PowerAction: String, CaseIterable, Sendable {
   case stop, start, restart
+
+  package var command: Command {
+    switch self {
+    case .stop: .stop
+    case .start: .start
+    case .restart: .restart
+    }
+  }
 }
 
 extension Planner {
@@ -62,6 +70,7 @@ extension Planner {
     warnings: [String] = []
   ) -> Plan {
     var plan = Plan(ordering: steps, refusals: refusals, warnings: warnings)
+    plan.needsConfirmation = !plan.losses.isEmpty
     plan.placement = placement
     plan.keepsDefinitions = true
     plan.unasked = Set(spec.nodes.filter(\.role.isAgent).map(\.name)).subtracting(selected)
@@ -88,10 +97,12 @@ extension Planner {
     let node = situation.node
     let why: String
     if let vm = situation.vm {
-      if let refusal = restoreRefusal(vm.mark) { return refusal }
+      if let refusal = restoreRefusal(vm.mark) ?? unrecordedWipeRefusal(situation) {
+        return refusal
+      }
       let isWiped = vm.mark.generation < blueprint.generation(node)
       guard let reason = isWiped ? "a wipe was interrupted" : vm.record.whyUnusable else {
-        return nil
+        return missingDataRefusal(situation)
       }
       why = reason
     } else {

@@ -5,8 +5,13 @@ import ForgeSupport
 
 /// Rolling restarts.
 extension Planner {
-  /// How many task IDs the plan shows for one agent.
-  private static let shownTasks = 3
+  /// A resize that failed keeps its canary: no other node restarts before that one is back.
+  func rejoinSteps(_ situations: [Situation]) -> [PlannedStep] {
+    guard situations.contains(where: \.rolls) else { return [] }
+    return situations.filter {
+      $0.awaitsRejoin && !$0.rolls && $0.node.role != .bootstrap && $0.install == nil
+    }.map { step(.rejoin, $0.node.name, reason: "not seen back since it was resized") }
+  }
 
   /// The bootstrap node, then one master at a time with the leader last, then batches of agents.
   func restartSteps(_ situations: [Situation], after others: [StepID]) -> [PlannedStep] {
@@ -17,12 +22,14 @@ extension Planner {
       let changes = rolling[node.name]?.transition.appliedChanges ?? []
       return step(
         .restart, node.name,
-        reason: (changes.map(\.description) + [downtime(of: node, changes)]).joined(
+        reason: (changes.map(\.description) + [downtime(of: node)]).joined(
           separator: "; "),
         requires: others + previous.map { StepID(.restart, $0.name) })
     }
     let single = (spec.nodes(.bootstrap) + orderedMasters).filter { rolling[$0.name] != nil }
-    let agents = spec.nodes.filter { $0.role.isAgent && rolling[$0.name] != nil }
+    let all = spec.nodes.filter { $0.role.isAgent && rolling[$0.name] != nil }
+    let failed = Set(rolling.filter(\.value.awaitsRejoin).keys)
+    let agents = all.filter { failed.contains($0.name) } + all.filter { !failed.contains($0.name) }
     return single.indices.map { restart(single[$0], after: single[..<$0].suffix(1)) }
       + batched(agents).map { restart($0, after: $1.isEmpty ? single.suffix(1) : $1) }
   }
@@ -42,7 +49,7 @@ extension Planner {
     }
   }
 
-  private func downtime(of node: NodeSpec, _ changes: [MachineChange]) -> String {
+  private func downtime(of node: NodeSpec) -> String {
     switch node.role {
     case .bootstrap: return "one reboot, no downtime for the cluster"
     case .master:
@@ -51,20 +58,31 @@ extension Planner {
         : "one reboot, the only master: the control plane is down meanwhile"
     case .agent, .publicAgent:
       let verb = blueprint.wanted.drainsAgents ? "drains" : "kills"
-      let tasks = observed.agents[node.name].map { agent in
-        let tasks = agent.running.sorted()
-        let names =
-          tasks.prefix(Self.shownTasks).map { $0.shortened(to: 80) }
-          + (tasks.count > Self.shownTasks ? ["…"] : [])
-        return tasks.isEmpty
-          ? "no tasks are running"
-          : "\(verb) \(tasks.count.of("task")): \(names.joined(separator: ", "))"
+      let tasks = taskList(on: node.name).map {
+        $0.isEmpty ? "no tasks are running" : "\(verb) \($0)"
       }
-      // Mesos keeps an agent's ID only if no resource shrinks (reconfiguration_policy=additive).
-      let shrinks = changes.contains { $0.reduction != nil }
       return "one reboot, \(tasks ?? "\(verb) its tasks")"
-        + (shrinks ? "; registers as a new agent, without its persistent volumes" : "")
     }
+  }
+
+  /// Mesos keeps an agent's ID only if no resource shrinks (reconfiguration_policy=additive), and
+  /// more vCPUs cost the kernel memory. It recovers reservations and volumes under any ID
+  /// (`Slave::recover`).
+  func resizeWarnings(_ situations: [Situation]) -> [String] {
+    let agents = situations.filter { situation in
+      guard situation.node.role.isAgent else { return false }
+      return if case .restart = situation.transition { resizes } else { true }
+    }
+    func names(where isMeant: (Situation, MachineChange) -> Bool) -> String {
+      agents.filter { agent in agent.transition.appliedChanges.contains { isMeant(agent, $0) } }
+        .map(\.node.name.description).joined(separator: ", ")
+    }
+    let renamed = names { $1.reduction != nil || $1.part == .vcpus }
+    let unchecked = names { $1.reduction != nil && observed.agents[$0.node.name] == nil }
+    return [
+      (renamed, "may register under a new agent ID; reservations and persistent volumes stay"),
+      (unchecked, "reservations could not be read; Mesos will not start if they no longer fit"),
+    ].filter { !$0.0.isEmpty }.map { "\($0.0): \($0.1)" }
   }
 
   /// An agent whose checkpointed reservations exceed its resources exits in its recovery, even

@@ -1,3 +1,4 @@
+import ForgeDCOS
 package import ForgeModel
 package import ForgeNodeProtocol
 
@@ -9,10 +10,11 @@ extension Planner {
   func assumingInstalled(_ situations: [Situation]) -> [Situation] {
     guard upgrade.nodes.isEmpty else { return situations }
     func assuming(_ situation: Situation) -> Situation {
+      var situation = situation
+      situation.isAssumedInstalled = situation.returns
       guard situation.facts == nil, let mark = situation.vm?.mark, mark.hasAnswered,
         !mark.awaitsProof, !mark.pending.contains(.installation)
       else { return situation }
-      var situation = situation
       situation.isAssumedInstalled =
         switch situation.transition {
         case .keep, .start: true
@@ -40,6 +42,7 @@ extension Planner {
   }
 
   func startReason(_ situation: Situation) -> String {
+    guard !rebooting.contains(situation.node.name) else { return "VM has another address" }
     let record = situation.vm?.record
     let state = record.flatMap {
       $0.state == .running ? nil : "VM is \($0.state == .shutoff ? "shut off" : $0.state.rawValue)"
@@ -54,6 +57,12 @@ extension Planner {
   func stepsAfterBoot(_ situation: Situation) -> [PlannedStep] {
     let (node, transition) = (situation.node, situation.transition)
     guard node.existing == nil else { return [] }
+    if situation.returns {
+      let mayBeDrained = node.role.isAgent && spec.dcos.version.drainsAgents
+      return [step(.disks, node.name, reason: "mount the kept disks, and grow them if need be")]
+        + (mayBeDrained && situation.isAssumedInstalled
+          ? [step(.reactivate, node.name, reason: "it may have been drained")] : [])
+    }
     guard !transition.makes else {
       let disks = DataDisk.text(node.size.dataDisks)
       return disks.map { [step(.disks, node.name, reason: "format and mount \($0)")] } ?? []
@@ -68,7 +77,7 @@ extension Planner {
     if situation.vm?.record.state == .paused {
       steps.append(clockStep(node, reason: "the clock is behind because the VM was paused"))
     }
-    if pending.contains(.reactivation), node.role.isAgent {
+    if pending.contains(.reactivation), node.role.isAgent, situation.facts?.dcos != .absent {
       steps.append(step(.reactivate, node.name, reason: "drained for an interrupted restart"))
     }
     return steps

@@ -1,4 +1,5 @@
 package import ForgeModel
+import ForgeGenconf
 import ForgeNodeProtocol
 
 /// Everything that DC/OS is generated from, one named value each: kept on the bootstrap node beside
@@ -20,11 +21,11 @@ package struct GenerationInputs: Hashable, Sendable {
   /// Stands among the inputs of a node while its DC/OS is exchanged (`upgrade.sh`).
   static let unfinished = "unfinished"
 
-  /// The inputs in the order of the configuration.
+  /// The version, the installer, the files, then the parameters.
   let inputs: [Input]
 
   /// The longest value that is kept as it is.
-  private static let longest = 200
+  static let longest = 200
 
   /// In the place of the installer's checksum, on a cluster that was installed by hand.
   private static let unknownInstaller = "unknown"
@@ -48,8 +49,30 @@ package struct GenerationInputs: Hashable, Sendable {
           name: "genconf/\(name)",
           value: Blueprint.short(SHA256Sum(hashing: content).description)))
     }
-    self.inputs =
-      inputs + genconf.parameters.map { Input(name: $0.name, value: Self.value(of: $0)) }
+    self.inputs = inputs + Self.inputs(of: genconf.parameters)
+  }
+
+  /// By name; only of a file that DC/OS cannot read, the spellings.
+  static func inputs(of parameters: [WrittenParameter]) -> [Input] {
+    guard parameters.contains(where: { $0.value != nil }) else {
+      return parameters.map { Input(name: $0.name, value: spelling(of: $0)) }
+    }
+    var seen: Set<String> = []
+    return parameters.compactMap(input).filter { seen.insert($0.name).inserted }
+      .sorted { $0.name < $1.name }
+  }
+
+  /// A value is kept in the clear only where YAML reads that text as the same value, so that it
+  /// cannot be mistaken for a spelling of another.
+  static func input(of parameter: WrittenParameter) -> Input? {
+    guard let value = parameter.value else { return nil }
+    let name = parameter.name.filter { !$0.isWhitespace }
+    let isOneLine = value == value.split(whereSeparator: \.isWhitespace).joined(separator: " ")
+    let isShown =
+      isOneLine && !value.isEmpty && value.count <= longest && !value.contains(where: "@{".contains)
+      && !isSecret(name) && ParameterValue.of(spelling: value) == value
+    return Input(
+      name: name, value: isShown ? value : Blueprint.short(Blueprint.digest(["value", value])))
   }
 
   /// A node's record, in which an unknown installer counts as any other of the same version.
@@ -105,13 +128,19 @@ package struct GenerationInputs: Hashable, Sendable {
 
   subscript(_ name: String) -> String? { inputs.first { $0.name == name }?.value }
 
-  /// What is kept of a value: in block style the file's own words.
-  static func value(of parameter: WrittenParameter) -> String {
+  private static func isSecret(_ parameter: String) -> Bool {
     let words = ["key", "password", "secret", "token", "credential", "auth", "proxy", "license"]
-    let (name, lines) = (Array(parameter.name.utf8), parameter.lines)
+    let name = Array(parameter.utf8)
+    return name.indices.contains { start in words.contains { name[start...].starts(with: $0.utf8) }
+    }
+  }
+
+  /// What formats 1 to 3 recorded of a parameter: in block style the file's own words.
+  static func spelling(of parameter: WrittenParameter) -> String {
+    let lines = parameter.lines
     let isSecret =
       parameter.isCompound || lines.dropFirst().contains { $0.contains(":") }
-      || name.indices.contains { start in words.contains { name[start...].starts(with: $0.utf8) } }
+      || isSecret(parameter.name)
     let text = lines.flatMap { $0.split(whereSeparator: \.isWhitespace) }.joined(separator: " ")
     return isSecret || text.contains("@") || text.count > longest || text.isEmpty
       ? digest(lines.joined(separator: "\n")) : text

@@ -78,6 +78,14 @@ extension Planner {
 
   /// Why nodes that run cannot get what the file says.
   func upgradeRefusals(_ situations: [Situation]) -> [ForgeError] {
+    if defersUpgrade, let new = situations.first(where: { $0.install != nil }) {
+      return [
+        ForgeError(
+          .refused, "cannot be installed while an upgrade is due", on: new.node.name.description,
+          observed: "the cluster file has another DC/OS version or configuration than the nodes",
+          advice: "revert that change, or apply it with `dcosforge up`")
+      ]
+    }
     guard !upgrade.nodes.isEmpty else { return [] }
     let names = upgrade.nodes.map(\.name.description).joined(separator: ", ")
     func refusal(_ summary: String, _ observed: [String], _ advice: String) -> ForgeError {
@@ -139,6 +147,7 @@ extension Planner {
     }
     var seen: Set<String> = []
     var warnings = upgrade.unaffected.map { "applies only to newly installed nodes: \($0)" }
+    if defersUpgrade { warnings.append("an upgrade is due, which only `dcosforge up` applies") }
     warnings += steps.filter { seen.insert($0).inserted }
     if blueprint.wanted.drainsAgents, upgrade.releases.contains(where: \.dropsTaskAfterDrain) {
       warnings.append(
@@ -166,6 +175,7 @@ extension Planner {
     if !masters.isEmpty {
       var exchange = step(.upgradeMasters, reason: reason)
       exchange.limit = exchange.limit * spec.nodes(.master).count
+      exchange.losses = spec.nodes(.master).flatMap { losses(of: .upgradeMasters, on: $0.name) }
       steps.append(exchange)
     }
     return steps + agentUpgrades(reason)

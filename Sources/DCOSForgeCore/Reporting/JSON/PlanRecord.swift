@@ -31,6 +31,15 @@ package struct PlanRecord: Codable, Sendable {
     }
   }
 
+  package struct Loss: Codable, Sendable {
+    /// `erase`, `detach`, `mark-gone`, `power-off` or `interrupt`.
+    package var kind: String
+    /// Its kind, and the name of one that has a name: `vm`, `disk NAME`.
+    package var object: String
+    package var node: String?
+    package var detail: String
+  }
+
   /// How long the run probably takes, in milliseconds.
   package struct Estimate: Codable, Sendable {
     package var likely: Int64
@@ -58,6 +67,10 @@ package struct PlanRecord: Codable, Sendable {
   package var unseen: [String]
   /// The steps in order.
   package var steps: [Step]
+  /// What the steps take away.
+  package var losses: [Loss]
+  /// The disks that no VM has.
+  package var kept: [KeptDisksRecord.Disk]
   /// What stands in the way.
   package var refusals: [EventRecord.Failure]
   /// Doubts that do not stop the run.
@@ -79,6 +92,12 @@ package struct PlanRecord: Codable, Sendable {
         requires: step.requires.map(\.description), after: step.after.map(\.description),
         limitMilliseconds: step.limit.wholeMilliseconds)
     }
+    losses = plan.losses.map {
+      Loss(
+        kind: $0.key.kind.rawValue, object: $0.key.object.name, node: $0.key.node?.description,
+        detail: $0.detail)
+    }
+    kept = plan.keptDisks.map(KeptDisksRecord.Disk.init)
     refusals = plan.refusals.map(EventRecord.Failure.init)
     warnings = plan.warnings
     if let placed = plan.placement, spec.hypervisors.count > 1 {

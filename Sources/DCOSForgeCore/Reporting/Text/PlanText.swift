@@ -41,6 +41,10 @@ package struct PlanText: Sendable {
     for step in departed {
       lines += group("\(step.id.node?.description ?? "")  not in the cluster file", [step])
     }
+    if case let losses = LossText(plan.losses).planned, !losses.isEmpty, plan.refusals.isEmpty {
+      lines += losses + [""]
+    }
+    if let kept = plan.keptDisks.summary { lines.append("\(kept); `dcosforge disks` lists them.") }
     lines += plan.warnings.map { "warning: \($0)" }
     if let survival = plan.placement?.survival(of: spec) {
       lines.append(survival)
@@ -88,7 +92,8 @@ package struct PlanText: Sendable {
     guard !steps.isEmpty else { return [] }
     return [title]
       + steps.map { step in
-        let mark = step.id.kind.row.removes ? "-" : step.changes ? "+" : "?"
+        let mark =
+          step.losses.contains(where: \.key.kind.isLasting) ? "-" : step.changes ? "+" : "?"
         return "  \(mark) \(step.id.kind.rawValue.padded(to: 15)) \(step.reason)"
       } + [""]
   }

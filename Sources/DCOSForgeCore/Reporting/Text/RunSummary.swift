@@ -18,6 +18,7 @@ package struct RunSummary: Sendable {
   /// The lines of the whole summary.
   package var lines: [String] {
     var lines = nodeTable + [""]
+    if case let gone = LossText(report.losses).gone, !gone.isEmpty { lines += gone + [""] }
     lines += warningLines + failureLines
     if report.status == .success,
       let verdict = report.records.first(where: { $0.step.id.kind == .health })

@@ -55,6 +55,8 @@ package struct Scenario: Hashable, Sendable {
   package var destroyKill: Int?
   /// Whether the base image is kept at first when everything is removed.
   package var keepsImage = false
+  /// What happens once the cluster is up, if anything.
+  package var accident: Accident?
 
   /// Makes a simulation run in which these faults happen and nothing else.
   package init(
@@ -103,6 +105,7 @@ package struct Scenario: Hashable, Sendable {
     let destroyKill = 1 + draw.index(below: 2 * spec.nodes.count + 2)
     scenario.destroyKill = draw.chance(percent: 40) ? destroyKill : nil
     scenario.keepsImage = draw.chance(percent: 10)
+    scenario.accident = .drawn(seed: seed, among: spec.nodes)
     if case .upgrade = scenario.act, !spec.nodes.isEmpty, draw.chance(percent: 30) {
       let name = spec.nodes[draw.index(below: spec.nodes.count)].name
       let kinds = UpgradeFault.allCases

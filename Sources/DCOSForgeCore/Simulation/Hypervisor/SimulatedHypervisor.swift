@@ -174,10 +174,36 @@ package struct SimulatedHypervisor: Hypervisor {
     }
   }
 
-  package func ensureVolume(_ volume: VolumeDefinition, in pool: String) async throws(ForgeError) {
-    try await call("ensure-volume", volume.name) { world throws(ForgeError) in
-      try world.ensureVolume(volume, in: pool, on: name)
+  package func growVolume(
+    _ volume: VolumeDefinition, in pool: String
+  ) async throws(ForgeError) -> Bool {
+    try await call("grow-volume", volume.name) { world throws(ForgeError) in
+      try world.growVolume(volume, in: pool, on: name)
     }
+  }
+
+  package func volumes(
+    _ names: [String], in pool: String
+  ) async throws(ForgeError) -> [VolumeRecord] {
+    try await call("volumes", pool) { world throws(ForgeError) in
+      let volumes = world.pools[try world.activePool(pool, on: name)]?.volumes ?? [:]
+      return names.compactMap { volumes[$0]?.definition }.map {
+        VolumeRecord(name: $0.name, capacity: $0.capacity, allocation: .mebibytes(1), modified: nil)
+      }
+    }
+  }
+
+  package func resizeDomain(
+    to definition: DomainDefinition, parts: Set<MachinePart>
+  ) async throws(ForgeError) {
+    try await call("define-domain", definition.name) { world throws(ForgeError) in
+      let devices = try world.domain(definition.uuid).record.extraDevices
+      try world.defineDomain(definition, on: name, extraDevices: devices)
+    }
+  }
+
+  package func diskUsers() async throws(ForgeError) -> [DiskUser] {
+    try await call("disk-users") { world throws(ForgeError) in world.diskUsers(on: name) }
   }
 
   package func setAutostart(_ isOn: Bool, uuid: String) async throws(ForgeError) {

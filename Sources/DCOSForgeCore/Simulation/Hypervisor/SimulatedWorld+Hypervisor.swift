@@ -149,14 +149,12 @@ extension SimulatedWorld {
     change(.hypervisor(verb: "create-volume", object: object))
   }
 
-  mutating func ensureVolume(
+  mutating func growVolume(
     _ volume: VolumeDefinition, in pool: String, on hypervisor: String
-  ) throws(ForgeError) {
+  ) throws(ForgeError) -> Bool {
     let key = try activePool(pool, on: hypervisor)
-    guard let old = pools[key]?.volumes[volume.name] else {
-      return try createVolume(volume, in: pool, on: hypervisor)
-    }
-    guard old.definition.capacity < volume.capacity else { return }
+    guard let old = pools[key]?.volumes[volume.name] else { return false }
+    guard old.definition.capacity < volume.capacity else { return true }
     let object = Self.volume(volume.name, in: pool, on: hypervisor)
     for domain in domains.values where domain.record.state.isOn {
       let isData =
@@ -167,6 +165,7 @@ extension SimulatedWorld {
     }
     pools[key]?.volumes[volume.name]?.definition.capacity = volume.capacity
     change(.hypervisor(verb: "resize-volume", object: object))
+    return true
   }
 
   mutating func deleteVolume(
@@ -190,7 +189,7 @@ extension SimulatedWorld {
   // MARK: domains
 
   mutating func defineDomain(
-    _ wanted: DomainDefinition, on hypervisor: String
+    _ wanted: DomainDefinition, on hypervisor: String, extraDevices: [String] = []
   ) throws(ForgeError) {
     if let other = domains.named(wanted.name), other.record.uuid != wanted.uuid {
       throw Self.fault("domain already exists with UUID \(other.record.uuid)", on: wanted.name)
@@ -206,6 +205,7 @@ extension SimulatedWorld {
       name: wanted.name, uuid: wanted.uuid, state: old?.record.state ?? .shutoff,
       mark: wanted.mark)
     record.hypervisor = hypervisor
+    record.extraDevices = extraDevices
     record.autostarts = old?.record.autostarts ?? false
     record.diskPath = pools(on: hypervisor).first { $0.definition.name == wanted.pool }
       .map { "\($0.definition.path)/\(wanted.diskVolume)" }
@@ -361,6 +361,21 @@ extension SimulatedWorld {
 
   func domainRecords(on hypervisor: String) -> [DomainRecord] {
     domains.values.map(\.record).filter { $0.hypervisor == hypervisor }.sorted { $0.name < $1.name }
+  }
+
+  /// The paths of a domain's disks, without backing files.
+  func diskPaths(of domain: Domain) -> [String] {
+    let data = (domain.definition?.dataVolumes ?? []).map { data in
+      let pool = pools(on: domain.record.hypervisor).first { $0.definition.name == data.pool }
+      return "\(pool?.definition.path ?? data.pool)/\(data.volume.name)"
+    }
+    return [domain.record.diskPath].compactMap(\.self) + data + domain.record.extraDevices
+  }
+
+  func diskUsers(on hypervisor: String) -> [DiskUser] {
+    domains.values.filter { $0.record.hypervisor == hypervisor }.map {
+      DiskUser(name: $0.record.name, uuid: $0.record.uuid, paths: Set(diskPaths(of: $0)))
+    }.sorted { $0.name < $1.name }
   }
 
   func hostFacts(of hypervisor: String) -> HostFacts {

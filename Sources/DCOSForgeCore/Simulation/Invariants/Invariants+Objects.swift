@@ -74,7 +74,7 @@ extension InvariantState {
   private var changing: Set<NodeName>? {
     switch act {
     case .up(let nodes): nodes
-    case .wipe(let nodes): nodes.count == spec.nodes.count ? nil : nodes
+    case .wipe(let nodes): nodes.count == spec.nodes.count || accident != nil ? nil : nodes
     case .power(_, let nodes): nodes
     case .destroy: nil
     }

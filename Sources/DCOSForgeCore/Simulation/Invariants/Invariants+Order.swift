@@ -72,7 +72,7 @@ extension InvariantState {
       }
     }
     guard verb == "define-domain",
-      let mark = world.domains.named(object)?.record.mark
+      let mark = world.domains.named(object)?.record.mark, !mark.hasAnswered
     else { return nil }
     guard defined[mark.node, default: []].insert(mark).inserted else {
       return "once: generation \(mark.generation) of \(object) is defined again"

@@ -62,7 +62,8 @@ extension InvariantState {
       case .installMaster, .installAgent: installs += 1
       case .upgradeMasters, .upgradeAgent: installs += 1
       case .upgradeGate, .backup, .fetchPackages, .verifyServed: break
-      case .replaceData, .resumeServices, .restoreUsers: break
+      case .replaceData, .resumeServices, .restoreUsers, .rejoin: break
+      case .createSnapshot, .revertSnapshot, .deleteSnapshot, .deleteDisks, .destroy: break
       case .adopt, .network, .pool, .drain, .quorumGuard, .preparedLayer, .reachable, .time,
         .preScripts, .postScripts, .prerequisites, .ipDetect, .reachPeers, .serve, .fetch,
         .preflight, .quorum, .join, .health,
@@ -87,7 +88,7 @@ extension InvariantState {
     else {
       return nil
     }
-    for node in spec.nodes {
+    for node in spec.nodes where node.name != omitted {
       guard let machine = world.node(node.name), machine.isUp else {
         return "truth: the run succeeds although \(node.name) is off"
       }

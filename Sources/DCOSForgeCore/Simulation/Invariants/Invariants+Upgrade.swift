@@ -70,10 +70,11 @@ extension InvariantState {
 
   /// At the end all nodes come from one configuration, and all agents get tasks.
   func mixture(_ world: SimulatedWorld) -> String? {
-    if let agent = world.ensemble.drained.min() {
+    let retired = omitted.flatMap(spec.node)?.address
+    if let agent = world.ensemble.drained.filter({ $0 != retired }).min() {
       return "upgrade: the run succeeds although the agent at \(agent) is drained"
     }
-    let members = spec.members
+    let members = spec.members.filter { $0.name != omitted }
     let inputs = Set(members.map { world.node($0.name).flatMap(world.installedFrom) })
     return inputs.count > 1 ? "upgrade: the run succeeds although nodes differ" : nil
   }

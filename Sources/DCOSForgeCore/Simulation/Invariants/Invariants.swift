@@ -66,6 +66,21 @@ package final class Invariants: Sendable {
     }
   }
 
+  /// Says what the operator was shown in this run, and has agreed to.
+  package func agree(to losses: [Loss]) {
+    state.withLock { $0.agreed.formUnion(losses.map(\.key)) }
+  }
+
+  /// Says what has just happened to the world by accident; nil once that is put right.
+  package func note(_ accident: Accident?, on cluster: SimulatedCluster) {
+    cluster.read { world in
+      state.withLock { state in
+        state.accident = accident
+        for domain in world.domains.values { state.noteHoldings(of: domain) }
+      }
+    }
+  }
+
   /// Evaluates an event of the run that is under way; events of a run that is over are nobody's.
   package func receive(_ event: Event, on cluster: SimulatedCluster) {
     cluster.change { world in
@@ -140,6 +155,16 @@ package struct InvariantState: Sendable {
   var runBegan = Moment(sinceStart: .zero)
   /// The disks of agents that lost tasks in an upgrade, until a run says so.
   var losses: Set<String> = []
+  /// The losses that the run has shown.
+  var agreed: Set<Loss.Key> = []
+  /// The volumes that hold a node's data, by their keys in the world.
+  var dataVolumes: [String: VolumeID] = [:]
+  /// The devices that were attached by hand, by the name of their domain.
+  var devices: [String: [String]] = [:]
+  /// What has happened to the world, and is not put right yet.
+  var accident: Accident?
+  /// The agent that the cluster file lacks by accident.
+  var omitted: NodeName? { if case .missingLine(let node) = accident { node } else { nil } }
   var running: [StepID: StepUnderWay] = [:]
   var command = ""
   /// Whether the run has reported that every component is well.
@@ -164,8 +189,8 @@ package struct InvariantState: Sendable {
   }
 
   mutating func begin(_ act: Invariants.Act) {
-    self.act = act
-    if reportedHealthy { going = [] }
+    (self.act, agreed) = (act, [])
+    if reportedHealthy { (going, reportedHealthy) = ([], false) }
     if case .wipe(let nodes) = act { going.formUnion(nodes) }
   }
 
@@ -205,12 +230,13 @@ package struct InvariantState: Sendable {
         ?? quorum(verb, object, world) ?? spread(verb, object, world) ?? layer(verb, object, world)
         ?? foreign.violation(in: world)
         ?? secrets(in: object, world)
-        ?? (isChange ? idle(object) : nil)
+        ?? (isChange ? idle(object) : nil) ?? loss(verb, object, world)
     case .uploaded(let node, let path):
       return ownership(of: node, world) ?? secrets(in: path, on: node, world)
         ?? (isChange ? idle(node) : nil)
     case .powerOff(let node): return diskGone(under: node, world)
-    case .deregistered(let node): return isChange ? idle(node) : nil
+    case .deregistered(let node):
+      return (isChange ? idle(node) : nil) ?? unagreed(.markGone, .agent, of: node)
     case .upgrade(let node):
       return ownership(of: node, world) ?? upgradeOrder(node, world)
         ?? (isChange ? idle(node) : nil)
@@ -237,6 +263,7 @@ package struct InvariantState: Sendable {
         let disk = domain.disk
       {
         answered.insert(disk)
+        noteHoldings(of: domain)
       }
     case .runStarted, .runKilled:
       runBegan = event.moment

@@ -2,6 +2,7 @@ import ForgeClusterAccess
 import ForgeEngine
 import ForgeModel
 import ForgeNodeProtocol
+import ForgePlanning
 import ForgePorts
 import ForgeSupport
 
@@ -111,7 +112,9 @@ struct AgentTransition {
         case .wait(let awaited): blocker = awaited
         case .send(let call):
           defer { lastCall = context.now }
-          try await context.mesos.send(call, via: master)
+          try await context.gate.incur(losses(of: call)) { () async throws(ForgeError) in
+            try await context.mesos.send(call, via: master)
+          }
           if case .drain = call { isDeactivated = true }
           blocker = Blocker(
             status: "waiting for the Mesos leader \(list.source) to update the agent's state",
@@ -122,6 +125,15 @@ struct AgentTransition {
         if !hasResponse || error.category == .step { blocker = .noLeader(error.description) }
       }
       return .pending(blocker.status, timeout())
+    }
+  }
+
+  private func losses(of call: OperatorCall) -> [Loss.Key] {
+    let tasks = Loss.Key(.interrupt, .tasks, of: agent)
+    return switch call {
+    case .reactivate: []
+    case .drain(_, forGood: false): [tasks]
+    case .drain, .markGone: [tasks, Loss.Key(.markGone, .agent, of: agent)]
     }
   }
 

@@ -7,20 +7,38 @@ import ForgePlanning
 /// Drains an agent that is about to be deleted, marks it gone, and waits until the Mesos leader no
 /// longer lists it.
 struct DrainStep: Step {
-  /// It may have been removed from the cluster file.
   let agent: NodeName
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
-    let domains = try await context.machines.inventory.domains(of: agent)
-    guard let address = context.blueprint.identity.domain(of: agent, among: domains)?.mark.address
-    else { return .unchanged("the VM no longer exists") }
+    guard let address = try await context.machines.findVM(of: agent)?.mark.address else {
+      return .unchanged("the VM no longer exists")
+    }
+    var outcome = StepOutcome.unchanged("not registered with Mesos")
+    try await drive(address, context) { listed in
+      guard let listed else { return .finish }
+      // A disconnected agent cannot stop its tasks gracefully.
+      if listed.canDrain, listed.drain == nil, listed.isActive || listed.isDeactivated {
+        outcome = .changed("drained")
+        return .send(.drain(agent: listed.id))
+      }
+      outcome = .changed(
+        listed.canDrain ? "marked gone" : "marked gone (draining requires DC/OS 2.0 or later)")
+      return .send(.markGone(agent: listed.id))
+    }
+    return outcome
+  }
+
+  /// An ``AgentTransition`` of an agent that is leaving, and may be unknown to Mesos already.
+  func drive(
+    _ address: IPv4Address, _ context: StepContext,
+    decide: (AgentsReport.Agent?) async -> AgentTransition.Action
+  ) async throws(ForgeError) {
     let alternative =
       context.spec.node(agent) != nil
       ? "`dcosforge wipe \(agent) --force` skips the drain"
       : "Mesos drops an agent within minutes once its VM is powered off"
     let transition = AgentTransition(
       agent: agent, address: address, failure: "drain did not complete", alternative: alternative)
-    var outcome = StepOutcome.unchanged("not registered with Mesos")
     try await transition.run(
       context,
       list: { (master, since) async throws(ForgeError) in
@@ -28,18 +46,6 @@ struct DrainStep: Step {
           $0.agents != nil && $0.agents(at: address).isEmpty
             && !$0.awaited.contains(address.description)
         }
-      },
-      decide: { listed in
-        guard let listed else { return .finish }
-        // A disconnected agent cannot stop its tasks gracefully.
-        if listed.canDrain, listed.drain == nil, listed.isActive || listed.isDeactivated {
-          outcome = .changed("drained")
-          return .send(.drain(agent: listed.id))
-        }
-        outcome = .changed(
-          listed.canDrain ? "marked gone" : "marked gone (draining requires DC/OS 2.0 or later)")
-        return .send(.markGone(agent: listed.id))
-      })
-    return outcome
+      }, decide: decide)
   }
 }

@@ -1,12 +1,34 @@
+import ForgeDCOS
 import ForgeModel
+import ForgeNodeProtocol
 import ForgePlanning
 
-/// Drains an agent that was removed from the cluster file, and deletes its VM.
+/// Takes an agent that was removed from the cluster file out of service, and keeps its disks.
+///
+/// It is not marked gone: Mesos would refuse the ID on those disks (`Master::reregisterSlave`), and
+/// Marathon would give up the persistent volumes there.
 struct RetireStep: Step {
   let agent: NodeName
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
-    _ = try await DrainStep(agent: agent).run(context)
-    return try await context.machines.delete(agent, before: .max)
+    let machines = context.machines
+    guard let vm = try await machines.findVM(of: agent) else {
+      return .unchanged("the VM no longer exists")
+    }
+    let node = NodeSpec(name: agent, role: vm.mark.role, address: vm.mark.address)
+    if context.spec.dcos.version.drainsAgents {
+      // First, so that a later run reactivates an agent that is back in the file.
+      try await machines.updateMarks(of: [node]) { $0.pending.insert(.reactivation) }
+      let limited = context.limited(to: context.limits.join)
+      try await DrainStep(agent: agent).drive(node.address, limited) { listed in
+        guard let listed, listed.canDrain, listed.drain == nil, listed.isActive else {
+          return .finish
+        }
+        return .send(.drain(agent: listed.id, forGood: false))
+      }
+    }
+    _ = try await StopStep(node: node, mode: .forced).run(context)
+    try await machines.undefineKeepingDisks(vm)
+    return .changed("retired; its disks are kept")
   }
 }

@@ -19,12 +19,23 @@ struct HealthStep: Step {
     let nodes = context.spec.nodes.filter { !excluded.contains($0.name) }
     let reader = context.healthReader(for: nodes)
     var unrecorded = nodes.filter { $0.existing == nil }
+    var resized: Set<NodeName> = []
     var healthy: [NodeName: NodeObservation] = [:]
     return try await context.wait(timeout: timeout(nil, context), maxInterval: Self.maxInterval) {
       // Every installation has succeeded by now, and one listing of the domains serves all nodes.
       var failure: ForgeError?
       do throws(ForgeError) {
-        try await context.machines.updateMarks(of: unrecorded) { $0.pending.remove(.installation) }
+        try await context.machines.updateMarks(of: unrecorded) { mark in
+          mark.pending.remove(.installation)
+          // Without a higher generation, a wipe was killed before it was committed.
+          if let node = context.spec.node(mark.node),
+            mark.generation >= context.blueprint.generation(node)
+          {
+            mark.pending.subtract([.wipe, .replacement])
+          }
+          mark.isFromFile = mark.isFromFile || context.blueprint.wanted.isFromFile
+          if mark.pending.contains(.rejoin) { resized.insert(mark.node) }
+        }
         unrecorded = []
       } catch {
         failure = error
@@ -37,6 +48,12 @@ struct HealthStep: Step {
         health = await reader.read(reusing: &healthy)
       }
       guard health.isHealthy else { return .pending(health.summary, timeout(health, context)) }
+      do throws(ForgeError) {
+        let back = nodes.filter { resized.contains($0.name) }
+        try await context.machines.updateMarks(of: back) { $0.pending.remove(.rejoin) }
+      } catch {
+        failure = error
+      }
       if let failure { return .pending(failure.summary, failure) }
       let lines = [health.summary] + health.ignoredFindings.prefix(Self.shownFindings)
       return .done(.unchanged(lines.joined(separator: "; ")))

@@ -16,7 +16,7 @@ struct BaseImageStep: Step {
     }
     let image = context.blueprint.wanted.image.content
     try await context.machines.upload(
-      volume, to: host, from: image, progress: context.transferProgress(of: image.count))
+      volume, on: hypervisor.name, from: image, progress: context.transferProgress(of: image.count))
     return .changed("uploaded \(ByteCount(bytes: image.count).rounded)")
   }
 }

@@ -1,3 +1,4 @@
+import ForgeDCOS
 import ForgeClusterAccess
 import ForgeModel
 import ForgePlanning
@@ -20,10 +21,6 @@ struct MachineStep: Step {
       throw .stalePlan(on: node.name)
     case .remake(let record, _):
       try await machines.deleteUnfinished(record, of: node)
-      if record.hypervisor != machines.placement[node.name] {
-        _ = try await machines.deleteVolumes(
-          of: node.name, before: .max, on: record.hypervisor, domains)
-      }
       machines.inventory.invalidate(node.name)
       return try await create(domain, context)
     case .create:
@@ -36,26 +33,40 @@ struct MachineStep: Step {
   ) async throws(ForgeError) -> StepOutcome {
     let (blueprint, machines) = (context.blueprint, context.machines)
     let pool = try await pool(context) ?? PoolListing([])
-    // A console log shows that a VM ran on the disk: somebody else undefined its domain.
-    let formats = MachineVolumes.Format.allCases.map { blueprint.volumes(node, format: $0) }
-    if let kept = formats.first(where: { pool.volumes.isSuperset(of: [$0.disk, $0.console]) }) {
-      var domain = domain.using(kept)
-      let hypervisor = try machines.hypervisor(of: node)
-      if !pool.volumes.contains(domain.seedVolume) {
-        try await machines.uploadSeed(of: domain, for: node)
-      }
-      try await machines.ensureDataVolumes(of: domain, for: node)
-      // The disk is past its first boot, and its master may belong to the ensemble.
-      (domain.mark.hasAnswered, domain.mark.awaitsProof) = (true, false)
-      try await hypervisor.defineDomain(domain)
-      try await hypervisor.startDomain(uuid: domain.uuid)
-      return .changed("redefined with its existing disk")
+    if let kept = blueprint.keptVolumes(of: node, among: pool.volumes) {
+      return try await define(domain.using(kept), context)
     }
     let disk = blueprint.diskVolume(node, among: pool.layers)
     try await machines.create(domain, disk: disk, for: node, progress: context.progress)
     return .changed(
       (domain.usesKVM ? "created, KVM" : "created, emulated")
         + (disk.backing == blueprint.baseVolume.name ? "" : ", from the prepared layer"))
+  }
+
+  /// Defines and starts a VM over the disks that an earlier one has left.
+  private func define(
+    _ domain: DomainDefinition, _ context: StepContext
+  ) async throws(ForgeError) -> StepOutcome {
+    var domain = domain
+    let machines = context.machines
+    let hypervisor = try machines.hypervisor(of: node)
+    let there = try await hypervisor.volumes(
+      [domain.diskVolume, domain.seedVolume], in: domain.pool)
+    if !there.contains(where: { $0.name == domain.seedVolume }) {
+      try await machines.uploadSeed(domain.seedVolume, for: node)
+    }
+    if there.contains(where: { $0.name == domain.diskVolume && $0.capacity < node.size.disk }) {
+      domain.mark.pending.insert(.disks)
+    }
+    try await machines.growDisks(of: domain, for: node, having: node.size.dataDisks)
+    // The disk is past its first boot, and its master may belong to the ensemble.
+    (domain.mark.hasAnswered, domain.mark.awaitsProof) = (true, false)
+    if node.role.isAgent, context.spec.dcos.version.drainsAgents {
+      domain.mark.pending.insert(.reactivation)
+    }
+    try await hypervisor.defineDomain(domain)
+    try await hypervisor.startDomain(uuid: domain.uuid)
+    return .changed("defined over its kept disks")
   }
 
   private func pool(_ context: StepContext) async throws(ForgeError) -> PoolListing? {

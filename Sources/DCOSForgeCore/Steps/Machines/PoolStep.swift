@@ -9,9 +9,16 @@ struct PoolStep: Step {
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
     let host = try context.forge.hypervisors.named(hypervisor.name)
+    let domains = try await host.domains()
     let pool = context.blueprint.identity.pool(
-      on: hypervisor, pools: try await host.pools(), domains: try await host.domains())
+      on: hypervisor, pools: try await host.pools(), domains: domains)
     try await host.ensurePool(pool)
+    // Planning cannot look into an inactive pool.
+    if let contents = try await host.poolContents(uuid: pool.uuid),
+      let refusal = context.blueprint.emptyPoolRefusal(contents, domains)
+    {
+      throw refusal
+    }
     return .changed("\(pool.name) at \(pool.path)")
   }
 }

@@ -38,7 +38,10 @@ struct PreparedLayerStep: Step {
     case .keep, .start, .restart, .replace, .changed, .foreign: throw .stalePlan(on: node.name)
     }
     let builder = layer.builder(inPlaceOf: try await machines.definition(of: node))
-    try await hypervisor.deleteVolume(layer.seal.name, in: builder.pool)
+    let host = machines.placement[node.name]
+    for name in [layer.seal.name, layer.disk.name] {
+      try await context.gate.erase(VolumeID(name, in: builder.pool, on: host))
+    }
     try await machines.create(builder, disk: layer.disk, for: node, progress: context.progress)
     context.progress("booting")
     _ = try await ReachableStep(node: node).waitForBoot(context.limited(to: context.limits.boot))
@@ -48,7 +51,8 @@ struct PreparedLayerStep: Step {
     try SealReport.check(result, on: node.name)
     await context.connections.close(node.name)
     try await waitForPowerOff(builder, on: hypervisor, context.limited(to: context.limits.boot))
-    try await hypervisor.undefineDomain(uuid: builder.uuid)
+    machines.inventory.invalidate(node.name)
+    try await context.gate.undefine(try await machines.vm(of: node).record)
     try await hypervisor.createVolume(layer.seal, in: builder.pool)
     return .changed(layer.disk.name)
   }

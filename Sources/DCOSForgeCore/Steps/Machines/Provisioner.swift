@@ -8,23 +8,27 @@ import ForgeSupport
 
 /// The operations on VMs and their volumes that several steps share.
 struct Provisioner: Sendable {
+  typealias VM = (record: DomainRecord, mark: OwnershipMark)
+
   /// The hypervisor of each VM, existing or to be created.
   let placement: Placement
   let inventory: HypervisorInventory
   private let blueprint: Blueprint
   private let context: ForgeContext
   private let connections: NodeConnections
+  private let gate: LossGate
   /// By hypervisor name.
   private let hosts: [String: HostFacts]
   private let seeds: CloudInit
 
   init(
-    _ blueprint: Blueprint, context: ForgeContext, connections: NodeConnections,
+    _ blueprint: Blueprint, context: ForgeContext, connections: NodeConnections, gate: LossGate,
     placement: Placement, hosts: [String: HostFacts]
   ) {
     self.blueprint = blueprint
     self.context = context
     self.connections = connections
+    self.gate = gate
     self.placement = placement
     self.hosts = hosts
     inventory = HypervisorInventory(blueprint, context: context)
@@ -48,12 +52,13 @@ struct Provisioner: Sendable {
     layer.isSealed(among: try await volumes(on: hypervisor))
   }
 
+  func findVM(of node: NodeName) async throws(ForgeError) -> VM? {
+    identity.domain(of: node, among: try await inventory.domains(of: node))
+  }
+
   /// The VM of a node that planning found to have one.
-  func vm(of node: NodeSpec) async throws(ForgeError) -> (record: DomainRecord, mark: OwnershipMark)
-  {
-    guard
-      let own = identity.domain(of: node.name, among: try await inventory.domains(of: node.name))
-    else { throw .stalePlan(on: node.name) }
+  func vm(of node: NodeSpec) async throws(ForgeError) -> VM {
+    guard let own = try await findVM(of: node.name) else { throw .stalePlan(on: node.name) }
     return own
   }
 
@@ -77,52 +82,73 @@ struct Provisioner: Sendable {
   }
 
   /// Creates a VM on a new disk and starts it.
+  ///
+  /// The domain comes first: its metadata says that the disk is blank, so that a disk without a
+  /// domain is never taken for the leftover of a killed run.
   func create(
     _ domain: DomainDefinition, disk: VolumeDefinition, for node: NodeSpec,
     progress: (String) -> Void
   ) async throws(ForgeError) {
     let hypervisor = try hypervisor(of: node)
     progress("creating volumes")
-    // Without a domain, a volume of this generation is left over from a killed run.
-    try await hypervisor.deleteVolume(disk.name, in: domain.pool)
-    try await hypervisor.createVolume(disk, in: domain.pool)
-    try await uploadSeed(of: domain, for: node)
-    try await ensureDataVolumes(of: domain, for: node)
-    progress("starting VM")
+    try await uploadSeed(domain.seedVolume, for: node)
+    // The listing that found no disk may be cached, or of a pool that was inactive.
+    guard try await hypervisor.volumes([disk.name], in: domain.pool).isEmpty else {
+      throw .stalePlan("its disk appeared after planning", on: node.name)
+    }
     try await hypervisor.defineDomain(domain)
+    try await hypervisor.createVolume(disk, in: domain.pool)
+    for data in domain.dataVolumes { try await ensure(data.volume, in: data.pool, on: hypervisor) }
+    progress("starting VM")
     try await hypervisor.startDomain(uuid: domain.uuid)
-    // Even an empty log shows that a VM ran on the disk, should its domain be undefined.
-    if !domain.logsConsole, !domain.mark.preparesLayer, let log = domain.consoleVolume {
-      try await hypervisor.deleteVolume(log, in: domain.pool)
-      try await hypervisor.createVolume(
-        VolumeDefinition(name: log, capacity: ByteCount(bytes: 0), format: .raw), in: domain.pool)
+  }
+
+  private func ensure(
+    _ volume: VolumeDefinition, in pool: String, on hypervisor: any Hypervisor
+  ) async throws(ForgeError) {
+    if try await !hypervisor.growVolume(volume, in: pool) {
+      try await hypervisor.createVolume(volume, in: pool)
     }
   }
 
-  /// Creates the missing data volumes and grows the others; none loses its content.
-  func ensureDataVolumes(of domain: DomainDefinition, for node: NodeSpec) async throws(ForgeError) {
-    for data in domain.dataVolumes {
-      try await hypervisor(of: node).ensureVolume(data.volume, in: data.pool)
+  /// Grows the disks of a VM that is off; it creates only data disks that the VM has not had.
+  func growDisks(
+    of domain: DomainDefinition, for node: NodeSpec, having old: [DataDisk]
+  ) async throws(ForgeError) {
+    let hypervisor = try hypervisor(of: node)
+    var system = blueprint.diskVolume(node)
+    system.name = domain.diskVolume
+    let known = Set(old.map(\.serial))
+    let data = domain.dataVolumes.filter { known.contains($0.serial) }.map { ($0.volume, $0.pool) }
+    for (volume, pool) in [(system, domain.pool)] + data {
+      guard try await hypervisor.growVolume(volume, in: pool) else {
+        throw ForgeError(
+          .refused, "a disk is missing", on: node.name.description,
+          observed: "no volume \(volume.name) in pool \(pool)",
+          advice: "mount the pool's file system, then run `dcosforge plan`", disposition: .final)
+      }
+    }
+    for data in domain.dataVolumes where !known.contains(data.serial) {
+      try await ensure(data.volume, in: data.pool, on: hypervisor)
     }
   }
 
   /// Builds and uploads the cloud-init seed image.
-  func uploadSeed(of domain: DomainDefinition, for node: NodeSpec) async throws(ForgeError) {
+  func uploadSeed(_ name: String, for node: NodeSpec) async throws(ForgeError) {
     let seed = try await context.buildSeed(try seeds.files(for: node))
     try await upload(
-      VolumeDefinition(
-        name: domain.seedVolume, capacity: ByteCount(bytes: Int64(seed.count)), format: .raw),
-      to: try hypervisor(of: node), from: .bytes(seed)
+      VolumeDefinition(name: name, capacity: ByteCount(bytes: Int64(seed.count)), format: .raw),
+      on: placement[node.name], from: .bytes(seed)
     ) { _ in }
   }
 
   /// Uploads a volume, replacing one of the same name.
   func upload(
-    _ volume: VolumeDefinition, to hypervisor: any Hypervisor, from content: ByteSource,
+    _ volume: VolumeDefinition, on host: String, from content: ByteSource,
     progress: @escaping @Sendable (Int64) -> Void
   ) async throws(ForgeError) {
-    try await hypervisor.deleteVolume(volume.name, in: identity.poolName)
-    try await hypervisor.uploadVolume(
+    try await gate.erase(VolumeID(volume.name, in: identity.poolName, on: host))
+    try await context.hypervisors.named(host).uploadVolume(
       volume, in: identity.poolName, from: content, progress: progress)
   }
 
@@ -144,59 +170,76 @@ struct Provisioner: Sendable {
 
   // MARK: deleting
 
-  /// Deletes a node's domains and volumes of generations before the given one.
-  ///
-  /// The domain goes last: while its metadata exists, a later run knows that there is work left.
-  func delete(_ name: NodeName, before generation: Int) async throws(ForgeError) -> StepOutcome {
-    let domains = try await inventory.domains(of: name)
-    let owned = identity.owned(among: domains).filter { $0.mark.node == name }
-    for (record, mark) in owned {
-      guard mark.generation < generation else {
-        throw ForgeError.stalePlan("the VM was recreated after planning", on: name)
-      }
-      try await context.hypervisors.named(record.hypervisor).destroyDomain(uuid: record.uuid)
-    }
-    var count = 0
-    for hypervisor in context.hypervisors.names {
-      count += try await deleteVolumes(of: name, before: generation, on: hypervisor, domains)
-    }
-    for (record, _) in owned {
-      try await context.hypervisors.named(record.hypervisor).undefineDomain(uuid: record.uuid)
-    }
-    let deleted =
-      owned.map { "domain \($0.record.name)" } + (count == 0 ? [] : [count.of("volume")])
-      + owned.flatMap(\.mark.dataDisks).map { "data disk \($0.mount)" }
-    return deleted.isEmpty
-      ? .unchanged("nothing to delete") : .changed(deleted.joined(separator: ", "))
+  /// Undefines a VM that is off, after recording what only its metadata says of its disks.
+  func undefineKeepingDisks(_ vm: VM) async throws(ForgeError) {
+    try await recordDataPools(of: vm)
+    let current = identity.volumes(of: vm.mark.node, generation: vm.mark.generation)
+    // A name of format 1 proves nothing once the node has left the file.
+    if identity.volumes(of: vm) != current { try await record(current.console, beside: vm) }
+    try await gate.undefine(vm.record)
   }
 
-  /// Deletes a node's volumes of earlier generations on one hypervisor; returns their number.
-  func deleteVolumes(
-    of name: NodeName, before generation: Int, on host: String, _ domains: [DomainRecord]
-  ) async throws(ForgeError) -> Int {
-    let hypervisor = try context.hypervisors.named(host)
-    let all = try await hypervisor.poolContents(uuid: identity.poolUUID)?.all ?? []
-    let volumes = identity.volumes(of: name, before: generation, among: all, domains: domains)
-    for volume in volumes {
-      try await hypervisor.deleteVolume(volume, in: identity.poolName)
+  /// Lets later runs find the VM's data disks in other pools.
+  func recordDataPools(of vm: VM) async throws(ForgeError) {
+    for pool in Set(vm.mark.dataDisks.compactMap(\.pool)).sorted() where pool != identity.poolName {
+      try await record(identity.reference(toPool: pool), beside: vm)
     }
-    let data = try await hypervisor.dataVolumes(of: identity, domains: domains).filter {
-      !identity.volumes(of: name, before: generation, among: [$0.name], domains: []).isEmpty
+  }
+
+  private func record(_ name: String, beside vm: VM) async throws(ForgeError) {
+    let hypervisor = try context.hypervisors.named(vm.record.hypervisor)
+    let volume = VolumeDefinition(name: name, capacity: ByteCount(bytes: 0), format: .raw)
+    do throws(ForgeError) {
+      try await ensure(volume, in: identity.poolName, on: hypervisor)
+    } catch {
+      // Another step may have made the same one meanwhile.
+      guard try await !hypervisor.volumes([name], in: identity.poolName).isEmpty else {
+        throw error
+      }
     }
-    for volume in data { try await hypervisor.deleteVolume(volume.name, in: volume.pool) }
-    return volumes.count + data.count
+  }
+
+  /// Erases disks, and the seed and console logs that belong to the system disks among them.
+  ///
+  /// `vm` is the VM that has them, if any.
+  func erase(_ disks: [VolumeID], of vm: VM?) async throws(ForgeError) {
+    for disk in disks {
+      try await gate.erase(disk, besides: Set([vm?.record.uuid].compactMap(\.self)))
+    }
+    for disk in disks where !disk.name.contains(".data-") {
+      guard
+        let (node, generation) = identity.origin(of: disk.name, isPlain: false)
+          ?? identity.origin(of: disk.name, isPlain: true)
+      else { continue }
+      let all =
+        try await context.hypervisors.named(disk.hypervisor)
+        .poolContents(uuid: identity.poolUUID)?.all ?? []
+      for format in MachineVolumes.Format.allCases.reversed() {
+        let volumes = identity.volumes(of: node, generation: generation, format: format)
+        guard !all.contains(volumes.disk) else { continue }
+        for name in all where volumes.contains(name) {
+          try await gate.erase(VolumeID(name, in: disk.pool, on: disk.hypervisor))
+        }
+      }
+    }
   }
 
   /// Deletes a VM that never completed its first boot, and the unsealed layer that it was building.
   func deleteUnfinished(_ record: DomainRecord, of node: NodeSpec) async throws(ForgeError) {
+    guard let mark = record.mark else { throw .stalePlan(on: node.name) }
     let hypervisor = try context.hypervisors.named(record.hypervisor)
     await connections.close(node.name)
-    try await hypervisor.destroyDomain(uuid: record.uuid)
+    try await gate.powerOff(record)
     let layer = blueprint.layer(node)
-    if record.mark?.preparesLayer == true, try await !isSealed(layer, on: hypervisor) {
-      try await hypervisor.deleteVolume(layer.disk.name, in: identity.poolName)
+    var leftovers = [identity.volumes(of: (record, mark)).seed]
+    if mark.preparesLayer, try await !isSealed(layer, on: hypervisor) {
+      leftovers.append(layer.disk.name)
     }
-    try await hypervisor.undefineDomain(uuid: record.uuid)
+    try await gate.discardDisk(of: record)
+    for name in leftovers {
+      try await gate.erase(VolumeID(name, in: identity.poolName, on: record.hypervisor))
+    }
+    try await gate.undefine(record)
   }
 }
 

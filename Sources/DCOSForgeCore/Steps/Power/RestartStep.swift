@@ -1,6 +1,5 @@
 import ForgePorts
 import ForgeClusterAccess
-import ForgeDCOS
 import ForgeEngine
 import ForgeHealth
 import ForgeModel
@@ -11,21 +10,18 @@ import ForgeSupport
 struct RestartStep: Step {
   let node: NodeSpec
   let appliesChanges: Bool
-  let isForced: Bool
-
-  /// What a master must run again before the next one goes down.
-  private static let services = HealthComponent.quorum + [.mesosDNS, .marathon, .otherUnits]
+  let mode: Plan.StopMode
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
     let vm = try await context.machines.vm(of: node)
     let isMember = node.role != .bootstrap && !vm.mark.pending.contains(.installation)
     let masters = context.spec.nodes(.master)
     var mustRejoin = node.role == .master
-    if mustRejoin, isForced {
+    if mustRejoin, mode == .forced {
       // Without a quorum there is none to lose, and it may take the next master to form one.
       mustRejoin = QuorumGuard.isServing(await context.connections.readQuorum(masters))
-    } else if mustRejoin, vm.record.state.isOn, masters.count > 1 {
-      try await context.waitForMajority(without: node, before: "restart")
+    } else if vm.record.state.isOn {
+      try await context.guardQuorum(without: node, before: "restart")
     }
     var outcomes: [StepOutcome] = []
     if isMember, node.role.isAgent, vm.record.state == .running,
@@ -38,21 +34,18 @@ struct RestartStep: Step {
       outcomes.append(.changed("drained"))
     }
 
-    _ = try await StopStep(node: node, isForced: isForced).run(context)
+    _ = try await StopStep(node: node, mode: mode).run(context)
     let stopped = context.now
     outcomes.append(try await StartStep(node: node, appliesChanges: appliesChanges).run(context))
     context.progress("booting")
     _ = try await ReachableStep(node: node).waitForBoot(context.limited(to: context.limits.boot))
     outcomes.append(try await DisksStep(node: node).run(context))
 
-    if mustRejoin {
-      try await context.waitForMasters(
-        failure: "did not recover after its restart", on: node.name.description,
-        advice: "no further node was restarted; run `dcosforge diagnose`"
-      ) { $0.problem(on: node, in: Self.services) }
-    } else if isMember, node.role.isAgent {
+    if isMember, node.role.isAgent {
       outcomes.append(try await ReactivateStep(agent: node).run(context))
-      _ = try await JoinStep(agent: node).run(context.limited(to: context.limits.join))
+    }
+    if mustRejoin || isMember && node.role.isAgent {
+      _ = try await RejoinStep(node: node).run(context)
     }
     let notes = outcomes.compactMap { if case .changed(let text) = $0 { text } else { nil } }
     return .changed(

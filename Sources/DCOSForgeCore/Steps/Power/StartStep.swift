@@ -1,3 +1,4 @@
+import ForgeEngine
 import ForgeClusterAccess
 import ForgeModel
 import ForgePlanning
@@ -11,20 +12,26 @@ struct StartStep: Step {
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
     let machines = context.machines
-    let (vm, hypervisor) = (try await machines.vm(of: node), try machines.hypervisor(of: node))
+    let (blueprint, vm) = (context.blueprint, try await machines.vm(of: node))
+    let hypervisor = try context.forge.hypervisors.named(vm.record.hypervisor)
     let changes =
-      appliesChanges ? context.blueprint.transition(node, among: [vm.record]).appliedChanges : []
+      appliesChanges ? blueprint.transition(node, among: [vm.record]).appliedChanges : []
 
-    var domain = try await machines.definition(of: node)
-    let plain = context.blueprint.volumes(node, format: .plain)
-    if vm.record.diskName == plain.disk { domain = domain.using(plain) }
+    let volumes = blueprint.identity.volumes(of: vm)
     let pool = try await machines.inventory.pool(on: vm.record.hypervisor, for: node.name)
-    if pool?.volumes.contains(domain.seedVolume) == false {
-      try await machines.uploadSeed(of: domain, for: node)
+    // The seed holds the host key of the state directory's generation.
+    if pool?.volumes.contains(volumes.seed) == false,
+      vm.mark.generation == blueprint.generation(node)
+    {
+      try await machines.uploadSeed(volumes.seed, for: node)
     }
     if !changes.isEmpty {
-      _ = try await StopStep(node: node, isForced: false).run(context)
-      try await redefine(domain, from: vm.mark, changes, context)
+      if vm.record.state.isOn, !vm.mark.awaitsProof {
+        try await context.guardQuorum(without: node, before: "restart")
+      }
+      _ = try await StopStep(node: node, mode: .graceful).run(context)
+      let wanted = try await machines.definition(of: node).using(volumes)
+      try await resize(to: wanted, from: vm.mark, changes, context)
     }
     if vm.record.isLinkDown { try await hypervisor.setLinkUp(uuid: vm.record.uuid) }
     try await hypervisor.startDomain(uuid: vm.record.uuid)
@@ -41,21 +48,19 @@ struct StartStep: Step {
   }
 
   /// The definition comes last: until then, a later run finds the same changes.
-  private func redefine(
-    _ wanted: DomainDefinition, from old: OwnershipMark, _ changes: [MachineChange],
+  private func resize(
+    to wanted: DomainDefinition, from old: OwnershipMark, _ changes: [MachineChange],
     _ context: StepContext
   ) async throws(ForgeError) {
-    let hypervisor = try context.machines.hypervisor(of: node)
     var domain = wanted
     domain.mark = old
     domain.mark.parts = wanted.mark.parts
+    if node.role != .bootstrap { domain.mark.pending.insert(.rejoin) }
     if changes.contains(where: \.concernsDisks) {
-      var disk = context.blueprint.diskVolume(node)
-      disk.name = domain.diskVolume
-      try await hypervisor.ensureVolume(disk, in: domain.pool)
-      try await context.machines.ensureDataVolumes(of: domain, for: node)
+      try await context.machines.growDisks(of: domain, for: node, having: old.dataDisks)
       domain.mark.pending.insert(.disks)
     }
-    try await hypervisor.defineDomain(domain)
+    try await context.machines.hypervisor(of: node)
+      .resizeDomain(to: domain, parts: Set(changes.map(\.part)))
   }
 }

@@ -8,23 +8,44 @@ import ForgeSupport
 /// Shuts a VM down and waits until it is off, even after the first Ctrl-C.
 struct StopStep: Step {
   let node: NodeSpec
-  /// Whether a guest that does not shut down in time is powered off.
-  let isForced: Bool
+  let mode: Plan.StopMode
+
+  /// A guest that is still booting misses the power button.
+  private static let repeatInterval = Duration.seconds(30)
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
     let machines = context.machines
     let vm = try await machines.vm(of: node).record
     guard vm.state.isOn else { return .unchanged("already off") }
+    if mode == .guarded { try await context.guardQuorum(without: node, before: "power off") }
     defer { machines.inventory.invalidate(node.name) }
     await context.connections.close(node.name)
-    context.progress("shutting down")
-    let stillOn = try await context.forge.shutDown([vm]) { () async throws(ForgeError) in
-      [try await machines.vm(of: node).record]
+    if mode != .immediate {
+      context.progress("shutting down")
+      if try await shutDown(vm, context) { return .changed("shut down") }
+      guard mode != .graceful else { throw timeout }
     }
-    guard !stillOn.isEmpty else { return .changed("shut down") }
-    guard isForced else { throw timeout }
-    try await machines.hypervisor(of: node).destroyDomain(uuid: vm.uuid)
-    return .changed("powered off after \(LimitSpec.powerOff.brief)")
+    try await context.gate.powerOff(vm)
+    return .changed(
+      "powered off" + (mode == .immediate ? "" : " after \(LimitSpec.powerOff.brief)"))
+  }
+
+  /// Returns whether the VM is off within `LimitSpec.powerOff`.
+  private func shutDown(_ vm: DomainRecord, _ context: StepContext) async throws(ForgeError) -> Bool
+  {
+    try await context.gate.shutDown(vm)
+    let started = context.now
+    var lastRequest = started
+    while true {
+      do { try await context.forge.clock.sleep(for: .seconds(1)) } catch { throw .stopped }
+      let vm = try await context.machines.vm(of: node).record
+      guard vm.state.isOn else { return true }
+      guard context.now.since(started) < LimitSpec.powerOff else { return false }
+      if context.now.since(lastRequest) >= Self.repeatInterval {
+        try await context.gate.shutDown(vm)
+        lastRequest = context.now
+      }
+    }
   }
 
   private var timeout: ForgeError {

@@ -47,6 +47,12 @@ extension StepContext {
     }
   }
 
+  /// ``waitForMajority(without:before:)`` for a master that has others; nothing for other nodes.
+  func guardQuorum(without node: NodeSpec, before action: String) async throws(ForgeError) {
+    guard node.role == .master, spec.nodes(.master).count > 1 else { return }
+    try await waitForMajority(without: node, before: action)
+  }
+
   /// Polls the masters' health for `limits.quorum` at most, until `blocker` returns nil.
   func waitForMasters(
     failure: String, on subject: String, advice: String, blocker: (ClusterHealth) async -> String?

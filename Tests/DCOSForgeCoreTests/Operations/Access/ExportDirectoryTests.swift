@@ -47,7 +47,10 @@ import Testing
     #expect(error?.category == .refused)
     try export(later, force: true)
     let names = try entries()
-    #expect(names.filter { $0.hasPrefix("apps/") } == ["apps/new.json", "apps/notes.txt"])
+    #expect(
+      names.filter { $0.hasPrefix("apps/") } == [
+        "apps/kafka.json.~1~", "apps/new.json", "apps/notes.txt", "apps/prod_web.json.~1~",
+      ])
     // The jobs are unknown now, so their files may be the only copy.
     #expect(names.contains("jobs/nightly.json"))
   }

@@ -7,6 +7,7 @@
 @testable import ForgePlanning
 @testable import ForgeModel
 @testable import ForgeKeys
+@testable import ForgeRehearsal
 @testable import ForgeSimulation
 import Foundation
 import Testing
@@ -80,10 +81,12 @@ struct Adopting {
   func wipe(_ node: String, _ folder: StateDirectory) throws {
     let (wanted, keys) = (try wanted(folder), try folder.keys(for: spec))
     let nodes = spec.nodes.filter { $0.name.description == node }
+    invariants.begin(.wipe([Samples.name(node)]))
+    defer { invariants.begin(.up(changing: nil)) }
     let report = try Simulation.run(on: cluster) { _ in
       let wipe = Wipe(wanted, context: context(keys.user))
       let extent = RunExtent.machines(of: nodes.map(\.name))
-      let delegate = Unattended { (generations) throws(ForgeError) in
+      let delegate = SimulatedOperator(invariants: invariants) { (generations) throws(ForgeError) in
         try folder.retire(generations)
         return try folder.keys(for: spec).all
       }
@@ -266,9 +269,7 @@ struct Adopting {
     let bench = try Adopting(seed: 307)
     try bench.up(try bench.folder("old"))
     let (record, folder) = (try bench.record("lxzk02"), try bench.folder("new"))
-    _ = try Simulation.run(on: bench.cluster) { cluster in
-      try await cluster.hypervisor.destroyDomain(uuid: record.uuid)
-    }
+    bench.cluster.powerOff(Samples.name("lxzk02"))
     let first = try bench.adopt(folder, as: bench.operatorKey)
     #expect(first.status == .unreachable)
     let failure = try #require(first.records.compactMap(\.failure).first)
@@ -290,10 +291,8 @@ struct Adopting {
   @Test func aNodeThatIsGivenUpIsWiped() throws {
     let bench = try Adopting(seed: 308)
     try bench.up(try bench.folder("old"))
-    let (record, folder) = (try bench.record("lxb001"), try bench.folder("new"))
-    _ = try Simulation.run(on: bench.cluster) { cluster in
-      try await cluster.hypervisor.destroyDomain(uuid: record.uuid)
-    }
+    let folder = try bench.folder("new")
+    bench.cluster.powerOff(Samples.name("lxb001"))
     #expect(try bench.adopt(folder, as: bench.operatorKey).status == .unreachable)
     try bench.wipe("lxb001", folder)
     #expect(try bench.record("lxb001").mark?.generation == 2)
@@ -360,10 +359,8 @@ struct Adopting {
     try bench.wipe("lxb001", old)
     try bench.setMark("lxb001") { $0.hasAnswered = false }
     bench.cluster.powerOff(Samples.name("lxb001"))
-    let record = try bench.record("lxb001")
-    _ = try Simulation.run(on: bench.cluster) { cluster in
-      try await cluster.hypervisor.destroyDomain(uuid: record.uuid)
-    }
+    // The invariants have seen that it did answer.
+    bench.invariants.agreeToLose(try bench.record("lxb001"), of: bench.spec)
     let folder = try bench.folder("new")
     #expect(try bench.adopt(folder, as: bench.operatorKey).status == .success)
     #expect(try bench.up(folder).status == .success)
@@ -371,11 +368,25 @@ struct Adopting {
     #expect(try bench.adopt(folder).plan.steps.isEmpty)
   }
 
+  /// It was meant for another cluster of that name.
+  @Test func aWipeThatTheVMDoesNotRecordIsTakenBack() throws {
+    let bench = try Adopting(seed: 314)
+    let folder = try bench.folder("old")
+    try bench.up(folder)
+    try folder.retire([Samples.name("lxb001"): 1])
+    let error = #expect(throws: ForgeError.self) { try bench.up(folder) }
+    #expect(error?.advice.contains("dcosforge adopt") == true)
+    #expect(try bench.adopt(folder).status == .success)
+    #expect(try bench.up(folder).status == .success)
+    #expect(try bench.record("lxb001").mark?.generation == 1)
+  }
+
   /// A wipe that was decided in this folder is not taken back.
   @Test func aDecidedWipeStays() throws {
     let bench = try Adopting(seed: 313)
     let folder = try bench.folder("old")
     try bench.up(folder)
+    bench.cluster.recordWipe(of: [Samples.name("lxb001")])
     try folder.retire([Samples.name("lxb001"): 1])
     let report = try bench.adopt(folder)
     #expect(

@@ -93,7 +93,7 @@ import Testing
     spec.parallel.steps = 1
     let bench = Bench(seed: 87, spec: spec)
     try bench.up()
-    _ = bench.ring.renew([Samples.name(name): 1])
+    bench.commitWipe(Samples.name(name))
     let uuid = ClusterIdentity(spec).domainUUID(Samples.name(off))
     _ = try Simulation.run(on: bench.cluster) { cluster in
       try await cluster.hypervisor.destroyDomain(uuid: uuid)

@@ -78,7 +78,7 @@ import Testing
   ) -> [StepID] {
     var wanted = Samples.wanted()
     wanted.usesPreparedLayer = uses
-    var observed = Samples.complete(wanted)
+    var observed = Samples.complete(wanted).recordingWipe(of: names.map(Samples.name))
     observed.only.poolContents?.volumes += volumes
     change(&observed)
     for name in names { wanted.keys.hosts[Samples.name(name)]?.generation = 2 }
@@ -198,9 +198,9 @@ import Testing
     let bench = Bench(seed: 210)
     let other = Samples.name("lxb002")
     try bench.up()
-    _ = bench.ring.renew([Self.agent: 1])
+    bench.commitWipe(Self.agent)
     let late = bench.wanted
-    _ = bench.ring.renew([other: 1])
+    bench.commitWipe(other)
     let soon = bench.wanted
     let report = try Simulation.run(on: bench.cluster) { cluster in
       let context = cluster.context()

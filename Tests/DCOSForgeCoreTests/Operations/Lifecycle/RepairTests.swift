@@ -226,6 +226,6 @@ import Testing
       return try await up.run(prepared)
     }.value
     #expect(report.records.contains { $0.step.id.kind == .retire && $0.failure == nil })
-    #expect(!bench.volumes.contains { $0.hasPrefix("lxb003") })
+    #expect(bench.volumes.contains(Samples.volumes("lxb003")[0]))
   }
 }

@@ -52,6 +52,7 @@ import Testing
       wanted.spec.hypervisors.firstIndex { $0.name == before[agent] })
     wanted.spec.hypervisors[index].isClosed = true
     wanted.keys.hosts[agent]?.generation = 2
+    cluster.recordWipe(of: [agent])
     let report = try Simulation.run(on: cluster) { [wanted] in try await up(wanted, on: $0) }.value
     #expect(report.status == .success)
     let after = places(cluster)
@@ -70,6 +71,7 @@ import Testing
     wanted.spec.nodes[6].hypervisor = "hv2"
     let wiped = ["lxzk03", "lxb003"].map(Samples.name)
     for name in wiped { wanted.keys.hosts[name]?.generation = 2 }
+    cluster.recordWipe(of: wiped)
     let report = try Simulation.run(on: cluster) { [wanted] in try await up(wanted, on: $0) }.value
     #expect(report.status == .success)
     #expect(Set(places(cluster).filter { $0.value == "hv2" }.keys) == Set(wiped))

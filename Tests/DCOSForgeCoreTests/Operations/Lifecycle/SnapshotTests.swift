@@ -1,3 +1,4 @@
+import ForgeEvents
 import ForgeHealth
 @testable import ForgeEngine
 @testable import ForgeModel
@@ -15,9 +16,9 @@ import Testing
   private func on<Value: Sendable>(
     _ bench: Bench, _ body: @escaping @Sendable (Snapshots) async throws -> Value
   ) throws -> Value {
-    let spec = bench.spec
+    let (spec, keys) = (bench.spec, bench.wanted.keys)
     return try Simulation.run(on: bench.cluster) { cluster in
-      try await body(Snapshots(spec, context: cluster.context()))
+      try await body(Snapshots(spec, keys: keys, context: cluster.context()))
     }.value
   }
 
@@ -111,10 +112,10 @@ import Testing
     try bench.up()
     try on(bench) { try await $0.create("old") }
     #expect(try isHealthy(bench))
-    let spec = bench.spec
+    let (spec, keys) = (bench.spec, bench.wanted.keys)
     let limit = bench.cluster.state.changes + changes
     _ = try? Simulation.run(on: bench.cluster, killAtChanges: limit) { cluster in
-      try await Snapshots(spec, context: cluster.context()).restore("old")
+      try await Snapshots(spec, keys: keys, context: cluster.context()).restore("old")
     }
     let awaiting = {
       bench.cluster.state.domainRecords(on: "").compactMap(\.mark)
@@ -131,7 +132,9 @@ import Testing
       #expect(throws: ForgeError.self) { try bench.wipe(["lxb001"]) }
       #expect(throws: ForgeError.self) { try on(bench) { try await $0.delete("old") } }
       // One that fails before it touches a disk must not take the others' refusal away.
-      let marking = bench.cluster.state.hypervisorCalls + 6
+      let calls = bench.cluster.state.hypervisorCalls
+      _ = try on(bench) { try await $0.list() }
+      let marking = 2 * bench.cluster.state.hypervisorCalls - calls + 4
       bench.cluster.plant(.hypervisorCall(marking, afterEffect: false))
       #expect(throws: ForgeError.self) { try on(bench) { try await $0.restore("old") } }
       #expect(awaiting() == left)
@@ -159,30 +162,43 @@ import Testing
     var bench = Bench(seed: 68)
     try bench.up()
     try on(bench) { try await $0.create("old") }
-    var keys = bench.ring.renew([Samples.name("lxb001"): 1])
-    keys.userPublicLine = Samples.publicLine(77)
-    let (changes, renewed) = (bench.cluster.state.changes, keys)
-    #expect(throws: ForgeError.self) {
-      try on(bench) { try await $0.checkRestore("old", with: renewed) }
-    }
-    #expect(throws: ForgeError.self) { try on(bench) { try await $0.checkLogin(with: renewed) } }
+    bench.commitWipe(Samples.name("lxb001"))
+    let changes = bench.cluster.state.changes
+    let error = #expect(throws: ForgeError.self) { try on(bench) { try await $0.restore("old") } }
+    #expect(error?.summary.hasPrefix("is being wiped") == true)
     bench.spec.nodes[6].name = Samples.name("lxb009")
     #expect(throws: ForgeError.self) { try on(bench) { try await $0.create("new") } }
     #expect(bench.cluster.state.changes == changes)
   }
 
-  @Test(arguments: [
-    "shutting down the agents", "shutting down the masters", "creating snapshot one",
-  ])
-  func anInterruptedOneStartsTheMachinesAgain(at moment: String) throws {
+  @Test func aSnapshotWithAnotherUserKeyAdvisesAdopt() throws {
+    let bench = Bench(seed: 69)
+    try bench.up()
+    try on(bench) { try await $0.create("old") }
+    var wanted = bench.wanted
+    wanted.keys.userPublicLine = Samples.publicLine(77)
+    let error = #expect(throws: ForgeError.self) {
+      try Simulation.run(on: bench.cluster) { [wanted] in
+        try await Snapshots(wanted.spec, keys: wanted.keys, context: $0.context()).restore("old")
+      }
+    }
+    #expect(error?.advice.contains("dcosforge adopt") == true)
+  }
+
+  @Test(arguments: ["stop lxb001", "stop lxzk01", "create-snapshot"])
+  func anInterruptedOneStartsTheMachinesAgain(at step: String) throws {
     let bench = Bench(seed: 67)
     try bench.up()
-    let spec = bench.spec
+    let (spec, keys) = (bench.spec, bench.wanted.keys)
     let error = #expect(throws: ForgeError.self) {
       try Simulation.run(on: bench.cluster) { cluster in
-        let context = cluster.context()
-        try await Snapshots(spec, context: context) { if $0 == moment { context.stop.raise() } }
-          .create("one")
+        var context = cluster.context()
+        context.sink = { [stop = context.stop] event in
+          if case .stepStarted(let id, _, _, _) = event.kind, id.description == step {
+            stop.raise()
+          }
+        }
+        try await Snapshots(spec, keys: keys, context: context).create("one")
       }
     }
     #expect(error?.category == .interrupted)

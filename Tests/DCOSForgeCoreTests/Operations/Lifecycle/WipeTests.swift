@@ -34,8 +34,7 @@ import Testing
     #expect(bench.cluster.state.domainRecords(on: "") == [copy])
   }
 
-  /// The domain's mark is what a later run finds it by: it goes after the volumes.
-  @Test(arguments: 1...6) func aKilledDepartureLeavesNothing(_ point: Int) throws {
+  @Test(arguments: 1...3) func aKilledDepartureIsFinishedAndKeepsTheDisk(_ point: Int) throws {
     var bench = Bench(seed: 74)
     try bench.up()
     bench.spec.nodes.removeAll { $0.name == Samples.name("lxb003") }
@@ -47,7 +46,8 @@ import Testing
     try bench.up()
     let volumes = bench.volumes
     #expect(volumes.contains(Samples.volumes("lxb002")[0]))
-    #expect(volumes.filter { $0.hasPrefix("lxb003-") } == [])
+    #expect(volumes.contains(Samples.volumes("lxb003")[0]))
+    #expect(cluster.state.domains.values.count == 6)
   }
 
   /// What left the file goes only when everything else is well.
@@ -56,7 +56,7 @@ import Testing
     try bench.up()
     bench.spec.nodes.removeAll { $0.name == Samples.name("lxb003") }
     bench.cluster.plant(.neverBoots(Samples.name("lxb001")))
-    _ = bench.ring.renew([Samples.name("lxb001"): 1])
+    bench.commitWipe(Samples.name("lxb001"))
     #expect(try bench.up().status == .timeout)
     #expect(try bench.mark("lxb003").generation == 1)
   }
@@ -86,7 +86,7 @@ import Testing
     let bench = Bench(seed: 73)
     try bench.up()
     let node = Samples.name("lxb001")
-    _ = bench.ring.renew([node: 1])
+    bench.commitWipe(node)
     let second = bench.wanted
     _ = bench.ring.renew([node: 2])
     let third = bench.wanted
@@ -96,7 +96,7 @@ import Testing
       let prepared = try await slow.prepare(.machines(of: [node]))
       #expect(
         try await Up(third, context: context).run(.machines(of: [node])).status == .success)
-      return try await slow.run(prepared)
+      return try await slow.run(prepared, .machines(of: [node]))
     }.value
     #expect(report.status == .refused)
     let failures = report.records.compactMap(\.failure)
@@ -111,7 +111,11 @@ import Testing
 
     func showRefusals(of plan: Plan) {}
 
-    func confirmReimage(of vms: [String]) async throws(ForgeError) -> Bool {
+    var isAttended: Bool { true }
+
+    func show(_ losses: [Loss]) {}
+
+    func confirm(_ plan: Plan) async throws(ForgeError) -> Bool {
       try await cluster.hypervisor.destroyDomain(uuid: uuid)
       return true
     }
@@ -318,7 +322,7 @@ import Testing
   @Test func aPendingWipeWaitsForTheOtherMasters() throws {
     let bench = Bench(seed: 52)
     try bench.up()
-    _ = bench.ring.renew([Samples.name("lxzk01"): 1])
+    bench.commitWipe(Samples.name("lxzk01"))
     let going = bench.spec.nodes[1].address
     let down = ClusterIdentity(bench.spec).domainUUID(Samples.name("lxzk02"))
     _ = try Simulation.run(on: bench.cluster) { cluster in
@@ -362,9 +366,9 @@ import Testing
       #expect(
         report.status == .success,
         "killed at \(point): \(report.records.compactMap(\.failure)) \(report.plan.refusals)")
+      // The first change records the consent; the simulated state directory outlives the kill.
       #expect(try bench.mark(name).generation == 2)
-      let volumes = bench.volumes
-      #expect(volumes.filter { $0.hasPrefix("\(name)-1") } == [])
+      #expect(bench.volumes.filter { $0.hasPrefix("\(name)-1") } == [], "killed at \(point)")
       #expect(bench.cluster.state.domains.values.count == 7)
     }
   }

@@ -42,7 +42,8 @@ import Testing
     try #require(reasons.count == 3)
     #expect(reasons[0] == "vcpus: 2 → 4; one reboot, the other masters keep the quorum")
     #expect(reasons[1].hasPrefix("disk: 60GiB → 80GiB; one reboot, kills 1 task: "))
-    #expect(reasons[2].hasSuffix("registers as a new agent, without its persistent volumes"))
+    #expect(reasons[2].hasPrefix("memory: 8GiB → 4GiB; one reboot, kills 1 task: "))
+    #expect(try bench.plan().warnings.contains { $0.hasSuffix("persistent volumes stay") })
     #expect(try bench.up().status == .success)
     #expect(bench.objects(of: "shut-down-domain") == ["lxzk01", "lxb001", "lxb002"])
     #expect(volumes(bench, "lxb001-1-").map(\.capacity).max() == .gibibytes(80))
@@ -59,7 +60,7 @@ import Testing
     ]
     try whole.up()
     let count = whole.cluster.state.changes - world.changes
-    #expect(count == 11)
+    #expect(count == 13)
     for change in 1...count {
       let cluster = SimulatedCluster(beginningWith: world, seed: UInt64(change), faults: .none)
       let bench = Bench(cluster, spec: whole.spec)
@@ -143,7 +144,7 @@ import Testing
     let report = try bench.wipe(["lxb001"], rejoins: true)
     #expect(report.status == .success)
     let remove = try #require(report.plan.steps.first { $0.id.kind == .remove })
-    #expect(remove.reason.hasSuffix("/dcos/volume0 10GiB xfs ssd, /var/lib/mesos 100GiB ext4"))
+    #expect(Set(remove.erasedDisks.map(\.name)).isSuperset(of: old))
     #expect(volumes(bench, ".data-").map { old.contains($0.name) } == [false, false])
     #expect(!report.plan.steps.contains { $0.id.kind == .preparedLayer })
     // Only the VM's metadata names the pool now.
@@ -152,7 +153,7 @@ import Testing
     let listed = try Simulation.run(on: bench.cluster) {
       try await Destroy(spec, context: $0.context()).inventory()
     }.value.filter { $0.hasPrefix("data disk") }
-    #expect(listed.count == 2 && listed[0] == "data disk /var/lib/mesos (100GiB) of lxb001")
+    #expect(listed.count == 2 && listed.contains("data disk /var/lib/mesos (100GiB) of lxb001"))
     try bench.destroy()
     #expect(bench.volumes == ["lxb001-1.qcow2"])
   }

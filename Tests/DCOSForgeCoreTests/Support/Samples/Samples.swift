@@ -156,6 +156,8 @@ enum Samples {
         name: domain.name, uuid: domain.uuid, state: .running, mark: domain.mark)
       record.diskPath = observed.only.poolContents.map { "\($0.path)/\(domain.diskVolume)" }
       observed.only.domains.append(record)
+      observed.only.poolContents?.volumes +=
+        [domain.diskVolume] + domain.dataVolumes.map(\.volume.name)
       observed.nodes[node.name] =
         facts(node) ?? .facts(goodFacts(node, generated: blueprint.generation.inputs))
     }

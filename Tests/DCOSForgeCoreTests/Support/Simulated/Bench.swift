@@ -116,6 +116,12 @@ struct Bench {
     }
   }
 
+  /// What a wipe that was killed right after its commit point leaves.
+  func commitWipe(_ name: NodeName) {
+    cluster.recordWipe(of: [name])
+    _ = ring.renew([name: 1])
+  }
+
   /// Changes a node's domain as an operator would with virsh.
   func changeDomain(_ name: String, _ change: (inout DomainRecord) -> Void) {
     cluster.change { world in
@@ -141,5 +147,29 @@ struct Bench {
   func mark(_ name: String) throws -> OwnershipMark {
     let domains = cluster.state.domainRecords(on: "")
     return try #require(ClusterIdentity(spec).domain(of: Samples.name(name), among: domains)).mark
+  }
+}
+
+extension SimulatedCluster {
+  func recordWipe(of nodes: [NodeName]) {
+    change { world in
+      for var domain in world.domains.values
+      where domain.record.mark.map({ nodes.contains($0.node) }) == true {
+        domain.record.mark?.pending.insert(.wipe)
+        world.domains[domain.record.uuid] = domain
+      }
+    }
+  }
+}
+
+extension ObservedCluster {
+  /// With a wipe recorded on the VMs of these nodes.
+  func recordingWipe(of nodes: [NodeName]) -> ObservedCluster {
+    var observed = self
+    for (index, record) in only.domains.enumerated()
+    where record.mark.map({ nodes.contains($0.node) }) == true {
+      observed.only.domains[index].mark?.pending.insert(.wipe)
+    }
+    return observed
   }
 }

@@ -22,6 +22,8 @@ format() {
   found=$(blkid -p -o export "$1") || status=$?
   # blkid also finds nothing on a disk that it cannot read.
   if ((status == 2)) && head -c 1048576 "$1" >/dev/null; then
+    [[ ! -s /etc/systemd/system/$(systemd-escape --path --suffix=mount "$3") ]] ||
+      die "refusing to format $1: $3 was set up before, and this blank disk is not its disk"
     have "mkfs.$2" || die "cannot format the disk for $3: mkfs.$2 is not installed in the image"
     case $2 in
       xfs) mkfs.xfs -q -n ftype=1 "$1" ;; # Docker's overlay2 needs ftype=1
@@ -139,12 +141,10 @@ offer_disks() {
   for mount in ${mounts[@]+"${mounts[@]}"}; do
     [[ ! $mount =~ ^/dcos/volume[0-9]+$ ]] || volumes+=("$mount")
   done
-  if update_resources "$file" "${work:-/var/lib/mesos/slave}" ${volumes[@]+"${volumes[@]}"}; then
-    systemctl restart --no-block "$agent_unit" || die "cannot restart $agent_unit"
-    notes+=("updated the agent's disk resources")
-  else
-    notes+=("cannot update $file: edit its disk resources and restart $agent_unit")
-  fi
+  update_resources "$file" "${work:-/var/lib/mesos/slave}" ${volumes[@]+"${volumes[@]}"} >&2 ||
+    die "cannot update the disk resources in $file: repair it, then run dcosforge up again"
+  systemctl restart --no-block "$agent_unit" >&2 || die "cannot restart $agent_unit"
+  notes+=("updated the agent's disk resources")
 }
 
 grow_root
@@ -159,7 +159,7 @@ for index in "${!mounts[@]}"; do
 done
 mkdir -p "$state_folder"
 keep_file mounts "${mounts[*]-}"
-[[ -z $agent_unit ]] || offer_disks >&2
+[[ -z $agent_unit ]] || offer_disks
 sync
 printf -v detail '%s, ' "${notes[@]-all disks are set up}"
 json 'done' detail "${detail%, }"

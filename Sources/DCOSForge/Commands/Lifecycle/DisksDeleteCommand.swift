@@ -1,0 +1,40 @@
+import ArgumentParser
+import DCOSForgeCore
+
+/// Erases kept disks.
+struct DisksDeleteCommand: AsyncParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "delete",
+    abstract: "Erase kept disks, and list the remaining ones.",
+    discussion: """
+      Exit code 8: a domain or a snapshot uses a disk, or the deletion was not confirmed.
+      Examples:
+        dcosforge disks delete lxb003
+        dcosforge disks delete --all --yes
+      """)
+
+  @OptionGroup var session: SessionOptions
+  @OptionGroup var lock: LockOptions
+  @OptionGroup var confirmation: Confirmation
+
+  @Argument(
+    help: ArgumentHelp("A kept disk, or a node for all of its kept disks.", valueName: "name"))
+  var names: [String] = []
+
+  @Flag(help: "Erase all kept disks.")
+  var all = false
+
+  func validate() throws {
+    guard all == names.isEmpty else { throw ValidationError("Name disks or nodes, or use --all.") }
+  }
+
+  func run() async throws {
+    let (session, output) = (try self.session.open(), self.session.output)
+    try await session.locked("disks", lock) { session in
+      let delegate = try session.quietDelegate(confirmation, output)
+      try await KeptDisks(session.spec, context: delegate.view.context)
+        .delete(all ? nil : names, delegate: delegate)
+      try await DisksListCommand.show(session, as: output)
+    }
+  }
+}

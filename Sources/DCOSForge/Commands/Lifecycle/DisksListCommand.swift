@@ -1,0 +1,32 @@
+import ArgumentParser
+import DCOSForgeCore
+import ForgeModel
+import ForgeReporting
+import ForgeSupport
+
+/// Lists the kept disks.
+struct DisksListCommand: AsyncParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "list",
+    abstract: "List the kept disks with their size, origin and date.",
+    discussion: """
+      Examples:
+        dcosforge disks list -o json
+      """)
+
+  @OptionGroup var session: SessionOptions
+
+  func run() async throws { try await Self.show(try session.open(), as: session.output) }
+
+  static func show(_ session: Session, as output: OutputFormat) async throws {
+    let disks = try await KeptDisks(session.spec, context: try session.context()).list()
+    switch output {
+    case .text:
+      let text = KeptDiskText(cluster: session.spec.name, disks)
+      Console.standard.printResult(text.lines.joined(separator: "\n"))
+    case .json:
+      let record = KeptDisksRecord(cluster: session.spec.name, disks)
+      Console.standard.printData(try record.prettyJSON())
+    }
+  }
+}

@@ -1,0 +1,70 @@
+import ForgeModel
+
+/// The values of DC/OS's parameters, apart from how YAML spells them.
+///
+/// The installer turns every value into a string, lists and mappings as JSON. So `true` equals
+/// `'true'`, and a list the JSON of it.
+package enum ParameterValue {
+  /// By parameter, with the keys of mappings sorted; nil if the installer cannot read the file.
+  static func all(in config: [UInt8]) -> [String: String]? {
+    guard let document = try? PythonYAML.load(config, file: "", version: .default),
+      case .dictionary(let pairs) = document.value
+    else { return nil }
+    var values: [String: String] = [:]
+    for pair in pairs {
+      let name = pair.key.shown.split(whereSeparator: \.isWhitespace).joined(separator: "_")
+      values[name] = text(of: pair.value)
+    }
+    return values
+  }
+
+  /// The value that a spelling has when it was recorded on one line, as `- a - b` for a list.
+  package static func of(spelling: String) -> String? {
+    let lines = spelling.hasPrefix("- ") ? "\n" + spelling.replacing(" - ", with: "\n- ") : spelling
+    return all(in: Array("value: \(lines)\n".utf8))?["value"]
+  }
+
+  /// The ways in which people and formatters write a value, each as a parameter's lines.
+  package static func spellings(of value: String) -> [[String]] {
+    let quotes: [(String) -> String] = [
+      { $0 }, { "'\($0.replacing("'", with: "''"))'" }, { PythonJSON.dump(.string($0)) ?? $0 },
+    ]
+    var found = quotes.map { [" " + $0(value)] }
+    let truths = [
+      "true": ["True", "TRUE", "yes", "on"], "false": ["False", "FALSE", "no", "off"],
+    ]
+    found += truths[value, default: []].map { [" " + $0] }
+    if case .list(let items)? = try? PythonJSON.load(value) {
+      for quote in quotes {
+        let texts = items.map { quote($0.shown) }
+        found += [", ", ","].map { [" [\(texts.joined(separator: $0))]"] }
+        found += ["", " ", "  ", "    "].map { indent in texts.map { "\(indent)- \($0)" } }
+      }
+    }
+    // Without quotes, some texts are another value.
+    return found.filter { lines in
+      let separator = lines.first?.drop { $0 == " " }.hasPrefix("- ") == true ? "\n" : ""
+      let file = "value:" + separator + lines.joined(separator: "\n") + "\n"
+      return all(in: Array(file.utf8))?["value"] == value
+    }
+  }
+
+  private static func text(of value: PythonValue) -> String? {
+    guard case .string(let text) = value else { return PythonJSON.dump(sorted(value)) }
+    guard ["[", "{"].contains(text.first), let json = try? PythonJSON.load(text) else {
+      return text
+    }
+    return PythonJSON.dump(sorted(json))
+  }
+
+  private static func sorted(_ value: PythonValue) -> PythonValue {
+    switch value {
+    case .list(let items): .list(items.map(sorted))
+    case .dictionary(let pairs):
+      .dictionary(
+        pairs.map { PythonPair(key: $0.key, value: sorted($0.value)) }
+          .sorted { $0.key.shown < $1.key.shown })
+    default: value
+    }
+  }
+}

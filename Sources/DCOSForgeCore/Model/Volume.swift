@@ -1,0 +1,50 @@
+/// Where a volume is.
+package struct VolumeID: Hashable, Sendable {
+  package var name: String
+  package var pool: String
+  /// The name of its hypervisor in the cluster file.
+  package var hypervisor: String
+
+  package init(_ name: String, in pool: String, on hypervisor: String) {
+    self.name = name
+    self.pool = pool
+    self.hypervisor = hypervisor
+  }
+}
+
+/// A volume as it is.
+package struct VolumeRecord: Hashable, Sendable {
+  package var name: String
+  /// The virtual size.
+  package var capacity: ByteCount
+  /// The space that it takes on the host.
+  package var allocation: ByteCount
+  /// When it was last written, in seconds since 1970; nil if libvirt does not say.
+  package var modified: Int64?
+
+  package init(name: String, capacity: ByteCount, allocation: ByteCount, modified: Int64?) {
+    self.name = name
+    self.capacity = capacity
+    self.allocation = allocation
+    self.modified = modified
+  }
+}
+
+/// A domain, whoever owns it, with the files that it needs.
+package struct DiskUser: Hashable, Sendable {
+  package var name: String
+  package var uuid: String
+  /// The disks of the running guest and of the definition, and their backing files.
+  package var paths: Set<String>
+
+  package init(name: String, uuid: String, paths: Set<String>) {
+    self.name = name
+    self.uuid = uuid
+    self.paths = paths
+  }
+}
+
+extension String {
+  /// The last component of a path.
+  package var fileName: String { split(separator: "/").last.map(String.init) ?? self }
+}

@@ -1,0 +1,54 @@
+package import ForgeEngine
+package import ForgeModel
+package import ForgePlanning
+
+/// The disks that retired agents, replaced VMs and restored snapshots have left.
+package struct KeptDisks: Sendable {
+  private let spec: ClusterSpec
+  private let context: ForgeContext
+
+  package init(_ spec: ClusterSpec, context: ForgeContext) {
+    self.spec = spec
+    self.context = context
+  }
+
+  /// Throws category `refused` while a pool that may hold some cannot be listed.
+  package func list() async throws(ForgeError) -> [KeptDisk] {
+    try disks(in: try await Holdings(of: spec, context: context).observed)
+  }
+
+  private func disks(in observed: ObservedCluster) throws(ForgeError) -> [KeptDisk] {
+    let identity = ClusterIdentity(spec)
+    for found in observed.hypervisors.values {
+      if let pool = identity.inactivePools(found).first { throw .inactivePool(pool) }
+    }
+    return observed.keptDisks.sorted {
+      ($0.node, $0.generation, $1.purpose) < ($1.node, $1.generation, $0.purpose)
+    }
+  }
+
+  /// Erases the kept disks of these names, each a volume's or a node's; nil selects all.
+  package func delete(_ names: [String]?, delegate: some RunDelegate) async throws {
+    let prepare: PlanRunner.Preparation = { () async throws(ForgeError) in
+      let holdings = try await Holdings(of: spec, context: context)
+      let chosen = try select(names, among: try disks(in: holdings.observed))
+      return holdings.prepare(.disks) { $0.plan(deleting: chosen) }
+    }
+    let prepared = try await prepare()
+    guard prepared.plan.hasChanges else { return }
+    try await PlanRunner(.disks, context: context, delegate: delegate)
+      .run(prepared, again: prepare).check()
+  }
+
+  private func select(_ names: [String]?, among disks: [KeptDisk]) throws(ForgeError) -> [KeptDisk]
+  {
+    guard let names else { return disks }
+    let known = Set(disks.flatMap { [$0.id.name, $0.node.description] })
+    if let name = names.first(where: { !known.contains($0) }) {
+      throw ForgeError(
+        .configuration, "is neither a kept disk nor a node that has one", on: name,
+        advice: "`dcosforge disks` lists them")
+    }
+    return disks.filter { names.contains($0.id.name) || names.contains($0.node.description) }
+  }
+}

@@ -1,0 +1,35 @@
+/// The commands that run plans, with the steps that each may run.
+package enum Command: String, CaseIterable, Sendable {
+  case up, wipe, repair, stop, start, restart, restore, snapshot, disks, destroy
+
+  private static let starting: Set<StepKind> = [
+    .network, .pool, .start, .reachable, .disks, .stepClock, .reactivate, .quorum, .health,
+  ]
+  private static let installing = starting.union([
+    .baseImage, .drain, .quorumGuard, .remove, .preparedLayer, .machine, .autostart, .preScripts,
+    .time, .prerequisites, .ipDetect, .reachPeers, .generate, .serve, .verifyServed, .fetch,
+    .preflight, .installMaster, .installAgent, .join, .postScripts,
+  ])
+  private static let upgrading: Set<StepKind> = [
+    .upgradeGate, .backup, .fetchPackages, .upgradeMasters, .upgradeAgent,
+  ]
+
+  package var kinds: Set<StepKind> {
+    switch self {
+    case .up: Self.installing.union(Self.upgrading).union([.rejoin, .restart, .retire])
+    // A node that an upgrade broke is wiped in its middle, and the upgrade goes on.
+    case .wipe: Self.installing.union(Self.upgrading)
+    case .repair: Self.installing.union([.stop, .resyncZooKeeper])
+    case .stop: [.stop]
+    case .start: Self.starting
+    case .restart: [.network, .pool, .restart, .health]
+    case .restore: [.stageBackup, .replaceData, .resumeServices, .quorum, .restoreUsers, .health]
+    case .snapshot:
+      [.network, .pool, .stop, .createSnapshot, .revertSnapshot, .deleteSnapshot, .start]
+    case .disks: [.deleteDisks]
+    case .destroy: [.destroy]
+    }
+  }
+
+  func may(_ kind: StepKind) -> Bool { kinds.contains(kind) }
+}

@@ -1,0 +1,95 @@
+package import ForgeModel
+
+/// Something that a step takes away: it is shown before the run, and nothing else may be taken.
+package struct Loss: Hashable, Sendable {
+  /// The worst first.
+  package enum Kind: String, CaseIterable, Sendable {
+    case erase, detach
+    case markGone = "mark-gone"
+    case powerOff = "power-off"
+    case interrupt
+
+    /// Whether the run itself does not bring it back.
+    package var isLasting: Bool { ![.powerOff, .interrupt].contains(self) }
+  }
+
+  package enum Object: Hashable, Sendable {
+    case vm
+    case disk(VolumeID)
+    /// One of ``DomainRecord/extraDevices``.
+    case device(String)
+    /// The node's part of a snapshot, by libvirt's name.
+    case snapshot(String)
+    /// What is on the node's disks, which themselves stay.
+    case data
+    /// The node's ID in Mesos.
+    case agent
+    case tasks
+    case services
+    /// The cluster's pool or network on a hypervisor.
+    case shared(String, hypervisor: String)
+
+    /// Its kind, and the name of one that has a name: `disk lxb001-1-0a1b2c3d.qcow2`.
+    package var name: String {
+      switch self {
+      case .vm: "vm"
+      case .disk(let volume): "disk \(volume.name)"
+      case .device(let name): "device \(name)"
+      case .snapshot(let name): "snapshot \(name)"
+      case .data: "data"
+      case .agent: "agent"
+      case .tasks: "tasks"
+      case .services: "services"
+      case .shared(let name, _): name
+      }
+    }
+  }
+
+  /// A loss without its words, which may differ between two plans.
+  package struct Key: Hashable, Sendable {
+    package var kind: Kind
+    package var object: Object
+    /// Nil for what all nodes share.
+    package var node: NodeName?
+
+    package init(_ kind: Kind, _ object: Object, of node: NodeName?) {
+      self.kind = kind
+      self.object = object
+      self.node = node
+    }
+  }
+
+  package var key: Key
+  /// What it is, without the node's name.
+  package var detail: String
+
+  package init(_ kind: Kind, _ object: Object, of node: NodeName?, _ detail: String) {
+    key = Key(kind, object, of: node)
+    self.detail = detail
+  }
+
+  /// The volume that is erased, if this is such a loss.
+  package var erasedDisk: VolumeID? {
+    if case .disk(let volume) = key.object, key.kind == .erase { volume } else { nil }
+  }
+}
+
+/// What the operator has agreed to lose in one command.
+package struct Consent: Sendable {
+  private let agreed: Set<Loss.Key>
+  /// Nobody attends the run, so that a later plan may go on to anything short of an erasure.
+  private let isUnattended: Bool
+
+  package init(to losses: [Loss], isUnattended: Bool = false) {
+    agreed = Set(losses.map(\.key))
+    self.isUnattended = isUnattended
+  }
+
+  /// The losses that the operator has not seen.
+  package func unseen(among losses: [Loss]) -> [Loss] { losses.filter { !agreed.contains($0.key) } }
+
+  /// Whether a later plan may have these losses.
+  package func covers(_ losses: [Loss]) -> Bool {
+    unseen(among: losses).allSatisfy { isUnattended && $0.key.kind != .erase }
+  }
+}

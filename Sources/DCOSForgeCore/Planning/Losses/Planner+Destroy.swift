@@ -1,0 +1,116 @@
+import ForgeModel
+import ForgeSupport
+
+/// The plans of `destroy` and `disks delete`.
+extension Planner {
+  /// One step for each hypervisor that has anything of the cluster.
+  package func destroyPlan(keepingImage: Bool) -> Plan {
+    var (steps, refusals) = ([PlannedStep](), [ForgeError]())
+    for name in spec.hypervisors.map(\.name) {
+      guard let found = observed.hypervisors[name] else { continue }
+      var step = step(.destroy, on: name, reason: "remove everything of the cluster")
+      step.losses =
+        owned.filter { $0.record.hypervisor == name }.flatMap { removal(of: $0, erases: true) }
+        + found.keptDisks.map(\.erasure) + sharedLosses(on: name, found, keepingImage)
+      if !step.losses.isEmpty { steps.append(step) }
+      refusals += destroyRefusals(on: name, found, keepingImage)
+    }
+    refusals += erasureRefusals(steps, besides: Set(owned.map(\.record.uuid)))
+    var plan = Plan(ordering: steps, refusals: refusals, warnings: [])
+    (plan.keepsImage, plan.needsConfirmation) = (keepingImage, true)
+    return plan
+  }
+
+  private func sharedLosses(
+    on name: String, _ found: ObservedHypervisor, _ keepingImage: Bool
+  ) -> [Loss] {
+    let networks = found.networks.filter { $0.uuid == blueprint.identity.networkUUID }
+    let pool = blueprint.identity.poolInventory(found, keepingImage: keepingImage)
+    let objects =
+      (pool.map { [("pool", $0)] } ?? []) + networks.map { ("network", "network \($0.name)") }
+    return objects.map { object, detail in
+      Loss(
+        .erase, .shared(object, hypervisor: name), of: nil,
+        detail + (name.isEmpty ? "" : " on \(name)"))
+    }
+  }
+
+  private func destroyRefusals(
+    on name: String, _ found: ObservedHypervisor, _ keepingImage: Bool
+  ) -> [ForgeError] {
+    let identity = blueprint.identity
+    let (all, own) = (found.poolContents?.all ?? [], Set(owned.map(\.record.uuid)))
+    let going = identity.volumesToDestroy(found, keepingImage: keepingImage)
+    var refusals =
+      identity.inactivePools(found).map(ForgeError.inactivePool)
+      + going.compactMap {
+        identity.useRefusal(
+          of: $0, in: found.poolContents?.path, by: diskUsers[name]?[$0] ?? [], besides: own)
+      }
+    if let contents = found.poolContents,
+      let refusal = blueprint.emptyPoolRefusal(contents, found.domains)
+    {
+      refusals.append(refusal)
+    }
+    let foreign = Set(all).subtracting(going).sorted()
+    if !keepingImage, !foreign.isEmpty {
+      refusals.append(
+        ForgeError(
+          .refused, "contains volumes not managed by this cluster", on: "pool \(identity.poolName)",
+          observed: foreign.joined(separator: ", "),
+          advice: "move them out of the pool directory, or keep the pool with --keep-image",
+          disposition: .final))
+    }
+    return refusals
+  }
+
+  /// Erases these kept disks.
+  package func plan(deleting disks: [KeptDisk]) -> Plan {
+    let steps = spec.hypervisors.compactMap { hypervisor -> PlannedStep? in
+      var step = step(.deleteDisks, on: hypervisor.name, reason: "selected for deletion")
+      step.losses = disks.filter { $0.id.hypervisor == hypervisor.name }.map(\.erasure)
+      return step.losses.isEmpty ? nil : step
+    }
+    let parts = snapshots.values.joined().sorted { $0.name < $1.name }
+    let needed = disks.compactMap { disk in
+      parts.first { $0.disks.contains { $0.fileName == disk.id.name } }.map {
+        ForgeError(
+          .refused, "is part of snapshot \($0.label)", on: disk.id.name,
+          advice: "delete that first: dcosforge snapshot delete \($0.label)")
+      }
+    }
+    var plan = Plan(
+      ordering: steps, refusals: erasureRefusals(steps, besides: []) + needed, warnings: [])
+    plan.needsConfirmation = true
+    return plan
+  }
+}
+
+extension ClusterIdentity {
+  /// The pools that may hold disks of the cluster, and cannot be listed.
+  package func inactivePools(_ found: ObservedHypervisor) -> [String] {
+    let named = dataPools(among: found.domains, volumes: found.poolContents?.all ?? [])
+    return found.pools.filter {
+      $0.uuid == poolUUID
+        ? found.poolContents == nil : named.contains($0.name) && found.dataPools[$0.name] == nil
+    }.map(\.name)
+  }
+
+  /// The volumes of the cluster's pool that `destroy` deletes, those of format 1 first.
+  func volumesToDestroy(_ found: ObservedHypervisor, keepingImage: Bool) -> [String] {
+    let all = found.poolContents?.all ?? []
+    return plainVolumes(among: all, domains: found.domains)
+      + all.filter { isOursByName($0) && !(keepingImage && Blueprint.isBase($0)) }
+  }
+
+  /// What `destroy` takes of the cluster's pool, in words; nil for nothing.
+  package func poolInventory(_ found: ObservedHypervisor, keepingImage: Bool) -> String? {
+    guard found.pools.contains(where: { $0.uuid == poolUUID }) else { return nil }
+    guard found.poolContents != nil else {
+      return "this cluster's volumes in pool \(poolName) (inactive)"
+    }
+    let count = volumesToDestroy(found, keepingImage: keepingImage).count
+    guard keepingImage else { return "pool \(poolName) with \(count.of("volume"))" }
+    return count == 0 ? nil : "\(count.of("volume")) of pool \(poolName)"
+  }
+}

@@ -1,0 +1,25 @@
+import DCOSForgeCore
+import ForgeEngine
+import ForgeModel
+import ForgePlanning
+import ForgeSimulation
+
+/// Says `--yes`, and tells the invariants what was shown.
+struct SimulatedOperator: RunDelegate {
+  let invariants: Invariants
+  let renew: @Sendable ([NodeName: Int]) throws(ForgeError) -> ClusterKeys
+
+  var isAttended: Bool { false }
+
+  func showRefusals(of plan: Plan) {}
+
+  func show(_ losses: [Loss]) { invariants.agree(to: losses) }
+
+  func confirm(_ plan: Plan) -> Bool { false }
+
+  func renewKeys(past generations: [NodeName: Int]) throws(ForgeError) -> ClusterKeys {
+    try renew(generations)
+  }
+
+  func supervise(_ run: @escaping Run) async throws -> RunReport { try await run { _ in } }
+}

@@ -1,0 +1,66 @@
+import ForgeEngine
+import ForgeModel
+import ForgePlanning
+import ForgeSimulation
+import ForgeSupport
+
+extension SimulationDriver {
+  /// An operator who has not noticed the accident runs two commands, the first perhaps cut short.
+  /// Once it is put right, `up` ends well, and every node that nobody wiped has its disk.
+  mutating func survive(_ accident: Accident) {
+    guard simulationRun.violation == nil else { return }
+    var draw = SeededGenerator(seed: simulationRun.scenario.seed, stream: "after the accident")
+    let nodes = rehearsal.spec.nodes.filter { $0.existing == nil }
+    let before = cluster.state
+    let putRight = cluster.suffer(accident)
+    invariants.note(accident, on: cluster)
+    mistake = accident
+
+    var wiped = nodes.last { $0.role.isAgent && $0.name != accident.node }?.name
+    if case .sharedDisk(let node) = accident { wiped = node }
+    let kill = draw.chance(percent: 30) ? 1 + draw.index(below: 12) : nil
+    let command = draw.index(below: 3)
+    if command == 0 || accident.node == wiped, let wiped {
+      wipe([wiped], .cluster(until: .health), kill.map { .killAtChange($0) })
+    } else {
+      wiped = nil
+      if command == 1 {
+        repair(cutShort: kill.map { .killAtChange($0) })
+      } else {
+        up(cutShort: kill.map { .killAtChange($0) })
+      }
+    }
+    up()
+
+    putRight()
+    invariants.note(nil, on: cluster)
+    // The new size is meant.
+    if case .attachedDisk = accident {} else { mistake = nil }
+    up()
+    mustHaveEndedWell()
+    let after = cluster.state
+    let moved = nodes.first {
+      $0.name != wiped && after.node($0.name)?.disk != before.node($0.name)?.disk
+    }
+    if let moved, simulationRun.violation == nil {
+      simulationRun.violation = "loss: \(moved.name) no longer runs on its disk"
+    }
+  }
+}
+
+extension WantedCluster {
+  /// With the part of an accident that is in the cluster file or the state directory.
+  func with(_ accident: Accident?) -> WantedCluster {
+    var wanted = self
+    switch accident {
+    case .missingLine(let node): wanted.spec.nodes.removeAll { $0.name == node }
+    case .foreignWipe(let node): wanted.keys.hosts[node]?.generation += 1
+    case .attachedDisk(let node):
+      guard let index = spec.nodes.firstIndex(where: { $0.name == node }) else { break }
+      let memory = spec.nodes[index].size.memory
+      wanted.spec.nodes[index].size.memory = ByteCount(bytes: memory.bytes - (1 << 20))
+    case .unmountedPool, .undefined, .missingVolume, .sharedDisk, nil: break
+    }
+    return wanted
+  }
+}

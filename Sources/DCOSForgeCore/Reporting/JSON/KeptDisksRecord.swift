@@ -1,0 +1,45 @@
+import ForgeEvents
+import ForgeModel
+package import ForgePlanning
+
+/// The kept disks of a cluster as a JSON value, schema 1.
+package struct KeptDisksRecord: Encodable, Sendable {
+  package struct Disk: Codable, Sendable {
+    package var name: String
+    package var pool: String
+    /// Absent with only one.
+    package var hypervisor: String?
+    package var node: String
+    package var generation: Int
+    /// `system disk`, or `data disk` with its mount point if that is known.
+    package var origin: String
+    /// The virtual size, and the space on the host.
+    package var size: Int64
+    package var used: Int64
+    /// When it was last written, ISO 8601 in UTC; absent if libvirt does not say.
+    package var modified: String?
+
+    init(_ disk: KeptDisk) {
+      (name, pool) = (disk.id.name, disk.id.pool)
+      hypervisor = disk.id.hypervisor.isEmpty ? nil : disk.id.hypervisor
+      (node, generation, origin) = (disk.node.description, disk.generation, disk.purpose)
+      (size, used) = (disk.volume.capacity.bytes, disk.volume.allocation.bytes)
+      modified = disk.volume.modified.map { EventRecord.iso($0 * 1000) }
+    }
+
+    enum CodingKeys: String, CodingKey {
+      case name, pool, hypervisor, node, generation, origin, modified
+      case size = "size_bytes", used = "used_bytes"
+    }
+  }
+
+  /// The version of this form.
+  package var schema = 1
+  package var cluster: String
+  package var disks: [Disk]
+
+  package init(cluster: String, _ disks: [KeptDisk]) {
+    self.cluster = cluster
+    self.disks = disks.map(Disk.init)
+  }
+}

@@ -1,0 +1,62 @@
+import ForgeModel
+import ForgePlanning
+
+/// Nothing is lost that was not shown and agreed. What is lost is read from the world, never from a
+/// plan.
+extension InvariantState {
+  /// Keeps what a VM that has been in use could lose.
+  mutating func noteHoldings(of domain: SimulatedWorld.Domain) {
+    guard domain.record.mark?.hasAnswered == true, let definition = domain.definition,
+      domain.record.mark?.preparesLayer == false
+    else { return }
+    let host = domain.record.hypervisor
+    devices[domain.record.name] = domain.record.extraDevices
+    let data = definition.dataVolumes.map { VolumeID($0.volume.name, in: $0.pool, on: host) }
+    for id in [VolumeID(definition.diskVolume, in: definition.pool, on: host)] + data {
+      dataVolumes[SimulatedWorld.volume(id.name, in: id.pool, on: host)] = id
+    }
+  }
+
+  mutating func loss(_ verb: String, _ object: String, _ world: SimulatedWorld) -> String? {
+    let volume = SimulatedWorld.key(object, on: hypervisor)
+    switch verb {
+    case "create-volume":
+      return dataVolumes[volume].map { "loss: a blank volume takes the place of \($0.name)" }
+    case "delete-volume":
+      return dataVolumes.removeValue(forKey: volume).flatMap { erasure(of: $0, world) }
+    case "remove-pool":
+      let left = dataVolumes.values.filter { $0.hypervisor == hypervisor && $0.pool == object }
+      return left.map(\.name).min().map { "loss: \($0) vanishes with its pool" }
+    case "destroy-domain", "shut-down-domain":
+      guard let domain = world.domains.named(object),
+        domain.disk.flatMap({ dataVolumes[$0] }) != nil
+      else { return nil }
+      return unagreed(.powerOff, .vm, of: domain.record.mark?.node)
+    case "define-domain", "undefine-domain":
+      let now = world.domains.named(object)?.record.extraDevices ?? []
+      let detached = devices.removeValue(forKey: object)?.filter { !now.contains($0) } ?? []
+      return detached.lazy.compactMap { [self] in
+        unagreed(.detach, .device($0), of: node(of: object))
+      }.first
+    default: return nil
+    }
+  }
+
+  private func erasure(of volume: VolumeID, _ world: SimulatedWorld) -> String? {
+    let user = world.domains.values.first { domain in
+      domain.record.extraDevices.contains { $0.fileName == volume.name }
+    }
+    if let user { return "loss: \(volume.name) is erased although \(user.record.name) uses it" }
+    let owner = identity.owner(of: volume.name)
+    guard act == .destroy || owner.map(going.contains) == true else {
+      return "loss: \(volume.name) is erased, but nobody wiped its node"
+    }
+    return unagreed(.erase, .disk(volume), of: owner)
+  }
+
+  func unagreed(_ kind: Loss.Kind, _ object: Loss.Object, of node: NodeName?) -> String? {
+    guard !agreed.contains(Loss.Key(kind, object, of: node)) else { return nil }
+    return
+      "loss: \(kind.rawValue) \(object.name) of \(node?.description ?? spec.name) was not shown"
+  }
+}

@@ -1,0 +1,44 @@
+import ForgeClusterAccess
+import ForgeEngine
+import ForgeModel
+import ForgePlanning
+import ForgePorts
+import ForgeSupport
+
+/// Creates, reverts to or deletes every VM's part of a snapshot.
+struct SnapshotStep: Step {
+  enum Action { case create, revert, delete }
+
+  let action: Action
+  /// libvirt's name.
+  let name: String
+
+  /// The most calls under way: the wait for its turn counts towards the limit of each.
+  private static let atOnce = 16
+
+  func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
+    let domains = try await context.forge.hypervisors.domains()
+    let vms = context.blueprint.identity.owned(among: domains)
+    let byNode = Dictionary(vms.map { ($0.mark.node, $0) }) { first, _ in first }
+    let nodes = context.spec.nodes.filter { byNode[$0.name] != nil }
+    let results = await context.connections.onEach(nodes, atOnce: Self.atOnce) {
+      (node) async throws(ForgeError) in
+      if let vm = byNode[node.name] { try await run(on: vm, context) }
+    }
+    for node in nodes { try results[node.name]?.get() }
+    return .changed(vms.count.of("VM"))
+  }
+
+  private func run(on vm: Provisioner.VM, _ context: StepContext) async throws(ForgeError) {
+    switch action {
+    case .create:
+      try await context.forge.hypervisors.named(vm.record.hypervisor)
+        .createSnapshot(name, uuid: vm.record.uuid)
+    case .revert:
+      // It detaches the data disks that were added since.
+      try await context.machines.recordDataPools(of: vm)
+      try await context.gate.revert(vm.record, to: name)
+    case .delete: try await context.gate.delete(snapshot: name, of: vm.record)
+    }
+  }
+}
