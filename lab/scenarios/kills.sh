@@ -33,6 +33,7 @@ counted() {
   local node
   [ "$(virsh -q list --all --name | sed -n "/^dcos-lab-/p;/^dcosforge-lease/p" | sort)" = \
     "$(printf "dcos-lab-%s\n" "${nodes[@]}" | sort)" ]
+  dcosforge disks delete --all --yes >/dev/null # of the VMs that `up --yes` has replaced
   virsh -q pool-refresh "$pool" # libvirt learns of a console log by looking
   virsh -q vol-list "$pool" | awk '$1 !~ /^prepared-/ { print $1 }' >"$work/volumes"
   for node in "${nodes[@]}"; do
