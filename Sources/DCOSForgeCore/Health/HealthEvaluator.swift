@@ -203,8 +203,10 @@ extension HealthEvaluator {
 }
 
 extension HealthReport {
-  /// How etcd answers; nil unless its unit is active, which it stays when etcd hangs or loses its
-  /// quorum. The unit decides, not the version: that differs between masters during an upgrade.
+  /// How etcd answers; nil unless its unit is active.
+  ///
+  /// The unit stays active when etcd hangs or loses its quorum. It decides, not the version: that
+  /// differs between masters during an upgrade.
   var etcd: Observation? {
     guard units["dcos-etcd.service"]?.active == "active" else { return nil }
     guard let answer = probes[.etcd] else { return .unknown("etcd timed out") }

@@ -6,6 +6,7 @@ import ForgeSupport
 
 extension SimulationDriver {
   /// An operator who has not noticed the accident runs two commands, the first perhaps cut short.
+  ///
   /// Once it is put right, `up` ends well, and every node that nobody wiped has its disk.
   mutating func survive(_ accident: Accident) {
     guard simulationRun.violation == nil else { return }

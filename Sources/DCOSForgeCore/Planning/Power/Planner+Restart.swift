@@ -65,6 +65,8 @@ extension Planner {
     }
   }
 
+  /// What a new size means for agents in Mesos.
+  ///
   /// Mesos keeps an agent's ID only if no resource shrinks (reconfiguration_policy=additive), and
   /// more vCPUs cost the kernel memory. It recovers reservations and volumes under any ID
   /// (`Slave::recover`).
