@@ -19,7 +19,11 @@ mesos_call() {
       "reservations": [{"type": "DYNAMIC", "role": "kafka"}]'"${3-}}]"
 }
 
-has_volume() { resources $address "agent['reserved_resources_full']" | grep log-1; }
+has_volume() {
+  http "http://$(mesos_leader):5050/master/slaves" |
+    json "agent['reserved_resources_full'] for agent in doc['slaves'] if agent['active']" |
+    grep log-1
+}
 
 cut_power() {
   local name
