@@ -74,8 +74,12 @@ stage_tasks() {
   expect 0 "a task runs on each host" until_true 300 tasks_run_on_both
 }
 
-# status_at HOST STATUS
-status_at() { exits "$2" at "$1" dcosforge status --node-timeout 30s >"$work/status" 2>&1; }
+# status_at HOST STATUS: without the SSH control sockets, which would lead to the other host's side.
+status_at() {
+  install -d -m 700 "/tmp/dcosforge-$UID"
+  exits "$2" at "$1" unshare --mount sh -c "mount -t tmpfs -o mode=700 own /tmp/dcosforge-$UID &&
+    exec dcosforge status --node-timeout 30s" >"$work/status" 2>&1
+}
 
 # verdict_at HOST STATUS LOST-HOST
 verdict_at() {
