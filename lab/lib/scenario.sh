@@ -139,7 +139,8 @@ start_sshd() {
     [ -e "$keys/$name" ] || ssh-keygen -q -t ed25519 -N '' -f "$keys/$name"
   done
   "${@:2}" /usr/sbin/sshd -E "$keys/log" -f /dev/null -h "$keys/host" -o ListenAddress="$1" \
-    -o AuthorizedKeysFile="$keys/user.pub" -o StrictModes=no -o PidFile="$keys/$1.pid"
+    -o AuthorizedKeysFile="$keys/user.pub" -o StrictModes=no -o PidFile="$keys/$1.pid" \
+    -o SetEnv=SHLVL=2 # bash then skips the developer's .bashrc
   echo "$1 $(<"$keys/host.pub")" >>"$keys/known"
 }
 

@@ -24,6 +24,8 @@ import Testing
     """
 
   /// Begins sshd for two of the seven nodes, then runs the rest of its arguments.
+  ///
+  /// With `SHLVL` set, bash reads no `.bashrc`, which can block for longer than a command may take.
   private static let script = """
     exe=$1 hostile=$2 address=$3 measure=$4
     shift 4
@@ -40,7 +42,7 @@ import Testing
     begin() {
       printf '%s\\n' "ListenAddress $2" "HostKey $PWD/s/north/hosts/$1-1" 'StrictModes no' \\
         "AuthorizedKeysFile $PWD/authorized" 'UsePAM no' 'PidFile none' 'PermitRootLogin yes' \\
-        "ForceCommand /bin/sh $PWD/$3" >"$1.conf"
+        'SetEnv SHLVL=2' "ForceCommand /bin/sh $PWD/$3" >"$1.conf"
       /usr/sbin/sshd -D -e -f "$PWD/$1.conf" 2>"$1.log" &
       until grep -q 'Server listening' "$1.log"; do sleep 0.02; done
     }
