@@ -27,6 +27,9 @@ extension InstallSandbox {
                 self.send_error(404)
             elif self.path == "/capabilities" and self.headers["Accept"] != CAPABILITIES:
                 self.send_error(400)
+            elif body.startswith(b"unavailable ") and (left := int(body.split()[1])):
+                open(name, "w").write(f"unavailable {left - 1}")
+                self.send_error(503)
             elif body.startswith(b"redirect "):
                 self.send_response(307)
                 self.send_header("Location", "//" + body.split()[1].decode() + \#

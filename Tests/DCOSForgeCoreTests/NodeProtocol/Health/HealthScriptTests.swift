@@ -55,6 +55,14 @@ import Testing
     #expect(part?.state == .ok, "\(String(describing: part))")
   }
 
+  @Test(arguments: [(1, HealthState.ok), (9, .fail)])
+  func etcdIsUnhealthyOnlyIfItSaysSoAgain(failures: Int, state: HealthState) async throws {
+    try systemd(wants: ["dcos-etcd.service": "active running"], release: "2.2.1")
+    try sandbox.answer("10.1.1.49:2379", "/health", "unavailable \(failures)")
+    let servers = try cosmos() + sandbox.start("http", "10.1.1.49:2379")
+    #expect(try await health(before: servers)[.otherUnits]?.state == state)
+  }
+
   /// 1.12.4 has no dcos-diagnostics-mesos-state, and a site may add units of its own.
   @Test func theUnitsAreThoseThatTheTargetWants() async throws {
     try systemd(wants: ["dcos-cosmos.service": "active running"], release: "1.12.4")

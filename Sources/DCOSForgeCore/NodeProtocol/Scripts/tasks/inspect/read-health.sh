@@ -71,8 +71,19 @@ print_probes() {
       *) keep_fields "$work/probe.$name.body" "${probe_fields[index]}" ;;
     esac
     json_fetched probe "probe.$name" "$bytes" name "$name"
-    unset "probe_names[index]"
+    [[ $name == etcd ]] && retry_etcd "${probe_urls[index]}" || unset "probe_names[index]"
   done
+}
+
+# retry_etcd URL: etcd also answers 503 when a single read took over a second (`checkHealth` in
+# etcdhttp/metrics.go), as on a busy master. The last record counts.
+retry_etcd() {
+  local code
+  read -r code _ <"$work/probe.etcd.meta"
+  [[ $code == 503 && -z ${retried-} ]] || return 1
+  retried=1
+  : >"$work/probe.etcd.status"
+  start probes.etcd fetch probe.etcd 3 "$1" --retry 2 --retry-delay 1
 }
 
 # keep_fields FILE PATTERN: reduces a flat JSON object of numbers to the fields whose names match.
