@@ -19,6 +19,19 @@ def shorten_pings(node):
     node.run("sh", "-efc", script).check_returncode()
 
 
+def znode(node, path, *value):
+    """The text of a znode, as seen on a master; with a value, it is replaced first."""
+    script = (
+        "import sys; sys.path.insert(0, sys.argv[1]); from standin import zookeeper\n"
+        "session = zookeeper.Session(['127.0.0.1'])\n"
+        "for value in sys.argv[3:]: session.set(sys.argv[2], value.encode())\n"
+        "print(session.get(sys.argv[2]).decode(), end='')"
+    )
+    done = node.run("python3", "-Bc", script, f"{world.RELEASE}/node", path, *value)
+    assert done.returncode == 0, done.stderr
+    return done.stdout
+
+
 class Cluster(unittest.TestCase):
     @classmethod
     def setUpClass(cls):

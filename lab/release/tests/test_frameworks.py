@@ -135,12 +135,16 @@ class ThreeMasters(Frameworks):
 
     def test_03_idle_frameworks_get_no_offers(self) -> None:
         self.deploy()
-        time.sleep(2)  # for offers that were under way
         declined = "master/messages_decline_offers"
-        before = self.mesos("/metrics/snapshot")[declined]
-        time.sleep(12)  # longer than a declined offer is withheld
-        metrics = self.mesos("/metrics/snapshot")
-        self.assertEqual((metrics[declined], metrics["master/outstanding_offers"]), (before, 0))
+
+        def is_quiet() -> bool:
+            before = self.mesos("/metrics/snapshot")[declined]
+            time.sleep(12)  # longer than a declined offer is withheld
+            metrics = self.mesos("/metrics/snapshot")
+            return (metrics[declined], metrics["master/outstanding_offers"]) == (before, 0)
+
+        # After it subscribes, Marathon searches offers for leftover reservations for a minute.
+        world.wait_for("no offers", is_quiet, 90)
 
     def test_04_only_the_role_slave_public_reaches_a_public_agent(self) -> None:
         self.deploy(None, instances=3, constraints=[["hostname", "UNIQUE"]])

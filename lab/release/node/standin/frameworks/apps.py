@@ -6,14 +6,17 @@ import time
 from typing import NamedTuple, NotRequired, TypedDict
 
 from .. import node, zookeeper
+from . import volumes
 from .driver import Json
-from .offers import TaskSpec
+from .offers import Allocation, Offer, TaskSpec
 from .scheduler import FINISHED, RUNNING, Scheduler, Task
 from .service import ApiError, invalid, timestamp, validate_run, with_defaults
 
 KEPT_VERSIONS = 10
 BACKOFF_STATES = (FINISHED, "TASK_FAILED", "TASK_ERROR")
 VIABLE_SECONDS = 60  # a task that ran this long resets the backoff
+RESERVATION_SECONDS = 60  # for a new reservation to be offered; Marathon waits 20 s
+CLEAN_UP_SECONDS = 60  # how long offers are searched for leftover reservations
 # Marathon returns these, and ignores them in a new app.
 READ_ONLY = (
     "version",
@@ -80,12 +83,16 @@ def parse_id(given: str) -> str:
 
 def parse_app(given: Json) -> Json:
     """Returns the definition with its defaults, or raises ApiError."""
-    spec = with_defaults({key: given[key] for key in given if key not in READ_ONLY}, DEFAULTS)
+    given = given | {"container": volumes.parse_container(given.get("container"))}
+    defaults = DEFAULTS | (volumes.RESIDENT_DEFAULTS if volumes.of_app(given) else {})
+    spec = with_defaults({key: given[key] for key in given if key not in READ_ONLY}, defaults)
+    if volumes.of_app(spec):
+        volumes.validate_resident(spec)
     spec["id"] = parse_id(spec["id"])
     if spec.get("uris") and spec["fetch"]:
         raise invalid("/uris", "may not be set in conjunction with fetch")
     validate_run(spec)
-    if spec["container"] not in (None, {"type": "MESOS"}) or spec["fetch"] or spec["healthChecks"]:
+    if spec["fetch"] or spec["healthChecks"]:
         raise invalid("/", "the stand-in runs plain commands: no images, URIs or health checks")
     if not all(isinstance(one, dict) for one in spec["portDefinitions"]):
         raise invalid("/portDefinitions", "must hold objects")
@@ -111,17 +118,26 @@ def _host_pattern(constraint: object) -> re.Pattern[str]:
     raise ValueError("the stand-in supports UNIQUE, CLUSTER and LIKE on hostname")
 
 
+def instance_of(task: Task) -> str:
+    """The id of a task with volumes is that of its instance, and the number of the launch."""
+    return task["id"].rpartition(".")[0]
+
+
 class AppScheduler(Scheduler):
     def __init__(self, session: zookeeper.Session, info: Json) -> None:
         super().__init__(session, info)
         self.apps: dict[str, App] = self.state.setdefault("apps", {})
         self.deployments: dict[str, Json] = self.state.setdefault("deployments", {})  # by app id
         self.groups: dict[str, Json] = self.state.setdefault("groups", {})  # the posted ones
+        self.instances: dict[str, volumes.Instance] = self.state.setdefault("instances", {})
         self.backoffs: dict[str, Backoff] = {}
+        self._clean_up_until = 0.0
 
     def put(self, spec: Json, *, force: bool, restart: bool = False) -> Json:
         """Creates or updates an app, and returns its deployment."""
         old = self.apps.get(spec["id"])
+        if old:
+            volumes.validate_update(old["spec"], spec)
         action, config_version = "RestartApplication" if old else "StartApplication", None
         if old and not restart and old["spec"] | {"instances": spec["instances"]} == spec:
             action, config_version = "ScaleApplication", old["config_version"]
@@ -139,7 +155,17 @@ class AppScheduler(Scheduler):
     def delete(self, app_id: str, *, force: bool) -> Json:
         deployment = self._deploy(app_id, "StopApplication", force)
         del self.apps[app_id]
+        for instance_id in self._instances_of(app_id):
+            self.forget(instance_id)
         return deployment
+
+    def forget(self, instance_id: str) -> None:
+        """Gives up an instance. Its volumes are destroyed when they are next offered."""
+        if self.instances.pop(instance_id, None):
+            self.expect_leftovers()
+
+    def _instances_of(self, app_id: str) -> dict[str, volumes.Instance]:
+        return {key: one for key, one in self.instances.items() if one["owner"] == app_id}
 
     def check_unlocked(self, app_id: str, force: bool) -> None:
         if app_id in self.deployments and not force:
@@ -194,11 +220,73 @@ class AppScheduler(Scheduler):
         return specs
 
     def may_place(self, spec: TaskSpec, hostname: str) -> bool:
-        taken = any(task["host"] == hostname for task in self._current_tasks(self.apps[spec.owner]))
+        hosts = [task["host"] for task in self._current_tasks(self.apps[spec.owner])]
+        hosts += [one["host"] for one in self._instances_of(spec.owner).values()]
+        taken = hostname in hosts
         return all(
             _host_pattern(constraint).fullmatch(hostname) and not (taken and "UNIQUE" in constraint)
             for constraint in spec.run["constraints"]
         )
+
+    def waits_for(self, task: Task) -> bool:
+        return instance_of(task) in self.instances and not task["killed"]
+
+    def demand(self) -> list[str]:
+        cleaning = self._clean_up_until > time.time()
+        return super().demand() + ([f"clean-up {self._clean_up_until}"] if cleaning else [])
+
+    def expect_leftovers(self) -> None:
+        self._clean_up_until = time.time() + CLEAN_UP_SECONDS
+
+    def clean_up(self, offer: Offer) -> list[Json]:
+        """As Marathon's OfferMatcherReconciler, frees what it reserved for unknown instances."""
+        operations = []
+        for instance_id, resources in offer.reservations(self.framework_id).items():
+            if instance_id not in self.instances:
+                node.log(f"Removing the reservation and volumes of unknown instance {instance_id}")
+                operations += volumes.release(resources)
+        return operations
+
+    def place(self, spec: TaskSpec, offer: Offer) -> list[Json]:
+        if not volumes.of_app(spec.run):
+            return super().place(spec, offer)
+        return self._launch_on_reservation(spec, offer) or self._reserve(spec, offer)
+
+    def _launch_on_reservation(self, spec: TaskSpec, offer: Offer) -> list[Json]:
+        busy = {instance_of(task) for task in self.tasks_of(spec.owner)}
+        if len(busy) >= spec.run["instances"]:
+            return []
+        offered = offer.reservations(self.framework_id)
+        for instance_id, instance in self._instances_of(spec.owner).items():
+            resources = offered.get(instance_id, [])
+            if instance_id not in busy and volumes.ids(resources) == set(instance["volume_ids"]):
+                instance["launches"] += 1
+                task_id = f"{instance_id}.{instance['launches']}"
+                return [self.launch(task_id, spec, offer, Allocation(resources, instance["ports"]))]
+        return []
+
+    def _reserve(self, spec: TaskSpec, offer: Offer) -> list[Json]:
+        enough = len(self._instances_of(spec.owner)) >= spec.run["instances"]
+        if enough or not self.framework_id or not self.may_place(spec, offer.hostname):
+            return []
+        wanted = {
+            f"{spec.id_prefix}#{one['containerPath']}#{node.new_id()}": one
+            for one in volumes.of_app(spec.run)
+        }
+        disk = spec.run["disk"] + sum(one["persistent"]["size"] for one in wanted.values())
+        allocation = offer.allocate(spec._replace(run=spec.run | {"disk": disk}))
+        if allocation is None:
+            return []
+        instance_id = f"{spec.id_prefix}.{node.new_id()}"
+        self.instances[instance_id] = volumes.Instance(
+            owner=spec.owner,
+            host=offer.hostname,
+            ports=allocation.ports,
+            volume_ids=list(wanted),
+            reserved_at=time.time(),
+            launches=0,
+        )
+        return volumes.reserve(self.framework_id, instance_id, allocation.resources, wanted)
 
     def task_ended(self, task: Task, status: Json) -> None:
         app, now = self.apps.get(task["owner"]), time.time()
@@ -232,7 +320,13 @@ class AppScheduler(Scheduler):
             if self._is_deployed(app_id):
                 del self.deployments[app_id]
         now = time.time()
-        return min((one.until for one in self.backoffs.values() if one.until > now), default=None)
+        deadlines = [self._clean_up_until, *(one.until for one in self.backoffs.values())]
+        for instance_id, instance in list(self.instances.items()):
+            if not instance["launches"]:  # Mesos drops a failed RESERVE silently
+                deadlines.append(instance["reserved_at"] + RESERVATION_SECONDS)
+                if deadlines[-1] <= now:
+                    self.forget(instance_id)
+        return min((one for one in deadlines if one > now), default=None)
 
     def _kill_surplus(self, app: App) -> None:
         """Scales down, and kills outdated tasks as far as minimumHealthCapacity allows."""
@@ -241,6 +335,8 @@ class AppScheduler(Scheduler):
             self.kill(task)
         alive = [task for task in self.tasks_of(spec["id"]) if not task["killed"]]
         minimum = math.ceil(spec["instances"] * spec["upgradeStrategy"]["minimumHealthCapacity"])
+        if volumes.of_app(spec):  # a replacement needs the volume of the task it replaces
+            minimum = min(minimum, spec["instances"] - 1)
         spare = sum(task["state"] == RUNNING for task in alive) - minimum
         for task in alive:
             if task not in current and (task["state"] != RUNNING or spare > 0):

@@ -5,7 +5,7 @@ import time
 from posixpath import dirname
 
 from .. import mesos, node, web, zookeeper
-from .apps import App, AppScheduler, Backoff, parse_app, parse_id
+from .apps import App, AppScheduler, Backoff, instance_of, parse_app, parse_id
 from .driver import Json
 from .scheduler import FAILOVER_SECONDS, RUNNING, STAGING, STARTING, Task
 from .service import (
@@ -18,9 +18,9 @@ from .service import (
     timestamp,
     with_defaults,
 )
+from .volumes import PRINCIPAL, ROLE
 
 PORT = 8080
-ROLE = "slave_public"  # DC/OS reserves the resources of public agents for this role
 APP_PATH = re.compile(r"/v2/apps/?(/[^/].*?)(?:/(tasks|versions|restart)(?:/([^/]+))?)?")
 PAGE = """<!doctype html><title>Marathon (stand-in)</title><h1>Marathon</h1>
 <p>Stand-in of a lab; not Marathon.</p><pre id="s"></pre><script>
@@ -120,12 +120,19 @@ def deployment_result(deployment: Json, status: int = 200) -> web.Message:
 
 
 def kill_tasks(scheduler: AppScheduler, tasks: list[Task], request: web.Message) -> web.Message:
-    """The tasks are replaced, unless ?scale=true lowers the instance counts."""
+    """The tasks are replaced, unless ?scale=true lowers the instance counts.
+
+    With ?wipe=true they lose their volumes.
+    """
+    if flag(request, "scale") and flag(request, "wipe"):
+        raise ApiError(400, "You cannot use scale and wipe at the same time.")
     owners = [task["owner"] for task in tasks if not task["killed"] and flag(request, "scale")]
     for app_id in owners:
         scheduler.check_unlocked(app_id, flag(request, "force"))
     for task in tasks:
         scheduler.kill(task)
+        if flag(request, "wipe"):
+            scheduler.forget(instance_of(task))
     response = json_response({"tasks": [task_view(task) for task in tasks]})
     for app_id in set(owners):
         spec = scheduler.apps[app_id]["spec"]
@@ -193,7 +200,7 @@ class Marathon(Service[AppScheduler]):
         return str(self.settings["components"]["marathon"])
 
     def make_scheduler(self, session: zookeeper.Session, info: Json) -> AppScheduler:
-        identity = {"name": "marathon", "role": ROLE, "principal": "dcos_marathon"}
+        identity = {"name": "marathon", "role": ROLE, "principal": PRINCIPAL}
         return AppScheduler(session, info | identity)
 
     def no_leader(self) -> web.Message:

@@ -7,6 +7,7 @@ from typing import NamedTuple
 from .driver import Json
 
 SCALARS = ("cpus", "mem", "disk", "gpus")
+FRAMEWORK_LABEL, INSTANCE_LABEL = "marathon_framework_id", "marathon_task_id"
 
 
 class TaskSpec(NamedTuple):
@@ -37,9 +38,24 @@ class Offer:
         self._resources: list[Json] = offer.get("resources", [])
         self._used_ports: set[int] = set()
 
+    def reservations(self, framework_id: str | None) -> dict[str, list[Json]]:
+        """The resources that this Marathon has reserved, by instance id."""
+        found: dict[str, list[Json]] = {}
+        for resource in self._resources:
+            labels = _labels(resource)
+            if INSTANCE_LABEL in labels and labels.get(FRAMEWORK_LABEL) == framework_id:
+                found.setdefault(labels[INSTANCE_LABEL], []).append(resource)
+        return found
+
     def allocate(self, spec: TaskSpec) -> Allocation | None:
         """Takes the task's resources out of the offer, or nothing if it does not fit."""
-        usable = [one for one in self._resources if one.get("role", "*") in spec.roles]
+        usable = [
+            one
+            for one in self._resources
+            if one.get("role", "*") in spec.roles
+            and "disk" not in one
+            and INSTANCE_LABEL not in _labels(one)
+        ]
         scalars = []
         for name in SCALARS:
             if amount := spec.run[name]:
@@ -71,6 +87,11 @@ class Offer:
             resource["scalar"] = {"value": round(resource["scalar"]["value"] - amount, 3)}
         self._used_ports.update(ports)
         return Allocation(parts, list(ports))
+
+
+def _labels(resource: Json) -> dict[str, str]:
+    labels = resource.get("reservation", {}).get("labels", {}).get("labels", [])
+    return {one["key"]: one.get("value", "") for one in labels}
 
 
 def _ports(resource: Json) -> "itertools.chain[int]":

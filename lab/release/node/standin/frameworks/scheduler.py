@@ -10,15 +10,17 @@ from typing import NoReturn, TypedDict
 
 from .. import node, zookeeper
 from .driver import Driver, Json
-from .offers import Offer, TaskSpec, task_info
+from .offers import Allocation, Offer, TaskSpec, task_info
 
 STAGING, STARTING, RUNNING = "TASK_STAGING", "TASK_STARTING", "TASK_RUNNING"
-FINISHED = "TASK_FINISHED"
+FINISHED, UNREACHABLE = "TASK_FINISHED", "TASK_UNREACHABLE"
 # Every other state ends a task here. That includes TASK_UNREACHABLE, as with Marathon's default
 # unreachableStrategy: the task is replaced at once, and killed if its agent comes back.
+# Scheduler.waits_for() makes exceptions.
 ACTIVE_STATES = (STAGING, STARTING, RUNNING, "TASK_KILLING")
 FAILOVER_SECONDS = 7 * 24 * 3600  # Marathon's default
 REFUSE_SECONDS = 10
+EARLY_HEARTBEATS, RECONCILE_HEARTBEATS = 12, 40  # of 15 s each
 
 
 class Task(TypedDict):
@@ -50,6 +52,7 @@ class Scheduler(abc.ABC):
         self._demand: list[str] | None = None  # as of the last REVIVE or SUPPRESS
         self._timer: threading.Timer | None = None
         self._deadline: float | None = None
+        self._heartbeats = 0  # of this subscription
 
     @abc.abstractmethod
     def pending(self) -> list[TaskSpec]:
@@ -65,6 +68,44 @@ class Scheduler(abc.ABC):
 
     def may_place(self, spec: TaskSpec, hostname: str) -> bool:
         return True
+
+    def waits_for(self, task: Task) -> bool:
+        """Whether the task is kept while it is unreachable."""
+        return False
+
+    def demand(self) -> list[str]:
+        """What offers are wanted for. A change revives them, and an empty list suppresses them."""
+        return [spec.owner for spec in self.pending()]
+
+    def expect_leftovers(self) -> None:  # noqa: B027
+        """Called when Mesos may hold resources that the stored state does not account for."""
+
+    def clean_up(self, offer: Offer) -> list[Json]:
+        """The operations that free such resources."""
+        return []
+
+    def place(self, spec: TaskSpec, offer: Offer) -> list[Json]:
+        """The operations that this offer allows for a pending task."""
+        if self.may_place(spec, offer.hostname) and (allocation := offer.allocate(spec)):
+            return [self.launch(f"{spec.id_prefix}.{node.new_id()}", spec, offer, allocation)]
+        return []
+
+    def launch(self, task_id: str, spec: TaskSpec, offer: Offer, allocation: Allocation) -> Json:
+        """Records the task, and returns its operation."""
+        self.tasks[task_id] = Task(
+            id=task_id,
+            owner=spec.owner,
+            version=spec.version,
+            agent_id=offer.agent_id,
+            host=offer.hostname,
+            ports=allocation.ports,
+            state=STAGING,
+            staged_at=time.time(),
+            started_at=None,
+            killed=False,
+        )
+        info = task_info(task_id, spec, offer, allocation)
+        return {"type": "LAUNCH", "launch": {"task_infos": [info]}}
 
     @property
     def framework_id(self) -> str | None:
@@ -91,7 +132,7 @@ class Scheduler(abc.ABC):
         with self._lock:
             yield
             self._set_timer(self.converge())
-            demand = [spec.owner for spec in self.pending()]
+            demand = self.demand()
             if demand != self._demand:
                 self._call("REVIVE" if demand else "SUPPRESS")
                 self._demand = demand
@@ -141,14 +182,15 @@ class Scheduler(abc.ABC):
                 case "UPDATE":
                     self._on_update(event["update"]["status"])
                 case "HEARTBEAT":
-                    self._retry()
+                    self._on_heartbeat()
                 case "ERROR":
                     self._on_error(event["error"]["message"])
 
     def _on_subscribed(self, framework_id: str) -> None:
         node.log(f"Subscribed as framework {framework_id}")
         self.state["framework_id"] = framework_id
-        self._demand = None
+        self._demand, self._heartbeats = None, 0
+        self.expect_leftovers()
         self._unconfirmed = set(self.tasks)
         self._call("RECONCILE", {"tasks": []})  # reports the tasks that only Mesos knows
         self._retry()
@@ -162,28 +204,22 @@ class Scheduler(abc.ABC):
             if task["killed"]:
                 self.kill(task)
 
+    def _on_heartbeat(self) -> None:
+        self._heartbeats += 1
+        # An agent that reregisters after we subscribed may bring tasks that only Mesos knows.
+        if self._heartbeats <= EARLY_HEARTBEATS or self._heartbeats % RECONCILE_HEARTBEATS == 0:
+            self._call("RECONCILE", {"tasks": []})
+        self._retry()
+
     def _on_offer(self, offer: Offer) -> None:
-        launches = []
+        operations = self.clean_up(offer)
         for spec in self.pending():
-            if self.may_place(spec, offer.hostname) and (allocation := offer.allocate(spec)):
-                task_id = f"{spec.id_prefix}.{node.new_id()}"
-                launches.append(task_info(task_id, spec, offer, allocation))
-                self.tasks[task_id] = Task(
-                    id=task_id,
-                    owner=spec.owner,
-                    version=spec.version,
-                    agent_id=offer.agent_id,
-                    host=offer.hostname,
-                    ports=allocation.ports,
-                    state=STAGING,
-                    staged_at=time.time(),
-                    started_at=None,
-                    killed=False,
-                )
-        reply = {"offer_ids": [offer.id], "filters": {"refuse_seconds": REFUSE_SECONDS}}
-        if launches:
-            launch = {"type": "LAUNCH", "launch": {"task_infos": launches}}
-            self._call("ACCEPT", reply | {"operations": [launch]})
+            operations += self.place(spec, offer)
+        # What was just reserved must be offered again at once.
+        seconds = 0 if any(one["type"] == "RESERVE" for one in operations) else REFUSE_SECONDS
+        reply = {"offer_ids": [offer.id], "filters": {"refuse_seconds": seconds}}
+        if operations:
+            self._call("ACCEPT", reply | {"operations": operations})
         else:
             self._call("DECLINE", reply)
 
@@ -197,13 +233,14 @@ class Scheduler(abc.ABC):
             if state in ACTIVE_STATES:
                 node.log(f"Killing unknown task {task_id}")
                 self._call("KILL", {"task_id": status["task_id"]})
+                self.expect_leftovers()
             return
         if state != task["state"]:
             node.log(f"Task {task_id}: {state} {status.get('message', '')}".rstrip())
         task["state"] = state
         if state == RUNNING and not task["started_at"]:
             task["started_at"] = time.time()
-        if state not in ACTIVE_STATES:
+        if state not in ACTIVE_STATES and not (state == UNREACHABLE and self.waits_for(task)):
             del self.tasks[task_id]
             self.task_ended(task, status)
 

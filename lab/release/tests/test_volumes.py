@@ -1,0 +1,135 @@
+"""Marathon's persistent volumes in real Mesos, and what older data in ZooKeeper do to them."""
+
+import os
+import signal
+import unittest
+
+import clusters
+import test_frameworks
+import world
+from clusters import APP
+from test_frameworks import APP_PATH
+
+VOLUMES = "/var/lib/mesos/slave/volumes/roles/slave_public"
+VOLUME = {"containerPath": "data", "mode": "RW", "persistent": {"size": 10}}
+RESIDENT = {
+    "instances": 1,
+    "cmd": f"echo $MESOS_TASK_ID >>data/tasks; {APP['cmd']}",
+    "container": {"type": "MESOS", "volumes": [VOLUME]},
+}
+
+
+class Volumes(test_frameworks.Frameworks):
+    version = "1.11.13"
+
+    @classmethod
+    def setUpClass(cls):
+        config = world.CONFIG.replace(", 10.1.1.50, 10.1.1.51", "")
+        cls.bootstrap = world.Bootstrap(config, version=cls.version)
+        cls.addClassCleanup(cls.bootstrap.remove)
+        cls.bootstrap.generate().check_returncode()
+        cls.lan = world.Lan(cls.bootstrap)
+        cls.addClassCleanup(cls.lan.stop)
+        cls.masters = {world.MASTERS[0]: cls.lan.add(world.MASTERS[0])}
+        cls.agent = cls.lan.add(world.AGENT)
+        cls.agents = {world.AGENT: cls.agent}
+        cls.install()
+
+    @classmethod
+    def tearDownClass(cls):
+        pass
+
+    def reserved(self):
+        (agent,) = self.mesos("/slaves")["slaves"]
+        return agent["reserved_resources_full"].get("slave_public", [])
+
+    def directories(self):
+        return self.agent.run("ls", VOLUMES).stdout.split()
+
+    def wait_for_writers(self, volume_id, tasks):
+        path = f"{VOLUMES}/{volume_id}/tasks"
+        world.wait_for(tasks, lambda: self.agent.run("cat", path).stdout.split() == tasks)
+
+    def test_a_volume_outlives_its_tasks_but_not_its_app(self):
+        self.addCleanup(world.wait_for, "no volume", lambda: not self.reserved())
+        (first,) = self.deploy(1, **RESIDENT)
+        instance = first.removesuffix(".1")
+        (volume_id,) = self.directories()
+        self.assertRegex(volume_id, r"^test_app#data#[0-9a-f-]{36}$")
+        self.assertEqual(len(self.reserved()), 4)
+        for resource in self.reserved():
+            labels = resource["reservations"][0]["labels"]["labels"]
+            self.assertEqual(
+                {one["key"]: one["value"] for one in labels},
+                {
+                    "marathon_framework_id": self.subscribed()["marathon"]["id"],
+                    "marathon_task_id": instance,
+                },
+            )
+        self.wait_for_writers(volume_id, [first])
+        self.control("restart", "marathon")
+        for process in self.sleepers()[world.AGENT]:
+            os.kill(process, signal.SIGKILL)
+        self.wait_for_writers(volume_id, [first, f"{instance}.2"])
+        self.running(1)
+        self.assertEqual(self.marathon(f"{APP_PATH}/restart", "POST")[0], 200)
+        self.assertEqual(list(self.running(1)), [f"{instance}.3"])
+        for count in (0, 1):
+            self.assertEqual(self.marathon(APP_PATH, "PUT", {"instances": count})[0], 200)
+            world.wait_for("the deployment", lambda: self.marathon("/v2/deployments") == (200, []))
+        self.wait_for_writers(volume_id, [f"{instance}.{n}" for n in (1, 2, 3, 4)])
+        self.assertEqual(self.marathon(APP_PATH, "PUT", {"mem": 32})[0], 422)
+        self.assertEqual(self.marathon(f"{APP_PATH}/tasks?wipe=true", "DELETE")[0], 200)
+        world.wait_for("the wipe", lambda: volume_id not in self.directories())
+        self.running(1)
+
+    def test_older_data_cost_the_newer_task_and_volume(self):
+        (old_task,) = self.deploy(1, **RESIDENT)
+        (old_volume,) = self.directories()
+        backup = clusters.znode(self.master(), "/marathon/state")
+        self.assertEqual(self.marathon(APP_PATH, "PUT", {"instances": 2})[0], 200)
+        self.running(2)
+        self.assertEqual(len(self.directories()), 2)
+        # The agent returns only after Marathon's first reconciliation.
+        self.control("stop", "marathon")
+        (agent,) = self.agent.processes("standin mesos agent ")
+        os.kill(agent, signal.SIGSTOP)
+        try:
+            clusters.znode(self.master(), "/marathon/state", backup)
+            for verb in ("stop", "start"):
+                self.master().run("systemctl", verb, "dcos-mesos-master").check_returncode()
+            self.control("start", "marathon")
+            world.wait_for("Marathon", lambda: self.subscribed()["marathon"], 120)
+        finally:
+            os.kill(agent, signal.SIGCONT)
+        world.wait_for("one volume", lambda: self.directories() == [old_volume], 90)
+        world.wait_for("one reservation", lambda: len(self.reserved()) == 4)
+        self.assertEqual(list(self.running(1)), [old_task])
+        self.assertEqual(len(self.sleepers()[world.AGENT]), 1)
+        self.doCleanups()
+        world.wait_for("no volume", lambda: not self.reserved() and not self.directories())
+
+    def test_invalid_definitions_are_refused(self):
+        volumes = (
+            VOLUME | {"containerPath": "/data"},
+            VOLUME | {"mode": "RO"},
+            VOLUME | {"persistent": {"size": 0}},
+            VOLUME | {"persistent": {"size": "10"}},
+            {"containerPath": "data", "hostPath": "/tmp", "mode": "RW"},
+        )
+        for fields in (
+            *({"container": {"type": "MESOS", "volumes": [one]}} for one in volumes),
+            {"upgradeStrategy": {"maximumOverCapacity": 1}},
+            {"unreachableStrategy": {"inactiveAfterSeconds": 0}},
+            {"acceptedResourceRoles": ["slave_public"]},
+        ):
+            with self.subTest(fields):
+                self.assertEqual(self.marathon("/v2/apps", "POST", APP | RESIDENT | fields)[0], 422)
+
+
+class VolumesOnNewestMesos(Volumes):
+    version = "2.2.1"
+
+
+if __name__ == "__main__":
+    unittest.main()
