@@ -14,9 +14,12 @@ def services(version):
     router_waits = [SPARTAN, "ping:marathon.mesos", LEADER]
     if branch == (1, 11):
         router_waits += ["file:/var/lib/dcos/cluster-id", "http:8101/acs/api/v1/groups"]
+    elif branch == (1, 12):
+        router_waits += ["file:/var/lib/dcos/dcos-oauth/auth-token-secret"]
+    else:
+        router_waits += ["http:8101/acs/api/v1/groups"]
     late_check = ["clock"] if branch >= (1, 12) else []
     metrics = ("Metrics", [], f"{STANDIN} simple metrics")
-    users = ("Users of the cluster", [], f"{STANDIN} simple oauth")
     return {
         "dcos-exhibitor": ("Exhibitor: ZooKeeper supervisor", late_check, f"{STANDIN} exhibitor"),
         "dcos-net": ("DC/OS Net: DNS and addresses", ["clock", "interface", "quorum"],
@@ -30,8 +33,10 @@ def services(version):
         "dcos-cosmos": ("Package Service", [LEADER], f"{STANDIN} simple cosmos"),
         "dcos-history": ("History Service", [LEADER], f"{STANDIN} simple history"),
         "dcos-etcd": ("etcd", ["quorum"], f"{BIN}/etcd.sh"),
-        "dcos-oauth": users,
-        "dcos-bouncer": users,
+        "dcos-oauth": ("Users of the cluster", ["quorum"], f"{STANDIN} oauth"),
+        "dcos-bouncer": ("Users of the cluster", ["file:/var/lib/dcos/cluster-id"],
+                         f"{STANDIN} bouncer"),
+        "dcos-cockroach": ("IAM database", [], f"{STANDIN} cockroach"),
         "dcos-adminrouter": ("Admin Router Master", router_waits, f"{STANDIN} adminrouter"),
         "dcos-adminrouter-agent": ("Admin Router Agent", [LEADER], f"{STANDIN} adminrouter-agent"),
         "dcos-diagnostics": ("DC/OS Diagnostics", [], f"{STANDIN} diagnostics"),
@@ -109,6 +114,8 @@ def unit_text(unit, version):
     before = [f"ExecStartPre=/opt/mesosphere/bin/await {name} {' '.join(waits)}"] if waits else []
     if name.startswith("dcos-mesos-slave"):
         before.append(f"ExecStartPre={BIN}/make-disk-resources /var/lib/dcos/mesos-resources")
+    if name in ("dcos-oauth", "dcos-adminrouter" if version[:2] >= (1, 13) else "dcos-signal"):
+        before.append(f"ExecStartPre={BIN}/bootstrap {name}")
     if name == "dcos-etcd":
         behaviour += ETCD_SETTINGS
         before.append(f"ExecStartPre={STANDIN} etcd-discovery")

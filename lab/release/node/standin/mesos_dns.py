@@ -1,6 +1,7 @@
 """dcos-mesos-dns: names of the masters, the leader and Marathon, as ZooKeeper has them."""
 
 import json
+import os
 import threading
 
 from . import dns, mesos, net, node, web, zookeeper
@@ -15,7 +16,8 @@ class Records:
         session = zookeeper.Session(masters, seat=False)
         # DC/OS's `bootstrap` agrees on the ID in this way; here it saves a process and a session.
         session.create("/cluster-id", node.new_id().encode())
-        node.write("/var/lib/dcos/cluster-id", session.get("/cluster-id").decode())
+        if not os.path.exists("/var/lib/dcos/cluster-id"):  # only `bootstrap` replaces it
+            node.write("/var/lib/dcos/cluster-id", session.get("/cluster-id").decode())
         self.session = session
         self.candidates = []  # the leader first; kept while there is none, as Mesos-DNS does
         self.has_leader, self.has_none = threading.Event(), threading.Event()

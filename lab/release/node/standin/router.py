@@ -5,9 +5,9 @@ import re
 import subprocess
 import threading
 
-from . import logs, mesos, net, node, web
+from . import iam, logs, mesos, net, node, web
 
-OPEN_PATHS = ("/dcos-metadata/", "/exhibitor/", "/login")
+OPEN_PATHS = ("/dcos-metadata/", "/exhibitor/", "/login", iam.LOGIN)
 BUILDINFO = "/pkgpanda/active.buildinfo.full.json"  # there for clients to learn whether to log in
 LEADER = None  # in the table of upstreams: wherever leader.mesos is
 
@@ -56,6 +56,7 @@ class Router:
     def __init__(self, address, auth, upstreams):
         self.address, self.auth, self.upstreams = address, auth, upstreams
         self.master = upstreams is MASTER_UPSTREAMS
+        self.key = iam.verification_key() if self.master else None
 
     def metadata(self, _):
         answer = {"PUBLIC_IPV4": self.address}
@@ -90,7 +91,9 @@ class Router:
         path, mark, query = request.path.partition("?")
         path = re.sub("//+", "/", path)  # as nginx does
         request.path = path + mark + query
-        if self.auth and path != "/" and not path.startswith(OPEN_PATHS):
+        guarded = self.auth and path != "/" and not path.startswith(OPEN_PATHS)
+        guarded = guarded or (self.master and path == iam.USERS)
+        if guarded and not iam.is_logged_in(request, self.key):
             return web.Message(401, "Unauthorized\n", headers={"www-authenticate": "oauthjwt"})
         own = {
             "/": lambda _: web.Message(200, PAGE, "text/html"),

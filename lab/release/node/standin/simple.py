@@ -42,8 +42,6 @@ def _capabilities(request):
 SERVICES = {
     "cosmos": (7070, "127.0.0.1", {"/capabilities": _capabilities}),
     "history": (15055, "127.0.0.1", {"/ping": _pong}),
-    "oauth": (8101, "127.0.0.1", {"/acs/api/v1/groups": _json({"array": []}),
-                                  "/acs/api/v1/users": _json({"array": []})}),
     "metrics": (61091, "", {"/ping": _json({"ok": True})}),
 }
 

@@ -189,7 +189,8 @@ def relay(upstream, events, client):
 def forward(incoming, host, port, path=None):
     """What another server answers to the same request."""
     passed = {name: value for name, value in incoming.headers.items()
-              if name in ("accept", "content-type", "host", "mesos-stream-id", "via")}
+              if name in ("accept", "authorization", "content-type", "host", "mesos-stream-id",
+                          "via")}
     try:
         with socket.create_connection((host, port), FORWARD_SECONDS) as connection:
             answer, stream = ask(connection, path or incoming.path, incoming.method, incoming.body,
