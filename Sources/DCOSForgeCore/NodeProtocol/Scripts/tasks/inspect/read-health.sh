@@ -71,7 +71,7 @@ print_probes() {
       *) keep_fields "$work/probe.$name.body" "${probe_fields[index]}" ;;
     esac
     json_fetched probe "probe.$name" "$bytes" name "$name"
-    [[ $name == etcd ]] && retry_etcd "${probe_urls[index]}" || unset "probe_names[index]"
+    { [[ $name == etcd ]] && retry_etcd "${probe_urls[index]}"; } || unset "probe_names[index]"
   done
 }
 
