@@ -1,7 +1,6 @@
 package import ForgeModel
 package import ForgeNodeProtocol
 package import ForgePorts
-import ForgeSupport
 
 /// Queries and operator calls to Mesos and Marathon.
 ///
@@ -67,23 +66,28 @@ package struct MesosClient: Sendable {
 
   /// The definitions of Marathon and Metronome, from the first master that returns every kind, or
   /// else from the one that returns most.
-  package func workloads(timeout: Duration) async throws(ForgeError) -> Workloads {
-    // A master whose own Metronome is down responds first.
-    let partial = Locked<[Workloads]>([])
-    do throws(ForgeError) {
-      return try await firstResponse(to: .workloads, timeout: timeout) {
-        (result, node) throws(ForgeError) -> Workloads in
-        let response = try Workloads(result, on: node)
-        if response.failures.isEmpty { return response }
-        partial.withLock { $0.append(response) }
-        throw ForgeError(.step, "the response is incomplete")
+  ///
+  /// One master at a time: the response is large, and costs the leading Marathon seconds.
+  package func workloads() async throws(ForgeError) -> Workloads {
+    var (best, errors): (Workloads?, [ForgeError]) = (nil, [])
+    for master in masters where best?.failures.isEmpty != true {
+      do throws(ForgeError) {
+        let timeout = max(.seconds(120), connections.queryTimeout)
+        let response = try Workloads(
+          try await query(.workloads, on: master, timeout: timeout), on: master)
+        if response.failures.count < best?.failures.count ?? .max { best = response }
+      } catch {
+        errors.append(error)
       }
-    } catch {
-      let responses = partial.withLock { $0 }
-      guard let best = responses.min(by: { $0.failures.count < $1.failures.count }) else {
-        throw error
-      }
-      return best
+    }
+    guard let best else { throw Self.combined(errors) }
+    return best
+  }
+
+  /// The quotas, weights and maintenance schedule that the leader holds.
+  package func settings() async throws(ForgeError) -> MesosSettings {
+    try await firstResponse(to: .settings, timeout: connections.queryTimeout) {
+      (result, node) throws(ForgeError) in try MesosSettings(result, on: node)
     }
   }
 

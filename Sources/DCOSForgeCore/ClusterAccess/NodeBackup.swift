@@ -1,9 +1,11 @@
 import ForgeHealth
 package import ForgeModel
 package import ForgeNodeProtocol
+package import ForgePlanning
 import ForgePorts
 import ForgeState
 import ForgeSupport
+import Glibc
 
 /// Archives on a node and downloads the archive; no service stops for it.
 package struct NodeBackup: Sendable {
@@ -15,33 +17,53 @@ package struct NodeBackup: Sendable {
     self.connections = connections
   }
 
-  /// The master whose data are saved: a follower, whose short pause holds no write up, else the
+  /// The masters whose data can be saved: the followers, as the leader has more to do, then the
   /// leader.
   ///
   /// One that does not serve may have stale data.
-  package func source() async throws(ForgeError) -> NodeSpec {
+  package func sources() async throws(ForgeError) -> [NodeSpec] {
     let masters = spec.nodes(.master)
     let standings = QuorumGuard.standings(
       masters, wiping: [], await connections.readQuorum(masters))
-    guard
-      let source = masters.first(where: { standings[$0.name] == .follows })
-        ?? masters.first(where: { standings[$0.name] == .leads })
-    else {
+    let sources =
+      masters.filter { standings[$0.name] == .follows }
+      + masters.filter { standings[$0.name] == .leads }
+    guard sources.isEmpty else { return sources }
+    throw ForgeError(
+      .refused, "no master's ZooKeeper is serving", on: spec.name,
+      advice: "a backup needs the quorum; run `dcosforge diagnose`", disposition: .retry)
+  }
+
+  /// Reads a downloaded archive back; one that is corrupt is renamed, and none is deleted.
+  package static func verify(
+    _ path: String, of master: NodeName
+  ) async throws(ForgeError) -> BackupArchive {
+    do throws(ForgeError) {
+      return try await BackupArchive.read(path)
+    } catch  where error.code == .backupCorrupt {
+      let aside = "\(path).\(master).corrupt"
+      let kept = unsafe rename(path, aside) == 0 ? aside : path
       throw ForgeError(
-        .refused, "no master's ZooKeeper is serving", on: spec.name,
-        advice: "a backup needs the quorum; run `dcosforge diagnose`", disposition: .retry)
+        .step, "the backup is corrupt", on: "\(master)", observed: error.observed,
+        advice: "it is kept as \(kept); run the command again", disposition: .retry,
+        code: error.code)
+    } catch {
+      throw error.addingAdvice("the archive is kept, but is not verified")
     }
-    return source
   }
 
   /// Writes the node's archive to `file`, if there is one, and removes it from the node.
+  ///
+  /// With `isPartial`, a database that is down is left out.
   package func save(
-    _ node: NodeSpec, includingData: Bool, to path: String?
+    _ node: NodeSpec, includingData: Bool, isPartial: Bool = false, to path: String?
   ) async throws(ForgeError) -> BackupReport {
     // First: a path that cannot be written must not cost a whole backup.
     let file = try path.map { (path) throws(ForgeError) in try AtomicFile(at: path) }
     var request = BackupRequest(
       of: spec.name, master: node.role == .master ? node.address : nil, includesData: includingData)
+    request.peers = spec.nodes(.master).map(\.address).filter { $0 != node.address }
+    request.isPartial = isPartial
     let result = try await connections.run(
       .backUp(request), on: node, timeout: spec.limits.transfer)
     let report = try BackupReport(result, on: node.name)

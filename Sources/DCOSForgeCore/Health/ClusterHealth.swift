@@ -59,6 +59,7 @@ extension ClusterHealth {
     }
     let plane = ControlPlane(masters: masters, observations: observations)
     plane.mark(&health)
+    LostReplicas(health)?.mark(&health)
     PacketLoss.mark(&health, observations)
     // In an outage the cause is wanted, whichever check shows it.
     let outage = plane.outage

@@ -37,7 +37,9 @@ struct HealthEvaluator {
     }
     return names.compactMap { name in
       let code = name.hasPrefix("dcos-telegraf.") ? .telegrafOwnership : Self.outages[component]
-      return wanted[name].map { Self.observation(of: .named(name, on: node.role), $0).coded(code) }
+      return wanted[name].map {
+        Self.observation(of: .named(name, on: node.role), $0).coded(code).about([name])
+      }
     }
   }
 
@@ -78,8 +80,8 @@ struct HealthEvaluator {
     case .mesosAgent: [probe(.mesosAgent, mesosAgent)]
     case .agentRouter: [probe(.agentRouter, router)]
     case .otherUnits:
-      (node.role == .master ? [probe(.cosmos) { _ in .ok() }] : [])
-        + (reading.etcd.map { [$0] } ?? [])
+      (node.role == .master ? [probe(.cosmos) { _ in .ok() }.about(["dcos-cosmos.service"])] : [])
+        + (reading.etcd.map { [$0.about(["dcos-etcd.service"])] } ?? [])
     case .nodeChecks: [NodeChecks(reading: reading).observation]
     }
   }

@@ -125,6 +125,19 @@ package struct KnownFault: Sendable {
     return fault
   }
 
+  /// The fault of a unit that systemd keeps restarting, where starting it once more cannot help.
+  package func inCrashLoop(of unit: String, _ component: HealthComponent) -> KnownFault {
+    var fault = self
+    if fix.hasPrefix("start the unit") || fix.hasPrefix("restart ") {
+      fault.fix =
+        "systemd restarts \(unit) already, and it keeps failing: fix the error in its journal"
+    }
+    if command.contains("systemctl restart") {
+      fault.command = "dcosforge logs NODE --component \(component.rawValue)"
+    }
+    return fault
+  }
+
   /// All ways in which it is recognised, in words.
   package var recognition: [String] {
     (code == nil ? [] : ["dcosforge reports the code \(id)"]) + signs.map(\.description)

@@ -5,8 +5,11 @@ extension KnownFaults {
   static let journals: [KnownFault] = [
     KnownFault(
       "restore-interrupted", "a restore was interrupted",
-      signs: [.init(.journal(.exhibitor), "a restore is in progress")],
-      cause: "restore keeps ZooKeeper stopped until every master has the data of the backup",
+      signs: [
+        .init(.journal(.exhibitor), "a restore is in progress"),
+        .init(.journal(.otherUnits), "a restore is in progress"),
+      ],
+      cause: "restore keeps ZooKeeper and etcd stopped until every master has the data",
       fix: "run the same restore command again", command: "dcosforge history",
       source: "dcosforge, docs/backup.md"),
     KnownFault(
@@ -64,9 +67,8 @@ extension KnownFaults {
       signs: [.init(.journal(.mesosMaster), "Failed to recover the log: Corruption")],
       cause: "the log's LevelDB database is corrupt, usually after a full disk or a power loss",
       fix:
-        "only if a majority of the masters is healthy: move "
-        + "/var/lib/dcos/mesos/master/replicated_log aside on this master, and restart "
-        + "dcos-mesos-master",
+        "only if another master's log is intact: move /var/lib/dcos/mesos/master/replicated_log "
+        + "aside on this master; if most masters then lack one, run `dcosforge repair --auto`",
       command: "dcosforge exec --node NODE -- ls -l /var/lib/dcos/mesos/master/replicated_log",
       source: "apache/mesos src/log/replica.cpp"),
     KnownFault(

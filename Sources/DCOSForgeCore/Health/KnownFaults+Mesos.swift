@@ -4,6 +4,15 @@ import ForgeDCOS
 extension KnownFaults {
   static let mesos: [KnownFault] = [
     KnownFault(
+      "replicated-log-lost", "most masters have lost Mesos's replicated log",
+      cause:
+        "their log directory was deleted or replaced; an empty replica can only catch up from a "
+        + "quorum, so no master can read the registry",
+      fix:
+        "`dcosforge repair --auto` copies a surviving replica to them; do not delete or wipe "
+        + "that one",
+      command: "dcosforge repair", source: "apache/mesos src/log/recover.cpp"),
+    KnownFault(
       "replicated-log", "the Mesos master's replicated log is not recovered",
       cause: "the master has not caught up with a majority of the others",
       fix: "wait a minute; if the problem persists, check the other masters first",
@@ -36,6 +45,53 @@ extension KnownFaults {
       fix: "start the unit, and check its journal if it does not stay up",
       command: "dcosforge exec --node NODE -- systemctl restart dcos-mesos-master",
       source: "DC/OS troubleshooting: Mesos master second"),
+    KnownFault(
+      "agent-reservations", "the agent's reservations no longer fit its resources",
+      signs: [
+        .init(.journal(.mesosAgent), "Checkpointed resources…are incompatible with agent resources")
+      ],
+      cause:
+        "memory, CPUs or a disk with a reservation or a persistent volume shrank, or the disk is "
+        + "not mounted; a new agent ID does not help, as reservations outlive it",
+      fix:
+        "give the node those resources back, and check MESOS_RESOURCES in "
+        + "/var/lib/dcos/mesos-resources; removing /var/lib/mesos/slave/meta/resources instead "
+        + "gives up all of its reservations and volumes",
+      command: "dcosforge exec --node NODE -- cat /var/lib/dcos/mesos-resources",
+      source: "apache/mesos src/slave/slave.cpp: Slave::recover"),
+    KnownFault(
+      "agent-resources-checkpoint", "the agent cannot read the checkpoint of its reservations",
+      signs: [.init(.journal(.mesosAgent), "Failed to perform recovery:…Failed to read resource")],
+      cause: "a file in /var/lib/mesos/slave/meta/resources is truncated or corrupt",
+      fix:
+        "copy the data of the persistent volumes to a safe place, then move that directory and "
+        + "meta/slaves/latest aside; the agent's reservations and tasks will be lost",
+      command: "dcosforge exec --node NODE -- ls -lR /var/lib/mesos/slave/meta/resources",
+      source: "apache/mesos src/slave/state.cpp: ResourcesState::recover"),
+    KnownFault(
+      "agent-checkpoint", "the agent cannot read its checkpoint",
+      signs: [
+        .init(
+          .journal(.mesosAgent), "Failed to perform recovery:…Failed to read agent",
+          "Failed to perform recovery:…Failed to recover framework",
+          "Failed to perform recovery:…Failed to find latest agent")
+      ],
+      cause:
+        "a file in /var/lib/mesos/slave/meta/slaves is truncated or missing, usually after a "
+        + "power loss or a full disk",
+      fix:
+        "if no task runs there, `dcosforge repair --auto` registers the agent with a new ID; "
+        + "persistent volumes are kept",
+      command: "dcosforge repair", source: "apache/mesos src/slave/state.cpp"),
+    KnownFault(
+      "agent-gone", "the agent's ID is marked gone",
+      signs: [.init(.journal(.mesosAgent), "Agent has been marked gone")],
+      cause:
+        "an operator decommissioned it; the masters shut it down whenever it uses that ID",
+      fix:
+        "to use the node again, `dcosforge repair --auto` registers it with a new ID; copy its "
+        + "persistent volumes first, which their schedulers have given up",
+      command: "dcosforge repair", source: "apache/mesos src/master/master.cpp: reregisterSlave"),
     KnownFault(
       "agent-incompatible", "the agent refuses to start because its resources changed",
       signs: [

@@ -39,6 +39,8 @@ package struct ComponentHealth: Hashable, Sendable {
   package var evidence: String
   /// The faults that were seen.
   package private(set) var codes: [FaultCode] = []
+  /// The units that are at fault, as far as the check can tell.
+  package private(set) var units: [String] = []
   /// The first cause that this failure probably follows from; nil when it stands for itself.
   package var waitsOn: HealthCause?
 
@@ -55,7 +57,7 @@ package struct ComponentHealth: Hashable, Sendable {
 
   init(_ component: HealthComponent, _ observation: Observation) {
     self.init(component, observation.state, observation.seen)
-    codes = observation.codes
+    (codes, units) = (observation.codes, observation.units)
   }
 
   /// Takes the check out of the verdict; the evidence keeps what it found.
@@ -94,6 +96,10 @@ package struct NodeHealth: Hashable, Sendable {
   var waitsForQuorum: Set<HealthComponent> = []
   /// Why its CockroachDB or etcd does not count toward its quorum; nil if it does.
   package var databaseProblem: String?
+  /// Whether its replica of Mesos's log is empty; nil unless it is a master that answered.
+  package var hasEmptyReplica: Bool?
+  /// The units that are not active, by name.
+  package var inactiveUnits: [String: UnitState] = [:]
   /// How long connecting and answering took; nil when it did not answer.
   package var took: Duration?
   /// Its components in order.
@@ -135,6 +141,11 @@ package struct NodeHealth: Hashable, Sendable {
       let dcos = reading.installation
       release = dcos.release.flatMap { $0.isEmpty ? nil : "\($0) (\(dcos.configuration ?? ""))" }
       zooKeeper = reading.zooKeeper?.mode
+      inactiveUnits = reading.units.filter { $0.value.active != "active" }
+      if node.role == .master, dcos.state == "installed" {
+        // A running master goes on voting after its files were deleted.
+        hasEmptyReplica = reading.hasEmptyReplica && reading.masterMetrics?.isLogRecovered != true
+      }
       let stopped = ["dcos-cockroach.service", "dcos-etcd.service"].first {
         reading.units[$0].map { $0.active != "active" } ?? false
       }

@@ -5,6 +5,8 @@ struct Observation {
   var state: HealthState
   var seen: String
   var codes: [FaultCode]
+  /// The systemd units that it is about.
+  var units: [String] = []
 
   init(_ state: HealthState, _ seen: String, _ codes: [FaultCode] = []) {
     self.state = state
@@ -32,10 +34,18 @@ struct Observation {
     let worst = observations.filter { $0.state == state }
     let seen = worst.map(\.seen).filter { !$0.isEmpty }
     return Observation(state, seen.joined(separator: "; "), worst.flatMap(\.codes))
+      .about(worst.flatMap(\.units))
+  }
+
+  func about(_ units: [String]) -> Observation {
+    var observation = self
+    observation.units = state == .ok ? [] : units
+    return observation
   }
 
   /// The observation with a further code, unless it is OK.
   func coded(_ code: FaultCode?) -> Observation {
     Observation(state, seen, state == .ok ? codes : codes + [code].compactMap(\.self))
+      .about(units)
   }
 }

@@ -66,6 +66,7 @@ package enum FaultCode: String, CaseIterable, Sendable {
 
   // Mesos.
   case replicatedLog = "replicated-log"
+  case replicatedLogLost = "replicated-log-lost"
   case registryNotRecovered = "registry-not-recovered"
   case noMesosLeader = "no-mesos-leader"
   case mesosMasterDown = "mesos-master-down"
@@ -94,6 +95,8 @@ package enum FaultCode: String, CaseIterable, Sendable {
   case hostMemory = "host-memory"
 
   // Without an entry among the known faults.
+  case backupCorrupt = "backup-corrupt"
+  case databaseDown = "database-down"
   case hostKeyUnknown = "host-key-unknown"
   case isDirectory = "is-directory"
   case openPermissions = "open-permissions"

@@ -47,7 +47,7 @@ package enum NodeTask: Hashable, Sendable {
   case upgrade(Upgrade)
   /// Archives the node's settings, and on request the masters' data, in a file of the node.
   case backUp(BackupRequest)
-  /// One part of restoring a backup on a master.
+  /// One part of restoring a backup on a node.
   case restore(RestoreRequest)
   /// Formats blank data disks, mounts them, and grows every file system to its disk.
   case setUpDisks(DiskSetup)
@@ -55,6 +55,8 @@ package enum NodeTask: Hashable, Sendable {
   case stepClock(to: Int64?)
   /// Moves a master's ZooKeeper data aside, so that it synchronizes from the leader.
   case resetZooKeeper
+  /// Repairs what Mesos keeps on the node's disk.
+  case repairMesos(MesosRepair)
   /// Prints ``NodeDescription``; changes nothing.
   case describe
   /// Marks a node of an imported cluster as managed, with the inputs of its DC/OS; prints
@@ -96,9 +98,10 @@ extension NodeTask {
   /// The most bytes that it may print on both streams; what prints more is ended.
   package var outputLimit: Int {
     switch self {
+    case .ask(.workloads, _): Workloads.byteLimit / 3 * 4 + Self.briefLimit
     case .shell, .awaitCloudInit, .facts, .configureTime, .clock, .detectIP, .reachPeers, .checksum,
       .serve, .fetchServed, .backUp, .readQuorum, .callMesos, .seal, .authorize, .restore, .claim,
-      .inspectServed, .setUpDisks, .stepClock, .resetZooKeeper:
+      .inspectServed, .setUpDisks, .stepClock, .resetZooKeeper, .repairMesos:
       Self.briefLimit
     case .prepare, .runScript, .generate, .preflight, .install, .fetchPackages, .upgrade,
       .listAgents,
@@ -143,6 +146,7 @@ extension NodeTask {
     case .setUpDisks(let setup): NodeScript.setUpDisks(setup)
     case .stepClock(let time): NodeScript.stepClock(to: time)
     case .resetZooKeeper: NodeScript.resetZooKeeper
+    case .repairMesos(let repair): NodeScript.repairMesos(repair)
     case .describe: NodeScript.describe
     case .claim(let claim, let inputs): NodeScript.claim(claim, inputs: inputs)
     case .inspectServed(let url): NodeScript.inspectServed(url)

@@ -53,6 +53,11 @@ package enum ReportText {
     try? ForeignJSON.decode(type, from: Data(text.utf8))
   }
 
+  /// Reads a JSON document of at most 64 MB; nil when it is no such value.
+  static func decodeLarge<Value: Decodable>(_ type: Value.Type, from bytes: [UInt8]?) -> Value? {
+    try? ForeignJSON.decode(type, from: Data(bytes ?? []), valueLimit: ForeignJSON.largeValueLimit)
+  }
+
   /// The text without white space at its ends.
   package static func trimmed(_ text: some StringProtocol) -> String {
     guard let first = text.firstIndex(where: { !$0.isWhitespace }),

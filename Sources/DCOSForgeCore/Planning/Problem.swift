@@ -12,6 +12,12 @@ package struct Problem: Hashable, Sendable {
     case clockApart = "clock-apart"
     /// A master's ZooKeeper cannot load its data.
     case zooKeeperData = "zookeeper-data"
+    /// Too few masters have Mesos's replicated log.
+    case replicatedLogLost = "replicated-log-lost"
+    /// An agent cannot read its checkpoint.
+    case agentCheckpoint = "agent-checkpoint"
+    /// An agent's ID is marked gone.
+    case agentGone = "agent-gone"
     /// There is no domain, although the cluster has others.
     case machineMissing = "machine-missing"
     /// A wipe was decided and has not come to its end.
@@ -42,6 +48,10 @@ package struct Problem: Hashable, Sendable {
     case stepClock = "step-clock"
     /// Moves ZooKeeper's data aside, so that it synchronizes from the other masters.
     case resync
+    /// Copies a surviving replica of Mesos's log to other masters.
+    case copyLog = "copy-log"
+    /// Lets an agent that runs no task register with a new ID.
+    case reregister
     /// Makes what is missing, and installs it.
     case make
     /// Stops the machine and starts it again, so that it takes its planned address.
@@ -61,6 +71,8 @@ package struct Problem: Hashable, Sendable {
   package var resolution: Resolution
   /// What to do where dcosforge does nothing by itself.
   package var advice: String
+  /// The masters that get the node's replica, for ``Resolution/copyLog``.
+  package var recipients: [NodeName] = []
 
   package init(
     _ kind: Kind, on node: NodeName? = nil, seen: String, _ resolution: Resolution,
@@ -89,10 +101,17 @@ extension Planner {
     let planner = Planner(wanted, observed: ObservedCluster(hypervisors: [:]), for: .repair)
     var steps = problems.compactMap { problem -> PlannedStep? in
       guard let node = problem.node.flatMap(wanted.spec.node) else { return nil }
-      return switch problem.resolution {
-      case .stepClock: planner.clockStep(node, reason: problem.seen)
-      case .resync: planner.step(.resyncZooKeeper, node.name, reason: problem.seen)
-      case .start, .make, .restart, .reimage, .byHand: nil
+      switch problem.resolution {
+      case .stepClock: return planner.clockStep(node, reason: problem.seen)
+      case .resync: return planner.step(.resyncZooKeeper, node.name, reason: problem.seen)
+      case .reregister: return planner.step(.resetAgent, node.name, reason: problem.seen)
+      case .copyLog:
+        var step = planner.step(.copyReplicatedLog, reason: problem.seen)
+        step.losses = ([node.name] + problem.recipients).map {
+          Loss(.interrupt, .services, of: $0, "the Mesos master, for the copy")
+        }
+        return step
+      case .start, .make, .restart, .reimage, .byHand: return nil
       }
     }
     guard !steps.isEmpty else { return nil }

@@ -24,8 +24,8 @@ package struct WantedCluster: Hashable, Sendable {
   package var drainsAgents = false
   /// Whether the cluster is that of a file, and not the built-in one.
   package var isFromFile = false
-  /// The backup that the run restores.
-  package var backup: BackupArchive?
+  /// What the run restores.
+  package var restoration: Restoration?
   /// The machine that the run begins on; nil when nothing of it counts.
   package var workstation: Workstation?
 

@@ -170,6 +170,17 @@ package struct Artifacts: Sendable {
     ForgeError(.configuration, "\(what) cannot be read", on: path, observed: "\(error)")
   }
 
+  static func digest(ofFile path: String, what: String) throws(ForgeError) -> SHA256Sum {
+    let file: FileDescriptor
+    do {
+      file = try FileDescriptor.open(FilePath(path), .readOnly, options: .closeOnExec)
+    } catch {
+      throw unreadable(path, what: what, error)
+    }
+    defer { try? file.close() }
+    return try digest(file, path, what: what)
+  }
+
   private static func digest(
     _ file: FileDescriptor, _ path: String, what: String
   ) throws(ForgeError) -> SHA256Sum {

@@ -1,34 +1,17 @@
 import Glibc
-import ForgeKeys
 package import ForgeModel
 import ForgeNodeProtocol
 package import ForgePlanning
 import ForgeSupport
 import FoundationEssentials
-import Subprocess
-import SystemPackage
 
 extension BackupArchive {
   private struct Manifest: Decodable {
     var format: Int
     var version: String?
     var created: String?
+    var missing: String?
   }
-
-  private static let zooKeeper = "var/lib/dcos/exhibitor/zookeeper/"
-
-  /// What `tar` runs for each file: prints checksum, size and name, and keeps the few files that
-  /// are parsed.
-  ///
-  /// Nothing else is written, whatever the archive holds.
-  private static let inspection = """
-    name=${TAR_FILENAME#./} copy=/dev/null
-    case $name in
-      MANIFEST.json | SHA256SUMS | apps.json | pods.json | jobs.json | packages | \\
-        var/lib/dcos/cluster-id) [ "$TAR_SIZE" -gt 67108864 ] || copy=${name##*/} ;;
-    esac
-    sum=$(tee "$copy" | sha256sum) && printf '%s %s %s\\n' "${sum%% *}" "$TAR_SIZE" "$name"
-    """
 
   /// Verifies an archive, or the one with ZooKeeper's data in a directory that `up` wrote before
   /// an upgrade.
@@ -49,7 +32,13 @@ extension BackupArchive {
       guard let size = Self.size(ofFile: candidate) else {
         throw ForgeError(.configuration, "not found, or not a regular file", on: candidate)
       }
-      guard let archive = try await inspect(candidate, size: size) else { continue }
+      let inspected: BackupArchive?
+      do throws(ForgeError) {
+        inspected = try await inspect(candidate, size: size)
+      } catch  where candidates.count > 1 {
+        throw error.addingAdvice("if another archive there holds the masters' data, name that one")
+      }
+      guard let archive = inspected else { continue }
       if let found {
         throw ForgeError(
           .configuration, "holds several backups", on: path,
@@ -75,86 +64,64 @@ extension BackupArchive {
   private static func inspect(
     _ path: String, size: Int64
   ) async throws(ForgeError) -> BackupArchive? {
-    let directory = FileManager.default.temporaryDirectory.path + "/dcosforge-backup-\(UUID())"
-    try PrivateFile.makeFolder(directory)
-    defer { try? FileManager.default.removeItem(atPath: directory) }
-    func kept(_ name: String) -> Data? {
-      FileManager.default.contents(atPath: "\(directory)/\(name)")
+    let tarball = Tarball(path: path)
+    let contents = try await BackupContents(of: tarball)
+    let manifest = try verifyChecksums(contents, of: tarball)
+    guard !contents.zooKeeper.isEmpty else { return nil }
+    if let absent = ZooKeeperData.directories.first(where: { !contents.has(directory: $0) }) {
+      throw tarball.corrupt("\(absent) is missing")
     }
-    let absolute = FilePath(FileManager.default.currentDirectoryPath).pushing(FilePath(path)).string
-    let listing = try await run(
-      "tar", ["-xzf", absolute, "--to-command=\(inspection)"], in: directory, path)
-    var (sums, unpacked) = ([String: String](), Int64(0))
-    for line in listing.split(separator: "\n") {
-      let words = line.split(separator: " ", maxSplits: 2)
-      guard words.count == 3, let size = NodeNumbers.Size.read(words[1]) else { continue }
-      sums[String(words[2])] = String(words[0])
-      unpacked = min(unpacked + size, .max / 4)
-    }
-    let manifest = try verify(sums, manifest: kept("MANIFEST.json"), kept("SHA256SUMS"), path)
-    guard sums.keys.contains(where: { $0.hasPrefix(zooKeeper) && $0.contains("/version-2/") })
-    else { return nil }
-    let whole = try await run("sha256sum", ["--zero", "--", absolute], in: directory, path)
-    guard let sum = SHA256Sum(whole.prefix(64)) else { throw corrupt(path, whole) }
+    guard contents.members["iam.sql"]?.size != 0 else { throw tarball.corrupt("iam.sql is empty") }
+    let sum = try Artifacts.digest(ofFile: path, what: "the backup")
     var archive = BackupArchive(
       path: path, file: LocalArtifact(content: .file(path: path, size: size, sum: sum), sum: sum),
-      clusterID: ReportText.trimmed(String(decoding: kept("cluster-id") ?? Data(), as: UTF8.self)),
+      clusterID: ReportText.trimmed(contents.text(of: "var/lib/dcos/cluster-id")),
       release: manifest?.version ?? "")
-    archive.packages = String(decoding: kept("packages") ?? Data(), as: UTF8.self)
-    (archive.unpackedSize, archive.created) = (ByteCount(bytes: unpacked), manifest?.created)
-    (archive.hasUsers, archive.hasEtcd) = (sums["iam.sql"] != nil, sums["etcd.db"] != nil)
-    archive.workloads = Workloads(
-      apps: kept("apps.json").map(Array.init), pods: kept("pods.json").map(Array.init), groups: nil,
-      jobs: kept("jobs.json").map(Array.init))
+    archive.packages = contents.text(of: "packages")
+    (archive.unpackedSize, archive.created) = (ByteCount(bytes: contents.size), manifest?.created)
+    archive.hasUsers = contents.sums["iam.sql"] != nil
+    archive.hasEtcd = contents.sums["etcd.db"] != nil
+    archive.missing = (manifest?.missing ?? "").shortened(to: 200).printable
+    archive.listings = contents.documents
+    let verdicts: [(BackupStore, Soundness)] = [
+      (.zooKeeper, contents.zooKeeper.soundness),
+      (.etcd, archive.hasEtcd ? contents.etcd.soundness : .intact),
+    ]
+    for (store, soundness) in verdicts {
+      switch soundness {
+      case .intact: break
+      case .damaged(let why): throw tarball.corrupt("\(store.name) would not load: \(why)")
+      case .unknownFormat: archive.unverified.append(store)
+      }
+    }
     return archive
   }
 
   /// An archive of 52b4c04 has neither file; gzip's own checksum covers it.
-  private static func verify(
-    _ found: [String: String], manifest: Data?, _ checksums: Data?, _ path: String
+  private static func verifyChecksums(
+    _ contents: BackupContents, of tarball: Tarball
   ) throws(ForgeError) -> Manifest? {
-    guard manifest != nil || checksums != nil else { return nil }
-    guard let checksums,
-      let manifest = try? ForeignJSON.decode(Manifest.self, from: manifest ?? Data())
-    else { throw corrupt(path, "MANIFEST.json or SHA256SUMS is missing or invalid") }
+    let found = contents.sums
+    guard found["MANIFEST.json"] != nil || found["SHA256SUMS"] != nil else { return nil }
+    guard let own = found["SHA256SUMS"],
+      let manifest = ReportText.decode(Manifest.self, from: contents.text(of: "MANIFEST.json"))
+    else { throw tarball.corrupt("MANIFEST.json or SHA256SUMS is missing or invalid") }
     guard manifest.format == 1 else {
       throw ForgeError(
-        .configuration, "unsupported backup format \(manifest.format)", on: path,
+        .configuration, "unsupported backup format \(manifest.format)", on: tarball.path,
         advice: "use the version of dcosforge that wrote it")
     }
-    var listed = ["SHA256SUMS": found["SHA256SUMS"] ?? ""]
-    for line in String(decoding: checksums, as: UTF8.self).split(separator: "\n") {
+    var listed = ["SHA256SUMS": own]
+    for line in contents.text(of: "SHA256SUMS").split(separator: "\n") {
+      // sha256sum marks a line whose name it has escaped, as tar's listing does.
+      let line = line.trimmingPrefix("\\")
       listed[String(line.dropFirst(64).trimmingPrefix("  ./"))] = String(line.prefix(64))
     }
     if let name = Set(listed.keys).union(found.keys).sorted().first(where: {
       listed[$0] != found[$0]
     }) {
-      throw corrupt(path, "checksum mismatch: \(name.shortened(to: 200))")
+      throw tarball.corrupt("checksum mismatch: \(name.shortened(to: 200))")
     }
     return manifest
-  }
-
-  private static func run(
-    _ program: String, _ words: [String], in directory: String, _ path: String
-  ) async throws(ForgeError) -> String {
-    let complaint: String
-    do {
-      let result = try await Subprocess.run(
-        .name(program), arguments: Arguments(words), workingDirectory: FilePath(directory),
-        output: .string(limit: 16 << 20), error: .string(limit: 1 << 20))
-      if result.terminationStatus.isSuccess { return result.standardOutput }
-      complaint = result.standardError
-    } catch {
-      throw ForgeError(
-        .configuration, "cannot be verified", on: path, observed: "\(error)",
-        advice: "GNU tar, gzip and sha256sum must be installed")
-    }
-    throw corrupt(path, ReportText.tail(complaint, lines: 3))
-  }
-
-  private static func corrupt(_ path: String, _ observed: String) -> ForgeError {
-    ForgeError(
-      .configuration, "the backup is truncated or corrupt", on: path, observed: observed,
-      advice: "use another copy or an earlier backup; nothing was changed", disposition: .final)
   }
 }

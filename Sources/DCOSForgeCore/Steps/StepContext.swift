@@ -134,7 +134,10 @@ extension NodeTask {
   fileprivate func losses(on node: NodeName) -> [Loss.Key] {
     let interruption = Loss.Key(.interrupt, .services, of: node)
     return switch self {
-    case .upgrade, .resetZooKeeper: [interruption]
+    case .upgrade, .resetZooKeeper, .repairMesos(.packLog), .repairMesos(.installLog):
+      [interruption]
+    case .repairMesos(.resetAgent): [Loss.Key(.detach, .agent, of: node)]
+    case .restore(let request) where request.part == .clients: [interruption]
     case .restore(let request) where [.replace, .users].contains(request.part):
       [interruption, Loss.Key(.erase, .data, of: node)]
     default: []

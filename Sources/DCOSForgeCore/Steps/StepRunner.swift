@@ -115,12 +115,10 @@ package struct StepRunner: Sendable {
     case .installMaster, .installAgent: InstallStep(node: try node(), installer: installer.input)
     case .upgradeMasters:
       UpgradeMastersStep(masters: plannedMasters, upgradesFrom: plan.releases, upgrade: upgrade)
-    case .stageBackup: StageBackupStep(master: try node())
-    case .replaceData: ReplaceDataStep(master: try node())
-    case .resumeServices: ResumeServicesStep(master: try node())
-    case .resyncZooKeeper: ResyncZooKeeperStep(master: try node())
+    case .stageBackup, .replaceData, .resumeServices, .restoreEtcdKeys, .restoreUsers,
+      .restoreMesos, .restartClients, .resyncZooKeeper, .copyReplicatedLog, .resetAgent:
+      try recoveryStep(for: planned, on: node)
     case .quorum: QuorumStep()
-    case .restoreUsers: RestoreUsersStep()
     case .upgradeAgent:
       UpgradeAgentStep(
         agent: try node(), isFirstBatch: !planned.requires.contains { $0.kind == .upgradeAgent },
@@ -132,6 +130,25 @@ package struct StepRunner: Sendable {
       RestartStep(node: try node(), appliesChanges: !plan.keepsDefinitions, mode: plan.stopMode)
     case .retire: RetireStep(agent: try id.require(id.node, "a node"))
     case .health: HealthStep(excluded: plan.unasked.union(plan.offline))
+    }
+  }
+
+  private func recoveryStep(
+    for planned: PlannedStep, on node: () throws(ForgeError) -> NodeSpec
+  ) throws(ForgeError) -> any Step {
+    switch planned.id.kind {
+    case .stageBackup: StageBackupStep(master: try node())
+    case .replaceData: ReplaceDataStep(master: try node())
+    case .resumeServices: ResumeServicesStep(master: try node(), losses: planned.losses)
+    case .resyncZooKeeper: ResyncZooKeeperStep(master: try node())
+    case .restoreEtcdKeys: LoadDatabaseStep(part: .keys)
+    case .restoreUsers: LoadDatabaseStep(part: .users)
+    case .restoreMesos: RestoreMesosStep()
+    case .restartClients: RestartClientsStep(node: try node())
+    case .copyReplicatedLog:
+      CopyReplicatedLogStep(masters: planned.losses.compactMap { $0.key.node.flatMap(spec.node) })
+    case .resetAgent: ResetAgentStep(agent: try node())
+    default: try planned.id.require(nil as (any Step)?, "restore or repair")
     }
   }
 

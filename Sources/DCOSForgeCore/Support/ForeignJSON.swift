@@ -7,19 +7,21 @@ package enum ForeignJSON {
   /// The most values of a text: while one is read it takes up to 100 bytes of memory, whatever its
   /// length.
   package static let valueLimit = 300_000
+  /// For a document whose size is limited to 64 MB: real ones have a value for every 16 bytes.
+  package static let largeValueLimit = 8_000_000
 
   /// Reads a value; throws `DecodingError`.
   package static func decode<Value: Decodable>(
-    _ type: Value.Type, from text: Data
+    _ type: Value.Type, from text: Data, valueLimit: Int = valueLimit
   ) throws -> Value {
-    guard isReadable(text.span) else {
+    guard isReadable(text.span, valueLimit) else {
       throw DecodingError.dataCorrupted(
         .init(codingPath: [], debugDescription: "the JSON is too deep or has too many values"))
     }
     return try JSONDecoder().decode(type, from: text)
   }
 
-  private static func isReadable(_ text: Span<UInt8>) -> Bool {
+  private static func isReadable(_ text: Span<UInt8>, _ valueLimit: Int) -> Bool {
     var (depth, values) = (0, 0)
     var (isInString, isEscaped) = (false, false)
     for index in text.indices {

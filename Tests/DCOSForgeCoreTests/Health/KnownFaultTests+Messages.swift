@@ -33,7 +33,7 @@ extension KnownFaultTests {
     let entries = Set(KnownFaults.all.compactMap(\.code))
     #expect(
       Set(FaultCode.allCases).subtracting(entries) == [
-        .hostKeyUnknown, .isDirectory, .openPermissions, .tasksLost,
+        .hostKeyUnknown, .isDirectory, .openPermissions, .tasksLost, .backupCorrupt, .databaseDown,
       ])
   }
 

@@ -290,6 +290,15 @@ enum Plant: Sendable {
     ("address-changed", logs(.dnsForwarder, "dcos-net.service", "IP address was changed")),
     ("replicated-log", answers(master, .mesosMaster, #"{"registrar/log/recovered":0.0}"#)),
     (
+      "replicated-log-lost",
+      .seen { sample in
+        for name in ["lxzk02", "lxzk03"] {
+          sample.answer(name, .mesosMaster) { $0.text = #"{"registrar/log/recovered":0.0}"# }
+          sample.change(name) { $0.hasEmptyReplica = true }
+        }
+      }
+    ),
+    (
       "no-mesos-leader",
       .seen {
         $0.answer("lxzk01", .mesosMaster) {

@@ -16,7 +16,8 @@ import Testing
     let samples = try HostileNumberTests.samples()
     #expect(Set(samples.map(\.task.kind)) == Set(TaskKind.allCases))
     for sample in samples {
-      let limit = TestSize.isLarge ? sample.task.outputLimit : 20_000
+      // The definitions' own limit is ten times that, and `ReadScriptTests` reaches it.
+      let limit = TestSize.isLarge ? min(sample.task.outputLimit, 9 << 20) : 20_000
       for answer in HostileAnswer.allCases {
         let (output, errors) = answer.output(like: sample.output, limit: limit)
         var result = CommandResult(
@@ -76,7 +77,9 @@ import Testing
   @Test func everyTaskHasALimitThatAWellNodeIsFarFrom() throws {
     for sample in try HostileNumberTests.samples() {
       #expect(sample.output.utf8.count * 10 < sample.task.outputLimit, "\(sample.task.kind)")
-      #expect(sample.task.outputLimit <= 9 << 20)
+      // Only one master at a time is asked for the definitions.
+      let most = if case .ask(.workloads, _) = sample.task { 90 << 20 } else { 9 << 20 }
+      #expect(sample.task.outputLimit <= most)
     }
   }
 

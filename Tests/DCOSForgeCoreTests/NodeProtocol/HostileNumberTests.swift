@@ -125,6 +125,7 @@ import Testing
       .backUp(BackupRequest(of: "x", master: master.address)),
       .restore(RestoreRequest(.space, on: master, of: Samples.spec)),
       .setUpDisks(DiskSetup([], role: .master)), .stepClock(to: nil), .resetZooKeeper,
+      .repairMesos(.inspectAgent),
     ]
 
   private static let ofAgents: [ClusterQuestion] = [.agentState, .agentRegistration]
@@ -242,7 +243,7 @@ import Testing
     case .backUp: return clean([try BackupReport(result, on: name).path])
     case .seal: try SealReport.check(result, on: name)
     case .restore: return clean([try RestoreReport(result, on: name).kept])
-    case .setUpDisks, .stepClock, .resetZooKeeper:
+    case .setUpDisks, .stepClock, .resetZooKeeper, .repairMesos:
       return clean([try MaintenanceReport(result, of: "maintenance", on: name).detail])
     case .describe:
       let own = try NodeDescription(result, on: "\(name)")
@@ -307,6 +308,9 @@ import Testing
         + [try ServiceListingRecord(Samples.spec, listing).prettyJSON().escaped]
     case .deployments: return clean(try DeploymentsReport(result, on: node).apps)
     case .workloads: return clean(ExportText(try Workloads(result, on: node), directory: "x").lines)
+    case .settings:
+      let settings = try MesosSettings(result, on: node)
+      return clean(settings.changes(to: settings).map(\.description))
     case .agentState: return clean(try AgentStateReport(result, on: node).running.sorted())
     case .agentRegistration: return ["\(try AgentRegistrationReport(result, on: node))"]
     case .marathon:

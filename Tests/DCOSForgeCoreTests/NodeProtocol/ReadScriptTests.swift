@@ -4,6 +4,7 @@
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
 @testable import ForgePlanning
+@testable import ForgeReporting
 @testable import ForgeTestSupport
 import Testing
 
@@ -145,15 +146,29 @@ import Testing
     #expect(try Workloads(result, on: master) == WorkloadSamples.workloads())
   }
 
+  /// More bytes and more values than any other response may have.
+  @Test func tenThousandAppsAreRead() async throws {
+    let variables = (1...30).map { #""VARIABLE_\#($0)":"a value of usual length""# }
+    let apps = (1...10_000).map {
+      #"{"id":"/a\#($0)","env":{\#(variables.joined(separator: ","))}}"#
+    }
+    let result = try await readWorkloads(
+      apps: #"{"apps":[\#(apps.joined(separator: ","))]}"#, jobs: "[]")
+    let size = result.standardOutput.utf8.count
+    #expect((8 << 20..<NodeTask.ask(.workloads, at: master.address).outputLimit).contains(size))
+    #expect(try Workloads(result, on: master).definitions.count { $0.kind == .app } == 10_000)
+  }
+
   @Test func definitionsPastTheLimitCostOnlyTheirKind() async throws {
     let result = try await readWorkloads(
-      apps: WorkloadSamples.apps + String(repeating: " ", count: 5_990_000),
+      apps: WorkloadSamples.apps + String(repeating: " ", count: Workloads.byteLimit - 10_000),
       jobs: WorkloadSamples.jobs + String(repeating: " ", count: 10_000))
     #expect(
       result.standardOutput.utf8.count < NodeTask.ask(.workloads, at: master.address).outputLimit)
     let workloads = try Workloads(result, on: master)
     #expect(workloads.definitions == WorkloadSamples.workloads(jobs: nil).definitions)
-    #expect(workloads.failures[.job]?.contains("exceeds the 6 MB limit") == true)
+    #expect(workloads.failures[.job]?.contains("exceed the limit of 64 MB") == true)
+    #expect(!ExportText(workloads, directory: "").lines.contains { $0.hasPrefix("No exported") })
   }
 
   @Test(arguments: ClusterQuestion.allCases.filter { $0 != .agentRegistration })
@@ -166,6 +181,7 @@ import Testing
       case .marathon: _ = try MarathonReport(result, on: master)
       case .deployments: _ = try DeploymentsReport(result, on: master)
       case .workloads: _ = try Workloads(result, on: master)
+      case .settings: _ = try MesosSettings(result, on: master)
       case .agentState, .agentRegistration: _ = try AgentStateReport(result, on: master)
       }
     }
@@ -327,7 +343,7 @@ import Testing
     let masters = ["10.1.1.49", "10.1.1.50", "10.1.1.51"].map(Samples.address)
     let blueprint = Blueprint(Samples.wanted())
     let costs: [(NodeTask, processes: Int, bytes: Int)] = [
-      (.readHealth(request), 43, 30_000), (.readQuorum(masters: masters), 12, 15_000),
+      (.readHealth(request), 43, 31_000), (.readQuorum(masters: masters), 12, 15_000),
       (.facts(blueprint.factsRequest(master)), 30, 40_000),
     ]
     for (task, processes, bytes) in costs {

@@ -166,9 +166,12 @@ import ForgeSupport
       failed.only.domains[index].state = .shutoff
       failed.nodes[Samples.spec.nodes[index].name] = nil
     }
-    var restoring = Samples.wanted()
-    restoring.backup = BackupArchive(path: "", file: .unneeded, clusterID: "", release: "")
-    restoring.backup?.hasUsers = true
+    var restoring = Restoration(
+      BackupArchive(path: "", file: .unneeded, clusterID: "", release: ""))
+    restoring.stores = BackupStore.allCases
+    var copy = Problem(.replicatedLogLost, on: Samples.name("lxzk01"), seen: "", .copyLog)
+    copy.recipients = [Samples.name("lxzk02")]
+    let mesos = [copy, Problem(.agentGone, on: Samples.name("lxb001"), seen: "", .reregister)]
     var unfinished = Samples.complete()
     unfinished.only.domains[4].mark?.pending = [.installation]
     let reboot = Planner(
@@ -177,7 +180,8 @@ import ForgeSupport
       planner.plan(creatingSnapshot: "a"), planner.plan(restoringSnapshot: "a"),
       planner.plan(deletingSnapshot: "a", labeled: "a"), planner.plan(deleting: [kept]),
       planner.destroyPlan(keepingImage: false), Planner(resized, observed: failed).plan(),
-      reboot.plan(), Planner.restorePlan(restoring),
+      reboot.plan(), Planner.restorePlan(restoring, onto: Samples.wanted(), agents: AgentSurvey()),
+      Planner.repairPlan(mesos, of: Samples.wanted()) ?? Plan(steps: []),
     ].map { (Samples.spec, $0) }
   }
 
@@ -232,6 +236,7 @@ import ForgeSupport
     #expect(
       Set(removing) == [
         "drain", "remove", "retire", "destroy", "delete-disks", "delete-snapshot", "replace-data",
+        "restore-users", "reset-agent",
       ])
   }
 

@@ -72,7 +72,7 @@ import Testing
     let archive = try await BackupArchive.read(release.url("backup.tar.gz").path)
     #expect(archive.clusterID == (try spec(release).imported?.clusterID))
     #expect(archive.release == "2.1.3" && archive.created != nil)
-    #expect(archive.stores == ["ZooKeeper", "the IAM database", "etcd"])
+    #expect(archive.stores == [.zooKeeper, .users, .etcd])
     let empty = Workloads(
       apps: Array(#"{"apps":[]}"#.utf8), pods: Array("[]".utf8), groups: nil,
       jobs: Array("[]".utf8))

@@ -49,7 +49,9 @@ struct ExportCommand: AsyncParsableCommand {
     guard missing.isEmpty else {
       throw ForgeError(
         .step, "the export is incomplete", observed: missing.sorted().joined(separator: "\n"),
-        advice: "check `dcosforge status`, then export again with --force")
+        advice: "if a scheduler is down, check `dcosforge status` and export again with --force; "
+          + "`dcosforge backup` saves larger definitions, as apps.json, pods.json and jobs.json"
+      )
     }
   }
 }

@@ -3,6 +3,7 @@ import DCOSForgeCore
 import ForgeEngine
 import ForgeKeys
 import ForgeModel
+import ForgeNodeProtocol
 import ForgePlanning
 import ForgePorts
 import ForgeReporting
@@ -16,9 +17,12 @@ struct BackupCommand: AsyncParsableCommand {
     commandName: "backup",
     abstract: "Save ZooKeeper, the IAM database, etcd and the configuration in one archive.",
     discussion: """
-      The cluster keeps its quorum. The archive also lists apps, pods and jobs, has a manifest and \
-      checksums, and is read back after the download. It holds secrets and has mode 0600. The \
-      data of tasks on agents are not part of it. See docs/backup.md.
+      Nothing stops or pauses. The archive also has Mesos's quotas, weights and maintenance \
+      schedule, lists apps, pods and jobs, and is read back by the databases' own checksums. It \
+      holds secrets and has mode 0600. The data of tasks on agents are not part of it. See \
+      docs/backup.md.
+
+      Exit code 6: the backup failed, or it was written without a database that is down.
 
       Examples:
         dcosforge backup
@@ -43,20 +47,33 @@ struct BackupCommand: AsyncParsableCommand {
         try await backup.run(to: path, progress: Console.standard.printProgress)
       }
     }
-    if !missing.isEmpty {
+    let lacking = missing.split(separator: ", ").map(String.init)
+    let databases = [("iam.sql", BackupStore.users), ("etcd.db", .etcd)]
+      .filter { lacking.contains($0.0) }.map(\.1)
+    let listings = lacking.filter { $0.hasSuffix(".json") }
+    if !listings.isEmpty {
       Console.standard.printNote(
-        "warning: the backup lacks \(missing): a scheduler did not respond; restore does not "
-          + "need these files")
+        "warning: the backup lacks \(listings.joined(separator: ", ")): Mesos or a scheduler did "
+          + "not respond")
     }
-    guard self.session.output == .text else {
+    if !archive.unverified.isEmpty { Console.standard.printNote(archive.unverifiedWarning) }
+    if self.session.output == .text {
+      Console.standard.printNote(
+        "Saved \(archive.stores.names) and the configuration of DC/OS \(archive.release): "
+          + "\(ByteCount(bytes: archive.file.content.count).rounded)"
+          + (archive.unverified.isEmpty ? ", verified" : "")
+          + ". The archive holds secrets and has mode 0600.")
+      Console.standard.printResult(archive.path)
+    } else {
       let record = BackupRecord(cluster: session.spec.name, archive, missing: missing)
-      return Console.standard.printData(try record.prettyJSON())
+      Console.standard.printData(try record.prettyJSON())
     }
-    Console.standard.printNote(
-      "Saved \(archive.stores.joined(separator: ", ")) and the configuration of DC/OS "
-        + "\(archive.release): \(ByteCount(bytes: archive.file.content.count).rounded), verified. "
-        + "The archive holds secrets and has mode 0600.")
-    Console.standard.printResult(archive.path)
+    guard databases.isEmpty else {
+      throw ForgeError(
+        .step, "the backup lacks \(databases.names)", on: archive.path,
+        observed: "no master could dump it; the rest can be restored",
+        advice: "run `dcosforge diagnose`, then take another backup")
+    }
   }
 
   private func defaultPath(_ session: Session) throws -> String {

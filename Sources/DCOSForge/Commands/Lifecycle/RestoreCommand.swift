@@ -2,6 +2,7 @@ import ArgumentParser
 import DCOSForgeCore
 import ForgeEngine
 import ForgeModel
+import ForgeNodeProtocol
 import ForgePlanning
 import ForgeState
 
@@ -11,16 +12,17 @@ struct RestoreCommand: AsyncParsableCommand {
     commandName: "restore",
     abstract: "Replace the masters' data with a backup.",
     discussion: """
-      Verifies the backup, shows what will change, and asks. The masters' services are down for \
-      some minutes. The replaced data stay on the masters. If restore is interrupted, run it \
-      again. Exit code 0 means that the cluster is healthy afterwards.
+      Verifies the backup, shows what will change and which tasks will be killed, and asks. The \
+      masters' services are down for some minutes. The replaced data stay on the masters. If \
+      restore is interrupted, run it again. Exit code 0 means that the cluster is then healthy.
 
       Exit code 3: the archive is corrupt. Exit code 8: it is from another cluster or DC/OS \
-      version, or the restore was not confirmed. Nothing has stopped in either case.
+      version, persistent volumes would be destroyed, or the restore was not confirmed. \
+      Nothing has stopped in either case.
 
       Examples:
         dcosforge restore nightly.tar.gz
-        dcosforge restore nightly.tar.gz --yes
+        dcosforge restore nightly.tar.gz --only users --yes
       """)
 
   @OptionGroup var session: SessionOptions
@@ -35,40 +37,88 @@ struct RestoreCommand: AsyncParsableCommand {
     completion: .file())
   var backup: String
 
-  @Flag(help: "Accept a backup with another cluster ID, as after reimaging all masters.")
+  @Option(
+    help: ArgumentHelp(
+      "Restore only this part; may be repeated.", discussion: "Default: all that the backup holds.",
+      valueName: "part"))
+  var only: [BackupStore] = []
+
+  @Flag(help: "Let the schedulers destroy the persistent volumes that the backup does not know.")
+  var destroyVolumes = false
+
+  @Flag(
+    help: """
+      Accept a backup with another cluster ID, as after reimaging all masters, and replace an IAM \
+      database that cannot be saved first.
+      """)
   var force = false
 
   func run() async throws {
     let session = try self.session.open()
     Console.standard.printProgress("Verifying the backup …")
-    let archive = try await BackupArchive.read(backup.asPath)
+    let restoration = try restoration(of: try await BackupArchive.read(backup.asPath))
     let status = try await session.keepingEvidence("restore") {
       try await session.locked("restore", lock) { session in
         let view = try RunView(session, output: self.session.output, isVerbose: verbosity.verbose)
         let restore = Restore(
-          archive, onto: session.spec, keys: session.keys, context: view.context)
-        Console.standard.printNote(summary(archive, try await restore.check(force: force)))
+          restoration, onto: session.spec, keys: session.keys, context: view.context)
+        Console.standard.printNote(summary(restoration, try await restore.check()))
         let delegate = TerminalDelegate(session: session, view: view, confirmation: confirmation)
-        return try await restore.run(delegate: delegate).status
+        let report = try await restore.run(delegate: delegate)
+        if report.status == .success {
+          Console.standard.printNote(conclusion(restoration, report.records, of: session.spec))
+        }
+        return report.status
       }
     }
-    if status == .success {
-      Console.standard.printNote(
-        "Restored; \(session.spec.name) is healthy. The replaced data are on the masters: "
-          + "/var/lib/dcos/exhibitor/zookeeper/*/version-2.replaced-*")
-      return
-    }
+    guard status != .success else { return }
     if status == .interrupted {
-      Console.standard.printNote("The masters may stay stopped until you run restore again.")
+      Console.standard.printNote("The masters may stay stopped until you repeat this command.")
     }
     throw ExitCode(status.rawValue)
   }
 
-  private func summary(_ archive: BackupArchive, _ changes: [String]) -> String {
+  private func restoration(of archive: BackupArchive) throws(ForgeError) -> Restoration {
+    var restoration = Restoration(archive)
+    if let absent = only.first(where: { !restoration.stores.contains($0) }) {
+      throw ForgeError(
+        .configuration, "does not hold \(absent.name)", on: archive.path,
+        advice: "--only takes \(restoration.stores.map(\.rawValue).joined(separator: ", ")) here")
+    }
+    if !only.isEmpty { restoration.stores.removeAll { !only.contains($0) } }
+    (restoration.force, restoration.destroysVolumes) = (force, destroyVolumes)
+    return restoration
+  }
+
+  private func summary(_ restoration: Restoration, _ changes: [String]) -> String {
+    let archive = restoration.backup
     let head =
-      "\(archive.path) replaces \(archive.stores.joined(separator: ", ")); everything stored there "
-      + "since \(archive.created ?? "the backup") will be lost."
-    let lines = changes.isEmpty ? ["no app, pod or job differs"] : changes
-    return ([head] + lines.map { "  " + $0 }).joined(separator: "\n")
+      "\(archive.path)\(archive.created.map { " of \($0)" } ?? "") restores "
+      + "\(restoration.stores.names)."
+    let warnings =
+      (archive.unverified.isEmpty ? [] : [archive.unverifiedWarning])
+      + (archive.missing.isEmpty
+        ? [] : ["warning: the backup was taken without \(archive.missing)"])
+    return (warnings + [head] + changes.map { "  " + $0 }).joined(separator: "\n")
+  }
+
+  private func conclusion(
+    _ restoration: Restoration, _ records: [StepRecord], of spec: ClusterSpec
+  ) -> String {
+    var lines = ["Restored; \(spec.name) is healthy."]
+    for record in records where [.replaceData, .restoreUsers].contains(record.step.id.kind) {
+      guard case .changed(let detail) = record.outcome else { continue }
+      // Every master says the same.
+      let line = "  \(record.step.id.kind.rawValue): \(detail)"
+      if !lines.contains(line) { lines.append(line) }
+    }
+    if restoration.stores.contains(.zooKeeper), spec.nodes(.master).count == 1 {
+      lines.append(
+        "Restart the services that use the master's ZooKeeper, such as Kafka: a single server "
+          + "refuses clients that have seen later transactions.")
+    }
+    return lines.joined(separator: "\n")
   }
 }
+
+extension BackupStore: ExpressibleByArgument {}

@@ -13,7 +13,7 @@ package struct DiskSetup: Hashable, Sendable {
   }
 }
 
-/// What a task that sets up disks, steps a clock or resets ZooKeeper has done.
+/// What a task that sets up disks, steps a clock, or repairs ZooKeeper or Mesos has done.
 package struct MaintenanceReport: Codable, Hashable, Sendable {
   package var detail: String
 

@@ -40,8 +40,7 @@ package struct AskMasters: Sendable {
   /// The definitions of Marathon and Metronome.
   package func workloads() async throws(ForgeError) -> Workloads {
     try await connections.closing { () async throws(ForgeError) in
-      try await MesosClient(spec, connections: connections).workloads(
-        timeout: max(Self.timeout, spec.limits.answer))
+      try await MesosClient(spec, connections: connections).workloads()
     }
   }
 

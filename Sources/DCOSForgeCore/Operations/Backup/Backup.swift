@@ -18,6 +18,8 @@ package struct Backup: Sendable {
   }
 
   /// Returns the archive as it reads back, and the names of the files that it lacks.
+  ///
+  /// A master that fails is passed over. Only if none has all databases is one left out.
   package func run(
     to path: String, progress: (String) -> Void = { _ in }
   ) async throws(ForgeError) -> (archive: BackupArchive, missing: String) {
@@ -25,17 +27,27 @@ package struct Backup: Sendable {
     guard !FileManager.default.fileExists(atPath: path) else {
       throw ForgeError(.refused, "already exists", on: path, advice: "name a new file")
     }
-    let report = try await connections.closing { () async throws(ForgeError) in
+    return try await connections.closing { () async throws(ForgeError) in
       let backup = NodeBackup(spec, connections: connections)
-      let source = try await backup.source()
-      progress("Backing up on \(source.name) …")
-      return try await backup.save(source, includingData: true, to: path)
-    }
-    progress("Verifying \(path) …")
-    do throws(ForgeError) {
-      return (try await BackupArchive.read(path), report.missing)
-    } catch {
-      try? FileManager.default.removeItem(atPath: path)
+      let sources = try await backup.sources()
+      var failures: [ForgeError] = []
+      var candidates = sources.map { (master: $0, isPartial: false) }[...]
+      while let (master, isPartial) = candidates.popFirst() {
+        progress("Backing up on \(master.name)\(isPartial ? ", without what is down" : "") …")
+        do throws(ForgeError) {
+          let report = try await backup.save(
+            master, includingData: true, isPartial: isPartial, to: path)
+          progress("Verifying \(path) …")
+          return (try await NodeBackup.verify(path, of: master.name), report.missing)
+        } catch  where [.step, .unreachable, .timeout].contains(error.category) {
+          progress("\(error)")
+          failures.append(error)
+          if !isPartial, error.code == .databaseDown { candidates.append((master, true)) }
+        }
+      }
+      var error = failures[failures.count - 1]
+      error.observed = failures.map(\.description).joined(separator: "\n")
+      (error.summary, error.subject) = ("the backup failed on every master", "")
       throw error
     }
   }

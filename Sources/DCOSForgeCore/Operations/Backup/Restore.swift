@@ -4,6 +4,7 @@ package import ForgeEngine
 package import ForgeModel
 import ForgeNodeProtocol
 package import ForgePlanning
+import ForgePorts
 import ForgeSupport
 
 /// Replaces the data of all masters with those of a backup.
@@ -11,43 +12,82 @@ import ForgeSupport
 /// Every run does all of it, so a run that was killed is simply repeated.
 package struct Restore: Sendable {
   private let wanted: WantedCluster
-  private let backup: BackupArchive
+  private let restoration: Restoration
   private let context: ForgeContext
   private let connections: NodeConnections
 
   package init(
-    _ backup: BackupArchive, onto spec: ClusterSpec, keys: ClusterKeys, context: ForgeContext
+    _ restoration: Restoration, onto spec: ClusterSpec, keys: ClusterKeys, context: ForgeContext
   ) {
+    var restoration = restoration
+    // Clients may have seen an epoch that no master remembers, as after `wipe --all`. No ensemble
+    // has held an election in every minute since 1970.
+    restoration.epoch = context.clock.wallMilliseconds / 60_000
     var wanted = WantedCluster(spec: spec, keys: keys)
-    wanted.backup = backup
+    wanted.restoration = restoration
     self.wanted = wanted
-    self.backup = backup
+    self.restoration = restoration
     self.context = context
     connections = NodeConnections(spec, keys: keys, shell: context.shell)
   }
 
   private var spec: ClusterSpec { wanted.spec }
+  private var backup: BackupArchive { restoration.backup }
 
   /// Throws unless the backup fits every master; returns what the restore will change, a line each.
-  ///
-  /// `force` accepts another cluster ID, which masters have after they were all reimaged.
-  package func check(force: Bool = false) async throws(ForgeError) -> [String] {
+  package func check() async throws(ForgeError) -> [String] {
     if let unsupported = spec.unsupported { throw unsupported }
     return try await connections.closing { () async throws(ForgeError) in
       let readings = await connections.describe(spec.nodes(.master))
       for master in spec.nodes(.master) {
         guard let own = try readings[master.name]?.get() else { continue }
-        if let refusal = refusal(of: master, own, force: force) { throw refusal }
+        if let refusal = refusal(of: master, own) { throw refusal }
       }
       let mesos = MesosClient(spec, connections: connections)
-      guard let live = try? await mesos.workloads(timeout: connections.queryTimeout) else {
-        return ["Marathon and Metronome do not respond, so the changes cannot be listed"]
+      var lines: [String] = []
+      if restoration.stores.contains(.zooKeeper) {
+        let changes = (try? await mesos.workloads())?.differences(from: backup.workloads)
+        lines =
+          changes.map { $0.isEmpty ? ["no app, pod or job definition differs"] : $0 }
+          ?? ["Marathon and Metronome do not respond, so their changes cannot be listed"]
       }
-      return live.differences(from: backup.workloads)
+      if restoration.stores.contains(.mesos), let saved = backup.settings {
+        lines +=
+          (try? await mesos.settings()).map { saved.changes(to: $0).map(\.description) }
+          ?? ["Mesos does not respond, so the changes to its settings cannot be listed"]
+      }
+      return lines
     }
   }
 
-  private func refusal(of master: NodeSpec, _ own: NodeDescription, force: Bool) -> ForgeError? {
+  /// The agents answer without a leading master, and the master for agents that are cut off or not
+  /// in the cluster file.
+  private func survey() async -> AgentSurvey {
+    var survey = AgentSurvey()
+    guard restoration.stores.contains(.zooKeeper) else { return survey }
+    let mesos = MesosClient(spec, connections: connections)
+    var listed: [AgentsReport.Agent]?
+    for master in spec.nodes(.master) where listed == nil {
+      listed = try? await mesos.agents(via: master).agents
+    }
+    survey.volumes = Set((listed ?? []).flatMap(\.volumes))
+    let addresses = Set((listed ?? []).map(\.hostname))
+    let agents = spec.members.filter(\.role.isAgent)
+    let states = await connections.visit(agents, atOnce: 64) { (agent) async throws(ForgeError) in
+      try await mesos.state(of: agent)
+    }
+    for (agent, state) in zip(agents, states) {
+      if let state = try? state.get() {
+        survey.volumes.formUnion(state.volumes)
+        survey.tasks[agent.name] = state.running
+      } else if !addresses.contains(agent.address.description) {
+        survey.unknown.insert(agent.name)
+      }
+    }
+    return survey
+  }
+
+  private func refusal(of master: NodeSpec, _ own: NodeDescription) -> ForgeError? {
     func refused(_ summary: String, _ observed: String, _ advice: String) -> ForgeError {
       ForgeError(
         .refused, summary, on: "\(master.name)", observed: observed.shortened(to: 300),
@@ -66,7 +106,7 @@ package struct Restore: Sendable {
           + (backup.release.isEmpty ? "with a different package list" : backup.release),
         "use a backup of the running version, or reinstall the cluster with the backup's version")
     }
-    guard !force, own.about.clusterID != backup.clusterID else { return nil }
+    guard !restoration.force, own.about.clusterID != backup.clusterID else { return nil }
     return refused(
       "the backup is from another cluster",
       "cluster ID \(backup.clusterID) in the backup, \(own.about.clusterID) on the master",
@@ -75,9 +115,12 @@ package struct Restore: Sendable {
 
   /// Runs to the health verdict; failures are in the report.
   package func run(delegate: some RunDelegate) async throws -> RunReport {
-    let prepared = Prepared(
-      plan: Planner.restorePlan(wanted), blueprint: Blueprint(wanted), connections: connections)
+    let prepare: PlanRunner.Preparation = {
+      Prepared(
+        plan: Planner.restorePlan(restoration, onto: wanted, agents: await survey()),
+        blueprint: Blueprint(wanted), connections: connections)
+    }
     return try await PlanRunner(.restore, context: context, delegate: delegate)
-      .run(prepared) { prepared }
+      .run(try await prepare(), again: prepare)
   }
 }

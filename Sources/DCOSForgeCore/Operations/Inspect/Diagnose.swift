@@ -89,42 +89,56 @@ package struct Diagnose: Sendable {
       diagnosis.console = redaction.text(text).split(whereSeparator: \.isNewline).map(String.init)
       return
     }
-    let units = cause.component.units(for: node.role)
+    guard let check = diagnosis.health[cause] else { return }
+    let own = cause.component.units(for: node.role)
+    let units = own.isEmpty ? check.units : own
     guard !units.isEmpty else { return }
+    let states = diagnosis.health.nodes.first { $0.node == node.name }?.inactiveUnits ?? [:]
+    var looping = units.first { states[$0]?.sub == "auto-restart" }
     do throws(ForgeError) {
-      let entries = try await journal(of: units, on: node)
-      let proofs = entries.filter { KnownFaults.of(cause.component, journal: $0.message) != nil }
-      // What a program says of itself is more particular than what is seen of it from outside.
-      if let last = proofs.last {
+      let journal = try await journal(of: units, on: node)
+      let proofs = journal.entries.filter {
+        KnownFaults.of(cause.component, journal: $0.message) != nil
+      }
+      // What a program says of itself is more particular than what is seen of it from outside,
+      // unless it takes several masters to see it.
+      if let last = proofs.last, diagnosis.fault?.code != .replicatedLogLost {
         diagnosis.fault = KnownFaults.of(cause.component, journal: last.message)
       }
-      diagnosis.journal = (proofs.isEmpty ? entries : proofs).suffix(Self.shownLines)
+      diagnosis.journal =
+        proofs.isEmpty ? journal.excerpt(limit: Self.shownLines) : proofs.suffix(Self.shownLines)
+      // It may be caught in the seconds for which it runs.
+      looping =
+        looping
+        ?? journal.restarted.sorted().first { (states[$0]?.active ?? "activating") == "activating" }
     } catch {
       diagnosis.journalError = error
     }
+    if let looping { diagnosis.fault = diagnosis.fault?.inCrashLoop(of: looping, cause.component) }
   }
 
   private func journal(
     of units: [String], on node: NodeSpec
-  ) async throws(ForgeError) -> [LogEntry] {
-    let request = LogRequest(units: units, lines: Self.journalLines)
+  ) async throws(ForgeError) -> UnitJournal {
+    var request = LogRequest(units: units, lines: Self.journalLines)
+    var (entries, now) = try await read(request, on: node)
+    // On an agent with many tasks, systemd's remarks on them crowd out everything else.
+    if entries.count(where: \.isFromSystemd) > Self.journalLines / 2 {
+      request.omitsSystemd = true
+      let own = try await read(request, on: node).entries.filter { !$0.isFromSystemd }
+      entries = LogEntry.merged([own, entries.filter(\.isFromSystemd)])
+    }
+    var redactor = LogRedactor(redaction)
+    return UnitJournal(redactor.redacted(entries), now: now)
+  }
+
+  private func read(
+    _ request: LogRequest, on node: NodeSpec
+  ) async throws(ForgeError) -> (entries: [LogEntry], now: Int64) {
     let result = try await reader.connections.run(
       .readLogs(request), on: node, timeout: Self.journalTimeout)
     let (entries, reading) = LogReport.entries(in: result.standardOutput, of: node.name)
     try reading.checkLineLimit()
-    var redactor = LogRedactor(redaction)
-    return Self.sinceLastStart(redactor.redacted(entries), now: reading.now ?? 0)
-  }
-
-  /// Leaves out what a unit wrote before systemd last said that it had started: that is over.
-  ///
-  /// A start of the last minute does not count, as the unit may fail again as it did before. `now`
-  /// is the node's clock in seconds.
-  private static func sinceLastStart(_ entries: [LogEntry], now: Int64) -> [LogEntry] {
-    var starts: [String: Int64] = [:]
-    for entry in entries where entry.pid == 1 && entry.message.hasPrefix("Started ") {
-      if entry.microseconds / 1_000_000 <= now - 60 { starts[entry.unit] = entry.microseconds }
-    }
-    return entries.filter { $0.microseconds >= starts[$0.unit] ?? .min }
+    return (entries, reading.now ?? 0)
   }
 }

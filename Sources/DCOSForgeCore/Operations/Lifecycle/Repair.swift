@@ -52,7 +52,7 @@ package struct Repair: Sendable {
     ).run()
     let health = diagnosis.health
     guard !health.isHealthy else { return changes }
-    let repairable = plan.refusals.isEmpty ? nodeProblems(diagnosis) : []
+    let repairable = plan.refusals.isEmpty ? await nodeProblems(diagnosis) : []
     guard repairable.isEmpty else { return repairable }
     guard changes.isEmpty else { return changes }
     let upHelps = plan.hasChanges && plan.refusals.isEmpty
@@ -63,8 +63,8 @@ package struct Repair: Sendable {
     ]
   }
 
-  /// Clocks that are apart, and ZooKeeper data that a master cannot load.
-  private func nodeProblems(_ diagnosis: Diagnosis) -> [Problem] {
+  /// Clocks that are apart, and data that ZooKeeper or Mesos cannot use.
+  private func nodeProblems(_ diagnosis: Diagnosis) async -> [Problem] {
     let health = diagnosis.health
     let clocks = health.nodes.compactMap { node -> Problem? in
       guard let clock = node[.clock], clock.state == .fail, clock.codes.contains(.clockApart) else {
@@ -72,18 +72,71 @@ package struct Repair: Sendable {
       }
       return Problem(.clockApart, on: node.node, seen: clock.evidence, .stepClock)
     }
-    guard diagnosis.fault?.id == Problem.Kind.zooKeeperData.rawValue,
-      let master = health.firstCause?.node
+    guard let fault = diagnosis.fault, let kind = Problem.Kind(rawValue: fault.id),
+      let node = health.firstCause.flatMap({ wanted.spec.node($0.node) })
     else { return clocks }
+    switch kind {
+    case .zooKeeperData: return clocks + [zooKeeperProblem(on: node.name, health)]
+    case .replicatedLogLost:
+      return clocks + (LostReplicas(health.nodes).map { [logProblem($0)] } ?? [])
+    case .agentCheckpoint, .agentGone: return clocks + [await agentProblem(kind, fault, on: node)]
+    default: return clocks
+    }
+  }
+
+  private func zooKeeperProblem(on master: NodeName, _ health: ClusterHealth) -> Problem {
     let masters = health.nodes.filter { $0.role == .master }
     let hasQuorum = masters.count { $0.node != master && $0.zooKeeper != nil } > masters.count / 2
-    return clocks + [
-      Problem(
-        .zooKeeperData, on: master, seen: "ZooKeeper cannot load its data",
-        hasQuorum ? .resync : .byHand,
-        advice: hasQuorum
-          ? "" : "the other masters have no quorum: start them, or run `dcosforge restore BACKUP`")
-    ]
+    return Problem(
+      .zooKeeperData, on: master, seen: "ZooKeeper cannot load its data",
+      hasQuorum ? .resync : .byHand,
+      advice: hasQuorum
+        ? "" : "the other masters have no quorum: start them, or run `dcosforge restore BACKUP`")
+  }
+
+  private func logProblem(_ replicas: LostReplicas) -> Problem {
+    guard replicas.unknown == 0 else {
+      return Problem(
+        .replicatedLogLost, seen: replicas.description, .byHand,
+        advice: "bring back the masters that do not respond: they may have a later replica")
+    }
+    var problem = Problem(
+      .replicatedLogLost, on: replicas.survivors[0],
+      seen: replicas.description
+        + "\nthat copy may lack the last changes: agents that were added, removed or marked gone, "
+        + "quotas, weights and maintenance", .copyLog)
+    problem.recipients = replicas.recipients
+    return problem
+  }
+
+  /// A new ID loses nothing only while no task runs there.
+  ///
+  /// From 1.8 on, Marathon gives up its reservations on an agent that is marked gone, and destroys
+  /// their volumes once they are offered again (`InstanceUpdater.scala`).
+  private func agentProblem(
+    _ kind: Problem.Kind, _ fault: KnownFault, on agent: NodeSpec
+  ) async -> Problem {
+    func byHand(_ reason: String, _ advice: String) -> Problem {
+      Problem(kind, on: agent.name, seen: "\(fault.title); \(reason)", .byHand, advice: advice)
+    }
+    let connections = NodeConnections(wanted.spec, keys: wanted.keys, shell: context.shell)
+    let findings = try? await connections.closing { () async throws(ForgeError) in
+      let result = try await connections.run(
+        .repairMesos(.inspectAgent), on: agent, timeout: connections.queryTimeout)
+      return try MaintenanceReport(result, of: "inspecting the agent", on: agent.name).detail
+    }
+    guard let findings else { return byHand("its tasks cannot be listed", "run the command again") }
+    if findings.contains("tasks") {
+      return byHand(
+        "a new agent ID would kill the tasks that still run there",
+        "when they may end, reboot the node, and run `dcosforge repair --auto` again")
+    }
+    if kind == .agentGone, findings.contains("reservations") {
+      return byHand(
+        "if it returns, schedulers may destroy its persistent volumes",
+        "copy their data, then remove /var/lib/mesos/slave/meta/slaves/latest on the node")
+    }
+    return Problem(kind, on: agent.name, seen: fault.title, .reregister)
   }
 
   /// Repairs these problems and continues until the cluster is healthy.

@@ -16,7 +16,12 @@ package struct BackupArchive: Hashable, Sendable {
   /// Whether it holds the IAM database.
   package var hasUsers = false
   package var hasEtcd = false
-  package var workloads = Workloads(apps: nil, pods: nil, groups: nil, jobs: nil)
+  /// The stores whose files are in a format that cannot be read back here.
+  package var unverified: [BackupStore] = []
+  /// The files that could not be saved, as its manifest names them.
+  package var missing = ""
+  /// What the schedulers and Mesos listed, by file name.
+  package var listings: [String: [UInt8]] = [:]
 
   package init(path: String, file: LocalArtifact, clusterID: String, release: String) {
     self.path = path
@@ -37,8 +42,28 @@ package struct BackupArchive: Hashable, Sendable {
     return !ids[0].isEmpty && ids[0] == ids[1]
   }
 
-  /// The data that a restore replaces.
-  package var stores: [String] {
-    ["ZooKeeper"] + (hasUsers ? ["the IAM database"] : []) + (hasEtcd ? ["etcd"] : [])
+  package var stores: [BackupStore] {
+    [.zooKeeper] + (hasUsers ? [.users] : []) + (hasEtcd ? [.etcd] : [])
+      + (settings == nil ? [] : [.mesos])
+  }
+
+  package var unverifiedWarning: String {
+    "warning: cannot verify that \(unverified.names) will load: the files have an unknown format"
+  }
+
+  package var workloads: Workloads {
+    Workloads(
+      apps: listings["apps.json"], pods: listings["pods.json"], groups: nil,
+      jobs: listings["jobs.json"])
+  }
+
+  package var state: SavedState {
+    SavedState(state: listings["state.json"], slaves: listings["slaves.json"])
+  }
+
+  package var settings: MesosSettings? {
+    MesosSettings(
+      quota: listings["quota.json"], weights: listings["weights.json"],
+      maintenance: listings["maintenance.json"])
   }
 }

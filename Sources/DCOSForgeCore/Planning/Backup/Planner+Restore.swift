@@ -1,26 +1,127 @@
 import ForgeModel
+import ForgeNodeProtocol
+import ForgeSupport
 
 extension Planner {
-  /// The plan of `restore`, which is the same whatever an earlier run has left.
-  package static func restorePlan(_ wanted: WantedCluster) -> Plan {
+  /// How many task IDs are shown for one agent, and how many volumes in a refusal.
+  private static let (listedTasks, listedVolumes) = (10, 50)
+
+  /// The plan of `restore`, whose steps are the same whatever an earlier run has left.
+  package static func restorePlan(
+    _ restoration: Restoration, onto wanted: WantedCluster, agents: AgentSurvey
+  ) -> Plan {
     let planner = Planner(wanted, observed: ObservedCluster(hypervisors: [:]))
-    let onMasters: [(kind: StepKind, reason: String)] = [
-      (.stageBackup, "unpack the backup while the cluster runs"),
-      (.replaceData, "stop the services and replace their data"),
-      (.resumeServices, "start the services"),
-    ]
-    var steps = onMasters.flatMap { kind, reason in
-      wanted.spec.nodes(.master).map { planner.step(kind, $0.name, reason: reason) }
-    }
-    steps.append(planner.step(.quorum, reason: "the masters must elect a leader again"))
-    if wanted.backup?.hasUsers == true {
-      steps.append(planner.step(.restoreUsers, reason: "the backup holds the IAM database"))
+    var steps = planner.restoreSteps(restoration)
+    var refusals: [ForgeError] = []
+    // The schedulers act on their restored data as soon as they run again.
+    if restoration.stores.contains(.zooKeeper),
+      let resume = steps.firstIndex(where: { $0.id.kind == .resumeServices })
+    {
+      let saved = restoration.backup.state
+      let volumes = planner.volumeLosses(agents, saved)
+      steps[resume].losses = volumes + planner.agentLosses(agents, saved)
+      if !volumes.isEmpty, !restoration.destroysVolumes {
+        refusals = [refusal(destroying: volumes, saved)]
+      }
     }
     steps.append(
       planner.step(
         .health, reason: "verify that every component is healthy", requires: steps.map(\.id)))
-    var plan = Plan(ordering: steps, refusals: [], warnings: [])
+    var plan = Plan(ordering: steps, refusals: refusals, warnings: [])
     plan.needsConfirmation = true
     return plan
+  }
+
+  private func restoreSteps(_ restoration: Restoration) -> [PlannedStep] {
+    let (masters, stores) = (spec.nodes(.master), restoration.stores)
+    let offline = restoration.offlineStores
+    func erasure(of stores: [BackupStore], on master: NodeSpec) -> Loss {
+      let data = stores.filter { $0 != .mesos }.names
+      return Loss(.erase, .data, of: master.name, "what was stored since the backup in \(data)")
+    }
+    let staging = offline.isEmpty ? masters.prefix(stores.contains(.users) ? 1 : 0) : masters[...]
+    var steps = staging.map {
+      step(.stageBackup, $0.name, reason: "unpack the backup while the cluster runs")
+    }
+    for master in offline.isEmpty ? [] : masters {
+      var replace = step(
+        .replaceData, master.name, reason: "stop \(offline.names) and replace the data")
+      let services = offline.contains(.zooKeeper) ? "DC/OS's services" : "etcd"
+      replace.losses = [
+        Loss(.interrupt, .services, of: master.name, "\(services), on all masters at once"),
+        erasure(of: stores, on: master),
+      ]
+      steps += [replace, step(.resumeServices, master.name, reason: "start the services")]
+    }
+    if stores.contains(.zooKeeper) {
+      steps.append(step(.quorum, reason: "the masters must elect a leader again"))
+    }
+    if stores.contains(.etcd) {
+      steps.append(step(.restoreEtcdKeys, reason: "a snapshot lacks the keys of the v2 API"))
+    }
+    if stores.contains(.users) {
+      steps.append(step(.restoreUsers, reason: "the backup holds the IAM database"))
+      steps[steps.count - 1].losses = [erasure(of: stores, on: masters[0])]
+    }
+    if stores.contains(.mesos) {
+      steps.append(step(.restoreMesos, reason: "the backup holds Mesos's settings"))
+    }
+    let clients = stores.contains(.etcd) ? spec.members : staging.isEmpty ? [] : masters
+    return steps
+      + clients.map { node in
+        var restart = step(.restartClients, node.name, reason: "they have cached the replaced data")
+        let services = node.role.isAgent || stores == [.etcd] ? "Calico's daemons" : "logins"
+        restart.losses = [Loss(.interrupt, .services, of: node.name, "\(services), for a restart")]
+        return restart
+      }
+  }
+
+  /// Marathon, and schedulers built on dcos-commons, destroy every volume that they do not know
+  /// (`OfferMatcherReconciler.scala`, `OfferProcessor.java`).
+  private func volumeLosses(_ agents: AgentSurvey, _ saved: SavedState) -> [Loss] {
+    let names = Dictionary(spec.members.map { ("\($0.address)", $0.name) }) { first, _ in first }
+    return agents.volumes.subtracting(saved.volumes ?? []).sorted {
+      ($0.agent, $0.id) < ($1.agent, $1.id)
+    }.map { volume in
+      let node = names[volume.agent]
+      let name = (volume.id + (node == nil ? " on \(volume.agent)" : "")).printable
+      return Loss(.erase, .volume(name), of: node, "persistent volume \(name)")
+    }
+  }
+
+  /// The tasks that their restored schedulers will kill, and what cannot be known.
+  private func agentLosses(_ agents: AgentSurvey, _ saved: SavedState) -> [Loss] {
+    spec.members.filter(\.role.isAgent).flatMap { agent -> [Loss] in
+      let volumes = Loss(
+        .erase, .data, of: agent.name,
+        "any persistent volumes created since the backup, on agents that do not respond")
+      var detail = "any tasks started since the backup"
+      if let running = agents.tasks[agent.name], let known = running.isEmpty ? [] : saved.tasks {
+        let tasks = running.subtracting(known).sorted()
+        let ids = tasks.prefix(Self.listedTasks).map { $0.shortened(to: 120).printable }
+        guard !tasks.isEmpty else { return [] }
+        detail =
+          "\(tasks.count.of("task")) started since the backup (\(ids.joined(separator: ", "))"
+          + (tasks.count > ids.count ? ", …)" : ")")
+      }
+      return (agents.unknown.contains(agent.name) ? [volumes] : [])
+        + [Loss(.interrupt, .tasks, of: agent.name, detail)]
+    }
+  }
+
+  private static func refusal(destroying volumes: [Loss], _ saved: SavedState) -> ForgeError {
+    let count = volumes.count.of("persistent volume")
+    let lines = volumes.prefix(listedVolumes).map { loss in
+      loss.detail + (loss.key.node.map { " on \($0)" } ?? "")
+    }
+    return ForgeError(
+      .refused,
+      saved.volumes == nil
+        ? "the restore may destroy \(count): this backup does not list the ones that it knows"
+        : "the restore would destroy \(count) created since the backup",
+      observed: (lines + (volumes.count > lines.count ? ["…"] : [])).joined(separator: "\n"),
+      advice: "schedulers destroy the volumes that their data in ZooKeeper lack; copy what you "
+        + "need, then pass --destroy-volumes, or leave ZooKeeper out with --only; nothing was "
+        + "changed", disposition: .final)
   }
 }

@@ -109,10 +109,20 @@ package enum StepKind: String, CaseIterable, Sendable {
   case resumeServices = "resume-services"
   /// A master's corrupt ZooKeeper data are replaced by those of the others. Only `repair` runs it.
   case resyncZooKeeper = "resync-zookeeper"
+  /// A quorum of masters has Mesos's replicated log again, from one that kept it.
+  case copyReplicatedLog = "copy-replicated-log"
   /// The ZooKeeper quorum is verified.
   case quorum
+  /// etcd has the backup's keys of the v2 API.
+  case restoreEtcdKeys = "restore-etcd-keys"
   /// The IAM database is that of the backup.
   case restoreUsers = "restore-users"
+  /// Mesos has the backup's quotas, weights and maintenance schedule.
+  case restoreMesos = "restore-mesos"
+  /// The node's services that have cached restored data are restarted.
+  case restartClients = "restart-clients"
+  /// An agent that cannot use its ID, and runs no task, registers with a new one.
+  case resetAgent = "reset-agent"
   /// DC/OS on an agent is upgraded.
   case upgradeAgent = "upgrade-agent"
   /// `dcos_install.sh` on an agent.

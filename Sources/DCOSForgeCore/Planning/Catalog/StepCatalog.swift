@@ -182,10 +182,13 @@ package enum StepCatalog {
       losses: [.erase, .interrupt], requires: [.all(.stageBackup, of: .masters)]),
     StepRow(
       .resumeServices, .each(.masters), stage: .masters, retry: .install, limit: \.install,
-      requires: [.all(.replaceData, of: .masters)]),
+      losses: [.erase, .interrupt], requires: [.all(.replaceData, of: .masters)]),
     StepRow(
       .resyncZooKeeper, .each(.masters), stage: .masters, retry: .node, limit: \.quorum,
       losses: [.interrupt], requires: [.step(.stepClock)]),
+    StepRow(
+      .copyReplicatedLog, .once, stage: .masters, retry: .node, limit: \.transfer,
+      losses: [.interrupt]),
     StepRow(
       .quorum, .once, stage: .quorum, retry: .hypervisor, limit: \.quorum, changes: false,
       requires: [
@@ -194,8 +197,22 @@ package enum StepCatalog {
         .all(.reachable, of: .masters), .all(.reachable, of: .bootstrap),
       ]),
     StepRow(
-      .restoreUsers, .once, stage: .quorum, retry: .install, limit: \.install,
+      .restoreEtcdKeys, .once, stage: .quorum, retry: .install, limit: \.install,
+      requires: [.all(.resumeServices, of: .masters)], after: [.step(.quorum)]),
+    StepRow(
+      .restoreUsers, .once, stage: .quorum, retry: .install, limit: \.install, losses: [.erase],
+      requires: [.all(.stageBackup, of: .masters), .step(.quorum)]),
+    StepRow(
+      .restoreMesos, .once, stage: .quorum, retry: .install, limit: \.install,
       requires: [.step(.quorum)]),
+    StepRow(
+      .restartClients, .each(.members), stage: .agents, retry: .node, limit: \.install,
+      losses: [.interrupt],
+      requires: [
+        .all(.stageBackup, of: .masters), .all(.resumeServices, of: .masters), .step(.quorum),
+      ], after: [.step(.restoreEtcdKeys), .step(.restoreUsers)]),
+    StepRow(
+      .resetAgent, .each(.agents), stage: .agents, retry: .node, limit: \.join, losses: [.detach]),
     StepRow(
       .upgradeAgent, .each(.agents), stage: .agents, lane: .installs, retry: .install,
       limit: { $0.install + $0.join }, losses: [.interrupt],

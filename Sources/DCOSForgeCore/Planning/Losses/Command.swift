@@ -19,11 +19,15 @@ package enum Command: String, CaseIterable, Sendable {
     case .up: Self.installing.union(Self.upgrading).union([.rejoin, .restart, .retire])
     // A node that an upgrade broke is wiped in its middle, and the upgrade goes on.
     case .wipe: Self.installing.union(Self.upgrading)
-    case .repair: Self.installing.union([.stop, .resyncZooKeeper])
+    case .repair: Self.installing.union([.stop, .resyncZooKeeper, .copyReplicatedLog, .resetAgent])
     case .stop: [.stop]
     case .start: Self.starting
     case .restart: [.network, .pool, .restart, .health]
-    case .restore: [.stageBackup, .replaceData, .resumeServices, .quorum, .restoreUsers, .health]
+    case .restore:
+      [
+        .stageBackup, .replaceData, .resumeServices, .quorum, .restoreEtcdKeys, .restoreUsers,
+        .restoreMesos, .restartClients, .health,
+      ]
     case .snapshot:
       [.network, .pool, .stop, .createSnapshot, .revertSnapshot, .deleteSnapshot, .start]
     case .disks: [.deleteDisks]

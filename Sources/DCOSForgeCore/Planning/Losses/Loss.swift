@@ -22,6 +22,8 @@ package struct Loss: Hashable, Sendable {
     case snapshot(String)
     /// What is on the node's disks, which themselves stay.
     case data
+    /// A persistent volume of Mesos, by its ID.
+    case volume(String)
     /// The node's ID in Mesos.
     case agent
     case tasks
@@ -37,6 +39,7 @@ package struct Loss: Hashable, Sendable {
       case .device(let name): "device \(name)"
       case .snapshot(let name): "snapshot \(name)"
       case .data: "data"
+      case .volume(let id): "volume \(id)"
       case .agent: "agent"
       case .tasks: "tasks"
       case .services: "services"

@@ -9,10 +9,6 @@ extension Planner {
   /// How many task IDs the plan shows for one agent.
   private static let shownTasks = 3
 
-  /// Marathon destroys a reservation that none of its instances has.
-  private static let laterVolumes = Loss(
-    .erase, .data, of: nil, "any persistent volumes that Marathon has created since the backup")
-
   func vm(of node: NodeName) -> VM? {
     blueprint.identity.domain(of: node, among: domains[node, default: []])
   }
@@ -50,13 +46,8 @@ extension Planner {
         + (blueprint.wanted.drainsAgents ? [tasks(on: node)] : [])
     case .upgradeMasters: return interruption("DC/OS's services, one master at a time")
     case .resyncZooKeeper: return interruption("ZooKeeper; its files are moved aside")
-    case .replaceData:
-      let stores = blueprint.wanted.backup?.stores.joined(separator: ", ") ?? ""
-      return interruption("DC/OS's services, on all masters at once")
-        + [
-          Loss(.erase, .data, of: node, "what was stored since the backup in \(stores)"),
-          Self.laterVolumes,
-        ]
+    case .resetAgent:
+      return [Loss(.detach, .agent, of: node, "the agent from its ID in Mesos; its volumes stay")]
     default: return []
     }
   }

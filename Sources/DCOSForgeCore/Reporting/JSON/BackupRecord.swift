@@ -11,13 +11,16 @@ package struct BackupRecord: Encodable, Sendable {
   var version: String
   /// ISO 8601 in UTC.
   var created: String?
-  /// The files that the cluster's schedulers did not provide.
+  /// The files that a scheduler or database did not provide.
   var missing: [String]
+  /// Whether ZooKeeper's and etcd's files were read back by their own checksums.
+  var verified: Bool
 
   package init(cluster: String, _ archive: BackupArchive, missing: String) {
     self.cluster = cluster
     (path, bytes, sha256) = (archive.path, archive.file.content.count, "\(archive.file.sum)")
     (version, created) = (archive.release, archive.created)
+    verified = archive.unverified.isEmpty
     self.missing = missing.split(separator: ", ").map(String.init)
   }
 }

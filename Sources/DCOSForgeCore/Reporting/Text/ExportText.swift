@@ -32,7 +32,9 @@ package struct ExportText: Sendable {
       }
     }
     let rows = table.lines
-    guard rows.count > 1 else { return ["No exported definition uses Mesosphere's servers."] }
+    guard rows.count > 1 else {
+      return workloads.failures.isEmpty ? ["No exported definition uses Mesosphere's servers."] : []
+    }
     return ["", "Downloads from Mesosphere's servers will fail at the next restart:"] + rows
       + ["Copy the files from a running task's sandbox to your own server, and change the URLs."]
   }

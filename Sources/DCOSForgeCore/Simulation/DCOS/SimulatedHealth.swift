@@ -31,6 +31,7 @@ struct SimulatedHealth: Hashable {
   private let exhibitor: HTTPReading?
   private let mesosMaster: HTTPReading?
   private let mesosLeader: String
+  private let hasEmptyReplica: Bool
 
   init(of node: SimulatedNode, asked request: HealthRequest, in world: SimulatedWorld) {
     let seconds = request.seconds
@@ -45,6 +46,7 @@ struct SimulatedHealth: Hashable {
     let address = node.address?.description ?? ""
     self.address = address
     runsZooKeeper = node.runsZooKeeper
+    hasEmptyReplica = world.hasEmptyReplica(node)
     mesosLeader = world.ensemble.mesosLeader?.description ?? ""
     var (detected, overrides, failed) = (address, [Override](), [HealthComponent]())
     for fault in world.faults {
@@ -113,6 +115,7 @@ struct SimulatedHealth: Hashable {
   private var member: [HealthReport.Record] {
     var records: [HealthReport.Record] = []
     if let zooKeeper { records.append(.zooKeeper(zooKeeper)) }
+    if hasEmptyReplica { records.append(.emptyReplica) }
     records += knocks.map { .knock($0) }
     let resolves = isWell && !failed.contains(.dnsForwarder)
     records.append(

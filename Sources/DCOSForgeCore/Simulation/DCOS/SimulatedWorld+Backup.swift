@@ -49,8 +49,11 @@ extension SimulatedWorld {
     schedule(.zooKeeperStarts, within: timings.zooKeeperStart, disk: disk)
   }
 
-  mutating func restore(_ part: RestoreRequest.Part, on disk: String) {
+  mutating func restore(_ request: RestoreRequest, on disk: String) {
     guard var node = machines[disk] else { return }
+    let part = request.part
+    // ZooKeeper's data stand for all stores.
+    guard request.stores.contains(.zooKeeper) else { return }
     switch part {
     case .space: return
     case .stage:
@@ -63,10 +66,9 @@ extension SimulatedWorld {
         node.replacedData.append(node.data.content)
         node.data = staged
       }
-    case .resume:
-      node.isFenced = false
-      node.files[RestoreRequest.archivePath] = nil
-    case .users: break
+    case .resume: node.isFenced = false
+    case .clients: node.files[RestoreRequest.archivePath] = nil
+    case .keys, .users: break
     }
     machines[disk] = node
     change(.changed(node.name, "restore \(part.rawValue)"))

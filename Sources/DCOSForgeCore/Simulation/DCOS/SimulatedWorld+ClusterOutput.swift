@@ -35,6 +35,8 @@ extension SimulatedWorld {
     case .hosts:
       let hosts = ensemble.members.map { #"{"host":"master.mesos.","ip":"\#($0)"}"# }
       return HTTPReading(url: url, text: "[\(hosts.joined(separator: ","))]")
+    case .quota, .weights, .maintenance:
+      return api(through: node) { _ in (200, #"{"get_weights":{}}"#) }
     case .deployments: return deployments(url, node)
     case .apps, .pods, .groups, .jobs: return definitions(kind, url, node)
     case .agent, .metrics: return agent(kind, url, node)
@@ -85,8 +87,14 @@ extension SimulatedWorld {
     let task =
       ensemble.drained.contains(address)
       ? "" : #"{"id":"task-\#(node.taskNumber)-of-\#(node.name)","state":"TASK_RUNNING"}"#
+    var volumes: [String] = []
+    for case .hasVolume(node.name, let id) in faults {
+      volumes.append(#"{"name":"disk","disk":{"persistence":{"id":"\#(id)"}}}"#)
+    }
     return HTTPReading(
-      url: url, text: #"{"id":"\#(id)","frameworks":[{"executors":[{"tasks":[\#(task)]}]}]}"#)
+      url: url,
+      text: #"{"id":"\#(id)","frameworks":[{"executors":[{"tasks":[\#(task)]}]}],"#
+        + #""reserved_resources_full":{"db":[\#(volumes.joined(separator: ","))]}}"#)
   }
 
   private func summary(_ leader: IPv4Address) -> String {

@@ -29,6 +29,7 @@ extension SimulatedWorld {
   /// An election needs only ZooKeeper; recovering the registry needs a quorum of Mesos masters.
   private var elected: (address: IPv4Address, isRecovered: Bool)? {
     guard let leader = ensemble.mesosLeader else { return nil }
+    guard !isLogLost else { return (leader, false) }
     let running = runningMasters
     guard !running.contains(leader) else {
       return (leader, now.since(ensemble.mesosElected) >= Self.registryRecovery)
@@ -51,7 +52,7 @@ extension SimulatedWorld {
   }
 
   /// A call of the operator API: unlike the lists, it fails until the registry is recovered.
-  private func api(
+  func api(
     through node: SimulatedNode, _ answer: (IPv4Address) -> OperatorAnswer
   ) -> HTTPReading {
     mesos("/master/api/v1", through: node) { leader, isRecovered in
@@ -75,7 +76,7 @@ extension SimulatedWorld {
       let inactive = listed.count { !isActive($0) }
       metrics += #""registrar/state_fetch_ms":12.2,"master/slaves_inactive":\#(inactive),"#
     }
-    metrics += #""registrar/log/recovered":\#(elected == nil ? 0 : 1)"#
+    metrics += #""registrar/log/recovered":\#(elected == nil || hasEmptyReplica(node) ? 0 : 1)"#
     return HTTPReading(url: url, text: "{\(metrics)}")
   }
 
@@ -148,6 +149,7 @@ extension SimulatedWorld {
     }
     let agent = listed.first { agentID($0) == call.agent }
     switch (call, agent) {
+    case (.update, _): break
     case (.markGone, nil): return (404, "Agent '\(call.agent)' not found")
     case (.drain, nil): return (400, "Unknown agent")
     case (.reactivate, nil): return (400, "Agent is not deactivated")

@@ -42,6 +42,12 @@ package enum Fault: Hashable, Sendable {
   case clockJumps(NodeName)
   /// From its next start on, the master's ZooKeeper cannot load its data until they are moved.
   case zooKeeperCorrupt(NodeName)
+  /// The master's replica of Mesos's log is empty until a quorum of masters has one.
+  case replicaLost(NodeName)
+  /// The agent's tasks run on while its Mesos is down.
+  case executorsRemain(NodeName)
+  /// The agent has a persistent volume with this ID.
+  case hasVolume(NodeName, String)
   /// Putting prerequisites right fails so many times; nil for ever.
   case prerequisiteFails(NodeName, times: Int?)
   /// ip-detect prints this instead of the address.
@@ -137,6 +143,7 @@ package enum TaskKind: String, CaseIterable, Sendable {
   case setUpDisks = "set-up-disks"
   case stepClock = "step-clock"
   case resetZooKeeper = "reset-zookeeper"
+  case repairMesos = "repair-mesos"
   /// Reading the ensemble.
   case readQuorum = "read-quorum"
   /// Reading the list of agents.
@@ -182,6 +189,7 @@ extension NodeTask {
     case .setUpDisks: .setUpDisks
     case .stepClock: .stepClock
     case .resetZooKeeper: .resetZooKeeper
+    case .repairMesos: .repairMesos
     case .claim: .claim
     case .inspectServed: .inspectServed
     case .readQuorum: .readQuorum

@@ -63,6 +63,7 @@ extension InvariantState {
       case .upgradeMasters, .upgradeAgent: installs += 1
       case .upgradeGate, .backup, .fetchPackages, .verifyServed: break
       case .replaceData, .resumeServices, .restoreUsers, .rejoin: break
+      case .restoreEtcdKeys, .restoreMesos, .restartClients, .copyReplicatedLog, .resetAgent: break
       case .createSnapshot, .revertSnapshot, .deleteSnapshot, .deleteDisks, .destroy: break
       case .adopt, .network, .pool, .drain, .quorumGuard, .preparedLayer, .reachable, .time,
         .preScripts, .postScripts, .prerequisites, .ipDetect, .reachPeers, .serve, .fetch,

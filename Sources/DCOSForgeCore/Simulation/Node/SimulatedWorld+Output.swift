@@ -58,6 +58,7 @@ extension SimulatedWorld {
     case .stepClock:
       return Self.printed(MaintenanceReport(detail: "restarted chronyd.service").text)
     case .resetZooKeeper: return Self.printed(MaintenanceReport(detail: "previous data kept").text)
+    case .repairMesos(let repair): return repairedMesos(repair, node)
     case .describe: return description(of: node)
     case .claim(let claim, _):
       let other = node.claim == claim ? nil : node.claim

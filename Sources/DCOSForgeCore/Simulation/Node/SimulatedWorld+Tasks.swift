@@ -25,7 +25,8 @@ extension SimulatedWorld {
     case fetchPackages(Upgrade)
     case startUpgrade(Upgrade)
     case backUp(BackupRequest)
-    case restore(RestoreRequest.Part)
+    case restore(RestoreRequest)
+    case repairMesos(MesosRepair)
     case callMesos(OperatorCall)
     case seal
     case mount([DataDisk])
@@ -97,22 +98,12 @@ extension SimulatedWorld {
     case .install(let installation): install(installation, &course, node)
     case .fetchPackages(let wanted):
       planFetch(wanted, &course, node, in: drawn(timings.fetch, disk))
-    case .upgrade(let wanted):
-      switch wanted.part {
-      case .begin:
-        machines[disk]?.unfinishedChange = Upgrade.note(for: wanted.inputs)
-        if node.notedTasks.isEmpty { machines[disk]?.notedTasks = wanted.tasks }
-      case .exchange: planUpgrade(wanted, &course, node)
-      case .reported: machines[disk]?.notedTasks = ""
-      case .end:
-        machines[disk]?.unfinishedChange = nil
-        machines[disk]?.notedTasks = ""
-        machines[disk]?.installedFrom = wanted.inputs
-      }
+    case .upgrade(let wanted): begin(wanted, &course, node)
     case .backUp(let request):
       let time = drawn(request.removes ? timings.exchange : timings.backup, disk)
       course.steps = [.work(time, .backUp(request))]
-    case .restore(let request): course.steps = [.work(.seconds(5), .restore(request.part))]
+    case .restore(let request): course.steps = [.work(.seconds(5), .restore(request))]
+    case .repairMesos(let repair): course.steps = [.work(.seconds(3), .repairMesos(repair))]
     case .setUpDisks(let setup): course.steps = [.work(.seconds(3), .mount(setup.disks))]
     case .stepClock: course.steps = [.work(.seconds(1), .stepClock)]
     case .resetZooKeeper: course.steps = [.work(.seconds(3), .resetZooKeeper)]
@@ -136,6 +127,23 @@ extension SimulatedWorld {
       course.steps = [.work(drawn(timings.exchange, disk), .nothing)]
     }
     return course
+  }
+
+  private mutating func begin(
+    _ wanted: Upgrade, _ course: inout TaskSchedule, _ node: SimulatedNode
+  ) {
+    let disk = node.disk
+    switch wanted.part {
+    case .begin:
+      machines[disk]?.unfinishedChange = Upgrade.note(for: wanted.inputs)
+      if node.notedTasks.isEmpty { machines[disk]?.notedTasks = wanted.tasks }
+    case .exchange: planUpgrade(wanted, &course, node)
+    case .reported: machines[disk]?.notedTasks = ""
+    case .end:
+      machines[disk]?.unfinishedChange = nil
+      machines[disk]?.notedTasks = ""
+      machines[disk]?.installedFrom = wanted.inputs
+    }
   }
 
   private mutating func drawn(
@@ -252,7 +260,8 @@ extension SimulatedWorld {
       change(.changed(node.name, "packages"))
     case .startUpgrade(let wanted): startUpgrade(wanted, on: disk)
     case .backUp(let request): backUp(request, on: disk)
-    case .restore(let part): restore(part, on: disk)
+    case .restore(let request): restore(request, on: disk)
+    case .repairMesos(let repair): repairMesos(repair, on: disk)
     case .callMesos(let call): course.mesosAnswer = obey(call, through: node)
     case .seal: seal(disk)
     case .mount(let disks):

@@ -131,7 +131,7 @@ struct AgentTransition {
   private func losses(of call: OperatorCall) -> [Loss.Key] {
     let tasks = Loss.Key(.interrupt, .tasks, of: agent)
     return switch call {
-    case .reactivate: []
+    case .reactivate, .update: []
     case .drain(_, forGood: false): [tasks]
     case .drain, .markGone: [tasks, Loss.Key(.markGone, .agent, of: agent)]
     }

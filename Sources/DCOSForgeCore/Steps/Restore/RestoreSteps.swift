@@ -1,7 +1,10 @@
+import ForgeClusterAccess
+import ForgeEngine
 import ForgePorts
 import ForgeModel
 import ForgeNodeProtocol
 import ForgePlanning
+import ForgeSupport
 
 /// Stops a master's services and puts the staged data in place; they stay stopped, even across a
 /// reboot, until ``ResumeServicesStep``.
@@ -16,20 +19,26 @@ struct ReplaceDataStep: Step {
 /// Starts a master's services, once every master has the data of the backup.
 struct ResumeServicesStep: Step {
   let master: NodeSpec
+  /// What the restored schedulers take away on the agents.
+  let losses: [Loss]
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
-    .changed("services started" + (try await context.restore(.resume, on: master)))
+    try await context.gate.incur(losses.map(\.key)) { () async throws(ForgeError) in
+      .changed("services started" + (try await context.restore(.resume, on: master)))
+    }
   }
 }
 
-/// Restores the IAM database through one master; CockroachDB replicates it.
-struct RestoreUsersStep: Step {
+/// Loads the IAM database or etcd's v2 keys through one master; the database replicates them.
+struct LoadDatabaseStep: Step {
+  let part: RestoreRequest.Part
+
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
     do throws(ForgeError) {
       let master = context.spec.nodes(.master)[0]
-      return .changed("restored" + (try await context.restore(.users, on: master)))
+      return .changed("restored" + (try await context.restore(part, on: master)))
     } catch {
-      // CockroachDB may still be starting.
+      // The database may still be starting.
       var error = error
       if error.category == .step { error.disposition = .retry }
       throw error
@@ -37,17 +46,55 @@ struct RestoreUsersStep: Step {
   }
 }
 
+/// Sets the backup's quotas, weights and maintenance schedule through Mesos's operator API.
+struct RestoreMesosStep: Step {
+  func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
+    let saved = try context.restoration.backup.settings
+    let live = try await context.wait(
+      timeout: ForgeError(.timeout, "timed out waiting for a leading Mesos master")
+    ) { () -> PollResult<MesosSettings> in
+      do throws(ForgeError) {
+        return .done(try await context.mesos.settings())
+      } catch {
+        return .pending("waiting for a leading Mesos master", error)
+      }
+    }
+    let changes = saved?.changes(to: live) ?? []
+    for call in changes.flatMap(\.calls) {
+      try await context.mesos.send(call, via: context.spec.nodes(.master)[0])
+    }
+    let done = changes.map(\.description).joined(separator: "; ")
+    return changes.isEmpty ? .unchanged("Mesos has them") : .changed(done.shortened(to: 600))
+  }
+}
+
+/// Restarts what would go on using the replaced data: Bouncer, Admin Router and Calico.
+struct RestartClientsStep: Step {
+  let node: NodeSpec
+
+  func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
+    .changed("restarted" + (try await context.restore(.clients, on: node)))
+  }
+}
+
 extension StepContext {
-  /// Runs one part of a restore; returns a clause that names the replaced data, if any.
-  func restore(_ part: RestoreRequest.Part, on master: NodeSpec) async throws(ForgeError) -> String
-  {
+  var restoration: Restoration {
+    get throws(ForgeError) {
+      if let restoration = blueprint.wanted.restoration { return restoration }
+      throw ForgeError(.internalFault, "planned without a backup", disposition: .final)
+    }
+  }
+
+  /// Runs one part of a restore; returns clauses for its note and the replaced data, if any.
+  func restore(_ part: RestoreRequest.Part, on node: NodeSpec) async throws(ForgeError) -> String {
     do throws(ForgeError) {
-      let request = RestoreRequest(part, on: master, of: spec)
-      let result = try await run(.restore(request), on: master, timeout: deadline.since(now))
-      let kept = try RestoreReport(result, on: master.name).kept
-      return kept.isEmpty ? "" : "; previous data in \(kept)"
+      let request = try restoration.request(part, on: node, of: spec)
+      let result = try await run(.restore(request), on: node, timeout: deadline.since(now))
+      let report = try RestoreReport(result, on: node.name)
+      return (report.note.isEmpty ? "" : ": \(report.note)")
+        + (report.kept.isEmpty ? "" : "; previous data in \(report.kept)")
     } catch {
-      throw error.addingAdvice("then run `dcosforge restore` again")
+      throw error.addingAdvice("then repeat this command")
     }
   }
 }

@@ -8,12 +8,9 @@ struct StageBackupStep: Step {
   let master: NodeSpec
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
-    guard let backup = context.blueprint.wanted.backup else {
-      throw ForgeError(.internalFault, "planned without a backup", disposition: .final)
-    }
-    var space = RestoreRequest(.space, on: master, of: context.spec)
-    (space.size, space.unpacked) = (
-      ByteCount(bytes: backup.file.content.count), backup.unpackedSize
+    let restoration = try context.restoration
+    let (backup, space) = (
+      restoration.backup, restoration.request(.space, on: master, of: context.spec)
     )
     let result = try await context.run(
       .restore(space), on: master, timeout: context.connections.queryTimeout)

@@ -16,7 +16,7 @@ struct BackupStep: Step {
     let members = context.spec.members
     let backup = NodeBackup(context.spec, connections: context.connections)
     try await context.waitForQuorum()
-    let source = try await backup.source()
+    let source = try await backup.sources()[0]
     context.progress("backing up ZooKeeper on \(source.name)")
     let directory = try createDirectory(context.forge)
     let results = await context.connections.onEach(members, atOnce: context.spec.parallel.transfers)
@@ -26,6 +26,9 @@ struct BackupStep: Step {
         to: directory.map { "\($0)/\(node.name).tar.gz" })
     }
     for node in members { _ = try results[node.name]?.get() }
+    if let directory {
+      _ = try await NodeBackup.verify("\(directory)/\(source.name).tar.gz", of: source.name)
+    }
     let missing = try results[source.name]?.get().missing ?? ""
     return .changed(
       members.count.of("node") + (directory.map { ", in \($0)" } ?? "")

@@ -6,6 +6,7 @@
 @testable import ForgePlanning
 @testable import ForgeSimulation
 @testable import ForgeTestSupport
+import ForgeDCOS
 import ForgeNodeProtocol
 import ForgeSupport
 import Testing
@@ -43,12 +44,16 @@ import Testing
   }
 
   private func restore(
-    on cluster: SimulatedCluster, force: Bool = false, killAtChanges: Int? = nil
+    on cluster: SimulatedCluster, force: Bool = false, destroysVolumes: Bool = false,
+    only stores: [BackupStore]? = nil, killAtChanges: Int? = nil
   ) throws -> RunReport {
-    try Simulation.run(on: cluster, killAtChanges: killAtChanges) { cluster in
+    var wanted = Restoration(backup)
+    (wanted.force, wanted.destroysVolumes) = (force, destroysVolumes)
+    wanted.stores = stores ?? wanted.stores
+    return try Simulation.run(on: cluster, killAtChanges: killAtChanges) { [wanted] cluster in
       let restore = Restore(
-        backup, onto: Samples.spec, keys: Samples.wanted().keys, context: cluster.context())
-      _ = try await restore.check(force: force)
+        wanted, onto: Samples.spec, keys: Samples.wanted().keys, context: cluster.context())
+      _ = try await restore.check()
       return try await restore.run()
     }.value
   }
@@ -65,7 +70,7 @@ import Testing
     #expect(try restore(on: whole).status == .success)
     expectRestored(whole)
     let count = whole.state.changes - Self.world.changes
-    #expect(count == 13)
+    #expect(count == 16)
     for change in 1...count {
       let cluster = cluster(seed: UInt64(change))
       #expect(throws: Simulation.Failure.self) {
@@ -107,6 +112,57 @@ import Testing
     #expect(try foreign.restore(on: cluster, force: true).status == .success)
   }
 
+  /// Lets the backup know the volume `old` on lxb001, and the task that runs on lxb002.
+  private mutating func listVolumesAndTasks(of cluster: SimulatedCluster) throws {
+    let volume = #"{"name":"disk","disk":{"persistence":{"id":"old"}}}"#
+    let agent =
+      #"{"id":"S0","hostname":"name","pid":"slave(1)@10.1.1.13:5051","active":true,"#
+      + #""reserved_resources_full":{"db":[\#(volume)]}}"#
+    let number = try #require(cluster.state.node(Samples.name("lxb002"))).taskNumber
+    backup.listings = [
+      "slaves.json": Array(#"{"slaves":[\#(agent)]}"#.utf8),
+      "state.json": Array(#"{"frameworks":[{"tasks":[{"id":"task-\#(number)-of-lxb002"}]}]}"#.utf8),
+    ]
+  }
+
+  /// The agents are asked themselves, as a lost ZooKeeper takes the leading master with it.
+  @Test(arguments: [false, true])
+  mutating func aNewerVolumeIsNamedAndNeedsItsFlag(isMesosDown: Bool) throws {
+    let agent = Samples.name("lxb001")
+    let cluster = cluster(faults: [.hasVolume(agent, "old"), .hasVolume(agent, "new")])
+    try listVolumesAndTasks(of: cluster)
+    let outage = isMesosDown ? Self.masters.map { Fault.componentFails($0, .mesosMaster) } : []
+    for fault in outage { cluster.plant(fault) }
+    let test = self
+    let error = #expect(throws: ForgeError.self) { try test.restore(on: cluster, force: true) }
+    #expect(error?.category == .refused && error?.observed == "persistent volume new on lxb001")
+    #expect(cluster.state.changes == Self.world.changes)
+
+    cluster.change { $0.faults.removeAll(where: outage.contains) }
+    #expect(try restore(on: cluster, only: [.users]).status == .success)
+    #expect(Self.masters.allSatisfy { cluster.state.node($0)?.data.content == "newer" })
+    let report = try restore(on: cluster, destroysVolumes: true)
+    #expect(report.status == .success)
+    #expect(report.losses.contains { $0.key == Loss.Key(.erase, .volume("new"), of: agent) })
+    let killed = report.plan.losses.filter { $0.key.object == .tasks }
+    #expect(killed.map { "\($0.key.node?.description ?? "")" } == ["lxb001", "lxb003"])
+    #expect(killed.allSatisfy { $0.detail.hasPrefix("1 task started since the backup (task-") })
+  }
+
+  @Test func aBackupThatListsNoVolumesVouchesForNone() throws {
+    let cluster = cluster(faults: [.hasVolume(Samples.name("lxb001"), "old")])
+    let error = #expect(throws: ForgeError.self) { try restore(on: cluster) }
+    #expect(error?.summary.hasPrefix("the restore may destroy 1 persistent volume") == true)
+  }
+
+  @Test func anAgentThatCannotBeAskedIsALossOfItsOwn() {
+    var agents = AgentSurvey()
+    agents.unknown = [Samples.name("lxb003")]
+    let plan = Planner.restorePlan(Restoration(backup), onto: Samples.wanted(), agents: agents)
+    let unknown = plan.losses.filter { $0.detail.hasPrefix("any persistent volumes") }
+    #expect(unknown.map(\.key.node) == [Samples.name("lxb003")] && plan.refusals.isEmpty)
+  }
+
   @Test func withAMasterDownABackupWorksAndARestoreIsRefused() throws {
     let cluster = cluster()
     cluster.powerOff(Self.masters[0])
@@ -115,7 +171,7 @@ import Testing
       let connections = NodeConnections(
         Samples.spec, keys: Samples.wanted().keys, shell: cluster.shell)
       let backup = NodeBackup(Samples.spec, connections: connections)
-      return try await backup.save(try await backup.source(), includingData: true, to: nil)
+      return try await backup.save(try await backup.sources()[0], includingData: true, to: nil)
     }.value
     #expect(report.sum == SHA256Sum(hashing: Array("newer".utf8)))
     let error = #expect(throws: ForgeError.self) { try restore(on: cluster) }

@@ -98,6 +98,27 @@ import Testing
     #expect(diagnosis.fault?.id == "docker-fails")
   }
 
+  @Test(arguments: [
+    (HealthComponent.mesosAgent, "lxb002", "dcos-mesos-slave.service"),
+    (.otherUnits, "lxzk02", "dcos-cosmos.service"),
+  ])
+  func aFailingUnitIsShownWithItsJournalAndNoRestartIsAdvised(
+    component: HealthComponent, node: String, unit: String
+  ) throws {
+    let cluster = try up(37)
+    cluster.plant(.componentFails(Samples.name(node), component))
+    cluster.log(Samples.name(node), unit: unit, "no space left")
+    let diagnosis = try Simulation.run(on: cluster) { cluster in
+      await Diagnose(
+        Samples.spec, keys: Samples.wanted().keys, context: cluster.context(),
+        redaction: Redaction()
+      ).run()
+    }.value
+    let text = DiagnosisText(Samples.spec, diagnosis).lines.joined(separator: "\n")
+    #expect(text.contains("no space left"), "\(text)")
+    #expect(!text.contains("systemctl restart") && !text.contains("start the unit"), "\(text)")
+  }
+
   @Test func aBrokenHypervisorLeavesTheNodesReported() throws {
     let cluster = try up(33)
     let calls = cluster.state.hypervisorCalls

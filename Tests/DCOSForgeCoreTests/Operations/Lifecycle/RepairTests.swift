@@ -83,6 +83,50 @@ import Testing
     #expect(try bench.node("lxzk01").data.content == "initial")
   }
 
+  @Test(arguments: [["lxzk01", "lxzk02"], ["lxzk01", "lxzk03"], ["lxzk02", "lxzk03"]])
+  func aLostReplicatedLogIsCopiedFromTheSurvivor(lost: [String]) throws {
+    let bench = Bench(seed: 44)
+    try bench.up()
+    bench.cluster.plant(.replicaLost(Samples.name(lost[0])))
+    #expect(try problems(bench).isEmpty)
+    bench.cluster.plant(.replicaLost(Samples.name(lost[1])))
+    let problem = try #require(try problems(bench).first)
+    #expect(problem.kind == .replicatedLogLost && problem.recipients == [Samples.name(lost[0])])
+    #expect(problem.seen.contains("lost on \(lost.joined(separator: ", ")), and survives"))
+    #expect(problem.node.map { !lost.contains("\($0)") } == true)
+    #expect(try repair(bench).status == .success)
+  }
+
+  @Test(
+    arguments: [
+      "EXIT with status 1: Failed to perform recovery: Failed to read agent info from 'x'",
+      "Agent asked to shut down by master@10.1.1.49:5050 because 'Agent has been marked gone'",
+    ], [false, true])
+  func anAgentGetsANewIDOnlyWithoutTasks(line: String, hasTasks: Bool) throws {
+    let (bench, agent) = (Bench(seed: 44), Samples.name("lxb002"))
+    try bench.up()
+    bench.cluster.plant(.componentFails(agent, .mesosAgent))
+    if hasTasks { bench.cluster.plant(.executorsRemain(agent)) }
+    bench.cluster.log(agent, unit: "dcos-mesos-slave.service", line)
+    #expect(try problems(bench).map(\.resolution) == [hasTasks ? .byHand : .reregister])
+    if hasTasks {
+      let error = #expect(throws: ForgeError.self) { try repair(bench) }
+      #expect(error?.category == .refused)
+    } else {
+      #expect(try repair(bench).status == .success)
+    }
+  }
+
+  @Test func anAgentThatIsGoneKeepsItsVolumesFromTheSchedulers() throws {
+    let (bench, agent) = (Bench(seed: 44), Samples.name("lxb002"))
+    try bench.up()
+    bench.cluster.plant(.componentFails(agent, .mesosAgent))
+    bench.cluster.plant(.hasVolume(agent, "db"))
+    bench.cluster.log(agent, unit: "dcos-mesos-slave.service", "Agent has been marked gone")
+    let found = try problems(bench)
+    #expect(found.map(\.kind) == [.agentGone] && found.map(\.resolution) == [.byHand])
+  }
+
   @Test func aResizeThatIsDueDoesNotHideWhatCanBeRepaired() throws {
     var bench = Bench(seed: 45)
     try bench.up()

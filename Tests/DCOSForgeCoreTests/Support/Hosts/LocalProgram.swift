@@ -17,7 +17,7 @@ enum LocalProgram {
       .path(FilePath(words[0])), arguments: Arguments(Array(words.dropFirst())),
       environment: variables(environment), workingDirectory: folder.map { FilePath($0) },
       input: .fileDescriptor(try file(holding: input), closeAfterSpawningProcess: true),
-      output: .string(limit: 8 << 20), error: .string(limit: 8 << 20))
+      output: .string(limit: 90 << 20), error: .string(limit: 8 << 20))
     let status: CommandResult.Status =
       switch result.terminationStatus {
       case .exited(let code): .exited(code)

@@ -18,7 +18,7 @@ extension NodeScript {
       [
         ("names", .list(requests.map(\.name))), ("urls", .list(requests.map(\.url))),
         ("bodies", .list(requests.map(\.body))),
-      ],
+      ] + (isExact ? [("room", .text("\(Workloads.byteLimit)"))] : []),
       files: [
         PackageResources.capture_sh,
         isExact ? PackageResources.bodies_sh : PackageResources.requests_sh, task,

@@ -14,6 +14,8 @@ package enum ClusterQuestion: String, CaseIterable, Sendable {
   case deployments
   /// The definitions of Marathon and Metronome; the bodies come in base64.
   case workloads
+  /// The quotas, weights and maintenance schedule in Mesos's registry.
+  case settings
   /// The identity and the tasks of an agent, which is asked itself.
   case agentState = "agent-state"
   /// Whether an agent, which is asked itself, is registered with a master.
@@ -35,6 +37,8 @@ package enum ClusterQuestion: String, CaseIterable, Sendable {
       case deployments
       /// The lists of definitions.
       case apps, pods, groups, jobs
+      /// The parts of ``MesosSettings``.
+      case quota, weights, maintenance
       /// An agent's account of itself.
       case agent
       /// An agent's metrics.
@@ -57,8 +61,10 @@ package enum ClusterQuestion: String, CaseIterable, Sendable {
   /// Marathon that does not lead asks the one that does.
   package var requests: [Request] {
     let summary = Request(kind: .summary, port: 5050, path: "/master/state-summary")
-    let master = Request(
-      kind: .master, port: 5050, path: "/master/api/v1", body: #"{"type":"GET_MASTER"}"#)
+    func call(_ kind: Request.Kind, _ type: String) -> Request {
+      Request(kind: kind, port: 5050, path: "/master/api/v1", body: #"{"type":"\#(type)"}"#)
+    }
+    let master = call(.master, "GET_MASTER")
     return switch self {
     case .nodes:
       [summary, master, Request(kind: .hosts, port: 8123, path: "/v1/hosts/master.mesos")]
@@ -72,6 +78,11 @@ package enum ClusterQuestion: String, CaseIterable, Sendable {
         // Without `embed`, the response repeats every app and pod.
         Request(kind: .groups, port: 8080, path: "/v2/groups?embed=group.groups"),
         Request(kind: .jobs, port: 9000, path: "/v1/jobs?embed=schedules"),
+      ]
+    case .settings:
+      [
+        call(.quota, "GET_QUOTA"), call(.weights, "GET_WEIGHTS"),
+        call(.maintenance, "GET_MAINTENANCE_SCHEDULE"),
       ]
     case .agentState: [Request(kind: .agent, port: 5051, path: "/state")]
     case .agentRegistration: [Request(kind: .metrics, port: 5051, path: "/metrics/snapshot")]

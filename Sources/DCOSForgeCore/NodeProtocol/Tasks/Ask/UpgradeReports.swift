@@ -63,20 +63,13 @@ package struct AgentStateReport: Hashable, Sendable {
       var cpus: Double?
       var mem: Double?
     }
-    struct Resource: Decodable {
-      struct Scalar: Decodable { var value: Double }
-      struct Reservation: Decodable { var type: String? }
-      var name: String
-      var scalar: Scalar?
-      var reservations: [Reservation]?
-    }
     enum CodingKeys: String, CodingKey {
       case id, frameworks, resources
       case ended = "completed_frameworks"
       case reserved = "reserved_resources_full"
     }
     var resources: Totals?
-    var reserved: [String: [Resource]]?
+    var reserved: [String: [ReservedResource]]?
 
     var id: String
     var frameworks: [Framework]
@@ -89,6 +82,7 @@ package struct AgentStateReport: Hashable, Sendable {
   package var running: Set<String> = []
   /// Those of tasks that came to their own good end, or that their framework ended.
   package var finished: Set<String> = []
+  package var volumes: Set<PersistentVolume> = []
   /// What dynamic reservations leave of its CPUs, and of its memory in MiB; no entry without any.
   package var unreserved: [MachinePart: Double] = [:]
 
@@ -100,6 +94,7 @@ package struct AgentStateReport: Hashable, Sendable {
     let reading = try report.answer(to: .agent, of: action, on: node)
     let answer = try reading.answer(Answer.self, from: "the Mesos agent", on: node)
     id = answer.id
+    volumes = answer.reserved?.volumes(on: node.address.description) ?? []
     let reserved = (answer.reserved ?? [:]).values.joined().filter {
       $0.reservations?.contains { $0.type == "DYNAMIC" } == true
     }

@@ -96,7 +96,7 @@ extension JSONValue {
     if case .array(let items) = self { items } else { nil }
   }
 
-  fileprivate var text: String? {
+  var text: String? {
     if case .string(let text) = self { text } else { nil }
   }
 

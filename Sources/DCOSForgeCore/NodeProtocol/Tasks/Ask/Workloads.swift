@@ -4,6 +4,9 @@ import FoundationEssentials
 
 /// The definitions that Marathon and Metronome hold.
 package struct Workloads: Hashable, Sendable {
+  /// The most bytes of all definitions: 10,000 apps of 6 kB, thrice Marathon's fullest example.
+  static let byteLimit = 64_000_000
+
   /// By kind, then by id.
   package private(set) var definitions: [Workload] = []
   /// The kinds that are unknown, with the reason.
@@ -21,9 +24,7 @@ package struct Workloads: Hashable, Sendable {
         definitions += list
       } else {
         // Never an excerpt: the body may hold secrets.
-        failures[kind] =
-          body == nil
-          ? "no response" : "the response is invalid or has over \(ForeignJSON.valueLimit) values"
+        failures[kind] = body == nil ? "no response" : "the response is not a valid list"
       }
     }
   }
@@ -78,14 +79,13 @@ package struct Workloads: Hashable, Sendable {
   }
 
   private static func body(of reading: HTTPReading) -> [UInt8]? {
-    let encoded: [UInt8] = reading.text.utf8.filter { $0 != UInt8(ascii: "\n") }
-    guard reading.isGood, let data = Data(base64Encoded: Data(encoded)) else { return nil }
+    guard reading.isGood, let data = Data(base64Encoded: reading.text) else { return nil }
     return [UInt8](data)
   }
 
   /// Nil unless every item has an id of its own: no definition is dropped silently.
   private static func list(_ kind: Workload.Kind, in body: [UInt8]) -> [Workload]? {
-    guard let root = try? ForeignJSON.decode(JSONValue.self, from: Data(body)) else { return nil }
+    guard let root = ReportText.decodeLarge(JSONValue.self, from: body) else { return nil }
     let items: [JSONValue]? =
       switch kind {
       case .app: root["apps"]?.items

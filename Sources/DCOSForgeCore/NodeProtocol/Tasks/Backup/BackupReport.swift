@@ -9,6 +9,10 @@ package struct BackupRequest: Hashable, Sendable {
   package var includesData: Bool
   /// The cluster's name, for the manifest.
   package var cluster: String
+  /// The other masters, which are asked when a service of this one does not answer.
+  package var peers: [IPv4Address] = []
+  /// Whether a database that cannot be dumped is left out, instead of failing the backup.
+  package var isPartial = false
   /// Whether the archive of an earlier request is only removed from the node.
   package var removes = false
 
@@ -32,7 +36,7 @@ package struct BackupReport: Hashable, Sendable {
     package var sum: String
     /// In bytes.
     @InRange<NodeNumbers.Size> package var size: Int64
-    /// The files that the cluster's schedulers did not provide.
+    /// The files that a scheduler or database did not provide.
     package var missing = ""
     /// What went wrong.
     package var log: String
@@ -46,11 +50,14 @@ package struct BackupReport: Hashable, Sendable {
     }
   }
 
+  /// The script's status when a database could not be dumped.
+  private static let databaseDown = 69
+
   /// Where the archive is on the node.
   package var path: String
   package var sum: SHA256Sum
   package var size: ByteCount
-  /// The files that the cluster's schedulers did not provide; empty if it is complete.
+  /// The files that a scheduler or database did not provide; empty if it is complete.
   package var missing: String
 
   /// Reads the output; throws category `step` when there is no archive.
@@ -63,10 +70,10 @@ package struct BackupReport: Hashable, Sendable {
         .step, "backup failed", on: node.description,
         observed: ReportText.tail(record.log),
         advice: "nothing was changed; fix the cause and run the command again",
-        disposition: .retry)
+        disposition: .retry, code: record.status == Self.databaseDown ? .databaseDown : nil)
     }
     (path, self.sum, size) = (record.path, sum, ByteCount(bytes: record.size))
-    missing = record.missing.shortened(to: 100)
+    missing = record.missing.shortened(to: 200)
   }
 
   /// The output of a script that prints this record.
@@ -82,10 +89,9 @@ extension NodeScript {
         ("address", .text(request.master?.description ?? "")),
         ("with_data", .text(request.includesData ? "1" : "0")),
         ("cluster", .text(request.cluster)), ("removes", .text(request.removes ? "1" : "0")),
+        ("peers", .list(request.peers.map(\.description))),
+        ("is_partial", .text(request.isPartial ? "1" : "0")),
       ],
-      files: [
-        PackageResources.capture_sh, PackageResources.dcos_sh, PackageResources.detached_sh,
-        PackageResources.back_up_sh,
-      ])
+      files: [PackageResources.capture_sh, PackageResources.dcos_sh, PackageResources.back_up_sh])
   }
 }

@@ -1,7 +1,7 @@
 package import ForgeModel
 import ForgeSupport
 
-/// One part of restoring a backup on a master.
+/// One part of restoring a backup on a node.
 package struct RestoreRequest: Hashable, Sendable {
   /// In their order.
   package enum Part: String, CaseIterable, Sendable {
@@ -13,8 +13,12 @@ package struct RestoreRequest: Hashable, Sendable {
     case replace
     /// Starts them again.
     case resume
+    /// Writes etcd's v2 keys back, on the first master.
+    case keys
     /// Restores the IAM database, on the first master.
     case users
+    /// Restarts the services that have cached the replaced data, on every master and agent.
+    case clients
   }
 
   package static let archivePath = "/var/lib/dcosforge/restore.tar.gz"
@@ -22,13 +26,18 @@ package struct RestoreRequest: Hashable, Sendable {
   package var part: Part
   package var address: IPv4Address
   package var masters: [IPv4Address]
+  package var stores = BackupStore.allCases
+  /// The least epoch that ZooKeeper continues from; the same on all masters.
+  package var epoch: Int64 = 0
+  /// Whether the IAM database is replaced although it cannot be saved first.
+  package var force = false
   /// The archive's size, and that of its content.
   package var size = ByteCount(bytes: 0)
   package var unpacked = ByteCount(bytes: 0)
 
-  package init(_ part: Part, on master: NodeSpec, of spec: ClusterSpec) {
+  package init(_ part: Part, on node: NodeSpec, of spec: ClusterSpec) {
     self.part = part
-    address = master.address
+    address = node.address
     masters = spec.nodes(.master).map(\.address)
   }
 }
@@ -37,13 +46,15 @@ package struct RestoreRequest: Hashable, Sendable {
 package struct RestoreReport: Codable, Hashable, Sendable {
   /// Where the data that it replaced are on the node; empty if it replaced none.
   package var kept: String
+  /// What else there is to say; may be empty.
+  package var note = ""
 
   package init(kept: String) { self.kept = kept }
 
   package init(_ result: CommandResult, on node: NodeName) throws(ForgeError) {
     let (action, name) = ("restoring the backup", node.description)
     self = try NodeReport(result, of: action, on: name).record("restore", of: action, on: name)
-    kept = kept.shortened(to: 200)
+    (kept, note) = (kept.shortened(to: 400), note.shortened(to: 200))
   }
 
   /// The output of a script that did this.
@@ -52,13 +63,20 @@ package struct RestoreReport: Codable, Hashable, Sendable {
 
 extension NodeScript {
   static func restore(_ request: RestoreRequest) -> NodeScript {
-    NodeScript(
+    func flag(_ isSet: Bool) -> Value { .text(isSet ? "1" : "0") }
+    let program = String(decoding: PackageResources.put_etcd_keys_py, as: UTF8.self)
+    return NodeScript(
       [
         ("part", .text(request.part.rawValue)), ("archive", .text(RestoreRequest.archivePath)),
         ("size", .text("\(request.size.bytes >> 10)")),
         ("unpacked", .text("\(request.unpacked.bytes >> 10)")),
         ("address", .text("\(request.address)")),
         ("masters", .list(request.masters.map(\.description))),
+        ("with_zookeeper", flag(request.stores.contains(.zooKeeper))),
+        ("with_etcd", flag(request.stores.contains(.etcd))),
+        ("with_users", flag(request.stores.contains(.users))),
+        ("epoch", .text("\(request.epoch)")), ("force", flag(request.force)),
+        ("put_etcd_keys", .text(request.part == .keys ? program : "")),
       ], files: [PackageResources.restore_sh])
   }
 }

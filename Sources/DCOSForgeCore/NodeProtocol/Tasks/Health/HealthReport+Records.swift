@@ -150,6 +150,8 @@ extension HealthReport {
     case nameServer(NameServerRecord)
     /// A probe's answer.
     case probe(ProbeRecord)
+    /// The master's replica of Mesos's log holds no record.
+    case emptyReplica
 
     /// The kind under which it is printed.
     package var kind: String {
@@ -161,6 +163,7 @@ extension HealthReport {
       case .knock: KnockRecord.kind
       case .nameServer: NameServerRecord.kind
       case .probe: ProbeRecord.kind
+      case .emptyReplica: "empty-replica"
       }
     }
 
@@ -174,6 +177,7 @@ extension HealthReport {
       case .knock(let record): NodeReport.line(kind, record)
       case .nameServer(let record): NodeReport.line(kind, record)
       case .probe(let record): NodeReport.line(kind, record)
+      case .emptyReplica: #"{"record":"\#(kind)"}"# + "\n"
       }
     }
   }

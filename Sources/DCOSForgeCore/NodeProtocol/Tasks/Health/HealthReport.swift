@@ -79,6 +79,8 @@ package struct HealthReport: Hashable, Sendable {
   package var units: [String: UnitState]
   /// The master's own ZooKeeper; nil on agents.
   package var zooKeeper: ZooKeeperAnswer?
+  /// Whether the master's replica of Mesos's log holds no record on disk.
+  package var hasEmptyReplica = false
   /// The query for `ready.spartan`.
   package var dns: OutcomeRecord?
   /// The name servers that the node and DC/OS use.
@@ -233,6 +235,7 @@ package struct HealthReport: Hashable, Sendable {
     zooKeeper = report.records(
       ZooKeeperAnswer.Record.kind, as: ZooKeeperAnswer.Record.self
     ).last.map(ZooKeeperAnswer.init)
+    hasEmptyReplica = !report.records(Record.emptyReplica.kind, as: [String: String].self).isEmpty
     dns = outcome(.dns)
     nameServers = report.records(NameServerRecord.kind)
     checks = outcome(.checks)

@@ -18,6 +18,8 @@ package struct LogRequest: Hashable, Sendable {
   package var start: Start?
   /// Whether lines of earlier boots are left out.
   package var isThisBootOnly = false
+  /// Whether systemd's own messages about the units are left out.
+  package var omitsSystemd = false
   /// The place after which to go on: a cursor of the journal, or a container's time stamp.
   package var cursor: String?
   /// Whether to wait for what comes, for as long as ``followSeconds``.

@@ -10,6 +10,7 @@ extension NodeScript {
         ("lines", .text(request.lines.map { String($0) } ?? "")),
         ("since", .text(request.start?.journalWord ?? "")),
         ("boot", .text(request.isThisBootOnly ? "1" : "0")),
+        ("own", .text(request.omitsSystemd ? "1" : "0")),
         ("cursor", .text(request.cursor ?? "")),
         ("container_since", .text(containerStart ?? "")),
         ("follow", .text(request.follows ? "1" : "0")), ("seconds", .text(String(seconds))),

@@ -34,6 +34,7 @@ package struct AgentsReport: Hashable, Sendable {
     package var canDrain = false
     /// As `NAME:VALUE`, sorted.
     package var attributes: [String] = []
+    package var volumes: Set<PersistentVolume> = []
     /// How many CPUs it offers.
     package var cpus: Double
     /// How much memory it offers, in MiB.
@@ -73,12 +74,13 @@ package struct AgentsReport: Hashable, Sendable {
   /// Whether a Mesos master answered at all, with a list or with why it has none.
   package private(set) var isFromMaster = false
 
-  private struct Answer: Decodable {
+  struct Answer: Decodable {
     struct Slave: Decodable {
       struct Drain: Decodable { var state: String? }
       enum CodingKeys: String, CodingKey {
-        case id, pid, hostname, attributes, active, deactivated, resources, capabilities, drain =
-          "drain_info"
+        case id, pid, hostname, attributes, active, deactivated, resources, capabilities
+        case drain = "drain_info"
+        case reserved = "reserved_resources_full"
       }
       var id: String
       /// `slave(1)@10.1.1.13:5051`.
@@ -91,6 +93,14 @@ package struct AgentsReport: Hashable, Sendable {
       var drain: Drain?
       var resources: MesosResources?
       var capabilities: [String]?
+      var reserved: [String: [ReservedResource]]?
+
+      /// An operator may have set `MESOS_HOSTNAME`.
+      var address: String {
+        let host = pid?.split(separator: "@").last?.prefix { $0 != ":" }
+        return host.flatMap { IPv4Address($0) }?.description ?? hostname
+      }
+      var volumes: Set<PersistentVolume> { reserved?.volumes(on: address) ?? [] }
     }
     struct Awaited: Decodable { var hostname: String? }
     private enum CodingKeys: String, CodingKey { case slaves, awaited = "recovered_slaves" }
@@ -124,12 +134,8 @@ package struct AgentsReport: Hashable, Sendable {
     }
     let leader = slaves.host ?? address.description
     let agents = answer.slaves.map { slave in
-      // An operator may have set MESOS_HOSTNAME.
-      let address = slave.pid?.split(separator: "@").last.flatMap {
-        IPv4Address($0.prefix { $0 != ":" })
-      }
       var agent = Agent(
-        hostname: address?.description ?? slave.hostname, id: slave.id, isActive: slave.active,
+        hostname: slave.address, id: slave.id, isActive: slave.active,
         cpus: slave.resources?.cpus ?? 0, memory: slave.resources?.memory ?? 0)
       agent.attributes = (slave.attributes ?? [:]).compactMap { name, value in
         switch value {
@@ -139,6 +145,7 @@ package struct AgentsReport: Hashable, Sendable {
         default: nil
         }
       }.sorted()
+      agent.volumes = slave.volumes
       agent.isDeactivated = slave.deactivated ?? false
       agent.drain = slave.drain?.state.flatMap(DrainState.init)
       agent.canDrain = slave.capabilities?.contains("AGENT_DRAINING") ?? false

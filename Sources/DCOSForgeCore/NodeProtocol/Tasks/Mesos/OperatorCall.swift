@@ -15,14 +15,17 @@ package enum OperatorCall: Hashable, Sendable {
   case markGone(agent: String)
   /// Lets an agent that was drained have tasks again.
   case reactivate(agent: String)
+  /// Changes a quota, a weight or the maintenance schedule; ``MesosSettings`` makes the body.
+  case update(body: String)
 
   /// The kind of the record that the answer becomes.
   private static let record = "operator"
 
-  /// The agent's id.
+  /// The agent's id; empty if the call is about none.
   package var agent: String {
     switch self {
     case .drain(let agent, _), .markGone(let agent), .reactivate(let agent): agent
+    case .update: ""
     }
   }
 
@@ -41,15 +44,16 @@ package enum OperatorCall: Hashable, Sendable {
   /// What is posted.
   var body: String {
     let identity = Body.Identity(value: agent)
-    let body =
-      switch self {
-      case .drain(_, let forGood):
-        Body(
-          type: "DRAIN_AGENT", drainAgent: .init(agentId: identity, markGone: forGood ? true : nil))
-      case .markGone: Body(type: "MARK_AGENT_GONE", markAgentGone: .init(agentId: identity))
-      case .reactivate:
-        Body(type: "REACTIVATE_AGENT", reactivateAgent: .init(agentId: identity))
-      }
+    let body: Body
+    switch self {
+    case .drain(_, let forGood):
+      body = Body(
+        type: "DRAIN_AGENT", drainAgent: .init(agentId: identity, markGone: forGood ? true : nil))
+    case .markGone: body = Body(type: "MARK_AGENT_GONE", markAgentGone: .init(agentId: identity))
+    case .reactivate:
+      body = Body(type: "REACTIVATE_AGENT", reactivateAgent: .init(agentId: identity))
+    case .update(let body): return body
+    }
     let encoder = JSONEncoder()
     encoder.keyEncodingStrategy = .convertToSnakeCase
     encoder.outputFormatting = .sortedKeys

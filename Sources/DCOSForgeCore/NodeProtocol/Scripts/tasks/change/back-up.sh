@@ -1,123 +1,187 @@
-# shellcheck shell=bash disable=SC2154,SC2317
-# Archives the node's DC/OS settings. Given: cluster, address (of a master, else empty), with_data
-# (1 to add ZooKeeper, the IAM database and etcd), and removes (1 to only remove the archive again).
+# shellcheck shell=bash disable=SC2154
+# Archives the node's DC/OS settings; no service stops or pauses. Given: cluster, address (of a
+# master, else empty), with_data (1 to add ZooKeeper, the IAM database and etcd), the array peers
+# (the other masters), is_partial (1 to go on without a database that fails), and removes (1 to only
+# remove the archive again).
 
-unit=dcosforge-backup
 archive=$state_folder/backup.tar.gz
-content=$state_folder/backup
 zookeeper=/var/lib/dcos/exhibitor/zookeeper
+snapshots=$zookeeper/snapshot/version-2 logs=$zookeeper/transactions/version-2
+bin=/opt/mesosphere/bin
 # ZooKeeper may share the file system, and does not survive a full one. In KiB.
 reserve=262144
+missing=''
 
-# Copies while ZooKeeper serves, then pauses it and copies what has changed. The result is what a
-# crash would leave, which ZooKeeper recovers from; no master leaves the quorum.
-copy_zookeeper() {
-  local data=("$zookeeper"/{snapshot,transactions}/version-2) status=0 log
-  cp -a --parents "${data[@]}" "$content" 2>/dev/null
-  # The current log is preallocated, and its timestamp too coarse to show every write.
-  # shellcheck disable=SC2012 # ZooKeeper names the files
-  log=$(ls -t "${data[1]}" | head -n 1)
-  [[ -z $log ]] || rm -f -- "$content${data[1]}/$log"
-  trap 'systemctl kill --signal=CONT dcos-exhibitor.service' EXIT
-  systemctl kill --signal=STOP dcos-exhibitor.service || return
-  cp -a -u --parents "${data[@]}" "$content" || status=$?
-  systemctl kill --signal=CONT dcos-exhibitor.service || return
-  trap - EXIT
-  return $status
-}
+# write_to FILE: leaves no dirty pages behind, for which ZooKeeper's next fsync would have to wait.
+write_to() { dd of="$1" bs=4M iflag=fullblock oflag=dsync status=none; }
 
-# In the unit, so that ZooKeeper resumes whatever becomes of the connection.
-back_up() {
-  local path bin=/opt/mesosphere/bin
-  umask 077
-  cd "$content" || return
-  for path in /etc/mesosphere /var/lib/dcos/{cluster-id,mesos-resources,mesos-slave-common} \
-    /opt/mesosphere/etc/{dcos-version.json,user.config.full.yaml,user.config.yaml} \
-    "$bin/detect_ip"; do
-    [[ ! -e $path ]] || cp -R -L --parents "$path" . || return
-  done
-  if ((with_data)); then
-    copy_zookeeper || return
-    ! ((with_users)) || "$bin/dcos-shell" iam-database-backup "$content/iam.sql" || return
-    ! ((with_etcd)) || ETCDCTL_API=3 timeout 300 "$bin/etcdctl" \
-      --endpoints="http://$address:2379" snapshot save "$content/etcd.db" || return
+# take FILE: one that ZooKeeper no longer writes to.
+take() { ln -- "$1" "$content$1" 2>/dev/null || write_to "$content$1" <"$1"; }
+
+# take_growing FILE: the current log is preallocated, so a write that overtakes the copy leaves
+# zeros in the middle of it. Up to its first difference from the original, the copy has none.
+take_growing() {
+  local copy=$content$1 answer
+  write_to "$copy" <"$1" || return
+  answer=$(cmp -- "$copy" "$1" 2>&1) || (($? == 1)) || { echo "$answer" >&2 && return 1; }
+  if [[ $answer =~ differ:\ [a-z]+\ ([0-9]+) ]]; then
+    truncate -s $((BASH_REMATCH[1] - 1)) -- "$copy" || return
   fi
-  # shellcheck disable=SC2094 # find skips it
-  find . -type f ! -name SHA256SUMS -exec sha256sum {} + >SHA256SUMS &&
-    tar -czf "$archive" .
+  # ZooKeeper 3.4 does not start with a log that lacks its header (ZOOKEEPER-1621).
+  (($(stat -c %s -- "$copy") >= 16)) || rm -- "$copy"
 }
 
-# The content, and at most as much again for the archive.
+# by_zxid PREFIX: prints the zxid and path of each such file, the oldest first.
+by_zxid() {
+  local file
+  for file in "$1".*; do
+    [[ ! ${file##*.} =~ ^[0-9a-f]{1,16}$ ]] || echo "$((16#${file##*.})) $file"
+  done | sort -n
+}
+
+# The newest snapshot that is complete, then the logs from there on, then the epochs: each is at
+# least as recent as what was copied before it, as after a crash.
+copy_zookeeper() {
+  local zxid file start=0 is_complete=0 needed=()
+  [[ -d $snapshots && -d $logs ]] || { echo "$zookeeper has no data" >&2 && return 1; }
+  mkdir -p "$content$snapshots" "$content$logs" || return
+  while read -r zxid file; do
+    if cmp -s <(tail -c 5 -- "$file") <(printf '\0\0\0\1/'); then
+      start=$zxid is_complete=1 needed=("$file")
+    elif ((!is_complete)); then
+      needed+=("$file")
+    fi
+  done < <(by_zxid "$snapshots/snapshot")
+  for file in ${needed[@]+"${needed[@]}"}; do
+    if ((is_complete)); then take "$file"; else write_to "$content$file" <"$file"; fi || return
+  done
+  needed=()
+  while read -r zxid file; do
+    ((zxid > start)) || needed=()
+    needed+=("$file")
+  done < <(by_zxid "$logs/log")
+  for file in ${needed[@]+"${needed[@]}"}; do
+    if [[ $file == "${needed[-1]}" ]]; then take_growing "$file"; else take "$file"; fi || return
+  done
+  for file in "$snapshots"/{current,accepted}Epoch; do
+    [[ ! -e $file ]] || cp -- "$file" "$content$file" || return
+  done
+}
+
+dump_users() {
+  unit_runs dcos-cockroach.service || { echo 'dcos-cockroach is not running' >&2 && return 1; }
+  timeout -k 5 120 "$bin/dcos-shell" iam-database-backup "$content/iam.sql" >&2 ||
+    { echo "iam-database-backup failed with status $?" >&2 && return 1; }
+}
+
+# From any member. A snapshot has only the v3 keys, and a member that is cut off serves a stale one;
+# the quorum read of the v2 keys fails there.
+dump_etcd() {
+  local member
+  for member in "$address" ${peers[@]+"${peers[@]}"}; do
+    curl -q -fsS --connect-timeout 5 -m 60 --noproxy '*' -o "$content/etcd-v2.json" \
+      "http://$member:2379/v2/keys/?recursive=true&quorum=true" >&2 &&
+      ETCDCTL_API=3 timeout 300 "$bin/etcdctl" --endpoints="http://$member:2379" \
+        snapshot save "$content/etcd.db" >&2 && return
+  done
+  echo 'no etcd member is in a quorum' >&2
+  return 1
+}
+
+# dump UNIT FUNCTION FILE...: a database, if this release has it.
+dump() {
+  has_unit "$1" || return 0
+  "$2" && return
+  ((is_partial)) || return 69 # EX_UNAVAILABLE
+  missing+="${missing:+, }$3"
+  shift 2
+  (cd "$content" && rm -f -- "$@")
+}
+
+# Twice the data: for a copy, where a hard link is not possible, and for the archive.
 check_space() {
-  local needed=0 size free
+  local room=$reserve size free
   while read -r size _; do
-    needed=$((needed + 2 * size))
-  done < <(du -sk "$zookeeper"/*/version-2 /var/lib/dcos/{cockroach,etcd/default.etcd} 2>/dev/null)
+    room=$((room + 2 * size))
+  done < <(du -sk "$snapshots" "$logs" /var/lib/dcos/{cockroach,etcd/default.etcd} 2>/dev/null)
   free=$(df -Pk "$state_folder" | awk 'NR == 2 { print $4 }')
-  ((free >= needed + reserve)) && return
-  remove_backup
-  die "not enough space in $state_folder: $(((needed + reserve) / 1024)) MiB needed, \
-$((free / 1024)) MiB free"
+  ((free >= room)) ||
+    die "not enough space in $state_folder: $((room / 1024)) MiB needed, $((free / 1024)) MiB free"
 }
 
-# What runs, as the cluster itself lists it. A scheduler that is down must not prevent a backup.
+# fetch_any NAME PORT/PATH [CURL ARGUMENT]...: through the first master that passes it on.
+fetch_any() {
+  local master
+  for master in "$address" ${peers[@]+"${peers[@]}"}; do
+    fetch "$1" 60 "http://$master:$2" -f -L --max-redirs 3 --connect-timeout 5 "${@:3}"
+    [[ $(<"$work/$1.status") != 0 ]] || return 0
+  done
+}
+
+# What the cluster itself lists. A scheduler that is down must not prevent a backup. This precedes
+# ZooKeeper's copy, so that every persistent volume that is listed is also known there.
 save_definitions() {
   local name
-  fetch apps 30 "http://$address:8080/v2/apps" -f &
-  fetch pods 30 "http://$address:8080/v2/pods" -f &
-  fetch groups 30 "http://$address:8080/v2/groups" -f &
-  fetch jobs 30 "http://$address:9000/v1/jobs?embed=schedules" -f -L --max-redirs 3 &
-  fetch state 60 "http://$address:5050/master/state" -f -L --max-redirs 3 &
+  local -A calls=([quota]=QUOTA [weights]=WEIGHTS [maintenance]=MAINTENANCE_SCHEDULE)
+  for name in apps pods groups; do fetch_any $name 8080/v2/$name & done
+  for name in state slaves; do fetch_any $name 5050/master/$name & done
+  fetch_any jobs '9000/v1/jobs?embed=schedules' &
+  for name in "${!calls[@]}"; do
+    fetch_any "$name" 5050/master/api/v1 -H 'Content-Type: application/json' \
+      -d "{\"type\":\"GET_${calls[$name]}\"}" &
+  done
   wait
-  for name in apps pods groups jobs state; do
+  for name in apps pods groups jobs state slaves quota weights maintenance; do
     if [[ $(<"$work/$name.status") == 0 ]]; then
-      mv "$work/$name.body" "$content/$name.json"
+      mv "$work/$name.body" "$content/$name.json" || return
     else
       missing+="${missing:+, }$name.json"
     fi
   done
 }
 
-remove_backup() {
-  rm -rf "$archive" "$content" "$state_folder/$unit".{run,key,log,status}
-  systemctl reset-failed "$unit.service" 2>/dev/null
-  rmdir "$state_folder" 2>/dev/null
+back_up() {
+  local path id=''
+  mkdir "$content" && cd "$content" || return
+  for path in /opt/mesosphere/active/*; do readlink -- "$path"; done >packages
+  for path in /etc/mesosphere /var/lib/dcos/{cluster-id,mesos-resources,mesos-slave-common} \
+    /opt/mesosphere/etc/{dcos-version.json,user.config.full.yaml,user.config.yaml} \
+    "$bin/detect_ip"; do
+    [[ ! -e $path ]] || cp -R -L --parents "$path" . || return
+  done
+  if ((with_data)); then
+    dump dcos-cockroach.service dump_users iam.sql &&
+      dump dcos-etcd.service dump_etcd etcd.db etcd.db.part etcd-v2.json || return
+  fi
+  [[ -z $address ]] || save_definitions || return
+  ((!with_data)) || copy_zookeeper || return
+  find_release
+  { read -r id </var/lib/dcos/cluster-id; } 2>/dev/null
+  json manifest format: 1 cluster "$cluster" cluster_id "$id" version "$release" node "$HOSTNAME" \
+    created "$(date -u +%FT%TZ)" missing "$missing" >MANIFEST.json || return
+  # shellcheck disable=SC2094 # find skips it
+  nice find . -type f ! -name SHA256SUMS -exec sha256sum {} + >SHA256SUMS &&
+    nice tar -c . | nice gzip -1 | write_to "$work/archive" && mv "$work/archive" "$archive"
 }
 
+# Also what an interrupted run has left, which ends it if it is still going on.
+rm -rf "$state_folder"/backup{,.*}
 if ((removes)); then
-  unit_runs "$unit.service" || remove_backup
+  rmdir "$state_folder" 2>/dev/null
   finish
   exit 0
 fi
 
-make_work_folder
-# An archive that an earlier run began may be older than the operator expects.
-join_detached back-up
-{ rm -rf "$archive" "$content" && mkdir -p "$content" && chmod 700 "$content"; } ||
+{ mkdir -p "$state_folder" && work=$(mktemp -d "$state_folder/backup.XXXXXX"); } ||
   die "cannot write to $state_folder"
-with_users=0 with_etcd=0 missing='' id=''
-if ((with_data)); then
-  check_space
-  ! has_unit dcos-cockroach.service || with_users=1
-  ! has_unit dcos-etcd.service || with_etcd=1
-fi
-for package in /opt/mesosphere/active/*; do
-  readlink -- "$package"
-done >"$content/packages"
-[[ -z $address ]] || save_definitions
-find_release
-{ read -r id </var/lib/dcos/cluster-id; } 2>/dev/null
-json manifest format: 1 cluster "$cluster" cluster_id "$id" version "$release" node "$HOSTNAME" \
-  created "$(date -u +%FT%TZ)" missing "$missing" >"$content/MANIFEST.json"
-run_detached back-up back_up with_data with_users with_etcd address archive content zookeeper \
-  back_up copy_zookeeper
-status=$REPLY
-rm -rf "$content"
-
-sum='' size=0
-[[ $status != 0 ]] || sum=$(sha256sum <"$archive") size=$(stat -c %s "$archive")
-json_file "$state_folder/$unit.log" 4096
+trap 'rm -rf -- "$work"; rmdir "$state_folder" 2>/dev/null' EXIT
+content=$work/content
+umask 077
+((!with_data)) || check_space
+status=0 sum='' size=0
+back_up 2>"$work/log" || status=$?
+((status)) || sum=$(nice sha256sum <"$archive") size=$(stat -c %s "$archive")
+json_file "$work/log" 4096
 json backup status: "$status" path "$archive" sum "${sum%% *}" size: "$size" missing "$missing" \
   log: "$REPLY"
-[[ $status == 0 ]] || remove_backup
 finish

@@ -1,14 +1,26 @@
 # shellcheck shell=bash disable=SC2154,SC2317
-# One part of restoring a backup on a master; each may be repeated. Given: part, archive (its path
-# here), size and unpacked (KiB), address, and the array masters.
+# One part of restoring a backup on a node; each may be repeated. Given: part, archive (its path
+# here), size and unpacked (KiB), address, the array masters, with_zookeeper, with_etcd and
+# with_users (1 to restore it), epoch, force, and put_etcd_keys (the Python program).
 
 content=$state_folder/restore
 zookeeper=/var/lib/dcos/exhibitor/zookeeper
 etcd=/var/lib/dcos/etcd
-# Clients cache ZooKeeper's data, and a server turns away those that have seen later transactions.
-clients=(dcos-{marathon,metronome,cosmos,oauth,mesos-master,mesos-dns}.service)
+shell=/opt/mesosphere/bin/dcos-shell
+# The first master loads these once the databases run.
+users=$state_folder/restore-iam.sql keys=$state_folder/restore-etcd-v2.json
 stamp=$(date -u +%Y%m%dT%H%M%SZ)
-kept=''
+kept='' note=''
+
+servers=() clients=() directories=()
+if ((with_zookeeper)); then
+  servers+=(dcos-exhibitor.service) directories+=("$zookeeper"/{snapshot,transactions}/version-2)
+  # They cache ZooKeeper's data.
+  for unit in dcos-{marathon,metronome,cosmos,oauth,mesos-master,mesos-dns}.service; do
+    ! has_unit "$unit" || clients+=("$unit")
+  done
+fi
+((!with_etcd)) || servers+=(dcos-etcd.service) directories+=("$etcd/default.etcd")
 
 fence_of() { REPLY=/etc/systemd/system/$1.d/dcosforge-restore.conf; }
 
@@ -20,56 +32,98 @@ need_space() {
     die "not enough space in $1: $((needed / 1024)) MiB needed, $((free / 1024)) MiB free"
 }
 
+# A run that is repeated after the data were replaced must find room for them once more.
 part_space() {
-  mkdir -p "$state_folder" && need_space "$state_folder" $((size + unpacked)) &&
-    need_space "${zookeeper%/*}" "$unpacked"
+  local copies=2
+  rm -rf "$content" "$archive" "$zookeeper"/*/version-2.restore "$etcd/default.etcd.restore"
+  ! compgen -G '/etc/systemd/system/dcos-*.d/dcosforge-restore.conf' >/dev/null || copies=1
+  mkdir -p "$state_folder" && need_space "$state_folder" $((size + copies * unpacked)) &&
+    need_space "${zookeeper%/*}" $((copies * unpacked))
 }
 
-# The data go next to those in use, on the same file system, so that replacing them is a rename.
-part_stage() {
-  local name new peers=() master
-  rm -rf "$content" "$zookeeper"/*/version-2.restore "$etcd/default.etcd.restore"
-  mkdir -m 700 "$content" && tar -xzf "$archive" --no-same-owner -C "$content" || return
-  [[ -z $(find "$content/var" "$content"/{iam.sql,etcd.db} -type l 2>/dev/null) ]] ||
-    die 'the archive has symbolic links among its data'
+stage_zookeeper() {
+  local name new
   for name in snapshot transactions; do
     new=$zookeeper/$name/version-2.restore
     mv -T "$content$zookeeper/$name/version-2" "$new" &&
       chown -R --reference="$zookeeper/$name" "$new" && chmod -R u+rwX "$new" || return
   done
-  if [[ -e $content/etcd.db ]]; then
-    # As dcos-etcdctl does (dcos/dcos, packages/etcd), which would delete the data in use first.
-    for master in "${masters[@]}"; do peers+=("etcd-$master=https://$master:2380"); done
-    ETCDCTL_API=3 /opt/mesosphere/bin/etcdctl snapshot restore "$content/etcd.db" \
-      --name "etcd-$address" --data-dir "$etcd/default.etcd.restore" \
-      --initial-cluster "$(IFS=, && echo "${peers[*]}")" --initial-cluster-token etcd-dcos \
-      --initial-advertise-peer-urls "https://$address:2380" >&2 &&
-      chown -R --reference="$etcd" "$etcd/default.etcd.restore" || return
+}
+
+# As dcos-etcdctl does (dcos/dcos, packages/etcd), which would delete the data in use first.
+stage_etcd() {
+  local peers=() master
+  for master in "${masters[@]}"; do peers+=("etcd-$master=https://$master:2380"); done
+  ETCDCTL_API=3 /opt/mesosphere/bin/etcdctl snapshot restore "$content/etcd.db" \
+    --name "etcd-$address" --data-dir "$etcd/default.etcd.restore" \
+    --initial-cluster "$(IFS=, && echo "${peers[*]}")" --initial-cluster-token etcd-dcos \
+    --initial-advertise-peer-urls "https://$address:2380" >&2 &&
+    chown -R --reference="$etcd" "$etcd/default.etcd.restore"
+}
+
+# An archive of f3c29dd has no v2 keys, so the current ones are carried over. After an interrupted
+# restore they may be gone, and the file of that run counts.
+stage_keys() {
+  local listing=$content/etcd-v2.json master
+  [[ -e $listing || ! -e $keys ]] || return 0
+  for master in "${masters[@]}"; do
+    [[ -e $listing ]] || curl -q -fs --connect-timeout 5 -m 60 --noproxy '*' -o "$listing" \
+      "http://$master:2379/v2/keys/?recursive=true" || rm -f "$listing"
+  done
+  if [[ -e $listing ]]; then
+    chmod 600 "$listing" && mv -f "$listing" "$keys"
+  elif ((!force)); then
+    die "the backup lacks etcd's v2 keys, and the current ones cannot be read; leave etcd out with \
+--only, or give them up with --force"
   fi
-  sync
+}
+
+# The data go next to those in use, on the same file system, so that replacing them is a rename.
+part_stage() {
+  rm -rf "$content" "$zookeeper"/*/version-2.restore "$etcd/default.etcd.restore" "$users"
+  mkdir -m 700 "$content" && tar -xzf "$archive" --no-same-owner -C "$content" || return
+  ((!with_zookeeper)) || stage_zookeeper || return
+  ((!with_etcd)) || stage_etcd || return
+  if [[ $address == "${masters[0]}" ]]; then
+    ((!with_etcd)) || stage_keys || return
+    ((!with_users)) || mv "$content/iam.sql" "$users" || return
+  fi
+  rm -rf "$content" && sync
 }
 
 # A server with the newer data would win the election and undo the restore. So none may start until
 # all masters have the backup, not even after a reboot.
 fence() {
-  local message='a restore is in progress: run dcosforge restore again'
+  local message='a restore is in progress: repeat that command'
   fence_of "$1"
   mkdir -p "${REPLY%/*}" &&
     printf "[Service]\nExecStartPre=/bin/sh -c 'echo %s; exit 1'\n" "$message" >"$REPLY"
 }
 
+# A server turns away for good a client that has seen a higher zxid than its own. The next leader's
+# epoch, which is the upper half of a zxid, follows the highest accepted one.
+raise_epoch() {
+  local staged=$zookeeper/snapshot/version-2.restore file accepted
+  [[ -e $staged ]] && ((${#masters[@]} > 1)) || return 0
+  for file in {"${staged%.restore}","$staged"}/acceptedEpoch; do
+    accepted=''
+    { read -r accepted <"$file"; } 2>/dev/null
+    [[ ! $accepted =~ ^[1-9][0-9]{0,8}$ ]] || ((accepted < epoch)) || epoch=$accepted
+  done
+  printf %s "$epoch" >"$staged/acceptedEpoch"
+}
+
 part_replace() {
-  local unit units=() servers=(dcos-exhibitor.service) data
-  [[ ! -e $content/etcd.db ]] || servers+=(dcos-etcd.service)
+  local unit data
   for unit in "${servers[@]}"; do fence "$unit" || return; done
-  for unit in "${clients[@]}"; do ! has_unit "$unit" || units+=("$unit"); done
-  sync && systemctl daemon-reload && systemctl stop ${units[@]+"${units[@]}"} "${servers[@]}" ||
-    return
-  for data in "$zookeeper"/{snapshot,transactions}/version-2 "$etcd/default.etcd"; do
+  sync && systemctl daemon-reload &&
+    systemctl stop ${clients[@]+"${clients[@]}"} "${servers[@]}" || return
+  ((!with_zookeeper)) || raise_epoch || return
+  for data in "${directories[@]}"; do
     [[ -e $data.restore ]] || continue
     if [[ -e $data ]]; then
       mv -T "$data" "$data.replaced-$stamp" || return
-      kept=${kept:-$zookeeper/*/version-2.replaced-$stamp}
+      kept+="${kept:+, }$data.replaced-*"
     fi
     mv -T "$data.restore" "$data" || return
   done
@@ -77,30 +131,61 @@ part_replace() {
 }
 
 part_resume() {
-  local unit units=()
-  for unit in dcos-{exhibitor,etcd}.service "${clients[@]}"; do
+  local unit
+  for unit in "${servers[@]}"; do
     fence_of "$unit"
     [[ ! -e $REPLY ]] || { rm -f "$REPLY" && rmdir --ignore-fail-on-non-empty "${REPLY%/*}"; } ||
       return
-    ! has_unit "$unit" || units+=("$unit")
   done
-  sync && systemctl daemon-reload && systemctl start --no-block "${units[@]}" || return
-  # The first master still needs the IAM database.
-  [[ ! -e $content/iam.sql || $address != "${masters[0]}" ]] ||
-    mv -f "$content/iam.sql" "$state_folder/restore-iam.sql" || return
-  rm -rf "$content" "$archive"
+  sync && systemctl daemon-reload &&
+    systemctl start --no-block "${servers[@]}" ${clients[@]+"${clients[@]}"}
+}
+
+part_keys() {
+  if [[ ! -e $keys ]]; then
+    note='the backup has no v2 keys, and the current ones could not be read'
+    return
+  fi
+  note=$("$shell" python3 -c "$put_etcd_keys" "$keys" "http://$address:2379") && rm -f "$keys"
 }
 
 part_users() {
-  local shell=/opt/mesosphere/bin/dcos-shell
-  [[ -e $state_folder/restore-iam.sql ]] || return 0
+  [[ -e $users ]] || return 0
   kept=$state_folder/iam.replaced-$stamp.sql
-  # A database that is gone or corrupt is a reason to restore, not an obstacle.
-  (umask 077 && "$shell" iam-database-backup "$kept" >&2) || { rm -f "$kept" && kept=''; }
-  "$shell" iam-database-restore "$state_folder/restore-iam.sql" >&2 &&
-    rm -f "$state_folder/restore-iam.sql"
+  if ! (umask 077 && timeout -k 5 120 "$shell" iam-database-backup "$kept" >&2); then
+    rm -f "$kept"
+    ((force)) || die \
+      'cannot save the current IAM database; --only users --force replaces it without a copy'
+    kept='' note='the previous database could not be saved'
+  fi
+  "$shell" iam-database-restore "$users" >&2 && rm -f "$users"
+}
+
+# restart UNIT [OPTION]: where the node has it.
+restart() {
+  has_unit "$1" || return 0
+  note+="${note:+, }${1%.service}"
+  systemctl restart "${@:2}" "$1"
+}
+
+# What has read the replaced data only once. Bouncer prefers its copy of the signing key to the
+# database. Admin Router reads the key that verifies logins when it starts; from 1.13 on its
+# bootstrap then also rewrites the cluster ID.
+# Calico's watches wait for etcd revisions that are now in the future.
+part_clients() {
+  rm -f "$archive"
+  if ((with_users)); then
+    rm -f /run/dcos/dcos-bouncer/bouncer_private.key && restart dcos-bouncer.service || return
+  fi
+  if ((with_zookeeper)) && has_unit dcos-oauth.service; then
+    restart dcos-oauth.service && "$shell" /opt/mesosphere/bin/bootstrap dcos-adminrouter >&2 ||
+      return
+  fi
+  ((!with_users && !with_zookeeper)) || restart dcos-adminrouter.service --no-block || return
+  ((!with_etcd)) || { restart dcos-calico-felix.service --no-block &&
+    restart dcos-calico-confd.service --no-block; }
 }
 
 "part_$part" || exit
-json restore kept "$kept"
+json restore kept "$kept" note "$note"
 finish

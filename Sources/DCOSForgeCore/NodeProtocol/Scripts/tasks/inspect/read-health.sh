@@ -277,6 +277,10 @@ if ((member)); then
 fi
 json installation state "$dcos_state" roles "$dcos_roles" detail "$dcos_detail" \
   release "$release" configuration "$configuration"
+if ((zookeeper)); then
+  find_master_work_dir
+  ! is_empty_replica "$REPLY/replicated_log" || json empty-replica
+fi
 start units show_units
 start disk look_at_disks
 start addresses ip -o -4 address show

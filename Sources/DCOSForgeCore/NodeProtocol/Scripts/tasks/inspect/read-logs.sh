@@ -1,6 +1,7 @@
 # shellcheck shell=bash disable=SC2154
 # Reads journals and the log of a container. Given: the array units, container, lines, since, boot
-# (0 or 1), cursor, container_since, follow (0 or 1), seconds, limit (bytes).
+# (0 or 1), own (1 to leave out systemd's messages), cursor, container_since, follow (0 or 1),
+# seconds, limit (bytes).
 #
 # Prints the journal's own JSON objects, and a container's lines as they are: each begins with
 # Docker's time stamp, so no line of either can be taken for a record of ours; what else comes is a
@@ -45,7 +46,7 @@ json journal now: "$now"
 if ((${#units[@]})); then
   words=(journalctl -q --no-pager -o json)
   for unit in "${units[@]}"; do
-    words+=(-u "$unit")
+    if ((own)); then words+=("_SYSTEMD_UNIT=$unit"); else words+=(-u "$unit"); fi
   done
   [[ -z $since ]] || words+=("--since=$since")
   ((boot)) && words+=(-b)

@@ -1,0 +1,27 @@
+# shellcheck shell=bash
+# What Mesos keeps on a node's disk.
+
+# find_work_dir DEFAULT FILE...: sets REPLY to MESOS_WORK_DIR of these environment files. Starts no
+# process.
+find_work_dir() {
+  local file line
+  REPLY=$1
+  for file in "${@:2}"; do
+    [[ -r $file ]] || continue
+    while read -r line || [[ -n $line ]]; do
+      [[ $line != MESOS_WORK_DIR=* ]] || REPLY=${line#*=}
+    done <"$file"
+  done
+  REPLY=${REPLY//[\"\']/}
+}
+
+find_master_work_dir() {
+  find_work_dir /var/lib/dcos/mesos/master /opt/mesosphere/etc/mesos-master{,-extras}
+}
+
+# is_empty_replica DIRECTORY: a replica in EMPTY status has written no record to its LevelDB
+# (src/log/replica.cpp). Starts no process.
+is_empty_replica() {
+  local file
+  for file in "$1"/*.{log,ldb,sst}; do [[ ! -s $file ]] || return 1; done
+}

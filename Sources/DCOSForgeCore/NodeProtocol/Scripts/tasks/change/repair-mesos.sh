@@ -1,0 +1,79 @@
+# shellcheck shell=bash disable=SC2154,SC2317
+# Repairs what Mesos keeps on this node's disk; nothing is deleted. Given: part, unit, archive.
+
+suffix=replaced-$(date -u +%Y%m%dT%H%M%SZ)
+detail=''
+# DC/OS's overlay module has a replicated log of its own beside the registry's. The registry's comes
+# last, as it tells whether the repair is done.
+logs=(overlay_replicated_log replicated_log)
+
+# A lost connection must not leave the unit stopped.
+stop_for_now() {
+  trap '' HUP PIPE
+  trap 'systemctl start --no-block "$unit"' EXIT
+  systemctl stop "$unit" || die "cannot stop $unit"
+}
+
+# By their processes: the checkpoint that lists them may be the one that is damaged.
+runs_tasks() {
+  grep -aqsz '^MESOS_EXECUTOR_ID=' /proc/[0-9]*/environ ||
+    [[ -n $(timeout 20 docker ps -q --filter name=mesos- 2>/dev/null) ]]
+}
+
+find_agent_work_dir() {
+  find_work_dir /var/lib/mesos/slave /opt/mesosphere/etc/mesos-slave-common{,-extras} \
+    /var/lib/dcos/mesos-slave-common
+}
+
+part_inspect_agent() {
+  find_agent_work_dir
+  ! runs_tasks || detail+=' tasks'
+  [[ ! -s $REPLY/meta/resources/resources.info ]] || detail+=' reservations'
+}
+
+# Reservations and persistent volumes are checkpointed elsewhere, in meta/resources, and stay.
+part_reset_agent() {
+  local latest
+  find_agent_work_dir
+  latest=$REPLY/meta/slaves/latest
+  stop_for_now
+  ! runs_tasks || die 'tasks are running on this agent, and a new agent ID would kill them'
+  detail='the agent registers with a new ID'
+  [[ -L $latest ]] || return 0
+  detail+="; previous checkpoint in $(readlink "$latest")"
+  rm "$latest" && sync
+}
+
+part_pack_log() {
+  local log present=()
+  find_master_work_dir
+  # A master that still has its deleted files open must not be stopped.
+  ! is_empty_replica "$REPLY/replicated_log" || die 'this master has no replica on disk either'
+  cd "$REPLY" && mkdir -p "$state_folder" || return
+  stop_for_now
+  for log in "${logs[@]}"; do is_empty_replica "$log" || present+=("$log"); done
+  (umask 077 && tar -czf "$archive" "${present[@]}")
+}
+
+part_install_log() {
+  local log directory
+  find_master_work_dir
+  directory=$REPLY
+  mkdir -p "$directory" && cd "$directory" && rm -rf dcosforge-new && mkdir dcosforge-new &&
+    tar -xzf "$archive" -C dcosforge-new && sync || return
+  stop_for_now
+  for log in "${logs[@]}"; do
+    if [[ -d dcosforge-new/$log ]] && is_empty_replica "$log"; then
+      [[ ! -e $log ]] || mv -T "$log" "$log.$suffix" || return
+      mv -T "dcosforge-new/$log" "$log" || return
+      detail="previous files in $directory/*.$suffix"
+    fi
+  done
+  rm -rf dcosforge-new "$archive" && sync
+}
+
+part_discard_log() { rm -f "$archive"; }
+
+"part_$part" || exit
+json 'done' detail "$detail"
+finish

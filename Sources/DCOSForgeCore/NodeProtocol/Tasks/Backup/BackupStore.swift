@@ -1,0 +1,18 @@
+/// A part of a backup that can be restored alone; the raw value is its name on the command line.
+package enum BackupStore: String, CaseIterable, Sendable {
+  case zooKeeper = "zookeeper"
+  case users, etcd, mesos
+
+  package var name: String {
+    switch self {
+    case .zooKeeper: "ZooKeeper"
+    case .users: "the IAM database"
+    case .etcd: "etcd"
+    case .mesos: "Mesos's settings"
+    }
+  }
+}
+
+extension [BackupStore] {
+  package var names: String { map(\.name).joined(separator: ", ") }
+}

@@ -1,0 +1,26 @@
+import ForgeSupport
+
+/// Reads the output of `etcdctl snapshot save`: a bbolt database, followed by its SHA-256.
+///
+/// Source: etcd-io/etcd 3.4, `clientv3/snapshot/v3_snapshot.go`.
+package final class EtcdSnapshot {
+  /// In the first meta page, at offset 16.
+  private static let magic: [UInt8] = [0xED, 0xDA, 0x0C, 0xED]
+
+  private var head: [UInt8] = []
+  private var trailer = Trailer(length: 32)
+  private var hash = SHA256()
+
+  package init() {}
+
+  package func read(_ piece: ArraySlice<UInt8>) {
+    head += piece.prefix(20 - head.count)
+    hash.update(Array(trailer.push(piece)).span)
+  }
+
+  package var soundness: Soundness {
+    if hash.digest == trailer.bytes { return .intact }
+    return head.dropFirst(16).elementsEqual(Self.magic) || head.isBlank
+      ? .damaged("etcd.db: hash mismatch") : .unknownFormat
+  }
+}

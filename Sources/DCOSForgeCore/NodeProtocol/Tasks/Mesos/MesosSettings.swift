@@ -1,0 +1,118 @@
+package import ForgeModel
+import ForgeSupport
+
+/// What operators store in Mesos's registry: quotas, weights and the maintenance schedule.
+///
+/// Source: Apache Mesos `docs/operator-http-api.md`; `UPDATE_QUOTA` since 1.9.
+package struct MesosSettings: Hashable, Sendable {
+  /// By role: a `QuotaConfig` from Mesos 1.9 on, which has limits too; before that a `QuotaInfo`.
+  private var quotas: [String: JSONValue] = [:]
+  private var hasQuotaConfigs = false
+  private var weights: [String: JSONValue] = [:]
+  private var windows: [JSONValue] = []
+
+  /// One difference between a backup and the cluster, with the calls that undo it.
+  package struct Change: Hashable, Sendable {
+    package var description: String
+    package var calls: [OperatorCall]
+  }
+
+  /// Reads the responses to `GET_QUOTA`, `GET_WEIGHTS` and `GET_MAINTENANCE_SCHEDULE`; nil if there
+  /// is none.
+  package init?(quota: [UInt8]?, weights: [UInt8]?, maintenance: [UInt8]?) {
+    let status = Self.result(of: "get_quota", in: quota)?["status"]
+    let weights = Self.result(of: "get_weights", in: weights)
+    let schedule = Self.result(of: "get_maintenance_schedule", in: maintenance)?["schedule"]
+    guard status != nil || weights != nil || schedule != nil else { return nil }
+    hasQuotaConfigs = status?["configs"] != nil
+    quotas = Self.byRole(status?["configs"] ?? status?["infos"])
+    self.weights = Self.byRole(weights?["weight_infos"])
+    windows = schedule?["windows"]?.items ?? []
+  }
+
+  /// Reads the answer to ``ClusterQuestion/settings``; throws category `step` unless it is whole.
+  package init(_ result: CommandResult, on node: NodeSpec) throws(ForgeError) {
+    let action = "querying Mesos"
+    let report = try NodeReport(result, of: action, on: node.name.description)
+    var bodies: [[UInt8]] = []
+    for request in ClusterQuestion.settings.requests {
+      let reading = try report.answer(to: request.kind, of: action, on: node)
+      _ = try reading.answer(JSONValue.self, from: "Mesos", on: node)
+      bodies.append(Array(reading.text.utf8))
+    }
+    guard let settings = Self(quota: bodies[0], weights: bodies[1], maintenance: bodies[2]) else {
+      throw ForgeError.noAnswer(from: "Mesos", on: node, "unexpected response")
+    }
+    self = settings
+  }
+
+  /// What puts these settings back into `live`.
+  ///
+  /// Roles that only `live` has are left alone, and so are the machines that it has scheduled.
+  package func changes(to live: MesosSettings) -> [Change] {
+    var changes: [Change] = []
+    for (role, quota) in quotas.sorted(by: { $0.key < $1.key }) where live.quotas[role] != quota {
+      let exists = live.quotas[role] != nil
+      changes.append(
+        Change(
+          description: "quota of role \(role.printable): \(exists ? "reverted" : "restored")",
+          calls: calls(setting: quota, of: role, replacing: exists)))
+    }
+    for (role, info) in weights.sorted(by: { $0.key < $1.key }) where live.weights[role] != info {
+      let verb = live.weights[role] == nil ? "restored" : "reverted"
+      changes.append(
+        Change(
+          description: "weight of role \(role.printable): \(verb)",
+          calls: [Self.call("update_weights", ["weight_infos": .array([info])])]))
+    }
+    let scheduled = Set(live.windows.flatMap(Self.machines))
+    let lacking = windows.compactMap { window -> JSONValue? in
+      let machines = Self.machines(in: window).filter { !scheduled.contains($0) }
+      guard !machines.isEmpty, let time = window["unavailability"] else { return nil }
+      return .object(["machine_ids": .array(machines), "unavailability": time])
+    }
+    guard !lacking.isEmpty else { return changes }
+    let names = lacking.flatMap(Self.machines).compactMap { ($0["hostname"] ?? $0["ip"])?.text }
+    let schedule = JSONValue.object(["windows": .array(live.windows + lacking)])
+    return changes + [
+      Change(
+        description: "maintenance of \(names.joined(separator: ", ").printable): scheduled again",
+        calls: [Self.call("update_maintenance_schedule", ["schedule": schedule])])
+    ]
+  }
+
+  /// With `force`, as the agents that the quota was made for may not have registered yet.
+  private func calls(setting quota: JSONValue, of role: String, replacing: Bool) -> [OperatorCall] {
+    guard !hasQuotaConfigs else {
+      return [
+        Self.call("update_quota", ["force": .boolean(true), "quota_configs": .array([quota])])
+      ]
+    }
+    let request = JSONValue.object([
+      "force": .boolean(true), "role": .string(role), "guarantee": quota["guarantee"] ?? .array([]),
+    ])
+    return (replacing ? [Self.call("remove_quota", ["role": .string(role)])] : [])
+      + [Self.call("set_quota", ["quota_request": request])]
+  }
+
+  private static func call(
+    _ name: String, _ fields: KeyValuePairs<String, JSONValue>
+  ) -> OperatorCall {
+    let call = JSONValue.object(["type": .string(name.uppercased()), name: .object(fields)])
+    return .update(body: (try? call.lineJSON()) ?? "")
+  }
+
+  private static func result(of call: String, in body: [UInt8]?) -> JSONValue? {
+    ReportText.decodeLarge(JSONValue.self, from: body)?[call]
+  }
+
+  private static func byRole(_ list: JSONValue?) -> [String: JSONValue] {
+    (list?.items ?? []).reduce(into: [:]) { index, item in
+      if let role = item["role"]?.text { index[role] = item }
+    }
+  }
+
+  private static func machines(in window: JSONValue) -> [JSONValue] {
+    window["machine_ids"]?.items ?? []
+  }
+}

@@ -1,0 +1,44 @@
+import ForgeDCOS
+import ForgeModel
+import ForgeNodeProtocol
+
+/// Mesos's replicated log and checkpoints, and their repair.
+extension SimulatedWorld {
+  /// Whether too few replicas vote for an empty one to catch up.
+  var isLogLost: Bool {
+    let lost = faults.count { if case .replicaLost = $0 { true } else { false } }
+    return lost > 0 && ensemble.members.count - lost < ensemble.quorum
+  }
+
+  func hasEmptyReplica(_ node: SimulatedNode) -> Bool {
+    isLogLost && faults.contains(.replicaLost(node.name))
+  }
+
+  mutating func repairMesos(_ repair: MesosRepair, on disk: String) {
+    guard let node = machines[disk] else { return }
+    let path = MesosRepair.archivePath
+    switch repair {
+    case .inspectAgent: return
+    case .resetAgent:
+      if faults.contains(.executorsRemain(node.name)) {
+        violation = "losses: \(node.name) gets a new ID while its tasks run"
+      }
+      faults.removeAll { $0 == .componentFails(node.name, .mesosAgent) }
+    case .packLog:
+      guard !hasEmptyReplica(node) else { return }
+      machines[disk]?.files[path] = .bytes(Array("replica".utf8))
+      machines[disk]?.modes[path] = 0o600
+    case .installLog:
+      guard machines[disk]?.files.removeValue(forKey: path) != nil else { return }
+      faults.removeAll { $0 == .replicaLost(node.name) }
+    case .discardLog: machines[disk]?.files[path] = nil
+    }
+    change(.changed(node.name, "Mesos's files"))
+  }
+
+  func repairedMesos(_ repair: MesosRepair, _ node: SimulatedNode) -> CommandResult {
+    var findings = faults.contains(.executorsRemain(node.name)) ? " tasks" : ""
+    for case .hasVolume(node.name, _) in faults { findings += " reservations" }
+    return Self.printed(MaintenanceReport(detail: repair == .inspectAgent ? findings : "").text)
+  }
+}

@@ -1,0 +1,142 @@
+import FoundationEssentials
+@testable import ForgeModel
+@testable import ForgeNodeProtocol
+@testable import ForgePlanning
+@testable import ForgeState
+@testable import ForgeTestSupport
+import Testing
+
+/// The script of `restore`; `lab/run drill` runs it beside real ZooKeeper and etcd.
+@Suite(.enabled { await NodeSandbox.isPossible() }) struct RestoreScriptTests {
+  private static let fence = "etc/systemd/system/dcos-exhibitor.service.d/dcosforge-restore.conf"
+  private static let later = BackupSandbox.logs + "/log.900000001"
+  private static let accepted = BackupSandbox.snapshots + "/acceptedEpoch"
+
+  private let box: BackupSandbox
+  private var node: NodeSandbox { box.node }
+
+  /// A backup is uploaded, and every store has changed since.
+  init() async throws {
+    box = try await BackupSandbox()
+    try await box.shell("mv \(try await box.archive()) .\(RestoreRequest.archivePath)")
+    try node.write(Self.later, "new")
+    try node.write(Self.accepted, "9")
+    try node.write("var/stub/users", "new")
+    try node.write("var/stub/keys", #""key" new"#)
+    _ = try node.takeCalls()
+  }
+
+  private var stores: [String?] { [Self.later, "var/stub/users", "var/stub/keys"].map(node.read) }
+
+  @Test func aRestoreKeepsWhatItReplacesAndEachPartCanBeRepeated() async throws {
+    try await box.restore(.stage, .stage)
+    #expect(stores == ["new", "new", #""key" new"#])
+    let calls = try node.takeCalls()
+    #expect(calls.allSatisfy { $0.hasPrefix("etcdctl snapshot restore") })
+    #expect(calls.last?.contains(",etcd-10.1.1.51=https://10.1.1.51:2380 ") == true)
+
+    try await box.restore(.replace, .replace)
+    #expect(node.read(Self.fence)?.contains("exit 1") == true)
+    #expect(
+      try node.takeCalls().contains(
+        "systemctl stop dcos-marathon.service dcos-exhibitor.service dcos-etcd.service"))
+
+    try await box.restore(.resume, .resume, .keys, .keys, .users, .users)
+    #expect(stores == [nil, "old", #""key" old"#] && node.read(Self.fence) == nil)
+    #expect(node.read("\(BackupSandbox.zooKeeper)/snapshot/myid") == "1")
+    let directory = "\(BackupSandbox.zooKeeper)/transactions"
+    let kept = try box.names(in: directory).filter { $0.contains("replaced") }
+    #expect(kept.map { node.read("\(directory)/\($0)/log.900000001") } == ["new"])
+
+    try node.write("run/dcos/dcos-bouncer/bouncer_private.key", "of the replaced database")
+    _ = try node.takeCalls()
+    try await box.restore(.clients)
+    #expect(node.read("run/dcos/dcos-bouncer/bouncer_private.key") == nil)
+    #expect(
+      try node.takeCalls().map { $0.split(separator: " ").last } == [
+        "dcos-bouncer.service", "dcos-adminrouter.service", "dcos-calico-felix.service",
+      ])
+    let left = try box.names(in: "var/lib/dcosforge")
+    #expect(left.map { node.read("var/lib/dcosforge/\($0)") } == ["new"], "\(left)")
+  }
+
+  @Test func thereMustBeRoomForASecondRun() async throws {
+    try node.program("usr/local/sbin/df", "printf 'head\\nfs 9 9 1800000 9%% /\\n'")
+    await #expect(throws: ForgeError.self) {
+      try await box.restore(.space) { $0.unpacked = .gibibytes(1) }
+    }
+    try node.write(Self.fence, "of an interrupted restore")
+    try await box.restore(.space) { $0.unpacked = .gibibytes(1) }
+  }
+
+  @Test(arguments: [(Int64(5), "9"), (30_000_000, "30000000")])
+  func theEpochNeverGoesBack(least: Int64, expected: String) async throws {
+    try await box.restore(.stage, .replace) { $0.epoch = least }
+    #expect(node.read(Self.accepted) == expected)
+  }
+
+  /// The other masters may not have their ZooKeeper data yet.
+  @Test func onePartLeavesTheOthersAndTheirFenceAlone() async throws {
+    try node.write(Self.fence, "of an interrupted restore")
+    try await box.restore(.stage, .replace, .resume, .keys, .users, .clients) {
+      $0.stores = [.etcd]
+    }
+    #expect(stores == ["new", "new", #""key" old"#] && node.read(Self.fence) != nil)
+    #expect(try !node.takeCalls().contains { $0.contains("exhibitor") || $0.contains("bouncer") })
+  }
+
+  @Test func usersThatCannotBeSavedAreReplacedOnlyByForce() async throws {
+    try await box.restore(.stage)
+    try node.remove("var/stub/users")
+    await #expect(throws: ForgeError.self) { try await box.restore(.users) }
+    #expect(node.read("var/stub/users") == nil)
+    let report = try await box.restore(.users) { $0.force = true }
+    #expect(report?.kept == "" && report?.note == "the previous database could not be saved")
+    #expect(node.read("var/stub/users") == "old")
+  }
+
+  /// It has no v2 keys, and the second run finds only newer ones in the restored etcd.
+  @Test func aRecordedBackupOfFormat3IsRestoredWithTheCurrentKeys() async throws {
+    let recorded = ProjectTree.root + "/Tests/DCOSForgeCoreTests/Released/Recorded/f3c29dd"
+    try await box.shell("cp '\(recorded)/backup.tar.gz' .\(RestoreRequest.archivePath)")
+    try node.write("var/stub/down", "10.1.1.49:2379 10.1.1.50:2379 10.1.1.51:2379")
+    await #expect(throws: ForgeError.self) { try await box.restore(.stage) }
+    try node.write("var/stub/down", "10.1.1.49:2379")
+    try await box.restore(.stage, .replace, .resume)
+    try node.write("var/stub/keys", #""key" of a client"#)
+    try await box.restore(.stage, .replace, .resume, .keys, .users)
+    #expect(stores == [nil, "-- users\n", #""key" new"#])
+    #expect(node.read(BackupSandbox.logs + "/log.1") == "live\n")
+    #expect(node.read("var/lib/dcos/etcd/default.etcd/db") == "etcd\n")
+  }
+
+  /// As 52b4c04 wrote it: a directory with an archive for each node, without a manifest, and with
+  /// a link in the place of dcos-version.json.
+  @Test func aBackupOfAReleasedVersionIsRestored() async throws {
+    try node.write(
+      "answers/packages", "/opt/mesosphere/packages/mesos--1\n/p/dcos-config--setup_1\n")
+    try node.remove(Self.later)
+    try await box.shell(
+      """
+      v=opt/mesosphere/etc/dcos-version.json; ln -sf /opt/mesosphere/packages/x/v.json $v; mkdir b
+      tar -czf b/lxzk01.tar.gz -C answers . -C .. var/lib/dcos/cluster-id $v
+      tar -czf b/lxzk02.tar.gz --exclude='myid*' -C answers . -C .. var/lib/dcos/cluster-id $v \\
+        \(BackupSandbox.zooKeeper)
+      cp b/lxzk02.tar.gz .\(RestoreRequest.archivePath)
+      """)
+    let archive = try await BackupArchive.read(node.root.path + "/b")
+    #expect(archive.path.hasSuffix("/lxzk02.tar.gz") && archive.stores == [.zooKeeper])
+    #expect(archive.unverified.isEmpty)
+    var about = NodeDescription.Record(hostname: "", address: "")
+    for (packages, fits) in [("mesos--1\ndcos-config--setup_2", true), ("mesos--2", false)] {
+      about.packages = packages
+      let text = NodeDescription.text(about, InstallationRecord(state: "absent"), files: [:])
+      let own = try NodeDescription(CommandResult(status: .exited(0), standardOutput: text), on: "")
+      #expect(archive.hasVersion(of: own) == fits)
+    }
+
+    try node.write(Self.later, "new")
+    try await box.restore(.stage, .replace, .resume) { $0.stores = archive.stores }
+    #expect(stores == [nil, "new", #""key" new"#])
+  }
+}
