@@ -118,3 +118,10 @@ runs_mesos() {
     [ "$version" = "$1" ] || { echo "$address runs Mesos $version"; return 1; }
   done
 }
+
+# mesos_api TYPE [FIELDS]: a call of the operator API; FIELDS is the JSON of its arguments.
+mesos_api() {
+  local leader
+  leader=$(mesos_leader) && http "http://$leader:5050/api/v1" -H 'Content-Type: application/json' \
+    -d "{\"type\": \"$1\"${2:+, \"${1,,}\": $2}}"
+}

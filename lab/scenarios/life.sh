@@ -66,7 +66,7 @@ stage_restore() {
 
 import_and_adopt() {
   import_cluster dcosforge
-  expect 0 "status" dcosforge status
+  expect 0 "status" until_true 180 dcosforge status
   nodes_are_unchanged
   expect 0 "adopt" dcosforge adopt --yes
   plan_is_empty

@@ -1,0 +1,145 @@
+# A disaster drill: everything in a backup comes back after all masters are lost.
+# shellcheck shell=bash source=lab/lib/scenario.sh
+source "$LAB_SOURCE/lib/scenario.sh"
+scenario size=small version=2.2.1 start=healthy
+
+backup=$LAB_STATE/drill.tar.gz writes=$LAB_STATE/writes writer=$LAB_STATE/writer.pid
+volumes=/var/lib/mesos/slave/volumes/roles/slave_public
+key=/v2/keys/docker/network/a%20b
+
+prepare() { "$LAB_SOURCE/lib/install-packages" python3-kazoo; }
+
+on_agents() { dcosforge exec --role agent -- "$1"; }
+
+# volume_says APP: prints what the app's tasks have written to its volume.
+volume_says() { on_agents "cat $volumes/$1#*/log 2>/dev/null; true" | grep written; }
+volume_is_gone() { [ "$(on_agents "ls $volumes 2>/dev/null; true" | grep -c "$1#")" = 0 ]; }
+
+# start_database APP
+start_database() {
+  expect 0 "Marathon accepts $1, with a persistent volume" \
+    marathon apps -H 'Content-Type: application/json' -d '{"id": "/'"$1"'", "cpus": 0.1, "mem": 16,
+      "cmd": "echo written >>data/log; exec sleep 86400", "container": {"type": "MESOS",
+      "volumes": [{"containerPath": "data", "mode": "RW", "persistent": {"size": 10}}]}}'
+  expect 0 "its task writes to the volume" until_true 300 volume_says "$1"
+}
+
+set_quota() {
+  mesos_api UPDATE_QUOTA '{"force": true, "quota_configs": [{"role": "dev",
+    "limits": {"mem": {"value": '"$1"'}}}]}'
+}
+
+client_writes() {
+  local last
+  last=$(tail -n 1 "$writes") && ((${last%%.*} + 0 >= EPOCHSECONDS - 10))
+}
+
+# A token of the first master is valid on all.
+login_works() {
+  local token master
+  token=$(http -d '{"uid": "admin", "password": "admin"}' \
+    "http://${masters[0]}/acs/api/v1/auth/login" | json "[doc['token']]") || return
+  for master in "${masters[@]}"; do
+    http -H "Authorization: token=$token" "http://$master/acs/api/v1/users" || return
+  done
+}
+
+calico_pid() { on lxb001 systemctl show -p MainPID dcos-calico-felix.service; }
+
+stage_data() {
+  start_database old
+  expect 0 "a quota" set_quota 64
+  expect 0 "a weight" mesos_api UPDATE_WEIGHTS '{"weight_infos": [{"role": "dev", "weight": 2.5}]}'
+  expect 0 "a maintenance window" mesos_api UPDATE_MAINTENANCE_SCHEDULE '{"schedule": {"windows": [{
+    "machine_ids": [{"hostname": "spare", "ip": "'"$spare"'"}],
+    "unavailability": {"start": {"nanoseconds": 4000000000000000001}}}]}}'
+  expect 0 "a v3 key" etcdctl_on lxzk01 put /lab/key saved
+  expect 0 "a v2 key" http -X PUT --data-urlencode 'value=a&b=ü' "http://${masters[0]}:2379$key"
+  expect 0 "a v2 lease" http -X PUT -d 'value=1&ttl=9999' "http://${masters[0]}:2379/v2/keys/lease"
+  setsid "$LAB_SOURCE/lib/zookeeper-writer" "$(IFS=, && echo "${masters[*]}")" 1 \
+    >"$writes" 2>&1 </dev/null &
+  echo $! >"$writer"
+  expect 0 "a ZooKeeper client writes" until_true 120 client_writes
+  expect 0 "the login works" until_true 60 login_works
+}
+
+stage_backup() {
+  rm -f "$backup"
+  expect 0 "one master is stopped" dcosforge stop lxzk03 --yes
+  expect 0 "Mesos and Marathon have a leader" until_true 300 marathon apps
+  expect 0 "another has no IAM database" on lxzk01 systemctl stop dcos-cockroach.service
+  expect 0 "backup" dcosforge backup "$backup"
+  cat "$work/out"
+  printed "Saved ZooKeeper, the IAM database, etcd, Mesos's .*, verified"
+  not_printed warning
+  expect 0 "nor has the third" on lxzk02 systemctl stop dcos-cockroach.service
+  expect 6 "backup saves the rest" dcosforge backup "$work/partial.tar.gz"
+  printed 'the backup lacks the IAM database'
+  [ -s "$work/partial.tar.gz" ]
+  dcosforge exec --node 'lxzk0[1-2]' -- systemctl start dcos-cockroach.service
+  expect 0 "the master is started" dcosforge start lxzk03
+}
+
+stage_refusal() {
+  start_database new
+  expect 8 "restore refuses" dcosforge restore "$backup" --yes
+  cat "$work/out"
+  printed 'persistent volume new#data#[-0-9a-f]+ on lxb00'
+  not_printed 'old#data'
+}
+
+stage_parts() {
+  expect 0 "the quota changes" set_quota 128
+  expect 0 "a key changes" etcdctl_on lxzk02 put /lab/key later
+  expect 0 "restore --only needs no flag" dcosforge restore "$backup" --only etcd --only mesos --yes
+  printed 'quota of role dev: reverted'
+  expect 0 "etcd has the saved key" etcdctl_on lxzk03 get /lab/key
+  printed 'saved$'
+  expect 0 "Marathon still has the newer app" marathon apps/new
+}
+
+stage_wipe() {
+  expect 0 "all masters are wiped" dcosforge wipe --role master --force --rejoin --yes
+  expect 0 "Mesos has no quota" mesos_api GET_QUOTA
+  not_printed dev
+  expect 1 "the client is locked out" client_writes
+}
+
+stage_restore() {
+  local calico
+  calico=$(calico_pid)
+  expect 8 "the cluster has another ID" dcosforge restore "$backup" --yes
+  printed 'from another cluster'
+  expect 8 "--force does not give up the volume" dcosforge restore "$backup" --yes --force
+  printed 'persistent volume new#data#'
+  expect 0 "restore ends with a healthy cluster" \
+    dcosforge restore "$backup" --yes --force --destroy-volumes
+  cat "$work/out"
+  printed '1 task started since the backup \(new\.'
+  [ "$(calico_pid)" != "$calico" ]
+}
+
+stage_back() {
+  local app=old
+  expect 0 "the client that kept running writes again" until_true 120 client_writes
+  expect 0 "the login works on every master" until_true 60 login_works
+  expect 0 "the quota" mesos_api GET_QUOTA
+  printed '"limits":\{"mem":\{"value":64'
+  expect 0 "the weight" mesos_api GET_WEIGHTS
+  printed '"weight":2.5'
+  expect 0 "the maintenance window" mesos_api GET_MAINTENANCE_SCHEDULE
+  printed 4000000000000000001
+  expect 0 "the v3 key" etcdctl_on lxzk03 get /lab/key
+  printed 'saved$'
+  expect 0 "the v2 key" http "http://${masters[2]}:2379$key"
+  [ "$(json "[doc['node']['value']]" <"$work/out")" = 'a&b=ü' ]
+  expect 22 "but not the lease" http "http://${masters[2]}:2379/v2/keys/lease"
+  app_runs
+  expect 0 "Marathon destroys the newer volume" until_true 300 volume_is_gone new
+  expect 0 "the older one has its data" volume_says old
+  expect 8 "one master reboots, and restore still knows the cluster" sh -c \
+    "dcosforge restart lxzk02 --yes && dcosforge restore '$backup'"
+  not_printed 'another cluster'
+  expect 0 "the login still works" until_true 60 login_works
+  kill "$(<"$writer")"
+}
