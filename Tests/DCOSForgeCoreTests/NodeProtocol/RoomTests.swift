@@ -16,6 +16,8 @@ import Testing
     let path = "\(folder)/Scripts/\(kind)"
     var texts: [String: String] = [:]
     for name in try FileManager.default.subpathsOfDirectory(atPath: path) where name.contains(".") {
+      // A task's script passes such a program to DC/OS's Python.
+      if name.hasSuffix(".py") { continue }
       try #require(name.hasSuffix(".sh"), "\(name) is no script")
       texts[String(name.split(separator: "/").last?.dropLast(3) ?? "")] = try String(
         contentsOfFile: "\(path)/\(name)", encoding: .utf8)
