@@ -64,7 +64,7 @@ def node_script(root: pathlib.Path) -> str:
     files = ["lib/prelude", "lib/capture", "lib/dcos", "tasks/change/back-up"]
     text = "\n".join((SCRIPTS / f"{name}.sh").read_text() for name in files)
     values = "cluster=bench address= with_data=1 is_partial=0 removes=0 peers=()\n"
-    return values + text.replace("/var/lib/", f"{root}/1/")
+    return f"mount --bind {root}/1 /var/lib || exit\n" + values + text
 
 
 def beside_writer(command: list[object], root: pathlib.Path) -> Cost:
@@ -93,7 +93,7 @@ def cases() -> Iterator[tuple[str, dict[str, Callable[[], Cost]]]]:
     )
     commands: dict[str, list[object]] = {
         "tar and gzip -1": ["sh", "-c", f"tar -c {data} | gzip -1 >{root}/plain.tar.gz; sync"],
-        "dcosforge, on the master": ["bash", "-c", node_script(root)],
+        "dcosforge, on the master": ["unshare", "-m", "bash", "-c", node_script(root)],
         "dcosforge, verification": ["sh", "-c", verify],
     }
     contenders: dict[str, Callable[[], Cost]] = {
