@@ -8,14 +8,14 @@ LAB_DIAGNOSE_SECONDS=90
 
 agent_id() { resources $address "agent['id']"; }
 
-# shows PATTERN: in the journal of the last diagnosis, whose advice is no restart.
-shows() {
+# fatal_line PATTERN: in the journal of the last diagnosis, whose advice is no restart.
+fatal_line() {
   expect 0 "with its fatal line" cat "$work/diagnosis"
   printed "$1"
   not_printed 'systemctl restart|start the unit|remains running'
 }
 
-repaired() {
+auto_repaired() {
   expect 0 "repair --auto" dcosforge repair --auto
   cat "$work/out"
   printed "$1"
@@ -36,7 +36,7 @@ stage_lost-log() {
     'systemctl stop dcos-mesos-master.service && rm -r /var/lib/dcos/mesos/master/replicated_log &&
       systemctl start --no-block dcos-mesos-master.service'
   diagnosed 'mesos-master on lxzk01' replicated-log-lost 11
-  repaired 'lost on lxzk01, lxzk02, and survives only on lxzk03'
+  auto_repaired 'lost on lxzk01, lxzk02, and survives only on lxzk03'
   printed 'may lack the last changes'
   [ "$(agent_id)" = "$id" ]
   expect 0 "the registry is the old one" mesos_api GET_WEIGHTS
@@ -49,7 +49,7 @@ stage_reservation() {
   expect 0 "the agent gets less" on $agent "sleep 5; cp $settings /root/resources &&
     echo MESOS_RESOURCES=mem:32 >>$settings && systemctl restart --no-block $unit"
   diagnosed "mesos-agent on $agent" agent-reservations 10
-  shows 'are incompatible with agent resources'
+  fatal_line 'are incompatible with agent resources'
   expect 8 "repair gives up no reservation" dcosforge repair --auto
   expect 0 "the agent gets its memory back" on $agent cp /root/resources $settings
   wait_until_healthy
@@ -61,13 +61,13 @@ stage_checkpoint() {
     "$task_process >/dev/null 2>&1 </dev/null &
     truncate -s 20 $meta/slaves/latest/slave.info && systemctl restart --no-block $unit"
   diagnosed "mesos-agent on $agent" agent-checkpoint 10
-  shows 'Failed to read agent info'
+  fatal_line 'Failed to read agent info'
   expect 8 "repair kills no task" dcosforge repair --auto
   printed 'reboot the node'
   on $agent 'systemctl --no-block reboot' || true
   sleep 30
   diagnosed "mesos-agent on $agent" agent-checkpoint 10
-  repaired 'agent-checkpoint +reregister'
+  auto_repaired 'agent-checkpoint +reregister'
   expect 0 "its reservation is kept" resources $address "agent['reserved_resources']"
   printed kafka
   expect 0 "the framework gives it up" reserve unreserve
@@ -78,8 +78,8 @@ stage_gone() {
   expect 0 "the agent is marked gone" \
     mesos_api MARK_AGENT_GONE "{\"agent_id\": {\"value\": \"$(agent_id)\"}}"
   diagnosed "mesos-agent on $agent" agent-gone 10
-  shows 'Agent has been marked gone'
-  repaired 'agent-gone +reregister'
+  fatal_line 'Agent has been marked gone'
+  auto_repaired 'agent-gone +reregister'
 }
 
 stage_other-unit() {

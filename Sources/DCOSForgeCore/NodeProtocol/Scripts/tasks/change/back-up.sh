@@ -165,7 +165,7 @@ back_up() {
 }
 
 # Also what an interrupted run has left, which ends it if it is still going on.
-rm -rf "$state_folder"/backup{,.*}
+rm -rf -- "$archive" "$state_folder"/backup{,.??????}
 if ((removes)); then
   rmdir "$state_folder" 2>/dev/null
   finish
