@@ -329,9 +329,3 @@ extension YAMLNode {
     }
   }
 }
-
-extension Unicode.Scalar {
-  fileprivate var isBlankLike: Bool {
-    !isASCII && (properties.isWhitespace || properties.generalCategory == .format)
-  }
-}

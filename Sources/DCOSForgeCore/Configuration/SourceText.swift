@@ -6,7 +6,7 @@ import ForgeSupport
 package struct SourceText: Hashable, Sendable {
   /// The longest line that a finding quotes, in characters.
   static let maximumQuotedLine = 500
-  /// How many lines past the last finding are searched for secrets: a value may go on there.
+  /// How many lines a value may span: the reach of searches for secrets and hidden characters.
   private static let lookahead = 200
 
   /// The lines, split where YAML splits them; bytes that are no UTF-8 are replaced.
@@ -47,17 +47,19 @@ package struct SourceText: Hashable, Sendable {
 
   /// A hint about the first character that cannot be seen on the line of an error, comments aside.
   ///
-  /// With `orBefore` also on the line before: a parser notices some only a line later.
+  /// With `orBefore` also on the line before, and blanks further up: they turn a key into text, and
+  /// a parser notices that only where the text ends.
   package func hiddenCharacter(near position: SourcePosition, orBefore: Bool) -> String? {
-    let numbers = [position.line] + (orBefore ? [position.line - 1] : [])
-    for number in numbers where lines.indices.contains(number - 1) {
-      if lines[number - 1].hasPrefix("```") {
+    for distance in 0...(orBefore ? Self.lookahead : 0) {
+      let number = position.line - distance
+      guard lines.indices.contains(number - 1) else { continue }
+      if distance < 2, lines[number - 1].hasPrefix("```") {
         return "line \(number) is a Markdown fence: remove it"
       }
       let text = lines[number - 1].unicodeScalars.prefix(Self.maximumQuotedLine).prefix {
         $0 != "#"
       }
-      for (column, scalar) in zip(1..., text) {
+      for (column, scalar) in zip(1..., text) where distance < 2 || scalar.isBlankLike {
         guard let name = SavedText.name(of: scalar) else { continue }
         let fix = scalar == "\t" ? "use spaces" : "remove it, or retype it in ASCII"
         return "line \(number) has \(name) in column \(column): \(fix)"

@@ -21,8 +21,8 @@ package enum SavedText {
       case 0x09: "a tab"
       case 0xFEFF: "a byte order mark"
       case 0xA0, 0x2007, 0x202F: "a no-break space"
-      case 0xAD, 0x200B...0x200F, 0x2060: "a zero-width character"
-      case 0x2000...0x200A, 0x3000: "a Unicode space"
+      case 0xAD, 0x200B...0x200F, 0x202A...0x202E, 0x2060...0x2069: "a zero-width character"
+      case 0x2000...0x200A, 0x205F, 0x3000: "a Unicode space"
       case 0x2018...0x201F: "a typographic quote"
       case 0x2010...0x2015, 0x2212: "a typographic dash"
       case 0xFF01...0xFF5E: "a full-width character"
@@ -43,5 +43,12 @@ package enum SavedText {
   private static func code(of scalar: Unicode.Scalar) -> String {
     let digits = String(scalar.value, radix: 16, uppercase: true)
     return "U+" + String(repeating: "0", count: max(0, 4 - digits.count)) + digits
+  }
+}
+
+extension Unicode.Scalar {
+  /// Whether it is outside ASCII, and shows as a space or not at all.
+  package var isBlankLike: Bool {
+    !isASCII && (properties.isWhitespace || properties.generalCategory == .format)
   }
 }

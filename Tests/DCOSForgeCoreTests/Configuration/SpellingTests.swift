@@ -46,6 +46,9 @@ import Testing
 
   @Test(arguments: [
     ("network:\n\tmode: nat", "a tab in column 1"), ("cluster:\u{A0}x\nssh: {}", "no-break space"),
+    ("ssh:\n  user:\u{A0}jo # login\n\n  # sshd\n  port: 22", "line 3 has a no-break space"),
+    ("ssh: {}\n\u{A0}\n\n\ncluster: x", "line 3 has a no-break space"),
+    ("cluster: \u{202A}x", "zero-width"),
     ("cluster: \u{201C}x\u{201D}", "typographic quote"), ("```", "Markdown fence"),
     ("image: {source: a\u{200B}.qcow2}", "zero-width"),
     ("image: {source: \"http://<host>/x\"}", "placeholder"),
