@@ -76,7 +76,7 @@ extension ClusterFile {
 
   private static let loginKeys: [Key<OperatorLogin>] = [
     .optional(
-      "user", \.user, .account, "root, or a user with passwordless sudo", example: "centos"),
+      "user", \.user, .login, "root, or a user with passwordless sudo", example: "centos"),
     .optional("port", \.port, .integer(1...65535), "SSH port", example: .integer(22)),
     .optional(
       "identity_file", \.identityFile, .path, "Private key, as for ssh -i", example: "keys/dcos"),
@@ -222,7 +222,7 @@ extension ClusterFile {
 
   private static let repositoryKeys: [Key<PackageSpec.Repository>] = [
     .required(
-      "id", \.id, .packageName, "Repository id, also used as the file name", example: "base"),
+      "id", \.id, .repositoryID, "Repository id, also used as the file name", example: "base"),
     .required(
       "baseurl", \.baseURL, .repositoryURL, "Repository URL",
       example: "http://vault.centos.org/7.9.2009/os/x86_64/"),
@@ -241,7 +241,7 @@ extension ClusterFile {
   ]
 
   private static let proxyKeys: [Key<Proxy>] = [
-    .optional("url", \.url, .httpURL, "Proxy URL", example: "http://proxy.example.com:3128"),
+    .optional("url", \.url, .proxyURL, "Proxy URL", example: "http://proxy.example.com:3128"),
     .list(
       "no_proxy", \.exceptions, .proxyException,
       "Hosts that bypass the proxy; the cluster always does",
@@ -394,7 +394,7 @@ extension ClusterFile {
       "host", \.host, .sshDestination,
       "In an imported cluster, the name or alias that ssh uses; defaults to address",
       example: "master1.example.com"),
-    .optional("user", \.user, .account, "SSH user; defaults to ssh.user", example: "centos"),
+    .optional("user", \.user, .login, "SSH user; defaults to ssh.user", example: "centos"),
     .optional(
       "port", \.port, .integer(1...65535), "SSH port; defaults to ssh.port",
       example: .integer(2222)),

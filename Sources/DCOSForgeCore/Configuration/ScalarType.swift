@@ -247,7 +247,7 @@ extension ScalarType where Value == TimeSpec.Server {
   /// A source of time.
   static var timeServer: ScalarType {
     ScalarType(
-      "bootstrap, a host name or an address", pattern: "^[A-Za-z0-9]([A-Za-z0-9.-]*[A-Za-z0-9])?$",
+      "bootstrap, a host name or an address", pattern: "^[A-Za-z0-9:][A-Za-z0-9.:-]*$",
       write: { server in
         switch server {
         case .bootstrap: "bootstrap"
@@ -256,8 +256,18 @@ extension ScalarType where Value == TimeSpec.Server {
       },
       read: { text in
         if text == "bootstrap" { return .bootstrap }
-        let labels = text.split(separator: ".", omittingEmptySubsequences: false)
+        if text.isIPv6Address { return .host(text) }
+        let labels = text.dropLast(text.hasSuffix(".") ? 1 : 0)
+          .split(separator: ".", omittingEmptySubsequences: false)
         return labels.allSatisfy({ NodeName($0.lowercased()) != nil }) ? .host(text) : nil
       })
+  }
+}
+
+extension StringProtocol {
+  /// Whether it has the characters and the colons of an IPv6 address, without brackets or a zone.
+  var isIPv6Address: Bool {
+    (String(self).contains("::") || count { $0 == ":" } == 7)
+      && allSatisfy { $0.isASCII && ($0.isHexDigit || $0 == ":" || $0 == ".") }
   }
 }

@@ -136,7 +136,7 @@ extension String {
   /// The text without the password of a URL that is malformed, which ``Redaction`` takes for none.
   var withoutURLPassword: String {
     guard utf8.count <= SourceText.maximumQuotedLine, contains("@") else { return self }
-    return replacing(/(:\/\/[^:\/@\s]+:|(?:^|url: *["']?)[^:\/@\s]+:(?!\/\/| )).+@/) {
+    return replacing(/(:\/\/[^:\s]+:|(?:^|url: *["']?)[^:\/\s]+:(?!\/\/| )).+@/) {
       "\($0.1)\(Redaction.mark)@"
     }
   }

@@ -1,4 +1,4 @@
-import ForgeModel
+package import ForgeModel
 import FoundationEssentials
 
 // The kinds of scalar whose value is the text itself.
@@ -73,11 +73,18 @@ extension ScalarType where Value == String {
     }
   }
 
-  /// A Unix account.
+  /// An account that cloud-init can create with useradd.
   static var account: ScalarType {
     word("a user name", first: "A-Za-z_", rest: "A-Za-z0-9_.-", length: 1...32).explained { _ in
       "at most 32 letters, digits, dots, hyphens and underscores, starting with a letter or "
         + "an underscore"
+    }
+  }
+
+  /// An account that exists already, perhaps in a directory service.
+  static var login: ScalarType {
+    text("a user name", pattern: "^[^- ]", where: OperatorLogin.isUser).explained { _ in
+      #"a name such as centos, jo@corp.example or CORP\jo, without quotes or shell operators"#
     }
   }
 
@@ -87,12 +94,20 @@ extension ScalarType where Value == String {
 
   /// A host as `ssh` takes it; it cannot be mistaken for an option.
   static var sshDestination: ScalarType {
-    word(
-      "a host name, an address or an ssh_config alias", first: "A-Za-z0-9_",
-      rest: "A-Za-z0-9_.:,@-", length: 1...255)
+    text(
+      "a host name, an address or an ssh_config alias", pattern: "^[^- ][^ ]*$",
+      where: OperatorLogin.isDestination
+    ).explained { _ in "write it as for ssh, such as jo@bastion or ssh://jo@bastion:2222" }
   }
 
-  /// The name of an RPM package, or the id of a repository.
+  /// The id of a yum repository.
+  static var repositoryID: ScalarType {
+    word(
+      "a name of letters, digits and ._:+-",
+      first: "A-Za-z0-9_", rest: "A-Za-z0-9._:+-", length: 1...200)
+  }
+
+  /// The name of an RPM package.
   static var packageName: ScalarType {
     word(
       "a name of letters, digits and ._+-",
@@ -104,20 +119,22 @@ extension ScalarType where Value == String {
     word("a version such as 18.09.9", first: "0-9", rest: "A-Za-z0-9._+~:-", length: 1...100)
   }
 
-  /// An attribute of a Mesos agent: a name, a colon and a text.
+  /// An attribute of a Mesos agent: a name, a colon, and a text, a number or ranges.
+  ///
+  /// Source: `Attributes::parse` in Mesos. Nodes keep it in single quotes in an environment file.
   static var mesosAttribute: ScalarType {
-    let characters = "[A-Za-z0-9_./-]{1,63}"
+    let (name, value) = ("A-Za-z0-9_./-", "A-Za-z0-9_./:,+=@-")
     // DC/OS knows its public agents by public_ip.
     return text(
       "NAME:VALUE, such as rack:r1 (public_ip is reserved)",
-      pattern: "^(?!public_ip:)\(characters):\(characters)$"
+      pattern: #"^(?!public_ip:)[\#(name)]+:([\#(value)]+|\[[0-9, -]+\])$"#
     ) {
-      let parts = $0.split(separator: ":", omittingEmptySubsequences: false)
-      return parts.count == 2 && parts[0] != "public_ip"
-        && parts.allSatisfy { part in
-          (1...63).contains(part.utf8.count)
-            && part.utf8.allSatisfy { within($0, "A-Za-z0-9_./-") }
-        }
+      let parts = $0.split(separator: ":", maxSplits: 1, omittingEmptySubsequences: false)
+      guard parts.count == 2, parts[0] != "public_ip", !parts.contains(""), $0.utf8.count <= 512,
+        parts[0].utf8.allSatisfy({ within($0, name) })
+      else { return false }
+      return parts[1].utf8.allSatisfy { within($0, value) }
+        || parts[1].wholeMatch(of: /\[[0-9]+-[0-9]+(?:, ?[0-9]+-[0-9]+)*\]/) != nil
     }
   }
 
@@ -152,11 +169,18 @@ extension ScalarType where Value == String {
     }
   }
 
-  /// A reference to a container image.
+  /// A reference to a container image, in the grammar of Docker's reference package.
   static var containerImage: ScalarType {
-    word(
-      "a container image such as nginx:1.25",
-      first: "A-Za-z0-9", rest: "A-Za-z0-9._:/@-", length: 1...255)
+    let registry = #"([A-Za-z0-9][A-Za-z0-9.-]*|\[[0-9A-Fa-f:]+\])(:[0-9]+)?"#
+    let part = "[a-z0-9]+(([._]|__|-+)[a-z0-9]+)*"
+    let (tag, digest) = (":[A-Za-z0-9_][A-Za-z0-9_.-]*", "@[a-z0-9]+:[0-9A-Fa-f]{32,}")
+    let pattern = "^(\(registry)/)?\(part)(/\(part))*(\(tag))?(\(digest))?$"
+    return text("a container image such as nginx:1.25", pattern: pattern) {
+      $0.utf8.count <= 512 && $0.allSatisfy(\.isASCII)
+        && (try? Regex(pattern).wholeMatch(in: $0)) != nil
+    }.explained { _ in
+      "Docker takes [REGISTRY[:PORT]/]NAME[:TAG][@DIGEST], with NAME in lower case and no scheme"
+    }
   }
 
   /// Any text on one line.
@@ -195,30 +219,89 @@ extension ScalarType where Value == String {
     return type
   }
 
+  private static let encodingHint =
+    "percent-encode user and password, such as %23 for #, %25 for % and %40 for @"
+
   private static func urlHint(_ text: String) -> String {
-    text.contains("://") && !text.hasPrefix("file:") ? URLAuthority(of: text).fault ?? "" : ""
+    guard text.contains("://"), !text.hasPrefix("file:") else { return "" }
+    let fault = URLAuthority(of: text).fault
+    // A password's / ? or # ends the authority early, so that the user reads as the host.
+    let isCut = fault != nil && text.contains("@") && !authority(of: text).contains("@")
+    return isCut || hasRawPassword(text) ? encodingHint : fault ?? ""
+  }
+
+  private static func authority(of url: String) -> Substring {
+    url[(url.firstRange(of: "://")?.upperBound ?? url.startIndex)...].prefix { !"/?#".contains($0) }
+  }
+
+  /// Whether curl would split a URL at an `@` or a `#` of its user or password.
+  private static func hasRawPassword(_ url: String) -> Bool {
+    let authority = authority(of: url)
+    let rest = url[authority.endIndex...]
+    return authority.count { $0 == "@" } > 1 || rest.hasPrefix("#") && rest.contains("@")
   }
 
   /// An `http` or `https` URL.
   static var httpURL: ScalarType {
     text("an http or https URL", pattern: "^https?://.") { url in
       isURL(url, schemes: ["http", "https"]) && !url.contains { "\"\\".contains($0) }
-    }.explained { url in
-      url.contains("@") ? "percent-encode user and password, such as %23 for #" : urlHint(url)
+    }.explained { url in url.contains("@") ? encodingHint : urlHint(url) }
+  }
+
+  /// A proxy that both curl and Docker can use; like them, it takes `HOST:PORT` for HTTP.
+  static var proxyURL: ScalarType {
+    ScalarType(
+      "an http, https or socks5 URL", pattern: "://.|:[0-9]+/?$", write: { $0 },
+      read: { text in
+        guard text.contains("://") || URLAuthority(of: text).port?.isEmpty == false else {
+          return nil
+        }
+        let start = text.firstRange(of: "://")?.upperBound
+        let url = start.map { text[..<$0].lowercased() + text[$0...] } ?? "http://" + text
+        let isGood =
+          isURL(url, schemes: ["http", "https", "socks5"]) && hasEncodedUser(url)
+          && !url.contains { "\"\\".contains($0) }
+        return isGood ? url : nil
+      }
+    ).explained { hasEncodedUser($0) ? urlHint($0) : encodingHint }
+  }
+
+  /// Whether all before the last `@` is a userinfo of RFC 3986, as Docker (Go's net/url) demands.
+  private static func hasEncodedUser(_ url: String) -> Bool {
+    let parts = url[authority(of: url).startIndex...]
+    guard let end = parts.lastIndex(of: "@") else { return true }
+    return parts[..<end].replacing(/%[0-9A-Fa-f]{2}/, with: "").utf8
+      .allSatisfy { within($0, "A-Za-z0-9._~!$&'()*+,;=:-") }
+  }
+
+  /// An entry of `no_proxy`, or several with commas, as in the environment variable.
+  static var proxyException: ScalarType {
+    ScalarType(
+      "a host, a .domain, an address or a CIDR", pattern: "^[^-, ]", write: { $0 },
+      read: { text in
+        // curl knows no wildcard, and Docker takes *.domain as .domain.
+        let entries = text.replacing(", ", with: ",").split(separator: ",").map {
+          $0.dropFirst($0.hasPrefix("*.") ? 1 : 0)
+        }
+        let entry = word("", first: "A-Za-z0-9_.:[", rest: "][A-Za-z0-9_.:/-", length: 1...253)
+        return !entries.isEmpty && entries.allSatisfy { $0 == "*" || entry.accepts($0) }
+          ? entries.joined(separator: ",") : nil
+      }
+    ).explained {
+      $0.contains("*") ? "for a range of addresses, use a CIDR such as 10.0.0.0/8" : ""
     }
   }
 
-  /// An entry of `no_proxy`.
-  static var proxyException: ScalarType {
-    word(
-      "a host, a .domain, an address or a CIDR", first: "A-Za-z0-9.*", rest: "A-Za-z0-9_.:/-",
-      length: 1...253)
-  }
-
-  /// What yum accepts as the place of a repository or key.
+  /// What yum accepts as the place of a repository or key: URLs with its variables, and spaces
+  /// between them.
   static var repositoryURL: ScalarType {
-    text("an http, https, ftp or file URL", pattern: "^(https?|ftp|file)://.") {
-      isURL($0, schemes: ["http", "https", "ftp", "file"])
+    text("an http, https, ftp or file URL", pattern: "^(https?|ftp|file)://.") { text in
+      // Other names in upper case are a shell's variables, which nothing would expand.
+      let urls = text.replacing(/\$\{?(?:[a-z][a-z0-9_]*|YUM[0-9])\}?/, with: "x")
+        // The curl of el7 splits at the last @, so that a login may be an e-mail address.
+        .replacing(/@(?=[^\/ ]*@)/, with: "%40").split(separator: " ")
+      return !urls.isEmpty
+        && urls.allSatisfy { isURL(String($0), schemes: ["http", "https", "ftp", "file"]) }
     }.explained(by: urlHint)
   }
 
@@ -268,9 +351,41 @@ extension ScalarType where Value == String {
     guard !text.contains(" "), let url = URL(string: text), let scheme = url.scheme,
       schemes.contains(scheme)
     else { return false }
-    guard scheme == "file" else { return URLAuthority(of: text).fault == nil }
+    guard scheme == "file" else {
+      return URLAuthority(of: text).fault == nil && !hasRawPassword(text)
+    }
     return url.path.hasPrefix("/") && ["", "localhost"].contains(url.host ?? "")
   }
 
   private func accepts(_ text: some StringProtocol) -> Bool { (try? read(String(text))) != nil }
+}
+
+extension OperatorLogin {
+  /// Whether `ssh -l` takes a name, and no shell would act on it.
+  ///
+  /// Source: `valid_ruser` in OpenSSH's ssh.c. A machine account ends in `$`.
+  package static func isUser(_ text: String) -> Bool {
+    let name = text.hasSuffix("$") ? text.dropLast() : text[...]
+    guard let first = name.first, let last = name.last, text.utf8.count <= 255 else { return false }
+    return (first.isLetter || first.isNumber || first == "_") && !" \\".contains(last)
+      && !name.contains(" -")
+      && name.allSatisfy { $0.isLetter || $0.isNumber || #"_.@\+:#%=/ -"#.contains($0) }
+  }
+
+  /// Whether a text is `[ssh://][USER@]HOST[:PORT]`, or several with commas as for `ssh -J`.
+  ///
+  /// ssh decodes a jump host's URI and hands the parts to a shell without quotes.
+  package static func isDestination(_ text: String) -> Bool {
+    let hops = text.split(separator: ",", omittingEmptySubsequences: false)
+    return text.utf8.count <= 1024
+      && hops.allSatisfy { hop in
+        let plain =
+          hop.hasPrefix("ssh://")
+          ? String(hop.dropFirst(6)).replacing(/%40|%5[Cc]/, with: "_") : String(hop)
+        return !plain.isEmpty && !plain.hasPrefix("-") && !plain.contains("@-")
+          && plain.allSatisfy {
+            $0.isASCII && ($0.isLetter || $0.isNumber || #"_.:@+\[]-"#.contains($0))
+          }
+      }
+  }
 }

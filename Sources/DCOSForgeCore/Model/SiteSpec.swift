@@ -57,6 +57,10 @@ extension ClusterSpec {
   /// curl before 7.86 knows no ranges, so the bootstrap node's address is listed too.
   package var nodeProxy: ProxySpec? {
     guard var proxy = site.proxy else { return nil }
+    // curl takes the wildcard only by itself.
+    if proxy.exceptions.contains(where: { $0.split(separator: ",").contains("*") }) {
+      return ProxySpec(url: proxy.url, exceptions: ["*"])
+    }
     proxy.exceptions += [
       "localhost", "127.0.0.1", ".mesos", ".thisdcos.directory", ".\(domain)", "\(network.cidr)",
     ]

@@ -92,7 +92,7 @@ import Testing
     #expect(try read([0xFF, 0xFE, 0x61, 0]).script == "the script is saved as UTF-16")
   }
 
-  @Test(arguments: ["http://jo:Hunter2#x@p:1", "jo:Hunter2@p:1", #"http://DOM\jo:Hun/ter2@p"#])
+  @Test(arguments: ["http://jo:Hunter2#x@p:1", "jo:Hunter2^@p:1", #"http://DOM\jo:Hun/ter2@p"#])
   func aMistypedProxyShowsNoPassword(_ url: String) {
     for value in [url, "${env:P}"] {
       let text = "version: 1\nproxy:\n  url: '\(value)'\n"
