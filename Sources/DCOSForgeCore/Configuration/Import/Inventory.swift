@@ -1,11 +1,11 @@
 package import ForgeModel
 import ForgeSupport
 
-/// The masters and agents in dcos-ansible's inventory (INI or YAML) or in DC/OS's config.yaml.
+/// The masters and agents in an Ansible inventory (INI, YAML or JSON) or in DC/OS's config.yaml.
 package struct Inventory: Sendable {
   /// A node and how SSH reaches it.
   package struct Host: Hashable, Sendable {
-    /// A host name or an IPv4 address, safe as an argument of ssh.
+    /// A host name or an address, safe as an argument of ssh.
     package var host: String
     package var role: NodeRole
     package var user: String?
@@ -21,28 +21,44 @@ package struct Inventory: Sendable {
 
   /// In file order, each once; never empty.
   package let hosts: [Host]
+  /// What was not read, a line each.
+  package let warnings: [String]
 
   /// Recognizes the format by the content; throws category `configuration`.
   package init(_ bytes: [UInt8], file: String) throws(ForgeError) {
+    if let encoding = SavedText.foreignEncoding(of: bytes) {
+      throw ForgeError(
+        .configuration, "the file is \(encoding)", on: file, advice: "save it as UTF-8")
+    }
+    do throws(ForgeError) {
+      (hosts, warnings) = try Self.read(bytes, file: file)
+    } catch {
+      guard let form = ForeignInventory(bytes) else { throw error }
+      throw ForgeError(.configuration, "the file is \(form.name)", on: file, advice: form.advice)
+    }
+  }
+
+  private static func read(_ bytes: [UInt8], file: String) throws(ForgeError) -> ([Host], [String])
+  {
     let limit = YAMLReader.Limits().bytes
     guard bytes.count <= limit else {
       throw ForgeError(
         .configuration, "the file is larger than \(ByteCount(bytes: Int64(limit)))", on: file,
         advice: "pass an inventory with only this cluster's hosts")
     }
-    if let encoding = SavedText.foreignEncoding(of: bytes) {
-      throw ForgeError(
-        .configuration, "the file is \(encoding)", on: file, advice: "save it as UTF-8")
-    }
     var reader = InventoryReader(source: SourceText(bytes), file: file)
     if reader.isYAML { try reader.readYAML(bytes) } else { try reader.readINI() }
-    hosts = try reader.hosts()
+    let hosts = try reader.hosts()
     guard !hosts.isEmpty else {
       throw ForgeError(
         .configuration, "no masters or agents found", on: file,
+        observed: reader.hasNoGroups
+          ? "it is a plain list of hosts, without groups"
+          : reader.warnings.prefix(3).joined(separator: "; "),
         advice: "pass an Ansible inventory with the groups masters, agents_private and "
           + "agents_public, or a DC/OS config.yaml with master_list and agent_list")
     }
+    return (hosts, reader.warnings)
   }
 }
 
@@ -63,7 +79,7 @@ struct InventoryReader {
   /// What a group or a host has, with all that it inherits.
   private struct Scope {
     var depth = 0
-    var roles: Set<NodeRole> = []
+    var roles: Set<GroupRole> = []
     var variables: [String: Setting] = [:]
 
     mutating func inherit(_ parent: Scope) {
@@ -79,13 +95,15 @@ struct InventoryReader {
   }
 
   /// The variables that are read.
-  static let variables: Set<String> = [
+  private static let variables: Set<String> = [
     "ansible_host", "ansible_user", "ansible_port", "ansible_ssh_host", "ansible_ssh_user",
     "ansible_ssh_port",
   ]
-  /// Source: inventory.example of dcos/dcos-ansible.
-  private static let roles: [String: NodeRole] = [
-    "masters": .master, "agents_private": .agent, "agents_public": .publicAgent,
+  /// Those that change the login and are not read, with what replaces them.
+  private static let unreadVariables = [
+    "ansible_ssh_common_args": "--jump or --ssh-config", "ansible_ssh_args": "--ssh-config",
+    "ansible_ssh_extra_args": "--jump or --ssh-config", "ansible_private_key_file": "--identity",
+    "ansible_ssh_private_key_file": "--identity",
   ]
   /// Bounds the work on repeated ranges; a host may be in several groups.
   private static let maximumEntries = 8 * NodeSet.maximumCount
@@ -100,6 +118,11 @@ struct InventoryReader {
   private var entries: [(name: String, group: String, line: Int)] = []
   private var hostScopes: [String: Scope] = [:]
   private var groupScopes: [String: Scope] = [:]
+  private(set) var warnings: [String] = []
+  private var warned: Set<String> = []
+
+  /// Whether there are hosts, and none is in a group.
+  var hasNoGroups: Bool { !entries.isEmpty && entries.allSatisfy { $0.group == "ungrouped" } }
 
   init(source: SourceText, file: String) {
     self.source = source
@@ -115,13 +138,30 @@ struct InventoryReader {
       observed: hidden.first.map { "the line has \($0)" } ?? "", advice: advice)
   }
 
+  /// Warns of a text once, at the first line that has it.
+  mutating func warn(_ text: String, line: Int) {
+    if warned.insert(text).inserted { warnings.append("\(file):\(line): \(text)") }
+  }
+
+  /// Whether a variable is read; warns of one that matters and is not.
+  mutating func reads(_ variable: String, line: Int) -> Bool {
+    if let option = Self.unreadVariables[variable] {
+      warn("\(variable) is not read; use \(option)", line: line)
+    }
+    return Self.variables.contains(variable)
+  }
+
   // MARK: adding hosts
+
+  mutating func set(_ variables: [String: Setting], of host: String) {
+    hostScopes[host, default: Scope()].variables.merge(variables) { _, later in later }
+  }
 
   mutating func add(
     host name: String, to group: String, _ variables: [String: Setting] = [:], line: Int
   ) throws(ForgeError) {
     entries.append((name, group, line))
-    hostScopes[name, default: Scope()].variables.merge(variables) { _, later in later }
+    set(variables, of: name)
     guard hostScopes.count <= NodeSet.maximumCount, entries.count <= Self.maximumEntries else {
       throw tooMany(line: line)
     }
@@ -131,8 +171,7 @@ struct InventoryReader {
   mutating func add(
     pattern: String, to group: String, _ variables: [String: Setting], line: Int
   ) throws(ForgeError) {
-    // An IPv6 address is refused later, and only for a master or an agent.
-    guard !pattern.contains("::"), pattern.utf8.count <= Self.maximumNameLength else {
+    guard !pattern.isIPv6Address, pattern.utf8.count <= Self.maximumNameLength else {
       return try add(host: pattern, to: group, variables, line: line)
     }
     var rest = pattern[...]
@@ -141,6 +180,9 @@ struct InventoryReader {
       let port = Setting(text: String(rest[colon...].dropFirst()), line: line)
       own.merge(["ansible_port": port]) { given, _ in given }
       rest = rest[..<colon]
+    }
+    if rest.hasPrefix("["), rest.hasSuffix("]"), rest.dropFirst().dropLast().isIPv6Address {
+      return try add(host: String(rest.dropFirst().dropLast()), to: group, own, line: line)
     }
     var names = [""]
     while let opening = rest.firstIndex(of: "[") {
@@ -198,26 +240,60 @@ struct InventoryReader {
       let group = try scope(of: entry.group, level: 0, line: entry.line)
       hostScopes[entry.name]?.inherit(group)
     }
-    var found: [Inventory.Host] = []
-    var seen: [String: (role: NodeRole, line: Int)] = [:]
+    var found: [(host: Inventory.Host, certainty: GroupRole.Certainty, line: Int)] = []
+    var indexes: [String: Int] = [:]
     for entry in entries {
-      for role in NodeRole.allCases where groupScopes[entry.group]?.roles.contains(role) == true {
-        let host = try checkedHost(entry.name, role: role, line: entry.line)
-        // Behind a port forwarder, nodes differ only in their ports.
-        let key = "\(host.host.lowercased()):\(host.port ?? 22)"
-        guard let earlier = seen[key] else {
-          seen[key] = (role, entry.line)
-          found.append(host)
+      guard let certainty = hostScopes[entry.name]?.roles.map(\.certainty).max() else { continue }
+      let roles = groupScopes[entry.group]?.roles ?? []
+      for role in NodeRole.allCases
+      where role != .bootstrap && roles.contains(GroupRole(role, certainty)) {
+        let host: Inventory.Host
+        do { host = try checkedHost(entry.name, role: role, line: entry.line) } catch {
+          // The group may belong to something else.
+          guard certainty != .exact else { throw error }
+          warn("skipped a host of group \(entry.group.excerpt): \(error)", line: entry.line)
           continue
         }
-        guard earlier.role == role else {
-          throw fault(
-            "\(host.host) has two roles, \(earlier.role.rawValue) and \(role.rawValue)",
-            line: entry.line, "remove it here or on line \(earlier.line)")
+        // Behind a port forwarder, nodes differ only in their ports.
+        let key = "\(host.host.lowercased()):\(host.port ?? 22)"
+        guard let index = indexes[key] else {
+          indexes[key] = found.count
+          found.append((host, certainty, entry.line))
+          continue
         }
+        let earlier = found[index]
+        if earlier.certainty < certainty { found[index] = (host, certainty, entry.line) }
+        guard earlier.certainty == certainty, earlier.host.role != role else { continue }
+        let text = "\(host.host) has two roles, \(earlier.host.role.rawValue) and \(role.rawValue)"
+        guard certainty != .exact else {
+          throw fault(text, line: entry.line, "remove it here or on line \(earlier.line)")
+        }
+        warn(text, line: entry.line)
       }
     }
-    return found
+    warnOfHostsWithoutRole(besides: Set(found.map { $0.host.host.lowercased() }))
+    return found.map(\.host)
+  }
+
+  /// They are not tried: an inventory may hold a whole site.
+  private mutating func warnOfHostsWithoutRole(besides known: Set<String>) {
+    var named: Set<String> = []
+    let skipped = entries.filter { entry in
+      let scope = hostScopes[entry.name] ?? Scope()
+      let isKnown =
+        scope["port"] == nil && known.contains((scope["host"]?.text ?? entry.name).lowercased())
+      return scope.roles.isEmpty && !isKnown && named.insert(entry.name).inserted
+    }
+    let groups = Dictionary(grouping: skipped, by: \.group)
+    for (group, members) in groups.sorted(by: {
+      ($0.value[0].line, $0.key) < ($1.value[0].line, $1.key)
+    }) {
+      let names = members.prefix(3).map { Self.isHost($0.name) ? $0.name : "line \($0.line)" }
+      let more = members.count > names.count ? " and \(members.count - names.count) more" : ""
+      warn(
+        "skipped \(names.joined(separator: ", "))\(more): group \(group.excerpt) names no role; "
+          + "list nodes under masters, agents_private or agents_public", line: members[0].line)
+    }
   }
 
   private mutating func scope(of group: String, level: Int, line: Int) throws(ForgeError) -> Scope {
@@ -234,7 +310,7 @@ struct InventoryReader {
         result.inherit(try scope(of: parent.name, level: level + 1, line: parent.line))
       }
     }
-    if let role = Self.roles[group] { result.roles.insert(role) }
+    if let role = GroupRole(group: group) { result.roles.insert(role) }
     for (name, setting) in groupVariables[group] ?? [:] {
       let rank = (depth: result.depth, group: group)
       result.variables[name] = Setting(text: setting.text, line: setting.line, rank: rank)
@@ -243,26 +319,45 @@ struct InventoryReader {
     return result
   }
 
-  private func checkedHost(_ name: String, role: NodeRole, line: Int) throws(ForgeError)
+  private mutating func checkedHost(_ name: String, role: NodeRole, line: Int) throws(ForgeError)
     -> Inventory.Host
   {
     let settings = hostScopes[name] ?? Scope()
-    let address = settings["host"] ?? Setting(text: name, line: line)
+    var address = literal("host", in: settings) ?? Setting(text: name, line: line)
+    var login = literal("user", in: settings)
+    // Ansible hands USER@HOST to ssh as it is.
+    if let sign = address.text.lastIndex(of: "@") {
+      login = login ?? Setting(text: String(address.text[..<sign]), line: address.line)
+      address.text = String(address.text[sign...].dropFirst())
+    }
     guard Self.isHost(address.text) else {
       throw fault(
         "invalid host", line: address.line,
-        "use an IPv4 address, or a host name of letters, digits, dots, hyphens and underscores "
+        "use an address, or a host name of letters, digits, dots, hyphens and underscores "
           + "that does not start with a hyphen")
     }
-    let user = try value(of: settings["user"], ScalarType<String>.account, "SSH user")
-    let port = try value(of: settings["port"], ScalarType<Int>.integer(1...65535), "SSH port")
+    let user = try value(of: login, ScalarType<String>.login, "SSH user")
+    let number = literal("port", in: settings)
+    let port = try value(of: number, ScalarType<Int>.integer(1...65535), "SSH port")
     return Inventory.Host(host: address.text, role: role, user: user, port: port)
   }
 
+  /// A variable, unless only Ansible can tell its value.
+  private mutating func literal(_ name: String, in scope: Scope) -> Setting? {
+    guard let setting = scope[name] else { return nil }
+    let isTemplate = setting.text.contains("{{") || setting.text.contains("{%")
+    guard isTemplate || setting.text.hasPrefix("$ANSIBLE_VAULT") else { return setting }
+    let form = isTemplate ? "a Jinja2 template" : "encrypted with Ansible Vault"
+    warn("ansible_\(name) is not read: it is \(form)", line: setting.line)
+    return nil
+  }
+
   private static func isHost(_ text: String) -> Bool {
-    text.utf8.count <= maximumNameLength && !text.hasPrefix("-") && !text.hasPrefix(".")
-      && text.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "._-".contains($0)) }
-      && URLAuthority(of: text).hostFault == nil
+    guard text.utf8.count <= maximumNameLength else { return false }
+    return text.isIPv6Address
+      || !text.hasPrefix("-") && !text.hasPrefix(".")
+        && text.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "._-".contains($0)) }
+        && URLAuthority(of: text).hostFault == nil
   }
 
   private func value<Value: Sendable>(

@@ -42,12 +42,12 @@ extension InventoryReader {
         var variables: [String: Setting] = [:]
         for field in fields.dropFirst() {
           let (name, value) = try assignment(field[...], line: line)
-          if Self.variables.contains(name) { variables[name] = Setting(text: value, line: line) }
+          if reads(name, line: line) { variables[name] = Setting(text: value, line: line) }
         }
         try add(pattern: fields.first ?? "", to: group, variables, line: line)
       case .vars:
         let (name, value) = try assignment(text, line: line)
-        guard Self.variables.contains(name) else { continue }
+        guard reads(name, line: line) else { continue }
         let unquoted = try words(of: value[...], line: line).joined(separator: " ")
         groupVariables[group, default: [:]][name] = Setting(text: unquoted, line: line)
       case .children:
@@ -74,7 +74,7 @@ extension InventoryReader {
   }
 
   private func assignment(_ text: Substring, line: Int) throws(ForgeError) -> (String, String) {
-    guard let sign = text.firstIndex(of: "=") else {
+    guard let sign = text.firstIndex(of: "="), sign != text.startIndex else {
       throw fault(
         "expected NAME=VALUE", line: line,
         "put one host on each line, quote values with spaces, and start comments with #")
@@ -82,13 +82,16 @@ extension InventoryReader {
     return (String(Self.stripped(text[..<sign])), String(text[sign...].dropFirst()))
   }
 
-  /// Splits as a shell does, up to a comment.
+  /// Splits as a shell does, up to a comment, but keeps the backslash of `CORP\jo`.
   private func words(of text: Substring, line: Int) throws(ForgeError) -> [String] {
     var found = [""]
     var quote: Character?
     var rest = text
     while let character = rest.popFirst() {
-      if character == "\\", quote != "'", let escaped = rest.popFirst() {
+      if character == "\\", let escaped = rest.first,
+        escaped == "\\" || quote != "'" && "\"'# ".contains(escaped)
+      {
+        rest.removeFirst()
         found[found.count - 1].append(escaped)
       } else if character == quote {
         quote = nil
