@@ -1,4 +1,5 @@
 import ForgeConfiguration
+import ForgeEngine
 import ForgeModel
 import ForgeGenconf
 import ForgeReporting
@@ -46,11 +47,7 @@ struct InputReport {
     self.version = spec.dcos.version
     addUpgrade(
       from: installed, silenced, at: version == nil ? reading.releasePlace : nil, in: input.bytes)
-    for error in SiteFiles(spec.site).errors {
-      let finding = Finding(id: "site-file", error.description, hint: error.advice)
-      findings.append(finding)
-      records.append(FindingRecord(finding))
-    }
+    addSiteFiles(SiteFiles(spec.site), silenced)
     do throws(ForgeError) {
       let contents = try GenconfDirectory(path: genconf ?? spec.dcos.genconf).contents()
       let review = EvaluatedGenconf(
@@ -67,6 +64,16 @@ struct InputReport {
       findings.append(finding)
       records.append(FindingRecord(finding))
     }
+  }
+
+  private mutating func addSiteFiles(_ files: SiteFiles, _ silenced: Set<String>) {
+    let id = "site-file"
+    let doubts = silenced.contains(id) ? [] : files.warnings(at: SystemClock().wallMilliseconds)
+    let found =
+      files.errors.map { Finding(id: id, $0.description, hint: $0.advice) }
+      + doubts.map { Finding(id: id, severity: .warning, $0.description, hint: $0.advice) }
+    findings += found
+    records += found.map(FindingRecord.init)
   }
 
   private mutating func addUpgrade(

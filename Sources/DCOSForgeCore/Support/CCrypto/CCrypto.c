@@ -1,8 +1,12 @@
 #include "CCrypto.h"
 
 #include <openssl/crypto.h>
+#include <openssl/err.h>
 #include <openssl/evp.h>
+#include <openssl/pkcs12.h>
+#include <openssl/x509.h>
 #include <pthread.h>
+#include <time.h>
 
 // At exit, libcrypto would free what threads still use that close connections. This must be its
 // first call.
@@ -78,5 +82,37 @@ bool ccrypto_key_sign(ccrypto_key *key, const uint8_t *bytes, size_t count, uint
 }
 
 void ccrypto_key_free(ccrypto_key *key) { EVP_PKEY_free(key); }
+
+static int certificate_kind(const uint8_t *bytes, long count, int64_t *expiry) {
+  const uint8_t *rest = bytes;
+  X509 *certificate = X509_new_ex(library, NULL);
+  struct tm end;
+  int kind = CCRYPTO_OTHER;
+  // When it fails, d2i frees the object and clears the pointer.
+  if (certificate && d2i_X509(&certificate, &rest, count) && rest == bytes + count &&
+      ASN1_TIME_to_tm(X509_get0_notAfter(certificate), &end) == 1) {
+    *expiry = timegm(&end);
+    bool altered = X509_self_signed(certificate, 0) == 1 && X509_self_signed(certificate, 1) == 0;
+    kind = altered ? CCRYPTO_ALTERED : CCRYPTO_CERTIFICATE;
+  }
+  X509_free(certificate);
+  return kind;
+}
+
+int ccrypto_der_kind(const uint8_t *bytes, size_t count, int64_t *expiry) {
+  if (count == 0 || !is_ready()) return CCRYPTO_OTHER;
+  int kind = certificate_kind(bytes, (long)count, expiry);
+  if (kind == CCRYPTO_OTHER) {
+    const uint8_t *first = bytes, *second = bytes;
+    PKCS7 *bundle = d2i_PKCS7(NULL, &first, (long)count);
+    PKCS12 *store = d2i_PKCS12(NULL, &second, (long)count);
+    kind = bundle ? CCRYPTO_PKCS7 : store ? CCRYPTO_PKCS12 : CCRYPTO_OTHER;
+    PKCS7_free(bundle);
+    PKCS12_free(store);
+  }
+  // libssh2 shares this thread's queue of errors.
+  ERR_clear_error();
+  return kind;
+}
 
 const char *ccrypto_version(void) { return OpenSSL_version(OPENSSL_VERSION_STRING); }

@@ -64,7 +64,17 @@ import Testing
     #expect(try bench.plan().steps.contains { $0.id.kind == .preparedLayer })
   }
 
-  private static let pem = "-----BEGIN CERTIFICATE-----\nQUJD\nREVG\n-----END CERTIFICATE-----"
+  private static let pem = """
+    -----BEGIN CERTIFICATE-----
+    MIIBLjCB4aADAgECAhRXfPbYlplz1sHjq0El/glqjy4XazAFBgMrZXAwDTELMAkG
+    A1UEAwwCQ0EwHhcNMjYxMjI3MDc0MjQ4WhcNMzYxMjI0MDc0MjQ4WjANMQswCQYD
+    VQQDDAJDQTAqMAUGAytlcAMhABSlLzBTXfyJ1WPposoD6OeD69vCjE2QmZGzifKE
+    httgo1MwUTAdBgNVHQ4EFgQU2SbgwNnxafDn1cem/IMIcmWkeIowHwYDVR0jBBgw
+    FoAU2SbgwNnxafDn1cem/IMIcmWkeIowDwYDVR0TAQH/BAUwAwEB/zAFBgMrZXAD
+    QQAPXtegvKTmF2XQJS4wn+yCwOMr2Cyb6kza/2NgDX7H5cPj//x8J2pF3SxN1LRx
+    8UGSdEAYmEQnASWfZd9AJzgE
+    -----END CERTIFICATE-----
+    """
 
   private func read(_ bytes: [UInt8]) throws -> (certificate: String, script: String) {
     let scratch = try Scratch()
@@ -90,6 +100,57 @@ import Testing
         "the file contains no PEM certificate", "the script is not UTF-8 text"
       ))
     #expect(try read([0xFF, 0xFE, 0x61, 0]).script == "the script is saved as UTF-16")
+  }
+
+  /// The errors and warnings about a file, which is a certificate or else a script.
+  private func findings(_ bytes: [UInt8], isScript: Bool = false, at now: Int64 = 0) throws
+    -> String
+  {
+    let scratch = try Scratch()
+    let path = scratch.file("f")
+    try Data(bytes).write(to: URL(filePath: path))
+    var site = SiteSpec()
+    site.certificates = isScript ? [] : [path]
+    site.scripts = isScript ? [ScriptSpec(file: path, phase: .afterInstall)] : []
+    let files = withExtendedLifetime(scratch) { SiteFiles(site) }
+    let errors: [String] = files.errors.map { "error: \($0.summary): \($0.observed)" }
+    let warnings: [String] = files.warnings(at: now).map {
+      "warning: \($0.summary): \($0.observed)"
+    }
+    return (errors + warnings).joined(separator: "\n")
+  }
+
+  @Test func whatIsNoCertificateIsNamed() throws {
+    let (pem, lines) = (Self.pem, Self.pem.split(separator: "\n").map(String.init))
+    let der = Array(try #require(Data(base64Encoded: lines.dropFirst().dropLast().joined())))
+    func block(_ base64: String) -> String { "\(lines[0])\n\(base64)\n\(lines[lines.count - 1])" }
+    let altered: [UInt8] = der.dropLast() + [der[der.count - 1] ^ 1]
+    let trusted = pem.replacing("CERTIFICATE", with: "TRUSTED CERTIFICATE")
+    let none = "error: the file contains no PEM certificate: "
+    let table: [(text: String, finding: String)] = [
+      (pem.replacing(lines[3], with: ""), "error: certificate 1 is truncated or corrupt: OpenSSL"),
+      (pem + "\n" + block("QUJD"), "error: certificate 2 is truncated"),
+      (
+        block("MCMGCSqGSIb3DQEHAqAWMBQCAQExADALBgkqhkiG9w0BBwExAA=="),
+        "error: block 1 is not a certificate: it is a PKCS #7"
+      ),
+      (pem.replacing("CERTIFICATE", with: "PKCS7"), none + "it is a PKCS #7"),
+      (pem.replacing("CERTIFICATE", with: "PRIVATE KEY"), none + "it is a private key"),
+      (pem.replacing(" ", with: "\u{A0}"), none + "line 1 has a no-break space"),
+      (trusted, none + "it is labeled TRUSTED"),
+      (pem + "\n" + trusted, "warning: a certificate is skipped: it is labeled TRUSTED"),
+      (pem + pem.replacing(lines[0], with: ""), "warning: a certificate is skipped: a -----BEGIN"),
+      (block(Data(altered).base64EncodedString()), "warning: certificate 1 may be corrupt"),
+    ]
+    for (text, finding) in table {
+      let found = try findings(Array(text.utf8))
+      #expect(found.hasPrefix(finding), "\(found)")
+    }
+    #expect(try findings(der) == none + "it is DER")
+    #expect(try findings(Array(pem.utf8)) == "")
+    #expect(try findings(Array(pem.utf8), at: .max).hasPrefix("warning: the CA certificate has ex"))
+    let script = Array("# a\u{A0}b\necho\u{A0}x".utf8)
+    #expect(try findings(script, isScript: true).hasPrefix("warning: line 2 has a no-break space"))
   }
 
   @Test(arguments: ["http://jo:Hunter2#x@p:1", "jo:Hunter2^@p:1", #"http://DOM\jo:Hun/ter2@p"#])

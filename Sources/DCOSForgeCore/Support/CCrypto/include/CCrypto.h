@@ -1,4 +1,4 @@
-// SHA-256 and Ed25519 of OpenSSL's libcrypto (3.0 or later), whatever openssl.cnf says.
+// SHA-256, Ed25519 and X.509 of OpenSSL's libcrypto (3.0 or later), whatever openssl.cnf says.
 // NULL and false mean: no memory.
 #pragma once
 
@@ -37,3 +37,9 @@ CCRYPTO_MUST_USE bool ccrypto_key_public(const ccrypto_key *_Nonnull key,
 CCRYPTO_MUST_USE bool ccrypto_key_sign(ccrypto_key *_Nonnull key, const uint8_t *_Nullable bytes,
                                        size_t count, uint8_t *_Nonnull signature);
 void ccrypto_key_free(ccrypto_key *_Nonnull key);
+
+// What DER bytes are. A self-signed certificate is altered if its own key rejects its signature.
+enum { CCRYPTO_OTHER, CCRYPTO_CERTIFICATE, CCRYPTO_ALTERED, CCRYPTO_PKCS7, CCRYPTO_PKCS12 };
+// For a certificate, `expiry` gets its notAfter in seconds since 1970.
+CCRYPTO_MUST_USE int ccrypto_der_kind(const uint8_t *_Nullable bytes, size_t count,
+                                      int64_t *_Nonnull expiry);
