@@ -22,7 +22,7 @@ package struct KnownFault: Sendable {
     package var place: Place
     /// The texts; one of them is enough.
     ///
-    /// A text with `…` in it must have both halves, in that order.
+    /// A text with `…` in it must have all its parts, in that order.
     package var texts: [String]
 
     init(_ place: Place, _ texts: String...) {
@@ -150,7 +150,10 @@ package enum KnownFaults {
   ///
   /// The order decides when several fit: the more particular stands first.
   package static let all: [KnownFault] =
-    hosts + packages + machines + nodes + journals + upgrades + services + mesos + building
+    [
+      hosts, kvm, downloads, packages, machines, nodes, journals, upgrades, services, mesos,
+      building,
+    ].flatMap(\.self)
 
   /// The entry of that name.
   package static func named(_ id: String) -> KnownFault? { all.first { $0.id == id } }

@@ -133,34 +133,6 @@ extension KnownFaults {
       command: "ls -l /dev/net/tun",
       source: "libvirt src/util/virnetdevtap.c"),
     KnownFault(
-      "kvm-unavailable", "KVM is not available",
-      signs: [
-        .init(
-          .error, "Could not access KVM kernel module",
-          "Domain requires KVM, but it is not available", "does not support virt type 'kvm'",
-          "could not find capabilities for…domaintype=kvm")
-      ],
-      cause:
-        "/dev/kvm is missing (virtualization is disabled in the firmware, or nested "
-        + "virtualization is off), the QEMU user cannot open it, or QEMU is not installed",
-      fix:
-        "enable virtualization and set /dev/kvm to group kvm, mode 0660; or set "
-        + "`hypervisor.accelerator: emulation`, which is slow",
-      command: "virt-host-validate qemu",
-      source:
-        "libvirt src/qemu/qemu_process.c, qemu_validate.c, src/conf/capabilities.c; QEMU 7.2"),
-    KnownFault(
-      "emulator-missing", "the host has no x86_64 QEMU that supports the q35 machine type",
-      signs: [
-        .init(
-          .error, "could not find capabilities for", "Cannot check QEMU binary",
-          "does not support machine type", "unsupported machine type")
-      ],
-      cause: "QEMU is not installed, or is not the build that the domain was defined with",
-      fix: "install qemu-system-x86 (Debian, Ubuntu) or qemu-kvm, then restart libvirtd",
-      command: "virsh -c URI domcapabilities --arch x86_64 --machine q35",
-      source: "libvirt src/conf/capabilities.c, src/qemu/qemu_capabilities.c, qemu_validate.c"),
-    KnownFault(
       "qemu-img-missing", "qemu-img is not installed on the host",
       signs: [.init(.error, "not supported without qemu-img", "unable to find qemu-img")],
       cause: "libvirt needs qemu-img to create qcow2 volumes",

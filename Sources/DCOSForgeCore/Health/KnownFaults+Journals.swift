@@ -64,13 +64,25 @@ extension KnownFaults {
       source: "apache/mesos src/slave/containerizer/containerizer.cpp, src/docker/docker.cpp"),
     KnownFault(
       "replicated-log-corrupt", "the Mesos master cannot open its replicated log",
-      signs: [.init(.journal(.mesosMaster), "Failed to recover the log: Corruption")],
+      signs: [
+        .init(
+          .journal(.mesosMaster), "Failed to recover the log: Corruption",
+          "Failed to recover the log: Failed to deserialize",
+          "Failed to recover the log: IO error…No such file")
+      ],
       cause: "the log's LevelDB database is corrupt, usually after a full disk or a power loss",
       fix:
         "only if another master's log is intact: move /var/lib/dcos/mesos/master/replicated_log "
         + "aside on this master; if most masters then lack one, run `dcosforge repair --auto`",
       command: "dcosforge exec --node NODE -- ls -l /var/lib/dcos/mesos/master/replicated_log",
       source: "apache/mesos src/log/replica.cpp"),
+    KnownFault(
+      "replicated-log-locked", "another process has the Mesos master's replicated log open",
+      signs: [.init(.journal(.mesosMaster), "Failed to recover the log: IO error: lock ")],
+      cause: "a second mesos-master, or mesos-log, holds the lock of its LevelDB database",
+      fix: "stop that process; do not delete the log or its LOCK file",
+      command: "dcosforge exec --node NODE -- lslocks",
+      source: "apache/mesos src/log/replica.cpp; LevelDB util/env_posix.cc"),
     KnownFault(
       "mesos-flag", "Mesos rejects one of its settings",
       signs: [

@@ -34,6 +34,17 @@ extension KnownFaults {
       command: "dcosforge exec --role master -- systemctl is-active dcos-mesos-master",
       source: "apache/mesos src/master/registrar.cpp; DC/OS: MESOS_REGISTRY_FETCH_TIMEOUT=60secs"),
     KnownFault(
+      "registry-not-written", "the leading Mesos master cannot write its registry",
+      signs: [.init(.journal(.mesosMaster), "Failed to update registry: ")],
+      cause:
+        "the replicated log lost its quorum, or the masters' disks are too slow; the master "
+        + "aborts after 60 s",
+      fix:
+        "start dcos-mesos-master on the other masters, open port 5050 between them, and check "
+        + "their disks; do not delete a replicated log",
+      command: "dcosforge exec --role master -- systemctl is-active dcos-mesos-master",
+      source: "apache/mesos src/master/registrar.cpp; DC/OS: MESOS_REGISTRY_STORE_TIMEOUT=60secs"),
+    KnownFault(
       "no-mesos-leader", "no Mesos master is elected",
       cause: "the masters cannot reach ZooKeeper, or an election is in progress",
       fix: "make sure that ZooKeeper has a quorum, then restart dcos-mesos-master on one master "
@@ -74,7 +85,9 @@ extension KnownFaults {
         .init(
           .journal(.mesosAgent), "Failed to perform recovery:…Failed to read agent",
           "Failed to perform recovery:…Failed to recover framework",
-          "Failed to perform recovery:…Failed to find latest agent")
+          "Failed to perform recovery:…Failed to find latest agent",
+          "Failed to perform recovery:…Failed to find frameworks for agent",
+          "Failed to perform recovery:…Failed to replay status updates")
       ],
       cause:
         "a file in /var/lib/mesos/slave/meta/slaves is truncated or missing, usually after a "
@@ -98,15 +111,101 @@ extension KnownFaults {
         // DC/OS sets --reconfiguration_policy=additive; the last text is that of `equal`.
         .init(
           .journal(.mesosAgent), "Configuration change not permitted under",
-          "Failed to perform recovery: Previous value of", "Incompatible agent info")
+          "Failed to perform recovery: Previous value of", "with different IP / hostname",
+          "Incompatible agent info")
       ],
       cause:
-        "a resource shrank, or an attribute or the host name changed, since the agent registered",
+        "a resource shrank, or an attribute, the address or the host name changed, since the "
+        + "agent registered",
       fix:
         "remove /var/lib/mesos/slave/meta/slaves/latest on the node; the agent's tasks will be "
         + "lost",
       command: "dcosforge logs NODE --component mesos-agent",
       source: "apache/mesos src/slave/compatibility.cpp"),
+    KnownFault(
+      "agent-machine-down", "the agent's machine is down for maintenance",
+      signs: [.init(.journal(.mesosAgent), "Machine is `DOWN`")],
+      cause: "Mesos refuses the agents of a machine that an operator took down with /machine/down",
+      fix: "end the maintenance: POST the machine's ID to /machine/up on the leading master",
+      command: "dcosforge exec --node NODE -- curl -s leader.mesos:5050/maintenance/status",
+      source: "apache/mesos src/master/master.cpp"),
+    KnownFault(
+      "agent-mount-disk", "a mount disk of the agent is missing",
+      signs: [
+        .init(
+          .journal(.mesosAgent), "for DiskInfo mount in resource",
+          "Failed to find mount '…in /proc/mounts")
+      ],
+      cause: "a /dcos/volumeN that /var/lib/dcos/mesos-resources lists is not mounted",
+      fix: "mount the disk; the agent then starts automatically",
+      command: "dcosforge exec --node NODE -- lsblk --fs",
+      source: "apache/mesos src/slave/slave.cpp: Slave::initialize"),
+    KnownFault(
+      "agent-volume-sync", "the agent cannot create or remove a persistent volume",
+      signs: [
+        .init(
+          .journal(.mesosAgent), "failed to sync from current checkpointed resources",
+          "Failed to sync checkpointed resources")
+      ],
+      cause:
+        "the volume's directory is in use, immutable or on a failed disk; the agent repeats the "
+        + "operation at each start",
+      fix: "unmount or repair the directory that the journal names; a new agent ID does not help",
+      command: "dcosforge logs NODE --component mesos-agent",
+      source: "apache/mesos src/slave/slave.cpp: syncCheckpointedResources"),
+    KnownFault(
+      "agent-docker-recovery", "the agent cannot recover its Docker containers",
+      signs: [.init(.journal(.mesosAgent), "Failed to perform recovery:…'docker ")],
+      cause: "the Docker daemon is not running, or cannot list, inspect or stop a container",
+      fix: "fix Docker first; the agent then recovers with its ID and its tasks",
+      command: "dcosforge logs NODE --component docker",
+      source: "apache/mesos src/docker/docker.cpp"),
+    KnownFault(
+      "agent-image-store", "the agent cannot read the index of its container images",
+      signs: [
+        .init(.journal(.mesosAgent), "Failed to perform recovery:…Failed to read images from")
+      ],
+      cause: "the file is truncated or corrupt, usually after a power loss or a full disk",
+      fix: "move /var/lib/mesos/slave/store/docker/storedImages aside; images are pulled again",
+      command: "dcosforge exec --node NODE -- ls -l /var/lib/mesos/slave/store/docker",
+      source: "apache/mesos provisioner/docker/metadata_manager.cpp"),
+    KnownFault(
+      "agent-external-volumes", "the agent cannot read the checkpoint of an external volume",
+      signs: [.init(.journal(.mesosAgent), "Failed to recover docker volumes for")],
+      cause: "a file in /var/lib/mesos/isolators/docker/volume is truncated or corrupt",
+      fix:
+        "move the directory of the container that the journal names aside, and unmount its "
+        + "volumes once it has ended",
+      command: "dcosforge exec --node NODE -- ls -lR /var/lib/mesos/isolators/docker/volume",
+      source: "apache/mesos isolators/docker/volume/isolator.cpp"),
+    KnownFault(
+      "agent-containers", "the agent cannot recover its containers",
+      signs: [
+        .init(
+          .journal(.mesosAgent), "Failed to perform recovery:…Failed to get container ",
+          "Failed to perform recovery:…Failed to get config for container",
+          "Failed to perform recovery:…Failed to recover launch information",
+          "Failed to perform recovery:…I/O switchboard", "Failed to perform recovery:…CNI network",
+          "Failed to perform recovery:…Failed to recover orphan containers",
+          "Failed to perform recovery:…from the cgroup filesystem")
+      ],
+      cause: "a container's runtime state in /var/run/mesos or its cgroup is damaged",
+      fix: "reboot the node, which clears both; the agent's tasks will be lost",
+      command: "dcosforge logs NODE --component mesos-agent",
+      source: "apache/mesos src/slave/containerizer/mesos/containerizer.cpp"),
+    KnownFault(
+      "agent-recovery", "the agent cannot recover its state",
+      signs: [
+        .init(
+          .journal(.mesosAgent), "Failed to perform recovery:",
+          "Failed to recover operation status update manager")
+      ],
+      cause: "the journal gives the reason; the agent reads the same checkpoint at each start",
+      fix:
+        "fix the reported problem; as a last resort, remove "
+        + "/var/lib/mesos/slave/meta/slaves/latest on the node, which loses the agent's tasks",
+      command: "dcosforge logs NODE --component mesos-agent",
+      source: "apache/mesos src/slave/slave.cpp: Slave::__recover"),
     KnownFault(
       "agent-not-registered", "the agent is not registered with a master",
       cause:

@@ -38,7 +38,12 @@ extension KnownFaults {
       source: "rpm-software-management/yum yum/__init__.py; dnf/cli/cli.py"),
     KnownFault(
       "yum-conflict", "a package conflicts with an installed one",
-      signs: [.init(.error, " conflicts with ", "Protected multilib versions")],
+      signs: [
+        .init(
+          .error, " conflicts with ….x86_64", " conflicts with ….noarch",
+          " conflicts with …--skip-broken", " conflicts with file from package",
+          "Protected multilib versions")
+      ],
       cause:
         "the image already has a different Docker, podman or runc, or the repositories are for "
         + "a different OS release",
@@ -68,12 +73,27 @@ extension KnownFaults {
       command: "dcosforge exec --node NODE -- yum list --showduplicates docker-ce",
       source: "rpm-software-management/yum cli.py; dnf/cli/commands/install.py"),
     KnownFault(
+      "repository-denied", "access to a package repository is denied",
+      signs: [
+        .init(
+          .error, "[Errno 14] HTTP Error 401", "[Errno 14] HTTPS Error 401",
+          "[Errno 14] HTTP Error 403", "[Errno 14] HTTPS Error 403", "Status code: 401 for",
+          "Status code: 403 for")
+      ],
+      cause: "a proxy's policy forbids the URL, or the repository requires credentials",
+      fix:
+        "allow the repository on the proxy or add it to `proxy.no_proxy`, or correct its "
+        + "`baseurl` in `packages.repositories`",
+      command: "dcosforge exec --node NODE -- yum repolist -v",
+      source: "urlgrabber grabber.py; librepo downloader.c"),
+    KnownFault(
       "repositories", "the node's package repositories are unreachable",
       signs: [
         .init(
           .error, "Cannot retrieve metalink", "Cannot retrieve repository metadata",
           "valid baseurl", "No more mirrors to try", "Failed to download metadata for repo",
-          "curl#6 - ", "Curl error (6)", "[Errno 14] HTTP")
+          "curl#6 - ", "curl#7 - ", "Curl error (6)", "Curl error (7)", "Curl error (28)",
+          "[Errno 12] Timeout on", "[Errno 14] HTTP")
       ],
       cause: "a baseurl is wrong, or the network has no outbound access or requires a proxy",
       fix:
@@ -97,16 +117,6 @@ extension KnownFaults {
       command: "dcosforge exec --node NODE -- docker images",
       source: "Docker Hub's response, in public reports"),
     KnownFault(
-      "pull-certificate", "the registry's certificate is not trusted",
-      signs: [.init(.error, "from daemon…x509: ")],
-      cause:
-        "the certificate is signed by a proxy or a private CA, the image's ca-certificates are "
-        + "outdated, or the clock is wrong",
-      fix:
-        "add the CA to `ca_certificates`, or provide a `docker save` archive in dcos.nginx.archive",
-      command: "dcosforge exec --node NODE -- date -u",
-      source: "Go crypto/x509"),
-    KnownFault(
       "pull-not-found", "the image was not found in the registry",
       signs: [
         .init(.error, "manifest for …not found", "manifest unknown", "pull access denied for")
@@ -120,7 +130,7 @@ extension KnownFaults {
       signs: [
         .init(
           .error, "from daemon…dial tcp", "from daemon…Client.Timeout exceeded",
-          "from daemon…TLS handshake timeout")
+          "from daemon…TLS handshake timeout", "from daemon…https://…connection reset by peer")
       ],
       cause:
         "the registry's name does not resolve, the network has no outbound access, or Docker "
