@@ -18,10 +18,12 @@ package enum PollInterval: Sendable {
   /// As ``atLeast(_:)``, and grows to a twentieth of the time for which the status is unchanged.
   case backoff(from: Duration, upTo: Duration?)
 
-  fileprivate func next(checkTook: Duration, unchangedFor: Duration) -> Duration {
+  /// A short wait checks more often, or it would end long before its timeout; but not that of a
+  /// gate, whose consecutive checks prove something only if they are far enough apart.
+  fileprivate func next(checkTook: Duration, unchangedFor: Duration, total: Duration) -> Duration {
     switch self {
-    case .fixed(let interval): return interval
-    case .atLeast(let shortest): return max(shortest, checkTook)
+    case .fixed(let interval): return min(interval, total / 10)
+    case .atLeast(let shortest): return max(min(shortest, total / 10), checkTook)
     case .backoff(let shortest, let longest):
       let interval = max(shortest, checkTook, unchangedFor / 20)
       return min(interval, longest ?? interval)
@@ -33,16 +35,22 @@ extension ForgeContext {
   /// Repeats `check` until it is done or fails, the run is interrupted, or the next check would
   /// start after the deadline.
   ///
-  /// `onChange` gets each status that differs from the previous one.
+  /// `onChange` gets each status that differs from the previous one. If the deadline cuts a check
+  /// or a pause short, the error is that of the last complete check.
   package func poll<Value>(
     until deadline: Moment, every interval: PollInterval,
     onChange: (String, ForgeError) -> Void = { _, _ in },
     _ check: () async throws(ForgeError) -> PollResult<Value>
   ) async throws(ForgeError) -> Value {
     var (status, changed) = ("", clock.now)
+    let total = deadline.since(changed)
+    var last: ForgeError?
+    func cause(of error: ForgeError) -> ForgeError { clock.now < deadline ? error : last ?? error }
     while true {
       let started = clock.now
-      switch try await check() {
+      let result: PollResult<Value>
+      do { result = try await check() } catch { throw cause(of: error) }
+      switch result {
       case .done(let value): return value
       case .failed(let error): throw error
       case .pending(let current, let timeout):
@@ -50,11 +58,13 @@ extension ForgeContext {
           onChange(current, timeout)
           (status, changed) = (current, started)
         }
+        last = timeout
         if stop.isRaised { throw .stopped }
         let now = clock.now
-        let delay = interval.next(checkTook: now.since(started), unchangedFor: now.since(changed))
+        let delay = interval.next(
+          checkTook: now.since(started), unchangedFor: now.since(changed), total: total)
         guard now.advanced(by: delay) < deadline else { throw timeout }
-        do { try await clock.sleep(for: delay) } catch { throw .stopped }
+        do { try await clock.sleep(for: delay) } catch { throw cause(of: .stopped) }
       }
     }
   }

@@ -59,7 +59,9 @@ struct ReachableStep: Step {
   func waitForBoot(
     _ context: StepContext, then: () async throws(ForgeError) -> Void = {}
   ) async throws(ForgeError) -> CloudInitReport {
-    let end = context.deadline.advanced(by: .zero - Self.consoleTime)
+    // Most of a short timeout must remain for the login.
+    let reserve = min(Self.consoleTime, context.deadline.since(context.now) / 10)
+    let end = context.deadline.advanced(by: .zero - reserve)
     var last: ForgeError?
     do throws(ForgeError) {
       return try await context.forge.poll(until: end, every: .fixed(.seconds(2))) {

@@ -56,6 +56,24 @@ import Testing
     }.value
   }
 
+  @Test(arguments: [1, 2, 3]) func aShortBootTimeoutKeepsTheCause(_ seconds: Int) throws {
+    let cluster = SimulatedCluster(seed: 11)
+    cluster.startExistingMachines(of: spec, lettingIn: [operatorKey.publicKey])
+    let folder = try folder("one")
+    #expect(try adopt(folder, on: cluster).status == .success)
+    let name = Samples.name("lxb003")
+    cluster.plant(.connectionRefused(name, times: 1000))
+    var short = try wanted(folder)
+    short.spec.limits.boot = .seconds(seconds)
+    let (wanted, user) = (short, try folder.keys(for: spec).user)
+    let report = try Simulation.run(on: cluster) { cluster in
+      try await Up(wanted, context: context(cluster, as: user)).run()
+    }.value
+    let record = try #require(report.records.first { $0.step.id == StepID(.reachable, name) })
+    #expect(record.failure?.code == .sshdStopped)
+    #expect(record.ended - record.started >= .milliseconds(750 * seconds))
+  }
+
   @Test func itJoinsAndIsNeitherMadeNorRemoved() throws {
     let cluster = SimulatedCluster(seed: 11)
     cluster.startExistingMachines(of: spec, lettingIn: [operatorKey.publicKey])
