@@ -22,6 +22,8 @@ extension SecretScanner {
   static let beforeItem = ByteSet(",{[(")
   static let behindHash = ByteSet(" \t:\"'")
   static let behindHost = ByteSet(" \t/?#\"'<>\\")
+  static let behindURL = ByteSet(" \t\"'<>\\")
+  static let behindMap = ByteSet(" \t,]\"\\")
   static let behindNothing = ByteSet(" \t,;}])#\"'\\<&|")
   static let path = ByteSet("abcdefghijklmnopqrstuvwxyz" + ByteSet.digits + "/._-")
   /// The kind of key in PEM.
@@ -33,6 +35,8 @@ extension SecretScanner {
 
   static let slack = "hooks.slack.com/services/"
   static let schemes = ["basic", "bearer", "digest", "token"]
+  /// Marathon's classes for the value of a variable: state/EnvVarValue.scala, and its API's.
+  static let wrappers = ["envvarstring(", "envvarvalue("]
   static let hashes = ["$1$", "$2a$", "$2b$", "$2y$", "$5$", "$6$", "$y$", "$apr1$"]
   static let nothing = [
     "null", "none", "nil", "undefined", "true", "false", "~", "[]", "(null)", "<nil>", "<none>",

@@ -23,8 +23,9 @@ extension SecretScanner {
     return isOption && index > name.upperBound && bytes[index] != UInt8(ascii: "-") ? index : nil
   }
 
-  /// The end of `=`, `:`, `=>`, `:=` or `%3D`; nil for `::` inside a name.
+  /// The end of `=`, `:`, `=>`, `:=`, `->` or `%3D`; nil for `::` inside a name.
   private func endOfSign(at index: Int) -> Int? {
+    if has("-> ", at: index) { return index + 2 }
     if has("%3d", at: index) || has("%3a", at: index) { return index + 3 }
     let stop = bytes[index..<end].firstIndex { !Self.signs.contains($0) } ?? end
     let isScope = has("::", at: index) && stop < end && !Self.blanks.contains(bytes[stop])
@@ -74,6 +75,26 @@ extension SecretScanner {
     // A password may hold such a sign, too.
     let stop = endOfName(from: index + 1)
     return stop == index + 1 || stop < end && Self.signs.contains(bytes[stop])
+  }
+
+  /// A value as Scala prints it, which quotes nothing; nil for another notation.
+  ///
+  /// `Map(DB_PASSWORD -> EnvVarString(a b), PORT -> EnvVarString(80))`, `Map(token -> a b)`.
+  func scalaValue(of name: Range<Int>, at value: Int) -> Range<Int>? {
+    let wrapper = Self.wrappers.first { has($0, at: value) }
+    guard wrapper != nil || has(" -> ", at: name.upperBound) && isItem(name) else { return nil }
+    let first = value + (wrapper?.utf8.count ?? 0)
+    // The brackets of the wrapper and of the map or pair around it.
+    let (own, closing) = wrapper == nil ? (0, 1) : (1, 2)
+    var index = first
+    while index < end {
+      let next = bytes[index..<end].firstIndex { $0 != UInt8(ascii: ")") } ?? end
+      let isEntry = has(", ", at: next) && has(" -> ", at: endOfName(from: next + 2))
+      if next == end || isEntry { return first..<(isEntry ? max(index, next - own) : index) }
+      if next - index >= closing, Self.behindMap.contains(bytes[next]) { return first..<index }
+      index = next + 1
+    }
+    return first..<end
   }
 
   /// Whether the name stands in a list, such as `{user: x, password: correct horse}`.
@@ -147,6 +168,18 @@ extension SecretScanner {
     }
     // Python writes two backslashes for one, but the quote as it is.
     return next.isLetter || next.isDigit || own > 0 && next == UInt8(ascii: "\\") ? 1 : 0
+  }
+
+  /// The `@` of a URL whose password holds the `/`, `?` or `#` at which its host seems to end; else
+  /// the place up to which no `@` follows.
+  func endOfPassword(behind host: Range<Int>) -> Int {
+    let stop = host.upperBound
+    guard stop < end, bytes[host].first != UInt8(ascii: "["),
+      let colon = bytes[host].lastIndex(of: UInt8(ascii: ":")),
+      bytes[stop] == UInt8(ascii: "#") || !bytes[(colon + 1)..<stop].allSatisfy(\.isDigit)
+    else { return stop }
+    let word = bytes[stop..<end].prefix { !Self.behindURL.contains($0) }
+    return word.lastIndex(of: UInt8(ascii: "@")) ?? word.endIndex
   }
 
   // MARK: what values are

@@ -222,6 +222,10 @@ struct SecretScanner {
     let isQuoted = Self.closing.contains(bytes[name.upperBound])
     let isWholeLine = isFirstInLine && !isQuoted && !isOption
     if isNothing(at: value, isWholeLine: isWholeLine) { return value }
+    if let printed = scalaValue(of: name, at: value) {
+      hide(printed)
+      return printed.upperBound
+    }
     let stop: Int
     if !isQuoted, let quote = quote(before: name) {
       // "DB_PASSWORD=correct horse"
@@ -296,9 +300,15 @@ struct SecretScanner {
     return stop
   }
 
-  /// Reads a URL: `scheme://user:password@host`.
+  /// Reads a URL: `scheme://user:password@host`; Mesos's JSON has backslashes before slashes.
   private mutating func readAddress(at colon: Int) -> Int {
-    has("://", at: colon) ? readHost(from: colon + 3) : colon + 1
+    var index = colon + 1
+    for _ in 0..<2 {
+      while index < end, bytes[index] == UInt8(ascii: "\\") { index += 1 }
+      guard has("/", at: index) else { return colon + 1 }
+      index += 1
+    }
+    return readHost(from: index)
   }
 
   /// Reads what stands before a path: `user:password@host`; and Slack's path, which is a secret.
@@ -307,8 +317,10 @@ struct SecretScanner {
     guard first >= plainEnd else { return first }
     let stop = bytes[first..<end].firstIndex(where: Self.behindHost.contains) ?? end
     // A password may hold both signs.
-    guard let host = bytes[first..<stop].lastIndex(of: UInt8(ascii: "@")) else {
-      plainEnd = stop
+    let host =
+      bytes[first..<stop].lastIndex(of: UInt8(ascii: "@")) ?? endOfPassword(behind: first..<stop)
+    guard has("@", at: host) else {
+      plainEnd = host
       return first
     }
     if let colon = bytes[first..<host].firstIndex(of: UInt8(ascii: ":")) {

@@ -35,6 +35,8 @@ import Testing
     ("labels", "", "name: token"),
     ("elements that hold one", "<name", "=password>"), ("pairs", "", "('token'"),
     ("hosts", "", "://a:"), ("options of curl", "curl", " -u a"),
+    ("Scala's maps", "Map(token -> EnvVarString(", "), a"), ("brackets", "(token -> ", ")"),
+    ("passwords without hosts", "", "://a:b/"), ("escaped URLs", "", #":\\\/"#),
     ("long texts", "password=", "\"\"\""),
     ("keys that end", "", "-----END PRIVATE KEY----- AbCdEf12\n"), ("names in names", "", "_hash"),
   ]
