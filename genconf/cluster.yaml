@@ -25,8 +25,8 @@ master_list:
 resolvers:
   - 10.1.1.1
 
-# The login service and the statistics service of the makers no longer exist. With oauth_enabled
-# left on, nobody can log in to the dashboard.
+# The vendor's login and telemetry services no longer exist. This turns authentication off: anyone
+# who can reach a master can run tasks. From DC/OS 1.13 on, local users work with 'true'.
 oauth_enabled: 'false'
 telemetry_enabled: 'false'
 

@@ -30,8 +30,8 @@ package struct DCOSCLISetup: Hashable, Sendable {
     wantsLogin
       ? [
         "the cluster requires a login; open-source DC/OS 1.11 and 1.12 use a login service "
-          + "that may no longer exist (oauth_enabled: 'false' in genconf/cluster.yaml disables "
-          + "login)"
+          + "that may no longer exist (oauth_enabled: 'false' in genconf/cluster.yaml turns "
+          + "authentication off, so anyone who can reach a master can run tasks)"
       ] : []
   }
 

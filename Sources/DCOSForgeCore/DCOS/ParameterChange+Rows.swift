@@ -14,7 +14,12 @@ extension ParameterChange {
   ]
 
   private static let riskyRows = [
-    Row(.risky("all users must log in again"), "adminrouter_auth_enabled", "oauth_*"),
+    Row(
+      .risky(
+        "false turns authentication off, so anyone who can reach a master can run tasks; with "
+          + "true, all users must log in again"),
+      "adminrouter_auth_enabled", "oauth_enabled"),
+    Row(.risky("all users must log in again"), "oauth_*"),
     Row(
       .risky("the service reads it when it starts, but DC/OS does not document changing it"),
       "_superuser_service_account_public_key_json", "adminrouter_*", "auth_cookie_secure_flag",

@@ -16,8 +16,9 @@ import Testing
   /// A word of the reason.
   @Test(arguments: [
     ("docker_stop_timeout", "when it starts"), ("ui_banner", "when it starts"),
-    ("mesos_max_completed_frameworks", "when it starts"), ("oauth_enabled", "log in again"),
-    ("adminrouter_auth_enabled", "log in again"), ("adminrouter_tls_1_2_enabled", "when it starts"),
+    ("mesos_max_completed_frameworks", "when it starts"), ("oauth_client_id", "log in again"),
+    ("oauth_enabled", "authentication off"), ("adminrouter_auth_enabled", "authentication off"),
+    ("adminrouter_tls_1_2_enabled", "when it starts"),
     ("exhibitor_admin_password", "when it starts"), ("cluster_name", "different cluster name"),
     ("bootstrap_url", "old address"), ("genconf/ip-detect", "same address"),
     ("genconf/check_bins/disk.sh", "when it starts"), ("dcos_l4lb_enable_ipv6", "old network"),

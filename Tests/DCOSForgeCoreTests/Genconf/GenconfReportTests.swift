@@ -161,6 +161,15 @@ import Testing
     #expect(evaluated.findings.first?.message.contains("ssh_user, extra_ssh_options") == true)
   }
 
+  @Test(arguments: [("1.12.0", false), ("1.13.0", true)])
+  func theLoginHintSaysThatItTurnsAuthenticationOff(_ version: String, _ hasUsers: Bool) throws {
+    let findings = evaluate([("oauth_enabled", "true")], version).findings
+    let login = try #require(findings.first { $0.id == "dead-login" })
+    #expect(login.fix.contains("'false' turns authentication off"))
+    #expect(login.fix.contains("local user") == hasUsers)
+    #expect(login.message.contains("nobody") != hasUsers)
+  }
+
   @Test func onlyWhatIsLeftOfTheGoneProviderIsNamed() throws {
     let on = ("oauth_enabled", "true")
     let all = try #require(evaluate([on]).findings.first)

@@ -5,7 +5,8 @@ extension GenconfParameters {
       "oauth_enabled", .boolean, .preset("true"),
       .when("custom_auth", is: "false", and: "oauth_available", is: "true"), rule: .boolean,
       "login through an external provider",
-      "set false: the default provider no longer exists, so nobody can log in"),
+      "the default provider no longer exists; false turns authentication off, so anyone who can "
+        + "reach a master can run tasks"),
     Row(
       "oauth_available", .boolean, .preset("true"), .when("custom_auth", is: "false"),
       rule: .boolean, "whether login is available at all"),
@@ -22,7 +23,8 @@ extension GenconfParameters {
       .when("custom_auth", is: "false", and: "oauth_available", is: "true"), "the provider's host"),
     Row(
       "adminrouter_auth_enabled", .boolean, .computed(.copy(of: "oauth_enabled")),
-      "whether Admin Router requires a login", "leave it unset: it follows oauth_enabled"),
+      "whether Admin Router requires a login",
+      "leave it unset: it follows oauth_enabled; false turns authentication off"),
     Row(
       "auth_cookie_secure_flag", .boolean, .preset("false"),
       .varying([(.before(.v1_13), .indirectly), (.all, .always)]), rule: boolean(in: .v1_13),

@@ -310,8 +310,11 @@ struct GenconfReview {
       finding(
         "dead-login", place,
         "login uses a provider that no longer exists\(isPartly ? " (\(names))" : ""); "
-          + "nobody can log in",
-        "set oauth_enabled: 'false', or configure your own provider in \(names)")
+          + (version.hasBouncer
+            ? "only local users and service accounts can log in" : "nobody can log in"),
+        (version.hasBouncer ? "create a local user, or " : "")
+          + "configure your own provider in \(names); oauth_enabled: 'false' turns authentication "
+          + "off, so anyone who can reach a master can run tasks")
     ]
   }
 
