@@ -219,6 +219,32 @@ import Testing
     #expect(planned("dcos_ucr_default_bridge_subnet", "10.1.2.0/24") == [])
   }
 
+  /// The overlaps of an imported cluster whose first agent has this address.
+  private func imported(
+    _ address: String, _ version: String, from installed: String? = nil, adding line: String = ""
+  ) throws -> [String] {
+    var spec = Samples.spec
+    spec.imported = ImportedSpec(clusterID: "c")
+    spec.dcos.version = try #require(DCOSVersion(version))
+    let index = try #require(spec.nodes.firstIndex { $0.role.isAgent })
+    spec.nodes[index].address = Samples.address(address)
+    let review = EvaluatedGenconf(
+      config: Array((Genconf.file([]) + line).utf8), file: "config.yaml",
+      contents: Genconf.contents(), for: spec, installed: installed.flatMap { DCOSVersion($0) })
+    return review.evaluation.findings.filter { $0.id == "network-overlap" }
+      .map { "\($0.severity) \($0.parameter)" }
+  }
+
+  @Test func importedAgentsAreComparedWithReservedRanges() throws {
+    #expect(try imported("172.29.4.21", "2.0.6") == [])
+    #expect(try imported("172.29.4.21", "2.1.2") == ["warning calico_network_cidr"])
+    #expect(try imported("172.29.4.21", "2.1.2", from: "2.0.6") == ["error calico_network_cidr"])
+    #expect(try imported("172.29.4.21", "2.2.1", from: "2.1.2") == ["warning calico_network_cidr"])
+    #expect(
+      try imported("172.29.4.21", "2.1.2", adding: "calico_network_cidr: 172.28.0.0/16\n") == [])
+    #expect(try imported("9.0.4.21", "1.13.9") == ["warning dcos_overlay_network"])
+  }
+
   // MARK: Silence and other files
 
   @Test func aFindingCanBeSilencedButDCOSCannot() {

@@ -1,3 +1,4 @@
+import ForgeDCOS
 import ForgeModel
 import ForgeSupport
 
@@ -89,6 +90,29 @@ extension GenconfReview {
             ? "use an address outside that range"
             : "use an address outside that range, or change \(range.parameter)")
       }
+    }
+  }
+
+  /// The nodes of an imported cluster, which has no network of its own, are outside every range.
+  ///
+  /// The cluster may already run that way, and an error would stop `plan` and `repair`: it is one
+  /// only for a range that an upgrade brings.
+  func importedOverlaps() -> [GenconfFinding] {
+    guard let cluster, cluster.imported != nil, !values.isEmpty else { return [] }
+    let checked = Set(outerAddresses().map(\.address))
+    let nodes = cluster.nodes.filter { !checked.contains($0.address) }
+    return ranges().compactMap { range in
+      let inside = nodes.filter { (range.first...range.last).contains($0.address.rawValue) }
+      guard let first = inside.first else { return nil }
+      let (node, more) = ("\(first.name) (\(first.address))", inside.count - 1)
+      return finding(
+        "network-overlap", range.parameter,
+        error: range.parameter == "calico_network_cidr" && installed?.hasCalico == false,
+        (more == 0 ? "\(node) is" : "\(node) and \(more.of("other node")) are")
+          + " inside \(range.name), which is reserved on every node",
+        range.parameter.isEmpty
+          ? "use addresses outside that range"
+          : "set \(range.parameter) to an unused address range")
     }
   }
 

@@ -32,8 +32,8 @@ struct GenconfReview {
   func findings() -> [GenconfFinding] {
     let all =
       keys() + notations() + cloud() + durations() + names() + bootstrap() + masters()
-      + resolvers() + urls() + proxies() + zooKeepers() + overlaps() + services() + credentials()
-      + generation() + templates() + scripts() + staleValues()
+      + resolvers() + urls() + proxies() + zooKeepers() + overlaps() + importedOverlaps()
+      + services() + credentials() + generation() + templates() + scripts() + staleValues()
     var counts: [String: Int] = [:]
     let shown = all.filter { finding in
       counts[finding.id, default: 0] += 1
