@@ -119,8 +119,8 @@ let modules: [Target] = [
   module(
     "Reporting",
     uses: """
-      Support Model Redaction DCOS Genconf NodeProtocol Health Planning Events Simulation
-      Engine State Operations Rehearsal
+      Support Model Redaction DCOS Configuration Genconf NodeProtocol Health Planning Events
+      Simulation Engine State Operations Rehearsal
       """, [systemPackage]),
 ]
 let moduleNames: [Target.Dependency] = modules.map { .target(name: $0.name) }

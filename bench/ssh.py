@@ -7,6 +7,8 @@ import ipaddress
 import os
 import pathlib
 import shutil
+import socket
+import struct
 import subprocess
 import tempfile
 import time
@@ -15,6 +17,7 @@ from measuring import DCOSFORGE, HERE, TOOLS, Cost, install, said
 
 FIGURES = ["wall", "processor", "memory"]
 AT_ONCE = 64
+AGAIN = "dcosforge, imported, second command"
 PACKAGES = ["openssh-server", "openssh-client", "gcc", "libssh2-1-dev", "libssl-dev", "iproute2",
             "pkg-config", "python3-venv"]
 LIBRARIES = ["asyncssh", "parallel-ssh", "pyinfra", "ansible-core", "clustershell"]
@@ -145,6 +148,8 @@ def clients(folder, first, count, file=None):
         "dcosforge": [*forge, "--all", "--", "true"],
         "dcosforge, imported": [DCOSFORGE, "exec", "-c", place / "imported.yaml",
                                 "--state-dir", place, "--all", "--", "true"],
+        AGAIN: [DCOSFORGE, "exec", "-c", place / "imported.yaml",
+                "--state-dir", place, "--all", "--", "true"],
         "asyncssh": [*peers, "asyncssh", *library],
         "parallel-ssh": [*peers, "parallel-ssh", *library],
         "OpenSSH and xargs": [*xargs, "ssh", *config.split(), "{}", "true"],
@@ -157,21 +162,35 @@ def clients(folder, first, count, file=None):
         del commands["ClusterShell"], commands["Ansible"]
     if count == 1000:
         commands = {name: commands[name]
-                    for name in ("C and libssh2", "dcosforge", "dcosforge, imported")}
+                    for name in ("C and libssh2", "dcosforge", "dcosforge, imported",
+                                 "OpenSSH and xargs")}
         commands["dcosforge, all at once"] = [*forge, "--parallel", count, "--all", "--", "true"]
     return commands
 
 
-def run(command, folder, count, file):
-    """The cost of the command, once it is certain that it has served every host."""
+def close_logins():
+    """One that is left open would spare the next round its handshake, and end in another's time."""
+    for path in pathlib.Path(f"/tmp/dcosforge-{os.getuid()}").glob("*-node"):
+        with socket.socket(socket.AF_UNIX) as control, contextlib.suppress(OSError):
+            control.connect(str(path))
+            # MUX_MSG_HELLO and MUX_C_TERMINATE of OpenSSH's PROTOCOL.mux.
+            control.sendall(struct.pack(">6I", 8, 1, 4, 8, 0x10000005, 0))
+            while control.recv(256):
+                pass
+    time.sleep(0.2)
+
+
+def run(command, folder, count, file, again):
+    """The cost of the command, or of a second one, once it is certain that it has served every
+    host."""
     def logins():
         return (folder / "log").read_text().count("Accepted publickey")
 
-    # A login that an earlier round has left open would spare this one its handshake.
-    for socket in pathlib.Path(f"/tmp/dcosforge-{os.getuid()}").glob("*-node"):
-        socket.unlink(missing_ok=True)
     before = logins()
     cost = Cost(command)
+    if again:
+        cost = Cost(command)
+    close_logins()
     served = logins() - before
     if file:
         files = list(folder.glob("files/*/file"))
@@ -201,5 +220,5 @@ def cases():
                 ("`true` on 7", "10.1.0.1", 7, None), ("on 50", "10.1.1.1", 50, None),
                 ("on 200", "10.1.2.1", 200, None), ("on 1,000", "10.1.4.1", 1000, None),
                 ("1 MiB to 50", "10.2.0.1", 50, folder / "MiB")]:
-            yield title, {name: functools.partial(run, command, folder, count, file)
+            yield title, {name: functools.partial(run, command, folder, count, file, name == AGAIN)
                           for name, command in clients(folder, first, count, file).items()}

@@ -214,6 +214,45 @@ stage_practice() {
   expect 0 "it is valid" dcosforge validate -c practice/dcosforge.yaml
 }
 
+# upgrade_by_hand ADDRESS URL
+upgrade_by_hand() {
+  as_root "$1" "curl -fsS -o /root/upgrade.sh $2
+    bash /root/upgrade.sh --skip-checks
+    rm /root/upgrade.sh"
+}
+
+# DC/OS's own upgrade script changes a parameter, as somebody does who still runs it by hand.
+stage_drift() {
+  local address url search=hand$EPOCHSECONDS.internal nodes=("${members[@]}")
+  ! lists "$spare" || nodes+=("$spare")
+  expect 0 "the old bootstrap machine generates an upgrade" over_ssh "$bootstrap" "
+    sed -i '/^dns_search:/d' genconf/config.yaml
+    echo 'dns_search: $search' >>genconf/config.yaml
+    bash dcos_generate_config.sh --generate-node-upgrade-script $DCOSFORGE_LAB_VERSION"
+  url=$(grep -o 'http://[^ ]*/dcos_node_upgrade.sh' "$work/out")
+  for address in "${nodes[@]}"; do
+    expect 0 "$address runs it" upgrade_by_hand "$address" "$url"
+  done
+  wait_until_healthy
+  expect 8 "plan names the drift" dcosforge plan
+  cat "$work/out"
+  printed "dns_search: .* → $search on lxzk01"
+  expect 8 "up changes nothing" dcosforge up --yes
+  expect 0 "every node keeps the parameter" dcosforge exec --all -- \
+    grep -qF "$search" /opt/mesosphere/etc/gate.env
+  expect 0 "status names it too" until_true 120 dcosforge status
+  printed "dns_search: .* → $search"
+  expect 8 "import shows it" dcosforge import "${masters[1]}"
+  printed "dns_search: .* → $search"
+  cp dcosforge.yaml "$work/before.yaml"
+  expect 0 "import takes it" dcosforge import "${masters[1]}" --force
+  expect 0 "and keeps the operator's edits" cmp dcosforge.yaml "$work/before.yaml"
+  plan_is_empty
+  expect 0 "adopt updates the records" dcosforge adopt --yes
+  plan_is_empty
+  not_printed 'outside dcosforge'
+}
+
 # A parameter changes through the old bootstrap machine; the task keeps running.
 stage_parameter() {
   # A new value each time, so that the stage can run again.

@@ -110,27 +110,28 @@ package struct HealthReader: Sendable {
       resolvers: spec.network.nameServers, runsChecks: runsChecks, pingsPeers: pingsPeers,
       seconds: max(1, Int(remaining.wholeMilliseconds * Self.probeShare / 100_000)))
     let sent = clock.wallMilliseconds
-    let report = try await send(request, to: node, timeout: remaining)
+    let (report, delay) = try await send(request, to: node, timeout: remaining)
     let exchange = NodeObservation.Exchange(
-      began: began, sent: sent, received: clock.wallMilliseconds)
+      began: began + delay.queue.wholeMilliseconds,
+      sent: sent + (delay.queue + delay.login).wholeMilliseconds, received: clock.wallMilliseconds)
     return (report, exchange)
   }
 
   /// The node's report; a partial one if the node times out.
   private func send(
     _ request: HealthRequest, to node: NodeSpec, timeout: Duration
-  ) async throws(ForgeError) -> HealthReport {
+  ) async throws(ForgeError) -> (HealthReport, CommandResult.Delay) {
     let printed = Locked<[UInt8]>([])
     do throws(ForgeError) {
       let result = try await connections.run(.readHealth(request), on: node, timeout: timeout) {
         if case .standardOutput(let bytes) = $0 { printed.withLock { $0 += bytes } }
       }
-      return try HealthReport(result, on: node.name)
+      return (try HealthReport(result, on: node.name), result.delay)
     } catch {
       guard error.category == .timeout else { throw error }
       let output = String(decoding: printed.withLock(\.self), as: UTF8.self)
       guard let report = HealthReport(cutOff: output, on: node.name) else { throw error }
-      return report
+      return (report, CommandResult.Delay())
     }
   }
 

@@ -4,7 +4,7 @@ package import ForgeHealth
 package import ForgeEngine
 package import ForgePorts
 package import ForgePlanning
-import ForgeNodeProtocol
+package import ForgeNodeProtocol
 package import ForgeModel
 
 /// Takes the snapshot that a plan starts from: the hypervisor's objects, then the facts of every
@@ -60,6 +60,17 @@ package struct Observer: Sendable {
       try await mesos.state(of: agent)
     }.compactMapValues { try? $0.get() }
     return observed
+  }
+
+  /// The leader's list of agents, through the first master that has answered.
+  package func agentList(_ observed: ObservedCluster) async -> AgentsReport? {
+    let spec = blueprint.wanted.spec
+    for master in spec.nodes(.master) {
+      guard case .facts(let facts)? = observed.nodes[master.name], facts.master?.electing ?? 0 > 0
+      else { continue }
+      return try? await MesosClient(spec, connections: connections).agents(via: master)
+    }
+    return nil
   }
 
   /// The nodes without a VM that answer all the same, as after a migration to another host.

@@ -1,19 +1,33 @@
 package import ForgeModel
+import ForgeSupport
 
 extension ClusterSpec {
   /// Why dcosforge must not change this imported cluster, with what works on it; nil if it may.
   package var unsupported: ForgeError? {
-    let refused = "adopt, up, backup and restore are refused"
-    if imported?.variant == .enterprise {
-      return ForgeError(
-        .refused, "DC/OS Enterprise is not supported", on: name,
-        advice: "ssh, exec, cp and logs work; status, diagnose, nodes, services and export cannot "
-          + "read components that require authentication; \(refused)", disposition: .final)
-    }
+    if imported?.variant == .enterprise { return Self.unsupported(name, isEnterprise: true, "") }
     guard imported != nil, !dcos.version.isSupported else { return nil }
     return ForgeError(
       .refused, "DC/OS \(dcos.version) is not supported (only \(DCOSVersion.supported))", on: name,
       advice: "ssh, exec, cp, logs, nodes, services and export work; status and diagnose may "
-        + "expect components that this version lacks; \(refused)", disposition: .final)
+        + "expect components that this version lacks; adopt, up, backup and restore are refused",
+      disposition: .final)
+  }
+
+  /// The same by what a node says of its origin.
+  package static func unsupported(_ name: String, isEnterprise: Bool, _ provider: String)
+    -> ForgeError?
+  {
+    if isEnterprise {
+      return ForgeError(
+        .refused, "DC/OS Enterprise is not supported", on: name,
+        advice: "ssh, exec, cp and logs work; status, diagnose, nodes, services and export cannot "
+          + "read components that require authentication; adopt, up, backup and restore are "
+          + "refused", disposition: .final)
+    }
+    guard !provider.isEmpty else { return nil }
+    return ForgeError(
+      .refused, "a cluster from the \(provider.excerpt) cloud template is not supported", on: name,
+      advice: "the template holds parameters that genconf/ lacks; the read-only commands and "
+        + "backup work; adopt, up and restore are refused", disposition: .final)
   }
 }

@@ -7,8 +7,10 @@ package import ForgeModel
 package struct RecoveredGenconf: Sendable {
   /// `cluster.yaml`; it holds the configuration's secrets.
   package let config: [UInt8]
-  /// The detect scripts, by their names in `genconf/`.
-  package let scripts: [String: [UInt8]]
+  /// The detect scripts, and the check programs once they are downloaded, by path in `genconf/`.
+  package var scripts: [String: [UInt8]]
+  /// The parameters whose path had to change, because it does not lead into `genconf/`.
+  package private(set) var movedPaths: Set<String> = []
   /// The parameters that are text; DC/OS stores lists and mappings as JSON.
   package let values: [String: String]
 
@@ -43,22 +45,25 @@ package struct RecoveredGenconf: Sendable {
       // The path is part of the configuration's ID, so it changes only where it has to.
       let name = path.wholeMatch(of: /genconf\/([A-Za-z0-9][A-Za-z0-9_-]*(?:\.sh)?)/)?.1
       scripts[name.map(String.init) ?? usual] = script
-      if name == nil { values[parameter] = "genconf/\(usual)" }
+      guard name == nil else { continue }
+      values[parameter] = "genconf/\(usual)"
+      movedPaths.insert(parameter)
     }
     self.values = values
     self.scripts = scripts
-    let lines = values.sorted { $0.key < $1.key }.compactMap {
-      YAMLWriter.text(of: Self.pair($0, $1))
-    }
+    let lines = values.sorted { $0.key < $1.key }.map { Self.entry($0, $1) }
     config = Array(lines.joined().utf8)
   }
 
-  /// The masters of a cluster with static master discovery.
+  /// The masters of a cluster with static master discovery; any other ignores `master_list`.
   package var masters: [IPv4Address] {
-    (values["master_list"] ?? "").split { !"0123456789.".contains($0) }.compactMap(IPv4Address.init)
+    let list =
+      values["master_discovery", default: "static"] == "static" ? values["master_list"] : ""
+    return (list ?? "").split { !"0123456789.".contains($0) }.compactMap(IPv4Address.init)
   }
 
-  private static func pair(_ name: String, _ text: String) -> YAMLNode {
+  /// The lines of `cluster.yaml` that give a parameter this value.
+  package static func entry(_ name: String, _ text: String) -> String {
     func node(_ content: YAMLNode.Content) -> YAMLNode {
       YAMLNode(content, position: SourcePosition(file: "", line: 0, column: 0))
     }
@@ -69,6 +74,7 @@ package struct RecoveredGenconf: Sendable {
     }
     let value: YAMLNode.Content =
       isList ? .sequence(items) : .scalar(text, text.contains("\n") ? .literal : .singleQuoted)
-    return node(.mapping([YAMLPair(key: node(.scalar(name, .plain)), value: node(value))]))
+    let pair = YAMLPair(key: node(.scalar(name, .plain)), value: node(value))
+    return YAMLWriter.text(of: node(.mapping([pair]))) ?? ""
   }
 }

@@ -33,6 +33,10 @@ package struct ClusterHealth: Hashable, Sendable {
   package var firstCause: HealthCause?
   /// What the loss of one host would do, in words; nil unless there are several and all answered.
   package var survival: String?
+  /// What was changed outside dcosforge, and is not in the files; only `status` looks.
+  package var drift: [Drift] = []
+  /// The addresses of agents that Mesos has and the cluster file lacks; only `status` looks.
+  package var unlistedAgents: [String] = []
 }
 
 extension ClusterHealth {

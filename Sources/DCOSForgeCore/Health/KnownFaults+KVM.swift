@@ -77,8 +77,8 @@ extension KnownFaults {
         "the domain's CPU model was edited, or it was saved on another CPU or before a kernel or "
         + "microcode update that removed a feature",
       fix:
-        "set the CPU mode to host-passthrough with `virsh edit`, and discard a saved state with "
-        + "`virsh managedsave-remove`",
+        "set the domain's CPU mode to host-passthrough, and discard its saved state (virsh's "
+        + "commands edit and managedsave-remove)",
       command: "virsh -c URI domcapabilities",
       source: "libvirt src/cpu/cpu_x86.c; QEMU 7.2 target/i386/cpu.c"),
     KnownFault(

@@ -109,6 +109,13 @@ package struct NodeHealth: Hashable, Sendable {
   /// answer.
   package var release: String?
 
+  /// What is active, where that may not be what dcosforge has recorded.
+  package var active: ActiveConfiguration?
+  /// How many agents Mesos lists; nil unless the node is the leader, and says so.
+  package var listedAgents: Int?
+  /// Whether it is the leading Mesos master.
+  package var leadsMesos = false
+
   /// Whether its hypervisor could not be asked.
   var hasSilentHost: Bool { if case .unknown = machine { true } else { false } }
 
@@ -140,6 +147,10 @@ package struct NodeHealth: Hashable, Sendable {
     case .success(let reading):
       let dcos = reading.installation
       release = dcos.release.flatMap { $0.isEmpty ? nil : "\($0) (\(dcos.configuration ?? ""))" }
+      active = reading.active
+      if let metrics = reading.masterMetrics, metrics.isLeading {
+        (leadsMesos, listedAgents) = (true, metrics.agents)
+      }
       zooKeeper = reading.zooKeeper?.mode
       inactiveUnits = reading.units.filter { $0.value.active != "active" }
       if node.role == .master, dcos.state == "installed" {

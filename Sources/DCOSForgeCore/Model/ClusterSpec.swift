@@ -73,10 +73,28 @@ package struct ClusterSpec: Hashable, Sendable {
     String(name.map { $0 == "_" ? "-" : $0 }) + ".internal"
   }
 
-  /// What an existing machine says that it is: the cluster, known by its name and its masters, and
-  /// the node.
+  /// What an existing machine says that it is: the cluster and the node.
+  ///
+  /// A cluster is known by its name and its masters; an imported one by its ID, because masters
+  /// behind a load balancer are replaced under new addresses.
   package func claim(of node: NodeName) -> String {
+    let id = imported.flatMap { $0.clusterID == ImportedSpec.unknownID ? nil : $0.clusterID }
+    return id.map { "\(name) \(node) \($0)" } ?? claimByMasters(of: node)
+  }
+
+  /// What releases up to f3c29dd wrote on imported nodes, too.
+  package func claimByMasters(of node: NodeName) -> String {
     "\(name) \(node) \(nodes(.master).map(\.address.description).joined(separator: ","))"
+  }
+
+  /// Whether a machine with this claim is the node.
+  package func accepts(claim: String, of node: NodeName) -> Bool {
+    let prefix = "\(name) \(node) "
+    guard claim != self.claim(of: node) else { return true }
+    guard imported != nil, claim.hasPrefix(prefix) else { return false }
+    return claim.dropFirst(prefix.count).split(separator: ",").contains { address in
+      nodes(.master).contains { $0.address == IPv4Address(address) }
+    }
   }
 
   /// The nodes on machines that dcosforge did not make, in file order.
@@ -86,8 +104,11 @@ package struct ClusterSpec: Hashable, Sendable {
   package var bootstrap: NodeSpec? { nodes(.bootstrap).first }
 
   /// The URL that nodes fetch DC/OS from: the root of `genconf/serve` on the bootstrap node.
+  ///
+  /// It has no password, so that messages can show it.
   package var bootstrapURL: String {
-    bootstrap.map { "http://\($0.address):\(dcos.port)" } ?? imported?.bootstrapURL ?? ""
+    bootstrap.map { "http://\($0.address):\(dcos.port)" }
+      ?? ArtifactSource(imported?.bootstrapURL ?? "").place
   }
 
   /// How many steps may run at once on these hosts, by the names of their hypervisors.

@@ -10,6 +10,14 @@ package struct CommandResult: Hashable, Sendable {
     case signalled(String)
   }
 
+  package struct Delay: Sendable {
+    /// Behind the logins to other nodes.
+    package var queue = Duration.zero
+    package var login = Duration.zero
+
+    package init() {}
+  }
+
   /// How it ended.
   package var status: Status
   /// All of its standard output.
@@ -18,6 +26,8 @@ package struct CommandResult: Hashable, Sendable {
   package var standardError: String
   /// How many bytes it printed that were not kept.
   package var omitted = 0
+  /// What passed before it started, where a shell logs in with the command.
+  @Uncompared package var delay = Delay()
   /// What was read of such outputs before; nil for what a real node printed.
   @Uncompared package var cache: OutputCache? = nil
 

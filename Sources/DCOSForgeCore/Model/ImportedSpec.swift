@@ -46,8 +46,8 @@ package struct OperatorLogin: Hashable, Sendable {
     var login = self
     (login.host, login.user, login.port) = (host, user ?? self.user, port ?? self.port)
     // A master may be the jump host of the other nodes, and ssh refuses a loop.
-    let jump = jumpHost?.split(separator: "@").last?.split(separator: ":").first
-    if jump.map(String.init) == host { login.jumpHost = nil }
+    let jump = jumpHost?.split(separator: ",").last.map { URLAuthority(of: $0).host }
+    if jump == host || jump == "[\(host)]" { login.jumpHost = nil }
     return login
   }
 

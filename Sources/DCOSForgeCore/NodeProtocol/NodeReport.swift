@@ -107,12 +107,22 @@ package struct NodeReport: Sendable {
     switch result.status {
     case .exited(let status):
       ForgeError(
-        .step, "\(action) failed with status \(status)", on: node, observed: tail(result))
+        .step, "\(action) failed with status \(status)", on: node, observed: tail(result),
+        advice: sudoAdvice(tail(result)))
     case .signalled(let name):
       ForgeError(
         .step, "\(action) was killed by signal \(name)", on: node, observed: tail(result),
         disposition: .retry)
     }
+  }
+
+  private static func sudoAdvice(_ said: String) -> String {
+    if said.contains("must have a tty to run sudo") {
+      return "add `Defaults:USER !requiretty` to the node's sudoers, or log in as root"
+    }
+    let isRefused = ["sudo: a password is required", "not in the sudoers file"]
+      .contains { said.contains($0) }
+    return isRefused ? "add `USER ALL=(ALL) NOPASSWD: ALL` to the node's sudoers" : ""
   }
 
   /// The last lines of what a script wrote to standard error.

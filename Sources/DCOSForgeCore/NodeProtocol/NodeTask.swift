@@ -61,7 +61,7 @@ package enum NodeTask: Hashable, Sendable {
   case describe
   /// Marks a node of an imported cluster as managed, with the inputs of its DC/OS; prints
   /// ``AuthorizeReport``.
-  case claim(String, inputs: String)
+  case claim(Adoption)
   /// Compares what an unmanaged bootstrap node serves with what this master runs.
   case inspectServed(url: String)
   /// Reads ZooKeeper and Exhibitor as this master sees them.
@@ -99,6 +99,8 @@ extension NodeTask {
   package var outputLimit: Int {
     switch self {
     case .ask(.workloads, _): Workloads.byteLimit / 3 * 4 + Self.briefLimit
+    // 64 MiB from Mesos, with their quotes escaped.
+    case .listAgents(_, only: nil): 80 << 20
     case .shell, .awaitCloudInit, .facts, .configureTime, .clock, .detectIP, .reachPeers, .checksum,
       .serve, .fetchServed, .backUp, .readQuorum, .callMesos, .seal, .authorize, .restore, .claim,
       .inspectServed, .setUpDisks, .stepClock, .resetZooKeeper, .repairMesos:
@@ -148,7 +150,7 @@ extension NodeTask {
     case .resetZooKeeper: NodeScript.resetZooKeeper
     case .repairMesos(let repair): NodeScript.repairMesos(repair)
     case .describe: NodeScript.describe
-    case .claim(let claim, let inputs): NodeScript.claim(claim, inputs: inputs)
+    case .claim(let adoption): NodeScript.claim(adoption)
     case .inspectServed(let url): NodeScript.inspectServed(url)
     case .readQuorum(let masters): NodeScript.readQuorum(masters)
     case .listAgents(let address, let id): NodeScript.listAgents(address, only: id)

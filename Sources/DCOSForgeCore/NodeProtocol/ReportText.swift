@@ -49,8 +49,11 @@ package enum ReportText {
   }
 
   /// A value from JSON; nil when the text is no such JSON.
-  package static func decode<Value: Decodable>(_ type: Value.Type, from text: String) -> Value? {
-    try? ForeignJSON.decode(type, from: Data(text.utf8))
+  package static func decode<Value: Decodable>(
+    _ type: Value.Type, from text: String, valueLimit: Int? = nil
+  ) -> Value? {
+    try? ForeignJSON.decode(
+      type, from: Data(text.utf8), valueLimit: valueLimit ?? ForeignJSON.valueLimit)
   }
 
   /// Reads a JSON document of at most 64 MB; nil when it is no such value.

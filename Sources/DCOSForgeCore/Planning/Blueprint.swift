@@ -188,7 +188,7 @@ package final class Blueprint: Sendable {
   /// The installation of DC/OS on a node by the installer with that checksum.
   package func installation(_ node: NodeSpec, installer: SHA256Sum) -> Installation {
     Installation(
-      role: node.role, version: spec.dcos.version, bootstrapURL: spec.bootstrapURL,
+      role: node.role, version: spec.dcos.version, bootstrapURL: wanted.bootstrapURL,
       installer: installer, inputs: generation.inputs, attributes: node.attributes)
   }
 

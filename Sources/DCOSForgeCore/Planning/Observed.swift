@@ -25,6 +25,12 @@ package struct ObservedCluster: Sendable {
   package var masterOrder: [NodeName] = []
   /// The configuration on the bootstrap node; read only if a record differs from the file.
   package var generatedConfig: GenconfFiles?
+  /// The leader's list of agents; read only for `up`.
+  package var agentList: AgentsReport?
+  /// What has changed on nodes outside dcosforge, once the records are translated.
+  var drifts: [NodeName: NodeDrift] = [:]
+  /// The nodes that run what dcosforge has generated, once the records are translated.
+  var generatedNodes: Set<NodeName> = []
   /// The nodes that answer although no hypervisor has their VM.
   package var strays: Set<NodeName> = []
   /// The state of the agents that will be restarted.

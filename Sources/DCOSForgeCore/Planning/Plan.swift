@@ -51,6 +51,8 @@ package struct Plan: Hashable, Sendable {
   package var placement: Placement?
   /// The releases of DC/OS that nodes have which change in place.
   package var releases: [DCOSVersion] = []
+  /// The addresses of the agents that are no longer in the cluster file.
+  package var leaving: Set<IPv4Address> = []
   /// Whether machines are emulated, which takes many times as long as KVM.
   package var isEmulated = false
   /// The nodes that only their VM's metadata says are installed; they are checked once they answer.

@@ -6,12 +6,12 @@ import ForgeNodeProtocol
 extension Planner {
   /// What the existing machines say against their use.
   func inspectionRefusals(_ situations: [Situation]) -> [ForgeError] {
-    var owners: [String: NodeName] = [:]
+    let owners = machinesByID(situations)
     return situations.flatMap { situation -> [ForgeError] in
       guard let facts = situation.facts, let machine = facts.machine else { return [] }
       let name = situation.node.name
       var reasons: [Reason] = []
-      if machine.claim != spec.claim(of: name) {
+      if !spec.accepts(claim: machine.claim, of: name) {
         reasons.append(
           (
             "was not adopted as this node",
@@ -19,10 +19,10 @@ extension Planner {
             "dcosforge adopt --identity FILE"
           ))
       }
-      if !machine.id.isEmpty, let twin = owners.updateValue(name, forKey: machine.id) {
+      if let twin = owners[machine.id]?.first, twin.node.name != name, !facts.dcos.isFinished {
         reasons.append(
           (
-            "has the same machine ID as \(twin)", machine.id,
+            "has the same machine ID as \(twin.node.name)", machine.id,
             "if it is a clone: rm /etc/machine-id; systemd-machine-id-setup; reboot"
           ))
       }
@@ -33,6 +33,21 @@ extension Planner {
         ForgeError(.refused, $0.summary, on: "\(name)", observed: $0.seen, advice: $0.advice)
       }
     }
+  }
+
+  /// Those that run DC/OS first.
+  private func machinesByID(_ situations: [Situation]) -> [String: [Situation]] {
+    let known = situations.filter { $0.facts?.machine?.id.isEmpty == false }
+    let ordered = [true, false].flatMap { runs in known.filter { $0.facts?.dcos.isFinished == runs }
+    }
+    return Dictionary(grouping: ordered) { $0.facts?.machine?.id ?? "" }
+  }
+
+  /// DC/OS runs on clones that share a machine ID, and a new ID would take a reboot.
+  func cloneWarnings(_ situations: [Situation]) -> [String] {
+    machinesByID(situations).values.map { $0.filter { $0.facts?.dcos.isFinished == true } }
+      .filter { $0.count > 1 }
+      .map { "\($0.map(\.node.name.description).brief) have the same /etc/machine-id" }.sorted()
   }
 
   private typealias Reason = (summary: String, seen: String, advice: String)

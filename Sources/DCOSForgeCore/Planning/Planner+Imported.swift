@@ -16,6 +16,11 @@ extension Planner {
   func importRefusal(_ situations: [Situation]) -> ForgeError? {
     guard spec.imported != nil else { return nil }
     if let unsupported = spec.unsupported { return unsupported }
+    let origins = situations.filter { $0.node.role != .bootstrap }.compactMap(\.facts?.machine).lazy
+    let unsupported = origins.compactMap {
+      ClusterSpec.unsupported(spec.name, isEnterprise: $0.isEnterprise ?? false, $0.provider ?? "")
+    }
+    if let first = unsupported.first { return first }
     let unclaimed = situations.filter { $0.facts?.machine?.claim.isEmpty == true }
     guard unclaimed.isEmpty else {
       let names = unclaimed.prefix(5).map(\.node.name.description).joined(separator: ", ")
@@ -24,12 +29,14 @@ extension Planner {
         observed: names + (unclaimed.count > 5 ? ", …" : ""),
         advice: "run `dcosforge adopt`, which shows what it writes and asks first")
     }
-    guard spec.bootstrap == nil, !upgrade.nodes.isEmpty, upgrade.forbidden.isEmpty else {
-      return nil
-    }
+    guard spec.bootstrap == nil, !upgrade.nodes.isEmpty, upgrade.forbidden.isEmpty,
+      driftRefusal == nil
+    else { return nil }
+    let names = upgrade.nodes.map(\.name.description).brief
     return ForgeError(
       .refused, "this change needs a bootstrap node and the installer", on: spec.name,
-      observed: upgrade.lines { _ in "" }.joined(separator: "\n"),
+      observed: (upgrade.lines { _ in "" } + ["installed with the old values: \(names)"])
+        .joined(separator: "\n"),
       advice: "add a node with the role bootstrap, put dcos_generate_config.sh next to the "
         + "cluster file and run `dcosforge adopt`; or revert the change")
   }

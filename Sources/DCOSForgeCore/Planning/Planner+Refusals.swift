@@ -5,6 +5,7 @@ extension Planner {
   /// What stands in the way of the whole run, and the nodes whose reimage takes a refusal away.
   func refusals(_ situations: [Situation]) -> ([ForgeError], reimages: [NodeName]) {
     if let refusal = importRefusal(situations) { return ([refusal], []) }
+    if let driftRefusal { return ([driftRefusal] + upgradeRefusals(situations), []) }
     let broken = situations.filter { brokenRefusal($0) != nil }
     return (
       machineRefusals(situations) + broken.compactMap { brokenRefusal($0)?.0 } + departureRefusals
@@ -222,7 +223,8 @@ extension Planner {
     let staying = blueprint.identity.departed(among: command.may(.retire) ? [] : found).map {
       "\($0.mark.node) is not in the cluster file; only `dcosforge up` retires it"
     }
-    return upgradeWarnings + resizeWarnings(situations) + staying
+    return upgradeWarnings + driftWarnings + cloneWarnings(situations) + resizeWarnings(situations)
+      + staying
       + spec.hypervisors.flatMap { hostChecks(situations, on: $0.name).flatMap(\.warnings) }
   }
 }

@@ -123,6 +123,7 @@ package struct Planner: Sendable {
       plan.warnings.append(mismatch)
     }
     plan.placement = placement
+    plan.leaving = leaving
     plan.releases = upgrade.releases.sorted()
     plan.isEmulated = spec.hypervisors.contains { hypervisor in
       observed.hosts[hypervisor.name].map { !hypervisor.usesKVM(on: $0) } ?? false

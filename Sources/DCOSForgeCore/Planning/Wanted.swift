@@ -1,3 +1,4 @@
+package import ForgeGenconf
 package import ForgeModel
 
 /// Everything that a run wants, as values: the file, the keys, and the contents it will send.
@@ -47,6 +48,15 @@ package struct WantedCluster: Hashable, Sendable {
       spec: spec, keys: keys, image: .unneeded, installer: .unneeded,
       genconf: GenconfFiles(config: [], parameters: [], ipDetect: ""))
   }
+
+  /// ``ClusterSpec/bootstrapURL`` for nodes: with the password that `import` leaves in `genconf/`.
+  package var bootstrapURL: String {
+    guard spec.bootstrap == nil, let url = spec.imported?.bootstrapURL else {
+      return spec.bootstrapURL
+    }
+    let own = genconf.parameters.first { $0.name == "bootstrap_url" }?.value ?? url
+    return ArtifactSource(own).place == url ? own : url
+  }
 }
 
 /// A content that is at hand on this machine, with its checksum.
@@ -90,5 +100,14 @@ package struct GenconfFiles: Hashable, Sendable {
     self.parameters = parameters
     self.ipDetect = ipDetect
     self.others = others
+  }
+
+  /// As they are read from `genconf/` once `import` has written them.
+  package init(_ recovered: RecoveredGenconf) {
+    var others = recovered.scripts
+    let ipDetect = others.removeValue(forKey: "ip-detect") ?? []
+    self.init(
+      config: recovered.config, parameters: WrittenParameter.all(in: recovered.config),
+      ipDetect: String(decoding: ipDetect, as: UTF8.self), others: others)
   }
 }

@@ -10,7 +10,8 @@ package protocol RemoteShell: Sendable {
   ///
   /// Throws category `unreachable`: disposition `retry` when nobody answers, the connection is
   /// refused or dropped, or the login is refused (cloud-init may not have run yet); `final` when
-  /// the host key is not the planned one.
+  /// the host key is not the planned one. `OpenSSHShell` logs in with the first call, which then
+  /// throws these errors; `timeout` is for that login, and no part of the call's own.
   func connect(
     to endpoint: NodeEndpoint, timeout: Duration
   ) async throws(ForgeError) -> any NodeConnection

@@ -90,5 +90,6 @@ extension CommandResult {
       status: outcome.status,
       standardOutput: String(decoding: outcome.standardOutput, as: UTF8.self),
       standardError: String(decoding: outcome.standardError, as: UTF8.self))
+    delay = outcome.delay
   }
 }

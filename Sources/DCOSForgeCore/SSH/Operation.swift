@@ -31,6 +31,7 @@ struct CommandOutcome: Sendable {
   var status: CommandResult.Status
   var standardOutput: [UInt8]
   var standardError: [UInt8]
+  var delay = CommandResult.Delay()
 }
 
 /// The next piece of input; empty and last for its end.

@@ -40,7 +40,7 @@ package struct SSHClientConfig: Sendable {
   private func options(_ node: NodeSpec) -> [(key: String, value: String)] {
     if let login = node.existing?.login {
       let settings: [(String, String?)] = [
-        ("HostName", node.address.description), ("User", login.user),
+        ("HostName", node.address.description), ("User", login.user.map(Self.word)),
         ("Port", login.port.map(String.init)), ("ProxyJump", login.jumpHost),
         ("IdentityFile", login.identityFile.flatMap { try? Self.quoted($0) }),
       ]
@@ -48,7 +48,7 @@ package struct SSHClientConfig: Sendable {
     }
     let login = spec.ssh.login(of: node)
     return [
-      ("HostName", node.address.description), ("User", login.user),
+      ("HostName", node.address.description), ("User", Self.word(login.user)),
       ("Port", String(login.port)), ("IdentityFile", userKey), ("IdentitiesOnly", "yes"),
       ("PreferredAuthentications", "publickey"), ("UserKnownHostsFile", knownHosts),
       ("GlobalKnownHostsFile", "/dev/null"), ("StrictHostKeyChecking", "yes"),
@@ -89,4 +89,7 @@ package struct SSHClientConfig: Sendable {
     let rest: [String] = command.map { ["--", $0] } ?? []
     return ["ssh"] + settings + [node.name.description] + rest
   }
+
+  /// A directory service's user name may have blanks.
+  private static func word(_ text: String) -> String { text.contains(" ") ? "\"\(text)\"" : text }
 }

@@ -34,7 +34,7 @@ package struct GenconfDirectory: Sendable {
     package var files: [String: [UInt8]]
     /// Whether `check_bins` holds a folder, which DC/OS cannot pack.
     package var checkFolderHasFolder: Bool
-    /// Warnings about files with a near name, which are not read.
+    /// About files that are not read, or must not be there.
     package var warnings: [Finding] = []
 
     /// As DC/OS's installer finds them.
@@ -63,6 +63,13 @@ package struct GenconfDirectory: Sendable {
       others: contents.files)
     files.installedDetect = script
     return files
+  }
+
+  /// A cluster's files with the parameters that follow from its nodes, not validated.
+  package static func filled(for cluster: ClusterSpec) throws(ForgeError) -> GenconfFiles {
+    let files = try GenconfDirectory(path: cluster.dcos.genconf).read()
+    return files.with(
+      config: FilledGenconf(config: files.config, file: "", cluster: cluster).config)
   }
 
   /// Whether there is no configuration, not even under a near name.
@@ -95,7 +102,15 @@ package struct GenconfDirectory: Sendable {
         Finding(
           id: "ignored-file", severity: .warning, "\(path)/\($0.name) is ignored",
           hint: "the file must be named \($0.wanted); rename or remove it")
-      })
+      } + (files["check_bins/pkginfo.json"] == nil ? [] : [packageFileFinding]))
+  }
+
+  /// Source: `make_custom_check_bins_package` in `gen/build_deploy/bash.py`.
+  private var packageFileFinding: Finding {
+    Finding(
+      id: "check-bins-pkginfo", severity: .error,
+      "\(path)/check_bins/pkginfo.json makes the installer crash",
+      hint: "remove it: DC/OS adds that file itself")
   }
 
   /// The files whose names are near to those that are read.
@@ -190,15 +205,5 @@ extension GenconfFiles {
     var files = GenconfFiles(config: config, ipDetect: ipDetect, others: others)
     files.installedDetect = installedDetect
     return files
-  }
-}
-
-extension GenconfFiles {
-  /// As ``GenconfDirectory/read()`` finds them once `import` has written them.
-  package init(_ recovered: RecoveredGenconf) {
-    var others = recovered.scripts
-    let ipDetect = others.removeValue(forKey: "ip-detect") ?? []
-    self.init(
-      config: recovered.config, ipDetect: String(decoding: ipDetect, as: UTF8.self), others: others)
   }
 }

@@ -154,6 +154,7 @@ struct RemoteShellBackEnd: Sendable, CustomTestStringConvertible {
       try await backEnd.inWorld { world in
         let error = await #expect(throws: ForgeError.self) {
           _ = try await world.shell.connect(to: world.nowhere, timeout: .seconds(2))
+            .run(.shell("true"), timeout: .seconds(60))
         }
         expectLost(error)
         #expect(error?.subject == world.nowhere.node.description)

@@ -77,8 +77,12 @@ import Testing
   @Test func everyTaskHasALimitThatAWellNodeIsFarFrom() throws {
     for sample in try HostileNumberTests.samples() {
       #expect(sample.output.utf8.count * 10 < sample.task.outputLimit, "\(sample.task.kind)")
-      // Only one master at a time is asked for the definitions.
-      let most = if case .ask(.workloads, _) = sample.task { 90 << 20 } else { 9 << 20 }
+      // Only one master at a time is asked for the definitions, or for all agents.
+      let most =
+        switch sample.task {
+        case .ask(.workloads, _), .listAgents(_, only: nil): 90 << 20
+        default: 9 << 20
+        }
       #expect(sample.task.outputLimit <= most)
     }
   }

@@ -107,7 +107,7 @@ import Testing
           role: .master, version: Cluster.version, bootstrapURL: Cluster.url,
           installer: Cluster.served, inputs: "x 1")),
       .readQuorum(masters: (2...4).map { SmallWorld.node($0).address }),
-      .listAgents(at: master.address), .describe, .claim("x", inputs: ""),
+      .listAgents(at: master.address), .describe, .claim(Adoption(claim: "x")),
       .inspectServed(url: Cluster.url),
       .readHealth(
         HealthRequest(role: .master, address: master.address)),
@@ -247,7 +247,9 @@ import Testing
       return clean([try MaintenanceReport(result, of: "maintenance", on: name).detail])
     case .describe:
       let own = try NodeDescription(result, on: "\(name)")
-      return clean([own.release, "\(own.version ?? .default)", own.address?.description ?? ""])
+      return clean([
+        own.release, "\(own.active.version ?? .default)", own.address?.description ?? "",
+      ])
     case .inspectServed(let url): _ = try ServedInstallation(result, url: url, on: name)
     case .authorize, .claim: _ = try AuthorizeReport(result, on: name)
     }

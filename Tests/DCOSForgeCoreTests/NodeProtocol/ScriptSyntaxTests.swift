@@ -53,7 +53,7 @@ import Testing
       ("fetch-packages", .fetchPackages(upgrade)), ("upgrade", .upgrade(upgrade)),
       ("back-up", .backUp(BackupRequest(of: "it's", includesData: true))),
       ("restore", .restore(RestoreRequest(.stage, on: Samples.spec.nodes[1], of: Samples.spec))),
-      ("describe", .describe), ("claim", .claim("a b", inputs: "x 'y'")),
+      ("describe", .describe), ("claim", .claim(Adoption(claim: "a b", inputs: "x 'y'"))),
       ("inspect-served", .inspectServed(url: "http://10.1.1.8:8080")),
       ("quorum", .readQuorum(masters: [Samples.address("10.1.1.49")])),
       ("agents", .listAgents(at: Samples.address("10.1.1.49"))),

@@ -20,6 +20,10 @@ import Testing
       mebibytes(NodeTask.ask(.nodes, at: SmallWorld.node(1).address).outputLimit)
     ),
     (
+      "Mesos's list of all agents, as transferred",
+      mebibytes(NodeTask.listAgents(at: SmallWorld.node(1).address).outputLimit)
+    ),
+    (
       "one node's journals, as transferred",
       mebibytes(NodeTask.readLogs(LogRequest(units: [])).outputLimit)
     ), ("lines parsed per node", "\(ReportText.lineLimit)"),

@@ -30,7 +30,7 @@ import Testing
     "cluster_docker_credentials:\n  auths:\n    hub: s3cret\n",
     "exhibitor_azure_account_key: s3cret\n",
     "http_proxy: http://user:s3cret@proxy\n", "other: http://user:s3cret@host\n",
-    "zk_super_credentials: super:s3cret\n",
+    "zk_super_credentials: super:s3cret\n", #"rexray_config: '{"ebs": {"x": "s3cret"}}'"#,
   ])
   func secretsAreKeptAsDigestsOnly(_ config: String) {
     let text = inputs(config).text

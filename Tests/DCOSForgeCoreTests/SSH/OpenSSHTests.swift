@@ -20,8 +20,19 @@ import Testing
       .connect(to: endpoint, timeout: .seconds(60))
   }
 
-  private func refusal(_ login: OperatorLogin) async -> FaultCode? {
-    await #expect(throws: ForgeError.self) { try await connect(login) }?.code
+  private func error(_ login: OperatorLogin) async -> ForgeError? {
+    await #expect(throws: ForgeError.self) {
+      try await connect(login).run(.shell("true"), timeout: .seconds(60))
+    }
+  }
+
+  private func refusal(_ login: OperatorLogin) async -> FaultCode? { await error(login)?.code }
+
+  /// Puts lines before the others of the ssh_config.
+  private func configure(_ lines: String) throws {
+    let path = server.folder + "/ssh_config"
+    let rest = try String(contentsOfFile: path, encoding: .utf8)
+    try PrivateFile.write((lines + "\n" + rest).utf8, to: path)
   }
 
   @Test func anUnknownHostKeyIsShownBeforeAnyLogin() async throws {
@@ -43,7 +54,7 @@ import Testing
   }
 
   @Test func theSettingsOfAnAliasApplyToTheOtherNodes() async throws {
-    let common = try await OpenSSH.generalized(try server.operatorLogin())
+    let common = try await LoginGuess(from: try server.operatorLogin()).common
     #expect(common.port == server.port && common.identityFile == server.folder + "/id")
     #expect(common.user == nil && common.jumpHost == nil)
     var through = common
@@ -53,6 +64,54 @@ import Testing
       .shell("echo é"), timeout: .seconds(60))
     #expect(result.standardOutput == "é\n")
     #expect(server.log.split(separator: "Accepted publickey").count == 3)
+  }
+
+  @Test func theOperatorsOwnSettingsComeBeforeTheGuess() async throws {
+    let login = try server.operatorLogin().at("node", user: "admin")
+    try configure("Host 10.0.4.*\n  User core\n  ProxyJump node")
+    let hosts = ["10.0.4.21", "10.0.5.21"].map { OperatorLogin().at($0) }
+    let logins = try await LoginGuess(from: login).logins(to: hosts)
+    #expect(logins.map { $0.map(\.user) } == [[nil, nil], ["admin", nil]])
+    #expect(logins.map { $0.map(\.port) } == [[nil, server.port], [server.port, nil]])
+  }
+
+  @Test func aCommandTakesOneSession() async throws {
+    let verbose = try await SSHServer(["LogLevel VERBOSE"])
+    let result = try await connect(try verbose.operatorLogin())
+      .run(.shell("true"), timeout: .seconds(60))
+    #expect(result.succeeded && result.delay.login > .zero)
+    #expect(verbose.log.split(separator: "Starting session").count == 2)
+  }
+
+  @Test func aSlowLoginIsNoPartOfTheCommandsTime() async throws {
+    let slow = try await SSHServer([#"ForceCommand sleep 6; eval "$SSH_ORIGINAL_COMMAND""#])
+    let connection = try await connect(try slow.operatorLogin())
+    #expect(try await connection.run(.shell("true"), timeout: .seconds(5)).succeeded)
+  }
+
+  @Test func whatTheJumpHostSaysIsShown() async throws {
+    var login = try server.operatorLogin().at("127.0.0.1", port: server.port)
+    login.jumpHost = "nobody@node"
+    let error = await error(login)
+    #expect(error?.summary == "login at the jump host of 127.0.0.1 was refused")
+    #expect(error?.observed.contains("Permission denied") == true)
+  }
+
+  @Test func aDroppedLoginIsRepeated() async throws {
+    let login = try server.operatorLogin()
+    let count = server.folder + "/count"
+    try configure(
+      "Host node\n  ProxyCommand sh -c 'echo >>\(count); [ $(wc -l <\(count)) -gt 4 ] && "
+        + "exec /usr/sbin/sshd -i -f \(server.folder)/config'")
+    let result = try await connect(login).run(.shell("echo once"), timeout: .seconds(60))
+    #expect(result.standardOutput == "once\n")
+  }
+
+  @Test func aLoginShellThatRunsNoCommandIsNamed() async throws {
+    let other = try await SSHServer(["ForceCommand echo 'Illegal variable name.'; exit 1"])
+    let error = await error(try other.operatorLogin())
+    #expect(error?.observed.contains("Illegal variable name.") == true)
+    #expect(error?.advice.contains("POSIX shell") == true)
   }
 
   @Test func aCommandThatIsGivenUpIsHungUp() async throws {

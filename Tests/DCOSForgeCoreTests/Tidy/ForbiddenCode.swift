@@ -79,9 +79,7 @@ extension ForbiddenCode {
         core + "SSH/SSHConnection.swift", "Task {",
         because: "a deinit and a cancellation handler are synchronous"),
       Exception(
-        core + "SSH/OpenSSH/OpenSSHShell.swift", "Task.sleep", because: "processes have real time"),
-      Exception(
-        core + "SSH/OpenSSH/OpenSSHConnection.swift", "Task.sleep", "Task {",
+        core + "SSH/OpenSSH/OpenSSHConnection.swift", "ContinuousClock", "Task.sleep", "Task {",
         because: "processes have real time, and a canceled command must still be hung up"),
       Exception(
         core + "SSH/SSHReactor.swift", "ContinuousClock", "Task {", "Task.sleep",

@@ -2,11 +2,9 @@ import ForgeNodeProtocol
 import ArgumentParser
 import DCOSForgeCore
 import ForgeConfiguration
-import ForgeGenconf
 import ForgeModel
 import ForgeReporting
 import ForgeSSH
-import ForgeState
 import ForgeSupport
 import FoundationEssentials
 import SystemPackage
@@ -20,7 +18,8 @@ struct ImportCommand: AsyncParsableCommand {
       Logs in with your own ssh, so your agent, keys, ssh_config and known_hosts apply; the user \
       must be root or have passwordless sudo. Nothing is changed on any node, and neither a \
       hypervisor nor a bootstrap node is needed. An unreachable agent is listed and stays in the \
-      file. See docs/importing.md.
+      file. Over the files of an earlier import, it shows what has changed in the cluster; \
+      --force applies that and keeps your own edits. See docs/importing.md.
 
       Examples:
         dcosforge import centos@master1.example.com
@@ -37,7 +36,7 @@ struct ImportCommand: AsyncParsableCommand {
     completion: Candidates.clusterFile)
   var config = ClusterFileReader.usualName
 
-  @Flag(help: "Replace the cluster file and the files in genconf/, and keep copies of them.")
+  @Flag(help: "Update the cluster file and the files in genconf/, and keep copies of them.")
   var force = false
 
   @Option(
@@ -72,57 +71,105 @@ struct ImportCommand: AsyncParsableCommand {
 
   mutating func validate() throws {
     config = config.asPath
-    let host = /[A-Za-z0-9_][A-Za-z0-9_.:,@-]*/
-    for text in [destination] + (jump.map { [$0] } ?? []) where text.wholeMatch(of: host) == nil {
-      throw ValidationError("'\(text)' is not a host: expected [USER@]HOST.")
+    let login = login
+    guard login.user.map(OperatorLogin.isUser) ?? true, OperatorLogin.isDestination(login.host),
+      !login.host.contains(",")
+    else { throw ValidationError("'\(destination)' is not a host: expected [USER@]HOST.") }
+    if let jump, !OperatorLogin.isDestination(jump) {
+      throw ValidationError("'\(jump)' is not a host: expected [USER@]HOST[:PORT].")
     }
     if let port, !(1...65535).contains(port) {
       throw ValidationError("--port must be from 1 to 65535.")
     }
   }
 
-  private var genconf: String {
-    FilePath(config).removingLastComponent().appending("genconf").string
-  }
-
   func run() async throws {
-    let taken = [config, genconf].first { FileManager.default.fileExists(atPath: $0) }
-    if let taken, !force {
-      throw ForgeError(
-        .refused, "already exists", on: taken,
-        advice: "import into an empty directory, or use --force to replace it")
+    let files = ImportedFiles(config: config)
+    let earlier = files.earlier()
+    if earlier == nil { try force ? files.refuseUnreadable() : files.refuseExisting() }
+    let inventories = try inventory.map(\.asPath).map {
+      try Inventory(try Copy.contents(of: $0), file: $0)
     }
-    let listed = try inventory.map(\.asPath).flatMap {
-      try Inventory(try Copy.contents(of: $0), file: $0).hosts
+    var cluster = try await inspect(inventories.flatMap(\.hosts), earlier: earlier?.spec)
+    cluster.warnings = inventories.flatMap(\.warnings) + variableWarnings + cluster.warnings
+    let update = earlier.flatMap { files.merging(cluster, into: $0, options: login) }
+    if let update {
+      cluster.warnings += update.warnings
+      try show(update)
+    } else if !force {
+      try files.refuseExisting()
     }
-    let (first, accepts) = (login, acceptHostKeys)
-    var common = try await OpenSSH.generalized(first)
-    common.jumpHost = jump ?? common.jumpHost
-    Console.standard.printProgress("Inspecting the nodes …")
-    let cluster = try await Import(shell: OpenSSHShell(), login: common) {
-      (hosts) async throws(ForgeError) in try await HostKeyPrompt.verify(hosts, accepting: accepts)
-    }.run(from: first, listed: listed)
-
-    let bytes = Array(cluster.file.text.utf8)
-    let reading = ClusterFileReader(environment: ProcessInfo.processInfo.environment)
-      .read(bytes, file: config, baseDirectory: "/")
+    let bytes = update?.clusterFile ?? Array(cluster.file.text.utf8)
     // Also when it has errors, which the operator can then fix.
-    let files = try write(cluster.genconf, file: bytes)
+    let paths = try files.write(cluster, update: update, earlier: earlier)
+    let reading = files.read(bytes)
     guard let spec = reading.cluster else { throw InvalidConfiguration(findings: reading.findings) }
     let text = ImportText(spec, cluster)
     if printing.output == .json {
-      Console.standard.printData(try ImportRecord(spec, cluster, files: files).prettyJSON())
+      let record = ImportRecord(spec, cluster, files: paths, changes: update?.changes)
+      Console.standard.printData(try record.prettyJSON())
     } else {
       Console.standard.printResult(text.lines.joined(separator: "\n"))
     }
     let option =
       config == ClusterFileReader.usualName ? "" : " -c \(try ShellCommand.quoted(config))"
+    let next = cluster.active.record.inputs.isEmpty ? "status" : "adopt"
     Console.standard.printNote(
       (text.warnings.map { "warning: \($0)" } + [
-        "Wrote \(files.joined(separator: ", ")).",
-        "\(files[0]) holds the configuration's secrets and has mode 0600.",
-        "Nothing was changed on the nodes. Next: dcosforge status\(option)",
+        "Wrote \(paths.joined(separator: ", ")).",
+        "\(paths[0]) holds the configuration's secrets and has mode 0600.",
+        "Nothing was changed on the nodes. Next: dcosforge \(next)\(option)",
       ]).joined(separator: "\n"))
+  }
+
+  private func inspect(
+    _ listed: [Inventory.Host], earlier: ClusterSpec?
+  ) async throws -> ImportedCluster {
+    let (given, accepts) = (login, acceptHostKeys)
+    let known = (earlier?.members ?? []).compactMap { node in
+      node.existing?.login.map { (node.address, $0) }
+    }
+    // Without options, a node of the file is reached as the file says.
+    let isBare = given == OperatorLogin().at(given.host)
+    let recorded = isBare ? known.first { $1.host == given.host }?.1 : nil
+    var guess = try await LoginGuess(from: recorded ?? given)
+    if let jump = jump ?? (recorded == nil ? nil : earlier?.imported?.login.jumpHost) {
+      guess.route(through: jump)
+    }
+    Console.standard.printProgress("Inspecting the nodes …")
+    var reader = Import(shell: OpenSSHShell(), login: guess.common) {
+      (hosts) async throws(ForgeError) in try await HostKeyPrompt.verify(hosts, accepting: accepts)
+    }
+    reader.logins = guess.logins(to:)
+    reader.known = Dictionary(known) { first, _ in first }
+    return try await reader.run(from: recorded ?? given, listed: listed)
+  }
+
+  /// Throws category `refused` without `--force`.
+  private func show(_ update: Reimport) throws {
+    let kept = update.kept.isEmpty ? [] : ["Your edits stay: \(update.kept.brief)."]
+    let lines =
+      update.changes.isEmpty
+      ? ["The files have all that is in the cluster."]
+      : ["Changed in the cluster:"] + update.changes.map { "  \($0)" }
+    Console.standard.printNote((lines + kept).joined(separator: "\n"))
+    guard force else {
+      throw ForgeError(
+        .refused, "already exists; nothing was written", on: config,
+        advice: "use --force to update the files")
+    }
+  }
+
+  /// Ansible also reads variables from directories beside an inventory.
+  private var variableWarnings: [String] {
+    let directories = inventory.flatMap { file in
+      ["host_vars", "group_vars"].map {
+        FilePath(file.asPath).removingLastComponent().appending($0).string
+      }
+    }
+    return Set(directories).sorted().filter(FileManager.default.fileExists(atPath:)).map {
+      "\($0) is not read; if it has logins, pass the output of `ansible-inventory --list`"
+    }
   }
 
   private var login: OperatorLogin {
@@ -130,27 +177,14 @@ struct ImportCommand: AsyncParsableCommand {
       FilePath(FileManager.default.currentDirectoryPath).pushing(FilePath(path.asPath)).string
     }
     var login = OperatorLogin()
-    let at = destination.lastIndex(of: "@")
-    (login.user, login.port) = (at.map { String(destination[..<$0]) }, port)
+    let isURI = destination.hasPrefix("ssh://")
+    let rest = destination.dropFirst(isURI ? "ssh://".count : 0)
+    let at = rest.lastIndex(of: "@")
+    (login.user, login.port) = (at.map { String(rest[..<$0]) }, port)
     (login.identityFile, login.configFile) = (identity.map(absolute), sshConfig.map(absolute))
     login.jumpHost = jump
-    return login.at(at.map { String(destination[$0...].dropFirst()) } ?? destination)
-  }
-
-  /// Returns the paths; the cluster file comes last, so that with it the rest is there.
-  private func write(_ recovered: RecoveredGenconf, file: [UInt8]) throws -> [String] {
-    do {
-      try FileManager.default.createDirectory(atPath: genconf, withIntermediateDirectories: true)
-    } catch {
-      throw ForgeError(.configuration, "cannot be created", on: genconf, observed: "\(error)")
-    }
-    let files: [(path: String, bytes: [UInt8], mode: UInt16)] =
-      [("\(genconf)/cluster.yaml", recovered.config, 0o600)]
-      + recovered.scripts.sorted { $0.key < $1.key }.map {
-        ("\(genconf)/\($0.key)", $0.value, 0o755)
-      }
-      + [(config, file, 0o666)]
-    for (path, bytes, mode) in files { try replaceFile(path, with: bytes, mode: mode) }
-    return files.map(\.path)
+    guard isURI else { return login.at(String(at.map { rest[$0...].dropFirst() } ?? rest)) }
+    let place = URLAuthority(of: destination)
+    return login.at(place.host.filter { !"[]".contains($0) }, port: place.port.flatMap { Int($0) })
   }
 }

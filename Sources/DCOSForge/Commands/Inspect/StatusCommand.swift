@@ -2,6 +2,7 @@ import ForgeEngine
 import ForgePorts
 import ForgeModel
 import ForgeReporting
+import ForgeState
 import ForgeSupport
 import ForgeHealth
 import ArgumentParser
@@ -68,9 +69,11 @@ struct StatusCommand: AsyncParsableCommand {
   func run() async throws {
     let pause = try pause()
     let session = try place.open()
-    let status = Status(
+    var status = Status(
       try selection.narrowed(session.spec), keys: session.keys, context: try session.context(),
       deadline: reading.nodeTimeout?.duration)
+    status.whole = session.spec
+    status.genconf = { [spec = session.spec] in try? GenconfDirectory.filled(for: spec) }
     try await status.watch { health in
       try show(health, of: session)
       guard let pause else {

@@ -12,8 +12,8 @@ struct AdoptCommand: AsyncParsableCommand {
     commandName: "adopt",
     abstract: "Manage an imported cluster, adopt existing machines, or rebuild a lost state.",
     discussion: """
-      On an imported cluster, adopt shows the two files that it writes on each node, and asks. \
-      Run it again after adding a node to the cluster file.
+      On an imported cluster, adopt shows the files that it writes on each node, and asks. Run \
+      it again after adding a node to the cluster file, and after importing again.
 
       Otherwise, generations and public host keys are read from the VMs' ownership metadata. \
       Private host keys are fetched from the nodes and must match that metadata. The state \
@@ -55,7 +55,11 @@ struct AdoptCommand: AsyncParsableCommand {
 
   private func adoptImported(_ session: Session) async throws -> ExitStatus {
     let view = try RunView(session, output: self.session.output, isVerbose: verbosity.verbose)
-    let adopt = AdoptImported(session.spec, keys: session.keys, context: view.context)
+    var reader = AdoptImported(
+      session.spec, keys: session.keys, genconf: try? GenconfDirectory.filled(for: session.spec),
+      context: view.context)
+    reader.base = ImportedFiles.base(of: session.spec)
+    let adopt = reader
     Console.standard.printProgress("Inspecting the nodes …")
     let prepared = try await adopt.prepare()
     guard prepared.plan.hasChanges || self.session.output == .json else {
@@ -66,8 +70,9 @@ struct AdoptCommand: AsyncParsableCommand {
       Console.standard.printNote(
         """
         adopt writes on \(prepared.nodes.map(\.description).joined(separator: ", ")):
-          /var/lib/dcosforge/claim      the names of the cluster and the node
-          /var/lib/dcosforge/installed  the DC/OS version and parameters, secrets as digests
+          /var/lib/dcosforge/claim          the names of the cluster and the node
+          /var/lib/dcosforge/installed      the DC/OS version and parameters, secrets as digests
+          /var/lib/dcosforge/configuration  the ID of that configuration
         It adds no key, restarts nothing, and leaves Docker and the system as they are.
         """)
       try await confirmation.confirm("up and restore can then modify the nodes.", session.spec)

@@ -5,6 +5,9 @@ import ForgeSupport
 package struct ImportedClusterFile: Sendable {
   package let name: String
   package let text: String
+  package let imported: ImportedSpec
+  /// With the attributes that the file can hold.
+  package private(set) var nodes: [NodeSpec] = []
   /// What the file cannot hold, a line each.
   package private(set) var omissions: [String] = []
 
@@ -14,6 +17,7 @@ package struct ImportedClusterFile: Sendable {
     nodes: [NodeSpec]
   ) {
     name = Self.label(title, allowing: "_") ?? "dcos"
+    self.imported = imported
     var file = ClusterFile()
     file.imported = ClusterFile.Imported(
       clusterID: Self.valid(imported.clusterID, .clusterID) ?? ImportedSpec.unknownID,
@@ -33,18 +37,39 @@ package struct ImportedClusterFile: Sendable {
     var entries: [JSONValue] = []
     for var node in nodes {
       for attribute in node.attributes where Self.valid(attribute, .mesosAttribute) == nil {
-        omissions.append("\(node.name): omitted attribute \(attribute), invalid in a cluster file")
+        omissions.append(
+          "\(node.name): omitted attribute \(attribute.excerpt), invalid in a cluster file")
         node.attributes.removeAll { $0 == attribute }
       }
       entries.append(Self.entry(node, imported.login))
+      self.nodes.append(node)
     }
     text =
       "# Written by `dcosforge import`. The packages section applies only to new nodes.\n"
       + ClusterFileText.yaml(settings.adding([.init(name: "nodes", value: .array(entries))]))
   }
 
+  /// The short host name, or else a name made of role and address.
+  package static func name(hostname: String, role: NodeRole, address: IPv4Address?) -> NodeName {
+    let texts = [
+      String(hostname.prefix { $0 != "." }),
+      "\(role == .master ? "master" : "agent")-\(address?.description ?? "")",
+    ]
+    let names = texts.lazy.filter { $0 != "localhost" }
+      .compactMap { label($0).flatMap(NodeName.init) }
+    guard let name = names.first else {
+      preconditionFailure("a role and an address make a DNS label")
+    }
+    return name
+  }
+
+  /// A node as an item of `nodes`, on one line.
+  package static func line(of node: NodeSpec, _ common: OperatorLogin) -> String {
+    ClusterFileText.flow(entry(node, common))
+  }
+
   /// The text as a DNS label; nil if nothing of it is left.
-  package static func label(_ text: String, allowing more: String = "") -> String? {
+  private static func label(_ text: String, allowing more: String = "") -> String? {
     let words = text.lowercased().prefix(63).split {
       !($0.isASCII && ($0.isLetter || $0.isNumber) || more.contains($0))
     }

@@ -11,6 +11,8 @@ package struct Execute: Sendable {
   private let clock: any ForgeClock
   private let atOnce: Int
   private let input: ByteSource?
+  /// The most that a command may wait for its login, where that comes with it.
+  private let loginTime: Duration
 
   /// A line that a node printed.
   package struct Line: Sendable {
@@ -31,6 +33,9 @@ package struct Execute: Sendable {
     clock = context.clock
     self.atOnce = atOnce
     self.input = input
+    // At least six logins go on at once.
+    let rounds = spec.imported == nil ? 0 : 2 + min(atOnce, spec.nodes.count) / 6
+    loginTime = connections.connectTimeout * rounds
   }
 
   /// The most bytes of a node's output and errors that ``run(_:on:timeout:)`` keeps.
@@ -87,7 +92,7 @@ package struct Execute: Sendable {
   ) async -> Result<CommandResult.Status, ForgeError> {
     do throws(ForgeError) {
       _ = try await connections.connection(to: node)
-      let end = clock.now.advanced(by: timeout + .seconds(5))
+      let end = clock.now.advanced(by: loginTime + timeout + .seconds(5))
       let status = try await withDeadline(end, on: clock) {
         ForgeError(
           .timeout, "the command's output was not consumed within \(timeout.brief)",

@@ -96,7 +96,7 @@ package struct Restore: Sendable {
     if own.dcos != .installed(.master) {
       return refused("DC/OS is not installed", "", "run `dcosforge up` first")
     }
-    if master.existing != nil, own.about.claim != spec.claim(of: master.name) {
+    if master.existing != nil, !spec.accepts(claim: own.about.claim, of: master.name) {
       return refused("is not adopted", "", "run `dcosforge adopt` first")
     }
     if !backup.hasVersion(of: own) {

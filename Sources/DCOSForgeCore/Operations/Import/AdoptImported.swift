@@ -5,7 +5,6 @@ import ForgeGenconf
 package import ForgeModel
 import ForgeNodeProtocol
 package import ForgePlanning
-import ForgeState
 import ForgeSupport
 
 /// Takes over the management of an imported cluster: marks its nodes, and records on each what its
@@ -16,18 +15,25 @@ package struct AdoptImported: Sendable {
   private let spec: ClusterSpec
   private let context: ForgeContext
   private let connections: NodeConnections
+  private let genconf: GenconfFiles?
+  /// The inputs that the last import found.
+  package var base: String?
 
-  package init(_ spec: ClusterSpec, keys: ClusterKeys, context: ForgeContext) {
+  /// Without `genconf`, no record of a node that has drifted is updated.
+  package init(
+    _ spec: ClusterSpec, keys: ClusterKeys, genconf: GenconfFiles?, context: ForgeContext
+  ) {
     self.spec = spec
     self.context = context
+    self.genconf = genconf
     connections = NodeConnections(spec, keys: keys, shell: context.shell)
   }
 
   /// What there is to write.
   package struct Prepared: Sendable {
-    /// A step for each node that is not adopted yet, or cannot be.
+    /// A step for each node that is not adopted yet, has an outdated record, or cannot be adopted.
     package let plan: Plan
-    fileprivate let records: [NodeName: Result<String, ForgeError>]
+    fileprivate let records: [NodeName: Result<Adoption, ForgeError>]
 
     /// The nodes that will be written to.
     package var nodes: [NodeName] { records.filter { (try? $1.get()) != nil }.keys.sorted() }
@@ -37,55 +43,109 @@ package struct AdoptImported: Sendable {
   package func prepare() async throws(ForgeError) -> Prepared {
     if let unsupported = spec.unsupported { throw unsupported }
     let readings = await connections.closing { await connections.describe(spec.nodes) }
-    var records: [NodeName: Result<String, ForgeError>] = [:]
+    for case .success(let own)? in spec.members.map({ readings[$0.name] }) {
+      let about = own.about
+      let error = ClusterSpec.unsupported(
+        spec.name, isEnterprise: about.isEnterprise, about.provider)
+      if let error { throw error }
+    }
+    try checkImport(against: spec.nodes(.master).compactMap { try? readings[$0.name]?.get() })
+    var records: [NodeName: Result<Adoption, ForgeError>] = [:]
+    var steps: [PlannedStep] = []
     for node in spec.nodes {
+      var reason = "not adopted yet"
       do throws(ForgeError) {
         guard let own = try readings[node.name]?.get() else { continue }
-        records[node.name] = try record(of: node, own).map { .success($0) }
+        if own.about.hasRecord { reason = "its record is outdated" }
+        guard let adoption = try adoption(of: node, own) else { continue }
+        records[node.name] = .success(adoption)
       } catch {
         var error = error
         error.disposition = .final
         records[node.name] = .failure(error)
       }
-    }
-    let steps = spec.nodes.filter { records[$0.name] != nil }.map {
-      PlannedStep(
-        StepID(.adopt, $0.name), reason: "not adopted yet",
-        limit: StepKind.adopt.row.limit(spec.limits))
+      let limit = StepKind.adopt.row.limit(spec.limits)
+      steps.append(PlannedStep(StepID(.adopt, node.name), reason: reason, limit: limit))
     }
     return Prepared(plan: Plan(steps: steps), records: records)
   }
 
-  /// The inputs to record, empty without DC/OS; nil if the node is adopted already.
-  private func record(of node: NodeSpec, _ own: NodeDescription) throws(ForgeError) -> String? {
-    func refusal(_ summary: String, _ observed: String, _ advice: String) -> ForgeError {
-      ForgeError(.refused, summary, on: "\(node.name)", observed: observed, advice: advice)
-    }
-    let isClaimed = own.about.claim == spec.claim(of: node.name)
-    guard isClaimed || own.about.claim.isEmpty && !own.about.hasRecord else {
+  /// Once it is recorded, a change since the import would look like an edit of the files.
+  private func checkImport(against masters: [NodeDescription]) throws(ForgeError) {
+    guard let base, let genconf, !masters.contains(where: \.about.hasRecord) else { return }
+    let files = GenerationInputs(spec.dcos.version, installer: nil, genconf)
+    let changed = masters.map { NodeDrift.changes(on: $0.active, since: base, missingFrom: files) }
+      .filter { !$0.isEmpty }
+    guard changed.count * 2 > masters.count else { return }
+    throw ForgeError(
+      .refused, "has changed since the import", on: spec.name,
+      observed: changed[0].map(\.description).joined(separator: "\n"), advice: spec.driftAdvice,
+      disposition: .final)
+  }
+
+  private func refusal(
+    _ node: NodeSpec, _ summary: String, _ observed: String, _ advice: String
+  ) -> ForgeError {
+    ForgeError(.refused, summary, on: "\(node.name)", observed: observed, advice: advice)
+  }
+
+  /// Nil if there is nothing to write.
+  private func adoption(of node: NodeSpec, _ own: NodeDescription) throws(ForgeError) -> Adoption? {
+    let claim = own.about.claim
+    guard spec.accepts(claim: claim, of: node.name) || claim.isEmpty && !own.about.hasRecord else {
       throw refusal(
-        "is already managed through another cluster file",
-        own.about.claim.isEmpty ? "dcosforge created it" : own.about.claim.shortened(to: 200),
+        node, "is already managed through another cluster file",
+        claim.isEmpty ? "dcosforge created it" : claim.shortened(to: 200),
         "use that file; or, if it is lost, remove /var/lib/dcosforge on the node")
     }
-    if isClaimed, own.about.hasRecord { return nil }
-    guard own.dcos != .absent else { return isClaimed ? nil : "" }
-    guard own.dcos == .installed(node.role), let version = own.version else {
+    var adoption = Adoption(claim: spec.claim(of: node.name))
+    (adoption.oldClaim, adoption.oldInputs) = (claim, own.active.record.inputs)
+    adoption.id = own.active.record.id
+    if own.dcos != .absent {
+      adoption.inputs =
+        own.about.hasRecord ? try updatedRecord(of: node, own) : try firstRecord(of: node, own)
+    }
+    let isCurrent = [adoption.claim, spec.claimByMasters(of: node.name)].contains(claim)
+    return isCurrent && adoption.inputs.isEmpty ? nil : adoption
+  }
+
+  private func firstRecord(of node: NodeSpec, _ own: NodeDescription) throws(ForgeError) -> String {
+    guard own.dcos == .installed(node.role), own.active.version != nil else {
       throw refusal(
-        "has no complete DC/OS installation as \(node.role.rawValue)", "",
+        node, "has no complete DC/OS installation as \(node.role.rawValue)", "",
         "correct its role in the cluster file, or reimage the machine")
     }
-    let genconf = try RecoveredGenconf(own.files, of: "\(node.name)")
+    let genconf = try RecoveredGenconf(own.active.files, of: "\(node.name)")
     let ids = Set([own.about.clusterID, spec.imported?.clusterID ?? ""])
       .subtracting(["", ImportedSpec.unknownID])
     let masters = Set(spec.nodes(.master).map(\.address))
     guard ids.count < 2, genconf.masters.isEmpty || Set(genconf.masters) == masters else {
       throw refusal(
-        "belongs to another cluster",
+        node, "belongs to another cluster",
         "cluster ID \(own.about.clusterID), masters \(genconf.values["master_list"] ?? "unknown")"
           .shortened(to: 300), "remove it from the cluster file")
     }
-    return GenerationInputs(version, installer: nil, GenconfFiles(genconf)).text
+    return try GenerationInputs(own.active, of: "\(node.name)").text
+  }
+
+  /// Empty if the record holds.
+  ///
+  /// While the files lack a node's drift, its old record is what keeps `up` from undoing it.
+  private func updatedRecord(of node: NodeSpec, _ own: NodeDescription) throws(ForgeError) -> String
+  {
+    guard own.dcos.isFinished else { return "" }
+    let drift = NodeDrift(own.active, known: genconf.map { [$0] } ?? [])
+    let wanted = genconf.map { GenerationInputs(spec.dcos.version, installer: nil, $0) }
+    let missing = wanted.map(drift.edits(missingFrom:)) ?? drift.changes
+    guard missing.isEmpty else {
+      throw refusal(
+        node, "was changed outside dcosforge, and the files lack that change",
+        missing.map(\.description).joined(separator: "\n"),
+        "to keep it, \(spec.driftAdvice); `dcosforge plan` shows the way to undo it")
+    }
+    // Releases up to f3c29dd recorded JSON in clear text, secrets included.
+    let hasClearText = own.active.record.inputs.contains("{") && !drift.inputs.text.contains("{")
+    return drift.changes.isEmpty && !hasClearText ? "" : drift.inputs.text
   }
 
   /// Writes on the nodes; what fails on one is in the report.
@@ -97,17 +157,16 @@ package struct AdoptImported: Sendable {
       await Engine.run(prepared.plan, of: spec.name, within: spec.parallel, as: "adopt", context) {
         (step, _) async throws(ForgeError) in
         guard let node = step.id.node.flatMap(spec.node),
-          let inputs = try prepared.records[node.name]?.get()
+          let adoption = try prepared.records[node.name]?.get()
         else { throw ForgeError(.internalFault, "was not inspected", on: "\(step.id)") }
         let result = try await connections.run(
-          .claim(spec.claim(of: node.name), inputs: inputs), on: node,
-          timeout: connections.queryTimeout)
+          .claim(adoption), on: node, timeout: connections.queryTimeout)
         if let other = try AuthorizeReport(result, on: node.name).other {
           throw ForgeError(
             .refused, "was adopted through another cluster file meanwhile", on: "\(node.name)",
             observed: other.shortened(to: 200), disposition: .final)
         }
-        return .changed("adopted")
+        return .changed(adoption.oldClaim.isEmpty ? "adopted" : "record updated")
       }
     }
   }

@@ -2,7 +2,8 @@ package import ForgeConfiguration
 import ForgeDCOS
 package import ForgeGenconf
 package import ForgeModel
-import ForgeNodeProtocol
+package import ForgeNodeProtocol
+import ForgePlanning
 package import ForgePorts
 import ForgeSupport
 
@@ -10,10 +11,12 @@ import ForgeSupport
 package struct ImportedCluster: Sendable {
   package let file: ImportedClusterFile
   package let genconf: RecoveredGenconf
-  /// Why nodes that are in the file could not be inspected.
-  package let unreachable: [NodeName: ForgeError]
+  /// The configuration of the masters, which ``genconf`` was made of.
+  package let active: ActiveConfiguration
+  /// Why nodes that are in the file could not be inspected, by address.
+  package let unreachable: [IPv4Address: ForgeError]
   /// What the operator must know, a line each.
-  package let warnings: [String]
+  package var warnings: [String]
 }
 
 /// Reads a cluster that dcosforge did not install, starting at one node; changes nothing on it.
@@ -21,236 +24,262 @@ package struct Import: Sendable {
   /// Lets the operator verify the host keys of these hosts; throws if they decline.
   package typealias Trust = @Sendable ([OperatorLogin]) async throws(ForgeError) -> Void
 
-  private let shell: any RemoteShell
-  /// The login of all nodes but those that have their own.
+  private let survey: NodeSurvey
+  /// The login of all nodes but those that need another.
   private let common: OperatorLogin
-  private let trust: Trust
+  /// For each host, which may have a user and a port, the logins to try in order.
+  package var logins: @Sendable ([OperatorLogin]) async -> [[OperatorLogin]]
+  /// The logins of an earlier import, by the nodes' addresses.
+  package var known: [IPv4Address: OperatorLogin] = [:]
 
-  private static let (connectTimeout, taskTimeout) = (Duration.seconds(30), Duration.seconds(90))
+  /// The largest check program, as for every file of `genconf/`.
+  private static let programLimit = 16 << 20
 
   package init(shell: any RemoteShell, login: OperatorLogin, trust: @escaping Trust) {
-    self.shell = shell
+    survey = NodeSurvey(shell: shell, trust: trust)
     common = login
-    self.trust = trust
-  }
-
-  /// A machine that may be a node, with what others say about it.
-  private struct Candidate: Sendable {
-    var login: OperatorLogin
-    var role: NodeRole
-    var address: IPv4Address?
-    var attributes: [String] = []
-    var reading: Result<NodeDescription, ForgeError>?
-
-    var description: NodeDescription? { try? reading?.get() }
+    logins = { $0.map { [login.at($0.host, user: $0.user, port: $0.port)] } }
   }
 
   /// `listed` adds agents that Mesos has lost, and logins by name.
   package func run(
     from first: OperatorLogin, listed: [Inventory.Host] = []
   ) async throws(ForgeError) -> ImportedCluster {
-    let start = try await describe([
-      Candidate(login: first, role: .master, address: IPv4Address(first.host))
-    ])
-    guard let origin = try start[0].reading?.get(), origin.dcos.isFinished,
-      let version = origin.version, origin.address != nil
-    else {
-      throw ForgeError(
-        .refused, "has no working DC/OS installation", on: first.host,
-        observed: "/opt/mesosphere must have a finished setup, a version and a working detect_ip",
-        advice: "pass a master of the running cluster", disposition: .final)
-    }
-    let genconf = try RecoveredGenconf(origin.files, of: first.host)
-    var warnings: [String] = []
-    let named = listed.filter { $0.host != first.host }.map {
-      Candidate(
-        login: common.at($0.host, user: $0.user, port: $0.port), role: $0.role,
-        address: IPv4Address($0.host))
-    }
-    var nodes: [IPv4Address: Candidate] = [:]
-    add(start + (try await describe(named)), to: &nodes, like: origin, &warnings)
+    let start = try await survey.describe([
+      Candidate(login: first, role: .master, address: IPv4Address(first.host), logins: [first])
+    ])[0]
+    let origin = try Self.installation(of: start)
+    let genconf = try RecoveredGenconf(origin.active.files, of: first.host)
+    var seen: Set<OperatorLogin> = [OperatorLogin().at(first.host, port: first.port)]
+    let others = listed.filter { seen.insert(OperatorLogin().at($0.host, port: $0.port)).inserted }
+    let named = try await describe(
+      others.map {
+        Candidate(
+          login: OperatorLogin().at($0.host, user: $0.user, port: $0.port), role: $0.role,
+          address: IPv4Address($0.host))
+      })
+    var members = Membership(
+      origin: origin, start: start, named: named,
+      isStartNamed: listed.contains { $0.host == first.host })
 
-    let masters = Self.masters(of: origin)
-    guard !masters.isEmpty else {
+    let masters = Membership.masters(of: origin)
+    try await add(masters.map { candidate($0, .master) }, to: &members)
+    let reached = masters.compactMap { members.nodes[$0] } + (masters.isEmpty ? [start] : [])
+    try await add(await agents(via: reached, &members), to: &members)
+    members.addRemaining(hasMasterList: !genconf.masters.isEmpty)
+    guard !masters.isEmpty, members.nodes.values.contains(where: { $0.role == .master }) else {
       throw ForgeError(
         .step, "cannot determine the cluster's masters", on: first.host,
-        observed: "the configuration has no master_list, and master.mesos does not resolve",
+        observed: masters.isEmpty
+          ? "the configuration has no master_list, and master.mesos does not resolve"
+          : members.warnings.joined(separator: "\n"),
         advice: "try another node", disposition: .final)
     }
-    let unknownMasters = masters.filter { nodes[$0] == nil }.map { candidate($0, .master) }
-    add(try await describe(unknownMasters), to: &nodes, like: origin, &warnings)
-    // An inventory may list masters that have left.
-    nodes = nodes.filter { $1.role != .master || masters.contains($0) }
+    return try await cluster(of: members, start: start)
+  }
 
-    let agents = await agents(via: masters.compactMap { nodes[$0] }, &warnings)
-    for agent in agents {
-      if let address = agent.address { nodes[address]?.attributes = agent.attributes }
+  private static func installation(of start: Candidate) throws(ForgeError) -> NodeDescription {
+    guard let origin = try start.reading?.get(), origin.dcos.isFinished,
+      origin.active.version != nil
+    else {
+      throw ForgeError(
+        .refused, "has no working DC/OS installation", on: start.login.host,
+        observed: "/opt/mesosphere must have a finished setup and a version, and "
+          + "/etc/mesosphere/roles one of master, slave and slave_public",
+        advice: "pass a master of the running cluster", disposition: .final)
     }
-    let unknownAgents = agents.filter { $0.address.flatMap { nodes[$0] } == nil }
-    add(try await describe(unknownAgents), to: &nodes, like: origin, &warnings)
-    return cluster(of: nodes, origin, version, genconf, warnings)
-  }
-
-  private func candidate(_ address: IPv4Address, _ role: NodeRole) -> Candidate {
-    Candidate(login: common.at("\(address)"), role: role, address: address)
-  }
-
-  private static func masters(of node: NodeDescription) -> [IPv4Address] {
-    let listed = (try? RecoveredGenconf(node.files, of: ""))?.masters ?? []
-    let resolved = node.about.masters.split(whereSeparator: \.isWhitespace).compactMap(
-      IPv4Address.init)
-    return Set(listed.isEmpty ? resolved : listed).sorted()
-  }
-
-  /// Whether two nodes belong to one cluster.
-  private static func areTogether(_ one: NodeDescription, _ other: NodeDescription) -> Bool {
-    let ids = [one, other].map(\.about.clusterID)
-    return ids.contains("") ? masters(of: one) == masters(of: other) : ids[0] == ids[1]
-  }
-
-  /// A node's own role and address count more than what others say.
-  private func add(
-    _ candidates: [Candidate], to nodes: inout [IPv4Address: Candidate],
-    like origin: NodeDescription, _ warnings: inout [String]
-  ) {
-    for var candidate in candidates {
-      if let own = candidate.description {
-        guard case .installed(let role) = own.dcos, Self.areTogether(own, origin) else {
-          warnings.append("\(candidate.login.host) is left out: it is not a node of this cluster")
-          continue
-        }
-        (candidate.role, candidate.address) = (role, own.address ?? candidate.address)
-      }
-      if let address = candidate.address {
-        nodes[address] = nodes[address] ?? candidate
-      } else {
-        warnings.append("\(candidate.login.host) is unreachable, so its address is unknown")
-      }
-    }
+    return origin
   }
 
   // MARK: nodes
 
-  /// Asks all at once; the operator verifies all unknown host keys together.
+  private func candidate(_ address: IPv4Address, _ role: NodeRole) -> Candidate {
+    Candidate(login: OperatorLogin().at("\(address)"), role: role, address: address)
+  }
+
   private func describe(_ candidates: [Candidate]) async throws(ForgeError) -> [Candidate] {
-    var candidates = await ask(candidates)
-    let unknown = candidates.indices.filter {
-      guard case .failure(let error)? = candidates[$0].reading else { return false }
-      return error.code == .hostKeyUnknown
+    var candidates = candidates
+    for (index, logins) in await logins(candidates.map(\.login)).enumerated() {
+      let earlier = candidates[index].address.flatMap { known[$0] }
+      candidates[index].logins = earlier.map { [$0] + logins.filter { $0 != earlier } } ?? logins
     }
-    guard !unknown.isEmpty else { return candidates }
-    try await trust(unknown.map { candidates[$0].login })
-    for (index, again) in zip(unknown, await ask(unknown.map { candidates[$0] })) {
-      candidates[index] = again
-    }
-    return candidates
+    return try await survey.describe(candidates)
   }
 
-  private func ask(_ candidates: [Candidate]) async -> [Candidate] {
-    await withTaskGroup(of: (Int, Result<NodeDescription, ForgeError>).self) { group in
-      for (index, candidate) in candidates.enumerated() {
-        group.addTask {
-          do throws(ForgeError) {
-            let result = try await run(.describe, on: candidate)
-            return (index, .success(try NodeDescription(result, on: candidate.login.host)))
-          } catch {
-            var error = error
-            error.subject = candidate.login.host
-            return (index, .failure(error))
-          }
-        }
+  /// Adds the nodes of a list, and asks those that the operator has not named.
+  private func add(_ listed: [Candidate], to members: inout Membership) async throws(ForgeError) {
+    let hosts = Set(listed.map(\.login.host))
+    var unasked: [Candidate] = []
+    for entry in listed {
+      guard var named = entry.address.flatMap({ members.claim($0, amid: hosts) }) else {
+        unasked.append(entry)
+        continue
       }
-      return await group.reduce(into: candidates) { $0[$1.0].reading = $1.1 }
+      (named.role, named.address, named.attributes) = (entry.role, entry.address, entry.attributes)
+      members.add(listed: named)
     }
-  }
-
-  private func run(_ task: NodeTask, on node: Candidate) async throws(ForgeError) -> CommandResult {
-    let endpoint = NodeEndpoint(
-      node: Self.name(node), address: node.address ?? IPv4Address(rawValue: 0), login: node.login)
-    let connection = try await shell.connect(to: endpoint, timeout: Self.connectTimeout)
-    let result: Result<CommandResult, ForgeError>
-    do throws(ForgeError) {
-      result = .success(try await connection.run(task, timeout: Self.taskTimeout))
-    } catch {
-      result = .failure(error)
-    }
-    await connection.close()
-    return try result.get()
+    for candidate in try await describe(unasked) { members.add(listed: candidate) }
   }
 
   /// The agents that the leader lists, or still waits for.
-  private func agents(via masters: [Candidate], _ warnings: inout [String]) async -> [Candidate] {
+  private func agents(via masters: [Candidate], _ members: inout Membership) async -> [Candidate] {
     var cause = "no master is reachable"
     for master in masters where master.description != nil {
-      guard let address = master.address,
-        let result = try? await run(.listAgents(at: address), on: master),
-        let list = try? AgentsReport(result, at: address, on: Self.name(master))
-      else { continue }
-      cause = list.source
-      guard let agents = list.agents else { continue }
-      return (agents.map { ($0.hostname, $0.attributes) } + list.awaited.map { ($0, []) })
-        .compactMap { host, attributes in
-          guard let address = IPv4Address(host) else {
-            warnings.append("the agent \(host.shortened(to: 80)) is left out: it has no address")
-            return nil
-          }
-          var agent = candidate(
-            address, attributes.contains("public_ip:true") ? .publicAgent : .agent)
-          agent.attributes = attributes.filter { !$0.hasPrefix("public_ip:") }
-          return agent
+      guard let address = master.address else { continue }
+      do throws(ForgeError) {
+        let result = try await survey.with(master) {
+          (connection, timeout) async throws(ForgeError) in
+          try await connection.run(.listAgents(at: address), timeout: timeout)
         }
+        let list = try AgentsReport(result, at: address, on: master.name())
+        cause = list.source
+        guard list.agents != nil || !list.readable.isEmpty else { continue }
+        if list.agents == nil { members.warnings.append("\(cause); --inventory adds the rest") }
+        return candidates(in: list, isLocal: address.rawValue >> 24 == 127, &members)
+      } catch {
+        cause = error.description
+      }
     }
-    warnings.append("Mesos did not list its agents (\(cause)); --inventory adds them")
+    members.warnings.append("Mesos did not list its agents (\(cause)); --inventory adds them")
     return []
+  }
+
+  private func candidates(
+    in list: AgentsReport, isLocal: Bool, _ members: inout Membership
+  ) -> [Candidate] {
+    // A reinstalled agent is also listed under its old ID for a while.
+    let agents = list.readable.filter(\.isActive) + list.readable.filter { !$0.isActive }
+    var (found, seen) = ([Candidate](), Set<IPv4Address>())
+    for (host, attributes) in agents.map({ ($0.hostname, $0.attributes) })
+      + list.awaited.map({ ($0, []) })
+    {
+      // 0.0.0.0/8, the loopback, and multicast.
+      guard let address = IPv4Address(host), case let first = address.rawValue >> 24,
+        first != 0, first != 127 || isLocal, first < 224
+      else {
+        members.warnings.append("the agent \(host.excerpt) is left out: it has no usable address")
+        continue
+      }
+      guard members.nodes[address] == nil else {
+        members.warnings.append("the agent at \(address) is left out: a master has that address")
+        continue
+      }
+      guard seen.insert(address).inserted else { continue }
+      var agent = candidate(address, attributes.contains("public_ip:true") ? .publicAgent : .agent)
+      agent.attributes = attributes.filter { !$0.hasPrefix("public_ip:") }
+      found.append(agent)
+    }
+    return found
   }
 
   // MARK: the result
 
-  /// The short host name, or else a name made of role and address.
-  private static func name(_ node: Candidate, usingHostname: Bool = true) -> NodeName {
-    let hostname = usingHostname ? node.description?.about.hostname ?? "" : ""
-    let texts = [
-      String(hostname.prefix { $0 != "." }),
-      "\(node.role == .master ? "master" : "agent")-\(node.address?.description ?? "")",
-    ]
-    guard
-      let name = texts.lazy.filter({ $0 != "localhost" })
-        .compactMap({ ImportedClusterFile.label($0).flatMap(NodeName.init) }).first
-    else { preconditionFailure("a role and an address make a DNS label") }
-    return name
+  private func cluster(
+    of members: Membership, start: Candidate
+  ) async throws(ForgeError) -> ImportedCluster {
+    let found = NodeRole.allCases.flatMap { role in
+      members.nodes.filter { $1.role == role }.sorted { $0.key < $1.key }
+    }
+    let counts = Dictionary(found.map { ($1.name(), 1) }, uniquingKeysWith: +)
+    let nodes = found.map { address, node in
+      NodeSpec(
+        name: node.name(usingHostname: counts[node.name()] == 1), role: node.role, address: address,
+        attributes: node.attributes, existing: ExistingMachine(login: node.login))
+    }
+    let source = Self.source(among: found.map(\.value).filter { $0.role == .master }, start)
+    let own = try Self.installation(of: source)
+    var genconf = try RecoveredGenconf(own.active.files, of: source.login.host)
+    var warnings = members.warnings
+    warnings += Self.differences(zip(nodes.map(\.name), found.map(\.value)), from: own.active)
+    warnings += await download(checkProgramsOf: source, into: &genconf)
+    let imported = ImportedSpec(
+      clusterID: own.about.clusterID, variant: own.about.isEnterprise ? .enterprise : .open,
+      bootstrapURL: genconf.values["bootstrap_url"].map { ArtifactSource($0).place },
+      login: sharedLogin(of: found.map(\.value), besides: start.login))
+    let file = ImportedClusterFile(
+      title: genconf.values["cluster_name"] ?? "", imported,
+      version: own.active.version ?? .default,
+      docker: own.about.docker, nodes: nodes)
+    if !own.about.provider.isEmpty {
+      let error = ClusterSpec.unsupported(file.name, isEnterprise: false, own.about.provider)
+      warnings += error.map { ["\($0.summary): \($0.advice)"] } ?? []
+    }
+    let errors = found.compactMap { address, node in node.error.map { (address, $0) } }
+    return ImportedCluster(
+      file: file, genconf: genconf, active: own.active,
+      unreachable: Dictionary(uniqueKeysWithValues: errors), warnings: warnings + file.omissions)
   }
 
-  private func cluster(
-    of found: [IPv4Address: Candidate], _ origin: NodeDescription, _ version: DCOSVersion,
-    _ genconf: RecoveredGenconf, _ warnings: [String]
-  ) -> ImportedCluster {
-    let counts = Dictionary(found.values.map { (Self.name($0), 1) }, uniquingKeysWith: +)
-    var (nodes, unreachable, warnings) = ([NodeSpec](), [NodeName: ForgeError](), warnings)
-    for role in NodeRole.allCases {
-      for (address, node) in found.sorted(by: { $0.key < $1.key }) where node.role == role {
-        let name = Self.name(node, usingHostname: counts[Self.name(node)] == 1)
-        nodes.append(
-          NodeSpec(
-            name: name, role: role, address: address, attributes: node.attributes,
-            existing: ExistingMachine(login: node.login)))
-        if case .failure(let error)? = node.reading { unreachable[name] = error }
-        if let own = node.description, (own.release, own.files) != (origin.release, origin.files) {
-          warnings.append("\(name) differs from the imported DC/OS version or configuration")
+  /// A master with the configuration that most masters have; among equals the operator's choice.
+  private static func source(among masters: [Candidate], _ start: Candidate) -> Candidate {
+    let sound = masters.filter { (try? installation(of: $0)) != nil }
+    func rank(_ master: Candidate) -> (Int, Int) {
+      let votes = sound.count {
+        $0.description?.active.content == master.description?.active.content
+      }
+      return (votes, master.login == start.login ? 1 : 0)
+    }
+    return sound.max { rank($0) < rank($1) } ?? start
+  }
+
+  /// How nodes differ from the imported configuration, a line for each way.
+  private static func differences(
+    _ nodes: some Sequence<(NodeName, Candidate)>, from imported: ActiveConfiguration
+  ) -> [String] {
+    let wanted = try? GenerationInputs(imported, of: "")
+    var known: [ActiveConfiguration: [String]] = [imported.content: []]
+    let changes = nodes.compactMap { name, node -> (NodeName, [String])? in
+      guard let own = node.description, own.dcos.isFinished else { return nil }
+      let active = own.active.content
+      if known[active] == nil {
+        let inputs = try? GenerationInputs(active, of: "")
+        known[active] =
+          inputs.flatMap { wanted?.changes(to: $0).map(\.description) }
+          ?? ["its configuration cannot be read"]
+      }
+      return (name, known[active] ?? [])
+    }
+    return Drift.grouping(changes).map { "differing from the masters' configuration: \($0)" }
+  }
+
+  private func download(
+    checkProgramsOf node: Candidate, into genconf: inout RecoveredGenconf
+  ) async -> [String] {
+    var warnings: [String] = []
+    for name in (node.description?.active.checkPrograms ?? [:]).keys.sorted() {
+      let path = "\(ActiveConfiguration.checkProgramDirectory)/\(name)"
+      do throws(ForgeError) {
+        genconf.scripts["check_bins/\(name)"] = try await survey.with(node) {
+          (connection, timeout) async throws(ForgeError) in
+          try await connection.download(path, limit: Self.programLimit, timeout: timeout)
         }
+      } catch {
+        warnings.append("\(path) is not imported (\(error.summary)); copy it to genconf/check_bins")
       }
     }
-    if origin.about.hasCheckPrograms {
-      warnings.append(
-        "genconf/check_bins is not imported: copy /opt/mesosphere/active/custom-check-bins from a "
-          + "node before you change the configuration")
-    }
-    let imported = ImportedSpec(
-      clusterID: origin.about.clusterID, variant: origin.about.isEnterprise ? .enterprise : .open,
-      bootstrapURL: genconf.values["bootstrap_url"], login: common)
-    let file = ImportedClusterFile(
-      title: genconf.values["cluster_name"] ?? "", imported, version: version,
-      docker: origin.about.docker, nodes: nodes)
-    return ImportedCluster(
-      file: file, genconf: genconf, unreachable: unreachable, warnings: warnings + file.omissions)
+    return warnings
+  }
+
+  /// The guess without the parts that a node does without: the file overrides the ssh_config.
+  private func sharedLogin(of nodes: [Candidate], besides start: OperatorLogin) -> OperatorLogin {
+    let others = nodes.filter { $0.login.host != start.host }
+    var login = common
+    if others.contains(where: { $0.login.user == nil }) { login.user = nil }
+    if others.contains(where: { $0.login.port == nil }) { login.port = nil }
+    let reached = others.filter { $0.description != nil }.map(\.login)
+    guard !reached.isEmpty else { return login }
+    if reached.allSatisfy({ $0.identityFile == nil }) { login.identityFile = start.identityFile }
+    let direct = reached.count { $0.jumpHost == nil && common.at($0.host).jumpHost != nil }
+    if direct * 2 > reached.count { login.jumpHost = nil }
+    return login
+  }
+}
+
+extension ActiveConfiguration {
+  /// Without what dcosforge has recorded.
+  fileprivate var content: Self {
+    var content = self
+    (content.record.id, content.record.inputs, content.record.recordedID) = ("", "", "")
+    return content
   }
 }

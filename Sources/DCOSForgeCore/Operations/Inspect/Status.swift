@@ -1,28 +1,69 @@
 import ForgeClusterAccess
+import ForgeDCOS
 package import ForgeEngine
 package import ForgeHealth
 package import ForgeModel
+import ForgeNodeProtocol
+package import ForgePlanning
 
-/// The state of a cluster: its VMs, and every component on every node.
+/// The state of a cluster: its VMs, every component on every node, and its drift.
 package struct Status: Sendable {
   private let reader: HealthReader
+  /// The cluster with the agents that are not selected.
+  package var whole: ClusterSpec
+  /// Reads `genconf/`; called only where a node's record may not hold.
+  package var genconf: @Sendable () -> GenconfFiles? = { nil }
 
   /// `deadline` is for each node, connecting and responding together; default: `limits.answer`.
   package init(
     _ spec: ClusterSpec, keys: ClusterKeys, context: ForgeContext, deadline: Duration? = nil
   ) {
     reader = HealthReader(spec, keys: keys, context: context, nodeTimeout: deadline)
+    whole = spec
   }
 
   /// Queries the hypervisors and all nodes at once; whatever does not respond is unknown.
   package func read() async -> ClusterHealth {
-    await reader.connections.closing { await reader.read() }
+    await reader.connections.closing { await health() }
   }
 
   /// Reads again and again over the same connections, until `next` returns false.
   package func watch(_ next: (ClusterHealth) async throws -> Bool) async throws {
     try await reader.connections.closing {
-      while try await next(await reader.read()) {}
+      while try await next(await health()) {}
     }
+  }
+
+  private func health() async -> ClusterHealth {
+    var health = await reader.read()
+    health.drift = drift(of: health.nodes)
+    health.unlistedAgents = await unlistedAgents(health.nodes)
+    return health
+  }
+
+  private func drift(of nodes: [NodeHealth]) -> [Drift] {
+    let configurations = Set(nodes.compactMap(\.active))
+    guard !configurations.isEmpty else { return [] }
+    let files = genconf()
+    let wanted = files.map { GenerationInputs(whole.dcos.version, installer: nil, $0) }
+    let changes = Dictionary(
+      uniqueKeysWithValues: configurations.map { active in
+        let drift = NodeDrift(active, known: files.map { [$0] } ?? [])
+        return (active, (wanted.map(drift.changes(missingFrom:)) ?? drift.changes))
+      })
+    return Drift.grouping(
+      nodes.map { ($0.node, $0.active.flatMap { changes[$0] }?.map(\.description) ?? []) })
+  }
+
+  /// The list is long, so it is read only if the leader counts more agents than are registered.
+  private func unlistedAgents(_ nodes: [NodeHealth]) async -> [String] {
+    guard let leader = nodes.first(where: \.leadsMesos), let master = whole.node(leader.node)
+    else { return [] }
+    let registered =
+      whole.nodes.count(where: \.role.isAgent)
+      - nodes.count { $0.role.isAgent && $0[.mesosAgent]?.found != .ok }
+    guard leader.listedAgents ?? .max > registered else { return [] }
+    let list = try? await MesosClient(whole, connections: reader.connections).agents(via: master)
+    return list?.unlisted(in: whole) ?? []
   }
 }

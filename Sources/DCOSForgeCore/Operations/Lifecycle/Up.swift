@@ -60,9 +60,10 @@ package struct Up: Sendable {
     async throws(ForgeError) -> Prepared
   {
     let observer = Observer(blueprint: blueprint, context: context, connections: connections)
-    let observed = try await observer.observe(
+    var observed = try await observer.observe(
       without: extent.unasked(of: spec), awaitingShutdowns: awaitingShutdowns,
       forRemoval: !wiping.isEmpty)
+    if command == .up, wiping.isEmpty { observed.agentList = await observer.agentList(observed) }
     let planner = Planner(
       blueprint.wanted, observed: observed, for: command, drains: drains, wiping: wiping,
       rebooting: rebooting)

@@ -1,6 +1,6 @@
 package import ForgeModel
 import ForgeGenconf
-import ForgeNodeProtocol
+package import ForgeNodeProtocol
 
 /// Everything that DC/OS is generated from, one named value each: kept on the bootstrap node beside
 /// what was generated, so that a later run can report what changed.
@@ -16,7 +16,7 @@ package struct GenerationInputs: Hashable, Sendable {
   }
 
   /// The names of inputs that are no parameters.
-  static let version = "version"
+  package static let version = "version"
   static let installer = "installer"
   /// Stands among the inputs of a node while its DC/OS is exchanged (`upgrade.sh`).
   static let unfinished = "unfinished"
@@ -28,11 +28,21 @@ package struct GenerationInputs: Hashable, Sendable {
   static let longest = 200
 
   /// In the place of the installer's checksum, on a cluster that was installed by hand.
-  private static let unknownInstaller = "unknown"
+  static let unknownInstaller = "unknown"
 
   init(_ wanted: WantedCluster) {
     let installer = wanted.spec.bootstrap == nil ? nil : wanted.installer.sum
     self.init(wanted.spec.dcos.version, installer: installer, wanted.genconf)
+  }
+
+  /// What a node runs with; throws category `step` if its configuration cannot be read.
+  package init(_ active: ActiveConfiguration, of node: String) throws(ForgeError) {
+    let genconf = GenconfFiles(try RecoveredGenconf(active.files, of: node))
+    let own = Self(active.version ?? DCOSVersion(0, 0, 0), installer: nil, genconf)
+    let programs = active.checkPrograms.sorted { $0.key < $1.key }.map {
+      "\ngenconf/check_bins/\($0.key) \(Blueprint.short($0.value.description))"
+    }
+    self.init(text: own.text + programs.joined())
   }
 
   package init(_ version: DCOSVersion, installer: SHA256Sum?, _ genconf: GenconfFiles) {
@@ -69,8 +79,10 @@ package struct GenerationInputs: Hashable, Sendable {
     let name = parameter.name.filter { !$0.isWhitespace }
     let isOneLine = value == value.split(whereSeparator: \.isWhitespace).joined(separator: " ")
     let isShown =
-      isOneLine && !value.isEmpty && value.count <= longest && !value.contains(where: "@{".contains)
-      && !isSecret(name) && ParameterValue.of(spelling: value) == value
+      ["true", "false"].contains(value) && !name.contains("password")
+      || isOneLine && !value.isEmpty && value.count <= longest
+        && !value.contains(where: "@{?".contains) && !isSecret(name)
+        && ParameterValue.of(spelling: value) == value
     return Input(
       name: name, value: isShown ? value : Blueprint.short(Blueprint.digest(["value", value])))
   }
@@ -85,6 +97,13 @@ package struct GenerationInputs: Hashable, Sendable {
       "\(Self.installer) \(theirs)", with: "\(Self.installer) \(ours)", maxReplacements: 1)
   }
 
+  /// Whether dcosforge has generated what a record describes, and not only found it on the node.
+  package static func isGenerated(_ record: String) -> Bool {
+    !record.utf8.split(separator: 0x0A, maxSplits: 2).contains {
+      $0.elementsEqual("\(installer) \(unknownInstaller)".utf8)
+    }
+  }
+
   /// Reads ``text``; lines that have no value are left out.
   init(text: String) {
     inputs = ReportText.lines(text).compactMap { line in
@@ -97,18 +116,18 @@ package struct GenerationInputs: Hashable, Sendable {
   package var text: String { inputs.map(\.line).joined(separator: "\n") }
 
   /// An input that became another value.
-  struct Change: Hashable, Sendable, CustomStringConvertible {
-    var name: String
+  package struct Change: Hashable, Sendable, CustomStringConvertible {
+    package var name: String
     /// The values; nil where there was none, or is none any more.
-    var old: String?
+    package var old: String?
     var new: String?
 
     /// `dns_search: a.de → b.de`.
-    var description: String { "\(name): \(old ?? "nothing") → \(new ?? "nothing")" }
+    package var description: String { "\(name): \(old ?? "nothing") → \(new ?? "nothing")" }
   }
 
   /// What became another value from these inputs to others.
-  func changes(to others: GenerationInputs) -> [Change] {
+  package func changes(to others: GenerationInputs) -> [Change] {
     let (before, after) = (values, others.values)
     let names = inputs.map(\.name) + others.inputs.map(\.name).filter { before[$0] == nil }
     return names.compactMap { name in
@@ -125,6 +144,8 @@ package struct GenerationInputs: Hashable, Sendable {
   var version: DCOSVersion? { self[Self.version].flatMap { DCOSVersion($0) } }
   /// Of a node whose upgrade is unfinished: to which inputs (``Upgrade/note(for:)``).
   var unfinishedChange: String? { self[Self.unfinished] }
+
+  package func has(_ value: String?, for name: String) -> Bool { self[name] == value }
 
   subscript(_ name: String) -> String? { inputs.first { $0.name == name }?.value }
 

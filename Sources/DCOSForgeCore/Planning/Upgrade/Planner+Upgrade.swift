@@ -6,17 +6,11 @@ package import ForgeModel
 extension Planner {
   /// Each node knows what it was installed from; the bootstrap node may be off, or new.
   func decision(on situations: [Situation]) -> UpgradeDecision {
-    let records = Set(situations.compactMap { $0.facts?.installedFrom })
-    // A node that lost its record is taken for one like the others, where these are alike.
-    let common = records.count == 1 ? records.first ?? "" : ""
-    let installed = situations.compactMap { situation -> (NodeSpec, String, DCOSVersion?)? in
-      guard !situation.transition.makes, let facts = situation.facts, case .installed = facts.dcos
-      else { return nil }
-      return (situation.node, facts.installedFrom ?? common, facts.release)
-    }
+    let staying = situations.filter { !$0.transition.makes && $0.facts != nil }.map(\.node)
     let masters = situations.filter { $0.node.role == .master }.map(\.facts?.master)
     return UpgradeDecision(
-      installed, wanted: blueprint.generation.inputs, hasBegun: isReimagingMidUpgrade(situations),
+      observed.installations(on: staying), wanted: blueprint.generation.inputs,
+      generated: observed.generatedNodes, hasBegun: isReimagingMidUpgrade(situations),
       canGoBack: Self.canGoBack(to: spec.dcos.version, masters))
   }
 
@@ -32,14 +26,13 @@ extension Planner {
       }
   }
 
-  /// Whether a node that was installed from this has what is wanted, or is in the middle of a
-  /// change to it.
+  /// Whether a node with this record is in the middle of a change to what is wanted.
   ///
   /// The file may have been corrected since. A later release is no correction: it needs its own
   /// gate and backup.
-  package static func hasBegun(_ installed: String, to wanted: String) -> Bool {
+  static func hasBegun(_ installed: String, to wanted: String) -> Bool {
     let (old, new) = (GenerationInputs(text: installed), GenerationInputs(text: wanted))
-    guard let change = old.unfinishedChange else { return installed == wanted }
+    guard let change = old.unfinishedChange else { return false }
     return change == Upgrade.note(for: wanted) || old.version == new.version
   }
 
@@ -129,7 +122,15 @@ extension Planner {
     let absent = situations.filter {
       $0.node.role != .bootstrap && ($0.transition.makes || $0.facts?.dcos == .absent)
     }
-    if !upgrade.isBegun, upgrade.isMixed || !absent.isEmpty {
+    guard !upgrade.isBegun else { return [] }
+    if upgrade.isMixed, upgrade.changesForeignNodes, !blueprint.wanted.acceptsRisk {
+      return [
+        refusal(
+          "the nodes differ among themselves", upgrade.lines { _ in "" },
+          "to bring all of them to the cluster file: dcosforge up --accept-risk")
+      ]
+    }
+    if upgrade.isMixed && !upgrade.changesForeignNodes || !absent.isEmpty {
       return [
         refusal(
           "all masters and agents must run the same version and configuration before an upgrade",
@@ -137,7 +138,7 @@ extension Planner {
           "revert the change, run dcosforge up, then apply the change again")
       ]
     }
-    return []
+    return unlistedRefusal.map { [$0] } ?? []
   }
 
   /// What running nodes keep although the file changed, and what an upgrade brings with it.
@@ -193,6 +194,31 @@ extension Planner {
       if drains { exchange.limit += spec.limits.join }
       return exchange
     }
+  }
+}
+
+extension ObservedCluster {
+  /// What DC/OS on these nodes comes from, where it is installed.
+  fileprivate func installations(on specs: [NodeSpec]) -> [(NodeSpec, String, DCOSVersion?)] {
+    let reports = specs.compactMap { node -> (NodeSpec, FactsReport)? in
+      if case .facts(let facts)? = nodes[node.name] { (node, facts) } else { nil }
+    }
+    let records = Set(reports.compactMap(\.1.installedFrom))
+    // A node that lost its record is taken for one like the others, where these are alike.
+    let common = records.count == 1 ? records.first ?? "" : ""
+    return reports.filter(\.1.dcos.isFinished).map { ($0, $1.installedFrom ?? common, $1.release) }
+  }
+}
+
+extension Blueprint {
+  /// A node that shows that the upgrade has passed its gate and backup.
+  package func witnessOfUpgrade(among facts: [NodeName: FactsReport]) -> NodeName? {
+    let observed = ObservedCluster(hypervisors: [:], nodes: facts.mapValues { .facts($0) })
+      .translated(for: self)
+    return UpgradeDecision(
+      observed.installations(on: wanted.spec.members), wanted: generation.inputs,
+      generated: observed.generatedNodes
+    ).witness
   }
 }
 

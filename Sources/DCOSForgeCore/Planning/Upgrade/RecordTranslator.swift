@@ -21,15 +21,20 @@ struct RecordTranslator {
 
   /// `generated` is the configuration on the bootstrap node, which says what a digest stands for.
   init(_ blueprint: Blueprint, generated: GenconfFiles?) {
-    wanted = GenerationInputs(text: blueprint.generation.inputs)
-    let genconf = blueprint.wanted.genconf
+    self.init(
+      GenerationInputs(text: blueprint.generation.inputs), blueprint.wanted.genconf,
+      others: generated.map { [$0] } ?? [])
+  }
+
+  init(_ wanted: GenerationInputs, _ genconf: GenconfFiles, others: [GenconfFiles]) {
+    self.wanted = wanted
     parameters = Dictionary(genconf.parameters.map { (Self.plain($0.name), $0) }) { _, last in last
     }
     if wanted["genconf/ip-detect"] == Self.shippedDetect.new {
       lines["genconf/ip-detect \(Self.shippedDetect.old)"] =
         "genconf/ip-detect \(Self.shippedDetect.new)"
     }
-    for files in [generated, genconf].compactMap(\.self) {
+    for files in others + [genconf] {
       let today = GenerationInputs.inputs(of: files.parameters)
       let byName = Dictionary(today.map { ($0.name, $0.line) }) { first, _ in first }
       let format1 = Self.format1(of: files.config)
@@ -66,6 +71,12 @@ struct RecordTranslator {
     let words = line.split(separator: " ", maxSplits: 1)
     guard words.count == 2 else { return line }
     let (name, text) = (Self.plain(String(words[0])), String(words[1].drop { $0 == " " }))
+    // Those formats kept JSON in a string in clear text, secrets included.
+    if text.contains("{") {
+      var parameter = WrittenParameter(name: name, lines: [])
+      parameter.value = ParameterValue.of(spelling: text) ?? text
+      return GenerationInputs.input(of: parameter)?.line
+    }
     guard let value = parameters[name]?.value, let today = wanted[name], today != text else {
       return "\(name) \(text)"
     }
@@ -96,7 +107,7 @@ struct RecordTranslator {
 }
 
 extension ObservedCluster {
-  /// The observation with the records of nodes in today's format.
+  /// The observation with the records of nodes in today's format, and corrected by their drift.
   func translated(for blueprint: Blueprint) -> ObservedCluster {
     let wanted = blueprint.generation.inputs
     var known = [wanted: wanted]
@@ -109,7 +120,19 @@ extension ObservedCluster {
       return text
     }
     var observed = self
+    var drifts: [ActiveConfiguration: NodeDrift] = [:]
+    let files = [generatedConfig, blueprint.wanted.genconf].compactMap(\.self)
     for case (let name, .facts(var facts)) in nodes {
+      if let active = facts.active {
+        let drift = drifts[active] ?? NodeDrift(active, known: files)
+        drifts[active] = drift
+        if !drift.changes.isEmpty {
+          (observed.drifts[name], facts.installedFrom) = (drift, drift.inputs.text)
+        }
+      }
+      if let record = facts.installedFrom, GenerationInputs.isGenerated(record) {
+        observed.generatedNodes.insert(name)
+      }
       facts.installedFrom = facts.installedFrom.map(translate)
       facts.generated = facts.generated.map(translate)
       observed.nodes[name] = .facts(facts)

@@ -20,8 +20,12 @@ struct UpgradeDecision: Sendable {
   private(set) var nodes: [NodeSpec] = []
   /// The releases that they have.
   private(set) var releases: Set<DCOSVersion> = []
-  /// Whether the change has begun: some nodes have it already, or were cut off in its middle.
+  /// Whether the change has passed its gate and backup in an earlier run.
   private(set) var isBegun: Bool
+  /// The node that shows it.
+  private(set) var witness: NodeName?
+  /// Whether a node that changes runs something that dcosforge has not generated.
+  private(set) var changesForeignNodes = false
   /// What changes, with what that means.
   private(set) var changes: [(change: GenerationInputs.Change, verdict: Verdict)] = []
   /// Whether the nodes differ among themselves.
@@ -32,19 +36,21 @@ struct UpgradeDecision: Sendable {
   /// `active` is the release that the node runs, where it says so: in the middle of an upgrade that
   /// may be another than the inputs name. `hasBegun` says that the change is under way although no
   /// node shows it. `canGoBack` says whether surely no master has led with a later release than the
-  /// wanted one.
+  /// wanted one. `generated` are the nodes whose record dcosforge's own installation or upgrade
+  /// wrote.
   init(
     _ installed: [(node: NodeSpec, inputs: String, active: DCOSVersion?)], wanted: String,
-    hasBegun: Bool = false, canGoBack: Bool = false
+    generated: Set<NodeName> = [], hasBegun: Bool = false, canGoBack: Bool = false
   ) {
     isBegun = hasBegun
     let new = GenerationInputs(text: wanted)
     var seen: Set<String> = []
     // How nodes that change differ from what is wanted, without what they keep.
     var ways: Set<Set<GenerationInputs.Change>> = []
+    var (finished, unfinished) = ([NodeSpec](), [NodeSpec]())
     for (node, inputs, active) in installed {
       guard inputs != wanted else {
-        isBegun = true
+        finished.append(node)
         continue
       }
       let old = GenerationInputs(text: inputs)
@@ -53,7 +59,7 @@ struct UpgradeDecision: Sendable {
       }
       guard !differences.allSatisfy({ if case .newNodesOnly = $0.1 { true } else { false } })
       else {
-        isBegun = true
+        finished.append(node)
         changes += differences.filter { seen.insert($0.0.description).inserted }
         continue
       }
@@ -64,13 +70,25 @@ struct UpgradeDecision: Sendable {
           name: "version on \(node.name)", old: active.description, new: to.description)
         changes.append((change, Self.verdict(from: active, to: to, canGoBack)))
       }
-      if Planner.hasBegun(inputs, to: wanted) { isBegun = true }
+      if Planner.hasBegun(inputs, to: wanted) { unfinished.append(node) }
       if seen.insert(inputs).inserted {
         let own = differences.filter { if case .newNodesOnly = $0.1 { false } else { true } }
         if ways.insert(Set(own.map(\.0))).inserted { isMixed = isMixed || nodes.count > 1 }
         changes += differences.filter { seen.insert($0.0.description).inserted }
       }
     }
+    let foreign = nodes.filter { !generated.contains($0.name) }
+    changesForeignNodes = !foreign.isEmpty
+    // Masters go first, so only one of them shows that others may follow without gate and backup.
+    let hasForeignMaster = foreign.contains { $0.role == .master }
+    witness = unfinished.first { $0.role == .master || !hasForeignMaster }?.name
+    if witness == nil, !hasForeignMaster {
+      let changesMasters = nodes.contains { $0.role == .master }
+      witness =
+        finished.first { generated.contains($0.name) && ($0.role == .master || !changesMasters) }?
+        .name
+    }
+    if witness != nil { isBegun = true }
   }
 
   /// What a difference means for nodes that run.

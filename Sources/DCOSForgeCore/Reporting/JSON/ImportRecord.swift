@@ -19,15 +19,20 @@ package struct ImportRecord: Encodable, Sendable {
   var nodes: [Node]
   var files: [String]
   var warnings: [String]
+  /// What an import into existing files has changed in them.
+  var changes: [String]?
 
-  package init(_ spec: ClusterSpec, _ found: ImportedCluster, files: [String]) {
+  package init(
+    _ spec: ClusterSpec, _ found: ImportedCluster, files: [String], changes: [String]? = nil
+  ) {
+    self.changes = changes
     cluster = spec.name
     version = "\(spec.dcos.version)"
     variant = (spec.imported?.variant ?? .open).rawValue
     nodes = spec.nodes.map {
       Node(
         name: "\($0.name)", role: $0.role.rawValue, address: "\($0.address)",
-        attributes: $0.attributes, unreachable: found.unreachable[$0.name]?.description)
+        attributes: $0.attributes, unreachable: found.unreachable[$0.address]?.description)
     }
     self.files = files
     warnings = ImportText(spec, found).warnings

@@ -51,6 +51,10 @@ package struct StatusRecord: Codable, Sendable {
   package var cause: Cause?
   /// What the loss of one host would do; absent unless there are several and all answered.
   package var survival: String?
+  /// What was changed on nodes outside dcosforge; absent without any.
+  package var drift: [Drift]?
+  /// The addresses of agents that Mesos has and the cluster file lacks; absent without any.
+  package var unlistedAgents: [String]?
   /// The nodes: masters, agents, bootstrap.
   package var nodes: [Node]
 
@@ -60,6 +64,8 @@ package struct StatusRecord: Codable, Sendable {
     self.time = time
     verdict = health.verdict.rawValue
     survival = health.survival
+    drift = health.drift.isEmpty ? nil : health.drift
+    unlistedAgents = health.unlistedAgents.isEmpty ? nil : health.unlistedAgents
     cause = health.firstCause.map { cause in
       Cause(
         node: cause.node.description, component: cause.component.rawValue,

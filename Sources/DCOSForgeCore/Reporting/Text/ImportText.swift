@@ -1,4 +1,5 @@
 package import DCOSForgeCore
+import ForgeConfiguration
 import ForgeDCOS
 package import ForgeModel
 import ForgeSupport
@@ -15,26 +16,30 @@ package struct ImportText: Sendable {
 
   package var lines: [String] {
     var table = Table(header: ["NODE", "ROLE", "ADDRESS", "ATTRIBUTES", "SSH"])
-    for node in spec.nodes {
-      let error = cluster.unreachable[node.name]
+    let found = Set(cluster.file.nodes.map(\.address))
+    for node in spec.members {
+      let error = cluster.unreachable[node.address]
       table.add([
         "\(node.name)", node.role.rawValue, "\(node.address)",
         node.attributes.isEmpty ? "-" : node.attributes.joined(separator: ";"),
-        error.map { "unreachable: \($0.observed.isEmpty ? $0.summary : $0.observed)" } ?? "ok",
+        error.map { "unreachable: \($0.observed.isEmpty ? $0.summary : $0.observed)" }
+          ?? (found.contains(node.address) ? "ok" : "not listed by the cluster"),
       ])
     }
     return table.lines + ["", "Imported \(spec.summary); DC/OS \(spec.dcos.version)."]
   }
 
   package var warnings: [String] {
-    var warnings = cluster.warnings
+    var warnings = cluster.warnings.map(\.printable)
     if let unsupported = spec.unsupported {
       warnings.insert("\(unsupported.summary): \(unsupported.advice)", at: 0)
     }
-    if !cluster.unreachable.isEmpty {
-      warnings.append(
-        "\(cluster.unreachable.count.of("node")) could not be inspected; for nodes in a private "
-          + "network, import again with --jump HOST --force")
+    if let first = cluster.unreachable.min(by: { $0.key < $1.key })?.value {
+      let advice =
+        first.code == .nodeSilent && spec.imported?.login.jumpHost == nil
+        ? "for nodes in a private network, import again with --jump HOST --force"
+        : [first.summary, first.advice].filter { !$0.isEmpty }.joined(separator: ": ")
+      warnings.append("\(cluster.unreachable.count.of("node")) could not be inspected; \(advice)")
     }
     return warnings
   }

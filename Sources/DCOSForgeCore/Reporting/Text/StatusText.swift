@@ -3,6 +3,7 @@ import ForgeSupport
 package import ForgeModel
 package import ForgeHealth
 import ForgeDCOS
+import ForgePlanning
 
 /// A cluster's state in words: the nodes, the matrix of checks, the ensemble, and where to look
 /// first.
@@ -20,7 +21,7 @@ package struct StatusText: Sendable {
 
   package var lines: [String] {
     let whole = [ensemble, health.survival].compactMap(\.self)
-    return nodeTable + [""] + matrix + whole + mixture + causes + [
+    return nodeTable + [""] + matrix + whole + mixture + drift + causes + [
       "\(spec.name) is \(health.summary)"
     ]
   }
@@ -83,10 +84,22 @@ package struct StatusText: Sendable {
     let wanted = spec.dcos.version.description
     let isAsWanted = nodes.keys.allSatisfy { $0.hasPrefix("\(wanted) ") }
     guard nodes.count > 1 || !isAsWanted else { return [] }
-    return ["DC/OS version or configuration mismatch; run `dcosforge up`:"]
+    let command = health.drift.isEmpty && spec.imported == nil ? "up" : "plan"
+    return ["DC/OS version or configuration mismatch; run `dcosforge \(command)`:"]
       + nodes.sorted { $0.key < $1.key }.map { release, nodes in
         "  \(release): \(nodes.map(\.node.description).joined(separator: ", "))"
       } + (isAsWanted ? [] : ["  \(wanted): in the cluster file"])
+  }
+
+  /// What was changed outside dcosforge.
+  private var drift: [String] {
+    var lines = Self.short(
+      health.drift.flatMap { drift in drift.changes.map { "  \($0) on \(drift.nodes.brief)" } })
+    if !health.unlistedAgents.isEmpty {
+      lines.append("  agents that the cluster file lacks: \(health.unlistedAgents.brief)")
+    }
+    return lines.isEmpty
+      ? [] : ["drift: changed outside dcosforge; to keep it, \(spec.driftAdvice):"] + lines
   }
 
   /// What is not well: the cause first, then what else stands for itself, then what waits.

@@ -24,27 +24,8 @@ package enum OpenSSH {
 
   // MARK: ssh_config
 
-  /// The login for the other nodes: with what the ssh_config sets for this host alone.
-  ///
-  /// Mesos knows nodes by address, so the settings of an alias would not apply to them.
-  package static func generalized(_ login: OperatorLogin) async throws(ForgeError) -> OperatorLogin
-  {
-    var common = login
-    common.host = ""
-    guard IPv4Address(login.host) == nil else { return common }
-    let (own, others) = (try await settings(of: login), try await settings(of: login.at("0.0.0.0")))
-    func particular(_ name: String) -> String? {
-      own[name]?.first { others[name]?.contains($0) != true }
-    }
-    common.user = login.user ?? particular("user")
-    common.port = login.port ?? particular("port").flatMap { Int($0) }
-    common.identityFile = login.identityFile ?? particular("identityfile")
-    common.jumpHost = login.jumpHost ?? particular("proxyjump")?.filter { !"[]".contains($0) }
-    return common
-  }
-
   /// `ssh -G`, by lower-case keyword.
-  private static func settings(
+  static func settings(
     of login: OperatorLogin
   ) async throws(ForgeError) -> [String: [String]] {
     let result = try await run(["-G"] + login.arguments)
@@ -136,26 +117,46 @@ package enum OpenSSH {
       .configuration, "ssh not found in PATH", advice: "apt-get install openssh-client")
   }
 
+  /// Whether the connection ended before the node had answered: sshd dropped it, or the jump host
+  /// or ProxyCommand failed.
+  static func isDrop(_ said: some StringProtocol) -> Bool {
+    said.contains("exchange_identification") || said.contains("Connection closed by UNKNOWN")
+  }
+
+  /// The lines of `ssh` that say more than that a connection ended.
+  static func causes(in said: String) -> [Substring] {
+    said.split(whereSeparator: \.isNewline).filter { line in
+      !isDrop(line)
+        && !["Connection closed by", "Connection reset by", "Warning: ", "banner exchange"]
+          .contains { line.hasPrefix($0) }
+    }
+  }
+
   /// Why a command has no result, from what `ssh` said; `said` is nil if the command had started.
   static func error(_ said: String?, _ endpoint: NodeEndpoint) -> ForgeError {
     guard let said else { return SSHErrors.lost(endpoint, SSHFault(code: 0, text: "ssh exited")) }
     let words = (endpoint.login?.arguments ?? []).filter { $0 != "--" }
     let ssh = "`ssh \(words.joined(separator: " ")) true`"
+    let causes = causes(in: said)
+    // The node itself has not answered.
+    let place = isDrop(said) ? "the jump host of \(endpoint.place)" : endpoint.place
     var error = SSHErrors.unreachable(
-      endpoint.node, "cannot connect to \(endpoint.place)", observed: SSHErrors.oneLine(said),
+      endpoint.node, "cannot connect to \(endpoint.place)",
+      observed: SSHErrors.oneLine(causes.isEmpty ? said : causes.joined(separator: "\n")),
       advice: "\(ssh) must succeed without prompting",
       code: said.contains("Connection refused") ? .sshdStopped : .nodeSilent)
     if said.contains("HOST IDENTIFICATION HAS CHANGED") {
-      error.summary = "the host key of \(endpoint.place) does not match known_hosts"
+      error.summary = "the host key of \(place) does not match known_hosts"
       error.advice = "find out why it changed before you continue; \(ssh) shows both keys"
       (error.code, error.disposition) = (.hostKeyChanged, .final)
     } else if said.contains("Host key verification failed") {
-      error.summary = "the host key of \(endpoint.place), or of its jump host, is not known"
+      error.summary = "the host key of \(place) is not known"
       error.advice = "run \(ssh) and verify the fingerprint"
       (error.code, error.disposition) = (.hostKeyUnknown, .final)
     } else if said.contains("Permission denied") || said.contains("authentication failures") {
-      error.summary = "login at \(endpoint.place) was refused"
+      error.summary = "login at \(place) was refused"
       error.advice += "; a key with a passphrase needs ssh-add"
+      if isDrop(said) { error.advice += ", and so does a key given with -i, for a jump host" }
       error.code = .loginRefused
     }
     return error

@@ -6,84 +6,182 @@ import Subprocess
 /// One node through OpenSSH: a process for each command, over one multiplexed login.
 final class OpenSSHConnection: CommandChannel {
   let endpoint: NodeEndpoint
-  private let arguments: [String]
-  private let failure = Locked<ForgeError?>(nil)
+  private let login: [String]
+  private let sharing: [String]
+  private let connectTimeout: Duration
+  private let queue: LoginQueue
+  private let state = Locked((failure: ForgeError?.none, hasLoggedIn: false))
 
   /// How long a hang-up may take.
   private static let hangUpTimeout = Duration.seconds(2)
+  /// For a login that sshd drops.
+  private static let attempts = 8
 
-  init(_ endpoint: NodeEndpoint, socketsIn directory: String, connectTimeout: Duration) {
+  init(
+    _ endpoint: NodeEndpoint, socketsIn directory: String, connectTimeout: Duration,
+    queue: LoginQueue
+  ) {
     self.endpoint = endpoint
-    let login = endpoint.login?.arguments ?? ["--", "\(endpoint.address)"]
-    let name = SHA256Sum(hashing: Array(login.joined(separator: "\0").utf8)).description.prefix(16)
-    let settings = [
-      "ControlMaster=auto", "ControlPath=\(directory)/\(name)-node", "ControlPersist=15",
-      "ConnectTimeout=\(connectTimeout.wholeSeconds + 1)", "ServerAliveInterval=10",
-      "ServerAliveCountMax=6",
-    ]
-    arguments = OpenSSH.options(settings) + login
+    self.connectTimeout = connectTimeout
+    self.queue = queue
+    let target = endpoint.login?.arguments ?? ["--", "\(endpoint.address)"]
+    let name = SHA256Sum(hashing: Array(target.joined(separator: "\0").utf8)).description.prefix(16)
+    sharing = ["ControlMaster=auto", "ControlPath=\(directory)/\(name)-node", "ControlPersist=15"]
+      .flatMap { ["-o", $0] }
+    login =
+      OpenSSH.options([
+        "ConnectTimeout=\(connectTimeout.wholeSeconds + 1)", "ServerAliveInterval=10",
+        "ServerAliveCountMax=6",
+      ]) + target
   }
 
   /// The login ends by itself once it is idle.
-  func close() async { failure.withLock { $0 = $0 ?? SSHErrors.closed(endpoint) } }
+  func close() async { state.withLock { $0.failure = $0.failure ?? SSHErrors.closed(endpoint) } }
 
+  /// The request's timeout begins when the command starts.
   func perform(
     _ request: CommandRequest, input: InputReader?, output: OutputHandler?
   ) async throws(ForgeError) -> CommandOutcome {
-    if let failure = failure.withLock({ $0 }) { throw failure }
-    if Task.isCancelled { throw SSHErrors.cancelled(endpoint) }
+    do throws(ForgeError) {
+      return try await logInAndRun(request, input, output)
+    } catch {
+      if error.category == .unreachable { state.withLock { $0.failure = error } }
+      throw error
+    }
+  }
+
+  /// The input is read only once the command has started, so that a login can be repeated.
+  private func logInAndRun(
+    _ request: CommandRequest, _ input: InputReader?, _ output: OutputHandler?
+  ) async throws(ForgeError) -> CommandOutcome {
+    let began = ContinuousClock.now
+    var attempt = 1
+    while true {
+      if let failure = state.withLock(\.failure) { throw failure }
+      var delay = CommandResult.Delay()
+      let command = try await run(request, sharing, input, output) { delay.queue = .now - began }
+      if var outcome = try command.result?.get() {
+        delay.login = command.loginTime
+        outcome.delay = delay
+        return outcome
+      }
+      guard let said = command.diagnostics, said.isEmpty || OpenSSH.isDrop(said) else {
+        throw OpenSSH.error(command.diagnostics, endpoint)
+      }
+      // With ControlPersist, ssh discards what its jump host or ProxyCommand says. From 9.5 on it
+      // reports the drop itself only at level INFO.
+      let verbose = ["-S", "none", "-o", "LogLevel=INFO"]
+      let probe = try await run(
+        .framing("true", timeout: connectTimeout), verbose, nil, nil)
+      if let cause = probe.diagnostics, !OpenSSH.causes(in: cause).isEmpty {
+        throw OpenSSH.error(cause, endpoint)
+      }
+      guard attempt < Self.attempts else {
+        throw OpenSSH.error(probe.diagnostics ?? said, endpoint)
+      }
+      await queue.noteDrop()
+      try? await Task.sleep(for: .milliseconds(Int.random(in: 50...250) * attempt))
+      attempt += 1
+    }
+  }
+
+  /// Runs `ssh` once; the command has no result if `ssh` itself failed.
+  private func run(
+    _ request: CommandRequest, _ options: [String], _ input: InputReader?, _ output: OutputHandler?,
+    starting: () -> Void = {}
+  ) async throws(ForgeError) -> FramedCommand {
     var platform = OpenSSH.platformOptions
     // Cancellation must leave time for the hang-up; SIGCONT does nothing.
     platform.teardownSequence = [
       .send(signal: .resume, allowedDurationToNextStep: Self.hangUpTimeout * 2)
     ]
     var command = FramedCommand(request, endpoint: endpoint)
+    var slot = Slot(queue, patience: request.isControl ? nil : await queue.enter())
+    starting()
     do {
-      _ = try await Subprocess.run(
-        .name("ssh"),
-        arguments: Arguments(arguments + [String(decoding: request.line, as: UTF8.self)]),
-        platformOptions: platform, input: .inputWriter, output: .sequence, error: .sequence
-      ) { process in await drive(process, &command, input, output) }
-    } catch {
-      if command.result == nil {
-        throw Task.isCancelled ? SSHErrors.cancelled(endpoint) : OpenSSH.error(starting: error)
+      try Task.checkCancellation()
+      let words = options + login + [String(decoding: request.line, as: UTF8.self)]
+      let end = try await Subprocess.run(
+        .name("ssh"), arguments: Arguments(words), platformOptions: platform, input: .inputWriter,
+        output: .sequence, error: .sequence
+      ) { process in await drive(process, &command, &slot, input, output) }
+      // 255 is the status of ssh's own errors.
+      if command.result == nil, case .exited(let status) = end.terminationStatus, status != 255 {
+        command.result = .failure(SSHErrors.endUnknown(endpoint, observed: command.complaint))
       }
+    } catch {
+      let cause = Task.isCancelled ? SSHErrors.cancelled(endpoint) : OpenSSH.error(starting: error)
+      command.result = command.result ?? .failure(cause)
     }
-    let result = command.result ?? .failure(OpenSSH.error(command.diagnostics, endpoint))
-    if case .failure(let error) = result, error.category == .unreachable {
-      failure.withLock { $0 = error }
+    await slot.release()
+    return command
+  }
+
+  /// A place in the ``LoginQueue``.
+  private struct Slot {
+    private let queue: LoginQueue
+    /// Nil once it is released.
+    private(set) var patience: Duration?
+    let taken = ContinuousClock.now
+
+    init(_ queue: LoginQueue, patience: Duration?) {
+      self.queue = queue
+      self.patience = patience
     }
-    return try result.get()
+
+    mutating func release() async {
+      if patience.take() != nil { await queue.leave() }
+    }
   }
 
   private enum Event: Sendable {
     /// The reader goes on once it is resumed, which bounds memory.
     case printed(OutputChunk, resume: AsyncStream<Void>.Continuation)
-    case streamEnded, needsInput, timedOut
+    case streamEnded, needsInput, loginIsSlow, loginTimedOut, timedOut
   }
 
   private func drive(
     _ process: Execution<CustomWriteInput, SequenceOutput, SequenceOutput>,
-    _ command: inout FramedCommand, _ input: InputReader?, _ output: OutputHandler?
+    _ command: inout FramedCommand, _ slot: inout Slot, _ input: InputReader?,
+    _ output: OutputHandler?
   ) async {
     let (events, sink) = AsyncStream<Event>.makeStream()
     let timeout = command.request.timeout
+    // Over a login that stands, only a busy node starts late.
+    let loginTimeout =
+      command.request.isControl
+      ? timeout : max(connectTimeout, state.withLock(\.hasLoggedIn) ? timeout : .zero)
+    let patience = min(slot.patience ?? loginTimeout, loginTimeout)
     await withDiscardingTaskGroup { group in
       group.addTask { await Self.read(process.standardOutput, as: { .standardOutput($0) }, sink) }
       group.addTask { await Self.read(process.standardError, as: { .standardError($0) }, sink) }
-      group.addTask { if (try? await Task.sleep(for: timeout)) != nil { sink.yield(.timedOut) } }
-      sink.yield(.needsInput)
-      var openStreams = 2
+      group.addTask {
+        await Self.send(.loginIsSlow, after: patience, sink)
+        await Self.send(.loginTimedOut, after: loginTimeout - patience, sink)
+      }
+      var (openStreams, hasStarted) = (2, false)
       do throws(ForgeError) {
         for await event in events {
           switch event {
           case .printed(let chunk, let resume):
-            if let body = try command.take(chunk) { try await output?(body) }
+            let body = try command.take(chunk)
+            if !hasStarted, command.processID != nil {
+              (hasStarted, command.loginTime) = (true, .now - slot.taken)
+              sink.yield(.needsInput)
+              group.addTask { await Self.send(.timedOut, after: timeout, sink) }
+              await noteStart(after: command.loginTime)
+              await slot.release()
+            }
+            if let body { try await output?(body) }
             resume.yield()
           case .needsInput:
             let chunk = try input?.next() ?? InputChunk(bytes: [], isLast: true)
             group.addTask { await Self.write(chunk, to: process.standardInputWriter, sink) }
           case .streamEnded: openStreams -= 1
+          case .loginIsSlow: await slot.release()
+          case .loginTimedOut:
+            if hasStarted { break }
+            throw SSHErrors.connectTimedOut(endpoint, loginTimeout, during: "connecting")
           case .timedOut: throw SSHErrors.timedOut(endpoint, timeout, tail: command.tail)
           }
           if command.result != nil || openStreams == 0 { break }
@@ -94,9 +192,24 @@ final class OpenSSHConnection: CommandChannel {
         await hangUp(command)
       }
       // A child of the command may keep the streams open.
-      try? process.send(signal: .terminate)
+      if openStreams > 0 { try? process.send(signal: .terminate) }
       group.cancelAll()
     }
+  }
+
+  private func noteStart(after time: Duration) async {
+    let isFirst = state.withLock { state in
+      defer { state.hasLoggedIn = true }
+      return !state.hasLoggedIn
+    }
+    guard isFirst else { return }
+    await queue.noteLogin(taking: time, throughJumpHost: endpoint.login?.jumpHost != nil)
+  }
+
+  private static func send(
+    _ event: Event, after time: Duration, _ sink: AsyncStream<Event>.Continuation
+  ) async {
+    if (try? await Task.sleep(for: time)) != nil { sink.yield(event) }
   }
 
   private static func read(
@@ -127,65 +240,21 @@ final class OpenSSHConnection: CommandChannel {
       let line = try? RemoteCommand.hangUp(
         group: group, sudo: command.request.isPrivileged ? endpoint.sudo : "")
     else { return }
-    let nonce = RemoteCommand.nonce()
-    guard let framed = try? RemoteCommand.framed(line, nonce: nonce) else { return }
-    let request = CommandRequest(
-      line: Array(framed.utf8), nonce: nonce, limit: 1 << 16, isControl: true,
-      timeout: Self.hangUpTimeout)
+    guard var request = try? CommandRequest.framing(line, timeout: Self.hangUpTimeout) else {
+      return
+    }
+    request.isControl = true
     // No child: the caller may be canceled.
-    await Task { _ = try? await perform(request, input: nil, output: nil) }.value
+    await Task { [request] in _ = try? await run(request, sharing, nil, nil) }.value
   }
 }
 
-/// The output of a command so far.
-private struct FramedCommand {
-  let request: CommandRequest
-  var result: Result<CommandOutcome, ForgeError>?
-  private let endpoint: NodeEndpoint
-  private var frames: (output: FrameReader, error: FrameReader)
-  private var kept: (output: [UInt8], error: [UInt8]) = ([], [])
-  private var recent: [UInt8] = []
-  private var count = 0
-
-  init(_ request: CommandRequest, endpoint: NodeEndpoint) {
-    self.request = request
-    self.endpoint = endpoint
-    frames = (FrameReader(nonce: request.nonce), FrameReader(nonce: request.nonce))
-  }
-
-  var processID: Int32? { frames.output.processID }
-
-  /// The end of what the command printed, where that may be shown.
-  var tail: String { SSHErrors.oneLine(String(decoding: recent, as: UTF8.self)) }
-
-  /// What `ssh` said before the command started; nil once it has.
-  var diagnostics: String? {
-    processID == nil ? String(decoding: frames.error.noise, as: UTF8.self) : nil
-  }
-
-  /// The part of a chunk that belongs to the command.
-  mutating func take(_ chunk: OutputChunk) throws(ForgeError) -> OutputChunk? {
-    let (body, isError): ([UInt8], Bool)
-    switch chunk {
-    case .standardOutput(let bytes):
-      (body, isError) = (frames.output.feed(bytes), false)
-      count += bytes.count
-    case .standardError(let bytes):
-      (body, isError) = (frames.error.feed(bytes), true)
-      count += bytes.count
-    }
-    if let limit = request.limit, count > limit { throw .tooMuchOutput(limit, on: endpoint.node) }
-    if request.collects {
-      if isError { kept.error += body } else { kept.output += body }
-    }
-    // The standard output of a task may hold secrets.
-    if request.quotesEnd || isError { recent = (recent + body.suffix(400)).suffix(400) }
-    if frames.output.hasEnded, frames.error.hasEnded, let status = frames.output.status {
-      result = .success(
-        CommandOutcome(
-          status: RemoteCommand.status(status), standardOutput: kept.output,
-          standardError: kept.error))
-    }
-    return body.isEmpty ? nil : isError ? .standardError(body) : .standardOutput(body)
+extension CommandRequest {
+  /// A short command of our own.
+  fileprivate static func framing(_ line: String, timeout: Duration) throws(ForgeError) -> Self {
+    let nonce = RemoteCommand.nonce()
+    return CommandRequest(
+      line: Array(try RemoteCommand.framed(line, nonce: nonce).utf8), nonce: nonce, limit: 1 << 16,
+      timeout: timeout)
   }
 }

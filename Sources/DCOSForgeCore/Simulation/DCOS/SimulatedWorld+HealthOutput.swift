@@ -85,7 +85,7 @@ extension SimulatedWorld {
     let time = VirtualClock.calendarStart + now.sinceStart.wholeMilliseconds + jump
     return Self.printed(
       HealthReport.text(
-        cache.value(of: account) { account.text },
+        cache.value(of: account) { account.text } + (drift(on: node)?.text ?? ""),
         account.hides(HealthReport.TimeRecord.kind) ? nil : .init(began: time, ended: time)))
   }
 

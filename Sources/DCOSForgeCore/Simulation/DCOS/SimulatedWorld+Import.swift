@@ -11,15 +11,34 @@ extension SimulatedWorld {
     if node.installedRole == .master, ensemble.firstComplete != nil {
       about.clusterID = "simulated"
     }
-    return Self.printed(NodeDescription.text(about, installation(of: node), files: node.genconf))
+    return Self.printed(NodeDescription.text(about, installation(of: node), active(on: node)))
   }
 
-  mutating func claim(_ claim: String, inputs: String, on disk: String) {
-    guard let node = machines[disk], node.claim ?? claim == claim else { return }
-    machines[disk]?.claim = claim
-    if !inputs.isEmpty, !node.hasRecord {
-      machines[disk]?.installedFrom = inputs
+  private func active(on node: SimulatedNode) -> ActiveConfiguration {
+    var active = ActiveConfiguration()
+    let installation = installation(of: node)
+    active.files = node.genconf
+    active.record.release = installation.release ?? ""
+    active.record.id = installation.configuration ?? ""
+    active.record.inputs = installedFrom(node) ?? ""
+    guard node.hasRecord else { return active }
+    active.record.recordedID = node.staleRecord == nil ? active.record.id : "dcos-config--setup_0"
+    return active
+  }
+
+  /// What a node prints whose record may not hold.
+  func drift(on node: SimulatedNode) -> ActiveConfiguration? {
+    node.staleRecord == nil || node.unfinishedChange != nil ? nil : active(on: node)
+  }
+
+  mutating func claim(_ adoption: Adoption, on disk: String) {
+    guard let node = machines[disk], [adoption.claim, adoption.oldClaim].contains(node.claim ?? "")
+    else { return }
+    machines[disk]?.claim = adoption.claim
+    if !adoption.inputs.isEmpty, installedFrom(node) ?? "" == adoption.oldInputs {
+      machines[disk]?.installedFrom = adoption.inputs
       machines[disk]?.hasRecord = true
+      machines[disk]?.staleRecord = nil
     }
     change(.changed(node.name, "claim"))
   }

@@ -75,6 +75,7 @@ extension SimulatedWorld {
     if leads, elected?.isRecovered == true {
       let inactive = listed.count { !isActive($0) }
       metrics += #""registrar/state_fetch_ms":12.2,"master/slaves_inactive":\#(inactive),"#
+      metrics += #""master/slaves_active":\#(listed.count - inactive),"#
     }
     metrics += #""registrar/log/recovered":\#(elected == nil || hasEmptyReplica(node) ? 0 : 1)"#
     return HTTPReading(url: url, text: "{\(metrics)}")

@@ -150,7 +150,7 @@ extension SimulatedWorld {
   /// What a node says that it was installed from.
   func installedFrom(_ node: SimulatedNode) -> String? {
     guard node.hasRecord else { return nil }
-    return node.unfinishedChange.map { "\(node.installedFrom ?? "")\nunfinished \($0)" }
-      ?? node.installedFrom
+    let record = node.staleRecord ?? node.installedFrom
+    return node.unfinishedChange.map { "\(record ?? "")\nunfinished \($0)" } ?? record
   }
 }

@@ -26,7 +26,7 @@ package struct SimulatedNode: Sendable {
     var installer: SHA256Sum
     /// The masters that its configuration names.
     var masters: [IPv4Address]
-    /// As ``NodeDescription/files``.
+    /// As ``ActiveConfiguration/files``.
     var genconf: [String: [UInt8]] = [:]
   }
 
@@ -95,6 +95,8 @@ package struct SimulatedNode: Sendable {
   package internal(set) var installedFrom: String?
   /// Whether dcosforge has recorded that on the node.
   var hasRecord = true
+  /// The record, once DC/OS was changed outside dcosforge.
+  var staleRecord: String?
   /// The configuration that DC/OS has installed.
   var genconf: [String: [UInt8]] = [:]
   package internal(set) var data = SimulatedData()

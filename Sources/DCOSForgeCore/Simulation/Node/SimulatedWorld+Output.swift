@@ -60,8 +60,8 @@ extension SimulatedWorld {
     case .resetZooKeeper: return Self.printed(MaintenanceReport(detail: "previous data kept").text)
     case .repairMesos(let repair): return repairedMesos(repair, node)
     case .describe: return description(of: node)
-    case .claim(let claim, _):
-      let other = node.claim == claim ? nil : node.claim
+    case .claim(let adoption):
+      let other = node.claim == adoption.claim ? nil : node.claim
       return Self.printed(other.map(AuthorizeReport.text) ?? AuthorizeReport.text(isNew: true))
     case .inspectServed(let url): return inspection(of: url, by: node)
     case .readQuorum(let masters): return quorum(masters, node)
@@ -136,6 +136,7 @@ extension SimulatedWorld {
         ? nil : node.generated?.installer)
     facts.release = DCOSVersion(release(of: node))
     if request.isExisting { facts.machine = .init(id: node.disk, claim: node.claim ?? "") }
+    facts.active = drift(on: node)
     facts.master = master(node)
     facts.scripts = node.scripts
     return facts

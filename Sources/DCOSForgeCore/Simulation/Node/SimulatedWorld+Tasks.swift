@@ -33,7 +33,7 @@ extension SimulatedWorld {
     case stepClock
     case resetZooKeeper
     case authorize([UInt8])
-    case claim(String, inputs: String = "")
+    case claim(Adoption)
   }
 
   /// What a task can wait for on its node.
@@ -107,7 +107,7 @@ extension SimulatedWorld {
     case .setUpDisks(let setup): course.steps = [.work(.seconds(3), .mount(setup.disks))]
     case .stepClock: course.steps = [.work(.seconds(1), .stepClock)]
     case .resetZooKeeper: course.steps = [.work(.seconds(3), .resetZooKeeper)]
-    case .claim(let claim, let inputs): course.steps = [.work(.zero, .claim(claim, inputs: inputs))]
+    case .claim(let adoption): course.steps = [.work(.zero, .claim(adoption))]
     case .callMesos(let call, _):
       if ensemble.mesosLeader == nil || strike(where: { $0 == .callRefused }) == nil {
         course.steps = [.work(.seconds(1), .callMesos(call))]
@@ -116,7 +116,9 @@ extension SimulatedWorld {
       if node.dcos == .absent { course.steps = [.work(drawn(timings.seal, disk), .seal)] }
     case .authorize(let line, _, let claim):
       guard claim == nil || node.claim == nil || node.claim == claim else { break }
-      if let claim, node.claim == nil { course.steps = [.work(.zero, .claim(claim))] }
+      if let claim, node.claim == nil {
+        course.steps = [.work(.zero, .claim(Adoption(claim: claim)))]
+      }
       if let key = HostKey.publicKey(inLine: line), !node.authorizedKeys.contains(key) {
         course.steps.append(.work(.milliseconds(100), .authorize(key)))
       }
@@ -141,6 +143,7 @@ extension SimulatedWorld {
     case .reported: machines[disk]?.notedTasks = ""
     case .end:
       machines[disk]?.unfinishedChange = nil
+      machines[disk]?.staleRecord = nil
       machines[disk]?.notedTasks = ""
       machines[disk]?.installedFrom = wanted.inputs
     }
@@ -275,7 +278,7 @@ extension SimulatedWorld {
     case .authorize(let key):
       machines[disk]?.authorizedKeys.append(key)
       change(.changed(node.name, "authorized keys"))
-    case .claim(let name, let inputs): claim(name, inputs: inputs, on: disk)
+    case .claim(let adoption): claim(adoption, on: disk)
     }
   }
 

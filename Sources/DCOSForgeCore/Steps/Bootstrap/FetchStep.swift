@@ -7,7 +7,7 @@ struct FetchStep: Step {
   let node: NodeSpec
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
-    let url = context.spec.bootstrapURL
+    let url = context.blueprint.wanted.bootstrapURL
     let result = try await context.run(
       .fetchServed(url: url), on: node, timeout: context.limits.preflight)
     let report = try result.reading(with: url) { () throws(ForgeError) in

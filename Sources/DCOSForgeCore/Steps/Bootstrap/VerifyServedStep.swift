@@ -8,7 +8,7 @@ struct VerifyServedStep: Step {
   let installer: StepOutput<SHA256Sum>
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
-    let (url, master) = (context.spec.bootstrapURL, context.spec.nodes(.master)[0])
+    let (url, master) = (context.blueprint.wanted.bootstrapURL, context.spec.nodes(.master)[0])
     guard !url.isEmpty else {
       throw ForgeError(
         .configuration, "there is no bootstrap node to install from", on: context.spec.name,
@@ -17,6 +17,6 @@ struct VerifyServedStep: Step {
     let result = try await context.run(
       .inspectServed(url: url), on: master, timeout: context.limits.preflight)
     installer.set(try ServedInstallation(result, url: url, on: master.name).installer)
-    return .unchanged("\(url) serves the running configuration")
+    return .unchanged("\(context.spec.bootstrapURL) serves the running configuration")
   }
 }

@@ -7,8 +7,10 @@ import ForgeNodeProtocol
 import ForgePlanning
 
 /// Verifies that an upgrade may start: the cluster is healthy, Marathon has no deployment in
-/// progress, and no agent is deactivated.
+/// progress, and no agent is deactivated or missing from the cluster file.
 struct UpgradeGateStep: Step {
+  let leaving: Set<IPv4Address>
+
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
     let (spec, reader) = (context.spec, context.healthReader())
     return try await context.wait(timeout: refusal("unhealthy", "", on: spec.name)) {
@@ -43,6 +45,12 @@ struct UpgradeGateStep: Step {
       // Past this gate every deactivated agent is the upgrade's own, and it reactivates them all.
       let list = try await context.mesos.agents(via: context.spec.nodes(.master)[0])
       guard let agents = list.agents else { return pending(list.source, on: "Mesos") }
+      let unlisted = list.unlisted(in: context.spec, leaving: leaving)
+      if !context.blueprint.wanted.acceptsRisk,
+        let error = context.spec.refusal(ofUnlisted: unlisted)
+      {
+        return .failed(error)
+      }
       return agents.first(where: \.isDeactivated).map {
         pending("\($0.hostname) is deactivated and gets no tasks", on: "Mesos")
       }
@@ -53,15 +61,10 @@ struct UpgradeGateStep: Step {
 
   /// A node that was unreachable during planning and is in the middle of the same upgrade.
   private func nodeWithInterruptedUpgrade(_ context: StepContext) async -> NodeName? {
-    let members = context.spec.members
-    let records = await context.connections.onEach(members) {
-      (node) async throws(ForgeError) in try await context.facts(of: node).installedFrom
+    let facts = await context.connections.onEach(context.spec.members) {
+      (node) async throws(ForgeError) in try await context.facts(of: node)
     }
-    let inputs = context.blueprint.generation.inputs
-    return members.map(\.name).first { name in
-      guard case .success(let installed?)? = records[name] else { return false }
-      return Planner.hasBegun(installed, to: inputs)
-    }
+    return context.blueprint.witnessOfUpgrade(among: facts.compactMapValues { try? $0.get() })
   }
 
   private func refusal(_ state: String, _ observed: String, on subject: String) -> ForgeError {

@@ -130,7 +130,8 @@ import Testing
     var about = NodeDescription.Record(hostname: "", address: "")
     for (packages, fits) in [("mesos--1\ndcos-config--setup_2", true), ("mesos--2", false)] {
       about.packages = packages
-      let text = NodeDescription.text(about, InstallationRecord(state: "absent"), files: [:])
+      let text = NodeDescription.text(
+        about, InstallationRecord(state: "absent"), ActiveConfiguration())
       let own = try NodeDescription(CommandResult(status: .exited(0), standardOutput: text), on: "")
       #expect(archive.hasVersion(of: own) == fits)
     }

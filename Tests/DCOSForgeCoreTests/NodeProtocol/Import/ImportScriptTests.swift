@@ -49,8 +49,9 @@ import Testing
   @Test func theConfigurationComesBackAsTheInstallerWouldReadIt() async throws {
     let own = try NodeDescription(try await run(.describe), on: "")
     #expect(own.dcos == .installed(.master) && own.address == Samples.address("10.1.1.49"))
-    #expect(own.version == DCOSVersion(2, 3, 0) && own.about.isEnterprise && !own.about.hasRecord)
-    let genconf = try RecoveredGenconf(own.files, of: "")
+    #expect(
+      own.active.version == DCOSVersion(2, 3, 0) && own.about.isEnterprise && !own.about.hasRecord)
+    let genconf = try RecoveredGenconf(own.active.files, of: "")
     #expect(
       String(decoding: genconf.config, as: UTF8.self) == """
         cluster_name: "Z\\xFCrich 1"
@@ -67,13 +68,77 @@ import Testing
     #expect(genconf.masters.map(\.description) == ["10.1.1.49", "10.1.1.50"])
   }
 
-  @Test func aClaimIsWrittenOnceAndNeverReplaced() async throws {
-    #expect(try AuthorizeReport(try await run(.claim("a", inputs: "x 1")), on: name).isNew)
-    #expect(try !AuthorizeReport(try await run(.claim("a", inputs: "x 2")), on: name).isNew)
-    #expect(try AuthorizeReport(try await run(.claim("b", inputs: "x 3")), on: name).other == "a")
+  private func claim(_ adoption: Adoption) async throws -> AuthorizeReport {
+    try AuthorizeReport(try await run(.claim(adoption)), on: name)
+  }
+
+  @Test func onlyWhatWasInspectedIsReplaced() async throws {
+    #expect(try await claim(Adoption(claim: "a", inputs: "x 1")).isNew)
+    #expect(try await !claim(Adoption(claim: "a", inputs: "x 2")).isNew)
+    var other = Adoption(claim: "b", inputs: "x 3")
+    #expect(try await claim(other).other == "a")
     #expect(node.read("var/lib/dcosforge/installed") == "x 1\n")
+    (other.oldClaim, other.oldInputs, other.id) = ("a", "x 1", "id")
+    #expect(try await claim(other).isNew)
     let own = try NodeDescription(try await run(.describe), on: "")
-    #expect(own.about.claim == "a" && own.about.hasRecord)
+    #expect(own.about.claim == "b" && own.about.hasRecord)
+    #expect(own.active.record.inputs == "x 3" && own.active.record.recordedID == "id")
+  }
+
+  @Test(arguments: [
+    ("2.3.0-dev", "ab", false), ("2.3.0-dev", "cd", true), ("2.2.1", "ab", true),
+  ])
+  func aNodePrintsItsConfigurationUnlessTheRecordHolds(
+    release: String, id: String, isPrinted: Bool
+  ) async throws {
+    var adoption = Adoption(claim: "a", inputs: "version \(release)\nx 1")
+    adoption.id = "dcos-config--setup_\(id)"
+    _ = try await claim(adoption)
+    let request = HealthRequest(role: .agent, address: Samples.address("127.0.0.1"), seconds: 1)
+    let output = try await run(.readHealth(request)).standardOutput
+    let active = ActiveConfiguration(NodeReport(reading: output))
+    #expect(active?.files["config"] == (isPrinted ? Array(Self.config.utf8) : nil))
+  }
+
+  /// As `json_prettyprint` in pkgpanda/util.py writes it.
+  @Test(arguments: [("", "onprem"), ("ee", "onprem"), ("", "aws")])
+  func editionAndProviderComeFromTheExpandedConfiguration(variant: String, provider: String)
+    async throws
+  {
+    try node.write("opt/mesosphere/etc/dcos-version.json", #"{"version": "1.11.12"}"#)
+    try node.write(
+      "opt/mesosphere/etc/expanded.config.json",
+      "{\n  \"bootstrap_variant\":\"\(variant)\",\n  \"provider\":\"\(provider)\"\n}")
+    try node.write("etc/mesosphere/roles/\(provider)_master", "")
+    let own = try NodeDescription(try await run(.describe), on: "")
+    #expect(own.dcos == .installed(.master) && own.about.isEnterprise == (variant == "ee"))
+    #expect(own.about.provider == (provider == "aws" ? "aws" : ""))
+  }
+
+  @Test func detectIPRunsInTheEnvironmentOfDCOS() async throws {
+    try node.write("opt/mesosphere/environment", "# Pkgpanda\nOWN=10.1.1.7\n")
+    try node.program("opt/mesosphere/bin/own-address", "echo $OWN")
+    try node.program("opt/mesosphere/bin/detect_ip", "own-address")
+    let own = try NodeDescription(try await run(.describe), on: "")
+    #expect(own.address == Samples.address("10.1.1.7"))
+  }
+
+  @Test func checkProgramsComeWithoutThePackagesOwnFile() async throws {
+    try node.write("opt/mesosphere/active/custom-check-bins/pkginfo.json", "{}")
+    try node.write("opt/mesosphere/active/custom-check-bins/disk", "x")
+    let own = try NodeDescription(try await run(.describe), on: "")
+    #expect(own.active.checkPrograms == ["disk": SHA256Sum(hashing: Array("x".utf8))])
+  }
+
+  @Test func thePasswordOfTheBootstrapURLIsInNoArgumentOrMessage() async throws {
+    try node.program("usr/local/bin/curl", #"echo "$*" >>/var/arguments; exit 7"#)
+    let url = "http://jo:s3cret@10.1.1.8:8080"
+    let result = try await run(.inspectServed(url: url))
+    let error = #expect(throws: ForgeError.self) {
+      try ServedInstallation(result, url: url, on: name)
+    }
+    #expect(error?.summary == "cannot download http://10.1.1.8:8080/dcos_install.sh")
+    #expect(node.read("var/arguments")?.contains("s3cret") == false)
   }
 
   @Test(arguments: [("ab", true), ("cd", false)])

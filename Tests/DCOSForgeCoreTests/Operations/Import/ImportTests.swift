@@ -49,9 +49,12 @@ import Testing
     return wanted
   }
 
-  @discardableResult private func adopt(_ spec: ClusterSpec) throws -> RunReport {
+  @discardableResult private func adopt(
+    _ spec: ClusterSpec, genconf: GenconfFiles? = nil
+  ) throws -> RunReport {
     try Simulation.run(on: cluster) { cluster in
-      let adopt = AdoptImported(spec, keys: keys, context: cluster.context(of: spec))
+      let adopt = AdoptImported(
+        spec, keys: keys, genconf: genconf, context: cluster.context(of: spec))
       return await adopt.run(try await adopt.prepare())
     }.value
   }
@@ -66,6 +69,115 @@ import Testing
     try Simulation.run(on: cluster) {
       try await Up(wanted, context: $0.context(of: wanted.spec)).run()
     }.value
+  }
+
+  private func status(_ wanted: WantedCluster) throws -> ClusterHealth {
+    try Simulation.run(on: cluster) { cluster in
+      var status = Status(wanted.spec, keys: keys, context: cluster.context(of: wanted.spec))
+      status.genconf = { wanted.genconf }
+      return await status.read()
+    }.value
+  }
+
+  /// Gives nodes another search domain, as DC/OS's own upgrade script would.
+  private func changeOutside(
+    _ names: [String] = ["lxzk01", "lxzk02", "lxzk03", "lxb001", "lxb002"]
+  ) {
+    cluster.change { world in
+      for node in names.compactMap({ world.node(Samples.name($0)) }) {
+        if node.hasRecord { world.machines[node.disk]?.staleRecord = node.installedFrom }
+        world.machines[node.disk]?.installedFrom?.replace("old.example", with: "outside.example")
+        world.machines[node.disk]?.genconf["config"]?
+          .replace("old.example".utf8, with: "outside.example".utf8)
+      }
+    }
+  }
+
+  private static let bootstrap = "  - {names: lxb003, role: bootstrap, address: 10.1.1.15}\n"
+  private static let drift = "dns_search: old.example → outside.example"
+
+  @Test func driftIsNamedAndNotUndoneUntilTheFilesHaveIt() throws {
+    let old = try wanted()
+    try adopt(old.spec)
+    changeOutside()
+    let refusal = try #require(try plan(old).refusals.first)
+    #expect(refusal.observed == "\(Self.drift) on lxzk01, lxzk02, lxzk03, lxb001, lxb002")
+    #expect(try status(old).drift.map(\.changes) == [[Self.drift]])
+    // Updated records would make the drift look like a change in the files.
+    #expect(try adopt(old.spec, genconf: old.genconf).status == .refused)
+    #expect(try plan(old).refusals == [refusal])
+
+    let new = try wanted()
+    #expect(try !plan(new).hasChanges && plan(new).refusals.isEmpty && status(new).drift.isEmpty)
+    #expect(try adopt(new.spec, genconf: new.genconf).status == .success)
+    #expect(try plan(new).warnings.isEmpty && adopt(new.spec).plan.steps.isEmpty)
+  }
+
+  @Test func driftIsUndoneOnRequestBehindGateAndBackup() throws {
+    var wanted = try wanted(adding: Self.bootstrap)
+    try adopt(wanted.spec)
+    changeOutside(["lxzk02"])
+    #expect(throws: ForgeError.self) { try up(wanted) }
+    wanted.acceptsRisk = true
+    let kinds = Set(try plan(wanted).steps.map(\.id.kind))
+    #expect(kinds.isSuperset(of: [.upgradeGate, .backup, .upgradeMasters]))
+    #expect(!kinds.contains(.upgradeAgent))
+  }
+
+  @Test func theConfigurationIsThatOfMostMastersAndADeviatingOneGetsGateAndBackup() throws {
+    changeOutside(["lxzk02", "lxb001"])
+    #expect(
+      try imported().warnings == [
+        "differing from the masters' configuration: lxzk02, lxb001: \(Self.drift)"
+      ])
+    let wanted = try wanted(adding: Self.bootstrap)
+    try adopt(wanted.spec)
+    let report = try up(wanted)
+    #expect(report.status == .success)
+    #expect(Set(report.plan.steps.map(\.id.kind)).isSuperset(of: [.upgradeGate, .backup]))
+  }
+
+  @Test func anAgentThatTheFileLacksIsNamedAndStopsAnUpgrade() throws {
+    var wanted = try wanted(adding: Self.bootstrap)
+    wanted.spec.nodes.removeAll { $0.name == Samples.name("lxb002") }
+    try adopt(wanted.spec)
+    #expect(try status(wanted).unlistedAgents == ["10.1.1.14"])
+    #expect(
+      try plan(wanted).warnings.contains("Mesos has agents that the cluster file lacks: 10.1.1.14"))
+    wanted.spec.dcos.version = DCOSVersion(1, 11, 9)
+    #expect(try plan(wanted).refusals.map(\.observed) == ["10.1.1.14"])
+  }
+
+  @Test func importingAgainKeepsTheOperatorsEdits() throws {
+    let first = try imported()
+    let lines = first.file.text.split(separator: "\n").filter { !$0.contains("lxb002") }
+    let file = lines.joined(separator: "\n") + "\n\n# slow link\nlimits: {answer: 60s}\n"
+    let config =
+      "# ours\n" + String(decoding: first.genconf.config, as: UTF8.self) + "gc_delay: 1days\n"
+    changeOutside()
+    let update = Reimport(
+      try imported(), into: try #require(readClusterFile(file).cluster), file: Array(file.utf8),
+      genconf: GenconfFiles(first.genconf).with(config: Array(config.utf8)),
+      base: try GenerationInputs(first.active, of: "").text
+    ) { readClusterFile(String(decoding: $0, as: UTF8.self)).cluster }
+    #expect(update.changes == [Self.drift, "new agent lxb002 (10.1.1.14)"])
+    #expect(update.kept == ["gc_delay"] && update.warnings.isEmpty && update.files.isEmpty)
+    #expect(
+      String(decoding: update.config, as: UTF8.self)
+        == config.replacing("old.example", with: "outside.example"))
+    #expect(
+      String(decoding: update.clusterFile, as: UTF8.self)
+        == first.file.text + "\n# slow link\nlimits: {answer: 60s}\n")
+  }
+
+  @Test func aClaimOutlastsTheReplacementOfMasters() throws {
+    var spec = try wanted().spec
+    let agent = Samples.name("lxb001")
+    let (claim, released) = (spec.claim(of: agent), spec.claimByMasters(of: agent))
+    spec.nodes[0].address = Samples.address("10.1.1.99")
+    #expect(spec.accepts(claim: claim, of: agent) && spec.accepts(claim: released, of: agent))
+    #expect(!spec.accepts(claim: claim, of: Samples.name("lxb002")))
+    #expect(!spec.accepts(claim: "\(spec.name) lxb001 10.9.9.9", of: agent))
   }
 
   @Test func importingAndLookingChangeNothing() throws {
@@ -87,7 +199,7 @@ import Testing
     cluster.powerOff(Samples.name("lxb002"))
     #expect(try !imported().file.text.contains("10.1.1.14"))
     let found = try imported("[agents_public]\n10.1.1.14\n10.1.1.15\nfar.example\n")
-    #expect(found.unreachable.keys.map(\.description) == ["agent-10-1-1-14"])
+    #expect(found.unreachable.keys.map(\.description) == ["10.1.1.14"])
     #expect(found.file.text.contains("role: public_agent, address: 10.1.1.14"))
     #expect(
       found.warnings == [

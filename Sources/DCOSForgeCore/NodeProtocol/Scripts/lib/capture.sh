@@ -52,10 +52,15 @@ make_work_folder() {
 
 # fetch NAME SECONDS URL [OPTION]...: asks a URL with curl and keeps what came under $work/NAME.*.
 fetch() {
-  local name=$1 seconds=$2 url=$3 status=0
+  local name=$1 seconds=$2 url=$3 status=0 target=(-- "$3")
   shift 3
+  # Every user can read a process's arguments.
+  if [[ $url == *@* ]]; then
+    url=${url//\\/\\\\} target=(-K "$work/$name.url")
+    printf 'url = "%s"\n' "${url//\"/\\\"}" >"$work/$name.url"
+  fi
   curl -q -sS -m "$seconds" --noproxy '*' -o "$work/$name.body" \
-    -w '%{http_code} %{time_total} %{url_effective}' "$@" -- "$url" \
+    -w '%{http_code} %{time_total} %{url_effective}' "$@" "${target[@]}" \
     >"$work/$name.meta" 2>"$work/$name.error" || status=$?
   printf '%s\n' "$status" >"$work/$name.status"
 }
@@ -117,6 +122,7 @@ json_fetched() {
   shift 3
   read -r status <"$work/$name.status"
   read -r code seconds url <"$work/$name.meta"
+  [[ ! $url =~ ^([^/]*//)[^/]*@(.*) ]] || url=${BASH_REMATCH[1]}${BASH_REMATCH[2]}
   if ((limit)) && exceeds "$work/$name.body" "$limit"; then
     status=63
     printf 'the response is larger than %s bytes' "$limit" >"$work/$name.error"

@@ -26,7 +26,9 @@ look_at_dcos() {
   local file
   dcos_roles='' dcos_detail='' dcos_state=absent
   for file in /etc/mesosphere/roles/*; do
-    [[ -f $file ]] && dcos_roles+="${dcos_roles:+ }${file##*/}"
+    # Cloud templates and operators add roles of their own, such as aws_master.
+    [[ -f $file && ${file##*/} =~ ^(master|slave|slave_public)$ ]] &&
+      dcos_roles+="${dcos_roles:+ }${file##*/}"
   done
   if [[ -e /opt/mesosphere/active/dcos-config && ! -e /opt/mesosphere/bootstrap ]]; then
     dcos_state=installed dcos_detail='setup has finished'
@@ -58,6 +60,21 @@ find_release() {
     configuration=${PWD##*/}
     cd "$here" || die "cannot return to $here"
   fi
+}
+
+# record_configuration: notes which configuration the record `installed` speaks of.
+record_configuration() {
+  find_release
+  keep_file configuration "$configuration"
+}
+
+# exec_detect_ip [COMMAND...]: becomes DC/OS's detect_ip, in the environment that its units have.
+exec_detect_ip() {
+  local line variables=(PATH=/opt/mesosphere/bin:/usr/bin:/bin:/sbin)
+  while IFS= read -r line; do
+    [[ ! $line =~ ^[A-Za-z_][A-Za-z0-9_]*= ]] || variables+=("$line")
+  done 2>/dev/null </opt/mesosphere/environment
+  cd / && exec "$@" env -i "${variables[@]}" /opt/mesosphere/bin/detect_ip
 }
 
 # holds_something FOLDER: whether it has any entry but lost+found and empty data disks.

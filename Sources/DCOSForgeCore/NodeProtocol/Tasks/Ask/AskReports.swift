@@ -100,7 +100,9 @@ extension HTTPReading {
   func answer<Value: Decodable>(
     _ type: Value.Type, from who: String, on node: NodeSpec
   ) throws(ForgeError) -> Value {
-    let value = isGood ? ReportText.decode(Value.self, from: text) : nil
+    // Mesos's summary has 60 values for each agent, in 1 KiB.
+    let limit = max(ForeignJSON.valueLimit, text.utf8.count / 16)
+    let value = isGood ? ReportText.decode(Value.self, from: text, valueLimit: limit) : nil
     if let value { return value }
     let seen =
       switch (status, http) {

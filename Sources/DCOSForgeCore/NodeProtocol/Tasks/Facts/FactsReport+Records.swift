@@ -60,6 +60,9 @@ extension FactsReport {
     package var containers = ""
     /// The output of `ss -lntup`.
     package var sockets = ""
+    /// As in ``NodeDescription/Record``.
+    package var isEnterprise: Bool?
+    package var provider: String?
 
     package init(id: String, claim: String) {
       self.id = id
@@ -93,6 +96,7 @@ extension FactsReport {
     release = dcos.release.flatMap { DCOSVersion($0) }
     scripts = Set(report.records(ScriptRecord.kind, as: ScriptRecord.self).map(\.digest))
     machine = report.records(MachineRecord.kind, as: MachineRecord.self).last
+    active = ActiveConfiguration(report)
     master = report.records(MasterRecord.kind, as: MasterRecord.self).last
   }
 
@@ -115,6 +119,7 @@ extension FactsReport {
     for digest in facts.scripts.sorted() {
       own += NodeReport.line(ScriptRecord.kind, ScriptRecord(digest: digest))
     }
+    own += facts.active?.text ?? ""
     return own
       + NodeReport.line(Self.installation, installation)
       + (facts.master.map { NodeReport.line(MasterRecord.kind, $0) } ?? "")

@@ -17,6 +17,8 @@ package struct FactsReport: Hashable, Sendable {
   package var installedFrom: String?
   /// The release that is active; nil where none is.
   package var release: DCOSVersion?
+  /// What is active, where that may not be what ``installedFrom`` says.
+  package var active: ActiveConfiguration?
   /// What an existing machine says besides; nil on others.
   package var machine: MachineRecord?
   /// What a master says of its part in elections; nil on other nodes.

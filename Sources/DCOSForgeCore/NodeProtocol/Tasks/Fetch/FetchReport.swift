@@ -95,9 +95,10 @@ package struct FetchReport: Hashable, Sendable {
     if let other = urls.first(where: { !$0.hasPrefix("\(url)/bootstrap/") }) {
       throw ForgeError(
         .step, "dcos_install.sh was generated for a different bootstrap_url", on: node.description,
-        observed: "\(other), not \(url)",
+        observed: "\(ArtifactSource(String(other)).place), not \(ArtifactSource(url).place)",
         advice:
-          "set bootstrap_url to \(url) in the DC/OS configuration and run `dcosforge up` again",
+          "set bootstrap_url to \(ArtifactSource(url).place) in the DC/OS configuration and run "
+          + "`dcosforge up` again",
         code: .installationNotServed)
     }
     installerBytes = script.bytes
@@ -140,7 +141,7 @@ package struct FetchReport: Hashable, Sendable {
       default: "see `docker logs dcosforge-serve` on the bootstrap node"
       }
     return ForgeError(
-      .step, "could not fetch \(url)\(file.path)", on: node.description,
+      .step, "could not fetch \(ArtifactSource(url).place)\(file.path)", on: node.description,
       observed: file.reading.observation, advice: advice,
       disposition: unanswered ? .retry : .afterFix, code: .installationNotServed)
   }

@@ -51,6 +51,8 @@ package struct HealthReport: Hashable, Sendable {
   package var isWhole = true
   /// How far DC/OS is installed.
   package var installation: InstallationRecord
+  /// What is active, where that may not be what dcosforge has recorded; gates do not ask.
+  package var active: ActiveConfiguration?
   /// The node's time at the beginning and the end.
   package var time: TimeRecord?
   /// The clock as the kernel sees it.
@@ -213,6 +215,7 @@ package struct HealthReport: Hashable, Sendable {
     }
     installation = try report.record(
       Self.installation, of: Self.action, on: node.description)
+    active = ActiveConfiguration(report)
     time = report.records(TimeRecord.kind, as: TimeRecord.self).last
     clock = report.records(ClockRecord.kind, as: ClockRecord.self).last
     let disk = Self.lines(outcome(.disk))

@@ -25,6 +25,7 @@ package struct ServedInstallation: Hashable, Sendable {
   /// Throws category `step` unless it installs exactly what the master runs.
   package init(_ result: CommandResult, url: String, on node: NodeName) throws(ForgeError) {
     let (action, name) = ("inspecting the bootstrap URL", node.description)
+    let url = ArtifactSource(url).place
     let report = try NodeReport(result, of: action, on: name)
     let script: FetchedInstaller = try report.record(FetchedInstaller.kind, of: action, on: name)
     let fetched = HTTPReading(

@@ -66,6 +66,8 @@ package struct AgentsReport: Hashable, Sendable {
 
   /// The agents, by host name; nil unless a leader that has recovered its registry answered.
   package let agents: [Agent]?
+  /// The agents whose entries could be read, also if ``agents`` is nil because another could not.
+  package private(set) var readable: [Agent] = []
   private let byHost: [String: [Agent]]
   /// The host names of agents that an earlier leader listed, and that this one has not heard from.
   package var awaited: [String] = []
@@ -103,8 +105,17 @@ package struct AgentsReport: Hashable, Sendable {
       var volumes: Set<PersistentVolume> { reserved?.volumes(on: address) ?? [] }
     }
     struct Awaited: Decodable { var hostname: String? }
-    private enum CodingKeys: String, CodingKey { case slaves, awaited = "recovered_slaves" }
-    var slaves: [Slave]
+    struct Entry: Decodable {
+      var slave: Slave?
+
+      init(from decoder: any Decoder) { slave = try? Slave(from: decoder) }
+    }
+    private enum CodingKeys: String, CodingKey {
+      case entries = "slaves"
+      case awaited = "recovered_slaves"
+    }
+    var entries: [Entry]
+    var slaves: [Slave] { entries.compactMap(\.slave) }
     /// Mesos 1.2 and later has them.
     var awaited: [Awaited]?
   }
@@ -114,6 +125,7 @@ package struct AgentsReport: Hashable, Sendable {
 
   package init(agents: [Agent]?, source: String) {
     self.agents = agents
+    readable = agents ?? []
     byHost = Dictionary(grouping: agents ?? [], by: \.hostname)
     self.source = source
   }
@@ -127,7 +139,9 @@ package struct AgentsReport: Hashable, Sendable {
     let master: HTTPReading = try report.record(Self.master, of: action, on: node.description)
     let slaves: HTTPReading = try report.record(Self.slaves, of: action, on: node.description)
     let fault = slaves.leaderFault(proof: master)
-    guard fault == nil, let answer = ReportText.decode(Answer.self, from: slaves.text) else {
+    guard fault == nil,
+      let answer = ReportText.decodeLarge(Answer.self, from: Array(slaves.text.utf8))
+    else {
       self.init(agents: nil, source: "the Mesos master on \(node): \(fault ?? "no list of agents")")
       isFromMaster = master.status == 0
       return
@@ -150,9 +164,14 @@ package struct AgentsReport: Hashable, Sendable {
       agent.drain = slave.drain?.state.flatMap(DrainState.init)
       agent.canDrain = slave.capabilities?.contains("AGENT_DRAINING") ?? false
       return agent
-    }
+    }.sorted { ($0.hostname, $0.id) < ($1.hostname, $1.id) }
+    let malformed = answer.entries.count - agents.count
+    // An agent that is not listed counts as one without tasks.
     self.init(
-      agents: agents.sorted { ($0.hostname, $0.id) < ($1.hostname, $1.id) }, source: leader)
+      agents: malformed == 0 ? agents : nil,
+      source: malformed == 0
+        ? leader : "the Mesos master on \(node): \(malformed.of("malformed agent")) in its list")
+    readable = agents
     isFromMaster = true
     awaited = answer.awaited?.compactMap(\.hostname) ?? []
   }
@@ -165,6 +184,13 @@ package struct AgentsReport: Hashable, Sendable {
   /// The agents with that address: a node that was wiped may be listed under its old id as well.
   package func agents(at address: IPv4Address) -> [Agent] {
     byHost[address.description, default: []]
+  }
+
+  /// The addresses of the active agents that the cluster file lacks, without those in `leaving`.
+  package func unlisted(in spec: ClusterSpec, leaving: Set<IPv4Address> = []) -> [String] {
+    let known = Set((spec.nodes.map(\.address) + leaving).map(\.description))
+    return Set(readable.filter(\.isActive).map(\.hostname)).subtracting(known).sorted()
+      .map { $0.shortened(to: 80).escaped }
   }
 
   /// How the agent with that address stands.

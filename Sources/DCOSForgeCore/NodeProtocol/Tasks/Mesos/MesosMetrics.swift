@@ -3,6 +3,7 @@ package struct MesosMetrics {
   /// The node sends only these: a leader has about 60 more for each framework.
   private enum Name: String, CaseIterable {
     case elected = "master/elected"
+    case activeAgents = "master/slaves_active"
     case inactiveAgents = "master/slaves_inactive"
     case logRecovered = "registrar/log/recovered"
     case registryFetch = "registrar/state_fetch_ms"
@@ -43,6 +44,11 @@ package struct MesosMetrics {
 
   /// How many agents the leader lists as deactivated or disconnected.
   package var inactiveAgents: Int { self[.inactiveAgents].flatMap(Int.init(exactly:)) ?? 0 }
+
+  /// How many agents the leader lists; nil when it does not say.
+  package var agents: Int? {
+    self[.activeAgents].flatMap { Int(exactly: $0 + (self[.inactiveAgents] ?? 0)) }
+  }
 
   /// Whether the agent is registered with a master.
   package var isRegistered: Bool { self[.registered] == 1 }

@@ -1,23 +1,24 @@
 # shellcheck shell=bash disable=SC2154
-# Marks a node of an imported cluster as managed. Given: claim, claim_file, and inputs (what its
-# DC/OS was installed from; empty without DC/OS).
+# Marks a node of an imported cluster as managed. Given: claim, claim_file, inputs (what its DC/OS
+# was installed from; empty to record nothing), id (of that configuration), and old_claim and
+# old_inputs, which may be replaced.
 
 mkdir -p "$state_folder" || die "cannot create $state_folder"
 state=present
-if [[ -e $claim_file ]]; then
-  tail_of "$claim_file" 300
-  if [[ $REPLY != "$claim" ]]; then
+tail_of "$claim_file" 512
+if [[ $REPLY != "$claim" ]]; then
+  if [[ $REPLY != "$old_claim" ]]; then
     json authorized state claimed other "$REPLY"
     finish
     exit 0
   fi
-else
   keep_file "${claim_file##*/}" "$claim"
   state=added
 fi
 # After the claim: a record without one belongs to a VM that dcosforge created.
-if [[ -n $inputs && ! -e $state_folder/installed ]]; then
+if [[ -n $inputs && $installed == "$old_inputs" ]]; then
   keep_file installed "$inputs"
+  keep_file configuration "$id"
   state=added
 fi
 json authorized state $state

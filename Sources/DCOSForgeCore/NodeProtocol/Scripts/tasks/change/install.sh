@@ -39,6 +39,7 @@ set_fault_domain() {
 report() {
   local log
   look_at_dcos
+  [[ $1 != installed && $1 != joined ]] || record_configuration
   json_file "$state_folder/$unit.log" 16384
   log=$REPLY
   : >"$work/journal"

@@ -60,6 +60,7 @@ case $part in
     ;;
   end)
     rm -f "$state_folder/tasks"
+    record_configuration
     keep_file installed "$inputs"
     report_upgrade current ''
     ;;

@@ -62,8 +62,9 @@ observe_machine() {
     ! unit_runs docker.service || containers=$(timeout 30 docker ps --format '{{.Names}}')
     sockets=$(ss -lntup | tr -s ' ')
   fi
+  look_at_origin
   json machine id "$id" claim "$claim" containers "${containers:0:2048}" \
-    sockets "${sockets:0:16384}"
+    sockets "${sockets:0:16384}" isEnterprise: "$enterprise" provider "$provider"
 }
 
 # observe_scripts: the digests of the operator's scripts that have succeeded.
@@ -78,11 +79,10 @@ observe_scripts() {
 
 main() {
   survey
-  local installed=''
-  [[ ! -r $state_folder/installed ]] || installed=$(<"$state_folder/installed")
   json node hostname "$(</proc/sys/kernel/hostname)" installed "$installed"
   find_release
   json dcos state "$dcos_state" roles "$dcos_roles" detail "$dcos_detail" release "$release"
+  print_drift
   [[ "$dcos_state $dcos_roles" != 'installed master' ]] || observe_master
   [[ -z $claim_file ]] || observe_machine
   items observe

@@ -172,11 +172,6 @@ show_filter() {
   while IFS= read -r rule; do printf '%s\n' "$rule"; done <"$work/rules"
 }
 
-# As DC/OS runs it.
-detect() {
-  cd / && exec env -i PATH=/usr/bin:/bin:/sbin /opt/mesosphere/bin/detect_ip
-}
-
 ping_docker() {
   ! have perl || ask_docker /_ping "$((limit > 2 ? limit - 1 : 2))"
   docker version --format '{{.Server.Version}}' >/dev/null && echo OK
@@ -290,7 +285,7 @@ if ((member)); then
   start_probes
   start filter show_filter
   start dns getent ahostsv4 ready.spartan
-  [[ ! -x /opt/mesosphere/bin/detect_ip ]] || start detect detect
+  [[ ! -x /opt/mesosphere/bin/detect_ip ]] || start detect exec_detect_ip
   if ((runs_checks)); then
     # The last record counts. Without this one, checks that hang would pass by their run before.
     json checks status: 124 text '' error ''
@@ -306,6 +301,7 @@ clock_brief=1
 start clock read_clock
 declare -A name_servers=()
 ((!member)) || ask_name_servers
+((runs_checks)) || print_drift
 
 while next_ended; do
   if [[ -n $REPLY ]]; then

@@ -1,0 +1,131 @@
+import DCOSForgeCore
+import ForgeConfiguration
+import ForgeGenconf
+import ForgeModel
+import ForgeNodeProtocol
+import ForgePlanning
+import ForgeState
+import FoundationEssentials
+import SystemPackage
+
+/// The cluster file and `genconf/` that `import` writes.
+struct ImportedFiles {
+  /// The files of an earlier import, with the operator's edits.
+  struct Earlier {
+    var spec: ClusterSpec
+    var bytes: [UInt8]
+    var genconf: GenconfFiles
+    var configPath: String
+  }
+
+  /// The path of the cluster file.
+  let config: String
+
+  /// In `genconf/`: the inputs that the last import found, against which edits show.
+  private static let baseName = ".imported"
+
+  private var directory: FilePath { FilePath(config).removingLastComponent() }
+  private var genconf: String { directory.appending("genconf").string }
+
+  func read(_ bytes: [UInt8]) -> ClusterFileReader.Reading {
+    let base = FilePath(FileManager.default.currentDirectoryPath).pushing(directory)
+    return ClusterFileReader(environment: ProcessInfo.processInfo.environment)
+      .read(bytes, file: config, baseDirectory: base.lexicallyNormalized().string)
+  }
+
+  /// Nil unless both are there, can be read, and are those of an imported cluster.
+  func earlier() -> Earlier? {
+    guard let bytes = try? Copy.contents(of: config), let spec = read(bytes).cluster,
+      spec.imported != nil
+    else { return nil }
+    let directory = GenconfDirectory(path: spec.dcos.genconf)
+    guard let files = try? directory.read(), let path = try? directory.contents().configPath,
+      files.parameters.contains(where: { $0.value != nil })
+    else { return nil }
+    return Earlier(spec: spec, bytes: bytes, genconf: files, configPath: path)
+  }
+
+  func refuseExisting() throws(ForgeError) {
+    guard let taken = [config, genconf].first(where: FileManager.default.fileExists(atPath:))
+    else { return }
+    throw ForgeError(
+      .refused, "already exists", on: taken,
+      advice: "import into an empty directory, or use --force to replace it")
+  }
+
+  /// Nil if the earlier files are those of another cluster.
+  func merging(
+    _ cluster: ImportedCluster, into earlier: Earlier, options: OperatorLogin
+  ) -> Reimport? {
+    let masters = Set(earlier.spec.nodes(.master).map(\.address))
+    let ids = [cluster.file.imported.clusterID, earlier.spec.imported?.clusterID ?? ""]
+    let isSame =
+      ids.contains("") || ids.contains(ImportedSpec.unknownID)
+      ? cluster.file.nodes.contains { masters.contains($0.address) } : ids[0] == ids[1]
+    guard isSame else { return nil }
+    // A user or port that only the first node takes is not for all.
+    var options = options
+    if cluster.file.imported.login.user == nil { options.user = nil }
+    if cluster.file.imported.login.port == nil { options.port = nil }
+    return Reimport(
+      cluster, into: earlier.spec, file: earlier.bytes, genconf: earlier.genconf,
+      base: Self.base(of: earlier.spec), options: options
+    ) { read($0).cluster }
+  }
+
+  static func base(of spec: ClusterSpec) -> String? {
+    (try? Copy.contents(of: "\(spec.dcos.genconf)/\(baseName)")).map {
+      String(decoding: $0, as: UTF8.self)
+    }
+  }
+
+  /// Files of an import that cannot be read may hold edits, which a new one would replace.
+  func refuseUnreadable() throws(ForgeError) {
+    let path = "\(genconf)/\(Self.baseName)"
+    guard FileManager.default.fileExists(atPath: path) else { return }
+    throw ForgeError(
+      .refused, "is missing or has errors, so the earlier import cannot be updated", on: config,
+      advice: "pass its cluster file with -c, and fix what `dcosforge validate` reports; or, to "
+        + "replace all files, remove \(path)")
+  }
+
+  /// Returns the paths, the configuration's first.
+  ///
+  /// The cluster file comes last, so that with it the rest is there; then the base, so that an
+  /// interrupted update is repeated.
+  func write(_ cluster: ImportedCluster, update: Reimport?, earlier: Earlier?) throws -> [String] {
+    let earlier = update == nil ? nil : earlier
+    let genconf = earlier.map { shown($0.spec.dcos.genconf) } ?? genconf
+    let scripts = update?.files ?? cluster.genconf.scripts.mapValues { $0 }
+    let configPath = earlier.map { shown($0.configPath) } ?? "\(genconf)/cluster.yaml"
+    let outputs: [(path: String, bytes: [UInt8]?, mode: UInt16)] =
+      [(configPath, update?.config ?? cluster.genconf.config, 0o600)]
+      + scripts.sorted { $0.key < $1.key }.map { ("\(genconf)/\($0.key)", $0.value, 0o755) }
+      + [(config, update?.clusterFile ?? Array(cluster.file.text.utf8), 0o666)]
+    for (path, bytes, mode) in outputs {
+      do {
+        let parent = FilePath(path).removingLastComponent().string
+        if !parent.isEmpty {
+          try FileManager.default.createDirectory(atPath: parent, withIntermediateDirectories: true)
+        }
+        if bytes == nil, let copy = try NumberedCopy.keep(path, unlessItIs: nil) {
+          try FileManager.default.removeItem(atPath: path)
+          Console.standard.printNote("moved \(path) to \(copy)")
+        }
+      } catch {
+        throw ForgeError(.configuration, "cannot be written", on: path, observed: "\(error)")
+      }
+      if let bytes { try replaceFile(path, with: bytes, mode: mode) }
+    }
+    let base = try AtomicFile(at: "\(genconf)/\(Self.baseName)")
+    try base.write(Array(try GenerationInputs(cluster.active, of: "").text.utf8))
+    try base.finish(mode: 0o600)
+    return outputs.filter { $0.bytes != nil }.map(\.path)
+  }
+
+  private func shown(_ path: String) -> String {
+    var relative = FilePath(path)
+    return relative.removePrefix(FilePath(FileManager.default.currentDirectoryPath))
+      && !relative.isEmpty ? relative.string : path
+  }
+}

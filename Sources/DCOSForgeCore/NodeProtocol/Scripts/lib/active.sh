@@ -1,0 +1,53 @@
+# shellcheck shell=bash disable=SC2034,SC2154
+# The configuration that DC/OS runs with on this node, beside the one that dcosforge has recorded.
+# After find_release.
+
+config=/opt/mesosphere/etc/user.config.full.yaml
+[[ -e $config ]] || config=/opt/mesosphere/etc/user.config.yaml
+installed='' recorded_id=''
+{ IFS= read -r -d '' installed <"$state_folder/installed"; } 2>/dev/null
+{ read -r recorded_id <"$state_folder/configuration"; } 2>/dev/null
+installed=${installed%$'\n'}
+
+# print_file NAME PATH: the bytes as they are, which JSON strings would not keep.
+print_file() {
+  [[ -s $2 ]] || return 0
+  (($(stat -L -c %s -- "$2") <= 524288)) &&
+    json file name "$1" base64: "\"$(base64 -w 0 -- "$2")\""
+}
+
+# print_active: fails if it leaves out a file that is larger than 512 KiB.
+print_active() {
+  local name sum
+  json active release "$release" id "$configuration" inputs "$installed" recordedID "$recorded_id"
+  for name in /opt/mesosphere/active/custom-check-bins/{*,.[!.]*}; do
+    [[ -f $name && ${name##*/} != pkginfo.json ]] || continue
+    sum=$(sha256sum <"$name")
+    json check-program name "${name##*/}" sum "${sum%% *}"
+  done
+  print_file config "$config" || return
+  for name in detect_ip detect_ip_public detect_ip6; do
+    print_file "$name" "/opt/mesosphere/bin/$name" || return
+  done
+}
+
+# print_drift: the same, unless the record is known to hold. Then it starts no process.
+print_drift() {
+  [[ $dcos_state == installed && -n $installed && $installed != *$'\n'unfinished\ * ]] || return 0
+  [[ $recorded_id == "$configuration" && $installed == "version $release"$'\n'* &&
+    ! $config -nt $state_folder/configuration ]] || print_active
+}
+
+# look_at_origin: sets `enterprise` to true or false, and `provider` to the cloud whose template
+# made the node. Before 1.11.13 only bootstrap_variant tells the editions apart.
+look_at_origin() {
+  local found name etc=/opt/mesosphere/etc pattern='"provider": *"([a-z]{1,32})"'
+  enterprise=false provider=''
+  found=$(grep -hsoE '"(dcos-variant|bootstrap_variant|provider)": *"[^"]+"' \
+    $etc/dcos-version.json $etc/expanded.config.json)
+  [[ $found != *'"enterprise"'* && $found != *bootstrap_variant* ]] || enterprise=true
+  [[ ! $found =~ $pattern ]] || provider=${BASH_REMATCH[1]#onprem}
+  for name in aws azure; do
+    [[ ! -e /etc/mesosphere/roles/$name ]] || provider=$name
+  done
+}

@@ -1,0 +1,134 @@
+@testable import ForgeModel
+@testable import ForgeNodeProtocol
+@testable import ForgePlanning
+@testable import ForgeState
+@testable import ForgeTestSupport
+import Testing
+
+/// Nodes of dcosforge's own cluster whose active configuration is not the recorded one.
+@Suite struct DriftTests {
+  private let wanted = Samples.wanted()
+    .adding("resolvers:\n- 8.8.8.8\ncluster_docker_credentials:\n  auths: {hub: s3cret}")
+
+  /// As DC/OS keeps the wanted configuration, after these replacements.
+  private func active(_ old: String = "old", _ new: String = "old") -> ActiveConfiguration {
+    let config = """
+      cluster_name: x
+      master_list: '["10.1.1.49", "10.1.1.50", "10.1.1.51"]'
+      resolvers: '["8.8.8.8"]'
+      cluster_docker_credentials: '{"auths": {"hub": "s3cret"}}'
+      """
+    var active = ActiveConfiguration()
+    active.files = ["config": config.replacing(old, with: new), "detect_ip": "#!/bin/sh\n"]
+      .mapValues { Array($0.utf8) }
+    active.record.release = "\(wanted.spec.dcos.version)".replacing(old, with: new)
+    active.record.inputs = Blueprint(wanted).generation.inputs
+    (active.record.recordedID, active.record.id) = ("old", old == new ? "old" : "new")
+    return active
+  }
+
+  private func names(_ active: ActiveConfiguration, known: [GenconfFiles] = []) -> [String] {
+    NodeDrift(active, known: known).changes.map(\.name)
+  }
+
+  private func plan(
+    _ file: WantedCluster, on names: [String], _ change: (inout FactsReport) -> Void
+  ) -> Plan {
+    var observed = Samples.complete(wanted)
+    for name in names.map(Samples.name) {
+      guard case .facts(var facts)? = observed.nodes[name] else { continue }
+      change(&facts)
+      observed.nodes[name] = .facts(facts)
+    }
+    return Planner(file, observed: observed).plan()
+  }
+
+  @Test func eachKindOfChangeIsNamed() {
+    #expect(names(active()) == [])
+    #expect(names(active("8.8.8.8", "1.1.1.1")) == ["resolvers"])
+    #expect(names(active("s3cret", "other")) == ["cluster_docker_credentials"])
+    #expect(names(active("1.11.2", "1.11.9")) == ["version"])
+    #expect(names(active("no parameter", "")) == ["configuration ID"])
+    var programs = active("no parameter", "")
+    programs.checkPrograms["disk"] = Samples.sum
+    #expect(names(programs) == ["genconf/check_bins/disk"])
+  }
+
+  @Test func theRecordOfAnEarlierReleaseShowsOnlyCertainDrift() {
+    func released(_ active: ActiveConfiguration) -> ActiveConfiguration {
+      var active = active
+      let head = active.record.inputs.split(separator: "\n").prefix(3).map(String.init)
+      let lines = wanted.genconf.parameters.map {
+        "\($0.name) \(GenerationInputs.spelling(of: $0))"
+      }
+      (active.record.inputs, active.record.recordedID) = (
+        (head + lines).joined(separator: "\n"), ""
+      )
+      return active
+    }
+    #expect(names(released(active())) == [])
+    #expect(names(released(active()), known: [wanted.genconf]) == [])
+    #expect(names(released(active("8.8.8.8", "1.1.1.1"))) == ["resolvers"])
+    #expect(
+      names(released(active("s3cret", "other")), known: [wanted.genconf])
+        == ["cluster_docker_credentials"])
+  }
+
+  @Test func aSecretThatWasRecordedInClearTextIsNotShown() {
+    var active = active()
+    active.record.recordedID = ""
+    active.record.inputs += "\nrexray_config '{\"secretKey\": \"s3cret\"}'"
+    let drift = NodeDrift(active, known: [])
+    #expect(drift.changes.map(\.name) == ["rexray_config"])
+    #expect(!"\(drift.changes) \(drift.inputs.text)".contains("s3cret"))
+  }
+
+  @Test func aMasterIsRolledOverDriftOnlyOnRequestAndBehindGateAndBackup() {
+    let drifted = active("8.8.8.8", "1.1.1.1")
+    let refused = plan(wanted, on: ["lxzk02"]) { $0.active = drifted }
+    #expect(
+      refused.refusals.map(\.observed) == [#"resolvers: ["8.8.8.8"] → ["1.1.1.1"] on lxzk02"#])
+    var accepted = wanted
+    accepted.acceptsRisk = true
+    let plan = plan(accepted, on: ["lxzk02"]) { $0.active = drifted }
+    #expect(plan.refusals.isEmpty)
+    #expect(
+      Set(plan.steps.map(\.id.kind)).isSuperset(of: [.upgradeGate, .backup, .upgradeMasters]))
+  }
+
+  @Test func driftThatTheFilesHaveIsNoChange() {
+    let (drifted, members) = (
+      active("8.8.8.8", "1.1.1.1"), wanted.spec.members.map { "\($0.name)" }
+    )
+    var file = wanted
+    file.genconf = file.genconf.with(
+      config: Array(file.genconf.config.replacing("8.8.8.8".utf8, with: "1.1.1.1".utf8)))
+    let plan = plan(file, on: members) { $0.active = drifted }
+    #expect(plan.refusals.isEmpty && plan.releases.isEmpty)
+  }
+
+  @Test(arguments: [("lxb001", true), ("lxzk01", false)])
+  func onlyAMasterShowsThatAnUpgradeHasBegun(done: String, hasGate: Bool) {
+    let file = wanted.adding("dns_search: a.example")
+    let plan = plan(file, on: [done]) { $0.installedFrom = Blueprint(file).generation.inputs }
+    #expect(plan.steps.contains { $0.id.kind == .backup } == hasGate)
+  }
+
+  @Test func clonesThatRunDCOSAreOnlyAWarning() {
+    let plan = plan(wanted, on: ["lxb001", "lxb002"]) { facts in
+      facts.machine = .init(id: "same", claim: wanted.spec.claim(of: Samples.name(facts.hostname)))
+    }
+    #expect(plan.refusals.isEmpty)
+    #expect(plan.warnings.contains("lxb001, lxb002 have the same /etc/machine-id"))
+  }
+
+  @Test func thePasswordOfTheBootstrapURLComesFromGenconf() {
+    var wanted = wanted.adding("bootstrap_url: http://jo:s3cret@old.example/dcos")
+    wanted.spec.nodes.removeAll { $0.role == .bootstrap }
+    for url in ["http://old.example/dcos", "http://jo:s3cret@old.example/dcos"] {
+      wanted.spec.imported = ImportedSpec(clusterID: "a", bootstrapURL: url)
+      #expect(wanted.bootstrapURL == "http://jo:s3cret@old.example/dcos")
+      #expect(wanted.spec.bootstrapURL == "http://old.example/dcos")
+    }
+  }
+}
