@@ -120,6 +120,9 @@ package struct FrameReader {
 
   init(nonce: String) { self.mark = [0x1E] + Array(nonce.utf8) + [0x20] }
 
+  /// Whether the first mark has come, whatever its number.
+  var hasBegun: Bool { state != .beforeHead }
+
   /// Whether the last mark has come.
   var hasEnded: Bool { state == .ended }
 

@@ -20,13 +20,14 @@ struct FramedCommand {
   }
 
   var processID: Int32? { frames.output.processID }
+  var hasStarted: Bool { frames.output.hasBegun }
 
   /// The end of what the command printed, where that may be shown.
   var tail: String { SSHErrors.oneLine(String(decoding: recent, as: UTF8.self)) }
 
   /// What `ssh` said before the command started; nil once it has.
   var diagnostics: String? {
-    processID == nil ? String(decoding: frames.error.noise, as: UTF8.self) : nil
+    hasStarted ? nil : String(decoding: frames.error.noise, as: UTF8.self)
   }
 
   /// All that the node's shell printed in place of a result.

@@ -165,7 +165,7 @@ final class OpenSSHConnection: CommandChannel {
           switch event {
           case .printed(let chunk, let resume):
             let body = try command.take(chunk)
-            if !hasStarted, command.processID != nil {
+            if !hasStarted, command.hasStarted {
               (hasStarted, command.loginTime) = (true, .now - slot.taken)
               sink.yield(.needsInput)
               group.addTask { await Self.send(.timedOut, after: timeout, sink) }
