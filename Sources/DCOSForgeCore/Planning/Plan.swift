@@ -53,6 +53,8 @@ package struct Plan: Hashable, Sendable {
   package var releases: [DCOSVersion] = []
   /// The addresses of the agents that are no longer in the cluster file.
   package var leaving: Set<IPv4Address> = []
+  /// The agents in the middle of an earlier change, which the upgrade's gate leaves out.
+  package var interruptedAgents: Set<IPv4Address> = []
   /// Whether machines are emulated, which takes many times as long as KVM.
   package var isEmulated = false
   /// The nodes that only their VM's metadata says are installed; they are checked once they answer.

@@ -103,7 +103,7 @@ package struct StepRunner: Sendable {
     case .prerequisites: PrerequisitesStep(node: try node())
     case .ipDetect: IPDetectStep(node: try node())
     case .reachPeers: ReachPeersStep(node: try node())
-    case .upgradeGate: UpgradeGateStep(leaving: plan.leaving)
+    case .upgradeGate: UpgradeGateStep(leaving: plan.leaving, excused: plan.interruptedAgents)
     case .backup: BackupStep()
     case .generate:
       GenerateStep(node: try node(), upgradesFrom: plan.releases, upgradeScripts: upgradeScripts)

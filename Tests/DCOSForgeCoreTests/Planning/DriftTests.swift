@@ -131,4 +131,12 @@ import Testing
       #expect(wanted.spec.bootstrapURL == "http://old.example/dcos")
     }
   }
+
+  @Test func anAgentsUnfinishedChangeSparesMastersNeitherGateNorBackup() {
+    let plan = plan(wanted.adding("dns_search: a.example"), on: ["lxb001"]) { facts in
+      facts.installedFrom = (facts.installedFrom ?? "") + "\nunfinished 0123"
+    }
+    #expect(plan.refusals.isEmpty && plan.interruptedAgents.count == 1)
+    #expect(Set(plan.steps.map(\.id.kind)).isSuperset(of: [.upgradeGate, .backup]))
+  }
 }

@@ -130,7 +130,9 @@ extension Planner {
           "to bring all of them to the cluster file: dcosforge up --accept-risk")
       ]
     }
-    if upgrade.isMixed && !upgrade.changesForeignNodes || !absent.isEmpty {
+    // A change that stopped at an agent may be corrected or reverted.
+    let isMixed = upgrade.isMixed && upgrade.interruptedAgents.isEmpty
+    if isMixed && !upgrade.changesForeignNodes || !absent.isEmpty {
       return [
         refusal(
           "all masters and agents must run the same version and configuration before an upgrade",

@@ -24,6 +24,8 @@ struct UpgradeDecision: Sendable {
   private(set) var isBegun: Bool
   /// The node that shows it.
   private(set) var witness: NodeName?
+  /// The agents in the middle of a change, which only the upgrade can make healthy.
+  private(set) var interruptedAgents: [NodeSpec] = []
   /// Whether a node that changes runs something that dcosforge has not generated.
   private(set) var changesForeignNodes = false
   /// What changes, with what that means.
@@ -79,15 +81,12 @@ struct UpgradeDecision: Sendable {
     }
     let foreign = nodes.filter { !generated.contains($0.name) }
     changesForeignNodes = !foreign.isEmpty
+    interruptedAgents = unfinished.filter(\.role.isAgent)
     // Masters go first, so only one of them shows that others may follow without gate and backup.
+    let changesMasters = nodes.contains { $0.role == .master }
     let hasForeignMaster = foreign.contains { $0.role == .master }
-    witness = unfinished.first { $0.role == .master || !hasForeignMaster }?.name
-    if witness == nil, !hasForeignMaster {
-      let changesMasters = nodes.contains { $0.role == .master }
-      witness =
-        finished.first { generated.contains($0.name) && ($0.role == .master || !changesMasters) }?
-        .name
-    }
+    let done = finished.filter { generated.contains($0.name) && !hasForeignMaster }
+    witness = (unfinished + done).first { $0.role == .master || !changesMasters }?.name
     if witness != nil { isBegun = true }
   }
 

@@ -10,9 +10,12 @@ import ForgePlanning
 /// progress, and no agent is deactivated or missing from the cluster file.
 struct UpgradeGateStep: Step {
   let leaving: Set<IPv4Address>
+  /// The agents that only this upgrade can make healthy.
+  let excused: Set<IPv4Address>
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
-    let (spec, reader) = (context.spec, context.healthReader())
+    let spec = context.spec
+    let reader = context.healthReader(for: spec.nodes.filter { !excused.contains($0.address) })
     return try await context.wait(timeout: refusal("unhealthy", "", on: spec.name)) {
       if let node = await nodeWithInterruptedUpgrade(context) {
         return .failed(
@@ -51,7 +54,8 @@ struct UpgradeGateStep: Step {
       {
         return .failed(error)
       }
-      return agents.first(where: \.isDeactivated).map {
+      let hosts = Set(excused.map(\.description))
+      return agents.first { $0.isDeactivated && !hosts.contains($0.hostname) }.map {
         pending("\($0.hostname) is deactivated and gets no tasks", on: "Mesos")
       }
     } catch {

@@ -300,4 +300,18 @@ import Testing
     for _ in 1...2 { world.startUpgrade(upgrade, on: agent.disk) }
     #expect(world.violation == "upgrade: two upgrades run at once on lxb001")
   }
+
+  @Test(arguments: [true, false])
+  func mastersChangeAgainOnlyBehindGateAndBackupWhenAnAgentHasFailed(reverts: Bool) throws {
+    let (bench, _, _) = try beginning()
+    bench.cluster.plant(.upgradeFails(Samples.name("lxb001")))
+    let first = bench.wanted.adding("resolvers: [1.1.1.1]")
+    #expect(try Simulated.up(on: bench.cluster, wanted: first).report.status != .success)
+    bench.cluster.removeFaults()
+    let second = reverts ? bench.wanted : bench.wanted.adding("resolvers: [9.9.9.9]")
+    let report = try Simulated.up(on: bench.cluster, wanted: second).report
+    #expect(report.status == .success, "\(report.records.compactMap(\.failure))")
+    let kinds = Set(report.plan.steps.map(\.id.kind))
+    #expect(kinds.isSuperset(of: [.upgradeGate, .backup, .upgradeMasters]))
+  }
 }
