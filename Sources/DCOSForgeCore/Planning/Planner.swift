@@ -125,6 +125,7 @@ package struct Planner: Sendable {
     plan.placement = placement
     plan.leaving = leaving
     plan.interruptedAgents = Set(upgrade.interruptedAgents.map(\.address))
+    plan.needsConfirmation = undoesDrift
     plan.releases = upgrade.releases.sorted()
     plan.isEmulated = spec.hypervisors.contains { hypervisor in
       observed.hosts[hypervisor.name].map { !hypervisor.usesKVM(on: $0) } ?? false

@@ -91,7 +91,12 @@ import Testing
     var accepted = wanted
     accepted.acceptsRisk = true
     let plan = plan(accepted, on: ["lxzk02"]) { $0.active = drifted }
-    #expect(plan.refusals.isEmpty)
+    #expect(plan.refusals.isEmpty && plan.needsConfirmation)
+    let erased = plan.losses.filter { $0.key.kind == .erase }
+    #expect(erased.map(\.key) == [Loss.Key(.erase, .drift, of: Samples.name("lxzk02"))])
+    #expect(erased.first?.detail.contains("1.1.1.1") == true)
+    // Nor is drift undone that only a later plan of the same run finds.
+    #expect(!Consent(to: [], isUnattended: true).covers(plan.losses))
     #expect(
       Set(plan.steps.map(\.id.kind)).isSuperset(of: [.upgradeGate, .backup, .upgradeMasters]))
   }

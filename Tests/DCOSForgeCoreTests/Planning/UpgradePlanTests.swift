@@ -33,7 +33,9 @@ import Testing
     let wanted = Samples.wanted().adding("x: y")
     #expect(plan(wanted).refusals.map(\.advice).first?.contains("--accept-risk") == true)
     #expect(plan(wanted).refusals.first?.observed.contains("x: nothing → y") == true)
-    #expect(plan(wanted, acceptsRisk: true).refusals.isEmpty)
+    let accepted = plan(wanted, acceptsRisk: true)
+    #expect(accepted.refusals.isEmpty && !accepted.needsConfirmation)
+    #expect(accepted.warnings.contains { $0.hasPrefix("accepted risk: x: nothing → y") })
   }
 
   @Test func whatWouldEndTheEnsembleIsForbidden() {

@@ -169,7 +169,7 @@ package enum StepCatalog {
 
     StepRow(
       .upgradeMasters, .once, stage: .masters, retry: .install, limit: { $0.install + $0.quorum },
-      losses: [.interrupt],
+      losses: [.interrupt, .erase],
       requires: [
         .step(.backup), .all(.fetchPackages, of: .members), .all(.installMaster, of: .masters),
       ], input: .upgradeScripts),
@@ -215,7 +215,7 @@ package enum StepCatalog {
       .resetAgent, .each(.agents), stage: .agents, retry: .node, limit: \.join, losses: [.detach]),
     StepRow(
       .upgradeAgent, .each(.agents), stage: .agents, lane: .installs, retry: .install,
-      limit: { $0.install + $0.join }, losses: [.interrupt],
+      limit: { $0.install + $0.join }, losses: [.interrupt, .erase],
       requires: [
         .step(.fetchPackages), .step(.quorum),
         .some(.upgradeAgent, of: .agents, "the agents of the previous batch"),

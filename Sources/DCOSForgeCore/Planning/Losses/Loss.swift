@@ -28,6 +28,8 @@ package struct Loss: Hashable, Sendable {
     case agent
     case tasks
     case services
+    /// What was changed in the node's DC/OS outside dcosforge.
+    case drift
     /// The cluster's pool or network on a hypervisor.
     case shared(String, hypervisor: String)
 
@@ -43,6 +45,7 @@ package struct Loss: Hashable, Sendable {
       case .agent: "agent"
       case .tasks: "tasks"
       case .services: "services"
+      case .drift: "drift"
       case .shared(let name, _): name
       }
     }

@@ -15,6 +15,20 @@ extension Planner {
       })
   }
 
+  /// What an upgrade of these nodes undoes.
+  func driftLosses(on nodes: [NodeSpec]) -> [Loss] {
+    nodes.flatMap { node in
+      drift(of: [node]).map { drift in
+        Loss(
+          .erase, .drift, of: node.name,
+          "changes made outside dcosforge (\(drift.changes.joined(separator: "; ")))")
+      }
+    }
+  }
+
+  /// A script may pass `--accept-risk` for another reason, so that alone undoes no drift.
+  var undoesDrift: Bool { !drift(of: upgrade.nodes).isEmpty }
+
   /// The agents that the plan retires.
   var leaving: Set<IPv4Address> {
     Set(blueprint.identity.departed(among: found).map(\.mark.address))

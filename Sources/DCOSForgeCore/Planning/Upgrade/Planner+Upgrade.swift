@@ -150,6 +150,11 @@ extension Planner {
     }
     var seen: Set<String> = []
     var warnings = upgrade.unaffected.map { "applies only to newly installed nodes: \($0)" }
+    if blueprint.wanted.acceptsRisk {
+      let differ = upgrade.isMixed && upgrade.changesForeignNodes && !upgrade.isBegun
+      warnings += (upgrade.risks + (differ ? ["the nodes differ among themselves"] : []))
+        .map { "accepted risk: \($0)" }
+    }
     if defersUpgrade { warnings.append("an upgrade is due, which only `dcosforge up` applies") }
     warnings += steps.filter { seen.insert($0).inserted }
     if blueprint.wanted.drainsAgents, upgrade.releases.contains(where: \.dropsTaskAfterDrain) {
@@ -179,6 +184,7 @@ extension Planner {
       var exchange = step(.upgradeMasters, reason: reason)
       exchange.limit = exchange.limit * spec.nodes(.master).count
       exchange.losses = spec.nodes(.master).flatMap { losses(of: .upgradeMasters, on: $0.name) }
+      exchange.losses += driftLosses(on: masters)
       steps.append(exchange)
     }
     return steps + agentUpgrades(reason)
@@ -194,6 +200,7 @@ extension Planner {
         requires: before.map { StepID(.upgradeAgent, $0.name) })
       if before.isEmpty { exchange.limit += spec.limits.quorum }
       if drains { exchange.limit += spec.limits.join }
+      exchange.losses += driftLosses(on: [agent])
       return exchange
     }
   }
