@@ -5,7 +5,8 @@ internal import FoundationEssentials
 package enum NumberedCopy {
   /// Copies a regular file to `PATH.~N~`, unless it has this content already; returns that path.
   ///
-  /// Throws category `configuration`.
+  /// The copy of `check_bins/NAME` is `check_bins.NAME.~N~`: DC/OS packs and hashes all files of
+  /// that directory (`gen/build_deploy/bash.py`). Throws category `configuration`.
   package static func keep(_ path: String, unlessItIs content: [UInt8]?) throws(ForgeError)
     -> String?
   {
@@ -13,9 +14,14 @@ package enum NumberedCopy {
     let target = try AtomicFile.place(path)
     guard manager.fileExists(atPath: target) else { return nil }
     if let content, manager.contents(atPath: target)?.elementsEqual(content) == true { return nil }
-    var number = 1
-    while (try? manager.attributesOfItem(atPath: "\(path).~\(number)~")) != nil { number += 1 }
-    let copy = "\(path).~\(number)~"
+    var (stem, number) = (path, 1)
+    if path.split(separator: "/").dropLast().last == "check_bins",
+      let slash = path.lastIndex(of: "/")
+    {
+      stem.replaceSubrange(slash...slash, with: ".")
+    }
+    while (try? manager.attributesOfItem(atPath: "\(stem).~\(number)~")) != nil { number += 1 }
+    let copy = "\(stem).~\(number)~"
     do {
       try manager.copyItem(atPath: target, toPath: copy)
     } catch {

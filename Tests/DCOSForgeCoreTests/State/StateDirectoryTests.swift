@@ -57,6 +57,14 @@ import Testing
     #expect(FileManager.default.contents(atPath: path + ".~1~") == Data([1]))
   }
 
+  @Test func theCopyOfACheckProgramLiesOutsideItsDirectory() throws {
+    let scratch = try Scratch()
+    let (directory, path) = (scratch.file("check_bins"), scratch.file("check_bins/disk"))
+    try FileManager.default.createDirectory(atPath: directory, withIntermediateDirectories: true)
+    try Data([1]).write(to: URL(fileURLWithPath: path))
+    #expect(try NumberedCopy.keep(path, unlessItIs: nil) == "\(directory).disk.~1~")
+  }
+
   /// A machine may stand that this folder never made: the next one must be another all the same.
   @Test func theCountGoesPastWhatStands() throws {
     let scratch = try Scratch()
