@@ -144,4 +144,22 @@ import Testing
     #expect(plan.refusals.isEmpty && plan.interruptedAgents.count == 1)
     #expect(Set(plan.steps.map(\.id.kind)).isSuperset(of: [.upgradeGate, .backup]))
   }
+
+  @Test func aCheckProgramMayHaveABlankInItsName() throws {
+    var (active, genconf) = (active(), wanted.genconf)
+    active.checkPrograms["disk space"] = SHA256Sum(hashing: [UInt8]([1]))
+    genconf.others["check_bins/disk space"] = [1]
+    let found = try GenerationInputs(active, of: "")
+    let files = GenerationInputs(wanted.spec.dcos.version, installer: nil, genconf)
+    #expect(found.changes(to: files).allSatisfy { !$0.name.contains("check_bins") })
+  }
+
+  @Test func aScriptWithCRLFIsTheSameAsTheInstalledOne() {
+    var (active, file) = (active(), wanted)
+    file.genconf.ipDetect = "#!/bin/sh\r\n"
+    (active.record.inputs, active.record.recordedID) = (Blueprint(file).generation.inputs, "")
+    #expect(names(active, known: [file.genconf]) == [])
+    active.files["detect_ip"] = Array("#!/bin/bash\n".utf8)
+    #expect(names(active, known: [file.genconf]) == ["genconf/ip-detect"])
+  }
 }

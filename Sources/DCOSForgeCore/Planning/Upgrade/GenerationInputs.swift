@@ -107,6 +107,10 @@ package struct GenerationInputs: Hashable, Sendable {
   /// Reads ``text``; lines that have no value are left out.
   init(text: String) {
     inputs = ReportText.lines(text).compactMap { line in
+      // A file's name may have blanks, and its digest has none.
+      if line.hasPrefix("genconf/"), let blank = line.lastIndex(of: " ") {
+        return Input(name: String(line[..<blank]), value: String(line[blank...].dropFirst()))
+      }
       let words = line.split(separator: " ", maxSplits: 1)
       return words.count == 2 ? Input(name: String(words[0]), value: String(words[1])) : nil
     }
