@@ -62,6 +62,17 @@ package struct RecoveredGenconf: Sendable {
     return (list ?? "").split { !"0123456789.".contains($0) }.compactMap(IPv4Address.init)
   }
 
+  /// Whether a release surely uses none of these parameters with this configuration.
+  package func ignores(_ names: [String], in version: DCOSVersion) -> Bool {
+    let files = Dictionary(uniqueKeysWithValues: scripts.map { ("genconf/\($0.key)", $0.value) })
+    var resolver = GenconfResolver(
+      parameters: GenconfParameters.known(in: version), given: values,
+      files: GenconfContents(contents: files), version: version, isSSH: false)
+    let outcome = resolver.resolve()
+    let used = outcome.missing.union(outcome.values.keys).union(outcome.reports.keys)
+    return outcome.crash == nil && used.isDisjoint(with: names)
+  }
+
   /// The lines of `cluster.yaml` that give a parameter this value.
   package static func entry(_ name: String, _ text: String) -> String {
     func node(_ content: YAMLNode.Content) -> YAMLNode {

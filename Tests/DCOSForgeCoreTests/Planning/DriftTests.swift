@@ -162,4 +162,15 @@ import Testing
     active.files["detect_ip"] = Array("#!/bin/bash\n".utf8)
     #expect(names(active, known: [file.genconf]) == ["genconf/ip-detect"])
   }
+
+  /// DC/OS keeps its package, and so the node's list of parameters, when only such a one changes.
+  @Test(arguments: [
+    ("no_such_parameter", false), ("ssh_user", false), ("http_proxy", false), ("gc_delay", true),
+  ])
+  func aParameterThatDCOSDoesNotUseIsNoDriftOfARecordWithoutID(name: String, isDrift: Bool) {
+    var active = active()
+    active.record.recordedID = ""
+    active.record.inputs += "\n\(name) 1days"
+    #expect(names(active) == (isDrift ? [name] : []))
+  }
 }

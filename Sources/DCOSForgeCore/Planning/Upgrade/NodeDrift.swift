@@ -36,6 +36,13 @@ package struct NodeDrift: Hashable, Sendable {
         return old.count != 16 || !old.allSatisfy(\.isHexDigit)
           || values.contains(.init(name: change.name, value: old))
       }
+      // Without a recorded ID, only the parameters themselves tell whether it has stayed.
+      if !isAdopted, record.recordedID.isEmpty, !changes.isEmpty, let version = active.version,
+        version == inputs.version, !changes.contains(where: { $0.name.hasPrefix("genconf/") }),
+        recovered.ignores(changes.map(\.name), in: version)
+      {
+        changes = []
+      }
     }
     changes.removeAll { $0.name == GenerationInputs.version }
     if let old = inputs.version, let new = active.version, old != new {
