@@ -12,15 +12,20 @@ extension Planner {
     return facts.prerequisites.contains { $0.item == "docker:service" && !$0.isToDo }
   }
 
-  /// The one refusal that makes all others pointless; nil if there is none.
-  func importRefusal(_ situations: [Situation]) -> ForgeError? {
+  /// Why the cluster can only be read; nil if it can be managed.
+  func unsupportedRefusal(_ situations: [Situation]) -> ForgeError? {
     guard spec.imported != nil else { return nil }
     if let unsupported = spec.unsupported { return unsupported }
     let origins = situations.filter { $0.node.role != .bootstrap }.compactMap(\.facts?.machine).lazy
     let unsupported = origins.compactMap {
       ClusterSpec.unsupported(spec.name, isEnterprise: $0.isEnterprise ?? false, $0.provider ?? "")
     }
-    if let first = unsupported.first { return first }
+    return unsupported.first
+  }
+
+  /// The one refusal that makes all others pointless; nil if there is none.
+  func importRefusal(_ situations: [Situation]) -> ForgeError? {
+    guard spec.imported != nil else { return nil }
     let unclaimed = situations.filter { $0.facts?.machine?.claim.isEmpty == true }
     guard unclaimed.isEmpty else {
       let names = unclaimed.prefix(5).map(\.node.name.description).joined(separator: ", ")

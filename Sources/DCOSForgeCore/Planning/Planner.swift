@@ -99,6 +99,7 @@ package struct Planner: Sendable {
 
   /// The plan of `up`.
   package func plan() -> Plan {
+    if let refusal = unsupportedRefusal(situations) { return Plan(steps: [], refusals: [refusal]) }
     let situations = withLayers(situations)
     var steps = sharedSteps(situations)
     for situation in situations { steps += nodeSteps(situation) }

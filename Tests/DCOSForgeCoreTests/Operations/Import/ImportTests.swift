@@ -279,4 +279,13 @@ import Testing
     #expect(spec.unsupported?.advice.hasPrefix("ssh, exec, cp") == true)
     #expect(throws: spec.unsupported ?? .stopped) { try adopt(spec) }
   }
+
+  @Test func nothingIsPlannedForWhatIsNotSupported() throws {
+    var wanted = try wanted(adding: Self.bootstrap)
+    try adopt(wanted.spec)
+    wanted.spec.imported?.variant = .enterprise
+    wanted.spec.dcos.version = DCOSVersion(1, 11, 9)
+    let plan = try plan(wanted)
+    #expect(plan.steps.isEmpty && plan.warnings.isEmpty && plan.refusals.count == 1)
+  }
 }
