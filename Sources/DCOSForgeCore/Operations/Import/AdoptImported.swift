@@ -19,6 +19,8 @@ package struct AdoptImported: Sendable {
   /// The inputs that the last import found.
   package var base: String?
 
+  private static let drifted = "was changed outside dcosforge, and the files lack that change"
+
   /// Without `genconf`, no record of a node that has drifted is updated.
   package init(
     _ spec: ClusterSpec, keys: ClusterKeys, genconf: GenconfFiles?, context: ForgeContext
@@ -52,6 +54,7 @@ package struct AdoptImported: Sendable {
     try checkImport(against: spec.nodes(.master).compactMap { try? readings[$0.name]?.get() })
     var records: [NodeName: Result<Adoption, ForgeError>] = [:]
     var steps: [PlannedStep] = []
+    var firstWith: [String: NodeName] = [:]
     for node in spec.nodes {
       var reason = "not adopted yet"
       do throws(ForgeError) {
@@ -62,6 +65,13 @@ package struct AdoptImported: Sendable {
       } catch {
         var error = error
         error.disposition = .final
+        if error.summary == Self.drifted {
+          if let first = firstWith[error.observed] {
+            error.observed = "the same as on \(first)"
+          } else {
+            firstWith[error.observed] = node.name
+          }
+        }
         records[node.name] = .failure(error)
       }
       let limit = StepKind.adopt.row.limit(spec.limits)
@@ -139,7 +149,7 @@ package struct AdoptImported: Sendable {
     let missing = wanted.map(drift.edits(missingFrom:)) ?? drift.changes
     guard missing.isEmpty else {
       throw refusal(
-        node, "was changed outside dcosforge, and the files lack that change",
+        node, Self.drifted,
         missing.map(\.description).joined(separator: "\n"),
         "to keep it, \(spec.driftAdvice); `dcosforge plan` shows the way to undo it")
     }

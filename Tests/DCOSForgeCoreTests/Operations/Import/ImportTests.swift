@@ -104,7 +104,10 @@ import Testing
     #expect(refusal.observed == "\(Self.drift) on lxzk01, lxzk02, lxzk03, lxb001, lxb002")
     #expect(try status(old).drift.map(\.changes) == [[Self.drift]])
     // Updated records would make the drift look like a change in the files.
-    #expect(try adopt(old.spec, genconf: old.genconf).status == .refused)
+    let report = try adopt(old.spec, genconf: old.genconf)
+    #expect(report.status == .refused)
+    let seen = report.records.compactMap(\.failure?.observed)
+    #expect(Set(seen) == [Self.drift, "the same as on lxzk01"])
     #expect(try plan(old).refusals == [refusal])
 
     let new = try wanted()
