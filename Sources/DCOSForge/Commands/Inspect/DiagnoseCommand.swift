@@ -32,7 +32,9 @@ struct DiagnoseCommand: AsyncParsableCommand {
       deadline: reading.nodeTimeout?.duration, redaction: session.redaction
     )
     diagnose.options = self.session.place.arguments
-    let diagnosis = await diagnose.run()
+    var diagnosis = await diagnose.run()
+    let status = try session.status(of: selection, reading)
+    diagnosis.health = await status.addingDrift(to: diagnosis.health)
     switch self.session.output {
     case .text:
       Console.standard.printResult(

@@ -69,11 +69,7 @@ struct StatusCommand: AsyncParsableCommand {
   func run() async throws {
     let pause = try pause()
     let session = try place.open()
-    var status = Status(
-      try selection.narrowed(session.spec), keys: session.keys, context: try session.context(),
-      deadline: reading.nodeTimeout?.duration)
-    status.whole = session.spec
-    status.genconf = { [spec = session.spec] in try? GenconfDirectory.filled(for: spec) }
+    let status = try session.status(of: selection, reading)
     try await status.watch { health in
       try show(health, of: session)
       guard let pause else {
@@ -103,5 +99,16 @@ struct StatusCommand: AsyncParsableCommand {
     case .prometheus:
       Console.standard.printData(StatusMetrics(session.spec, health, at: now).text)
     }
+  }
+}
+
+extension Session {
+  func status(of selection: NodeSelection, _ reading: HealthOptions) throws -> Status {
+    var status = Status(
+      try selection.narrowed(spec), keys: keys, context: try context(),
+      deadline: reading.nodeTimeout?.duration)
+    status.whole = spec
+    status.genconf = { [spec] in try? GenconfDirectory.filled(for: spec) }
+    return status
   }
 }

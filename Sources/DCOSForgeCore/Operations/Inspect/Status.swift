@@ -34,8 +34,15 @@ package struct Status: Sendable {
     }
   }
 
-  private func health() async -> ClusterHealth {
-    var health = await reader.read()
+  /// The same reading with the drift that ``read()`` would report.
+  package func addingDrift(to health: ClusterHealth) async -> ClusterHealth {
+    await reader.connections.closing { await withDrift(health) }
+  }
+
+  private func health() async -> ClusterHealth { await withDrift(await reader.read()) }
+
+  private func withDrift(_ health: ClusterHealth) async -> ClusterHealth {
+    var health = health
     health.drift = drift(of: health.nodes)
     health.unlistedAgents = await unlistedAgents(health.nodes)
     return health

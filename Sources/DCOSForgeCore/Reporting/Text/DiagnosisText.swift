@@ -24,7 +24,7 @@ package struct DiagnosisText: Sendable {
       ("bootstrap", health.nodes.filter { $0.role == .bootstrap }),
     ]
     return groups.filter { !$0.1.isEmpty }.flatMap { walk($0.0, $0.1) } + explanation
-      + ["\(spec.name) is \(health.summary)"]
+      + StatusText(spec, health).drift + ["\(spec.name) is \(health.summary)"]
   }
 
   /// One line for each check: how many are well, and what the others show.

@@ -92,7 +92,7 @@ package struct StatusText: Sendable {
   }
 
   /// What was changed outside dcosforge.
-  private var drift: [String] {
+  var drift: [String] {
     var lines = Self.short(
       health.drift.flatMap { drift in drift.changes.map { "  \($0) on \(drift.nodes.brief)" } })
     if !health.unlistedAgents.isEmpty {

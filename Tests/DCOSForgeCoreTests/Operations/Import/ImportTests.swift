@@ -8,8 +8,10 @@
 @testable import ForgeSimulation
 @testable import ForgeState
 @testable import ForgeTestSupport
+@testable import ForgeReporting
 import ForgeDCOS
 import ForgeGenconf
+import ForgeRedaction
 import Testing
 
 /// A simulated cluster from whose nodes all traces of dcosforge are gone.
@@ -290,5 +292,18 @@ import Testing
     wanted.spec.dcos.version = DCOSVersion(1, 11, 9)
     let plan = try plan(wanted)
     #expect(plan.steps.isEmpty && plan.warnings.isEmpty && plan.refusals.count == 1)
+  }
+
+  @Test func diagnoseNamesDrift() throws {
+    let spec = try wanted().spec
+    try adopt(spec)
+    changeOutside()
+    let diagnosis = try Simulation.run(on: cluster) { cluster in
+      let context = cluster.context(of: spec)
+      var found = await Diagnose(spec, keys: keys, context: context, redaction: Redaction()).run()
+      found.health = await Status(spec, keys: keys, context: context).addingDrift(to: found.health)
+      return found
+    }.value
+    #expect(DiagnosisText(spec, diagnosis).lines.contains { $0.contains(Self.drift) })
   }
 }
