@@ -57,9 +57,10 @@ struct ClusterOptions: ParsableArguments {
   /// The cluster, its file and the file's warnings; throws ``InvalidConfiguration`` on errors.
   func cluster() throws -> (spec: ClusterSpec, file: ClusterFileInput, warnings: [Finding]) {
     let (input, reading) = try read()
-    guard let cluster = reading.cluster else {
+    guard var cluster = reading.cluster else {
       throw InvalidConfiguration(findings: reading.findings)
     }
+    if let config, config != "-" { cluster.fileOption = " -c \(try ShellCommand.quoted(config))" }
     return (cluster, input, reading.findings)
   }
 

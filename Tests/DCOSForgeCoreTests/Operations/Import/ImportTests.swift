@@ -306,4 +306,13 @@ import Testing
     }.value
     #expect(DiagnosisText(spec, diagnosis).lines.contains { $0.contains(Self.drift) })
   }
+
+  @Test func theAdviceOnDriftNamesTheClusterFile() throws {
+    var wanted = try wanted()
+    wanted.spec.fileOption = " -c prod.yaml"
+    try adopt(wanted.spec)
+    changeOutside()
+    let advice = try #require(try plan(wanted).refusals.first).advice
+    #expect(advice.ranges(of: " -c prod.yaml`").count == 3)
+  }
 }
