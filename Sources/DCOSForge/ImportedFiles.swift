@@ -98,29 +98,41 @@ struct ImportedFiles {
     let genconf = earlier.map { shown($0.spec.dcos.genconf) } ?? genconf
     let scripts = update?.files ?? cluster.genconf.scripts.mapValues { $0 }
     let configPath = earlier.map { shown($0.configPath) } ?? "\(genconf)/cluster.yaml"
+    let checks = "\(genconf)/check_bins"
     let outputs: [(path: String, bytes: [UInt8]?, mode: UInt16)] =
       [(configPath, update?.config ?? cluster.genconf.config, 0o600)]
       + scripts.sorted { $0.key < $1.key }.map { ("\(genconf)/\($0.key)", $0.value, 0o755) }
       + [(config, update?.clusterFile ?? Array(cluster.file.text.utf8), 0o666)]
-    for (path, bytes, mode) in outputs {
-      do {
-        let parent = FilePath(path).removingLastComponent().string
-        if !parent.isEmpty {
-          try FileManager.default.createDirectory(atPath: parent, withIntermediateDirectories: true)
-        }
-        if bytes == nil, let copy = try NumberedCopy.keep(path, unlessItIs: nil) {
-          try FileManager.default.removeItem(atPath: path)
-          Console.standard.printNote("moved \(path) to \(copy)")
-        }
-      } catch {
-        throw ForgeError(.configuration, "cannot be written", on: path, observed: "\(error)")
+    let manager = FileManager.default
+    func create(_ directory: String) throws(ForgeError) {
+      guard !directory.isEmpty else { return }
+      try change(directory) {
+        try manager.createDirectory(atPath: directory, withIntermediateDirectories: true)
       }
-      if let bytes { try replaceFile(path, with: bytes, mode: mode) }
+    }
+    if cluster.active.hasCheckDirectory { try create(checks) }
+    for (path, bytes, mode) in outputs {
+      if let bytes {
+        try create(FilePath(path).removingLastComponent().string)
+        try replaceFile(path, with: bytes, mode: mode)
+      } else if let copy = try NumberedCopy.keep(path, unlessItIs: nil) {
+        try change(path) { try manager.removeItem(atPath: path) }
+        Console.standard.printNote("moved \(path) to \(copy)")
+      }
+    }
+    if !cluster.active.hasCheckDirectory, (try? manager.contentsOfDirectory(atPath: checks)) == [] {
+      try change(checks) { try manager.removeItem(atPath: checks) }
     }
     let base = try AtomicFile(at: "\(genconf)/\(Self.baseName)")
     try base.write(Array(try GenerationInputs(cluster.active, of: "").text.utf8))
     try base.finish(mode: 0o600)
     return outputs.filter { $0.bytes != nil }.map(\.path)
+  }
+
+  private func change(_ path: String, _ body: () throws -> Void) throws(ForgeError) {
+    do { try body() } catch {
+      throw ForgeError(.configuration, "cannot be written", on: path, observed: "\(error)")
+    }
   }
 
   private func shown(_ path: String) -> String {

@@ -34,6 +34,12 @@ package struct ActiveConfiguration: Hashable, Sendable {
   package var files: [String: [UInt8]] = [:]
   /// The checksums of the programs that came from `genconf/check_bins`, by file name.
   package var checkPrograms: [String: SHA256Sum] = [:]
+  /// Whether `genconf/check_bins` existed: even an empty one changes the configuration's ID
+  /// (`calculate_custom_check_bins_provided` in `gen/build_deploy/bash.py`).
+  package var hasCheckDirectory = false
+
+  /// The file that DC/OS adds to the programs.
+  private static let packageFile = "pkginfo.json"
 
   package static let checkProgramDirectory = "/opt/mesosphere/active/custom-check-bins"
 
@@ -52,9 +58,11 @@ package struct ActiveConfiguration: Hashable, Sendable {
     for file in report.records(FileRecord.kind, as: FileRecord.self) {
       files[file.name] = Array(file.base64)
     }
+    let programs = report.records(ProgramRecord.kind, as: ProgramRecord.self)
+    hasCheckDirectory = !programs.isEmpty
     // The names become those of local files.
-    for program in report.records(ProgramRecord.kind, as: ProgramRecord.self)
-    where !["", ".", ".."].contains(program.name)
+    for program in programs
+    where !["", ".", "..", Self.packageFile].contains(program.name)
       && !program.name.utf8.contains(where: { $0 < 0x20 || $0 == UInt8(ascii: "/") })
     {
       checkPrograms[program.name] = SHA256Sum(program.sum)

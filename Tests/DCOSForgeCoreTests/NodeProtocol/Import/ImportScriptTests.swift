@@ -124,7 +124,10 @@ import Testing
   }
 
   @Test func checkProgramsComeWithoutThePackagesOwnFile() async throws {
+    #expect(try !NodeDescription(try await run(.describe), on: "").active.hasCheckDirectory)
     try node.write("opt/mesosphere/active/custom-check-bins/pkginfo.json", "{}")
+    let empty = try NodeDescription(try await run(.describe), on: "").active
+    #expect(empty.hasCheckDirectory && empty.checkPrograms.isEmpty)
     try node.write("opt/mesosphere/active/custom-check-bins/disk", "x")
     let own = try NodeDescription(try await run(.describe), on: "")
     #expect(own.active.checkPrograms == ["disk": SHA256Sum(hashing: Array("x".utf8))])

@@ -21,7 +21,7 @@ print_active() {
   local name sum
   json active release "$release" id "$configuration" inputs "$installed" recordedID "$recorded_id"
   for name in /opt/mesosphere/active/custom-check-bins/{*,.[!.]*}; do
-    [[ -f $name && ${name##*/} != pkginfo.json ]] || continue
+    [[ -f $name ]] || continue
     sum=$(sha256sum <"$name")
     json check-program name "${name##*/}" sum "${sum%% *}"
   done
