@@ -124,7 +124,7 @@ struct ImportedFiles {
       try change(checks) { try manager.removeItem(atPath: checks) }
     }
     let base = try AtomicFile(at: "\(genconf)/\(Self.baseName)")
-    try base.write(Array(try GenerationInputs(cluster.active, of: "").text.utf8))
+    try base.write(Array(try (update?.base(after: cluster) ?? cluster.base()).utf8))
     try base.finish(mode: 0o600)
     return outputs.filter { $0.bytes != nil }.map(\.path)
   }

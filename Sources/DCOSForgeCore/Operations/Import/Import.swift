@@ -17,6 +17,13 @@ package struct ImportedCluster: Sendable {
   package let unreachable: [IPv4Address: ForgeError]
   /// What the operator must know, a line each.
   package var warnings: [String]
+
+  /// The inputs that ``genconf`` has, without check programs that could not be downloaded.
+  package func base() throws(ForgeError) -> String {
+    let missing = active.checkPrograms.keys.map { "check_bins/\($0)" }
+      .filter { genconf.scripts[$0] == nil }.map { "genconf/\($0)" }
+    return try GenerationInputs(active, of: "").taking(missing, from: nil).text
+  }
 }
 
 /// Reads a cluster that dcosforge did not install, starting at one node; changes nothing on it.

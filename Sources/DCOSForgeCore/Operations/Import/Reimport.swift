@@ -20,6 +20,9 @@ package struct Reimport: Sendable {
   /// The operator's changes, which the cluster does not have yet.
   package private(set) var kept: [String] = []
   package private(set) var warnings: [String] = []
+  /// The inputs that have changed in the cluster and could not be put into the files.
+  private var failed: [String] = []
+  private let own: GenerationInputs
 
   /// `base` is what the earlier import found; it counts while the masters have no record.
   ///
@@ -31,6 +34,7 @@ package struct Reimport: Sendable {
   ) {
     (clusterFile, config) = (file, genconf.config)
     let own = GenerationInputs(spec.dcos.version, installer: nil, genconf)
+    self.own = own
     var active = found.active
     if active.record.inputs.isEmpty { active.record.inputs = base ?? own.text }
     let drift = NodeDrift(active, known: [genconf])
@@ -52,6 +56,7 @@ package struct Reimport: Sendable {
     if taken.contains(GenerationInputs.version), let version = active.version {
       text.set("version", in: "dcos", to: "\(version)")
       edit(text, read, else: "set dcos.version to \(version)") { $0.dcos.version == version }
+      if clusterFile == file { failed.append(GenerationInputs.version) }
     }
     // f3c29dd wrote it with its password.
     if let old = spec.imported?.bootstrapURL, taken.contains("bootstrap_url") || old.contains("@"),
@@ -59,6 +64,7 @@ package struct Reimport: Sendable {
     {
       text = YAMLText(clusterFile)
       text.set("bootstrap_url", in: "imported", to: url)
+      if !taken.contains("bootstrap_url") { changes.append("imported.bootstrap_url: \(url)") }
       edit(text, read, else: "set imported.bootstrap_url to \(url)") {
         $0.imported?.bootstrapURL == url
       }
@@ -71,11 +77,18 @@ package struct Reimport: Sendable {
       let isOnNode = !drift.inputs.has(nil, for: name)
       if found.genconf.scripts[path] != nil || !isOnNode {
         files[path] = .some(found.genconf.scripts[path])
+      } else {
+        failed.append(name)
       }
     }
     merge(
       taken.filter { $0 != GenerationInputs.version && !$0.hasPrefix("genconf/") },
       of: found.genconf, into: genconf)
+  }
+
+  /// The base of the next import; with what the files lack, that would look like an edit.
+  package func base(after found: ImportedCluster) throws(ForgeError) -> String {
+    try GenerationInputs(found.active, of: "").taking(failed, from: own).text
   }
 
   private mutating func edit(

@@ -105,3 +105,12 @@ package struct NodeDrift: Hashable, Sendable {
     changes(missingFrom: wanted).filter { $0.name != Self.id }
   }
 }
+
+extension GenerationInputs {
+  /// These inputs with the values that `others` have, or lack, for some names.
+  package func taking(_ names: [String], from others: GenerationInputs?) -> GenerationInputs {
+    let taken = names.compactMap { name in others?[name].map { "\(name) \($0)" } }
+    let own = inputs.filter { !names.contains($0.name) }.map(\.line)
+    return GenerationInputs(text: (taken + own).joined(separator: "\n"))
+  }
+}

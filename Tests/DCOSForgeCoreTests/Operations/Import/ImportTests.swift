@@ -315,4 +315,56 @@ import Testing
     let advice = try #require(try plan(wanted).refusals.first).advice
     #expect(advice.ranges(of: " -c prod.yaml`").count == 3)
   }
+
+  private func reimport(
+    _ found: ImportedCluster, into first: ImportedCluster, base: String,
+    options: OperatorLogin = OperatorLogin(), canEdit: Bool = true
+  ) throws -> Reimport {
+    Reimport(
+      found, into: try #require(readClusterFile(first.file.text).cluster),
+      file: Array(first.file.text.utf8), genconf: GenconfFiles(first.genconf), base: base,
+      options: options
+    ) { canEdit ? readClusterFile(String(decoding: $0, as: UTF8.self)).cluster : nil }
+  }
+
+  @Test func whatAnImportCouldNotWriteIsTakenByTheNext() throws {
+    let first = try imported()
+    var active = first.active
+    active.checkPrograms["disk"] = Samples.sum
+    func found() -> ImportedCluster {
+      ImportedCluster(
+        file: first.file, genconf: first.genconf, active: active, unreachable: [:], warnings: [])
+    }
+    #expect(try found().base() == first.base())
+    active.record.release = "1.11.9"
+    let failed = try reimport(found(), into: first, base: first.base(), canEdit: false)
+    #expect(failed.changes.count == 2 && failed.files.isEmpty)
+    let next = try reimport(found(), into: first, base: failed.base(after: found()))
+    #expect(next.changes == failed.changes && next.kept.isEmpty)
+  }
+
+  @Test func importingAgainStoresNewLoginOptions() throws {
+    let first = try imported()
+    #expect(try reimport(first, into: first, base: first.base()).changes.isEmpty)
+    var options = OperatorLogin()
+    (options.identityFile, options.jumpHost) = ("/keys/new", "jo@bastion.example")
+    let update = try reimport(first, into: first, base: first.base(), options: options)
+    #expect(update.changes.count == 1 && update.warnings.isEmpty)
+    let spec = readClusterFile(String(decoding: update.clusterFile, as: UTF8.self)).cluster
+    #expect(spec?.imported?.login == options)
+  }
+
+  @Test func adoptRefusesAChangeSinceTheImport() throws {
+    let (old, base) = (try wanted(), try imported().base())
+    changeOutside()
+    let error = #expect(throws: ForgeError.self) {
+      try Simulation.run(on: cluster) { cluster in
+        var adopt = AdoptImported(
+          old.spec, keys: keys, genconf: old.genconf, context: cluster.context(of: old.spec))
+        adopt.base = base
+        return try await adopt.prepare().nodes
+      }.value
+    }
+    #expect(error?.summary == "has changed since the import" && error?.observed == Self.drift)
+  }
 }
