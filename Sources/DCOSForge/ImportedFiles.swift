@@ -89,11 +89,13 @@ struct ImportedFiles {
         + "replace all files, remove \(path)")
   }
 
-  /// Returns the paths, the configuration's first.
+  /// Returns all paths, the configuration's first, and those whose content is new.
   ///
   /// The cluster file comes last, so that with it the rest is there; then the base, so that an
   /// interrupted update is repeated.
-  func write(_ cluster: ImportedCluster, update: Reimport?, earlier: Earlier?) throws -> [String] {
+  func write(_ cluster: ImportedCluster, update: Reimport?, earlier: Earlier?) throws -> (
+    paths: [String], changed: [String]
+  ) {
     let earlier = update == nil ? nil : earlier
     let genconf = earlier.map { shown($0.spec.dcos.genconf) } ?? genconf
     let scripts = update?.files ?? cluster.genconf.scripts.mapValues { $0 }
@@ -110,6 +112,8 @@ struct ImportedFiles {
         try manager.createDirectory(atPath: directory, withIntermediateDirectories: true)
       }
     }
+    let written = outputs.filter { $0.bytes != nil }
+    let changed = written.filter { manager.contents(atPath: $0.path).map(Array.init) != $0.bytes }
     if cluster.active.hasCheckDirectory { try create(checks) }
     for (path, bytes, mode) in outputs {
       if let bytes {
@@ -126,7 +130,7 @@ struct ImportedFiles {
     let base = try AtomicFile(at: "\(genconf)/\(Self.baseName)")
     try base.write(Array(try (update?.base(after: cluster) ?? cluster.base()).utf8))
     try base.finish(mode: 0o600)
-    return outputs.filter { $0.bytes != nil }.map(\.path)
+    return (written.map(\.path), changed.map(\.path))
   }
 
   private func change(_ path: String, _ body: () throws -> Void) throws(ForgeError) {

@@ -101,7 +101,7 @@ struct ImportCommand: AsyncParsableCommand {
     }
     let bytes = update?.clusterFile ?? Array(cluster.file.text.utf8)
     // Also when it has errors, which the operator can then fix.
-    let paths = try files.write(cluster, update: update, earlier: earlier)
+    let (paths, changed) = try files.write(cluster, update: update, earlier: earlier)
     let reading = files.read(bytes)
     guard let spec = reading.cluster else { throw InvalidConfiguration(findings: reading.findings) }
     let text = ImportText(spec, cluster)
@@ -116,7 +116,7 @@ struct ImportCommand: AsyncParsableCommand {
     let next = cluster.active.record.inputs.isEmpty ? "status" : "adopt"
     Console.standard.printNote(
       (text.warnings.map { "warning: \($0)" } + [
-        "Wrote \(paths.joined(separator: ", ")).",
+        changed.isEmpty ? "No file has changed." : "Wrote \(changed.joined(separator: ", ")).",
         "\(paths[0]) holds the configuration's secrets and has mode 0600.",
         "Nothing was changed on the nodes. Next: dcosforge \(next)\(option)",
       ]).joined(separator: "\n"))
@@ -156,7 +156,7 @@ struct ImportCommand: AsyncParsableCommand {
     guard force else {
       throw ForgeError(
         .refused, "already exists; nothing was written", on: config,
-        advice: "use --force to update the files")
+        advice: update.changes.isEmpty ? "" : "use --force to update the files")
     }
   }
 
