@@ -157,8 +157,8 @@ import Testing
   @Test func aScriptWithCRLFIsTheSameAsTheInstalledOne() {
     var (active, file) = (active(), wanted)
     file.genconf.ipDetect = "#!/bin/sh\r\n"
-    (active.record.inputs, active.record.recordedID) = (Blueprint(file).generation.inputs, "")
-    #expect(names(active, known: [file.genconf]) == [])
+    (active.record.inputs, active.record.id) = (Blueprint(file).generation.inputs, "new")
+    #expect(names(active, known: [file.genconf]) == ["configuration ID"])
     active.files["detect_ip"] = Array("#!/bin/bash\n".utf8)
     #expect(names(active, known: [file.genconf]) == ["genconf/ip-detect"])
   }

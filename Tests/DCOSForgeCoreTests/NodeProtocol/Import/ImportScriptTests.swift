@@ -124,7 +124,8 @@ import Testing
   }
 
   @Test func checkProgramsComeWithoutThePackagesOwnFile() async throws {
-    #expect(try !NodeDescription(try await run(.describe), on: "").active.hasCheckDirectory)
+    let none = try NodeDescription(try await run(.describe), on: "").active
+    #expect(!none.hasCheckDirectory)
     try node.write("opt/mesosphere/active/custom-check-bins/pkginfo.json", "{}")
     let empty = try NodeDescription(try await run(.describe), on: "").active
     #expect(empty.hasCheckDirectory && empty.checkPrograms.isEmpty)
