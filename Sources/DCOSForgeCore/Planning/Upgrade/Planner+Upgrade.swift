@@ -130,9 +130,7 @@ extension Planner {
           "to bring all of them to the cluster file: dcosforge up --accept-risk")
       ]
     }
-    // A change that stopped at an agent may be corrected or reverted.
-    let isMixed = upgrade.isMixed && upgrade.interruptedAgents.isEmpty
-    if isMixed && !upgrade.changesForeignNodes || !absent.isEmpty {
+    if upgrade.isMixedWithoutCause || !absent.isEmpty {
       return [
         refusal(
           "all masters and agents must run the same version and configuration before an upgrade",
@@ -232,6 +230,11 @@ extension Blueprint {
 }
 
 extension UpgradeDecision {
+  /// Own nodes may differ where a change has stopped at an agent, so that it can be reverted.
+  fileprivate var isMixedWithoutCause: Bool {
+    isMixed && !changesForeignNodes && interruptedAgents.isEmpty
+  }
+
   /// `1.11.13 → 1.12.5`, or the configuration that changes.
   fileprivate func summary(to version: DCOSVersion) -> String {
     let old = releases.subtracting([version]).sorted().map(\.description)
