@@ -43,6 +43,24 @@ import Testing
     return Planner(file, observed: observed).plan()
   }
 
+  /// A wiped agent beside a current bootstrap node looks like an upgrade that has begun.
+  @Test func aWipedAgentSparesNoDriftedMasterTheGate() {
+    var file = wanted
+    file.acceptsRisk = true
+    file.keys.hosts[Samples.name("lxb001")]?.generation = 2
+    var observed = Samples.complete(file)
+    for case (let name, .facts(var facts)) in observed.nodes {
+      if name == Samples.name("lxb001") {
+        (facts.dcos, facts.installedFrom) = (.absent, nil)
+      } else if facts.dcos.isFinished {
+        facts.active = active("8.8.8.8", "1.1.1.1")
+      }
+      observed.nodes[name] = .facts(facts)
+    }
+    let kinds = Set(Planner(file, observed: observed).plan().steps.map(\.id.kind))
+    #expect(kinds.isSuperset(of: [.upgradeGate, .backup, .upgradeMasters]))
+  }
+
   @Test func eachKindOfChangeIsNamed() {
     #expect(names(active()) == [])
     #expect(names(active("8.8.8.8", "1.1.1.1")) == ["resolvers"])

@@ -21,7 +21,7 @@ struct UpgradeDecision: Sendable {
   /// The releases that they have.
   private(set) var releases: Set<DCOSVersion> = []
   /// Whether the change has passed its gate and backup in an earlier run.
-  private(set) var isBegun: Bool
+  private(set) var isBegun = false
   /// The node that shows it.
   private(set) var witness: NodeName?
   /// The agents in the middle of a change, which only the upgrade can make healthy.
@@ -44,7 +44,6 @@ struct UpgradeDecision: Sendable {
     _ installed: [(node: NodeSpec, inputs: String, active: DCOSVersion?)], wanted: String,
     generated: Set<NodeName> = [], hasBegun: Bool = false, canGoBack: Bool = false
   ) {
-    isBegun = hasBegun
     let new = GenerationInputs(text: wanted)
     var seen: Set<String> = []
     // How nodes that change differ from what is wanted, without what they keep.
@@ -87,7 +86,7 @@ struct UpgradeDecision: Sendable {
     let hasForeignMaster = foreign.contains { $0.role == .master }
     let done = finished.filter { generated.contains($0.name) && !hasForeignMaster }
     witness = (unfinished + done).first { $0.role == .master || !changesMasters }?.name
-    if witness != nil { isBegun = true }
+    isBegun = witness != nil || hasBegun && !hasForeignMaster
   }
 
   /// What a difference means for nodes that run.
