@@ -60,7 +60,12 @@ struct ClusterOptions: ParsableArguments {
     guard var cluster = reading.cluster else {
       throw InvalidConfiguration(findings: reading.findings)
     }
-    if let config, config != "-" { cluster.fileOption = " -c \(try ShellCommand.quoted(config))" }
+    // Also for the variable, which `import` does not read.
+    if let name = config ?? ProcessInfo.processInfo.environment[ClusterFileInput.variable],
+      !["", "-"].contains(name)
+    {
+      cluster.fileOption = " -c \(try ShellCommand.quoted(name))"
+    }
     return (cluster, input, reading.findings)
   }
 
