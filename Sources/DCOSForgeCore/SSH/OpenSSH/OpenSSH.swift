@@ -15,6 +15,12 @@ package enum OpenSSH {
     return (more + always).flatMap { ["-o", $0] }
   }
 
+  /// The `ssh` in `PATH`. By name, Subprocess would spawn a process for each directory before it.
+  static func program() async -> Executable {
+    let name = Executable.name("ssh")
+    return (try? await name.resolveExecutablePath(in: .inherit)).map(Executable.path) ?? name
+  }
+
   /// Without a terminal: Ctrl-C is ours to handle, and a jump host's `ssh` cannot prompt.
   static var platformOptions: PlatformOptions {
     var options = PlatformOptions()
@@ -101,7 +107,7 @@ package enum OpenSSH {
   ) async throws(ForgeError) -> (isSuccess: Bool, output: String, error: String) {
     do {
       let result = try await Subprocess.run(
-        .name("ssh"), arguments: Arguments(words), platformOptions: platformOptions,
+        await program(), arguments: Arguments(words), platformOptions: platformOptions,
         output: .string(limit: 1 << 20), error: .string(limit: 1 << 20))
       return (result.terminationStatus.isSuccess, result.standardOutput, result.standardError)
     } catch {

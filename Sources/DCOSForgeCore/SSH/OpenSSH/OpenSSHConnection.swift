@@ -102,7 +102,8 @@ final class OpenSSHConnection: CommandChannel {
       try Task.checkCancellation()
       let words = options + login + [String(decoding: request.line, as: UTF8.self)]
       let end = try await Subprocess.run(
-        .name("ssh"), arguments: Arguments(words), platformOptions: platform, input: .inputWriter,
+        await OpenSSH.program(), arguments: Arguments(words), platformOptions: platform,
+        input: .inputWriter,
         output: .sequence, error: .sequence
       ) { process in await drive(process, &command, &slot, input, output) }
       // 255 is the status of ssh's own errors.
