@@ -208,7 +208,17 @@ package final class Blueprint: Sendable {
       }
     }
     let serves = node.role == .bootstrap && spec.time.servers.contains(.bootstrap)
-    return TimeSettings(servers: servers, servesTo: serves ? spec.network.cidr : nil)
+    return TimeSettings(servers: servers, servesTo: serves ? timeClients : nil)
+  }
+
+  /// The nodes of an imported cluster may be in any networks: the smallest that has them all.
+  private var timeClients: IPv4Network? {
+    let (cidr, addresses) = (spec.network.cidr, spec.nodes.map(\.address))
+    guard spec.imported != nil, !addresses.allSatisfy(cidr.contains) else { return cidr }
+    let first = addresses[0].rawValue
+    let length = addresses.map { ($0.rawValue ^ first).leadingZeroBitCount }.min() ?? 0
+    let address = IPv4Address(rawValue: first & ~(UInt32.max >> length))
+    return IPv4Network(address: address, prefixLength: length)
   }
 
   // MARK: digests

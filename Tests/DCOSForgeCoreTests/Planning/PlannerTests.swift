@@ -29,6 +29,14 @@ import Testing
     return found
   }
 
+  @Test func theTimeServerOfAnImportedClusterServesAllItsNodes() {
+    var wanted = Samples.wanted()
+    (wanted.spec.imported, wanted.spec.time.servers) = (ImportedSpec(clusterID: "a"), [.bootstrap])
+    wanted.spec.nodes[6].address = Samples.address("10.1.6.1")
+    let settings = Blueprint(wanted).timeSettings(wanted.spec.nodes[0])
+    #expect(settings.servesTo == IPv4Network("10.1.0.0/21"))
+  }
+
   @Test func everythingIsPlannedOnAnEmptyHypervisor() {
     let plan = self.plan(Samples.empty)
     #expect(plan.refusals.isEmpty)
