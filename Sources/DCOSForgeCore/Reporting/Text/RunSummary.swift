@@ -122,7 +122,7 @@ package struct RunSummary: Sendable {
     let masters = spec.nodes(.master)
     return masters.prefix(1).map { "DC/OS dashboard     \(Endpoint(.dashboard, on: $0).url)" }
       + masters.map {
-        "Exhibitor \($0.name.description.padded(to: 10))\(Endpoint(.exhibitor, on: $0).url)"
+        "Exhibitor \($0.name.description.padded(to: 9)) \(Endpoint(.exhibitor, on: $0).url)"
       }
   }
 
