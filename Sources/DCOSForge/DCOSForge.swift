@@ -18,7 +18,8 @@ struct DCOSForge: AsyncParsableCommand {
       """,
     version: VersionText.text,
     subcommands: [
-      InitCommand.self, ImportCommand.self, ValidateCommand.self, ConfigCommand.self,
+      InitCommand.self, ImportCommand.self, RecoverInstallerCommand.self,
+      ValidateCommand.self, ConfigCommand.self,
       DoctorCommand.self,
       PlanCommand.self,
       UpCommand.self,

@@ -30,9 +30,17 @@ extension InitCommand {
     let genconf = try GenconfDirectory(path: source.dcos.genconf).contents()
     let practice = try PracticeCopy(of: source, config: genconf.config, file: genconf.configPath)
     let network = try cidr ?? practice.freeNetwork().description
-    let starter = try Starter(
+    var starter = try Starter(
       copying: source, masters: masters, agents: agents, memory: memory,
       version: dcosVersion?.version, cidr: network, image: imageForFile)
+    // The original's installer, unless the copy has its own.
+    let own = FilePath(config).removingLastComponent().appending("dcos_generate_config.sh").string
+    if dcosVersion?.version ?? source.dcos.version == source.dcos.version,
+      Self.identity(of: source.dcos.installer.location) != nil, Self.identity(of: own) == nil
+    {
+      starter.useInstaller(
+        ArtifactSource(source.dcos.installer.location, sha256: source.dcos.installer.sha256))
+    }
     let bytes = Array(starter.text.utf8)
     let result = ClusterFileReader(environment: [:]).read(bytes, file: config, baseDirectory: "/")
     guard let cluster = result.cluster else {

@@ -72,6 +72,8 @@ package struct Starter: Sendable {
     }
   }
 
+  package mutating func useInstaller(_ source: ArtifactSource) { file.dcos.installer = source }
+
   private mutating func choose(_ image: String) throws(ForgeError) {
     file.image.name = CloudImage(rawValue: image.lowercased())
     guard file.image.name == nil else { return }

@@ -11,6 +11,8 @@ package struct RecoveredGenconf: Sendable {
   package var scripts: [String: [UInt8]]
   /// The parameters whose path had to change, because it does not lead into `genconf/`.
   package private(set) var movedPaths: Set<String> = []
+  /// The detect scripts by the paths that the node's own parameters have.
+  package private(set) var originalScripts: [String: [UInt8]] = [:]
   /// The parameters that are text; DC/OS stores lists and mappings as JSON.
   package let values: [String: String]
 
@@ -42,6 +44,7 @@ package struct RecoveredGenconf: Sendable {
     for (parameter, usual, installed) in Self.detectors {
       let path = values[parameter] ?? (usual == "ip-detect" ? "genconf/\(usual)" : "")
       guard !path.isEmpty, let script = files[installed] else { continue }
+      originalScripts[path] = script
       // The path is part of the configuration's ID, so it changes only where it has to.
       let name = path.wholeMatch(of: /genconf\/([A-Za-z0-9][A-Za-z0-9_-]*(?:\.sh)?)/)?.1
       scripts[name.map(String.init) ?? usual] = script

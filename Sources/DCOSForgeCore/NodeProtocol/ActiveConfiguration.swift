@@ -42,6 +42,8 @@ package struct ActiveConfiguration: Hashable, Sendable {
   private static let packageFile = "pkginfo.json"
 
   package static let checkProgramDirectory = "/opt/mesosphere/active/custom-check-bins"
+  /// The largest check program in bytes, as for every file of `genconf/`.
+  package static let checkProgramLimit = 16 << 20
 
   /// The first three numbers of the release.
   package var version: DCOSVersion? {

@@ -39,16 +39,20 @@ package struct NodeScript {
   /// The whole text.
   var text: String {
     if let command { return command }
-    var lines = variables.map { name, value in
-      switch value {
-      case .text(let text): "\(name)=\(Self.quote(text))"
-      case .list(let words): "\(name)=(\(words.map(Self.quote).joined(separator: " ")))"
-      }
-    }
+    var lines = Self.assignments(variables)
     for file in [PackageResources.prelude_sh] + files {
       lines.append(String(decoding: file, as: UTF8.self))
     }
     return lines.joined(separator: "\n")
+  }
+
+  static func assignments(_ variables: [(name: String, value: Value)]) -> [String] {
+    variables.map { name, value in
+      switch value {
+      case .text(let text): "\(name)=\(quote(text))"
+      case .list(let words): "\(name)=(\(words.map(quote).joined(separator: " ")))"
+      }
+    }
   }
 
   /// The text as one word of a shell command, whatever it holds.

@@ -59,6 +59,8 @@ package enum NodeTask: Hashable, Sendable {
   case repairMesos(MesosRepair)
   /// Prints ``NodeDescription``; changes nothing.
   case describe
+  /// Lists or archives DC/OS's packages; changes nothing.
+  case readPackages(PackageRequest)
   /// Marks a node of an imported cluster as managed, with the inputs of its DC/OS; prints
   /// ``AuthorizeReport``.
   case claim(Adoption)
@@ -110,6 +112,7 @@ extension NodeTask {
       .readHealth, .collectEvidence,
       .ask, .describe:
       Self.fullLimit
+    case .readPackages(let request): request.outputLimit
     case .readLogs: 2 * LogRequest.byteLimit + Self.briefLimit
     }
   }
@@ -150,6 +153,7 @@ extension NodeTask {
     case .resetZooKeeper: NodeScript.resetZooKeeper
     case .repairMesos(let repair): NodeScript.repairMesos(repair)
     case .describe: NodeScript.describe
+    case .readPackages(let request): request.script
     case .claim(let adoption): NodeScript.claim(adoption)
     case .inspectServed(let url): NodeScript.inspectServed(url)
     case .readQuorum(let masters): NodeScript.readQuorum(masters)

@@ -51,6 +51,8 @@ package struct Plan: Hashable, Sendable {
   package var placement: Placement?
   /// The releases of DC/OS that nodes have which change in place.
   package var releases: [DCOSVersion] = []
+  /// The nodes whose configuration a recovered installer must reproduce, if one of them runs it.
+  package var witnesses: [NodeName] = []
   /// The addresses of the agents that are no longer in the cluster file.
   package var leaving: Set<IPv4Address> = []
   /// The agents in the middle of an earlier change, which the upgrade's gate leaves out.

@@ -43,6 +43,7 @@ extension Planner {
       observed: (upgrade.lines { _ in "" } + ["installed with the old values: \(names)"])
         .joined(separator: "\n"),
       advice: "add a node with the role bootstrap, put dcos_generate_config.sh next to the "
-        + "cluster file and run `dcosforge adopt`; or revert the change")
+        + "cluster file (`dcosforge recover-installer` rebuilds a lost one) and run "
+        + "`dcosforge adopt`; or revert the change")
   }
 }

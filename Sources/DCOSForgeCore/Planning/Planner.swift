@@ -115,7 +115,7 @@ package struct Planner: Sendable {
         reason: "verify that every component is healthy"
           + (isWhole ? "" : " on the selected nodes"), requires: everything))
     var (refusals, reimages) = refusals(situations)
-    refusals += erasureRefusals(steps)
+    refusals += erasureRefusals(steps) + installerRefusals
     var plan = Plan(
       ordering: steps, refusals: refusals, warnings: warnings(situations),
       reimages: reimages.count == refusals.count ? reimages : [], unseen: unseen)
@@ -128,6 +128,7 @@ package struct Planner: Sendable {
     plan.interruptedAgents = Set(upgrade.interruptedAgents.map(\.address))
     plan.needsConfirmation = undoesDrift
     plan.releases = upgrade.releases.sorted()
+    plan.witnesses = witnesses(among: situations)
     plan.isEmulated = spec.hypervisors.contains { hypervisor in
       observed.hosts[hypervisor.name].map { !hypervisor.usesKVM(on: $0) } ?? false
     }
@@ -382,7 +383,8 @@ package struct Planner: Sendable {
         ?? (situation.facts?.generated == nil
           ? "DC/OS has not been generated"
           : "configuration or installer changed since the last run")
-      steps.append(step(.generate, node, reason: reason))
+      let asked = witnesses(among: situations).map { StepID(.reachable, $0) }
+      steps.append(step(.generate, node, reason: reason, after: asked))
     }
     if !current || situation.facts?.served == nil || !upgrade.nodes.isEmpty {
       steps.append(

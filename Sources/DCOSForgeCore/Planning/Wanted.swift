@@ -65,6 +65,10 @@ package struct LocalArtifact: Hashable, Sendable {
   package var sum: SHA256Sum
   /// The size of the disk that an image describes; nil for anything else.
   package var virtualSize: ByteCount?
+  /// The version of an installer that was recovered from a node; nil for anything else.
+  package var recoveredVersion: DCOSVersion?
+
+  package var isRecovered: Bool { recoveredVersion != nil }
 
   package init(content: ByteSource, sum: SHA256Sum) {
     self.content = content

@@ -2,6 +2,7 @@ package import ForgePlanning
 package import ForgeModel
 import ForgeDCOS
 import ForgeKeys
+import ForgeNodeProtocol
 internal import ForgeSupport
 internal import FoundationEssentials
 internal import SystemPackage
@@ -20,7 +21,7 @@ package struct Artifacts: Sendable {
 
   /// Uses a folder for downloads and for checksums that were computed before.
   ///
-  /// `progress` gets what is downloaded, the bytes that are there, and all bytes (0: not known).
+  /// `progress` gets what is going on, the bytes that are there, and all bytes (0: not known).
   package init(
     cache: String, progress: @escaping @Sendable (String, Int64, Int64) -> Void = { _, _, _ in }
   ) {
@@ -79,7 +80,7 @@ package struct Artifacts: Sendable {
   private func prove(
     _ source: ArtifactSource, at path: String, _ artifact: Artifact
   ) throws(ForgeError) -> LocalArtifact {
-    let (sum, size, virtualSize) = try checksum(path, source, artifact)
+    let (sum, size, head) = try checksum(path, source, artifact)
     if let wanted = source.sha256, wanted != sum {
       throw ForgeError(
         .configuration, "\(artifact.name) has a checksum mismatch",
@@ -88,11 +89,13 @@ package struct Artifacts: Sendable {
         disposition: .final, code: .imageChecksum)
     }
     var local = LocalArtifact(content: .file(path: path, size: size, sum: sum), sum: sum)
-    local.virtualSize = virtualSize
+    local.virtualSize = artifact == .image ? FileFormat.virtualSize(ofImage: head) : nil
+    local.recoveredVersion = RecoveredInstaller.version(ofFile: head)
     return local
   }
 
-  private static func localPath(_ source: ArtifactSource) -> String {
+  /// The path of a source that is not remote.
+  package static func localPath(_ source: ArtifactSource) -> String {
     // RFC 8089: localhost is this machine, and %20 a blank.
     source.location.hasPrefix("file://")
       ? URL(string: source.location)?.path ?? source.location : source.location
@@ -104,7 +107,7 @@ package struct Artifacts: Sendable {
 
   private func checksum(
     _ path: String, _ source: ArtifactSource, _ artifact: Artifact
-  ) throws(ForgeError) -> (sum: SHA256Sum, size: Int64, virtualSize: ByteCount?) {
+  ) throws(ForgeError) -> (sum: SHA256Sum, size: Int64, head: [UInt8]) {
     let what = artifact.name
     let file: FileDescriptor
     var status = stat()
@@ -116,7 +119,9 @@ package struct Artifacts: Sendable {
       throw ForgeError(
         .configuration, "\(what) was not found", on: path, observed: "\(error)",
         advice: NearFile.advice(
-          for: path, else: "copy it to that path, or set its path or URL in \(artifact.key)"))
+          for: path,
+          else: "copy it to that path, or set its path or URL in \(artifact.key)"
+            + artifact.recovery))
     }
     defer { try? file.close() }
     guard unsafe fstat(file.rawValue, &status) == 0, status.st_mode & S_IFMT == S_IFREG else {
@@ -124,7 +129,6 @@ package struct Artifacts: Sendable {
     }
     let head = try Self.head(of: file, path, what: what)
     let form = FileFormat(head: head)
-    let virtualSize = form == .qcow2 ? FileFormat.virtualSize(ofImage: head) : nil
     guard artifact.accepts(form) else {
       throw ForgeError(
         .configuration, "\(what) is \(form.rawValue)", on: source.place,
@@ -135,7 +139,7 @@ package struct Artifacts: Sendable {
     var known = (try? JSONDecoder().decode([Stamp].self, from: readCache())) ?? []
     for record in known {
       stamp.sum = record.sum
-      if stamp == record, let sum = SHA256Sum(record.sum) { return (sum, stamp.size, virtualSize) }
+      if stamp == record, let sum = SHA256Sum(record.sum) { return (sum, stamp.size, head) }
     }
     let sum = try Self.digest(file, path, what: what)
     stamp.sum = sum.description
@@ -145,7 +149,7 @@ package struct Artifacts: Sendable {
     if let json = try? JSONEncoder().encode(known), (try? PrivateFile.makeFolder(cache)) != nil {
       try? PrivateFile.write(json, to: recordPath)
     }
-    return (sum, stamp.size, virtualSize)
+    return (sum, stamp.size, head)
   }
 
   private func readCache() throws -> Data { Data(try PrivateFile.read(recordPath) ?? []) }
@@ -231,7 +235,7 @@ package struct Artifacts: Sendable {
       try? FileManager.default.removeItem(atPath: "\(cache)/\(name)")
     }
     let download = Download(source: source, what: artifact.name, path: downloadPath(source))
-    try await download.run(advice: advice) { progress(artifact.name, $0, $1) }
+    try await download.run(advice: advice) { progress("downloading \(artifact.name)", $0, $1) }
   }
 
   /// What to do when a download fails.
@@ -240,8 +244,10 @@ package struct Artifacts: Sendable {
       source.isRemote
       ? "set \(artifact.key) to a local copy"
       : NearFile.advice(for: localPath(source), else: "put a copy at \(localPath(source))")
-    return URLAuthority(of: effective(source).location).host == PublishedInstaller.host
-      ? "the vendor may have shut down \(PublishedInstaller.host); \(copy)"
-      : "check the URL and https_proxy, or \(copy)"
+    let cause =
+      URLAuthority(of: effective(source).location).host == PublishedInstaller.host
+      ? "the vendor may have shut down \(PublishedInstaller.host);"
+      : "check the URL and https_proxy, or"
+    return "\(cause) \(copy)\(artifact.recovery)"
   }
 }

@@ -29,6 +29,12 @@ package enum Artifact: Sendable {
     self == .nginxArchive ? key + "_sha256" : key.replacing(".source", with: ".sha256")
   }
 
+  /// The end of the advice for one that cannot be had.
+  var recovery: String {
+    self == .installer
+      ? "; `dcosforge recover-installer` rebuilds it from a cluster that runs this version" : ""
+  }
+
   /// What it must be.
   var wanted: String {
     switch self {

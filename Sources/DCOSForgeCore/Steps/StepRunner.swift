@@ -106,7 +106,9 @@ package struct StepRunner: Sendable {
     case .upgradeGate: UpgradeGateStep(leaving: plan.leaving, excused: plan.interruptedAgents)
     case .backup: BackupStep()
     case .generate:
-      GenerateStep(node: try node(), upgradesFrom: plan.releases, upgradeScripts: upgradeScripts)
+      GenerateStep(
+        node: try node(), witnesses: plan.witnesses.compactMap(spec.node),
+        upgradesFrom: plan.releases, upgradeScripts: upgradeScripts)
     case .serve: ServeStep(node: try node(), installer: installer)
     case .verifyServed: VerifyServedStep(installer: installer)
     case .fetch: FetchStep(node: try node())

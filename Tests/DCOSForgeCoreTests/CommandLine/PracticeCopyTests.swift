@@ -1,6 +1,7 @@
 @testable import ForgeConfiguration
 @testable import ForgeGenconf
 @testable import ForgeModel
+import Foundation
 import Testing
 
 @testable import ForgeTestSupport
@@ -68,6 +69,17 @@ import Testing
 
   private func practice(_ config: String, of source: ClusterSpec) throws -> PracticeCopy {
     try PracticeCopy(of: source, config: Array(config.utf8), file: "cluster.yaml")
+  }
+
+  @Test func theCopyUsesTheOriginalsInstallerOfTheSameVersion() async throws {
+    try await withOriginal { tool in
+      try tool.write("", to: "dcos_generate_config.sh")
+      for (option, isShared) in [("", true), (" --force --dcos-version 2.0.6", false)] {
+        #expect(try await tool.runNamed(in: Self.command + option).succeeded)
+        let installer = try spec(tool.read("practice/dcosforge.yaml")).dcos.installer
+        #expect(FileManager.default.fileExists(atPath: installer.location) == isShared)
+      }
+    }
   }
 
   @Test func theCopyIsValidAndKnowsNothingOfTheOriginal() async throws {

@@ -108,7 +108,7 @@ import Testing
           installer: Cluster.served, inputs: "x 1")),
       .readQuorum(masters: (2...4).map { SmallWorld.node($0).address }),
       .listAgents(at: master.address), .describe, .claim(Adoption(claim: "x")),
-      .inspectServed(url: Cluster.url),
+      .inspectServed(url: Cluster.url), .readPackages(.build),
       .readHealth(
         HealthRequest(role: .master, address: master.address)),
       .readLogs(LogRequest(units: ["docker.service", "dcos-exhibitor.service"])),
@@ -250,6 +250,7 @@ import Testing
       return clean([
         own.release, "\(own.active.version ?? .default)", own.address?.description ?? "",
       ])
+    case .readPackages: _ = try DCOSBuild(result, on: name)
     case .inspectServed(let url): _ = try ServedInstallation(result, url: url, on: name)
     case .authorize, .claim: _ = try AuthorizeReport(result, on: name)
     }

@@ -15,7 +15,7 @@ import Testing
       .setUpDisks(DiskSetup([DataDisk(mount: "/a", size: .gibibytes(1))], role: .agent))
     ),
     ("step-clock", .stepClock(to: 1)), ("reset-zookeeper", .resetZooKeeper),
-    ("repair-mesos", .repairMesos(.packLog)),
+    ("repair-mesos", .repairMesos(.packLog)), ("read-packages", .readPackages(.build)),
   ]
 
   static var tasks: [(name: String, task: NodeTask)] {

@@ -130,7 +130,14 @@ import ForgeSupport
     }
     var imported = Samples.wanted()
     imported.spec.nodes.removeAll { $0.role == .bootstrap }
+    var recovered = Samples.wanted(spec)
+    recovered.installer.recoveredVersion = spec.dcos.version
+    var unknown = stopped
+    for index in unknown.only.domains.indices {
+      unknown.only.domains[index].mark?.pending = [.installation]
+    }
     return scripted + dayTwoPlans + removalPlans + [
+      (spec, Planner(recovered, observed: unknown).plan()),
       (imported.spec, Planner(imported, observed: Samples.empty).plan()),
       (mixed, Planner(Samples.wanted(mixed), observed: Samples.empty).plan()),
       (Samples.spec, Planner(Samples.wanted(), observed: Samples.empty).plan()),

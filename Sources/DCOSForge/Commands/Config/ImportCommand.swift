@@ -2,6 +2,7 @@ import ForgeNodeProtocol
 import ArgumentParser
 import DCOSForgeCore
 import ForgeConfiguration
+import ForgeDCOS
 import ForgeModel
 import ForgeReporting
 import ForgeSSH
@@ -118,8 +119,21 @@ struct ImportCommand: AsyncParsableCommand {
       (text.warnings.map { "warning: \($0)" } + [
         changed.isEmpty ? "No file has changed." : "Wrote \(changed.joined(separator: ", ")).",
         "\(paths[0]) holds the configuration's secrets and has mode 0600.",
-        "Nothing was changed on the nodes. Next: dcosforge \(next)\(option)",
+      ] + Self.recoveryNote(cluster, spec, option: option) + [
+        "Nothing was changed on the nodes. Next: dcosforge \(next)\(option)"
       ]).joined(separator: "\n"))
+  }
+
+  private static func recoveryNote(
+    _ cluster: ImportedCluster, _ spec: ClusterSpec, option: String
+  ) -> [String] {
+    guard !cluster.isServed, spec.unsupported == nil, spec.bootstrap == nil,
+      !FileManager.default.fileExists(atPath: spec.dcos.installer.location)
+    else { return [] }
+    return [
+      "The bootstrap node no longer serves this installation, so new nodes and changes need "
+        + "dcos_generate_config.sh. If it is lost: dcosforge recover-installer\(option)"
+    ]
   }
 
   private func inspect(

@@ -17,6 +17,8 @@ package struct ImportedCluster: Sendable {
   package let unreachable: [IPv4Address: ForgeError]
   /// What the operator must know, a line each.
   package var warnings: [String]
+  /// Whether the original bootstrap node still serves what the masters run.
+  package var isServed = true
 
   /// The inputs that ``genconf`` has, without check programs that could not be downloaded.
   package func base() throws(ForgeError) -> String {
@@ -38,9 +40,6 @@ package struct Import: Sendable {
   package var logins: @Sendable ([OperatorLogin]) async -> [[OperatorLogin]]
   /// The logins of an earlier import, by the nodes' addresses.
   package var known: [IPv4Address: OperatorLogin] = [:]
-
-  /// The largest check program, as for every file of `genconf/`.
-  private static let programLimit = 16 << 20
 
   package init(shell: any RemoteShell, login: OperatorLogin, trust: @escaping Trust) {
     survey = NodeSurvey(shell: shell, trust: trust)
@@ -196,6 +195,7 @@ package struct Import: Sendable {
     let source = Self.source(among: found.map(\.value).filter { $0.role == .master }, start)
     let own = try Self.installation(of: source)
     var genconf = try RecoveredGenconf(own.active.files, of: source.login.host)
+    let isServed = await isServed(at: genconf.values["bootstrap_url"] ?? "", to: source)
     var warnings = members.warnings
     warnings += Self.differences(zip(nodes.map(\.name), found.map(\.value)), from: own.active)
     warnings += await download(checkProgramsOf: source, into: &genconf)
@@ -214,7 +214,16 @@ package struct Import: Sendable {
     let errors = found.compactMap { address, node in node.error.map { (address, $0) } }
     return ImportedCluster(
       file: file, genconf: genconf, active: own.active,
-      unreachable: Dictionary(uniqueKeysWithValues: errors), warnings: warnings + file.omissions)
+      unreachable: Dictionary(uniqueKeysWithValues: errors), warnings: warnings + file.omissions,
+      isServed: isServed)
+  }
+
+  private func isServed(at url: String, to master: Candidate) async -> Bool {
+    let result = try? await survey.with(master) { (connection, _) async throws(ForgeError) in
+      // It decides only a hint, and a firewall may leave the request unanswered.
+      try await connection.run(.inspectServed(url: url), timeout: .seconds(8))
+    }
+    return result.flatMap { try? ServedInstallation($0, url: url, on: master.name()) } != nil
   }
 
   /// A master with the configuration that most masters have; among equals the operator's choice.
@@ -258,7 +267,8 @@ package struct Import: Sendable {
       do throws(ForgeError) {
         genconf.scripts["check_bins/\(name)"] = try await survey.with(node) {
           (connection, timeout) async throws(ForgeError) in
-          try await connection.download(path, limit: Self.programLimit, timeout: timeout)
+          try await connection.download(
+            path, limit: ActiveConfiguration.checkProgramLimit, timeout: timeout)
         }
       } catch {
         warnings.append("\(path) is not imported (\(error.summary)); copy it to genconf/check_bins")

@@ -92,6 +92,7 @@ package struct Wipe: Sendable {
         next, observed: remaining, for: command, drains: !force, wiping: names, rebooting: rebooting
       ).plan(extent)
       plan.needsConfirmation = true
+      if !force, let refusal = blueprint.unprovedRefusal(wiping: names, observed) { throw refusal }
       if plan.refusals.isEmpty, !force, nodes.contains(where: { $0.role == .master }) {
         let survivors = await quorumGuard(wiping: names, blueprint, observed, connections)
         if let refusal = survivors.refusal(wiping: names, of: wanted.spec) { throw refusal }

@@ -133,6 +133,9 @@ package enum StepCatalog {
       retry: .node, limit: { $0.generate + $0.transfer },
       // What is generated is a sign for later runs that the backup was made.
       requires: [.step(.reachable), .step(.prerequisites), .step(.backup)],
+      after: [
+        .some(.reachable, of: .members, "reachable of the nodes that verify a recovered installer")
+      ],
       output: .upgradeScripts),
     StepRow(
       .serve, .each(.bootstrap), stage: .bootstrap, prepares: true, retry: .node, limit: \.generate,

@@ -30,9 +30,15 @@ package struct GenerationInputs: Hashable, Sendable {
   /// In the place of the installer's checksum, on a cluster that was installed by hand.
   static let unknownInstaller = "unknown"
 
+  /// Before a recovered installer's checksum, which differs with each recovery.
+  private static let recovered = "recovered-"
+
   init(_ wanted: WantedCluster) {
-    let installer = wanted.spec.bootstrap == nil ? nil : wanted.installer.sum
-    self.init(wanted.spec.dcos.version, installer: installer, wanted.genconf)
+    let installer = wanted.spec.bootstrap == nil ? nil : wanted.installer
+    let name = installer.map {
+      ($0.isRecovered ? Self.recovered : "") + Blueprint.short($0.sum.description)
+    }
+    self.init(wanted.spec.dcos.version, installer: name, wanted.genconf)
   }
 
   /// What a node runs with; throws category `step` if its configuration cannot be read.
@@ -45,12 +51,10 @@ package struct GenerationInputs: Hashable, Sendable {
     self.init(text: own.text + programs.joined())
   }
 
-  package init(_ version: DCOSVersion, installer: SHA256Sum?, _ genconf: GenconfFiles) {
+  package init(_ version: DCOSVersion, installer: String?, _ genconf: GenconfFiles) {
     var inputs = [
       Input(name: Self.version, value: version.description),
-      Input(
-        name: Self.installer,
-        value: installer.map { Blueprint.short($0.description) } ?? Self.unknownInstaller),
+      Input(name: Self.installer, value: installer ?? Self.unknownInstaller),
       Input(name: "genconf/ip-detect", value: Self.digest(genconf.ipDetect)),
     ]
     for (name, content) in genconf.others.sorted(by: { $0.key < $1.key }) {
@@ -88,10 +92,15 @@ package struct GenerationInputs: Hashable, Sendable {
   }
 
   /// A node's record, in which an unknown installer counts as any other of the same version.
-  func matchingInstaller(in recorded: String) -> String {
+  ///
+  /// So does a recovered one in what a node has `installed`. The bootstrap node generates again,
+  /// which is that installer's proof.
+  func matchingInstaller(in recorded: String, installed: Bool) -> String {
     let old = GenerationInputs(text: recorded)
     guard old.version == version, let theirs = old[Self.installer], let ours = self[Self.installer],
-      [theirs, ours].contains(Self.unknownInstaller)
+      [theirs, ours].contains(where: {
+        $0 == Self.unknownInstaller || installed && $0.hasPrefix(Self.recovered)
+      })
     else { return recorded }
     return recorded.replacing(
       "\(Self.installer) \(theirs)", with: "\(Self.installer) \(ours)", maxReplacements: 1)
@@ -102,6 +111,11 @@ package struct GenerationInputs: Hashable, Sendable {
     !record.utf8.split(separator: 0x0A, maxSplits: 2).contains {
       $0.elementsEqual("\(installer) \(unknownInstaller)".utf8)
     }
+  }
+
+  /// Whether a record is that of a node in the middle of an upgrade.
+  package static func isUnfinished(_ record: String) -> Bool {
+    GenerationInputs(text: record).unfinishedChange != nil
   }
 
   /// Reads ``text``; lines that have no value are left out.

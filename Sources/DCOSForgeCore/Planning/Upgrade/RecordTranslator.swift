@@ -52,7 +52,7 @@ struct RecordTranslator {
   }
 
   /// The text of the wanted inputs itself, if the record says the same.
-  func translate(_ recorded: String) -> String {
+  func translate(_ recorded: String, installed: Bool = true) -> String {
     let own = ReportText.lines(recorded).map(String.init)
     let isFixed = { (line: String) in
       ["version ", "installer ", "genconf/", "unfinished "].contains(where: line.hasPrefix)
@@ -60,7 +60,8 @@ struct RecordTranslator {
     let written = own.filter { !isFixed($0) }
     let translated = misread[Set(written)]?.map(\.line) ?? written.compactMap(translate(line:))
     let text = wanted.matchingInstaller(
-      in: (own.filter(isFixed).map { lines[$0] ?? $0 } + translated).joined(separator: "\n"))
+      in: (own.filter(isFixed).map { lines[$0] ?? $0 } + translated).joined(separator: "\n"),
+      installed: installed)
     return GenerationInputs(text: text).changes(to: wanted).isEmpty ? wanted.text : text
   }
 
@@ -134,7 +135,11 @@ extension ObservedCluster {
         observed.generatedNodes.insert(name)
       }
       facts.installedFrom = facts.installedFrom.map(translate)
-      facts.generated = facts.generated.map(translate)
+      facts.generated = facts.generated.map {
+        $0 == wanted
+          ? $0
+          : RecordTranslator(blueprint, generated: generatedConfig).translate($0, installed: false)
+      }
       observed.nodes[name] = .facts(facts)
     }
     return observed

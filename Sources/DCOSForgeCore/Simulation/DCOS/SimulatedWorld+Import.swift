@@ -14,6 +14,14 @@ extension SimulatedWorld {
     return Self.printed(NodeDescription.text(about, installation(of: node), active(on: node)))
   }
 
+  /// A simulated node has the names of packages, but no files.
+  func packages(_ request: PackageRequest, of node: SimulatedNode) -> CommandResult {
+    guard request == .build else { return Self.printed(NodeReport.end) }
+    let version = active(on: node).version ?? .default
+    return Self.printed(
+      DCOSBuild.text(release: "\(version)", packages: ["dcos-image--1", "mesos--1"]))
+  }
+
   private func active(on node: SimulatedNode) -> ActiveConfiguration {
     var active = ActiveConfiguration()
     let installation = installation(of: node)

@@ -13,6 +13,8 @@ extension SimulatedWorld {
     let record: GenerateReport.Record =
       if course.refusal == .corrupt {
         .init(state: "corrupt", installer: false)
+      } else if course.refusal == .unproved {
+        .init(state: "unproved", installer: false, log: "generated: dcos-config--setup_0\n")
       } else if course.steps.isEmpty, isThere {
         .init(state: "current", installer: true)
       } else if isThere {
@@ -40,7 +42,7 @@ extension SimulatedWorld {
       case .noFolder?:
         .init(state: "nothing", detail: "genconf/serve/dcos_install.sh does not exist")
       case .noDocker?: .init(state: "no-image", detail: "docker: command not found")
-      case .corrupt?, nil:
+      case .corrupt?, .unproved?, nil:
         course.steps.isEmpty
           ? .init(state: "unchanged")
           : .init(state: "started", detail: "the container does not exist")

@@ -140,6 +140,7 @@ package enum TaskKind: String, CaseIterable, Sendable {
   case backUp = "back-up"
   case restore, describe, claim
   case inspectServed = "inspect-served"
+  case readPackages = "read-packages"
   case setUpDisks = "set-up-disks"
   case stepClock = "step-clock"
   case resetZooKeeper = "reset-zookeeper"
@@ -186,6 +187,7 @@ extension NodeTask {
     case .backUp: .backUp
     case .restore: .restore
     case .describe: .describe
+    case .readPackages: .readPackages
     case .setUpDisks: .setUpDisks
     case .stepClock: .stepClock
     case .resetZooKeeper: .resetZooKeeper

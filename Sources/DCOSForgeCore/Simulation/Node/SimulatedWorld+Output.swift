@@ -60,6 +60,7 @@ extension SimulatedWorld {
     case .resetZooKeeper: return Self.printed(MaintenanceReport(detail: "previous data kept").text)
     case .repairMesos(let repair): return repairedMesos(repair, node)
     case .describe: return description(of: node)
+    case .readPackages(let request): return packages(request, of: node)
     case .claim(let adoption):
       let other = node.claim == adoption.claim ? nil : node.claim
       return Self.printed(other.map(AuthorizeReport.text) ?? AuthorizeReport.text(isNew: true))

@@ -48,7 +48,7 @@ extension SimulatedWorld {
 
   /// Why a task will not do its work.
   enum Refusal: Sendable {
-    case noFolder, corrupt, noDocker
+    case noFolder, corrupt, noDocker, unproved
   }
 
   /// A task under way: its parts, and what they found.
@@ -125,7 +125,8 @@ extension SimulatedWorld {
     case .readLogs(let request) where request.follows:
       course.steps = [.work(Self.followTime, .nothing)]
     case .readLogs, .collectEvidence, .facts, .clock, .detectIP, .reachPeers, .checksum,
-      .fetchServed, .readQuorum, .listAgents, .readHealth, .ask, .describe, .inspectServed:
+      .fetchServed, .readQuorum, .listAgents, .readHealth, .ask, .describe, .inspectServed,
+      .readPackages:
       course.steps = [.work(drawn(timings.exchange, disk), .nothing)]
     }
     return course
@@ -184,10 +185,17 @@ extension SimulatedWorld {
       course.refusal = .noFolder
       return
     }
-    guard let installer = node.files[wanted.folder + "/dcos_generate_config.sh"],
+    guard let installer = node.files["\(wanted.folder)/\(wanted.fileName)"],
       SimulatedCluster.checksum(of: installer) == wanted.installer
     else {
       course.refusal = .corrupt
+      return
+    }
+    if let proof = wanted.proof,
+      faults.contains(.wrongInstaller)
+        || node.files["\(wanted.folder)/\(proof.root)/genconf/config.yaml"] == nil
+    {
+      course.refusal = .unproved
       return
     }
     course.hasJoined = node.generation?.wanted == wanted

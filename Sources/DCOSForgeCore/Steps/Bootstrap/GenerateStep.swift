@@ -1,10 +1,14 @@
+import ForgeClusterAccess
 import ForgeModel
 import ForgeNodeProtocol
 import ForgePlanning
+import ForgePorts
 
 /// Uploads the installer and `genconf/` to the bootstrap node and runs `dcos_generate_config.sh`.
 struct GenerateStep: Step {
   let node: NodeSpec
+  /// The nodes to ask what a recovered installer must reproduce.
+  let witnesses: [NodeSpec]
   /// The installed versions that need an upgrade script.
   let upgradesFrom: [DCOSVersion]
   let upgradeScripts: StepOutput<[UpgradeScript]>
@@ -16,7 +20,14 @@ struct GenerateStep: Step {
     func upload(_ file: LocalArtifact, as name: String, mode: UInt16) async throws(ForgeError) {
       try await context.upload(file, to: "\(request.folder)/\(name)", mode: mode, on: node)
     }
-    try await upload(wanted.installer, as: "dcos_generate_config.sh", mode: 0o755)
+    // The node may have the last copy of the vendor's file.
+    if wanted.installer.isRecovered { request.fileName = "dcos_generate_config.recovered.sh" }
+    try await upload(wanted.installer, as: request.fileName, mode: 0o755)
+    let running = try await proof(context)
+    if let (proof, witness) = running {
+      request.proof = proof.request
+      try await self.upload(proof, of: witness, to: request.folder, context)
+    }
     try await upload(
       LocalArtifact(bytes: wanted.genconf.config), as: "genconf/config.yaml", mode: 0o600)
     try await upload(
@@ -30,6 +41,16 @@ struct GenerateStep: Step {
     let result = try await context.runWithProgress(
       .generate(request), on: node, timeout: context.limits.generate)
     let report = try GenerateReport(result, on: node.name)
+    if let (proof, witness) = running, let output = report.failedProof {
+      throw ForgeError(
+        .refused, "the recovered installer does not reproduce the running configuration",
+        on: "dcos.installer", observed: "\(witness.name): \(proof.request.id)\n\(output)",
+        advice: "recover it from this cluster with `dcosforge recover-installer`, or compare "
+          + "/opt/mesosphere/etc/expanded.config.json with that of the package dcos-config in "
+          + "\(request.folder)/\(proof.request.root) on \(node.name); "
+          + "nothing was installed or upgraded",
+        disposition: .final)
+    }
     if let failure = report.failure(on: node.name) { throw failure }
     if let other = report.scripts.first(where: { $0.target != version.description }) {
       throw ForgeError(
@@ -40,5 +61,47 @@ struct GenerateStep: Step {
     }
     if !report.scripts.isEmpty { upgradeScripts.set(report.scripts) }
     return report.changed ? .changed("generated DC/OS \(version)") : .unchanged("already generated")
+  }
+
+  /// What most witnesses have, so that an edit on one of them does not count.
+  ///
+  /// Nil if none runs this version: then the cluster is new, or the installer is from another one.
+  private func proof(
+    _ context: StepContext
+  ) async throws(ForgeError) -> (proof: InstallerProof, witness: NodeSpec)? {
+    let readings = await context.connections.describe(witnesses)
+    var found: [(proof: InstallerProof, witness: NodeSpec)] = []
+    var failure: ForgeError?
+    for witness in witnesses {
+      do throws(ForgeError) {
+        guard let own = try readings[witness.name]?.get(), own.dcos.isFinished,
+          own.active.version == context.spec.dcos.version
+        else { continue }
+        found.append((try InstallerProof(own, of: witness.name), witness))
+      } catch {
+        failure = error
+      }
+    }
+    if found.isEmpty, let failure { throw failure }
+    func votes(_ proof: InstallerProof) -> Int { found.count { $0.proof == proof } }
+    return found.max { votes($0.proof) < votes($1.proof) }
+  }
+
+  private func upload(
+    _ proof: InstallerProof, of witness: NodeSpec, to folder: String, _ context: StepContext
+  ) async throws(ForgeError) {
+    var files = proof.files
+    for (path, source) in proof.checkPrograms.sorted(by: { $0.key < $1.key }) {
+      files[path] = try await context.connections.with(witness) {
+        (connection) async throws(ForgeError) in
+        try await connection.download(
+          source, limit: ActiveConfiguration.checkProgramLimit, timeout: context.limits.transfer)
+      }
+    }
+    for (path, content) in files.sorted(by: { $0.key < $1.key }) {
+      try await context.upload(
+        LocalArtifact(bytes: content), to: "\(folder)/\(proof.request.root)/\(path)", mode: 0o600,
+        on: node)
+    }
   }
 }

@@ -53,6 +53,38 @@ import Testing
     #expect(sandbox.runs.count == 1)
   }
 
+  @Test func anInstallerGeneratesOnlyAfterItsProof() async throws {
+    _ = try await run()
+    try sandbox.behave(
+      Self.good + "\ngrep -h setup_ genconf/config.yaml >genconf/cluster_packages.json || true")
+    func prove(_ id: String, giving result: String) async throws -> GenerateReport {
+      var request = GenerateRequest(folder: "/root/dcos", installer: sum, inputs: id)
+      let proof = GenerateRequest.Proof(
+        id: try #require(PackageID(id)), directory: "genconf/checks")
+      request.proof = proof
+      try sandbox.node.write("root/dcos/\(proof.root)/genconf/config.yaml", result)
+      let output = try await sandbox.node.run(NodeTask.generate(request).script)
+      return try GenerateReport(output, on: Samples.name("lxcm02"))
+    }
+    let (one, two) = ("dcos-config--setup_1", "dcos-config--setup_2")
+    #expect(try await prove(one, giving: two).failedProof == "generated: \(two)")
+    #expect(recorded == "one\n" && sandbox.runs.count == 2)
+    #expect(try await prove(one, giving: one).failedProof == nil)
+    #expect(recorded == one + "\n" && sandbox.runs.count == 4)
+    #expect(sandbox.node.read("root/dcos/proof/\(one)/genconf/config.yaml") == nil)
+    // Once is enough.
+    #expect(try await prove(two, giving: one).failedProof == nil && sandbox.runs.count == 5)
+  }
+
+  @Test func aCheckProgramThatLeftTheFilesIsMovedAside() async throws {
+    for name in ["a b", "a"] {
+      try sandbox.node.write("root/dcos/genconf/check_bins/\(name)", name)
+    }
+    #expect(try await run("genconf/check_bins/a b 0123456789abcdef").record.state == "generated")
+    #expect(sandbox.node.read("root/dcos/genconf/check_bins/a b") == "a b")
+    #expect(sandbox.node.read("root/dcos/genconf/check_bins.a") == "a")
+  }
+
   @Test func otherInputsBeginFromScratch() async throws {
     _ = try await run()
     try sandbox.node.write("root/dcos/genconf/serve/stale", "of the first run")

@@ -1,4 +1,5 @@
 package import ForgeModel
+import ForgeSupport
 
 /// One thing that `dcos_generate_config.sh` refused or stumbled over.
 package struct GenerationFinding: Hashable, Sendable {
@@ -24,12 +25,14 @@ package struct GenerateReport: Hashable, Sendable {
   package var findings: [GenerationFinding]
   /// A script for each release of ``GenerateRequest/releases``.
   package var scripts: [UpgradeScript] = []
+  /// What the installer printed last, if it has failed ``GenerateRequest/proof``.
+  package var failedProof: String?
 
   /// What the script prints (`generation`).
   package struct Record: Codable, Hashable, Sendable {
     static let kind = "generation"
 
-    /// `current`, `generated`, `joined`, `failed`, `torn` or `corrupt`.
+    /// `current`, `generated`, `joined`, `failed`, `unproved`, `torn` or `corrupt`.
     package var state: String
     /// The installer's exit status; nil when it did not run to an end.
     package var status: Int?
@@ -63,6 +66,11 @@ package struct GenerateReport: Hashable, Sendable {
     switch record.state {
     case "current": self.init(changed: false)
     case "generated", "joined": self.init(changed: true)
+    case "unproved":
+      self.init(changed: false)
+      let log = ReportText.plain(record.log)
+      let id = ReportText.lines(log).last { $0.hasPrefix("generated: ") }
+      failedProof = id?.shortened(to: 200) ?? ReportText.tail(log)
     case "torn":
       throw ForgeError(
         .step, "dcos_generate_config.sh was killed", on: node.description,

@@ -15,6 +15,26 @@ package struct GenerateRequest: Hashable, Sendable {
   ///
   /// What they run now stays served.
   package var releases: [DCOSVersion] = []
+  /// The installer's name in ``folder``.
+  package var fileName = "dcos_generate_config.sh"
+  /// What the installer must generate first, unless it has passed a proof on this node.
+  package var proof: Proof?
+
+  /// A running node's `genconf/`, which has been uploaded below ``root``.
+  package struct Proof: Hashable, Sendable {
+    /// The node's package `dcos-config`.
+    package let id: PackageID
+    /// A directory below ``root`` that must exist, even if it is empty.
+    package let directory: String
+
+    package init(id: PackageID, directory: String) {
+      self.id = id
+      self.directory = directory
+    }
+
+    /// In ``folder``. Each configuration has its own, so that none finds files of another.
+    package var root: String { "proof/\(id)" }
+  }
 
   package init(folder: String, installer: SHA256Sum, inputs: String) {
     self.folder = folder

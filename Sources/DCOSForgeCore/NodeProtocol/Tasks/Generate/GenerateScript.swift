@@ -5,6 +5,8 @@ extension NodeScript {
     NodeScript(
       [
         ("folder", .text(generation.folder)),
+        ("installer", .text(generation.fileName)),
+        ("proof", .list(generation.proof.map { ["\($0.id)", $0.root, $0.directory] } ?? [])),
         ("sha256", .text(generation.installer.description)),
         ("inputs", .text(generation.inputs)),
         ("releases", .list(generation.releases.map(\.description))),

@@ -31,7 +31,8 @@ package struct ServedInstallation: Hashable, Sendable {
     let fetched = HTTPReading(
       status: script.status, http: script.http, url: url, error: script.error)
     let ids: Configuration = try report.record(Configuration.kind, of: action, on: name)
-    let alternative = "or add a bootstrap node and the installer: docs/importing.md"
+    let alternative =
+      "or add a bootstrap node and the installer, which `dcosforge recover-installer` can rebuild"
     guard fetched.isGood, let sum = SHA256Sum(script.sum) else {
       throw ForgeError(
         .step, "cannot download \(url)/dcos_install.sh", on: name, observed: fetched.observation,

@@ -1,30 +1,61 @@
 # shellcheck shell=bash disable=SC2154,SC2317
-# Runs dcos_generate_config.sh. Given: folder, sha256, inputs (what it is generated from, a line
-# each), releases (those of nodes that will be upgraded; none for a new cluster).
+# Runs dcos_generate_config.sh. Given: folder, installer (its name there), sha256, inputs (what it
+# is generated from, a line each), releases (those of nodes that will be upgraded; none for a new
+# cluster), proof (none, or an ID, the directory that must give it, and one to create in that).
 
 make_work_folder
 unit=dcosforge-generate
+unproved=86
+
+# In the unit. A failed proof keeps its directory, for the operator to compare.
+prove() {
+  local id
+  ((${#proof[@]})) || return 0
+  if [[ $(cat "$state_folder/proved" 2>/dev/null) != "$sha256" ]]; then
+    mkdir -p "${proof[1]}/${proof[2]}" && chmod 700 proof || return
+    (cd "${proof[1]}" && rm -f genconf/cluster_packages.json && bash "$folder/$installer") || return
+    id=$(grep -o -m 1 'dcos-config--setup_[0-9a-f]*' "${proof[1]}/genconf/cluster_packages.json")
+    echo "generated: ${id%%$'\n'*}"
+    [[ ${id%%$'\n'*} == "${proof[0]}" ]] || return "$unproved"
+    echo "$sha256" >"$state_folder/proved"
+  fi
+  rm -rf proof
+}
 
 # In the unit. The record of success is written last, and only together with what it speaks of.
 generate() {
   cd "$folder" || return 1
+  prove || return
+  retire_checks || return
   rm -f "$state_folder/generated" "$state_folder/upgrade-scripts"
   if ((${#releases[@]})); then
     generate_upgrades || return
   else
     rm -rf genconf/serve
-    bash dcos_generate_config.sh || return
+    bash "$installer" || return
   fi
   [[ -s genconf/serve/dcos_install.sh && -s genconf/serve/bootstrap.latest ]] || return 0
   printf '%s\n' "$inputs" >"$state_folder/generated.new"
   mv -f "$state_folder/generated.new" "$state_folder/generated"
 }
 
+# DC/OS ships whatever is in check_bins, and that the directory exists is part of the ID. An input
+# is a name and 16 digits.
+retire_checks() {
+  local file
+  for file in genconf/check_bins/*; do
+    [[ -e $file && $'\n'$inputs$'\n' != *$'\n'"$file "????????????????$'\n'* ]] || continue
+    mv --backup=numbered "$file" "genconf/check_bins.${file##*/}" || return
+    rmdir genconf/check_bins 2>/dev/null
+  done
+  return 0
+}
+
 # A script for each release. What nodes run now stays served beside what they will run.
 generate_upgrades() {
   local release path sum
   for release in "${releases[@]}"; do
-    bash dcos_generate_config.sh --generate-node-upgrade-script "$release" |
+    bash "$installer" --generate-node-upgrade-script "$release" |
       tee "$state_folder/upgrade-url" || return
     path=$(grep -o 'Node upgrade script URL: [^[:cntrl:][:space:]]*' "$state_folder/upgrade-url")
     path=/upgrade/${path##*/upgrade/}
@@ -48,8 +79,8 @@ is_current() {
 }
 
 report() {
-  local installer=false release path sum target
-  [[ -s $folder/genconf/serve/dcos_install.sh ]] && installer=true
+  local is_there=false release path sum target
+  [[ -s $folder/genconf/serve/dcos_install.sh ]] && is_there=true
   if ((${#releases[@]})) && is_current; then
     while read -r release path sum; do
       target=$(sed -n 's/^echo "Upgrading DC.OS .* -> \([0-9.]*\).*/\1/p' \
@@ -58,7 +89,7 @@ report() {
     done <"$state_folder/upgrade-scripts"
   fi
   json_file "$state_folder/$unit.log"
-  json generation state "$1" status: "$2" installer: "$installer" log: "$REPLY"
+  json generation state "$1" status: "$2" installer: "$is_there" log: "$REPLY"
   finish
   exit 0
 }
@@ -72,13 +103,16 @@ if ((!joined)); then
     mkdir -p "$state_folder" && : >>"$state_folder/$unit.log"
     report current ''
   fi
-  printf '%s  %s\n' "$sha256" "$folder/dcos_generate_config.sh" | sha256sum -c --status ||
+  printf '%s  %s\n' "$sha256" "$folder/$installer" | sha256sum -c --status ||
     report corrupt ''
-  run_detached "$inputs" generate folder inputs releases generate generate_upgrades
+  run_detached "$inputs" generate folder installer sha256 inputs releases proof unproved \
+    generate generate_upgrades prove retire_checks
   status=$REPLY
 fi
 if [[ -z $status ]]; then
   report torn ''
+elif [[ $status == "$unproved" ]] && ((${#proof[@]})); then
+  report unproved ''
 elif [[ $status == 0 ]] && is_current; then
   ((joined)) && report joined 0
   report generated 0

@@ -1,0 +1,46 @@
+# shellcheck shell=bash disable=SC2154
+# Reads DC/OS's packages. Writes nothing, not even a temporary file. Given: part, id, excludes.
+
+home=/opt/mesosphere
+
+# The order of package_ids is part of the configuration ID.
+print_build() {
+  local exchanging=false
+  [[ ! -e $home/install_progress ]] || exchanging=true
+  json build isExchanging: $exchanging about "$(head -c 4096 $home/etc/dcos-version.json)" \
+    packages "$(grep -m 1 -E '^ *"package_ids":' $home/etc/expanded.config.json | head -c 65536)"
+  finish
+}
+
+# tar has given every file its time from the build, which began by writing pkginfo.json. So a file
+# was written on this node if it is a day later than that, or later than the inode of that file.
+# One that cannot be read has no checksum.
+print_files() {
+  local entries sums built unpacked
+  if [[ -f pkginfo.json ]]; then
+    built=$(($(stat -c %Y pkginfo.json) + 86400)) unpacked=$(($(stat -c %Z pkginfo.json) + 1))
+    entries=$(find . -mindepth 1 \( -type f -o -type d -o -type l \) \
+      \( -newermt "@$((built < unpacked ? built : unpacked))" -printf 1 -o -printf 0 \) \
+      -printf ' %y %m %s\0%P\0%l\0' | base64 -w 0) || die "cannot list $PWD"
+    sums=$(find . -type f -print0 | xargs -0 -r sha256sum | base64 -w 0)
+    json package info: "\"$(base64 -w 0 pkginfo.json)\"" entries: "\"$entries\"" sums: "\"$sums\""
+  fi
+  finish
+}
+
+print_archive() {
+  local name options=()
+  for name in ${excludes[@]+"${excludes[@]}"}; do options+=("--exclude=./$name"); done
+  unset TAR_OPTIONS
+  tar -c -f - -b 128 --owner=0 --group=0 --numeric-owner --anchored --no-wildcards \
+    ${options[@]+"${options[@]}"} .
+}
+
+# Tasks go first. The idle I/O class would starve on a busy disk.
+renice -n 19 -p $$ >/dev/null 2>&1
+ionice -c 2 -n 7 -p $$ >/dev/null 2>&1
+case $part in
+  build) print_build ;;
+  files) if cd "$home/packages/$id" 2>/dev/null; then print_files; else finish; fi ;;
+  archive) cd "$home/packages/$id" && print_archive ;;
+esac

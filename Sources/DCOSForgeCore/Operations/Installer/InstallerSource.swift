@@ -1,0 +1,79 @@
+import ForgeClusterAccess
+import ForgeDCOS
+import ForgeModel
+import ForgeNodeProtocol
+import ForgePlanning
+import ForgeSupport
+
+/// The node that an installer is recovered from, and the one that it is compared with.
+struct InstallerSource: Sendable {
+  let node: NodeSpec
+  private(set) var second: NodeSpec?
+  let build: DCOSBuild
+  private(set) var warnings: [String] = []
+
+  /// Agents go first, because masters have more to do. `chosen` also lifts the refusal of a
+  /// cluster with mixed versions: its upgrade may be what needs the installer.
+  init(
+    _ spec: ClusterSpec, chosen: NodeSpec?, connections: NodeConnections
+  ) async throws(ForgeError) {
+    let members = [NodeRole.agent, .publicAgent, .master].flatMap(spec.nodes)
+    let readings = await connections.describe(members)
+    let found = members.compactMap { node -> (node: NodeSpec, own: NodeDescription)? in
+      guard case .success(let own)? = readings[node.name], own.dcos.isFinished else { return nil }
+      return (node, own)
+    }
+    if found.contains(where: \.own.about.isEnterprise),
+      let refusal = ClusterSpec.unsupported(spec.name, isEnterprise: true, "")
+    {
+      throw refusal
+    }
+    guard let (node, own) = found.first(where: { chosen == nil || $0.node == chosen }) else {
+      let name = (chosen ?? members.last)?.name
+      _ = try name.flatMap { readings[$0] }?.get()
+      throw ForgeError(
+        .refused, "DC/OS is not installed", on: chosen?.name.description ?? spec.name,
+        advice: "an installer can be recovered only from a master or agent that runs DC/OS")
+    }
+    try Self.refuseUpgrade(chosen == nil ? found : [(node, own)], of: spec)
+    self.node = node
+    build = try DCOSBuild(
+      try await connections.run(.readPackages(.build), on: node, timeout: connections.queryTimeout),
+      on: node.name)
+    let ids = build.packages
+    func inactive(on own: NodeDescription) -> [PackageID] {
+      let active = Set(
+        own.about.packages.split(separator: "\n").compactMap { $0.split(separator: "/").last })
+      return ids.filter { !active.contains($0.description[...]) }
+    }
+    let replaced = inactive(on: own)
+    second =
+      found.first { $0.node != node && Set(inactive(on: $0.own)).isSubset(of: replaced) }?.node
+    if !replaced.isEmpty {
+      warnings.append(
+        "\(node.name) does not run these packages of its configuration, which are recovered as "
+          + "the installer had them: \(replaced.map(\.name).brief)")
+    }
+    let silent = members.filter { (try? readings[$0.name]?.get()) == nil }
+    if !silent.isEmpty { warnings.append("not checked: \(silent.map { "\($0.name)" }.brief)") }
+  }
+
+  private static func refuseUpgrade(
+    _ nodes: [(node: NodeSpec, own: NodeDescription)], of spec: ClusterSpec
+  ) throws(ForgeError) {
+    let states = Dictionary(grouping: nodes) {
+      $0.own.release.isEmpty || GenerationInputs.isUnfinished($0.own.active.record.inputs)
+        ? "interrupted" : $0.own.release.shortened(to: 40)
+    }
+    guard states.count == 1, let release = states.keys.first, release != "interrupted" else {
+      let lines = states.map { "\($0): \($1.map { "\($0.node.name)" }.brief)" }
+      throw .unfinishedUpgrade(lines.sorted().joined(separator: "\n"), on: spec.name)
+    }
+    guard release == spec.dcos.version.description else {
+      throw ForgeError(
+        .refused, "only the running version can be recovered", on: spec.name,
+        observed: "\(nodes[0].node.name) runs \(release), dcos.version is \(spec.dcos.version)",
+        advice: "set dcos.version to \(release)", disposition: .final)
+    }
+  }
+}

@@ -1,0 +1,91 @@
+@testable import ForgeEngine
+@testable import ForgeModel
+@testable import ForgeNodeProtocol
+@testable import ForgePlanning
+@testable import ForgeSimulation
+@testable import ForgeTestSupport
+import Testing
+
+/// A recovered installer in `up`, on the simulated cluster.
+@Suite struct InstallerProofTests {
+  private let bench = Bench(seed: 47)
+
+  private var recovered: WantedCluster {
+    var wanted = bench.wanted
+    wanted.installer = LocalArtifact(bytes: Array("recovered".utf8))
+    wanted.installer.recoveredVersion = wanted.spec.dcos.version
+    return wanted
+  }
+
+  private func steps(of wanted: WantedCluster) throws -> [StepKind] {
+    let report = try Simulated.up(on: bench.cluster, wanted: wanted).report
+    #expect(report.status == .success)
+    return report.records.map(\.step.id.kind)
+  }
+
+  @Test func swappingEitherWayTouchesOnlyTheBootstrapNode() throws {
+    try bench.up()
+    #expect(try steps(of: recovered) == [.generate, .serve, .health])
+    #expect(try steps(of: recovered) == [.health])
+    #expect(try steps(of: recovered.adding("dns_search: a.example")).contains(.upgradeMasters))
+    #expect(
+      try steps(of: bench.wanted.adding("dns_search: a.example")) == [.generate, .serve, .health])
+    let files = try bench.node("lxcm02").files.keys
+    #expect(files.contains("/root/dcos/dcos_generate_config.recovered.sh"))
+    #expect(files.contains { $0.hasPrefix("/root/dcos/proof/dcos-config--setup_") })
+  }
+
+  @Test func anInstallerThatFailsTheProofReachesNoNode() throws {
+    try bench.up()
+    let before = try ["lxcm02", "lxzk01"].map(bench.node)
+    bench.cluster.plant(.wrongInstaller)
+    let report = try Simulated.up(on: bench.cluster, wanted: recovered.adding("dns_search: a.b"))
+      .report
+    #expect(report.status == .refused)
+    #expect(report.records.compactMap(\.failure?.summary).first?.contains("not reproduce") == true)
+    #expect(try bench.node("lxcm02").generated?.inputs == before[0].generated?.inputs)
+    #expect(try bench.node("lxzk01").installedFrom == before[1].installedFrom)
+  }
+
+  @Test func anInstallerOfAnotherVersionIsRefusedInThePlan() {
+    var wanted = recovered
+    wanted.installer.recoveredVersion = DCOSVersion(2, 2, 1)
+    let refusals = Planner(wanted, observed: Samples.empty).plan().refusals
+    #expect(refusals.map(\.summary) == ["installer version mismatch"])
+  }
+
+  @Test func theLastNodesAreNotWipedBeforeTheInstallerHasRun() {
+    let (blueprint, all) = (Blueprint(recovered), bench.spec.nodes.map(\.name))
+    let before = Samples.complete(bench.wanted)
+    #expect(blueprint.unprovedRefusal(wiping: all, before) != nil)
+    #expect(blueprint.unprovedRefusal(wiping: all.dropLast(), before) == nil)
+    #expect(blueprint.unprovedRefusal(wiping: all, Samples.complete(recovered)) == nil)
+    #expect(Blueprint(bench.wanted).unprovedRefusal(wiping: all, before) == nil)
+  }
+
+  @Test func aNewClusterHasNothingToReproduce() throws {
+    bench.cluster.plant(.wrongInstaller)
+    #expect(try steps(of: recovered).contains(.installMaster))
+  }
+
+  @Test func theProofHasTheNodesOwnPaths() throws {
+    var (about, active) = (NodeDescription.Record(hostname: "", address: ""), ActiveConfiguration())
+    about.packages = "/opt/mesosphere/packages/custom-check-bins--1\n"
+    let config = """
+      ip_detect_filename: /genconf/./my.detect
+      ip6_detect_filename: genconf/../../etc/passwd
+      custom_check_bins_dir: genconf/checks/
+      """
+    active.files = ["config": Array(config.utf8), "detect_ip": [1], "detect_ip6": [2]]
+    active.checkPrograms = ["a b": Samples.sum]
+    active.record.id = "dcos-config--setup_1"
+    try bench.up(until: .machines)
+    let installation = bench.cluster.state.installation(of: try bench.node("lxzk01"))
+    let text = NodeDescription.text(about, installation, active)
+    let node = try NodeDescription(CommandResult(status: .exited(0), standardOutput: text), on: "")
+    let proof = try InstallerProof(node, of: Samples.name("lxzk01"))
+    #expect(proof.files == ["genconf/config.yaml": Array(config.utf8), "genconf/my.detect": [1]])
+    #expect(
+      proof.checkPrograms == ["genconf/checks/a b": "/opt/mesosphere/active/custom-check-bins/a b"])
+  }
+}
