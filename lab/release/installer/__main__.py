@@ -1,11 +1,12 @@
-"""The program in the installer image: flags, messages and exit codes of DC/OS's own."""
+"""bin/dcos_installer of the package dcos-image: flags, messages and exit codes of DC/OS's own."""
 
 import argparse
 import json
 import os
 import sys
 
-sys.path[:0] = [os.path.dirname(os.path.abspath(__file__)), "/usr/lib/python3/dist-packages"]
+MODULES = os.path.join(os.path.dirname(os.path.dirname(os.path.realpath(__file__))), "libexec")
+sys.path.insert(0, MODULES)
 
 import config  # noqa: E402
 import release  # noqa: E402
@@ -104,7 +105,7 @@ def generate_upgrade(version, installed):
 
 
 def main():
-    with open("/artifacts/version", encoding="ascii") as file:
+    with open(f"{MODULES}/version", encoding="ascii") as file:
         version = release.parse(file.read().strip())
     arguments = parse_arguments(version)
     if arguments.hash_password is not None:

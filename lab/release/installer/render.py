@@ -77,7 +77,13 @@ def expanded(parameters, version):
         "mesos_agent_work_dir": "/var/lib/mesos/slave", "resolvers": '["8.8.8.8", "8.8.4.4"]',
         "dcos_version": release.text(version), "master_list": "[]", "dns_search": "",
     }
-    return defaults | parameters | scripts
+    build = {
+        "bootstrap_id": os.environ["BOOTSTRAP_ID"],
+        "dcos_image_commit": os.environ["DCOS_IMAGE_COMMIT"],
+        "package_ids": json.dumps(
+            json.loads(artifact("complete/complete.latest.json"))["packages"]),
+    }
+    return defaults | parameters | scripts | build
 
 
 def node_settings(values, version):
@@ -102,11 +108,14 @@ def write_config_package(serve, parameters, values, version, digest):
     settings = node_settings(values, version)
     environment = {"MESOS_IP_DISCOVERY_COMMAND": "/opt/mesosphere/bin/detect_ip",
                    "PROVIDER": "onprem"}
+    public = {key: value for key, value in values.items()
+              if key not in release.secret_parameters(version)}
     files = {
         "bin/detect_ip": (values["ip_detect_contents"], 0o755),
         "bin/detect_ip_public": (values["ip_detect_public_contents"], 0o755),
         "etc/standin.json": (as_json(settings), 0o644),
         "etc/gate.env": (gate_environment(settings), 0o644),
+        "etc/expanded.config.json": (as_json(public), 0o644),
         "etc/expanded.config.full.json": (as_json(values), 0o600),
         "etc/user.config.full.yaml": (user_config(parameters), 0o600),
         "etc/user.config.yaml": (user_config(parameters, release.secret_parameters(version)),
@@ -134,10 +143,10 @@ def gate_environment(settings):
             f"upstream=({' '.join(upstream)})\nsearch={shlex.quote(settings['search'])}\n")
 
 
-def write_metadata_package(serve, version, digest):
+def write_metadata_package(serve, values, version, digest):
     name = f"dcos-metadata--setup_{digest}"
-    about = {"version": release.text(version), "dcos-image-commit": artifact("commit"),
-             "bootstrap-id": artifact("bootstrap.latest"), "dcos-variant": "open"}
+    about = {"version": release.text(version), "dcos-image-commit": values["dcos_image_commit"],
+             "bootstrap-id": values["bootstrap_id"], "dcos-variant": "open"}
     environment = {"DCOS_VERSION": about["version"],
                    "DCOS_IMAGE_COMMIT": about["dcos-image-commit"],
                    "DCOS_VARIANT": about["dcos-variant"]}
@@ -192,13 +201,13 @@ def write_tree(parameters, version, root):
     an earlier run left stays. Gives the ids of the packages of a node."""
     print("Generating Bash configuration files for DC/OS", flush=True)
     serve = f"{root}/serve"
-    bootstrap, components = artifact("bootstrap.latest"), json.loads(artifact("packages.json"))
     values = expanded(parameters, version)
+    bootstrap, components = values["bootstrap_id"], json.loads(values["package_ids"])
     if "\n" in values["bootstrap_url"] or "\n" in values["cluster_name"]:
         raise ValueError("cannot render a value with a line end")
-    digest = sha1(as_json(values | {"dcos_image_commit": artifact("commit"), "user": parameters}))
+    digest = sha1(as_json(values | {"user": parameters}))
     made = [write_config_package(serve, parameters, values, version, digest),
-            write_metadata_package(serve, version, digest)]
+            write_metadata_package(serve, values, version, digest)]
     copy_artifacts(serve, bootstrap, components)
     packages = sorted(components + made)
     package_list = sha1(json.dumps(packages))

@@ -33,6 +33,11 @@ case $1 in
       <"$state/archive/manifest.json")
     mkdir -p "$state/${tag//\//_}/genconf"
     tar -xf "$state/archive/layer.tar" -C "$state/${tag//\//_}"
+    python3 -c 'import json, sys
+config = json.load(open(sys.argv[1] + json.load(sys.stdin)[0]["Config"]))["config"]
+print(*config["Env"])
+print(*config["Entrypoint"])' "$state/archive/" \
+      <"$state/archive/manifest.json" >"$state/${tag//\//_}.config"
     echo "Loaded image: $tag" | tee -a "$state/loads"
     ;;
   run)
@@ -47,9 +52,10 @@ case $1 in
     done
     root=$state/${1//\//_}
     shift
+    { read -ra environment && read -ra entrypoint; } <"$root.config"
     # shellcheck disable=SC2016
-    exec unshare --mount bash -c 'mount --bind "$1" "$2/genconf"; root=$2; shift 2
-      exec chroot "$root" /usr/bin/python3.11 -IS /installer/__main__.py "$@"' \
-      bash "$mount" "$root" "$@"
+    exec unshare --mount bash -c 'mount --bind "$1" "$2/genconf"; exec "${@:3}"' \
+      bash "$mount" "$root" \
+      env -i "${environment[@]}" "$(command -v chroot)" "$root" "${entrypoint[@]}" "$@"
     ;;
 esac

@@ -52,7 +52,7 @@ class Genconf(unittest.TestCase):
         inside = world.run("tar", "-tf", f"{serve}/bootstrap/{bootstrap}.bootstrap.tar.xz").stdout
         self.assertEqual(
             [name for name in inside.split() if name.startswith(("active/", "bootstrap"))],
-            ["active/", "active/components", "bootstrap"],
+            ["active/", "active/components", "active/dcos-image", "bootstrap"],
         )
         archives = glob.glob(f"{made.folder}/dcos-genconf.*-*.tar")
         self.assertEqual(

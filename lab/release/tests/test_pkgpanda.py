@@ -106,7 +106,7 @@ class Agent(unittest.TestCase):
             self.pkgpanda(
                 "fetch", "--repository-url", "http://10.1.1.8:8080", *self.next
             ).stdout.count("Fetched: "),
-            4,
+            5,
         )
         versions = sorted(
             name.partition("--")[2] for name in self.first + self.next if "components" in name
@@ -191,14 +191,14 @@ class Agent(unittest.TestCase):
     def test_missing_package(self):
         self.pkgpanda("remove", *self.next)
         (path,) = glob.glob(
-            f"{self.bootstrap.folder}/genconf/serve/packages/dcos-metadata/{self.next[2]}*"
+            f"{self.bootstrap.folder}/genconf/serve/packages/dcos-metadata/{self.next[3]}*"
         )
         os.rename(path, f"{path}.away")
         processes = self.node.processes("standin")
         done = self.node.upgrade(self.url, "--skip-checks")
         os.rename(f"{path}.away", path)
         self.assertEqual(done.returncode, 1)
-        self.assertIn(f"ERROR: Unable to fetch package {self.next[2]}: ", done.stderr)
+        self.assertIn(f"ERROR: Unable to fetch package {self.next[3]}: ", done.stderr)
         self.assertIn(" 404", done.stderr)
         self.assertEqual((self.active(), self.node.processes("standin")), (self.first, processes))
         self.upgraded()

@@ -168,6 +168,10 @@ def stage(packages):
         path = f"{PACKAGES}/{package}"
         with open(f"{path}/pkginfo.json", encoding="ascii") as file:
             info = json.load(file)
+        for name in info.get("requires", ()):
+            if name not in map(name_of, packages):
+                node.fail(f"Validation Error: Package {package} requires {name} but that is not in "
+                          "the set of packages")
         require(info.get("groups", ()), info.get("users", ()))
         if info.get("state_directory"):
             state = f"/var/lib/dcos/{name_of(package)}"
