@@ -12,6 +12,8 @@ by_hand=$LAB_STATE/by-hand
 ssh_key=$by_hand/id_rsa host_keys=$by_hand/known_hosts
 network=by-hand dns_domain=by-hand.internal gateway=10.1.1.1
 created=("$bootstrap" "${masters[@]}" "${agents[@]}" "$spare")
+# Further lines of config.yaml, which a scenario may set.
+more_parameters=''
 
 # as_root ADDRESS SCRIPT: traced, for the machine's log.
 as_root() { over_ssh "$1" "set -ex; $2"; }
@@ -45,14 +47,20 @@ remove_machines() {
   rm -f "$by_hand"/lx*.{key,key.pub,iso,qcow2,log,console}
 }
 
+# make_host_key ADDRESS: replaces any that the address had.
+make_host_key() {
+  local key
+  key=$by_hand/$(node_name "$1").key
+  rm -f "$key" "$key.pub"
+  ssh-keygen -q -t ed25519 -N '' -C host -f "$key" </dev/null
+  [ ! -e "$host_keys" ] || sed -i "/^$1 /d" "$host_keys"
+  echo "$1 $(cut -d ' ' -f 1,2 "$key.pub")" >>"$host_keys"
+}
+
 make_keys() {
-  local address key
+  local address
   ssh-keygen -q -t rsa -b 3072 -N '' -C operator -f "$by_hand/id_rsa" </dev/null
-  for address in "${created[@]}"; do
-    key=$by_hand/$(node_name "$address").key
-    ssh-keygen -q -t ed25519 -N '' -C host -f "$key" </dev/null
-    echo "$address $(cut -d ' ' -f 1,2 "$key.pub")" >>"$by_hand/known_hosts"
-  done
+  for address in "${created[@]}"; do make_host_key "$address"; done
 }
 
 make_network() {
@@ -81,7 +89,7 @@ make_seed() {
     name=$(node_name "$address")
     hosts+="$address $name.$dns_domain $name\\n"
   done
-  mkdir "$seed"
+  mkdir -p "$seed"
   printf '%s\n' "instance-id: $2" "local-hostname: $2" >"$seed/meta-data"
   cat >"$seed/user-data" <<END
 #cloud-config
@@ -200,6 +208,7 @@ resolvers:
 - $gateway
 oauth_enabled: 'true'
 telemetry_enabled: 'false'
+$more_parameters
 END
   as_root "$1" 'cat >genconf/ip-detect' <"$LAB_PROJECT/genconf/ip-detect"
   as_root "$1" 'cat >dcos_generate_config.sh' <"$DCOSFORGE_LAB_INSTALLER"

@@ -39,6 +39,27 @@ set_key() {
   cat "$work/file" >dcosforge.yaml
 }
 
+# trust ADDRESS: the operator has logged in there before.
+trust() { ssh-keygen -F "$1" -f "$host_keys" | grep -v '^#' >>"$known_hosts"; }
+
+# add_node ADDRESS FIELDS
+add_node() {
+  lists "$1" || echo "  - {names: $(node_name "$1"), $2}" >>dcosforge.yaml
+  trust "$1"
+}
+
+lists() { grep -qE "^  - .*address: $1[,}]" dcosforge.yaml; }
+
+use_lab_packages() {
+  set_key packages '{repositories: [{id: lab, baseurl: "file:///srv/rpm", gpgcheck: false}],
+    docker: {package: docker-ce, version: 20.10.24}}'
+}
+
+use_lab_nginx() {
+  local nginx="nginx: {image: \"nginx:lab\", archive: \"$DCOSFORGE_LAB_NGINX\"}"
+  sed -i -e "s|^dcos: *{|&$nginx, |;t" -e "s|^dcos:.*|&\\n  $nginx|" dcosforge.yaml
+}
+
 lists_all_nodes() {
   local address role
   cat dcosforge.yaml

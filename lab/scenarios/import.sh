@@ -17,17 +17,6 @@ on_masters() {
   for master in "${masters[@]}"; do over_ssh "$master" "$1" || return; done
 }
 
-# trust ADDRESS: the operator has logged in there before.
-trust() { ssh-keygen -F "$1" -f "$host_keys" | grep -v '^#' >>"$known_hosts"; }
-
-# add_node ADDRESS FIELDS
-add_node() {
-  lists "$1" || echo "  - {names: $(node_name "$1"), $2}" >>dcosforge.yaml
-  trust "$1"
-}
-
-lists() { grep -qE "^  - .*address: $1[,}]" dcosforge.yaml; }
-
 # unreachable_are ADDRESSES COMMAND...: meanwhile their sshd cannot be reached from here directly.
 unreachable_are() { with_rule "OUTPUT -d ${1// /,} -p tcp --dport 22 -j REJECT" "${@:2}"; }
 
@@ -141,8 +130,7 @@ stage_adopt() {
 # The spare machine joins.
 stage_agent() {
   start_app
-  set_key packages '{repositories: [{id: lab, baseurl: "file:///srv/rpm", gpgcheck: false}],
-    docker: {package: docker-ce, version: 20.10.24}}'
+  use_lab_packages
   set_key time "{servers: [$bootstrap]}"
   add_node "$spare" "role: agent, address: $spare, attributes: [\"rack:r2\"]"
   expect 0 "adopt takes the spare machine" dcosforge adopt --yes
@@ -257,7 +245,6 @@ stage_drift() {
 stage_parameter() {
   # A new value each time, so that the stage can run again.
   local search=lab$EPOCHSECONDS.internal
-  local nginx="nginx: {image: \"nginx:lab\", archive: \"$DCOSFORGE_LAB_NGINX\"}"
   start_app
   sed -i '/^dns_search:/d' genconf/cluster.yaml
   echo "dns_search: $search" >>genconf/cluster.yaml
@@ -267,7 +254,7 @@ stage_parameter() {
     expect 0 "the old nginx is removed" \
       over_ssh "$bootstrap" 'docker ps -q --filter ancestor=nginx:lab | xargs -r docker rm -f'
     cp "$DCOSFORGE_LAB_INSTALLER" dcos_generate_config.sh
-    sed -i -e "s|^dcos: *{|&$nginx, |;t" -e "s|^dcos:.*|&\\n  $nginx|" dcosforge.yaml
+    use_lab_nginx
     add_node "$bootstrap" "role: bootstrap, address: $bootstrap"
   fi
   expect 0 "adopt takes the old bootstrap machine" dcosforge adopt --yes
