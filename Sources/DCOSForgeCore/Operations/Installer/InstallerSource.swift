@@ -12,8 +12,10 @@ struct InstallerSource: Sendable {
   let build: DCOSBuild
   private(set) var warnings: [String] = []
 
-  /// Agents go first, because masters have more to do. `chosen` also lifts the refusal of a
-  /// cluster with mixed versions: its upgrade may be what needs the installer.
+  /// Agents go first, because masters have more to do.
+  ///
+  /// `chosen` also lifts the refusal of a cluster with mixed versions: its upgrade may be what
+  /// needs the installer.
   init(
     _ spec: ClusterSpec, chosen: NodeSpec?, connections: NodeConnections
   ) async throws(ForgeError) {

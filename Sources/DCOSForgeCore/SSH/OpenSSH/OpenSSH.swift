@@ -15,7 +15,9 @@ package enum OpenSSH {
     return (more + always).flatMap { ["-o", $0] }
   }
 
-  /// The `ssh` in `PATH`. By name, Subprocess would spawn a process for each directory before it.
+  /// The `ssh` in `PATH`.
+  ///
+  /// By name, Subprocess would spawn a process for each directory before it.
   static func program() async -> Executable {
     let name = Executable.name("ssh")
     return (try? await name.resolveExecutablePath(in: .inherit)).map(Executable.path) ?? name

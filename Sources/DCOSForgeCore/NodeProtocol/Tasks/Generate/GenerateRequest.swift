@@ -32,7 +32,7 @@ package struct GenerateRequest: Hashable, Sendable {
       self.directory = directory
     }
 
-    /// In ``folder``. Each configuration has its own, so that none finds files of another.
+    /// A directory in ``folder`` for each configuration, so that none finds files of another.
     package var root: String { "proof/\(id)" }
   }
 

@@ -39,7 +39,7 @@ package struct RecoveredInstaller: Sendable {
     return DCOSVersion(String(decoding: text, as: UTF8.self))
   }
 
-  /// Up to the line `#EOF#`. `payload` is the checksum of the archive's `SHA256SUMS`.
+  /// Up to the line `#EOF#`; `payload` is the checksum of the archive's `SHA256SUMS`.
   package func script(origin: String, payload: SHA256Sum) -> String {
     // As env_header in pkgpanda/__init__.py. The node's own file may have the operator's additions.
     let environment =
