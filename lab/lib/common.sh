@@ -41,9 +41,18 @@ install_packages() (
   flock 7
   missing=$(missing_packages "$@")
   [ -n "$missing" ] || return 0
-  command -v apt-get >/dev/null ||
-    die "not a Debian system; install the equivalent of: ${missing//$'\n'/ }"
+  if ! command -v apt-get >/dev/null; then
+    say "apt-get not found; continuing as if these Debian packages were installed:" \
+      "${missing//$'\n'/ }"
+    say "with dnf, the build needs: libssh2-devel libvirt-devel libyaml-devel openssl-devel pkgconf"
+    return 0
+  fi
   [ "$(id -u)" -eq 0 ] || sudo=(sudo)
+  # The tests start their own sshd. Debian's unit and init script honor this file.
+  if grep -qx openssh-server <<<"$missing"; then
+    say "sshd will not listen on port 22 until you remove /etc/ssh/sshd_not_to_be_run"
+    "${sudo[@]}" install -D -m 644 /dev/null /etc/ssh/sshd_not_to_be_run
+  fi
   say "installing with apt-get: ${missing//$'\n'/ }"
   "${sudo[@]}" apt-get update -qq
   # A daemon of the distribution's libvirt is neither needed nor started for the lab. One that a
