@@ -12,14 +12,17 @@ prove() {
   local id
   ((${#proof[@]})) || return 0
   if [[ $(cat "$state_folder/proved" 2>/dev/null) != "$sha256" ]]; then
-    mkdir -p "${proof[1]}/${proof[2]}" && chmod 700 proof || return
+    mkdir -p "${proof[1]}/${proof[2]}" && chmod 700 "${proof[1]}" || return
     (cd "${proof[1]}" && rm -f genconf/cluster_packages.json && bash "$folder/$installer") || return
     id=$(grep -o -m 1 'dcos-config--setup_[0-9a-f]*' "${proof[1]}/genconf/cluster_packages.json")
     echo "generated: ${id%%$'\n'*}"
     [[ ${id%%$'\n'*} == "${proof[0]}" ]] || return "$unproved"
     echo "$sha256" >"$state_folder/proved"
   fi
-  rm -rf proof
+  # On an imported cluster the directory above may be the operator's own.
+  rm -rf proof/dcos-config--setup_*
+  rmdir proof 2>/dev/null
+  return 0
 }
 
 # In the unit. The record of success is written last, and only together with what it speaks of.
