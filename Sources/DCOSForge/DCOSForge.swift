@@ -1,7 +1,7 @@
-import ForgeModel
-import Glibc
 import ArgumentParser
 import CTerminal
+import ForgeModel
+import Glibc
 
 /// The command line.
 @main

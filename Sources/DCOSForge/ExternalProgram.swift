@@ -1,8 +1,8 @@
+import CTerminal
 import ForgeModel
 import FoundationEssentials
 import Glibc
 import SystemPackage
-import CTerminal
 
 /// Local programs that replace this process.
 enum ExternalProgram {

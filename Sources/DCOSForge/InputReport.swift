@@ -1,7 +1,7 @@
 import ForgeConfiguration
 import ForgeEngine
-import ForgeModel
 import ForgeGenconf
+import ForgeModel
 import ForgeReporting
 import ForgeState
 

@@ -1,7 +1,7 @@
-import ForgeRedaction
-import ForgeModel
-import ForgeEvents
 import DCOSForgeCore
+import ForgeEvents
+import ForgeModel
+import ForgeRedaction
 import ForgeState
 
 extension Session {

@@ -1,16 +1,16 @@
+import ArgumentParser
 import ForgeClusterAccess
 import ForgeEngine
+import ForgeEvents
+import ForgeGenconf
+import ForgeKeys
+import ForgeLibvirt
+import ForgeModel
+import ForgePlanning
 import ForgePorts
+import ForgeSSH
 import ForgeState
 import ForgeSupport
-import ForgeSSH
-import ForgePlanning
-import ForgeModel
-import ForgeLibvirt
-import ForgeKeys
-import ForgeGenconf
-import ForgeEvents
-import ArgumentParser
 import FoundationEssentials
 
 /// What every command on a cluster works with.

@@ -1,9 +1,9 @@
-import ForgeRedaction
-import ForgeModel
-import ForgeReporting
-import ForgeSupport
 import DCOSForgeCore
 import Dispatch
+import ForgeModel
+import ForgeRedaction
+import ForgeReporting
+import ForgeSupport
 import Glibc
 
 /// Where results and messages go: results to standard output, everything else to standard error.

@@ -1,10 +1,10 @@
+import CTerminal
+import ForgeEvents
+import ForgeModel
+import ForgePlanning
+import ForgePorts
 import ForgeReporting
 import ForgeSupport
-import ForgePorts
-import ForgePlanning
-import ForgeModel
-import ForgeEvents
-import CTerminal
 
 /// Shows a run on a terminal: a board redrawn in place, with failures and evidence above it as
 /// lines that stay; elsewhere as plain lines.

@@ -1,8 +1,8 @@
+import CTerminal
+import ForgeModel
+import ForgePorts
 import ForgeReporting
 import ForgeSupport
-import ForgePorts
-import ForgeModel
-import CTerminal
 
 /// One line on a terminal that shows how far a copy is; nothing elsewhere.
 final class ProgressLine: Sendable {

@@ -1,10 +1,10 @@
+import DCOSForgeCore
 import ForgeEngine
-import ForgePorts
-import ForgePlanning
-import ForgeModel
 import ForgeEvents
 import ForgeKeys
-import DCOSForgeCore
+import ForgeModel
+import ForgePlanning
+import ForgePorts
 import ForgeReporting
 import ForgeState
 

@@ -1,7 +1,7 @@
+package import ForgeModel
+package import ForgePorts
 import ForgeState
 import ForgeSupport
-package import ForgePorts
-package import ForgeModel
 
 /// The lease on a cluster: held by at most one run of all machines, for as long as it renews it.
 ///

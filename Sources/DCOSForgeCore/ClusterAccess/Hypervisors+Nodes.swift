@@ -1,5 +1,5 @@
-import ForgePorts
 package import ForgeModel
+import ForgePorts
 
 extension Hypervisors {
   /// The addresses under which the host knows a machine.

@@ -1,8 +1,8 @@
-package import ForgePorts
-package import ForgePlanning
-package import ForgeNodeProtocol
-package import ForgeModel
 package import ForgeHealth
+package import ForgeModel
+package import ForgeNodeProtocol
+package import ForgePlanning
+package import ForgePorts
 
 /// The run's connections: one per node, opened when first needed, discarded when broken.
 package actor NodeConnections {

@@ -1,11 +1,11 @@
-import ForgeSupport
-import ForgeState
-package import ForgeHealth
 package import ForgeEngine
-package import ForgePorts
-package import ForgePlanning
-package import ForgeNodeProtocol
+package import ForgeHealth
 package import ForgeModel
+package import ForgeNodeProtocol
+package import ForgePlanning
+package import ForgePorts
+import ForgeState
+import ForgeSupport
 
 /// Takes the snapshot that a plan starts from: the hypervisor's objects, then the facts of every
 /// node whose machine runs, all at once.

@@ -1,6 +1,6 @@
+import ForgeModel
 import ForgeRedaction
 import ForgeSupport
-import ForgeModel
 
 /// Reads a tree into values by a table of keys and collects every finding.
 struct ClusterFileDecoder {

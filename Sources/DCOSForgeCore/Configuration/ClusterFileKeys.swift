@@ -1,6 +1,6 @@
-import ForgeSupport
 import ForgeDCOS
 import ForgeModel
+import ForgeSupport
 
 // The table of all keys.
 

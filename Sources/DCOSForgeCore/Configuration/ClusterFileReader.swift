@@ -1,5 +1,5 @@
-package import ForgeSupport
 package import ForgeModel
+package import ForgeSupport
 
 /// Reads the operator's cluster file.
 ///

@@ -1,5 +1,5 @@
-import ForgeSupport
 package import ForgeModel
+import ForgeSupport
 
 /// A set of node names in the short form that cluster tools share: `lxzk0[1-3]`, `n[08-11]`,
 /// `a,b[1,3]`.

@@ -1,6 +1,6 @@
-import ForgeSupport
 import ForgeDCOS
 import ForgeModel
+import ForgeSupport
 import FoundationEssentials
 
 /// How one kind of scalar in the cluster file is read, written and described.

@@ -1,6 +1,6 @@
 import CYAML
-import ForgeSupport
 package import ForgeModel
+import ForgeSupport
 
 /// Reads any bytes as YAML: documents with positions, or one finding that says why not.
 ///

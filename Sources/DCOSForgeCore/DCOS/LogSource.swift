@@ -1,5 +1,5 @@
-import ForgeSupport
 package import ForgeModel
+import ForgeSupport
 
 /// What an operator calls a part of DC/OS whose journal is read, and the units behind it.
 package struct LogSource: Hashable, Sendable {

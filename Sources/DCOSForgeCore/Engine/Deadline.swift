@@ -1,5 +1,5 @@
-package import ForgePorts
 package import ForgeModel
+package import ForgePorts
 
 /// Runs `body` until the moment at the latest.
 ///

@@ -1,9 +1,9 @@
+import ForgeEvents
+package import ForgeModel
+package import ForgePlanning
+package import ForgePorts
 import ForgeRedaction
 import ForgeSupport
-import ForgeEvents
-package import ForgePorts
-package import ForgePlanning
-package import ForgeModel
 
 /// How one step went, with its times since the run's beginning.
 package struct StepRecord: Hashable, Sendable {

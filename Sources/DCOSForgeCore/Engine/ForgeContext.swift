@@ -1,5 +1,5 @@
-package import ForgePorts
 package import ForgeEvents
+package import ForgePorts
 
 /// The world that an operation works in: every capability it has, in one value.
 package struct ForgeContext: Sendable {

@@ -1,5 +1,5 @@
-package import ForgePlanning
 package import ForgeModel
+package import ForgePlanning
 
 /// How far a run goes.
 package enum RunExtent: Hashable, Sendable {

@@ -1,7 +1,7 @@
 import ForgeHealth
-import ForgeSupport
-package import ForgePlanning
 package import ForgeModel
+package import ForgePlanning
+import ForgeSupport
 internal import FoundationEssentials
 
 /// Something that happened in a run, with its times: one stream of these feeds the terminal, the

@@ -1,6 +1,6 @@
+import ForgeModel
 package import ForgeRedaction
 import ForgeSupport
-import ForgeModel
 
 /// Everything that may explain a fault, as files of text; what goes in has its secrets taken out.
 package struct EvidenceBundle: Sendable {

@@ -1,6 +1,6 @@
-import ForgeSupport
-package import ForgeModel
 import ForgeKeys
+package import ForgeModel
+import ForgeSupport
 internal import SystemPackage
 
 #if canImport(Glibc)

@@ -1,5 +1,5 @@
-package import ForgeModel
 import ForgeKeys
+package import ForgeModel
 internal import SystemPackage
 
 /// Reads a journal, and reads on in one that a run is writing.

@@ -1,5 +1,5 @@
-package import ForgeModel
 import ForgeConfiguration
+package import ForgeModel
 
 /// What is to be said of a genconf folder before anything is made: DC/OS's answer and this tool's
 /// own.

@@ -1,5 +1,5 @@
-package import ForgeModel
 package import ForgeConfiguration
+package import ForgeModel
 
 /// DC/OS's configuration, with what follows from the planned nodes put in where the file says
 /// nothing.

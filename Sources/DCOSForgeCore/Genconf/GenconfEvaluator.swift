@@ -1,5 +1,5 @@
-import ForgeSupport
 package import ForgeModel
+import ForgeSupport
 
 /// Evaluates DC/OS's own configuration file as a release of DC/OS would, without running it.
 ///

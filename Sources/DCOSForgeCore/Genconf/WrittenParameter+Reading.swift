@@ -1,5 +1,5 @@
-package import ForgeModel
 import ForgeConfiguration
+package import ForgeModel
 
 extension WrittenParameter {
   /// The parameters at the top of a configuration, in its order.

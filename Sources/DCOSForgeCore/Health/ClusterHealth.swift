@@ -1,6 +1,6 @@
-import ForgeNodeProtocol
-package import ForgeModel
 package import ForgeDCOS
+package import ForgeModel
+import ForgeNodeProtocol
 import ForgeSupport
 
 /// How the whole cluster is.

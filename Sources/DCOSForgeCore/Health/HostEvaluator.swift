@@ -1,7 +1,7 @@
-import ForgeSupport
-import ForgeNodeProtocol
-import ForgeModel
 import ForgeDCOS
+import ForgeModel
+import ForgeNodeProtocol
+import ForgeSupport
 
 /// The working of ``NodeHealth`` for the node under DC/OS.
 struct HostEvaluator {

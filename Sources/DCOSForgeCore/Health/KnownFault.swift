@@ -1,6 +1,6 @@
-import ForgeSupport
-package import ForgeModel
 package import ForgeDCOS
+package import ForgeModel
+import ForgeSupport
 
 /// Something that goes wrong in practice: how it is recognised, why it happens, what to do.
 package struct KnownFault: Sendable {

@@ -1,5 +1,5 @@
-package import ForgeModel
 import ForgeDCOS
+package import ForgeModel
 
 /// Mesos's replicated log is empty on so many masters that the others cannot form a quorum.
 ///

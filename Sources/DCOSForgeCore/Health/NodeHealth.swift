@@ -1,7 +1,7 @@
-import ForgeSupport
-package import ForgeNodeProtocol
-package import ForgeModel
 package import ForgeDCOS
+package import ForgeModel
+package import ForgeNodeProtocol
+import ForgeSupport
 
 /// How well something is.
 package enum HealthState: String, Comparable, CaseIterable, Sendable {

@@ -1,6 +1,6 @@
 import ForgeDCOS
-package import ForgeNodeProtocol
 package import ForgeModel
+package import ForgeNodeProtocol
 
 /// What was seen of one node from outside and from inside, at one time.
 package struct NodeObservation: Sendable {

@@ -1,6 +1,6 @@
 import ForgeDCOS
-package import ForgeNodeProtocol
 package import ForgeModel
+package import ForgeNodeProtocol
 
 /// What was read from the masters within one polling round.
 package struct QuorumRound: Hashable, Sendable {

@@ -1,5 +1,5 @@
-import ForgeNodeProtocol
 package import ForgeModel
+import ForgeNodeProtocol
 
 /// Keeps a wipe from ending the ZooKeeper ensemble, and says in which order masters can go.
 package struct QuorumGuard: Sendable {

@@ -1,5 +1,5 @@
-package import ForgeSupport
 package import ForgeModel
+package import ForgeSupport
 import FoundationEssentials
 
 /// An Ed25519 key pair for SSH: of the cluster's user, or of a node's host.

@@ -1,5 +1,5 @@
-package import ForgeModel
 import CKeys
+package import ForgeModel
 import Glibc
 package import SystemPackage
 

@@ -1,6 +1,6 @@
+import CLibvirt
 import ForgeLibvirtXML
 import ForgeModel
-import CLibvirt
 
 /// An open connection to libvirt (`virConnectPtr`).
 @safe

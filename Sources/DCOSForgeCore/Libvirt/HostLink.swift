@@ -1,6 +1,6 @@
 import ForgeKeys
-import ForgeSupport
 package import ForgeModel
+import ForgeSupport
 import FoundationEssentials
 internal import Subprocess
 

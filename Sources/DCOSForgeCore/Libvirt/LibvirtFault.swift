@@ -1,5 +1,5 @@
-import ForgeModel
 import CLibvirt
+import ForgeModel
 import Glibc
 
 /// A failed call of libvirt's API: what libvirt said, before it is evaluated.

@@ -1,6 +1,6 @@
+import CLibvirt
 import ForgeLibvirtXML
 package import ForgeModel
-import CLibvirt
 
 extension LibvirtHypervisor {
   /// Lists the domains, by name, with our marks; leases are none.

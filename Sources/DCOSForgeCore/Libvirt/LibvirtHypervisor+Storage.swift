@@ -1,7 +1,7 @@
-import ForgeLibvirtXML
-import ForgeSupport
-package import ForgeModel
 import CLibvirt
+import ForgeLibvirtXML
+package import ForgeModel
+import ForgeSupport
 import Foundation
 import SystemPackage
 

@@ -1,7 +1,7 @@
 import ForgeLibvirtXML
-import ForgeSupport
-package import ForgePorts
 package import ForgeModel
+package import ForgePorts
+import ForgeSupport
 
 /// A hypervisor behind a libvirt URI, local or remote.
 ///

@@ -1,5 +1,5 @@
-import ForgeModel
 import CLibvirt
+import ForgeModel
 
 /// A reference to a storage pool (`virStoragePoolPtr`).
 @safe

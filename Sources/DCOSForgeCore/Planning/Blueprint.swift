@@ -1,5 +1,5 @@
-package import ForgeNodeProtocol
 package import ForgeModel
+package import ForgeNodeProtocol
 
 /// The names, identities and libvirt definitions that follow from a wanted cluster.
 ///

@@ -1,5 +1,5 @@
-package import ForgeNodeProtocol
 package import ForgeModel
+package import ForgeNodeProtocol
 
 /// What there is, as far as it could be asked.
 ///

@@ -1,5 +1,5 @@
-import ForgeSupport
 import ForgeModel
+import ForgeSupport
 
 extension Planner {
   /// What machines need on their hypervisors.

@@ -1,5 +1,5 @@
-import ForgeNodeProtocol
 package import ForgeModel
+import ForgeNodeProtocol
 
 extension Planner {
   /// What stands in the way of the whole run, and the nodes whose reimage takes a refusal away.

@@ -1,6 +1,6 @@
 import ForgeDCOS
-import ForgeNodeProtocol
 package import ForgeModel
+import ForgeNodeProtocol
 
 /// Compares what is wanted with what there is, and says what to do: a pure function.
 package struct Planner: Sendable {

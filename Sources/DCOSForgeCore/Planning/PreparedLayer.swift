@@ -1,5 +1,5 @@
-import ForgeNodeProtocol
 package import ForgeModel
+import ForgeNodeProtocol
 
 /// A prepared layer: the disk of a machine that got the prerequisites and was then sealed, on which
 /// disks of later machines stand in place of the base image.

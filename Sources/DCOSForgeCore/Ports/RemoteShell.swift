@@ -1,6 +1,6 @@
-import ForgeSupport
-package import ForgeNodeProtocol
 package import ForgeModel
+package import ForgeNodeProtocol
+import ForgeSupport
 
 /// The way onto nodes.
 ///

@@ -1,14 +1,14 @@
 package import DCOSForgeCore
+import ForgeDCOS
 package import ForgeEngine
 package import ForgeEvents
+package import ForgeModel
+import ForgeNodeProtocol
+import ForgePlanning
+import ForgePorts
+package import ForgeSimulation
 import ForgeState
 import ForgeSupport
-package import ForgeSimulation
-import ForgePlanning
-import ForgeDCOS
-import ForgePorts
-import ForgeNodeProtocol
-package import ForgeModel
 internal import FoundationEssentials
 
 /// Runs a cluster's commands on simulated worlds: the operations are the real ones,

@@ -1,10 +1,10 @@
 import ForgeClusterAccess
 import ForgeEngine
-import ForgePorts
-import ForgeSupport
-import ForgeSimulation
-import ForgeModel
 import ForgeEvents
+import ForgeModel
+import ForgePorts
+import ForgeSimulation
+import ForgeSupport
 
 /// Takes a run's events, hands them to the invariants, and cuts the run short where the scenario
 /// says so.

@@ -1,13 +1,13 @@
-import ForgeDCOS
 import DCOSForgeCore
+import ForgeDCOS
 import ForgeEngine
-import ForgeRedaction
 import ForgeEvents
-import ForgeSupport
-import ForgeSimulation
-import ForgePorts
-import ForgePlanning
 import ForgeModel
+import ForgePlanning
+import ForgePorts
+import ForgeRedaction
+import ForgeSimulation
+import ForgeSupport
 
 /// A simulated cluster that is up, for simulation runs to begin with.
 struct HealthyCluster: Sendable {

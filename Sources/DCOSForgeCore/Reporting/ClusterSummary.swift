@@ -1,5 +1,5 @@
-import ForgeSupport
 package import ForgeModel
+import ForgeSupport
 
 extension ClusterSpec {
   /// The cluster in one line: name, number of nodes, how many of each role.

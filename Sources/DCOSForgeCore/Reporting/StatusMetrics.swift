@@ -1,7 +1,7 @@
-import ForgeNodeProtocol
 import ForgeDCOS
-package import ForgeModel
 package import ForgeHealth
+package import ForgeModel
+import ForgeNodeProtocol
 
 /// A cluster's state in Prometheus's text format, for a node exporter's textfile collector.
 ///

@@ -1,5 +1,5 @@
-import ForgeSupport
 import CSSH2
+import ForgeSupport
 import Synchronization
 
 /// A thread that sleeps in epoll and is the executor of the actor it serves.

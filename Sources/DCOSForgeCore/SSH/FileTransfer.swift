@@ -1,7 +1,7 @@
-import ForgeNodeProtocol
-import ForgeSupport
-import ForgePorts
 import ForgeModel
+import ForgeNodeProtocol
+import ForgePorts
+import ForgeSupport
 
 /// The node's side of a file transfer.
 private enum Transfer {

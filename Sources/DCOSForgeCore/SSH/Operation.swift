@@ -1,5 +1,5 @@
-import ForgePorts
 import ForgeModel
+import ForgePorts
 
 /// A command to run over one channel.
 struct CommandRequest: Sendable {

@@ -1,6 +1,6 @@
-import ForgeNodeProtocol
-import ForgeModel
 import CSSH2
+import ForgeModel
+import ForgeNodeProtocol
 
 /// How a command travels to the login shell of a node, which must understand POSIX `sh`.
 package enum RemoteCommand {

@@ -1,6 +1,6 @@
-package import ForgePorts
-import ForgeNodeProtocol
 package import ForgeModel
+import ForgeNodeProtocol
+package import ForgePorts
 
 /// One open SSH connection to a node.
 package final class SSHConnection: CommandChannel {

@@ -1,5 +1,5 @@
-import ForgeSupport
 import ForgeModel
+import ForgeSupport
 
 #if canImport(Glibc)
   import Glibc

@@ -1,6 +1,6 @@
-import ForgeSupport
-import ForgeModel
 import CSSH2
+import ForgeModel
+import ForgeSupport
 import Synchronization
 
 /// Owns all SSH sessions; an actor whose executor is one thread that sleeps in epoll.

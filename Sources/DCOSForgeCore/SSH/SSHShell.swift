@@ -1,7 +1,7 @@
 import CSSH2
-package import ForgePorts
-package import ForgeModel
 package import ForgeKeys
+package import ForgeModel
+package import ForgePorts
 
 /// The way onto real nodes: SSH by libssh2, one thread for all connections.
 package final class SSHShell: RemoteShell {

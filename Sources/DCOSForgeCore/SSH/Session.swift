@@ -1,5 +1,5 @@
-import ForgeSupport
 import ForgeModel
+import ForgeSupport
 
 /// One connection to one node: its socket, its libssh2 session, its commands.
 ///

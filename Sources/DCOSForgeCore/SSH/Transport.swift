@@ -1,6 +1,6 @@
-import ForgeSupport
-import ForgeModel
 import CSSH2
+import ForgeModel
+import ForgeSupport
 
 /// What libssh2 (negative code) or the system (errno) said.
 package struct SSHFault: Error, Hashable {

@@ -1,7 +1,7 @@
-package import ForgePorts
-package import ForgeModel
-package import ForgeSupport
 package import ForgeKeys
+package import ForgeModel
+package import ForgePorts
+package import ForgeSupport
 
 /// A whole simulated cluster: hypervisor, machines, ZooKeeper, time and faults, deterministic by
 /// seed.

@@ -1,5 +1,5 @@
-import ForgeNodeProtocol
 import ForgeModel
+import ForgeNodeProtocol
 import ForgeSupport
 
 extension SimulatedWorld {

@@ -1,7 +1,7 @@
-import ForgeSupport
-package import ForgePorts
-import ForgeNodeProtocol
 package import ForgeModel
+import ForgeNodeProtocol
+package import ForgePorts
+import ForgeSupport
 
 /// The whole state of a simulated world: a value that only ``SimulatedCluster`` changes.
 ///

@@ -1,7 +1,7 @@
-import ForgeSupport
-package import ForgePorts
-package import ForgeNodeProtocol
 package import ForgeModel
+package import ForgeNodeProtocol
+package import ForgePorts
+import ForgeSupport
 
 /// A change in a simulated world, or an exchange with it.
 package struct WorldEvent: Hashable, Sendable, CustomStringConvertible {

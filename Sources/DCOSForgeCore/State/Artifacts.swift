@@ -1,8 +1,8 @@
-package import ForgePlanning
-package import ForgeModel
 import ForgeDCOS
 import ForgeKeys
+package import ForgeModel
 import ForgeNodeProtocol
+package import ForgePlanning
 internal import ForgeSupport
 internal import FoundationEssentials
 internal import SystemPackage

@@ -1,9 +1,9 @@
-import Glibc
 package import ForgeModel
 import ForgeNodeProtocol
 package import ForgePlanning
 import ForgeSupport
 import FoundationEssentials
+import Glibc
 
 extension BackupArchive {
   private struct Manifest: Decodable {

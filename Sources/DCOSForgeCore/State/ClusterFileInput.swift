@@ -1,6 +1,6 @@
-import ForgeSupport
-package import ForgeModel
 import ForgeConfiguration
+package import ForgeModel
+import ForgeSupport
 internal import FoundationEssentials
 import SystemPackage
 

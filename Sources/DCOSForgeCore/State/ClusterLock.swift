@@ -1,9 +1,9 @@
-import ForgeSupport
-package import ForgePorts
-import ForgePlanning
-package import ForgeModel
 import ForgeEvents
 import ForgeKeys
+package import ForgeModel
+import ForgePlanning
+package import ForgePorts
+import ForgeSupport
 internal import FoundationEssentials
 internal import SystemPackage
 

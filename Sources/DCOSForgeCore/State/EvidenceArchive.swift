@@ -1,6 +1,6 @@
-package import ForgeModel
-package import ForgeKeys
 package import ForgeEvents
+package import ForgeKeys
+package import ForgeModel
 internal import FoundationEssentials
 internal import Subprocess
 internal import SystemPackage

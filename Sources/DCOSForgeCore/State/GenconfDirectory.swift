@@ -1,7 +1,7 @@
-package import ForgePlanning
-package import ForgeModel
 package import ForgeGenconf
 import ForgeKeys
+package import ForgeModel
+package import ForgePlanning
 internal import FoundationEssentials
 internal import SystemPackage
 

@@ -1,5 +1,5 @@
-package import ForgeModel
 import ForgeKeys
+package import ForgeModel
 import ForgeSupport
 import FoundationEssentials
 internal import SystemPackage

@@ -1,5 +1,5 @@
-package import ForgeModel
 import ForgeKeys
+package import ForgeModel
 internal import FoundationEssentials
 
 /// Clusters of one name on different hypervisors share a state directory, but no wipe: each has

@@ -1,6 +1,6 @@
-import ForgeSupport
-package import ForgeModel
 package import ForgeKeys
+package import ForgeModel
+import ForgeSupport
 internal import FoundationEssentials
 
 extension StateDirectory {

@@ -1,6 +1,6 @@
-import ForgeSupport
-package import ForgeModel
 import ForgeKeys
+package import ForgeModel
+import ForgeSupport
 
 /// The folder on this machine that holds a cluster's keys, journal and lock.
 ///

@@ -1,3 +1,6 @@
+import ForgeSupport
+import Testing
+
 @testable import ForgeClusterAccess
 @testable import ForgeEngine
 @testable import ForgeModel
@@ -5,8 +8,6 @@
 @testable import ForgePorts
 @testable import ForgeSimulation
 @testable import ForgeTestSupport
-import ForgeSupport
-import Testing
 
 @Suite struct AgentListCacheTests {
   private static let agents = AgentsReport(

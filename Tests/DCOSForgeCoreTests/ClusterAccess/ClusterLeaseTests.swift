@@ -1,17 +1,17 @@
-@testable import ForgeClusterAccess
-@testable import ForgeEngine
-@testable import ForgeEvents
-@testable import ForgePlanning
-@testable import ForgeHealth
-@testable import ForgeNodeProtocol
-@testable import ForgeDCOS
-@testable import ForgePorts
-@testable import ForgeSupport
-@testable import ForgeSimulation
-@testable import ForgeModel
 import Testing
 
 @testable import DCOSForgeCore
+@testable import ForgeClusterAccess
+@testable import ForgeDCOS
+@testable import ForgeEngine
+@testable import ForgeEvents
+@testable import ForgeHealth
+@testable import ForgeModel
+@testable import ForgeNodeProtocol
+@testable import ForgePlanning
+@testable import ForgePorts
+@testable import ForgeSimulation
+@testable import ForgeSupport
 @testable import ForgeTestSupport
 
 /// The lease on a simulated hypervisor, beside other holders of every kind.

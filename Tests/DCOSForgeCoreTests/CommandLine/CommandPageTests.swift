@@ -1,7 +1,8 @@
-@testable import ForgeModel
-@testable import ForgeTestSupport
 import Foundation
 import Testing
+
+@testable import ForgeModel
+@testable import ForgeTestSupport
 
 /// The command reference, the `--help` texts and the source file names match the commands.
 @Suite struct CommandPageTests {

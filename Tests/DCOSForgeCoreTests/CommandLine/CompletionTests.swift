@@ -1,7 +1,8 @@
 import ForgeModel
-@testable import ForgeTestSupport
 import Foundation
 import Testing
+
+@testable import ForgeTestSupport
 
 /// What a shell offers after a tab.
 @Suite struct CompletionTests {

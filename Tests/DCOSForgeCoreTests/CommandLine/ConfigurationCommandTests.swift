@@ -1,9 +1,9 @@
-@testable import ForgeModel
-@testable import ForgeConfiguration
 import Foundation
 import Testing
 
 @testable import DCOSForge
+@testable import ForgeConfiguration
+@testable import ForgeModel
 @testable import ForgeTestSupport
 
 @Suite struct ConfigurationCommandTests {

@@ -1,8 +1,8 @@
-@testable import ForgeModel
-@testable import ForgePlanning
 import Foundation
 import Testing
 
+@testable import ForgeModel
+@testable import ForgePlanning
 @testable import ForgeState
 @testable import ForgeTestSupport
 

@@ -1,9 +1,10 @@
+import Foundation
+import Testing
+
 @testable import ForgeEvents
 @testable import ForgeModel
 @testable import ForgePlanning
 @testable import ForgeTestSupport
-import Foundation
-import Testing
 
 /// `history`, `timeline` and `events` on the command line.
 @Suite struct HistoryCommandTests {

@@ -1,9 +1,10 @@
-@testable import ForgeModel
-@testable import ForgeNodeProtocol
-@testable import ForgeTestSupport
 import ForgeSupport
 import Foundation
 import Testing
+
+@testable import ForgeModel
+@testable import ForgeNodeProtocol
+@testable import ForgeTestSupport
 
 /// The executable among nodes of which one is hostile: that one costs its own line, the others are
 /// shown, and memory stays within a limit whatever comes.

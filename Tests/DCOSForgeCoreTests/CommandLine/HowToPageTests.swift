@@ -1,7 +1,8 @@
-@testable import ForgeModel
-@testable import ForgeTestSupport
 import Foundation
 import Testing
+
+@testable import ForgeModel
+@testable import ForgeTestSupport
 
 /// Runs the examples of the manual, each `##` section in a new directory that `init` filled.
 ///

@@ -1,3 +1,6 @@
+import Foundation
+import Testing
+
 @testable import DCOSForge
 @testable import DCOSForgeCore
 @testable import ForgeConfiguration
@@ -5,8 +8,6 @@
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
 @testable import ForgeTestSupport
-import Foundation
-import Testing
 
 /// Where `import` writes, and what.
 @Suite struct ImportedFilesTests {

@@ -1,9 +1,9 @@
-@testable import ForgeEngine
-@testable import ForgeModel
-@testable import ForgePlanning
 import Foundation
 import Testing
 
+@testable import ForgeEngine
+@testable import ForgeModel
+@testable import ForgePlanning
 @testable import ForgeState
 @testable import ForgeTestSupport
 

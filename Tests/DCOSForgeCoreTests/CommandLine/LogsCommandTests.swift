@@ -1,8 +1,9 @@
-@testable import ForgeModel
-@testable import ForgeDCOS
-@testable import ForgeTestSupport
 import Foundation
 import Testing
+
+@testable import ForgeDCOS
+@testable import ForgeModel
+@testable import ForgeTestSupport
 
 /// `logs` and its archive on the command line.
 @Suite struct LogsCommandTests {

@@ -1,7 +1,8 @@
-@testable import ForgeModel
-@testable import ForgeTestSupport
 import Foundation
 import Testing
+
+@testable import ForgeModel
+@testable import ForgeTestSupport
 
 /// The commands of an operator, as far as they go without a cluster.
 @Suite struct OperatingCommandTests {

@@ -1,11 +1,11 @@
 import Foundation
-@testable import ForgeConfiguration
-@testable import ForgeModel
-@testable import ForgeSupport
 import Glibc
 import Testing
 
 @testable import DCOSForge
+@testable import ForgeConfiguration
+@testable import ForgeModel
+@testable import ForgeSupport
 @testable import ForgeTestSupport
 
 /// Where results go, and readers that are slow, stopped or full.

@@ -1,9 +1,9 @@
-@testable import ForgeConfiguration
-@testable import ForgeGenconf
-@testable import ForgeModel
 import Foundation
 import Testing
 
+@testable import ForgeConfiguration
+@testable import ForgeGenconf
+@testable import ForgeModel
 @testable import ForgeTestSupport
 
 /// `init --from`.

@@ -1,6 +1,7 @@
+import Testing
+
 @testable import ForgeModel
 @testable import ForgeTestSupport
-import Testing
 
 /// `dcosforge rehearse`, by its exit codes.
 @Suite struct RehearseCommandTests {

@@ -1,8 +1,8 @@
+import Testing
+
 @testable import ForgeConfiguration
 @testable import ForgeModel
 @testable import ForgePlanning
-import Testing
-
 @testable import ForgeState
 @testable import ForgeTestSupport
 

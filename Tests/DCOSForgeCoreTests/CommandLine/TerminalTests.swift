@@ -1,8 +1,8 @@
-@testable import ForgeKeys
-@testable import ForgeModel
 import Foundation
 import Testing
 
+@testable import ForgeKeys
+@testable import ForgeModel
 @testable import ForgeState
 @testable import ForgeTestSupport
 

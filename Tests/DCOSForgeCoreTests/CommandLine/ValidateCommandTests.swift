@@ -1,8 +1,9 @@
+import Foundation
+import Testing
+
 @testable import ForgeKeys
 @testable import ForgeModel
 @testable import ForgeTestSupport
-import Foundation
-import Testing
 
 /// `validate`, `render` and `explain` on DC/OS's own configuration.
 @Suite struct ValidateCommandTests {

@@ -1,7 +1,8 @@
-@testable import ForgeModel
-@testable import ForgeTestSupport
 import Foundation
 import Testing
+
+@testable import ForgeModel
+@testable import ForgeTestSupport
 
 /// `validate --from`: what the step from the installed release means.
 @Suite struct ValidateUpgradeTests {

@@ -1,8 +1,9 @@
-@testable import ForgeSupport
-@testable import ForgeModel
-@testable import ForgeConfiguration
-@testable import ForgeTestSupport
 import Testing
+
+@testable import ForgeConfiguration
+@testable import ForgeModel
+@testable import ForgeSupport
+@testable import ForgeTestSupport
 
 @Suite struct ClusterFileTests {
   private func cluster(_ text: String, environment: [String: String] = [:]) throws -> ClusterSpec {

@@ -1,9 +1,10 @@
-@testable import ForgeConfiguration
 import ForgeModel
-@testable import ForgeSupport
-@testable import ForgeTestSupport
 import FoundationEssentials
 import Testing
+
+@testable import ForgeConfiguration
+@testable import ForgeSupport
+@testable import ForgeTestSupport
 
 @Suite struct ClusterFileTextTests {
   @Test func theStarterIsTheDefaultButForDownloadsAndAutostart() {

@@ -1,7 +1,8 @@
-@testable import ForgeConfiguration
-@testable import ForgeTestSupport
 import FoundationEssentials
 import Testing
+
+@testable import ForgeConfiguration
+@testable import ForgeTestSupport
 
 /// The configuration reference matches the key table and the rules.
 @Suite struct ConfigurationPageTests {

@@ -1,7 +1,8 @@
+import Testing
+
 @testable import ForgeConfiguration
 @testable import ForgeModel
 @testable import ForgeTestSupport
-import Testing
 
 @Suite struct DataDiskTests {
   @Test func aNodeReplacesTheDisksOfItsRole() throws {

@@ -1,7 +1,8 @@
-@testable import ForgeModel
-@testable import ForgeConfiguration
-@testable import ForgeTestSupport
 import Testing
+
+@testable import ForgeConfiguration
+@testable import ForgeModel
+@testable import ForgeTestSupport
 
 /// A faulty file and the finding it must bring.
 struct FaultyFile: Sendable, CustomTestStringConvertible {

@@ -1,10 +1,11 @@
-@testable import ForgeReporting
-@testable import ForgeSupport
-@testable import ForgeSimulation
+import Testing
+
 @testable import ForgeConfiguration
 @testable import ForgeModel
+@testable import ForgeReporting
+@testable import ForgeSimulation
+@testable import ForgeSupport
 @testable import ForgeTestSupport
-import Testing
 
 /// Whatever the bytes, reading ends soon, with a cluster or with an error that has a place.
 @Suite struct HostileInputTests {

@@ -1,6 +1,7 @@
+import Testing
+
 @testable import ForgeConfiguration
 @testable import ForgeModel
-import Testing
 
 @Suite struct InventoryTests {
   private static let ini = """

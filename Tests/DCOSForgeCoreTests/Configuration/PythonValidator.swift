@@ -1,6 +1,7 @@
+import Foundation
+
 @testable import ForgeModel
 @testable import ForgeTestSupport
-import Foundation
 
 /// A JSON Schema validator of somebody else's, where the machine has one.
 enum PythonValidator {

@@ -1,8 +1,9 @@
+import Testing
+
+@testable import ForgeConfiguration
 @testable import ForgeModel
 @testable import ForgeSupport
-@testable import ForgeConfiguration
 @testable import ForgeTestSupport
-import Testing
 
 @Suite struct NodeSetTests {
   @Test(arguments: [

@@ -1,7 +1,8 @@
+import Testing
+
 @testable import ForgeConfiguration
 @testable import ForgeModel
 @testable import ForgeTestSupport
-import Testing
 
 /// Cluster files as people type, paste and save them.
 @Suite struct SpellingTests {

@@ -1,7 +1,8 @@
+import Testing
+
 @testable import ForgeConfiguration
 @testable import ForgeModel
 @testable import ForgeTestSupport
-import Testing
 
 /// Values are taken as the programs that get them take them.
 @Suite struct TextTypesTests {

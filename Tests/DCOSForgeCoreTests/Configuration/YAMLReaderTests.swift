@@ -1,6 +1,7 @@
-@testable import ForgeModel
-@testable import ForgeConfiguration
 import Testing
+
+@testable import ForgeConfiguration
+@testable import ForgeModel
 
 @Suite struct YAMLReaderTests {
   private func read(_ text: String) -> YAMLReader.Reading {

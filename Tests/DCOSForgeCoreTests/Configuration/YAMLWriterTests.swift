@@ -1,9 +1,9 @@
-@testable import ForgeSimulation
-@testable import ForgeConfiguration
-@testable import ForgeModel
 import Foundation
 import Testing
 
+@testable import ForgeConfiguration
+@testable import ForgeModel
+@testable import ForgeSimulation
 @testable import ForgeSupport
 
 @Suite struct YAMLWriterTests {

@@ -1,7 +1,8 @@
-@testable import ForgePorts
-@testable import ForgeModel
-@testable import ForgeTestSupport
 import Testing
+
+@testable import ForgeModel
+@testable import ForgePorts
+@testable import ForgeTestSupport
 
 /// What every back end promises of leases.
 extension HypervisorContractTests {

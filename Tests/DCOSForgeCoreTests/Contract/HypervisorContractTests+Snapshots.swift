@@ -1,7 +1,8 @@
+import Testing
+
 @testable import ForgeModel
 @testable import ForgePorts
 @testable import ForgeTestSupport
-import Testing
 
 /// What every back end promises of snapshots.
 extension HypervisorContractTests {

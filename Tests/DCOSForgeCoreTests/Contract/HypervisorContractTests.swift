@@ -1,11 +1,12 @@
-@testable import ForgeSupport
-@testable import ForgePorts
-@testable import ForgeLibvirtXML
-@testable import ForgePlanning
-@testable import ForgeModel
-@testable import ForgeTestSupport
 import Foundation
 import Testing
+
+@testable import ForgeLibvirtXML
+@testable import ForgeModel
+@testable import ForgePlanning
+@testable import ForgePorts
+@testable import ForgeSupport
+@testable import ForgeTestSupport
 
 /// What every back end of ``Hypervisor`` promises.
 @Suite struct HypervisorContractTests {

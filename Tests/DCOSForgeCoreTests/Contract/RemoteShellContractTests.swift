@@ -1,12 +1,13 @@
-@testable import ForgeSSH
-@testable import ForgeNodeProtocol
-@testable import ForgeSupport
-@testable import ForgeSimulation
-@testable import ForgeModel
-@testable import ForgePorts
-@testable import ForgeTestSupport
 import Foundation
 import Testing
+
+@testable import ForgeModel
+@testable import ForgeNodeProtocol
+@testable import ForgePorts
+@testable import ForgeSSH
+@testable import ForgeSimulation
+@testable import ForgeSupport
+@testable import ForgeTestSupport
 
 /// A node and the way onto it, for one test.
 struct RemoteShellWorld: Sendable {

@@ -1,8 +1,8 @@
-@testable import ForgeModel
-@testable import ForgeNodeProtocol
-@testable import ForgeDCOS
 import Testing
 
+@testable import ForgeDCOS
+@testable import ForgeModel
+@testable import ForgeNodeProtocol
 @testable import ForgeReporting
 @testable import ForgeTestSupport
 

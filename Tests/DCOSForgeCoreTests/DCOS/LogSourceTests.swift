@@ -1,7 +1,8 @@
-@testable import ForgeNodeProtocol
+import Testing
+
 @testable import ForgeDCOS
 @testable import ForgeModel
-import Testing
+@testable import ForgeNodeProtocol
 
 /// What components and times on the command line stand for.
 @Suite struct LogSourceTests {

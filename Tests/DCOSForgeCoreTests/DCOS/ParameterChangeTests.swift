@@ -1,7 +1,8 @@
+import Testing
+
 @testable import ForgeDCOS
 @testable import ForgeGenconf
 @testable import ForgeModel
-import Testing
 
 /// What a changed parameter means for nodes that run.
 @Suite struct ParameterChangeTests {

@@ -1,7 +1,8 @@
-@testable import ForgeDCOS
-@testable import ForgeNodeProtocol
-@testable import ForgeModel
 import Testing
+
+@testable import ForgeDCOS
+@testable import ForgeModel
+@testable import ForgeNodeProtocol
 
 /// The tables of ports and units against DC/OS's own lists, written down a second time.
 @Suite struct TableTests {

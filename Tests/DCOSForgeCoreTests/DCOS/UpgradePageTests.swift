@@ -1,8 +1,9 @@
+import Foundation
+import Testing
+
 @testable import ForgeDCOS
 @testable import ForgeModel
 @testable import ForgeTestSupport
-import Foundation
-import Testing
 
 /// The tables of `docs/upgrading.md` are those of the source.
 @Suite struct UpgradePageTests {

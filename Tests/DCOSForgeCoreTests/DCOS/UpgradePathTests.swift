@@ -1,6 +1,7 @@
+import Testing
+
 @testable import ForgeDCOS
 @testable import ForgeModel
-import Testing
 
 /// The documented upgrades, compared cell by cell with the tables of the documentation.
 @Suite struct UpgradePathTests {

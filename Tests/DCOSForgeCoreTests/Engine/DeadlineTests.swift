@@ -1,7 +1,8 @@
-@testable import ForgeEngine
-@testable import ForgePorts
-@testable import ForgeModel
 import Testing
+
+@testable import ForgeEngine
+@testable import ForgeModel
+@testable import ForgePorts
 
 @Suite struct DeadlineTests {
   private static let expired = ForgeError(.timeout, "nobody knows why")

@@ -1,9 +1,10 @@
+import Testing
+
 @testable import ForgeEngine
 @testable import ForgeModel
 @testable import ForgePorts
 @testable import ForgeSimulation
 @testable import ForgeTestSupport
-import Testing
 
 @Suite struct PollTests {
   private static let cause = ForgeError(.timeout, "clock not synchronized")

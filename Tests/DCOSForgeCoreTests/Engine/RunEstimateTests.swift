@@ -1,11 +1,12 @@
 import ForgeModel
 import ForgePlanning
-@testable import ForgeEngine
-@testable import ForgeSimulation
-@testable import ForgeTestSupport
 import ForgeSupport
 import Foundation
 import Testing
+
+@testable import ForgeEngine
+@testable import ForgeSimulation
+@testable import ForgeTestSupport
 
 /// How long a run takes, by those before.
 @Suite struct RunEstimateTests {

@@ -1,8 +1,9 @@
+import Testing
+
 @testable import ForgeEngine
 @testable import ForgeModel
 @testable import ForgePlanning
 @testable import ForgeTestSupport
-import Testing
 
 @Suite struct SchedulerTests {
   private func step(_ id: StepID, requires: [StepID] = [], after: [StepID] = []) -> PlannedStep {

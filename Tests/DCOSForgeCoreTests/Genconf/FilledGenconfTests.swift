@@ -1,8 +1,9 @@
+import Foundation
+import Testing
+
 @testable import ForgeGenconf
 @testable import ForgeModel
 @testable import ForgeTestSupport
-import Foundation
-import Testing
 
 @Suite struct FilledGenconfTests {
   private func fill(_ config: String, _ spec: ClusterSpec = Samples.spec) -> FilledGenconf {

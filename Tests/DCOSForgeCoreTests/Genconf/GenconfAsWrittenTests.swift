@@ -1,7 +1,8 @@
+import Testing
+
 @testable import ForgeGenconf
 @testable import ForgeModel
 @testable import ForgeTestSupport
-import Testing
 
 /// DC/OS configurations as people write and save them.
 @Suite struct GenconfAsWrittenTests {

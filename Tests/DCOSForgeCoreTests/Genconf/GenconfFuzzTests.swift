@@ -1,9 +1,9 @@
-@testable import ForgeSimulation
-@testable import ForgeGenconf
-@testable import ForgeModel
 import Foundation
 import Testing
 
+@testable import ForgeGenconf
+@testable import ForgeModel
+@testable import ForgeSimulation
 @testable import ForgeSupport
 @testable import ForgeTestSupport
 

@@ -1,8 +1,9 @@
-@testable import ForgeModel
-@testable import ForgeGenconf
-@testable import ForgeTestSupport
 import Foundation
 import Testing
+
+@testable import ForgeGenconf
+@testable import ForgeModel
+@testable import ForgeTestSupport
 
 /// What published configurations brought up: the right words, at what the operator wrote.
 @Suite struct GenconfReportTests {

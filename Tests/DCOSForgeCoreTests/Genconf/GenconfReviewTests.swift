@@ -1,7 +1,8 @@
-@testable import ForgeModel
-@testable import ForgeGenconf
-@testable import ForgeTestSupport
 import Testing
+
+@testable import ForgeGenconf
+@testable import ForgeModel
+@testable import ForgeTestSupport
 
 /// What DC/OS accepts and should not: each finding planted, each just avoided.
 @Suite struct GenconfReviewTests {

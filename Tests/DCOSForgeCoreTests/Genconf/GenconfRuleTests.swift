@@ -1,7 +1,8 @@
+import Testing
+
 @testable import ForgeGenconf
 @testable import ForgeModel
 @testable import ForgeTestSupport
-import Testing
 
 /// Each rule of DC/OS with a file that passes and one that just fails.
 @Suite struct GenconfRuleTests {

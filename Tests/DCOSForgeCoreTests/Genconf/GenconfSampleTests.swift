@@ -1,8 +1,9 @@
-@testable import ForgeModel
-@testable import ForgeGenconf
-@testable import ForgeTestSupport
 import Foundation
 import Testing
+
+@testable import ForgeGenconf
+@testable import ForgeModel
+@testable import ForgeTestSupport
 
 /// Judgements compared with what the real configuration code of each release answered.
 @Suite struct GenconfSampleTests {

@@ -1,7 +1,8 @@
-@testable import ForgeModel
-@testable import ForgeGenconf
-@testable import ForgeTestSupport
 import Testing
+
+@testable import ForgeGenconf
+@testable import ForgeModel
+@testable import ForgeTestSupport
 
 /// YAML 1.1 and JSON as Python reads them.
 @Suite struct GenconfYAMLTests {

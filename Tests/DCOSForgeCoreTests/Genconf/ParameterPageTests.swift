@@ -1,8 +1,8 @@
-@testable import ForgeModel
-@testable import ForgeGenconf
 import Foundation
 import Testing
 
+@testable import ForgeGenconf
+@testable import ForgeModel
 @testable import ForgeReporting
 @testable import ForgeTestSupport
 

@@ -1,8 +1,8 @@
-@testable import ForgeGenconf
-@testable import ForgeModel
 import Foundation
 import Testing
 
+@testable import ForgeGenconf
+@testable import ForgeModel
 @testable import ForgeState
 @testable import ForgeTestSupport
 

@@ -1,12 +1,13 @@
-@testable import ForgeRedaction
-@testable import ForgeReporting
-@testable import ForgeSimulation
+import Testing
+
 @testable import ForgeDCOS
 @testable import ForgeHealth
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
+@testable import ForgeRedaction
+@testable import ForgeReporting
+@testable import ForgeSimulation
 @testable import ForgeTestSupport
-import Testing
 
 /// The commands that known faults advise run as they are printed.
 @Suite struct AdviceTests {

@@ -1,9 +1,10 @@
+import Testing
+
 @testable import ForgeDCOS
 @testable import ForgeHealth
-@testable import ForgeNodeProtocol
 @testable import ForgeModel
+@testable import ForgeNodeProtocol
 @testable import ForgeTestSupport
-import Testing
 
 @Suite struct HealthTests {
   @Test(arguments: [1, 3]) func aWellClusterIsHealthy(_ masters: Int) {

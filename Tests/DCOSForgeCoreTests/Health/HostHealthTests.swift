@@ -1,9 +1,10 @@
-@testable import ForgeModel
-@testable import ForgeDCOS
-@testable import ForgeNodeProtocol
-@testable import ForgeHealth
-@testable import ForgeTestSupport
 import Testing
+
+@testable import ForgeDCOS
+@testable import ForgeHealth
+@testable import ForgeModel
+@testable import ForgeNodeProtocol
+@testable import ForgeTestSupport
 
 /// The checks of the node under DC/OS: each failure planted, and what follows from it.
 @Suite struct HostHealthTests {

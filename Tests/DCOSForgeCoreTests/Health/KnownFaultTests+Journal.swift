@@ -1,11 +1,12 @@
-@testable import ForgeNodeProtocol
+import Testing
+
 @testable import ForgeDCOS
 @testable import ForgeHealth
 @testable import ForgeModel
+@testable import ForgeNodeProtocol
 @testable import ForgePorts
 @testable import ForgeSimulation
 @testable import ForgeTestSupport
-import Testing
 
 /// Which lines of a journal prove a fault.
 extension KnownFaultTests {

@@ -1,3 +1,6 @@
+import Foundation
+import Testing
+
 @testable import ForgeDCOS
 @testable import ForgeEngine
 @testable import ForgeEvents
@@ -7,8 +10,6 @@
 @testable import ForgeReporting
 @testable import ForgeSimulation
 @testable import ForgeTestSupport
-import Foundation
-import Testing
 
 extension KnownFaultTests {
   /// The rows of `messages.tsv`.

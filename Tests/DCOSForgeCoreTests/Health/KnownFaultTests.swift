@@ -1,18 +1,18 @@
-@testable import ForgeEngine
-@testable import ForgeRedaction
-@testable import ForgeGenconf
-@testable import ForgeEvents
-@testable import ForgePlanning
-@testable import ForgeSSH
-@testable import ForgeHealth
-@testable import ForgeDCOS
-@testable import ForgeNodeProtocol
-@testable import ForgeModel
-@testable import ForgePorts
-@testable import ForgeSimulation
 import Testing
 
 @testable import DCOSForgeCore
+@testable import ForgeDCOS
+@testable import ForgeEngine
+@testable import ForgeEvents
+@testable import ForgeGenconf
+@testable import ForgeHealth
+@testable import ForgeModel
+@testable import ForgeNodeProtocol
+@testable import ForgePlanning
+@testable import ForgePorts
+@testable import ForgeRedaction
+@testable import ForgeSSH
+@testable import ForgeSimulation
 @testable import ForgeSteps
 @testable import ForgeTestSupport
 

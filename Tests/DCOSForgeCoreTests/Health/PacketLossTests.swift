@@ -1,8 +1,9 @@
+import Testing
+
 @testable import ForgeHealth
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
 @testable import ForgeTestSupport
-import Testing
 
 /// What the masters' pings of each other mean.
 @Suite struct PacketLossTests {

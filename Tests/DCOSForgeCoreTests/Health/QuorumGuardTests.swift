@@ -1,8 +1,9 @@
-@testable import ForgeNodeProtocol
-@testable import ForgeModel
-@testable import ForgeHealth
-@testable import ForgeTestSupport
 import Testing
+
+@testable import ForgeHealth
+@testable import ForgeModel
+@testable import ForgeNodeProtocol
+@testable import ForgeTestSupport
 
 @Suite struct QuorumGuardTests {
   private typealias Standing = QuorumGuard.Standing

@@ -1,8 +1,9 @@
+import Testing
+
+@testable import ForgeHealth
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
-@testable import ForgeHealth
 @testable import ForgeTestSupport
-import Testing
 
 @Suite struct ZooKeeperAnswerTests {
   static let srvr = """

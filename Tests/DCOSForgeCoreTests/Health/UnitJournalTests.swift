@@ -1,8 +1,9 @@
+import Testing
+
 @testable import ForgeHealth
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
 @testable import ForgeTestSupport
-import Testing
 
 @Suite struct UnitJournalTests {
   private static let exit = "Main process exited, code=exited, status=1/FAILURE"

@@ -1,9 +1,10 @@
-@testable import ForgeNodeProtocol
-@testable import ForgeHealth
-@testable import ForgeModel
-@testable import ForgeTestSupport
 import Foundation
 import SystemPackage
+
+@testable import ForgeHealth
+@testable import ForgeModel
+@testable import ForgeNodeProtocol
+@testable import ForgeTestSupport
 
 /// Three masters on one network, each a network and mount namespace of its own, with a real
 /// ZooKeeper.

@@ -1,12 +1,13 @@
-@testable import ForgeSupport
-@testable import ForgePorts
-@testable import ForgeLibvirt
-@testable import ForgeModel
-@testable import ForgeLibvirtXML
-@testable import ForgeTestSupport
 import Foundation
 import Subprocess
 import Testing
+
+@testable import ForgeLibvirt
+@testable import ForgeLibvirtXML
+@testable import ForgeModel
+@testable import ForgePorts
+@testable import ForgeSupport
+@testable import ForgeTestSupport
 
 private let environment = ProcessInfo.processInfo.environment
 

@@ -1,9 +1,10 @@
-@testable import ForgeNodeProtocol
-@testable import ForgeModel
-@testable import ForgeHealth
-@testable import ForgeTestSupport
 import Foundation
 import Testing
+
+@testable import ForgeHealth
+@testable import ForgeModel
+@testable import ForgeNodeProtocol
+@testable import ForgeTestSupport
 
 /// The quorum gate on a real ensemble.
 ///

@@ -1,7 +1,8 @@
-@testable import ForgeModel
-@testable import ForgeLibvirt
-@testable import ForgeTestSupport
 import Testing
+
+@testable import ForgeLibvirt
+@testable import ForgeModel
+@testable import ForgeTestSupport
 
 @Suite struct KVMProofTests {
   @Test func onlyTheCapabilitiesOfKVMOfferIt() {

@@ -1,14 +1,14 @@
-@testable import ForgeEngine
-@testable import ForgePorts
-@testable import ForgePlanning
-@testable import ForgeLibvirt
-@testable import ForgeSimulation
-@testable import ForgeSupport
-@testable import ForgeModel
 import Foundation
 import Testing
 
 @testable import DCOSForgeCore
+@testable import ForgeEngine
+@testable import ForgeLibvirt
+@testable import ForgeModel
+@testable import ForgePlanning
+@testable import ForgePorts
+@testable import ForgeSimulation
+@testable import ForgeSupport
 @testable import ForgeTestSupport
 
 /// What is libvirt's own, beyond the contract.

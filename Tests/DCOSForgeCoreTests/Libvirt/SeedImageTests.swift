@@ -1,8 +1,9 @@
-@testable import ForgeModel
-@testable import ForgeLibvirt
 import Foundation
 import Subprocess
 import Testing
+
+@testable import ForgeLibvirt
+@testable import ForgeModel
 
 /// Whether xorriso is on this machine; `make test` promises nothing beyond the toolchain.
 private let hasXorriso =

@@ -1,10 +1,11 @@
-@testable import ForgeNodeProtocol
-@testable import ForgePlanning
-@testable import ForgeLibvirtXML
-@testable import ForgeModel
-@testable import ForgeTestSupport
 import Foundation
 import Testing
+
+@testable import ForgeLibvirtXML
+@testable import ForgeModel
+@testable import ForgeNodeProtocol
+@testable import ForgePlanning
+@testable import ForgeTestSupport
 
 @Suite struct CloudInitTests {
   private let keys = Samples.wanted().keys

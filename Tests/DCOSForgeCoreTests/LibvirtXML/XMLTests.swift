@@ -1,8 +1,9 @@
-@testable import ForgeModel
+import Testing
+
 @testable import ForgeLibvirtXML
+@testable import ForgeModel
 @testable import ForgePlanning
 @testable import ForgeTestSupport
-import Testing
 
 @Suite struct XMLTests {
   private let blueprint = Blueprint(Samples.wanted())

@@ -1,9 +1,10 @@
+import Foundation
+import Testing
+
 @testable import ForgeConfiguration
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
 @testable import ForgeTestSupport
-import Foundation
-import Testing
 
 /// Node scripts on the programs and files of CentOS 7 and Rocky Linux 8.
 @Suite(.enabled { await NodeSandbox.isPossible() }) struct EnterpriseLinuxTests {

@@ -1,11 +1,12 @@
+import ForgeSupport
+import Foundation
+import Testing
+
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
 @testable import ForgePlanning
 @testable import ForgeSimulation
 @testable import ForgeTestSupport
-import ForgeSupport
-import Foundation
-import Testing
 
 /// Every task's reader gets every hostile answer: it ends soon, with a value or with an error of
 /// ours.

@@ -1,14 +1,14 @@
+import ForgeSupport
+import Foundation
+import Testing
+
+@testable import DCOSForgeCore
 @testable import ForgeHealth
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
 @testable import ForgePlanning
 @testable import ForgeReporting
 @testable import ForgeSimulation
-import ForgeSupport
-import Foundation
-import Testing
-
-@testable import DCOSForgeCore
 @testable import ForgeTestSupport
 
 /// What a well node prints, with numbers in it that none would print: no number ends the process,

@@ -1,13 +1,13 @@
+import ForgeSimulation
+import ForgeSupport
+import Testing
+
 @testable import ForgeEngine
 @testable import ForgeEvents
 @testable import ForgeHealth
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
 @testable import ForgePlanning
-import ForgeSimulation
-import ForgeSupport
-import Testing
-
 @testable import ForgeReporting
 @testable import ForgeTestSupport
 

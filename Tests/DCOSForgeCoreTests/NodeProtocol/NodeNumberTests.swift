@@ -1,3 +1,5 @@
+import Testing
+
 @testable import ForgeDCOS
 @testable import ForgeHealth
 @testable import ForgeModel
@@ -7,7 +9,6 @@
 @testable import ForgeReporting
 @testable import ForgeSSH
 @testable import ForgeTestSupport
-import Testing
 
 /// Numbers that a node chose, and the reading that each of them costs.
 @Suite struct NodeNumberTests {

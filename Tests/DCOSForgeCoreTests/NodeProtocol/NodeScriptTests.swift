@@ -1,8 +1,9 @@
+import Foundation
+import Testing
+
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
 @testable import ForgeTestSupport
-import Foundation
-import Testing
 
 /// The common base of the scripts, run by a real bash.
 @Suite struct NodeScriptTests {

@@ -1,12 +1,13 @@
-@testable import ForgeSupport
+import Testing
+
 @testable import ForgeDCOS
 @testable import ForgeHealth
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
 @testable import ForgePlanning
 @testable import ForgeReporting
+@testable import ForgeSupport
 @testable import ForgeTestSupport
-import Testing
 
 /// The scripts that read ZooKeeper, Exhibitor, Mesos and all components, against small servers.
 @Suite(.enabled { await NodeSandbox.isPossible() }) struct ReadScriptTests {

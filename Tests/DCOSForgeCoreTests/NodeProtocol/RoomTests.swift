@@ -1,8 +1,9 @@
-@testable import ForgeNodeProtocol
-@testable import ForgeTestSupport
 import ForgeSimulation
 import FoundationEssentials
 import Testing
+
+@testable import ForgeNodeProtocol
+@testable import ForgeTestSupport
 
 /// Each task on a node has its script and the one file that sends it, read from the sources.
 @Suite struct RoomTests {

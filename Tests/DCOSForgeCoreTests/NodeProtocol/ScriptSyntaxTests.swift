@@ -1,8 +1,9 @@
+import Foundation
+import Testing
+
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
 @testable import ForgeTestSupport
-import Foundation
-import Testing
 
 /// Every rendered script, whole, as a node gets it, read by bash; `make lint` has shellcheck read
 /// the files.

@@ -1,12 +1,12 @@
-@testable import ForgeEvents
-@testable import ForgeModel
-@testable import ForgeNodeProtocol
-@testable import ForgeSSH
 import ForgeSupport
 import Foundation
 import Testing
 
 @testable import DCOSForgeCore
+@testable import ForgeEvents
+@testable import ForgeModel
+@testable import ForgeNodeProtocol
+@testable import ForgeSSH
 @testable import ForgeTestSupport
 
 /// The page for operators names every limit as it is.

@@ -1,9 +1,10 @@
+import Testing
+
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
 @testable import ForgePlanning
 @testable import ForgeState
 @testable import ForgeTestSupport
-import Testing
 
 /// Nodes of dcosforge's own cluster whose active configuration is not the recorded one.
 @Suite struct DriftTests {

@@ -1,8 +1,9 @@
+import FoundationEssentials
+import Testing
+
 @testable import ForgePlanning
 @testable import ForgeState
 @testable import ForgeTestSupport
-import FoundationEssentials
-import Testing
 
 @Suite struct GenerationInputsTests {
   private func inputs(_ config: String) -> GenerationInputs {

@@ -1,7 +1,7 @@
-@testable import ForgePlanning
-@testable import ForgeModel
 import Testing
 
+@testable import ForgeModel
+@testable import ForgePlanning
 @testable import ForgeReporting
 @testable import ForgeTestSupport
 

@@ -1,8 +1,8 @@
-@testable import ForgeNodeProtocol
-@testable import ForgeModel
-@testable import ForgePlanning
 import Testing
 
+@testable import ForgeModel
+@testable import ForgeNodeProtocol
+@testable import ForgePlanning
 @testable import ForgeReporting
 @testable import ForgeState
 @testable import ForgeTestSupport

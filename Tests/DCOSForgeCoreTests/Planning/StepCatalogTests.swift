@@ -1,17 +1,17 @@
+import ForgeSupport
 import FoundationEssentials
 import Testing
 
 @testable import ForgeEngine
+@testable import ForgeLibvirtXML
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
 @testable import ForgePlanning
 @testable import ForgePorts
-@testable import ForgeLibvirtXML
 @testable import ForgeRehearsal
 @testable import ForgeReporting
 @testable import ForgeSimulation
 @testable import ForgeTestSupport
-import ForgeSupport
 
 /// The table of steps, and that plans and page follow it.
 @Suite struct StepCatalogTests {

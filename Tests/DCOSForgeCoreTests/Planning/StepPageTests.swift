@@ -1,6 +1,7 @@
+import Testing
+
 @testable import ForgePlanning
 @testable import ForgeTestSupport
-import Testing
 
 /// The step table in `docs/architecture.md` matches the catalog.
 @Suite struct StepPageTests {

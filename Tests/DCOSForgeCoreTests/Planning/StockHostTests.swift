@@ -1,15 +1,15 @@
-@testable import ForgeConfiguration
-@testable import ForgeEngine
-@testable import ForgeHealth
-@testable import ForgeModel
-@testable import ForgeNodeProtocol
-@testable import ForgePlanning
-@testable import ForgeLibvirtXML
-@testable import ForgeSimulation
 import Foundation
 import Testing
 
 @testable import DCOSForgeCore
+@testable import ForgeConfiguration
+@testable import ForgeEngine
+@testable import ForgeHealth
+@testable import ForgeLibvirtXML
+@testable import ForgeModel
+@testable import ForgeNodeProtocol
+@testable import ForgePlanning
+@testable import ForgeSimulation
 @testable import ForgeTestSupport
 
 /// Hosts with SELinux or AppArmor, and cloud images as they are published.

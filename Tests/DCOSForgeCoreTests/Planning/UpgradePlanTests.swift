@@ -1,9 +1,10 @@
 import ForgeDCOS
+import Testing
+
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
 @testable import ForgePlanning
 @testable import ForgeTestSupport
-import Testing
 
 /// What a changed file means for nodes where DC/OS runs.
 @Suite struct UpgradePlanTests {

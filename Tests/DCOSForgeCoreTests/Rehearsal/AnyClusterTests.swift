@@ -1,12 +1,13 @@
-@testable import ForgeConfiguration
-@testable import ForgeRehearsal
-@testable import ForgeReporting
-@testable import ForgeSimulation
-@testable import ForgeModel
-@testable import ForgeTestSupport
 import ForgeSupport
 import FoundationEssentials
 import Testing
+
+@testable import ForgeConfiguration
+@testable import ForgeModel
+@testable import ForgeRehearsal
+@testable import ForgeReporting
+@testable import ForgeSimulation
+@testable import ForgeTestSupport
 
 /// Simulation runs of clusters that are drawn as well: their nodes, limits, parallelism and
 /// release.

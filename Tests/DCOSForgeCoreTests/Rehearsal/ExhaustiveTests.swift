@@ -1,3 +1,6 @@
+import FoundationEssentials
+import Testing
+
 @testable import ForgeEngine
 @testable import ForgeModel
 @testable import ForgePlanning
@@ -5,8 +8,6 @@
 @testable import ForgeReporting
 @testable import ForgeSimulation
 @testable import ForgeTestSupport
-import FoundationEssentials
-import Testing
 
 /// Whole sets of what can go wrong with one run, one simulation run for each member: the next `up`
 /// ends well, and `destroy` leaves nothing.

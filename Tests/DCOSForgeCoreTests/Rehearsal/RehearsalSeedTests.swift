@@ -1,8 +1,9 @@
+import Testing
+
 @testable import ForgeModel
 @testable import ForgeRehearsal
 @testable import ForgeSimulation
 @testable import ForgeTestSupport
-import Testing
 
 /// Simulation runs that once broke an invariant, by what was wrong then.
 @Suite struct RehearsalSeedTests {

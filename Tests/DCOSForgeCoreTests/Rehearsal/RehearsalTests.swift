@@ -1,11 +1,12 @@
 import ForgeEngine
+import FoundationEssentials
+import Testing
+
 @testable import ForgeModel
 @testable import ForgeRehearsal
 @testable import ForgeReporting
 @testable import ForgeSimulation
 @testable import ForgeTestSupport
-import FoundationEssentials
-import Testing
 
 /// Whole simulation runs on the simulation, under all invariants.
 @Suite struct RehearsalTests {

@@ -1,3 +1,6 @@
+import FoundationEssentials
+import Testing
+
 @testable import ForgeEngine
 @testable import ForgeModel
 @testable import ForgePlanning
@@ -5,8 +8,6 @@
 @testable import ForgeReporting
 @testable import ForgeSimulation
 @testable import ForgeTestSupport
-import FoundationEssentials
-import Testing
 
 /// What the order of a plan is worth: whole runs of `up` on the simulation against their critical
 /// path, and against other orders of the same steps.

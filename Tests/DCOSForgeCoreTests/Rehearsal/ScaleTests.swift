@@ -1,3 +1,6 @@
+import ForgeLibvirtXML
+import Testing
+
 @testable import ForgeEngine
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
@@ -5,8 +8,6 @@
 @testable import ForgeReporting
 @testable import ForgeSimulation
 @testable import ForgeTestSupport
-import ForgeLibvirtXML
-import Testing
 
 /// What a run costs grows with its nodes, not with their square.
 @Suite(.serialized) struct ScaleTests {

@@ -1,6 +1,7 @@
+import Foundation
+
 @testable import ForgeKeys
 @testable import ForgeState
-import Foundation
 
 /// A released commit, with what was recorded of it under `Recorded/`.
 struct Release: CustomStringConvertible, Sendable {

@@ -1,13 +1,13 @@
-@testable import DCOSForgeCore
-@testable import ForgeModel
-@testable import ForgePlanning
-@testable import ForgeSimulation
-@testable import ForgeState
 import Foundation
 import Testing
 
+@testable import DCOSForgeCore
+@testable import ForgeModel
+@testable import ForgePlanning
 @testable import ForgeRehearsal
 @testable import ForgeReporting
+@testable import ForgeSimulation
+@testable import ForgeState
 @testable import ForgeTestSupport
 
 /// What a script written against a release relies on is still there.

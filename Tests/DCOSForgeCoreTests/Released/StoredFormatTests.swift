@@ -1,21 +1,21 @@
+import Foundation
+import Testing
+
+@testable import DCOSForgeCore
 @testable import ForgeConfiguration
 @testable import ForgeEngine
 @testable import ForgeEvents
 @testable import ForgeGenconf
 @testable import ForgeHealth
 @testable import ForgeKeys
+@testable import ForgeLibvirtXML
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
 @testable import ForgePlanning
 @testable import ForgePorts
 @testable import ForgeRedaction
-@testable import ForgeLibvirtXML
 @testable import ForgeReporting
 @testable import ForgeSimulation
-import Foundation
-import Testing
-
-@testable import DCOSForgeCore
 @testable import ForgeState
 @testable import ForgeTestSupport
 

@@ -1,3 +1,6 @@
+import Foundation
+import Testing
+
 @testable import ForgeConfiguration
 @testable import ForgeEngine
 @testable import ForgeEvents
@@ -7,8 +10,6 @@
 @testable import ForgePlanning
 @testable import ForgeState
 @testable import ForgeTestSupport
-import Foundation
-import Testing
 
 /// What a release's `import`, `adopt` and `backup` wrote for a mock cluster of DC/OS 2.1.3.
 @Suite struct StoredImportTests {

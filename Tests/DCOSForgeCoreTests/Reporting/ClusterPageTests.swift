@@ -1,17 +1,17 @@
-@testable import ForgeRedaction
+import Foundation
+import Testing
+
+@testable import DCOSForgeCore
 @testable import ForgeEvents
 @testable import ForgeHealth
 @testable import ForgeModel
 @testable import ForgePlanning
+@testable import ForgeRedaction
 @testable import ForgeRehearsal
 @testable import ForgeReporting
 @testable import ForgeSimulation
 @testable import ForgeState
 @testable import ForgeSupport
-import Foundation
-import Testing
-
-@testable import DCOSForgeCore
 @testable import ForgeTestSupport
 
 /// The page about a cluster: nothing from outside becomes markup, and no secret gets in.

@@ -1,8 +1,8 @@
-@testable import ForgeModel
 import ForgeSupport
 import FoundationEssentials
 import Testing
 
+@testable import ForgeModel
 @testable import ForgeReporting
 
 @Suite struct FindingTextTests {

@@ -1,10 +1,11 @@
-@testable import ForgeModel
-@testable import ForgeEvents
-@testable import ForgePlanning
-@testable import ForgeTestSupport
 import Foundation
 import SystemPackage
 import Testing
+
+@testable import ForgeEvents
+@testable import ForgeModel
+@testable import ForgePlanning
+@testable import ForgeTestSupport
 
 /// The record of runs on the disk.
 @Suite struct JournalTests {

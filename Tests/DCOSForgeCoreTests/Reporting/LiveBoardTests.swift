@@ -1,12 +1,12 @@
+import Testing
+
+@testable import DCOSForgeCore
 @testable import ForgeEvents
 @testable import ForgeModel
 @testable import ForgePlanning
 @testable import ForgeReporting
 @testable import ForgeSimulation
 @testable import ForgeSupport
-import Testing
-
-@testable import DCOSForgeCore
 @testable import ForgeTestSupport
 
 /// The board that is redrawn during a run.

@@ -1,8 +1,8 @@
-@testable import ForgeNodeProtocol
 import ForgeSupport
 import FoundationEssentials
 import Testing
 
+@testable import ForgeNodeProtocol
 @testable import ForgeReporting
 @testable import ForgeTestSupport
 

@@ -1,11 +1,12 @@
+import Foundation
+import Testing
+
 @testable import DCOSForgeCore
 @testable import ForgeHealth
 @testable import ForgeModel
 @testable import ForgeReporting
 @testable import ForgeSimulation
 @testable import ForgeTestSupport
-import Foundation
-import Testing
 
 /// The files of `docs/monitoring` use the metrics that there are, and each of them.
 @Suite struct MonitoringFilesTests {

@@ -1,8 +1,8 @@
-@testable import ForgeRedaction
 import Foundation
 import Testing
 
 @testable import ForgeEvents
+@testable import ForgeRedaction
 @testable import ForgeTestSupport
 
 /// Sample texts with what is shown of them, kept in `Goldens/redaction.txt`: `- ` before the lines

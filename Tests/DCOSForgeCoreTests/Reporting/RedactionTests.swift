@@ -1,10 +1,10 @@
-@testable import ForgeRedaction
-@testable import ForgeNodeProtocol
-@testable import ForgeEvents
-@testable import ForgeKeys
 import Testing
 
 @testable import DCOSForgeCore
+@testable import ForgeEvents
+@testable import ForgeKeys
+@testable import ForgeNodeProtocol
+@testable import ForgeRedaction
 @testable import ForgeTestSupport
 
 /// Secrets of every known form are taken out, and nothing else.

@@ -1,9 +1,9 @@
-@testable import ForgeRedaction
 import Foundation
 import Testing
 
 @testable import ForgeEvents
 @testable import ForgeKeys
+@testable import ForgeRedaction
 @testable import ForgeTestSupport
 
 /// The time grows as the text does, whatever it says: it may come from anybody.

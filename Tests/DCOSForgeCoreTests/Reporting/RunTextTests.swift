@@ -1,11 +1,11 @@
-@testable import ForgePlanning
-@testable import ForgeEvents
-@testable import ForgeReporting
-@testable import ForgeSimulation
 import ForgeSupport
 import Testing
 
 @testable import DCOSForgeCore
+@testable import ForgeEvents
+@testable import ForgePlanning
+@testable import ForgeReporting
+@testable import ForgeSimulation
 @testable import ForgeTestSupport
 
 /// What an operator and a program read of a plan and of a run.

@@ -1,3 +1,7 @@
+import Foundation
+import Testing
+
+@testable import DCOSForgeCore
 @testable import ForgeEngine
 @testable import ForgeEvents
 @testable import ForgeModel
@@ -6,10 +10,6 @@
 @testable import ForgeSimulation
 @testable import ForgeState
 @testable import ForgeSupport
-import Foundation
-import Testing
-
-@testable import DCOSForgeCore
 @testable import ForgeTestSupport
 
 /// Runs as the journal has them: what is read back, what is not trusted, and where the time went.

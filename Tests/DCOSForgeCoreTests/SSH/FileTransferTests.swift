@@ -1,10 +1,11 @@
+import Foundation
+import Testing
+
+@testable import ForgeModel
 @testable import ForgePorts
 @testable import ForgeSSH
 @testable import ForgeSupport
-@testable import ForgeModel
 @testable import ForgeTestSupport
-import Foundation
-import Testing
 
 extension SSHServerTests {
   @Suite(.serialized, .enabled { await Programs.canBeRoot() }) struct FileTransferTests {

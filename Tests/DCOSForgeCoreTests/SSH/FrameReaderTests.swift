@@ -1,7 +1,8 @@
+import Testing
+
 @testable import ForgeKeys
 @testable import ForgeSSH
 @testable import ForgeTestSupport
-import Testing
 
 @Suite struct FrameReaderTests {
   private let nonce = "0123456789abcdef"

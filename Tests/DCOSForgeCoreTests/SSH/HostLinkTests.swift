@@ -1,3 +1,6 @@
+import Foundation
+import Testing
+
 @testable import ForgeKeys
 @testable import ForgeLibvirt
 @testable import ForgeModel
@@ -5,8 +8,6 @@
 @testable import ForgePorts
 @testable import ForgeSSH
 @testable import ForgeTestSupport
-import Foundation
-import Testing
 
 extension SSHServerTests {
   /// A node behind the machine that its hypervisor runs on; both are sshd's of our own.

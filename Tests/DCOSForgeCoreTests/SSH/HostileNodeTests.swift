@@ -1,3 +1,6 @@
+import Foundation
+import Testing
+
 @testable import ForgeKeys
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
@@ -6,8 +9,6 @@
 @testable import ForgeSimulation
 @testable import ForgeSupport
 @testable import ForgeTestSupport
-import Foundation
-import Testing
 
 extension SSHServerTests {
   @Suite(.serialized) struct HostileNodeTests: PatientTests {

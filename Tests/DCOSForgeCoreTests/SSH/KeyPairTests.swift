@@ -1,8 +1,9 @@
-@testable import ForgeModel
-@testable import ForgeKeys
-@testable import ForgeTestSupport
 import Foundation
 import Testing
+
+@testable import ForgeKeys
+@testable import ForgeModel
+@testable import ForgeTestSupport
 
 @Suite struct KeyPairTests {
   @Test func sshKeygenReadsOurFiles() async throws {

@@ -1,16 +1,16 @@
-@testable import ForgeEngine
-@testable import ForgePorts
-@testable import ForgeSimulation
-@testable import ForgeSupport
-@testable import ForgeKeys
-@testable import ForgeNodeProtocol
-@testable import ForgeLibvirtXML
-@testable import ForgeSSH
-@testable import ForgeModel
 import Foundation
 import Testing
 
 @testable import DCOSForgeCore
+@testable import ForgeEngine
+@testable import ForgeKeys
+@testable import ForgeLibvirtXML
+@testable import ForgeModel
+@testable import ForgeNodeProtocol
+@testable import ForgePorts
+@testable import ForgeSSH
+@testable import ForgeSimulation
+@testable import ForgeSupport
 @testable import ForgeTestSupport
 
 /// A cluster of two nodes that are one real sshd.

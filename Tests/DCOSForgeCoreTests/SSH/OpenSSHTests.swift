@@ -1,11 +1,12 @@
+import Foundation
+import Testing
+
 @testable import ForgeKeys
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
 @testable import ForgePorts
 @testable import ForgeSSH
 @testable import ForgeTestSupport
-import Foundation
-import Testing
 
 /// Logins with the operator's own `ssh`; `RemoteShellContractTests` has the rest.
 @Suite(.timeLimit(.minutes(5))) struct OpenSSHTests {

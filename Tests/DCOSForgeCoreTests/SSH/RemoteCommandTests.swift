@@ -1,9 +1,10 @@
+import Testing
+
+@testable import ForgeModel
+@testable import ForgeNodeProtocol
 @testable import ForgePorts
 @testable import ForgeSSH
-@testable import ForgeNodeProtocol
-@testable import ForgeModel
 @testable import ForgeTestSupport
-import Testing
 
 @Suite struct RemoteCommandTests {
   /// Arguments that break careless quoting.

@@ -1,11 +1,12 @@
+import Foundation
+import Testing
+
+@testable import ForgeModel
+@testable import ForgeNodeProtocol
 @testable import ForgePorts
 @testable import ForgeSSH
 @testable import ForgeSupport
-@testable import ForgeNodeProtocol
-@testable import ForgeModel
 @testable import ForgeTestSupport
-import Foundation
-import Testing
 
 extension SSHServerTests {
   /// Commands over a real sshd.

@@ -1,10 +1,11 @@
-@testable import ForgeSSH
-@testable import ForgeKeys
-@testable import ForgeModel
-@testable import ForgeTestSupport
 import ForgeSupport
 import Foundation
 import Testing
+
+@testable import ForgeKeys
+@testable import ForgeModel
+@testable import ForgeSSH
+@testable import ForgeTestSupport
 
 extension SSHServerTests {
   /// What can go wrong before the first command.

@@ -1,10 +1,11 @@
-@testable import ForgePorts
-@testable import ForgeKeys
-@testable import ForgeSSH
-@testable import ForgeModel
-@testable import ForgeTestSupport
 import Foundation
 import Testing
+
+@testable import ForgeKeys
+@testable import ForgeModel
+@testable import ForgePorts
+@testable import ForgeSSH
+@testable import ForgeTestSupport
 
 extension SSHServerTests {
   /// Commands that do not end by themselves: deadlines, cancellation, lost nodes.

@@ -1,8 +1,9 @@
-@testable import ForgeSSH
-@testable import ForgeModel
-@testable import ForgeTestSupport
 import Glibc
 import Testing
+
+@testable import ForgeModel
+@testable import ForgeSSH
+@testable import ForgeTestSupport
 
 @Suite struct SSHErrorsTests {
   private static let endpoint = NodeEndpoint(

@@ -1,11 +1,12 @@
-@testable import ForgePorts
-@testable import ForgeNodeProtocol
-@testable import ForgeModel
-@testable import ForgeSSH
-@testable import ForgeKeys
-@testable import ForgeTestSupport
 import Foundation
 import Testing
+
+@testable import ForgeKeys
+@testable import ForgeModel
+@testable import ForgeNodeProtocol
+@testable import ForgePorts
+@testable import ForgeSSH
+@testable import ForgeTestSupport
 
 extension SSHServerTests {
   /// Logging in with an operator's own key file, and what is then done for `adopt`.

@@ -1,8 +1,9 @@
-@testable import ForgeSSH
-@testable import ForgeModel
-@testable import ForgeTestSupport
 import Foundation
 import Testing
+
+@testable import ForgeModel
+@testable import ForgeSSH
+@testable import ForgeTestSupport
 
 /// Failures that show only after seconds.
 @Suite(.timeLimit(.minutes(5))) struct SSHSilenceTests: PatientTests {

@@ -1,13 +1,13 @@
-@testable import ForgeEngine
-@testable import ForgeNodeProtocol
-@testable import ForgePorts
-@testable import ForgeEvents
-@testable import ForgeModel
-@testable import ForgeSimulation
-@testable import ForgePlanning
 import Testing
 
 @testable import DCOSForgeCore
+@testable import ForgeEngine
+@testable import ForgeEvents
+@testable import ForgeModel
+@testable import ForgeNodeProtocol
+@testable import ForgePlanning
+@testable import ForgePorts
+@testable import ForgeSimulation
 @testable import ForgeTestSupport
 
 /// Each invariant sees the violation it is there for.

@@ -1,16 +1,16 @@
-@testable import ForgeClusterAccess
-@testable import ForgeHealth
-@testable import ForgeDCOS
-@testable import ForgeSupport
-@testable import ForgeNodeProtocol
-@testable import ForgePorts
-@testable import ForgeEvents
-@testable import ForgeSimulation
-@testable import ForgeModel
-@testable import ForgePlanning
 import Testing
 
 @testable import DCOSForgeCore
+@testable import ForgeClusterAccess
+@testable import ForgeDCOS
+@testable import ForgeEvents
+@testable import ForgeHealth
+@testable import ForgeModel
+@testable import ForgeNodeProtocol
+@testable import ForgePlanning
+@testable import ForgePorts
+@testable import ForgeSimulation
+@testable import ForgeSupport
 @testable import ForgeTestSupport
 
 /// The invariants on what a run says and how it keeps to its limits see the violations they are

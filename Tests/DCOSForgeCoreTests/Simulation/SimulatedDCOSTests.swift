@@ -1,9 +1,10 @@
+import Testing
+
+@testable import ForgeModel
+@testable import ForgeNodeProtocol
 @testable import ForgePorts
 @testable import ForgeSimulation
-@testable import ForgeNodeProtocol
-@testable import ForgeModel
 @testable import ForgeTestSupport
-import Testing
 
 /// DC/OS on the simulated nodes, driven by the tasks alone: n1 bootstrap, n2 to n4 masters, n5 an
 /// agent.

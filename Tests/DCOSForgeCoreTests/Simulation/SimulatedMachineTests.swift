@@ -1,9 +1,10 @@
+import Testing
+
+@testable import ForgeModel
 @testable import ForgeNodeProtocol
 @testable import ForgePorts
-@testable import ForgeModel
 @testable import ForgeSimulation
 @testable import ForgeTestSupport
-import Testing
 
 @Suite struct SimulatedMachineTests {
   private let one = SmallWorld.node(1)

@@ -1,10 +1,11 @@
-@testable import ForgePorts
-@testable import ForgeHealth
-@testable import ForgeSimulation
-@testable import ForgeNodeProtocol
-@testable import ForgeModel
-@testable import ForgeTestSupport
 import Testing
+
+@testable import ForgeHealth
+@testable import ForgeModel
+@testable import ForgeNodeProtocol
+@testable import ForgePorts
+@testable import ForgeSimulation
+@testable import ForgeTestSupport
 
 /// What simulated nodes print, read by the parsers that read real ones.
 @Suite struct SimulatedReportTests {

@@ -1,7 +1,8 @@
+import Testing
+
 @testable import ForgePorts
 @testable import ForgeSimulation
 @testable import ForgeTestSupport
-import Testing
 
 @Suite struct SimulationTests {
   private actor Log {

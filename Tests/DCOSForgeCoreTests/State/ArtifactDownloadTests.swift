@@ -1,10 +1,10 @@
-import Foundation
-@testable import ForgeModel
-@testable import ForgePlanning
 import ForgeKeys
 import ForgeSupport
+import Foundation
 import Testing
 
+@testable import ForgeModel
+@testable import ForgePlanning
 @testable import ForgeState
 @testable import ForgeTestSupport
 

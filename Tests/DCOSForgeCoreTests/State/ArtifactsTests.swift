@@ -1,8 +1,8 @@
 import Foundation
-@testable import ForgeModel
-@testable import ForgePlanning
 import Testing
 
+@testable import ForgeModel
+@testable import ForgePlanning
 @testable import ForgeState
 @testable import ForgeTestSupport
 

@@ -1,10 +1,10 @@
-@testable import ForgeEngine
-@testable import ForgePorts
-@testable import ForgeModel
 import ForgeSupport
 import Foundation
 import Testing
 
+@testable import ForgeEngine
+@testable import ForgeModel
+@testable import ForgePorts
 @testable import ForgeState
 @testable import ForgeTestSupport
 

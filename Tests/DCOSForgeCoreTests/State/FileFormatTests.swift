@@ -1,9 +1,9 @@
 import Foundation
+import Testing
+
 @testable import ForgeHealth
 @testable import ForgeModel
 @testable import ForgePlanning
-import Testing
-
 @testable import ForgeState
 @testable import ForgeTestSupport
 

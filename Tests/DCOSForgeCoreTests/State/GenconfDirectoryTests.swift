@@ -1,8 +1,8 @@
-@testable import ForgePlanning
-@testable import ForgeModel
 import Foundation
 import Testing
 
+@testable import ForgeModel
+@testable import ForgePlanning
 @testable import ForgeState
 
 /// The operator's folder, as it is found.

@@ -1,10 +1,10 @@
-@testable import ForgeEngine
-@testable import ForgeKeys
-@testable import ForgeModel
-@testable import ForgeEvents
 import Foundation
 import Testing
 
+@testable import ForgeEngine
+@testable import ForgeEvents
+@testable import ForgeKeys
+@testable import ForgeModel
 @testable import ForgeState
 @testable import ForgeTestSupport
 

@@ -1,3 +1,5 @@
+import Testing
+
 @testable import ForgeClusterAccess
 @testable import ForgeEngine
 @testable import ForgeModel
@@ -6,7 +8,6 @@
 @testable import ForgeSimulation
 @testable import ForgeSteps
 @testable import ForgeTestSupport
-import Testing
 
 @Suite struct StepRunnerTests {
   private static func runner(on cluster: SimulatedCluster) -> StepRunner {

@@ -1,7 +1,8 @@
-@testable import ForgeKeys
 import ForgeModel
 import ForgeSupport
 import Testing
+
+@testable import ForgeKeys
 
 /// What the shim over libcrypto gives, against published answers.
 @Suite struct CryptographyTests {

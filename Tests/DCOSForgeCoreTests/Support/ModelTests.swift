@@ -1,5 +1,6 @@
-@testable import ForgeModel
 import Testing
+
+@testable import ForgeModel
 
 @Suite struct IPv4Tests {
   @Test(arguments: ["10.1.1.049", "10.1.1", "10.1.1.256", "10.1.1.1.", " 10.1.1.1", "1.2.3.٤", ""])

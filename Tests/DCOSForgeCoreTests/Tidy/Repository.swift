@@ -1,6 +1,7 @@
-@testable import ForgeTestSupport
 import FoundationEssentials
 import Glibc
+
+@testable import ForgeTestSupport
 
 /// What a rule found.
 struct TidyFinding: Hashable, CustomStringConvertible {

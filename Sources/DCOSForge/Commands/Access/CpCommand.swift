@@ -1,9 +1,9 @@
-import ForgeConfiguration
-import ForgeReporting
-import ForgeSupport
-import ForgeModel
 import ArgumentParser
 import DCOSForgeCore
+import ForgeConfiguration
+import ForgeModel
+import ForgeReporting
+import ForgeSupport
 
 /// Copies files and folders to or from nodes.
 struct CpCommand: AsyncParsableCommand {

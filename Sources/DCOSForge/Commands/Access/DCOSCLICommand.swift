@@ -1,8 +1,8 @@
-import ForgeModel
-import ForgeNodeProtocol
-import ForgeDCOS
 import ArgumentParser
 import DCOSForgeCore
+import ForgeDCOS
+import ForgeModel
+import ForgeNodeProtocol
 
 /// Sets the `dcos` command line up for the cluster.
 struct DCOSCLICommand: AsyncParsableCommand {

@@ -1,11 +1,11 @@
-import ForgeReporting
-import ForgeSupport
-import ForgeNodeProtocol
-import ForgeModel
-import ForgeDCOS
 import ArgumentParser
 import DCOSForgeCore
+import ForgeDCOS
 import ForgeLibvirt
+import ForgeModel
+import ForgeNodeProtocol
+import ForgeReporting
+import ForgeSupport
 import FoundationEssentials
 import Glibc
 

@@ -1,11 +1,11 @@
-import ForgeReporting
-import ForgeState
-import ForgeSupport
-import ForgeNodeProtocol
-import ForgeSSH
-import ForgeModel
 import ArgumentParser
 import DCOSForgeCore
+import ForgeModel
+import ForgeNodeProtocol
+import ForgeReporting
+import ForgeSSH
+import ForgeState
+import ForgeSupport
 import SystemPackage
 
 /// Runs a command on nodes.

@@ -1,9 +1,9 @@
+import ArgumentParser
 import ForgeConfiguration
-import ForgeNodeProtocol
-import ForgeSSH
 import ForgeLibvirtXML
 import ForgeModel
-import ArgumentParser
+import ForgeNodeProtocol
+import ForgeSSH
 import ForgeState
 import FoundationEssentials
 

@@ -1,6 +1,6 @@
-import ForgeSupport
-import ForgeConfiguration
 import ArgumentParser
+import ForgeConfiguration
+import ForgeSupport
 
 /// Prints the JSON Schema of the cluster file.
 struct ConfigSchemaCommand: ParsableCommand {

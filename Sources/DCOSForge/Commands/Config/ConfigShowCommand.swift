@@ -1,6 +1,6 @@
-import ForgeSupport
-import ForgeConfiguration
 import ArgumentParser
+import ForgeConfiguration
+import ForgeSupport
 
 /// Prints the settings in force.
 struct ConfigShowCommand: ParsableCommand {

@@ -1,9 +1,9 @@
-import ForgeNodeProtocol
 import ArgumentParser
 import DCOSForgeCore
 import ForgeConfiguration
 import ForgeDCOS
 import ForgeModel
+import ForgeNodeProtocol
 import ForgeReporting
 import ForgeSSH
 import ForgeSupport

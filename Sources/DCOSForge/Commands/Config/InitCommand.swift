@@ -1,8 +1,8 @@
-import ForgeModel
-import ForgeConfiguration
-import ForgeGenconf
 import ArgumentParser
+import ForgeConfiguration
 import ForgeDCOS
+import ForgeGenconf
+import ForgeModel
 import ForgeNodeProtocol
 import ForgeState
 import FoundationEssentials

@@ -1,6 +1,6 @@
-import ForgeModel
-import ForgeGenconf
 import ArgumentParser
+import ForgeGenconf
+import ForgeModel
 import ForgeState
 
 /// Prints DC/OS's configuration as its installer gets it.

@@ -1,9 +1,9 @@
-import ForgeReporting
-import FoundationEssentials
-import ForgeSupport
+import ArgumentParser
 import ForgeDCOS
 import ForgeModel
-import ArgumentParser
+import ForgeReporting
+import ForgeSupport
+import FoundationEssentials
 
 /// Checks the cluster file and DC/OS's own configuration.
 struct ValidateCommand: ParsableCommand {

@@ -1,10 +1,10 @@
-import ForgeEngine
-import ForgeReporting
-import ForgeSupport
-import ForgeHealth
-import ForgeModel
 import ArgumentParser
 import DCOSForgeCore
+import ForgeEngine
+import ForgeHealth
+import ForgeModel
+import ForgeReporting
+import ForgeSupport
 
 /// Walks through the checks and explains the first cause.
 struct DiagnoseCommand: AsyncParsableCommand {

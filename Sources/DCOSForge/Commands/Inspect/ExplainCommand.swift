@@ -1,9 +1,9 @@
+import ArgumentParser
+import ForgeGenconf
+import ForgeHealth
+import ForgeModel
 import ForgeReporting
 import ForgeSupport
-import ForgeModel
-import ForgeHealth
-import ForgeGenconf
-import ArgumentParser
 
 /// Explains a DC/OS parameter or a known fault.
 struct ExplainCommand: ParsableCommand {

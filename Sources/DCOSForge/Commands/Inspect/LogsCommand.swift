@@ -1,10 +1,10 @@
-import ForgeEngine
-import ForgeEvents
-import ForgeNodeProtocol
-import ForgeModel
-import ForgeDCOS
 import ArgumentParser
 import DCOSForgeCore
+import ForgeDCOS
+import ForgeEngine
+import ForgeEvents
+import ForgeModel
+import ForgeNodeProtocol
 import ForgeState
 import Glibc
 

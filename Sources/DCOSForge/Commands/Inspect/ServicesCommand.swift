@@ -1,8 +1,8 @@
-import ForgeReporting
-import ForgeSupport
-import ForgeNodeProtocol
 import ArgumentParser
 import DCOSForgeCore
+import ForgeNodeProtocol
+import ForgeReporting
+import ForgeSupport
 
 /// Lists the services of the cluster.
 struct ServicesCommand: AsyncParsableCommand {

@@ -1,12 +1,12 @@
+import ArgumentParser
+import DCOSForgeCore
 import ForgeEngine
-import ForgePorts
+import ForgeHealth
 import ForgeModel
+import ForgePorts
 import ForgeReporting
 import ForgeState
 import ForgeSupport
-import ForgeHealth
-import ArgumentParser
-import DCOSForgeCore
 import Glibc
 
 /// Shows how the cluster is.

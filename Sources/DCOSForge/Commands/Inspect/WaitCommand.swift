@@ -1,9 +1,9 @@
-import ForgeEngine
-import ForgeReporting
-import ForgeSupport
-import ForgeModel
 import ArgumentParser
 import DCOSForgeCore
+import ForgeEngine
+import ForgeModel
+import ForgeReporting
+import ForgeSupport
 
 /// Waits until the cluster is as it should be.
 struct WaitCommand: AsyncParsableCommand {

@@ -1,9 +1,9 @@
-import ForgeEngine
-import ForgePlanning
-import ForgeModel
-import ForgeKeys
 import ArgumentParser
 import DCOSForgeCore
+import ForgeEngine
+import ForgeKeys
+import ForgeModel
+import ForgePlanning
 import ForgeState
 
 /// Takes over an imported cluster, or rebuilds a lost state directory.

@@ -1,8 +1,8 @@
+import ArgumentParser
+import DCOSForgeCore
 import ForgeModel
 import ForgeReporting
 import ForgeSupport
-import ArgumentParser
-import DCOSForgeCore
 
 /// Removes a cluster.
 struct DestroyCommand: AsyncParsableCommand {

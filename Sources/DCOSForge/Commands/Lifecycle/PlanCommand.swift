@@ -1,10 +1,10 @@
-import ForgeEngine
-import ForgeReporting
-import ForgeSupport
-import ForgePlanning
-import ForgeModel
 import ArgumentParser
 import DCOSForgeCore
+import ForgeEngine
+import ForgeModel
+import ForgePlanning
+import ForgeReporting
+import ForgeSupport
 
 /// Shows what `up` would do.
 struct PlanCommand: AsyncParsableCommand {

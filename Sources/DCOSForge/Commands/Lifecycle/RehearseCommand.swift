@@ -1,13 +1,13 @@
+import ArgumentParser
 import ForgeEngine
-import ForgeRedaction
 import ForgeEvents
+import ForgeModel
+import ForgeRedaction
 import ForgeRehearsal
 import ForgeReporting
+import ForgeSimulation
 import ForgeState
 import ForgeSupport
-import ForgeSimulation
-import ForgeModel
-import ArgumentParser
 
 /// Rehearses the cluster file on a simulation.
 struct RehearseCommand: AsyncParsableCommand {

@@ -1,8 +1,8 @@
-import ForgeEngine
-import ForgePlanning
-import ForgeModel
 import ArgumentParser
 import DCOSForgeCore
+import ForgeEngine
+import ForgeModel
+import ForgePlanning
 
 /// Reimages nodes.
 struct WipeCommand: AsyncParsableCommand {

@@ -1,5 +1,5 @@
-import ForgeSupport
 package import ForgeModel
+import ForgeSupport
 
 /// The one table of DC/OS's parameters, group by group.
 package enum GenconfParameters {

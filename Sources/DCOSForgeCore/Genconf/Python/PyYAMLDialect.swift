@@ -1,6 +1,6 @@
-import ForgeSupport
-import ForgeModel
 import ForgeConfiguration
+import ForgeModel
+import ForgeSupport
 
 /// Where PyYAML refuses what libyaml reads.
 ///

@@ -1,6 +1,6 @@
-import ForgeSupport
-import ForgeModel
 import ForgeConfiguration
+import ForgeModel
+import ForgeSupport
 
 /// A YAML file as the installer's PyYAML reads it: YAML 1.1, safe loader, one document, ASCII.
 ///

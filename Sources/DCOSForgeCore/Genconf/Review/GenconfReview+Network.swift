@@ -1,5 +1,5 @@
-import ForgeSupport
 import ForgeModel
+import ForgeSupport
 
 /// Findings about addresses: the bootstrap node, masters, resolvers and proxies.
 extension GenconfReview {

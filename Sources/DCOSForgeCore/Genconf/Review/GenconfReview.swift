@@ -1,8 +1,8 @@
-import ForgeRedaction
 import ForgeConfiguration
 import ForgeDCOS
-import ForgeSupport
 import ForgeModel
+import ForgeRedaction
+import ForgeSupport
 
 /// Finds what DC/OS accepts and should not.
 ///

@@ -1,5 +1,5 @@
-import ForgeSupport
 import ForgeModel
+import ForgeSupport
 
 /// The rules for addresses and networks.
 extension GenconfRule {

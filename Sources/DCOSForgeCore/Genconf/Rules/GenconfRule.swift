@@ -1,5 +1,5 @@
-import ForgeSupport
 import ForgeModel
+import ForgeSupport
 
 /// What the value of one parameter must be, in words and as a check.
 ///

@@ -1,5 +1,5 @@
-import ForgePlanning
 package import ForgeModel
+import ForgePlanning
 package import ForgePorts
 
 /// An operator at the serial console of a node's machine.

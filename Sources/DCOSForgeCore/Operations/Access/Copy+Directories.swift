@@ -1,6 +1,6 @@
 import ForgeClusterAccess
-import ForgeNodeProtocol
 package import ForgeModel
+import ForgeNodeProtocol
 import ForgePorts
 import ForgeSSH
 import ForgeState

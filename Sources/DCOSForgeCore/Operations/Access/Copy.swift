@@ -1,12 +1,12 @@
 import ForgeClusterAccess
 package import ForgeEngine
 import ForgeKeys
+package import ForgeModel
 import ForgeNodeProtocol
+import ForgePorts
+import ForgeSSH
 import ForgeState
 import ForgeSupport
-import ForgeSSH
-import ForgePorts
-package import ForgeModel
 internal import FoundationEssentials
 internal import SystemPackage
 

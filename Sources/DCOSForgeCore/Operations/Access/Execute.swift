@@ -1,9 +1,9 @@
 import ForgeClusterAccess
 package import ForgeEngine
-import ForgeNodeProtocol
-import ForgeSupport
-import ForgePorts
 package import ForgeModel
+import ForgeNodeProtocol
+import ForgePorts
+import ForgeSupport
 
 /// Runs an operator's command line on several nodes at once.
 package struct Execute: Sendable {

@@ -1,13 +1,13 @@
 import ForgeClusterAccess
-package import ForgeEngine
-package import ForgeRedaction
 import ForgeDCOS
-package import ForgeNodeProtocol
+package import ForgeEngine
+import ForgeEvents
+package import ForgeHealth
 package import ForgeModel
+package import ForgeNodeProtocol
 import ForgePlanning
 import ForgePorts
-package import ForgeHealth
-import ForgeEvents
+package import ForgeRedaction
 
 /// Why a cluster is not well: the first cause, what proves it, and what to do.
 package struct Diagnosis: Sendable {

@@ -1,11 +1,11 @@
-import ForgeRedaction
-package import ForgePorts
-import ForgeGenconf
-import ForgePlanning
 import ForgeDCOS
+import ForgeGenconf
 package import ForgeHealth
 package import ForgeModel
 import ForgeNodeProtocol
+import ForgePlanning
+package import ForgePorts
+import ForgeRedaction
 import ForgeState
 import ForgeSupport
 

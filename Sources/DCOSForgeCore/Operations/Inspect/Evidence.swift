@@ -1,12 +1,12 @@
 import ForgeClusterAccess
 package import ForgeEngine
+package import ForgeEvents
+package import ForgeModel
+import ForgeNodeProtocol
+import ForgePlanning
+import ForgePorts
 package import ForgeRedaction
 import ForgeSupport
-import ForgePorts
-import ForgePlanning
-import ForgeNodeProtocol
-package import ForgeModel
-package import ForgeEvents
 
 /// Collects everything that may explain a fault: from all nodes at once, the hypervisor, and this
 /// machine.

@@ -1,9 +1,9 @@
 import ForgeClusterAccess
-import ForgePorts
 import ForgeDCOS
-import ForgeSupport
-package import ForgeNodeProtocol
 package import ForgeModel
+package import ForgeNodeProtocol
+import ForgePorts
+import ForgeSupport
 
 extension Logs {
   /// The pauses before a node is asked again: doubled from the first to the longest.

@@ -1,12 +1,12 @@
 import ForgeClusterAccess
-package import ForgeEngine
-package import ForgeRedaction
-import ForgePorts
-import ForgeSupport
-package import ForgeNodeProtocol
-package import ForgeModel
-import ForgeEvents
 package import ForgeDCOS
+package import ForgeEngine
+import ForgeEvents
+package import ForgeModel
+package import ForgeNodeProtocol
+import ForgePorts
+package import ForgeRedaction
+import ForgeSupport
 
 /// Reads and follows the journals of nodes.
 package struct Logs: Sendable {

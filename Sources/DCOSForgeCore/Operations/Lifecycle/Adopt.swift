@@ -1,12 +1,12 @@
 import ForgeClusterAccess
 package import ForgeEngine
+import ForgeKeys
+package import ForgeModel
+import ForgeNodeProtocol
+package import ForgePlanning
 import ForgePorts
 package import ForgeState
 import ForgeSupport
-package import ForgePlanning
-import ForgeNodeProtocol
-package import ForgeModel
-import ForgeKeys
 
 /// Rebuilds a state folder that was lost, from the marks of the cluster's machines and from the
 /// machines themselves.

@@ -1,12 +1,12 @@
-import ForgeDCOS
-import ForgeRedaction
 import ForgeClusterAccess
+import ForgeDCOS
 package import ForgeEngine
 import ForgeHealth
 package import ForgeModel
 import ForgeNodeProtocol
 package import ForgePlanning
 import ForgePorts
+import ForgeRedaction
 
 /// Finds drift from what dcosforge created, and repairs what it can without losing the quorum.
 package struct Repair: Sendable {

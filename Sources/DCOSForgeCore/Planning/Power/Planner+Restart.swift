@@ -1,6 +1,6 @@
-import ForgeNodeProtocol
 import ForgeDCOS
 import ForgeModel
+import ForgeNodeProtocol
 import ForgeSupport
 
 /// Rolling restarts.

@@ -1,5 +1,5 @@
-package import ForgeModel
 import ForgeGenconf
+package import ForgeModel
 package import ForgeNodeProtocol
 
 /// Everything that DC/OS is generated from, one named value each: kept on the bootstrap node beside

@@ -1,6 +1,6 @@
 import ForgeDCOS
-package import ForgeNodeProtocol
 package import ForgeModel
+package import ForgeNodeProtocol
 
 /// DC/OS that changes where it runs.
 extension Planner {

@@ -1,10 +1,10 @@
 package import DCOSForgeCore
-package import ForgeRedaction
 import ForgeDCOS
 import ForgeEvents
 import ForgeHealth
 package import ForgeModel
 import ForgeNodeProtocol
+package import ForgeRedaction
 package import ForgeState
 import ForgeSupport
 

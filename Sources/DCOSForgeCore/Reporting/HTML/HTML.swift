@@ -1,5 +1,5 @@
-import ForgeRedaction
 import ForgeEvents
+import ForgeRedaction
 import ForgeSupport
 
 /// A piece of HTML.

@@ -1,7 +1,7 @@
-import SystemPackage
-package import ForgeSupport
-package import ForgeModel
 package import ForgeGenconf
+package import ForgeModel
+package import ForgeSupport
+import SystemPackage
 
 /// A finding about input as `validate` prints it for programs.
 package struct FindingRecord: Encodable, Sendable {

@@ -1,5 +1,6 @@
 import ForgeModel
 package import ForgePlanning
+
 /// What `repair --report` found, as a JSON value, schema 1.
 package struct ProblemsRecord: Codable, Sendable {
   package struct Problem: Codable, Sendable {

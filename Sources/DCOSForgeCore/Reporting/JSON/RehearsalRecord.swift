@@ -1,10 +1,10 @@
 import ForgeEngine
-package import ForgeRehearsal
-import ForgeSupport
-import ForgeSimulation
-import ForgePlanning
-package import ForgeModel
 package import ForgeEvents
+package import ForgeModel
+import ForgePlanning
+package import ForgeRehearsal
+import ForgeSimulation
+import ForgeSupport
 internal import FoundationEssentials
 
 /// A rehearsed simulation run as a JSON value, schema 1.

@@ -1,9 +1,9 @@
 package import DCOSForgeCore
+import ForgeDCOS
+package import ForgeHealth
+package import ForgeModel
 import ForgeNodeProtocol
 import ForgeSupport
-package import ForgeModel
-package import ForgeHealth
-import ForgeDCOS
 
 /// A diagnosis in words: the walk through the checks in order, then the cause with its proof and
 /// what to do.

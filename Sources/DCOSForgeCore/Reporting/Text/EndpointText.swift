@@ -1,8 +1,8 @@
 import DCOSForgeCore
-import ForgeModel
-import ForgeSupport
-package import ForgeNodeProtocol
 package import ForgeDCOS
+import ForgeModel
+package import ForgeNodeProtocol
+import ForgeSupport
 
 /// The cluster's web pages in words: a table, with whether each answers when that was asked.
 package struct EndpointText: Sendable {

@@ -1,5 +1,5 @@
-package import ForgeSupport
 package import ForgeModel
+package import ForgeSupport
 
 /// Findings for a terminal: `file:line:column: error: message [id]`, the source line, a caret, a
 /// hint.

@@ -1,6 +1,6 @@
-import ForgeSupport
-package import ForgeNodeProtocol
 package import ForgeModel
+package import ForgeNodeProtocol
+import ForgeSupport
 
 /// The members of the cluster in words: the table of `dcos node`.
 package struct NodeListingText: Sendable {

@@ -1,6 +1,6 @@
-package import ForgeSupport
-package import ForgeNodeProtocol
 package import ForgeModel
+package import ForgeNodeProtocol
+package import ForgeSupport
 internal import FoundationEssentials
 
 /// Log entries as lines for people: node, time, unit, message.

@@ -1,6 +1,6 @@
 import ForgeDCOS
-import ForgeModel
 package import ForgeGenconf
+import ForgeModel
 
 /// What is known of a parameter of DC/OS's configuration, for people.
 package struct ParameterText: Sendable {

@@ -1,8 +1,8 @@
-import ForgeHealth
-import ForgeSupport
-import ForgePlanning
-package import ForgeModel
 package import ForgeEvents
+import ForgeHealth
+package import ForgeModel
+import ForgePlanning
+import ForgeSupport
 
 /// Events as lines for logs and pipes: elapsed time, node, step, what happened.
 package struct PlainText: Sendable {

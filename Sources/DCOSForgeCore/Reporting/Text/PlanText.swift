@@ -1,7 +1,7 @@
-import ForgeSupport
-package import ForgePlanning
-package import ForgeModel
 import ForgeEvents
+package import ForgeModel
+package import ForgePlanning
+import ForgeSupport
 
 /// A plan in words: what would be done to each node, and why.
 package struct PlanText: Sendable {

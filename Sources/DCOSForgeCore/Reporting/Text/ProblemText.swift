@@ -1,6 +1,6 @@
 import ForgeModel
-import ForgeSupport
 package import ForgePlanning
+import ForgeSupport
 
 /// Problems as a table, and as JSON.
 package struct ProblemText: Sendable {

@@ -1,10 +1,10 @@
 import ForgeDCOS
 import ForgeEngine
-package import ForgeRehearsal
-import ForgeSupport
-import ForgeSimulation
-import ForgePlanning
 package import ForgeModel
+import ForgePlanning
+package import ForgeRehearsal
+import ForgeSimulation
+import ForgeSupport
 
 /// A rehearsed simulation run in words: what would happen, how long, and what decides it.
 package struct RehearsalText: Sendable {

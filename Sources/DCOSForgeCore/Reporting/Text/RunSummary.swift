@@ -1,8 +1,8 @@
-package import ForgeEngine
-import ForgeSupport
-import ForgePlanning
-package import ForgeModel
 import ForgeDCOS
+package import ForgeEngine
+package import ForgeModel
+import ForgePlanning
+import ForgeSupport
 
 /// What is shown at the end of a run: nodes, failures, endpoints, and the time against the critical
 /// path.

@@ -1,9 +1,9 @@
-import ForgeNodeProtocol
-import ForgeSupport
-package import ForgeModel
-package import ForgeHealth
 import ForgeDCOS
+package import ForgeHealth
+package import ForgeModel
+import ForgeNodeProtocol
 import ForgePlanning
+import ForgeSupport
 
 /// A cluster's state in words: the nodes, the matrix of checks, the ensemble, and where to look
 /// first.

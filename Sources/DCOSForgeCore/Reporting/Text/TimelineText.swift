@@ -1,6 +1,6 @@
 import ForgeEngine
-import ForgeHealth
 package import ForgeEvents
+import ForgeHealth
 import ForgeModel
 import ForgePlanning
 package import ForgeState

@@ -1,5 +1,5 @@
-package import ForgePorts
 package import ForgeModel
+package import ForgePorts
 import ForgeSupport
 
 /// The ZooKeeper ensemble of a simulated cluster, and the Mesos masters that elect through it.

@@ -1,6 +1,6 @@
-import ForgeNodeProtocol
-import ForgeModel
 import ForgeDCOS
+import ForgeModel
+import ForgeNodeProtocol
 import ForgePorts
 import ForgeSupport
 

@@ -1,6 +1,6 @@
 import ForgeDCOS
-import ForgeNodeProtocol
 import ForgeModel
+import ForgeNodeProtocol
 import FoundationEssentials
 
 /// What a simulated master prints when it is asked about the cluster.

@@ -1,7 +1,7 @@
-import ForgeSupport
-import ForgePorts
-import ForgeNodeProtocol
 import ForgeModel
+import ForgeNodeProtocol
+import ForgePorts
+import ForgeSupport
 
 /// What a simulated node prints when it reads ZooKeeper and its own health.
 extension SimulatedWorld {

@@ -1,5 +1,5 @@
-import ForgeNodeProtocol
 import ForgeModel
+import ForgeNodeProtocol
 
 /// What a simulated node prints when it generates, serves, fetches, checks and installs DC/OS.
 extension SimulatedWorld {

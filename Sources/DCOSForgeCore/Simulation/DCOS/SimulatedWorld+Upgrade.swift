@@ -1,8 +1,8 @@
 import ForgeDCOS
-import ForgeSupport
 import ForgeModel
 import ForgeNodeProtocol
 import ForgePorts
+import ForgeSupport
 
 /// DC/OS that is exchanged where it runs.
 extension SimulatedWorld {

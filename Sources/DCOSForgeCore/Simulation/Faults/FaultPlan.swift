@@ -1,6 +1,6 @@
-package import ForgeNodeProtocol
-package import ForgeModel
 package import ForgeDCOS
+package import ForgeModel
+package import ForgeNodeProtocol
 
 /// Something that goes wrong in a simulated world.
 package enum Fault: Hashable, Sendable {

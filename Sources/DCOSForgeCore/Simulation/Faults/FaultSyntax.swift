@@ -1,5 +1,5 @@
-import ForgeSupport
 package import ForgeModel
+import ForgeSupport
 
 /// Faults as an operator names them: `kind`, `kind=node`, `kind=node@time`, `kind@number`.
 package struct FaultSyntax: Sendable {

@@ -1,5 +1,5 @@
-package import ForgePlanning
 package import ForgeModel
+package import ForgePlanning
 import ForgeSupport
 
 /// What happens in one simulation run of a simulated cluster: a value that follows from its seed.

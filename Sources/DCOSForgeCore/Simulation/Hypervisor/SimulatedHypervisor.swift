@@ -1,5 +1,5 @@
-package import ForgePorts
 package import ForgeModel
+package import ForgePorts
 
 /// A connection to the hypervisor of a simulated world, held by one run of dcosforge.
 package struct SimulatedHypervisor: Hypervisor {

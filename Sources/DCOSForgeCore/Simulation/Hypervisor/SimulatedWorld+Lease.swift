@@ -1,6 +1,6 @@
-import ForgeSupport
-import ForgePorts
 package import ForgeModel
+import ForgePorts
+import ForgeSupport
 
 extension SimulatedWorld {
   /// A lease, and whether its holder renews it by itself.

@@ -1,5 +1,5 @@
-import ForgePlanning
 package import ForgeModel
+import ForgePlanning
 
 /// Whose things are.
 extension InvariantState {

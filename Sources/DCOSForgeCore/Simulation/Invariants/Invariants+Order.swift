@@ -1,7 +1,7 @@
+import ForgeModel
+import ForgeNodeProtocol
 import ForgePlanning
 import ForgePorts
-import ForgeNodeProtocol
-import ForgeModel
 
 /// What must come before what, and what may happen only once.
 extension InvariantState {

@@ -1,9 +1,9 @@
-import ForgeSupport
-import ForgePorts
-import ForgePlanning
-import ForgeNodeProtocol
-import ForgeModel
 import ForgeEvents
+import ForgeModel
+import ForgeNodeProtocol
+import ForgePlanning
+import ForgePorts
+import ForgeSupport
 
 /// What a run says, and how it keeps to its limits.
 extension InvariantState {

@@ -1,7 +1,7 @@
 import ForgeDCOS
-import ForgeNodeProtocol
 import ForgeEvents
 import ForgeModel
+import ForgeNodeProtocol
 import ForgePlanning
 import ForgePorts
 

@@ -1,9 +1,9 @@
-import ForgeNodeProtocol
-import ForgeSupport
-import ForgePorts
-package import ForgePlanning
-package import ForgeModel
 package import ForgeEvents
+package import ForgeModel
+import ForgeNodeProtocol
+package import ForgePlanning
+import ForgePorts
+import ForgeSupport
 
 /// The invariants that every run on a simulated world keeps, whatever goes wrong there;
 /// docs/testing.md says each and the event at which it is checked.

@@ -1,7 +1,7 @@
-import ForgeSupport
-package import ForgePorts
-package import ForgeNodeProtocol
 package import ForgeModel
+package import ForgeNodeProtocol
+package import ForgePorts
+import ForgeSupport
 
 /// One open connection to a simulated node.
 package final class SimulatedConnection: NodeConnection {

@@ -1,7 +1,7 @@
 import ForgeLibvirtXML
-import ForgePorts
-package import ForgeNodeProtocol
 package import ForgeModel
+package import ForgeNodeProtocol
+import ForgePorts
 import ForgeSupport
 import FoundationEssentials
 

@@ -1,5 +1,5 @@
-package import ForgePorts
 package import ForgeModel
+package import ForgePorts
 
 /// The way onto the nodes of a simulated world, held by one run of dcosforge.
 package struct SimulatedShell: RemoteShell {

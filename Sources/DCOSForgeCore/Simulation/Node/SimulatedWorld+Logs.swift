@@ -1,9 +1,9 @@
-import ForgeSupport
-import ForgePorts
-import ForgeNodeProtocol
-package import ForgeModel
-import ForgeEvents
 import ForgeDCOS
+import ForgeEvents
+package import ForgeModel
+import ForgeNodeProtocol
+import ForgePorts
+import ForgeSupport
 
 /// What a simulated node prints of its journals, and as evidence.
 extension SimulatedWorld {

@@ -1,6 +1,6 @@
-import ForgeSupport
-import ForgeNodeProtocol
 package import ForgeModel
+import ForgeNodeProtocol
+import ForgeSupport
 
 /// What simulated nodes print: the records that follow from their state, as text by each task's
 /// room in `NodeProtocol`.

@@ -1,6 +1,6 @@
-import ForgePorts
-import ForgeNodeProtocol
 import ForgeModel
+import ForgeNodeProtocol
+import ForgePorts
 import ForgeSupport
 
 /// What tasks do on simulated nodes.

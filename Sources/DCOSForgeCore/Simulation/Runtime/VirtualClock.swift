@@ -1,5 +1,5 @@
-import ForgeSupport
 package import ForgePorts
+import ForgeSupport
 
 /// A clock that stands still while anything can run, and then jumps to the next moment that
 /// matters.

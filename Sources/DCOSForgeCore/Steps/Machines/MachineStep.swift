@@ -1,5 +1,5 @@
-import ForgeDCOS
 import ForgeClusterAccess
+import ForgeDCOS
 import ForgeModel
 import ForgePlanning
 import ForgePorts

@@ -1,9 +1,9 @@
-import ForgePorts
 import ForgeClusterAccess
 import ForgeEngine
 import ForgeHealth
 import ForgeModel
 import ForgePlanning
+import ForgePorts
 import ForgeSupport
 
 /// Reboots a node of a running cluster through its hypervisor, and waits until it is back.

@@ -1,5 +1,5 @@
-import ForgeEngine
 import ForgeClusterAccess
+import ForgeEngine
 import ForgeModel
 import ForgePlanning
 import ForgePorts

@@ -1,9 +1,9 @@
 import ForgeClusterAccess
 import ForgeEngine
-import ForgePorts
 import ForgeModel
 import ForgeNodeProtocol
 import ForgePlanning
+import ForgePorts
 import ForgeSupport
 
 /// Stops a master's services and puts the staged data in place; they stay stopped, even across a

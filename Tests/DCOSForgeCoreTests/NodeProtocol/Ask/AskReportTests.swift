@@ -1,9 +1,10 @@
-@testable import ForgeReporting
-@testable import ForgeSupport
+import Testing
+
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
+@testable import ForgeReporting
+@testable import ForgeSupport
 @testable import ForgeTestSupport
-import Testing
 
 @Suite struct AskReportTests {
   private let node = Samples.spec.nodes(.master)[0]

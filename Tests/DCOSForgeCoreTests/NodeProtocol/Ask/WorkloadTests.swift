@@ -1,10 +1,11 @@
+import Testing
+
 @testable import ForgeDCOS
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
 @testable import ForgeReporting
 @testable import ForgeSupport
 @testable import ForgeTestSupport
-import Testing
 
 @Suite struct WorkloadTests {
   private let sample = WorkloadSamples.workloads()

@@ -1,8 +1,9 @@
+import Foundation
+import Testing
+
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
 @testable import ForgeTestSupport
-import Foundation
-import Testing
 
 /// The script that lets a key log in, run for real on a throw-away root folder.
 @Suite(.enabled { await NodeSandbox.isPossible() }) struct AuthorizeScriptTests {

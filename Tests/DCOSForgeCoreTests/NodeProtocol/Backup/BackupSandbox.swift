@@ -1,8 +1,9 @@
 import FoundationEssentials
+import Testing
+
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
 @testable import ForgeTestSupport
-import Testing
 
 /// A master of DC/OS 2.2 in a sandbox, with the files of real databases.
 ///

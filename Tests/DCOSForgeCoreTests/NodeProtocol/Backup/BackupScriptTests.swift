@@ -1,11 +1,12 @@
 import FoundationEssentials
+import Testing
+
 @testable import ForgeClusterAccess
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
 @testable import ForgePlanning
 @testable import ForgeState
 @testable import ForgeTestSupport
-import Testing
 
 /// The script of `backup`, and the verification of its archive.
 @Suite(.enabled { await NodeSandbox.isPossible() }) struct BackupScriptTests {

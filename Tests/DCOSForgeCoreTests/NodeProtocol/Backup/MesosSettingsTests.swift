@@ -1,5 +1,6 @@
-@testable import ForgeNodeProtocol
 import Testing
+
+@testable import ForgeNodeProtocol
 
 /// `lab/run drill` sends these calls to real Mesos.
 @Suite struct MesosSettingsTests {

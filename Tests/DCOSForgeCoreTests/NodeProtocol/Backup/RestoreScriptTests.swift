@@ -1,10 +1,11 @@
 import FoundationEssentials
+import Testing
+
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
 @testable import ForgePlanning
 @testable import ForgeState
 @testable import ForgeTestSupport
-import Testing
 
 /// The script of `restore`; `lab/run drill` runs it beside real ZooKeeper and etcd.
 @Suite(.enabled { await NodeSandbox.isPossible() }) struct RestoreScriptTests {

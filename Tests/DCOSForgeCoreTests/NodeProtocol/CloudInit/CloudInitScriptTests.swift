@@ -1,8 +1,9 @@
+import Foundation
+import Testing
+
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
 @testable import ForgeTestSupport
-import Foundation
-import Testing
 
 /// Waiting for cloud-init, and what its end means for a node.
 @Suite(.enabled { await NodeSandbox.isPossible() }) struct CloudInitScriptTests {

@@ -1,9 +1,10 @@
+import Foundation
+import Testing
+
 @testable import ForgeDCOS
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
 @testable import ForgeTestSupport
-import Foundation
-import Testing
 
 /// Evaluating ip-detect: by its text, by what it did, and the shipped one for real.
 @Suite struct DetectIPTests {

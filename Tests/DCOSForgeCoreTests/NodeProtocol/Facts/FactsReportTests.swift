@@ -1,7 +1,8 @@
+import Testing
+
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
 @testable import ForgeTestSupport
-import Testing
 
 /// Facts of nodes, printed and read back.
 @Suite struct FactsReportTests {

@@ -1,8 +1,9 @@
+import Foundation
+import Testing
+
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
 @testable import ForgeTestSupport
-import Foundation
-import Testing
 
 /// What the script `facts` says of a node, run for real in a sandbox.
 @Suite(.enabled { await NodeSandbox.isPossible() }) struct FactsScriptTests {

@@ -1,7 +1,8 @@
+import Testing
+
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
 @testable import ForgeTestSupport
-import Testing
 
 @Suite struct FetchReportTests {
   static let url = "http://10.1.1.8:8080"

@@ -1,7 +1,8 @@
-@testable import ForgeNodeProtocol
-@testable import ForgeModel
-@testable import ForgeTestSupport
 import Testing
+
+@testable import ForgeModel
+@testable import ForgeNodeProtocol
+@testable import ForgeTestSupport
 
 /// `dcos_generate_config.sh` as a detached unit.
 @Suite(.enabled { await NodeSandbox.isPossible() }) struct GenerateScriptTests {

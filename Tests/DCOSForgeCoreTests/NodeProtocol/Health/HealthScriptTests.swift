@@ -1,9 +1,10 @@
+import Testing
+
 @testable import ForgeDCOS
 @testable import ForgeHealth
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
 @testable import ForgeTestSupport
-import Testing
 
 /// The health script and its evaluation, against what the programs of real DC/OS answer.
 @Suite(.enabled { await NodeSandbox.isPossible() }) struct HealthScriptTests {

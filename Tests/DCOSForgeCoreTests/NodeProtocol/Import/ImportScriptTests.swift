@@ -1,8 +1,9 @@
+import Testing
+
 @testable import ForgeGenconf
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
 @testable import ForgeTestSupport
-import Testing
 
 /// What a master that was installed by hand says about itself.
 @Suite(.enabled { await NodeSandbox.isPossible() }) struct ImportScriptTests {

@@ -1,8 +1,9 @@
 import Foundation
+import Testing
+
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
 @testable import ForgeTestSupport
-import Testing
 
 /// Preflight and installation of a node.
 @Suite(.enabled { await NodeSandbox.isPossible() }) struct InstallScriptTests {

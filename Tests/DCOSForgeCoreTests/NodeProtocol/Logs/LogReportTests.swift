@@ -1,6 +1,7 @@
+import Testing
+
 @testable import ForgeNodeProtocol
 @testable import ForgeTestSupport
-import Testing
 
 /// Reading what `journalctl -o json` and `docker logs --timestamps` print.
 @Suite struct LogReportTests {

@@ -1,7 +1,8 @@
-@testable import ForgeNodeProtocol
-@testable import ForgeModel
-@testable import ForgeTestSupport
 import Testing
+
+@testable import ForgeModel
+@testable import ForgeNodeProtocol
+@testable import ForgeTestSupport
 
 /// The scripts that read journals and collect evidence, with stand-ins for the programs that they
 /// ask.

@@ -1,8 +1,9 @@
+import FoundationEssentials
+import Testing
+
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
 @testable import ForgeTestSupport
-import FoundationEssentials
-import Testing
 
 /// The scripts that set up disks and reset ZooKeeper; `lab/run day-two` runs them on real disks.
 @Suite(.enabled { await NodeSandbox.isPossible() }) struct MaintenanceScriptTests {

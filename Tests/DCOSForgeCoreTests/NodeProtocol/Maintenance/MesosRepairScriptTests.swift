@@ -1,7 +1,8 @@
+import Testing
+
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
 @testable import ForgeTestSupport
-import Testing
 
 /// `lab/run crashes` runs this script beside real Mesos.
 @Suite(.enabled { await NodeSandbox.isPossible() }) struct MesosRepairScriptTests {

@@ -1,15 +1,16 @@
-@testable import ForgeEngine
-@testable import ForgeSimulation
-@testable import ForgeEvents
-@testable import ForgePorts
-@testable import ForgePlanning
-@testable import ForgeHealth
+import Testing
+
 @testable import ForgeDCOS
-@testable import ForgeSupport
+@testable import ForgeEngine
+@testable import ForgeEvents
+@testable import ForgeHealth
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
+@testable import ForgePlanning
+@testable import ForgePorts
+@testable import ForgeSimulation
+@testable import ForgeSupport
 @testable import ForgeTestSupport
-import Testing
 
 @Suite struct OperatorCallTests {
   @Test func theBodiesAreThoseOfMesos() {

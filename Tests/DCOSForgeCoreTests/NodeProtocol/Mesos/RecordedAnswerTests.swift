@@ -1,8 +1,9 @@
+import Foundation
+import Testing
+
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
 @testable import ForgeTestSupport
-import Foundation
-import Testing
 
 /// The parsers on answers of real Mesos, which `lab/release/record` records.
 @Suite struct RecordedAnswerTests {

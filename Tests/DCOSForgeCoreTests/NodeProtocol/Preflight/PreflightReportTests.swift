@@ -1,7 +1,8 @@
+import Testing
+
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
 @testable import ForgeTestSupport
-import Testing
 
 @Suite struct PreflightReportTests {
   /// What a bare node with all prerequisites prints on 1.11.2.

@@ -1,9 +1,10 @@
-@testable import ForgeNodeProtocol
-@testable import ForgeModel
-@testable import ForgeHealth
-@testable import ForgeTestSupport
 import Foundation
 import Testing
+
+@testable import ForgeHealth
+@testable import ForgeModel
+@testable import ForgeNodeProtocol
+@testable import ForgeTestSupport
 
 /// The scripts `prepare` and `facts`, run for real in a sandbox with planted failures.
 @Suite(.enabled { await NodeSandbox.isPossible() }) struct PrepareScriptTests {

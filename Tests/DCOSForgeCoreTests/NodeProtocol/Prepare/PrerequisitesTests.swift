@@ -1,7 +1,8 @@
-@testable import ForgeNodeProtocol
-@testable import ForgeModel
-@testable import ForgeTestSupport
 import Testing
+
+@testable import ForgeModel
+@testable import ForgeNodeProtocol
+@testable import ForgeTestSupport
 
 /// What a node must have, by role and release, and how its reports are read.
 @Suite struct PrerequisitesTests {

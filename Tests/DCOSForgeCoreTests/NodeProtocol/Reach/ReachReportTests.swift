@@ -1,7 +1,8 @@
-@testable import ForgeNodeProtocol
-@testable import ForgeModel
-@testable import ForgeTestSupport
 import Testing
+
+@testable import ForgeModel
+@testable import ForgeNodeProtocol
+@testable import ForgeTestSupport
 
 /// Whether nodes on several hypervisors reach each other.
 @Suite struct ReachReportTests {

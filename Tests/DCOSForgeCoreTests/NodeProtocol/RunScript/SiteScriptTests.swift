@@ -1,8 +1,9 @@
+import Foundation
+import Testing
+
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
 @testable import ForgeTestSupport
-import Foundation
-import Testing
 
 /// Proxy, certificates and the operator's scripts on a sandboxed node.
 @Suite(.enabled { await NodeSandbox.isPossible() }) struct SiteScriptTests {

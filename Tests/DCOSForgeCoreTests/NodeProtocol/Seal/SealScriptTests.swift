@@ -1,8 +1,9 @@
+import Foundation
+import Testing
+
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
 @testable import ForgeTestSupport
-import Foundation
-import Testing
 
 /// The script that seals a disk, run for real in a sandbox.
 @Suite(.enabled { await NodeSandbox.isPossible() }) struct SealScriptTests {

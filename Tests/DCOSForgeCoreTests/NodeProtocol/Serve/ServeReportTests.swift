@@ -1,7 +1,8 @@
+import Testing
+
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
 @testable import ForgeTestSupport
-import Testing
 
 @Suite struct ServeReportTests {
   private let node = Samples.name("lxcm02")

@@ -1,7 +1,8 @@
+import Testing
+
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
 @testable import ForgeTestSupport
-import Testing
 
 /// The container that serves, and what nodes fetch from it.
 @Suite(.enabled { await NodeSandbox.isPossible() }) struct ServeScriptTests {

@@ -1,8 +1,9 @@
+import Foundation
+import Testing
+
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
 @testable import ForgeTestSupport
-import Foundation
-import Testing
 
 /// The scripts about the clock and about the end of cloud-init, run for real in a sandbox.
 @Suite(.enabled { await NodeSandbox.isPossible() }) struct TimeScriptTests {

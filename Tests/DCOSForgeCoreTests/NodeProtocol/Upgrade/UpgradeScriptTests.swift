@@ -1,8 +1,9 @@
 import FoundationEssentials
+import Testing
+
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
 @testable import ForgeTestSupport
-import Testing
 
 /// DC/OS that is exchanged on a node, with a small package manager in the place of DC/OS's own.
 @Suite(.enabled { await NodeSandbox.isPossible() }) struct UpgradeScriptTests {

@@ -1,14 +1,14 @@
-@testable import ForgeDCOS
-@testable import ForgeEngine
-@testable import ForgeReporting
-@testable import ForgeSupport
-@testable import ForgePlanning
-@testable import ForgeNodeProtocol
-@testable import ForgeModel
-@testable import ForgeSimulation
 import Testing
 
 @testable import DCOSForgeCore
+@testable import ForgeDCOS
+@testable import ForgeEngine
+@testable import ForgeModel
+@testable import ForgeNodeProtocol
+@testable import ForgePlanning
+@testable import ForgeReporting
+@testable import ForgeSimulation
+@testable import ForgeSupport
 @testable import ForgeTestSupport
 
 /// Questions to the simulated cluster.

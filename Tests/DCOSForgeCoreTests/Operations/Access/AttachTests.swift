@@ -1,12 +1,12 @@
-@testable import ForgeEngine
-@testable import ForgeModel
 import ForgePlanning
-@testable import ForgePorts
-@testable import ForgeSimulation
-@testable import ForgeSupport
 import Testing
 
 @testable import DCOSForgeCore
+@testable import ForgeEngine
+@testable import ForgeModel
+@testable import ForgePorts
+@testable import ForgeSimulation
+@testable import ForgeSupport
 @testable import ForgeTestSupport
 
 /// The serial console of a simulated machine.

@@ -1,16 +1,16 @@
-@testable import ForgeEvents
-@testable import ForgePorts
-@testable import ForgeHealth
-@testable import ForgeNodeProtocol
-@testable import ForgeDCOS
-@testable import ForgePlanning
-@testable import ForgeReporting
-@testable import ForgeSupport
-@testable import ForgeSimulation
-@testable import ForgeModel
 import Testing
 
 @testable import DCOSForgeCore
+@testable import ForgeDCOS
+@testable import ForgeEvents
+@testable import ForgeHealth
+@testable import ForgeModel
+@testable import ForgeNodeProtocol
+@testable import ForgePlanning
+@testable import ForgePorts
+@testable import ForgeReporting
+@testable import ForgeSimulation
+@testable import ForgeSupport
 @testable import ForgeTestSupport
 
 @Suite struct ExecuteTests {

@@ -1,9 +1,9 @@
-@testable import ForgeModel
-@testable import ForgeNodeProtocol
 import Foundation
 import Testing
 
 @testable import DCOSForgeCore
+@testable import ForgeModel
+@testable import ForgeNodeProtocol
 @testable import ForgeTestSupport
 
 @Suite struct ExportDirectoryTests {

@@ -1,15 +1,16 @@
-@testable import ForgePorts
+import ForgeDCOS
+import ForgeNodeProtocol
+import ForgeSupport
+import Testing
+
 @testable import DCOSForgeCore
 @testable import ForgeClusterAccess
 @testable import ForgeEngine
 @testable import ForgeModel
 @testable import ForgePlanning
+@testable import ForgePorts
 @testable import ForgeSimulation
 @testable import ForgeTestSupport
-import ForgeDCOS
-import ForgeNodeProtocol
-import ForgeSupport
-import Testing
 
 @Suite struct RestoreTests {
   private static let masters = Samples.spec.nodes(.master).map(\.name)

@@ -1,3 +1,8 @@
+import ForgeDCOS
+import ForgeGenconf
+import ForgeRedaction
+import Testing
+
 @testable import DCOSForgeCore
 @testable import ForgeConfiguration
 @testable import ForgeEngine
@@ -5,14 +10,10 @@
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
 @testable import ForgePlanning
+@testable import ForgeReporting
 @testable import ForgeSimulation
 @testable import ForgeState
 @testable import ForgeTestSupport
-@testable import ForgeReporting
-import ForgeDCOS
-import ForgeGenconf
-import ForgeRedaction
-import Testing
 
 /// A simulated cluster from whose nodes all traces of dcosforge are gone.
 @Suite struct ImportTests {

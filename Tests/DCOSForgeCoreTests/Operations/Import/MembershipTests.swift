@@ -1,8 +1,9 @@
+import Testing
+
 @testable import DCOSForgeCore
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
 @testable import ForgeTestSupport
-import Testing
 
 /// Which machines `import` takes for nodes when the lists and the nodes disagree.
 @Suite struct MembershipTests {

@@ -1,13 +1,13 @@
 import ForgeLibvirtXML
+import Foundation
+import Testing
+
+@testable import DCOSForgeCore
 @testable import ForgeHealth
 @testable import ForgeModel
 @testable import ForgePlanning
 @testable import ForgeReporting
 @testable import ForgeSimulation
-import Foundation
-import Testing
-
-@testable import DCOSForgeCore
 @testable import ForgeState
 @testable import ForgeTestSupport
 

@@ -1,20 +1,20 @@
-@testable import ForgeClusterAccess
-@testable import ForgeRedaction
-@testable import ForgePorts
-@testable import ForgeHealth
-@testable import ForgeDCOS
-@testable import ForgePlanning
-@testable import ForgeNodeProtocol
-@testable import ForgeState
-@testable import ForgeSupport
-@testable import ForgeSimulation
-@testable import ForgeEvents
-@testable import ForgeModel
-@testable import ForgeKeys
 import Foundation
 import Testing
 
 @testable import DCOSForgeCore
+@testable import ForgeClusterAccess
+@testable import ForgeDCOS
+@testable import ForgeEvents
+@testable import ForgeHealth
+@testable import ForgeKeys
+@testable import ForgeModel
+@testable import ForgeNodeProtocol
+@testable import ForgePlanning
+@testable import ForgePorts
+@testable import ForgeRedaction
+@testable import ForgeSimulation
+@testable import ForgeState
+@testable import ForgeSupport
 @testable import ForgeTestSupport
 
 /// Evidence from the simulated cluster, packed and unpacked.

@@ -1,3 +1,7 @@
+import ForgeDCOS
+import ForgeSupport
+import Testing
+
 @testable import DCOSForgeCore
 @testable import ForgeEngine
 @testable import ForgeEvents
@@ -9,9 +13,6 @@
 @testable import ForgeRedaction
 @testable import ForgeSimulation
 @testable import ForgeTestSupport
-import ForgeDCOS
-import ForgeSupport
-import Testing
 
 /// The commands that read journals, on a simulated cluster in which one node floods or hangs.
 @Suite struct HostileJournalTests {

@@ -1,16 +1,16 @@
-@testable import ForgeRedaction
-@testable import ForgePorts
-@testable import ForgePlanning
-@testable import ForgeDCOS
-@testable import ForgeEvents
-@testable import ForgeNodeProtocol
-@testable import ForgeSupport
-@testable import ForgeModel
-@testable import ForgeSimulation
 import FoundationEssentials
 import Testing
 
 @testable import DCOSForgeCore
+@testable import ForgeDCOS
+@testable import ForgeEvents
+@testable import ForgeModel
+@testable import ForgeNodeProtocol
+@testable import ForgePlanning
+@testable import ForgePorts
+@testable import ForgeRedaction
+@testable import ForgeSimulation
+@testable import ForgeSupport
 @testable import ForgeTestSupport
 
 /// Reading and following journals on the simulated cluster.

@@ -1,14 +1,14 @@
+import ForgeSupport
+import Foundation
+import Testing
+
+@testable import DCOSForgeCore
 @testable import ForgeEngine
 @testable import ForgeKeys
 @testable import ForgeModel
 @testable import ForgePorts
 @testable import ForgeSSH
 @testable import ForgeSimulation
-import ForgeSupport
-import Foundation
-import Testing
-
-@testable import DCOSForgeCore
 @testable import ForgeTestSupport
 
 /// What can be wrong with a node.

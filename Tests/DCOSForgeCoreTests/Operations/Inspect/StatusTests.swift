@@ -1,18 +1,18 @@
-@testable import ForgeEngine
-@testable import ForgeNodeProtocol
-@testable import ForgeRedaction
-@testable import ForgeDCOS
-@testable import ForgeEvents
-@testable import ForgePorts
-@testable import ForgePlanning
-@testable import ForgeHealth
-@testable import ForgeModel
-@testable import ForgeReporting
-@testable import ForgeSimulation
 import FoundationEssentials
 import Testing
 
 @testable import DCOSForgeCore
+@testable import ForgeDCOS
+@testable import ForgeEngine
+@testable import ForgeEvents
+@testable import ForgeHealth
+@testable import ForgeModel
+@testable import ForgeNodeProtocol
+@testable import ForgePlanning
+@testable import ForgePorts
+@testable import ForgeRedaction
+@testable import ForgeReporting
+@testable import ForgeSimulation
 @testable import ForgeSupport
 @testable import ForgeTestSupport
 

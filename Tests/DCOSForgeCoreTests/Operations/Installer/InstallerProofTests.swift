@@ -1,10 +1,11 @@
+import Testing
+
 @testable import ForgeEngine
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
 @testable import ForgePlanning
 @testable import ForgeSimulation
 @testable import ForgeTestSupport
-import Testing
 
 /// A recovered installer in `up`, on the simulated cluster.
 @Suite struct InstallerProofTests {

@@ -1,3 +1,7 @@
+import ForgeSupport
+import Foundation
+import Testing
+
 @testable import DCOSForgeCore
 @testable import ForgeEngine
 @testable import ForgeModel
@@ -5,9 +9,6 @@
 @testable import ForgePlanning
 @testable import ForgePorts
 @testable import ForgeTestSupport
-import ForgeSupport
-import Foundation
-import Testing
 
 /// Two agents in sandboxes, with packages laid out as DC/OS's; all other nodes are down.
 final class PackagedCluster: RemoteShell {

@@ -1,11 +1,12 @@
+import ForgeSupport
+import Foundation
+import Testing
+
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
 @testable import ForgePlanning
 @testable import ForgeState
 @testable import ForgeTestSupport
-import ForgeSupport
-import Foundation
-import Testing
 
 /// The node's real script, tar and xz, and the script in the result.
 @Suite(.enabled { await NodeSandbox.isPossible() }) struct RecoverInstallerTests {

@@ -1,18 +1,18 @@
-@testable import ForgeEngine
-@testable import ForgePorts
-@testable import ForgeReporting
-@testable import ForgeState
-@testable import ForgeSupport
-@testable import ForgeEvents
-@testable import ForgePlanning
-@testable import ForgeModel
-@testable import ForgeKeys
-@testable import ForgeRehearsal
-@testable import ForgeSimulation
 import Foundation
 import Testing
 
 @testable import DCOSForgeCore
+@testable import ForgeEngine
+@testable import ForgeEvents
+@testable import ForgeKeys
+@testable import ForgeModel
+@testable import ForgePlanning
+@testable import ForgePorts
+@testable import ForgeRehearsal
+@testable import ForgeReporting
+@testable import ForgeSimulation
+@testable import ForgeState
+@testable import ForgeSupport
 @testable import ForgeTestSupport
 
 /// A simulated cluster, and an operator whose own key its nodes let in besides the state folder's.

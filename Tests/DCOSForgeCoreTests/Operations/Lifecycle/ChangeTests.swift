@@ -1,3 +1,6 @@
+import Testing
+
+@testable import DCOSForgeCore
 @testable import ForgeEngine
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
@@ -5,9 +8,6 @@
 @testable import ForgePorts
 @testable import ForgeSimulation
 @testable import ForgeSupport
-import Testing
-
-@testable import DCOSForgeCore
 @testable import ForgeTestSupport
 
 /// Changes of the file, and the end of a cluster.

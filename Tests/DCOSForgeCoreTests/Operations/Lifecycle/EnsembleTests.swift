@@ -1,11 +1,12 @@
-@testable import ForgeEngine
-@testable import ForgeNodeProtocol
-@testable import ForgePorts
-@testable import ForgePlanning
-@testable import ForgeSimulation
-@testable import ForgeModel
-@testable import ForgeTestSupport
 import Testing
+
+@testable import ForgeEngine
+@testable import ForgeModel
+@testable import ForgeNodeProtocol
+@testable import ForgePlanning
+@testable import ForgePorts
+@testable import ForgeSimulation
+@testable import ForgeTestSupport
 
 /// What the marks of the masters say of their ensemble, and what the quorum guard makes of it.
 @Suite struct EnsembleTests {

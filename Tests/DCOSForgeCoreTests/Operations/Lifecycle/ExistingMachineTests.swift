@@ -1,3 +1,7 @@
+import Foundation
+import Testing
+
+@testable import DCOSForgeCore
 @testable import ForgeEngine
 @testable import ForgeHealth
 @testable import ForgeKeys
@@ -6,10 +10,6 @@
 @testable import ForgePlanning
 @testable import ForgePorts
 @testable import ForgeSimulation
-import Foundation
-import Testing
-
-@testable import DCOSForgeCore
 @testable import ForgeState
 @testable import ForgeTestSupport
 

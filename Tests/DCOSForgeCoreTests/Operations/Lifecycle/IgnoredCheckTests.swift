@@ -1,17 +1,17 @@
-@testable import ForgeEngine
-@testable import ForgeRedaction
+import ForgeSupport
+import Testing
+
+@testable import DCOSForgeCore
 @testable import ForgeDCOS
+@testable import ForgeEngine
 @testable import ForgeEvents
 @testable import ForgeHealth
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
 @testable import ForgePlanning
+@testable import ForgeRedaction
 @testable import ForgeReporting
 @testable import ForgeSimulation
-import ForgeSupport
-import Testing
-
-@testable import DCOSForgeCore
 @testable import ForgeState
 @testable import ForgeTestSupport
 

@@ -1,3 +1,5 @@
+import Testing
+
 @testable import DCOSForgeCore
 @testable import ForgeClusterAccess
 @testable import ForgeEngine
@@ -9,7 +11,6 @@
 @testable import ForgeSimulation
 @testable import ForgeSupport
 @testable import ForgeTestSupport
-import Testing
 
 /// Nothing is lost that nobody agreed to lose.
 @Suite struct LossTests {

@@ -1,3 +1,7 @@
+import ForgeSupport
+import Testing
+
+@testable import DCOSForgeCore
 @testable import ForgeDCOS
 @testable import ForgeEngine
 @testable import ForgeHealth
@@ -6,10 +10,6 @@
 @testable import ForgePlanning
 @testable import ForgePorts
 @testable import ForgeSimulation
-import ForgeSupport
-import Testing
-
-@testable import DCOSForgeCore
 @testable import ForgeTestSupport
 
 /// Verdicts and drains while Mesos or its schedulers are partly down, on the simulation.

@@ -1,10 +1,10 @@
-@testable import ForgeEngine
-@testable import ForgeSimulation
-@testable import ForgeModel
-@testable import ForgePlanning
 import Testing
 
 @testable import DCOSForgeCore
+@testable import ForgeEngine
+@testable import ForgeModel
+@testable import ForgePlanning
+@testable import ForgeSimulation
 @testable import ForgeTestSupport
 
 /// Prepared layers: made by a wipe or a crowded `up`, used by every machine that is made later.

@@ -1,13 +1,13 @@
 import ForgeDCOS
-@testable import ForgeEngine
-@testable import ForgePorts
-@testable import ForgeModel
-@testable import ForgeReporting
-@testable import ForgeSimulation
-@testable import ForgePlanning
 import Testing
 
 @testable import DCOSForgeCore
+@testable import ForgeEngine
+@testable import ForgeModel
+@testable import ForgePlanning
+@testable import ForgePorts
+@testable import ForgeReporting
+@testable import ForgeSimulation
 @testable import ForgeTestSupport
 
 /// Problems found and repaired on the simulated cluster.

@@ -1,15 +1,15 @@
-@testable import ForgeClusterAccess
-@testable import ForgeEngine
-@testable import ForgeHealth
-@testable import ForgeReporting
-@testable import ForgeSimulation
-@testable import ForgeNodeProtocol
-@testable import ForgePlanning
-@testable import ForgeModel
 import ForgePorts
 import Testing
 
 @testable import DCOSForgeCore
+@testable import ForgeClusterAccess
+@testable import ForgeEngine
+@testable import ForgeHealth
+@testable import ForgeModel
+@testable import ForgeNodeProtocol
+@testable import ForgePlanning
+@testable import ForgeReporting
+@testable import ForgeSimulation
 @testable import ForgeTestSupport
 
 /// A cluster on three hypervisors, from nothing to the loss of one.

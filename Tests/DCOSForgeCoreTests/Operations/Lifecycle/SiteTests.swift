@@ -1,11 +1,11 @@
+import Foundation
+import Testing
+
 @testable import ForgeConfiguration
 @testable import ForgeEngine
 @testable import ForgeModel
 @testable import ForgePlanning
 @testable import ForgeSimulation
-import Foundation
-import Testing
-
 @testable import ForgeState
 @testable import ForgeTestSupport
 

@@ -1,14 +1,14 @@
 import ForgeEvents
 import ForgeHealth
+import Testing
+
+@testable import DCOSForgeCore
 @testable import ForgeEngine
 @testable import ForgeModel
 @testable import ForgePlanning
 @testable import ForgeReporting
 @testable import ForgeSimulation
 @testable import ForgeSupport
-import Testing
-
-@testable import DCOSForgeCore
 @testable import ForgeTestSupport
 
 /// Snapshots of the simulated cluster.

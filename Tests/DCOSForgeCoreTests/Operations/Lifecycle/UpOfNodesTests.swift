@@ -1,12 +1,12 @@
+import Testing
+
+@testable import DCOSForgeCore
 @testable import ForgeDCOS
 @testable import ForgeEngine
 @testable import ForgeModel
 @testable import ForgePlanning
 @testable import ForgeReporting
 @testable import ForgeSimulation
-import Testing
-
-@testable import DCOSForgeCore
 @testable import ForgeTestSupport
 
 /// `up --node`: the masters, the bootstrap node and the named nodes, and no other agent.

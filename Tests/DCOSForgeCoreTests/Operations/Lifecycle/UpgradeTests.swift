@@ -1,3 +1,6 @@
+import ForgeSupport
+import Testing
+
 @testable import ForgeDCOS
 @testable import ForgeEngine
 @testable import ForgeEvents
@@ -9,8 +12,6 @@
 @testable import ForgeReporting
 @testable import ForgeSimulation
 @testable import ForgeTestSupport
-import ForgeSupport
-import Testing
 
 /// DC/OS changes where it runs, on the simulated cluster, under all invariants.
 @Suite struct UpgradeTests {

@@ -1,13 +1,13 @@
-@testable import ForgeEngine
-@testable import ForgeNodeProtocol
-@testable import ForgePorts
-@testable import ForgePlanning
-@testable import ForgeSupport
-@testable import ForgeSimulation
-@testable import ForgeModel
 import Testing
 
 @testable import DCOSForgeCore
+@testable import ForgeEngine
+@testable import ForgeModel
+@testable import ForgeNodeProtocol
+@testable import ForgePlanning
+@testable import ForgePorts
+@testable import ForgeSimulation
+@testable import ForgeSupport
 @testable import ForgeTestSupport
 
 /// Reimaging on the simulated cluster.

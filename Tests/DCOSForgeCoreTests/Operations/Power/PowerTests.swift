@@ -1,14 +1,15 @@
-@testable import ForgeHealth
-@testable import ForgeNodeProtocol
+import ForgeSupport
+import Testing
+
 @testable import DCOSForgeCore
 @testable import ForgeEngine
+@testable import ForgeHealth
 @testable import ForgeModel
+@testable import ForgeNodeProtocol
 @testable import ForgePlanning
 @testable import ForgePorts
 @testable import ForgeSimulation
 @testable import ForgeTestSupport
-import ForgeSupport
-import Testing
 
 /// `stop`, `start`, `restart` and cold starts on the simulated cluster.
 @Suite struct PowerTests {

@@ -1,15 +1,16 @@
-@testable import ForgeClusterAccess
-@testable import ForgeNodeProtocol
-@testable import DCOSForgeCore
-@testable import ForgeEngine
-@testable import ForgeModel
-@testable import ForgePlanning
-@testable import ForgePorts
-@testable import ForgeSimulation
-@testable import ForgeTestSupport
 import ForgeSupport
 import Testing
+
+@testable import DCOSForgeCore
+@testable import ForgeClusterAccess
+@testable import ForgeEngine
+@testable import ForgeModel
+@testable import ForgeNodeProtocol
+@testable import ForgePlanning
+@testable import ForgePorts
 @testable import ForgeReporting
+@testable import ForgeSimulation
+@testable import ForgeTestSupport
 
 /// Changed sizes and data disks on the simulated cluster.
 @Suite struct ResizeTests {

@@ -1,5 +1,6 @@
-@testable import ForgeModel
 import Foundation
+
+@testable import ForgeModel
 
 /// The built executable, run in a folder of its own.
 struct Executable {

@@ -1,3 +1,6 @@
+import Foundation
+import Testing
+
 @testable import ForgeKeys
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
@@ -5,8 +8,6 @@
 @testable import ForgeSSH
 @testable import ForgeSimulation
 @testable import ForgeSupport
-import Foundation
-import Testing
 
 /// A real sshd with the right host key that answers whatever it is asked with the same.
 final class HostileNode: Sendable {

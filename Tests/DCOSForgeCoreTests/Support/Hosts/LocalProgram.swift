@@ -1,7 +1,8 @@
-@testable import ForgeModel
 import Foundation
 import Subprocess
 import SystemPackage
+
+@testable import ForgeModel
 
 /// Programs of this machine.
 ///

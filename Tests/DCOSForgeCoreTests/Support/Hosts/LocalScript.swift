@@ -1,5 +1,6 @@
-@testable import ForgeModel
 import Foundation
+
+@testable import ForgeModel
 
 /// Runs scripts on this machine as a node would: evaluated by bash, standard input from /dev/null.
 enum LocalScript {

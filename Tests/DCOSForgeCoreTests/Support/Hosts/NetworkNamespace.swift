@@ -1,5 +1,6 @@
-@testable import ForgeModel
 import Foundation
+
+@testable import ForgeModel
 
 /// A network namespace with one address, reachable from here over a pair of virtual interfaces.
 final class NetworkNamespace: Sendable {

@@ -1,5 +1,6 @@
-@testable import ForgeModel
 import Foundation
+
+@testable import ForgeModel
 
 /// A throw-away CentOS-shaped root folder in which node scripts run for real, without a virtual
 /// machine.

@@ -1,7 +1,8 @@
-@testable import ForgeModel
-@testable import ForgeSSH
 import Foundation
 import Testing
+
+@testable import ForgeModel
+@testable import ForgeSSH
 
 /// Helpers for tests of commands and connections that end.
 protocol PatientTests {}

@@ -1,5 +1,6 @@
-@testable import ForgeModel
 import Foundation
+
+@testable import ForgeModel
 
 /// Local programs that the SSH tests compare with.
 enum Programs {

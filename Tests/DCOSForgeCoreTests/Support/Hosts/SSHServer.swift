@@ -1,8 +1,9 @@
-@testable import ForgeSSH
-@testable import ForgeModel
-@testable import ForgeKeys
 import Foundation
 import Testing
+
+@testable import ForgeKeys
+@testable import ForgeModel
+@testable import ForgeSSH
 
 /// A real sshd of our own on the loopback, ended with the value that stands for it.
 final class SSHServer: Sendable {

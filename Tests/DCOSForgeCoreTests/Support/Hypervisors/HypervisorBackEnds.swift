@@ -1,9 +1,10 @@
-@testable import ForgeModel
-@testable import ForgeLibvirt
-@testable import ForgeSimulation
-@testable import ForgeSupport
 import Foundation
 import Testing
+
+@testable import ForgeLibvirt
+@testable import ForgeModel
+@testable import ForgeSimulation
+@testable import ForgeSupport
 
 /// The last number that a progress report gave.
 final class Progress: Sendable {

@@ -1,8 +1,9 @@
-@testable import ForgePlanning
-@testable import ForgeModel
-@testable import ForgePorts
 import Foundation
 import Testing
+
+@testable import ForgeModel
+@testable import ForgePlanning
+@testable import ForgePorts
 
 /// A back end that the contract of ``Hypervisor`` is checked on.
 struct HypervisorBackEnd: Sendable, CustomTestStringConvertible {

@@ -1,5 +1,6 @@
-@testable import ForgeLibvirt
 import Foundation
+
+@testable import ForgeLibvirt
 
 /// A world of libvirt's test driver that nobody else sees.
 enum TestWorld {

@@ -1,7 +1,8 @@
-@testable import ForgeSupport
-@testable import ForgeModel
-@testable import ForgeConfiguration
 import Testing
+
+@testable import ForgeConfiguration
+@testable import ForgeModel
+@testable import ForgeSupport
 
 /// Reads a cluster file in /base with an environment.
 func readClusterFile(_ text: String, environment: [String: String] = [:])

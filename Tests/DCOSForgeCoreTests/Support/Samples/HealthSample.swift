@@ -1,8 +1,9 @@
+import Testing
+
 @testable import ForgeDCOS
 @testable import ForgeHealth
-@testable import ForgeNodeProtocol
 @testable import ForgeModel
-import Testing
+@testable import ForgeNodeProtocol
 
 /// A cluster's health as its nodes would report it, for tests to spoil.
 struct HealthSample {

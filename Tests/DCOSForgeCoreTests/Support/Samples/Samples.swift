@@ -1,10 +1,11 @@
 import ForgeConfiguration
-@testable import ForgeSimulation
+import FoundationEssentials
+
+@testable import ForgeModel
 @testable import ForgeNodeProtocol
 @testable import ForgePlanning
-@testable import ForgeModel
+@testable import ForgeSimulation
 @testable import ForgeState
-import FoundationEssentials
 
 /// The seed's cluster and worlds around it, for tests.
 enum Samples {

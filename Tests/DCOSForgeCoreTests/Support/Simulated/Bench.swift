@@ -1,11 +1,11 @@
-@testable import ForgeEngine
-@testable import ForgePlanning
-@testable import ForgeSimulation
-@testable import ForgeModel
-@testable import ForgeSupport
 import Testing
 
 @testable import DCOSForgeCore
+@testable import ForgeEngine
+@testable import ForgeModel
+@testable import ForgePlanning
+@testable import ForgeSimulation
+@testable import ForgeSupport
 
 /// The keys of a cluster as the state folder keeps them: a wipe counts a node's generation up for
 /// good.

@@ -1,6 +1,6 @@
 @testable import ForgeEngine
-@testable import ForgeModel
 @testable import ForgeEvents
+@testable import ForgeModel
 @testable import ForgePorts
 @testable import ForgeSimulation
 @testable import ForgeSupport

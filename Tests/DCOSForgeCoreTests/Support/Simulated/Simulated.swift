@@ -1,18 +1,19 @@
-@testable import ForgeEngine
-@testable import ForgePorts
-@testable import ForgeHealth
-@testable import ForgeNodeProtocol
-@testable import ForgeDCOS
-@testable import ForgeModel
-@testable import ForgeRehearsal
-@testable import ForgeReporting
-@testable import ForgeSupport
-@testable import ForgeSimulation
-@testable import ForgeEvents
-@testable import ForgePlanning
 import FoundationEssentials
 import Testing
+
 @testable import DCOSForgeCore
+@testable import ForgeDCOS
+@testable import ForgeEngine
+@testable import ForgeEvents
+@testable import ForgeHealth
+@testable import ForgeModel
+@testable import ForgeNodeProtocol
+@testable import ForgePlanning
+@testable import ForgePorts
+@testable import ForgeRehearsal
+@testable import ForgeReporting
+@testable import ForgeSimulation
+@testable import ForgeSupport
 
 /// Operations on a simulated cluster that tests of several modules need.
 enum Simulated {

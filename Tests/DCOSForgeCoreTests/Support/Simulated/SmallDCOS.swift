@@ -1,8 +1,9 @@
+import Testing
+
+@testable import ForgeModel
+@testable import ForgeNodeProtocol
 @testable import ForgePorts
 @testable import ForgeSimulation
-@testable import ForgeNodeProtocol
-@testable import ForgeModel
-import Testing
 
 /// Installs DC/OS on a ``SmallWorld`` task by task: a bootstrap node, three masters and an agent.
 enum SmallDCOS {

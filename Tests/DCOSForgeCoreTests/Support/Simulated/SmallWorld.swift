@@ -1,9 +1,10 @@
-@testable import ForgeNodeProtocol
-@testable import ForgePorts
-@testable import ForgeModel
-@testable import ForgeSimulation
 import FoundationEssentials
 import Testing
+
+@testable import ForgeModel
+@testable import ForgeNodeProtocol
+@testable import ForgePorts
+@testable import ForgeSimulation
 
 /// A network, a pool, a base image and a few machines, made by the hypervisor's own calls.
 enum SmallWorld {

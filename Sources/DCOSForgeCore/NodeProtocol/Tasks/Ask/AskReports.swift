@@ -1,5 +1,5 @@
-package import ForgeSupport
 package import ForgeModel
+package import ForgeSupport
 
 /// What a Mesos master says of the cluster in one answer, and who gave it.
 struct MesosSummary {

@@ -1,5 +1,5 @@
-import ForgeSupport
 package import ForgeModel
+import ForgeSupport
 
 /// What Marathon changes now.
 package struct DeploymentsReport: Hashable, Sendable {

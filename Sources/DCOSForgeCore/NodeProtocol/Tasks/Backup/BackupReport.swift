@@ -1,5 +1,5 @@
-import ForgeSupport
 package import ForgeModel
+import ForgeSupport
 
 /// What ``NodeTask/backUp(_:)`` must know.
 package struct BackupRequest: Hashable, Sendable {

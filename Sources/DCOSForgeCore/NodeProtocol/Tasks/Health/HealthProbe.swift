@@ -1,5 +1,5 @@
-import ForgeModel
 package import ForgeDCOS
+import ForgeModel
 
 /// A URL that a node asks itself to learn how a component is.
 package struct HealthProbe: Hashable, Sendable {

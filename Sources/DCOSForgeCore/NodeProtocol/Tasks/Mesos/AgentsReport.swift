@@ -1,5 +1,5 @@
-import ForgeSupport
 package import ForgeModel
+import ForgeSupport
 
 extension NodeScript {
   static func listAgents(_ address: IPv4Address, only id: String?) -> NodeScript {
