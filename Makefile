@@ -3,7 +3,7 @@
 # Debug is built by default: it compiles in about half the time, `make test` uses the same objects,
 # and the tool spends its time waiting for machines. `make up CONFIG=release` builds the other.
 CONFIG ?= debug
-# What `install` and `package` take, and below which folder it is installed.
+# What `install` takes, and below which folder it is installed.
 DCOSFORGE ?= .build/release/dcosforge
 PREFIX ?= /usr/local
 # The lab's cluster: seven, small or tiny. Without it the one that stands, else seven.
@@ -21,11 +21,11 @@ SHELL_SOURCES = $(shell grep -rlE --exclude='*.in' '^(\#!/.*sh$$|\# shellcheck s
 	Sources/DCOSForgeCore/NodeProtocol/Scripts 2>/dev/null)
 # Without it all tests begin at once, and those with a time limit starve on two cores.
 TEST_WIDTH = --experimental-maximum-parallelization-width
-BUILD_PACKAGES = libvirt-dev libssh2-1-dev libssl-dev libyaml-dev pkg-config
+BUILD_PACKAGES = libvirt-dev libssh2-1-dev libssl-dev libxml2-dev libyaml-dev pkg-config
 TEST_PACKAGES = curl openssh-server openssh-client python3-yaml python3-jsonschema xorriso \
 	iproute2 iptables iputils-ping
 LINT_PACKAGES = shellcheck python3 python3-venv
-PACKAGE_PACKAGES = dpkg-dev lintian python3
+PACKAGE_PACKAGES = dpkg-dev g++ libicu-dev liblzma-dev lintian python3 zlib1g-dev
 LONG_PACKAGES = default-jre-headless libzookeeper-java
 REPORT_PACKAGES = chromium python3
 # What a sanitizer is for: the shims and their callers, and everything that runs concurrently.
@@ -50,8 +50,13 @@ help: ## list these commands
 		column -t -s '|'
 
 .PHONY: up
-up: build ## bring a cluster up in the lab: seven nodes, or three with LAB=tiny
+up: lab-check build ## bring a cluster up in the lab: seven nodes, or three with LAB=tiny
 	DCOSFORGE=.build/$(CONFIG)/dcosforge DCOSFORGE_LAB_SIZE=$(LAB) lab/lab up
+
+# Before the build, which takes minutes.
+.PHONY: lab-check
+lab-check:
+	@lab/lab check
 
 .PHONY: build
 build: ## build the executable (CONFIG=debug or release)
@@ -66,9 +71,9 @@ install: $(DCOSFORGE) ## put the release build below PREFIX, with completions an
 	DESTDIR=$(DESTDIR) packaging/install $(DCOSFORGE) $(PREFIX)
 
 .PHONY: package
-package: $(DCOSFORGE) ## make a .deb and an archive of the release build in .build/packages
+package: .build/release/dcosforge ## make a .deb and an archive of the release build in .build/packages
 	$(call install,$(PACKAGE_PACKAGES))
-	packaging/package $(DCOSFORGE) .build/packages
+	packaging/package .build/release .build/packages
 
 .build/release/dcosforge:
 	@echo "$@ is missing: make build CONFIG=release" >&2; exit 1
@@ -88,7 +93,7 @@ test-mutants: ## mutation tests (MUTANTS="a b": only those)
 	Tests/mutants $(MUTANTS)
 
 .PHONY: test-release
-test-release: build ## all tests that .ci/run leaves out; resumes after an interruption (root)
+test-release: lab-check build ## all tests that .ci/run leaves out; resumes after an interruption (root)
 	DCOSFORGE=.build/$(CONFIG)/dcosforge SWIFT_FLAGS="$(SWIFT_FLAGS)" .ci/release
 
 .PHONY: test-seeds
@@ -143,7 +148,7 @@ test-report: ## the pages of `report` in a real browser, and the alert rules; af
 
 .PHONY: test-package
 test-package: ## a package of the debug build, used in a clean Debian; after `make build` (root)
-	$(call install,$(PACKAGE_PACKAGES) mmdebstrap libxml2-dev)
+	$(call install,$(PACKAGE_PACKAGES) mmdebstrap)
 	Tests/package
 
 # $(call present,TESTS): a renamed folder must not take its tests out silently.
@@ -198,11 +203,11 @@ lab-clean: ## lab-down, and remove the image cache
 	@lab/lab clean
 
 .PHONY: lab-test
-lab-test: build ## end to end: clusters, failures and repairs in the lab (root)
+lab-test: lab-check build ## end to end: clusters, failures and repairs in the lab (root)
 	$(LAB_RUN) first-up inspect remote maintenance upgrade life
 
 .PHONY: lab-release
-lab-release: ## the stand-in for DC/OS on its own, without machines (root)
+lab-release: lab-check ## the stand-in for DC/OS on its own, without machines (root)
 	$(call install,$(shell grep '^[a-z]' lab/release/packages))
 	lab/release/test
 
@@ -213,7 +218,7 @@ lab-faults: STAGES = $(subst _,-,$(FAULTS))
 lab-released: STAGES = $(FROM)
 
 .PHONY: $(SCENARIOS:%=lab-%)
-$(SCENARIOS:%=lab-%): lab-%: build
+$(SCENARIOS:%=lab-%): lab-%: lab-check build
 	$(LAB_RUN) $(or $(addprefix $*:,$(STAGES)),$*)
 
 .PHONY: format

@@ -16,7 +16,10 @@ image_folder() {
 stock_image_folder() {
   printf '%s/image-stock-%s\n' "$LAB_CACHE" "$(hash_files "$LAB_SOURCE/image")"
 }
-emulator_folder() { printf '%s/emulator-%s\n' "$LAB_CACHE" "$(hash_files "$LAB_SOURCE/emulator")"; }
+emulator_folder() {
+  printf '%s/emulator-%s-%s\n' "$LAB_CACHE" "$(os_release VERSION_CODENAME)" \
+    "$(hash_files "$LAB_SOURCE/emulator")"
+}
 release_version() {
   local kept=1.11.13
   [ ! -e "$LAB_STATE/version" ] || kept=$(<"$LAB_STATE/version")
@@ -59,6 +62,9 @@ artifact_build() {
   say "built ${folder##*/} in $((SECONDS - started)) s"
 }
 
+# The guests are Debian 12, whatever the host is.
+artifact_release() { "$LAB_SOURCE/lib/with-apt" bookworm "$LAB_SOURCE/release/build" "$@"; }
+
 # The lock is the cache's, which several labs may share; who holds it may clear what died half-way.
 artifacts_build() {
   local base image
@@ -79,7 +85,7 @@ artifacts_build() {
   fi
   artifact_build "$(emulator_folder)" "$LAB_SOURCE/emulator"
   [ ! -d "$LAB_SOURCE/release" ] ||
-    artifact_build "$(release_folder)" "$LAB_SOURCE/release/build" "--version=$(release_version)"
+    artifact_build "$(release_folder)" artifact_release "--version=$(release_version)"
   exec 8>&-
 }
 

@@ -24,10 +24,23 @@ require_root() {
     PATH="$PATH:/usr/sbin:/sbin" "$(readlink -f "$0")" "$@"
 }
 
-# Names of the packages in the given lists that dpkg does not report as installed.
+# os_release KEY: a value of os-release(5).
+os_release() { sed -n "s/^$1=//p" /etc/os-release 2>/dev/null | tr -d '"' || true; }
+
+require_supported_host() {
+  case $(os_release ID)-$(os_release VERSION_CODENAME)-$(uname -m) in
+    debian-bookworm-x86_64 | debian-trixie-x86_64) return ;;
+  esac
+  die "the lab needs Debian 12 or 13 on x86-64, and this is $(os_release PRETTY_NAME) on" \
+    "$(uname -m). Run it in a Debian VM; 'make build' and 'dcosforge rehearse' need no lab."
+}
+
+# Names of the packages in the given lists that dpkg does not report as installed. A second word
+# limits a line to that Debian release.
 missing_packages() {
-  local name
-  sed -e 's/#.*//' -e '/^[[:space:]]*$/d' "$@" | sort -u | while read -r name; do
+  local name only
+  sed -e 's/#.*//' -e '/^[[:space:]]*$/d' "$@" | sort -u | while read -r name only; do
+    [ -z "$only" ] || [ "$only" = "$(os_release VERSION_CODENAME)" ] || continue
     dpkg-query -W -f '${db:Status-Status}' "$name" 2>/dev/null | grep -qx installed ||
       printf '%s\n' "$name"
   done
@@ -44,7 +57,8 @@ install_packages() (
   if ! command -v apt-get >/dev/null; then
     say "apt-get not found; continuing as if these Debian packages were installed:" \
       "${missing//$'\n'/ }"
-    say "with dnf, the build needs: libssh2-devel libvirt-devel libyaml-devel openssl-devel pkgconf"
+    say "with dnf, the build needs: libssh2-devel libvirt-devel libxml2-devel libyaml-devel" \
+      "openssl-devel pkgconf"
     return 0
   fi
   [ "$(id -u)" -eq 0 ] || sudo=(sudo)

@@ -40,7 +40,6 @@ unix_sock_ro_perms = "0700"
 unix_sock_rw_perms = "0700"
 auth_unix_ro = "none"
 auth_unix_rw = "none"
-host_uuid_source = "machine-id"
 log_outputs = "2:file:/var/log/libvirt/libvirtd.log"
 CONF
   : >"$LAB_STATE/etc/libvirt.conf"
