@@ -37,6 +37,14 @@ extension ClusterRules {
           "the image's sshd must listen on that port; for an existing machine set existing.port",
         at: place("ssh.port"))
     }
+    if file.image.name == .rocky8, file.dcos.version.failsWithNetworkManager,
+      decoder.isSound("dcos.version"), file.nodes.contains(where: { $0.existing.hostKey == nil })
+    {
+      warn(
+        "network-manager",
+        "DC/OS \(file.dcos.version) cannot start on rocky-8: dcos-net fails with NetworkManager",
+        hint: "use centos-7, or DC/OS 2.1.3 or a version before 2.1.2", at: place("dcos.version"))
+    }
     for (index, repository) in file.packages.repositories.enumerated()
     where repository.checksSignatures && repository.key == nil {
       let path = "packages.repositories[\(index)]"

@@ -68,6 +68,16 @@ extension DCOSVersion {
     }
   }
 
+  /// Whether dcos-net cannot start on an Enterprise Linux that has NetworkManager's unit.
+  ///
+  /// `add_config` in `dcos-net-setup.py` takes its file for its directory; 2.1.3 has the fix.
+  package var failsWithNetworkManager: Bool {
+    switch (major, minor, patch) {
+    case (2, 1, 2), (2, 2, ...1): true
+    default: false
+    }
+  }
+
   /// Whether SELinux may enforce the `targeted` policy.
   package var allowsEnforcingSELinux: Bool { self >= DCOSVersion(1, 12, 0) }
 

@@ -117,6 +117,19 @@ extension KnownFaults {
       command: "dcosforge explain enable_ipv6",
       source: "dcos/dcos packages/dcos-net/extra/dcos-net.service"),
     KnownFault(
+      "net-network-manager", "dcos-net cannot start where NetworkManager is installed",
+      signs: [
+        .init(.journal(.dnsForwarder), "FileExistsError…/opt/mesosphere/etc/dcos-net.conf")
+      ],
+      cause:
+        "dcos-net-setup.py of DC/OS 2.1.2, 2.2.0 and 2.2.1 fails if NetworkManager.service "
+        + "exists, even if it is disabled or masked",
+      fix:
+        "use another version, or an image without NetworkManager; or replace the ExecStartPre list "
+        + "of dcos-net.service in a drop-in, without `networkmanager add`",
+      command: "dcosforge exec --node NODE -- systemctl list-unit-files NetworkManager.service",
+      source: "dcos/dcos packages/dcos-net/extra/dcos-net-setup.py"),
+    KnownFault(
       "zookeeper-names", "zk-N.zk names do not resolve",
       signs: [
         .init(.journal(.marathon), "UnknownHostException: zk-"),

@@ -55,6 +55,7 @@ package enum FaultCode: String, CaseIterable, Sendable {
   case port53Taken = "port-53-taken"
   case netModules = "net-modules"
   case netIPv6Off = "net-ipv6-off"
+  case netNetworkManager = "net-network-manager"
   case hostnameUnresolvable = "hostname-unresolvable"
   case nameServerSilent = "name-server-silent"
   case dnsForwarderDown = "dns-forwarder-down"

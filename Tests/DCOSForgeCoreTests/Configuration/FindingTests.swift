@@ -296,6 +296,15 @@ struct FaultyFile: Sendable, CustomTestStringConvertible {
         == (isFound ? ["2 warning hypervisor-session"] : []))
   }
 
+  @Test(arguments: ["centos-7", "rocky-8"], ["2.1.1", "2.1.2", "2.1.3", "2.2.0", "2.2.1"])
+  func aReleaseThatFailsOnTheImageIsAWarning(_ image: String, _ release: String) {
+    let reading = readClusterFile(
+      "version: 1\ndcos: {version: \(release)}\nimage: {name: \(image)}\n")
+    let fails = image == "rocky-8" && !["2.1.1", "2.1.3"].contains(release)
+    #expect(reading.cluster != nil)
+    #expect(reading.findings.contains { $0.id == "network-manager" } == fails)
+  }
+
   @Test(arguments: [
     ("20.10.24", "1.11.11", true), ("3:19.03.0-3.el7", "1.12.4", true),
     ("19.03.5", "1.13.3", true), ("18.09.9", "1.11.2", false), ("20.10.24", "1.11.12", false),

@@ -19,6 +19,12 @@ extension KnownFaultTests {
           + "No such file or directory")
     ),
     (
+      "net-network-manager",
+      logs(
+        .dnsForwarder, "dcos-net.service",
+        "FileExistsError: [Errno 17] File exists: '/opt/mesosphere/etc/dcos-net.conf'")
+    ),
+    (
       "registry-not-recovered",
       logs(
         .mesosMaster, "dcos-mesos-master.service",

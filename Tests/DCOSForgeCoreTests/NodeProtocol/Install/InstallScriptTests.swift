@@ -255,6 +255,26 @@ import Testing
     try sandbox.behave("[ ! -t 1 ] || exit 3; cat /var/stub/text; exit \(status)")
   }
 
+  @Test func networkManagerStopsTheReleasesThatFailWithIt() async throws {
+    try check(PreflightReportTests.good)
+    func codes(_ version: DCOSVersion, on kernel: String = "4.18.0-553.el8_10.x86_64")
+      async throws -> [FaultCode?]
+    {
+      var wanted = installation
+      wanted.version = version
+      try sandbox.node.program("usr/local/sbin/uname", "echo \(kernel)")
+      return try await preflight(wanted).failures.map(\.code)
+    }
+    let failing = DCOSVersion(2, 2, 1)
+    #expect(try await codes(failing) == [])
+    try sandbox.node.write("etc/systemd/system/NetworkManager.service", "")
+    #expect(try await codes(failing) == [.netNetworkManager])
+    #expect(try await codes(DCOSVersion(2, 1, 3)) == [])
+    #expect(try await codes(failing, on: "6.1.0-28-amd64") == [])
+    try sandbox.node.write("etc/systemd/system/dcos-net.service.d/a.conf", "ExecStartPre=\n")
+    #expect(try await codes(failing) == [])
+  }
+
   @Test func aBareNodePasses() async throws {
     try check(PreflightReportTests.good)
     let report = try await preflight()

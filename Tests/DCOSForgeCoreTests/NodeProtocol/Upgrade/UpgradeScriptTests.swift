@@ -82,6 +82,21 @@ import Testing
     "version 1.11.13\nx y\nunfinished \(Upgrade.note(for: upgrade.inputs))\n"
   }
 
+  @Test(arguments: [("2.1.3", "2.2.1", true), ("2.1.1", "2.1.3", false), ("2.2.1", "2.2.1", false)])
+  func networkManagerStopsAnUpgradeToAReleaseThatFailsWithIt(
+    _ release: String, _ target: String, _ isRefused: Bool
+  ) async throws {
+    var upgrade = upgrade
+    upgrade.scripts[0].target = target
+    try sandbox.node.write("opt/mesosphere/etc/dcos-version.json", #"{"version": "\#(release)"}"#)
+    try sandbox.node.program("usr/local/sbin/uname", "echo 3.10.0-1160.el7.x86_64")
+    try sandbox.node.write("etc/systemd/system/NetworkManager.service", "")
+    switch try await run(.fetchPackages(upgrade)) {
+    case .success(let report): #expect(!isRefused && report.changed)
+    case .failure(let error): #expect(isRefused && error.code == .netNetworkManager, "\(error)")
+    }
+  }
+
   private func end() async throws {
     var end = upgrade
     end.part = .end

@@ -62,6 +62,13 @@ find_release() {
   fi
 }
 
+# has_network_manager: whether dcos-net-setup.py would configure NetworkManager, by its own test.
+# A drop-in that empties ExecStartPre decides for itself what runs.
+has_network_manager() {
+  [[ $(uname -r) == *el* ]] && has_unit NetworkManager.service &&
+    ! grep -qsx 'ExecStartPre=' /etc/systemd/system/dcos-net.service.d/*.conf
+}
+
 # record_configuration: notes which configuration the record `installed` speaks of.
 record_configuration() {
   find_release

@@ -1,3 +1,4 @@
+import ForgeDCOS
 import ForgeModel
 
 extension NodeScript {
@@ -18,6 +19,7 @@ extension Installation {
       ("role", .text(role.installerArgument ?? "")), ("url", .text(bootstrapURL)),
       ("installer", .text(installer.description)), ("inputs", .text(inputs)),
       ("attributes", .text(mesosAttributes)), ("region", .text(region)), ("zone", .text(zone)),
+      ("fails_with_network_manager", .text(version.failsWithNetworkManager ? "1" : "0")),
     ]
   }
 

@@ -108,6 +108,9 @@ extension PreflightFinding {
   static let installedAlready = "DC/OS is already installed"
   static let wipe =
     "wipe the node: DC/OS has no uninstaller, and old state breaks a new installation"
+  static let avoidNetworkManager =
+    "use another DC/OS version, or nodes without NetworkManager: see "
+    + "`dcosforge explain net-network-manager`"
   static let startDocker =
     "start Docker (`systemctl start docker`) and see `journalctl -u docker` if it does not stay up"
 
@@ -141,6 +144,10 @@ extension PreflightFinding {
         "mount of \(path.path)", .failed, detail: "noexec",
         fix: "mount \(path.path) without noexec: Exhibitor runs code from there",
         code: .exhibitorNoexec)
+    case "network-manager":
+      self.init(
+        path.path, .failed, detail: "installed, so dcos-net of this DC/OS version cannot start",
+        fix: Self.avoidNetworkManager, code: .netNetworkManager)
     default:
       self.init(
         path.path, .failed, detail: "left over from an earlier installation",

@@ -80,7 +80,8 @@ package struct PreflightReport: Hashable, Sendable {
 
     /// The path.
     package var path: String
-    /// `leftover` of an earlier installation, or `noexec` for a mount that forbids execution.
+    /// `leftover` of an earlier installation, `noexec` for a mount that forbids execution, or
+    /// `network-manager` for its unit.
     package var fault: String
 
     package init(path: String, fault: String) {

@@ -1,3 +1,4 @@
+import ForgeDCOS
 import ForgeModel
 
 /// DC/OS on a node where it runs, changed to what the bootstrap node serves: another release,
@@ -61,7 +62,12 @@ package struct UpgradeScript: Codable, Hashable, Sendable {
 
 extension NodeScript {
   static func fetchPackages(_ upgrade: Upgrade) -> NodeScript {
-    NodeScript(upgrade.variables, files: files(PackageResources.fetch_packages_sh))
+    let failing = upgrade.scripts.map(\.target).first {
+      DCOSVersion($0)?.failsWithNetworkManager == true
+    }
+    return NodeScript(
+      upgrade.variables + [("fails_with_network_manager", .text(failing ?? ""))],
+      files: files(PackageResources.fetch_packages_sh))
   }
 
   static func upgrade(_ upgrade: Upgrade) -> NodeScript {

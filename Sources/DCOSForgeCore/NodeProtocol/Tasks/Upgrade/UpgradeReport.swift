@@ -16,7 +16,8 @@ package struct UpgradeReport: Hashable, Sendable {
   package struct Record: Codable, Hashable, Sendable {
     static let kind = "upgrade"
 
-    /// `current`, `present`, `fetched`, `upgraded`, `no-room`, `other-release`, `failed` or `torn`.
+    /// `current`, `present`, `fetched`, `upgraded`, `no-room`, `network-manager`, `other-release`,
+    /// `failed` or `torn`.
     package var state: String
     /// The exit status of what ran; nil when nothing did, or it did not come to its end.
     package var status: Int?
@@ -38,7 +39,7 @@ package struct UpgradeReport: Hashable, Sendable {
   /// Reads the output of ``NodeTask/fetchPackages(_:)`` or ``NodeTask/upgrade(_:)``.
   ///
   /// Throws category `step` when the packages are not there, or not active, afterwards, and
-  /// `refused` when there is no room for them.
+  /// `refused` when there is no room for them, or they could not start.
   package init(_ result: CommandResult, on node: NodeName) throws(ForgeError) {
     let action = "upgrading DC/OS"
     let name = node.description
@@ -58,6 +59,11 @@ package struct UpgradeReport: Hashable, Sendable {
       throw ForgeError(
         .refused, "not enough free space for another DC/OS version", on: name, observed: evidence,
         advice: "free up space under /opt/mesosphere; nothing was changed on this node")
+    case "network-manager":
+      throw ForgeError(
+        .refused, "dcos-net of the new DC/OS version cannot start with NetworkManager", on: name,
+        observed: "NetworkManager.service is installed; the node keeps DC/OS \(record.release)",
+        advice: PreflightFinding.avoidNetworkManager, code: .netNetworkManager)
     case "other-release":
       throw ForgeError(
         .step, "no upgrade script was generated for the installed DC/OS version", on: name,

@@ -1,5 +1,6 @@
 # shellcheck shell=bash disable=SC1091,SC2154,SC2317
-# Brings the packages of an upgrade while the old ones run. Given: what exchange.sh names.
+# Brings the packages of an upgrade while the old ones run. Given: what exchange.sh names, and
+# fails_with_network_manager (the new release if it does, else empty).
 
 make_work_folder
 unit=dcosforge-fetch
@@ -22,6 +23,12 @@ has_room() {
   ((free > ${used:-0}))
 }
 
+# No node is upgraded before all masters have come this far. One that has the release may finish.
+find_release
+if [[ -n $fails_with_network_manager && $fails_with_network_manager != "$release" &&
+  ! -e $mesosphere/install_progress ]] && has_network_manager; then
+  report_upgrade network-manager ''
+fi
 join_detached "$inputs"
 status=$REPLY
 if ! fetch_upgrade; then

@@ -1,5 +1,6 @@
 # shellcheck shell=bash disable=SC2154
-# Runs DC/OS's own preflight and looks at what it misses. Given: role, url, installer.
+# Runs DC/OS's own preflight and looks at what it misses. Given: role, url, installer,
+# fails_with_network_manager (1 or 0).
 
 make_work_folder
 
@@ -33,4 +34,7 @@ for path in /tmp /opt /var/lib; do
   [[ $(findmnt -n -o OPTIONS -T "$path" 2>/dev/null) =~ (^|,)noexec(,|$) ]] &&
     json path path "$path" fault noexec
 done
+if ((fails_with_network_manager)) && has_network_manager; then
+  json path path NetworkManager.service fault network-manager
+fi
 finish
