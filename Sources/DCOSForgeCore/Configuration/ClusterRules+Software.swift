@@ -28,6 +28,21 @@ extension ClusterRules {
       at: place("packages.docker.version"))
   }
 
+  /// Docker reads OCI images after 17.09, except in 19.03.0 to 19.03.4 (moby/moby issue 39727).
+  mutating func checkNginxImage() {
+    let (nginx, written) = (file.dcos.nginx, file.packages.dockerVersion)
+    let numbers = (written.split(separator: ":").last ?? "").split { ".-".contains($0) }
+      .prefix(3).compactMap { Int($0) }
+    guard decoder.isSound("packages.docker.version"), !file.isImported, numbers.count == 3,
+      nginx.image == ClusterFile.Nginx().image, nginx.archive == nil,
+      (numbers[0], numbers[1]) <= (17, 9) || numbers.starts(with: [19, 3]) && numbers[2] < 5
+    else { return }
+    warn(
+      "oci-image", "Docker \(written) cannot pull \(nginx.image), which is an OCI image",
+      hint: "\(PackageSpec().dockerVersion) can; or set dcos.nginx.archive",
+      at: place("packages.docker.version"))
+  }
+
   /// What works only with an image that was prepared for it.
   mutating func checkStockImage() {
     if file.ssh.port != 22, file.nodes.contains(where: { $0.existing.hostKey == nil }) {

@@ -36,6 +36,7 @@ struct ClusterRules {
     checkRegion()
     checkNetwork()
     checkDocker()
+    checkNginxImage()
     checkDependentKeys()
     checkStockImage()
     checkInstallerURL()

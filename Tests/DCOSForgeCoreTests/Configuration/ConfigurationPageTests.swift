@@ -65,7 +65,7 @@ import Testing
         "no-agents", "small-memory", "single-vcpu", "too-many-findings", "hypervisor-session",
         // StockHostTests, StarterTests
         "ssh-port", "no-gpgkey", "installer-release",
-        "docker-misread", "network-manager",
+        "docker-misread", "network-manager", "oci-image",
         "hidden-character", "hypervisor-uri", "unknown-docker", "unknown-release",
         // ValidateUpgradeTests
         "refused-upgrade", "undocumented-upgrade", "upgrade-warning",

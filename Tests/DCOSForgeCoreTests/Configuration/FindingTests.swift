@@ -296,6 +296,20 @@ struct FaultyFile: Sendable, CustomTestStringConvertible {
         == (isFound ? ["2 warning hypervisor-session"] : []))
   }
 
+  @Test(arguments: [
+    ("1.13.1-7.el7", true), ("17.06.2.ce", true), ("18.06.1", false), ("3:19.03.4-3.el7", true),
+    ("19.03.5", false), ("19.03.15", false),
+  ])
+  func aDockerThatCannotPullNginxIsAWarning(_ docker: String, _ isFound: Bool) {
+    for nginx in ["", "archive: a.tar", "image: 'nginx:1.18'"] {
+      let reading = readClusterFile(
+        "version: 1\ndcos: {version: 2.2.1, nginx: {\(nginx)}}\n"
+          + "packages: {docker: {version: '\(docker)'}}\n")
+      #expect(reading.cluster != nil)
+      #expect(reading.findings.map(\.id) == (isFound && nginx.isEmpty ? ["oci-image"] : []))
+    }
+  }
+
   @Test(arguments: ["centos-7", "rocky-8"], ["2.1.1", "2.1.2", "2.1.3", "2.2.0", "2.2.1"])
   func aReleaseThatFailsOnTheImageIsAWarning(_ image: String, _ release: String) {
     let reading = readClusterFile(
@@ -314,7 +328,7 @@ struct FaultyFile: Sendable, CustomTestStringConvertible {
     _ docker: String, _ release: String, _ isFound: Bool
   ) {
     let text =
-      "version: 1\ndcos: {version: \(release)}\n"
+      "version: 1\ndcos: {version: \(release), nginx: {archive: a.tar}}\n"
       + "packages: {docker: {version: '\(docker)'}}\n"
     let reading = readClusterFile(text)
     #expect(reading.cluster != nil, "\(reading.findings)")
