@@ -275,6 +275,29 @@ import Testing
     #expect(try await codes(failing) == [])
   }
 
+  @Test(arguments: [false, true])
+  func whatAScriptPreparesIsNoLeftover(hadLeftovers: Bool) async throws {
+    func isSpoilt() async throws -> Bool {
+      try check(PreflightReportTests.good)
+      let facts = try await Preparing.facts(sandbox.node)
+      let isFound = facts.prerequisites.contains { $0.item == "leftovers" && $0.isToDo }
+      #expect(try await preflight().failures.map(\.code) == (isFound ? [.leftovers] : []))
+      return isFound
+    }
+    try sandbox.node.write("var/lib/dcos/mesos-slave-common", "A=b\n")
+    if hadLeftovers { try sandbox.node.write("var/lib/dcos/exhibitor/myid", "1\n") }
+    #expect(try await isSpoilt() == hadLeftovers)
+    let script = Samples.script("echo A=b >/var/lib/dcos/mesos-resources")
+    #expect(try await sandbox.node.run(NodeTask.runScript(script).script).succeeded)
+    #expect(try await isSpoilt() == hadLeftovers)
+
+    try sandbox.behave(Self.good)
+    #expect(try await install().state == "installed")
+    #expect(sandbox.node.read("var/lib/dcos/mesos-resources") == "A=b\n")
+    try sandbox.node.remove("opt/mesosphere")
+    #expect(try await isSpoilt(), "after an installation, it may be that one's")
+  }
+
   @Test func aBareNodePasses() async throws {
     try check(PreflightReportTests.good)
     let report = try await preflight()

@@ -68,7 +68,7 @@ check_leftovers() {
   [[ $dcos_state != broken ]] || return 1
   [[ $dcos_state == absent ]] || return 0
   for path in /opt/mesosphere /var/lib/dcos /var/lib/mesos/slave; do
-    holds_something "$path" && found+=("$path")
+    holds_leftovers "$path" && found+=("$path")
   done
   ((${#found[@]} == 0)) && return 0
   seen="an earlier installation left ${found[*]}"

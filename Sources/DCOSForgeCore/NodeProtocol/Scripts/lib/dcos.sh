@@ -84,13 +84,17 @@ exec_detect_ip() {
   cd / && exec "$@" env -i "${variables[@]}" /opt/mesosphere/bin/detect_ip
 }
 
-# holds_something FOLDER: whether it has any entry but lost+found and empty data disks.
-holds_something() {
+# holds_leftovers FOLDER: whether it has any entry but lost+found, empty data disks, settings that
+# belong there before an installation, and what scripts have put into an empty /var/lib/dcos.
+holds_leftovers() {
   local entry mounts=''
+  [[ $1 != /var/lib/dcos || ! -e $state_folder/was-empty ]] || return 1
   { read -r mounts <"$state_folder/mounts"; } 2>/dev/null
   for entry in "$1"/* "$1"/.[!.]*; do
-    [[ $entry == */lost+found ]] && continue
-    [[ ${mounts// // }/ == *"$entry/"* ]] && ! holds_something "$entry" && continue
+    case $entry in
+      */lost+found | /var/lib/dcos/mesos-slave-common | /var/lib/dcos/pki) continue ;;
+    esac
+    [[ ${mounts// // }/ == *"$entry/"* ]] && ! holds_leftovers "$entry" && continue
     [[ -e $entry || -L $entry ]] && return 0
   done
   return 1

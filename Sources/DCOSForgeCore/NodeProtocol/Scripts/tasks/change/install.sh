@@ -39,6 +39,8 @@ set_fault_domain() {
 report() {
   local log
   look_at_dcos
+  # From here on /var/lib/dcos holds more than the scripts put there.
+  [[ $dcos_state == absent ]] || rm -f "$state_folder/was-empty"
   [[ $1 != installed && $1 != joined ]] || record_configuration
   json_file "$state_folder/$unit.log" 16384
   log=$REPLY

@@ -21,6 +21,10 @@ if ((!joined)) && [[ -e $folder/$digest.done ]]; then
   state=current
 elif ((!joined)); then
   mkdir -p "$state_folder" || die "cannot create $state_folder"
+  look_at_dcos
+  if [[ $dcos_state == absent ]] && ! holds_leftovers /var/lib/dcos; then
+    keep_file was-empty /var/lib/dcos
+  fi
   # The script, its environment and its output may hold secrets.
   umask 077
   { mkdir -p "$folder" && printf '%s' "$script" >"$folder/current" &&

@@ -28,7 +28,7 @@ json sockets text: "$REPLY"
 
 # What an earlier installation leaves behind and the preflight does not look at.
 for path in /var/lib/dcos /var/lib/mesos; do
-  holds_something "$path" && json path path "$path" fault leftover
+  holds_leftovers "$path" && json path path "$path" fault leftover
 done
 for path in /tmp /opt /var/lib; do
   [[ $(findmnt -n -o OPTIONS -T "$path" 2>/dev/null) =~ (^|,)noexec(,|$) ]] &&
