@@ -181,7 +181,9 @@ package final class Blueprint: Sendable {
   /// The operator's scripts that a node runs in a phase, in their order.
   package func scripts(_ phase: ScriptSpec.Phase, on node: NodeSpec) -> [OperatorScript] {
     spec.site.scripts.filter { $0.runs(phase, on: node.role) }.map {
-      OperatorScript($0, content: wanted.siteFiles[$0.file] ?? "", on: node, of: spec)
+      OperatorScript(
+        $0, content: wanted.siteFiles[$0.file] ?? "", on: node, of: spec,
+        preparation: preparation(node))
     }
   }
 

@@ -8,9 +8,14 @@ package struct OperatorScript: Hashable, Sendable {
   /// What a node remembers it by: the same content runs once in each phase.
   package let digest: String
   let environment: [String]
-  let proxy: ProxySpec?
+  /// Its proxy, certificates and repositories are in place before the script runs.
+  let preparation: Preparation
+  let isImported: Bool
 
-  package init(_ script: ScriptSpec, content: String, on node: NodeSpec, of spec: ClusterSpec) {
+  package init(
+    _ script: ScriptSpec, content: String, on node: NodeSpec, of spec: ClusterSpec,
+    preparation: Preparation
+  ) {
     name = script.name
     self.content = content
     digest = SHA256Sum(hashing: Array("\(script.phase.rawValue)\0\(content)".utf8)).description
@@ -18,20 +23,23 @@ package struct OperatorScript: Hashable, Sendable {
       "DCOSFORGE_CLUSTER=\(spec.name)", "DCOSFORGE_NODE=\(node.name)",
       "DCOSFORGE_ROLE=\(node.role.rawValue)", "DCOSFORGE_ADDRESS=\(node.address)",
     ]
-    proxy = spec.nodeProxy
+    self.preparation = preparation
+    isImported = spec.imported != nil
   }
 }
 
 extension NodeScript {
   static func runScript(_ script: OperatorScript) -> NodeScript {
     NodeScript(
-      ProxySpec.variables(script.proxy) + [
+      script.preparation.variables + [
         ("script", .text(script.content)), ("digest", .text(script.digest)),
         ("environment", .list(script.environment)),
+        ("is_imported", .text(script.isImported ? "1" : "0")),
       ],
       files: [
         PackageResources.capture_sh, PackageResources.dcos_sh, PackageResources.detached_sh,
-        PackageResources.proxy_sh, PackageResources.run_script_sh,
+        PackageResources.proxy_sh, PackageResources.packages_sh, PackageResources.site_sh,
+        PackageResources.fixes_sh, PackageResources.yum_sh, PackageResources.run_script_sh,
       ])
   }
 }

@@ -289,4 +289,19 @@ import Testing
     #expect(calls.allSatisfy { $0.contains("--disablerepo=* --enablerepo=dcosforge-*") })
     #expect(!calls.isEmpty)
   }
+
+  @Test func replacedRepositoriesComeBackAndARunningNodeKeepsItsOwn() async throws {
+    var replacing = Preparing.preparation()
+    replacing.packages.replacesRepositories = true
+    let sandbox = try Preparing.sandbox()
+    let (base, other) = ("etc/yum.repos.d/base.repo", "etc/yum.repos.d/other.repo")
+    for file in [base, other] { try sandbox.write(file, "old") }
+    #expect(try await Preparing.prepare(sandbox, replacing)["repositories"]?.state == .fixed)
+    #expect(sandbox.read(base) == nil && sandbox.read("etc/yum.repos.d/dcosforge-lab.repo") != nil)
+    try sandbox.write(other, "new")
+    #expect(try await Preparing.prepare(sandbox)["repositories"]?.state == .fixed)
+    #expect(sandbox.read(base) == "old" && sandbox.read(other) == "new")
+    #expect(sandbox.read(other + ".disabled-by-dcosforge") == "old")
+    #expect(try await Preparing.facts(sandbox, replacing).prerequisites.filter(\.isToDo) == [])
+  }
 }

@@ -56,6 +56,55 @@ import Testing
       await sandbox.node.run(NodeTask.runScript(script).script, before: before), on: Preparing.node)
   }
 
+  private static let retired = "[base]\nbaseurl=http://mirror.centos.org/centos/7/\n"
+
+  @Test func aScriptFindsRepositoriesAndCertificates() async throws {
+    let sandbox = try InstallSandbox()
+    try sandbox.node.program("usr/local/sbin/update-ca-trust", "")
+    try sandbox.node.write("etc/yum.repos.d/base.repo", Self.retired)
+    var spec = Samples.spec
+    spec.packages = Preparing.preparation().packages
+    let text = "grep -h -e baseurl -e PEM /etc/yum.repos.d/*.repo /\(Self.anchor) >/var/stub/runs"
+    let script = Samples.script(text, of: spec, certificates: "PEM")
+    #expect(try await run(script, in: sandbox).state == .succeeded)
+    #expect(
+      sandbox.runs == [
+        "baseurl=http://vault.centos.org/centos/7/", "baseurl=file:///srv/rpm", "PEM",
+      ])
+  }
+
+  @Test func aScriptDoesNotRunWithoutItsCertificates() async throws {
+    let sandbox = try InstallSandbox()
+    try sandbox.node.program("usr/local/sbin/update-ca-trust", "echo no room; exit 1")
+    let error = await #expect(throws: ForgeError.self) {
+      try await run(Samples.script("echo ran >/var/stub/runs", certificates: "PEM"), in: sandbox)
+    }
+    #expect(error?.observed.contains("no room") == true && sandbox.runs.isEmpty)
+  }
+
+  @Test func aRepositoryThatAScriptAddsIsNotReplaced() async throws {
+    let sandbox = try InstallSandbox()
+    try sandbox.node.write("etc/yum.repos.d/base.repo", Self.retired)
+    var spec = Samples.spec
+    spec.packages = Preparing.preparation().packages
+    spec.packages.replacesRepositories = true
+    for text in [": >epel.repo", "ls *.repo >/var/stub/runs"] {
+      _ = try await run(Samples.script("cd /etc/yum.repos.d; " + text, of: spec), in: sandbox)
+    }
+    #expect(sandbox.runs == ["dcosforge-lab.repo", "epel.repo"])
+  }
+
+  @Test(arguments: [false, true])
+  func anImportedNodeKeepsItsRepositories(isImported: Bool) async throws {
+    let sandbox = try InstallSandbox()
+    try sandbox.node.write("etc/yum.repos.d/base.repo", Self.retired)
+    try sandbox.node.write("opt/mesosphere/active/dcos-config", "")
+    var spec = Samples.spec
+    if isImported { spec.imported = ImportedSpec(clusterID: "c") }
+    #expect(try await run(Samples.script("true", of: spec), in: sandbox).state == .succeeded)
+    #expect((sandbox.node.read("etc/yum.repos.d/base.repo") == Self.retired) == isImported)
+  }
+
   @Test func aScriptRunsOnceForEachContent() async throws {
     let sandbox = try InstallSandbox()
     var spec = Samples.spec

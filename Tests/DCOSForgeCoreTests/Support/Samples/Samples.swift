@@ -220,9 +220,14 @@ extension Samples {
   static let starter = must(try? Starter()).text
 
   /// A script of the operator on the first master.
-  static func script(_ content: String, of spec: ClusterSpec = spec) -> OperatorScript {
-    OperatorScript(
+  static func script(_ content: String, of spec: ClusterSpec = spec, certificates: String = "")
+    -> OperatorScript
+  {
+    var preparation = Preparation(
+      role: .master, version: spec.dcos.version, packages: spec.packages)
+    (preparation.proxy, preparation.certificates) = (spec.nodeProxy, certificates)
+    return OperatorScript(
       ScriptSpec(file: "/site/a.sh", phase: .afterInstall), content: content, on: spec.nodes[1],
-      of: spec)
+      of: spec, preparation: preparation)
   }
 }

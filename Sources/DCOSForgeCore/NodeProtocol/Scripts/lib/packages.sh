@@ -5,6 +5,9 @@
 # el8_ before them, repository_files, repository_texts, replaces_repositories (1 or 0).
 
 repository_folder=/etc/yum.repos.d
+# yum reads only *.repo. The mark says that the image's own were disabled: those that the operator
+# adds afterwards are meant.
+disabled_ending=.disabled-by-dcosforge replaced_mark=$repository_folder/dcosforge-replaced
 # CentOS switched these hosts off in July 2024.
 retired_mirror='(mirrorlist|baseurl)=https?://mirror(list)?\.centos\.org/'
 
@@ -41,6 +44,21 @@ find_retired() {
   done
 }
 
+# lacks_replacement: whether the image's repositories are still to be disabled.
+lacks_replacement() {
+  ((replaces_repositories)) && [[ ! -e $replaced_mark ]] && needs_yum
+}
+
+# keeps_replacement: whether they are still to be enabled again.
+keeps_replacement() {
+  local file
+  ((!replaces_repositories)) || return 1
+  for file in "$repository_folder"/*"$disabled_ending"; do
+    [[ ! -e $file || -e ${file%"$disabled_ending"} ]] || return 0
+  done
+  [[ -e $replaced_mark ]]
+}
+
 # lacks_docker_repository: it is needed only as long as Docker is, and the file names none.
 lacks_docker_repository() {
   local file seen
@@ -65,6 +83,10 @@ check_repositories() {
       return 1
     fi
   done
+  if lacks_replacement || keeps_replacement; then
+    seen="the image's repositories do not match packages.replace"
+    return 1
+  fi
   find_retired
   if ((${#retired[@]})); then
     seen="${retired[0]##*/} points to the retired CentOS mirrors"

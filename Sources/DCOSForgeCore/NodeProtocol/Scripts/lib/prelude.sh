@@ -100,6 +100,12 @@ finish() {
   json end
 }
 
+# end_of TEXT: sets REPLY to its last 300 characters.
+end_of() {
+  local length=${#1}
+  REPLY=${1:length > 300 ? length - 300 : 0}
+}
+
 # tail_of FILE [BYTES]: sets REPLY to the end of a file, for messages.
 tail_of() {
   REPLY=''

@@ -5,12 +5,6 @@
 declare -A unit_load unit_active unit_file rpm_version
 docker_driver='' docker_live_restore='' docker_server='' docker_fault=''
 
-# end_of TEXT: sets REPLY to its last 300 characters.
-end_of() {
-  local length=${#1}
-  REPLY=${1:length > 300 ? length - 300 : 0}
-}
-
 # survey_units UNIT...: sets unit_load, unit_active and unit_file of each, by one process. An answer
 # costs systemd an eighth of a second on an emulated node, also about a unit that it does not have.
 survey_units() {

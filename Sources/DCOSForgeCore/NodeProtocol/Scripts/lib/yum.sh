@@ -19,6 +19,7 @@ fix_repositories() {
     replace_file "$repository_folder/${repository_files[index]}" "${repository_texts[index]}" ||
       return
   done
+  switch_repositories || return
   find_retired
   for file in ${retired[@]+"${retired[@]}"}; do
     quietly sed -E -i.before-dcosforge -e 's|^mirrorlist=https?://mirrorlist\.centos\.org/|#&|' \
@@ -26,6 +27,24 @@ fix_repositories() {
   done
   ! lacks_docker_repository ||
     replace_file "$repository_folder/docker-ce.repo" "$(docker_repository)"
+}
+
+# switch_repositories: disables the image's own or enables them again, and overwrites no file.
+switch_repositories() {
+  local file
+  if lacks_replacement; then
+    for file in "$repository_folder"/*.repo; do
+      [[ -e $file && ${file##*/} != dcosforge-* ]] || continue
+      quietly mv --backup=numbered "$file" "$file$disabled_ending" || return
+    done
+    replace_file "$replaced_mark" "packages.replace renamed *.repo to *.repo$disabled_ending"
+  elif keeps_replacement; then
+    quietly rm -f "$replaced_mark" || return
+    for file in "$repository_folder"/*"$disabled_ending"; do
+      [[ -e $file && ! -e ${file%"$disabled_ending"} ]] || continue
+      quietly mv "$file" "${file%"$disabled_ending"}" || return
+    done
+  fi
 }
 
 # docker_repository: prints Docker's own. That of el8 begins at 19.03.13; an older version comes

@@ -2,7 +2,7 @@
 # Brings the prerequisites: each is checked, put right, and checked again. One JSON line per item.
 # shellcheck disable=SC2154
 
-problem='' spoilt=''
+spoilt=''
 
 # ensure ITEM CHECK FIX [ARGUMENT]: checks one item, fixes it where needed, prints the result.
 ensure() {
@@ -35,39 +35,10 @@ ensure() {
   json item item "$1" state $state detail "$seen" cause "$cause"
 }
 
-# quietly COMMAND...: runs a fix's command; its output becomes `problem` if it fails.
-quietly() {
-  local output REPLY
-  printf '+ %s\n' "$*" >&2
-  output=$("$@" 2>&1) && return 0
-  end_of "$output"
-  problem="${1##*/} failed: $REPLY"
-  printf '%s\n' "$output" >&2
-  return 1
-}
-
 # untouched_by_dcos: whether what would disturb DC/OS may be done; says why not.
 untouched_by_dcos() {
   [[ $dcos_state == absent ]] && return 0
   problem="not changed because DC/OS is $dcos_state on this node"
-  return 1
-}
-
-# replace_file FILE TEXT: writes a file whole or not at all; keeps its mode and what it links to.
-replace_file() {
-  local file=$1 new
-  [[ ! -L $file ]] || file=$(readlink -f "$file")
-  mkdir -p "${file%/*}" && new=$(mktemp "$file.XXXXXX") || return
-  if [[ -e $file ]]; then
-    cp -a "$file" "$new"
-  else
-    chmod 644 "$new"
-  fi
-  if printf '%s\n' "$2" >"$new" && mv -f "$new" "$file"; then
-    return 0
-  fi
-  problem="cannot write $file"
-  rm -f "$new"
   return 1
 }
 

@@ -1,6 +1,6 @@
 # shellcheck shell=bash disable=SC2154,SC2317
 # Runs a script of the operator, unless it has succeeded on this node. Given: script (its text),
-# digest, environment (NAME=VALUE), and the values of proxy.sh.
+# digest, environment (NAME=VALUE), is_imported (1 or 0), and the values of packages.sh and site.sh.
 
 unit=dcosforge-script
 folder=$state_folder/scripts
@@ -15,6 +15,23 @@ run_script() {
   return $status
 }
 
+# In place of those that need a survey: a script may want any package, and Docker is not its matter.
+needs_yum() { true; }
+lacks_docker_repository() { false; }
+run_docker() { quietly systemctl "$1" docker.service; }
+
+# prepare_yum: the repositories, and the certificates that they may need. What works in an imported
+# cluster stays as it is.
+prepare_yum() {
+  if ((is_imported)) && { [[ $dcos_state == installed ]] ||
+    { [[ $role == bootstrap ]] && unit_runs docker.service; }; }; then
+    return
+  fi
+  check_certificates || fix_certificates
+  check_certificates || die "could not install the CA certificates: $problem"
+  check_repositories || fix_repositories || die "could not write the repositories: $problem"
+}
+
 join_detached "$digest"
 state=succeeded
 if ((!joined)) && [[ -e $folder/$digest.done ]]; then
@@ -25,6 +42,7 @@ elif ((!joined)); then
   if [[ $dcos_state == absent ]] && ! holds_leftovers /var/lib/dcos; then
     keep_file was-empty /var/lib/dcos
   fi
+  prepare_yum
   # The script, its environment and its output may hold secrets.
   umask 077
   { mkdir -p "$folder" && printf '%s' "$script" >"$folder/current" &&

@@ -1,0 +1,33 @@
+# shellcheck shell=bash disable=SC2034
+# What fixes have in common. One that fails says why in `problem`.
+
+problem=''
+
+# quietly COMMAND...: runs a fix's command; its output becomes `problem` if it fails.
+quietly() {
+  local output REPLY
+  printf '+ %s\n' "$*" >&2
+  output=$("$@" 2>&1) && return 0
+  end_of "$output"
+  problem="${1##*/} failed: $REPLY"
+  printf '%s\n' "$output" >&2
+  return 1
+}
+
+# replace_file FILE TEXT: writes a file whole or not at all; keeps its mode and what it links to.
+replace_file() {
+  local file=$1 new
+  [[ ! -L $file ]] || file=$(readlink -f "$file")
+  mkdir -p "${file%/*}" && new=$(mktemp "$file.XXXXXX") || return
+  if [[ -e $file ]]; then
+    cp -a "$file" "$new"
+  else
+    chmod 644 "$new"
+  fi
+  if printf '%s\n' "$2" >"$new" && mv -f "$new" "$file"; then
+    return 0
+  fi
+  problem="cannot write $file"
+  rm -f "$new"
+  return 1
+}
