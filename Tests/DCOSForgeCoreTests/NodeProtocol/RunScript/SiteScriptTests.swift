@@ -11,17 +11,28 @@ import Testing
   private static let dropIn = "etc/systemd/system/docker.service.d/dcosforge-proxy.conf"
   private static let anchor = "etc/pki/ca-trust/source/anchors/dcosforge.crt"
 
-  private func prepared() throws -> (NodeSandbox, Preparation) {
+  /// Makes a self-signed certificate, as `/root/NAME.pem`.
+  private func certificate(_ name: String, subject: String = "ca", in sandbox: NodeSandbox)
+    async throws -> String
+  {
+    _ = try await sandbox.run(
+      "openssl req -config /host/etc/ssl/openssl.cnf -x509 -newkey ed25519 -nodes "
+        + "-keyout /dev/null -subj /CN=\(subject) -out /root/\(name).pem")
+    return try #require(sandbox.read("root/\(name).pem"))
+  }
+
+  private func prepared() async throws -> (NodeSandbox, Preparation) {
     let sandbox = try Preparing.sandbox()
+    try sandbox.link(["openssl"])
     try sandbox.program("usr/local/sbin/update-ca-trust", "echo update-ca-trust >>/var/stub/calls")
     var preparation = Preparing.preparation()
     preparation.proxy = ProxySpec(url: Self.proxy, exceptions: ["a", ".b"])
-    preparation.certificates = "PEM"
+    preparation.certificates = String(try await certificate("a", in: sandbox).dropLast())
     return (sandbox, preparation)
   }
 
   @Test func proxyAndCertificatesComeBeforeYumAndGoWithTheirKeys() async throws {
-    let (sandbox, preparation) = try prepared()
+    let (sandbox, preparation) = try await prepared()
     let items = try await Preparing.prepare(sandbox, preparation)
     #expect(items["proxy"]?.state == .fixed && items["certificates"]?.state == .fixed)
     #expect(!"\(items)".contains("p%40ss"))
@@ -31,7 +42,8 @@ import Testing
     #expect(sandbox.read(Self.dropIn)?.contains("HTTPS_PROXY=http://jo:p%%40ss@proxy:3128") == true)
     let mode = try FileManager.default.attributesOfItem(
       atPath: sandbox.root.appending(path: Self.dropIn).path)[.posixPermissions]
-    #expect((mode as? NSNumber)?.intValue == 0o600 && sandbox.read(Self.anchor) == "PEM\n")
+    #expect((mode as? NSNumber)?.intValue == 0o600)
+    #expect(sandbox.read(Self.anchor) == preparation.certificates + "\n")
     #expect(try await Preparing.facts(sandbox, preparation).prerequisites.filter(\.isToDo) == [])
 
     _ = try await Preparing.prepare(sandbox)
@@ -39,8 +51,37 @@ import Testing
     #expect(try sandbox.takeCalls().contains("systemctl restart docker.service"))
   }
 
+  /// `a`, `b` and the operator's `own` share a subject, and so a hash.
+  @Test func mesosTrustsEachCertificateAndKeepsTheOperators() async throws {
+    let (sandbox, first) = try await prepared()
+    var preparation = first
+    let folder = "/var/lib/dcos/pki/tls/certs"
+    func trusted() async throws -> String {
+      try await sandbox.run(
+        "for name in a b c own; do openssl verify -no-CAfile -CApath \(folder) /root/$name.pem "
+          + ">/dev/null && printf '%s ' $name; done"
+      ).standardOutput
+    }
+    preparation.certificates +=
+      try await "\n" + certificate("b", in: sandbox)
+      + certificate("c", subject: "other", in: sandbox).dropLast()
+    #expect(
+      try await Preparing.prepare(sandbox, preparation)["certificates:mesos"]?.state == .fixed)
+    #expect(try await trusted() == "a b c ")
+    _ = try await certificate("own", in: sandbox)
+    _ = try await sandbox.run(
+      "cp /root/own.pem \(folder)/$(openssl x509 -noout -hash </root/a.pem).2")
+    #expect(try await trusted() == "a b c own ")
+    _ = try await Preparing.prepare(sandbox)
+    #expect(try await trusted() == "own ")
+
+    preparation.certificates = "-----BEGIN CERTIFICATE-----\nAA\n-----END CERTIFICATE-----"
+    let item = try await Preparing.prepare(sandbox, preparation)["certificates:mesos"]
+    #expect(item?.state == .failed && item?.detail.contains("openssl failed") == true)
+  }
+
   @Test func dockerIsNotRestartedUnderDCOS() async throws {
-    let (sandbox, preparation) = try prepared()
+    let (sandbox, preparation) = try await prepared()
     _ = try await Preparing.prepare(sandbox)
     try sandbox.write("opt/mesosphere/active/dcos-config", "")
     try sandbox.write("etc/mesosphere/roles/master", "")

@@ -48,6 +48,7 @@ items() {
   "$1" disk check_disk ''
   "$1" xfs check_xfs ''
   [[ $role != bootstrap ]] || return 0
+  "$1" certificates:mesos check_mesos_certificates fix_mesos_certificates
   "$1" sysctl:bridge-nf-call-iptables check_bridge fix_bridge
   for each in ${groups[@]+"${groups[@]}"}; do
     "$1" "group:$each" check_group fix_group "$each"

@@ -22,6 +22,7 @@ package enum Prerequisites {
         ("yum-utils", "yum-config-manager"), ("device-mapper-persistent-data", "thin_check"),
         ("lvm2", "lvm"),
       ]
+      if !preparation.certificates.isEmpty { packages.append(("openssl", "openssl")) }
       // The preflight of 1.12 alone asks for ifconfig.
       if (preparation.version.major, preparation.version.minor) == (1, 12) {
         packages.append(("net-tools", "ifconfig"))
@@ -44,7 +45,7 @@ package enum Prerequisites {
     items += packages(for: preparation).map { "package:\($0.name)" }
     items += ["docker", "module:overlay", "docker:settings", "docker:service", "disk", "xfs"]
     guard isMember else { return items }
-    items.append("sysctl:bridge-nf-call-iptables")
+    items += ["certificates:mesos", "sysctl:bridge-nf-call-iptables"]
     items += groups(for: preparation).map { "group:\($0)" }
     items += ["locale", "hostname", "port:53", "modules", "mounts", "ipv6"]
     return items
