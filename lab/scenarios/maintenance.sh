@@ -58,7 +58,7 @@ stage_stopped() {
   expect 0 "repair starts it and waits until all is well" dcosforge repair --auto
 }
 
-# A proxy and scripts come to the running cluster, and go again.
+# A proxy, certificates and scripts come to the running cluster, and go again.
 stage_site() {
   local with=(-c "$work/site.yaml")
   cat "$DCOSFORGE_CONFIG" - >"$work/site.yaml" <<END
@@ -74,7 +74,41 @@ END
   expect 0 "and then no more" dcosforge plan "${with[@]}"
   expect 0 "Docker has the proxy" on lxcm02 docker info
   printed 'HTTPS Proxy: .*10.1.1.1:3128'
-  expect 0 "up removes it" dcosforge up
+  site_on_a_new_agent
+  expect 0 "up removes them" dcosforge up
+  expect 0 "Mesos's certificates too" on lxb001 find /var/lib/dcos/pki/tls/certs -mindepth 1
+  not_printed 'certs/'
+}
+
+# mesos_trusts NODE: OpenSSL finds the site's CA by its hash, where DC/OS's curl looks.
+mesos_trusts() {
+  on "$1" openssl verify -no-CAfile -no-CAstore -CApath /var/lib/dcos/pki/tls/certs \
+    /usr/local/share/ca-certificates/dcosforge.crt
+}
+
+site_on_a_new_agent() {
+  local with=(-c "$work/site.yaml")
+  cat "$DCOSFORGE_CONFIG" - >"$work/site.yaml" <<END
+ca_certificates: [ca.pem]
+scripts: [{file: agent.sh, when: before_prerequisites, roles: [agent]}]
+END
+  openssl req -x509 -newkey rsa:2048 -nodes -keyout "$work/ca.key" -subj /CN=site -days 365 \
+    -out "$work/ca.pem" 2>/dev/null
+  cat >"$work/agent.sh" <<'END'
+#!/bin/sh -e
+command -v unzip || { yum -y install unzip && command -v unzip >/root/by-script; }
+mkdir -p /var/lib/dcos/site
+echo SITE_SETTING=yes >>/var/lib/dcos/mesos-slave-common
+END
+  expect 0 "certificates come to the running cluster" dcosforge up "${with[@]}"
+  expect 0 "Mesos on a master trusts them" mesos_trusts lxzk01
+  expect 0 "a script prepares a new agent" dcosforge wipe lxb001 --rejoin --yes "${with[@]}"
+  expect 0 "its yum installed a package" on lxb001 test -s /root/by-script
+  # shellcheck disable=SC2016 # the node's shell expands it
+  expect 0 "Mesos runs with its setting" on lxb001 \
+    'grep -qz ^SITE_SETTING= "/proc/$(systemctl show -p MainPID --value dcos-mesos-slave)/environ"'
+  expect 0 "and trusts the certificates" mesos_trusts lxb001
+  expect 0 "nothing is left to do" dcosforge plan "${with[@]}"
 }
 
 # After `wipe`, so that a generation is not the first.
