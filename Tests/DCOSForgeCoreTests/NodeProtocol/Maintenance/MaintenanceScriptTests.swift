@@ -94,7 +94,7 @@ import Testing
   @Test func anEmptyDataDiskIsNoLeftoverOfAnInstallation() async throws {
     let mount = "var/lib/dcos/exhibitor/zookeeper/transactions"
     let script =
-      NodeScript(files: [PackageResources.dcos_sh]).text + "\nholds_something /var/lib/dcos"
+      NodeScript(files: [PackageResources.dcos_sh]).text + "\nholds_leftovers /var/lib/dcos"
     try node.makeFolder(mount)
     #expect(try await node.run(script).succeeded)
     try node.write("var/lib/dcosforge/mounts", "/data /\(mount)\n")
