@@ -345,7 +345,7 @@ import Testing
     let blueprint = Blueprint(Samples.wanted())
     let costs: [(NodeTask, processes: Int, bytes: Int)] = [
       (.readHealth(request), 43, 34_500), (.readQuorum(masters: masters), 12, 15_000),
-      (.facts(blueprint.factsRequest(master)), 30, 42_500),
+      (.facts(blueprint.factsRequest(master)), 30, 43_500),
     ]
     for (task, processes, bytes) in costs {
       // The last field is the number of the newest process.

@@ -1,5 +1,5 @@
-# shellcheck shell=bash disable=SC2034
-# What fixes have in common. One that fails says why in `problem`.
+# shellcheck shell=bash disable=SC2034,SC2154
+# The helpers and fixes that prepare.sh and run-script.sh share. One that fails sets `problem`.
 
 problem=''
 
@@ -30,4 +30,19 @@ replace_file() {
   problem="cannot write $file"
   rm -f "$new"
   return 1
+}
+
+# reload_docker: it reads both at its start only, and a restart would end DC/OS's tasks.
+reload_docker() {
+  if unit_runs docker.service && [[ $dcos_state == absent ]]; then
+    run_docker restart
+  fi
+}
+
+fix_certificates() {
+  rm -f "$certificate_file"
+  [[ -z $certificates ]] || replace_file "$certificate_file" "$certificates" || return
+  # Without the file, the next run tries again.
+  quietly "$trust_update" || rm -f "$certificate_file"
+  reload_docker
 }

@@ -1,6 +1,6 @@
 # shellcheck shell=bash disable=SC2034,SC2154
-# The site's CA certificates and Docker's proxy: checks and fixes. What is no longer configured is
-# removed.
+# The site's CA certificates and Docker's proxy: the checks. Their fixes remove what is no longer
+# configured.
 #
 # Values from the caller: certificates (PEM, or empty), proxy_url, proxy_exceptions.
 
@@ -29,34 +29,9 @@ file_is() {
   return 1
 }
 
-# reload_docker: it reads both at its start only, and a restart would end DC/OS's tasks.
-reload_docker() {
-  if unit_runs docker.service && [[ $dcos_state == absent ]]; then
-    run_docker restart
-  fi
-}
-
 check_certificates() { file_is "$certificate_file" "$certificates"; }
 
-fix_certificates() {
-  rm -f "$certificate_file"
-  [[ -z $certificates ]] || replace_file "$certificate_file" "$certificates" || return
-  # Without the file, the next run tries again.
-  quietly $trust_update || rm -f "$certificate_file"
-  reload_docker
-}
-
 check_proxy() { file_is "$proxy_file" "$proxy_text"; }
-
-fix_proxy() {
-  rm -f "$proxy_file"
-  if [[ -n $proxy_text ]]; then
-    # The URL may hold a password.
-    mkdir -p "${proxy_file%/*}" && (umask 077 && printf '%s\n' "$proxy_text" >"$proxy_file")
-  fi
-  quietly systemctl daemon-reload
-  reload_docker
-}
 
 # DC/OS's curl, by which Mesos pulls images, trusts its own bundle and the hashed names in this
 # folder (dcos/dcos packages/curl/build). The whole text is written last, and says what is there.
@@ -65,44 +40,4 @@ mesos_certificates=/var/lib/dcos/pki/tls/certs
 check_mesos_certificates() {
   file_is "$mesos_certificates/dcosforge.txt" "$certificates" || return
   [[ -z $certificates ]] || seen=$mesos_certificates
-}
-
-fix_mesos_certificates() {
-  local line block='' file hash place count=0
-  remove_mesos_certificates || return
-  [[ -n $certificates ]] || return 0
-  while IFS= read -r line; do
-    block+=$line$'\n'
-    [[ $line == '-----END CERTIFICATE-----' ]] || continue
-    if ! hash=$(openssl x509 -noout -subject_hash <<<"$block"); then
-      problem="openssl failed on certificate $((count + 1))"
-      return 1
-    fi
-    file=dcosforge-$count.crt place=0
-    replace_file "$mesos_certificates/$file" "$block" || return
-    while [[ -e $mesos_certificates/$hash.$place || -L $mesos_certificates/$hash.$place ]]; do
-      place=$((place + 1))
-    done
-    quietly ln -s "$file" "$mesos_certificates/$hash.$place" || return
-    block='' count=$((count + 1))
-  done <<<"$certificates"
-  replace_file "$mesos_certificates/dcosforge.txt" "$certificates"
-}
-
-# remove_mesos_certificates: ours only. OpenSSL stops at the first number that is missing, so the
-# later ones of the same hash move up.
-remove_mesos_certificates() {
-  local link next
-  rm -f "$mesos_certificates/dcosforge.txt"
-  for link in "$mesos_certificates"/????????.[0-9]*; do
-    while [[ $(readlink "$link") == dcosforge-*.crt ]]; do
-      quietly rm "$link" || return
-      next=$link
-      while [[ -e ${link%.*}.$((${next##*.} + 1)) || -L ${link%.*}.$((${next##*.} + 1)) ]]; do
-        quietly mv "${link%.*}.$((${next##*.} + 1))" "$next" || return
-        next=${link%.*}.$((${next##*.} + 1))
-      done
-    done
-  done
-  rm -f "$mesos_certificates"/dcosforge-*.crt
 }

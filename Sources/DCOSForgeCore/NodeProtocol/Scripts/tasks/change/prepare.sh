@@ -74,6 +74,56 @@ fix_firewalld() {
   survey_units "${surveyed_units[@]}"
 }
 
+fix_proxy() {
+  rm -f "$proxy_file"
+  if [[ -n $proxy_text ]]; then
+    # The URL may hold a password.
+    mkdir -p "${proxy_file%/*}" && (umask 077 && printf '%s\n' "$proxy_text" >"$proxy_file")
+  fi
+  quietly systemctl daemon-reload
+  reload_docker
+}
+
+fix_mesos_certificates() {
+  local line block='' file hash place count=0
+  remove_mesos_certificates || return
+  [[ -n $certificates ]] || return 0
+  while IFS= read -r line; do
+    block+=$line$'\n'
+    [[ $line == '-----END CERTIFICATE-----' ]] || continue
+    if ! hash=$(openssl x509 -noout -subject_hash <<<"$block"); then
+      problem="openssl failed on certificate $((count + 1))"
+      return 1
+    fi
+    file=dcosforge-$count.crt place=0
+    replace_file "$mesos_certificates/$file" "$block" || return
+    while [[ -e $mesos_certificates/$hash.$place || -L $mesos_certificates/$hash.$place ]]; do
+      place=$((place + 1))
+    done
+    quietly ln -s "$file" "$mesos_certificates/$hash.$place" || return
+    block='' count=$((count + 1))
+  done <<<"$certificates"
+  replace_file "$mesos_certificates/dcosforge.txt" "$certificates"
+}
+
+# remove_mesos_certificates: ours only. OpenSSL stops at the first number that is missing, so the
+# later ones of the same hash move up.
+remove_mesos_certificates() {
+  local link next
+  rm -f "$mesos_certificates/dcosforge.txt"
+  for link in "$mesos_certificates"/????????.[0-9]*; do
+    while [[ $(readlink "$link") == dcosforge-*.crt ]]; do
+      quietly rm "$link" || return
+      next=$link
+      while [[ -e ${link%.*}.$((${next##*.} + 1)) || -L ${link%.*}.$((${next##*.} + 1)) ]]; do
+        quietly mv "${link%.*}.$((${next##*.} + 1))" "$next" || return
+        next=${link%.*}.$((${next##*.} + 1))
+      done
+    done
+  done
+  rm -f "$mesos_certificates"/dcosforge-*.crt
+}
+
 fix_overlay() {
   quietly modprobe overlay && replace_file /etc/modules-load.d/dcosforge-overlay.conf overlay
 }
