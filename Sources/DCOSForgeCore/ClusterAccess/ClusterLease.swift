@@ -9,11 +9,15 @@ import ForgeSupport
 package struct ClusterLease: Sendable {
   /// The time between two renewals.
   package static let renewalInterval = Duration.seconds(5)
+  /// A run that could not renew for so long starts nothing until it can.
+  static let lateLimit = Duration.seconds(15)
+  /// Releases up to f3c29dd take over a lease that nobody renewed for so long.
+  static let earliestTakeover = Duration.seconds(20)
   /// A run that could not renew for so long stops itself.
-  package static let holdLimit = Duration.seconds(15)
+  package static let holdLimit = Duration.seconds(60)
   /// A lease that nobody renewed for so long is dead; longer than ``holdLimit``, so that its run
   /// has stopped.
-  package static let deathLimit = Duration.seconds(20)
+  package static let deathLimit = Duration.seconds(65)
   /// How far another machine's clock may be ahead before its heartbeat is doubted.
   package static let clockTolerance = Duration.seconds(5)
   /// The time between two looks at another's lease, and between two attempts to renew.
@@ -56,18 +60,23 @@ package struct ClusterLease: Sendable {
   ///
   /// Waits for another run until the deadline, then throws category `locked`, naming it. When the
   /// lease is lost the body is cancelled and awaited, and category `locked` is thrown; when it
-  /// could not be renewed in time, category `hypervisor`.
+  /// could not be renewed in time, category `hypervisor`. While a renewal is late, the body waits
+  /// at its ``LeaseFence``.
   package func hold<Value: Sendable>(
     until deadline: Moment, _ body: @escaping @Sendable () async throws -> Value
   ) async throws -> Value {
-    let start = try await acquire(until: deadline)
-    do {
-      let value = try await keep(from: start, during: body)
-      await release()
-      return value
-    } catch {
-      await release()
-      throw error
+    // Another hypervisor's late lease must not hold up the calls for this one.
+    let fences = LeaseFence.all
+    return try await LeaseFence.$all.withValue([]) {
+      let start = try await acquire(until: deadline)
+      do {
+        let value = try await keep(from: start, within: fences, during: body)
+        await release()
+        return value
+      } catch {
+        await release()
+        throw error
+      }
     }
   }
 
@@ -112,10 +121,12 @@ package struct ClusterLease: Sendable {
   private func deadLease(until deadline: Moment) async throws(ForgeError) -> Lease? {
     var seen: (lease: Lease, at: Moment)?
     var holderRuns = false
+    // An answer that was long on its way proves nothing about the time after the question.
+    var asked = clock.now
     while let found = try await read() {
       if found.origin == mine.origin { return found }
       if let last = seen, (last.lease.uuid, last.lease.beat) == (found.uuid, found.beat) {
-        if clock.now.since(last.at) >= Self.deathLimit { return found }
+        if asked.since(last.at) >= Self.deathLimit { return found }
       } else {
         // A count that moved shows that it runs; at first there are only the clocks to go by.
         let wasSeen = seen != nil
@@ -127,6 +138,7 @@ package struct ClusterLease: Sendable {
         throw .locked(by: describe(found), on: mine.cluster)
       }
       do { try await clock.sleep(for: Self.lookInterval) } catch { throw .stopped }
+      asked = clock.now
     }
     return nil
   }
@@ -172,11 +184,15 @@ package struct ClusterLease: Sendable {
   }
 
   private func keep<Value: Sendable>(
-    from start: Moment, during body: @escaping @Sendable () async throws -> Value
+    from start: Moment, within fences: [LeaseFence],
+    during body: @escaping @Sendable () async throws -> Value
   ) async throws -> Value {
     let last = Locked(Renewal(at: start))
+    let fence = LeaseFence(on: clock) { last.withLock(\.at).advanced(by: Self.lateLimit) }
     return try await withThrowingTaskGroup(of: Value?.self) { group in
-      group.addTask { try await body() }
+      group.addTask {
+        try await LeaseFence.$all.withValue(fences + [fence]) { try await body() }
+      }
       group.addTask {
         try await renew(last)
         return nil
@@ -197,19 +213,25 @@ package struct ClusterLease: Sendable {
   /// Renews until it is cancelled; throws when the lease is another's.
   private func renew(_ last: Locked<Renewal>) async throws(ForgeError) {
     var lease = mine
-    var pause = Self.renewalInterval
+    var previous = last.withLock(\.at)
+    var pause: Duration {
+      let isFresh = clock.now.since(last.withLock(\.at)) < Self.lookInterval
+      return isFresh ? Self.renewalInterval : Self.lookInterval
+    }
     while (try? await clock.sleep(for: pause)) != nil {
       let start = clock.now
       lease.beat += 1
       lease.renewed = clock.wallMilliseconds
       do throws(ForgeError) {
         guard try await hypervisor.renewLease(lease) else { throw await lost() }
-        last.withLock { $0 = Renewal(at: start) }
-        pause = Self.renewalInterval
+        // After a longer gap a takeover may be under way, which only the next renewal shows.
+        if clock.now.since(previous) < Self.earliestTakeover {
+          last.withLock { $0 = Renewal(at: start) }
+        }
+        previous = start
       } catch {
         if error.category == .locked { throw error }
         last.withLock { $0.failure = error }
-        pause = Self.lookInterval
       }
     }
   }
@@ -227,6 +249,7 @@ package struct ClusterLease: Sendable {
 
   /// Waits until it is cancelled; throws when the last renewal is too long ago.
   private func watch(_ last: Locked<Renewal>) async throws(ForgeError) {
+    var wasLate = false
     while true {
       let renewal = last.withLock { $0 }
       let limit = renewal.at.advanced(by: Self.holdLimit)
@@ -238,7 +261,18 @@ package struct ClusterLease: Sendable {
           advice: "no further steps were started; run the command again to resume",
           disposition: .retry)
       }
-      do { try await clock.sleep(until: limit) } catch { return }
+      let late = renewal.at.advanced(by: Self.lateLimit)
+      let isLate = clock.now >= late
+      if isLate, !wasLate {
+        report(
+          "libvirt is slow to renew the lease: starting nothing for up to "
+            + "\((Self.holdLimit - Self.lateLimit).brief) …")
+      } else if wasLate, !isLate {
+        report("renewed the lease: continuing")
+      }
+      wasLate = isLate
+      let next = isLate ? min(limit, clock.now.advanced(by: Self.lookInterval)) : late
+      do { try await clock.sleep(until: next) } catch { return }
     }
   }
 

@@ -50,6 +50,7 @@ package actor NodeConnections {
     _ body: @Sendable (any NodeConnection) async throws(ForgeError) -> Value
   ) async throws(ForgeError) -> Value {
     let connection = try await connection(to: node)
+    try await LeaseFence.pass()
     do throws(ForgeError) {
       return try await body(connection)
     } catch {

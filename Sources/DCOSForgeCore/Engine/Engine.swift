@@ -81,6 +81,8 @@ package struct Engine: Sendable {
 
   /// Tries a step until it succeeds, fails for good, or its limit passes.
   private func attempt(_ step: PlannedStep) async -> StepRecord {
+    // The wait is no part of the step's time; a step that is cancelled in it stops by itself.
+    try? await LeaseFence.pass()
     let started = context.clock.now
     let deadline = started.advanced(by: step.limit)
     let policy = step.id.kind.row.retry

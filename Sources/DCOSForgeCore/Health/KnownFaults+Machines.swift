@@ -29,6 +29,16 @@ extension KnownFaults {
       command: "dcosforge start",
       source: "libvirt: VIR_DOMAIN_SHUTOFF"),
     KnownFault(
+      "boot-failed", "the guest cannot boot",
+      cause:
+        "the image is damaged or does not boot from BIOS, or the node's boot loader, kernel or "
+        + "/etc/fstab is broken",
+      fix:
+        "repair the guest from its console, or reimage it with `dcosforge wipe NODE`, which "
+        + "erases all of its disks; if it has never booted, replace the image first",
+      command: "dcosforge console NODE",
+      source: "SeaBIOS src/boot.c; GRUB's rescue shell; Linux kernel/panic.c; systemd.special(7)"),
+    KnownFault(
       "link-down", "the VM's network link is down",
       cause: "the interface was disconnected in libvirt, with virsh domif-setlink or virt-manager",
       fix: "`dcosforge repair --auto` brings the link up", command: "dcosforge repair",

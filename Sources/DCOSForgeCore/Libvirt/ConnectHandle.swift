@@ -7,13 +7,13 @@ import ForgeModel
 struct ConnectHandle: ~Copyable {
   private let pointer: OpaquePointer
 
-  /// Opens the connection within so many seconds and lets libvirt probe the peer: 6 silent probes,
+  /// Opens the connection within so many seconds and lets libvirt probe the peer: 9 silent probes,
   /// 5 seconds apart, break it.
-  init(uri: String, limit: Int32 = 30) throws(LibvirtFault) {
+  init(uri: String, limit: Int32 = 45) throws(LibvirtFault) {
     XMLTree.prepare()
     try unsafe checked { unsafe clv_prepare($0) }
     unsafe pointer = try handle { unsafe clv_open(uri, limit, $0, $1) }
-    unsafe clv_keep_alive(pointer, 5, 6)
+    unsafe clv_keep_alive(pointer, 5, 9)
   }
 
   deinit { unsafe clv_close(pointer) }

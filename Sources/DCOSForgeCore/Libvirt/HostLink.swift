@@ -107,7 +107,7 @@ package actor HostLink {
     let settings = [
       "ControlMaster=auto", "ControlPersist=\(Self.idleLimit)", "BatchMode=yes",
       "StrictHostKeyChecking=yes", "ConnectTimeout=\(Self.connectLimit)", "ServerAliveInterval=5",
-      "ServerAliveCountMax=6", "StreamLocalBindUnlink=yes", "ForwardAgent=no", "ForwardX11=no",
+      "ServerAliveCountMax=9", "StreamLocalBindUnlink=yes", "ForwardAgent=no", "ForwardX11=no",
       "ClearAllForwardings=yes", "RemoteCommand=none", "RequestTTY=no",
     ]
     return settings.flatMap { ["-o", $0] } + host.options + ["--", host.destination, "true"]

@@ -14,6 +14,8 @@ struct LibvirtFault: Error {
   let message: String
   /// Whether the call was to define or create something.
   var concernsDefinition = false
+  /// What was tried, where that is only a part of the caller's action.
+  private var part: String?
 
   init(_ error: clv_error) {
     code = virErrorNumber(UInt32(bitPattern: error.code))
@@ -22,6 +24,13 @@ struct LibvirtFault: Error {
     message = unsafe withUnsafeBytes(of: error.message) { bytes in
       unsafe String(decoding: bytes.prefix { $0 != 0 }, as: UTF8.self)
     }
+  }
+
+  /// The fault as that of one part of an action, which is the end of "cannot …".
+  func during(_ part: String) -> LibvirtFault {
+    var fault = self
+    fault.part = part
+    return fault
   }
 
   /// Whether the object that the call was about does not exist.
@@ -56,6 +65,7 @@ struct LibvirtFault: Error {
   ///   - subject: The libvirt object.
   ///   - connectionBroke: Whether the connection did not survive the call.
   func evaluated(action: String, on subject: String, connectionBroke: Bool) -> ForgeError {
+    let action = part ?? action
     if connectionBroke {
       return ForgeError(
         .hypervisor, "cannot \(action): lost the connection to libvirt", on: subject,

@@ -1,6 +1,7 @@
 import CLibvirt
 import ForgeLibvirtXML
 package import ForgeModel
+import ForgePorts
 
 extension LibvirtHypervisor {
   /// Lists the domains, by name, with our marks; leases are none.
@@ -164,12 +165,11 @@ extension LibvirtHypervisor {
   package func consoleTail(uuid: String, lines: Int) async -> String {
     let bytes = try? await perform("read the console", on: "domain \(uuid)") { connection in
       guard let domain = try connection.domain(uuid: uuid),
-        let volume = try Self.consoleVolume(of: domain, connection)
+        let volume = try Self.consoleVolume(of: domain, connection, trustsListing: true)
       else { return [UInt8]() }
       return try Self.tail(of: volume, connection)
     }
-    let text = String(decoding: bytes ?? [], as: UTF8.self)
-    return text.split(whereSeparator: \.isNewline).suffix(max(0, lines)).joined(separator: "\n")
+    return ConsoleLog.tail(of: bytes ?? [], lines: lines)
   }
 
   private static func tail(
@@ -194,17 +194,19 @@ extension LibvirtHypervisor {
   private static var consoleWindow: Int64 { 65536 }
 
   // The console's log as a volume of the pool it lies in; nil when the domain has none or it is not
-  // there.
+  // there. A scan is O(volumes), and libvirt reads a listed volume's size afresh without one.
   private static func consoleVolume(
-    of domain: borrowing DomainHandle, _ connection: borrowing ConnectHandle
+    of domain: borrowing DomainHandle, _ connection: borrowing ConnectHandle,
+    trustsListing: Bool = false
   ) throws(LibvirtFault) -> VolumeHandle? {
     guard let file = DomainXML.consoleFile(in: try domain.xml()),
       let slash = file.lastIndex(of: "/"), slash != file.startIndex
     else { return nil }
-    guard let pool = try connection.pool(path: String(file[..<slash])), try scan(pool) else {
-      return nil
-    }
-    return try pool.volume(String(file[file.index(after: slash)...]))
+    guard let pool = try connection.pool(path: String(file[..<slash])) else { return nil }
+    let name = String(file[file.index(after: slash)...])
+    if trustsListing, let volume = try? pool.volume(name) { return volume }
+    guard try scan(pool) else { return nil }
+    return try pool.volume(name)
   }
 
   private static func directory(of pool: String, _ connection: borrowing ConnectHandle) throws

@@ -54,6 +54,7 @@ package final class LibvirtHypervisor: Hypervisor {
     _ body: @escaping @Sendable (borrowing ConnectHandle) throws -> T
   ) async throws(ForgeError) -> T {
     if Task.isCancelled && !evenWhenCancelled { throw .stopped }
+    try await LeaseFence.pass()
     let index = calls.withLock { calls in
       let index = calls.indices.min { calls[$0] < calls[$1] } ?? 0
       calls[index] += 1
@@ -97,6 +98,7 @@ package final class LibvirtHypervisor: Hypervisor {
     _ body: @escaping @Sendable (borrowing ConnectHandle) throws -> T
   ) async throws(ForgeError) -> T {
     guard !sharesUploads else { return try await perform(action, on: subject, body) }
+    try await LeaseFence.pass()
     let connection = LibvirtConnection(uri: uri, link: link)
     return try await perform(action, on: subject, over: connection, limit, body)
   }

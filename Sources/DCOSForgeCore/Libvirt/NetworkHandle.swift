@@ -34,7 +34,7 @@ struct NetworkHandle: ~Copyable {
     do {
       try unsafe checked { unsafe clv_network_start(pointer, $0) }
     } catch {
-      guard error.isWrongState, try isActive() else { throw error }
+      guard error.isWrongState, try isActive() else { throw error.during("start the network") }
     }
   }
 

@@ -50,7 +50,7 @@ struct PoolHandle: ~Copyable {
     do {
       try unsafe checked { unsafe clv_pool_start(pointer, $0) }
     } catch {
-      guard error.isWrongState, try isActive() else { throw error }
+      guard error.isWrongState, try isActive() else { throw error.during("start the storage pool") }
     }
   }
 

@@ -9,6 +9,7 @@ package enum FaultCode: String, CaseIterable, Sendable {
   case machineCrashed = "machine-crashed"
   case machineOff = "machine-off"
   case machineForeign = "machine-foreign"
+  case bootFailed = "boot-failed"
   case linkDown = "link-down"
   case addressElsewhere = "address-elsewhere"
   case addressTwice = "address-twice"

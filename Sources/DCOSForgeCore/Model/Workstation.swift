@@ -43,6 +43,8 @@ package struct Workstation: Hashable, Sendable {
   package var routes: [Route]
   /// Whether something keeps the kernel's clock in time; nil when the kernel does not say.
   package var isClockSynchronised: Bool?
+  /// Where the KVM device would be; nil if it is not to be looked at.
+  package var kvmDevice: String?
 
   package init(
     missingPrograms: Set<Program> = [], routes: [Route] = [], isClockSynchronised: Bool? = nil

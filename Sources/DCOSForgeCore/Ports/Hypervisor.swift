@@ -7,7 +7,7 @@ package import ForgeModel
 /// that broke has disposition `retry`. Creating what exists already under the same name throws a
 /// `final` error, removing what is not there succeeds. No method waits for a guest. In a cancelled
 /// task nothing is begun, ``removeLease(uuid:)`` excepted: category `interrupted` is thrown
-/// instead.
+/// instead. Every call passes the ``LeaseFence`` first.
 package protocol Hypervisor: Sendable {
   /// Reads what the host is and has left.
   func host() async throws(ForgeError) -> HostFacts
@@ -108,7 +108,7 @@ package protocol Hypervisor: Sendable {
   /// The domain's definition as libvirt's XML, without secrets; throws when there is no such
   /// domain.
   func domainXML(uuid: String) async throws(ForgeError) -> String
-  /// The last lines of the serial console's log, for error messages; empty when it cannot be had.
+  /// The last lines of the serial console's log, which spans boots; empty when it cannot be had.
   func consoleTail(uuid: String, lines: Int) async -> String
   /// Connects the serial console of a domain that runs; throws when it does not, or when somebody
   /// has its console already.

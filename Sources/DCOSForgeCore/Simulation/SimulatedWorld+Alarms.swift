@@ -52,6 +52,7 @@ extension SimulatedWorld {
     let isFirst = node.boots == 1
     var delay = time ?? node.draw.duration(in: timings.boot)
     let name = node.name
+    for case .prints(name, let text) in faults { node.console += text }
     machines[disk] = node
     emit(.booting(name))
     if faults.contains(.neverBoots(name)) || node.isTorn { return }

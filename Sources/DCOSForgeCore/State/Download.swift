@@ -33,6 +33,8 @@ struct Download: Sendable {
   private static let attempts = 3
   /// curl's exit codes for a transfer that broke off or stalled; see curl(1).
   private static let interruptions: Set<Int32> = [18, 28, 52, 55, 56, 92]
+  /// curl's exit code for output that it cannot write.
+  private static let cannotWrite: Int32 = 23
   /// curl's exit code for a server that answers a range with the whole file.
   private static let cannotResume: Int32 = 33
 
@@ -101,6 +103,7 @@ struct Download: Sendable {
       let status: Int32 = if case .exited(let code) = result.terminationStatus { code } else { -1 }
       let message: String = result.standardError
       if status == 0, offset == 0 || size(of: file) == length ?? size(of: file) { return }
+      if status == Self.cannotWrite { throw unkept(message) }
       if offset > 0, status == 0 || status == Self.cannotResume || message.contains("error: 416") {
         try file.resize(to: 0)
         continue
@@ -139,9 +142,18 @@ struct Download: Sendable {
   }
 
   private func unkept(_ observed: String) -> ForgeError {
-    ForgeError(
-      .configuration, "the download of \(what) cannot be saved", on: partial, observed: observed,
-      advice: "check the directory's owner and free space")
+    unkept(observed, room: DirectoryInfo(path: partial).room)
+  }
+
+  /// curl does not say why it could not write.
+  func unkept(_ observed: String, room: ByteCount?) -> ForgeError {
+    let isFull = room.map { $0 < .mebibytes(1) } ?? false
+    return ForgeError(
+      .configuration, "the download of \(what) cannot be saved", on: partial,
+      observed: isFull ? "the local disk is full" : observed,
+      advice: isFull
+        ? "free up space on that file system, then run the command again"
+        : "check the directory's owner and free space")
   }
 
   /// One URL is one file (no globs), and a redirect does not leave https.

@@ -17,7 +17,9 @@ extension Workstation {
       if path == nil { missing.insert(program) }
     }
     let table = try? String(contentsOfFile: "/proc/net/route", encoding: .utf8)
-    return Workstation(missingPrograms: missing, routes: routes(in: table ?? ""))
+    var workstation = Workstation(missingPrograms: missing, routes: routes(in: table ?? ""))
+    workstation.kvmDevice = "/dev/kvm"
+    return workstation
   }
 
   /// The same with its clock, for which another program is asked.
@@ -88,11 +90,35 @@ package struct DirectoryInfo {
     for folder in ancestors {
       var facts = stat()
       guard unsafe stat(folder, &facts) == 0 else { return (folder, false) }
-      let shift: mode_t =
-        facts.st_uid == account.user ? 6 : facts.st_gid == account.group ? 3 : 0
-      if facts.st_mode >> shift & 1 == 0 { return (folder, Self.hasList(folder)) }
+      if Self.rights(of: account, facts) & 1 == 0 { return (folder, Self.hasList(folder)) }
     }
     return nil
+  }
+
+  /// Nil unless the file is there and its mode keeps the account from reading or writing; then
+  /// whether it has an access control list.
+  package func deniesReadingOrWriting(to account: HostFacts.Account) -> Bool? {
+    var facts = stat()
+    guard account.user != 0, unsafe stat(path, &facts) == 0,
+      Self.rights(of: account, facts) & 6 != 6
+    else { return nil }
+    return Self.hasList(path)
+  }
+
+  /// The three bits of a mode that apply; libvirt gives QEMU its user's supplementary groups.
+  private static func rights(of account: HostFacts.Account, _ facts: stat) -> mode_t {
+    if facts.st_uid == account.user { return facts.st_mode >> 6 & 7 }
+    return facts.st_mode >> (groups(of: account).contains(facts.st_gid) ? 3 : 0) & 7
+  }
+
+  private static func groups(of account: HostFacts.Account) -> [gid_t] {
+    let own = gid_t(clamping: account.group)
+    var groups = Array(repeating: own, count: 256)
+    var count = Int32(groups.count)
+    if let name = unsafe getpwuid(uid_t(clamping: account.user))?.pointee.pw_name {
+      _ = unsafe getgrouplist(name, own, &groups, &count)
+    }
+    return groups
   }
 
   private static func hasList(_ folder: String) -> Bool {

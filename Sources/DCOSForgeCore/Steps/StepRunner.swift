@@ -1,5 +1,6 @@
 package import ForgeClusterAccess
 package import ForgeEngine
+import ForgeHealth
 package import ForgeModel
 import ForgeNodeProtocol
 package import ForgePlanning
@@ -60,8 +61,23 @@ package struct StepRunner: Sendable {
       if [.leftovers, .installationFailed].contains(error.code), node.existing != nil {
         error.advice = ExistingMachine.reimaging
       }
-      throw error
+      throw Self.addingHostFirewall(to: error, of: node, spec.network.mode)
     }
+  }
+
+  /// Docker sets the host's forwarding policy to drop, which libvirt's nftables rules cannot
+  /// override (moby/moby issue 52612).
+  static func addingHostFirewall(
+    to error: ForgeError, of node: NodeSpec, _ mode: NetworkSpec.Mode
+  ) -> ForgeError {
+    let outbound = [
+      "clock-unsynchronised", "repositories", "yum-failed", "proxy-unreachable", "pull-unreachable",
+    ]
+    guard mode == .nat, node.existing == nil, outbound.contains(KnownFaults.of(error)?.id ?? "")
+    else { return error }
+    return error.addingAdvice(
+      "if no VM gets out, check the hypervisor host's firewall: Docker there makes it drop "
+        + "forwarded packets (`iptables -S FORWARD`)")
   }
 
   func step(for planned: PlannedStep) throws(ForgeError) -> any Step {

@@ -32,7 +32,7 @@ import Testing
   }
 
   /// Its heartbeat, not its clock, is what counts.
-  @Test(arguments: [-3600, -21, 6, 3600])
+  @Test(arguments: [-3600, -66, 6, 3600])
   func aHolderThatRunsWithAWrongClockKeepsTheLease(_ seconds: Int) throws {
     let cluster = SimulatedCluster(seed: 2)
     cluster.plantLease(
@@ -44,7 +44,7 @@ import Testing
     #expect(cluster.state.lease(of: "lab")?.uuid == "alice")
   }
 
-  @Test(arguments: [-3600, -21, 6, 3600])
+  @Test(arguments: [-3600, -66, 6, 3600])
   func aDeadHolderIsFollowedWithinTheBound(_ seconds: Int) throws {
     let cluster = SimulatedCluster(seed: 3)
     cluster.plantLease(Others.alice(on: cluster, ahead: .seconds(seconds)))
@@ -54,7 +54,7 @@ import Testing
       #expect(cluster.state.lease(of: "lab")?.uuid == "mine")
     }
     #expect(notes.count == 2)
-    #expect(notes.first?.contains("waiting up to 20s") == true)
+    #expect(notes.first?.contains("waiting up to \(ClusterLease.deathLimit.brief)") == true)
     #expect(notes.last?.hasPrefix("took over the lease from alice@desk, pid 4711") == true)
     #expect(cluster.state.lease(of: "lab") == nil)
   }
@@ -65,11 +65,11 @@ import Testing
     cluster.plantLease(Others.alice(on: cluster))
     let error = #expect(throws: ForgeError.self) { try Run.body(on: cluster) {} }
     #expect(error?.category == .locked)
-    _ = try Simulation.run(on: cluster) { try await $0.clock.sleep(for: .seconds(21)) }
+    _ = try Simulation.run(on: cluster) { try await $0.clock.sleep(for: .seconds(66)) }
     try Run.body(on: cluster) {}
     // Waiting does the same within one run.
     cluster.plantLease(Others.alice(on: cluster))
-    try Run.body(on: cluster, waiting: .seconds(60)) {}
+    try Run.body(on: cluster, waiting: .seconds(70)) {}
     #expect(cluster.state.lease(of: "lab") == nil)
   }
 
@@ -255,11 +255,113 @@ import Testing
     let left = try #require(state.lease(of: "lab"))  // it could not be removed either
     let renewed = Duration.milliseconds(left.renewed - VirtualClock.calendarStart)
     let stopped = ended.withLock { $0 }
-    #expect(stopped >= renewed + .seconds(14))
+    #expect(stopped >= renewed + .seconds(59))
     #expect(stopped < renewed + ClusterLease.deathLimit - .seconds(4))
     state.faults.forEach(cluster.remove)
     try Run.body(on: cluster) {}
     #expect(cluster.state.lease(of: "lab") == nil)
+  }
+
+  // MARK: late
+
+  /// The stall begins before the lease is read, before the first step, and among the steps.
+  @Test(arguments: [0, 10, 30, 100, 1500, 20_000, 180_000, 240_000, 420_000])
+  func aStallOfHalfAMinuteEndsNoRun(_ milliseconds: Int) throws {
+    let stall = Fault.hypervisorStalls("", at: .milliseconds(milliseconds), lasting: .seconds(36))
+    let cluster = SimulatedCluster(seed: 30, faults: [stall])
+    #expect(try Simulation.run(on: cluster) { try await Run.up($0, "one") }.value == .success)
+    #expect(cluster.state.leases.isEmpty)
+  }
+
+  /// Only the lease's hypervisor stalls, so that nothing but the fence holds the work up.
+  @Test(arguments: ["call", "node", "step"])
+  func nothingStartsWhileARenewalIsLate(_ work: String) throws {
+    let cluster = SimulatedCluster(seed: 31)
+    let first = try Simulated.up(on: cluster, until: .machines).report.plan.steps[0]
+    let zero = cluster.clock.now
+    cluster.plant(.hypervisorStalls("", at: zero.sinceStart + .seconds(1), lasting: .seconds(30)))
+    let wanted = Samples.wanted()
+    let notes = try Run.body(on: cluster) {
+      try await cluster.clock.sleep(for: .seconds(16))
+      switch work {
+      case "call":
+        let other = SimulatedHypervisor(cluster: cluster, run: cluster.state.run, name: "other")
+        _ = try await other.pools()
+      case "node":
+        _ = try await NodeConnections(wanted.spec, keys: wanted.keys, shell: cluster.shell)
+          .run(.clock, on: wanted.spec.nodes[0], timeout: .seconds(5))
+      default:
+        let plan = Plan(ordering: [first], refusals: [], warnings: [])
+        _ = await Engine.run(
+          plan, of: "lab", within: wanted.spec.parallel, as: "up", cluster.context()
+        ) { _, _ in .unchanged("") }
+      }
+      // The first two renewals after the stall may have raced with a takeover.
+      #expect((.seconds(33) ... .seconds(35)).contains(cluster.clock.now.since(zero)))
+      try await cluster.clock.sleep(for: .seconds(2))
+    }
+    #expect(notes.map { $0.prefix(15) } == ["libvirt is slow", "renewed the lea"])
+  }
+
+  @Test func aLeaseThatWasTakenDuringAStallStartsNothing() throws {
+    let cluster = SimulatedCluster(
+      seed: 32, faults: [.hypervisorStalls("", at: .seconds(1), lasting: .seconds(30))])
+    let error = #expect(throws: ForgeError.self) {
+      try Run.body(on: cluster) {
+        try await cluster.clock.sleep(for: .seconds(16))
+        async let takeover: Void = {
+          try await cluster.clock.sleep(for: .milliseconds(16_500))
+          cluster.plantLease(Others.alice(on: cluster), renewing: .seconds(5))
+        }()
+        try await Run.write(cluster)
+        try await takeover
+      }
+    }
+    #expect(error?.category == .locked && Run.lastWrite(cluster) == nil)
+  }
+
+  @Test func aWaitingRunDoesNotTakeOverDuringAStall() throws {
+    for seed in 0..<UInt64(Simulated.seeds) {
+      let cluster = SimulatedCluster(
+        seed: seed, faults: [.hypervisorStalls("", at: .seconds(9), lasting: .seconds(30))])
+      _ = try Simulation.run(on: cluster) { cluster in
+        async let first = Run.hold(cluster) { try await cluster.clock.sleep(for: .seconds(100)) }
+        try await cluster.clock.sleep(for: .seconds(1))
+        try await Run.hold(cluster, uuid: "two", origin: "two", waiting: .seconds(200)) {
+          #expect(cluster.clock.now.sinceStart > .seconds(100))
+        }
+        _ = try await first
+      }
+    }
+  }
+
+  @Test func workThatEndsWhileARenewalIsLateIsNoFailure() throws {
+    let cluster = SimulatedCluster(seed: 33)
+    let notes = try Run.body(on: cluster) {
+      cluster.plant(.hypervisorSilent(""))
+      try await cluster.clock.sleep(for: .seconds(30))
+    }
+    #expect(notes.last?.hasPrefix("could not release the lease") == true)
+  }
+
+  @Test func aLateLeaseDoesNotHoldUpTheRenewalOfAnother() throws {
+    let cluster = SimulatedCluster(
+      seed: 34, faults: [.hypervisorStalls("hv1", at: .seconds(1), lasting: .seconds(40))])
+    _ = try Simulation.run(on: cluster) { cluster in
+      let hypervisors = cluster.hypervisors(of: Samples.spec(on: 2))
+      let leases = try hypervisors.names.map { name in
+        ClusterLease(
+          "lab", uuid: name, holder: Others.alice(on: cluster).holder, origin: "here",
+          on: try hypervisors.named(name), clock: cluster.clock
+        ) { _ in }
+      }
+      try await ClusterLease.hold(leases, until: cluster.clock.now) {
+        try await cluster.clock.sleep(for: .seconds(38))
+        #expect(cluster.state.lease(of: "lab", on: "hv2")?.beat == 7)
+        _ = try await hypervisors.named("hv2").pools()
+        #expect(cluster.clock.now.sinceStart > .seconds(41))
+      }
+    }
   }
 
   // MARK: faults and kills everywhere
@@ -304,7 +406,7 @@ import Testing
       let status = try Simulation.run(on: cluster) { cluster in
         let error = await #expect(throws: ForgeError.self) { try await Run.up(cluster, "two") }
         #expect(error?.category == .locked)
-        try await cluster.clock.sleep(for: .seconds(21))
+        try await cluster.clock.sleep(for: .seconds(66))
         return try await Run.up(cluster, "two")
       }
       #expect(status.value == .success, "killed at \(point)")

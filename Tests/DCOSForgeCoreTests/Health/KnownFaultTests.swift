@@ -102,6 +102,7 @@ enum Plant: Sendable {
     ("machine-off", .domain { try await $0.destroyDomain(uuid: $1) }),
     ("machine-paused", machine(.domain(.paused))), ("machine-crashed", machine(.domain(.crashed))),
     ("machine-foreign", machine(.foreign)),
+    ("boot-failed", .error(ForgeError(.unreachable, "cannot boot", code: .bootFailed))),
     ("link-down", .seen { $0.seen[agent]?.isLinkDown = true }),
     (
       "address-elsewhere",

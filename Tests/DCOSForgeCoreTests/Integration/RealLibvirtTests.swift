@@ -213,6 +213,19 @@ struct RealLibvirtTests {
     }
   }
 
+  @Test func aNetworkThatCannotStartIsNotBlamedOnItsDefinition() async throws {
+    try await backEnd.inWorld { world in
+      try await world.hypervisor.ensureNetwork(world.network())
+      var twin = world.network()
+      (twin.name, twin.uuid) = (twin.name + "-twin", world.uuid("twin"))
+      let error = await #expect(throws: ForgeError.self) {
+        try await world.hypervisor.ensureNetwork(twin)
+      }
+      try await world.hypervisor.removeNetwork(uuid: twin.uuid)
+      #expect(error?.summary == "cannot start the network")
+    }
+  }
+
   /// Forwards one unix socket to another, for as long as the process runs.
   private static let proxy = """
     import os, socket, sys, threading

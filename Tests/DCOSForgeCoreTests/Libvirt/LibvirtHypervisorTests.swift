@@ -45,6 +45,16 @@ import Testing
     }
   }
 
+  @Test func noCallPassesAClosedFence() async throws {
+    let (hypervisor, clock) = (try TestWorld.hypervisor(), SystemClock())
+    let opening = clock.now.advanced(by: .seconds(1))
+    let fence = LeaseFence(on: clock) {
+      clock.now < opening ? Moment(sinceStart: .zero) : opening.advanced(by: .seconds(3600))
+    }
+    _ = try await LeaseFence.$all.withValue([fence]) { try await hypervisor.domains() }
+    #expect(clock.now >= opening)
+  }
+
   @Test func aPausedDomainIsResumed() async throws {
     let hypervisor = try TestWorld.hypervisor()
     let world = HypervisorWorld(hypervisor: hypervisor, tag: "t", octet: 1) {}

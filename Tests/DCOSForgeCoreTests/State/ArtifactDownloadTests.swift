@@ -37,6 +37,8 @@ import Testing
               self.send_header("Content-Length", str(len(body) - start))
               if path == "/ranges":
                   self.send_header("ETag", tag)
+              if path == "/wordy":  # more than curl's stream buffers
+                  self.send_header("X-Padding", "x" * 20000)
               self.end_headers()
               if path == "/ranges":
                   self.wfile.write(body[start:start + len(body) // 3 + 1])
@@ -124,6 +126,18 @@ import Testing
       + "HTTP/1.1 200 OK\r\nContent-Length: \(content.count)\r\n"
     try Data((headers + (tag.map { "ETag: \"\($0)\"\r\n" } ?? "") + "\r\n").utf8)
       .write(to: URL(filePath: path(of: url) + ".headers"))
+  }
+
+  @Test func whatCurlCannotWriteIsNotBlamedOnTheURL() async throws {
+    let server = try await Server(serving: new)
+    let url = server.url + "/wordy"
+    try FileManager.default.createSymbolicLink(
+      atPath: path(of: url) + ".headers", withDestinationPath: "/dev/full")
+    let error = await #expect(throws: ForgeError.self) { try await fetch(url) }
+    #expect(error?.summary.hasSuffix("cannot be saved") == true)
+    #expect(error?.observed.contains("curl") == true)
+    let download = Download(source: ArtifactSource(server.url), what: "it", path: cache)
+    #expect(download.unkept("", room: ByteCount(bytes: 0)).observed == "the local disk is full")
   }
 
   @Test func aDownloadContinuesWhereItStopped() async throws {

@@ -21,6 +21,7 @@ extension Doctor {
       switch answers[hypervisor.name] {
       case .success(let found):
         checks.append(Self.libvirt(hypervisor, found.host))
+        checks += kvmDevice(hypervisor, found.host)
         checks.append(pool(hypervisor, found))
         checks += Self.confinement(
           of: identity.poolPath(on: hypervisor, found), found.host.confinement)
@@ -71,6 +72,21 @@ extension Doctor {
     let fault = hypervisor.isLocal ? KnownFaults.of(error)?.id : nil
     return DoctorCheck(
       "libvirt", on: hypervisor.uri, error, commands: fault.flatMap { commands[$0] } ?? [])
+  }
+
+  /// Whether the emulator may open the KVM device; nothing where it may, or that cannot be seen.
+  private func kvmDevice(_ hypervisor: HypervisorSpec, _ host: HostFacts) -> [DoctorCheck] {
+    guard hypervisor.isLocal, let path = workstation.kvmDevice, let account = host.emulator,
+      let hasList = DirectoryInfo(path: path).deniesReadingOrWriting(to: account)
+    else { return [] }
+    let text =
+      "user \(account.user), which runs the VMs, cannot open it"
+      + (hasList ? " unless its ACL grants access" : "")
+      + ": VMs cannot use KVM, and libvirt may probe QEMU again at every call"
+    return [
+      DoctorCheck("kvm", on: path, .warn, text).fixed(
+        by: "give it group kvm and mode 0660, add that user to the group, and restart libvirtd")
+    ]
   }
 
   // MARK: storage
@@ -139,16 +155,21 @@ extension Doctor {
     ]
   }
 
-  /// What was found, with the room that a pool will have that is not there yet; only a file system
-  /// of this machine can be asked before.
+  /// What was found, with the room that the file system of a local pool reports.
+  ///
+  /// libvirt knows none before the pool exists, and then counts blocks that are reserved for root
+  /// (`f_bfree`), which QEMU cannot use.
   private func withRoom(
     _ found: ObservedHypervisor, _ hypervisor: HypervisorSpec
   ) -> ObservedHypervisor {
     let path = ClusterIdentity(spec).poolPath(on: hypervisor, found)
-    guard found.poolContents == nil, hypervisor.isLocal, let room = DirectoryInfo(path: path).room
-    else { return found }
+    guard hypervisor.isLocal, let room = DirectoryInfo(path: path).room else { return found }
     var found = found
-    found.poolContents = PoolContents(path: path, available: room, volumes: [])
+    if found.poolContents == nil {
+      found.poolContents = PoolContents(path: path, available: room, volumes: [])
+    } else if FileManager.default.fileExists(atPath: path) {
+      found.poolContents?.available = room
+    }
     return found
   }
 

@@ -243,6 +243,8 @@ extension Fault {
   var phrase: String {
     switch self {
     case .hypervisorSilent(let name): "hypervisor \(name) does not respond"
+    case .hypervisorStalls(let name, let time, let length):
+      "hypervisor \(name) stalls for \(length.brief) at \(time.brief)"
     case .hypervisorCall(let number, let afterEffect):
       "hypervisor call \(number) loses its connection \(afterEffect ? "after" : "before") "
         + "taking effect"
@@ -259,6 +261,7 @@ extension Fault {
     case .hasVolume(let node, let id): "\(node) has the persistent volume \(id)"
     case .zooKeeperCorrupt(let node): "ZooKeeper's data on \(node) are corrupt"
     case .neverBoots(let node): "\(node) never boots"
+    case .prints(let node, _): "\(node) prints on its console"
     case .neverPowersOff(let node): "\(node) never powers off"
     case .cloudInitFails(let node): "cloud-init fails on \(node)"
     case .wrongHostKey(let node): "\(node) presents the wrong host key"

@@ -10,6 +10,9 @@ package enum Fault: Hashable, Sendable {
   case hypervisorCall(Int, afterEffect: Bool)
   /// The hypervisor of that name answers nothing.
   case hypervisorSilent(String)
+  /// The hypervisor of that name queues all calls for a while, that long after the world's
+  /// beginning.
+  case hypervisorStalls(String, at: Duration, lasting: Duration)
   /// The n-th upload of a volume is cut off in the middle.
   case uploadCut(Int)
   /// The node's sshd refuses so many connections.
@@ -28,6 +31,8 @@ package enum Fault: Hashable, Sendable {
   case diskFull(atVolume: Int)
   /// The machine never comes up.
   case neverBoots(NodeName)
+  /// At each boot the machine prints this on its console, and nothing else before its login prompt.
+  case prints(NodeName, String)
   /// The machine does not go down when it is asked to.
   case neverPowersOff(NodeName)
   /// Cloud-init ends with an error.

@@ -13,17 +13,19 @@ package struct SimulatedHypervisor: Hypervisor {
     _ verb: String, _ object: String = "", evenWhenCancelled: Bool = false,
     _ work: @Sendable (inout SimulatedWorld) throws(ForgeError) -> Value
   ) async throws(ForgeError) -> Value {
+    try await LeaseFence.pass()
     do throws(ForgeError) {
       try await cluster.pause(within: cluster.timings.hypervisorCall)
     } catch {
       guard evenWhenCancelled else { throw error }
     }
+    await sitOutStall()
     return try cluster.change { world throws(ForgeError) in
       try world.admit(run)
       guard !world.faults.contains(.hypervisorSilent(name)) else {
         throw ForgeError(
           .hypervisor, "cannot connect to libvirt", on: name,
-          observed: "connection accepted, but no response for 30 s", disposition: .retry,
+          observed: "connection accepted, but no response for 45 s", disposition: .retry,
           code: .libvirtOutOfReach)
       }
       world.hypervisorCalls += 1
@@ -42,6 +44,20 @@ package struct SimulatedHypervisor: Hypervisor {
         observed: "Cannot recv data: Connection reset by peer", disposition: .retry,
         code: .libvirtOutOfReach)
     }
+  }
+
+  /// A call that libvirt has queued cannot be recalled: it takes effect even in a cancelled task.
+  private func sitOutStall() async {
+    let end = cluster.read { world -> Moment? in
+      for case .hypervisorStalls(name, let time, let length) in world.faults {
+        let start = world.beginning.advanced(by: time)
+        if (start..<start.advanced(by: length)).contains(world.now) {
+          return start.advanced(by: length)
+        }
+      }
+      return nil
+    }
+    if let end { await cluster.virtualClock.sleepEvenWhenCancelled(until: end) }
   }
 
   /// Reads the host's facts; running domains use up its memory.
@@ -301,11 +317,14 @@ package struct SimulatedHypervisor: Hypervisor {
 
   /// The simulated console: what the machine has come to.
   package func consoleTail(uuid: String, lines: Int) async -> String {
-    cluster.change { world in
+    guard (try? await LeaseFence.pass()) != nil else { return "" }
+    await sitOutStall()
+    return cluster.change { world in
       guard let disk = world.domains[uuid]?.disk, let node = world.machines[disk]
       else { return "" }
-      let text = ["boot \(node.boots) of \(node.hostname)"] + (node.isListening ? ["login:"] : [])
-      return text.suffix(max(0, lines)).joined(separator: "\n")
+      let boot = node.console.isEmpty ? "boot \(node.boots) of \(node.hostname)" : node.console
+      return ConsoleLog.tail(
+        of: Array((boot + (node.isListening ? "\nlogin:" : "")).utf8), lines: lines)
     }
   }
 }

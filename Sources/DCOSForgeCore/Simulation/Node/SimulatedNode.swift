@@ -50,6 +50,8 @@ package struct SimulatedNode: Sendable {
   package internal(set) var isUp = false
   /// How often it has booted.
   package internal(set) var boots = 0
+  /// What faults have printed on its console; libvirt appends each boot to the same log.
+  var console = ""
   /// Whether its sshd answers.
   package internal(set) var isListening = false
   /// Whether its power was cut in its first boot, which tears what cloud-init writes once: it never

@@ -100,6 +100,15 @@ package final class VirtualClock: ForgeClock {
     }
   }
 
+  func sleepEvenWhenCancelled(until moment: Moment) async {
+    try? await withCheckedThrowingContinuation { continuation in
+      state.withLock { state in
+        state.lastID += 1
+        state.add(Sleeper(continuation: continuation), state.lastID, until: max(moment, state.now))
+      }
+    }
+  }
+
   /// The earliest moment that somebody sleeps until.
   var nextMoment: Moment? { state.withLock { $0.nextAlarm()?.moment } }
 

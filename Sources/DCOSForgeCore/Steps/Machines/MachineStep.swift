@@ -65,7 +65,7 @@ struct MachineStep: Step {
       domain.mark.pending.insert(.reactivation)
     }
     try await hypervisor.defineDomain(domain)
-    try await hypervisor.startDomain(uuid: domain.uuid)
+    try await machines.boot(node, uuid: domain.uuid, on: hypervisor)
     return .changed("defined over its kept disks")
   }
 

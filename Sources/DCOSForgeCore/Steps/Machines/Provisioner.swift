@@ -20,6 +20,7 @@ struct Provisioner: Sendable {
   /// By hypervisor name.
   private let hosts: [String: HostFacts]
   private let seeds: CloudInit
+  private let consoles = Locked<[NodeName: String]>([:])
 
   init(
     _ blueprint: Blueprint, context: ForgeContext, connections: NodeConnections, gate: LossGate,
@@ -61,6 +62,17 @@ struct Provisioner: Sendable {
     guard let own = try await findVM(of: node.name) else { throw .stalePlan(on: node.name) }
     return own
   }
+
+  /// Starts a VM that is off and may have run before.
+  func boot(_ node: NodeSpec, uuid: String, on hypervisor: any Hypervisor) async throws(ForgeError)
+  {
+    let console = await hypervisor.consoleTail(uuid: uuid, lines: BootWatch.lines)
+    consoles.withLock { $0[node.name] = console }
+    try await hypervisor.startDomain(uuid: uuid)
+  }
+
+  /// What earlier boots had left in the console's log when this run started the VM.
+  func consoleBeforeStart(of node: NodeSpec) -> String? { consoles.withLock { $0[node.name] } }
 
   // MARK: creating
 

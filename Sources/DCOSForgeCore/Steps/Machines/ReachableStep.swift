@@ -63,6 +63,7 @@ struct ReachableStep: Step {
     let reserve = min(Self.consoleTime, context.deadline.since(context.now) / 10)
     let end = context.deadline.advanced(by: .zero - reserve)
     var last: ForgeError?
+    var watch = BootWatch(node, context)
     do throws(ForgeError) {
       return try await context.forge.poll(until: end, every: .fixed(.seconds(2))) {
         do throws(ForgeError) {
@@ -78,6 +79,7 @@ struct ReachableStep: Step {
           // An attempt that was cut short says less than the previous one.
           if context.now >= end, let last { return .failed(last) }
           last = error
+          if let failure = await watch.failure() { return .failed(failure) }
           let status = error.observed.isEmpty ? error.summary : error.observed
           context.progress(status)
           return .pending(status, error)

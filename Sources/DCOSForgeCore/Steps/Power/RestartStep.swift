@@ -34,7 +34,7 @@ struct RestartStep: Step {
       outcomes.append(.changed("drained"))
     }
 
-    _ = try await StopStep(node: node, mode: mode).run(context)
+    _ = try await StopStep(node: node, mode: mode, isRestart: true).run(context)
     let stopped = context.now
     outcomes.append(try await StartStep(node: node, appliesChanges: appliesChanges).run(context))
     context.progress("booting")

@@ -34,7 +34,11 @@ struct StartStep: Step {
       try await resize(to: wanted, from: vm.mark, changes, context)
     }
     if vm.record.isLinkDown { try await hypervisor.setLinkUp(uuid: vm.record.uuid) }
-    try await hypervisor.startDomain(uuid: vm.record.uuid)
+    if vm.record.state.isOn, changes.isEmpty {
+      try await hypervisor.startDomain(uuid: vm.record.uuid)
+    } else {
+      try await machines.boot(node, uuid: vm.record.uuid, on: hypervisor)
+    }
     machines.inventory.invalidate(node.name)
 
     guard changes.isEmpty else {

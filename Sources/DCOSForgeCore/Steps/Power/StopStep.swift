@@ -9,17 +9,24 @@ import ForgeSupport
 struct StopStep: Step {
   let node: NodeSpec
   let mode: Plan.StopMode
+  /// A power cut would tear a first boot that is to be continued.
+  var isRestart = false
 
   /// A guest that is still booting misses the power button.
   private static let repeatInterval = Duration.seconds(30)
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
     let machines = context.machines
-    let vm = try await machines.vm(of: node).record
+    let (vm, mark) = try await machines.vm(of: node)
     guard vm.state.isOn else { return .unchanged("already off") }
     if mode == .guarded { try await context.guardQuorum(without: node, before: "power off") }
     defer { machines.inventory.invalidate(node.name) }
     await context.connections.close(node.name)
+    // The metadata decides, not SSH: a guest that is merely unreachable may be writing data.
+    if mode == .forced, !isRestart, !mark.hasAnswered {
+      try await context.gate.powerOff(vm)
+      return .changed("powered off: it never completed its first boot")
+    }
     if mode != .immediate {
       context.progress("shutting down")
       if try await shutDown(vm, context) { return .changed("shut down") }
@@ -44,6 +51,9 @@ struct StopStep: Step {
       if context.now.since(lastRequest) >= Self.repeatInterval {
         try await context.gate.shutDown(vm)
         lastRequest = context.now
+        context.progress(
+          "still running after \(lastRequest.since(started).brief); "
+            + "\(mode == .graceful ? "giving up" : "powering off") at \(LimitSpec.powerOff.brief)")
       }
     }
   }

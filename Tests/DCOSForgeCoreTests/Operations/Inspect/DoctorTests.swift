@@ -177,6 +177,38 @@ import Testing
     #expect(DoctorRecord(cluster: "x", checks).ready == (obstacle.state != .fail))
   }
 
+  @Test(arguments: [
+    (0o600, false, true), (0o640, true, true), (0o660, false, true), (0o660, true, false),
+  ])
+  func aKVMDeviceThatQEMUCannotOpenIsNamed(mode: Int, isInGroup: Bool, isNamed: Bool) throws {
+    var surroundings = try Surroundings()
+    let path = surroundings.scratch.file("kvm")
+    try surroundings.write(Data(), to: "kvm")
+    try FileManager.default.setAttributes([.posixPermissions: mode], ofItemAtPath: path)
+    surroundings.workstation.kvmDevice = path
+    surroundings.host.emulator = .init(user: 64999, group: isInGroup ? .init(getegid()) : 64999)
+    let found = try surroundings.examine().filter { $0.subject == path }
+    #expect(found.map(\.state) == (isNamed ? [.warn] : []))
+  }
+
+  /// The simulated libvirt reports 500 GiB, whatever the file system has.
+  @Test func theFreeSpaceOfALocalPoolIsTheFileSystems() throws {
+    var surroundings = try Surroundings()
+    try surroundings.folder("closed/pool", mode: 0o711)
+    let (identity, path) = (
+      ClusterIdentity(surroundings.spec), surroundings.scratch.file("closed/pool")
+    )
+    let pool = PoolDefinition(name: identity.poolName, uuid: identity.poolUUID, path: path)
+    surroundings.plant = { $0.plantForeign(pool: pool) }
+    func disk() throws -> String {
+      try #require(surroundings.examine().first { $0.name == "disk" }).evidence
+    }
+    let libvirts = "\(ByteCount.gibibytes(500).rounded) free"
+    #expect(try !disk().contains(libvirts))
+    surroundings.spec.hypervisors[0].uri = "qemu+ssh://hv1/system"
+    #expect(try disk().contains(libvirts))
+  }
+
   @Test func whatASilentHypervisorHidesIsNotKnown() throws {
     var surroundings = try Surroundings()
     surroundings.plant = { $0.plant(.hypervisorSilent("")) }

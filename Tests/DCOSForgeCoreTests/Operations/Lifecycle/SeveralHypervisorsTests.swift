@@ -176,7 +176,7 @@ import Testing
     }
     #expect(error?.category == .locked)
     // Another run takes a lease over no sooner.
-    #expect(cluster.state.now.sinceStart < ClusterLease.deathLimit)
+    #expect(cluster.state.now.sinceStart < ClusterLease.earliestTakeover)
     #expect(cluster.state.leases.isEmpty)
   }
 }

@@ -3,6 +3,7 @@ import Testing
 
 @testable import DCOSForgeCore
 @testable import ForgeEngine
+@testable import ForgeEvents
 @testable import ForgeHealth
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
@@ -108,6 +109,40 @@ import Testing
     #expect(try bench.node("lxb001").isUp && bench.cluster.state.ensemble.isComplete)
     #expect(try bench.power(.stop, ["lxb001"], force: true).status == .success)
     #expect(bench.objects(of: "destroy-domain") == ["lxb001"])
+  }
+
+  @Test func onlyAForcedStopCutsThePowerAtOnceOfWhatNeverAnswered() throws {
+    let bench = Bench(seed: 3, faults: [.neverBoots(Samples.name("lxb001"))])
+    try bench.up(until: .machines)
+    let cuts = bench.objects(of: "destroy-domain").count
+    #expect(try bench.power(.stop, ["lxb001"]).status == .timeout)
+    let report = try bench.power(.stop, ["lxb001"], force: true)
+    #expect(report.status == .success && report.elapsed < .seconds(5))
+    #expect(bench.objects(of: "destroy-domain").dropFirst(cuts) == ["lxb001"])
+  }
+
+  @Test func aForcedRestartLetsAFirstBootShutDown() throws {
+    bench.changeDomain("lxb001") { $0.mark?.hasAnswered = false }
+    try bench.power(.restart, ["lxb001"], force: true)
+    #expect(bench.objects(of: "shut-down-domain") == ["lxb001"])
+    #expect(bench.objects(of: "destroy-domain").isEmpty)
+  }
+
+  @Test func anUnreachableGuestGetsItsTimeAndTheWaitIsShown() throws {
+    bench.changeDomain("lxb001") { $0.isLinkDown = true }
+    bench.cluster.plant(.neverPowersOff(Samples.name("lxb001")))
+    let (events, spec, keys) = (EventLog(), bench.spec, bench.wanted.keys)
+    let nodes = spec.nodes.filter { $0.name == Samples.name("lxb001") }
+    let report = try Simulation.run(on: bench.cluster) {
+      try await Power(.stop, nodes, of: spec, keys: keys, context: $0.context(events), force: true)
+        .run()
+    }.value
+    #expect(report.status == .success && report.elapsed >= LimitSpec.powerOff)
+    let shown = events.all.count {
+      guard case .stepProgress(_, let text, _) = $0.kind else { return false }
+      return text.hasPrefix("still running after") && text.contains("powering off at 5m")
+    }
+    #expect(shown == 9)
   }
 
   @Test func aDrainedAgentIsReactivatedWhereverTheRestartIsKilled() throws {
