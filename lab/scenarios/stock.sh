@@ -65,6 +65,19 @@ stage_init() {
   expect 0 "doctor" forge doctor
 }
 
+stage_unbootable() {
+  local with=(-c blank.yaml --state-dir blank) began=$SECONDS
+  as_user qemu-img create -q -f qcow2 blank.qcow2 1G
+  as_user sh -c "sed 's/node\.qcow2/blank.qcow2/' dcosforge.yaml >blank.yaml"
+  expect 5 "up names an image that cannot boot" forge up --until machines "${with[@]}"
+  printed 'cannot boot: no bootable device'
+  printed 'dcosforge stop .*-c blank.yaml'
+  expect 0 "stop --force does not wait for it" forge stop --force --yes "${with[@]}"
+  printed 'never completed its first boot'
+  expect 0 "both within 4 minutes" test $((SECONDS - began)) -lt 240
+  expect 0 "destroy" forge destroy --yes "${with[@]}"
+}
+
 stage_up() {
   local before
   before=$(virsh -q list --all --name)
@@ -122,10 +135,26 @@ stage_resolver() {
   printed 'usedns no'
 }
 
+# while_libvirtd_stalls COMMAND...: for 30 s, once the command has its lease.
+while_libvirtd_stalls() {
+  local libvirtd command
+  libvirtd=$(</run/libvirt/libvirtd.pid)
+  "$@" &
+  command=$!
+  until_true 60 has_lease
+  kill -STOP "$libvirtd"
+  sleep 30
+  kill -CONT "$libvirtd"
+  wait "$command"
+}
+has_lease() { [[ $(virsh -q list --all --name) == *dcosforge-lease* ]]; }
+
 stage_wipe() {
   expect 8 "the only master is not wiped" forge wipe $master --yes
   expect 0 "the agent gets a file" forge exec $agent -- touch /root/before-wipe
-  expect 0 "wipe --rejoin" forge wipe $agent --rejoin --yes
+  expect 0 "wipe --rejoin outlasts a stalled libvirtd" \
+    while_libvirtd_stalls forge wipe $agent --rejoin --yes
+  printed 'renewed the lease: continuing'
   expect 0 "the file is gone" forge exec $agent -- test ! -e /root/before-wipe
   has_grown $agent
   expect 0 "status" forge status
