@@ -1,6 +1,10 @@
 import ArgumentParser
 import CTerminal
+import ForgeEvents
 import ForgeModel
+import ForgeState
+import ForgeSupport
+import FoundationEssentials
 import Glibc
 
 /// The command line.
@@ -10,6 +14,8 @@ struct DCOSForge: AsyncParsableCommand {
     commandName: "dcosforge",
     abstract: "Build and operate DC/OS clusters on libvirt from a cluster file.",
     discussion: """
+      Every command has a man page, such as `man dcosforge-up`; `man dcosforge` lists the guides.
+
       Examples:
         dcosforge init     write a cluster file
         dcosforge plan     show what up would do
@@ -17,22 +23,49 @@ struct DCOSForge: AsyncParsableCommand {
         dcosforge status   show its health
       """,
     version: VersionText.text,
-    subcommands: [
-      InitCommand.self, ImportCommand.self, RecoverInstallerCommand.self,
-      ValidateCommand.self, ConfigCommand.self,
-      DoctorCommand.self,
-      PlanCommand.self,
-      UpCommand.self,
-      StatusCommand.self, WaitCommand.self, DiagnoseCommand.self, LogsCommand.self,
-      NodesCommand.self, ServicesCommand.self, EndpointsCommand.self, DCOSCLICommand.self,
-      ExportCommand.self,
-      HistoryCommand.self, TimelineCommand.self, EventsCommand.self, ReportCommand.self,
-      StopCommand.self, StartCommand.self, RestartCommand.self, WipeCommand.self,
-      RepairCommand.self, SnapshotCommand.self, DisksCommand.self, BackupCommand.self,
-      RestoreCommand.self, AdoptCommand.self,
-      DestroyCommand.self,
-      SSHCommand.self, ExecCommand.self, CpCommand.self, ConsoleCommand.self,
-      RehearseCommand.self, RenderCommand.self, ExplainCommand.self,
+    groupedSubcommands: [
+      CommandGroup(
+        name: "Basic",
+        subcommands: [InitCommand.self, PlanCommand.self, UpCommand.self, StatusCommand.self]),
+      CommandGroup(
+        name: "Configuration",
+        subcommands: [
+          ValidateCommand.self, ConfigCommand.self, RenderCommand.self, RehearseCommand.self,
+        ]),
+      CommandGroup(
+        name: "Lifecycle",
+        subcommands: [
+          StopCommand.self, StartCommand.self, RestartCommand.self, WaitCommand.self,
+          WipeCommand.self, DestroyCommand.self,
+        ]),
+      CommandGroup(
+        name: "Troubleshooting",
+        subcommands: [
+          DoctorCommand.self, DiagnoseCommand.self, LogsCommand.self, RepairCommand.self,
+          ExplainCommand.self,
+        ]),
+      CommandGroup(
+        name: "Node access",
+        subcommands: [SSHCommand.self, ExecCommand.self, CpCommand.self, ConsoleCommand.self]),
+      CommandGroup(
+        name: "DC/OS",
+        subcommands: [
+          NodesCommand.self, ServicesCommand.self, EndpointsCommand.self, DCOSCLICommand.self,
+        ]),
+      CommandGroup(
+        name: "Backup and storage",
+        subcommands: [
+          BackupCommand.self, RestoreCommand.self, ExportCommand.self, SnapshotCommand.self,
+          DisksCommand.self,
+        ]),
+      CommandGroup(
+        name: "Existing cluster",
+        subcommands: [ImportCommand.self, AdoptCommand.self, RecoverInstallerCommand.self]),
+      CommandGroup(
+        name: "Run history",
+        subcommands: [
+          HistoryCommand.self, TimelineCommand.self, EventsCommand.self, ReportCommand.self,
+        ]),
     ])
 
   /// Parses, runs, and ends with the exit code that belongs to the outcome.
@@ -57,7 +90,7 @@ struct DCOSForge: AsyncParsableCommand {
   /// Open files that a command needs besides its connections to nodes.
   private static let neededFiles = 64
 
-  private static func run(files: UInt) async -> ExitStatus {
+  @concurrent private static func run(files: UInt) async -> ExitStatus {
     guard files >= neededFiles else {
       return report(
         ForgeError(
@@ -71,7 +104,18 @@ struct DCOSForge: AsyncParsableCommand {
         ForgeError(.internalFault, "cannot read the command-line arguments", advice: "mount /proc"))
     }
     do {
-      var command = try parseAsRoot()
+      let command = try parseAsRoot()
+      let options = GivenOptions.parsed.withLock { $0 }
+        .advised(variable: ProcessInfo.processInfo.environment[ClusterFileInput.variable])
+      return await AdvisedOptions.$current.withValue(options) { await run(command) }
+    } catch {
+      return report(error)
+    }
+  }
+
+  @concurrent private static func run(_ command: any ParsableCommand) async -> ExitStatus {
+    var command = command
+    do {
       if var asynchronous = command as? any AsyncParsableCommand {
         try await asynchronous.run()
       } else {

@@ -58,7 +58,7 @@ extension InitCommand {
         "omitted parameters specific to \(source.name): \(practice.omitted.joined(separator: ", "))"
       )
     }
-    try printNext(after: outputs.map(\.path), for: cluster)
+    printNext(after: outputs.map(\.path), for: cluster)
   }
 
   private static let elsewhere =

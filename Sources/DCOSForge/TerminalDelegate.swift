@@ -5,6 +5,7 @@ import ForgePlanning
 import ForgeReporting
 import ForgeSSH
 import ForgeState
+import ForgeSupport
 
 /// Runs a command's plans for an operator, or a script.
 struct TerminalDelegate: RunDelegate {
@@ -15,7 +16,8 @@ struct TerminalDelegate: RunDelegate {
   var isAttended: Bool { !confirmation.yes && !view.isJSON && Console.standard.isInteractive }
 
   func showRefusals(of plan: Plan) {
-    Console.standard.printNote(PlanText(session.spec, plan).refusalLines.joined(separator: "\n"))
+    let lines = PlanText(session.spec, plan).refusalLines
+    Console.standard.printNote(TerminalText(lines.joined(separator: "\n")))
   }
 
   func show(_ losses: [Loss]) {

@@ -1,8 +1,8 @@
 import ArgumentParser
 import ForgeConfiguration
 import ForgeModel
-import ForgeNodeProtocol
 import ForgeState
+import ForgeSupport
 import FoundationEssentials
 
 /// The options of commands that work on a cluster and report in both forms.
@@ -22,13 +22,6 @@ struct ClusterLocationOptions: ParsableArguments {
   @OptionGroup var cluster: ClusterOptions
   @OptionGroup var folder: DirectoryOptions
 
-  /// These options as they were given, for a command that is advised; each after a blank.
-  var arguments: String {
-    [("-c", cluster.config), ("--state-dir", folder.stateDir)].map { name, value in
-      value.flatMap { try? ShellCommand.quoted($0) }.map { " \(name) \($0)" } ?? ""
-    }.joined()
-  }
-
   /// Reads the cluster file and opens the cluster's state folder.
   func open() throws -> Session { try folder.open(cluster) }
 }
@@ -44,6 +37,8 @@ struct ClusterOptions: ParsableArguments {
         """, valueName: "file"), completion: Candidates.clusterFile)
   var config: String?
 
+  func validate() { GivenOptions.parsed.withLock { $0.config = config } }
+
   /// Loads the file and reads it.
   func read() throws(ForgeError) -> (input: ClusterFileInput, reading: ClusterFileReader.Reading) {
     let environment = ProcessInfo.processInfo.environment
@@ -57,14 +52,8 @@ struct ClusterOptions: ParsableArguments {
   /// The cluster, its file and the file's warnings; throws ``InvalidConfiguration`` on errors.
   func cluster() throws -> (spec: ClusterSpec, file: ClusterFileInput, warnings: [Finding]) {
     let (input, reading) = try read()
-    guard var cluster = reading.cluster else {
+    guard let cluster = reading.cluster else {
       throw InvalidConfiguration(findings: reading.findings)
-    }
-    // Also for the variable, which `import` does not read.
-    if let name = config ?? ProcessInfo.processInfo.environment[ClusterFileInput.variable],
-      !["", "-"].contains(name)
-    {
-      cluster.fileOption = " -c \(try ShellCommand.quoted(name))"
     }
     return (cluster, input, reading.findings)
   }
@@ -85,6 +74,8 @@ struct DirectoryOptions: ParsableArguments {
       discussion: "Default: $DCOSFORGE_STATE_DIR, then ~/.local/state/dcosforge.",
       valueName: "dir"), completion: .directory)
   var stateDir: String?
+
+  func validate() { GivenOptions.parsed.withLock { $0.stateDir = stateDir } }
 
   /// Reads the cluster file and what the cluster's state folder holds.
   func open(_ cluster: ClusterOptions) throws -> Session {

@@ -1,4 +1,5 @@
 import ArgumentParser
+import ForgeSupport
 
 /// Options that a release accepted on commands where they do nothing: parsed, ignored, not shown.
 enum Obsolete {
@@ -16,5 +17,7 @@ enum Obsolete {
 
   struct StateDirectory: ParsableArguments {
     @Option(help: .private) var stateDir: String?
+
+    func validate() { GivenOptions.parsed.withLock { $0.stateDir = stateDir } }
   }
 }

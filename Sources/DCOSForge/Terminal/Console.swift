@@ -1,5 +1,6 @@
 import DCOSForgeCore
 import Dispatch
+import ForgeEvents
 import ForgeModel
 import ForgeRedaction
 import ForgeReporting
@@ -65,10 +66,10 @@ struct Console {
     if isatty(STDOUT_FILENO) == 1 { put(.softReset, to: STDOUT_FILENO) }
   }
 
-  /// Prints a message.
-  func printNote(_ text: String) { printNote(TerminalText(text)) }
+  /// Prints a message of our own; the commands in it get the options that select the cluster.
+  func printNote(_ text: String) { printNote(TerminalText(text.advised)) }
 
-  /// Prints a message.
+  /// Prints a message as it is: one that quotes a node or a file.
   func printNote(_ text: TerminalText) { write(text.content, to: STDERR_FILENO) }
 
   /// Says what takes its time, to somebody who watches.
@@ -84,8 +85,19 @@ struct Console {
   func printError(_ error: ForgeError) {
     let error = error.redacted
     let head = error.subject.isEmpty ? error.summary : "\(error.subject): \(error.summary)"
+    printError(head, details: error.detailLines)
+  }
+
+  /// Prints the errors of nodes; what several have in common, once.
+  func printErrors(_ errors: [ForgeError], in spec: ClusterSpec) {
+    for failure in SharedFailure.all(errors.map(\.redacted), in: spec) {
+      printError(failure.headline, details: failure.detailLines)
+    }
+  }
+
+  private func printError(_ head: String, details: [String]) {
     let label = TextStyle(isColoured: usesColor).paint("error:", "1;31")
-    let details = error.detailLines.map { TerminalText("  " + $0) }
+    let details = details.map { TerminalText("  " + $0) }
     printNote(TerminalText(lines: [label + TerminalText(" " + head)] + details))
   }
 

@@ -38,7 +38,7 @@ final class LiveTerminal: Sendable {
     style = TextStyle(isColoured: isColoured && ct_columns(2) > 0)
     self.clock = clock
     self.expected = expected
-    state = Locked(State(filter: isVerbose ? nil : PlainFilter(), latestAt: clock.now))
+    state = Locked(State(filter: isVerbose ? nil : PlainFilter(spec), latestAt: clock.now))
   }
 
   /// Begins the board of a plan, which takes so long unless the operator said otherwise.
@@ -54,14 +54,18 @@ final class LiveTerminal: Sendable {
       state.latest = event.elapsed
       state.latestAt = clock.now
       let isShown = state.filter?.shows(event) ?? true
+      let sameAs = state.filter?.firstToTell(event)
       guard state.board != nil else {
-        if isShown { Console.standard.draw(Self.text(plain(event))) }
+        if isShown { Console.standard.draw(Self.text(plain(event, sameAs: sameAs))) }
         return
       }
       state.board?.apply(event)
-      if case .runFinished = event.kind { state.board = nil }
       // All else waits for the next tick: many events come at once.
-      let lines = Self.stays(event) ? plain(event) : []
+      var lines = Self.stays(event) && sameAs == nil ? plain(event) : []
+      if case .runFinished = event.kind {
+        state.board = nil
+        lines = (state.filter?.repeatLines ?? []).map { TerminalText($0) }
+      }
       if !lines.isEmpty || state.board == nil { draw(&state, below: lines) }
     }
   }
@@ -100,8 +104,8 @@ final class LiveTerminal: Sendable {
     Console.standard.draw(erased + Self.text(lines + picture))
   }
 
-  private func plain(_ event: Event) -> [TerminalText] {
-    text.lines(event).map { TerminalText($0) }
+  private func plain(_ event: Event, sameAs: NodeName? = nil) -> [TerminalText] {
+    text.lines(event, sameAs: sameAs).map { TerminalText($0) }
   }
 
   private static func text(_ lines: [TerminalText]) -> TerminalText {

@@ -51,7 +51,8 @@ package struct UpgradeFindings: Sendable {
   }
 
   private static let noWayBack =
-    "downgrades are not supported: restore a snapshot, or rebuild the cluster (docs/upgrading.md)"
+    "downgrades are not supported: restore a snapshot, or rebuild the cluster; "
+    + "see the upgrading guide (`man dcosforge`)"
   private static let noWay =
     "no documented upgrade path reaches this version; `dcosforge up --accept-risk` upgrades anyway"
 

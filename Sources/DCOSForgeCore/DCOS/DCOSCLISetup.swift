@@ -39,11 +39,10 @@ package struct DCOSCLISetup: Hashable, Sendable {
   package static func missing(_ version: DCOSVersion) -> ForgeError {
     ForgeError(
       .configuration, "the dcos CLI was not found in PATH",
-      observed: "`dcosforge nodes`, `services` and `services --marathon` show the same information "
-        + "without it",
       advice:
         "download it from https://downloads.dcos.io/binaries/cli/linux/x86-64/"
         + "dcos-\(version.major).\(version.minor)/dcos (the host is probably gone), or build "
-        + "https://github.com/dcos/dcos-cli (Go 1.12 or newer, `make`), then retry")
+        + "https://github.com/dcos/dcos-cli (Go 1.12 or newer, `make`), then retry; "
+        + "`dcosforge nodes` and `dcosforge services` show the same information without it")
   }
 }

@@ -117,7 +117,7 @@ package struct EventRecord: Codable, Hashable, Sendable {
       summary = error.summary
       subject = error.subject
       observed = error.observed
-      advice = error.advice
+      advice = error.advice.advised
       code = error.code?.rawValue
       knownFault = KnownFaults.of(error)?.id
     }

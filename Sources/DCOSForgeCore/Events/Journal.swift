@@ -55,7 +55,8 @@ package final class Journal: Sendable {
   /// Progress is not waited for: it comes by the second, and nothing depends on it.
   package func append(_ event: Event) {
     let isProgress = if case .stepProgress = event.kind { true } else { false }
-    let line = EventRecord(event).json + "\n"
+    // Whoever reads it later gives their own options.
+    let line = AdvisedOptions.$current.withValue(.init()) { EventRecord(event).json + "\n" }
     failure.withLock { failure in
       guard failure == nil else { return }
       do {

@@ -24,7 +24,7 @@ package struct PracticeCopy: Sendable {
     else {
       throw ForgeError(
         .configuration, "the DC/OS configuration cannot be parsed", on: file,
-        advice: "run `dcosforge validate` on the original to see why")
+        advice: "run `dcosforge validate -c ORIGINAL` to see why")
     }
     let given = GenconfTexts(pairs).texts
     let tied = Self.tied(among: Array(document.nodes.keys), given: given, to: source)

@@ -97,20 +97,15 @@ package struct KnownFault: Sendable {
     self.source = source
   }
 
-  /// The fault with its commands as they run for a node; `options` select its cluster.
-  package func addressed(
-    to node: NodeSpec, domain: String, uri: String, options: String = ""
-  ) -> KnownFault {
+  /// The fault with its commands as they run for a node.
+  package func addressed(to node: NodeSpec, domain: String, uri: String) -> KnownFault {
     let values = [
       "NODE": "\(node.name)", "ADDRESS": "\(node.address)", "DOMAIN": domain,
     ]
     func fill(_ text: String) -> String {
       // One pass: a value is never taken for a placeholder.
-      text.replacing(
-        /\b(?:NODE|ADDRESS|DOMAIN)\b|-c URI|(?:^|`)dcosforge (?!explain)(?:config show|\w+)/
-          .wordBoundaryKind(.simple)
-      ) {
-        $0.0 == "-c URI" ? "-c \(uri)" : values[String($0.0)] ?? String($0.0) + options
+      text.replacing(/\b(?:NODE|ADDRESS|DOMAIN)\b|-c URI/.wordBoundaryKind(.simple)) {
+        values[String($0.0)] ?? "-c \(uri)"
       }
     }
     var fault = self

@@ -187,7 +187,8 @@ extension KnownFaults {
       cause:
         "dcos.version in the cluster file was changed after installation, or an upgrade is "
         + "incomplete",
-      fix: "`dcosforge up` starts or resumes the upgrade; see docs/upgrading.md",
+      fix:
+        "`dcosforge up` starts or resumes the upgrade; see the upgrading guide (`man dcosforge`)",
       command: "dcosforge plan", source: "DC/OS: /dcos-metadata/dcos-version.json"),
     KnownFault(
       "router-down", "Admin Router is not responding",
@@ -213,7 +214,7 @@ extension KnownFaults {
       cause:
         "DC/OS cannot be uninstalled, and an old ZooKeeper ID or agent identity breaks a new "
         + "installation",
-      fix: "reimage the node: `dcosforge wipe NODE`, then `up`",
+      fix: "reimage the node: `dcosforge wipe NODE`, then `dcosforge up`",
       command: "dcosforge wipe NODE",
       source: "dcos/dcos gen/build_deploy/bash.py"),
     KnownFault(

@@ -11,7 +11,7 @@ extension KnownFaults {
       ],
       cause: "restore keeps ZooKeeper and etcd stopped until every master has the data",
       fix: "run the same restore command again", command: "dcosforge history",
-      source: "dcosforge, docs/backup.md"),
+      source: "the backup guide (`man dcosforge`)"),
     KnownFault(
       "zookeeper-data", "ZooKeeper cannot load its data",
       signs: [.init(.journal(.exhibitor), "Unable to load database on disk")],

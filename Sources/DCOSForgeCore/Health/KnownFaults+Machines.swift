@@ -58,7 +58,7 @@ extension KnownFaults {
         + "ZooKeeper and Exhibitor only know the configured address",
       fix:
         "restore the configured address from the console, or reimage the node: `dcosforge wipe "
-        + "NODE`, then `up`",
+        + "NODE`, then `dcosforge up`",
       command: "dcosforge console NODE", source: "dcos-net refuses a changed address"),
     KnownFault(
       "address-twice", "two machines have the same address",

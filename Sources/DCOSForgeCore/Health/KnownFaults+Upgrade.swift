@@ -28,7 +28,7 @@ extension KnownFaults {
         + "2.0, does not start while it exists: the data may be partially migrated",
       fix:
         "restore a snapshot, or rebuild the cluster with the old version and restore the "
-        + "pre-upgrade backup; see docs/upgrading.md",
+        + "pre-upgrade backup; see the upgrading guide (`man dcosforge`)",
       command: "dcosforge logs NODE --component marathon",
       source: "mesosphere/marathon ZkPersistenceStore.scala, pull request 5662"),
     KnownFault(
@@ -36,7 +36,8 @@ extension KnownFaults {
       signs: [.init(.journal(.marathon), "Migration from…is not supported as it is newer than")],
       cause:
         "a master with a newer version has been the leader; Marathon's data cannot be downgraded",
-      fix: "upgrade this master to the version of the others; to roll back, see docs/upgrading.md",
+      fix: "upgrade this master to the version of the others; to roll back, "
+        + "see the upgrading guide (`man dcosforge`)",
       command: "dcosforge exec --role master -- cat /opt/mesosphere/etc/dcos-version.json",
       source: "mesosphere/marathon storage/migration/Migration.scala"),
     KnownFault(

@@ -29,8 +29,6 @@ package struct ClusterSpec: Hashable, Sendable {
   package var ignoredChecks: [String] = []
   /// Nil for a cluster that dcosforge installs.
   package var imported: ImportedSpec?
-  /// ` -c FILE` if the command line names the cluster file, for the commands that are advised.
-  package var fileOption = ""
   /// The nodes in file order.
   package var nodes: [NodeSpec] { didSet { index = NodeIndex(nodes) } }
   private var index: NodeIndex

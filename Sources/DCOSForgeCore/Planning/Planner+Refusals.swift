@@ -167,7 +167,7 @@ extension Planner {
       "select the correct state directory with --state-dir, rebuild it from the VMs: "
         + "dcosforge adopt --identity FILE, or reimage the node: dcosforge wipe \(name)"
     case .restart, .reimage: "reimage it: dcosforge wipe \(name) --rejoin"
-    case .scratch: "recreate the cluster: dcosforge destroy, then up"
+    case .scratch: "recreate the cluster: dcosforge destroy, then dcosforge up"
     }
   }
 
@@ -214,7 +214,7 @@ extension Planner {
         observed:
           "domain \(record.name) was created as \(mark.role.rawValue) and is no longer in the "
           + "cluster file",
-        advice: "add the node back, or recreate the cluster: dcosforge destroy, then up")
+        advice: "add the node back, or recreate the cluster: dcosforge destroy, then dcosforge up")
     }
   }
 

@@ -104,7 +104,7 @@ extension StateDirectory {
         throw ForgeError(
           .refused, "has reached the maximum number of reimages", on: node.description,
           observed: "generation \(next - 1)",
-          advice: "recreate the cluster: dcosforge destroy, remove \(path), then up",
+          advice: "recreate the cluster: dcosforge destroy, remove \(path), then dcosforge up",
           disposition: .final)
       }
       try removeGarbledKey(at: hostKeyPath(node, next))

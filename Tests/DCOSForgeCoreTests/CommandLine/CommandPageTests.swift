@@ -152,7 +152,27 @@ import Testing
         }
       }
       #expect(try FileManager.default.contentsOfDirectory(atPath: folder).count == commands.count)
+      let main = try tool.read("dcosforge.1")
+      let guides = try Self.messageLines().filter { $0.contains(" guide (") }
+        .compactMap { $0.firstMatch(of: /(\w+) guide \(/)?.1 }
+      #expect(guides.count > 5 && main.contains("share/doc/dcosforge/docs"))
+      for guide in guides { #expect(main.contains("\n.B \(guide)\n"), "\(guide)") }
     }
+  }
+
+  /// The lines of the sources that can reach a user, and of the files that `init` writes.
+  private static func messageLines() throws -> [Substring] {
+    let directory = ProjectTree.root + "/Sources/"
+    return try FileManager.default.subpathsOfDirectory(atPath: directory)
+      .filter { $0.hasSuffix(".swift") || $0.contains("/Shipped/") }
+      .flatMap {
+        try String(contentsOfFile: directory + $0, encoding: .utf8).utf8.split(separator: 0x0A)
+      }
+      .map { Substring($0) }.filter { !$0.drop { $0 == " " }.hasPrefix("//") }
+  }
+
+  @Test func noMessageNamesAPageOfTheRepository() throws {
+    #expect(try Self.messageLines().filter { $0.contains(".md") && $0.contains("docs/") } == [])
   }
 
   /// The parser checks a command's declaration only when that command is called.
@@ -167,6 +187,19 @@ import Testing
       }
     }
     try Goldens.expect(texts.joined(), is: "help.txt")
+  }
+
+  @Test func theHelpListsEveryCommandInAShortGroup() async throws {
+    let names = try await Self.commands().filter { $0.words.count == 1 }.map { $0.words[0] }
+    try await Executable.inFolder { tool in
+      let help = try await tool.run("--help").standardOutput
+      let groups = help.components(separatedBy: " SUBCOMMANDS:\n").dropFirst().map { group in
+        group.components(separatedBy: "\n\n")[0].split(separator: "\n")
+          .compactMap { $0.prefixMatch(of: /\s\s([a-z-]+)/).map { String($0.1) } }
+      }
+      #expect(groups.flatMap(\.self) == names)
+      #expect(groups.allSatisfy { $0.count <= 6 })
+    }
   }
 
   @Test func everyCommandHasExamplesWithItsOwnOptions() async throws {

@@ -52,7 +52,7 @@ import Testing
     try await inFolder { tool in
       let result = try await tool.runAlone("logs", "--state-dir", "s", "lxzk0[1-2]")
       #expect(result.status == .exited(5))
-      #expect(result.standardError.contains("lxzk01") && result.standardError.contains("lxzk02"))
+      #expect(result.standardError.hasPrefix("error: lxzk0[1-2]: cannot connect to ADDRESS:22\n"))
     }
   }
 

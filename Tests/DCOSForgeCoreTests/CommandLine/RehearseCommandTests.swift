@@ -16,4 +16,23 @@ import Testing
       #expect(dropped.standardError.contains("use a number from 1 to "))
     }
   }
+
+  @Test func aFailedUpgradeNamesTheMaster() async throws {
+    try await Executable.inFolder { tool in
+      let run = try await tool.run(
+        "rehearse", "--from", "1.11.0", "--fault", "upgrade-fails=lxzk02")
+      #expect(run.standardOutput.contains("\nupgrade-masters on lxzk02: "))
+    }
+  }
+
+  @Test func aFailureOfSeveralNodesIsToldOnceByTheBoardAndOnceAtTheEnd() async throws {
+    try await Executable.inFolder { tool in
+      let faults = (1...3).map { "--fault cloud-init-fails=lxb00\($0)" }.joined(separator: " ")
+      let script = "stty cols 100 rows 40; dcosforge rehearse --watch \(faults)"
+      let shown = try await tool.runNamed(in: "script -qec '\(script)' /dev/null").standardOutput
+      #expect(shown.ranges(of: "known fault: ").count == 2, "\(shown)")
+      #expect(shown.ranges(of: "] FAILED: same as on lxb00").count == 1)
+      #expect(shown.contains("reachable lxb00[1-3]: "))
+    }
+  }
 }

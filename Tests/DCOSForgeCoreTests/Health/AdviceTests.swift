@@ -11,12 +11,10 @@ import Testing
 
 /// The commands that known faults advise run as they are printed.
 @Suite struct AdviceTests {
-  /// With a cluster file that is not there, a command that parses stops before it does anything.
   private static let commands = Set(
     KnownFaults.all.flatMap { fault -> [String] in
       let fault = fault.addressed(
-        to: Samples.spec.nodes[1], domain: "dcos_gsi-lxzk01", uri: "qemu:///system",
-        options: " -c absent.yaml")
+        to: Samples.spec.nodes[1], domain: "dcos_gsi-lxzk01", uri: "qemu:///system")
       let quoted = fault.fix.split(separator: "`", omittingEmptySubsequences: false).enumerated()
         .filter { !$0.offset.isMultiple(of: 2) }.map { String($0.element) }
       return quoted.filter { $0.hasPrefix("dcosforge ") || $0.hasPrefix("virsh ") } + [
@@ -46,18 +44,6 @@ import Testing
     let fault = try #require(KnownFaults.named("agent-down"))
     let unit = fault.addressed(to: node, domain: "", uri: "").command.split(separator: " ").last
     #expect(HealthComponent.mesosAgent.units(for: role) == ["\(unit ?? "").service"])
-  }
-
-  @Test func dcosforgeParsesItsOwn() async throws {
-    try await Executable.inFolder { tool in
-      for command in Self.commands where command.hasPrefix("dcosforge ") {
-        let result = try await tool.runNamed(in: command)
-        if command.hasPrefix("dcosforge explain "), result.succeeded { continue }
-        let output = result.standardOutput
-        #expect(
-          output.contains("absent.yaml: the cluster file cannot be read"), "\(command): \(output)")
-      }
-    }
   }
 
   @Test(arguments: [

@@ -102,7 +102,7 @@ import Testing
     let report = RunReport(plan: plan, records: [record], elapsed: .seconds(1))
     let text = PlainText(nodes: Samples.spec.nodes.map(\.name))
     return HostileNumberTests.clean(
-      [error.description] + error.detailLines + events.flatMap(text.lines)
+      [error.description] + error.detailLines + events.flatMap { text.lines($0) }
         + PlanText(Samples.spec, plan).lines + RunSummary(Samples.spec, report).lines)
       + events.map { EventRecord($0).json.escaped } + boardLines(plan, events)
   }

@@ -102,7 +102,7 @@ import Testing
   /// What a step says stands in the log once a minute; nothing else is left out.
   @Test func aLogGetsNoFloodOfWords() throws {
     let id = StepID(.installMaster, Samples.name("lxzk01"))
-    var filter = PlainFilter()
+    var filter = PlainFilter(Samples.spec)
     func shows(_ second: Int, _ kind: Event.Kind) -> Bool {
       filter.shows(Event(elapsed: .seconds(second), wallMilliseconds: 0, kind: kind))
     }

@@ -7,7 +7,6 @@ enum UnusedRule {
     "intValue": "Codable", "checkIsolated": "the concurrency runtime",
     "unownedExecutor": "the concurrency runtime", "validate": "ArgumentParser",
     "defaultCompletionKind": "ArgumentParser", "defaultValueDescription": "ArgumentParser",
-    "DCOSForge": "the process, as its entry",
     "color": "ArgumentParser, which accepts the flag", "noColor": "Console, before parsing",
     "obsoleteVerbose": obsolete, "obsoleteLock": obsolete, "obsoleteOutput": obsolete,
     "obsoleteState": obsolete, "lockTimeout": obsolete,

@@ -90,7 +90,7 @@ struct CpCommand: AsyncParsableCommand {
         advice: "prefix a local path that contains a colon with ./")
     }
     line.clear()
-    try report(nodes, results)
+    try report(nodes, results, in: session.spec)
   }
 
   private func chosen(_ set: String, of spec: ClusterSpec) throws(ForgeError) -> [NodeSpec] {
@@ -98,18 +98,20 @@ struct CpCommand: AsyncParsableCommand {
   }
 
   private func report(
-    _ nodes: [NodeSpec], _ results: [Result<Copy.Copied, ForgeError>]
+    _ nodes: [NodeSpec], _ results: [Result<Copy.Copied, ForgeError>], in spec: ClusterSpec
   ) throws {
     if session.output == .json {
       Console.standard.printData(try CopyRecord(nodes, results).prettyJSON())
     } else {
+      var errors: [ForgeError] = []
       for (node, result) in zip(nodes, results) {
         switch result {
         case .success(let copied) where copied.remark.isEmpty: continue
         case .success(let copied): Console.standard.printNote("\(node.name): \(copied.remark)")
-        case .failure(let error): Console.standard.printError(error)
+        case .failure(let error): errors.append(error)
         }
       }
+      Console.standard.printErrors(errors, in: spec)
       if verbose {
         for (node, result) in zip(nodes, results) {
           guard case .success(let copied) = result else { continue }

@@ -87,7 +87,7 @@ struct ExecCommand: AsyncParsableCommand {
         await Console.standard.print(line)
       }
     }
-    if !isJSON { report(nodes, results) }
+    if !isJSON { report(nodes, results, in: session.spec) }
     let worst = Execute.exitStatus(of: results)
     if worst != .success { throw ExitCode(worst.rawValue) }
   }
@@ -110,8 +110,9 @@ struct ExecCommand: AsyncParsableCommand {
 
   /// Prints where it did not succeed.
   private func report(
-    _ nodes: [NodeSpec], _ results: [Result<CommandResult.Status, ForgeError>]
+    _ nodes: [NodeSpec], _ results: [Result<CommandResult.Status, ForgeError>], in spec: ClusterSpec
   ) {
+    var errors: [ForgeError] = []
     for (node, result) in zip(nodes, results) {
       switch result {
       case .success(.exited(0)): continue
@@ -119,8 +120,9 @@ struct ExecCommand: AsyncParsableCommand {
         Console.standard.printNote("\(node.name): exit status \(status)")
       case .success(.signalled(let name)):
         Console.standard.printNote("\(node.name): killed by signal \(name)")
-      case .failure(let error): Console.standard.printError(error)
+      case .failure(let error): errors.append(error)
       }
     }
+    Console.standard.printErrors(errors, in: spec)
   }
 }

@@ -5,6 +5,7 @@ import ForgeModel
 import ForgeNodeProtocol
 import ForgeSSH
 import ForgeState
+import ForgeSupport
 import FoundationEssentials
 
 /// Opens a shell on a node.
@@ -50,6 +51,7 @@ struct SSHCommand: AsyncParsableCommand {
   var command: [String] = []
 
   func validate() throws {
+    GivenOptions.parsed.withLock { $0.config = clusterFile }
     if !config, node == nil, selection.isEmpty {
       throw ValidationError("Specify a node, or use --config.")
     }
@@ -71,11 +73,9 @@ struct SSHCommand: AsyncParsableCommand {
     let named = node.map { [$0] } ?? []
     let nodes =
       isWhole ? session.spec.nodes : try selection.nodes(named: named, of: session.spec)
-    for node in nodes {
-      guard let fault = session.keys.faults[node.name] else { continue }
-      guard config else { throw fault }
-      Console.standard.printError(fault)
-    }
+    let faults = nodes.compactMap { session.keys.faults[$0.name] }
+    if !config, let fault = faults.first { throw fault }
+    Console.standard.printErrors(faults, in: session.spec)
     let client = try SSHClientConfig(
       session.spec, userKeyPath: Self.absolute(session.folder.userKeyPath),
       knownHostsPath: Self.absolute(session.folder.knownHostsPath))

@@ -20,7 +20,7 @@ struct ImportCommand: AsyncParsableCommand {
       must be root or have passwordless sudo. Nothing is changed on any node, and neither a \
       hypervisor nor a bootstrap node is needed. An unreachable agent is listed and stays in the \
       file. Over the files of an earlier import, it shows what has changed in the cluster; \
-      --force applies that and keeps your own edits. See docs/importing.md.
+      --force applies that and keeps your own edits. See the importing guide (`man dcosforge`).
 
       Examples:
         dcosforge import centos@master1.example.com
@@ -72,6 +72,7 @@ struct ImportCommand: AsyncParsableCommand {
 
   mutating func validate() throws {
     config = config.asPath
+    if config != ClusterFileReader.usualName { GivenOptions.parsed.withLock { $0.config = config } }
     let login = login
     guard login.user.map(OperatorLogin.isUser) ?? true, OperatorLogin.isDestination(login.host),
       !login.host.contains(",")
@@ -112,27 +113,23 @@ struct ImportCommand: AsyncParsableCommand {
     } else {
       Console.standard.printResult(text.lines.joined(separator: "\n"))
     }
-    let option =
-      config == ClusterFileReader.usualName ? "" : " -c \(try ShellCommand.quoted(config))"
     let next = cluster.active.record.inputs.isEmpty ? "status" : "adopt"
     Console.standard.printNote(
       (text.warnings.map { "warning: \($0)" } + [
         changed.isEmpty ? "No file has changed." : "Wrote \(changed.joined(separator: ", ")).",
         "\(paths[0]) holds the configuration's secrets and has mode 0600.",
-      ] + Self.recoveryNote(cluster, spec, option: option) + [
-        "Nothing was changed on the nodes. Next: dcosforge \(next)\(option)"
+      ] + Self.recoveryNote(cluster, spec) + [
+        "Nothing was changed on the nodes. Next: dcosforge \(next)"
       ]).joined(separator: "\n"))
   }
 
-  private static func recoveryNote(
-    _ cluster: ImportedCluster, _ spec: ClusterSpec, option: String
-  ) -> [String] {
+  private static func recoveryNote(_ cluster: ImportedCluster, _ spec: ClusterSpec) -> [String] {
     guard !cluster.isServed, spec.unsupported == nil, spec.bootstrap == nil,
       !FileManager.default.fileExists(atPath: spec.dcos.installer.location)
     else { return [] }
     return [
       "The bootstrap node no longer serves this installation, so new nodes and changes need "
-        + "dcos_generate_config.sh. If it is lost: dcosforge recover-installer\(option)"
+        + "dcos_generate_config.sh. If it is lost: dcosforge recover-installer"
     ]
   }
 
@@ -166,7 +163,7 @@ struct ImportCommand: AsyncParsableCommand {
       update.changes.isEmpty
       ? ["The files have all that is in the cluster."]
       : ["Changed in the cluster:"] + update.changes.map { "  \($0)" }
-    Console.standard.printNote((lines + kept).joined(separator: "\n"))
+    Console.standard.printNote(TerminalText((lines + kept).joined(separator: "\n")))
     guard force else {
       throw ForgeError(
         .refused, "already exists; nothing was written", on: config,

@@ -3,8 +3,8 @@ import ForgeConfiguration
 import ForgeDCOS
 import ForgeGenconf
 import ForgeModel
-import ForgeNodeProtocol
 import ForgeState
+import ForgeSupport
 import FoundationEssentials
 import Glibc
 import SystemPackage
@@ -71,7 +71,10 @@ struct InitCommand: ParsableCommand {
 
   @OptionGroup var color: ColorOptions
 
-  mutating func validate() { config = config.asPath }
+  mutating func validate() {
+    config = config.asPath
+    if config != ClusterFileReader.usualName { GivenOptions.parsed.withLock { $0.config = config } }
+  }
 
   func run() throws {
     if let from { return try writeCopy(of: from) }
@@ -103,15 +106,13 @@ struct InitCommand: ParsableCommand {
       throw ForgeError(
         .refused, "file already exists", on: config, advice: "use --force to replace it")
     }
-    try printNext(after: written, for: wroteFile ? reading.cluster : nil)
+    printNext(after: written, for: wroteFile ? reading.cluster : nil)
   }
 
   /// `cluster` is nil when its file was there already.
-  func printNext(after written: [String], for cluster: ClusterSpec?) throws {
-    let option =
-      config == ClusterFileReader.usualName ? "" : " -c \(try ShellCommand.quoted(config))"
+  func printNext(after written: [String], for cluster: ClusterSpec?) {
     Console.standard.printNote(
-      "wrote \(written.joined(separator: ", ")); next: dcosforge validate\(option)")
+      "wrote \(written.joined(separator: ", ")); next: dcosforge validate")
     if let url = cluster?.dcos.installer.fallbackURL {
       Console.standard.printNote(
         "Put your copy of dcos_generate_config.sh next to \(config). Without one, up tries\n"

@@ -54,7 +54,8 @@ struct ValidateCommand: ParsableCommand {
   @Option(
     help: ArgumentHelp(
       "The DC/OS version currently installed on the nodes.",
-      discussion: "Also checks the upgrade from that version. See docs/upgrading.md.",
+      discussion:
+        "Also checks the upgrade from that version. See the upgrading guide (`man dcosforge`).",
       valueName: "x.y.z"))
   var from: Release?
 

@@ -27,11 +27,10 @@ struct DiagnoseCommand: AsyncParsableCommand {
 
   func run() async throws {
     let session = try self.session.open()
-    var diagnose = Diagnose(
+    let diagnose = Diagnose(
       try selection.narrowed(session.spec), keys: session.keys, context: try session.context(),
       deadline: reading.nodeTimeout?.duration, redaction: session.redaction
     )
-    diagnose.options = self.session.place.arguments
     var diagnosis = await diagnose.run()
     let status = try session.status(of: selection, reading)
     diagnosis.health = await status.addingDrift(to: diagnosis.health)

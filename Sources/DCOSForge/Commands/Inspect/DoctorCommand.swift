@@ -1,6 +1,7 @@
 import ArgumentParser
 import DCOSForgeCore
 import ForgeEngine
+import ForgeEvents
 import ForgeHealth
 import ForgeLibvirt
 import ForgeModel
@@ -37,7 +38,12 @@ struct DoctorCommand: AsyncParsableCommand {
       hypervisors: Hypervisors(
         spec.hypervisors.map { ($0.name, LibvirtHypervisor(uri: $0.uri)) }),
       clock: SystemClock(), workstation: await Workstation.currentWithClock())
-    let checks = await doctor.examine()
+    let checks = await doctor.examine().map { check in
+      var check = check
+      (check.evidence, check.fix) = (check.evidence.advised, check.fix.advised)
+      check.commands = check.commands.map(\.advised)
+      return check
+    }
     let text = DoctorText(cluster: spec.name, checks)
     switch session.output {
     case .json:

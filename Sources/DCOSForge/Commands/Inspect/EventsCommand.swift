@@ -35,7 +35,7 @@ struct EventsCommand: AsyncParsableCommand {
     let history = try opened.folder.history(with: &reader)
     var printer = Printer(
       text: PlainText(nodes: opened.spec.nodes.map(\.name)),
-      filter: verbosity.verbose ? nil : PlainFilter(), output: session.output)
+      filter: verbosity.verbose ? nil : PlainFilter(opened.spec), output: session.output)
     let isLast = (chosen.run ?? history.runs.count) == history.runs.count
     let goesOn = follow && isLast && history.isHeld
     var last = history.runs.last?.events.last
@@ -82,7 +82,10 @@ private struct Printer {
     let lines =
       switch output {
       case .json: events.map { EventRecord($0).json }
-      case .text: events.filter { filter?.shows($0) ?? true }.flatMap(text.lines)
+      case .text:
+        events.flatMap { event in
+          filter?.shows(event) ?? true ? text.lines(event, sameAs: filter?.firstToTell(event)) : []
+        }
       }
     guard !lines.isEmpty else { return }
     let joined = lines.joined(separator: "\n")

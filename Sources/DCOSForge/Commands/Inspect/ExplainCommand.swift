@@ -39,7 +39,8 @@ struct ExplainCommand: ParsableCommand {
       throw ForgeError(
         .configuration, "not a known fault or a parameter of DC/OS 1.11 to 2.2", on: name,
         advice: near.map { "did you mean \($0)?" }
-          ?? "docs/reference/parameters.md lists the parameters, `dcosforge explain` the faults")
+          ?? "`dcosforge explain` lists the faults; see also the parameters guide (`man dcosforge`)"
+      )
     }
   }
 

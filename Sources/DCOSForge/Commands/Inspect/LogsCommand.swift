@@ -96,7 +96,7 @@ struct LogsCommand: AsyncParsableCommand {
     let report = try await logs.read(query, on: nodes)
     await printer.show(report.entries)
     for note in report.notes { Console.standard.printNote(note) }
-    for failure in report.failures { Console.standard.printError(failure) }
+    Console.standard.printErrors(report.failures, in: session.spec)
     if let failure = report.failures.first { throw ExitCode(failure.exitStatus.rawValue) }
   }
 

@@ -52,7 +52,7 @@ struct WaitCommand: AsyncParsableCommand {
       session.spec, keys: session.keys, context: try session.context(),
       deadline: reading.nodeTimeout?.duration)
     let health = try await wait.until(goal, of: nodes, within: timeout.duration) {
-      Console.standard.printNote("waiting: \($0)")
+      Console.standard.printNote(TerminalText("waiting: \($0)"))
     }
     switch self.session.output {
     case .text:

@@ -20,7 +20,7 @@ struct BackupCommand: AsyncParsableCommand {
       Nothing stops or pauses. The archive also has Mesos's quotas, weights and maintenance \
       schedule, lists apps, pods and jobs, and is read back by the databases' own checksums. It \
       holds secrets and has mode 0600. The data of tasks on agents are not part of it. See \
-      docs/backup.md.
+      the backup guide (`man dcosforge`).
 
       Exit code 6: the backup failed, or it was written without a database that is down.
 

@@ -17,7 +17,7 @@ struct RehearseCommand: AsyncParsableCommand {
     discussion: """
       Shows what would happen and how long it would take. Connects to nothing, changes nothing, \
       and needs no image or installer. --seed and --seeds inject random faults, kills and a wipe, \
-      and check every invariant listed in docs/testing.md.
+      and check every invariant listed in the testing guide (`man dcosforge`).
       Exit codes: 1 an invariant was violated, or a run with random faults finished unhealthy; 3 \
       the first run finished before --kill-at.
       Examples:
@@ -139,7 +139,7 @@ struct RehearseCommand: AsyncParsableCommand {
   }
 
   /// The beginning of the command that repeats a simulation run.
-  private var head: String { "dcosforge rehearse" + (cluster.config.map { " -c \($0)" } ?? "") }
+  private var head: String { "dcosforge rehearse".advised }
 
   private func simulateMany(_ spec: ClusterSpec, _ range: ClosedRange<UInt64>) async throws {
     let head = head

@@ -64,7 +64,7 @@ struct RepairCommand: AsyncParsableCommand {
     let problems = try await Repair(wanted, context: session.context()).problems()
     switch self.session.output {
     case .text:
-      let text = ProblemText(cluster: session.spec.name, problems)
+      let text = ProblemText(session.spec, problems)
       Console.standard.printResult(text.lines.joined(separator: "\n"))
     case .json:
       let record = ProblemsRecord(cluster: session.spec.name, problems ?? [])

@@ -65,7 +65,7 @@ struct SnapshotOptions: ParsableArguments {
       let wait = Wait(session.spec, keys: session.keys, context: context)
       return try await withInterrupts {
         try await wait.until(.healthy, within: limit) {
-          Console.standard.printNote("waiting: \($0)")
+          Console.standard.printNote(TerminalText("waiting: \($0)"))
         }
       }
     }

@@ -15,8 +15,9 @@ struct UpCommand: AsyncParsableCommand {
       running steps finish; the second one stops at once. Either way, the next up resumes.
 
       On a running cluster, up applies a changed DC/OS version or configuration as a rolling \
-      upgrade, one master at a time: see docs/upgrading.md. It applies changed VM sizes as a \
-      rolling restart, which kills the tasks on the restarted agents; plan lists them.
+      upgrade, one master at a time: see the upgrading guide (`man dcosforge`). It applies \
+      changed VM sizes as a rolling restart, which kills the tasks on the restarted agents; plan \
+      lists them.
 
       up prints such losses first, and at a terminal asks. It erases no disk: an agent that is \
       missing from the cluster file is retired, and its disks are kept.

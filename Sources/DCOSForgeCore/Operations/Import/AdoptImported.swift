@@ -151,7 +151,7 @@ package struct AdoptImported: Sendable {
       throw refusal(
         node, Self.drifted,
         missing.map(\.description).joined(separator: "\n"),
-        "to keep it, \(spec.driftAdvice); `dcosforge plan\(spec.fileOption)` shows the way to "
+        "to keep it, \(spec.driftAdvice); `dcosforge plan` shows the way to "
           + "undo it")
     }
     // Releases up to f3c29dd recorded JSON in clear text, secrets included.

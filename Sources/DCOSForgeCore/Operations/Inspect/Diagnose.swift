@@ -29,9 +29,6 @@ package struct Diagnose: Sendable {
   private var reader: HealthReader
   private let redaction: Redaction
 
-  /// The options that select the cluster, for the commands that are advised; each after a blank.
-  package var options = ""
-
   /// How long reading the journal may take.
   private static let journalTimeout = Duration.seconds(20)
   /// The newest lines of a journal that are looked through.
@@ -72,9 +69,11 @@ package struct Diagnose: Sendable {
       name = identity.domain(of: node.name, among: domains)?.record.hypervisor ?? name
     }
     let uri = (spec.hypervisors.first { $0.name == name } ?? spec.hypervisors.first)?.uri ?? "URI"
-    return fault.addressed(
+    var fault = fault.addressed(
       to: node, domain: identity.domainName(node.name),
-      uri: (try? ShellCommand.quoted(redaction.text(uri))) ?? "URI", options: options)
+      uri: (try? ShellCommand.quoted(redaction.text(uri))) ?? "URI")
+    (fault.fix, fault.command) = (fault.fix.advised, fault.command.advised)
+    return fault
   }
 
   private func explain(

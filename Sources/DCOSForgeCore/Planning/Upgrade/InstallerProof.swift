@@ -61,7 +61,7 @@ extension Blueprint {
     return ForgeError(
       .refused, "the recovered installer has not run yet", on: "dcos.installer",
       observed: "after this wipe no node is left to verify it against, or to recover it from",
-      advice: "run `dcosforge up\(wanted.spec.fileOption)` first, which verifies it; or use --force"
+      advice: "run `dcosforge up` first, which verifies it; or use --force"
     )
   }
 }

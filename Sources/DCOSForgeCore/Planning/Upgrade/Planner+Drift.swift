@@ -48,7 +48,7 @@ extension Planner {
       observed: drift.flatMap { drift in drift.changes.map { "\($0) on \(drift.nodes.brief)" } }
         .joined(separator: "\n"),
       advice: "to keep the change, \(spec.driftAdvice); to undo it, run "
-        + "`dcosforge up --accept-risk\(spec.fileOption)`"
+        + "`dcosforge up --accept-risk`"
     )
   }
 
@@ -64,7 +64,7 @@ extension Planner {
     if spec.imported != nil, missing.isEmpty, !observed.drifts.isEmpty {
       warnings.append(
         "\(observed.drifts.count.of("node")) changed outside dcosforge and match the files; "
-          + "`dcosforge adopt\(spec.fileOption)` updates their records")
+          + "`dcosforge adopt` updates their records")
     }
     let agents = unlistedAgents
     if !agents.isEmpty {
@@ -80,8 +80,8 @@ extension ClusterSpec {
     guard imported != nil, let login = nodes(.master).first?.existing?.login else {
       return "put it into the cluster file and genconf/"
     }
-    return "run `dcosforge import \(login.host) --force\(fileOption)`, which reads the masters, "
-      + "or edit the files; then `dcosforge adopt\(fileOption)`"
+    return "run `dcosforge import \(login.host) --force`, which reads the masters, "
+      + "or edit the files; then `dcosforge adopt`"
   }
 
   /// Why no upgrade begins while Mesos has these agents; nil without any.
@@ -91,7 +91,7 @@ extension ClusterSpec {
       .refused, "Mesos has agents that the cluster file lacks; upgrade not started", on: name,
       observed: agents.brief,
       advice: (imported == nil ? "add them as existing machines" : driftAdvice)
-        + "; or leave them as they are: `dcosforge up --accept-risk\(fileOption)`",
+        + "; or leave them as they are: `dcosforge up --accept-risk`",
       disposition: .final)
   }
 }

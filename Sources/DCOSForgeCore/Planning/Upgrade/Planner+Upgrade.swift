@@ -60,13 +60,14 @@ extension Planner {
     if let later = upgrade.releases.max(), later > spec.dcos.version {
       return
         "set \(later) in the cluster file again and run `dcosforge up`; rolling back to "
-        + "\(spec.dcos.version) requires a snapshot, or a rebuild and the backup: docs/upgrading.md"
+        + "\(spec.dcos.version) requires a snapshot, or a rebuild and the backup; "
+        + "see the upgrading guide (`man dcosforge`)"
     }
     guard spec.imported == nil else { return "revert the change" }
     return "revert the change, or rebuild the cluster, which erases all data: "
       + (spec.existingNodes.isEmpty
         ? "dcosforge wipe --all --rejoin"
-        : "dcosforge destroy, reimage the existing machines, then adopt and up")
+        : "dcosforge destroy, reimage the existing machines, then dcosforge adopt and dcosforge up")
   }
 
   /// Why nodes that run cannot get what the file says.

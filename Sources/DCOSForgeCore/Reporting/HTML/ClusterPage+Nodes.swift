@@ -1,5 +1,6 @@
 import DCOSForgeCore
 import ForgeDCOS
+import ForgeEvents
 import ForgeHealth
 import ForgeModel
 import ForgeNodeProtocol
@@ -21,7 +22,7 @@ extension ClusterPage {
   private var rest: [HTML] {
     let count = diagnosis.health.nodes.count - shown.count
     guard count > 0 else { return [] }
-    let words = "\(count.of("more node")) not shown; see dcosforge status"
+    let words = "\(count.of("more node")) not shown; see dcosforge status".advised
     return [HTML.tag("p", ["class": "quiet"], [text(words)])]
   }
 

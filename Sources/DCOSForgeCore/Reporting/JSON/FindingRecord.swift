@@ -1,3 +1,4 @@
+import ForgeEvents
 package import ForgeGenconf
 package import ForgeModel
 package import ForgeSupport
@@ -50,7 +51,7 @@ package struct FindingRecord: Encodable, Sendable {
     self.line = place?.line ?? 0
     self.column = place?.column ?? 0
     self.message = message
-    self.fix = fix
+    self.fix = fix.advised
     self.source = source
   }
 }

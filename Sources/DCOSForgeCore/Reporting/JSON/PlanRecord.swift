@@ -99,7 +99,7 @@ package struct PlanRecord: Codable, Sendable {
     }
     kept = plan.keptDisks.map(KeptDisksRecord.Disk.init)
     refusals = plan.refusals.map(EventRecord.Failure.init)
-    warnings = plan.warnings
+    warnings = plan.warnings.map(\.advised)
     if let placed = plan.placement, spec.hypervisors.count > 1 {
       placement = Dictionary(
         uniqueKeysWithValues: spec.nodes.map { ($0.name.description, placed[$0.name]) })

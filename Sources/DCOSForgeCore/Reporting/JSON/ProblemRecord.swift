@@ -1,3 +1,4 @@
+import ForgeEvents
 import ForgeModel
 package import ForgePlanning
 
@@ -26,7 +27,7 @@ package struct ProblemsRecord: Codable, Sendable {
     self.problems = problems.map {
       Problem(
         problem: $0.kind.rawValue, node: $0.node?.description, seen: $0.seen,
-        resolution: $0.resolution.rawValue, advice: $0.advice)
+        resolution: $0.resolution.rawValue, advice: $0.advice.advised)
     }
   }
 }

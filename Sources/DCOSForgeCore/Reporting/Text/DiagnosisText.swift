@@ -1,5 +1,6 @@
 package import DCOSForgeCore
 import ForgeDCOS
+import ForgeEvents
 package import ForgeHealth
 package import ForgeModel
 import ForgeNodeProtocol
@@ -37,12 +38,20 @@ package struct DiagnosisText: Sendable {
       let waiting = bad.filter { $0.1.waitsOn != nil }
       let own = bad.filter { $0.1.waitsOn == nil }
       let state = own.map(\.1.state).max() ?? (waiting.isEmpty ? .ok : nil)
-      var words = own.prefix(3).map { "\($0.0): \($0.1.evidence)" }
-      if own.count > 3 { words.append("and \(own.count - 3) more") }
-      let causes = Dictionary(grouping: waiting) { $0.1.waitsOn }
-      words += causes.compactMap { cause, parts in
-        cause.map { "\(parts.map(\.0.description).joined(separator: ", ")): blocked by \($0)" }
-      }.sorted()
+      let seen = spec.folded(own.map { ($0.0, $0.1.words) })
+      var words = seen.prefix(3).map { "\($0.nodes.nodeSet): \($0.text)" }
+      if seen.count > 3 {
+        words.append("and \(seen.dropFirst(3).flatMap(\.nodes).count) more")
+      }
+      let causes = waiting.compactMap { node, part in part.waitsOn.map { (node: node, on: $0) } }
+      let shared = Set(causes.filter { $0.on.node != $0.node }.map(\.on))
+      words += causes.gathered { shared.contains($0.on) ? "\($0.on)" : $0.on.component.rawValue }
+        .map { same in
+          let cause = same[0].on
+          let isOne = same.allSatisfy { $0.on == cause }
+          return "\(same.map(\.node).nodeSet): blocked by "
+            + (isOne ? "\(cause)" : "\(cause.component.rawValue) on each")
+        }.sorted()
       table.add([
         "  \(component.rawValue)", state?.rawValue ?? "waiting",
         words.isEmpty ? "\(parts.count) of \(parts.count)" : words.joined(separator: "\n"),
@@ -83,7 +92,7 @@ package struct DiagnosisText: Sendable {
     return command.isEmpty || !isMade && needsMachine
       ? (LogSource.names.contains(cause.component.rawValue)
         ? "dcosforge logs \(cause.node) --component \(cause.component.rawValue)"
-        : "dcosforge doctor")
+        : "dcosforge doctor").advised
       : command
   }
 }

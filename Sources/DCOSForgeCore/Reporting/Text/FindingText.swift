@@ -1,3 +1,4 @@
+import ForgeEvents
 package import ForgeModel
 package import ForgeSupport
 
@@ -25,7 +26,7 @@ package struct FindingText: Sendable {
     let head =
       style.paint(place, "1") + style.paint("\(finding.severity.rawValue):", "1;\(colour)")
       + TerminalText(" \(finding.message) [\(finding.id)]")
-    let hint = finding.hint.isEmpty ? [] : [TerminalText("  hint: \(finding.hint)")]
+    let hint = finding.hint.isEmpty ? [] : [TerminalText("  hint: \(finding.hint.advised)")]
     return [head] + quote(finding, colour) + hint
   }
 

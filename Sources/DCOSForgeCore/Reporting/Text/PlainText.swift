@@ -14,7 +14,9 @@ package struct PlainText: Sendable {
   }
 
   /// The lines of an event; none for those that only a live view needs.
-  package func lines(_ event: Event) -> [String] {
+  ///
+  /// With `sameAs`, its error is not told again: the lines of that node have it.
+  package func lines(_ event: Event, sameAs: NodeName? = nil) -> [String] {
     let head =
       "[" + String(repeating: " ", count: max(0, 6 - event.elapsed.brief.count))
       + event.elapsed.brief + "] "
@@ -27,9 +29,11 @@ package struct PlainText: Sendable {
     case .stepProgress(let id, let detail, _):
       return [head + label(id) + "… " + detail]
     case .stepRetrying(let id, let error, let delay):
-      return [head + label(id) + "retrying in \(delay.brief): \(error)"]
+      let reason = sameAs.map { $0 == id.node ? "same as before" : "same as on \($0)" }
+      return [head + label(id) + "retrying in \(delay.brief): \(reason ?? error.description)"]
     case .stepFinished(let id, let outcome):
-      return outcomeLines(outcome).enumerated().map { index, line in
+      if let sameAs { return [head + label(id) + "FAILED: same as on \(sameAs)"] }
+      return outcomeLines(outcome, of: id).enumerated().map { index, line in
         head + label(id) + (index == 0 ? "" : "    ") + line
       }
     case .gateOpened(let id, let evidence):
@@ -51,10 +55,13 @@ package struct PlainText: Sendable {
     return node.padded(to: nodeWidth) + "  " + id.kind.rawValue.padded(to: 15) + " "
   }
 
-  private func outcomeLines(_ outcome: StepOutcome) -> [String] {
+  private func outcomeLines(_ outcome: StepOutcome, of id: StepID) -> [String] {
     switch outcome {
+    case .changed(let detail) where id.kind == .adopt: ["done: " + detail.advised]
     case .changed(let detail): ["done: " + (detail.isEmpty ? "changed" : detail)]
     case .unchanged(let detail): ["ok" + (detail.isEmpty ? "" : ": " + detail)]
+    case .failed(let error) where id.node == nil && !error.subject.isEmpty:
+      ["FAILED: \(error.subject): \(error.summary)"] + error.detailLines
     case .failed(let error): ["FAILED: " + error.summary] + error.detailLines
     case .skipped(let because, _): ["skipped because of " + because.description]
     case .stopped: ["stopped"]
@@ -63,25 +70,65 @@ package struct PlainText: Sendable {
 }
 
 /// Chooses the events that are worth a line where nobody asked for all: of what a step says while
-/// it works, the last thing once a minute.
+/// it works, the last thing once a minute; and of an error that nodes share, the first.
 package struct PlainFilter: Sendable {
   private static let pause = Duration.seconds(60)
+  private let spec: ClusterSpec
   /// When each running step was last shown.
   private var shown: [StepID: Duration] = [:]
+  /// The node whose lines told each error of this run.
+  private var told: [[String]: NodeName] = [:]
+  /// The failures that were not told again.
+  private var repeats: [(node: NodeName, first: StepID)] = []
 
-  package init() {}
+  package init(_ spec: ClusterSpec) { self.spec = spec }
 
   /// Whether the event gets its line; takes every event, in order.
   package mutating func shows(_ event: Event) -> Bool {
     switch event.kind {
+    case .runStarted: (told, repeats) = ([:], [])
     case .stepStarted(let id, _, _, _): shown[id] = event.elapsed
     case .stepFinished(let id, _): shown[id] = nil
     case .stepProgress(let id, _, _):
       guard event.elapsed - (shown[id] ?? .zero) >= Self.pause else { return false }
       shown[id] = event.elapsed
-    case .runStarted, .stepRetrying, .gateOpened, .interrupted, .runFinished: break
+    case .stepRetrying, .gateOpened, .interrupted, .runFinished: break
     }
     return true
+  }
+
+  /// The node on which the event's error was told already; takes every event, in order.
+  package mutating func firstToTell(_ event: Event) -> NodeName? {
+    switch event.kind {
+    case .stepRetrying(let id, let error, _): return firstToTell(error, in: id, as: "retry")
+    case .stepFinished(let id, .failed(let error)):
+      guard let node = id.node, let first = firstToTell(error, in: id, as: "failure") else {
+        return nil
+      }
+      repeats.append((node, StepID(id.kind, first)))
+      return first
+    default: return nil
+    }
+  }
+
+  private mutating func firstToTell(_ error: ForgeError, in id: StepID, as form: String)
+    -> NodeName?
+  {
+    guard let node = id.node else { return nil }
+    let key =
+      [form, id.kind.rawValue, spec.generalized(error.observed, of: node)]
+      + error.likeness(on: node, in: spec)
+    if let first = told[key] { return first }
+    told[key] = node
+    return nil
+  }
+
+  /// A line for each failure that more nodes had than the one on which it was told.
+  package var repeatLines: [String] {
+    repeats.gathered(by: \.first).map { same in
+      "\(same[0].first.kind.rawValue) \(same.map(\.node).nodeSet) FAILED: same as on "
+        + "\(same[0].first.node?.description ?? "")"
+    }
   }
 }
 
@@ -93,7 +140,7 @@ extension ForgeError {
 
   /// What to do, and the known fault.
   var adviceLines: [String] {
-    (advice.isEmpty ? [] : ["→ " + advice])
+    (advice.isEmpty ? [] : ["→ " + advice.advised])
       + (KnownFaults.of(self).map { ["known fault: dcosforge explain \($0.id)"] } ?? [])
   }
 }

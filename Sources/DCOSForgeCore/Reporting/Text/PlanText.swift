@@ -22,6 +22,7 @@ package struct PlanText: Sendable {
       lines += group(
         "hypervisor \(name)", steps[nil, default: []].filter { $0.id.hypervisor == name })
     }
+    let unseen = unseenReasons
     for node in spec.nodes {
       let hypervisor = plan.placement?[node.name] ?? ""
       let place =
@@ -30,7 +31,7 @@ package struct PlanText: Sendable {
         "\(node.name)  \(node.role.rawValue)  \(node.address)"
         + (place.isEmpty ? "" : "  \(place)")
         + (plan.placement?.reasons[node.name].map { " (\($0))" } ?? "")
-      if let seen = plan.unseen[node.name] {
+      if let seen = unseen[node.name] {
         lines += [title, "  ? " + "unreachable".padded(to: 14) + "  " + seen, ""]
       } else {
         lines += group(title, steps[node.name, default: []])
@@ -44,8 +45,10 @@ package struct PlanText: Sendable {
     if case let losses = LossText(plan.losses).planned, !losses.isEmpty, plan.refusals.isEmpty {
       lines += losses + [""]
     }
-    if let kept = plan.keptDisks.summary { lines.append("\(kept); `dcosforge disks` lists them.") }
-    lines += plan.warnings.map { "warning: \($0)" }
+    if let kept = plan.keptDisks.summary {
+      lines.append("\(kept); `dcosforge disks` lists them.".advised)
+    }
+    lines += plan.warnings.map { "warning: \($0.advised)" }
     if let survival = plan.placement?.survival(of: spec) {
       lines.append(survival)
     } else if spec.existingNodes.isEmpty, plan.steps.contains(where: { $0.id.kind == .pool }) {
@@ -57,18 +60,31 @@ package struct PlanText: Sendable {
 
   /// What stands in the way, each with its advice.
   package var refusalLines: [String] {
-    plan.refusals.flatMap { refusal in
-      var lines = "refused: \(refusal)".split(whereSeparator: \.isNewline).map(String.init)
+    SharedFailure.all(plan.refusals, in: spec).flatMap { refusal -> [String] in
+      var lines = "refused: \(refusal.first)".split(whereSeparator: \.isNewline).map(String.init)
+      if refusal.nodes.count > 1 {
+        lines = ["refused: \(refusal.headline)"] + refusal.observedLines()
+      }
       lines = lines.prefix(1) + lines.dropFirst().map { "    \($0)" }
       return lines + refusal.adviceLines.map { "  " + $0 }
     }
+  }
+
+  /// Why each unreachable node is; a reason that several share stands at the first.
+  private var unseenReasons: [NodeName: String] {
+    var reasons = plan.unseen
+    let seen = spec.nodes.compactMap { node in plan.unseen[node.name].map { (node.name, $0) } }
+    for (nodes, _) in spec.folded(seen) {
+      for node in nodes.dropFirst() { reasons[node] = "same as on \(nodes[0])" }
+    }
+    return reasons
   }
 
   /// One line: how much there is to do.
   package var summary: String {
     guard plan.refusals.isEmpty else {
       let way = plan.reimages.isEmpty ? "will not run" : "offers to reimage"
-      return "Refused: \(plan.refusals.count.of("problem")) to fix; dcosforge up \(way)."
+      return "Refused: \(plan.refusals.count.of("problem")) to fix; up \(way)."
     }
     let unseen = plan.unseen.keys.sorted().map(\.description).joined(separator: ", ")
     let steps = plan.steps.filter { $0.id.node.flatMap { plan.unseen[$0] } == nil }

@@ -114,15 +114,17 @@ package struct RehearsalText: Sendable {
   }
 
   private func failures(of commandRun: SimulationRun.CommandRun) -> [String] {
-    if case .threw(let error) = commandRun.ending { return Self.explain(error, commandRun.command) }
-    return (commandRun.report?.records ?? []).flatMap { record in
-      record.failure.map { Self.explain($0, record.step.id.description) } ?? []
+    if case .threw(let error) = commandRun.ending {
+      return SharedFailure.all([error], in: spec).flatMap { Self.explain($0, commandRun.command) }
+    }
+    return SharedFailure.all(commandRun.report?.records ?? [], in: spec).flatMap {
+      Self.explain($0, $0.step)
     }
   }
 
-  private static func explain(_ error: ForgeError, _ what: String) -> [String] {
-    let seen = error.observed.split(whereSeparator: \.isNewline).prefix(6).map(String.init)
-    return ["", "\(what): \(error.summary)"] + (seen + error.adviceLines).map { "  " + $0 }
+  private static func explain(_ failure: SharedFailure, _ what: String) -> [String] {
+    ["", "\(what)\(failure.place): \(failure.summary)"]
+      + (failure.observedLines(limit: 6) + failure.adviceLines).map { "  " + $0 }
   }
 
   // MARK: all runs

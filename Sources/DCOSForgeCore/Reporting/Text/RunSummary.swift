@@ -1,5 +1,6 @@
 import ForgeDCOS
 package import ForgeEngine
+import ForgeEvents
 package import ForgeModel
 import ForgePlanning
 import ForgeSupport
@@ -17,9 +18,12 @@ package struct RunSummary: Sendable {
 
   /// The lines of the whole summary.
   package var lines: [String] {
-    var lines = nodeTable + [""]
+    let failures = SharedFailure.all(
+      report.records.filter { $0.failure?.findings.isEmpty == true }, in: spec)
+    var lines = nodeTable(toldBelow: Set(failures.filter { $0.nodes.count > 1 }.flatMap(\.nodes)))
+    lines.append("")
     if case let gone = LossText(report.losses).gone, !gone.isEmpty { lines += gone + [""] }
-    lines += warningLines + failureLines
+    lines += warningLines + failureLines(failures) + findingLines
     if report.status == .success,
       let verdict = report.records.first(where: { $0.step.id.kind == .health })
     {
@@ -31,38 +35,47 @@ package struct RunSummary: Sendable {
     return lines + timeLines
   }
 
-  private var nodeTable: [String] {
+  private func nodeTable(toldBelow: Set<NodeName>) -> [String] {
     var table = Table(header: ["NODE", "ROLE", "ADDRESS", "RESULT"])
     let records = Dictionary(grouping: report.records, by: \.step.id.node)
     let verdict = report.records.first { $0.step.id.kind == .health }
     // One step exchanges all masters that were to fetch packages.
-    let exchange = report.records.filter { record in
-      if case .changed = record.outcome { record.step.id.kind == .upgradeMasters } else { false }
+    let exchange = records[nil, default: []].filter { $0.step.id.kind == .upgradeMasters }
+    let blamed = Dictionary(grouping: records[nil, default: []]) {
+      $0.failure.flatMap(spec.node(blamedBy:))
     }
     for node in spec.nodes where !report.plan.unasked.contains(node.name) {
-      var own = records[node.name, default: []]
+      var own = records[node.name, default: []] + blamed[node.name, default: []]
       if node.role == .master, own.contains(where: { $0.step.id.kind == .fetchPackages }) {
         own += exchange
       }
       table.add([
         node.name.description, node.role.rawValue, node.address.description,
-        Self.result(own, verdict),
+        result(of: node.name, own, verdict, isToldBelow: toldBelow.contains(node.name)),
       ])
     }
     return table.lines
   }
 
   /// The first failure of a node, else why it was skipped, else what was changed.
-  private static func result(_ own: [StepRecord], _ verdict: StepRecord?) -> String {
+  private func result(
+    of node: NodeName, _ own: [StepRecord], _ verdict: StepRecord?, isToldBelow: Bool
+  )
+    -> String
+  {
     if let failed = own.first(where: { $0.failure != nil }), let error = failed.failure {
-      return "FAILED \(failed.step.id.kind.rawValue): \(error.summary)"
+      if failed.step.id.node == nil, spec.node(blamedBy: error) != node {
+        return "\(failed.step.id) failed" + (error.subject.isEmpty ? "" : " on \(error.subject)")
+      }
+      return "FAILED \(failed.step.id.kind.rawValue)"
+        + (isToldBelow ? " (see below)" : ": \(error.summary)")
     }
     for record in own {
       switch record.outcome {
       case .skipped(let because, _):
         return "skipped at \(record.step.id.kind.rawValue) because of \(because)"
       case .stopped: return "stopped before \(record.step.id.kind.rawValue)"
-      case .changed(let text) where record.step.id.kind == .adopt: return text
+      case .changed(let text) where record.step.id.kind == .adopt: return text.advised
       case .changed, .unchanged, .failed: continue
       }
     }
@@ -82,38 +95,29 @@ package struct RunSummary: Sendable {
       for warning in record.outcome.warnings { steps[warning, default: []].append(record.step.id) }
     }
     let lines = steps.map { warning, steps in
-      let first = steps.compactMap(\.node).min()?.description ?? spec.name
-      return "warning: \(first)\(steps.count > 1 ? " and \(steps.count - 1) more" : ""): \(warning)"
+      let nodes = steps.compactMap(\.node)
+      return "warning: \(nodes.isEmpty ? spec.name : nodes.nodeSet): \(warning)"
     }
     return lines.isEmpty ? [] : lines.sorted() + [""]
   }
 
-  private var failureLines: [String] {
-    let failures = report.records.compactMap { record in
-      record.failure.map { (step: record.step.id, error: $0) }
+  private func failureLines(_ failures: [SharedFailure]) -> [String] {
+    failures.flatMap { failure -> [String] in
+      ["\(failure.step) failed\(failure.place): \(failure.summary)"]
+        + failure.detailLines.map { "  " + $0 } + [""]
     }
-    let single = failures.filter { $0.error.findings.isEmpty }.flatMap {
-      (step, error) -> [String] in
-      ["\(step) failed\(place(of: error, in: step)): \(error.summary)"]
-        + error.detailLines.map { "  " + $0 } + [""]
-    }
-    return single + findingLines(failures.map(\.error).filter { !$0.findings.isEmpty })
-  }
-
-  /// Where a step failed, when its name does not say so.
-  private func place(of error: ForgeError, in step: StepID) -> String {
-    let isSaid = error.subject.isEmpty || error.subject == step.node?.description
-    return isSaid ? "" : " on \(error.subject)"
   }
 
   /// The faults of all nodes in one table.
-  private func findingLines(_ errors: [ForgeError]) -> [String] {
+  private var findingLines: [String] {
+    let errors = report.records.compactMap(\.failure).filter { !$0.findings.isEmpty }
     guard !errors.isEmpty else { return [] }
     var table = Table(header: ["NODE", "FAILED", "DETAILS", "FIX"])
-    for error in errors {
-      for finding in error.findings {
-        table.add([error.subject, finding.check, finding.detail, finding.fix])
-      }
+    let rows = errors.flatMap { error in error.findings.map { (on: error.subject, finding: $0) } }
+    for same in rows.gathered(by: \.finding) {
+      let (subject, finding) = same[0]
+      let nodes = same.count > 1 ? same.compactMap { NodeName($0.on) }.nodeSet : subject
+      table.add([nodes, finding.check, finding.detail, finding.fix.advised])
     }
     return table.lines + Set(errors.flatMap(\.adviceLines)).sorted(by: >) + [""]
   }

@@ -1,4 +1,5 @@
 import ForgeDCOS
+import ForgeEvents
 package import ForgeHealth
 package import ForgeModel
 import ForgeNodeProtocol
@@ -85,7 +86,7 @@ package struct StatusText: Sendable {
     let isAsWanted = nodes.keys.allSatisfy { $0.hasPrefix("\(wanted) ") }
     guard nodes.count > 1 || !isAsWanted else { return [] }
     let command = health.drift.isEmpty && spec.imported == nil ? "up" : "plan"
-    return ["DC/OS version or configuration mismatch; run `dcosforge \(command)`:"]
+    return ["DC/OS version or configuration mismatch; run `dcosforge \(command)`:".advised]
       + nodes.sorted { $0.key < $1.key }.map { release, nodes in
         "  \(release): \(nodes.map(\.node.description).joined(separator: ", "))"
       } + (isAsWanted ? [] : ["  \(wanted): in the cluster file"])
@@ -99,44 +100,77 @@ package struct StatusText: Sendable {
       lines.append("  agents that the cluster file lacks: \(health.unlistedAgents.brief)")
     }
     return lines.isEmpty
-      ? [] : ["drift: changed outside dcosforge; to keep it, \(spec.driftAdvice):"] + lines
+      ? [] : ["drift: changed outside dcosforge; to keep it, \(spec.driftAdvice.advised):"] + lines
   }
 
   /// What is not well: the cause first, then what else stands for itself, then what waits.
   private var causes: [String] {
-    var own: [String] = []
-    var waiting: [String: [String]] = [:]
-    var others: [(line: String, count: Int)] = []
+    var cause: [String] = []
+    var own: [Finding] = []
+    var others: [Finding] = []
+    var waiting: [(cause: HealthCause, part: HealthCause)] = []
     for node in health.nodes {
-      var reported: [String: Int] = [:]
+      var unsure: [ComponentHealth] = []
       for part in node.components where part.state > .ignored {
-        let line = "\(part.component.rawValue) on \(node.node): \(part.evidence)"
+        let place = HealthCause(node: node.node, component: part.component)
         if let cause = part.waitsOn {
-          waiting[cause.description, default: []].append(
-            "\(part.component.rawValue) on \(node.node)")
-        } else if health.firstCause == HealthCause(node: node.node, component: part.component) {
-          own.insert("cause    \(line)", at: 0)
+          waiting.append((cause, place))
+        } else if health.firstCause == place {
+          cause = ["cause    \(place): \(part.words)"]
         } else if part.state == .fail {
-          own.append("fault    \(line)")
-        } else if let index = reported[part.evidence] {
-          others[index].count += 1
+          own.append(("fault    \(part.component.rawValue)", node.node, part.words))
         } else {
-          reported[part.evidence] = others.count
-          others.append((part.state == .warn ? "warning  \(line)" : "unknown  \(line)", 0))
+          unsure.append(part)
         }
       }
+      others += unsure.gathered(by: \.evidence).map { same -> Finding in
+        let label =
+          (same[0].state == .warn ? "warning  " : "unknown  ") + same[0].component.rawValue
+        let more = same.count > 1 ? " (and \(same.count - 1) more checks)" : ""
+        return (label, node.node, same[0].words + more)
+      }
     }
-    let waits = waiting.sorted { $0.key < $1.key }.map { cause, parts in
-      "blocked  by \(cause): \(parts.prefix(6).joined(separator: ", "))"
-        + (parts.count > 6 ? " and \(parts.count - 6) more" : "")
-    }
-    let rest = others.map { $0.count == 0 ? $0.line : "\($0.line) (and \($0.count) more checks)" }
     let ignored = health.ignoredFindings.map { "ignored  \($0)" }
-    let lines = own + waits + Self.short(rest) + Self.short(ignored)
+    let lines =
+      cause + folded(own) + Self.waitLines(waiting) + Self.short(folded(others))
+      + Self.short(ignored)
     return lines.isEmpty ? [""] : [""] + lines + [""]
+  }
+
+  private typealias Finding = (label: String, node: NodeName, text: String)
+
+  private func folded(_ findings: [Finding]) -> [String] {
+    findings.gathered(by: \.label).flatMap { same in
+      spec.folded(same.map { ($0.node, $0.text) }).map { nodes, text in
+        "\(same[0].label) on \(nodes.nodeSet): \(text)"
+      }
+    }
+  }
+
+  /// A line for each cause; causes that block only their own nodes share one for each check.
+  private static func waitLines(_ waiting: [(cause: HealthCause, part: HealthCause)]) -> [String] {
+    waiting.gathered(by: \.cause).gathered { waits -> String in
+      let cause = waits[0].cause
+      return waits.allSatisfy { $0.part.node == cause.node }
+        ? cause.component.rawValue : cause.description
+    }.map { same in
+      let waits = same.flatMap(\.self)
+      let parts =
+        same.count == 1
+        ? waits.map(\.part.description)
+        : waits.map(\.part.component.rawValue).gathered(by: \.self).map { $0[0] }
+      return "blocked  by \(waits[0].cause.component.rawValue) on "
+        + "\(waits.map(\.cause.node).nodeSet): \(parts.prefix(6).joined(separator: ", "))"
+        + (parts.count > 6 ? " and \(parts.count - 6) more" : "")
+    }.sorted()
   }
 
   private static func short(_ lines: [String]) -> [String] {
     lines.count <= 20 ? lines : lines.prefix(20) + ["and \(lines.count - 20) more"]
   }
+}
+
+extension ComponentHealth {
+  /// The evidence; only a Mesos master's warnings advise a command, and they quote no node.
+  var words: String { component == .mesosMaster && state == .warn ? evidence.advised : evidence }
 }

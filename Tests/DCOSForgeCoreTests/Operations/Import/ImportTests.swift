@@ -1,4 +1,5 @@
 import ForgeDCOS
+import ForgeEvents
 import ForgeGenconf
 import ForgeRedaction
 import Testing
@@ -309,12 +310,13 @@ import Testing
   }
 
   @Test func theAdviceOnDriftNamesTheClusterFile() throws {
-    var wanted = try wanted()
-    wanted.spec.fileOption = " -c prod.yaml"
+    let wanted = try wanted()
     try adopt(wanted.spec)
     changeOutside()
-    let advice = try #require(try plan(wanted).refusals.first).advice
-    #expect(advice.ranges(of: " -c prod.yaml`").count == 3)
+    let text = PlanText(wanted.spec, try plan(wanted))
+    let options = AdvisedOptions(["import": ["-c a"], "adopt": ["-c a"], "up": ["-c a"]])
+    let lines = AdvisedOptions.$current.withValue(options) { text.refusalLines }
+    #expect(lines.joined().ranges(of: " -c a").count == 3)
   }
 
   private func reimport(

@@ -244,6 +244,18 @@ import Testing
         "dcosforge_read_timestamp_seconds{cluster=\"\(Samples.spec.name)\"} 1700000000.5"))
   }
 
+  @Test func aFaultOfSeveralNodesIsToldOnce() throws {
+    let cluster = try up(36)
+    for name in ["lxb001", "lxb002", "lxb003"] {
+      cluster.plant(.componentFails(Samples.name(name), .docker))
+    }
+    let health = try read(cluster)
+    let faults = StatusText(Samples.spec, health).lines.filter { $0.hasPrefix("fault ") }
+    #expect(faults.map { $0.prefix { $0 != ":" } } == ["fault    docker on lxb00[2-3]"])
+    let diagnosis = Diagnosis(health: health, fault: nil, journal: [], console: [])
+    #expect(DiagnosisText(Samples.spec, diagnosis).lines.contains { $0.contains(" lxb00[1-3]: ") })
+  }
+
   @Test func theCauseStandsFirstAndWhatFollowsWaits() throws {
     let cluster = try up(36)
     cluster.plant(.componentFails(Samples.name("lxzk02"), .exhibitor))

@@ -33,8 +33,10 @@ import Testing
     #expect(try problems(bench).isEmpty)
     try bench.up()
     #expect(try problems(bench).isEmpty)
-    #expect(ProblemText(cluster: "x", []).lines == ["x: nothing to repair; the cluster is healthy"])
-    #expect(ProblemText(cluster: "x", nil).lines[0].contains("does not exist"))
+    #expect(
+      ProblemText(Samples.spec, []).lines == ["dcos_gsi: nothing to repair; the cluster is healthy"]
+    )
+    #expect(ProblemText(Samples.spec, nil).lines[0].contains("does not exist"))
   }
 
   @Test func aClusterThatIsNotHealthyHasAProblem() throws {
@@ -153,7 +155,7 @@ import Testing
     let found = try problems(bench)
     #expect(found.map(\.kind) == [.machineStopped, .machineMissing, .volumeMissing])
     #expect(found.map(\.resolution) == [.start, .make, .reimage])
-    let lines = ProblemText(cluster: "x", found).lines
+    let lines = ProblemText(Samples.spec, found).lines
     #expect(lines[1].hasPrefix("lxb001  machine-stopped  start"))
     #expect(try repair(bench).status == .success)
     #expect(try problems(bench).isEmpty)

@@ -182,10 +182,9 @@ import Testing
     #expect(events.count { begins(.preflight, $0) } == 6)
     #expect(!events.contains { begins(.installMaster, $0) })
     let lines = RunSummary(Samples.spec, report).lines
-    let head = try #require(lines.firstIndex { $0.hasPrefix("NODE    FAILED ") })
-    #expect(lines[head + 1].hasPrefix("lxzk02  Docker is running"))
-    #expect(lines[head + 2].hasPrefix("lxb001  Docker is running"))
-    #expect(lines[head + 3].hasPrefix("→ fix these"))
+    let head = try #require(lines.firstIndex { $0.hasPrefix("NODE           FAILED ") })
+    #expect(lines[head + 1].hasPrefix("lxb001,lxzk02  Docker is running"))
+    #expect(lines[head + 2].hasPrefix("→ fix these"))
   }
 
   @Test func aMachineThatNeverBootsStopsOnlyWhatDependsOnIt() throws {

@@ -277,6 +277,18 @@ import Testing
     #expect(rows.count(where: { $0.hasSuffix("healthy, 2 changes") }) == 3)
   }
 
+  @Test func theMasterWhoseUpgradeFailedIsNamed() throws {
+    let (bench, wanted, _) = try beginning()
+    bench.cluster.plant(.upgradeFails(Samples.name("lxzk02")))
+    let (report, events) = try Simulated.up(on: bench.cluster, wanted: wanted)
+    let lines = RunSummary(wanted.spec, report).lines
+    #expect(
+      lines.filter { $0.contains("FAILED upgrade-masters: ") }.map { $0.prefix(6) } == ["lxzk02"])
+    #expect(lines.count { $0.hasSuffix("  upgrade-masters failed on lxzk02") } == 2)
+    let plain: [String] = events.flatMap { PlainText(nodes: []).lines($0) }
+    #expect(plain.contains { $0.contains("FAILED: lxzk02: ") })
+  }
+
   @Test func aChangeThatFailedMayBeCorrected() throws {
     let (bench, _, _) = try beginning()
     bench.cluster.plant(.upgradeFails(Samples.name("lxzk02")))

@@ -80,7 +80,8 @@ package struct InstallReport: Hashable, Sendable {
   }
 
   private static func failure(_ record: Record, role: String, on node: NodeName) -> ForgeError {
-    let wipe = "wipe the node: DC/OS has no uninstaller (`dcosforge wipe \(node)`, then `up`)"
+    let wipe =
+      "wipe the node: DC/OS has no uninstaller (`dcosforge wipe \(node)`, then `dcosforge up`)"
     switch record.state {
     case "other-role":
       return ForgeError(

@@ -1,0 +1,41 @@
+/// The options that make an advised command work on the same cluster as the running one.
+///
+/// Messages name their commands without them; what prints advice passes it through `advised`. Text
+/// of nodes and users never goes that way.
+package struct AdvisedOptions: Sendable {
+  /// Those of the running command.
+  @TaskLocal package static var current = AdvisedOptions()
+
+  /// The options of each command, as words for a shell, by its name such as `snapshot list`.
+  fileprivate let commands: [(name: String, options: [String])]
+
+  package init(_ commands: [String: [String]] = [:]) {
+    // `disks list` before `disks`.
+    self.commands = commands.map { ($0.key, $0.value) }.sorted { $0.name.count > $1.name.count }
+  }
+}
+
+extension String {
+  /// The text with ``AdvisedOptions/current`` after the name of each `dcosforge` command in it.
+  ///
+  /// A command that starts with a `-c` of its own keeps it.
+  package var advised: String {
+    let commands = AdvisedOptions.current.commands
+    guard !commands.isEmpty else { return self }
+    var (text, rest) = ("", self[...])
+    while let program = rest.firstRange(of: "dcosforge ") {
+      let startsWord = rest[..<program.lowerBound].last.map { " `(\n".contains($0) } ?? true
+      text += rest[..<program.upperBound]
+      rest = rest[program.upperBound...]
+      let command = commands.first { name, _ in
+        rest.hasPrefix(name)
+          && rest.dropFirst(name.count).first.map { " `),;\n".contains($0) } != false
+      }
+      guard startsWord, let (name, options) = command else { continue }
+      rest = rest.dropFirst(name.count)
+      let added = options.filter { !($0.hasPrefix("-c ") && rest.hasPrefix(" -c ")) }
+      text += ([name] + added).joined(separator: " ")
+    }
+    return text + rest
+  }
+}

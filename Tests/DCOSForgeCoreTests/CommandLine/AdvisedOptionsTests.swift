@@ -1,0 +1,106 @@
+import ArgumentParser
+import Foundation
+import Testing
+
+@testable import DCOSForge
+@testable import ForgeEvents
+@testable import ForgeHealth
+@testable import ForgeModel
+@testable import ForgePlanning
+@testable import ForgeReporting
+@testable import ForgeTestSupport
+
+/// Advised commands carry the `-c` and `--state-dir` of the command line.
+@Suite struct AdvisedOptionsTests {
+  private func with<Value>(
+    config: String? = "a", variable: String? = nil, _ body: () throws -> Value
+  ) rethrows -> Value {
+    let options = GivenOptions(config: config, stateDir: "s").advised(variable: variable)
+    return try AdvisedOptions.$current.withValue(options, operation: body)
+  }
+
+  @Test(
+    arguments: [
+      ("run `dcosforge up` again", "run `dcosforge up -c a --state-dir s` again"),
+      ("dcosforge exec n -- ls", "dcosforge exec -c a --state-dir s n -- ls"),
+      ("dcosforge snapshot delete x", "dcosforge snapshot delete -c a --state-dir s x"),
+      ("dcosforge disks list", "dcosforge disks list -c a --state-dir s"),
+      ("(dcosforge disks)", "(dcosforge disks -c a --state-dir s)"),
+      ("dcosforge validate && dcosforge init", "dcosforge validate -c a && dcosforge init -c a"),
+      ("dcosforge destroy -c b", "dcosforge destroy --state-dir s -c b"),
+      ("dcosforge explain x", nil), ("dcosforge waits", nil), ("/var/lib/dcosforge up", nil),
+    ] as [(String, String?)])
+  func optionsFollowTheNameOfACommandThatTakesThem(_ text: String, _ expected: String?) {
+    #expect(with { text.advised } == expected ?? text)
+  }
+
+  @Test func whatWritesTheClusterFileIsToldWhich() {
+    let text = "dcosforge import m; dcosforge adopt"
+    #expect(
+      with(config: nil, variable: "v") { text.advised }
+        == "dcosforge import -c v m; dcosforge adopt --state-dir s")
+    #expect(
+      with(config: "-") { text.advised } == "dcosforge import m; dcosforge adopt -c - --state-dir s"
+    )
+  }
+
+  @Test func everyCommandGetsTheOptionsThatItsHelpLists() {
+    func check(_ command: any ParsableCommand.Type, _ words: String) {
+      let children = command.configuration.subcommands
+      for child in children { check(child, "\(words) \(child._commandName)") }
+      guard children.isEmpty else { return }
+      let help = DCOSForge.helpMessage(for: command, columns: 200)
+      let options = [("\n  -c", " -c a"), ("\n  --state-dir", " --state-dir s")]
+      #expect(
+        with { words.advised } == words + options.filter { help.contains($0.0) }.map(\.1).joined())
+    }
+    check(DCOSForge.self, "dcosforge")
+  }
+
+  /// With a cluster file that is not there, a command that parses stops before it does anything.
+  @Test func theCommandsOfKnownFaultsRun() async throws {
+    let commands = KnownFaults.all.flatMap { fault -> [String] in
+      let fault = fault.addressed(to: Samples.spec.nodes[1], domain: "", uri: "")
+      return fault.fix.components(separatedBy: "`") + [fault.command]
+    }.filter { $0.hasPrefix("dcosforge ") && !$0.hasPrefix("dcosforge explain") }
+    #expect(Set(commands).count > 60)
+    try await Executable.inFolder { tool in
+      for command in Set(commands) {
+        let line = with(config: "it's $absent.yaml") { command.advised }
+        let output = try await tool.runNamed(in: line).standardOutput
+        #expect(
+          output.contains("it's $absent.yaml: the cluster file cannot be read"),
+          "\(line): \(output)")
+      }
+    }
+  }
+
+  @Test func whatANodeWroteAndTheJournalStayAsTheyAre() throws {
+    let text = "run `dcosforge up`"
+    let error = ForgeError(.step, "failed", observed: text, advice: text)
+    let event = Event(
+      elapsed: .zero, wallMilliseconds: 0, kind: .stepFinished(StepID(.quorum), .failed(error)))
+    let advised = "run `dcosforge up -c a --state-dir s`"
+    let scratch = try Scratch()
+    try with {
+      #expect(error.detailLines == [text, "→ " + advised])
+      #expect(EventRecord(event).json.ranges(of: advised).count == 1)
+      try Journal(path: scratch.file("journal")).append(event)
+    }
+    let journal = try String(contentsOfFile: scratch.file("journal"), encoding: .utf8)
+    #expect(journal.ranges(of: text).count == 2)
+  }
+
+  @Test func theExecutableRepeatsWhatItWasGiven() async throws {
+    try await Executable.inFolder { tool in
+      let made = try await tool.run("init", "-c", "my lab.yaml").standardError
+      let next = try #require(made.firstMatch(of: /next: (dcosforge .*)/)).1
+      #expect(next == "dcosforge validate -c 'my lab.yaml'")
+      #expect(try await tool.runNamed(in: String(next)).succeeded)
+      let empty = try await tool.run("timeline", "--config=my lab.yaml", "--state-dir=-s")
+      #expect(empty.standardError.contains("`dcosforge up -c 'my lab.yaml' --state-dir ./-s`"))
+      let ssh = try await tool.run("ssh", "-c", "my lab.yaml", "--state-dir", "s", "lxb00[1-2]")
+      #expect(ssh.standardError.contains("`dcosforge exec -c 'my lab.yaml' --state-dir s`"))
+    }
+  }
+}
