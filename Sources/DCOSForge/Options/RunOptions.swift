@@ -36,7 +36,11 @@ struct LockOptions: ParsableArguments {
 
 /// What the operator answers for when DC/OS changes in place.
 struct RiskOptions: ParsableArguments {
-  @Flag(help: "Allow in-place upgrades and parameter changes that DC/OS does not document.")
+  @Flag(
+    help: """
+      Allow upgrades and parameter changes that DC/OS does not document, rollbacks, undoing drift, \
+      and upgrading without an agent that only Mesos has.
+      """)
   var acceptRisk = false
 
   @Flag(

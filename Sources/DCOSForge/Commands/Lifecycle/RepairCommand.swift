@@ -15,8 +15,8 @@ struct RepairCommand: AsyncParsableCommand {
       --auto starts, resumes or reconnects VMs, steps clocks, resynchronizes one master's \
       ZooKeeper, copies Mesos's replicated log to masters that lost it, gives an agent without \
       tasks a new ID if it cannot use its own, creates whatever is missing, and replaces VMs that \
-      cannot be repaired otherwise, keeping their disks. It never retires an agent, upgrades or \
-      risks the quorum, and waits until the cluster is healthy.
+      cannot be repaired otherwise, keeping their disks unless a wipe was interrupted. It never \
+      retires an agent, upgrades or risks the quorum, and waits until the cluster is healthy.
       Exit codes of --report: 0 no problems; 2 problems found, or the cluster is unhealthy. Exit \
       code 8 of --auto: the quorum would be lost, or a problem needs a manual repair.
 

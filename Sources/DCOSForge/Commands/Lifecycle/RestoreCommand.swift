@@ -48,8 +48,8 @@ struct RestoreCommand: AsyncParsableCommand {
 
   @Flag(
     help: """
-      Accept a backup with another cluster ID, as after reimaging all masters, and replace an IAM \
-      database that cannot be saved first.
+      Accept a backup with another cluster ID, as after reimaging all masters. Go on if the IAM \
+      database or etcd's v2 keys cannot be saved first.
       """)
   var force = false
 

@@ -38,7 +38,11 @@ struct WipeCommand: AsyncParsableCommand {
   @Flag(help: "Reinstall DC/OS and wait until the cluster is healthy.")
   var rejoin = false
 
-  @Flag(help: "Skip draining agents, and wipe masters even if the quorum would be lost.")
+  @Flag(
+    help: """
+      Skip draining agents, and wipe masters even if the quorum would be lost, or a recovered \
+      installer is not verified yet.
+      """)
   var force = false
 
   func run() async throws {

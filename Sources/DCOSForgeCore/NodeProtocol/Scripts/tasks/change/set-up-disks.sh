@@ -142,7 +142,7 @@ offer_disks() {
     [[ ! $mount =~ ^/dcos/volume[0-9]+$ ]] || volumes+=("$mount")
   done
   update_resources "$file" "${work:-/var/lib/mesos/slave}" ${volumes[@]+"${volumes[@]}"} >&2 ||
-    die "cannot update the disk resources in $file: repair it, then run dcosforge up again"
+    die "cannot update the disk resources in $file: repair it, then run the command again"
   systemctl restart --no-block "$agent_unit" >&2 || die "cannot restart $agent_unit"
   notes+=("updated the agent's disk resources")
 }
