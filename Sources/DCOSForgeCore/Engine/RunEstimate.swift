@@ -45,31 +45,12 @@ package struct RunEstimate: Hashable, Sendable {
       let run = runs.isEmpty ? [:] : runs[draw % runs.count]
       let speed = 100 - Self.spread + (2 * draw + 1) * Self.spread / count
       return Self.length(of: plan, from: beginning) { kind in
-        let times = run[kind] ?? all[kind] ?? [Self.usualTime(of: kind)]
+        let times = run[kind] ?? all[kind] ?? [kind.row.usualTime]
         return times[generator.index(below: times.count)] * speed / 100
       }
     }.sorted()
     likely = lengths[count / 2]
     range = lengths[(count - 1) / 10]...lengths[count * 9 / 10]
-  }
-
-  /// What a step takes in `dcosforge rehearse`, which stands for machines under KVM.
-  private static func usualTime(of kind: StepKind) -> Duration {
-    switch kind {
-    case .adopt, .network, .pool, .quorumGuard, .remove, .machine, .ipDetect, .reachPeers, .fetch:
-      .seconds(1)
-    case .verifyServed, .resumeServices, .start, .autostart, .stepClock: .seconds(1)
-    case .stop, .disks, .reactivate, .resyncZooKeeper, .rejoin: .seconds(10)
-    case .createSnapshot, .revertSnapshot, .deleteSnapshot, .deleteDisks, .destroy: .seconds(5)
-    case .stageBackup, .replaceData, .restoreUsers, .copyReplicatedLog: .seconds(10)
-    case .restoreEtcdKeys, .restoreMesos, .restartClients, .resetAgent: .seconds(5)
-    case .baseImage, .upgradeGate, .serve, .preflight: .seconds(5)
-    case .drain, .preScripts, .postScripts, .time, .join, .retire, .health: .seconds(15)
-    case .reachable, .backup, .fetchPackages, .upgradeAgent: .seconds(50)
-    case .prerequisites, .quorum, .restart: .seconds(80)
-    case .preparedLayer, .generate: .seconds(150)
-    case .installMaster, .installAgent, .upgradeMasters: .seconds(220)
-    }
   }
 
   private static func times(_ records: [StepRecord]) -> Times {

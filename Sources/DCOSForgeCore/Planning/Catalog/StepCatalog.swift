@@ -12,28 +12,34 @@ package enum StepCatalog {
   package static let rows: [StepRow] = [
     // Five attempts; the login, reading a host key and writing a user key take 90 s at most.
     StepRow(
-      .adopt, .each(.nodes), stage: .machines, retry: .node, limit: { _ in .seconds(480) }),
+      .adopt, .each(.nodes), stage: .machines, retry: .node, usualTime: .seconds(1),
+      limit: { _ in .seconds(480) }),
 
     StepRow(
-      .network, .eachHypervisor, stage: .machines, retry: .hypervisor,
+      .network, .eachHypervisor, stage: .machines, retry: .hypervisor, usualTime: .seconds(1),
       limit: { _ in .seconds(60) }),
     StepRow(
-      .pool, .eachHypervisor, stage: .machines, retry: .hypervisor, limit: { _ in .seconds(60) }),
+      .pool, .eachHypervisor, stage: .machines, retry: .hypervisor, usualTime: .seconds(1),
+      limit: { _ in .seconds(60) }),
     StepRow(
       .baseImage, .eachHypervisor, stage: .machines, lane: .transfers, retry: .hypervisor,
+      usualTime: .seconds(5),
       limit: \.transfer,
       requires: [.step(.pool)]),
 
     StepRow(
-      .drain, .each(.agents), stage: .machines, retry: .never, limit: \.join,
+      .drain, .each(.agents), stage: .machines, retry: .never, usualTime: .seconds(15),
+      limit: \.join,
       losses: [.markGone, .interrupt],
       after: [.some(.reachable, of: .masters, "reachable of the masters that are started")]),
     StepRow(
-      .quorumGuard, .each(.masters), stage: .machines, retry: .never, limit: \.boot, changes: false,
+      .quorumGuard, .each(.masters), stage: .machines, retry: .never, usualTime: .seconds(1),
+      limit: \.boot, changes: false,
       requires: [.some(.drain, of: .agents, "all drains")],
       after: [.some(.reachable, of: .masters, "reachable of the masters that are started")]),
     StepRow(
       .remove, .each(.nodes), stage: .machines, lane: .machines, retry: .hypervisor,
+      usualTime: .seconds(1),
       limit: { _ in .seconds(60) }, losses: [.erase, .detach, .powerOff, .interrupt],
       requires: [
         .step(.pool), .step(.quorumGuard),
@@ -41,56 +47,68 @@ package enum StepCatalog {
       ]),
     StepRow(
       .preparedLayer, .each(.nodes), stage: .machines, prepares: true, retry: .layer,
+      usualTime: .seconds(150),
       limit: { $0.boot * 2 + $0.prerequisites },
       requires: [.step(.network), .step(.pool), .step(.baseImage), .step(.remove)]),
     StepRow(
-      .stop, .each(.nodes), stage: .machines, retry: .hypervisor,
+      .stop, .each(.nodes), stage: .machines, retry: .hypervisor, usualTime: .seconds(10),
       limit: { _ in LimitSpec.powerOff + .seconds(60) }, losses: powerOff,
       requires: [.some(.stop, of: .nodes, "stop of the agents, then followers, then leader")]),
     StepRow(
-      .createSnapshot, .once, stage: .machines, retry: .never, limit: \.transfer,
+      .createSnapshot, .once, stage: .machines, retry: .never, usualTime: .seconds(5),
+      limit: \.transfer,
       requires: [.all(.stop, of: .nodes)]),
     StepRow(
-      .revertSnapshot, .once, stage: .machines, retry: .never, limit: \.transfer,
+      .revertSnapshot, .once, stage: .machines, retry: .never, usualTime: .seconds(5),
+      limit: \.transfer,
       losses: [.erase, .detach], requires: [.all(.stop, of: .nodes)]),
     StepRow(
-      .deleteSnapshot, .once, stage: .machines, retry: .hypervisor, limit: \.transfer,
+      .deleteSnapshot, .once, stage: .machines, retry: .hypervisor, usualTime: .seconds(5),
+      limit: \.transfer,
       losses: [.erase]),
     StepRow(
-      .deleteDisks, .eachHypervisor, stage: .machines, retry: .hypervisor, limit: \.transfer,
+      .deleteDisks, .eachHypervisor, stage: .machines, retry: .hypervisor, usualTime: .seconds(5),
+      limit: \.transfer,
       losses: [.erase]),
     StepRow(
-      .destroy, .eachHypervisor, stage: .machines, retry: .hypervisor, limit: \.transfer,
+      .destroy, .eachHypervisor, stage: .machines, retry: .hypervisor, usualTime: .seconds(5),
+      limit: \.transfer,
       losses: powerOff.union([.erase])),
     StepRow(
       .machine, .each(.nodes), stage: .machines, lane: .machines, prepares: true,
-      retry: .hypervisor, limit: \.boot, losses: powerOff,
+      retry: .hypervisor, usualTime: .seconds(1), limit: \.boot, losses: powerOff,
       requires: [.step(.network), .step(.pool), .step(.baseImage), .step(.remove), .step(.stop)],
       after: [.some(.preparedLayer, of: .nodes, "prepared-layer that it starts from")]),
     StepRow(
-      .start, .each(.nodes), stage: .machines, lane: .machines, retry: .hypervisor, limit: \.boot,
+      .start, .each(.nodes), stage: .machines, lane: .machines, retry: .hypervisor,
+      usualTime: .seconds(1), limit: \.boot,
       requires: [
         .step(.network), .step(.pool), .step(.baseImage), .step(.stop), .step(.revertSnapshot),
       ]),
     StepRow(
-      .reachable, .each(.nodes), stage: .machines, prepares: true, retry: .never, limit: \.boot,
+      .reachable, .each(.nodes), stage: .machines, prepares: true, retry: .never,
+      usualTime: .seconds(50), limit: \.boot,
       changes: false, requires: [.step(.machine), .step(.start)]),
     StepRow(
-      .disks, .each(.nodes), stage: .machines, retry: .node, limit: \.prerequisites,
+      .disks, .each(.nodes), stage: .machines, retry: .node, usualTime: .seconds(10),
+      limit: \.prerequisites,
       losses: [.interrupt], requires: [.step(.reachable)]),
     StepRow(
-      .autostart, .eachHypervisor, stage: .machines, retry: .hypervisor, limit: \.boot,
+      .autostart, .eachHypervisor, stage: .machines, retry: .hypervisor, usualTime: .seconds(1),
+      limit: \.boot,
       after: [.all(.reachable, of: .nodes)]),
     StepRow(
-      .stepClock, .each(.nodes), stage: .machines, retry: .node, limit: \.timeSync,
+      .stepClock, .each(.nodes), stage: .machines, retry: .node, usualTime: .seconds(1),
+      limit: \.timeSync,
       requires: [.step(.reachable)],
       after: [.some(.stepClock, of: .bootstrap, "step-clock of the bootstrap node")]),
     StepRow(
-      .reactivate, .each(.agents), stage: .machines, retry: .hypervisor,
+      .reactivate, .each(.agents), stage: .machines, retry: .hypervisor, usualTime: .seconds(10),
       limit: { $0.quorum + $0.join }, requires: [.step(.reachable), .step(.disks)],
       after: [.all(.reachable, of: .masters)]),
     StepRow(
-      .preScripts, .each(.nodes), stage: .prerequisites, retry: .node, limit: \.scripts,
+      .preScripts, .each(.nodes), stage: .prerequisites, retry: .node, usualTime: .seconds(15),
+      limit: \.scripts,
       losses: [.interrupt],
       requires: [
         .step(.reachable), .step(.disks),
@@ -98,39 +116,45 @@ package enum StepCatalog {
         .some(.preScripts, of: .masters, "pre-scripts of the previous master (where DC/OS runs)"),
       ]),
     StepRow(
-      .time, .each(.nodes), stage: .prerequisites, retry: .node, limit: \.timeSync,
+      .time, .each(.nodes), stage: .prerequisites, retry: .node, usualTime: .seconds(15),
+      limit: \.timeSync,
       requires: [.step(.reachable), .step(.preScripts)],
       after: [.some(.time, of: .bootstrap, "time of the bootstrap node (if it is the time server)")]
     ),
     StepRow(
       .prerequisites, .each(.nodes), stage: .prerequisites, prepares: true, retry: .node,
+      usualTime: .seconds(80),
       limit: \.prerequisites, losses: [.interrupt],
       requires: [
         .step(.reachable), .step(.disks), .step(.preScripts),
         .some(.ipDetect, of: .members, "ip-detect (on an existing machine)"),
       ]),
     StepRow(
-      .ipDetect, .each(.members), stage: .prerequisites, retry: .node, limit: \.preflight,
+      .ipDetect, .each(.members), stage: .prerequisites, retry: .node, usualTime: .seconds(1),
+      limit: \.preflight,
       changes: false, requires: [.step(.reachable)]),
 
     StepRow(
-      .reachPeers, .each(.members), stage: .prerequisites, retry: .node, limit: \.preflight,
+      .reachPeers, .each(.members), stage: .prerequisites, retry: .node, usualTime: .seconds(1),
+      limit: \.preflight,
       changes: false, requires: [.step(.reachable), .step(.prerequisites)],
       after: [.some(.reachable, of: .nodes, "reachable of the nodes that it probes")]),
 
     StepRow(
-      .upgradeGate, .once, stage: .bootstrap, retry: .never, limit: \.preflight, changes: false,
+      .upgradeGate, .once, stage: .bootstrap, retry: .never, usualTime: .seconds(5),
+      limit: \.preflight, changes: false,
       // It would hold the slot that these steps need to make the cluster healthy.
       after: [
         .all(.reachable, of: .nodes), .all(.preScripts, of: .nodes), .all(.time, of: .nodes),
         .all(.prerequisites, of: .nodes), .all(.reactivate, of: .agents),
       ]),
     StepRow(
-      .backup, .once, stage: .bootstrap, retry: .node, limit: { $0.transfer + $0.quorum },
+      .backup, .once, stage: .bootstrap, retry: .node, usualTime: .seconds(50),
+      limit: { $0.transfer + $0.quorum },
       requires: [.step(.upgradeGate)]),
     StepRow(
       .generate, .each(.bootstrap), stage: .bootstrap, lane: .transfers, prepares: true,
-      retry: .node, limit: { $0.generate + $0.transfer },
+      retry: .node, usualTime: .seconds(150), limit: { $0.generate + $0.transfer },
       // What is generated is a sign for later runs that the backup was made.
       requires: [.step(.reachable), .step(.prerequisites), .step(.backup)],
       after: [
@@ -138,32 +162,38 @@ package enum StepCatalog {
       ],
       output: .upgradeScripts),
     StepRow(
-      .serve, .each(.bootstrap), stage: .bootstrap, prepares: true, retry: .node, limit: \.generate,
+      .serve, .each(.bootstrap), stage: .bootstrap, prepares: true, retry: .node,
+      usualTime: .seconds(5), limit: \.generate,
       requires: [.step(.reachable), .step(.prerequisites), .step(.generate)],
       output: .installerChecksum),
     StepRow(
-      .verifyServed, .once, stage: .bootstrap, retry: .node, limit: \.preflight, changes: false,
+      .verifyServed, .once, stage: .bootstrap, retry: .node, usualTime: .seconds(1),
+      limit: \.preflight, changes: false,
       output: .installerChecksum),
     StepRow(
-      .fetch, .each(.members), stage: .bootstrap, retry: .node, limit: \.preflight, changes: false,
+      .fetch, .each(.members), stage: .bootstrap, retry: .node, usualTime: .seconds(1),
+      limit: \.preflight, changes: false,
       requires: [
         .step(.reachable), .step(.prerequisites), .all(.serve, of: .bootstrap),
         .step(.verifyServed),
       ]),
 
     StepRow(
-      .preflight, .each(.members), stage: .preflight, retry: .node, limit: \.preflight,
+      .preflight, .each(.members), stage: .preflight, retry: .node, usualTime: .seconds(5),
+      limit: \.preflight,
       changes: false,
       requires: [
         .step(.fetch), .step(.prerequisites), .step(.time), .step(.ipDetect), .step(.reachPeers),
       ], input: .installerChecksum),
 
     StepRow(
-      .fetchPackages, .each(.members), stage: .preflight, retry: .install, limit: \.transfer,
+      .fetchPackages, .each(.members), stage: .preflight, retry: .install, usualTime: .seconds(50),
+      limit: \.transfer,
       requires: [.step(.prerequisites), .all(.serve, of: .bootstrap)], input: .upgradeScripts),
 
     StepRow(
       .installMaster, .each(.masters), stage: .masters, lane: .installs, retry: .install,
+      usualTime: .seconds(220),
       limit: \.install,
 
       // A fault that all nodes share fails the masters too, so they need not wait for the agents.
@@ -171,7 +201,8 @@ package enum StepCatalog {
       input: .installerChecksum),
 
     StepRow(
-      .upgradeMasters, .once, stage: .masters, retry: .install, limit: { $0.install + $0.quorum },
+      .upgradeMasters, .once, stage: .masters, retry: .install, usualTime: .seconds(220),
+      limit: { $0.install + $0.quorum },
       losses: [.interrupt, .erase],
       requires: [
         .step(.backup), .all(.fetchPackages, of: .members), .all(.installMaster, of: .masters),
@@ -179,45 +210,57 @@ package enum StepCatalog {
 
     StepRow(
       .stageBackup, .each(.masters), stage: .masters, lane: .transfers, retry: .node,
+      usualTime: .seconds(10),
       limit: \.transfer),
     StepRow(
-      .replaceData, .each(.masters), stage: .masters, retry: .install, limit: \.install,
+      .replaceData, .each(.masters), stage: .masters, retry: .install, usualTime: .seconds(10),
+      limit: \.install,
       losses: [.erase, .interrupt], requires: [.all(.stageBackup, of: .masters)]),
     StepRow(
-      .resumeServices, .each(.masters), stage: .masters, retry: .install, limit: \.install,
+      .resumeServices, .each(.masters), stage: .masters, retry: .install, usualTime: .seconds(1),
+      limit: \.install,
       losses: [.erase, .interrupt], requires: [.all(.replaceData, of: .masters)]),
     StepRow(
-      .resyncZooKeeper, .each(.masters), stage: .masters, retry: .node, limit: \.quorum,
+      .resyncZooKeeper, .each(.masters), stage: .masters, retry: .node, usualTime: .seconds(10),
+      limit: \.quorum,
       losses: [.interrupt], requires: [.step(.stepClock)]),
     StepRow(
-      .copyReplicatedLog, .once, stage: .masters, retry: .node, limit: \.transfer,
+      .copyReplicatedLog, .once, stage: .masters, retry: .node, usualTime: .seconds(10),
+      limit: \.transfer,
       losses: [.interrupt]),
     StepRow(
-      .quorum, .once, stage: .quorum, retry: .hypervisor, limit: \.quorum, changes: false,
+      .quorum, .once, stage: .quorum, retry: .hypervisor, usualTime: .seconds(80), limit: \.quorum,
+      changes: false,
       requires: [
         .all(.installMaster, of: .masters), .step(.upgradeMasters),
         .all(.resumeServices, of: .masters), .all(.resyncZooKeeper, of: .masters),
         .all(.reachable, of: .masters), .all(.reachable, of: .bootstrap),
       ]),
     StepRow(
-      .restoreEtcdKeys, .once, stage: .quorum, retry: .install, limit: \.install,
+      .restoreEtcdKeys, .once, stage: .quorum, retry: .install, usualTime: .seconds(5),
+      limit: \.install,
       requires: [.all(.resumeServices, of: .masters)], after: [.step(.quorum)]),
     StepRow(
-      .restoreUsers, .once, stage: .quorum, retry: .install, limit: \.install, losses: [.erase],
+      .restoreUsers, .once, stage: .quorum, retry: .install, usualTime: .seconds(10),
+      limit: \.install, losses: [.erase],
       requires: [.all(.stageBackup, of: .masters), .step(.quorum)]),
     StepRow(
-      .restoreMesos, .once, stage: .quorum, retry: .install, limit: \.install,
+      .restoreMesos, .once, stage: .quorum, retry: .install, usualTime: .seconds(5),
+      limit: \.install,
       requires: [.step(.quorum)]),
     StepRow(
-      .restartClients, .each(.members), stage: .agents, retry: .node, limit: \.install,
+      .restartClients, .each(.members), stage: .agents, retry: .node, usualTime: .seconds(5),
+      limit: \.install,
       losses: [.interrupt],
       requires: [
         .all(.stageBackup, of: .masters), .all(.resumeServices, of: .masters), .step(.quorum),
       ], after: [.step(.restoreEtcdKeys), .step(.restoreUsers)]),
     StepRow(
-      .resetAgent, .each(.agents), stage: .agents, retry: .node, limit: \.join, losses: [.detach]),
+      .resetAgent, .each(.agents), stage: .agents, retry: .node, usualTime: .seconds(5),
+      limit: \.join, losses: [.detach]),
     StepRow(
       .upgradeAgent, .each(.agents), stage: .agents, lane: .installs, retry: .install,
+      usualTime: .seconds(50),
       limit: { $0.install + $0.join }, losses: [.interrupt, .erase],
       requires: [
         .step(.fetchPackages), .step(.quorum),
@@ -225,6 +268,7 @@ package enum StepCatalog {
       ], input: .upgradeScripts),
     StepRow(
       .installAgent, .each(.agents), stage: .agents, lane: .installs, retry: .install,
+      usualTime: .seconds(220),
       limit: \.install,
       requires: [
         .step(.preflight), .step(.quorum), .all(.upgradeAgent, of: .agents),
@@ -234,10 +278,12 @@ package enum StepCatalog {
         .some(.join, of: .privateAgents, "join of the private agents (for public ones)")
       ], input: .installerChecksum),
     StepRow(
-      .join, .each(.agents), stage: .agents, retry: .never, limit: \.join, changes: false,
+      .join, .each(.agents), stage: .agents, retry: .never, usualTime: .seconds(15), limit: \.join,
+      changes: false,
       requires: [.step(.installAgent)]),
     StepRow(
-      .postScripts, .each(.nodes), stage: .agents, retry: .node, limit: \.scripts,
+      .postScripts, .each(.nodes), stage: .agents, retry: .node, usualTime: .seconds(15),
+      limit: \.scripts,
       losses: [.interrupt],
       requires: [
         .step(.reachable), .step(.preScripts), .step(.prerequisites), .all(.serve, of: .bootstrap),
@@ -249,24 +295,26 @@ package enum StepCatalog {
         .some(.join, of: .agents, "all joins (except on agents)"),
       ]),
     StepRow(
-      .rejoin, .each(.members), stage: .agents, retry: .never, limit: { $0.quorum + $0.join },
+      .rejoin, .each(.members), stage: .agents, retry: .never, usualTime: .seconds(10),
+      limit: { $0.quorum + $0.join },
       changes: false,
       requires: [.step(.reachable), .step(.disks), .step(.reactivate), .step(.quorum)]),
     StepRow(
-      .restart, .each(.nodes), stage: .agents, retry: .hypervisor,
+      .restart, .each(.nodes), stage: .agents, retry: .hypervisor, usualTime: .seconds(80),
       limit: { LimitSpec.powerOff + $0.boot + $0.quorum * 2 + $0.join * 2 }, losses: powerOff,
       requires: [
         .everything(but: [.preparedLayer, .retire, .health]),
         .some(.restart, of: .nodes, "restart of the previous master or batch of agents"),
       ]),
     StepRow(
-      .retire, .each(.departed), stage: .agents, retry: .never,
+      .retire, .each(.departed), stage: .agents, retry: .never, usualTime: .seconds(15),
       limit: { LimitSpec.powerOff + $0.join * 2 },
       losses: powerOff,
       requires: [.everything(but: [.preparedLayer, .health])]),
 
     StepRow(
-      .health, .once, stage: .health, retry: .never, limit: \.health, changes: false,
+      .health, .once, stage: .health, retry: .never, usualTime: .seconds(15), limit: \.health,
+      changes: false,
       requires: [.everything(but: [.preparedLayer])]),
   ]
 

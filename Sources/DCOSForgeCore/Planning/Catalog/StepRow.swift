@@ -15,6 +15,8 @@ package struct StepRow: Sendable {
   package let prepares: Bool
   /// How often it is tried.
   package let retry: RetryPolicy
+  /// What it takes in `dcosforge rehearse`, which stands for VMs under KVM.
+  package let usualTime: Duration
   /// The longest it may take, all its attempts included.
   package let limit: @Sendable (LimitSpec) -> Duration
   /// Whether it changes something, or only looks and waits.
@@ -32,7 +34,7 @@ package struct StepRow: Sendable {
 
   init(
     _ kind: StepKind, _ extent: Extent, stage: Stage, lane: Lane = .steps,
-    prepares: Bool = false, retry: RetryPolicy,
+    prepares: Bool = false, retry: RetryPolicy, usualTime: Duration,
     limit: @escaping @Sendable (LimitSpec) -> Duration, changes: Bool = true,
     losses: Set<Loss.Kind> = [], requires: [Wait] = [], after: [Wait] = [], input: StepValue? = nil,
     output: StepValue? = nil
@@ -43,6 +45,7 @@ package struct StepRow: Sendable {
     self.lane = lane
     self.prepares = prepares
     self.retry = retry
+    self.usualTime = usualTime
     self.limit = limit
     self.changes = changes
     self.losses = losses

@@ -36,47 +36,23 @@ extension InvariantState {
     }
   }
 
-  /// The steps that prepare a node.
-  private static let preparing: Set<StepKind> = [
-    .preparedLayer, .machine, .reachable, .prerequisites, .generate, .serve,
-  ]
-
   /// No more steps at once than the file says.
   private func crowd(_ world: SimulatedWorld) -> String? {
     let parallel = spec.parallel(
       on: Dictionary(uniqueKeysWithValues: spec.hypervisors.map { ($0.name, world.host) }))
-    var (machines, transfers, installs) = (0, 0, 0)
     let preparing = Set(
       running.keys.filter { id in
         // An installed node that boots is not being prepared.
         let mark = id.node.flatMap { domain($0, world)?.record.mark }
-        return Self.preparing.contains(id.kind)
+        return id.kind.row.prepares
           && (id.kind != .reachable || mark?.pending.contains(.installation) != false)
       }.map(\.node)
     ).count
-    for id in running.keys {
-      switch id.kind {
-      case .remove, .machine, .start: machines += 1
-      case .stop, .disks, .autostart, .stepClock, .reactivate, .resyncZooKeeper, .restart: break
-      case .baseImage, .generate, .stageBackup: transfers += 1
-      case .installMaster, .installAgent: installs += 1
-      case .upgradeMasters, .upgradeAgent: installs += 1
-      case .upgradeGate, .backup, .fetchPackages, .verifyServed: break
-      case .replaceData, .resumeServices, .restoreUsers, .rejoin: break
-      case .restoreEtcdKeys, .restoreMesos, .restartClients, .copyReplicatedLog, .resetAgent: break
-      case .createSnapshot, .revertSnapshot, .deleteSnapshot, .deleteDisks, .destroy: break
-      case .adopt, .network, .pool, .drain, .quorumGuard, .preparedLayer, .reachable, .time,
-        .preScripts, .postScripts, .prerequisites, .ipDetect, .reachPeers, .serve, .fetch,
-        .preflight, .quorum, .join, .health,
-        .retire:
-        break
-      }
+    let lanes = Lane.allCases.map { lane in
+      let count = running.keys.count { lane == .steps || $0.kind.row.lane == lane }
+      return ("\(lane)", count, lane.limit(parallel))
     }
-    let rows = [
-      ("steps", running.count, parallel.steps), ("machines", machines, parallel.machines),
-      ("transfers", transfers, parallel.transfers), ("installs", installs, parallel.installs),
-      ("preparations", preparing, parallel.preparations ?? preparing),
-    ]
+    let rows = lanes + [("preparations", preparing, parallel.preparations ?? preparing)]
     return rows.first { $0.1 > $0.2 }.map { "limits: \($0.1) \($0.0) at once, \($0.2) are allowed" }
   }
 
