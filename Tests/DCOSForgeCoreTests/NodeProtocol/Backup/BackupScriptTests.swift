@@ -30,6 +30,14 @@ import Testing
     #expect(try !box.names(in: "var/lib").contains("dcosforge"))
   }
 
+  @Test func onlyTheScriptsOwnLeftoversAreRemoved() async throws {
+    for name in ["backup/a", "backup-scratch.Ab3dE9/a", "backup.before/a", "backup.tar.xz"] {
+      try node.write("var/lib/dcosforge/\(name)", "data")
+    }
+    _ = try await box.backUp { $0.removes = true }
+    #expect(try box.names(in: "var/lib/dcosforge").sorted() == ["backup.before", "backup.tar.xz"])
+  }
+
   @Test(arguments: [
     ("true", "log.200000001 log.200000014 snapshot.200000012"),
     // ZooKeeper is still writing the newest snapshot, or has just created a log.

@@ -165,14 +165,14 @@ back_up() {
 }
 
 # Also what an interrupted run has left, which ends it if it is still going on.
-rm -rf -- "$archive" "$state_folder"/backup{,.??????}
+rm -rf -- "$archive" "$state_folder"/backup{,-scratch.??????}
 if ((removes)); then
   rmdir "$state_folder" 2>/dev/null
   finish
   exit 0
 fi
 
-{ mkdir -p "$state_folder" && work=$(mktemp -d "$state_folder/backup.XXXXXX"); } ||
+{ mkdir -p "$state_folder" && work=$(mktemp -d "$state_folder/backup-scratch.XXXXXX"); } ||
   die "cannot write to $state_folder"
 trap 'rm -rf -- "$work"; rmdir "$state_folder" 2>/dev/null' EXIT
 content=$work/content
