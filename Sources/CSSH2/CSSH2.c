@@ -234,8 +234,13 @@ static int begin(cssh2_session *session, cssh2_error *error) {
   }
   session->raw = raw;
   libssh2_session_set_blocking(raw, 0);
+#if LIBSSH2_VERSION_NUM >= 0x010b01
+  libssh2_session_callback_set2(raw, LIBSSH2_CALLBACK_RECV, (libssh2_cb_generic *)receive);
+  libssh2_session_callback_set2(raw, LIBSSH2_CALLBACK_SEND, (libssh2_cb_generic *)transmit);
+#else
   libssh2_session_callback_set(raw, LIBSSH2_CALLBACK_RECV, (void *)receive);
   libssh2_session_callback_set(raw, LIBSSH2_CALLBACK_SEND, (void *)transmit);
+#endif
   libssh2_keepalive_config(raw, 1, 2);
   const char *kex = "curve25519-sha256,curve25519-sha256@libssh.org,ecdh-sha2-nistp256,"
                     "ecdh-sha2-nistp384,ecdh-sha2-nistp521,diffie-hellman-group-exchange-sha256,"

@@ -40,7 +40,7 @@ struct HostEvaluator {
     guard case .failure(let error) = seen.reading, error.category == .unreachable else {
       return false
     }
-    return ![.loginRefused, .hostKeyChanged].contains(error.code)
+    return ![.loginRefused, .sshThrottled, .hostKeyChanged].contains(error.code)
   }
 
   private var isOff: Bool {

@@ -117,6 +117,15 @@ extension KnownFaults {
       fix: "restore the cluster's public key from the console",
       command: "dcosforge console NODE", source: "cloud-init: ssh_authorized_keys"),
     KnownFault(
+      "ssh-throttled", "sshd temporarily drops connections from this address",
+      cause:
+        "OpenSSH 9.8 and later block an address after several failed logins, by default for 15 s "
+        + "to 10 min; sshd also drops connections while too many have not logged in",
+      fix:
+        "wait, and correct the user or key that was refused; PerSourcePenaltyExemptList in "
+        + "sshd_config exempts an address",
+      source: "sshd_config(5): PerSourcePenalties, MaxStartups"),
+    KnownFault(
       "sshd-stopped", "the node is up but refuses SSH connections",
       cause:
         "sshd is not running, or listens on another port or address; the node itself refuses "

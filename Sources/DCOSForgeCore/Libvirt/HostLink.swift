@@ -22,6 +22,8 @@ package actor HostLink {
   private let stem: String
   /// The login that is under way: sshd refuses many at once.
   private var login: Task<(isSuccess: Bool, error: String), any Error>?
+  /// The last refused login, which is not repeated until `expiry` (``SSHPenalty``).
+  private var refusal: (said: String, expiry: ContinuousClock.Instant)?
   /// How many more processes of `ssh` may start, and who waits for that.
   private var room = 16
   private var waiting: [CheckedContinuation<Void, Never>] = []
@@ -93,11 +95,16 @@ package actor HostLink {
   }
 
   private func connect() async throws(ForgeError) -> (isSuccess: Bool, error: String) {
+    if let refusal, ContinuousClock.now < refusal.expiry { return (false, refusal.said) }
     let task = login ?? Task { try await ssh(connecting) }
     login = task
     defer { login = nil }
     do {
-      return try await task.value
+      let result = try await task.value
+      if ["Permission denied", "authentication failures"].contains(where: result.error.contains) {
+        refusal = (result.error, .now + SSHPenalty.pause)
+      }
+      return result
     } catch {
       throw error as? ForgeError ?? unreachable("\(error)")
     }
@@ -138,12 +145,18 @@ package actor HostLink {
 
   private func unreachable(_ observed: String) -> ForgeError {
     let login = (["ssh"] + host.options + [host.destination]).joined(separator: " ")
-    return ForgeError(
+    // Without `-v`, ssh shows only that the connection ended.
+    let isDrop = observed.split(whereSeparator: \.isNewline).allSatisfy { line in
+      ["kex_exchange_identification", "Connection closed by", "Connection reset by"]
+        .contains { line.hasPrefix($0) }
+    }
+    let error = ForgeError(
       .unreachable, "cannot connect to the hypervisor host over SSH", on: host.name,
       observed: observed,
       advice:
         "`\(login) true` must succeed without prompting; for a new host, log in once and verify "
         + "its host key",
       disposition: .retry)
+    return isDrop && !observed.isEmpty ? error.addingAdvice(SSHPenalty.advice) : error
   }
 }

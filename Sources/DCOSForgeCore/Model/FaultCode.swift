@@ -18,6 +18,7 @@ package enum FaultCode: String, CaseIterable, Sendable {
   case exhibitorOtherAddress = "exhibitor-other-address"
   case hostKeyChanged = "host-key-changed"
   case loginRefused = "login-refused"
+  case sshThrottled = "ssh-throttled"
   case sshdStopped = "sshd-stopped"
   case notSSH = "not-ssh"
   case sshAlgorithms = "ssh-algorithms"

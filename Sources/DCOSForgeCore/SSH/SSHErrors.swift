@@ -72,6 +72,13 @@ package enum SSHErrors {
         + "otherwise check ssh.user and the node's authorized_keys", code: .loginRefused)
   }
 
+  static func throttled(_ endpoint: NodeEndpoint, orItsJumpHost: Bool = false) -> ForgeError {
+    let place = endpoint.place + (orItsJumpHost ? " or its jump host" : "")
+    return unreachable(
+      endpoint.node, "sshd at \(place) temporarily refuses connections",
+      observed: "received: \(SSHPenalty.notice)", advice: SSHPenalty.advice, code: .sshThrottled)
+  }
+
   /// A key exchange that failed, explained by what the node offered.
   static func handshakeFailed(
     _ endpoint: NodeEndpoint, _ fault: SSHFault, head: [UInt8]
@@ -97,6 +104,7 @@ package enum SSHErrors {
         endpoint.node, "the SSH key exchange with \(endpoint.place) failed",
         observed: "\(words); \(banner)",
         advice: "sshd may be starting, or refusing new connections (MaxStartups)")
+    case .other(SSHPenalty.notice): return throttled(endpoint)
     case .other(let text):
       return unreachable(
         endpoint.node, "the service at \(endpoint.place) is not an SSH server",

@@ -15,6 +15,7 @@ package final class SSHShell: RemoteShell {
 
   private let reactor: SSHReactor
   private let tunnel: Tunnel?
+  private let refused = RefusedLogins()
 
   /// Starts the thread that serves all connections of this shell; it ends with the last of them.
   ///
@@ -44,6 +45,7 @@ package final class SSHShell: RemoteShell {
   package func open(
     _ endpoint: NodeEndpoint, timeout: Duration
   ) async throws(ForgeError) -> SSHConnection {
+    try await refused.admit(endpoint)
     let endpoint = try await routed(endpoint)
     let id = reactor.makeID()
     let result = await withTaskCancellationHandler {
@@ -55,6 +57,7 @@ package final class SSHShell: RemoteShell {
     case .success:
       return SSHConnection(reactor: reactor, session: id, endpoint: endpoint)
     case .failure(let error):
+      refused.note(endpoint, error: error)
       await reactor.forget(id)
       throw error
     }

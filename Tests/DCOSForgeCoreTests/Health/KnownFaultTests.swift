@@ -148,6 +148,7 @@ enum Plant: Sendable {
           $0, SSHFault(code: -1, text: ""), head: Array("HTTP/1.1 400\r\n".utf8))
       }
     ),
+    ("ssh-throttled", ssh { SSHErrors.throttled($0) }),
     ("login-slow", ssh { SSHErrors.loginTimedOut($0, .seconds(5)) }),
     ("node-silent", ssh { SSHErrors.connectTimedOut($0, .seconds(5), during: "connecting") }),
     (

@@ -47,6 +47,34 @@ extension SSHServerTests {
       }
     }
 
+    @Test func aHostThatRefusesTheKeyIsNotTriedForEveryNode() async throws {
+      try PrivateFile.write("".utf8, to: host.folder + "/authorized")
+      let link = try link()
+      for number in 1...4 {
+        let error = await #expect(throws: ForgeError.self) {
+          _ = try await link.socket(to: Samples.address("127.0.0.\(number)"), port: host.port)
+        }
+        #expect(error?.observed.contains("Permission denied") == true)
+        #expect(error?.advice.contains("PerSourcePenalties") == false)
+        try PrivateFile.write((host.user.publicLine + "\n").utf8, to: host.folder + "/authorized")
+      }
+    }
+
+    @Test func aHostThatDropsTheConnectionIsWorthWaitingFor() async throws {
+      let listener = try Listener()
+      defer { listener.close() }
+      listener.serve { peer in
+        usleep(100_000)
+        close(peer)
+      }
+      let uri = "qemu+ssh://127.0.0.1:\(listener.port)/system"
+      let link = HostLink(to: try #require(HypervisorHost(uri: uri)), folder: scratch.file("links"))
+      let error = await #expect(throws: ForgeError.self) {
+        _ = try await link.socket(to: host.endpoint())
+      }
+      #expect(error?.advice.contains("wait a minute") == true)
+    }
+
     @Test func aHostWithoutAKnownKeyIsNotTrusted() async throws {
       let error = await #expect(throws: ForgeError.self) {
         _ = try await link(known: "none").socket(to: host.endpoint())

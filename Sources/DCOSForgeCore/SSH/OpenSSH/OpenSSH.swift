@@ -131,6 +131,16 @@ package enum OpenSSH {
     said.contains("exchange_identification") || said.contains("Connection closed by UNKNOWN")
   }
 
+  /// The error if an sshd on the way says that it drops connections on purpose.
+  ///
+  /// Only `-v` shows that notice, and reaches the `ssh` of a jump host.
+  static func throttling(of endpoint: NodeEndpoint, login: [String]) async -> ForgeError? {
+    guard let said = try? await run(["-v", "-S", "none"] + login + ["true"]).error,
+      said.contains(SSHPenalty.notice)
+    else { return nil }
+    return SSHErrors.throttled(endpoint, orItsJumpHost: said.contains("from ProxyJump"))
+  }
+
   /// The lines of `ssh` that say more than that a connection ended.
   static func causes(in said: String) -> [Substring] {
     said.split(whereSeparator: \.isNewline).filter { line in

@@ -10,6 +10,7 @@ final class OpenSSHConnection: CommandChannel {
   private let sharing: [String]
   private let connectTimeout: Duration
   private let queue: LoginQueue
+  private let refused: RefusedLogins
   private let state = Locked((failure: ForgeError?.none, hasLoggedIn: false))
 
   /// How long a hang-up may take.
@@ -19,11 +20,12 @@ final class OpenSSHConnection: CommandChannel {
 
   init(
     _ endpoint: NodeEndpoint, socketsIn directory: String, connectTimeout: Duration,
-    queue: LoginQueue
+    queue: LoginQueue, refused: RefusedLogins
   ) {
     self.endpoint = endpoint
     self.connectTimeout = connectTimeout
     self.queue = queue
+    self.refused = refused
     let target = endpoint.login?.arguments ?? ["--", "\(endpoint.address)"]
     let name = SHA256Sum(hashing: Array(target.joined(separator: "\0").utf8)).description.prefix(16)
     sharing = ["ControlMaster=auto", "ControlPath=\(directory)/\(name)-node", "ControlPersist=15"]
@@ -55,6 +57,7 @@ final class OpenSSHConnection: CommandChannel {
     _ request: CommandRequest, _ input: InputReader?, _ output: OutputHandler?
   ) async throws(ForgeError) -> CommandOutcome {
     let began = ContinuousClock.now
+    if !state.withLock(\.hasLoggedIn) { try await refused.admit(endpoint) }
     var attempt = 1
     while true {
       if let failure = state.withLock(\.failure) { throw failure }
@@ -66,7 +69,7 @@ final class OpenSSHConnection: CommandChannel {
         return outcome
       }
       guard let said = command.diagnostics, said.isEmpty || OpenSSH.isDrop(said) else {
-        throw OpenSSH.error(command.diagnostics, endpoint)
+        throw failure(command.diagnostics)
       }
       // With ControlPersist, ssh discards what its jump host or ProxyCommand says. From 9.5 on it
       // reports the drop itself only at level INFO.
@@ -74,15 +77,28 @@ final class OpenSSHConnection: CommandChannel {
       let probe = try await run(
         .framing("true", timeout: connectTimeout), verbose, nil, nil)
       if let cause = probe.diagnostics, !OpenSSH.causes(in: cause).isEmpty {
-        throw OpenSSH.error(cause, endpoint)
+        throw failure(cause)
       }
       guard attempt < Self.attempts else {
-        throw OpenSSH.error(probe.diagnostics ?? said, endpoint)
+        let error = failure(probe.diagnostics ?? said)
+        throw await OpenSSH.throttling(of: endpoint, login: login) ?? error
       }
       await queue.noteDrop()
       try? await Task.sleep(for: .milliseconds(Int.random(in: 50...250) * attempt))
       attempt += 1
     }
+  }
+
+  /// The error for what `ssh` said; a refusal is remembered.
+  private func failure(_ said: String?) -> ForgeError {
+    let error = OpenSSH.error(said, endpoint)
+    let isRefusal = [.loginRefused, .hostKeyUnknown, .hostKeyChanged].contains(error.code)
+    if let said, isRefusal, OpenSSH.isDrop(said) {
+      refused.noteJumpHost(of: endpoint, said: said)
+    } else {
+      refused.note(endpoint, error: error)
+    }
+    return error
   }
 
   /// Runs `ssh` once; the command has no result if `ssh` itself failed.
@@ -204,6 +220,7 @@ final class OpenSSHConnection: CommandChannel {
       return !state.hasLoggedIn
     }
     guard isFirst else { return }
+    refused.note(endpoint)
     await queue.noteLogin(taking: time, throughJumpHost: endpoint.login?.jumpHost != nil)
   }
 

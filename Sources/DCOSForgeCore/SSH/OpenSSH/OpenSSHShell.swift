@@ -8,6 +8,7 @@ import Glibc
 package struct OpenSSHShell: RemoteShell {
   private let directory: String
   private let queue = LoginQueue()
+  private let refused = RefusedLogins()
 
   /// `directory` holds the control sockets.
   package init(directory: String = "/tmp/dcosforge-\(getuid())") { self.directory = directory }
@@ -18,6 +19,7 @@ package struct OpenSSHShell: RemoteShell {
   ) async throws(ForgeError) -> any NodeConnection {
     // Somebody else's directory may hold somebody else's connection.
     try PrivateFile.makeFolder(directory)
-    return OpenSSHConnection(endpoint, socketsIn: directory, connectTimeout: timeout, queue: queue)
+    return OpenSSHConnection(
+      endpoint, socketsIn: directory, connectTimeout: timeout, queue: queue, refused: refused)
   }
 }

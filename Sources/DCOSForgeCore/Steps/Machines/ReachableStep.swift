@@ -96,7 +96,7 @@ struct ReachableStep: Step {
       return ForgeError(
         .timeout, "cannot log in to the existing machine", on: node.name.description,
         observed: cause,
-        advice: node.existing?.login != nil
+        advice: node.existing?.login != nil || last.code == .sshThrottled
           ? last.advice
           : "check that it is running; `dcosforge adopt --identity FILE` authorizes the "
             + "cluster's SSH key", disposition: .final, code: last.code)
@@ -109,7 +109,7 @@ struct ReachableStep: Step {
       .timeout, "timed out after \(context.limits.boot.brief) waiting for SSH",
       on: node.name.description,
       observed: cause + (console.isEmpty ? "" : "\nlast console output:\n" + console),
-      advice: last.code == .loginSlow
+      advice: last.code == .loginSlow || last.code == .sshThrottled
         ? last.advice : "limits.boot in the cluster file sets this timeout", disposition: .final,
       code: last.code ?? .nodeSilent)
   }

@@ -19,6 +19,13 @@ final class SSHServer: Sendable {
   /// The account that the tests run as, and log in as.
   static let account = NSUserName()
 
+  /// Whether sshd would block the loopback after refused logins; before 9.8 it rejects the option.
+  private static let hasPenalties = Task {
+    let check = "/usr/sbin/sshd -t -f /dev/null -o PerSourcePenalties=no 2>&1"
+    let result = try await LocalProgram.run(["/bin/sh", "-c", check])
+    return !result.standardOutput.contains("Bad configuration option")
+  }
+
   /// Starts a server with our keys; `extra` are further lines of its configuration.
   init(
     _ extra: [String] = [], hostKeyFile: String? = nil, prefix: [String] = [],
@@ -41,6 +48,7 @@ final class SSHServer: Sendable {
       atPath: folder, withIntermediateDirectories: true, attributes: [.posixPermissions: 0o700])
     try PrivateFile.write(host.privateKeyFile.utf8, to: folder + "/host")
     try PrivateFile.write((user.publicLine + "\n").utf8, to: folder + "/authorized")
+    let penalties = try await Self.hasPenalties.value ? ["PerSourcePenalties no"] : []
     let lines =
       [
         "Port \(port)", "ListenAddress \(address)", "HostKey \(hostKeyFile ?? folder + "/host")",
@@ -49,7 +57,7 @@ final class SSHServer: Sendable {
         "PubkeyAuthentication yes",
         // bash reads no start-up file then: those of a developer may take long.
         "SetEnv SHLVL=2",
-      ] + extra
+      ] + penalties + extra
     try lines.joined(separator: "\n").write(
       toFile: folder + "/config", atomically: true, encoding: .utf8)
     let words = prefix + [program, "-D", "-e", "-f", folder + "/config"]
