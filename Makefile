@@ -71,7 +71,7 @@ install: $(DCOSFORGE) ## put the release build below PREFIX, with completions an
 	DESTDIR=$(DESTDIR) packaging/install $(DCOSFORGE) $(PREFIX)
 
 .PHONY: package
-package: .build/release/dcosforge ## make a .deb and an archive of the release build in .build/packages
+package: .build/release/dcosforge ## a .deb and an archive of the release build, in .build/packages
 	$(call install,$(PACKAGE_PACKAGES))
 	packaging/package .build/release .build/packages
 
@@ -93,7 +93,7 @@ test-mutants: ## mutation tests (MUTANTS="a b": only those)
 	Tests/mutants $(MUTANTS)
 
 .PHONY: test-release
-test-release: lab-check build ## all tests that .ci/run leaves out; resumes after an interruption (root)
+test-release: lab-check build ## all tests that .ci/run leaves out; resumes where it ended (root)
 	DCOSFORGE=.build/$(CONFIG)/dcosforge SWIFT_FLAGS="$(SWIFT_FLAGS)" .ci/release
 
 .PHONY: test-seeds

@@ -68,6 +68,12 @@ extension ForbiddenCode {
         core + "Libvirt/HostLink.swift", "Task {", "Task<",
         because: "many wait for one login, and a cancelled run gives its lease back"),
       Exception(
+        core + "Libvirt/HostLink.swift", "ContinuousClock",
+        because: "sshd's penalties run down in real time"),
+      Exception(
+        core + "SSH/RefusedLogins.swift", "ContinuousClock", "Task.sleep",
+        because: "sshd's penalties run down in real time"),
+      Exception(
         core + "Libvirt/Limited.swift", "Task {", "Task.sleep",
         because: "a child would be awaited, and nothing ends a call of libvirt"),
       Exception(
