@@ -81,8 +81,12 @@ package struct Engine: Sendable {
 
   /// Tries a step until it succeeds, fails for good, or its limit passes.
   private func attempt(_ step: PlannedStep) async -> StepRecord {
-    // The wait is no part of the step's time; a step that is cancelled in it stops by itself.
+    // The wait is no part of the step's time, and the operator may withdraw during it.
     try? await LeaseFence.pass()
+    guard !context.stop.isRaised, !Task.isCancelled else {
+      context.emit(.stepFinished(step.id, .stopped))
+      return StepRecord(step: step, outcome: .stopped, started: elapsed, ended: elapsed)
+    }
     let started = context.clock.now
     let deadline = started.advanced(by: step.limit)
     let policy = step.id.kind.row.retry

@@ -303,6 +303,24 @@ import Testing
     #expect(notes.map { $0.prefix(15) } == ["libvirt is slow", "renewed the lea"])
   }
 
+  @Test func anInterruptDuringThePauseStartsNoStep() throws {
+    let cluster = SimulatedCluster(seed: 31)
+    let first = try Simulated.up(on: cluster, until: .machines).report.plan.steps[0]
+    let start = cluster.clock.now.sinceStart + .seconds(1)
+    cluster.plant(.hypervisorStalls("", at: start, lasting: .seconds(30)))
+    _ = try Run.body(on: cluster) {
+      try await cluster.clock.sleep(for: .seconds(16))
+      let context = cluster.context()
+      async let report = Engine.run(
+        Plan(ordering: [first], refusals: [], warnings: []), of: "lab", within: ParallelSpec(),
+        as: "up", context
+      ) { _, _ in .changed("") }
+      try await cluster.clock.sleep(for: .seconds(1))
+      context.stop.raise()
+      #expect(await report.records.map(\.outcome) == [.stopped])
+    }
+  }
+
   @Test func aLeaseThatWasTakenDuringAStallStartsNothing() throws {
     let cluster = SimulatedCluster(
       seed: 32, faults: [.hypervisorStalls("", at: .seconds(1), lasting: .seconds(30))])

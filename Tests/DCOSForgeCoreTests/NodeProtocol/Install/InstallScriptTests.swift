@@ -290,6 +290,9 @@ import Testing
     let script = Samples.script("echo A=b >/var/lib/dcos/mesos-resources")
     #expect(try await sandbox.node.run(NodeTask.runScript(script).script).succeeded)
     #expect(try await isSpoilt() == hadLeftovers)
+    try sandbox.node.write("var/lib/dcos/mesos/master/replicated_log/LOG", "")
+    #expect(try await isSpoilt(), "a script may mount a disk with another cluster's state")
+    try sandbox.node.remove("var/lib/dcos/mesos")
 
     try sandbox.behave(Self.good)
     #expect(try await install().state == "installed")

@@ -146,6 +146,17 @@ import Testing
     #expect((sandbox.node.read("etc/yum.repos.d/base.repo") == Self.retired) == isImported)
   }
 
+  @Test(arguments: [false, true])
+  func aScriptDisablesNoRepositoryOfARunningNode(isRunning: Bool) async throws {
+    let sandbox = try InstallSandbox()
+    try sandbox.node.write("etc/yum.repos.d/own.repo", "[own]\n")
+    if isRunning { try sandbox.node.write("opt/mesosphere/active/dcos-config", "") }
+    var spec = Samples.spec
+    spec.packages.replacesRepositories = true
+    #expect(try await run(Samples.script("true", of: spec), in: sandbox).state == .succeeded)
+    #expect((sandbox.node.read("etc/yum.repos.d/own.repo") != nil) == isRunning)
+  }
+
   @Test func aScriptRunsOnceForEachContent() async throws {
     let sandbox = try InstallSandbox()
     var spec = Samples.spec

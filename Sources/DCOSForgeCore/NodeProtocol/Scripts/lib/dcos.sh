@@ -88,7 +88,12 @@ exec_detect_ip() {
 # belong there before an installation, and what scripts have put into an empty /var/lib/dcos.
 holds_leftovers() {
   local entry mounts=''
-  [[ $1 != /var/lib/dcos || ! -e $state_folder/was-empty ]] || return 1
+  if [[ $1 == /var/lib/dcos && -e $state_folder/was-empty ]]; then
+    # A script may have mounted a disk with what only DC/OS writes.
+    [[ $(find "$1"/{cluster-id,exhibitor,mesos,navstar,cockroach,etcd} -type f -print -quit \
+      2>/dev/null) ]]
+    return
+  fi
   { read -r mounts <"$state_folder/mounts"; } 2>/dev/null
   for entry in "$1"/* "$1"/.[!.]*; do
     case $entry in

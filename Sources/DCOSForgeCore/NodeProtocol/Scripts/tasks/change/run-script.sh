@@ -27,6 +27,8 @@ prepare_yum() {
     { [[ $role == bootstrap ]] && unit_runs docker.service; }; }; then
     return
   fi
+  # The repositories of a running node may be the operator's own.
+  [[ $dcos_state != installed ]] || lacks_replacement() { false; }
   check_certificates || fix_certificates
   check_certificates || die "could not install the CA certificates: $problem"
   check_repositories || fix_repositories || die "could not write the repositories: $problem"
