@@ -68,8 +68,9 @@ package enum SSHErrors {
     unreachable(
       endpoint.node, "login as \(endpoint.user) at \(endpoint.place) was refused",
       observed: "key \(fingerprint)",
-      advice: "cloud-init may not have installed the key yet; "
-        + "otherwise check ssh.user and the node's authorized_keys", code: .loginRefused)
+      advice: "cloud-init may not have installed the key yet, and an existing machine needs "
+        + "`dcosforge adopt --identity FILE` first; otherwise check ssh.user and the node's "
+        + "authorized_keys", code: .loginRefused)
   }
 
   static func throttled(_ endpoint: NodeEndpoint, orItsJumpHost: Bool = false) -> ForgeError {

@@ -33,7 +33,11 @@ import Testing
 
   @Test(arguments: [
     (grub, "stopped at GRUB's prompt"), (panic, "kernel panic"),
-    (emergency, "stopped in emergency mode"),
+    (emergency, "stopped in emergency mode"), (bios + "grub>grub > ", "stopped at GRUB's prompt"),
+    (
+      bios + "Failed to boot both default and fallback entries.\r\nGNU GRUB  version 2.06\r\n",
+      "GRUB cannot load the kernel"
+    ),
     (
       bios + "Entering emergency mode. Exit the shell to continue.\r\n:/# ",
       "stopped in emergency mode"

@@ -35,7 +35,8 @@ struct BootWatch {
       .unreachable, "cannot boot: \(cause)", on: node.name.description,
       observed: "console output:\n" + Redaction().text(excerpt),
       advice: vm.mark.hasAnswered
-        ? "repair it from `dcosforge console \(node.name)`"
+        ? "repair it from `dcosforge console \(node.name)`; if root's password is locked, as in "
+          + "cloud images, add rd.break to the kernel's line in GRUB's menu"
         : "check that `image` in the cluster file is an intact cloud image that boots from BIOS; "
           + "after `dcosforge stop \(node.name) --force`, `dcosforge up` creates the VM again",
       disposition: .final, code: .bootFailed)
@@ -57,13 +58,18 @@ struct BootWatch {
     let lines = console.split(separator: "\n")
     let last = lines.last ?? ""
     let end = lines.suffix(5).joined(separator: "\n")
-    if last.contains(/grub( rescue)?> *$/) { return ("stopped at GRUB's prompt", end) }
+    // With `GRUB_TERMINAL="serial console"` both outputs reach the port, interleaved.
+    if last.contains(/grub( rescue)? ?> *$/) { return ("stopped at GRUB's prompt", end) }
     if last.contains("No bootable device"), !last.contains("Retrying") {
       return ("no bootable device", end)
     }
     for index in lines.indices.reversed() {
       let line = lines[index]
       if progress.contains(where: { line.contains($0) }) { return nil }
+      // GRUB then returns to its menu.
+      if line.contains("Failed to boot both default and fallback entries") {
+        return ("GRUB cannot load the kernel", lines[...index].suffix(5).joined(separator: "\n"))
+      }
       if line.contains("Kernel panic - not syncing") {
         return ("kernel panic", lines[...index].suffix(5).joined(separator: "\n"))
       }
