@@ -9,7 +9,11 @@ etcd=/var/lib/dcos/etcd
 shell=/opt/mesosphere/bin/dcos-shell
 # The first master loads these once the databases run.
 users=$state_folder/restore-iam.sql keys=$state_folder/restore-etcd-v2.json
-stamp=$(date -u +%Y%m%dT%H%M%SZ)
+# A kept copy is never overwritten, not by a second restore within the second either.
+while stamp=$(date -u +%Y%m%dT%H%M%SZ) &&
+  [[ $(ls -d {"$zookeeper"/*,"$etcd","$state_folder"}/*.replaced-"$stamp"* 2>/dev/null) ]]; do
+  sleep 1
+done
 kept='' note=''
 
 servers=() clients=() directories=()
