@@ -76,6 +76,7 @@ final class NodeSandbox {
     let setup = """
       set -e
       r=$1
+      export PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
       mount --make-rprivate /
       mount --rbind / "$r/host"
       mount -t proc proc "$r/proc"
