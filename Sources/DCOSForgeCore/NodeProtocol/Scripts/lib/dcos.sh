@@ -90,8 +90,10 @@ holds_leftovers() {
   local entry mounts=''
   if [[ $1 == /var/lib/dcos && -e $state_folder/was-empty ]]; then
     # A script may have mounted a disk with what only DC/OS writes.
-    [[ $(find "$1"/{cluster-id,exhibitor,mesos,navstar,cockroach,etcd} -type f -print -quit \
-      2>/dev/null) ]]
+    for entry in exhibitor mesos navstar cockroach etcd; do
+      holds_leftovers "$1/$entry" && return 0
+    done
+    [[ -e $1/cluster-id ]]
     return
   fi
   { read -r mounts <"$state_folder/mounts"; } 2>/dev/null
