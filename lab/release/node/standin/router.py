@@ -29,6 +29,9 @@ AGENT_UPSTREAMS = {"/system/health/v1": ("127.0.0.1", 1050, "/system/health/v1")
 AGENT = re.compile(r"/(?:slave|agent)/([\w-]+)(/.*)")
 SYSTEM_AGENT = re.compile(r"/system/v1/agent/([\w-]+)(/(?:logs|metrics)/.*)")
 SYSTEM_LEADER = re.compile(r"/system/v1/leader/(mesos|marathon)(/.*)")
+# Apache Mesos 1.8 removed these endpoints' `.json` names. DC/OS's Mesos has them, through its patch
+# packages/mesos/extra/patches/0004-Revert-Removed-long-ago-deprecated-endpoints.patch.
+JSON_ALIAS = re.compile(r"^(/(?:mesos|slave|agent)/(?:.*/)?(?:state|files/\w+))\.json$")
 
 PAGE = """<!doctype html><title>DC/OS (stand-in)</title><h1>DC/OS dashboard</h1>
 <p>Stand-in of a lab; not DC/OS.</p><ul>
@@ -90,7 +93,7 @@ class Router:
     def handle(self, request):
         path, mark, query = request.path.partition("?")
         path = re.sub("//+", "/", path)  # as nginx does
-        request.path = path + mark + query
+        request.path = JSON_ALIAS.sub(r"\1", path) + mark + query
         guarded = self.auth and path != "/" and not path.startswith(OPEN_PATHS)
         guarded = guarded or (self.master and path == iam.USERS)
         if guarded and not iam.is_logged_in(request, self.key):
