@@ -189,11 +189,9 @@ early_release() {
   check_cluster
 }
 
-stage_96dbb5d() { early_release 96dbb5d; }
-stage_52b4c04() { early_release 52b4c04; }
-
-stage_f3c29dd() {
-  use_commit f3c29dd
+# format3_release COMMIT
+format3_release() {
+  use_commit "$1"
   edit_cluster_file 's|^sizes:$|&\n  agent: {data_disks: [{mount: /dcos/volume0, size: 1GiB}]}|'
   expect 0 "$commit makes a cluster with a data disk" "$old" up
   expect 0 "and leaves a file on it" "$old" exec lxb001 -- 'echo released >/dcos/volume0/note'
@@ -203,3 +201,7 @@ stage_f3c29dd() {
   leave_traces
   check_cluster data_disk old_backup old_import
 }
+
+stage_96dbb5d() { early_release 96dbb5d; }
+stage_52b4c04() { early_release 52b4c04; }
+stage_f3c29dd() { format3_release f3c29dd; }

@@ -1,6 +1,11 @@
 import Foundation
+import Testing
 
+@testable import ForgeConfiguration
+@testable import ForgeGenconf
 @testable import ForgeKeys
+@testable import ForgeModel
+@testable import ForgePlanning
 @testable import ForgeState
 
 /// A released commit, with what was recorded of it under `Recorded/`.
@@ -8,6 +13,29 @@ struct Release: CustomStringConvertible, Sendable {
   static let all = ["96dbb5d", "52b4c04", "f3c29dd"].map(Release.init)
   /// Those with data disks, `backup` and `import`.
   static let sinceFormat3 = Array(all.dropFirst(2))
+  /// The first with `import`. The lab's scenario `released` covers the imports of later ones.
+  static let importing = [all[2]]
+
+  /// `stored.json`: what `up` left in the state directory, on the hypervisor and on a node.
+  struct Stored: Codable, Sendable {
+    struct Pool: Codable { var name, uuid, path: String }
+    struct DataVolume: Codable, Equatable { var name, pool, serial: String }
+    struct Domain: Codable {
+      var name, uuid, disk, seed, console: String
+      var mark: [String]
+      var data: [DataVolume]?
+    }
+    var keys: [String: [String]]
+    var pool: Pool
+    /// Somebody else's pools that hold data disks.
+    var dataPools: [Pool]?
+    var network: String
+    var base: String
+    /// The agent comes first.
+    var domains: [Domain]
+    /// `/var/lib/dcosforge/installed` of a node.
+    var installed: [String]
+  }
 
   let description: String
 
@@ -17,6 +45,17 @@ struct Release: CustomStringConvertible, Sendable {
   }
 
   func bytes(_ name: String) throws -> [UInt8] { Array(try Data(contentsOf: url(name))) }
+
+  /// What the stored cluster was made from.
+  func inputs() throws -> (ClusterSpec, GenconfFiles) {
+    let reading = ClusterFileReader(environment: [:])
+      .read(try bytes("dcosforge.yaml"), file: "", baseDirectory: "/")
+    let script = String(decoding: ShippedGenconf.files()[1].bytes, as: UTF8.self)
+    return (
+      try #require(reading.cluster),
+      GenconfFiles(config: try bytes("config.yaml"), ipDetect: script)
+    )
+  }
 
   /// Fills a state directory.
   ///

@@ -12,7 +12,7 @@ import Testing
 
 /// What a script written against a release relies on is still there.
 ///
-/// `interface.txt` has a fact a line. `DCOSFORGE_RECORD_RELEASE=COMMIT=EXECUTABLE` writes it.
+/// `interface.txt` has a fact a line. ``ReleaseRecorder`` writes it.
 @Suite struct ReleasedInterfaceTests {
   private static let calls = [
     "validate -o json", "validate --genconf genconf -o json", "validate -o sarif",
@@ -28,12 +28,6 @@ import Testing
 
   @Test(arguments: Release.all)
   func nothingIsRemoved(_ release: Release) async throws {
-    let request = ProcessInfo.processInfo.environment["DCOSFORGE_RECORD_RELEASE"] ?? ""
-    if request.hasPrefix("\(release)=") {
-      let facts = try await Self.facts(of: String(request.dropFirst("\(release)=".count)))
-      try (facts.sorted().joined(separator: "\n") + "\n")
-        .write(to: release.url("interface.txt"), atomically: true, encoding: .utf8)
-    }
     let recorded = String(decoding: try release.bytes("interface.txt"), as: UTF8.self)
       .split(separator: "\n").map(String.init)
     #expect(recorded.count > 700)
@@ -54,23 +48,9 @@ import Testing
   /// These commands need a running cluster; `output/` has what they printed for a mock one.
   @Test(arguments: Release.sinceFormat3)
   func importExportAndBackupKeepTheirFields(_ release: Release) async throws {
-    let cluster = SimulatedCluster(seed: 5)
-    _ = try Simulated.up(
-      on: cluster, wanted: Samples.wanted().adding("bootstrap_url: http://10.1.1.8:8080"))
-    cluster.change { world in
-      for disk in world.machines.keys { world.machines[disk]?.hasRecord = false }
-    }
-    let found = try Simulation.run(on: cluster) { cluster in
-      try await Import(shell: cluster.shell, login: OperatorLogin()) { _ in }
-        .run(from: OperatorLogin().at("10.1.1.50"), listed: [])
-    }.value
     let archive = try await BackupArchive.read(release.url("backup.tar.gz").path)
-    let records: [String: any Encodable] = [
-      "import": ImportRecord(Samples.spec, found, files: []),
-      "export": ExportRecord(Samples.spec, archive.workloads, directory: ""),
-      "backup": BackupRecord(cluster: "", archive, missing: ""),
-    ]
-    for (command, record) in records {
+    #expect(archive.stores == [.zooKeeper, .users, .etcd])
+    for (command, record) in try Self.records(archive) {
       let recorded = try JSONSerialization.jsonObject(
         with: Data(try release.bytes("output/\(command).json")))
       let today = try JSONSerialization.jsonObject(with: JSONEncoder().encode(record))
@@ -86,7 +66,26 @@ import Testing
     }
   }
 
-  private static func facts(of executable: String) async throws -> Set<String> {
+  /// What `import`, `export` and `backup` print, by command.
+  static func records(_ archive: BackupArchive) throws -> [String: any Encodable] {
+    let cluster = SimulatedCluster(seed: 5)
+    _ = try Simulated.up(
+      on: cluster, wanted: Samples.wanted().adding("bootstrap_url: http://10.1.1.8:8080"))
+    cluster.change { world in
+      for disk in world.machines.keys { world.machines[disk]?.hasRecord = false }
+    }
+    let found = try Simulation.run(on: cluster) { cluster in
+      try await Import(shell: cluster.shell, login: OperatorLogin()) { _ in }
+        .run(from: OperatorLogin().at("10.1.1.50"), listed: [])
+    }.value
+    return [
+      "import": ImportRecord(Samples.spec, found, files: []),
+      "export": ExportRecord(Samples.spec, archive.workloads, directory: ""),
+      "backup": BackupRecord(cluster: "", archive, missing: ""),
+    ]
+  }
+
+  static func facts(of executable: String) async throws -> Set<String> {
     var facts: Set<String> = []
     try await Executable.inFolder { tool in
       let folder = tool.folder.path(percentEncoded: false)

@@ -21,27 +21,10 @@ import Testing
 
 /// A cluster that a release made, put into the simulation as it was stored.
 ///
-/// f3c29dd made its own in its simulation, the others in the lab. The keys are throwaway keys. The
-/// marks say `disk` where the lab had a direct boot.
+/// 96dbb5d and 52b4c04 made theirs in the lab, later releases in their simulation. The keys are
+/// throwaway keys. The marks say `disk` where the lab had a direct boot.
 private struct StoredCluster: Sendable {
-  struct Record: Decodable, Sendable {
-    struct Pool: Decodable { var name, uuid, path: String }
-    struct DataVolume: Decodable, Equatable { var name, pool, serial: String }
-    struct Domain: Decodable {
-      var name, uuid, disk, seed, console: String
-      var mark: [String]
-      var data: [DataVolume]?
-    }
-    var keys: [String: [String]]
-    var pool: Pool
-    /// Somebody else's pools that hold data disks.
-    var dataPools: [Pool]?
-    var network: String
-    var base: String
-    var domains: [Domain]
-    /// `/var/lib/dcosforge/installed` of a node.
-    var installed: [String]
-  }
+  typealias Record = Release.Stored
 
   let cluster = SimulatedCluster(seed: 33)
   let scratch: Scratch
@@ -53,12 +36,7 @@ private struct StoredCluster: Sendable {
   init(_ release: Release) throws {
     scratch = try Scratch()
     record = try JSONDecoder().decode(Record.self, from: Data(try release.bytes("stored.json")))
-    spec = try #require(
-      ClusterFileReader(environment: [:])
-        .read(try release.bytes("dcosforge.yaml"), file: "", baseDirectory: "/").cluster)
-    genconf = GenconfFiles(
-      config: try release.bytes("config.yaml"),
-      ipDetect: String(decoding: ShippedGenconf.files()[1].bytes, as: UTF8.self))
+    (spec, genconf) = try release.inputs()
     folder = try StateDirectory(root: scratch.file("state"), cluster: spec.name)
     try release.fill(folder, keys: record.keys, journal: "journal.ndjson")
     try makeMachines()
@@ -77,6 +55,7 @@ private struct StoredCluster: Sendable {
     wanted.keys = try folder.keys(for: spec).all
     wanted.image.sum = try #require(SHA256Sum(record.base.dropFirst("base-".count).prefix(64)))
     wanted.genconf = genconf
+    wanted.isFromFile = true
     return wanted
   }
 

@@ -38,7 +38,7 @@ import Testing
     return try FactsReport(try await sandbox.run(task.script), on: node.name)
   }
 
-  @Test(.enabled { await NodeSandbox.isPossible() }, arguments: Release.sinceFormat3)
+  @Test(.enabled { await NodeSandbox.isPossible() }, arguments: Release.importing)
   func nothingIsPlannedUntilTheConfigurationChanges(_ release: Release) async throws {
     let spec = try spec(release)
     var wanted = WantedCluster(spec: spec, keys: ClusterKeys(userPublicLine: "", hosts: [:]))
@@ -54,7 +54,7 @@ import Testing
       changed.refusals.map(\.summary) == ["this change needs a bootstrap node and the installer"])
   }
 
-  @Test(arguments: Release.sinceFormat3)
+  @Test(arguments: Release.importing)
   func theStateDirectoryOpens(_ release: Release) throws {
     let (spec, scratch) = (try spec(release), try Scratch())
     let folder = try StateDirectory(root: scratch.file("state"), cluster: spec.name)
@@ -68,7 +68,7 @@ import Testing
     #expect(history.runs.map { $0.records.map(\.step.id.kind) } == [[.adopt, .adopt]])
   }
 
-  @Test(arguments: Release.sinceFormat3)
+  @Test(arguments: Release.importing)
   func theBackupIsVerifiedAndRead(_ release: Release) async throws {
     let archive = try await BackupArchive.read(release.url("backup.tar.gz").path)
     #expect(archive.clusterID == (try spec(release).imported?.clusterID))

@@ -3,12 +3,11 @@ import Testing
 
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
-@testable import ForgeTestSupport
 
 /// A master of DC/OS 2.2 in a sandbox, with the files of real databases.
 ///
-/// `Recorded/backup` has those of ZooKeeper 3.8.0 after two epochs, with `snapCount=30` and
-/// `preAllocSize=4`, and a snapshot of etcd 3.4.9.
+/// `NodeProtocol/Recorded/backup` has those of ZooKeeper 3.8.0 after two epochs, with
+/// `snapCount=30` and `preAllocSize=4`, and a snapshot of etcd 3.4.9.
 struct BackupSandbox {
   static let zooKeeper = "var/lib/dcos/exhibitor/zookeeper"
   static let (snapshots, logs) = (ZooKeeperData.directories[0], ZooKeeperData.directories[1])

@@ -1,0 +1,109 @@
+import Foundation
+import Testing
+
+@testable import DCOSForgeCore
+@testable import ForgeEngine
+@testable import ForgeEvents
+@testable import ForgeGenconf
+@testable import ForgeKeys
+@testable import ForgeLibvirtXML
+@testable import ForgeModel
+@testable import ForgeNodeProtocol
+@testable import ForgePlanning
+@testable import ForgePorts
+@testable import ForgeSimulation
+@testable import ForgeState
+@testable import ForgeTestSupport
+
+/// Writes `Recorded/COMMIT`, against which later versions are tested.
+///
+/// `DCOSFORGE_RECORD_RELEASE=COMMIT` records this checkout as a new release. `COMMIT=EXECUTABLE`
+/// only rewrites the interface of an earlier one, for a call that was added to the list.
+@Suite struct ReleaseRecorder {
+  private static let request =
+    ProcessInfo.processInfo.environment["DCOSFORGE_RECORD_RELEASE"]?
+    .split(separator: "=", maxSplits: 1).map(String.init) ?? []
+
+  @Test(.disabled(if: request.isEmpty, "DCOSFORGE_RECORD_RELEASE is not set"))
+  func record() async throws {
+    let release = Release(description: Self.request[0])
+    let executable = Self.request.dropFirst().first
+    if executable == nil { try await recordFormats(release) }
+    let facts = try await ReleasedInterfaceTests.facts(of: executable ?? Executable.path)
+    try Data((facts.sorted().joined(separator: "\n") + "\n").utf8)
+      .write(to: release.url("interface.txt"))
+  }
+
+  private func recordFormats(_ release: Release) async throws {
+    let (files, previous) = (FileManager.default, try #require(Release.all.last))
+    // Fails for a release that is recorded already.
+    try files.createDirectory(at: release.url(""), withIntermediateDirectories: false)
+    try files.createDirectory(at: release.url("output"), withIntermediateDirectories: false)
+    for name in ["dcosforge.yaml", "config.yaml"] {
+      try files.copyItem(at: previous.url(name), to: release.url(name))
+    }
+    try write(try up(release), to: release.url("stored.json"))
+    let (master, backup) = (try await BackupSandbox(), release.url("backup.tar.gz").path)
+    try files.copyItem(atPath: try await master.archive(), toPath: backup)
+    var archive = try await BackupArchive.read(backup)
+    archive.path = "backup.tar.gz"
+    for (command, record) in try ReleasedInterfaceTests.records(archive) {
+      try write(record, to: release.url("output/\(command).json"))
+    }
+  }
+
+  /// Creates the cluster in the simulation, and writes the run's journal.
+  private func up(_ release: Release) throws -> Release.Stored {
+    let ((spec, genconf), scratch) = (try release.inputs(), try Scratch())
+    let directory = try StateDirectory(root: scratch.file("state"), cluster: spec.name)
+    var wanted = Samples.wanted(spec)
+    (wanted.keys, wanted.genconf) = (try directory.keys(for: spec).all, genconf)
+    wanted.isFromFile = true
+    let (cluster, events) = (SimulatedCluster(seed: 33), EventLog())
+    let ssd = PoolDefinition(
+      name: "ssd", uuid: "f0f0f0f0-0000-4000-8000-000000000009", path: "/srv/ssd")
+    cluster.plantForeign(pool: ssd)
+    let report = try Simulation.run(on: cluster) { [wanted] in
+      try await Up(wanted, context: $0.context(events, of: spec)).run()
+    }.value
+    try #require(report.status == .success)
+    let journal = try Journal(path: release.url("journal.ndjson").path)
+    events.all.forEach(journal.append)
+
+    let world = cluster.state
+    let pool = try #require(world.pools.values.first { $0.definition.name != ssd.name })
+    let keys = try (["id_ed25519"] + spec.nodes.map { "hosts/\($0.name)-1" }).map { name in
+      let text = try String(contentsOfFile: "\(directory.path)/\(name)", encoding: .utf8)
+      return (name, Array(lines(text).dropFirst().dropLast()))
+    }
+    return Release.Stored(
+      keys: Dictionary(uniqueKeysWithValues: keys), pool: stored(pool.definition),
+      dataPools: [stored(ssd)], network: try #require(world.networks.values.first).definition.uuid,
+      base: try #require(pool.volumes.keys.first { $0.hasPrefix("base-") }),
+      domains: try world.domains.values.map(stored).sorted { $0.name < $1.name },
+      installed: lines(try #require(world.machines.values.compactMap(\.installedFrom).first)))
+  }
+
+  private func stored(_ pool: PoolDefinition) -> Release.Stored.Pool {
+    .init(name: pool.name, uuid: pool.uuid, path: pool.path)
+  }
+
+  private func stored(_ domain: SimulatedWorld.Domain) throws -> Release.Stored.Domain {
+    let definition = try #require(domain.definition)
+    return .init(
+      name: definition.name, uuid: definition.uuid, disk: definition.diskVolume,
+      seed: definition.seedVolume, console: try #require(definition.consoleVolume),
+      mark: lines(DomainXML.mark(try #require(domain.record.mark)).rendered),
+      data: definition.dataVolumes.map {
+        .init(name: $0.volume.name, pool: $0.pool, serial: $0.serial)
+      })
+  }
+
+  private func lines(_ text: String) -> [String] { text.split(separator: "\n").map(String.init) }
+
+  private func write(_ value: any Encodable, to url: URL) throws {
+    let encoder = JSONEncoder()
+    encoder.outputFormatting = [.prettyPrinted, .sortedKeys, .withoutEscapingSlashes]
+    try (try encoder.encode(value) + [UInt8(ascii: "\n")]).write(to: url)
+  }
+}
