@@ -3,6 +3,7 @@ import Testing
 
 @testable import DCOSForgeCore
 @testable import ForgeModel
+@testable import ForgeNodeProtocol
 @testable import ForgePlanning
 @testable import ForgeRehearsal
 @testable import ForgeReporting
