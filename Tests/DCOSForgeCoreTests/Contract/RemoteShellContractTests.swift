@@ -18,7 +18,7 @@ struct RemoteShellWorld: Sendable {
   var nowhere: NodeEndpoint
   /// Waits on the world's own clock.
   var sleep: @Sendable (Duration) async throws -> Void
-  /// Breaks all connections to the node.
+  /// Breaks all connections to the node, on which `sleep` runs.
   var cutOff: @Sendable () async throws -> Void
 
   func connect() async throws -> any NodeConnection {
@@ -49,7 +49,7 @@ struct RemoteShellBackEnd: Sendable, CustomTestStringConvertible {
       RemoteShellWorld(
         shell: try server.shell(), endpoint: endpoint, nowhere: nowhere,
         sleep: { try await Task.sleep(for: $0) },
-        cutOff: { for pid in server.sessionProcesses { kill(pid, SIGKILL) } }))
+        cutOff: { await killSessions(of: server) }))
   }
 
   /// The same server through the operator's own `ssh`.
@@ -63,7 +63,17 @@ struct RemoteShellBackEnd: Sendable, CustomTestStringConvertible {
       RemoteShellWorld(
         shell: OpenSSHShell(directory: server.folder), endpoint: endpoint, nowhere: nowhere,
         sleep: { try await Task.sleep(for: $0) },
-        cutOff: { for pid in server.sessionProcesses { kill(pid, SIGKILL) } }))
+        cutOff: { await killSessions(of: server) }))
+  }
+
+  /// OpenSSH logs in with its first command, which takes seconds on a busy host.
+  private static func killSessions(of server: SSHServer) async {
+    _ = await eventually {
+      server.sessionProcesses.contains {
+        (try? String(contentsOfFile: "/proc/\($0)/comm", encoding: .utf8)) == "sleep\n"
+      }
+    }
+    for pid in server.sessionProcesses { kill(pid, SIGKILL) }
   }
 
   /// The simulated world.
