@@ -24,12 +24,13 @@ import Testing
     ProcessInfo.processInfo.environment["DCOSFORGE_RECORD_RELEASE"]?
     .split(separator: "=", maxSplits: 1).map(String.init) ?? []
 
-  @Test(.disabled(if: request.isEmpty, "DCOSFORGE_RECORD_RELEASE is not set"))
+  @Test(.enabled(if: !request.isEmpty, "needs DCOSFORGE_RECORD_RELEASE"))
   func record() async throws {
     let release = Release(description: Self.request[0])
     let executable = Self.request.dropFirst().first
     if executable == nil { try await recordFormats(release) }
     let facts = try await ReleasedInterfaceTests.facts(of: executable ?? Executable.path)
+    try #require(facts.contains("command up"))
     try Data((facts.sorted().joined(separator: "\n") + "\n").utf8)
       .write(to: release.url("interface.txt"))
   }

@@ -32,6 +32,8 @@ final class SSHServer: Sendable {
     address: String = "127.0.0.1", port chosen: Int? = nil, folder chosenFolder: String? = nil,
     user chosenUser: KeyPair? = nil, host chosenHost: KeyPair? = nil
   ) async throws {
+    // As the executable does: `ssh` may exit before it has read its input.
+    signal(SIGPIPE, SIG_IGN)
     let program = "/usr/sbin/sshd"
     guard FileManager.default.isExecutableFile(atPath: program) else {
       throw Self.missing(program)
