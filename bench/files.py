@@ -12,7 +12,7 @@ import tempfile
 
 from measuring import DCOSFORGE, Cost, said
 
-FIGURES = ["wall", "processor"]
+FIGURES = ["wall"]
 
 TERRAFORM = """\
 resource "terraform_data" "node" {

@@ -12,7 +12,7 @@ import tempfile
 
 from measuring import DCOSFORGE, HERE, Cost, install, said
 
-FIGURES = ["wall", "processor"]
+FIGURES = ["wall"]
 PACKAGES = ["virtinst", "cloud-image-utils"]
 
 CLUSTER = """\

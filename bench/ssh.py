@@ -15,7 +15,7 @@ import time
 
 from measuring import DCOSFORGE, HERE, TOOLS, Cost, install, said
 
-FIGURES = ["wall", "processor"]
+FIGURES = ["wall"]
 AT_ONCE = 64
 AGAIN = "dcosforge, imported, second command"
 PACKAGES = ["openssh-server", "openssh-client", "gcc", "libssh2-1-dev", "libssl-dev", "iproute2",
