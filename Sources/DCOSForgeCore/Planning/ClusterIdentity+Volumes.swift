@@ -68,18 +68,17 @@ extension ClusterIdentity {
       ? plain : volumes(of: vm.mark.node, generation: vm.mark.generation)
   }
 
-  /// The volumes of a node that were made before a generation, disks first.
+  /// The volumes of a node in all its generations, disks first.
   ///
   /// A disk of format 1 is the node's when its marked domain uses it, or when its seed or console
   /// log is there too. Deleted in this order, no disk outlives that proof.
   package func volumes(
-    of node: NodeName, before limit: Int = .max, among names: [String], domains: [DomainRecord]
+    of node: NodeName, among names: [String], domains: [DomainRecord]
   ) -> [String] {
     let (prefix, domain) = ("\(node)-", domain(of: node, among: domains))
     let candidates = names.filter { $0.hasPrefix(prefix) }
     let own = candidates.filter { name in
-      guard let generation = Int(name.dropFirst(prefix.count).prefix(while: \.isNumber)),
-        generation < limit
+      guard let generation = Int(name.dropFirst(prefix.count).prefix(while: \.isNumber))
       else { return false }
       let current = volumes(of: node, generation: generation)
       if current.contains(name) || current.isDataDisk(name) { return true }
