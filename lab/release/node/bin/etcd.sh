@@ -10,6 +10,15 @@ read -ra state <<<"$(<"$home/initial-state")"
 # In ms, five times the defaults that DC/OS keeps: an emulated master can stall for seconds.
 timing=(--heartbeat-interval 500 --election-timeout 5000)
 
+# --peer-auto-tls keeps a certificate that it finds (`SelfCert` in pkg/transport/listener.go). Its
+# own has a P-521 key, whose handshakes are so slow in emulation that they time out and pile up.
+peer=$home/default.etcd/fixtures/peer
+if [[ ! -s $peer/cert.pem || ! -s $peer/key.pem ]]; then
+  (umask 077 && mkdir -p "$peer")
+  openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -days 3650 \
+    -subj /O=etcd -keyout "$peer/key.pem" -out "$peer/cert.pem" 2>/dev/null
+fi
+
 exec /opt/mesosphere/active/etcd/bin/etcd \
   --name "etcd-$address" \
   --data-dir "$home/default.etcd/" \
