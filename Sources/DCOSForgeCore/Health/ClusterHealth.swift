@@ -210,7 +210,7 @@ extension ClusterHealth {
   /// Marks the failures that follow from the cause.
   ///
   /// They are what it explains on its own node, and, when it is on a master, DC/OS's parts
-  /// elsewhere: those that come later on other masters, all of them on agents. Agents do not wait
+  /// elsewhere: those that come later on other masters, and those on agents. Agents do not wait
   /// for each other. Machines of one silent host wait together.
   private static func mark(_ nodes: inout [NodeHealth], waitingOn cause: HealthCause) {
     let causeIsMaster = nodes.contains { $0.node == cause.node && $0.role == .master }
@@ -220,9 +220,11 @@ extension ClusterHealth {
       for part in nodes[index].components.indices
       where nodes[index].components[part].state == .fail {
         let component = nodes[index].components[part].component
+        // An agent's own services need only a master's ZooKeeper, Mesos and DNS.
         let isLater =
-          component > cause.component || nodes[index].role != .master
-          || nodes[index].waitsForQuorum.contains(component)
+          nodes[index].role == .master
+          ? component > cause.component || nodes[index].waitsForQuorum.contains(component)
+          : cause.component <= .dnsForwarder || component >= .otherUnits
         let follows =
           nodes[index].node == cause.node
           ? cause.component.explains(component)

@@ -148,6 +148,17 @@ import Testing
     #expect(health.nodes.first { $0.node == cause.node }?[.mesosDNS]?.waitsOn == nil)
   }
 
+  @Test(arguments: [HealthProbe.Kind.marathon, .jobs, .adminRouter, .cosmos])
+  func anAgentDoesNotWaitForAServiceThatItDoesNotUse(_ kind: HealthProbe.Kind) throws {
+    var sample = HealthSample()
+    sample.answer("lxzk01", kind) { $0.http = 502 }
+    sample.answer("lxb001", .mesosAgent) { $0.http = 500 }
+    let health = sample.health
+    #expect(health.firstCause?.node == Samples.name("lxzk01"))
+    let agent = try #require(health.nodes.first { $0.node == Samples.name("lxb001") }?[.mesosAgent])
+    #expect(agent.state == .fail && agent.waitsOn == nil)
+  }
+
   @Test func agentsDoNotWaitForEachOther() throws {
     var sample = HealthSample()
     sample.answer("lxb001", .mesosAgent) { $0.http = 500 }
