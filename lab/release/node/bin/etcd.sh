@@ -16,7 +16,7 @@ peer=$home/default.etcd/fixtures/peer
 if [[ ! -s $peer/cert.pem || ! -s $peer/key.pem ]]; then
   (umask 077 && mkdir -p "$peer")
   openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -days 3650 \
-    -subj /O=etcd -keyout "$peer/key.pem" -out "$peer/cert.pem" 2>/dev/null
+    -subj /O=etcd -keyout "$peer/key.pem" -out "$peer/cert.pem"
 fi
 
 exec /opt/mesosphere/active/etcd/bin/etcd \
