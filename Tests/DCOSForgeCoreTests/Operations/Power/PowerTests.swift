@@ -190,6 +190,16 @@ import Testing
     #expect(try bench.node("lxb003").installedFrom == Blueprint(wanted).generation.inputs)
   }
 
+  @Test func aColdStartReplacesAContainerThatDoesNotServeAsItShould() throws {
+    var world = Self.healthy
+    for disk in world.machines.keys { world.machines[disk]?.serving = nil }
+    let bench = Bench(
+      SimulatedCluster(beginningWith: world, seed: 1, faults: .none), spec: Samples.spec)
+    cutPower(bench)
+    #expect(try bench.up().status == .success)
+    #expect(try !bench.plan().hasChanges)
+  }
+
   @Test func startLeavesChangesInTheFileToUp() throws {
     var bench = bench
     cutPower(bench)
