@@ -72,7 +72,8 @@ struct DCOSForge: AsyncParsableCommand {
   ///
   /// A result that could not be written counts more than what the result is.
   static func main() async {
-    let status = await run(files: ct_prepare())
+    checkProcess(files: ct_prepare())
+    let status = await parseAndRun()
     // What ran out of time or was interrupted does not wait for a reader without end.
     let isCutShort = status == .timeout || status == .interrupted
     let fault = OutputQueue.standard.finish(within: isCutShort ? 2 : nil)
@@ -90,19 +91,32 @@ struct DCOSForge: AsyncParsableCommand {
   /// Open files that a command needs besides its connections to nodes.
   private static let neededFiles = 64
 
-  @concurrent private static func run(files: UInt) async -> ExitStatus {
+  /// Exits unless the process can run.
+  ///
+  /// libdispatch traps when it cannot open the /proc entry of a worker thread, so this must come
+  /// before the first suspension and cannot use the output queue.
+  private static func checkProcess(files: UInt) {
+    func fail(_ status: ExitStatus, _ message: String) -> Never {
+      let line = "error: \(message)\n"
+      _ = unsafe Glibc.write(STDERR_FILENO, line, line.utf8.count)
+      Glibc.exit(status.rawValue)
+    }
     guard files >= neededFiles else {
-      return report(
-        ForgeError(
-          .configuration, "the open file limit is too low",
-          observed: "the limit is \(files); at least \(neededFiles) are required",
-          advice: "raise the hard limit: ulimit -n 1024 as root, or LimitNOFILE= in the unit file"))
+      fail(
+        .configuration,
+        """
+        the open file limit is too low
+          the limit is \(files); at least \(neededFiles) are required
+          → raise the hard limit: ulimit -n 1024 as root, or LimitNOFILE= in the unit file
+        """)
     }
     // Swift reads the arguments from /proc.
     guard !CommandLine.arguments.isEmpty else {
-      return report(
-        ForgeError(.internalFault, "cannot read the command-line arguments", advice: "mount /proc"))
+      fail(.internalFault, "cannot read the command-line arguments\n  → mount /proc")
     }
+  }
+
+  @concurrent private static func parseAndRun() async -> ExitStatus {
     do {
       let command = try parseAsRoot()
       let options = GivenOptions.parsed.withLock { $0 }

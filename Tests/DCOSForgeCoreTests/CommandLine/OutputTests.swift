@@ -74,9 +74,12 @@ import Testing
 
   @Test func withoutArgumentsOfTheProcessNothingRuns() async throws {
     try await Executable.inFolder { program in
-      let result = try await program.runWithoutProc("status")
-      #expect(result.status == .exited(1))
-      #expect(result.standardError.contains("mount /proc"))
+      // A worker thread that starts before the check crashes about one run in twenty.
+      for _ in 0..<40 {
+        let result = try await program.runWithoutProc("status")
+        try #require(result.status == .exited(1))
+        try #require(result.standardError.contains("mount /proc"))
+      }
     }
   }
 

@@ -100,8 +100,7 @@ extension Blueprint {
       guard facts.generated == generation.inputs else {
         return "install files are missing or out of date"
       }
-      let awaitsDocker = facts.prerequisites.contains { $0.isToDo && $0.item == "docker:service" }
-      guard facts.served != nil || awaitsDocker else { return "install files are not being served" }
+      guard facts.served != nil else { return "install files are not being served" }
     } else {
       guard facts.dcos == .installed(node.role) else { return "DC/OS is not installed" }
       let installed = [(node, facts.installedFrom ?? generation.inputs, facts.release)]

@@ -76,6 +76,8 @@ package struct SimulatedNode: Sendable {
   var modes: [String: UInt16] = [:]
   /// The container that serves the installation.
   package internal(set) var serving: Serving?
+  /// Until then Docker is still starting, and its containers with it.
+  var dockerStarted = Moment(sinceStart: .zero)
   /// The data disks that are mounted.
   package internal(set) var mounted: [DataDisk] = []
   /// How far DC/OS is installed.

@@ -124,16 +124,18 @@ extension SimulatedWorld {
   // MARK: facts
 
   private func facts(_ request: FactsRequest, _ node: SimulatedNode) -> FactsReport {
+    let awaitsDocker = now < node.dockerStarted
     let reports = Prerequisites.items(for: request.preparation).map { item in
-      PrerequisiteRecord(
-        item: item, state: node.isRight(item) ? .satisfied : .missing, detail: "simulated")
+      let isRight = node.isRight(item) && !(awaitsDocker && item == "docker:service")
+      return PrerequisiteRecord(
+        item: item, state: isRight ? .satisfied : .missing, detail: "simulated")
     }
     var facts = FactsReport(
       hostname: node.hostname, prerequisites: reports, clock: clock(node),
       isTimeSet: node.time == request.time, dcos: node.dcos,
       installedFrom: installedFrom(node),
       generated: request.serving == nil ? nil : node.generated?.inputs,
-      served: request.serving == nil || request.serving != node.serving
+      served: request.serving == nil || request.serving != node.serving || awaitsDocker
         ? nil : node.generated?.installer)
     facts.release = DCOSVersion(release(of: node))
     if request.isExisting { facts.machine = .init(id: node.disk, claim: node.claim ?? "") }

@@ -17,6 +17,8 @@ struct ReachableStep: Step {
   private static let existingTimeout = Duration.seconds(60)
   /// The wait ends this long before the engine cancels the step, to read the VM's console.
   private static let consoleTime = Duration.seconds(2)
+  /// Docker may start after sshd and cloud-init: about a minute later on an emulated node.
+  private static let dockerTimeout = Duration.seconds(120)
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
     let started = context.now
@@ -48,11 +50,29 @@ struct ReachableStep: Step {
     if let change = context.blueprint.transition(node, among: [vm.record]).appliedChanges.first {
       return change.description
     }
+    return context.blueprint.difference(on: node, try await factsAfterBoot(context))
+  }
+
+  /// Whether the bootstrap node serves the install files shows only once Docker has started.
+  private func factsAfterBoot(_ context: StepContext) async throws(ForgeError) -> FactsReport {
     let request = context.blueprint.factsRequest(node)
-    let result = try await context.run(
-      .facts(request), on: node, timeout: context.deadline.since(context.now))
-    return context.blueprint.difference(
-      on: node, try result.reading(on: node.name, FactsReport.init(_:on:)))
+    let end = context.now.advanced(
+      by: min(Self.dockerTimeout, context.deadline.since(context.now) / 2))
+    return try await context.forge.poll(until: context.deadline, every: .fixed(.seconds(2))) {
+      () async throws(ForgeError) -> PollResult<FactsReport> in
+      let result = try await context.run(
+        .facts(request), on: node, timeout: context.deadline.since(context.now))
+      let facts = try result.reading(on: node.name, FactsReport.init(_:on:))
+      guard node.role == .bootstrap, facts.served == nil, context.now < end,
+        let docker = facts.prerequisites.first(where: { $0.isToDo && $0.item == "docker:service" })
+      else { return .done(facts) }
+      context.progress("waiting for Docker")
+      return .pending(
+        docker.detail,
+        ForgeError(
+          .timeout, "timed out waiting for Docker", on: node.name.description,
+          observed: docker.detail))
+    }
   }
 
   /// Logs in, waits for cloud-init and calls `then`; repeats all of it after a transient error.

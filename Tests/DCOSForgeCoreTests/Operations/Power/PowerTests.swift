@@ -190,13 +190,21 @@ import Testing
     #expect(try bench.node("lxb003").installedFrom == Blueprint(wanted).generation.inputs)
   }
 
-  @Test func aColdStartReplacesAContainerThatDoesNotServeAsItShould() throws {
+  @Test(arguments: [true, false])
+  func aColdStartWaitsForDockerAndReplacesOnlyAContainerThatDoesNotServe(serves: Bool) throws {
     var world = Self.healthy
-    for disk in world.machines.keys { world.machines[disk]?.serving = nil }
+    let started = world.now.advanced(by: .seconds(100))
+    for disk in world.machines.keys {
+      world.machines[disk]?.dockerStarted = started
+      if !serves { world.machines[disk]?.serving = nil }
+    }
     let bench = Bench(
       SimulatedCluster(beginningWith: world, seed: 1, faults: .none), spec: Samples.spec)
     cutPower(bench)
-    #expect(try bench.up().status == .success)
+    let report = try bench.up()
+    #expect(report.status == .success)
+    #expect(report.plan.steps.contains { $0.id.kind == .start } == serves, "a second plan")
+    #expect(report.plan.steps.contains { $0.id.kind == .serve } != serves)
     #expect(try !bench.plan().hasChanges)
   }
 
