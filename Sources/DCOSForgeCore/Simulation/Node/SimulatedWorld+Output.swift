@@ -1,5 +1,6 @@
 package import ForgeModel
 import ForgeNodeProtocol
+import ForgePorts
 import ForgeSupport
 
 /// What simulated nodes print: the records that follow from their state, as text by each task's
@@ -125,6 +126,7 @@ extension SimulatedWorld {
 
   private func facts(_ request: FactsRequest, _ node: SimulatedNode) -> FactsReport {
     let awaitsDocker = now < node.dockerStarted
+    let awaitsNginx = now < node.dockerStarted.advanced(by: .seconds(5))
     let reports = Prerequisites.items(for: request.preparation).map { item in
       let isRight = node.isRight(item) && !(awaitsDocker && item == "docker:service")
       return PrerequisiteRecord(
@@ -135,7 +137,7 @@ extension SimulatedWorld {
       isTimeSet: node.time == request.time, dcos: node.dcos,
       installedFrom: installedFrom(node),
       generated: request.serving == nil ? nil : node.generated?.inputs,
-      served: request.serving == nil || request.serving != node.serving || awaitsDocker
+      served: request.serving == nil || request.serving != node.serving || awaitsNginx
         ? nil : node.generated?.installer)
     facts.release = DCOSVersion(release(of: node))
     if request.isExisting { facts.machine = .init(id: node.disk, claim: node.claim ?? "") }

@@ -19,6 +19,8 @@ struct ReachableStep: Step {
   private static let consoleTime = Duration.seconds(2)
   /// Docker may start after sshd and cloud-init: about a minute later on an emulated node.
   private static let dockerTimeout = Duration.seconds(120)
+  /// Docker calls a container running before its process listens.
+  private static let nginxTimeout = Duration.seconds(10)
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
     let started = context.now
@@ -53,25 +55,33 @@ struct ReachableStep: Step {
     return context.blueprint.difference(on: node, try await factsAfterBoot(context))
   }
 
-  /// Whether the bootstrap node serves the install files shows only once Docker has started.
+  /// Whether the bootstrap node serves the install files shows only once Docker and nginx are up.
   private func factsAfterBoot(_ context: StepContext) async throws(ForgeError) -> FactsReport {
     let request = context.blueprint.factsRequest(node)
-    let end = context.now.advanced(
+    let limit = context.now.advanced(
       by: min(Self.dockerTimeout, context.deadline.since(context.now) / 2))
+    var awaitsDocker = true
+    var end = limit
     return try await context.forge.poll(until: context.deadline, every: .fixed(.seconds(2))) {
       () async throws(ForgeError) -> PollResult<FactsReport> in
       let result = try await context.run(
         .facts(request), on: node, timeout: context.deadline.since(context.now))
       let facts = try result.reading(on: node.name, FactsReport.init(_:on:))
-      guard node.role == .bootstrap, facts.served == nil, context.now < end,
-        let docker = facts.prerequisites.first(where: { $0.isToDo && $0.item == "docker:service" })
-      else { return .done(facts) }
-      context.progress("waiting for Docker")
+      let docker = facts.prerequisites.first { $0.isToDo && $0.item == "docker:service" }
+      if awaitsDocker, docker == nil {
+        (awaitsDocker, end) = (false, min(limit, context.now.advanced(by: Self.nginxTimeout)))
+      }
+      guard node.role == .bootstrap, facts.served == nil, context.now < end else {
+        return .done(facts)
+      }
+      let awaited = awaitsDocker ? "Docker" : "nginx"
+      context.progress("waiting for \(awaited)")
+      let detail = docker?.detail ?? "install files are not being served"
       return .pending(
-        docker.detail,
+        detail,
         ForgeError(
-          .timeout, "timed out waiting for Docker", on: node.name.description,
-          observed: docker.detail))
+          .timeout, "timed out waiting for \(awaited)", on: node.name.description, observed: detail)
+      )
     }
   }
 
