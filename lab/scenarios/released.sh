@@ -60,6 +60,8 @@ use_commit() {
   commit=$1 old=$LAB_CACHE/executable-$1/dcosforge
   cluster_file >"$own_file"
   export DCOSFORGE_CONFIG=$own_file
+  # destroy keeps the history, and the commit must make the state directory itself.
+  rm -rf "$state"
 }
 
 leave_traces() {
