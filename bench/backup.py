@@ -10,9 +10,9 @@ import tempfile
 import time
 from collections.abc import Callable, Iterator
 
-from measuring import DCOSFORGE, HERE, TOOLS, Cost, install
+from measuring import DCOSFORGE, HERE, TOOLS, Cost, install, said
 
-FIGURES = ["wall", "stall", "memory"]
+FIGURES = ["wall", "stall"]
 SCRIPTS = HERE.parent / "Sources/DCOSForgeCore/NodeProtocol/Scripts"
 HOSTS = "127.0.0.1:21811,127.0.0.1:21812"
 # Half of each MiB compresses, as Marathon's definitions do.
@@ -28,7 +28,8 @@ client.stop()
 
 
 def versions() -> list[str]:
-    return [pathlib.Path("/usr/share/java/zookeeper.jar").resolve().stem]
+    version = said("dpkg-query", "-Wf", "${source:Upstream-Version}", "libzookeeper-java")
+    return [f"ZooKeeper {version}"]
 
 
 @contextlib.contextmanager

@@ -19,7 +19,7 @@ from collections.abc import Callable, Iterator
 import ssh
 from measuring import DCOSFORGE, Cost, install, said
 
-FIGURES = ["wall", "processor", "memory"]
+FIGURES = ["wall"]
 HOME = pathlib.Path("/opt/mesosphere")
 AGENT = "10.1.0.2"
 PACKAGES = 60
