@@ -123,7 +123,8 @@ struct DCOSForge: AsyncParsableCommand {
         .advised(variable: ProcessInfo.processInfo.environment[ClusterFileInput.variable])
       return await AdvisedOptions.$current.withValue(options) { await run(command) }
     } catch {
-      return report(error)
+      guard exitCode(for: error) == .validationFailure else { return report(error) }
+      return report(UnknownCommand.error(in: CommandLine.arguments.dropFirst()) ?? error)
     }
   }
 

@@ -34,14 +34,6 @@ struct Session {
     }
   }
 
-  /// Says so when there is no cluster file: a command that changes something may be in the wrong
-  /// directory.
-  func noteBuiltInCluster() {
-    guard file.isBuiltIn else { return }
-    Console.standard.printNote(
-      "note: no \(file.name) in this directory; using the built-in cluster \(spec.name)")
-  }
-
   /// Throws category `refused` if the built-in cluster would work on VMs that came from a file.
   func checkBuiltInCluster() async throws(ForgeError) {
     guard file.isBuiltIn else { return }
@@ -64,7 +56,6 @@ struct Session {
     _ command: String, _ options: LockOptions,
     _ body: @escaping @Sendable (Session) async throws -> Value
   ) async throws -> Value {
-    noteBuiltInCluster()
     let clock = ContinuousSystemClock()
     let deadline = clock.now.advanced(by: options.timeout.duration)
     let holder = LockHolder.current(command, clock: clock)

@@ -39,13 +39,17 @@ struct ClusterOptions: ParsableArguments {
 
   func validate() { GivenOptions.parsed.withLock { $0.config = config } }
 
-  /// Loads the file and reads it.
+  /// Reads the cluster file; says so if there is none, since the directory may be the wrong one.
   func read() throws(ForgeError) -> (input: ClusterFileInput, reading: ClusterFileReader.Reading) {
     let environment = ProcessInfo.processInfo.environment
     let input = try ClusterFileInput.load(path: config, environment: environment)
     var reading = ClusterFileReader(environment: environment)
       .read(input.bytes, file: input.name, baseDirectory: input.baseDirectory)
     reading.findings += input.findings
+    if input.isBuiltIn, let name = reading.cluster?.name {
+      Console.standard.printNote(
+        "note: no \(input.name) in this directory; using the built-in cluster \(name)")
+    }
     return (input, reading)
   }
 

@@ -6,7 +6,7 @@ import ForgePlanning
 import ForgeSupport
 
 /// What `stop`, `start` and `restart` share.
-struct PowerOptions: ParsableArguments {
+struct PowerOptions: ParsableArguments, ChangingCommand {
   @OptionGroup var session: SessionOptions
   @OptionGroup var lock: LockOptions
   @OptionGroup var verbosity: VerboseOptions
@@ -24,17 +24,12 @@ struct PowerOptions: ParsableArguments {
   ) async throws {
     let session = try self.session.open()
     let nodes = try nodes(of: session.spec)
-    let status = try await session.keepingEvidence(action.rawValue) {
-      try await session.locked(action.rawValue, lock) { session in
-        let view = try RunView(session, output: self.session.output, isVerbose: verbosity.verbose)
-        let power = Power(
-          action, nodes, of: session.spec, keys: session.keys, context: view.context, drain: drain,
-          force: force)
-        let delegate = TerminalDelegate(session: session, view: view, confirmation: confirmation)
-        return try await power.run(delegate: delegate).status
-      }
+    try await change(session, as: action.rawValue, confirmation) { session, delegate in
+      let power = Power(
+        action, nodes, of: session.spec, keys: session.keys, context: delegate.view.context,
+        drain: drain, force: force)
+      return try await power.run(delegate: delegate).status
     }
-    if status != .success { throw ExitCode(status.rawValue) }
   }
 
   private func nodes(of spec: ClusterSpec) throws(ForgeError) -> [NodeSpec] {

@@ -46,7 +46,6 @@ struct CpCommand: AsyncParsableCommand {
 
   func run() async throws {
     let session = try self.session.open()
-    session.noteBuiltInCluster()
     let copy = Copy(session.spec, keys: session.keys, context: try session.context())
     let line = ProgressLine(clock: session.clock)
     let progress: Copy.Progress = { line.show($0, $1, of: $2) }

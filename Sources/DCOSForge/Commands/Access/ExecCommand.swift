@@ -67,7 +67,6 @@ struct ExecCommand: AsyncParsableCommand {
 
   func run() async throws {
     let session = try self.session.open()
-    session.noteBuiltInCluster()
     let nodes = try selection.nodes(named: node.map { [$0] } ?? [], of: session.spec)
     let (line, input) = try prepared()
     defer { withExtendedLifetime(input) {} }

@@ -37,7 +37,6 @@ struct PlanCommand: AsyncParsableCommand {
     _ session: Session, _ layers: LayerOptions, _ risk: RiskOptions, _ extent: ExtentOptions,
     as output: OutputFormat
   ) async throws {
-    session.noteBuiltInCluster()
     try await session.checkBuiltInCluster()
     Console.standard.printProgress("Inspecting the input files, the hypervisor and the nodes …")
     let extent = try extent.extent(of: session.spec)

@@ -132,7 +132,8 @@ struct RehearseCommand: AsyncParsableCommand {
       try await LiveTerminal.play(history.runs.first?.events ?? [], of: spec, plan)
     }
     if let report {
-      let page = ClusterPage(spec, diagnosis, history, at: time, without: Redaction())
+      let page = ClusterPage(
+        spec, diagnosis, history, at: time, without: Redaction(), isSimulated: true)
       Console.standard.printNote("Report: \(try page.write(to: report))")
     }
     return simulationRun

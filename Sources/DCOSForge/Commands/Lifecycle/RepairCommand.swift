@@ -7,7 +7,7 @@ import ForgeReporting
 import ForgeSupport
 
 /// Lists problems with their resolutions, and repairs them.
-struct RepairCommand: AsyncParsableCommand {
+struct RepairCommand: AsyncParsableCommand, ChangingCommand {
   static let configuration = CommandConfiguration(
     commandName: "repair",
     abstract: "List problems, each with its resolution; --auto repairs them.",
@@ -49,15 +49,19 @@ struct RepairCommand: AsyncParsableCommand {
 
   func run() async throws {
     let session = try self.session.open()
-    let status: ExitStatus
     switch mode {
     case .report:
       let problems = try await list(session, try await session.wanted(layers))
-      status = problems.isEmpty ? .success : .changes
+      if !problems.isEmpty { throw ExitCode(ExitStatus.changes.rawValue) }
     case .auto:
-      status = try await session.locked("repair", lock) { try await repair($0) }
+      try await change(session, as: "repair", confirmation) { session, delegate in
+        let wanted = try await session.wanted(layers)
+        let problems = try await list(session, wanted)
+        guard !problems.isEmpty else { return .success }
+        return try await Repair(wanted, context: delegate.view.context)
+          .run(problems, delegate: delegate).status
+      }
     }
-    if status != .success { throw ExitCode(status.rawValue) }
   }
 
   private func list(_ session: Session, _ wanted: WantedCluster) async throws -> [Problem] {
@@ -71,17 +75,5 @@ struct RepairCommand: AsyncParsableCommand {
       Console.standard.printData(try record.prettyJSON())
     }
     return problems ?? []
-  }
-
-  private func repair(_ session: Session) async throws -> ExitStatus {
-    let wanted = try await session.wanted(layers)
-    let problems = try await list(session, wanted)
-    guard !problems.isEmpty else { return .success }
-    let view = try RunView(
-      session, output: self.session.output, isVerbose: verbosity.verbose)
-    let delegate = TerminalDelegate(session: session, view: view, confirmation: confirmation)
-    return try await session.keepingEvidence("repair") {
-      try await Repair(wanted, context: view.context).run(problems, delegate: delegate).status
-    }
   }
 }

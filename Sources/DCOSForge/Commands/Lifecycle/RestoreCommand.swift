@@ -7,7 +7,7 @@ import ForgePlanning
 import ForgeState
 
 /// Puts a backup in the place of the masters' data.
-struct RestoreCommand: AsyncParsableCommand {
+struct RestoreCommand: AsyncParsableCommand, ChangingCommand {
   static let configuration = CommandConfiguration(
     commandName: "restore",
     abstract: "Replace the masters' data with a backup.",
@@ -57,25 +57,18 @@ struct RestoreCommand: AsyncParsableCommand {
     let session = try self.session.open()
     Console.standard.printProgress("Verifying the backup …")
     let restoration = try restoration(of: try await BackupArchive.read(backup.asPath))
-    let status = try await session.keepingEvidence("restore") {
-      try await session.locked("restore", lock) { session in
-        let view = try RunView(session, output: self.session.output, isVerbose: verbosity.verbose)
-        let restore = Restore(
-          restoration, onto: session.spec, keys: session.keys, context: view.context)
-        Console.standard.printNote(summary(restoration, try await restore.check()))
-        let delegate = TerminalDelegate(session: session, view: view, confirmation: confirmation)
-        let report = try await restore.run(delegate: delegate)
-        if report.status == .success {
-          Console.standard.printNote(conclusion(restoration, report.records, of: session.spec))
-        }
-        return report.status
+    try await change(session, as: "restore", confirmation) { session, delegate in
+      let restore = Restore(
+        restoration, onto: session.spec, keys: session.keys, context: delegate.view.context)
+      Console.standard.printNote(summary(restoration, try await restore.check()))
+      let report = try await restore.run(delegate: delegate)
+      if report.status == .success {
+        Console.standard.printNote(conclusion(restoration, report.records, of: session.spec))
+      } else if report.status == .interrupted {
+        Console.standard.printNote("The masters may stay stopped until you repeat this command.")
       }
+      return report.status
     }
-    guard status != .success else { return }
-    if status == .interrupted {
-      Console.standard.printNote("The masters may stay stopped until you repeat this command.")
-    }
-    throw ExitCode(status.rawValue)
   }
 
   private func restoration(of archive: BackupArchive) throws(ForgeError) -> Restoration {

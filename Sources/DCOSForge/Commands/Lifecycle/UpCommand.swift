@@ -5,7 +5,7 @@ import ForgeModel
 import ForgePlanning
 
 /// Brings the cluster up.
-struct UpCommand: AsyncParsableCommand {
+struct UpCommand: AsyncParsableCommand, ChangingCommand {
   static let configuration = CommandConfiguration(
     commandName: "up",
     abstract:
@@ -63,20 +63,11 @@ struct UpCommand: AsyncParsableCommand {
         opened, layers, risk, extent, as: self.session.output)
     }
     if let parallel { opened.spec.parallel.steps = max(1, parallel) }
-    let session = opened
-    let status = try await session.keepingEvidence("up") {
-      try await session.locked("up", lock) { session in
-        Console.standard.printProgress("Inspecting the input files, the hypervisor and the nodes …")
-        let wanted = try await session.wanted(layers, risk)
-        let view = try RunView(
-          session, output: self.session.output, isVerbose: verbosity.verbose,
-          expected: expect?.duration)
-        let delegate = TerminalDelegate(
-          session: session, view: view, confirmation: Confirmation(yes: yes))
-        return try await Up(wanted, context: view.context)
-          .run(try extent.extent(of: session.spec), delegate: delegate).status
-      }
+    try await change(opened, as: "up", Confirmation(yes: yes), expected: expect?.duration) {
+      session, delegate in
+      Console.standard.printProgress("Inspecting the input files, the hypervisor and the nodes …")
+      return try await Up(session.wanted(layers, risk), context: delegate.view.context)
+        .run(try extent.extent(of: session.spec), delegate: delegate).status
     }
-    if status != .success { throw ExitCode(status.rawValue) }
   }
 }

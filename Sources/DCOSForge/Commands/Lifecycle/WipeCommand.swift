@@ -5,7 +5,7 @@ import ForgeModel
 import ForgePlanning
 
 /// Reimages nodes.
-struct WipeCommand: AsyncParsableCommand {
+struct WipeCommand: AsyncParsableCommand, ChangingCommand {
   static let configuration = CommandConfiguration(
     commandName: "wipe",
     abstract: "Reimage nodes: replace each VM with a new one of the same name and address.",
@@ -48,18 +48,11 @@ struct WipeCommand: AsyncParsableCommand {
   func run() async throws {
     let session = try self.session.open()
     let nodes = try selection.nodes(named: names, of: session.spec)
-    let status = try await session.keepingEvidence("wipe") {
-      try await session.locked("wipe", lock) { session in
-        let wanted = try await session.wanted(layers)
-        let view = try RunView(
-          session, output: self.session.output, isVerbose: verbosity.verbose)
-        let extent: RunExtent = rejoin ? .cluster(until: .health) : .machines(of: nodes.map(\.name))
-        let delegate = TerminalDelegate(session: session, view: view, confirmation: confirmation)
-        return try await Wipe(wanted, context: view.context)
-          .run(nodes, extent, force: force, delegate: delegate).status
-      }
+    let extent: RunExtent = rejoin ? .cluster(until: .health) : .machines(of: nodes.map(\.name))
+    try await change(session, as: "wipe", confirmation) { session, delegate in
+      try await Wipe(session.wanted(layers), context: delegate.view.context)
+        .run(nodes, extent, force: force, delegate: delegate).status
     }
-    if status != .success { throw ExitCode(status.rawValue) }
     if !rejoin { Console.standard.printNote("Next: dcosforge up") }
   }
 }

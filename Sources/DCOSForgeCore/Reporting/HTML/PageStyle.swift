@@ -47,6 +47,7 @@ enum PageStyle {
     .quiet { color: var(--quiet); font-weight: 400; }
     .heard { position: absolute; width: 1px; height: 1px; overflow: hidden; clip-path: inset(50%);
       white-space: nowrap; }
+    .banner { margin: 0 0 1rem; padding: 0.5rem 1rem; border: 2px solid; border-radius: 0.5rem; }
     .verdict { font-size: 0.9375rem; padding: 0.125rem 0.75rem; border-radius: 1rem; }
     .ok { background: var(--ok-soft); color: var(--ok); }
     .warn { background: var(--warn-soft); color: var(--warn); }

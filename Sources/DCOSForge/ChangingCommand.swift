@@ -1,0 +1,28 @@
+import ArgumentParser
+import ForgeModel
+
+/// A command that runs plans on the cluster: under the lock, with a live view, and with evidence if
+/// it fails.
+protocol ChangingCommand: Sendable {
+  var session: SessionOptions { get }
+  var lock: LockOptions { get }
+  var verbosity: VerboseOptions { get }
+}
+
+extension ChangingCommand {
+  /// Throws the body's status as the exit code, unless it is success.
+  func change(
+    _ opened: Session, as command: String, _ confirmation: Confirmation, expected: Duration? = nil,
+    _ body: @escaping @Sendable (Session, TerminalDelegate) async throws -> ExitStatus
+  ) async throws {
+    let (output, isVerbose) = (session.output, verbosity.verbose)
+    let status = try await opened.keepingEvidence(command) {
+      try await opened.locked(command, lock) { session in
+        let view = try RunView(session, output: output, isVerbose: isVerbose, expected: expected)
+        return try await body(
+          session, TerminalDelegate(session: session, view: view, confirmation: confirmation))
+      }
+    }
+    if status != .success { throw ExitCode(status.rawValue) }
+  }
+}
