@@ -8,22 +8,20 @@ DCOSFORGE ?= .build/release/dcosforge
 PREFIX ?= /usr/local
 # The lab's cluster: seven, small or tiny. Without it the one that stands, else seven.
 LAB ?=
-# One compiler process per module and no debug information: the fastest build from scratch. For a
-# debugger, or to recompile single files, use `make test SWIFT_FLAGS=`.
-SWIFT_FLAGS ?= -debug-info-format none $(addprefix -Xswiftc ,\
-	-whole-module-optimization -no-emit-module-separately-wmo -num-threads 2 \
-	-index-ignore-system-modules)
-# Shows failures, skipped tests and the summary.
-SWIFT_TEST = Tests/run $(SWIFT_FLAGS)
-SWIFT_SOURCES = Sources Tests Package.swift
+# `swift test` that shows only failures, skipped tests and the summary.
+SWIFT_TEST = Tests/run
+# For long runs and assertions on time: all modules optimized, in a build directory of its own.
+OPTIMIZED_TEST = DCOSFORGE_OPTIMIZE=1 $(SWIFT_TEST) --scratch-path .build/optimized
+# The suites that try more with more DCOSFORGE_SEEDS.
+SWEEPS = [.](Up|Rehearsal|AnyCluster|Exhaustive|RunEstimate|ClusterLease|StepCatalog)Tests
+SWEEPS := $(SWEEPS)|[.](AdoptResume|Loss|Power|RehearsalSeed|Resize|Restore|Upgrade|Wipe)Tests
+SWIFT_SOURCES = Plugins Sources Tests Package.swift
 SHELL_SOURCES = $(shell grep -rlE --exclude='*.in' '^(\#!/.*sh$$|\# shellcheck shell)' \
 	lab packaging .ci genconf Tests/package Tests/monitoring Tests/run Tests/lab-runner \
 	Sources/DCOSForgeCore/NodeProtocol/Scripts 2>/dev/null)
-# Without it all tests begin at once, and those with a time limit starve on two cores.
-TEST_WIDTH = --experimental-maximum-parallelization-width
 BUILD_PACKAGES = libvirt-dev libssh2-1-dev libssl-dev libxml2-dev libyaml-dev pkg-config
 TEST_PACKAGES = curl openssh-server openssh-client python3-yaml python3-jsonschema xorriso \
-	iproute2 iptables iputils-ping xz-utils
+	iproute2 iptables iputils-ping openssl procps xz-utils
 LINT_PACKAGES = shellcheck python3 python3-venv
 PACKAGE_PACKAGES = dpkg-dev g++ libicu-dev liblzma-dev lintian python3 zlib1g-dev
 LONG_PACKAGES = default-jre-headless libzookeeper-java
@@ -34,7 +32,7 @@ THREAD_TESTS = Contract Engine Libvirt Operations/Lifecycle/UpTests.swift SSH
 ADDRESS_TESTS = Configuration Contract Genconf/GenconfYAMLTests.swift Libvirt SSH
 
 SCENARIOS = $(basename $(notdir $(wildcard lab/scenarios/*.sh)))
-LAB_RUN = DCOSFORGE=.build/$(CONFIG)/dcosforge SWIFT_FLAGS="$(SWIFT_FLAGS)" lab/run
+LAB_RUN = DCOSFORGE=.build/$(CONFIG)/dcosforge lab/run
 
 # For `--version`; an archive of the sources has it in Commit.c.
 COMMIT = $(shell git describe --always --dirty --exclude='*' --abbrev=12 2>/dev/null)
@@ -62,7 +60,7 @@ lab-check:
 build: ## build the executable (CONFIG=debug or release)
 	$(call install,$(BUILD_PACKAGES))
 	$(if $(filter release,$(CONFIG)),DCOSFORGE_COMMIT="$(COMMIT)") \
-		swift build $(SWIFT_FLAGS) -c $(CONFIG) \
+		swift build -c $(CONFIG) \
 		$(if $(filter release,$(CONFIG)),--static-swift-stdlib) \
 		--product dcosforge
 
@@ -79,14 +77,14 @@ package: .build/release/dcosforge ## a .deb and an archive of the release build,
 	@echo "$@ is missing: make build CONFIG=release" >&2; exit 1
 
 .PHONY: test
-test: ## run the tests; needs no hypervisor (FILTER=PlannerTests runs some)
+test: ## run the tests; needs no hypervisor (FILTER=PlannerTests, ONLY=Planning)
 	$(call install,$(BUILD_PACKAGES) $(TEST_PACKAGES))
-	$(SWIFT_TEST) $(TEST_WIDTH) 8 $(if $(FILTER),--filter '$(FILTER)')
+	$(if $(ONLY),DCOSFORGE_PART_OF_TESTS='$(ONLY)') $(SWIFT_TEST) $(if $(FILTER),--filter '$(FILTER)')
 
 .PHONY: build-tests
 build-tests:
 	$(call install,$(BUILD_PACKAGES) $(TEST_PACKAGES))
-	swift build $(SWIFT_FLAGS) --build-tests --disable-xctest
+	swift build --build-tests
 
 .PHONY: test-mutants
 test-mutants: ## mutation tests (MUTANTS="a b": only those)
@@ -94,12 +92,12 @@ test-mutants: ## mutation tests (MUTANTS="a b": only those)
 
 .PHONY: test-release
 test-release: lab-check build ## all tests that .ci/run leaves out; resumes where it ended (root)
-	DCOSFORGE=.build/$(CONFIG)/dcosforge SWIFT_FLAGS="$(SWIFT_FLAGS)" .ci/release
+	DCOSFORGE=.build/$(CONFIG)/dcosforge .ci/release
 
 .PHONY: test-seeds
-test-seeds: ## 200 simulation seeds
+test-seeds: ## 100 simulation seeds, and as many points of each sweep
 	$(call install,$(BUILD_PACKAGES) $(TEST_PACKAGES))
-	DCOSFORGE_SEEDS=200 $(SWIFT_TEST) --filter 'UpTests|[.]RehearsalTests|AnyClusterTests'
+	DCOSFORGE_SEEDS=100 $(SWIFT_TEST) --filter '$(SWEEPS)'
 
 .PHONY: test-runner
 test-runner: ## the lab's runner, on a lab without VMs (root)
@@ -109,23 +107,23 @@ test-runner: ## the lab's runner, on a lab without VMs (root)
 test-simulation: ## many simulation seeds, step orders and malformed responses
 	$(call install,$(BUILD_PACKAGES) $(TEST_PACKAGES))
 	DCOSFORGE_SEEDS=$(or $(SEEDS),1000) DCOSFORGE_EXHAUSTIVE=1 \
-		$(SWIFT_TEST) \
-		--filter 'UpTests|[.]RehearsalTests|AnyClusterTests|ExhaustiveTests|RunEstimate'
-	DCOSFORGE_FUZZ=50000 DCOSFORGE_TEST_LARGE=1 $(SWIFT_TEST) --skip-build \
+		$(OPTIMIZED_TEST) --filter '$(SWEEPS)'
+	DCOSFORGE_FUZZ=50000 DCOSFORGE_TEST_LARGE=1 $(OPTIMIZED_TEST) --skip-build \
 		--filter 'HostileNumber|RunOrderTests'
 
 .PHONY: test-long
 test-long: ## fuzzing, a thousand nodes, 100 MiB redacted, a real ZooKeeper ensemble (root)
 	$(call install,$(BUILD_PACKAGES) $(TEST_PACKAGES) $(LONG_PACKAGES))
 	# These measure time, so they run one by one.
-	DCOSFORGE_FUZZ=50000 DCOSFORGE_TEST_LARGE=1 $(SWIFT_TEST) --no-parallel \
+	DCOSFORGE_FUZZ=50000 DCOSFORGE_TEST_LARGE=1 $(OPTIMIZED_TEST) --no-parallel \
 		$(addprefix --filter ,RealQuorumTests RedactionTimeTests SickNodesTests ScaleTests \
-		StatusTests GenconfReviewTests GenconfFuzz)
+		StatusTests GenconfReviewTests GenconfFuzz HostileInputTests RedactionTests \
+		ReadScriptTests)
 
 .PHONY: test-hostile
 test-hostile: ## the largest malformed responses of nodes
 	$(call install,$(BUILD_PACKAGES) $(TEST_PACKAGES))
-	DCOSFORGE_FUZZ=50000 DCOSFORGE_TEST_LARGE=1 $(SWIFT_TEST) --no-parallel \
+	DCOSFORGE_FUZZ=50000 DCOSFORGE_TEST_LARGE=1 $(OPTIMIZED_TEST) --no-parallel \
 		--filter 'Hostile(Answer|NodeCommand|Text)Tests'
 
 .PHONY: test-el7
@@ -154,10 +152,9 @@ test-package: ## a package of the debug build, used in a clean Debian; after `ma
 # $(call present,TESTS): a renamed folder must not take its tests out silently.
 present = @ls -d $(addprefix Tests/DCOSForgeCoreTests/,$(1)) >/dev/null
 
-# $(call sanitized,NAME,TESTS,COMMAND): a build of its own. As whole modules it takes half the
-# processor's time, but one processor only.
-sanitized = DCOSFORGE_PART_OF_TESTS="$(2)" swift $(3) --scratch-path .build/$(1) --sanitize $(1) \
-	$(SWIFT_FLAGS) -Xswiftc -gline-tables-only
+# $(call sanitized,NAME,TESTS,COMMAND): a build of its own.
+sanitized = DCOSFORGE_TEST_NO_SKIP=1 DCOSFORGE_PART_OF_TESTS="$(2)" \
+	swift $(3) --scratch-path .build/$(1) --sanitize $(1)
 
 # libvirt is loaded late, and with it libtirpc. The sanitizers wrap its functions, and call nothing
 # when it was not there from the start.
@@ -173,7 +170,7 @@ build-thread:
 test-thread: build-thread ## the concurrent parts under the thread sanitizer
 	DCOSFORGE_SEEDS=5 $(preloaded) \
 		TSAN_OPTIONS="halt_on_error=1 suppressions=$(CURDIR)/Tests/thread-sanitizer.supp" \
-		$(call sanitized,thread,$(THREAD_TESTS),test --disable-xctest $(TEST_WIDTH) 4)
+		$(call sanitized,thread,$(THREAD_TESTS),test --disable-xctest)
 
 .PHONY: build-address
 build-address:
@@ -184,7 +181,7 @@ build-address:
 .PHONY: test-address
 test-address: build-address ## the parts over C libraries under the address sanitizer
 	ASAN_OPTIONS=detect_leaks=0:malloc_context_size=8 $(preloaded) \
-		$(call sanitized,address,$(ADDRESS_TESTS),test --disable-xctest $(TEST_WIDTH) 4)
+		$(call sanitized,address,$(ADDRESS_TESTS),test --disable-xctest)
 
 .PHONY: lab-shell
 lab-shell: ## a shell in which dcosforge, virsh and ssh reach the lab's nodes
@@ -226,11 +223,12 @@ format: ## format the Swift sources
 	swift format --in-place --recursive --parallel $(SWIFT_SOURCES)
 
 .PHONY: lint
-lint: lint-python ## check the Swift format, the shell scripts, Python, and the list of mutants
+lint: lint-python ## check the style of Swift, shell and Python, and the list of mutants
 	$(call install,$(LINT_PACKAGES))
 	swift format lint --recursive --strict --parallel $(SWIFT_SOURCES)
 	shellcheck --external-sources $(SHELL_SOURCES)
 	Tests/mutants --check
+	DCOSFORGE_PART_OF_TESTS=Tidy $(SWIFT_TEST) --scratch-path .build/lint
 
 .PHONY: lint-python
 lint-python: ## ruff and mypy only (FIX=1 lets ruff format and fix first)

@@ -1,11 +1,11 @@
-// swift-tools-version: 6.2
+// swift-tools-version: 6.3
 import PackageDescription
 
 // In CI warnings are errors; those of a newer compiler must not stop a user's build.
 let refusesWarnings = Context.environment["DCOSFORGE_CI"] != nil
 
-// The sanitizers' shorter builds set it: the directories and files of tests to build, without the
-// executable.
+// The directories and files of tests to build, with only the modules that they need. `make test
+// ONLY=`, `make lint` and the sanitizers set it.
 let partOfTests = Context.environment["DCOSFORGE_PART_OF_TESTS"]?.split(separator: " ")
 
 // What the newest language mode will demand, switched on early.
@@ -20,6 +20,16 @@ let strict: [SwiftSetting] =
     .enableUpcomingFeature("NonisolatedNonsendingByDefault"),
     .enableUpcomingFeature("ImmutableWeakCaptures"),
   ]
+
+// Line tables are enough for backtraces; DCOSFORGE_DEBUGGER=1 keeps the variables too.
+let quick: [SwiftSetting] = [
+  .unsafeFlags(
+    ["-index-ignore-system-modules"]
+      + (Context.environment["DCOSFORGE_DEBUGGER"] == nil
+        ? ["-Xfrontend", "-gline-tables-only"] : []),
+    .when(configuration: .debug))
+]
+let quickLinker: [LinkerSetting] = [.unsafeFlags(["-use-ld=lld"], .when(configuration: .debug))]
 
 // A C library of the system (whose apt package the package manager names when it is missing) and
 // our shims over it, so that a changed shim header rebuilds what includes it. Without `pkgConfig`
@@ -42,27 +52,32 @@ let argumentParser: Target.Dependency = .product(
 let subprocess: Target.Dependency = .product(name: "Subprocess", package: "swift-subprocess")
 let systemPackage: Target.Dependency = .product(name: "SystemPackage", package: "swift-system")
 
-// Simulation runs spend their time in these modules, so debug builds optimize them too. The others,
-// and the tests, would take longer to compile than they save.
-let optimized: Set = [
-  "Support", "Model", "Redaction", "DCOS", "NodeProtocol", "Health", "Planning", "Ports", "Events",
-  "Engine", "Simulation",
-]
+// Every test spends time in these modules, and they rarely change, so debug builds optimize them.
+// DCOSFORGE_OPTIMIZE=1 adds all others, for long simulation runs.
+let optimizesAll = Context.environment["DCOSFORGE_OPTIMIZE"] != nil
+let optimized: Set = ["Support", "Model"]
+
+/// The targets of directories, such as `Model Operations TestHosts`.
+func targets(_ names: String) -> [Target.Dependency] {
+  let irregular = ["Operations": "DCOSForgeCore", "CLI": "DCOSForge"]
+  return names.split(whereSeparator: \.isWhitespace).map {
+    .target(name: irregular[String($0)] ?? "Forge" + $0)
+  }
+}
 
 /// The target of one directory of `Sources/DCOSForgeCore`; `uses` names other such directories.
 func module(
   _ name: String, as target: String? = nil, uses: String = "", _ others: [Target.Dependency] = [],
-  exclude: [String] = [], resources: [Resource] = []
+  exclude: [String] = [], resources: [Resource] = [], plugins: [Target.PluginUsage] = []
 ) -> Target {
   let optimization = SwiftSetting.unsafeFlags(
-    ["-O", "-whole-module-optimization", "-num-threads", "2"], .when(configuration: .debug))
+    ["-O"] + (optimizesAll ? ["-whole-module-optimization", "-num-threads", "2"] : []),
+    .when(configuration: .debug))
   return .target(
-    name: target ?? "Forge" + name,
-    dependencies: uses.split(whereSeparator: \.isWhitespace).map {
-      .target(name: $0 == "Operations" ? "DCOSForgeCore" : "Forge" + $0)
-    } + others,
+    name: target ?? "Forge" + name, dependencies: targets(uses) + others,
     path: "Sources/DCOSForgeCore/" + name, exclude: exclude, resources: resources,
-    swiftSettings: strict + (optimized.contains(name) && partOfTests == nil ? [optimization] : []))
+    swiftSettings: strict + quick
+      + (optimizesAll || optimized.contains(name) ? [optimization] : []), plugins: plugins)
 }
 
 // From the bottom up; docs/architecture.md describes them.
@@ -76,7 +91,8 @@ let modules: [Target] = [
   module(
     "Genconf", uses: "Support Model Redaction DCOS Configuration",
     resources: [.embedInCode("Shipped")]),
-  module("NodeProtocol", uses: "Support Model DCOS", resources: [.embedInCode("Scripts")]),
+  module(
+    "NodeProtocol", uses: "Support Model DCOS", exclude: ["Scripts"], plugins: ["EmbedScripts"]),
   module("Health", uses: "Support Model DCOS NodeProtocol"),
   module("LibvirtXML", uses: "Model"),
   module("Planning", uses: "Support Model DCOS Genconf NodeProtocol"),
@@ -135,51 +151,101 @@ let executable: [Target] = [
   .executableTarget(
     name: "DCOSForge",
     dependencies: moduleNames + ["CTerminal", argumentParser, systemPackage],
-    exclude: ["CTerminal"],
-    swiftSettings: strict),
+    exclude: ["CTerminal"], swiftSettings: strict + quick, linkerSettings: quickLinker),
 ]
 
-let testSupport = Target.testTarget(
-  name: "ForgeTestSupport", dependencies: moduleNames + [subprocess, systemPackage],
-  path: "Tests/DCOSForgeCoreTests/Support", swiftSettings: strict)
+/// Helpers that several test targets share.
+func support(_ directory: String, uses: String = "", _ others: [Target.Dependency] = []) -> Target {
+  .testTarget(
+    name: "ForgeTest" + directory, dependencies: targets(uses) + others,
+    path: "Tests/DCOSForgeCoreTests/Support/" + directory, swiftSettings: strict + quick)
+}
 
-// A target for each: the compiler's time for `#expect` grows with the square of a module's size.
-// With the files that are not sources.
-let testDirectories: KeyValuePairs<String, [String]> = [
-  "ClusterAccess": [], "CommandLine": [], "Configuration": [], "Contract": [], "DCOS": [],
-  "Engine": [], "Genconf": ["Verdicts", "Reports"], "Health": ["messages.tsv"], "Integration": [],
-  "Libvirt": [], "LibvirtXML": [], "NodeProtocol": ["Recorded"], "Operations": [], "Planning": [],
-  "Rehearsal": [], "Released": ["Recorded"], "Reporting": [], "SSH": [], "Simulation": [],
-  "State": [], "Steps": [], "Tidy": [],
-]
-
-func tests(_ directory: String, exclude: [String]) -> Target? {
+/// The target of a directory of tests, if it is to be built; it may import what `uses` depends on.
+func tests(_ directory: String, uses: String, exclude: [String] = []) -> Target? {
   let parts = partOfTests?.filter { $0.split(separator: "/")[0] == directory }
-  guard parts?.isEmpty != true else { return nil }
+  guard parts.map({ !$0.isEmpty }) ?? (directory != "Tidy") else { return nil }
   let files = parts?.map { String($0.dropFirst(directory.count + 1)) }.filter { !$0.isEmpty } ?? []
   return .testTarget(
     name: directory == "Operations" ? "DCOSForgeCoreTests" : "Forge\(directory)Tests",
-    dependencies: moduleNames + ["ForgeTestSupport", subprocess, systemPackage]
-      + (directory == "CommandLine" ? ["DCOSForge"] : []),
-    path: "Tests/DCOSForgeCoreTests/" + directory, exclude: exclude,
-    sources: files.isEmpty ? nil : files, swiftSettings: strict)
+    dependencies: targets(uses), path: "Tests/DCOSForgeCoreTests/" + directory, exclude: exclude,
+    sources: files.isEmpty ? nil : files, swiftSettings: strict + quick,
+    linkerSettings: quickLinker)
 }
+
+let testSupport = [
+  support("Basics"),
+  support("Samples", uses: "Genconf Health"),
+  support("Hosts", uses: "SSH TestBasics TestSamples", [subprocess, systemPackage]),
+  support("Plans", uses: "Planning TestSamples"),
+  support("Hypervisors", uses: "Libvirt Simulation TestSamples"),
+  support("Simulated", uses: "Reporting TestBasics TestPlans"),
+]
+
+// A target for each: the compiler's time for `#expect` grows with the square of a module's size.
+// Only `make lint` builds Tidy.
+let testTargets = [
+  tests("ClusterAccess", uses: "TestSimulated"),
+  tests("CommandLine", uses: "CLI TestHosts TestPlans"),
+  tests("Configuration", uses: "TestHosts"),
+  tests("Contract", uses: "TestHosts TestHypervisors TestSimulated"),
+  tests("DCOS", uses: "Genconf NodeProtocol TestBasics"),
+  tests("Engine", uses: "TestSimulated"),
+  tests("Genconf", uses: "TestHosts", exclude: ["Verdicts", "Reports"]),
+  tests("Health", uses: "TestHosts TestSimulated", exclude: ["messages.tsv"]),
+  tests("Integration", uses: "TestHosts TestHypervisors"),
+  tests("Libvirt", uses: "TestHosts TestHypervisors TestSimulated"),
+  tests("LibvirtXML", uses: "LibvirtXML TestBasics TestPlans"),
+  tests("Model", uses: "Keys"),
+  tests("NodeProtocol", uses: "TestHosts TestSimulated", exclude: ["Recorded"]),
+  tests("Operations", uses: "CLI TestHosts TestSimulated"),
+  tests("Planning", uses: "Reporting TestBasics TestPlans"),
+  tests("Rehearsal", uses: "TestSimulated"),
+  tests("Released", uses: "CLI TestHosts TestSimulated", exclude: ["Recorded"]),
+  tests("Reporting", uses: "TestHosts TestSimulated"),
+  tests("SSH", uses: "Libvirt TestHosts TestSimulated"),
+  tests("Simulation", uses: "TestSimulated"),
+  tests("State", uses: "CLI TestHosts"),
+  tests("Steps", uses: "TestSimulated"),
+  tests("Tidy", uses: "TestBasics"),
+].compactMap(\.self)
+
+let shims =
+  shim("CLibvirt", pkgConfig: nil, apt: "libvirt-dev", yum: "libvirt-devel")
+  + shim("CSSH2", pkgConfig: "libssh2", apt: "libssh2-1-dev", yum: "libssh2-devel")
+  + shim("CYAML", pkgConfig: "yaml-0.1", apt: "libyaml-dev", yum: "libyaml-devel")
+  + shim(
+    "CCrypto", in: "Sources/DCOSForgeCore/Support", pkgConfig: "libcrypto", apt: "libssl-dev",
+    yum: "openssl-devel")
+  + [.target(name: "CKeys", path: "Sources/DCOSForgeCore/Keys/CKeys")]
+
+let libraries = shims + modules + executable + testSupport
+
+// SwiftPM recompiles a target only when a direct dependency has changed, although it may hold the
+// memory layout of a type from an indirect one. So the indirect ones become direct.
+var reached: [String: Set<String>] = [:]
+for target in libraries + testTargets {
+  let direct = target.dependencies.compactMap { dependency -> String? in
+    switch dependency {
+    case .targetItem(let name, _), .byNameItem(let name, _): name
+    default: nil
+    }
+  }
+  let indirect = Set(direct.flatMap { reached[$0, default: []] }).subtracting(direct)
+  target.dependencies += indirect.sorted().filter { $0.contains("Forge") }.map { .target(name: $0) }
+  reached[target.name] = indirect.union(direct)
+}
+let needed = Set(testTargets.flatMap { reached[$0.name, default: []] })
 
 let package = Package(
   name: "dcosforge",
-  products: partOfTests == nil ? [.executable(name: "dcosforge", targets: ["DCOSForge"])] : [],
+  products: needed.contains("DCOSForge")
+    ? [.executable(name: "dcosforge", targets: ["DCOSForge"])] : [],
   dependencies: [
     .package(url: "https://github.com/apple/swift-argument-parser", from: "1.8.2"),
     .package(url: "https://github.com/swiftlang/swift-subprocess", from: "1.0.2"),
     .package(url: "https://github.com/apple/swift-system", from: "1.8.1"),
   ],
-  targets: shim("CLibvirt", pkgConfig: nil, apt: "libvirt-dev", yum: "libvirt-devel")
-    + shim("CSSH2", pkgConfig: "libssh2", apt: "libssh2-1-dev", yum: "libssh2-devel")
-    + shim("CYAML", pkgConfig: "yaml-0.1", apt: "libyaml-dev", yum: "libyaml-devel")
-    + shim(
-      "CCrypto", in: "Sources/DCOSForgeCore/Support", pkgConfig: "libcrypto", apt: "libssl-dev",
-      yum: "openssl-devel")
-    + [.target(name: "CKeys", path: "Sources/DCOSForgeCore/Keys/CKeys")] + modules
-    + (partOfTests == nil ? executable : [])
-    + [testSupport] + testDirectories.compactMap(tests)
+  targets: libraries.filter { needed.contains($0.name) } + testTargets
+    + [.plugin(name: "EmbedScripts", capability: .buildTool())]
 )

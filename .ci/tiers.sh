@@ -6,7 +6,7 @@
 export DCOSFORGE_CI=1
 
 # The make targets of every change, after `make test`. Scenarios declare their tier themselves.
-change_targets=(lint test-runner test-seeds test-hostile)
+change_targets=(lint test-runner test-seeds)
 
 # Every other test target, so that a new one cannot belong to neither tier. test-libvirt is the
 # scenario `contract`.

@@ -1,7 +1,6 @@
 # Clusters that the released commits made, in the hands of today's executable.
 #
 # A stage is a commit. Both executables get the same cluster file. It needs the Git history;
-# SWIFT_FLAGS says how the released executable is built.
 # shellcheck shell=bash source=lab/lib/imported.sh
 source "$LAB_SOURCE/lib/imported.sh"
 scenario size=tiny version=1.11.13 start=empty
@@ -10,11 +9,10 @@ nodes=(lxcm02 lxzk01 lxb001)
 
 # compile DIRECTORY COMMIT: leaves the commit's debug executable in the directory, and nothing else.
 compile() {
-  local sources=$1/sources flags
-  read -ra flags <<<"${SWIFT_FLAGS:-}"
+  local sources=$1/sources
   mkdir "$sources" &&
     git -C "$LAB_PROJECT" archive "$2" | tar -x -C "$sources" &&
-    swift build --package-path "$sources" "${flags[@]}" --product dcosforge &&
+    swift build --package-path "$sources" -debug-info-format none --product dcosforge &&
     cp "$sources/.build/debug/dcosforge" "$1/" &&
     rm -rf "$sources"
 }

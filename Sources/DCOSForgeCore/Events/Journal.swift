@@ -1,13 +1,8 @@
 import ForgeKeys
 package import ForgeModel
 import ForgeSupport
+internal import Glibc
 internal import SystemPackage
-
-#if canImport(Glibc)
-  internal import Glibc
-#else
-  internal import Musl
-#endif
 
 /// The append-only record of runs: one ``EventRecord`` a line, each on the disk before the next
 /// thing happens.

@@ -2,13 +2,8 @@ import ForgeKeys
 package import ForgeModel
 import ForgeSupport
 import FoundationEssentials
+import Glibc
 internal import Subprocess
-
-#if canImport(Glibc)
-  import Glibc
-#else
-  import Musl
-#endif
 
 /// One SSH connection to the machine that a hypervisor runs on: libvirt and the nodes behind it are
 /// reached over sockets that it forwards.
@@ -24,6 +19,7 @@ package actor HostLink {
   private var login: Task<(isSuccess: Bool, error: String), any Error>?
   /// The last refused login, which is not repeated until `expiry` (``SSHPenalty``).
   private var refusal: (said: String, expiry: ContinuousClock.Instant)?
+  private let refusalPause: Duration
   /// How many more processes of `ssh` may start, and who waits for that.
   private var room = 16
   private var waiting: [CheckedContinuation<Void, Never>] = []
@@ -36,7 +32,11 @@ package actor HostLink {
   private static let idleLimit = 60
 
   /// Makes a link; nothing is connected before it is used.
-  package init(to host: HypervisorHost, folder: String = "/tmp/dcosforge-\(getuid())") {
+  package init(
+    to host: HypervisorHost, folder: String = "/tmp/dcosforge-\(getuid())",
+    refusalPause: Duration = SSHPenalty.pause
+  ) {
+    self.refusalPause = refusalPause
     self.host = host
     self.folder = folder
     let way = ([host.destination] + host.options).joined(separator: "\0")
@@ -102,7 +102,7 @@ package actor HostLink {
     do {
       let result = try await task.value
       if ["Permission denied", "authentication failures"].contains(where: result.error.contains) {
-        refusal = (result.error, .now + SSHPenalty.pause)
+        refusal = (result.error, .now + refusalPause)
       }
       return result
     } catch {

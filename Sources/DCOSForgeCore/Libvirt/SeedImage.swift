@@ -12,7 +12,13 @@ package enum SeedImage {
   /// The files pass through a folder of this machine that only its owner can enter, and that is
   /// gone when the call returns. Throws category `hypervisor` when xorriso is missing or fails.
   package static func build(_ files: [String: String]) async throws(ForgeError) -> [UInt8] {
-    let folder = FileManager.default.temporaryDirectory.path + "/dcosforge-seed-\(UUID())"
+    try await build(files, in: FileManager.default.temporaryDirectory.path)
+  }
+
+  static func build(_ files: [String: String], in directory: String) async throws(ForgeError)
+    -> [UInt8]
+  {
+    let folder = directory + "/dcosforge-seed-\(UUID())"
     defer { try? FileManager.default.removeItem(atPath: folder) }
     do {
       try FileManager.default.createDirectory(

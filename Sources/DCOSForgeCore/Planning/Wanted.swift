@@ -115,3 +115,19 @@ package struct GenconfFiles: Hashable, Sendable {
       ipDetect: String(decoding: ipDetect, as: UTF8.self), others: others)
   }
 }
+
+extension GenconfFiles {
+  /// Makes a set of files; the parameters are those of the configuration.
+  package init(config: [UInt8], ipDetect: String, others: [String: [UInt8]] = [:]) {
+    self.init(
+      config: config, parameters: WrittenParameter.all(in: config), ipDetect: ipDetect,
+      others: others)
+  }
+
+  /// The files with another configuration.
+  package func with(config: [UInt8]) -> GenconfFiles {
+    var files = GenconfFiles(config: config, ipDetect: ipDetect, others: others)
+    files.installedDetect = installedDetect
+    return files
+  }
+}

@@ -60,9 +60,6 @@ final class Operation {
   static let readSize = 32 * 1024
   /// Reads of one stream in one go, so that other sessions get their turn.
   private static let readsPerStep = 16
-  /// How long to wait, after a death by signal, for the connection to break: a node that shuts down
-  /// kills the commands first, and they must not count as results.
-  private static let signalGrace: Duration = .seconds(1)
   /// How long after its hang-up a command is still listened to, unless its streams end before.
   ///
   /// Bash says that a child was hung up, and dies of a closed stream before its traps have run.
@@ -92,6 +89,7 @@ final class Operation {
   private var received = 0
   private var waiter: CheckedContinuation<OperationEvent, Never>?
   private var outcome: Result<CommandOutcome, ForgeError>?
+  private let signalGrace: Duration
   private var signal: (name: String, reportAt: ContinuousClock.Instant)?
 
   /// Whether the caller knows the outcome, so that the operation may be forgotten.
@@ -103,8 +101,10 @@ final class Operation {
   private var listeningTime = endingLimit
 
   init(
-    id: UInt64, request: CommandRequest, endpoint: NodeEndpoint, now: ContinuousClock.Instant
+    id: UInt64, request: CommandRequest, endpoint: NodeEndpoint, signalGrace: Duration,
+    now: ContinuousClock.Instant
   ) {
+    self.signalGrace = signalGrace
     self.id = id
     self.request = request
     self.endpoint = endpoint
@@ -294,7 +294,7 @@ final class Operation {
 
   private func end(_ status: CommandResult.Status, _ now: ContinuousClock.Instant) {
     if case .signalled(let name) = status, !isAbandoned {
-      let reportAt = signal?.reportAt ?? now + Self.signalGrace
+      let reportAt = signal?.reportAt ?? now + signalGrace
       signal = (name, reportAt)
       guard now >= reportAt else { return }
     }

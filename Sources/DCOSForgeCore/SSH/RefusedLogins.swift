@@ -18,11 +18,18 @@ final class RefusedLogins: Sendable {
   }
 
   /// How long the first login through a jump host goes alone: its node may be down.
-  private static let headStart = Duration.seconds(5)
+  private let headStart: Duration
+  /// How long a refusal is repeated.
+  private let pause: Duration
 
   private let refusals = Locked<[Target: Refusal]>([:])
   /// By jump host: when the other logins may follow the first.
   private let openings = Locked<[String: ContinuousClock.Instant]>([:])
+
+  init(headStart: Duration = .seconds(5), pause: Duration = SSHPenalty.pause) {
+    self.headStart = headStart
+    self.pause = pause
+  }
 
   /// Returns when a login may be tried; throws the refusal that it would meet.
   func admit(_ endpoint: NodeEndpoint) async throws(ForgeError) {
@@ -35,7 +42,7 @@ final class RefusedLogins: Sendable {
       guard let jumpHost else { return }
       let isOpen = openings.withLock { openings in
         if let opening = openings[jumpHost] { return now >= opening }
-        openings[jumpHost] = now + Self.headStart
+        openings[jumpHost] = now + headStart
         return true
       }
       if isOpen { return }
@@ -49,7 +56,7 @@ final class RefusedLogins: Sendable {
   func note(_ endpoint: NodeEndpoint, error: ForgeError? = nil) {
     if let jumpHost = endpoint.login?.jumpHost { openings.withLock { $0[jumpHost] = .now } }
     guard let error, error.code == .loginRefused else { return }
-    let refusal = Refusal(expiry: .now + SSHPenalty.pause) { _ in error }
+    let refusal = Refusal(expiry: .now + pause) { _ in error }
     refusals.withLock { $0[Target(endpoint)] = refusal }
   }
 
@@ -57,7 +64,7 @@ final class RefusedLogins: Sendable {
   func noteJumpHost(of endpoint: NodeEndpoint, said: String) {
     let jumpHost = endpoint.login?.jumpHost
     // It takes a second login to learn the cause.
-    let refusal = Refusal(expiry: .now + SSHPenalty.pause * 2) { OpenSSH.error(said, $0) }
+    let refusal = Refusal(expiry: .now + pause * 2) { OpenSSH.error(said, $0) }
     refusals.withLock { $0[jumpHost.map(Target.jumpHost) ?? Target(endpoint)] = refusal }
     if let jumpHost { openings.withLock { $0[jumpHost] = nil } }
   }

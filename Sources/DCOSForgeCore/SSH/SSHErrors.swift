@@ -1,11 +1,6 @@
 import ForgeModel
 import ForgeSupport
-
-#if canImport(Glibc)
-  import Glibc
-#else
-  import Musl
-#endif
+import Glibc
 
 /// The errors of the SSH layer, in one place so that they read alike.
 package enum SSHErrors {

@@ -11,14 +11,14 @@ actor SSHReactor {
   private nonisolated let lastID = Atomic<UInt64>(0)
   private let settings: SSHSettings
   private let signer: SigningKey
-  private var sessions: [UInt64: Session] = [:]
+  private(set) var sessions: [UInt64: Session] = [:]
   /// Sessions with something to do before the thread sleeps.
   private var scheduled: [Session] = []
   /// The connections that are being made.
   private var slots: Set<UInt64> = []
   /// Those that wait for a slot; the lowest number has waited longest.
   private var queue = Heap<UInt64>()
-  private var waiters: [UInt64: CheckedContinuation<Void, Never>] = [:]
+  private(set) var waiters: [UInt64: CheckedContinuation<Void, Never>] = [:]
   /// No session has a deadline before this.
   private var nextTick: ContinuousClock.Instant?
 
@@ -118,7 +118,8 @@ actor SSHReactor {
     guard let session = sessions[sessionID] else {
       return .finished(.failure(SSHErrors.closed(endpoint)))
     }
-    let operation = Operation(id: id, request: request, endpoint: endpoint, now: .now)
+    let operation = Operation(
+      id: id, request: request, endpoint: endpoint, signalGrace: settings.signalGrace, now: .now)
     session.start(operation)
     return await wait(for: operation, on: session)
   }

@@ -7,6 +7,9 @@ package struct SSHSettings: Hashable, Sendable {
   ///
   /// Generous, because an emulated machine under load may stall for many seconds.
   package var silenceLimit: Duration = .seconds(60)
+  /// How long to wait, after a death by signal, for the connection to break: a node that shuts down
+  /// kills the commands first, and they must not count as results.
+  package var signalGrace: Duration = .seconds(1)
   /// Connections that are being made at one time, up to their login; further ones wait,
   /// which does not count against their time limits.
   package var handshakeLimit = 64

@@ -13,7 +13,7 @@ package final class SSHShell: RemoteShell {
     unsafe libssh2_version(0).map { unsafe "libssh2 " + String(cString: $0) } ?? "libssh2"
   }
 
-  private let reactor: SSHReactor
+  let reactor: SSHReactor
   private let tunnel: Tunnel?
   private let refused = RefusedLogins()
 

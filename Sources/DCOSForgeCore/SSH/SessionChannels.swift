@@ -141,7 +141,8 @@ extension Session {
         line: Array(line.utf8), nonce: nonce, collects: false, limit: Self.hangUpAnswerLimit,
         isControl: true, timeout: Self.hangUpTimeout)
       operations.append(
-        Operation(id: 0, request: request, endpoint: endpoint, now: now))
+        Operation(
+          id: 0, request: request, endpoint: endpoint, signalGrace: settings.signalGrace, now: now))
       moved = true
     }
     return moved

@@ -5,13 +5,8 @@ import ForgeNodeProtocol
 package import ForgePlanning
 internal import ForgeSupport
 internal import FoundationEssentials
+internal import Glibc
 internal import SystemPackage
-
-#if canImport(Glibc)
-  internal import Glibc
-#else
-  internal import Musl
-#endif
 
 /// Finds the contents that a run sends: local files as they are, remote ones downloaded once; each
 /// compared with the checksum that the cluster file gives.

@@ -1,13 +1,8 @@
 package import ForgeModel
 import ForgeSupport
 internal import FoundationEssentials
+internal import Glibc
 package import SystemPackage
-
-#if canImport(Glibc)
-  internal import Glibc
-#else
-  internal import Musl
-#endif
 
 /// A local file that is written under a temporary name, and gets its own when it is whole.
 ///

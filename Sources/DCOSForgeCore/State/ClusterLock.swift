@@ -5,13 +5,8 @@ import ForgePlanning
 package import ForgePorts
 import ForgeSupport
 internal import FoundationEssentials
+internal import Glibc
 internal import SystemPackage
-
-#if canImport(Glibc)
-  internal import Glibc
-#else
-  internal import Musl
-#endif
 
 /// The kernel's lock on a cluster's state: held by at most one run on this machine, freed by death.
 package struct ClusterLock: ~Copyable {

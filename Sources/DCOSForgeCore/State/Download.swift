@@ -4,14 +4,9 @@ import ForgeModel
 import ForgePorts
 import ForgeSupport
 internal import FoundationEssentials
+internal import Glibc
 internal import Subprocess
 internal import SystemPackage
-
-#if canImport(Glibc)
-  internal import Glibc
-#else
-  internal import Musl
-#endif
 
 /// Downloads a URL with curl, and continues where an earlier attempt or run stopped.
 ///

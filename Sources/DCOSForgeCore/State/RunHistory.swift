@@ -4,12 +4,7 @@ package import ForgeModel
 package import ForgePlanning
 import ForgeSupport
 internal import FoundationEssentials
-
-#if canImport(Glibc)
-  internal import Glibc
-#else
-  internal import Musl
-#endif
+internal import Glibc
 
 /// The runs that a cluster's journal has.
 package struct RunHistory: Sendable {

@@ -1,12 +1,7 @@
 package import ForgeModel
 internal import FoundationEssentials
+internal import Glibc
 internal import Subprocess
-
-#if canImport(Glibc)
-  internal import Glibc
-#else
-  internal import Musl
-#endif
 
 extension Workstation {
   /// What this machine is now, without its clock.

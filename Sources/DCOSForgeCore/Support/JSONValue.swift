@@ -51,6 +51,11 @@ extension JSONValue: Codable {
 
   /// Reads any JSON; the members of an object come by name.
   package init(from decoder: any Decoder) throws {
+    // Each failed attempt throws, so the commonest kind comes first.
+    if let text = try? decoder.singleValueContainer().decode(String.self) {
+      self = .string(text)
+      return
+    }
     if let object = try? decoder.container(keyedBy: Name.self) {
       let names = object.allKeys.sorted { $0.stringValue < $1.stringValue }
       self = .object(
@@ -68,8 +73,6 @@ extension JSONValue: Codable {
       self = .integer(number)
     } else if let number = try? single.decode(Double.self) {
       self = .number(number)
-    } else if let text = try? single.decode(String.self) {
-      self = .string(text)
     } else {
       self = .array(try single.decode([JSONValue].self))
     }

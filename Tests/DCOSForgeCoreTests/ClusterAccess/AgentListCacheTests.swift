@@ -7,9 +7,10 @@ import Testing
 @testable import ForgeNodeProtocol
 @testable import ForgePorts
 @testable import ForgeSimulation
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestSimulated
 
-@Suite struct AgentListCacheTests {
+@Suite(.limited(.cpu)) struct AgentListCacheTests {
   private static let agents = AgentsReport(
     agents: (1...100).map {
       .init(hostname: "10.2.0.\($0)", id: "S\($0)", isActive: true, cpus: 1, memory: 512)

@@ -12,10 +12,13 @@ import Testing
 @testable import ForgePorts
 @testable import ForgeSimulation
 @testable import ForgeSupport
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestPlans
+@testable import ForgeTestSamples
+@testable import ForgeTestSimulated
 
 /// The lease on a simulated hypervisor, beside other holders of every kind.
-@Suite struct ClusterLeaseTests {
+@Suite(.limited(.cpu)) struct ClusterLeaseTests {
   // MARK: held by others
 
   @Test func aHolderThatRunsIsNamedAtOnce() throws {
@@ -270,6 +273,7 @@ import Testing
     let stall = Fault.hypervisorStalls("", at: .milliseconds(milliseconds), lasting: .seconds(36))
     let cluster = SimulatedCluster(seed: 30, faults: [stall])
     #expect(try Simulation.run(on: cluster) { try await Run.up($0, "one") }.value == .success)
+    #expect(cluster.state.now.sinceStart > .milliseconds(milliseconds), "it ended before the stall")
     #expect(cluster.state.leases.isEmpty)
   }
 

@@ -8,10 +8,12 @@ import Testing
 @testable import ForgeModel
 @testable import ForgePlanning
 @testable import ForgeReporting
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestHosts
+@testable import ForgeTestSamples
 
 /// Advised commands carry the `-c` and `--state-dir` of the command line.
-@Suite struct AdvisedOptionsTests {
+@Suite(.limited(.io)) struct AdvisedOptionsTests {
   private func with<Value>(
     config: String? = "a", variable: String? = nil, _ body: () throws -> Value
   ) rethrows -> Value {

@@ -2,10 +2,11 @@ import Foundation
 import Testing
 
 @testable import ForgeModel
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestHosts
 
 /// The command reference, the `--help` texts and the source file names match the commands.
-@Suite struct CommandPageTests {
+@Suite(.limited(.io)) struct CommandPageTests {
   /// A command as the argument parser dumps it.
   private struct Command: Decodable {
     var commandName: String
@@ -135,7 +136,7 @@ import Testing
   // MARK: the help
 
   /// `packaging/man` reads the same dump.
-  @Test func everyCommandHasAManPageWithItsOptions() async throws {
+  @Test(.needs(.python)) func everyCommandHasAManPageWithItsOptions() async throws {
     let commands = try await Self.commands()
     try await Executable.inFolder { tool in
       let folder = tool.folder.path(percentEncoded: false)
@@ -153,7 +154,7 @@ import Testing
       }
       #expect(try FileManager.default.contentsOfDirectory(atPath: folder).count == commands.count)
       let main = try tool.read("dcosforge.1")
-      let guides = try Self.messageLines().filter { $0.contains(" guide (") }
+      let guides = try Self.messageLines().filter { unsafe strstr(String($0), " guide (") != nil }
         .compactMap { $0.firstMatch(of: /(\w+) guide \(/)?.1 }
       #expect(guides.count > 5 && main.contains("share/doc/dcosforge/docs"))
       for guide in guides { #expect(main.contains("\n.B \(guide)\n"), "\(guide)") }

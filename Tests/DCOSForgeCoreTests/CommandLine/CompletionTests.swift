@@ -2,10 +2,11 @@ import ForgeModel
 import Foundation
 import Testing
 
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestHosts
 
 /// What a shell offers after a tab.
-@Suite struct CompletionTests {
+@Suite(.limited(.io)) struct CompletionTests {
   /// The words that bash offers for the last one.
   ///
   /// The script `completion` is called as bash's readline does.

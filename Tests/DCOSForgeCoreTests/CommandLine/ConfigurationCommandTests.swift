@@ -4,9 +4,11 @@ import Testing
 @testable import DCOSForge
 @testable import ForgeConfiguration
 @testable import ForgeModel
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestHosts
+@testable import ForgeTestSamples
 
-@Suite struct ConfigurationCommandTests {
+@Suite(.limited(.io)) struct ConfigurationCommandTests {
   @Test func initWritesTheStarterOnce() async throws {
     try await Executable.inFolder { tool in
       #expect(try await tool.run("init").succeeded)
@@ -26,7 +28,7 @@ import Testing
   }
 
   /// What is left to say is what only a person can bring.
-  @Test func initLeavesAFolderThatWorks() async throws {
+  @Test(.needs(.namespaces, .curl)) func initLeavesAFolderThatWorks() async throws {
     try await Executable.inFolder { tool in
       #expect(try await tool.run("init", "-c", "dcosforge.yaml").succeeded)
       for name in ["cluster.yaml", "ip-detect"] {

@@ -4,10 +4,11 @@ import Testing
 @testable import ForgeModel
 @testable import ForgePlanning
 @testable import ForgeState
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestHosts
 
 /// Which files the commands read, and how they name them.
-@Suite struct FileLookupTests {
+@Suite(.limited(.io)) struct FileLookupTests {
   private func move(_ tool: Executable, _ old: String, to new: String) throws {
     try FileManager.default.moveItem(
       at: tool.folder.appending(path: old), to: tool.folder.appending(path: new))
@@ -27,10 +28,23 @@ import Testing
     }
   }
 
-  @Test func aCommandThatChangesSaysThatItUsesTheBuiltInCluster() async throws {
+  @Test(.needs(.namespaces)) func aCommandThatChangesSaysThatItUsesTheBuiltInCluster() async throws
+  {
     try await Executable.inFolder { tool in
       let result = try await tool.runAlone("exec", "--state-dir", "state", "--all", "--", "true")
       #expect(result.standardError.contains("using the built-in cluster dcos_gsi"))
+    }
+  }
+
+  @Test(arguments: [
+    ["config", "show"], ["endpoints", "--no-check"], ["validate", "-o", "github"],
+  ])
+  func aReadOnlyCommandNamesTheBuiltInCluster(_ arguments: [String]) async throws {
+    try await Executable.inFolder { tool in
+      let result = try await tool.run(arguments)
+      #expect(result.standardError.ranges(of: "using the built-in cluster dcos_gsi").count == 1)
+      try tool.write("version: 1\n", to: "dcosforge.yaml")
+      #expect(try await !tool.run(arguments).standardError.contains("built-in"))
     }
   }
 
@@ -62,7 +76,8 @@ import Testing
     }
   }
 
-  @Test func aPoolPathOfAnotherPoolIsRefusedBeforehand() async throws {
+  @Test(.needs(.namespaces, .xorriso)) func aPoolPathOfAnotherPoolIsRefusedBeforehand() async throws
+  {
     try await Executable.inFolder { tool in
       #expect(try await tool.run("init").succeeded)
       try tool.writeArtifacts()

@@ -4,10 +4,11 @@ import Testing
 @testable import ForgeEvents
 @testable import ForgeModel
 @testable import ForgePlanning
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestHosts
 
 /// `history`, `timeline` and `events` on the command line.
-@Suite struct HistoryCommandTests {
+@Suite(.limited(.io)) struct HistoryCommandTests {
   /// A run with one step that began at a second; one that was killed does not end.
   private static func run(at second: Int, isKilled: Bool) -> [Event] {
     let id = StepID(.pool)

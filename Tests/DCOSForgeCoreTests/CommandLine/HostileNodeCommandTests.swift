@@ -4,13 +4,16 @@ import Testing
 
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestHosts
+@testable import ForgeTestSamples
 
 /// The executable among nodes of which one is hostile: that one costs its own line, the others are
 /// shown, and memory stays within a limit whatever comes.
 ///
 /// `DCOSFORGE_TEST_LARGE` tries every answer with every command.
-@Suite(.enabled(if: geteuid() == 0)) struct HostileNodeCommandTests {
+@Suite(.limited(.io), .needs(.root, .namespaces, .ip, .sshd, .python))
+struct HostileNodeCommandTests {
   /// The limit of the executable's memory, in KiB; 30 MiB of it are its libraries.
   private static let memoryLimit = 100 << 10
 

@@ -2,7 +2,8 @@ import Foundation
 import Testing
 
 @testable import ForgeModel
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestHosts
 
 /// Runs the examples of the manual, each `##` section in a new directory that `init` filled.
 ///
@@ -12,7 +13,7 @@ import Testing
 /// - A block `text` behind it is all that it prints, with `…` for any text.
 /// - A block `sh lab` needs a cluster: `lab/run pages` runs it.
 /// - A block `bash` is not run, and neither is a section without a block `sh`.
-@Suite struct HowToPageTests {
+@Suite(.limited(.io)) struct HowToPageTests {
   @Test(arguments: ["tutorial.md", "recipes.md", "hosts.md", "upgrading.md"])
   func everyPageShowsWhatHappens(_ page: String) async throws {
     let text = try String(contentsOfFile: ProjectTree.root + "/docs/" + page, encoding: .utf8)

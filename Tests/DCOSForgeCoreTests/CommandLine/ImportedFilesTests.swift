@@ -7,10 +7,11 @@ import Testing
 @testable import ForgeGenconf
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestHosts
 
 /// Where `import` writes, and what.
-@Suite struct ImportedFilesTests {
+@Suite(.limited(.cpu)) struct ImportedFilesTests {
   private func cluster(hasCheckDirectory: Bool) throws -> ImportedCluster {
     var active = ActiveConfiguration()
     active.files = ["config": Array("cluster_name: x\n".utf8), "detect_ip": [0x0A]]

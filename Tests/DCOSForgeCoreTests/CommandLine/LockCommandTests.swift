@@ -5,10 +5,11 @@ import Testing
 @testable import ForgeModel
 @testable import ForgePlanning
 @testable import ForgeState
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestHosts
 
 /// The locks on the command line.
-@Suite struct LockCommandTests {
+@Suite(.limited(.io)) struct LockCommandTests {
   private static let file = """
     version: 1
     cluster: north

@@ -3,10 +3,11 @@ import Testing
 
 @testable import ForgeDCOS
 @testable import ForgeModel
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestHosts
 
 /// `logs` and its archive on the command line.
-@Suite struct LogsCommandTests {
+@Suite(.limited(.io)) struct LogsCommandTests {
   private static let file = """
     version: 1
     cluster: north
@@ -47,7 +48,7 @@ import Testing
     }
   }
 
-  @Test(.enabled { await NodeSandbox.isPossible() })
+  @Test(.needs(.namespaces))
   func nodesThatCannotBeReadAreReported() async throws {
     try await inFolder { tool in
       let result = try await tool.runAlone("logs", "--state-dir", "s", "lxzk0[1-2]")
@@ -61,7 +62,7 @@ import Testing
     return try await LocalProgram.run(words).standardOutput
   }
 
-  @Test(.enabled { await NodeSandbox.isPossible() })
+  @Test(.needs(.namespaces))
   func anArchiveIsMadeWhateverAnswers() async throws {
     try await inFolder { tool in
       try tool.write(
@@ -94,7 +95,7 @@ import Testing
     }
   }
 
-  @Test(.enabled { await NodeSandbox.isPossible() })
+  @Test(.needs(.namespaces))
   func aTemporaryFolderThatIsNoneIsReported() async throws {
     try await inFolder { tool in
       let words = ["/usr/bin/env", "TMPDIR=\(tool.folder.path)/dcosforge.yaml", Executable.path]
@@ -110,7 +111,7 @@ import Testing
   }
 
   /// A run that fails on the cluster's side leaves evidence, and ends with its own exit code.
-  @Test(.enabled { await NodeSandbox.isPossible() })
+  @Test(.needs(.namespaces))
   func aFailedRunLeavesEvidence() async throws {
     try await inFolder { tool in
       try FileManager.default.createDirectory(

@@ -2,10 +2,11 @@ import Foundation
 import Testing
 
 @testable import ForgeModel
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestHosts
 
 /// The commands of an operator, as far as they go without a cluster.
-@Suite struct OperatingCommandTests {
+@Suite(.limited(.io)) struct OperatingCommandTests {
   /// Puts a program into the folder `bin`.
   private func program(_ tool: Executable, _ name: String, _ body: String) throws {
     let folder = tool.folder.appending(path: "bin")
@@ -44,7 +45,7 @@ import Testing
     }
   }
 
-  @Test func whatOnlyReadsMakesNoStateDirectory() async throws {
+  @Test(.needs(.namespaces)) func whatOnlyReadsMakesNoStateDirectory() async throws {
     try await Executable.inFolder { tool in
       try tool.write("version: 1\nhypervisor: {uri: \"test:///default\"}\n", to: "dcosforge.yaml")
       let status = try await tool.runAlone("status", "--node-timeout", "1s", "--state-dir", "state")
@@ -57,12 +58,12 @@ import Testing
     }
   }
 
-  @Test func onlyWhatPlansRepeatsTheWarningsOfTheFile() async throws {
+  @Test(.needs(.namespaces)) func onlyWhatPlansRepeatsTheWarningsOfTheFile() async throws {
     try await Executable.inFolder { tool in
       try tool.write("version: 1\nsizes: {default: {vcpus: 1}}\n", to: "dcosforge.yaml")
       let ssh = try await tool.run("ssh", "--config", "--state-dir", "state")
       #expect(ssh.succeeded && ssh.standardError.isEmpty)
-      let plan = try await tool.run("plan", "--state-dir", "state")
+      let plan = try await tool.runAlone("plan", "--state-dir", "state")
       #expect(plan.standardError.contains("[single-vcpu]"))
     }
   }
@@ -104,7 +105,7 @@ import Testing
           "/bin/sh", "-c", "ulimit -Sn 256; \(path) exec \"$0\" ssh --state-dir s lxb002",
           Executable.path,
         ], folder: tool.folder.path)
-      #expect(taken == CommandResult(status: .exited(0), standardOutput: "0000\n256\n"))
+      #expect(taken.succeeded && taken.standardOutput == "0000\n256\n")
     }
   }
 
@@ -143,6 +144,11 @@ import Testing
     (["cp", ".", "lxzk01:b"], "copy it with -r"),
     (["status", "--watch=soon"], "'soon' is invalid"),
     (["status", "--watch", "soon"], "'soon' is invalid"),
+    (["stauts"], "did you mean `dcosforge status`?"),
+    (["upgrade", "--yes"], "did you mean `dcosforge up`?"),
+    (["down"], "`dcosforge stop` or `dcosforge destroy`"),
+    (["snapshot", "craete", "x"], "did you mean `dcosforge snapshot create`?"),
+    (["frobnicate"], "`dcosforge --help` lists the commands"),
     (["repair", "--auto", "--report"], "already been set"),
   ])
   func whatIsWrongIsSaidBeforeAnythingIsDone(_ words: [String], _ said: String) async throws {

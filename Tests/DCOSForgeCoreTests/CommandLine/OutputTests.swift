@@ -6,10 +6,12 @@ import Testing
 @testable import ForgeConfiguration
 @testable import ForgeModel
 @testable import ForgeSupport
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestHosts
+@testable import ForgeTestSamples
 
 /// Where results go, and readers that are slow, stopped or full.
-@Suite struct OutputTests {
+@Suite(.limited(.io)) struct OutputTests {
   /// Commands without a cluster, each with a result.
   static let commands = [
     "--help", "--version", "config schema", "config show", "explain machine-gone",
@@ -72,7 +74,7 @@ import Testing
     }
   }
 
-  @Test func withoutArgumentsOfTheProcessNothingRuns() async throws {
+  @Test(.needs(.root, .namespaces)) func withoutArgumentsOfTheProcessNothingRuns() async throws {
     try await Executable.inFolder { program in
       // A worker thread that starts before the check crashes about one run in twenty.
       for _ in 0..<40 {
@@ -120,7 +122,7 @@ import Testing
 }
 
 /// What the operator ends.
-@Suite struct InterruptsTests {
+@Suite(.limited(.io)) struct InterruptsTests {
   /// A copy to a node that never answers; the last one is started as by `nohup`.
   private static let line = """
     ip link add dcf0 type veth peer name dcf1
@@ -129,7 +131,7 @@ import Testing
     ip neighbor add 10.1.1.13 lladdr 02:00:00:00:00:01 dev dcf0 || exit 99
     # SIGTERM is caught from the moment that the process waits for signals.
     begun() {
-      for i in {1..300}; do
+      for i in {1..3000}; do
         mask=$(awk '/^SigCgt/ { print $2 }' /proc/$pid/status)
         if [ $((0x$mask & 0x4000)) -ne 0 ]; then return; fi
         sleep 0.1
@@ -145,7 +147,7 @@ import Testing
     kill -TERM $pid; wait $pid; echo $?
     """
 
-  @Test(.enabled { await NetworkNamespace.isPossible() }) func signalsEndWhatRuns() async throws {
+  @Test(.needs(.virtualNetwork)) func signalsEndWhatRuns() async throws {
     try await Executable.inFolder { tool in
       try tool.write("x", to: "file")
       let run = try await LocalProgram.run(

@@ -4,10 +4,12 @@ import Testing
 @testable import ForgeConfiguration
 @testable import ForgeGenconf
 @testable import ForgeModel
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestHosts
+@testable import ForgeTestSamples
 
 /// `init --from`.
-@Suite struct PracticeCopyTests {
+@Suite(.limited(.io)) struct PracticeCopyTests {
   private static let file = """
     version: 1
     cluster: prod_eu

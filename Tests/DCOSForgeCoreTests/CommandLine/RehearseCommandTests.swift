@@ -1,10 +1,11 @@
 import Testing
 
 @testable import ForgeModel
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestHosts
 
 /// `dcosforge rehearse`, by its exit codes.
-@Suite struct RehearseCommandTests {
+@Suite(.limited(.io)) struct RehearseCommandTests {
   /// What should have been tried was not: that is no success.
   @Test func aKillBeyondTheEndOfTheRunIsAFault() async throws {
     try await Executable.inFolder { tool in
@@ -33,6 +34,14 @@ import Testing
       #expect(shown.ranges(of: "known fault: ").count == 2, "\(shown)")
       #expect(shown.ranges(of: "] FAILED: same as on lxb00").count == 1)
       #expect(shown.contains("reachable lxb00[1-3]: "))
+    }
+  }
+
+  @Test func aReportIsMarkedAsSimulated() async throws {
+    try await Executable.inFolder { tool in
+      #expect(try await tool.run("rehearse", "--report", "page.html").succeeded)
+      let page = try tool.read("page.html")
+      #expect(page.contains("<title>Simulation: ") && page.contains("<strong>Simulation.</strong>"))
     }
   }
 }

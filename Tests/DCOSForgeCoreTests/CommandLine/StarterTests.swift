@@ -4,10 +4,13 @@ import Testing
 @testable import ForgeModel
 @testable import ForgePlanning
 @testable import ForgeState
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestHosts
+@testable import ForgeTestPlans
+@testable import ForgeTestSamples
 
 /// The options of `init`, named images, and the vendor's installers.
-@Suite struct StarterTests {
+@Suite(.limited(.io)) struct StarterTests {
   @Test(arguments: [
     ("--masters 1 --agents 1 --dcos-version v2.2.1", "1 master, 1 agent"),
     ("--masters 5 --agents 120 --cidr 192.168.40.0/24 --memory 16G", "5 master, 120 agent"),

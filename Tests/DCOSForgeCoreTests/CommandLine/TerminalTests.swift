@@ -4,11 +4,13 @@ import Testing
 @testable import ForgeKeys
 @testable import ForgeModel
 @testable import ForgeState
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestHosts
+@testable import ForgeTestSamples
 
 /// What a terminal gets, and what a file gets: nothing that steers a terminal reaches one unless it
 /// is ours.
-@Suite struct TerminalTests {
+@Suite(.limited(.io)) struct TerminalTests {
   private static let hostile = "a\u{1B}[5mb\u{9B}5mc\u{202E}d\u{7F}"
   private static let replaced = "a\u{FFFD}[5mb\u{FFFD}5mc\u{FFFD}d\u{FFFD}"
 
@@ -43,7 +45,7 @@ import Testing
   }
 }
 
-@Suite(.timeLimit(.minutes(5))) struct SSHServerTests {
+@Suite(.limited(.io), .needs(.sshd), .timeLimit(.minutes(5))) struct SSHServerTests {
   /// `exec` of the executable over a real sshd.
   @Suite struct ExecCommandTests {
     /// A cluster whose master is the server.
@@ -61,7 +63,7 @@ import Testing
         """
     }
 
-    @Test(.enabled { await NetworkNamespace.isPossible() })
+    @Test(.needs(.virtualNetwork))
     func bytesOfANodeBecomeTextOnATerminalOnly() async throws {
       let network = try await NetworkNamespace()
       let server = try await SSHServer(

@@ -3,10 +3,11 @@ import Testing
 
 @testable import ForgeKeys
 @testable import ForgeModel
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestHosts
 
 /// `validate`, `render` and `explain` on DC/OS's own configuration.
-@Suite struct ValidateCommandTests {
+@Suite(.limited(.io)) struct ValidateCommandTests {
   private static let good = """
     bootstrap_url: http://10.1.1.8:8080
     cluster_name: demo
@@ -178,7 +179,7 @@ import Testing
   }
 
   /// What it needs is not known and not counted; the exit code says so.
-  @Test func planNamesTheNodesThatDidNotAnswer() async throws {
+  @Test(.needs(.namespaces)) func planNamesTheNodesThatDidNotAnswer() async throws {
     try await inFolder(Self.short) { tool in
       try tool.writeArtifacts()
       let key = HostKey.line(of: try KeyPair.generate(comment: "").publicKey)

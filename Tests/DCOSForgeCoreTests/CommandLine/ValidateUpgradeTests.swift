@@ -2,10 +2,11 @@ import Foundation
 import Testing
 
 @testable import ForgeModel
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestHosts
 
 /// `validate --from`: what the step from the installed release means.
-@Suite struct ValidateUpgradeTests {
+@Suite(.limited(.io)) struct ValidateUpgradeTests {
   private static let genconf = """
     resolvers: [10.1.1.1]
     oauth_enabled: 'false'

@@ -3,9 +3,10 @@ import Testing
 @testable import ForgeConfiguration
 @testable import ForgeModel
 @testable import ForgeSupport
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestSamples
 
-@Suite struct ClusterFileTests {
+@Suite(.limited(.cpu)) struct ClusterFileTests {
   private func cluster(_ text: String, environment: [String: String] = [:]) throws -> ClusterSpec {
     let reading = readClusterFile(text, environment: environment)
     #expect(reading.findings.filter { $0.id != "ssh-port" } == [])

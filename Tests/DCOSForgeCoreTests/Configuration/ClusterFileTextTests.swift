@@ -4,9 +4,11 @@ import Testing
 
 @testable import ForgeConfiguration
 @testable import ForgeSupport
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestHosts
+@testable import ForgeTestSamples
 
-@Suite struct ClusterFileTextTests {
+@Suite(.limited(.cpu)) struct ClusterFileTextTests {
   @Test func theStarterIsTheDefaultButForDownloadsAndAutostart() {
     let reading = readClusterFile(Samples.starter)
     #expect(reading.findings == [])
@@ -63,7 +65,7 @@ import Testing
   }
 }
 
-@Suite struct ClusterFileSchemaTests {
+@Suite(.limited(.cpu)) struct ClusterFileSchemaTests {
   /// Files, as JSON so that every validator reads them, and whether one key alone is at fault.
   static let files: [(text: String, isGood: Bool)] = [
     (#"{"version": 1}"#, true), (#"{}"#, false), (#"{"version": "1"}"#, false),
@@ -94,7 +96,7 @@ import Testing
     }
   }
 
-  @Test(.enabled("needs python3-jsonschema") { await PythonValidator.isThere() })
+  @Test(.needs(.pythonJSONSchema))
   func aValidatorAgrees() async throws {
     let schema = try ClusterFileSchema.value.prettyJSON()
     let everything = try #require(readClusterFile(ClusterFileTests.everything).settings)

@@ -2,10 +2,10 @@ import FoundationEssentials
 import Testing
 
 @testable import ForgeConfiguration
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
 
 /// The configuration reference matches the key table and the rules.
-@Suite struct ConfigurationPageTests {
+@Suite(.limited(.cpu)) struct ConfigurationPageTests {
   private static let page = "docs/reference/configuration.md"
 
   private func rows(_ keys: [KeyDescription], _ prefix: String) -> [String] {

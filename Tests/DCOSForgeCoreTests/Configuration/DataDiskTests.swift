@@ -2,9 +2,10 @@ import Testing
 
 @testable import ForgeConfiguration
 @testable import ForgeModel
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestSamples
 
-@Suite struct DataDiskTests {
+@Suite(.limited(.cpu)) struct DataDiskTests {
   @Test func aNodeReplacesTheDisksOfItsRole() throws {
     let spec = try #require(
       readClusterFile(

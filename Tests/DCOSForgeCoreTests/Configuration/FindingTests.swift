@@ -2,7 +2,8 @@ import Testing
 
 @testable import ForgeConfiguration
 @testable import ForgeModel
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestSamples
 
 /// A faulty file and the finding it must bring.
 struct FaultyFile: Sendable, CustomTestStringConvertible {
@@ -32,7 +33,7 @@ struct FaultyFile: Sendable, CustomTestStringConvertible {
   var testDescription: String { "\(id): \(text.prefix(200))" }
 }
 
-@Suite struct FindingTests {
+@Suite(.limited(.cpu)) struct FindingTests {
   static let master = "- {names: m, role: master, address: 10.1.1.5}\n"
 
   static let faults: [FaultyFile] = [

@@ -1,14 +1,10 @@
 import Foundation
 
 @testable import ForgeModel
-@testable import ForgeTestSupport
+@testable import ForgeTestHosts
 
 /// A JSON Schema validator of somebody else's, where the machine has one.
 enum PythonValidator {
-  static func isThere() async -> Bool {
-    (try? await run("import jsonschema", input: "")) != nil
-  }
-
   /// Whether each document is valid.
   static func evaluate(_ documents: [String], by schema: String) async throws -> [Bool] {
     let script = """

@@ -3,9 +3,10 @@ import Testing
 @testable import ForgeConfiguration
 @testable import ForgeModel
 @testable import ForgeSupport
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestSamples
 
-@Suite struct NodeSetTests {
+@Suite(.limited(.cpu)) struct NodeSetTests {
   @Test(arguments: [
     ("lxcm02", ["lxcm02"]), ("lxzk0[1-3]", ["lxzk01", "lxzk02", "lxzk03"]),
     ("n[08-11]", ["n08", "n09", "n10", "n11"]), ("n[8-11]", ["n8", "n9", "n10", "n11"]),
@@ -46,7 +47,7 @@ import Testing
   }
 }
 
-@Suite struct DurationSyntaxTests {
+@Suite(.limited(.cpu)) struct DurationSyntaxTests {
   @Test(arguments: [("90s", 90), ("10m", 600), ("1h30m", 5400), ("2h5s", 7205), ("0s", 0)])
   func aDurationIsTheSumOfItsParts(_ text: String, _ seconds: Int) {
     #expect(Duration(text) == .seconds(seconds))
@@ -65,7 +66,7 @@ import Testing
   }
 }
 
-@Suite struct NearestNameTests {
+@Suite(.limited(.cpu)) struct NearestNameTests {
   @Test func theDistanceIsTheNumberOfEdits() {
     let cases = [
       ("", "", 0), ("abc", "", 3), ("abc", "abc", 0), ("abc", "acb", 1), ("abc", "abcd", 1),

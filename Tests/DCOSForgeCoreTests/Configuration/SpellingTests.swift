@@ -2,10 +2,11 @@ import Testing
 
 @testable import ForgeConfiguration
 @testable import ForgeModel
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestSamples
 
 /// Cluster files as people type, paste and save them.
-@Suite struct SpellingTests {
+@Suite(.limited(.cpu)) struct SpellingTests {
   private func read(_ text: String) -> ClusterFileReader.Reading {
     ClusterFileReader(environment: ["HOME": "/home/op", "PASSWORD": "Hunter2Hunter2"])
       .read(Array("version: 1\n\(text)\n".utf8), file: "f", baseDirectory: "/base")

@@ -2,10 +2,11 @@ import Testing
 
 @testable import ForgeConfiguration
 @testable import ForgeModel
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestSamples
 
 /// Values are taken as the programs that get them take them.
-@Suite struct TextTypesTests {
+@Suite(.limited(.cpu)) struct TextTypesTests {
   private static let digest = "@sha256:" + String(repeating: "a", count: 64)
 
   private static let table: [(type: ScalarType<String>, good: [String], bad: [String])] = [

@@ -3,7 +3,6 @@ import Testing
 
 @testable import ForgeConfiguration
 @testable import ForgeModel
-@testable import ForgeSimulation
 @testable import ForgeSupport
 
 @Suite struct YAMLWriterTests {

@@ -2,7 +2,7 @@ import Testing
 
 @testable import ForgeModel
 @testable import ForgePorts
-@testable import ForgeTestSupport
+@testable import ForgeTestHypervisors
 
 /// What every back end promises of leases.
 extension HypervisorContractTests {

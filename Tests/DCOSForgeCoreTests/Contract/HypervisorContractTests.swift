@@ -6,10 +6,13 @@ import Testing
 @testable import ForgePlanning
 @testable import ForgePorts
 @testable import ForgeSupport
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestHosts
+@testable import ForgeTestHypervisors
+@testable import ForgeTestSamples
 
 /// What every back end of ``Hypervisor`` promises.
-@Suite struct HypervisorContractTests {
+@Suite(.limited(.io)) struct HypervisorContractTests {
   // MARK: the host
 
   @Test(arguments: HypervisorBackEnd.all)

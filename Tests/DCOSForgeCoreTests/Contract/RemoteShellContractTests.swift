@@ -7,7 +7,9 @@ import Testing
 @testable import ForgeSSH
 @testable import ForgeSimulation
 @testable import ForgeSupport
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestHosts
+@testable import ForgeTestSimulated
 
 /// A node and the way onto it, for one test.
 struct RemoteShellWorld: Sendable {
@@ -16,9 +18,9 @@ struct RemoteShellWorld: Sendable {
   var endpoint: NodeEndpoint
   /// A place where nobody listens.
   var nowhere: NodeEndpoint
-  /// Waits on the world's own clock.
-  var sleep: @Sendable (Duration) async throws -> Void
-  /// Breaks all connections to the node, on which `sleep` runs.
+  /// Waits until `sleep` runs on the node.
+  var waitForSleep: @Sendable () async throws -> Void
+  /// Breaks all connections to the node.
   var cutOff: @Sendable () async throws -> Void
 
   func connect() async throws -> any NodeConnection {
@@ -33,46 +35,48 @@ struct RemoteShellBackEnd: Sendable, CustomTestStringConvertible {
   let testDescription: String
   let inWorld: @Sendable (@escaping Body) async throws -> Void
 
-  static let all = [simulated, real, openSSH]
-  /// Those on which files can be written as root.
-  static func withRoot() async -> [RemoteShellBackEnd] {
-    await Programs.canBeRoot() ? all : [simulated]
-  }
+  var isSimulated: Bool { testDescription == Self.simulated.testDescription }
 
+  static let all = [simulated, real, openSSH]
   /// A real sshd on the loopback.
   static let real = RemoteShellBackEnd(testDescription: "sshd") { body in
+    try await Requirement.sshd.check()
     let server = try await SSHServer()
     let endpoint = try server.endpoint()
     var nowhere = endpoint
-    nowhere.port = try SSHServer.freePort()
+    nowhere.port = try SSHServer.closedPort()
     try await body(
       RemoteShellWorld(
         shell: try server.shell(), endpoint: endpoint, nowhere: nowhere,
-        sleep: { try await Task.sleep(for: $0) },
-        cutOff: { await killSessions(of: server) }))
+        waitForSleep: { await waitForSleep(on: server) },
+        cutOff: { killSessions(of: server) }))
   }
 
   /// The same server through the operator's own `ssh`.
   static let openSSH = RemoteShellBackEnd(testDescription: "OpenSSH") { body in
+    try await Requirement.sshd.check()
     let server = try await SSHServer()
     var endpoint = try server.endpoint()
     endpoint.login = try server.operatorLogin()
     var nowhere = endpoint
-    nowhere.login?.port = try SSHServer.freePort()
+    nowhere.login?.port = try SSHServer.closedPort()
     try await body(
       RemoteShellWorld(
         shell: OpenSSHShell(directory: server.folder), endpoint: endpoint, nowhere: nowhere,
-        sleep: { try await Task.sleep(for: $0) },
-        cutOff: { await killSessions(of: server) }))
+        waitForSleep: { await waitForSleep(on: server) },
+        cutOff: { killSessions(of: server) }))
   }
 
   /// OpenSSH logs in with its first command, which takes seconds on a busy host.
-  private static func killSessions(of server: SSHServer) async {
+  private static func waitForSleep(on server: SSHServer) async {
     _ = await eventually {
       server.sessionProcesses.contains {
         (try? String(contentsOfFile: "/proc/\($0)/comm", encoding: .utf8)) == "sleep\n"
       }
     }
+  }
+
+  private static func killSessions(of server: SSHServer) {
     for pid in server.sessionProcesses { kill(pid, SIGKILL) }
   }
 
@@ -84,7 +88,7 @@ struct RemoteShellBackEnd: Sendable, CustomTestStringConvertible {
         RemoteShellWorld(
           shell: cluster.shell, endpoint: SmallWorld.endpoint(SmallWorld.node(1)),
           nowhere: SmallWorld.endpoint(SmallWorld.node(9)),
-          sleep: { try await cluster.clock.sleep(for: $0) },
+          waitForSleep: { try await cluster.clock.sleep(for: .seconds(1)) },
           cutOff: {
             try await cluster.hypervisor.destroyDomain(
               uuid: SmallWorld.domain(SmallWorld.node(1)).uuid)
@@ -93,7 +97,7 @@ struct RemoteShellBackEnd: Sendable, CustomTestStringConvertible {
   }
 }
 
-@Suite(.timeLimit(.minutes(5))) struct SSHServerTests {
+@Suite(.limited(.io), .timeLimit(.minutes(5))) struct SSHServerTests {
   /// What every implementation of ``RemoteShell`` promises.
   @Suite(.serialized) struct RemoteShellContractTests {
     private func expectLost(
@@ -187,8 +191,9 @@ struct RemoteShellBackEnd: Sendable, CustomTestStringConvertible {
       }
     }
 
-    @Test(arguments: await RemoteShellBackEnd.withRoot())
+    @Test(arguments: RemoteShellBackEnd.all)
     func filesGoAndComeBack(_ backEnd: RemoteShellBackEnd) async throws {
+      if !backEnd.isSimulated { try await Requirement.sudo.check() }
       try await backEnd.inWorld { world in
         let connection = try await world.connect()
         let path = "/tmp/dcosforge-contract-\(UUID().uuidString)/file"
@@ -242,7 +247,7 @@ struct RemoteShellBackEnd: Sendable, CustomTestStringConvertible {
               return error
             }
           }
-          try? await world.sleep(.seconds(1))
+          try? await world.waitForSleep()
           let second = try? await connection.run(.shell("true"), timeout: .seconds(60))
           #expect(second?.succeeded == true)
           group.cancelAll()
@@ -278,7 +283,7 @@ struct RemoteShellBackEnd: Sendable, CustomTestStringConvertible {
               return error
             }
           }
-          try? await world.sleep(.seconds(1))
+          try? await world.waitForSleep()
           group.cancelAll()
           return await group.next() ?? nil
         }
@@ -299,7 +304,7 @@ struct RemoteShellBackEnd: Sendable, CustomTestStringConvertible {
               return error
             }
           }
-          try? await world.sleep(.seconds(1))
+          try? await world.waitForSleep()
           try? await world.cutOff()
           return await group.next() ?? nil
         }

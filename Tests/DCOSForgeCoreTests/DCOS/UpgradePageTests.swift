@@ -3,10 +3,10 @@ import Testing
 
 @testable import ForgeDCOS
 @testable import ForgeModel
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
 
 /// The tables of `docs/upgrading.md` are those of the source.
-@Suite struct UpgradePageTests {
+@Suite(.limited(.cpu)) struct UpgradePageTests {
   private static let page = "docs/upgrading.md"
 
   /// Neighbouring patch releases as one span, such as `1.13.0 to 1.13.7, 1.13.9`.

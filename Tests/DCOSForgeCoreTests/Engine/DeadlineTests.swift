@@ -3,8 +3,9 @@ import Testing
 @testable import ForgeEngine
 @testable import ForgeModel
 @testable import ForgePorts
+@testable import ForgeTestBasics
 
-@Suite struct DeadlineTests {
+@Suite(.limited(.io)) struct DeadlineTests {
   private static let expired = ForgeError(.timeout, "nobody knows why")
   private let clock = SystemClock()
 

@@ -4,9 +4,10 @@ import Testing
 @testable import ForgeModel
 @testable import ForgePorts
 @testable import ForgeSimulation
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestSimulated
 
-@Suite struct PollTests {
+@Suite(.limited(.cpu)) struct PollTests {
   private static let cause = ForgeError(.timeout, "clock not synchronized")
 
   /// How a wait of 2 s ends whose checks stay pending, and after how long.

@@ -6,12 +6,14 @@ import Testing
 
 @testable import ForgeEngine
 @testable import ForgeSimulation
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestSamples
+@testable import ForgeTestSimulated
 
 /// How long a run takes, by those before.
-@Suite struct RunEstimateTests {
+@Suite(.limited(.cpu)) struct RunEstimateTests {
   /// `DCOSFORGE_SEEDS` makes it more runs.
-  private static let count = UInt64(TestSize.seeds(default: 50))
+  private static let count = UInt64(TestSize.seeds(default: 10))
 
   private func up(_ seed: UInt64) throws -> RunReport {
     try Simulated.up(on: SimulatedCluster(seed: seed)).report

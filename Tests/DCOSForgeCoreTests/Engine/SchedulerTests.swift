@@ -3,9 +3,10 @@ import Testing
 @testable import ForgeEngine
 @testable import ForgeModel
 @testable import ForgePlanning
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestSamples
 
-@Suite struct SchedulerTests {
+@Suite(.limited(.cpu)) struct SchedulerTests {
   private func step(_ id: StepID, requires: [StepID] = [], after: [StepID] = []) -> PlannedStep {
     PlannedStep(id, reason: "", requires: requires, after: after, limit: .seconds(1))
   }
@@ -98,7 +99,7 @@ import Testing
   }
 }
 
-@Suite struct RetryPolicyTests {
+@Suite(.limited(.cpu)) struct RetryPolicyTests {
   @Test func delaysGrowAndAreSpreadButRepeatable() {
     let policy = StepKind.prerequisites.row.retry
     let step = StepID(.prerequisites, Samples.name("lxb001"))

@@ -3,9 +3,11 @@ import Testing
 
 @testable import ForgeGenconf
 @testable import ForgeModel
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestHosts
+@testable import ForgeTestSamples
 
-@Suite struct FilledGenconfTests {
+@Suite(.limited(.cpu)) struct FilledGenconfTests {
   private func fill(_ config: String, _ spec: ClusterSpec = Samples.spec) -> FilledGenconf {
     FilledGenconf(config: Array(config.utf8), file: "config.yaml", cluster: spec)
   }
@@ -64,7 +66,7 @@ import Testing
   }
 
   /// Another reader of YAML finds the same values.
-  @Test(.enabled("needs python3-yaml") { await PythonYAMLReader.isThere() })
+  @Test(.needs(.pythonYAML))
   func anotherReaderAgrees() async throws {
     let source =
       "resolvers: [10.1.1.1]\nmesos_max_completed_tasks_per_framework: 0o17\n"
@@ -82,8 +84,6 @@ import Testing
 
 /// PyYAML, the reader that DC/OS uses, where the machine has it.
 private enum PythonYAMLReader {
-  static func isThere() async -> Bool { (try? await read("a: 1")) != nil }
-
   /// Each value as JSON, by key.
   static func read(_ text: String) async throws -> [String: String] {
     let script = """

@@ -2,10 +2,11 @@ import Testing
 
 @testable import ForgeGenconf
 @testable import ForgeModel
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestSamples
 
 /// DC/OS configurations as people write and save them.
-@Suite struct GenconfAsWrittenTests {
+@Suite(.limited(.cpu)) struct GenconfAsWrittenTests {
   private func findings(
     _ changes: [(String, String?)], _ version: String = "1.13.9", script: String = "#!/bin/sh\n",
     _ edit: (inout ClusterSpec) -> Void = { _ in }

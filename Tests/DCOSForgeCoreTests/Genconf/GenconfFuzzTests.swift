@@ -3,16 +3,16 @@ import Testing
 
 @testable import ForgeGenconf
 @testable import ForgeModel
-@testable import ForgeSimulation
 @testable import ForgeSupport
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestSamples
 
 /// Files that nobody would write: the evaluator answers them all, soon, and says why when it
 /// refuses.
 ///
 /// `DCOSFORGE_FUZZ` is the number of inputs; input n of a build is always the same.
-@Suite struct GenconfFuzzTests {
-  private static let count = TestSize.fuzzInputs(default: 1500)
+@Suite(.limited(.cpu)) struct GenconfFuzzTests {
+  private static let count = TestSize.fuzzInputs(default: 300)
 
   private static let versions = [
     DCOSVersion(1, 11, 2), DCOSVersion(1, 12, 5), DCOSVersion(1, 13, 9), DCOSVersion(2, 2, 1),

@@ -3,10 +3,11 @@ import Testing
 
 @testable import ForgeGenconf
 @testable import ForgeModel
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestSamples
 
 /// What published configurations brought up: the right words, at what the operator wrote.
-@Suite struct GenconfReportTests {
+@Suite(.limited(.cpu)) struct GenconfReportTests {
   private static let folder = URL(fileURLWithPath: #filePath).deletingLastPathComponent()
     .appendingPathComponent("Reports")
 

@@ -2,10 +2,11 @@ import Testing
 
 @testable import ForgeGenconf
 @testable import ForgeModel
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestSamples
 
 /// What DC/OS accepts and should not: each finding planted, each just avoided.
-@Suite struct GenconfReviewTests {
+@Suite(.limited(.cpu)) struct GenconfReviewTests {
   private func found(_ evaluated: GenconfEvaluation) -> [String] {
     evaluated.findings.filter { $0.source == .dcosforge }.map { "\($0.id) \($0.parameter)" }
   }

@@ -2,10 +2,11 @@ import Testing
 
 @testable import ForgeGenconf
 @testable import ForgeModel
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestSamples
 
 /// Each rule of DC/OS with a file that passes and one that just fails.
-@Suite struct GenconfRuleTests {
+@Suite(.limited(.cpu)) struct GenconfRuleTests {
   struct Rule: Sendable, CustomTestStringConvertible {
     var name: String
     var good: String

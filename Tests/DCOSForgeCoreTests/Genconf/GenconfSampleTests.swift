@@ -3,10 +3,11 @@ import Testing
 
 @testable import ForgeGenconf
 @testable import ForgeModel
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestSamples
 
 /// Judgements compared with what the real configuration code of each release answered.
-@Suite struct GenconfSampleTests {
+@Suite(.limited(.cpu)) struct GenconfSampleTests {
   struct Answer: Decodable {
     var versions: [String]
     var verdict: String

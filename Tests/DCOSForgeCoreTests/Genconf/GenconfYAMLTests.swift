@@ -2,10 +2,11 @@ import Testing
 
 @testable import ForgeGenconf
 @testable import ForgeModel
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestSamples
 
 /// YAML 1.1 and JSON as Python reads them.
-@Suite struct GenconfYAMLTests {
+@Suite(.limited(.cpu)) struct GenconfYAMLTests {
   private func value(_ text: String, _ version: String = "1.11.2") -> PythonValue? {
     let loaded = try? PythonYAML.load(
       Array("k: \(text)\n".utf8), file: "f", version: Samples.must(DCOSVersion(version)))

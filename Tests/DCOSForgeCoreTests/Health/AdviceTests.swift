@@ -7,10 +7,13 @@ import Testing
 @testable import ForgeRedaction
 @testable import ForgeReporting
 @testable import ForgeSimulation
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestHosts
+@testable import ForgeTestSamples
+@testable import ForgeTestSimulated
 
 /// The commands that known faults advise run as they are printed.
-@Suite struct AdviceTests {
+@Suite(.limited(.cpu)) struct AdviceTests {
   private static let commands = Set(
     KnownFaults.all.flatMap { fault -> [String] in
       let fault = fault.addressed(

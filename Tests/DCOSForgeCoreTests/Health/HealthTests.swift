@@ -4,9 +4,10 @@ import Testing
 @testable import ForgeHealth
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestSamples
 
-@Suite struct HealthTests {
+@Suite(.limited(.cpu)) struct HealthTests {
   @Test(arguments: [1, 3]) func aWellClusterIsHealthy(_ masters: Int) {
     let health = HealthSample(masters: masters).health
     #expect(health.verdict == .healthy && health.isHealthy)

@@ -4,10 +4,11 @@ import Testing
 @testable import ForgeHealth
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestSamples
 
 /// The checks of the node under DC/OS: each failure planted, and what follows from it.
-@Suite struct HostHealthTests {
+@Suite(.limited(.cpu)) struct HostHealthTests {
   private func part(
     _ health: ClusterHealth, _ node: String, _ component: HealthComponent
   ) -> ComponentHealth? {

@@ -6,7 +6,7 @@ import Testing
 @testable import ForgeNodeProtocol
 @testable import ForgePorts
 @testable import ForgeSimulation
-@testable import ForgeTestSupport
+@testable import ForgeTestSamples
 
 /// Which lines of a journal prove a fault.
 extension KnownFaultTests {

@@ -9,7 +9,9 @@ import Testing
 @testable import ForgePlanning
 @testable import ForgeReporting
 @testable import ForgeSimulation
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestSamples
+@testable import ForgeTestSimulated
 
 extension KnownFaultTests {
   /// The rows of `messages.tsv`.
@@ -53,7 +55,7 @@ extension KnownFaultTests {
   }
 }
 
-@Suite struct KnownFaultSignTests {
+@Suite(.limited(.cpu)) struct KnownFaultSignTests {
   @Test func signsKeepTheFormThatExplainReleased() {
     let places: [KnownFault.Sign.Place] = [.journal(.exhibitor), .error, .hypervisorError]
     #expect(

@@ -3,7 +3,7 @@
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
 @testable import ForgeSimulation
-@testable import ForgeTestSupport
+@testable import ForgeTestSamples
 
 /// What upgrades leave behind, in the words of the programs that say it.
 extension KnownFaultTests {

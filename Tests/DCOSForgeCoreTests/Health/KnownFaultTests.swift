@@ -14,7 +14,10 @@ import Testing
 @testable import ForgeSSH
 @testable import ForgeSimulation
 @testable import ForgeSteps
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestPlans
+@testable import ForgeTestSamples
+@testable import ForgeTestSimulated
 
 /// How a known fault is planted.
 enum Plant: Sendable {
@@ -28,7 +31,7 @@ enum Plant: Sendable {
   case error(ForgeError)
 }
 
-@Suite struct KnownFaultTests {
+@Suite(.limited(.cpu)) struct KnownFaultTests {
   static let master = Samples.name("lxzk02")
   static let agent = Samples.name("lxb001")
 

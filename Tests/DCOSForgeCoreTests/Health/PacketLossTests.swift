@@ -3,10 +3,12 @@ import Testing
 @testable import ForgeHealth
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestHosts
+@testable import ForgeTestSamples
 
 /// What the masters' pings of each other mean.
-@Suite struct PacketLossTests {
+@Suite(.limited(.io)) struct PacketLossTests {
   /// What `ping` prints for these replies of the master whose address ends with `host`.
   static func replies(from host: Int, _ numbers: [Int]) -> String {
     numbers.map { "64 bytes from 10.1.1.\(host): icmp_seq=\($0) ttl=64 time=0.4 ms\n" }.joined()
@@ -55,7 +57,7 @@ import Testing
     #expect(sample.health.isHealthy)
   }
 
-  @Test(.enabled { await NodeSandbox.isPossible() }, arguments: [true, false])
+  @Test(.needs(.sandbox), arguments: [true, false])
   func aMasterPingsItsPeersWhenAsked(_ pings: Bool) async throws {
     let (master, peer) = (Samples.spec.nodes(.master)[0], Samples.address("10.1.1.50"))
     let request = HealthRequest(

@@ -3,9 +3,10 @@ import Testing
 @testable import ForgeHealth
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestSamples
 
-@Suite struct QuorumGuardTests {
+@Suite(.limited(.cpu)) struct QuorumGuardTests {
   private typealias Standing = QuorumGuard.Standing
 
   private func spec(masters: Int) -> ClusterSpec {

@@ -3,9 +3,10 @@ import Testing
 @testable import ForgeHealth
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestSamples
 
-@Suite struct ZooKeeperAnswerTests {
+@Suite(.limited(.cpu)) struct ZooKeeperAnswerTests {
   static let srvr = """
     Zookeeper version: 3.4.10-39d3a4f269333c922ed3db283be479f9deacaa0f, built on 03/23/2017 10:13 \
     GMT
@@ -155,7 +156,7 @@ struct QuorumSample {
   }
 }
 
-@Suite struct QuorumEvaluationTests {
+@Suite(.limited(.cpu)) struct QuorumEvaluationTests {
   @Test(arguments: [1, 3, 5]) func aWholeEnsembleIsProved(_ count: Int) {
     let leader = count == 1 ? 0 : 1
     guard
@@ -341,7 +342,7 @@ struct QuorumSample {
   }
 }
 
-@Suite struct QuorumGateTests {
+@Suite(.limited(.cpu)) struct QuorumGateTests {
   @Test func threeGoodRoundsInARowOpenTheGate() {
     let good = QuorumSample()
     var gate = QuorumGate(masters: good.masters)

@@ -3,9 +3,10 @@ import Testing
 @testable import ForgeHealth
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestSamples
 
-@Suite struct UnitJournalTests {
+@Suite(.limited(.cpu)) struct UnitJournalTests {
   private static let exit = "Main process exited, code=exited, status=1/FAILURE"
 
   /// One line a second until the node's clock says 1000; those of systemd begin with `>`.

@@ -4,7 +4,9 @@ import SystemPackage
 @testable import ForgeHealth
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestHosts
+@testable import ForgeTestSamples
 
 /// Three masters on one network, each a network and mount namespace of its own, with a real
 /// ZooKeeper.

@@ -7,7 +7,8 @@ import Testing
 @testable import ForgeModel
 @testable import ForgePorts
 @testable import ForgeSupport
-@testable import ForgeTestSupport
+@testable import ForgeTestHosts
+@testable import ForgeTestHypervisors
 
 private let environment = ProcessInfo.processInfo.environment
 

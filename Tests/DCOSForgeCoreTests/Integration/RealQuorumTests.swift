@@ -4,14 +4,14 @@ import Testing
 @testable import ForgeHealth
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
 
 /// The quorum gate on a real ensemble.
 ///
 /// Takes half a minute, so it runs when `DCOSFORGE_TEST_LARGE` is set.
 @Suite(
   .enabled(if: RealEnsemble.isPossible),
-  .enabled(if: TestSize.isLarge), .serialized)
+  .enabled(if: TestSize.isLarge, "slow: make test-long"), .serialized)
 struct RealQuorumTests {
   /// Feeds rounds until the gate opens or the attempts are used up; every state on the way.
   private func feed(

@@ -2,9 +2,10 @@ import Testing
 
 @testable import ForgeLibvirt
 @testable import ForgeModel
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestHypervisors
 
-@Suite struct KVMProofTests {
+@Suite(.limited(.io)) struct KVMProofTests {
   @Test func onlyTheCapabilitiesOfKVMOfferIt() {
     func capabilities(_ type: String) -> String {
       """

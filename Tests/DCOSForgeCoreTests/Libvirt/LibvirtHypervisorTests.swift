@@ -9,10 +9,15 @@ import Testing
 @testable import ForgePorts
 @testable import ForgeSimulation
 @testable import ForgeSupport
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestHosts
+@testable import ForgeTestHypervisors
+@testable import ForgeTestPlans
+@testable import ForgeTestSamples
+@testable import ForgeTestSimulated
 
 /// What is libvirt's own, beyond the contract.
-@Suite struct LibvirtHypervisorTests {
+@Suite(.limited(.io)) struct LibvirtHypervisorTests {
   private func definition(_ world: HypervisorWorld) async throws -> DomainDefinition {
     try await world.makeGround()
     try await world.hypervisor.defineDomain(world.domain())
@@ -198,7 +203,7 @@ import Testing
   }
 
   @Test(.timeLimit(.minutes(5))) func aCallThatHangsEndsAtItsLimitAndHoldsUpNoOther() async throws {
-    let domains = try await withGrowingTimeout(from: 5) { (seconds: Int) async -> [DomainRecord]? in
+    let domains = try await withGrowingTimeout(from: 2) { (seconds: Int) async -> [DomainRecord]? in
       await domainsBesideAHungCall(callLimit: seconds)
     } until: {
       $0 != nil

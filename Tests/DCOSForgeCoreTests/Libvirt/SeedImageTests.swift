@@ -4,14 +4,10 @@ import Testing
 
 @testable import ForgeLibvirt
 @testable import ForgeModel
+@testable import ForgeTestBasics
+@testable import ForgeTestHosts
 
-/// Whether xorriso is on this machine; `make test` promises nothing beyond the toolchain.
-private let hasXorriso =
-  ProcessInfo.processInfo.environment["PATH"]?.split(separator: ":").contains {
-    FileManager.default.isExecutableFile(atPath: $0 + "/xorriso")
-  } ?? false
-
-@Suite(.serialized, .enabled(if: hasXorriso, "xorriso is not installed")) struct SeedImageTests {
+@Suite(.limited(.io), .serialized, .needs(.xorriso)) struct SeedImageTests {
   private let files = [
     "meta-data": "{}\n", "user-data": "#cloud-config\n{}\n",
     "network-config": String(repeating: "long ", count: 5000),
@@ -50,14 +46,12 @@ private let hasXorriso =
   }
 
   @Test func nothingStaysBehind() async throws {
-    func folders() throws -> Set<String> {
-      let all = try FileManager.default.contentsOfDirectory(
-        atPath: FileManager.default.temporaryDirectory.path)
-      return Set(all.filter { $0.hasPrefix("dcosforge-seed-") })
+    let scratch = try Scratch()
+    defer { withExtendedLifetime(scratch) {} }
+    _ = try await SeedImage.build(files, in: scratch.path)
+    await #expect(throws: ForgeError.self) {
+      try await SeedImage.build(["no/such/folder": ""], in: scratch.path)
     }
-    let before = try folders()
-    _ = try await SeedImage.build(files)
-    await #expect(throws: ForgeError.self) { try await SeedImage.build(["no/such/folder": ""]) }
-    #expect(try folders().subtracting(before).isEmpty)
+    #expect(try FileManager.default.contentsOfDirectory(atPath: scratch.path).isEmpty)
   }
 }

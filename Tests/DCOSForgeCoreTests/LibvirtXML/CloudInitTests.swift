@@ -5,9 +5,11 @@ import Testing
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
 @testable import ForgePlanning
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestPlans
+@testable import ForgeTestSamples
 
-@Suite struct CloudInitTests {
+@Suite(.limited(.cpu)) struct CloudInitTests {
   private let keys = Samples.wanted().keys
 
   private func files(

@@ -3,9 +3,11 @@ import Testing
 @testable import ForgeLibvirtXML
 @testable import ForgeModel
 @testable import ForgePlanning
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestPlans
+@testable import ForgeTestSamples
 
-@Suite struct XMLTests {
+@Suite(.limited(.cpu)) struct XMLTests {
   private let blueprint = Blueprint(Samples.wanted())
   private let paths = DomainXML.Paths(
     disk: "/pool/disk.qcow2", seed: "/pool/seed.iso", console: "/pool/console.log")

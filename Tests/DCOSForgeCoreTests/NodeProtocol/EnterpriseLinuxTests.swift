@@ -4,10 +4,12 @@ import Testing
 @testable import ForgeConfiguration
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestHosts
+@testable import ForgeTestSamples
 
 /// Node scripts on the programs and files of CentOS 7 and Rocky Linux 8.
-@Suite(.enabled { await NodeSandbox.isPossible() }) struct EnterpriseLinuxTests {
+@Suite(.limited(.io), .needs(.sandbox)) struct EnterpriseLinuxTests {
   @Test func anEmptyArrayIsUnboundAsInBash42() async throws {
     let sandbox = try NodeSandbox()
     #expect(try await !sandbox.run(#"set -u; a=(); echo "${a[@]}""#).succeeded)

@@ -6,13 +6,15 @@ import Testing
 @testable import ForgeNodeProtocol
 @testable import ForgePlanning
 @testable import ForgeSimulation
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestSamples
+@testable import ForgeTestSimulated
 
 /// Every task's reader gets every hostile answer: it ends soon, with a value or with an error of
 /// ours.
 ///
 /// `DCOSFORGE_TEST_LARGE` lets the floods reach each task's own limit.
-@Suite struct HostileAnswerTests {
+@Suite(.limited(.cpu)) struct HostileAnswerTests {
   @Test func everyTaskReadsEveryAnswer() throws {
     let samples = try HostileNumberTests.samples()
     #expect(Set(samples.map(\.task.kind)) == Set(TaskKind.allCases))

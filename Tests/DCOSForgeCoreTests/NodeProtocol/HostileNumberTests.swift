@@ -9,13 +9,16 @@ import Testing
 @testable import ForgePlanning
 @testable import ForgeReporting
 @testable import ForgeSimulation
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestPlans
+@testable import ForgeTestSamples
+@testable import ForgeTestSimulated
 
 /// What a well node prints, with numbers in it that none would print: no number ends the process,
 /// and one that is no reading costs no more than its reading.
 ///
 /// `DCOSFORGE_FUZZ` is the number of outputs; output n of a build is always the same.
-@Suite struct HostileNumberTests {
+@Suite(.limited(.cpu)) struct HostileNumberTests {
   private typealias Cluster = SmallDCOS
 
   struct Sample: Sendable {
@@ -24,7 +27,7 @@ import Testing
     var output: String
   }
 
-  static let count = TestSize.fuzzInputs(default: 700)
+  static let count = TestSize.fuzzInputs(default: 100)
 
   private static let wild = [
     "-9223372036854775808", "9223372036854775807", "1152921504606846976", "9223372036854775808",

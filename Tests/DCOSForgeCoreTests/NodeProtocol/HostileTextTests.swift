@@ -9,13 +9,14 @@ import Testing
 @testable import ForgeNodeProtocol
 @testable import ForgePlanning
 @testable import ForgeReporting
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestSamples
 
 /// What a well node prints, with characters in it that steer a terminal: none of them reaches one,
 /// whatever is made of the output.
 ///
 /// `DCOSFORGE_FUZZ` is the number of outputs.
-@Suite struct HostileTextTests {
+@Suite(.limited(.cpu)) struct HostileTextTests {
   /// Colours, CSI as one character, text turned round, and what a terminal does at once.
   private static let plant = "\u{1B}[31m\u{1B}[5m\u{9B}31m\u{202E}\u{2066}\r\u{7}\0\u{7F}"
 
@@ -156,7 +157,7 @@ import Testing
     for sample in try HostileNumberTests.samples() {
       let output = Array(sample.output.utf8)
       let places = Self.places(in: output)
-      let step = max(1, places.count * 20 / HostileNumberTests.count)
+      let step = max(1, places.count * 20 / max(700, HostileNumberTests.count))
       for number in stride(from: 0, to: places.count, by: step) {
         for chosen in [places[number...number], places[number...]] {
           let texts = try shown(sample, Self.planted(output, chosen))

@@ -8,10 +8,12 @@ import Testing
 @testable import ForgePorts
 @testable import ForgeReporting
 @testable import ForgeSSH
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestPlans
+@testable import ForgeTestSamples
 
 /// Numbers that a node chose, and the reading that each of them costs.
-@Suite struct NodeNumberTests {
+@Suite(.limited(.cpu)) struct NodeNumberTests {
   private static let node = Samples.spec.nodes(.master)[1]
 
   /// The health of a cluster whose second master prints something else in a place of its output.

@@ -3,10 +3,11 @@ import Testing
 
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestHosts
 
 /// The common base of the scripts, run by a real bash.
-@Suite struct NodeScriptTests {
+@Suite(.limited(.io)) struct NodeScriptTests {
   private struct Value: Codable, Hashable { var value: String }
 
   static let hostile = [
@@ -15,7 +16,7 @@ import Testing
     String(repeating: "x'\"\\\n", count: 500),
   ]
 
-  @Test(arguments: hostile)
+  @Test(.needs(.namespaces), arguments: hostile)
   func anyValueSurvivesQuotingAndJSON(_ text: String) async throws {
     let script = NodeScript(
       [("value", .text(text)), ("all", .list(["a b", text, ""]))],
@@ -28,7 +29,7 @@ import Testing
     #expect(report.records("l") == ["a b", text, ""].map(Value.init))
   }
 
-  @Test func bytesThatAreNoUTF8BecomeReplacements() async throws {
+  @Test(.needs(.namespaces)) func bytesThatAreNoUTF8BecomeReplacements() async throws {
     let hostile = #"$'a\xff\xc3z\xed\xa0\x80\xe2\x82\xac\xf5\xc0\xaf'"#
     let script = NodeScript(files: [Array("json v value \(hostile); finish".utf8)])
     let report = try NodeReport(await LocalScript.run(script.text), of: "echo")
@@ -70,7 +71,7 @@ import Testing
     #expect(signal.disposition == .retry)
   }
 
-  @Test(.enabled(if: geteuid() == 0)) func aScriptThatIsNotRunByRootSaysSo() async throws {
+  @Test(.needs(.root)) func aScriptThatIsNotRunByRootSaysSo() async throws {
     let script = NodeScript(files: [Array("finish\n".utf8)]).text
     let result = try await LocalScript.run(script, prefix: ["/usr/bin/setpriv", "--reuid=65534"])
     #expect(result.status == .exited(1))

@@ -7,10 +7,13 @@ import Testing
 @testable import ForgePlanning
 @testable import ForgeReporting
 @testable import ForgeSupport
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestHosts
+@testable import ForgeTestPlans
+@testable import ForgeTestSamples
 
 /// The scripts that read ZooKeeper, Exhibitor, Mesos and all components, against small servers.
-@Suite(.enabled { await NodeSandbox.isPossible() }) struct ReadScriptTests {
+@Suite(.limited(.io), .needs(.sandbox)) struct ReadScriptTests {
   private let sandbox: InstallSandbox
   private let master = Samples.spec.nodes(.master)[0]
 
@@ -160,12 +163,13 @@ import Testing
     #expect(try Workloads(result, on: master).definitions.count { $0.kind == .app } == 10_000)
   }
 
-  @Test func definitionsPastTheLimitCostOnlyTheirKind() async throws {
+  @Test(.enabled(if: TestSize.isLarge, "64 MB of input: make test-long"))
+  func definitionsPastTheLimitCostOnlyTheirKind() async throws {
     let result = try await readWorkloads(
       apps: WorkloadSamples.apps + String(repeating: " ", count: Workloads.byteLimit - 10_000),
       jobs: WorkloadSamples.jobs + String(repeating: " ", count: 10_000))
-    #expect(
-      result.standardOutput.utf8.count < NodeTask.ask(.workloads, at: master.address).outputLimit)
+    let size = result.standardOutput.utf8.count
+    #expect(size < NodeTask.ask(.workloads, at: master.address).outputLimit)
     let workloads = try Workloads(result, on: master)
     #expect(workloads.definitions == WorkloadSamples.workloads(jobs: nil).definitions)
     #expect(workloads.failures[.job]?.contains("exceed the limit of 64 MB") == true)

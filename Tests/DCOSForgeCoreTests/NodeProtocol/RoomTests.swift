@@ -3,10 +3,10 @@ import FoundationEssentials
 import Testing
 
 @testable import ForgeNodeProtocol
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
 
 /// Each task on a node has its script and the one file that sends it, read from the sources.
-@Suite struct RoomTests {
+@Suite(.limited(.cpu)) struct RoomTests {
   private static let folder = ProjectTree.root + "/Sources/DCOSForgeCore/NodeProtocol"
 
   /// These are a command line, not a script.

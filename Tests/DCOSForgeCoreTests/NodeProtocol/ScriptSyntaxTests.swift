@@ -3,13 +3,15 @@ import Testing
 
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestHosts
+@testable import ForgeTestSamples
 
 /// Every rendered script, whole, as a node gets it, read by bash; `make lint` has shellcheck read
 /// the files.
 ///
 /// `DCOSFORGE_TEST_SCRIPTS` names a folder to leave the scripts in, to run them by hand.
-@Suite struct ScriptSyntaxTests {
+@Suite(.limited(.io)) struct ScriptSyntaxTests {
   private static let maintenance: [(String, NodeTask)] = [
     (
       "set-up-disks",

@@ -1,5 +1,5 @@
 @testable import ForgeNodeProtocol
-@testable import ForgeTestSupport
+@testable import ForgeTestHosts
 
 /// Servers for the scripts that read a node.
 extension InstallSandbox {

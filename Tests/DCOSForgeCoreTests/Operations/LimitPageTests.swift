@@ -7,10 +7,11 @@ import Testing
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
 @testable import ForgeSSH
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestSimulated
 
 /// The page for operators names every limit as it is.
-@Suite struct LimitPageTests {
+@Suite(.limited(.cpu)) struct LimitPageTests {
   private static let page = ProjectTree.root + "/docs/security.md"
 
   private static let rows: [(what: String, limit: String)] = [

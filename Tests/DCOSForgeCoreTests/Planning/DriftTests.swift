@@ -3,11 +3,12 @@ import Testing
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
 @testable import ForgePlanning
-@testable import ForgeState
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestPlans
+@testable import ForgeTestSamples
 
 /// Nodes of dcosforge's own cluster whose active configuration is not the recorded one.
-@Suite struct DriftTests {
+@Suite(.limited(.cpu)) struct DriftTests {
   private let wanted = Samples.wanted()
     .adding("resolvers:\n- 8.8.8.8\ncluster_docker_credentials:\n  auths: {hub: s3cret}")
 

@@ -2,10 +2,11 @@ import FoundationEssentials
 import Testing
 
 @testable import ForgePlanning
-@testable import ForgeState
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestPlans
+@testable import ForgeTestSamples
 
-@Suite struct GenerationInputsTests {
+@Suite(.limited(.cpu)) struct GenerationInputsTests {
   private func inputs(_ config: String) -> GenerationInputs {
     var wanted = Samples.wanted()
     wanted.genconf = wanted.genconf.with(config: Array(config.utf8))

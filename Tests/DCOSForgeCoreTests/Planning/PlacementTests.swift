@@ -3,10 +3,12 @@ import Testing
 @testable import ForgeModel
 @testable import ForgePlanning
 @testable import ForgeReporting
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestPlans
+@testable import ForgeTestSamples
 
 /// Where machines go when there are several hypervisors.
-@Suite struct PlacementTests {
+@Suite(.limited(.cpu)) struct PlacementTests {
   private func placed(
     _ spec: ClusterSpec, standing: [NodeName: String] = [:], room: Int64 = 128
   ) -> [String: Set<String>] {

@@ -4,10 +4,11 @@ import Testing
 @testable import ForgeNodeProtocol
 @testable import ForgePlanning
 @testable import ForgeReporting
-@testable import ForgeState
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestPlans
+@testable import ForgeTestSamples
 
-@Suite struct PlannerTests {
+@Suite(.limited(.cpu)) struct PlannerTests {
   private func plan(
     _ observed: ObservedCluster, wanted: WantedCluster = Samples.wanted()
   ) -> Plan {
@@ -199,7 +200,7 @@ import Testing
   }
 }
 
-@Suite struct RefusalTests {
+@Suite(.limited(.cpu)) struct RefusalTests {
   private func refusals(
     _ observed: ObservedCluster, wanted: WantedCluster = Samples.wanted()
   ) -> [String] {
@@ -303,7 +304,7 @@ import Testing
   }
 }
 
-@Suite struct BlueprintTests {
+@Suite(.limited(.cpu)) struct BlueprintTests {
   @Test func identitiesFollowFromNamesAlone() throws {
     let one = Blueprint(Samples.wanted())
     var spec = Samples.spec

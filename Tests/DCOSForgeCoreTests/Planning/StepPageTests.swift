@@ -1,10 +1,10 @@
 import Testing
 
 @testable import ForgePlanning
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
 
 /// The step table in `docs/architecture.md` matches the catalog.
-@Suite struct StepPageTests {
+@Suite(.limited(.cpu)) struct StepPageTests {
   private func text(_ nodes: StepRow.Nodes) -> String {
     switch nodes {
     case .bootstrap: "the bootstrap node"

@@ -4,10 +4,12 @@ import Testing
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
 @testable import ForgePlanning
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestPlans
+@testable import ForgeTestSamples
 
 /// What a changed file means for nodes where DC/OS runs.
-@Suite struct UpgradePlanTests {
+@Suite(.limited(.cpu)) struct UpgradePlanTests {
   private func plan(
     _ wanted: WantedCluster, acceptsRisk: Bool = false, wiping: [NodeName] = [],
     observed: ObservedCluster? = nil

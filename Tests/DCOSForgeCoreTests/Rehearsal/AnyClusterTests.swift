@@ -7,14 +7,17 @@ import Testing
 @testable import ForgeRehearsal
 @testable import ForgeReporting
 @testable import ForgeSimulation
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestPlans
+@testable import ForgeTestSamples
+@testable import ForgeTestSimulated
 
 /// Simulation runs of clusters that are drawn as well: their nodes, limits, parallelism and
 /// release.
 ///
 /// `DCOSFORGE_SEEDS` says how many on several hypervisors; a fifth as many are on one.
 /// `DCOSFORGE_CLUSTER` names one and prints it.
-@Suite struct AnyClusterTests {
+@Suite(.limited(.cpu)) struct AnyClusterTests {
   /// How many seeds in a row share a cluster: one undisturbed `up` makes it for all of them.
   private static let shared: UInt64 = 10
 

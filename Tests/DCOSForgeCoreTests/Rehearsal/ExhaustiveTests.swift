@@ -7,16 +7,17 @@ import Testing
 @testable import ForgeRehearsal
 @testable import ForgeReporting
 @testable import ForgeSimulation
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestSamples
 
 /// Whole sets of what can go wrong with one run, one simulation run for each member: the next `up`
 /// ends well, and `destroy` leaves nothing.
 ///
 /// `DCOSFORGE_EXHAUSTIVE` runs all of them; without it each set is sampled. Either way it is
 /// printed how many.
-@Suite struct ExhaustiveTests {
+@Suite(.limited(.cpu)) struct ExhaustiveTests {
   /// How many members of a set are tried when not all are.
-  private static let sample = 5
+  private static let sample = min(5, TestSize.seeds(default: 1))
 
   /// A bootstrap node, three masters, one agent.
   private static let rehearsal: Rehearsal = {
@@ -87,10 +88,8 @@ import Testing
   ) {
     let step = TestSize.isExhaustive ? 1 : max(1, scenarios.count / Self.sample)
     // The first point is another one in each set, so that samples of sets do not fall together.
-    let chosen = stride(
-      from: min(set.utf8.count % step, scenarios.count - 1), to: scenarios.count, by: step
-    )
-    .map { scenarios[$0] }
+    let first = set.utf8.reduce(0) { $0 + Int($1) } % step
+    let chosen = stride(from: first, to: scenarios.count, by: step).map { scenarios[$0] }
     for scenario in chosen {
       var driver = Self.driver(scenario)
       driver.shortRun()

@@ -1,12 +1,17 @@
 import Testing
 
 @testable import ForgeModel
+@testable import ForgeNodeProtocol
+@testable import ForgePorts
 @testable import ForgeRehearsal
 @testable import ForgeSimulation
-@testable import ForgeTestSupport
+@testable import ForgeSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestSamples
+@testable import ForgeTestSimulated
 
 /// Simulation runs that once broke an invariant, by what was wrong then.
-@Suite struct RehearsalSeedTests {
+@Suite(.limited(.cpu)) struct RehearsalSeedTests {
   /// The `up` that goes on with a `wipe --all` takes every master, which was held against it when
   /// the wipe had been cancelled between its decision and its first step.
   @Test func aWipeOfAllIsGoneOnWith() {
@@ -21,20 +26,45 @@ import Testing
 
   /// The bootstrap node loses its power in the second between a master's look at what is served and
   /// the start of its installation: the simulated installation went on without a configuration.
-  @Test func theBootstrapNodeMayGoAsInstallationsBegin() {
+  @Test func theBootstrapNodeMayGoAsInstallationsBegin() throws {
     let bootstrap = Samples.name("lxcm02")
-    for tenth in stride(from: 1, to: 90, by: 3) {
-      let time = Duration.seconds(248) + .milliseconds(100 * tenth)
-      let simulationRun = Simulated.rehearsal.simulate(
-        Scenario(seed: 7131, faults: [.powersOff(bootstrap, at: time)]))
-      #expect(simulationRun.violation == nil, "at \(time)")
+    let masters = Samples.spec.nodes(.master).map(\.name)
+    let starts = Locked<[NodeName: Duration]>([:])
+    var undisturbed = SimulationDriver(Simulated.rehearsal, Scenario(seed: 7131))
+    undisturbed.cluster.observe { event, _ in
+      if case .dcos(let node, .installing) = event.kind {
+        starts.withLock { $0[node] = event.moment.sinceStart }
+      }
+      return nil
+    }
+    undisturbed.oneRun()
+    let times = starts.withLock { $0 }
+    for master in masters {
+      let start = try #require(times[master])
+      for lead in [100, 500, 900] {
+        let time = start - .milliseconds(lead)
+        var driver = SimulationDriver(
+          Simulated.rehearsal, Scenario(seed: 7131, faults: [.powersOff(bootstrap, at: time)]))
+        let isHit = Locked(false)
+        driver.cluster.observe { _, world in
+          if world.node(master)?.installationFailure?.hasPrefix("curl: (7)") == true {
+            isHit.withLock { $0 = true }
+          }
+          return nil
+        }
+        driver.wholeRun()
+        #expect(driver.simulationRun.violation == nil, "at \(time)")
+        #expect(isHit.withLock { $0 }, "\(time) misses the window of \(master)")
+      }
     }
   }
 
   /// A wipe of all agents was drawn where there are none.
   @Test func aClusterWithoutAgentsIsRehearsed() {
     let rehearsal = Rehearsal(Samples.cluster(masters: 3, agents: 0, publicAgents: 0))
-    for seed: UInt64 in 1...60 { #expect(rehearsal.simulate(seed: seed).violation == nil) }
+    for seed in TestSize.sample(1...60 as ClosedRange<UInt64>) {
+      #expect(rehearsal.simulate(seed: seed).violation == nil)
+    }
   }
 
   /// Two of three masters broke in the first `up`: the quorum guard protected what had never been

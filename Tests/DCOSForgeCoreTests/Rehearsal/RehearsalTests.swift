@@ -6,18 +6,21 @@ import Testing
 @testable import ForgeRehearsal
 @testable import ForgeReporting
 @testable import ForgeSimulation
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestSamples
+@testable import ForgeTestSimulated
 
 /// Whole simulation runs on the simulation, under all invariants.
-@Suite struct RehearsalTests {
+@Suite(.limited(.cpu)) struct RehearsalTests {
   /// The simulation runs of the seeds, which keep every invariant; those that do not are reported
   /// with what repeats them.
   @Test func runsKeepEveryInvariant() async throws {
-    let summary = await Simulated.rehearsal.simulate(seeds: 1...UInt64(Simulated.seeds))
+    let count = TestSize.seeds(default: 12)
+    let summary = await Simulated.rehearsal.simulate(seeds: 1...UInt64(count))
     for entry in summary.entries where entry.violation != nil {
       Issue.record("dcosforge rehearse --seed \(entry.seed): \(entry.violation ?? "")")
     }
-    #expect(summary.entries.count == Simulated.seeds)
+    #expect(summary.entries.count == count)
     #expect(summary.entries.allSatisfy { $0.checks > 30 && $0.runs > 1 })
     #expect(Set(summary.entries.map(\.beginning)) == [.nothing, .healthy])
     print("rehearsed \(summary.entries.count) simulation runs")

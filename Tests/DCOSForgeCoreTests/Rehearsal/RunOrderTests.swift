@@ -7,11 +7,13 @@ import Testing
 @testable import ForgeRehearsal
 @testable import ForgeReporting
 @testable import ForgeSimulation
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestSamples
+@testable import ForgeTestSimulated
 
 /// What the order of a plan is worth: whole runs of `up` on the simulation against their critical
 /// path, and against other orders of the same steps.
-@Suite struct RunOrderTests {
+@Suite(.limited(.cpu)) struct RunOrderTests {
   /// The first `up` of a cluster.
   private func up(_ spec: ClusterSpec, seed: UInt64) throws -> RunReport {
     var driver = SimulationDriver(Rehearsal(spec), Scenario(seed: seed))
@@ -52,7 +54,9 @@ import Testing
   /// Emulated machines are prepared a few at a time; the rest has the limits of a new file.
   ///
   /// `DCOSFORGE_TEST_LARGE` tries 200 orders of the largest cluster, too.
-  @Test(arguments: [(7, 2, 200), (50, 4, 200), (200, 16, TestSize.isLarge ? 200 : 40)])
+  @Test(arguments: [
+    (7, 2, 200), (50, 4, TestSize.isLarge ? 200 : 40), (200, 16, TestSize.isLarge ? 200 : 5),
+  ])
   func aRunWithLimitsIsNotMuchLongerThanInTheBestOrder(
     nodes: Int, preparations: Int, orders: Int
   ) throws {

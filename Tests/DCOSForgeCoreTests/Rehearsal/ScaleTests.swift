@@ -7,10 +7,13 @@ import Testing
 @testable import ForgePlanning
 @testable import ForgeReporting
 @testable import ForgeSimulation
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestPlans
+@testable import ForgeTestSamples
+@testable import ForgeTestSimulated
 
 /// What a run costs grows with its nodes, not with their square.
-@Suite(.serialized) struct ScaleTests {
+@Suite(.limited(.cpu), .serialized) struct ScaleTests {
   /// The work to measure: a plan and its text, on an empty host or on one where everything runs.
   ///
   /// The closure returns the number of steps.
@@ -30,8 +33,9 @@ import Testing
 
   @Test(arguments: [(false, 1), (true, 1), (false, 50)])
   func thousandsOfNodesArePlanned(isThere: Bool, hosts: Int) {
-    let steps = planning(5000, isThere: isThere, on: hosts)()
-    let minimum = isThere ? 1 : 8 * 5000
+    let count = TestSize.isLarge ? 5000 : 1000
+    let steps = planning(count, isThere: isThere, on: hosts)()
+    let minimum = isThere ? 1 : 8 * count
     #expect(steps >= minimum)
   }
 
@@ -43,7 +47,9 @@ import Testing
   }
 
   /// Ten times as many nodes cost ten times as much, with a margin for noise.
-  @Test(.enabled(if: TestSize.isLarge), arguments: [(false, 1), (true, 1), (false, 50)])
+  @Test(
+    .enabled(if: TestSize.isLarge, "slow: make test-long"),
+    arguments: [(false, 1), (true, 1), (false, 50)])
   func aPlanCostsTheSameForEachNode(isThere: Bool, hosts: Int) {
     let few = seconds(of: planning(500, isThere: isThere, on: hosts))
     let many = seconds(of: planning(5000, isThere: isThere, on: hosts))
@@ -53,7 +59,7 @@ import Testing
 
   /// Steps share what the hypervisor says: a list is as long as the cluster.
   @Test func listsAreAskedForMoreSeldomThanThereAreNodes() throws {
-    for count in [50, 200] {
+    for count in TestSize.isLarge ? [50, 200] : [50] {
       let cluster = SimulatedCluster(
         seed: 1,
         host: HostFacts(

@@ -13,13 +13,17 @@ import Testing
 @testable import ForgePorts
 @testable import ForgeSimulation
 @testable import ForgeState
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestHosts
+@testable import ForgeTestPlans
+@testable import ForgeTestSamples
+@testable import ForgeTestSimulated
 
 /// Writes `Recorded/COMMIT`, against which later versions are tested.
 ///
 /// `DCOSFORGE_RECORD_RELEASE=COMMIT` records this checkout as a new release. `COMMIT=EXECUTABLE`
 /// only rewrites the interface of an earlier one, for a call that was added to the list.
-@Suite struct ReleaseRecorder {
+@Suite(.limited(.io)) struct ReleaseRecorder {
   private static let request =
     ProcessInfo.processInfo.environment["DCOSFORGE_RECORD_RELEASE"]?
     .split(separator: "=", maxSplits: 1).map(String.init) ?? []

@@ -9,12 +9,16 @@ import Testing
 @testable import ForgeReporting
 @testable import ForgeSimulation
 @testable import ForgeState
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestHosts
+@testable import ForgeTestPlans
+@testable import ForgeTestSamples
+@testable import ForgeTestSimulated
 
 /// What a script written against a release relies on is still there.
 ///
 /// `interface.txt` has a fact a line. ``ReleaseRecorder`` writes it.
-@Suite struct ReleasedInterfaceTests {
+@Suite(.limited(.io)) struct ReleasedInterfaceTests {
   private static let calls = [
     "validate -o json", "validate --genconf genconf -o json", "validate -o sarif",
     "rehearse --seed 7 -o json", "rehearse --seeds 1..3 -o json", "render config",
@@ -27,7 +31,7 @@ import Testing
 
   private static let today = Task { try await facts(of: Executable.path) }
 
-  @Test(arguments: Release.all)
+  @Test(.needs(.namespaces, .curl, .ssh, .xorriso), arguments: Release.all)
   func nothingIsRemoved(_ release: Release) async throws {
     let recorded = String(decoding: try release.bytes("interface.txt"), as: UTF8.self)
       .split(separator: "\n").map(String.init)

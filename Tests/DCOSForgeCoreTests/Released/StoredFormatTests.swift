@@ -17,7 +17,11 @@ import Testing
 @testable import ForgeReporting
 @testable import ForgeSimulation
 @testable import ForgeState
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestHosts
+@testable import ForgeTestPlans
+@testable import ForgeTestSamples
+@testable import ForgeTestSimulated
 
 /// A cluster that a release made, put into the simulation as it was stored.
 ///
@@ -133,7 +137,7 @@ private struct StoredCluster: Sendable {
   }
 }
 
-@Suite struct StoredFormatTests {
+@Suite(.limited(.cpu)) struct StoredFormatTests {
   @Test(arguments: Release.all)
   func nothingIsPlannedAndTheJournalIsRead(_ release: Release) throws {
     let stored = try StoredCluster(release)

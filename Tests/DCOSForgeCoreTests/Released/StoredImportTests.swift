@@ -9,10 +9,12 @@ import Testing
 @testable import ForgeNodeProtocol
 @testable import ForgePlanning
 @testable import ForgeState
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestHosts
+@testable import ForgeTestPlans
 
 /// What a release's `import`, `adopt` and `backup` wrote for a mock cluster of DC/OS 2.1.3.
-@Suite struct StoredImportTests {
+@Suite(.limited(.cpu)) struct StoredImportTests {
   private func spec(_ release: Release) throws -> ClusterSpec {
     let reading = ClusterFileReader(environment: [:]).read(
       try release.bytes("imported/dcosforge.yaml"), file: "",
@@ -38,7 +40,7 @@ import Testing
     return try FactsReport(try await sandbox.run(task.script), on: node.name)
   }
 
-  @Test(.enabled { await NodeSandbox.isPossible() }, arguments: Release.importing)
+  @Test(.needs(.sandbox), arguments: Release.importing)
   func nothingIsPlannedUntilTheConfigurationChanges(_ release: Release) async throws {
     let spec = try spec(release)
     var wanted = WantedCluster(spec: spec, keys: ClusterKeys(userPublicLine: "", hosts: [:]))

@@ -12,10 +12,11 @@ import Testing
 @testable import ForgeSimulation
 @testable import ForgeState
 @testable import ForgeSupport
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestSamples
 
 /// The page about a cluster: nothing from outside becomes markup, and no secret gets in.
-@Suite struct ClusterPageTests {
+@Suite(.limited(.cpu)) struct ClusterPageTests {
   private static let hostile =
     "</style></script><img src=x onerror=alert(1)> \" ' & \u{202E}password: hunter2"
 

@@ -5,10 +5,11 @@ import Testing
 @testable import ForgeEvents
 @testable import ForgeModel
 @testable import ForgePlanning
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestHosts
 
 /// The record of runs on the disk.
-@Suite struct JournalTests {
+@Suite(.limited(.cpu)) struct JournalTests {
   private let event = Event(
     elapsed: .zero, wallMilliseconds: 0, kind: .interrupted(again: false))
 

@@ -7,10 +7,13 @@ import Testing
 @testable import ForgeReporting
 @testable import ForgeSimulation
 @testable import ForgeSupport
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestPlans
+@testable import ForgeTestSamples
+@testable import ForgeTestSimulated
 
 /// The board that is redrawn during a run.
-@Suite struct LiveBoardTests {
+@Suite(.limited(.cpu)) struct LiveBoardTests {
   /// The board of seven nodes and the cluster, where a step failed on the last master and one runs
   /// on the last agent.
   private static func board(expected: Duration? = nil) throws -> LiveBoard {

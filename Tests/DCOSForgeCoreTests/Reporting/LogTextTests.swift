@@ -4,10 +4,11 @@ import Testing
 
 @testable import ForgeNodeProtocol
 @testable import ForgeReporting
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestSamples
 
 /// Log entries as lines and as JSON.
-@Suite struct LogTextTests {
+@Suite(.limited(.cpu)) struct LogTextTests {
   private static let nodes = ["lxzk01", "lxb1"].map(Samples.name)
 
   private func entry(_ text: String, node: Int = 0, unit: String = "dcos-net.service") -> LogEntry {

@@ -6,10 +6,12 @@ import Testing
 @testable import ForgeModel
 @testable import ForgeReporting
 @testable import ForgeSimulation
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestSamples
+@testable import ForgeTestSimulated
 
 /// The files of `docs/monitoring` use the metrics that there are, and each of them.
-@Suite struct MonitoringFilesTests {
+@Suite(.limited(.cpu)) struct MonitoringFilesTests {
   private static let folder = ProjectTree.root + "/docs/monitoring/"
 
   /// The names of metrics in a text.

@@ -3,11 +3,11 @@ import Testing
 
 @testable import ForgeEvents
 @testable import ForgeRedaction
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
 
 /// Sample texts with what is shown of them, kept in `Goldens/redaction.txt`: `- ` before the lines
 /// that come, `+ ` before those that are shown, an empty line between two samples.
-@Suite struct RedactionSampleTests {
+@Suite(.limited(.cpu)) struct RedactionSampleTests {
   private static let path = ProjectTree.tests + "/Goldens/redaction.txt"
 
   @Test func eachSampleIsShownAsItIsKept() throws {

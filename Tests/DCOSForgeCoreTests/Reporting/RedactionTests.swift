@@ -5,10 +5,11 @@ import Testing
 @testable import ForgeKeys
 @testable import ForgeNodeProtocol
 @testable import ForgeRedaction
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestSamples
 
 /// Secrets of every known form are taken out, and nothing else.
-@Suite struct RedactionTests {
+@Suite(.limited(.cpu)) struct RedactionTests {
   @Test(
     arguments: Samples.secrets.indices,
     [
@@ -189,7 +190,7 @@ import Testing
         "://", "@", "-----BEGIN", "-----END", " PRIVATE KEY-----", "QUJDabCD12QUJDabCD12QUJD",
       ]
     var numbers = SeededNumbers(seed: 7)
-    for _ in 0..<20_000 {
+    for _ in 0..<TestSize.fuzzInputs(default: 2000) {
       let text = (0...numbers.below(9)).map { _ in parts[numbers.below(parts.count)] }.joined()
       let ends = { (text: String) in text.utf8.filter { $0 == 0x0A || $0 == 0x0D } }
       #expect(ends(Redaction().text(text)) == ends(text), "\(text.debugDescription)")

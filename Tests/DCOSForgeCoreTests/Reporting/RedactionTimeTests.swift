@@ -4,10 +4,10 @@ import Testing
 @testable import ForgeEvents
 @testable import ForgeKeys
 @testable import ForgeRedaction
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
 
 /// The time grows as the text does, whatever it says: it may come from anybody.
-@Suite struct RedactionTimeTests {
+@Suite(.limited(.cpu)) struct RedactionTimeTests {
   /// Texts by name, made of a beginning, and a part that is repeated.
   static let shapes: [(name: String, head: String, part: String)] = [
     ("a word of letters", "pass ", "a"),
@@ -50,7 +50,7 @@ import Testing
     #expect(!leaks, "\(shape.name)")
   }
 
-  @Test(.enabled(if: TestSize.isLarge), arguments: shapes.indices)
+  @Test(.enabled(if: TestSize.isLarge, "slow: make test-long"), arguments: shapes.indices)
   func theTimeGrowsAsTheText(_ index: Int) throws {
     let shape = Self.shapes[index]
     let key = try KeyPair.generate(comment: "c").privateKeyFile
@@ -61,7 +61,8 @@ import Testing
   }
 
   /// Each line is the end of a key of another program, whose beginning never came.
-  @Test(.enabled(if: TestSize.isLarge)) func theTimeGrowsAsTheNumberOfPrograms() {
+  @Test(.enabled(if: TestSize.isLarge, "slow: make test-long"))
+  func theTimeGrowsAsTheNumberOfPrograms() {
     let times = Self.times(Redaction()) { bytes in
       (0..<(bytes / 80)).map {
         "2024-01-01T00:00:00+0000 lxzk01 app[\($0)]: -----END PRIVATE KEY-----\n"
@@ -89,7 +90,9 @@ import Testing
     """
 
   /// A large archive does not keep its operator waiting.
-  @Test(.enabled(if: TestSize.isLarge)) func aHundredMebibytesTakeSeconds() throws {
+  @Test(.enabled(if: TestSize.isLarge, "slow: make test-long")) func aHundredMebibytesTakeSeconds()
+    throws
+  {
     let key = try KeyPair.generate(comment: "c").privateKeyFile
     let redaction = Redaction(privateKeys: [key])
     let text = String(repeating: Self.journal, count: (100 << 20) / Self.journal.utf8.count)

@@ -6,10 +6,13 @@ import Testing
 @testable import ForgePlanning
 @testable import ForgeReporting
 @testable import ForgeSimulation
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestPlans
+@testable import ForgeTestSamples
+@testable import ForgeTestSimulated
 
 /// What an operator and a program read of a plan and of a run.
-@Suite struct RunTextTests {
+@Suite(.limited(.cpu)) struct RunTextTests {
   @Test func aPlanIsShownAsKept() throws {
     let plan = try Simulation.run(on: SimulatedCluster(seed: 1)) { cluster in
       try await Up(Samples.wanted(), context: cluster.context()).plan()

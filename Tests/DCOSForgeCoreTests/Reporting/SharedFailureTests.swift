@@ -9,10 +9,13 @@ import Testing
 @testable import ForgePlanning
 @testable import ForgeReporting
 @testable import ForgeSimulation
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestPlans
+@testable import ForgeTestSamples
+@testable import ForgeTestSimulated
 
 /// The same failure on many nodes is told once, with the node set.
-@Suite struct SharedFailureTests {
+@Suite(.limited(.cpu)) struct SharedFailureTests {
   private static let agents = ["lxb001", "lxb002", "lxb003"].map { Samples.name($0) }
 
   @Test(arguments: [

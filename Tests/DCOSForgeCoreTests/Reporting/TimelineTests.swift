@@ -10,10 +10,14 @@ import Testing
 @testable import ForgeSimulation
 @testable import ForgeState
 @testable import ForgeSupport
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestHosts
+@testable import ForgeTestPlans
+@testable import ForgeTestSamples
+@testable import ForgeTestSimulated
 
 /// Runs as the journal has them: what is read back, what is not trusted, and where the time went.
-@Suite struct TimelineTests {
+@Suite(.limited(.cpu)) struct TimelineTests {
   /// The report and the events of an undisturbed `up`.
   private static func up() throws -> (report: RunReport, events: [Event]) {
     let log = EventLog()

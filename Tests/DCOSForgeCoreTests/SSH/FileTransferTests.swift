@@ -5,10 +5,11 @@ import Testing
 @testable import ForgePorts
 @testable import ForgeSSH
 @testable import ForgeSupport
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestHosts
 
 extension SSHServerTests {
-  @Suite(.serialized, .enabled { await Programs.canBeRoot() }) struct FileTransferTests {
+  @Suite(.serialized, .needs(.sudo)) struct FileTransferTests {
     /// The node removes its temporary file after the call has returned.
     private func expectFiles(
       _ names: [String], in scratch: Scratch, sourceLocation: SourceLocation = #_sourceLocation

@@ -2,9 +2,9 @@ import Testing
 
 @testable import ForgeKeys
 @testable import ForgeSSH
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
 
-@Suite struct FrameReaderTests {
+@Suite(.limited(.cpu)) struct FrameReaderTests {
   private let nonce = "0123456789abcdef"
 
   private func frame(_ body: String, noise: String = "") -> [UInt8] {
@@ -54,7 +54,7 @@ import Testing
   }
 }
 
-@Suite struct ServerOfferTests {
+@Suite(.limited(.cpu)) struct ServerOfferTests {
   private func greeting(
     hostKeys: [String] = ["ssh-ed25519"], ciphers: [String] = ["aes128-ctr"],
     kex: [String] = ["curve25519-sha256"], macs: [String] = ["hmac-sha2-256"],

@@ -7,7 +7,8 @@ import Testing
 @testable import ForgeNodeProtocol
 @testable import ForgePorts
 @testable import ForgeSSH
-@testable import ForgeTestSupport
+@testable import ForgeTestHosts
+@testable import ForgeTestSamples
 
 extension SSHServerTests {
   /// A node behind the machine that its hypervisor runs on; both are sshd's of our own.
@@ -27,7 +28,9 @@ extension SSHServerTests {
       let uri =
         "qemu+ssh://\(SSHServer.account)@127.0.0.1:\(host.port)/system"
         + "?keyfile=\(scratch.file("key"))&known_hosts=\(scratch.file(known))"
-      return HostLink(to: try #require(HypervisorHost(uri: uri)), folder: scratch.file("links"))
+      return HostLink(
+        to: try #require(HypervisorHost(uri: uri)), folder: scratch.file("links"),
+        refusalPause: .seconds(3600))
     }
 
     @Test func aNodeIsReachedThroughTheHostAlsoAfterItsConnectionBroke() async throws {
@@ -64,7 +67,7 @@ extension SSHServerTests {
       let listener = try Listener()
       defer { listener.close() }
       listener.serve { peer in
-        usleep(100_000)
+        Listener.awaitBanner(from: peer)
         close(peer)
       }
       let uri = "qemu+ssh://127.0.0.1:\(listener.port)/system"

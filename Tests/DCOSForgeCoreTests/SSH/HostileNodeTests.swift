@@ -8,7 +8,8 @@ import Testing
 @testable import ForgeSSH
 @testable import ForgeSimulation
 @testable import ForgeSupport
-@testable import ForgeTestSupport
+@testable import ForgeTestHosts
+@testable import ForgeTestSamples
 
 extension SSHServerTests {
   @Suite(.serialized) struct HostileNodeTests: PatientTests {

@@ -3,10 +3,11 @@ import Testing
 
 @testable import ForgeKeys
 @testable import ForgeModel
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestHosts
 
-@Suite struct KeyPairTests {
-  @Test func sshKeygenReadsOurFiles() async throws {
+@Suite(.limited(.io)) struct KeyPairTests {
+  @Test(.needs(.ssh)) func sshKeygenReadsOurFiles() async throws {
     let scratch = try Scratch()
     let pair = try KeyPair.generate(comment: "dcosforge demo")
     try PrivateFile.write(pair.privateKeyFile.utf8, to: scratch.file("key"))
@@ -16,7 +17,7 @@ import Testing
     #expect(list.standardOutput == "256 \(pair.fingerprint) dcosforge demo (ED25519)\n")
   }
 
-  @Test func weReadTheFilesOfSSHKeygen() async throws {
+  @Test(.needs(.ssh)) func weReadTheFilesOfSSHKeygen() async throws {
     let scratch = try Scratch()
     let path = scratch.file("key")
     _ = try await Programs.openSSH(
@@ -28,11 +29,13 @@ import Testing
     #expect(pair.publicLine + "\n" == line)
   }
 
-  @Test(arguments: [
-    (["-t", "ed25519", "-N", "secret"], "passphrase"),
-    (["-t", "rsa", "-N", ""], "ssh-rsa"),
-    (["-t", "rsa", "-m", "PEM", "-N", ""], "format"),
-  ])
+  @Test(
+    .needs(.ssh),
+    arguments: [
+      (["-t", "ed25519", "-N", "secret"], "passphrase"),
+      (["-t", "rsa", "-b", "1024", "-N", ""], "ssh-rsa"),
+      (["-t", "rsa", "-b", "1024", "-m", "PEM", "-N", ""], "format"),
+    ])
   func saysWhyAnotherKeyCannotBeUsed(_ options: [String], _ word: String) async throws {
     let scratch = try Scratch()
     let path = scratch.file("key")
@@ -118,7 +121,7 @@ import Testing
   }
 }
 
-@Suite struct PrivateFileTests {
+@Suite(.limited(.io)) struct PrivateFileTests {
   @Test func onlyTheOwnerMayRead() throws {
     let scratch = try Scratch()
     try PrivateFile.write("secret".utf8, to: scratch.file("key"))

@@ -11,7 +11,10 @@ import Testing
 @testable import ForgeSSH
 @testable import ForgeSimulation
 @testable import ForgeSupport
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestHosts
+@testable import ForgeTestSamples
+@testable import ForgeTestSimulated
 
 /// A cluster of two nodes that are one real sshd.
 struct LoopbackCluster {
@@ -144,7 +147,7 @@ extension SSHServerTests {
       let cluster = try await LoopbackCluster()
       let flag = cluster.scratch.file("hung-up")
       let command = "trap ': >\(flag); exit' HUP TERM; echo ready; while :; do sleep 0.1; done"
-      let printed = try await withGrowingTimeout(from: 3) { (seconds: Int) async -> [String] in
+      let printed = try await withGrowingTimeout(from: 1) { (seconds: Int) async -> [String] in
         let lines = Locked<[String]>([])
         let exec = Execute(cluster.spec, keys: cluster.keys, context: cluster.context)
         let results = await exec.stream(
@@ -255,7 +258,7 @@ extension SSHServerTests {
   }
 
   /// `cp` over a real sshd.
-  @Suite(.enabled { await Programs.canBeRoot() }) struct CopyOverSSHTests {
+  @Suite(.needs(.sudo)) struct CopyOverSSHTests {
     private func mode(_ path: String) throws -> Int? {
       try FileManager.default.attributesOfItem(atPath: path)[.posixPermissions] as? Int
     }

@@ -5,7 +5,7 @@ import Testing
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
 @testable import ForgeState
-@testable import ForgeTestSupport
+@testable import ForgeTestHosts
 
 extension SSHServerTests {
   /// Scripts of this machine over a real sshd.
@@ -42,9 +42,10 @@ extension SSHServerTests {
     }
 
     @Test func withoutAFirstLineItIsOneOfSh() async throws {
-      let results = try await run("cat; ls /tmp/tmp.* 2>/dev/null | grep -c dcosforge; exit 3")
+      // The script's file is gone by the time it runs.
+      let results = try await run("cat; readlink $0 | grep -c '(deleted)$'; exit 3")
       #expect(results.map(\.status) == [.exited(3), .exited(3)])
-      #expect(results.map(\.standardOutput) == ["0\n", "0\n"])
+      #expect(results.map(\.standardOutput) == ["1\n", "1\n"])
     }
 
     @Test(arguments: [
@@ -61,7 +62,7 @@ extension SSHServerTests {
   }
 
   /// `cp -r` over a real sshd.
-  @Suite(.enabled { await Programs.canBeRoot() }) struct CopyFoldersTests {
+  @Suite(.needs(.sudo)) struct CopyFoldersTests {
     /// Every path below a folder, with its mode and its text or link.
     private func content(_ folder: String) throws -> [String] {
       let files = FileManager.default

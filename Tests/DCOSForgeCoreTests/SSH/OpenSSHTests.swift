@@ -6,10 +6,11 @@ import Testing
 @testable import ForgeNodeProtocol
 @testable import ForgePorts
 @testable import ForgeSSH
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestHosts
 
 /// Logins with the operator's own `ssh`; `RemoteShellContractTests` has the rest.
-@Suite(.timeLimit(.minutes(5))) struct OpenSSHTests {
+@Suite(.limited(.io), .needs(.sshd), .timeLimit(.minutes(5))) struct OpenSSHTests {
   private let server: SSHServer
 
   init() async throws { server = try await SSHServer() }
@@ -85,9 +86,18 @@ import Testing
   }
 
   @Test func aSlowLoginIsNoPartOfTheCommandsTime() async throws {
-    let slow = try await SSHServer([#"ForceCommand sleep 6; eval "$SSH_ORIGINAL_COMMAND""#])
-    let connection = try await connect(try slow.operatorLogin())
-    #expect(try await connection.run(.shell("true"), timeout: .seconds(5)).succeeded)
+    let succeeded = try await withGrowingTimeout(from: 1) { (seconds: Int) async throws -> Bool in
+      let slow = try await SSHServer([
+        #"ForceCommand sleep \#(seconds + 1); eval "$SSH_ORIGINAL_COMMAND""#
+      ])
+      defer { withExtendedLifetime(slow) {} }
+      let connection = try await connect(try slow.operatorLogin())
+      let result = try? await connection.run(.shell("true"), timeout: .seconds(seconds))
+      return result?.succeeded == true
+    } until: {
+      $0
+    }
+    #expect(succeeded)
   }
 
   @Test func whatTheJumpHostSaysIsShown() async throws {

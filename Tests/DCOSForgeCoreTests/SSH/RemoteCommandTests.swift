@@ -4,9 +4,10 @@ import Testing
 @testable import ForgeNodeProtocol
 @testable import ForgePorts
 @testable import ForgeSSH
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestHosts
 
-@Suite struct RemoteCommandTests {
+@Suite(.limited(.io)) struct RemoteCommandTests {
   /// Arguments that break careless quoting.
   static let hostile: [String] = [
     "", " ", "plain", "two words", "'", "''", "it's", #"a"b"#, #"\"#, #"\\'"#, "$HOME", "$(id)",

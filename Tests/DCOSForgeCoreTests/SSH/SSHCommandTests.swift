@@ -6,7 +6,7 @@ import Testing
 @testable import ForgePorts
 @testable import ForgeSSH
 @testable import ForgeSupport
-@testable import ForgeTestSupport
+@testable import ForgeTestHosts
 
 extension SSHServerTests {
   /// Commands over a real sshd.
@@ -213,7 +213,7 @@ extension SSHServerTests {
       }
     }
 
-    @Test(.enabled { await Programs.canBeRoot() })
+    @Test(.needs(.sudo))
     func tasksRunInBashAsRoot() async throws {
       let server = try await SSHServer()
       let connection = try await server.open()

@@ -5,7 +5,15 @@ import Testing
 @testable import ForgeKeys
 @testable import ForgeModel
 @testable import ForgeSSH
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestHosts
+
+extension SSHReactor {
+  /// Waits until so many connections are open, being made or queued.
+  fileprivate func waitForConnections(_ count: Int) async throws {
+    while sessions.count + waiters.count < count { try await Task.sleep(for: .milliseconds(10)) }
+  }
+}
 
 extension SSHServerTests {
   /// What can go wrong before the first command.
@@ -46,7 +54,8 @@ extension SSHServerTests {
     @Test func aHostWithOnlyAnRSAKeyIsExplained() async throws {
       let scratch = try Scratch()
       let path = scratch.file("rsa")
-      _ = try await Programs.openSSH("ssh-keygen", ["-q", "-t", "rsa", "-N", "", "-f", path])
+      _ = try await Programs.openSSH(
+        "ssh-keygen", ["-q", "-t", "rsa", "-b", "1024", "-N", "", "-f", path])
       let server = try await SSHServer(hostKeyFile: path)
       let error = try await failure(try server.endpoint(), identity: server.user)
       #expect(error.observed.contains("only RSA host keys"), "\(error)")
@@ -89,7 +98,7 @@ extension SSHServerTests {
     }
 
     @Test func aRefusedConnectionMayBeTriedAgain() async throws {
-      let error = try await failure(try endpoint(port: try SSHServer.freePort()))
+      let error = try await failure(try endpoint(port: try SSHServer.closedPort()))
       #expect(error.disposition == .retry)
       #expect(error.observed == "Connection refused")
     }
@@ -153,7 +162,7 @@ extension SSHServerTests {
         guard let expected = words[peer] else { return !error.observed.isEmpty }
         return error.observed.contains(expected)
       }
-      let error: ForgeError = try await withGrowingTimeout(from: 2) { seconds in
+      let error: ForgeError = try await withGrowingTimeout(from: 1) { seconds in
         try await failure(target, timeout: .seconds(seconds))
       } until: {
         isExplained($0)
@@ -206,20 +215,23 @@ extension SSHServerTests {
       let server = try await SSHServer()
       var settings = SSHSettings()
       settings.handshakeLimit = 1
-      let shell = try server.shell(settings)
       let (quiet, real) = (try endpoint(port: silent.port), try server.endpoint())
-      try await withThrowingTaskGroup(of: Bool.self) { group in
-        for (endpoint, limit) in [(quiet, 5), (quiet, 5), (quiet, 5), (real, 12)] {
-          group.addTask {
-            let connection = try? await shell.open(endpoint, timeout: .seconds(limit))
-            await connection?.close()
-            return connection != nil
-          }
-          // The turns come in this order.
-          try await Task.sleep(for: .milliseconds(100))
-        }
-        #expect(try await group.reduce(0) { $0 + ($1 ? 1 : 0) } == 1)
+      let isOpened = try await withGrowingTimeout(from: 2) { (seconds: Int) async throws -> Bool in
+        let shell = try server.shell(settings)
+        let first = Task { _ = try? await shell.open(quiet, timeout: .seconds(3600)) }
+        try await shell.reactor.waitForConnections(1)
+        let second = Task { _ = try? await shell.open(quiet, timeout: .milliseconds(300)) }
+        try await shell.reactor.waitForConnections(2)
+        let last = Task { (try? await shell.open(real, timeout: .seconds(seconds))) != nil }
+        try await shell.reactor.waitForConnections(3)
+        try await Task.sleep(for: .seconds(seconds))
+        first.cancel()
+        await second.value
+        return await last.value
+      } until: {
+        $0
       }
+      #expect(isOpened)
     }
 
     /// sshd's queue would overflow with those that wait.
@@ -235,6 +247,7 @@ extension SSHServerTests {
         for _ in 0..<20 {
           group.addTask { _ = try? await shell.open(quiet, timeout: .seconds(3600)) }
         }
+        try await shell.reactor.waitForConnections(20)
         repeat { try await Task.sleep(for: .milliseconds(500)) } while taken.withLock({ $0 < 3 })
         #expect(taken.withLock { $0 } == 3)
         group.cancelAll()
@@ -254,7 +267,7 @@ extension SSHServerTests {
         for _ in 0..<100 {
           group.addTask { _ = try? await shell.open(off, timeout: .seconds(3600)) }
         }
-        try await Task.sleep(for: .milliseconds(300))
+        try await shell.reactor.waitForConnections(100)
         let connection = try await shell.open(real, timeout: .seconds(60))
         #expect(try await connection.execute("true", timeout: .seconds(60)).succeeded)
         group.cancelAll()
@@ -273,14 +286,14 @@ extension SSHServerTests {
       let (quiet, real) = (try endpoint(port: silent.port), try server.endpoint())
       async let connection = {
         // Behind both.
-        try await Task.sleep(for: .milliseconds(300))
+        try await shell.reactor.waitForConnections(2)
         return try await shell.open(real, timeout: .seconds(60))
       }()
       await withDiscardingTaskGroup { group in
         for _ in 0..<2 {
           group.addTask { _ = try? await shell.open(quiet, timeout: .seconds(3600)) }
         }
-        try? await Task.sleep(for: .seconds(1))
+        try? await shell.reactor.waitForConnections(3)
         group.cancelAll()
       }
       let result = try await connection.execute("echo here", timeout: .seconds(60))

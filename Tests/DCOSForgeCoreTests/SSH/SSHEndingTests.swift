@@ -3,9 +3,12 @@ import Testing
 
 @testable import ForgeKeys
 @testable import ForgeModel
+@testable import ForgeNodeProtocol
 @testable import ForgePorts
 @testable import ForgeSSH
-@testable import ForgeTestSupport
+@testable import ForgeSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestHosts
 
 extension SSHServerTests {
   /// Commands that do not end by themselves: deadlines, cancellation, lost nodes.
@@ -56,14 +59,12 @@ extension SSHServerTests {
         try await connection.execute("echo on", timeout: .seconds(60)).standardOutput == "on\n")
     }
 
-    /// The error of a call that is cancelled after it had time to block, and after its command
-    /// has written a process id to the file.
+    /// The error of a call that is cancelled once it is blocked.
     private func cancelled<Value: Sendable>(
-      once file: String? = nil, _ call: @escaping @Sendable () async throws -> Value
+      _ call: @escaping @Sendable () async throws -> Value, once isBlocked: () async throws -> Bool
     ) async throws -> (any Error)? {
       let task = Task { try await call() }
-      try await Task.sleep(for: .milliseconds(700))
-      if let file { #expect(await eventually { number(in: file) != nil }) }
+      while try await !isBlocked() { try await Task.sleep(for: .milliseconds(20)) }
       task.cancel()
       guard case .failure(let error) = await task.result else { return nil }
       return error
@@ -77,9 +78,11 @@ extension SSHServerTests {
       let server = try await SSHServer()
       let connection = try await server.open()
       let scratch = try Scratch()
-      let ended = try await cancelled(once: scratch.file("pid")) {
+      let ended = try await cancelled {
         try await connection.execute(
           "sleep 3600 & echo $! >\(scratch.file("pid")); wait", timeout: .seconds(400))
+      } once: {
+        number(in: scratch.file("pid")) != nil
       }
       expectInterrupted(ended)
       let pid = try #require(number(in: scratch.file("pid")))
@@ -89,11 +92,20 @@ extension SSHServerTests {
     @Test func cancellationReachesABlockedWrite() async throws {
       let server = try await SSHServer()
       let connection = try await server.open()
+      let sent = Locked<Int64>(0)
       let ended = try await cancelled {
-        try await connection.execute(
-          "sleep 3600", input: .bytes([UInt8](repeating: 1, count: 64 << 20)),
-          timeout: .seconds(400))
+        let bytes = [UInt8](repeating: 1, count: 64 << 20)
+        let input = CommandInput(.bytes(bytes)) { count in sent.withLock { $0 = count } }
+        _ = try await connection.stream(.shell("sleep 3600"), input: input, timeout: .seconds(400))
+        { _ in }
+      } once: {
+        // The channel's window is full when a round trip makes no room in it.
+        let before = sent.withLock { $0 }
+        _ = try await connection.execute("true", timeout: .seconds(60))
+        return before >= 1 << 20 && before == sent.withLock { $0 }
       }
+      let total = sent.withLock { $0 }
+      #expect(total < 64 << 20)
       expectInterrupted(ended)
       #expect(try await connection.execute("echo on", timeout: .seconds(60)).succeeded)
     }
@@ -101,11 +113,15 @@ extension SSHServerTests {
     @Test func cancellationReachesABlockedHandshake() async throws {
       let listener = try Listener()
       defer { listener.close() }
+      let isAccepted = Locked(false)
+      listener.serve { _ in isAccepted.withLock { $0 = true } }
       let shell = try SSHShell(identity: .generate(comment: ""))
       var endpoint = try endpoint
       endpoint.port = listener.port
       let ended = try await cancelled { [endpoint] in
         try await shell.open(endpoint, timeout: .seconds(400))
+      } once: {
+        isAccepted.withLock { $0 }
       }
       expectInterrupted(ended)
     }
@@ -154,15 +170,20 @@ extension SSHServerTests {
     /// What a shutdown does: the shell gets TERM, then the connection breaks.
     @Test func aNodeThatShutsDownIsNotACommandThatWasKilled() async throws {
       let server = try await SSHServer()
-      let connection = try await server.open()
-      let running = try await startCommand(on: connection)
-      let processes = server.sessionProcesses
-      for pid in processes.reversed() {
-        kill(pid, SIGTERM)
-        // The connection must break within a second of the signal; a suspended task may resume
-        // later than that.
-        usleep(50_000)
+      var settings = SSHSettings()
+      #expect(settings.signalGrace >= .seconds(1))
+      settings.signalGrace = .seconds(3600)
+      let connection = try await server.open(settings)
+      let file = server.folder + "/shell"
+      let running = Task {
+        try await connection.execute(
+          "echo $$ >\(file); sh -c 'kill -TERM $$'", timeout: .seconds(400))
       }
+      let hasDied = await eventually { number(in: file).map(isAlive) == false }
+      try #require(hasDied)
+      // After a round trip the client has heard of the signal.
+      #expect(try await connection.execute("true", timeout: .seconds(60)).succeeded)
+      for pid in server.sessionProcesses { kill(pid, SIGTERM) }
       let error = await #expect(throws: ForgeError.self) { try await running.value }
       expectLost(error)
     }

@@ -3,9 +3,10 @@ import Testing
 
 @testable import ForgeModel
 @testable import ForgeSSH
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestSamples
 
-@Suite struct SSHErrorsTests {
+@Suite(.limited(.cpu)) struct SSHErrorsTests {
   private static let endpoint = NodeEndpoint(
     node: Samples.name("n1"), address: Samples.address("10.1.1.1"), port: 22, user: "root",
     hostKey: [])

@@ -6,7 +6,7 @@ import Testing
 @testable import ForgeNodeProtocol
 @testable import ForgePorts
 @testable import ForgeSSH
-@testable import ForgeTestSupport
+@testable import ForgeTestHosts
 
 extension SSHServerTests {
   /// Logging in with an operator's own key file, and what is then done for `adopt`.
@@ -31,7 +31,8 @@ extension SSHServerTests {
     }
 
     @Test(arguments: [
-      (["-t", "ed25519", "-N", "secret"], "passphrase"), (["-t", "rsa", "-N", ""], "ssh-rsa"),
+      (["-t", "ed25519", "-N", "secret"], "passphrase"),
+      (["-t", "rsa", "-b", "1024", "-N", ""], "ssh-rsa"),
       (["-t", "ecdsa", "-N", ""], "ecdsa-sha2-nistp256"),
     ])
     func anotherKeyIsExplained(_ options: [String], _ word: String) async throws {
@@ -54,7 +55,7 @@ extension SSHServerTests {
     }
 
     /// sshd with `/etc/ssh` and the login's `.ssh` in a mount namespace of its own.
-    @Test(.enabled(if: geteuid() == 0))
+    @Test(.needs(.root, .namespaces))
     func theHostKeyComesAndTheUserKeyGoesThere() async throws {
       let (scratch, host, user) = (
         try Scratch(), try KeyPair.generate(comment: "lxzk01"), try KeyPair.generate(comment: "new")

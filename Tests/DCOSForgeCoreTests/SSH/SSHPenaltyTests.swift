@@ -6,10 +6,11 @@ import Testing
 @testable import ForgeNodeProtocol
 @testable import ForgePorts
 @testable import ForgeSSH
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestHosts
 
 /// Earning no penalty from sshd, and recognizing one.
-@Suite(.timeLimit(.minutes(5))) struct SSHPenaltyTests {
+@Suite(.limited(.io), .needs(.sshd), .timeLimit(.minutes(5))) struct SSHPenaltyTests {
   private let server: SSHServer
 
   init() async throws { server = try await SSHServer(["LogLevel VERBOSE"]) }
@@ -37,7 +38,7 @@ import Testing
       let notice = Array("Not allowed at this time\r\n".utf8)
       _ = unsafe send(peer, notice, notice.count, Int32(MSG_NOSIGNAL))
       // A reset must not overtake the client's own banner.
-      usleep(100_000)
+      Listener.awaitBanner(from: peer)
       close(peer)
     }
     return listener
@@ -78,7 +79,8 @@ import Testing
   }
 
   @Test func aJumpHostThatRefusesIsNotTriedForEveryNode() async throws {
-    let shell = try shell(isOpenSSH: true)
+    let refused = RefusedLogins(headStart: .seconds(3600), pause: .seconds(3600))
+    let shell = OpenSSHShell(directory: server.folder, refused: refused)
     let login = try server.operatorLogin()
     let endpoints = try (1...12).map { number in
       var endpoint = try server.endpoint()

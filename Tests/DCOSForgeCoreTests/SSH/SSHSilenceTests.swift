@@ -3,10 +3,11 @@ import Testing
 
 @testable import ForgeModel
 @testable import ForgeSSH
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestHosts
 
 /// Failures that show only after seconds.
-@Suite(.timeLimit(.minutes(5))) struct SSHSilenceTests: PatientTests {
+@Suite(.limited(.io), .needs(.sshd), .timeLimit(.minutes(5))) struct SSHSilenceTests: PatientTests {
   @Test func aCommandThatIgnoresHangUpIsKilled() async throws {
     let server = try await SSHServer()
     let connection = try await server.open()
@@ -54,7 +55,7 @@ import Testing
     for pid in stopped { kill(pid, SIGCONT) }
   }
 
-  @Test(.enabled { await NetworkNamespace.isPossible() })
+  @Test(.needs(.virtualNetwork))
   func aNodeThatVanishesIsNoticed() async throws {
     let network = try await NetworkNamespace()
     let server = try await SSHServer(

@@ -8,10 +8,13 @@ import Testing
 @testable import ForgePlanning
 @testable import ForgePorts
 @testable import ForgeSimulation
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestPlans
+@testable import ForgeTestSamples
+@testable import ForgeTestSimulated
 
 /// Each invariant sees the violation it is there for.
-@Suite struct InvariantsTests {
+@Suite(.limited(.cpu)) struct InvariantsTests {
   private static let secret = "SAMPLE PRIVATE KEY"
   private static let spec = Samples.spec
   private static let blueprint = Blueprint(Samples.wanted())

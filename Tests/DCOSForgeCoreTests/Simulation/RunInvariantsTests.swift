@@ -11,11 +11,14 @@ import Testing
 @testable import ForgePorts
 @testable import ForgeSimulation
 @testable import ForgeSupport
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestPlans
+@testable import ForgeTestSamples
+@testable import ForgeTestSimulated
 
 /// The invariants on what a run says and how it keeps to its limits see the violations they are
 /// there for.
-@Suite struct RunInvariantsTests {
+@Suite(.limited(.cpu)) struct RunInvariantsTests {
   private static let secret = "SAMPLE PRIVATE KEY"
   private static let machine = StepID(.machine, Samples.name("lxb001"))
 

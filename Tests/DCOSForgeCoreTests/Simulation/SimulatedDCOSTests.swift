@@ -4,11 +4,12 @@ import Testing
 @testable import ForgeNodeProtocol
 @testable import ForgePorts
 @testable import ForgeSimulation
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestSimulated
 
 /// DC/OS on the simulated nodes, driven by the tasks alone: n1 bootstrap, n2 to n4 masters, n5 an
 /// agent.
-@Suite struct SimulatedDCOSTests {
+@Suite(.limited(.cpu)) struct SimulatedDCOSTests {
   @Test func mastersFormAnEnsembleAndTheAgentRegisters() throws {
     for seed: UInt64 in 1...10 {
       let cluster = SimulatedCluster(seed: seed)

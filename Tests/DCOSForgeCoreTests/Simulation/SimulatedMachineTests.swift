@@ -4,9 +4,10 @@ import Testing
 @testable import ForgeNodeProtocol
 @testable import ForgePorts
 @testable import ForgeSimulation
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestSimulated
 
-@Suite struct SimulatedMachineTests {
+@Suite(.limited(.cpu)) struct SimulatedMachineTests {
   private let one = SmallWorld.node(1)
 
   @Test func machinesBootAndAnswer() throws {

@@ -5,10 +5,11 @@ import Testing
 @testable import ForgeNodeProtocol
 @testable import ForgePorts
 @testable import ForgeSimulation
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestSimulated
 
 /// What simulated nodes print, read by the parsers that read real ones.
-@Suite struct SimulatedReportTests {
+@Suite(.limited(.cpu)) struct SimulatedReportTests {
   private typealias Cluster = SmallDCOS
 
   private static let masters = (2...4).map { number in

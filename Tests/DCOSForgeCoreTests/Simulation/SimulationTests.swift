@@ -2,9 +2,10 @@ import Testing
 
 @testable import ForgePorts
 @testable import ForgeSimulation
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestSimulated
 
-@Suite struct SimulationTests {
+@Suite(.limited(.cpu)) struct SimulationTests {
   private actor Log {
     var lines: [Int] = []
     func add(_ line: Int) { lines.append(line) }

@@ -6,10 +6,13 @@ import Testing
 @testable import ForgeModel
 @testable import ForgePlanning
 @testable import ForgeState
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestHosts
+@testable import ForgeTestSamples
 
 /// Downloads by the real curl from a web server of this machine.
-@Suite(.timeLimit(.minutes(5))) struct ArtifactDownloadTests {
+@Suite(.limited(.io), .needs(.curl, .python), .timeLimit(.minutes(5))) struct ArtifactDownloadTests
+{
   /// Serves one file: `/slow` rests in the middle and `/cut` ends there.
   ///
   /// `/held` is like `/slow`, but first waits in the middle until `releaseFile` exists.

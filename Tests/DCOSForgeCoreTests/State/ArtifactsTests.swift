@@ -4,10 +4,12 @@ import Testing
 @testable import ForgeModel
 @testable import ForgePlanning
 @testable import ForgeState
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestHosts
+@testable import ForgeTestSamples
 
 /// Where images and installers come from.
-@Suite struct ArtifactsTests {
+@Suite(.limited(.io)) struct ArtifactsTests {
   private func sum(_ text: String, in scratch: Scratch, _ artifacts: Artifacts) async throws
     -> SHA256Sum
   {
@@ -52,12 +54,13 @@ import Testing
     #expect(ArtifactSource(location).place == place)
   }
 
-  /// Port 9 of the loopback refuses; the real curl says so.
-  @Test func aFailedDownloadShowsNoPassword() async throws {
+  /// The port refuses; the real curl says so.
+  @Test(.needs(.curl)) func aFailedDownloadShowsNoPassword() async throws {
+    let port = try SSHServer.closedPort()
     let scratch = try Scratch()
     let error = await #expect(throws: ForgeError.self) {
       _ = try await Artifacts(cache: scratch.file("cache")).fetch(
-        ArtifactSource("http://user:secret@127.0.0.1:9/[1-3]"), as: .image)
+        ArtifactSource("http://user:secret@127.0.0.1:\(port)/[1-3]"), as: .image)
     }
     #expect(error?.description.contains("127.0.0.1") == true)
     #expect(error?.description.contains("secret") == false)

@@ -6,10 +6,10 @@ import Testing
 @testable import ForgeModel
 @testable import ForgePorts
 @testable import ForgeState
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
 
 /// The kernel's lock on a state folder.
-@Suite struct ClusterLockTests {
+@Suite(.limited(.io)) struct ClusterLockTests {
   private let clock = ContinuousSystemClock()
   private let holder = LockHolder(
     user: "alice", host: "desk", pid: 4711, command: "up", since: 1_772_442_764_125)

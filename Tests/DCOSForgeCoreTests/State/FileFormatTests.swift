@@ -5,10 +5,12 @@ import Testing
 @testable import ForgeModel
 @testable import ForgePlanning
 @testable import ForgeState
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestHosts
+@testable import ForgeTestSamples
 
 /// What the first bytes of an image, an installer or an archive say.
-@Suite struct FileFormatTests {
+@Suite(.limited(.cpu)) struct FileFormatTests {
   struct Wrong: Sendable {
     var artifact: Artifact
     var content: [UInt8]

@@ -6,10 +6,12 @@ import Testing
 @testable import ForgeKeys
 @testable import ForgeModel
 @testable import ForgeState
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestHosts
+@testable import ForgeTestSamples
 
 /// What the state folder keeps of nodes.
-@Suite struct StateDirectoryTests {
+@Suite(.limited(.cpu)) struct StateDirectoryTests {
   private let spec = Samples.spec
   private var node: NodeName { spec.nodes[0].name }
 
@@ -119,7 +121,7 @@ import Testing
 
   @Test(arguments: Plant.allCases, ["id_ed25519", "lock", "journal.ndjson", "hosts/lxcm02-1"])
   func aPlantedFileIsRefused(_ plant: Plant, _ name: String) async throws {
-    if plant == .foreign, geteuid() != 0 { try Test.cancel("chown needs root") }
+    if plant == .foreign { try await Requirement.root.check() }
     let scratch = try Scratch()
     let folder = try folder(scratch)
     _ = try folder.keys(for: spec)

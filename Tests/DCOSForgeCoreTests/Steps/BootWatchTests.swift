@@ -8,10 +8,12 @@ import Testing
 @testable import ForgePorts
 @testable import ForgeSimulation
 @testable import ForgeSteps
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestSamples
+@testable import ForgeTestSimulated
 
 /// Boots that have visibly failed, and those that only look so.
-@Suite struct BootWatchTests {
+@Suite(.limited(.cpu)) struct BootWatchTests {
   private static let agent = Samples.name("lxb003")
   private static let bios =
     "\u{1B}c\u{1B}[?7l\u{1B}[2J\u{1B}[0mSeaBIOS (version 1.16.2-debian-1.16.2-1)\r\n"

@@ -5,10 +5,12 @@ import Testing
 @testable import ForgePlanning
 @testable import ForgeSimulation
 @testable import ForgeSteps
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestSamples
+@testable import ForgeTestSimulated
 
 /// The advice for nodes that cannot get out of a NAT network.
-@Suite struct HostFirewallTests {
+@Suite(.limited(.cpu)) struct HostFirewallTests {
   @Test func aRunNamesTheHostsFirewall() throws {
     let fault = Fault.clockNeverSyncs(Samples.name("lxcm02"))
     let report = try Bench(seed: 1, faults: [fault]).up(until: .prerequisites)

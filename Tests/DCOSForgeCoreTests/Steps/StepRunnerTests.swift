@@ -7,9 +7,12 @@ import Testing
 @testable import ForgePlanning
 @testable import ForgeSimulation
 @testable import ForgeSteps
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestPlans
+@testable import ForgeTestSamples
+@testable import ForgeTestSimulated
 
-@Suite struct StepRunnerTests {
+@Suite(.limited(.cpu)) struct StepRunnerTests {
   private static func runner(on cluster: SimulatedCluster) -> StepRunner {
     let (wanted, context) = (Samples.wanted(), cluster.context())
     return StepRunner(

@@ -74,12 +74,13 @@ enum ModuleRules {
   /// SwiftPM silently ignores a directory that no target names.
   static func directories(_ repository: Repository) -> [TidyFinding] {
     let names = Set(modules(in: repository).map(\.name))
-    let package = repository.file(manifest)?.text ?? ""
+    let package = repository.file(manifest)?.text.filter { !$0.isWhitespace } ?? ""
     func isBuilt(_ file: SourceFile) -> Bool {
       if file.isUnder(core) { return names.contains(file.module) }
       guard file.isSwift, file.isUnder("Tests/DCOSForgeCoreTests") else { return true }
-      let directory = file.path.split(separator: "/")[2]
-      return directory == "Support" || package.contains("\"\(directory)\": [")
+      let path = file.path.split(separator: "/")
+      let (call, name) = path[2] == "Support" ? ("support", path[3]) : ("tests", path[2])
+      return package.contains("\(call)(\"\(name)\"")
     }
     return repository.files.filter { !isBuilt($0) }.map {
       TidyFinding(path: $0.path, line: 1, message: "is in no module of \(manifest)")

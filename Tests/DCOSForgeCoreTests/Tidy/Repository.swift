@@ -1,7 +1,7 @@
 import FoundationEssentials
 import Glibc
 
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
 
 /// What a rule found.
 struct TidyFinding: Hashable, CustomStringConvertible {

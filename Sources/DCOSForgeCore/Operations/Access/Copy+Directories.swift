@@ -6,14 +6,9 @@ import ForgeSSH
 import ForgeState
 import ForgeSupport
 internal import FoundationEssentials
+internal import Glibc
 internal import Subprocess
 import SystemPackage
-
-#if canImport(Glibc)
-  internal import Glibc
-#else
-  internal import Musl
-#endif
 
 extension Copy {
   /// Unpacks a tar archive from standard input into the folder that it is given.

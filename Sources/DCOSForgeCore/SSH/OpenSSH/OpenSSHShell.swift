@@ -8,10 +8,17 @@ import Glibc
 package struct OpenSSHShell: RemoteShell {
   private let directory: String
   private let queue = LoginQueue()
-  private let refused = RefusedLogins()
+  private let refused: RefusedLogins
 
   /// `directory` holds the control sockets.
-  package init(directory: String = "/tmp/dcosforge-\(getuid())") { self.directory = directory }
+  package init(directory: String = "/tmp/dcosforge-\(getuid())") {
+    self.init(directory: directory, refused: RefusedLogins())
+  }
+
+  init(directory: String, refused: RefusedLogins) {
+    self.directory = directory
+    self.refused = refused
+  }
 
   /// Starts nothing: a login of its own would cost each node a second `ssh`.
   package func connect(

@@ -2,9 +2,10 @@ import Testing
 
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestSamples
 
-@Suite struct AgentsReportTests {
+@Suite(.limited(.cpu)) struct AgentsReportTests {
   private let leader = Samples.address("10.1.1.50")
   private let follower = Samples.address("10.1.1.49")
   private let agent = Samples.address("10.1.1.13")

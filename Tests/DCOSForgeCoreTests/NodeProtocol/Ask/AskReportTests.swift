@@ -4,9 +4,10 @@ import Testing
 @testable import ForgeNodeProtocol
 @testable import ForgeReporting
 @testable import ForgeSupport
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestSamples
 
-@Suite struct AskReportTests {
+@Suite(.limited(.cpu)) struct AskReportTests {
   private let node = Samples.spec.nodes(.master)[0]
   private let spec = Samples.spec
   private let leader = "10.1.1.51"

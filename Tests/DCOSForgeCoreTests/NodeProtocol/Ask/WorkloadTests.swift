@@ -5,9 +5,10 @@ import Testing
 @testable import ForgeNodeProtocol
 @testable import ForgeReporting
 @testable import ForgeSupport
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestSamples
 
-@Suite struct WorkloadTests {
+@Suite(.limited(.cpu)) struct WorkloadTests {
   private let sample = WorkloadSamples.workloads()
 
   private func json(_ id: String) throws -> String {

@@ -3,10 +3,12 @@ import Testing
 
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestHosts
+@testable import ForgeTestSamples
 
 /// The script that lets a key log in, run for real on a throw-away root folder.
-@Suite(.enabled { await NodeSandbox.isPossible() }) struct AuthorizeScriptTests {
+@Suite(.limited(.io), .needs(.sandbox)) struct AuthorizeScriptTests {
   private static let key = Samples.publicLine(7)
   private static let file = "root/.ssh/authorized_keys"
 
@@ -94,7 +96,7 @@ import Testing
   }
 
   /// sshd's StrictModes: folder and file belong to the account.
-  @Test(.enabled(if: geteuid() == 0)) func whatIsMadeBelongsToTheAccount() async throws {
+  @Test(.needs(.root)) func whatIsMadeBelongsToTheAccount() async throws {
     let sandbox = try sandbox()
     #expect(try await authorize(sandbox, account: "forge") == "added")
     for path in ["home/forge/.ssh", "home/forge/.ssh/authorized_keys"] {

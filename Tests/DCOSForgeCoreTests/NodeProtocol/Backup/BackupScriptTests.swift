@@ -6,10 +6,12 @@ import Testing
 @testable import ForgeNodeProtocol
 @testable import ForgePlanning
 @testable import ForgeState
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestHosts
+@testable import ForgeTestSamples
 
 /// The script of `backup`, and the verification of its archive.
-@Suite(.enabled { await NodeSandbox.isPossible() }) struct BackupScriptTests {
+@Suite(.limited(.io), .needs(.sandbox)) struct BackupScriptTests {
   private let box: BackupSandbox
   private var node: NodeSandbox { box.node }
 

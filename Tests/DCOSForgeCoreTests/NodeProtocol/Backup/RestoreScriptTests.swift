@@ -5,10 +5,11 @@ import Testing
 @testable import ForgeNodeProtocol
 @testable import ForgePlanning
 @testable import ForgeState
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestHosts
 
 /// The script of `restore`; `lab/run drill` runs it beside real ZooKeeper and etcd.
-@Suite(.enabled { await NodeSandbox.isPossible() }) struct RestoreScriptTests {
+@Suite(.limited(.io), .needs(.sandbox)) struct RestoreScriptTests {
   private static let fence = "etc/systemd/system/dcos-exhibitor.service.d/dcosforge-restore.conf"
   private static let later = BackupSandbox.logs + "/log.900000001"
   private static let accepted = BackupSandbox.snapshots + "/acceptedEpoch"

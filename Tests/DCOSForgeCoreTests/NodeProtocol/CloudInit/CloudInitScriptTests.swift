@@ -3,10 +3,12 @@ import Testing
 
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestHosts
+@testable import ForgeTestSamples
 
 /// Waiting for cloud-init, and what its end means for a node.
-@Suite(.enabled { await NodeSandbox.isPossible() }) struct CloudInitScriptTests {
+@Suite(.limited(.io), .needs(.sandbox)) struct CloudInitScriptTests {
   private let sandbox: NodeSandbox
 
   init() throws {
@@ -41,8 +43,15 @@ import Testing
   @Test func aLateEndIsWaitedForEvenAfterAFailedStage() async throws {
     try sandbox.unit("cloud-config", active: "failed")
     let result = #"{"v1": {"errors": []}}"#
+    // cloud-init ends when the script has looked for its result twice.
     let report = try await wait(
-      before: "(sleep 2; echo '\(result)' >/run/cloud-init/result.json) &")
+      before: """
+        sleep() {
+          [ ! -e /run/slept ] || echo '\(result)' >/run/cloud-init/result.json
+          : >/run/slept
+        }
+        """)
+    #expect(sandbox.read("run/cloud-init/result.json") != nil)
     #expect(report.warnings == [])
   }
 

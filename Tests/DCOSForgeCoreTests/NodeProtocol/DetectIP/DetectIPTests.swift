@@ -4,10 +4,12 @@ import Testing
 @testable import ForgeDCOS
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestHosts
+@testable import ForgeTestSamples
 
 /// Evaluating ip-detect: by its text, by what it did, and the shipped one for real.
-@Suite struct DetectIPTests {
+@Suite(.limited(.io)) struct DetectIPTests {
   private let planned = Samples.address("10.1.1.49")
 
   private func findings(
@@ -156,7 +158,7 @@ import Testing
   ]
 
   /// The looked-up route sends nothing, so no peer has to be up.
-  @Test(.enabled { await NodeSandbox.isPossible() }, arguments: networks.indices)
+  @Test(.needs(.sandbox), arguments: networks.indices)
   func theShippedScriptFindsTheAddressInOddNetworks(_ index: Int) async throws {
     let (what, before) = Self.networks[index]
     // The first master's own address is the sandbox's; an agent has another.
@@ -167,7 +169,7 @@ import Testing
 
   /// Without any way towards the masters it fails and prints no address.
   @Test(
-    .enabled { await NodeSandbox.isPossible() },
+    .needs(.sandbox),
     arguments: [
       "", interface("eth0", "192.168.7.2/24"),
       interface("eth0", "10.1.1.14/24") + "ip link set eth0 down\n",
@@ -177,7 +179,7 @@ import Testing
     #expect(runs.last?.status != 0 && runs.last?.output == [], "\(runs)")
   }
 
-  @Test(.enabled { await NodeSandbox.isPossible() })
+  @Test(.needs(.sandbox))
   func theShippedScriptFindsTheNodesAddress() async throws {
     let text = try shipped()
     #expect(IPDetectScript.findings(Array(text.utf8)) == [])
@@ -189,7 +191,7 @@ import Testing
     #expect(lost.last?.status != 0 && lost.last?.output == [])
   }
 
-  @Test(.enabled { await NodeSandbox.isPossible() })
+  @Test(.needs(.sandbox))
   func aScriptRunsUnderAnEmptyEnvironmentAndItsBytesAreKept() async throws {
     let environment = try await run("#!/usr/bin/bash\nenv | sort\n")
     let text = String(decoding: try #require(environment.first).output, as: UTF8.self)
@@ -201,7 +203,7 @@ import Testing
     #expect(bytes.last?.status == 3 && bytes.last?.stderr == "oops")
   }
 
-  @Test(.enabled { await NodeSandbox.isPossible() })
+  @Test(.needs(.sandbox))
   func lineEndsOfWindowsCannotBeRun() async throws {
     let runs = try await run("#!/usr/bin/bash\r\necho 10.1.1.49\r\n")
     #expect(

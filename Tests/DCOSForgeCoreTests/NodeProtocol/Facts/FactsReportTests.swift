@@ -2,10 +2,11 @@ import Testing
 
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestSamples
 
 /// Facts of nodes, printed and read back.
-@Suite struct FactsReportTests {
+@Suite(.limited(.cpu)) struct FactsReportTests {
   private let node = Samples.name("lxzk01")
 
   @Test(arguments: [

@@ -3,10 +3,12 @@ import Testing
 
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestHosts
+@testable import ForgeTestSamples
 
 /// What the script `facts` says of a node, run for real in a sandbox.
-@Suite(.enabled { await NodeSandbox.isPossible() }) struct FactsScriptTests {
+@Suite(.limited(.cpu), .needs(.sandbox)) struct FactsScriptTests {
   @Test func aKernelWithoutModulesIsNotedByName() async throws {
     let sandbox = try Preparing.sandbox()
     let release = String(

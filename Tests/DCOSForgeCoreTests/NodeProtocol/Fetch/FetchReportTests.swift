@@ -2,9 +2,10 @@ import Testing
 
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestSamples
 
-@Suite struct FetchReportTests {
+@Suite(.limited(.cpu)) struct FetchReportTests {
   static let url = "http://10.1.1.8:8080"
   static let id = "7120a00c5bffb5795aedb6988b0351bc17bf3e51"
 

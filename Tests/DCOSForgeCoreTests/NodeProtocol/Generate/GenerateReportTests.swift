@@ -2,9 +2,10 @@ import Testing
 
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestSamples
 
-@Suite struct GenerateReportTests {
+@Suite(.limited(.cpu)) struct GenerateReportTests {
   private static let head =
     "\u{1b}[1;34m====> EXECUTING CONFIGURATION GENERATION\u{1b}[0m\r\n"
     + "\u{1b}[32mGenerating configuration files...\u{1b}[0m\n"

@@ -2,10 +2,12 @@ import Testing
 
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestHosts
+@testable import ForgeTestSamples
 
 /// `dcos_generate_config.sh` as a detached unit.
-@Suite(.enabled { await NodeSandbox.isPossible() }) struct GenerateScriptTests {
+@Suite(.limited(.io), .needs(.sandbox)) struct GenerateScriptTests {
   /// Stands for DC/OS's script: notes the run, then does what the test says.
   private static let installer = """
     #!/bin/bash

@@ -4,10 +4,12 @@ import Testing
 @testable import ForgeHealth
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestHosts
+@testable import ForgeTestSamples
 
 /// The health script and its evaluation, against what the programs of real DC/OS answer.
-@Suite(.enabled { await NodeSandbox.isPossible() }) struct HealthScriptTests {
+@Suite(.limited(.io), .needs(.sandbox)) struct HealthScriptTests {
   private let sandbox: InstallSandbox
   private let master = Samples.spec.nodes(.master)[0]
 

@@ -3,10 +3,12 @@ import Testing
 @testable import ForgeGenconf
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestHosts
+@testable import ForgeTestSamples
 
 /// What a master that was installed by hand says about itself.
-@Suite(.enabled { await NodeSandbox.isPossible() }) struct ImportScriptTests {
+@Suite(.limited(.io), .needs(.sandbox)) struct ImportScriptTests {
   /// As `user_arguments_to_yaml` in gen/__init__.py writes it.
   private static let config = """
     "cluster_name": |-
@@ -95,7 +97,7 @@ import Testing
     var adoption = Adoption(claim: "a", inputs: "version \(release)\nx 1")
     adoption.id = "dcos-config--setup_\(id)"
     _ = try await claim(adoption)
-    let request = HealthRequest(role: .agent, address: Samples.address("127.0.0.1"), seconds: 1)
+    let request = HealthRequest(role: .agent, address: Samples.address("127.0.0.1"), seconds: 60)
     let output = try await run(.readHealth(request)).standardOutput
     let active = ActiveConfiguration(NodeReport(reading: output))
     #expect(active?.files["config"] == (isPrinted ? Array(Self.config.utf8) : nil))

@@ -2,9 +2,10 @@ import Testing
 
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestSamples
 
-@Suite struct InstallReportTests {
+@Suite(.limited(.cpu)) struct InstallReportTests {
   private let node = Samples.name("lxzk01")
 
   private func read(_ record: InstallReport.Record) throws -> InstallReport {

@@ -3,10 +3,12 @@ import Testing
 
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestHosts
+@testable import ForgeTestSamples
 
 /// Preflight and installation of a node.
-@Suite(.enabled { await NodeSandbox.isPossible() }) struct InstallScriptTests {
+@Suite(.limited(.io), .needs(.sandbox)) struct InstallScriptTests {
   private static let installer = """
     #!/bin/bash
     echo "run $*" >>/var/stub/runs

@@ -1,10 +1,11 @@
 import Testing
 
 @testable import ForgeNodeProtocol
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestSamples
 
 /// Reading what `journalctl -o json` and `docker logs --timestamps` print.
-@Suite struct LogReportTests {
+@Suite(.limited(.cpu)) struct LogReportTests {
   static let node = Samples.name("lxzk01")
 
   static func line(_ time: Int, _ message: String, more: String = "") -> String {

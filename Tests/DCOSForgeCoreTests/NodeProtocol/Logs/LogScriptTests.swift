@@ -2,11 +2,13 @@ import Testing
 
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestHosts
+@testable import ForgeTestSamples
 
 /// The scripts that read journals and collect evidence, with stand-ins for the programs that they
 /// ask.
-@Suite(.enabled { await NodeSandbox.isPossible() }) struct LogScriptTests {
+@Suite(.limited(.io), .needs(.sandbox, .ps)) struct LogScriptTests {
   private let sandbox: NodeSandbox
   private let node = Samples.name("lxzk01")
 

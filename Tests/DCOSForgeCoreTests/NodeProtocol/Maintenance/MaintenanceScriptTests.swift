@@ -3,10 +3,12 @@ import Testing
 
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestHosts
+@testable import ForgeTestSamples
 
 /// The scripts that set up disks and reset ZooKeeper; `lab/run day-two` runs them on real disks.
-@Suite(.enabled { await NodeSandbox.isPossible() }) struct MaintenanceScriptTests {
+@Suite(.limited(.io), .needs(.sandbox)) struct MaintenanceScriptTests {
   private static let disk = DataDisk(mount: "/dcos/volume0", size: .gibibytes(1), fileSystem: .xfs)
   private let node: NodeSandbox
 

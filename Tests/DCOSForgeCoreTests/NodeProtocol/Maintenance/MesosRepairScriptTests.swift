@@ -2,10 +2,11 @@ import Testing
 
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestHosts
 
 /// `lab/run crashes` runs this script beside real Mesos.
-@Suite(.enabled { await NodeSandbox.isPossible() }) struct MesosRepairScriptTests {
+@Suite(.limited(.io), .needs(.sandbox)) struct MesosRepairScriptTests {
   private let node: NodeSandbox
 
   init() throws {

@@ -2,7 +2,6 @@ import Testing
 
 @testable import ForgeDCOS
 @testable import ForgeEngine
-@testable import ForgeEvents
 @testable import ForgeHealth
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
@@ -10,9 +9,11 @@ import Testing
 @testable import ForgePorts
 @testable import ForgeSimulation
 @testable import ForgeSupport
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestSamples
+@testable import ForgeTestSimulated
 
-@Suite struct OperatorCallTests {
+@Suite(.limited(.cpu)) struct OperatorCallTests {
   @Test func theBodiesAreThoseOfMesos() {
     #expect(
       OperatorCall.drain(agent: "a-S1").body

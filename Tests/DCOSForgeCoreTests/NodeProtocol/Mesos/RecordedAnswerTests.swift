@@ -3,10 +3,11 @@ import Testing
 
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestSamples
 
 /// The parsers on answers of real Mesos, which `lab/release/record` records.
-@Suite struct RecordedAnswerTests {
+@Suite(.limited(.cpu)) struct RecordedAnswerTests {
   private static let versions = ["1.5.3", "1.9.0"]
   private static let url = "http://10.1.1.49:5050/"
   private let node = Samples.spec.nodes(.master)[0]

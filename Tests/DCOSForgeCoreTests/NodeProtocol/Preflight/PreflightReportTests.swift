@@ -2,9 +2,10 @@ import Testing
 
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestSamples
 
-@Suite struct PreflightReportTests {
+@Suite(.limited(.cpu)) struct PreflightReportTests {
   /// What a bare node with all prerequisites prints on 1.11.2.
   static let good = """
     Running preflight checks

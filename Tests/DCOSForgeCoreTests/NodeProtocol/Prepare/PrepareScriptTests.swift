@@ -4,10 +4,11 @@ import Testing
 @testable import ForgeHealth
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestHosts
 
 /// The scripts `prepare` and `facts`, run for real in a sandbox with planted failures.
-@Suite(.enabled { await NodeSandbox.isPossible() }) struct PrepareScriptTests {
+@Suite(.limited(.io), .needs(.sandbox)) struct PrepareScriptTests {
   @Test(arguments: [NodeRole.master, .bootstrap])
   func aBareNodeIsPutRightAndThenLeftAlone(_ role: NodeRole) async throws {
     let sandbox = try Preparing.sandbox()

@@ -3,7 +3,8 @@ import Testing
 
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
-@testable import ForgeTestSupport
+@testable import ForgeTestHosts
+@testable import ForgeTestSamples
 
 /// Preparing and observing a sandboxed node.
 enum Preparing {

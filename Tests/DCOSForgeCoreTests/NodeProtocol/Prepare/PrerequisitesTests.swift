@@ -2,10 +2,11 @@ import Testing
 
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestSamples
 
 /// What a node must have, by role and release, and how its reports are read.
-@Suite struct PrerequisitesTests {
+@Suite(.limited(.cpu)) struct PrerequisitesTests {
   private let node = Samples.name("lxzk01")
 
   private func items(_ role: NodeRole, _ version: String) throws -> [String] {

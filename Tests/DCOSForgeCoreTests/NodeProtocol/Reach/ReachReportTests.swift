@@ -2,10 +2,12 @@ import Testing
 
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestHosts
+@testable import ForgeTestSamples
 
 /// Whether nodes on several hypervisors reach each other.
-@Suite struct ReachReportTests {
+@Suite(.limited(.io)) struct ReachReportTests {
   private let node = Samples.name("lxb001")
   private let peer = Samples.spec.nodes[1]
 
@@ -38,7 +40,7 @@ import Testing
   }
 
   /// In a namespace of its own the loopback answers, and nothing else does.
-  @Test func aRealPingIsRead() async throws {
+  @Test(.needs(.sandbox)) func aRealPingIsRead() async throws {
     let peers = ["127.0.0.1", "192.0.2.7"].map(Samples.address)
     let sandbox = try NodeSandbox()
     let result = try await sandbox.run(

@@ -3,10 +3,12 @@ import Testing
 
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestHosts
+@testable import ForgeTestSamples
 
 /// Proxy, certificates and the operator's scripts on a sandboxed node.
-@Suite(.enabled { await NodeSandbox.isPossible() }) struct SiteScriptTests {
+@Suite(.limited(.io), .needs(.sandbox, .openssl)) struct SiteScriptTests {
   private static let proxy = "http://jo:p%40ss@proxy:3128"
   private static let dropIn = "etc/systemd/system/docker.service.d/dcosforge-proxy.conf"
   private static let anchor = "etc/pki/ca-trust/source/anchors/dcosforge.crt"

@@ -3,10 +3,11 @@ import Testing
 
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestHosts
 
 /// The script that seals a disk, run for real in a sandbox.
-@Suite(.enabled { await NodeSandbox.isPossible() }) struct SealScriptTests {
+@Suite(.limited(.io), .needs(.sandbox)) struct SealScriptTests {
   private func sandbox() throws -> NodeSandbox {
     let sandbox = try NodeSandbox()
     try sandbox.link(["find", "shred", "sync"])

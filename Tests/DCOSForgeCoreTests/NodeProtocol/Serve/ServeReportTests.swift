@@ -2,9 +2,10 @@ import Testing
 
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestSamples
 
-@Suite struct ServeReportTests {
+@Suite(.limited(.cpu)) struct ServeReportTests {
   private let node = Samples.name("lxcm02")
 
   private func read(

@@ -2,10 +2,12 @@ import Testing
 
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestHosts
+@testable import ForgeTestSamples
 
 /// The container that serves, and what nodes fetch from it.
-@Suite(.enabled { await NodeSandbox.isPossible() }) struct ServeScriptTests {
+@Suite(.limited(.io), .needs(.sandbox)) struct ServeScriptTests {
   private let sandbox: InstallSandbox
 
   init() throws {

@@ -3,10 +3,12 @@ import Testing
 
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestHosts
+@testable import ForgeTestSamples
 
 /// The scripts about the clock and about the end of cloud-init, run for real in a sandbox.
-@Suite(.enabled { await NodeSandbox.isPossible() }) struct TimeScriptTests {
+@Suite(.limited(.io), .needs(.sandbox)) struct TimeScriptTests {
   private static let node = Samples.name("lxzk01")
   private static let image = """
     # Use public servers from the pool.ntp.org project.

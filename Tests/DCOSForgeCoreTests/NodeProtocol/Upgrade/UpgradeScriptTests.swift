@@ -3,10 +3,12 @@ import Testing
 
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestHosts
+@testable import ForgeTestSamples
 
 /// DC/OS that is exchanged on a node, with a small package manager in the place of DC/OS's own.
-@Suite(.enabled { await NodeSandbox.isPossible() }) struct UpgradeScriptTests {
+@Suite(.limited(.io), .needs(.sandbox)) struct UpgradeScriptTests {
   private static let script = """
     #!/bin/bash
     set -e

@@ -9,10 +9,13 @@ import Testing
 @testable import ForgeReporting
 @testable import ForgeSimulation
 @testable import ForgeSupport
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestPlans
+@testable import ForgeTestSamples
+@testable import ForgeTestSimulated
 
 /// Questions to the simulated cluster.
-@Suite struct AskMastersTests {
+@Suite(.limited(.cpu)) struct AskMastersTests {
   private static func masters(_ cluster: SimulatedCluster) -> AskMasters {
     AskMasters(
       Samples.spec, keys: Samples.wanted().keys, context: cluster.context())

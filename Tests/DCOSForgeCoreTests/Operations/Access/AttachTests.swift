@@ -7,10 +7,12 @@ import Testing
 @testable import ForgePorts
 @testable import ForgeSimulation
 @testable import ForgeSupport
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestSamples
+@testable import ForgeTestSimulated
 
 /// The serial console of a simulated machine.
-@Suite struct AttachTests {
+@Suite(.limited(.cpu)) struct AttachTests {
   /// Types keys on a node's console and gives all that came, with how it ended.
   private func attach(
     _ name: String, typing keys: [String],

@@ -11,9 +11,12 @@ import Testing
 @testable import ForgeReporting
 @testable import ForgeSimulation
 @testable import ForgeSupport
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestPlans
+@testable import ForgeTestSamples
+@testable import ForgeTestSimulated
 
-@Suite struct ExecuteTests {
+@Suite(.limited(.cpu)) struct ExecuteTests {
   private typealias Outcome = Result<CommandResult.Status, ForgeError>
 
   private static func failed(_ category: ForgeError.Category) -> Outcome {
@@ -98,7 +101,7 @@ import Testing
   }
 }
 
-@Suite struct LineBufferTests {
+@Suite(.limited(.cpu)) struct LineBufferTests {
   private func lines(_ pieces: [String]) -> [String] {
     var buffer = LineBuffer()
     var lines = pieces.flatMap { buffer.take(Array($0.utf8)) }
@@ -124,7 +127,7 @@ import Testing
   }
 }
 
-@Suite struct CopyTextTests {
+@Suite(.limited(.cpu)) struct CopyTextTests {
   @Test func aColonBeforeTheFirstSlashMakesANode() {
     #expect(CopyPlace("lxb001:/etc/x") == .nodes("lxb001", path: "/etc/x"))
     #expect(CopyPlace("lxb00[1-3],lxzk01:x:y") == .nodes("lxb00[1-3],lxzk01", path: "x:y"))

@@ -4,9 +4,11 @@ import Testing
 @testable import DCOSForgeCore
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestHosts
+@testable import ForgeTestSamples
 
-@Suite struct ExportDirectoryTests {
+@Suite(.limited(.cpu)) struct ExportDirectoryTests {
   private let scratch: Scratch
   private var path: String { scratch.file("export") }
 

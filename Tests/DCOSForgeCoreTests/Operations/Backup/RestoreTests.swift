@@ -10,9 +10,12 @@ import Testing
 @testable import ForgePlanning
 @testable import ForgePorts
 @testable import ForgeSimulation
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestPlans
+@testable import ForgeTestSamples
+@testable import ForgeTestSimulated
 
-@Suite struct RestoreTests {
+@Suite(.limited(.cpu)) struct RestoreTests {
   private static let masters = Samples.spec.nodes(.master).map(\.name)
 
   /// A healthy cluster whose ZooKeeper has changed since the backup.
@@ -72,7 +75,7 @@ import Testing
     expectRestored(whole)
     let count = whole.state.changes - Self.world.changes
     #expect(count == 16)
-    for change in 1...count {
+    for change in TestSize.sample(1...count) {
       let cluster = cluster(seed: UInt64(change))
       #expect(throws: Simulation.Failure.self) {
         try restore(on: cluster, killAtChanges: Self.world.changes + change)
@@ -86,7 +89,7 @@ import Testing
     }
   }
 
-  @Test(arguments: 1...12)
+  @Test(arguments: TestSize.sample(1...12))
   func aDroppedConnectionIsRetried(command: Int) throws {
     let cluster = cluster(faults: [.connectionDropped(Self.masters[1], atCommand: command + 2)])
     let report = try restore(on: cluster)

@@ -14,10 +14,13 @@ import Testing
 @testable import ForgeReporting
 @testable import ForgeSimulation
 @testable import ForgeState
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestPlans
+@testable import ForgeTestSamples
+@testable import ForgeTestSimulated
 
 /// A simulated cluster from whose nodes all traces of dcosforge are gone.
-@Suite struct ImportTests {
+@Suite(.limited(.cpu)) struct ImportTests {
   private let cluster = SimulatedCluster(seed: 5)
   private let keys = ClusterKeys(userPublicLine: "", hosts: [:])
 

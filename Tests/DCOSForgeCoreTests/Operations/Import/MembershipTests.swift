@@ -3,10 +3,11 @@ import Testing
 @testable import DCOSForgeCore
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestSamples
 
 /// Which machines `import` takes for nodes when the lists and the nodes disagree.
-@Suite struct MembershipTests {
+@Suite(.limited(.cpu)) struct MembershipTests {
   private static let balanced =
     "master_discovery: master_http_loadbalancer\nmaster_list: '[\"10.9.9.9\"]'\n"
 

@@ -9,10 +9,13 @@ import Testing
 @testable import ForgeReporting
 @testable import ForgeSimulation
 @testable import ForgeState
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestHosts
+@testable import ForgeTestPlans
+@testable import ForgeTestSamples
 
 /// What `doctor` sees, on a simulated hypervisor and real files.
-@Suite struct DoctorTests {
+@Suite(.limited(.cpu)) struct DoctorTests {
   /// The surroundings of a cluster that nothing stands in the way of.
   struct Surroundings {
     let scratch: Scratch

@@ -15,10 +15,14 @@ import Testing
 @testable import ForgeSimulation
 @testable import ForgeState
 @testable import ForgeSupport
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestHosts
+@testable import ForgeTestPlans
+@testable import ForgeTestSamples
+@testable import ForgeTestSimulated
 
 /// Evidence from the simulated cluster, packed and unpacked.
-@Suite struct EvidenceTests {
+@Suite(.limited(.cpu)) struct EvidenceTests {
   private static let spec = Samples.spec
 
   private static func pair(_ comment: String) -> KeyPair {

@@ -12,10 +12,13 @@ import Testing
 @testable import ForgePorts
 @testable import ForgeRedaction
 @testable import ForgeSimulation
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestPlans
+@testable import ForgeTestSamples
+@testable import ForgeTestSimulated
 
 /// The commands that read journals, on a simulated cluster in which one node floods or hangs.
-@Suite struct HostileJournalTests {
+@Suite(.limited(.cpu)) struct HostileJournalTests {
   private static let (spec, keys) = (Samples.spec, Samples.wanted().keys)
   private static let agents = Array(spec.nodes(.agent).prefix(2))
   private static let flood = String(repeating: "\n", count: ReportText.lineLimit + 1)

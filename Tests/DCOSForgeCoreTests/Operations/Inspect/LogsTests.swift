@@ -11,10 +11,13 @@ import Testing
 @testable import ForgeRedaction
 @testable import ForgeSimulation
 @testable import ForgeSupport
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestPlans
+@testable import ForgeTestSamples
+@testable import ForgeTestSimulated
 
 /// Reading and following journals on the simulated cluster.
-@Suite struct LogsTests {
+@Suite(.limited(.cpu)) struct LogsTests {
   private static let spec = Samples.spec
   private static let members = spec.nodes.filter { $0.role != .bootstrap }
   private static let exhibitor = "dcos-exhibitor.service"

@@ -9,7 +9,10 @@ import Testing
 @testable import ForgePorts
 @testable import ForgeSSH
 @testable import ForgeSimulation
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestHosts
+@testable import ForgeTestSamples
+@testable import ForgeTestSimulated
 
 /// What can be wrong with a node.
 private enum Sickness: Int, CaseIterable {
@@ -58,7 +61,7 @@ private enum Sickness: Int, CaseIterable {
   }
 }
 
-@Suite(.timeLimit(.minutes(5))) struct SSHServerTests {
+@Suite(.limited(.io), .needs(.sshd), .timeLimit(.minutes(5))) struct SSHServerTests {
   /// Nodes of which some are sick, all asked at once.
   @Suite(.serialized) struct SickNodesTests {
     /// `DCOSFORGE_TEST_LARGE` makes it a thousand nodes.
@@ -80,7 +83,7 @@ private enum Sickness: Int, CaseIterable {
     private func mixed(
       _ servers: [SSHServer], _ peers: [Sickness: Listener]
     ) throws -> [(node: NodeSpec, sickness: Sickness?)] {
-      let closed = try SSHServer.freePort()
+      let closed = try SSHServer.closedPort()
       let stranger = try KeyPair.generate(comment: "").publicKey
       return (0..<Self.count).map { index in
         let server = servers[index % servers.count]

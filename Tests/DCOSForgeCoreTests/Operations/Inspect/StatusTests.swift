@@ -14,10 +14,13 @@ import Testing
 @testable import ForgeReporting
 @testable import ForgeSimulation
 @testable import ForgeSupport
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestPlans
+@testable import ForgeTestSamples
+@testable import ForgeTestSimulated
 
 /// Reading a whole cluster's health, on the simulation.
-@Suite struct StatusTests {
+@Suite(.limited(.cpu)) struct StatusTests {
   private func up(_ seed: UInt64) throws -> SimulatedCluster {
     let cluster = SimulatedCluster(seed: seed)
     #expect(try Simulated.up(on: cluster).report.status == .success)
@@ -276,7 +279,7 @@ import Testing
   /// Machines only: what a node without DC/OS says is as much, and making them is quicker. Runs
   /// when `DCOSFORGE_TEST_LARGE` is set.
   @Test(
-    .enabled(if: TestSize.isLarge),
+    .enabled(if: TestSize.isLarge, "slow: make test-long"),
     arguments: [1000, 5000])
   func thousandsOfNodesAreReadAndShown(count: Int) throws {
     var spec = Samples.spec

@@ -5,10 +5,13 @@ import Testing
 @testable import ForgeNodeProtocol
 @testable import ForgePlanning
 @testable import ForgeSimulation
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestPlans
+@testable import ForgeTestSamples
+@testable import ForgeTestSimulated
 
 /// A recovered installer in `up`, on the simulated cluster.
-@Suite struct InstallerProofTests {
+@Suite(.limited(.cpu)) struct InstallerProofTests {
   private let bench = Bench(seed: 47)
 
   private var recovered: WantedCluster {

@@ -8,7 +8,9 @@ import Testing
 @testable import ForgeNodeProtocol
 @testable import ForgePlanning
 @testable import ForgePorts
-@testable import ForgeTestSupport
+@testable import ForgeTestHosts
+@testable import ForgeTestPlans
+@testable import ForgeTestSamples
 
 /// Two agents in sandboxes, with packages laid out as DC/OS's; all other nodes are down.
 final class PackagedCluster: RemoteShell {

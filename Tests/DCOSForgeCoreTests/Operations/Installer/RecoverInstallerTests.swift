@@ -6,10 +6,12 @@ import Testing
 @testable import ForgeNodeProtocol
 @testable import ForgePlanning
 @testable import ForgeState
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestHosts
+@testable import ForgeTestSamples
 
 /// The node's real script, tar and xz, and the script in the result.
-@Suite(.enabled { await NodeSandbox.isPossible() }) struct RecoverInstallerTests {
+@Suite(.limited(.io), .needs(.sandbox, .xz)) struct RecoverInstallerTests {
   private let cluster: PackagedCluster
 
   init() async throws { cluster = try await PackagedCluster() }

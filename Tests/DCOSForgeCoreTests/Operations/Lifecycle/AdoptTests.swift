@@ -13,7 +13,11 @@ import Testing
 @testable import ForgeSimulation
 @testable import ForgeState
 @testable import ForgeSupport
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestHosts
+@testable import ForgeTestPlans
+@testable import ForgeTestSamples
+@testable import ForgeTestSimulated
 
 /// A simulated cluster, and an operator whose own key its nodes let in besides the state folder's.
 struct Adopting {
@@ -127,7 +131,7 @@ struct Adopting {
 }
 
 /// A lost state folder made again from a simulated cluster.
-@Suite struct AdoptTests {
+@Suite(.limited(.cpu)) struct AdoptTests {
   @Test func aLostFolderIsMadeAgain() throws {
     let bench = try Adopting(seed: 301, isWhole: true)
     let (old, new) = (try bench.folder("old"), try bench.folder("new"))
@@ -418,7 +422,7 @@ extension StateDirectory {
 }
 
 /// Adoptions that are cut short or meet faults at any point: the next one ends them.
-@Suite struct AdoptResumeTests {
+@Suite(.limited(.cpu)) struct AdoptResumeTests {
   /// What stands after `up`, with an empty folder beside it.
   private func lost(_ seed: UInt64) throws -> (bench: Adopting, folder: StateDirectory) {
     let bench = try Adopting(seed: seed)
@@ -485,7 +489,7 @@ extension StateDirectory {
     try reference.adopt(first, as: reference.operatorKey)
     let calls = reference.cluster.state.hypervisorCalls - before
     #expect(calls == 6)
-    for call in 1...calls {
+    for call in TestSize.sample(1...calls) {
       let (bench, folder) = try lost(322)
       let number = bench.cluster.state.hypervisorCalls + call
       bench.cluster.plant(.hypervisorCall(number, afterEffect: afterEffect))
@@ -502,7 +506,7 @@ extension StateDirectory {
     try reference.adopt(first, as: reference.operatorKey)
     let commands = try #require(reference.cluster.state.node(name)).commandCount - before
     #expect(commands == 2)
-    for command in 1...commands {
+    for command in TestSize.sample(1...commands) {
       let (bench, folder) = try lost(323)
       bench.cluster.plant(.connectionDropped(name, atCommand: before + command))
       #expect(try bench.adopt(folder, as: bench.operatorKey).status == .success)

@@ -8,10 +8,13 @@ import Testing
 @testable import ForgePorts
 @testable import ForgeSimulation
 @testable import ForgeSupport
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestPlans
+@testable import ForgeTestSamples
+@testable import ForgeTestSimulated
 
 /// Changes of the file, and the end of a cluster.
-@Suite struct ChangeTests {
+@Suite(.limited(.cpu)) struct ChangeTests {
   @Test func anAgentThatLeftTheFileIsDrainedAndGoesLast() throws {
     var bench = Bench(seed: 31)
     try bench.up()

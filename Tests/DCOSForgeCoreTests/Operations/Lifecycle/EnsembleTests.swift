@@ -6,10 +6,13 @@ import Testing
 @testable import ForgePlanning
 @testable import ForgePorts
 @testable import ForgeSimulation
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestPlans
+@testable import ForgeTestSamples
+@testable import ForgeTestSimulated
 
 /// What the marks of the masters say of their ensemble, and what the quorum guard makes of it.
-@Suite struct EnsembleTests {
+@Suite(.limited(.cpu)) struct EnsembleTests {
   private static let masters = ["lxzk01", "lxzk02", "lxzk03"]
 
   /// The masters whose marks say that no gate has opened over them.

@@ -11,10 +11,14 @@ import Testing
 @testable import ForgePorts
 @testable import ForgeSimulation
 @testable import ForgeState
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestHosts
+@testable import ForgeTestPlans
+@testable import ForgeTestSamples
+@testable import ForgeTestSimulated
 
 /// A cluster with an agent and a master on machines that dcosforge did not make.
-@Suite struct ExistingMachineTests {
+@Suite(.limited(.cpu)) struct ExistingMachineTests {
   private let operatorKey: KeyPair
   private let scratch: Scratch
   private var spec = Samples.spec

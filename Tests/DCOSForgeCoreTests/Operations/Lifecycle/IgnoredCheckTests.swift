@@ -13,10 +13,13 @@ import Testing
 @testable import ForgeReporting
 @testable import ForgeSimulation
 @testable import ForgeState
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestPlans
+@testable import ForgeTestSamples
+@testable import ForgeTestSimulated
 
 /// `health.ignore` of the cluster file.
-@Suite struct IgnoredCheckTests {
+@Suite(.limited(.cpu)) struct IgnoredCheckTests {
   private static let master = Samples.name("lxzk02")
   private static let finding = "jobs on lxzk02: fail: dcos-metronome.service keeps failing"
 

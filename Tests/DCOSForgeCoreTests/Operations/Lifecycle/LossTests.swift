@@ -10,10 +10,13 @@ import Testing
 @testable import ForgeReporting
 @testable import ForgeSimulation
 @testable import ForgeSupport
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestPlans
+@testable import ForgeTestSamples
+@testable import ForgeTestSimulated
 
 /// Nothing is lost that nobody agreed to lose.
-@Suite struct LossTests {
+@Suite(.limited(.cpu)) struct LossTests {
   private static let agent = Samples.name("lxb001")
 
   /// One master and two agents, each with a data disk.
@@ -60,7 +63,7 @@ import Testing
   @Test(arguments: accidents) func noCommandLosesAnythingByAccident(_ accident: Accident) throws {
     let rehearsal = Rehearsal(Self.spec)
     let healthy = try #require(rehearsal.healthyCluster())
-    for seed in 1...8 as ClosedRange<UInt64> {
+    for seed in TestSize.sample(1...8 as ClosedRange<UInt64>) {
       var driver = SimulationDriver(rehearsal, Scenario(seed: seed, of: .healthy), healthy)
       driver.survive(accident)
       let run = driver.simulationRun

@@ -10,10 +10,13 @@ import Testing
 @testable import ForgePlanning
 @testable import ForgePorts
 @testable import ForgeSimulation
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestPlans
+@testable import ForgeTestSamples
+@testable import ForgeTestSimulated
 
 /// Verdicts and drains while Mesos or its schedulers are partly down, on the simulation.
-@Suite struct MesosFaultTests {
+@Suite(.limited(.cpu)) struct MesosFaultTests {
   private func cluster(_ version: DCOSVersion = DCOSVersion(2, 0, 6)) throws -> Bench {
     var spec = Samples.spec
     spec.dcos.version = version

@@ -5,10 +5,13 @@ import Testing
 @testable import ForgeModel
 @testable import ForgePlanning
 @testable import ForgeSimulation
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestPlans
+@testable import ForgeTestSamples
+@testable import ForgeTestSimulated
 
 /// Prepared layers: made by a wipe or a crowded `up`, used by every machine that is made later.
-@Suite struct PreparedLayerTests {
+@Suite(.limited(.cpu)) struct PreparedLayerTests {
   private static let agent = Samples.name("lxb001")
 
   private func layers(_ bench: Bench) -> [String] {

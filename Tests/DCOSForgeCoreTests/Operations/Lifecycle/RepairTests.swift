@@ -8,10 +8,13 @@ import Testing
 @testable import ForgePorts
 @testable import ForgeReporting
 @testable import ForgeSimulation
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestPlans
+@testable import ForgeTestSamples
+@testable import ForgeTestSimulated
 
 /// Problems found and repaired on the simulated cluster.
-@Suite struct RepairTests {
+@Suite(.limited(.cpu)) struct RepairTests {
   private func problems(_ bench: Bench) throws -> [Problem] {
     let wanted = bench.wanted
     return try Simulation.run(on: bench.cluster) { cluster in

@@ -10,10 +10,13 @@ import Testing
 @testable import ForgePlanning
 @testable import ForgeReporting
 @testable import ForgeSimulation
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestPlans
+@testable import ForgeTestSamples
+@testable import ForgeTestSimulated
 
 /// A cluster on three hypervisors, from nothing to the loss of one.
-@Suite struct SeveralHypervisorsTests {
+@Suite(.limited(.cpu)) struct SeveralHypervisorsTests {
   private func up(_ wanted: WantedCluster, on cluster: SimulatedCluster) async throws -> RunReport {
     try await Up(wanted, context: cluster.context(of: wanted.spec)).run()
   }

@@ -7,10 +7,13 @@ import Testing
 @testable import ForgePlanning
 @testable import ForgeSimulation
 @testable import ForgeState
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestHosts
+@testable import ForgeTestSamples
+@testable import ForgeTestSimulated
 
 /// The operator's scripts in a run, and the files that they and certificates come from.
-@Suite struct SiteTests {
+@Suite(.limited(.cpu)) struct SiteTests {
   private func bench(_ texts: [String: String]) -> Bench {
     var bench = Bench(seed: 1)
     bench.spec.site.scripts = [

@@ -9,10 +9,12 @@ import Testing
 @testable import ForgeReporting
 @testable import ForgeSimulation
 @testable import ForgeSupport
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestSamples
+@testable import ForgeTestSimulated
 
 /// Snapshots of the simulated cluster.
-@Suite struct SnapshotTests {
+@Suite(.limited(.cpu)) struct SnapshotTests {
   private func on<Value: Sendable>(
     _ bench: Bench, _ body: @escaping @Sendable (Snapshots) async throws -> Value
   ) throws -> Value {

@@ -7,10 +7,13 @@ import Testing
 @testable import ForgePlanning
 @testable import ForgeReporting
 @testable import ForgeSimulation
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestPlans
+@testable import ForgeTestSamples
+@testable import ForgeTestSimulated
 
 /// `up --node`: the masters, the bootstrap node and the named nodes, and no other agent.
-@Suite struct UpOfNodesTests {
+@Suite(.limited(.cpu)) struct UpOfNodesTests {
   private static let new = Samples.name("a10")
   private static let spec = Samples.cluster(masters: 3, agents: 10, publicAgents: 1)
   private static let extent = RunExtent.nodes([new], until: .health)

@@ -13,10 +13,13 @@ import Testing
 @testable import ForgeReporting
 @testable import ForgeSimulation
 @testable import ForgeSupport
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestPlans
+@testable import ForgeTestSamples
+@testable import ForgeTestSimulated
 
 /// Whole runs of `up` on the simulated cluster.
-@Suite struct UpTests {
+@Suite(.limited(.cpu)) struct UpTests {
   /// Whether the event begins a step of the kind.
   private func begins(_ kind: StepKind, _ event: Event) -> Bool {
     if case .stepStarted(let id, _, _, _) = event.kind { id.kind == kind } else { false }
@@ -242,7 +245,8 @@ import Testing
     let reference = SimulatedCluster(seed: 11)
     _ = try Simulated.up(on: reference)
     var torn = 0
-    for point in stride(from: 1, to: reference.state.changes, by: 7) {
+    let points = TestSize.sample(stride(from: 1, to: reference.state.changes, by: 7))
+    for point in points {
       let cluster = SimulatedCluster(seed: 11)
       #expect(throws: Simulation.Failure.self) {
         try Simulated.up(on: cluster, killAtChanges: point)
@@ -256,7 +260,7 @@ import Testing
       for node in cut { #expect(cluster.state.node(node.name)?.boots == 1) }
       torn += cut.count
     }
-    #expect(torn > 10)
+    #expect(torn > min(10, points.count))
   }
 
   /// Ctrl-C at the open gate, before any agent: what runs ends, nothing more begins.

@@ -11,10 +11,13 @@ import Testing
 @testable import ForgeRehearsal
 @testable import ForgeReporting
 @testable import ForgeSimulation
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestPlans
+@testable import ForgeTestSamples
+@testable import ForgeTestSimulated
 
 /// DC/OS changes where it runs, on the simulated cluster, under all invariants.
-@Suite struct UpgradeTests {
+@Suite(.limited(.cpu)) struct UpgradeTests {
   private static let rehearsal = Rehearsal(Samples.spec)
   /// Where changed parameters come with `--drain`.
   private static let draining: Rehearsal = {
@@ -65,7 +68,7 @@ import Testing
   @Test(arguments: [false, true]) func killedAnywhereItGoesOn(drains: Bool) throws {
     let changes = try #require(simulate(drains: drains).commandRuns.first).changes
     #expect(changes > (drains ? 16 : 10))
-    for change in stride(from: 1, through: changes, by: drains ? 3 : 1) {
+    for change in TestSize.sample(stride(from: 1, through: changes, by: drains ? 3 : 1)) {
       let run = simulate(interruption: .killAtChange(change), drains: drains)
       #expect(run.violation == nil, explanation(run))
     }
@@ -97,7 +100,7 @@ import Testing
 
   /// The exchange goes on while nobody listens, and the run attaches to it again.
   @Test func aConnectionMayBreakAtAnyCommand() {
-    for command in 1...20 {
+    for command in TestSize.sample(1...20) {
       let node = Samples.name(command.isMultiple(of: 2) ? "lxzk01" : "lxb001")
       let run = simulate(faults: [.connectionDropped(node, atCommand: command)])
       #expect(run.violation == nil, explanation(run))
@@ -105,7 +108,7 @@ import Testing
   }
 
   @Test func theLeaderMayGoInTheMiddle() {
-    for seconds in stride(from: 10, through: 600, by: 60) {
+    for seconds in TestSize.sample(stride(from: 10, through: 600, by: 60)) {
       let run = simulate(faults: [.leaderFlaps(times: 3, after: .seconds(seconds))])
       #expect(run.violation == nil, explanation(run))
     }
@@ -113,9 +116,11 @@ import Testing
 
   /// A machine that was off meanwhile comes back with the old DC/OS; the same run changes it.
   @Test func aMachineThatWasOffIsChangedToo() {
-    for node in Samples.spec.nodes where node.role != .bootstrap {
+    for node in TestSize.sample(Samples.spec.members) {
       for seconds in [5, 100, 300, 500] {
         let run = simulate(faults: [.powersOff(node.name, at: .seconds(seconds))])
+        let elapsed = run.commandRuns.first?.elapsed ?? .zero
+        #expect(elapsed > .seconds(seconds), "the upgrade ended before the power cut")
         #expect(run.violation == nil, explanation(run))
       }
     }

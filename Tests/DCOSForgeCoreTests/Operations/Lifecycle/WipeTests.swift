@@ -8,10 +8,13 @@ import Testing
 @testable import ForgePorts
 @testable import ForgeSimulation
 @testable import ForgeSupport
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestPlans
+@testable import ForgeTestSamples
+@testable import ForgeTestSimulated
 
 /// Reimaging on the simulated cluster.
-@Suite struct WipeTests {
+@Suite(.limited(.cpu)) struct WipeTests {
   @Test func forceTakesTwoMastersAtOnce() throws {
     let bench = Bench(seed: 71)
     try bench.up()
@@ -216,7 +219,7 @@ import Testing
   }
 
   /// A leader that is new lists an agent only once it has come back to it.
-  @Test(arguments: 31...36 as ClosedRange<UInt64>)
+  @Test(arguments: TestSize.sample(31...36 as ClosedRange<UInt64>))
   func anAgentLeavesMesosAlsoAfterAnElection(seed: UInt64) throws {
     let bench = Bench(seed: seed)
     try bench.up()
@@ -356,7 +359,7 @@ import Testing
     _ = try reference.wipe([name])
     let end = reference.cluster.state.changes
     #expect(end - start > 5)
-    for point in start..<end {
+    for point in TestSize.sample(start..<end) {
       let bench = Bench(seed: 29)
       try bench.up()
       #expect(throws: Simulation.Failure.self) {

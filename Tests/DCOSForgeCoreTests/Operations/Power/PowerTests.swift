@@ -10,10 +10,13 @@ import Testing
 @testable import ForgePlanning
 @testable import ForgePorts
 @testable import ForgeSimulation
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestPlans
+@testable import ForgeTestSamples
+@testable import ForgeTestSimulated
 
 /// `stop`, `start`, `restart` and cold starts on the simulated cluster.
-@Suite struct PowerTests {
+@Suite(.limited(.cpu)) struct PowerTests {
   private static let healthy: SimulatedWorld = {
     let bench = Bench(seed: 5)
     _ = try? bench.up()
@@ -157,7 +160,7 @@ import Testing
     #expect("\(report.records[0].outcome)".contains("drained; started; reactivated; back after"))
     let count = first.cluster.state.changes - world.changes
     #expect(count == 6)
-    for change in 1...count {
+    for change in TestSize.sample(1...count) {
       let bench = Bench(SimulatedCluster(beginningWith: world, seed: 1, faults: .none), spec: spec)
       #expect(throws: Simulation.Failure.self) {
         try bench.power(.restart, ["lxb001"], drain: true, killAtChanges: world.changes + change)

@@ -10,10 +10,12 @@ import Testing
 @testable import ForgePorts
 @testable import ForgeReporting
 @testable import ForgeSimulation
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestSamples
+@testable import ForgeTestSimulated
 
 /// Changed sizes and data disks on the simulated cluster.
-@Suite struct ResizeTests {
+@Suite(.limited(.cpu)) struct ResizeTests {
   private static let mesos = DataDisk(mount: "/var/lib/mesos", size: .gibibytes(100))
   private static let volume = DataDisk(
     mount: "/dcos/volume0", size: .gibibytes(10), fileSystem: .xfs, pool: "ssd")
@@ -62,7 +64,7 @@ import Testing
     try whole.up()
     let count = whole.cluster.state.changes - world.changes
     #expect(count == 13)
-    for change in 1...count {
+    for change in TestSize.sample(1...count) {
       let cluster = SimulatedCluster(beginningWith: world, seed: UInt64(change), faults: .none)
       let bench = Bench(cluster, spec: whole.spec)
       #expect(throws: Simulation.Failure.self) {

@@ -3,6 +3,8 @@ import Testing
 
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
+@testable import ForgeTestBasics
+@testable import ForgeTestSamples
 
 /// A master of DC/OS 2.2 in a sandbox, with the files of real databases.
 ///

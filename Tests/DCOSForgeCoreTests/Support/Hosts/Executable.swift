@@ -1,6 +1,7 @@
 import Foundation
 
 @testable import ForgeModel
+@testable import ForgeTestSamples
 
 /// The built executable, run in a folder of its own.
 struct Executable {

@@ -6,7 +6,6 @@ import Testing
 @testable import ForgeNodeProtocol
 @testable import ForgePorts
 @testable import ForgeSSH
-@testable import ForgeSimulation
 @testable import ForgeSupport
 
 /// A real sshd with the right host key that answers whatever it is asked with the same.

@@ -18,14 +18,16 @@ enum LocalProgram {
       .path(FilePath(words[0])), arguments: Arguments(Array(words.dropFirst())),
       environment: variables(environment), workingDirectory: folder.map { FilePath($0) },
       input: .fileDescriptor(try file(holding: input), closeAfterSpawningProcess: true),
-      output: .string(limit: 90 << 20), error: .string(limit: 8 << 20))
+      // In a debug build, `.string` decodes byte by byte.
+      output: .bytes(limit: 90 << 20), error: .bytes(limit: 8 << 20))
     let status: CommandResult.Status =
       switch result.terminationStatus {
       case .exited(let code): .exited(code)
       case .signaled(let code): .signalled("\(code)")
       }
     return CommandResult(
-      status: status, standardOutput: result.standardOutput, standardError: result.standardError)
+      status: status, standardOutput: String(decoding: result.standardOutput, as: UTF8.self),
+      standardError: String(decoding: result.standardError, as: UTF8.self))
   }
 
   /// A file without a name that holds the text.

@@ -11,32 +11,32 @@ final class NetworkNamespace: Sendable {
   let name: String
   let address: IPv4Address
 
-  /// Whether this machine lets us make one.
-  static func isPossible() async -> Bool {
-    let line = "command -v iptables && unshare --net ip link add dcf0 type veth peer name dcf1"
-    guard geteuid() == 0 else { return false }
-    return (try? await LocalProgram.run(["/bin/sh", "-c", line]))?.succeeded == true
-  }
-
   init() async throws {
-    // A run that was killed leaves its namespace behind.
-    let free = (0..<250).filter {
-      !FileManager.default.fileExists(atPath: "/run/netns/dcosforge-test-\($0)")
-    }
-    let number = free.randomElement() ?? 0
+    let number = try await Self.create()
     name = "dcosforge-test-\(number)"
     guard let address = IPv4Address("198.18.\(number).2") else {
       throw Failed(description: "no address")
     }
     self.address = address
     let (outer, inner) = ("dcfo\(number)", "dcfi\(number)")
-    try await Self.run("ip netns add \(name)")
     try await Self.run("ip link add \(outer) type veth peer name \(inner) netns \(name)")
     try await Self.run("ip address add 198.18.\(number).1/30 dev \(outer)")
     try await Self.run("ip link set \(outer) up")
     try await Self.run("ip -n \(name) address add \(address)/30 dev \(inner)")
     try await Self.run("ip -n \(name) link set \(inner) up")
     try await Self.run("ip -n \(name) link set lo up")
+  }
+
+  /// Adds a namespace and returns its number; another test or a killed run may hold any of them.
+  private static func create(attempts: Int = 20) async throws -> Int {
+    let number = Int.random(in: 0..<250)
+    do {
+      try await run("ip netns add dcosforge-test-\(number)")
+      return number
+    } catch {
+      guard attempts > 1 else { throw error }
+      return try await create(attempts: attempts - 1)
+    }
   }
 
   /// What runs a program inside.

@@ -13,13 +13,8 @@ import Foundation
 final class NodeSandbox {
   let root: URL
 
-  /// Whether namespaces of our own can be had here (they can for root and on most desktops).
-  static func isPossible() async -> Bool {
-    let words = ["/usr/bin/unshare"] + namespaces + ["/bin/true"]
-    return (try? await LocalProgram.run(words))?.succeeded == true
-  }
-
-  private static let namespaces =
+  /// The options of `unshare`.
+  static let namespaces =
     (geteuid() == 0 ? [] : ["--map-root-user"])
     + ["--mount", "--net", "--pid", "--uts", "--fork", "--kill-child"]
 

@@ -3,6 +3,7 @@ import Testing
 
 @testable import ForgeModel
 @testable import ForgeSSH
+@testable import ForgeTestBasics
 
 /// Helpers for tests of commands and connections that end.
 protocol PatientTests {}

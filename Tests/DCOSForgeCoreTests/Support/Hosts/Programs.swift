@@ -4,23 +4,9 @@ import Foundation
 
 /// Local programs that the SSH tests compare with.
 enum Programs {
-  struct Missing: Error, CustomStringConvertible {
-    var description: String
-  }
-
   /// Runs a program of the OpenSSH client package to its end.
   static func openSSH(_ name: String, _ arguments: [String]) async throws -> CommandResult {
-    let path = "/usr/bin/\(name)"
-    guard FileManager.default.isExecutableFile(atPath: path) else {
-      throw Missing(description: "\(path) is missing: apt-get install openssh-client")
-    }
-    return try await LocalProgram.run([path] + arguments)
-  }
-
-  /// Whether this process may become root without a password, as tasks on nodes do.
-  static func canBeRoot() async -> Bool {
-    if geteuid() == 0 { return true }
-    return (try? await LocalProgram.run(["/usr/bin/sudo", "-n", "true"]))?.succeeded == true
+    try await LocalProgram.run(["/usr/bin/\(name)"] + arguments)
   }
 }
 

@@ -44,7 +44,10 @@ final class SSHServer: Sendable {
     }
     user = try chosenUser ?? .generate(comment: "user")
     host = try chosenHost ?? .generate(comment: "host")
-    port = try chosen ?? Self.freePort()
+    // sshd does not take port 0.
+    let reservation = try Listener(onlyReserves: true)
+    defer { reservation.close() }
+    port = chosen ?? reservation.port
     folder = chosenFolder ?? NSTemporaryDirectory() + "dcosforge-sshd-\(UUID().uuidString)"
     try FileManager.default.createDirectory(
       atPath: folder, withIntermediateDirectories: true, attributes: [.posixPermissions: 0o700])
@@ -145,11 +148,10 @@ final class SSHServer: Sendable {
     return found
   }
 
-  static func freePort() throws -> Int {
-    let listener = try Listener()
-    defer { listener.close() }
-    return listener.port
-  }
+  private static let closed = Result { try Listener(onlyReserves: true) }
+
+  /// A port that refuses connections, and that the kernel gives to nobody else.
+  static func closedPort() throws -> Int { try closed.get().port }
 }
 
 /// A listening TCP socket on the loopback.
@@ -157,16 +159,21 @@ struct Listener {
   let descriptor: Int32
   let port: Int
 
-  init() throws {
+  /// With `onlyReserves` it holds a port on all addresses without listening: only a server that
+  /// asks for that number gets it.
+  init(onlyReserves: Bool = false) throws {
     descriptor = socket(AF_INET, Int32(SOCK_STREAM.rawValue) | Int32(SOCK_CLOEXEC.rawValue), 0)
     var address = sockaddr_in()
     address.sin_family = sa_family_t(AF_INET)
-    address.sin_addr.s_addr = UInt32(0x7F00_0001).bigEndian
+    address.sin_addr.s_addr = onlyReserves ? 0 : UInt32(0x7F00_0001).bigEndian
     var size = socklen_t(MemoryLayout<sockaddr_in>.size)
     let socket = descriptor
+    var reuses: Int32 = onlyReserves ? 1 : 0
+    _ = unsafe setsockopt(
+      socket, SOL_SOCKET, SO_REUSEADDR, &reuses, socklen_t(MemoryLayout<Int32>.size))
     let bound = unsafe withUnsafeMutablePointer(to: &address) {
       unsafe $0.withMemoryRebound(to: sockaddr.self, capacity: 1) {
-        unsafe bind(socket, $0, size) == 0 && listen(socket, 64) == 0
+        unsafe bind(socket, $0, size) == 0 && (onlyReserves || listen(socket, 64) == 0)
           && getsockname(socket, $0, &size) == 0
       }
     }
@@ -176,14 +183,22 @@ struct Listener {
 
   /// Takes connections on a thread of its own, until the socket is closed.
   func serve(_ body: @escaping @Sendable (Int32) -> Void) {
-    let descriptor = descriptor
+    // After `close` the original's number may be that of another test's listener.
+    let descriptor = fcntl(self.descriptor, F_DUPFD_CLOEXEC, 0)
     Thread.detachNewThread {
+      defer { Glibc.close(descriptor) }
       while true {
         let peer = accept(descriptor, nil, nil)
         if peer < 0 { return }
         body(peer)
       }
     }
+  }
+
+  /// Blocks until the client has sent something, which stays unread.
+  static func awaitBanner(from peer: Int32) {
+    var byte: UInt8 = 0
+    _ = unsafe recv(peer, &byte, 1, Int32(MSG_PEEK))
   }
 
   func close() {

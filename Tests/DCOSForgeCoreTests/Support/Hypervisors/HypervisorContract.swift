@@ -4,6 +4,7 @@ import Testing
 @testable import ForgeModel
 @testable import ForgePlanning
 @testable import ForgePorts
+@testable import ForgeTestSamples
 
 /// A back end that the contract of ``Hypervisor`` is checked on.
 struct HypervisorBackEnd: Sendable, CustomTestStringConvertible {

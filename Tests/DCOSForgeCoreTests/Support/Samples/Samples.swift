@@ -3,9 +3,6 @@ import FoundationEssentials
 
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
-@testable import ForgePlanning
-@testable import ForgeSimulation
-@testable import ForgeState
 
 /// The seed's cluster and worlds around it, for tests.
 enum Samples {
@@ -19,11 +16,6 @@ enum Samples {
 
   static func address(_ text: String) -> IPv4Address { must(IPv4Address(text)) }
   static func name(_ text: String) -> NodeName { must(NodeName(text)) }
-
-  /// Disk, seed image and console log of a node's first machine in ``spec``.
-  static func volumes(_ node: String) -> [String] {
-    ClusterIdentity(spec).volumes(of: name(node), generation: 1).all
-  }
 
   static let spec: ClusterSpec = {
     var nodes = [NodeSpec(name: name("lxcm02"), role: .bootstrap, address: address("10.1.1.8"))]
@@ -78,26 +70,6 @@ enum Samples {
     return spec
   }
 
-  static func wanted(_ spec: ClusterSpec = spec) -> WantedCluster {
-    var hosts: [NodeName: ClusterKeys.Host] = [:]
-    for (index, node) in spec.nodes.enumerated() {
-      hosts[node.name] = .init(
-        key: .init(
-          privateText: "private \(node.name)", publicLine: publicLine(index),
-          publicBytes: [UInt8](repeating: UInt8(truncatingIfNeeded: index), count: 32)),
-        generation: 1)
-    }
-    let masters = spec.nodes(.master).map(\.address.description).joined(separator: ", ")
-    return WantedCluster(
-      spec: spec, keys: ClusterKeys(userPublicLine: "ssh-ed25519 user", hosts: hosts),
-      image: LocalArtifact(content: .bytes([1, 2, 3]), sum: sum),
-      installer: LocalArtifact(
-        content: .bytes([4, 5]), sum: SimulatedCluster.checksum(of: .bytes([4, 5]))),
-      genconf: GenconfFiles(
-        config: Array("cluster_name: x\nmaster_list: [\(masters)]\n".utf8),
-        ipDetect: "#!/bin/sh\n"))
-  }
-
   /// The line of a public key whose 32 bytes are all the same.
   static func publicLine(_ byte: Int) -> String {
     let blob =
@@ -113,57 +85,8 @@ enum Samples {
     return spec
   }
 
-  /// So many hypervisors without anything.
-  static func empty(on count: Int) -> ObservedCluster {
-    let pairs = spec(on: count).hypervisors.map { ($0.name, empty.only) }
-    return ObservedCluster(hypervisors: Dictionary(uniqueKeysWithValues: pairs))
-  }
-
   static let host = HostFacts(
     name: "kvm01", version: "QEMU 7.2", processors: 8, freeMemory: .gibibytes(128), offersKVM: true)
-
-  /// A hypervisor without anything.
-  static let empty = ObservedCluster(hypervisors: [
-    "": ObservedHypervisor(host: host, networks: [], pools: [], poolContents: nil, domains: [])
-  ])
-
-  /// A hypervisor on which everything runs as wanted, and nodes with these facts.
-  static func complete(
-    _ wanted: WantedCluster = wanted(), facts: (NodeSpec) -> ObservedCluster.Node? = { _ in nil }
-  ) -> ObservedCluster {
-    let blueprint = Blueprint(wanted)
-    var observed = empty
-    if let network = blueprint.network {
-      observed.only.networks = [
-        NetworkRecord(
-          name: network.name, uuid: network.uuid, isActive: true, cidr: network.cidr,
-          hosts: network.hosts)
-      ]
-    }
-    observed.only.pools = [
-      PoolRecord(
-        name: blueprint.identity.pool(on: HypervisorSpec()).name,
-        uuid: blueprint.identity.pool(on: HypervisorSpec()).uuid, isActive: true)
-    ]
-    observed.only.poolContents = PoolContents(
-      path: blueprint.identity.pool(on: HypervisorSpec()).path, available: .gibibytes(500),
-      volumes: [blueprint.baseVolume.name])
-    for node in wanted.spec.nodes {
-      var domain = blueprint.domain(node, on: HypervisorSpec(), usesKVM: true)
-      domain.mark.hasAnswered = true
-      domain.mark.awaitsProof = false
-      domain.mark.pending = []
-      var record = DomainRecord(
-        name: domain.name, uuid: domain.uuid, state: .running, mark: domain.mark)
-      record.diskPath = observed.only.poolContents.map { "\($0.path)/\(domain.diskVolume)" }
-      observed.only.domains.append(record)
-      observed.only.poolContents?.volumes +=
-        [domain.diskVolume] + domain.dataVolumes.map(\.volume.name)
-      observed.nodes[node.name] =
-        facts(node) ?? .facts(goodFacts(node, generated: blueprint.generation.inputs))
-    }
-    return observed
-  }
 
   static func goodFacts(_ node: NodeSpec, generated: String) -> FactsReport {
     FactsReport(
@@ -174,30 +97,6 @@ enum Samples {
       installedFrom: node.role == .bootstrap ? nil : generated,
       generated: node.role == .bootstrap ? generated : nil,
       served: node.role == .bootstrap ? sum : nil)
-  }
-}
-
-extension WantedCluster {
-  /// With one more line in DC/OS's configuration.
-  func adding(_ line: String) -> WantedCluster {
-    var changed = self
-    changed.genconf = genconf.with(config: genconf.config + Array("\(line)\n".utf8))
-    return changed
-  }
-}
-
-extension ClusterIdentity {
-  /// The UUID of a node's first domain.
-  func domainUUID(_ node: NodeName) -> String { domainUUID(node, generation: 1) }
-  /// The UUID of a node's first domain.
-  func domainUUID(_ node: NodeSpec) -> String { domainUUID(node.name) }
-}
-
-extension ObservedCluster {
-  /// The hypervisor of a cluster that has one.
-  var only: ObservedHypervisor {
-    get { Samples.must(hypervisors[""]) }
-    set { hypervisors[""] = newValue }
   }
 }
 

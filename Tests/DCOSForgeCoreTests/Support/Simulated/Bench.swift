@@ -6,6 +6,8 @@ import Testing
 @testable import ForgePlanning
 @testable import ForgeSimulation
 @testable import ForgeSupport
+@testable import ForgeTestPlans
+@testable import ForgeTestSamples
 
 /// The keys of a cluster as the state folder keeps them: a wipe counts a node's generation up for
 /// good.
@@ -159,17 +161,5 @@ extension SimulatedCluster {
         world.domains[domain.record.uuid] = domain
       }
     }
-  }
-}
-
-extension ObservedCluster {
-  /// With a wipe recorded on the VMs of these nodes.
-  func recordingWipe(of nodes: [NodeName]) -> ObservedCluster {
-    var observed = self
-    for (index, record) in only.domains.enumerated()
-    where record.mark.map({ nodes.contains($0.node) }) == true {
-      observed.only.domains[index].mark?.pending.insert(.wipe)
-    }
-    return observed
   }
 }

@@ -4,6 +4,7 @@
 @testable import ForgePorts
 @testable import ForgeSimulation
 @testable import ForgeSupport
+@testable import ForgeTestSamples
 
 /// Collects the events of a run.
 final class EventLog: Sendable {

@@ -14,13 +14,16 @@ import Testing
 @testable import ForgeReporting
 @testable import ForgeSimulation
 @testable import ForgeSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestPlans
+@testable import ForgeTestSamples
 
 /// Operations on a simulated cluster that tests of several modules need.
 enum Simulated {
   static let rehearsal = Rehearsal(Samples.spec)
 
   /// How many seeds a test over seeds tries, and how many kill points one over points.
-  static let seeds = TestSize.seeds(default: 40)
+  static let seeds = TestSize.seeds(default: 4)
 
   /// Runs `up` and returns its report with all events.
   static func up(

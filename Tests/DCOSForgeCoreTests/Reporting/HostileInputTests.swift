@@ -3,12 +3,12 @@ import Testing
 @testable import ForgeConfiguration
 @testable import ForgeModel
 @testable import ForgeReporting
-@testable import ForgeSimulation
 @testable import ForgeSupport
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestSamples
 
 /// Whatever the bytes, reading ends soon, with a cluster or with an error that has a place.
-@Suite struct HostileInputTests {
+@Suite(.limited(.cpu)) struct HostileInputTests {
   private func survive(_ bytes: [UInt8], isShown: Bool = true) -> Bool {
     let reading = ClusterFileReader(environment: ["A": "x"])
       .read(bytes, file: "f", baseDirectory: "/")
@@ -37,7 +37,7 @@ import Testing
 
   @Test func anyWordsOfYAMLAreRead() {
     var generator = SeededGenerator(seed: 1)
-    for number in 0..<20_000 {
+    for number in 0..<Self.count {
       var text = ""
       for _ in 0..<generator.index(below: 12) {
         text += Self.words[generator.index(below: Self.words.count)]
@@ -51,7 +51,7 @@ import Testing
   @Test func aDamagedStarterIsRead() {
     var generator = SeededGenerator(seed: 2)
     let starter = Array(ClusterFileText.yaml(Self.defaults).utf8)
-    for number in 0..<500 {
+    for number in 0..<Self.count / 40 {
       var bytes = starter
       for _ in 0...generator.index(below: 4) {
         let start = generator.index(below: bytes.count)
@@ -69,11 +69,12 @@ import Testing
     }
   }
 
+  private static let count = min(20_000, TestSize.fuzzInputs(default: 1500))
   private static let defaults = readClusterFile("version: 1").settings ?? .object([])
 
   @Test func anyBytesAreRead() {
     var generator = SeededGenerator(seed: 3)
-    for number in 0..<2000 {
+    for number in 0..<Self.count / 10 {
       let bytes = (0..<generator.index(below: 60)).map { _ in
         UInt8(truncatingIfNeeded: generator.next())
       }

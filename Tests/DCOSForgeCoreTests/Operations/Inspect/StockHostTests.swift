@@ -10,10 +10,14 @@ import Testing
 @testable import ForgeNodeProtocol
 @testable import ForgePlanning
 @testable import ForgeSimulation
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestHosts
+@testable import ForgeTestPlans
+@testable import ForgeTestSamples
+@testable import ForgeTestSimulated
 
 /// Hosts with SELinux or AppArmor, and cloud images as they are published.
-@Suite struct StockHostTests {
+@Suite(.limited(.cpu)) struct StockHostTests {
   /// The policy labels it virt_var_lib_t, where virtlogd may create files.
   @Test func theDefaultPoolIsWhereSELinuxAllowsConsoleLogs() throws {
     let bench = Bench(seed: 1)

@@ -4,10 +4,11 @@ import Testing
 @testable import ForgeGenconf
 @testable import ForgeModel
 @testable import ForgeState
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestSamples
 
 /// The shipped `genconf`.
-@Suite struct ShippedGenconfTests {
+@Suite(.limited(.cpu)) struct ShippedGenconfTests {
   static let folder = URL(fileURLWithPath: ProjectTree.root + "/genconf")
 
   @Test func theGeneratorCanReadIt() throws {

@@ -4,10 +4,10 @@ import Testing
 @testable import ForgeGenconf
 @testable import ForgeModel
 @testable import ForgeReporting
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
 
 /// The parameter reference matches the parameter table.
-@Suite struct ParameterPageTests {
+@Suite(.limited(.cpu)) struct ParameterPageTests {
   private var text: String {
     let head = """
       # DC/OS parameters

@@ -4,9 +4,10 @@ import Testing
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
 @testable import ForgeReporting
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestSamples
 
-@Suite struct EndpointTests {
+@Suite(.limited(.cpu)) struct EndpointTests {
   private let endpoints = Endpoint.list(of: Samples.spec)
 
   @Test func everyMasterHasAllPages() {

@@ -11,10 +11,13 @@ import Testing
 @testable import ForgeRehearsal
 @testable import ForgeReporting
 @testable import ForgeSimulation
-@testable import ForgeTestSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestPlans
+@testable import ForgeTestSamples
+@testable import ForgeTestSimulated
 
 /// The table of steps, and that plans and page follow it.
-@Suite struct StepCatalogTests {
+@Suite(.limited(.cpu)) struct StepCatalogTests {
   @Test func everyKindHasOneRowInTheOrderOfARun() {
     #expect(StepCatalog.rows.map(\.kind) == StepKind.allCases)
     let stages = StepCatalog.rows.map(\.stage)
@@ -251,7 +254,7 @@ import Testing
     for (spec, plan) in plans { #expect(deviations(plan, spec) == []) }
   }
 
-  @Test(arguments: 1...12 as ClosedRange<UInt64>)
+  @Test(arguments: TestSize.sample(1...12 as ClosedRange<UInt64>))
   func plansOfRehearsalsWaitAsTheTableSays(_ seed: UInt64) {
     let simulationRun = Simulated.rehearsal.simulate(seed: seed)
     let plans = simulationRun.commandRuns.compactMap { $0.report?.plan }

@@ -15,6 +15,13 @@ enum TestSize {
     environment["DCOSFORGE_SEEDS"].flatMap { Int($0) } ?? count
   }
 
+  /// Evenly spaced points of a sweep, as many as there are seeds.
+  static func sample<Point>(_ points: some Sequence<Point>) -> [Point] {
+    let all = Array(points)
+    let count = min(all.count, seeds(default: 3))
+    return (0..<count).map { all[(2 * $0 + 1) * all.count / (2 * count)] }
+  }
+
   /// `DCOSFORGE_FUZZ`: the number of generated inputs.
   static func fuzzInputs(default count: Int) -> Int {
     environment["DCOSFORGE_FUZZ"].flatMap { Int($0) } ?? count

@@ -1,0 +1,34 @@
+import Foundation
+import PackagePlugin
+
+/// Compiles the files below a target's `Scripts/` in: `a-b.sh` as `PackageResources.a_b_sh`.
+///
+/// SwiftPM's `embedInCode` writes an integer literal for each byte, which takes half a minute to
+/// compile.
+@main struct EmbedScripts: BuildToolPlugin {
+  private static let generator = #"""
+    exec >"$0"
+    echo 'enum PackageResources {'
+    for file; do
+      echo "static let $(basename "$file" | tr .- __) = Array(########\"\"\""
+      cat "$file"
+      printf '\n"""%s.utf8)\n' '########'
+    done
+    echo '}'
+    """#
+
+  func createBuildCommands(context: PluginContext, target: any Target) throws -> [Command] {
+    let directory = target.directoryURL.appending(path: "Scripts")
+    let scripts = try FileManager.default.subpathsOfDirectory(atPath: directory.path)
+      .filter { $0.hasSuffix(".sh") || $0.hasSuffix(".py") }.sorted().map {
+        directory.appending(path: $0)
+      }
+    let output = context.pluginWorkDirectoryURL.appending(path: "PackageResources.swift")
+    return [
+      .buildCommand(
+        displayName: "Embedding the node scripts", executable: URL(filePath: "/bin/sh"),
+        arguments: ["-ec", Self.generator, output.path] + scripts.map(\.path),
+        inputFiles: scripts, outputFiles: [output])
+    ]
+  }
+}

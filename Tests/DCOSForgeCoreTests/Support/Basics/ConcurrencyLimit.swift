@@ -1,0 +1,107 @@
+import Dispatch
+import Foundation
+import Testing
+
+/// Limits how many tests run at once; Swift Testing would start them all.
+struct ConcurrencyLimit: SuiteTrait, TestTrait, TestScoping {
+  /// Each has its own queue, so that the processors stay busy while other tests wait.
+  enum Workload {
+    /// Computes or simulates, and has no real timeout.
+    case cpu
+    /// Waits for processes, sockets or real time.
+    case io
+  }
+
+  private static let processors = ProcessInfo.processInfo.activeProcessorCount
+  private static let cpuSlots = AsyncSemaphore(processors)
+  /// The upper bound keeps the tests within 1,024 file descriptors.
+  private static let ioSlots = AsyncSemaphore(min(3 * processors, 12))
+  /// Swift Testing's own durations include the wait for a slot.
+  private static let printsTimes =
+    ProcessInfo.processInfo.environment["DCOSFORGE_TEST_TIMES"] != nil
+  private static let hasSlot = TaskLocal(wrappedValue: false)
+
+  let workload: Workload
+
+  var isRecursive: Bool { true }
+
+  /// Each test case takes a slot, with two exceptions.
+  ///
+  /// What is serialized keeps one slot, or each of its cases would wait out the whole queue. So
+  /// does a function with a time limit, which starts before the scope of a case is entered.
+  func scopeProvider(for test: Test, testCase: Test.Case?) -> Self? {
+    let isSerialized = test.traits.contains { $0 is ParallelizationTrait }
+    let hasTimeLimit = !test.isSuite && test.timeLimit != nil
+    return testCase != nil || isSerialized || hasTimeLimit ? self : nil
+  }
+
+  @concurrent func provideScope(
+    for test: Test, testCase: Test.Case?,
+    performing function: @concurrent @Sendable () async throws -> Void
+  ) async throws {
+    if Self.hasSlot.get() { return try await function() }
+    let slots = workload == .cpu ? Self.cpuSlots : Self.ioSlots
+    await slots.wait()
+    let start = ContinuousClock.now
+    defer {
+      slots.signal()
+      if Self.printsTimes {
+        let name = test.id.nameComponents.joined(separator: ".")
+        print("time: \(Int(start.duration(to: .now) / .milliseconds(1))) ms \(workload) \(name)")
+      }
+    }
+    try await Self.hasSlot.withValue(true) {
+      try await withTaskExecutorPreference(workload == .cpu ? OvercommitExecutor.shared : nil) {
+        // Cases that share a slot take turns.
+        try await ParallelizationTrait.serialized.provideScope(
+          for: test, testCase: testCase, performing: function)
+      }
+    }
+  }
+}
+
+extension Trait where Self == ConcurrencyLimit {
+  /// Queues the tests behind the others of their workload.
+  static func limited(_ workload: ConcurrencyLimit.Workload) -> Self { Self(workload: workload) }
+}
+
+/// Admits tasks in the order of their arrival.
+private final class AsyncSemaphore: @unchecked Sendable {
+  private let lock = NSLock()
+  private var free: Int
+  private var waiters: [CheckedContinuation<Void, Never>] = []
+
+  init(_ count: Int) { free = count }
+
+  func wait() async {
+    await withCheckedContinuation { (waiter: CheckedContinuation<Void, Never>) in
+      let isAdmitted = lock.withLock {
+        free -= 1
+        if free < 0 { waiters.append(waiter) }
+        return free >= 0
+      }
+      if isAdmitted { waiter.resume() }
+    }
+  }
+
+  func signal() {
+    let next = lock.withLock {
+      free += 1
+      return waiters.isEmpty ? nil : waiters.removeFirst()
+    }
+    next?.resume()
+  }
+}
+
+/// Keeps long computations off the cooperative pool, where they would delay every timer.
+private final class OvercommitExecutor: TaskExecutor {
+  static let shared = OvercommitExecutor()
+
+  func enqueue(_ job: consuming ExecutorJob) {
+    let job = UnownedJob(job)
+    // Unlike a global queue, a serial one gets a thread even when all processors are busy.
+    DispatchQueue(label: "test").async {
+      unsafe job.runSynchronously(on: self.asUnownedTaskExecutor())
+    }
+  }
+}
