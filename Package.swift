@@ -113,12 +113,14 @@ let modules: [Target] = [
       Support Model DCOS Configuration Genconf NodeProtocol Planning Ports Keys Events Engine
       """,
     [subprocess, systemPackage]),
-  module("ClusterAccess", uses: "Support Model NodeProtocol Health Planning Ports Engine State"),
+  module(
+    "ClusterAccess",
+    uses: "Support Model NodeProtocol Health LibvirtXML Planning Ports Engine State"),
   module(
     "Steps",
     uses: """
-      Support Model Redaction DCOS NodeProtocol Health Planning Ports Keys Events Engine State
-      ClusterAccess
+      Support Model Redaction DCOS NodeProtocol Health LibvirtXML Planning Ports Keys Events Engine
+      State ClusterAccess
       """),
   module(
     "Operations", as: "DCOSForgeCore",

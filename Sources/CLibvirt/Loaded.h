@@ -19,6 +19,7 @@
   F(virDomainGetMaxMemory) F(virDomainOpenConsole) \
   F(virDomainSetAutostart) F(virDomainUpdateDeviceFlags) F(virStorageVolResize) \
   F(virDomainListAllSnapshots) \
+  F(virDomainHasManagedSaveImage) F(virDomainManagedSave) F(virDomainManagedSaveRemove) \
   F(virDomainPMWakeup) F(virDomainResume) F(virDomainRevertToSnapshot) F(virDomainSetMetadata) \
   F(virDomainShutdown) F(virDomainSnapshotCreateXML) F(virDomainSnapshotDelete) \
   F(virDomainSnapshotFree) F(virDomainSnapshotGetName) F(virDomainSnapshotGetXMLDesc) \

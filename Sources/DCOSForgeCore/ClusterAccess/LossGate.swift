@@ -6,19 +6,18 @@ import ForgeSupport
 
 /// The only way to a call that takes something away: it is refused unless the plan declares it.
 ///
-/// Exempt are seeds, logs, images and layers, which can be made again, and VMs that have never
+/// Exempt are seeds, logs, images and unused layers, which can be made again, and VMs that have never
 /// completed their first boot.
 package struct LossGate: Sendable {
   private let declared: [Loss]
   private let keys: Set<Loss.Key>
   private let disks: [VolumeID: Loss.Key]
   private let identity: ClusterIdentity
-  private let context: ForgeContext
+  let context: ForgeContext
+  let usage: UsageCache
+  /// The names of the disks that the plan erases.
+  private let erased: Set<String>
   private let happened = Locked<Set<Loss.Key>>([])
-  private let users = Locked<[String: (read: Moment, byFile: [String: [DiskUser]])]>([:])
-
-  /// A listing of all domains' disks is O(domains), so deletions that follow each other share one.
-  private static let usersMaximumAge = Duration.seconds(10)
 
   package init(_ losses: [Loss], identity: ClusterIdentity, context: ForgeContext) {
     declared = losses
@@ -28,6 +27,8 @@ package struct LossGate: Sendable {
     }
     self.identity = identity
     self.context = context
+    usage = UsageCache(identity, context: context)
+    erased = Set(disks.keys.map(\.name))
   }
 
   /// The declared losses that have happened.
@@ -58,7 +59,7 @@ package struct LossGate: Sendable {
 
   /// What stopping a VM takes away.
   private func stopping(_ vm: DomainRecord) -> [Loss.Key] {
-    guard vm.state.isOn, !vm.isBlank else { return [] }
+    guard vm.state.hasMemory, !vm.isBlank else { return [] }
     return [Loss.Key(.powerOff, .vm, of: vm.mark?.node)] + detaching(vm.transientDevices, of: vm)
   }
 
@@ -69,6 +70,7 @@ package struct LossGate: Sendable {
   package func shutDown(_ vm: DomainRecord) async throws(ForgeError) {
     let hypervisor = try context.hypervisors.named(vm.hypervisor)
     try await incur(stopping(vm)) { () async throws(ForgeError) in
+      if vm.state == .saved { try await start(vm) }
       if vm.state == .paused { try await hypervisor.startDomain(uuid: vm.uuid) }
       try await hypervisor.shutDownDomain(uuid: vm.uuid, at: context.clock.wallMilliseconds / 1000)
     }
@@ -113,7 +115,8 @@ package struct LossGate: Sendable {
 
   /// Deletes a volume of the cluster, unless a domain besides those with these UUIDs uses it.
   package func erase(_ volume: VolumeID, besides own: Set<String> = []) async throws(ForgeError) {
-    guard identity.holdsData(volume.name) else {
+    if PreparedLayer.owns(volume.name) { return try await delete(volume, besides: own) }
+    guard identity.holdsData(volume.name) || disks[volume] != nil else {
       return try await context.hypervisors.named(volume.hypervisor)
         .deleteVolume(volume.name, in: volume.pool)
     }
@@ -122,21 +125,11 @@ package struct LossGate: Sendable {
   }
 
   private func delete(_ volume: VolumeID, besides own: Set<String>) async throws(ForgeError) {
-    let (hypervisor, now) = (try context.hypervisors.named(volume.hypervisor), context.clock.now)
-    var listing = users.withLock { $0[volume.hypervisor] }
-    if listing.map({ now.since($0.read) > Self.usersMaximumAge }) ?? true {
-      listing = (now, try await hypervisor.diskUsers().byFileName)
-      users.withLock { [listing] in $0[volume.hypervisor] = listing }
+    try await usage.checkDisks(on: volume.hypervisor, forRemoval: true) {
+      $0.refusal(erasing: volume, besides: own, with: erased)
     }
-    if let candidates = listing?.byFile[volume.name],
-      candidates.contains(where: { !own.contains($0.uuid) })
-    {
-      let directory = try await hypervisor.pools().first { $0.name == volume.pool }?.path
-      let refusal = identity.useRefusal(
-        of: volume.name, in: directory, by: candidates, besides: own)
-      if let refusal { throw refusal }
-    }
-    try await hypervisor.deleteVolume(volume.name, in: volume.pool)
+    try await context.hypervisors.named(volume.hypervisor).deleteVolume(
+      volume.name, in: volume.pool)
   }
 
   /// Deletes the cluster's volumes whose creation was cut short, so that no VM has used them.

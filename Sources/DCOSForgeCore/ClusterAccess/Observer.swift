@@ -3,7 +3,7 @@ package import ForgeHealth
 package import ForgeModel
 package import ForgeNodeProtocol
 package import ForgePlanning
-package import ForgePorts
+import ForgePorts
 import ForgeState
 import ForgeSupport
 
@@ -167,74 +167,5 @@ package struct Observer: Sendable {
     } catch {
       return .unreachable(error)
     }
-  }
-}
-
-extension Hypervisors {
-  /// The objects of each, a broken connection tried again after a pause that follows from the seed.
-  package func observed(
-    for identity: ClusterIdentity, clock: any ForgeClock, seed: UInt64, forRemoval: Bool = false
-  ) async -> [String: Result<ObservedHypervisor, ForgeError>] {
-    await onEach { (name, hypervisor) async throws(ForgeError) in
-      try await hypervisor.observed(
-        as: name, for: identity, clock: clock, seed: seed, forRemoval: forRemoval)
-    }
-  }
-}
-
-extension Hypervisor {
-  fileprivate func observed(
-    as name: String, for identity: ClusterIdentity, clock: any ForgeClock, seed: UInt64,
-    forRemoval: Bool
-  ) async throws(ForgeError) -> ObservedHypervisor {
-    let policy = RetryPolicy.hypervisor
-    var attempt = 0
-    while true {
-      attempt += 1
-      do throws(ForgeError) {
-        // Before the list: libvirt stops a pool whose folder is gone.
-        let contents = try await poolContents(uuid: identity.poolUUID)
-        let networks = try await networks()
-        let pools = try await pools()
-        let domains = try await domains(as: name)
-        // Last: the memory of a machine that powers itself off meanwhile is free.
-        var found = ObservedHypervisor(
-          host: try await host(), networks: networks, pools: pools, poolContents: contents,
-          domains: domains)
-        try await addStorage(to: &found, as: name, of: identity, forRemoval: forRemoval)
-        return found
-      } catch {
-        guard error.disposition == .retry, attempt < policy.attempts else { throw error }
-      }
-      let delay = policy.delay(after: attempt, of: StepID(.network), seed: seed)
-      do { try await clock.sleep(for: delay) } catch { throw .stopped }
-    }
-  }
-
-  private func addStorage(
-    to found: inout ObservedHypervisor, as name: String, of identity: ClusterIdentity,
-    forRemoval: Bool
-  ) async throws(ForgeError) {
-    let named = identity.dataPools(among: found.domains, volumes: found.poolContents?.all ?? [])
-    for pool in found.pools where named.contains(pool.name) {
-      found.dataPools[pool.name] = try await poolContents(uuid: pool.uuid).map { Set($0.volumes) }
-    }
-    let kept = Dictionary(grouping: identity.keptDisks(on: name, found), by: \.id.pool)
-    for (pool, disks) in kept.sorted(by: { $0.key < $1.key }) {
-      let records = try await volumes(disks.map(\.id.name), in: pool)
-      let byName = Dictionary(records.map { ($0.name, $0) }) { first, _ in first }
-      for var disk in disks {
-        guard let record = byName[disk.id.name] else { continue }
-        disk.volume = record
-        found.keptDisks.append(disk)
-      }
-    }
-    let isGoing = { (vm: (record: DomainRecord, mark: OwnershipMark)) in
-      vm.mark.isCondemned || identity.spec.node(vm.mark.node) == nil
-    }
-    guard forRemoval || identity.owned(among: found.domains).contains(where: isGoing) else {
-      return
-    }
-    (found.snapshots, found.diskUsers) = (try await snapshots(), try await diskUsers())
   }
 }

@@ -125,6 +125,15 @@ struct DomainHandle: ~Copyable {
     try unsafe checked { unsafe clv_domain_suspend(pointer, $0) }
   }
 
+  func save() throws(LibvirtFault) {
+    try unsafe checked { unsafe clv_domain_save(pointer, $0) }
+  }
+
+  /// Deletes the managed save image, if there is one.
+  func discardSave() throws(LibvirtFault) {
+    try unsafe ignoringAbsence { unsafe clv_domain_discard_save(pointer, $0) }
+  }
+
   /// Cuts the guest's power, unless it does not run.
   func destroy() throws(LibvirtFault) {
     do {

@@ -5,13 +5,15 @@ import ForgePorts
 
 extension LibvirtHypervisor {
   /// Lists the domains, by name, with our marks; leases are none.
-  package func domains() async throws(ForgeError) -> [DomainRecord] {
+  package func domains(withDefinitions: Bool) async throws(ForgeError) -> [DomainRecord] {
     try await perform("list the domains", on: uri) { connection in
       // One call for the state of most. libvirt has none for the metadata of many.
       let running = Set(try connection.domains(only: VIR_CONNECT_LIST_DOMAINS_RUNNING) { $0.name })
       let autostarting = Set(
         try connection.domains(only: VIR_CONNECT_LIST_DOMAINS_AUTOSTART) { $0.name })
-      return try connection.domains { (domain) throws(LibvirtFault) -> DomainRecord? in
+      let saved = Set(
+        try connection.domains(only: VIR_CONNECT_LIST_DOMAINS_MANAGEDSAVE) { $0.name })
+      let records = try connection.domains { (domain) throws(LibvirtFault) -> DomainRecord? in
         guard try !Self.isLease(domain) else { return nil }
         var record = DomainRecord(
           name: domain.name, uuid: try domain.uuid(),
@@ -19,14 +21,40 @@ extension LibvirtHypervisor {
           mark: try domain.metadata(DomainXML.namespace).flatMap(DomainXML.mark(in:)))
         if record.mark == nil, record.state == .running { record.unmarkedMemory = domain.memory }
         record.autostarts = autostarting.contains(domain.name)
-        if record.mark != nil { DomainXML.read(try domain.xml(live: true), into: &record) }
-        if !record.extraDevices.isEmpty, record.state.isOn {
-          let defined = DomainXML.extraDevices(in: try domain.xml())
-          record.transientDevices = record.extraDevices.filter { !defined.contains($0) }
+        if !record.state.isOn, saved.contains(domain.name) { record.state = .saved }
+        DomainXML.read(try domain.xml(live: true), into: &record)
+        if record.state.isOn, withDefinitions || record.mark != nil && !record.extraDevices.isEmpty
+        {
+          var defined = record
+          DomainXML.read(try domain.xml(), into: &defined)
+          record.transientDevices = record.extraDevices.filter {
+            !defined.extraDevices.contains($0)
+          }
+          let live = Set(record.disks.map(\.path))
+          record.disks += defined.disks.filter { !live.contains($0.path) }
         }
         return record
-      }.compactMap(\.self).sorted { $0.name < $1.name }
+      }
+      var resolved: [DomainRecord] = []
+      for case let record? in records {
+        resolved.append(Self.resolvingVolumes(of: record, connection))
+      }
+      return resolved.sorted { $0.name < $1.name }
     }
+  }
+
+  /// With paths for the disks that are given as `POOL/NAME`.
+  private static func resolvingVolumes(
+    of record: DomainRecord, _ connection: borrowing ConnectHandle
+  ) -> DomainRecord {
+    var record = record
+    for (index, disk) in record.disks.enumerated() where !disk.path.hasPrefix("/") {
+      guard let pool = try? directory(of: String(disk.path.prefix { $0 != "/" }), connection) else {
+        continue
+      }
+      record.disks[index].path = "\(pool)/\(disk.path.fileName)"
+    }
+    return record
   }
 
   /// Defines a persistent domain, validated against libvirt's schema; redefines the one with the
@@ -90,7 +118,10 @@ extension LibvirtHypervisor {
       case .running: return
       case .paused: try domain.resume()
       case .asleep: try domain.wake()
-      case .shutoff, .crashed: try domain.start()
+      case .shutoff, .crashed:
+        try domain.start()
+        // A guest that was saved while paused is restored as paused.
+        if try domain.state() == .paused { try domain.resume() }
       }
     }
   }
@@ -118,7 +149,9 @@ extension LibvirtHypervisor {
   /// Stops a domain at once, as if its power was cut.
   package func destroyDomain(uuid: String) async throws(ForgeError) {
     try await perform("stop the domain", on: "domain \(uuid)") { connection in
-      try connection.domain(uuid: uuid)?.destroy()
+      guard let domain = try connection.domain(uuid: uuid) else { return }
+      try domain.destroy()
+      try domain.discardSave()
     }
   }
 
@@ -167,27 +200,11 @@ extension LibvirtHypervisor {
       guard let domain = try connection.domain(uuid: uuid),
         let volume = try Self.consoleVolume(of: domain, connection, trustsListing: true)
       else { return [UInt8]() }
-      return try Self.tail(of: volume, connection)
+      // The guest may write on while we read.
+      let offset = max(0, try volume.capacity().bytes - Self.consoleWindow)
+      return try Self.read(volume, from: offset, count: 2 * Int(Self.consoleWindow), connection)
     }
     return ConsoleLog.tail(of: bytes ?? [], lines: lines)
-  }
-
-  private static func tail(
-    of volume: borrowing VolumeHandle, _ connection: borrowing ConnectHandle
-  ) throws(LibvirtFault) -> [UInt8] {
-    let size = try volume.capacity().bytes
-    var stream = try connection.stream()
-    try stream.download(from: volume, offset: max(0, size - consoleWindow))
-    var bytes: [UInt8] = []
-    while bytes.count < 2 * consoleWindow {  // the guest may write on while we read
-      let chunk = try stream.receive()
-      if chunk.isEmpty {
-        try stream.finish()
-        break
-      }
-      bytes += chunk
-    }
-    return bytes
   }
 
   /// How much of a console's log is read for its last lines, in bytes.

@@ -16,6 +16,10 @@ extension DomainXML {
       return nil
     }
     let domain = tree.element
+    // Up to 0.1.0 this passed the invariant TSC on, which blocks saving and migrating.
+    if tree.first("cpu")?["migratable"] == "off" {
+      domain.child("cpu")?.removeAttribute(forName: "migratable")
+    }
     if parts.contains(.memory) {
       let memory = XMLElement("memory", ["unit": "b"], text: String(wanted.size.memory.bytes))
       domain.replace(["memory", "currentMemory"], with: [memory])
@@ -38,10 +42,13 @@ extension DomainXML {
     }
 
     let disks = disks(of: tree)
-    let attached = Set(disks.compactMap(path).map(\.fileName))
+    var current = DomainRecord(
+      name: wanted.name, uuid: wanted.uuid, state: .shutoff, mark: wanted.mark)
+    current.disks = diskRecords(of: tree)
     let taken = Set(disks.compactMap { $0.first("target")?["dev"] })
     var targets = dataTargets.filter { !taken.contains($0) }[...]
-    for (volume, path) in zip(wanted.dataVolumes, data) where !attached.contains(path.fileName) {
+    for (volume, path) in zip(wanted.dataVolumes, data) where current.dataDisk(volume.serial) == nil
+    {
       guard let target = targets.popFirst() else { return nil }
       domain.child("devices")?.addChild(dataDisk(volume, at: path, target: target))
     }

@@ -74,7 +74,7 @@ package enum DomainXML {
   // emulates each byte by itself: starting programs takes a quarter longer.
   private static func processor(usesKVM: Bool) -> XMLElement {
     guard !usesKVM else {
-      return XMLElement("cpu", ["mode": "host-passthrough", "migratable": "off"])
+      return XMLElement("cpu", ["mode": "host-passthrough"])
     }
     return XMLElement(
       "cpu", ["mode": "maximum"],
@@ -238,9 +238,7 @@ package enum DomainXML {
   /// Fills in what only the XML that libvirt dumped says of a domain.
   package static func read(_ xml: String, into record: inout DomainRecord) {
     let root = XMLTree(xml, root: "domain")
-    let disks = root?.first("devices")?.elements("disk") ?? []
-    record.diskPath = disks.first { $0.first("target")?["dev"] == "vda" }?.first("source")?["file"]
-    record.extraDevices = extraDevices(of: root)
+    readDevices(of: root, into: &record)
     record.isLinkDown = disconnectedInterface(of: root) != nil
     record.shutdownRequested = root?.first("metadata")?.first(localName: "shutdown")?
       .number("requested", in: 0...Int64(UInt32.max))

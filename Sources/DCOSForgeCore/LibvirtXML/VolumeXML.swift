@@ -57,14 +57,11 @@ package enum VolumeXML {
     }
     let time = root?.first("target")?.first("timestamps")?.first("mtime")
       .flatMap { Int64($0.text.prefix { $0 != "." }) }
-    return VolumeRecord(
+    var record = VolumeRecord(
       name: name, capacity: size("capacity"), allocation: size("allocation"),
       modified: time.flatMap { SnapshotXML.times.contains($0) ? $0 : nil })
-  }
-
-  /// The path of the file that backs a volume that libvirt dumped.
-  package static func backingPath(in xml: String) -> String? {
-    XMLTree(xml, root: "volume")?.first("backingStore")?.first("path")?.text
+    record.backing = root?.first("backingStore")?.first("path")?.text
+    return record
   }
 
   /// The format of a volume that libvirt dumped; nil when it has none.

@@ -307,68 +307,6 @@ package struct PoolContents: Hashable, Sendable {
   }
 }
 
-/// A domain as it is.
-package struct DomainRecord: Hashable, Sendable {
-  /// The states that matter here.
-  package enum State: String, Sendable {
-    /// Guest code runs.
-    case running
-    /// Suspended, by hand or by an I/O error.
-    case paused
-    /// Not running.
-    case shutoff
-    /// The guest or the emulator crashed.
-    case crashed
-
-    /// Whether the VM has power.
-    package var isOn: Bool { self == .running || self == .paused }
-
-    /// Why a VM in this state cannot be reached; nil if libvirt knows no reason.
-    package func fault(isLinkDown: Bool) -> (text: String, code: FaultCode)? {
-      switch self {
-      case .running: isLinkDown ? ("the VM's network link is down in libvirt", .linkDown) : nil
-      case .paused: ("the VM is paused", .machinePaused)
-      case .crashed: ("the VM has crashed", .machineCrashed)
-      case .shutoff: ("the VM is shut off", .machineOff)
-      }
-    }
-  }
-
-  /// libvirt's name.
-  package var name: String
-  package var uuid: String
-  /// What it does now.
-  package var state: State
-  /// Our mark; nil on a foreign domain.
-  package var mark: OwnershipMark?
-  /// The name of its hypervisor in the cluster file.
-  package var hypervisor = ""
-  /// The memory of a domain that runs and has no mark to say it.
-  package var unmarkedMemory: ByteCount?
-  /// The path of its system disk on the hypervisor's host; read only for a domain with a mark.
-  package var diskPath: String?
-  /// Whether it starts with its host.
-  package var autostarts = false
-  /// Whether libvirt has its network interface disconnected.
-  package var isLinkDown = false
-  /// When dcosforge last asked it to shut down during this boot, in seconds since 1970.
-  package var shutdownRequested: Int64?
-  /// The devices that somebody else attached: a disk by its path, anything else by its kind.
-  package var extraDevices: [String] = []
-  /// Those of them that only the running guest has, and that a shutdown detaches.
-  package var transientDevices: [String] = []
-
-  /// The file name of its system disk.
-  package var diskName: String? { diskPath?.fileName }
-
-  package init(name: String, uuid: String, state: State, mark: OwnershipMark?) {
-    self.name = name
-    self.uuid = uuid
-    self.state = state
-    self.mark = mark
-  }
-}
-
 extension PoolDefinition {
   /// Where new pools go: SELinux lets virtlogd write console logs here, but not below `images`.
   package static let root = "/var/lib/libvirt/dcosforge/"

@@ -55,6 +55,9 @@ package struct OwnershipMark: Hashable, Sendable {
     case reactivation
     /// The VM was resized, and the node has yet to be seen back in the cluster.
     case rejoin
+    /// Nothing said what its kept disks were made with: until the node answers, address and keys
+    /// are assumed.
+    case verification
     /// The operator has agreed to erase the VM with its disks.
     case wipe
     /// The operator has agreed to replace the VM; its disks are kept.

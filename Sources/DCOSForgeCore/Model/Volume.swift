@@ -21,6 +21,8 @@ package struct VolumeRecord: Hashable, Sendable {
   package var allocation: ByteCount
   /// When it was last written, in seconds since 1970; nil if libvirt does not say.
   package var modified: Int64?
+  /// The path of its backing file.
+  package var backing: String?
 
   package init(name: String, capacity: ByteCount, allocation: ByteCount, modified: Int64?) {
     self.name = name
@@ -30,21 +32,12 @@ package struct VolumeRecord: Hashable, Sendable {
   }
 }
 
-/// A domain, whoever owns it, with the files that it needs.
-package struct DiskUser: Hashable, Sendable {
-  package var name: String
-  package var uuid: String
-  /// The disks of the running guest and of the definition, and their backing files.
-  package var paths: Set<String>
-
-  package init(name: String, uuid: String, paths: Set<String>) {
-    self.name = name
-    self.uuid = uuid
-    self.paths = paths
-  }
-}
-
 extension String {
   /// The last component of a path.
   package var fileName: String { split(separator: "/").last.map(String.init) ?? self }
+
+  /// Whether two paths are equal, apart from repeated slashes.
+  package func isSamePath(as other: String) -> Bool {
+    self == other || split(separator: "/") == other.split(separator: "/")
+  }
 }

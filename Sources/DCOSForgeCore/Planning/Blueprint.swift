@@ -236,7 +236,7 @@ package final class Blueprint: Sendable {
 package enum MachineTransition: Hashable, Sendable {
   /// It runs as wanted.
   case keep
-  /// There is none.
+  /// There is none, or one over kept disks whose assumed values the cluster file has corrected.
   case create
   /// It is ours, was cut off before it ever answered or only makes a prepared layer, and is made
   /// again: nothing on it is of worth; why.
@@ -264,12 +264,16 @@ package enum MachineTransition: Hashable, Sendable {
         self = .remake(record, why)
         return
       }
-      let changes = MachineChange.changes(from: mark, to: wanted)
+      let isAssumed = mark.pending.contains(.verification) && mark.generation == wanted.generation
+      let changes = MachineChange.changes(from: mark, to: wanted).filter {
+        !isAssumed || $0.part != .hostKey
+      }
       switch (record.state, changes.map(\.need).max()) {
       case (.running, nil) where !record.isLinkDown: self = .keep
       case (.running, .restart) where !record.isLinkDown: self = .restart(changes)
-      case (let state, .restart), (let state, nil): self = .start(state, state.isOn ? [] : changes)
-      default: self = .changed(changes)
+      case (let state, .restart), (let state, nil):
+        self = .start(state, state.hasMemory ? [] : changes)
+      default: self = isAssumed ? .create : .changed(changes)
       }
     }
   }

@@ -17,15 +17,20 @@ package struct MachineVolumes: Hashable, Sendable {
   package let seed: String
   package let console: String
   private let stem: String
+  private let format: Format
 
-  fileprivate init(stem: String) {
+  fileprivate init(stem: String, _ format: Format) {
+    self.format = format
     self.stem = stem
     (disk, seed, console) = (stem + ".qcow2", stem + "-seed.iso", stem + "-console.log")
   }
 
   package var all: [String] { [disk, seed, console] }
 
-  func name(of disk: DataDisk) -> String { "\(stem).\(disk.serial).qcow2" }
+  /// A copy of the VM's metadata, which outlives its domain.
+  package var metadata: String { stem + ".xml" }
+
+  package func name(of disk: DataDisk) -> String { "\(stem).\(disk.serial).qcow2" }
 
   fileprivate func isDataDisk(_ name: String) -> Bool {
     name.hasPrefix(stem + ".data-") && name.hasSuffix(".qcow2")
@@ -34,7 +39,7 @@ package struct MachineVolumes: Hashable, Sendable {
 
   /// Whether it is one of them; virtlogd rotates the console log to `NAME.0` and so on.
   package func contains(_ name: String) -> Bool {
-    all.contains(name)
+    all.contains(name) || format == .digest && name == metadata
       || name.hasPrefix(console + ".") && UInt(name.dropFirst(console.count + 1)) != nil
   }
 }
@@ -56,15 +61,15 @@ extension ClusterIdentity {
     of node: NodeName, generation: Int, format: MachineVolumes.Format = .digest
   ) -> MachineVolumes {
     let name = "\(node)-\(generation)"
-    guard format == .digest else { return MachineVolumes(stem: name) }
+    guard format == .digest else { return MachineVolumes(stem: name, format) }
     return MachineVolumes(
-      stem: "\(name)-\(Blueprint.digest(["volume", spec.name, name]).prefix(8))")
+      stem: "\(name)-\(Blueprint.digest(["volume", spec.name, name]).prefix(8))", format)
   }
 
   /// The names of a VM's volumes, in the format that it was made in.
   package func volumes(of vm: (record: DomainRecord, mark: OwnershipMark)) -> MachineVolumes {
     let plain = volumes(of: vm.mark.node, generation: vm.mark.generation, format: .plain)
-    return vm.record.diskName == plain.disk
+    return vm.record.systemDisk?.chain.contains { $0.fileName == plain.disk } == true
       ? plain : volumes(of: vm.mark.node, generation: vm.mark.generation)
   }
 

@@ -60,10 +60,13 @@ package final class ClusterIdentity: Sendable {
   }
 
   /// A node's own domain, of whatever generation; the node need not be in the file any more.
+  ///
+  /// A migration may leave a second definition behind; the one that runs is the node.
   package func domain(
     of node: NodeName, among domains: [DomainRecord]
   ) -> (record: DomainRecord, mark: OwnershipMark)? {
-    owned(among: domains.filter { $0.mark?.node == node }).first
+    let own = owned(among: domains.filter { $0.mark?.node == node })
+    return own.first(where: \.record.state.hasMemory) ?? own.first
   }
 
   /// The domains of nodes that left the file.
@@ -117,8 +120,8 @@ package final class ClusterIdentity: Sendable {
   /// Looks up a node's domain among all domains of the hypervisor.
   package func place(of node: NodeSpec, among domains: [DomainRecord]) -> Place {
     let own = domain(of: node.name, among: domains)
-    let named = domains.first { $0.name == domainName(node.name) }
-    if let named, named != own?.record { return .foreign(named) }
+    let named = domains.first { $0.name == domainName(node.name) && $0.uuid != own?.record.uuid }
+    if let named { return .foreign(named) }
     return own.map { .ours($0.record, $0.mark) } ?? .empty
   }
 

@@ -80,9 +80,10 @@ package struct ObservedHypervisor: Sendable {
   /// The volumes of the other pools that may hold data disks; a pool that does not run is left out.
   package var dataPools: [String: Set<String>] = [:]
   package var keptDisks: [KeptDisk] = []
-  /// The snapshots of all domains; read only if a VM or disk is to go, as are ``diskUsers``.
+  /// The snapshots of all domains; read only if a VM or disk is to go.
   package var snapshots: [SnapshotRecord] = []
-  package var diskUsers: [DiskUser] = []
+  /// The disk images that may be overlays, and their backing files, by path.
+  package var files: [String: VolumeRecord] = [:]
 
   package init(
     host: HostFacts, networks: [NetworkRecord], pools: [PoolRecord],

@@ -13,6 +13,7 @@ package struct PlannedStep: Hashable, Sendable {
   package var limit: Duration
   /// Whether it counts against `parallel.preparations`.
   package var prepares: Bool
+  package var arguments: StepArguments?
   /// What it takes away.
   package var losses: [Loss] = []
   package var erasedDisks: [VolumeID] { losses.compactMap(\.erasedDisk) }
@@ -49,43 +50,12 @@ package struct Plan: Hashable, Sendable {
   package var unasked: Set<NodeName> = []
   /// Where each machine is, or will be made; nil where no machine is planned.
   package var placement: Placement?
-  /// The releases of DC/OS that nodes have which change in place.
-  package var releases: [DCOSVersion] = []
-  /// The nodes whose configuration a recovered installer must reproduce, if one of them runs it.
-  package var witnesses: [NodeName] = []
-  /// The addresses of the agents that are no longer in the cluster file.
-  package var leaving: Set<IPv4Address> = []
-  /// The agents in the middle of an earlier change, which the upgrade's gate leaves out.
-  package var interruptedAgents: Set<IPv4Address> = []
   /// Whether machines are emulated, which takes many times as long as KVM.
   package var isEmulated = false
-  /// The nodes that only their VM's metadata says are installed; they are checked once they answer.
-  package var assumedInstalled: Set<NodeName> = []
-  /// The nodes that stay off, and that the health check leaves out.
-  package var offline: Set<NodeName> = []
-  /// Whether VMs start as they are defined, whatever the cluster file says.
-  package var keepsDefinitions = false
-  package var stopMode = StopMode.graceful
-  /// libvirt's name of the snapshot that it is about.
-  package var snapshot = ""
-  /// Whether `destroy` leaves the pool with the base images.
-  package var keepsImage = false
   /// Whether it runs only with `--yes` or a confirmation, also where nobody can be asked.
   package var needsConfirmation = false
   /// The disks that no VM has, and that the plan neither uses nor erases.
   package var keptDisks: [KeptDisk] = []
-
-  /// How VMs are stopped.
-  package enum StopMode: Sendable {
-    /// A guest that does not shut down fails the step.
-    case graceful
-    /// A guest that does not shut down is powered off, and no quorum guard runs.
-    case forced
-    /// As `forced`, but a master stops only while the others keep the quorum.
-    case guarded
-    /// The power is cut.
-    case immediate
-  }
 
   /// What its steps take away, each once, the worst first.
   package var losses: [Loss] {

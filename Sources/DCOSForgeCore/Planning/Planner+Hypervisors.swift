@@ -91,12 +91,16 @@ extension Placement {
       let candidates = domains[node.name, default: []]
       guard let own = blueprint.identity.domain(of: node.name, among: candidates)?.record else {
         // A node returns to its disks.
+        let disks = kept[node.name, default: []].filter {
+          $0.generation == blueprint.generation(node)
+        }
         standing[node.name] =
-          kept[node.name]?.first { $0.generation == blueprint.generation(node) }?.id.hypervisor
+          (disks.first { !$0.id.name.contains(".data-") } ?? disks.first)?.id.hypervisor
         continue
       }
       standing[node.name] = own.hypervisor
-      if blueprint.transition(node, among: candidates).makes { remade.append(node) }
+      let transition = blueprint.transition(node, among: candidates)
+      if transition.makes, transition != .create { remade.append(node) }
     }
     let masters = spec.nodes(.master)
     let spreads = spec.hypervisors.count - closed.count > 2 && masters.count > 1

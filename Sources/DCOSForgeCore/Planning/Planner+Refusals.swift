@@ -67,17 +67,9 @@ extension Planner {
         .refused, "SSH keys cannot be read", on: name,
         observed: fault.description, advice: fault.advice)
     }
-    let own = blueprint.identity.owned(among: domains[situation.node.name, default: []])
-      .filter { $0.mark.node == situation.node.name }
-    if own.count > 1 {
-      return ForgeError(
-        .refused, "has more than one VM", on: name,
-        observed: own.map { "\($0.record.name) on \($0.record.hypervisor)" }
-          .joined(separator: ", "),
-        advice: "undefine the one that is not needed")
-    }
+    if let refusal = networkUsage.duplicateRefusal(situation.node.name) { return refusal }
     if situation.node.existing != nil {
-      return existingRefusal(situation, own.first?.record) ?? addressRefusal(situation.node)
+      return existingRefusal(situation, situation.vm?.record) ?? addressRefusal(situation.node)
     }
     switch situation.transition {
     case .foreign(let record):
@@ -101,13 +93,29 @@ extension Planner {
           ? Self.way(need, name)
           : "revert the change, or \(Self.way(need, name))"
             + (situation.vm?.mark.dataDisks.isEmpty == false ? " (erases its data disks)" : ""))
-    case .create, .remake, .replace:
-      return addressRefusal(situation.node) ?? strayRefusal(situation.node) ?? laterDiskRefusal(
-        situation)
-        ?? (situation.returns ? missingDataRefusal(situation) : diskRefusal(situation.node))
-    case .start, .restart: return missingDataRefusal(situation) ?? transientDeviceRefusal(situation)
+    case .create, .remake, .replace: return creationRefusal(situation)
+    case .restart where !resizes: return missingDataRefusal(situation)
+    case .start, .restart:
+      if let refusal = missingDataRefusal(situation) ?? transientDeviceRefusal(situation) {
+        return refusal
+      }
+      return situation.vm.flatMap {
+        usageRefusal(starting: $0, with: situation.transition.appliedChanges)
+      }
     case .keep: return nil
     }
+  }
+
+  private func creationRefusal(_ situation: Situation) -> ForgeError? {
+    let node = situation.node
+    let twin = networkUsage.refusal(
+      running: node.name, at: node.address, mac: "\(node.mac)", isNew: situation.vm == nil)
+    let refusals = [
+      addressRefusal(node), twin, strayRefusal(node), laterDiskRefusal(situation),
+      situation.returns ? missingDataRefusal(situation) : diskRefusal(node),
+      keptDiskRefusal(situation),
+    ]
+    return refusals.compactMap(\.self).first
   }
 
   /// Some machines are those of the snapshot, and this one is not yet.
@@ -224,7 +232,7 @@ extension Planner {
       "\($0.mark.node) is not in the cluster file; only `dcosforge up` retires it"
     }
     return upgradeWarnings + driftWarnings + cloneWarnings(situations) + resizeWarnings(situations)
-      + staying
+      + staying + returnWarnings(situations)
       + spec.hypervisors.flatMap { hostChecks(situations, on: $0.name).flatMap(\.warnings) }
   }
 }

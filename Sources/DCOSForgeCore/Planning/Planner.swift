@@ -24,8 +24,12 @@ package struct Planner: Sendable {
   let keptDisks: [KeptDisk]
   /// The snapshots of the cluster's domains, by UUID.
   let snapshots: [String: [SnapshotRecord]]
-  /// By hypervisor and file name.
-  let diskUsers: [String: [String: [DiskUser]]]
+  let keptDisksByNode: [NodeName: [KeptDisk]]
+  /// By hypervisor.
+  let diskUsage: [String: DiskUsage]
+  let networkUsage: NetworkUsage
+  /// Whether a master or agent that stays was installed behind a verified quorum.
+  let hasInstalledMember: Bool
   let command: Command
   private let drains: Bool
   let wiping: Set<NodeName>
@@ -70,7 +74,15 @@ package struct Planner: Sendable {
     snapshots = Dictionary(
       grouping: observed.hypervisors.values.flatMap(\.snapshots).filter { own.contains($0.domain) },
       by: \.domain)
-    diskUsers = observed.hypervisors.mapValues(\.diskUsers.byFileName)
+    keptDisksByNode = Dictionary(grouping: keptDisks, by: \.node)
+    diskUsage = observed.hypervisors.mapValues {
+      DiskUsage(blueprint.identity, domains: $0.domains, pools: $0.pools, files: $0.files)
+    }
+    networkUsage = NetworkUsage(blueprint.identity, domains: found)
+    hasInstalledMember = owned.contains { _, mark in
+      mark.role != .bootstrap && mark.hasAnswered && !mark.awaitsProof && !mark.isCondemned
+        && !mark.pending.contains(.installation)
+    }
     self.command = command
     self.rebooting = rebooting
     resizes = command == .up && wiping.isEmpty
@@ -116,6 +128,9 @@ package struct Planner: Sendable {
           + (isWhole ? "" : " on the selected nodes"), requires: everything))
     var (refusals, reimages) = refusals(situations)
     refusals += erasureRefusals(steps) + installerRefusals
+    refusals += steps.filter { $0.id.kind == .retire }.compactMap {
+      $0.id.node.flatMap(vm).flatMap(retirementRefusal)
+    }
     var plan = Plan(
       ordering: steps, refusals: refusals, warnings: warnings(situations),
       reimages: reimages.count == refusals.count ? reimages : [], unseen: unseen)
@@ -124,16 +139,11 @@ package struct Planner: Sendable {
       plan.warnings.append(mismatch)
     }
     plan.placement = placement
-    plan.leaving = leaving
-    plan.interruptedAgents = Set(upgrade.interruptedAgents.map(\.address))
     plan.needsConfirmation = undoesDrift
-    plan.releases = upgrade.releases.sorted()
-    plan.witnesses = witnesses(among: situations)
     plan.isEmulated = spec.hypervisors.contains { hypervisor in
       observed.hosts[hypervisor.name].map { !hypervisor.usesKVM(on: $0) } ?? false
     }
     plan.unasked = observed.unasked
-    plan.stopMode = rebooting.isEmpty ? .graceful : .guarded
     let returning = Set(situations.filter(\.returns).map(\.node))
     plan.keptDisks = keptDisks.filter { disk in
       !erasesLeftovers(of: disk.node)
@@ -141,7 +151,6 @@ package struct Planner: Sendable {
           $0.name == disk.node && blueprint.generation($0) == disk.generation
         }
     }
-    plan.assumedInstalled = Set(situations.filter(\.isAssumedInstalled).map(\.node.name))
     return plan
   }
 
@@ -181,7 +190,27 @@ package struct Planner: Sendable {
       requires: ids(row.requires, node, place) + requires,
       after: ids(row.after, node, place) + after, limit: row.limit(spec.limits))
     if let node, !row.losses.isEmpty { step.losses = losses(of: kind, on: node) }
+    step.arguments = arguments(of: kind)
     return step
+  }
+
+  /// The arguments that follow from the command; callers add those of one node.
+  func arguments(of kind: StepKind) -> StepArguments? {
+    let appliesChanges = [.up, .wipe, .repair].contains(command)
+    return switch kind {
+    case .machine: .machine(returning: nil)
+    case .stop: .stop(rebooting.isEmpty ? .graceful : .guarded)
+    case .start: .start(appliesChanges: appliesChanges)
+    case .restart: .restart(.graceful, appliesChanges: appliesChanges)
+    case .reachable: .reachable(isAssumedInstalled: false)
+    case .upgradeGate:
+      .upgradeGate(leaving: leaving, excused: Set(upgrade.interruptedAgents.map(\.address)))
+    case .generate:
+      .generate(witnesses: witnesses(among: situations), upgradesFrom: upgrade.releases.sorted())
+    case .upgradeMasters: .upgradeMasters(from: upgrade.releases.sorted())
+    case .health: .health(excluded: observed.unasked)
+    default: nil
+    }
   }
 
   private func ids(
@@ -242,11 +271,15 @@ package struct Planner: Sendable {
       steps.append(
         step(
           .machine, node.name, reason: reason,
-          after: situation.layerMaker.map { [StepID(.preparedLayer, $0)] } ?? []))
+          after: situation.layerMaker.map { [StepID(.preparedLayer, $0)] } ?? []
+        ).with(.machine(returning: situation.returns ? returningMark(of: node) : nil)))
     }
-    let isUnconfirmed = situation.vm?.mark.hasAnswered == false
+    let isUnconfirmed =
+      situation.vm.map { !$0.mark.hasAnswered || $0.mark.pending.contains(.verification) } ?? false
     if let reason = situation.unknown ?? (isUnconfirmed ? "first boot not confirmed" : nil) {
-      steps.append(step(.reachable, node.name, reason: reason))
+      steps.append(
+        step(.reachable, node.name, reason: reason).with(
+          .reachable(isAssumedInstalled: situation.isAssumedInstalled)))
     }
     steps += stepsAfterBoot(situation)
     guard !situation.isAssumedInstalled else { return steps }

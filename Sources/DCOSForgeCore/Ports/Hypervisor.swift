@@ -67,10 +67,17 @@ package protocol Hypervisor: Sendable {
     _ volume: VolumeDefinition, in pool: String, from content: ByteSource,
     progress: @escaping @Sendable (Int64) -> Void
   ) async throws(ForgeError)
+  /// The content of a volume; throws if it is longer than `limit` bytes.
+  func downloadVolume(_ name: String, in pool: String, limit: Int) async throws(ForgeError)
+    -> [UInt8]
+  /// These files and those of their backing chains, by path, as far as a running pool has them.
+  func files(at paths: Set<String>) async throws(ForgeError) -> [String: VolumeRecord]
   func deleteVolume(_ name: String, in pool: String) async throws(ForgeError)
 
   /// Lists the domains, by name, with our marks; leases are not among them.
-  func domains() async throws(ForgeError) -> [DomainRecord]
+  ///
+  /// `withDefinitions` adds the disks that a running domain gets only at its next start.
+  func domains(withDefinitions: Bool) async throws(ForgeError) -> [DomainRecord]
   /// Defines a persistent domain, validated against libvirt's schema; redefines the one with the
   /// same UUID.
   ///
@@ -81,9 +88,7 @@ package protocol Hypervisor: Sendable {
   func resizeDomain(
     to definition: DomainDefinition, parts: Set<MachinePart>
   ) async throws(ForgeError)
-  /// Lists all domains with the files that they need.
-  func diskUsers() async throws(ForgeError) -> [DiskUser]
-  /// Starts a domain; one that runs already is left as it is, a paused one is resumed.
+  /// Starts a domain; one that runs already is left as it is, a paused or saved one is resumed.
   func startDomain(uuid: String) async throws(ForgeError)
   /// Sets whether a domain starts with its host.
   func setAutostart(_ isOn: Bool, uuid: String) async throws(ForgeError)
@@ -91,7 +96,7 @@ package protocol Hypervisor: Sendable {
   /// Connects a domain's network interface, in the running guest and in the definition.
   func setLinkUp(uuid: String) async throws(ForgeError)
 
-  /// Stops a domain at once, as if its power was cut.
+  /// Stops a domain at once, as if its power was cut; a saved one loses its memory.
   func destroyDomain(uuid: String) async throws(ForgeError)
   /// Asks the guest to power itself off; a domain that is off already is left as it is.
   ///

@@ -54,9 +54,15 @@ package struct Hypervisors: Sendable {
 }
 
 extension Hypervisor {
+  package func domains() async throws(ForgeError) -> [DomainRecord] {
+    try await domains(withDefinitions: false)
+  }
+
   /// Its domains with its name in the cluster file.
-  package func domains(as name: String) async throws(ForgeError) -> [DomainRecord] {
-    var domains = try await domains()
+  package func domains(as name: String, withDefinitions: Bool = false) async throws(ForgeError)
+    -> [DomainRecord]
+  {
+    var domains = try await domains(withDefinitions: withDefinitions)
     for index in domains.indices { domains[index].hypervisor = name }
     return domains
   }

@@ -36,7 +36,7 @@ extension SimulationDriver {
     putRight()
     invariants.note(nil, on: cluster)
     // The new size is meant.
-    if case .attachedDisk = accident {} else { mistake = nil }
+    if !accident.resizes { mistake = nil }
     up()
     mustHaveEndedWell()
     let after = cluster.state
@@ -56,8 +56,9 @@ extension WantedCluster {
     switch accident {
     case .missingLine(let node): wanted.spec.nodes.removeAll { $0.name == node }
     case .foreignWipe(let node): wanted.keys.hosts[node]?.generation += 1
-    case .attachedDisk(let node):
-      guard let index = spec.nodes.firstIndex(where: { $0.name == node }) else { break }
+    case .attachedDisk(let node), .virsh(_, let node):
+      guard accident?.resizes == true, let index = spec.nodes.firstIndex(where: { $0.name == node })
+      else { break }
       let memory = spec.nodes[index].size.memory
       wanted.spec.nodes[index].size.memory = ByteCount(bytes: memory.bytes - (1 << 20))
     case .unmountedPool, .undefined, .missingVolume, .sharedDisk, nil: break

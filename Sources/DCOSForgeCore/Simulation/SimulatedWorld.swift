@@ -19,6 +19,14 @@ package struct SimulatedWorld: Sendable {
       var definition: VolumeDefinition
       /// The content, kept where it was sent from memory: seeds are read by the guest.
       var content: [UInt8] = []
+      /// Whether the node has since written to a copy of it on another hypervisor.
+      var isOutdated = false
+
+      var record: VolumeRecord {
+        VolumeRecord(
+          name: definition.name, capacity: definition.capacity, allocation: .mebibytes(1),
+          modified: nil)
+      }
     }
 
     var definition: PoolDefinition
@@ -115,6 +123,8 @@ package struct SimulatedWorld: Sendable {
   var bridges: Set<String> = ["br0"]
   var pools: [String: Pool] = [:]
   var domains = Domains()
+  /// The definitions that migrations have left on their source hosts.
+  var leftBehind: [DomainRecord] = []
   /// The domains whose console somebody has.
   var consoles: Set<String> = []
   /// The snapshots of domains, by UUID.

@@ -98,18 +98,10 @@ package struct StepRunner: Sendable {
     case .quorumGuard: QuorumGuardStep(master: try node())
     case .remove: RemoveStep(node: try node(), disks: planned.erasedDisks)
     case .preparedLayer: PreparedLayerStep(node: try node())
-    case .machine: MachineStep(node: try node())
-    case .stop: StopStep(node: try node(), mode: plan.stopMode)
-    case .createSnapshot: SnapshotStep(action: .create, name: plan.snapshot)
-    case .revertSnapshot: SnapshotStep(action: .revert, name: plan.snapshot)
-    case .deleteSnapshot: SnapshotStep(action: .delete, name: plan.snapshot)
+    case .machine, .stop, .createSnapshot, .revertSnapshot, .deleteSnapshot, .destroy, .start,
+      .reachable, .upgradeGate, .generate, .upgradeMasters, .restart, .health:
+      try stepWithArguments(planned, node: node, hypervisor: hypervisor)
     case .deleteDisks: DeleteDisksStep(hypervisor: try hypervisor(), disks: planned.erasedDisks)
-    case .destroy:
-      DestroyStep(hypervisor: try hypervisor(), losses: planned.losses, keepsImage: plan.keepsImage)
-    case .start: StartStep(node: try node(), appliesChanges: !plan.keepsDefinitions)
-    case .reachable:
-      ReachableStep(
-        node: try node(), isAssumedInstalled: plan.assumedInstalled.contains(try node().name))
     case .disks: DisksStep(node: try node())
     case .autostart: AutostartStep(hypervisor: try hypervisor())
     case .stepClock: StepClockStep(node: try node())
@@ -119,20 +111,13 @@ package struct StepRunner: Sendable {
     case .prerequisites: PrerequisitesStep(node: try node())
     case .ipDetect: IPDetectStep(node: try node())
     case .reachPeers: ReachPeersStep(node: try node())
-    case .upgradeGate: UpgradeGateStep(leaving: plan.leaving, excused: plan.interruptedAgents)
     case .backup: BackupStep()
-    case .generate:
-      GenerateStep(
-        node: try node(), witnesses: plan.witnesses.compactMap(spec.node),
-        upgradesFrom: plan.releases, upgradeScripts: upgradeScripts)
     case .serve: ServeStep(node: try node(), installer: installer)
     case .verifyServed: VerifyServedStep(installer: installer)
     case .fetch: FetchStep(node: try node())
     case .preflight: PreflightStep(node: try node(), installer: installer.input)
     case .fetchPackages: FetchPackagesStep(node: try node(), upgrade: upgrade)
     case .installMaster, .installAgent: InstallStep(node: try node(), installer: installer.input)
-    case .upgradeMasters:
-      UpgradeMastersStep(masters: plannedMasters, upgradesFrom: plan.releases, upgrade: upgrade)
     case .stageBackup, .replaceData, .resumeServices, .restoreEtcdKeys, .restoreUsers,
       .restoreMesos, .restartClients, .resyncZooKeeper, .copyReplicatedLog, .resetAgent:
       try recoveryStep(for: planned, on: node)
@@ -144,10 +129,34 @@ package struct StepRunner: Sendable {
     case .join: JoinStep(agent: try node())
     case .postScripts: ScriptsStep(node: try node(), phase: .afterInstall)
     case .rejoin: RejoinStep(node: try node())
-    case .restart:
-      RestartStep(node: try node(), appliesChanges: !plan.keepsDefinitions, mode: plan.stopMode)
     case .retire: RetireStep(agent: try id.require(id.node, "a node"))
-    case .health: HealthStep(excluded: plan.unasked.union(plan.offline))
+    }
+  }
+
+  private func stepWithArguments(
+    _ planned: PlannedStep, node: () throws(ForgeError) -> NodeSpec,
+    hypervisor: () throws(ForgeError) -> HypervisorSpec
+  ) throws(ForgeError) -> any Step {
+    switch try planned.id.require(planned.arguments, "a command that gives it arguments") {
+    case .machine(let returning): MachineStep(node: try node(), returning: returning)
+    case .stop(let mode): StopStep(node: try node(), mode: mode)
+    case .start(let applies): StartStep(node: try node(), appliesChanges: applies)
+    case .restart(let mode, let applies):
+      RestartStep(node: try node(), appliesChanges: applies, mode: mode)
+    case .snapshot(let action, let name): SnapshotStep(action: action, name: name)
+    case .destroy(let keepsImage):
+      DestroyStep(hypervisor: try hypervisor(), losses: planned.losses, keepsImage: keepsImage)
+    case .reachable(let isAssumed): ReachableStep(node: try node(), isAssumedInstalled: isAssumed)
+    case .upgradeGate(let leaving, let excused): UpgradeGateStep(leaving: leaving, excused: excused)
+    case .generate(let witnesses, let releases):
+      GenerateStep(
+        node: try node(), witnesses: witnesses.compactMap(spec.node), upgradesFrom: releases,
+        upgradeScripts: upgradeScripts)
+    case .upgradeMasters(let releases):
+      UpgradeMastersStep(
+        masters: plannedMasters, upgradesFrom: releases,
+        upgrade: NodeUpgrade(scripts: upgradeScripts.input))
+    case .health(let excluded): HealthStep(excluded: excluded)
     }
   }
 

@@ -43,6 +43,8 @@ package struct Adopt: Sendable {
     package let plan: Plan
     fileprivate let userLine: String
     fileprivate let machines: [Machine]
+    /// The generations of kept disks that are ahead of the state directory.
+    fileprivate let kept: [NodeName: Int]
   }
 
   /// A node's own domain, and what the folder has of it.
@@ -83,10 +85,14 @@ package struct Adopt: Sendable {
   /// no key is at hand that nodes may let in.
   package func prepare() async throws(ForgeError) -> Prepared {
     try folder.removeGarbled(of: spec.nodes)
-    let domains = try await context.hypervisors.domains()
+    let observed = try await Holdings(of: spec, context: context).observed
+    let domains = observed.domains
     let identity = ClusterIdentity(spec)
     let uris = spec.hypervisors.map(\.uri)
-    guard !identity.owned(among: domains).isEmpty || !spec.existingNodes.isEmpty else {
+    guard
+      !identity.owned(among: domains).isEmpty || !spec.existingNodes.isEmpty
+        || !observed.keptDisks.isEmpty
+    else {
       throw ForgeError(
         .refused, "there is nothing to adopt", on: spec.name,
         observed:
@@ -110,15 +116,21 @@ package struct Adopt: Sendable {
           "pass the private key for one of ssh.authorized_keys: dcosforge adopt --identity FILE")
     }
     let existing = hasIdentity ? spec.existingNodes : []
-    let reasons =
+    let later = observed.keptDisks.filter {
+      $0.generation > keys.hosts[$0.node]?.generation ?? .max
+        && identity.domain(of: $0.node, among: domains) == nil
+    }
+    let kept = Dictionary(later.map { ($0.node, $0.generation) }, uniquingKeysWith: max)
+    var reasons =
       lacking.map { ($0.node.name, $0.lack ?? "") }
       + existing.map { ($0.name, "existing machine: authorize the cluster's user key") }
+    reasons += kept.keys.sorted().map { ($0, "its kept disks are of a later generation") }
     let steps = reasons.map { name, reason in
       PlannedStep(
         StepID(.adopt, name), reason: reason, limit: StepKind.adopt.row.limit(spec.limits))
     }
     let plan = Plan(steps: steps, warnings: warnings(identity, domains, keys))
-    return Prepared(plan: plan, userLine: keys.userPublicLine, machines: machines)
+    return Prepared(plan: plan, userLine: keys.userPublicLine, machines: machines, kept: kept)
   }
 
   /// A node's machine; nil without one, and where a later generation is about to replace it.
@@ -186,6 +198,10 @@ package struct Adopt: Sendable {
         (step, _) async throws(ForgeError) in
         if let node = step.id.node.flatMap(spec.node), node.existing != nil {
           return try await claim(node, prepared.userLine, connections)
+        }
+        if let node = step.id.node, let generation = prepared.kept[node] {
+          try folder.retire([node: generation - 1])
+          return .changed("generation \(generation): `dcosforge up` will return it to its disks")
         }
         guard let machine = step.id.node.flatMap({ machines[$0] }) else {
           throw ForgeError(

@@ -58,8 +58,8 @@ package struct Power: Sendable {
       observed.masterOrder = order
       if !force, let refusal = refusal(quorum, order: order, on: on) { throw refusal }
     }
-    var plan = Planner(wanted, observed: observed, for: action.command).plan(action, of: nodes)
-    plan.stopMode = force ? .forced : .graceful
+    let plan = Planner(wanted, observed: observed, for: action.command).plan(
+      action, of: nodes, mode: force ? .forced : .graceful)
     return Prepared(
       plan: plan, blueprint: blueprint, connections: connections, hosts: observed.hosts)
   }

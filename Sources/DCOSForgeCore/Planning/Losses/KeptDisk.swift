@@ -1,4 +1,5 @@
 package import ForgeModel
+package import ForgeNodeProtocol
 import ForgeSupport
 
 /// A disk of the cluster that none of its VMs has.
@@ -9,6 +10,9 @@ package struct KeptDisk: Hashable, Sendable {
   /// `system disk`, or `data disk` with its mount point if that is a usual one.
   package let purpose: String
   package var volume: VolumeRecord
+  package var mark: OwnershipMark?
+  /// Read only for a disk without ``mark``, as releases up to 0.1.0 kept them.
+  package var seed: SeedIdentity?
 
   /// The volume's name, purpose and size.
   package var detail: String { "kept \(purpose) \(id.name) (\(volume.capacity.rounded))" }
@@ -75,27 +79,5 @@ extension ClusterIdentity {
           "data disk \(disk.mount) (\(disk.size))" + (disk.pool.map { " in pool \($0)" } ?? "")
         )
       }
-  }
-
-  /// Why a volume must not be erased; nil if no domain but these uses it.
-  ///
-  /// A digest in the name identifies the file under any path. Other names need their `directory`.
-  package func useRefusal(
-    of volume: String, in directory: String?, by users: [DiskUser], besides own: Set<String>
-  ) -> ForgeError? {
-    let isUnique = owner(of: volume) != nil
-    let path = directory.map { ($0 + "/" + volume).split(separator: "/") }
-    for user in users where !own.contains(user.uuid) {
-      let used = user.paths.sorted().first {
-        $0.fileName == volume && (isUnique || path == nil || $0.split(separator: "/") == path)
-      }
-      guard let used else { continue }
-      return ForgeError(
-        .refused, "uses a volume that would be erased", on: "domain \(user.name)",
-        observed: "\(used) is one of its disks, or backs one",
-        advice: "detach the disk from that domain, or undefine it; if a newer dcosforge created "
-          + "it, use that version", disposition: .final)
-    }
-    return nil
   }
 }

@@ -42,7 +42,9 @@ extension Planner {
     else { return nil }
     let (host, identity) = (placement[node.name], blueprint.identity)
     let generation = situation.vm?.mark.generation ?? blueprint.generation(node)
-    for disk in disks {
+    // A disk is where its domain says, also after it was moved.
+    let moved = situation.vm.map(divergedDisks)?.filter { overlayVolumes(of: $0).isEmpty } ?? []
+    for disk in disks where !moved.contains(where: { $0.data == disk }) {
       let pool = disk.pool ?? identity.poolName
       let name = identity.volumes(of: node.name, generation: generation).name(of: disk)
       let names =
@@ -93,7 +95,7 @@ extension Planner {
       .refused, "has kept disks of a later generation than the state directory knows",
       on: name.description,
       observed: "\(disk.id.name); generation \(generation) in the state directory",
-      advice: "use the state directory that retired it; or erase them: dcosforge wipe \(name)")
+      advice: "keep them: dcosforge adopt; or erase them: dcosforge wipe \(name)")
   }
 
   /// The node runs where no hypervisor of the file shows it.

@@ -8,16 +8,17 @@ extension Planner {
     var (steps, refusals) = ([PlannedStep](), [ForgeError]())
     for name in spec.hypervisors.map(\.name) {
       guard let found = observed.hypervisors[name] else { continue }
-      var step = step(.destroy, on: name, reason: "remove everything of the cluster")
+      var step = step(.destroy, on: name, reason: "remove everything of the cluster").with(
+        .destroy(keepsImage: keepingImage))
       step.losses =
         owned.filter { $0.record.hypervisor == name }.flatMap { removal(of: $0, erases: true) }
         + found.keptDisks.map(\.erasure) + sharedLosses(on: name, found, keepingImage)
       if !step.losses.isEmpty { steps.append(step) }
-      refusals += destroyRefusals(on: name, found, keepingImage)
+      refusals += destroyRefusals(on: name, found, keepingImage, erasing: step.erasedDisks)
     }
     refusals += erasureRefusals(steps, besides: Set(owned.map(\.record.uuid)))
     var plan = Plan(ordering: steps, refusals: refusals, warnings: [])
-    (plan.keepsImage, plan.needsConfirmation) = (keepingImage, true)
+    plan.needsConfirmation = true
     return plan
   }
 
@@ -36,23 +37,24 @@ extension Planner {
   }
 
   private func destroyRefusals(
-    on name: String, _ found: ObservedHypervisor, _ keepingImage: Bool
+    on name: String, _ found: ObservedHypervisor, _ keepingImage: Bool, erasing disks: [VolumeID]
   ) -> [ForgeError] {
     let identity = blueprint.identity
     let (all, own) = (found.poolContents?.all ?? [], Set(owned.map(\.record.uuid)))
     let going = identity.volumesToDestroy(found, keepingImage: keepingImage)
+    let erased = Set(going + disks.map(\.name))
     var refusals =
       identity.inactivePools(found).map(ForgeError.inactivePool)
       + going.compactMap {
-        identity.useRefusal(
-          of: $0, in: found.poolContents?.path, by: diskUsers[name]?[$0] ?? [], besides: own)
+        diskUsage[name]?.refusal(
+          erasing: VolumeID($0, in: identity.poolName, on: name), besides: own, with: erased)
       }
     if let contents = found.poolContents,
       let refusal = blueprint.emptyPoolRefusal(contents, found.domains)
     {
       refusals.append(refusal)
     }
-    let foreign = Set(all).subtracting(going).sorted()
+    let foreign = Set(all).subtracting(erased).sorted()
     if !keepingImage, !foreign.isEmpty {
       refusals.append(
         ForgeError(

@@ -35,8 +35,12 @@ extension Planner {
       return (vm.map { removal(of: $0, erases: erases) } ?? []) + kept.map(\.erasure)
     case .stop, .restart: return vm.map(powerOff) ?? []
     case .machine:
-      guard let vm, case .restart? = spec.node(node).map(transition) else { return [] }
-      return powerOff(vm)
+      guard let vm else { return [spec.node(node).flatMap(emptyReturn)].compactMap(\.self) }
+      switch spec.node(node).map(transition) {
+      case .restart?: return powerOff(vm)
+      case .create? where vm.record.state.hasMemory: return powerOff(vm)
+      default: return []
+      }
     case .disks:
       return vm?.mark.role.isAgent == true ? whereInUse("the Mesos agent; tasks keep running") : []
     case .prerequisites: return whereInUse("Docker and its containers, if its settings change")
@@ -86,21 +90,26 @@ extension Planner {
       Loss(kind, .snapshot($0.name), of: node, "its part of snapshot \($0.label)")
     }
     return [Loss(kind, .vm, of: node, erases ? "the VM" : "the VM from its disks, which are kept")]
-      + (erases ? disks : []) + snapshots
+      + (erases ? divergedDisks(of: vm).flatMap { erasure(of: $0, on: node) } + disks : [])
+      + snapshots
       + vm.record.extraDevices.map { Loss(.detach, .device($0), of: node, $0) }
-      + (vm.record.state.isOn ? powerOff(vm) : [])
+      + (vm.record.state.hasMemory ? powerOff(vm) : [])
   }
 
-  /// Hosts may share a pool; a digest in the name identifies the volume on any of them.
-  private func users(of disk: VolumeID) -> [DiskUser] {
-    let hosts =
-      blueprint.identity.owner(of: disk.name) == nil ? [disk.hypervisor] : diskUsers.keys.sorted()
-    return hosts.flatMap { diskUsers[$0]?[disk.name] ?? [] }
+  /// Overlays in the volume's pool go with it; files elsewhere are not ours to delete.
+  private func erasure(of disk: DivergedDisk, on node: NodeName) -> [Loss] {
+    let overlays = overlayVolumes(of: disk)
+    let others = disk.files.filter { file in !overlays.contains { $0.name == file.fileName } }
+    return overlays.map { Loss(.erase, .disk($0), of: node, "external snapshot \($0.name)") }
+      + others.map {
+        Loss(.detach, .device($0), of: node, "\($0), unreadable afterwards if it is an overlay")
+      }
   }
 
   /// Why these steps must not erase what they would.
   func erasureRefusals(_ steps: [PlannedStep], besides own: Set<String>? = nil) -> [ForgeError] {
-    steps.flatMap(\.losses).compactMap { loss in
+    let going = Set(steps.flatMap(\.erasedDisks).map(\.name))
+    return steps.flatMap(\.losses).compactMap { loss in
       guard let disk = loss.erasedDisk, let found = observed.hypervisors[disk.hypervisor] else {
         return nil
       }
@@ -110,9 +119,11 @@ extension Planner {
         return .inactivePool(disk.pool)
       }
       let own = own ?? Set([loss.key.node.flatMap(vm)?.record.uuid].compactMap(\.self))
-      return blueprint.identity.useRefusal(
-        of: disk.name, in: found.poolContents?.path,
-        by: users(of: disk), besides: own)
+      // Hosts may share a pool; a digest in the name identifies the volume on any of them.
+      let hosts =
+        blueprint.identity.owner(of: disk.name) == nil ? [disk.hypervisor] : diskUsage.keys.sorted()
+      return hosts.compactMap { diskUsage[$0]?.refusal(erasing: disk, besides: own, with: going) }
+        .first
     }
   }
 }
@@ -122,14 +133,5 @@ extension ForgeError {
     ForgeError(
       .refused, "may hold disks of this cluster, but is inactive or transient",
       on: "pool \(name)", advice: "start it: virsh pool-start \(name)", disposition: .final)
-  }
-}
-
-extension [DiskUser] {
-  /// The users by the names of the files that they need.
-  package var byFileName: [String: [DiskUser]] {
-    reduce(into: [:]) { index, user in
-      for name in Set(user.paths.map(\.fileName)) { index[name, default: []].append(user) }
-    }
   }
 }

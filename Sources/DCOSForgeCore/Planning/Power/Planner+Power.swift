@@ -15,11 +15,12 @@ package enum PowerAction: String, CaseIterable, Sendable {
 
 extension Planner {
   /// The plan of `stop`, `start` or `restart`: VMs stay as they are defined.
-  package func plan(_ action: PowerAction, of nodes: [NodeSpec]) -> Plan {
+  package func plan(_ action: PowerAction, of nodes: [NodeSpec], mode: StopMode = .graceful) -> Plan
+  {
     let all = spec.nodes.filter { $0.existing == nil }.map(powerSituation)
     let names = Set(nodes.map(\.name))
     var selected = all.filter { names.contains($0.node.name) }
-    guard action != .stop else { return powerPlan(stopSteps(selected), of: names) }
+    guard action != .stop else { return powerPlan(stopSteps(selected, mode), of: names) }
 
     let places = Set(selected.map { placement[$0.node.name] }).sorted()
     let refusals =
@@ -31,7 +32,9 @@ extension Planner {
       steps += selected.flatMap(startSteps)
     } else {
       for index in selected.indices { selected[index].rolls = true }
-      steps += restartSteps(selected, after: steps.map(\.id))
+      steps += restartSteps(selected, after: steps.map(\.id)).map {
+        $0.with(.restart(mode, appliesChanges: false))
+      }
     }
 
     let offline = all.filter { !names.contains($0.node.name) && $0.transition != .keep }
@@ -48,12 +51,16 @@ extension Planner {
       if action == .start, masters.contains(where: { $0.transition != .keep }) {
         steps.append(step(.quorum, reason: "the masters must elect a leader again"))
       }
+      let excluded = unselectedAgents(names).union(offline.map(\.node.name))
       steps.append(
-        step(.health, reason: "verify that every component is healthy", requires: steps.map(\.id)))
+        step(.health, reason: "verify that every component is healthy", requires: steps.map(\.id))
+          .with(.health(excluded: excluded)))
     }
-    var plan = powerPlan(steps, of: names, refusals: refusals, warnings: warnings)
-    plan.offline = Set(offline.map(\.node.name))
-    return plan
+    return powerPlan(steps, of: names, refusals: refusals, warnings: warnings)
+  }
+
+  private func unselectedAgents(_ selected: Set<NodeName>) -> Set<NodeName> {
+    Set(spec.nodes.filter(\.role.isAgent).map(\.name)).subtracting(selected)
   }
 
   private func powerSituation(_ node: NodeSpec) -> Situation {
@@ -72,15 +79,19 @@ extension Planner {
     var plan = Plan(ordering: steps, refusals: refusals, warnings: warnings)
     plan.needsConfirmation = !plan.losses.isEmpty
     plan.placement = placement
-    plan.keepsDefinitions = true
-    plan.unasked = Set(spec.nodes.filter(\.role.isAgent).map(\.name)).subtracting(selected)
+    plan.unasked = unselectedAgents(selected)
     return plan
   }
 
   /// Agents first, so that ZooKeeper serves as long as anyone writes; then its followers; its
   /// leader, which has every transaction; and last the bootstrap node, which may serve the time.
-  private func stopSteps(_ situations: [Situation]) -> [PlannedStep] {
-    let on = Set(situations.filter { $0.vm?.record.state.isOn == true }.map(\.node.name))
+  private func stopSteps(_ situations: [Situation], _ mode: StopMode) -> [PlannedStep] {
+    // A saved guest is stopped enough for `stop`, but its disks are not consistent.
+    let stopsSaved = command == .snapshot || mode == .forced
+    let on = Set(
+      situations.compactMap(\.vm).filter {
+        stopsSaved ? $0.record.state.hasMemory : $0.record.state.isOn
+      }.map(\.mark.node))
     let masters = orderedMasters
     let groups = [
       spec.nodes.filter(\.role.isAgent), Array(masters.dropLast()), Array(masters.suffix(1)),
@@ -88,7 +99,8 @@ extension Planner {
     ].map { $0.map(\.name).filter(on.contains) }.filter { !$0.isEmpty }
     return zip(groups, [[]] + groups).flatMap { group, before in
       group.map {
-        step(.stop, $0, reason: "VM is running", requires: before.map { StepID(.stop, $0) })
+        step(.stop, $0, reason: "VM is running", requires: before.map { StepID(.stop, $0) }).with(
+          .stop(mode))
       }
     }
   }
@@ -102,7 +114,9 @@ extension Planner {
       }
       let isWiped = vm.mark.generation < blueprint.generation(node)
       guard let reason = isWiped ? "a wipe was interrupted" : vm.record.whyUnusable else {
+        let starts = command == .restart || situation.transition != .keep
         return missingDataRefusal(situation)
+          ?? (starts ? usageRefusal(starting: vm) : networkUsage.duplicateRefusal(node.name))
       }
       why = reason
     } else {

@@ -36,6 +36,7 @@ extension Planner {
       .reachable, name, reason: isUnreachable ? situation.unknown ?? "" : "already installed")
     // Masters boot together, or the first would wait for a quorum in its slot.
     reachable.prepares = false
+    reachable.arguments = .reachable(isAssumedInstalled: situation.isAssumedInstalled)
     guard case .start = situation.transition else { return [reachable] + stepsAfterBoot(situation) }
     return [step(.start, name, reason: startReason(situation)), reachable]
       + stepsAfterBoot(situation)
@@ -48,8 +49,16 @@ extension Planner {
       $0.state == .running ? nil : "VM is \($0.state == .shutoff ? "shut off" : $0.state.rawValue)"
     }
     let link = record?.isLinkDown == true ? "network link is down" : nil
+    var restart: String?
+    if resizes, let vm = situation.vm, vm.record.state.hasMemory {
+      let changes = MachineChange.changes(from: vm.mark, to: blueprint.mark(situation.node))
+      if !changes.isEmpty {
+        restart = "a restart then applies " + changes.map(\.description).joined(separator: ", ")
+      }
+    }
     return
-      ([state, link].compactMap(\.self) + situation.transition.appliedChanges.map(\.description))
+      ([state, link, restart].compactMap(\.self)
+      + situation.transition.appliedChanges.map(\.description))
       .joined(separator: "; ")
   }
 
@@ -74,8 +83,9 @@ extension Planner {
     if pending.contains(.disks) || isResized {
       steps.append(step(.disks, node.name, reason: "mount new disks and grow the file systems"))
     }
-    if situation.vm?.record.state == .paused {
-      steps.append(clockStep(node, reason: "the clock is behind because the VM was paused"))
+    if let state = situation.vm?.record.state, state == .paused || state == .saved {
+      steps.append(
+        clockStep(node, reason: "the clock is behind because the VM was \(state.rawValue)"))
     }
     if pending.contains(.reactivation), node.role.isAgent, situation.facts?.dcos != .absent {
       steps.append(step(.reactivate, node.name, reason: "drained for an interrupted restart"))

@@ -17,19 +17,21 @@ package enum Accident: Hashable, Sendable {
   case sharedDisk(NodeName)
   /// The state directory counts a wipe of another cluster's node of that name.
   case foreignWipe(NodeName)
+  case virsh(VirshAction, NodeName)
 
   /// From a stream of its own; nil for most seeds, and for a cluster without agents.
   static func drawn(seed: UInt64, among nodes: [NodeSpec]) -> Accident? {
     var draw = SeededGenerator(seed: seed, stream: "accident")
     let agents = nodes.filter(\.role.isAgent).map(\.name)
-    guard draw.chance(percent: 20), !agents.isEmpty else { return nil }
+    guard draw.chance(percent: 33), !agents.isEmpty else { return nil }
     let (agent, node) = (
       agents[draw.index(below: agents.count)], nodes[draw.index(below: nodes.count)].name
     )
-    let all: [Accident] = [
-      .missingLine(agent), .unmountedPool, .undefined(node), .attachedDisk(node),
-      .missingVolume(agent), .sharedDisk(agent), .foreignWipe(node),
-    ]
+    let all: [Accident] =
+      [
+        .missingLine(agent), .unmountedPool, .undefined(node), .attachedDisk(node),
+        .missingVolume(agent), .sharedDisk(agent), .foreignWipe(node),
+      ] + VirshAction.allCases.map { .virsh($0, node) }
     return all[draw.index(below: all.count)]
   }
 
@@ -38,13 +40,22 @@ package enum Accident: Hashable, Sendable {
     switch self {
     case .unmountedPool: nil
     case .missingLine(let node), .undefined(let node), .attachedDisk(let node),
-      .missingVolume(let node), .sharedDisk(let node), .foreignWipe(let node):
+      .missingVolume(let node), .sharedDisk(let node), .foreignWipe(let node), .virsh(_, let node):
       node
+    }
+  }
+
+  /// Whether the cluster file changes the node's memory, and means it.
+  package var resizes: Bool {
+    switch self {
+    case .attachedDisk, .virsh(.snapshot, _), .virsh(.save, _): true
+    default: false
     }
   }
 
   package var phrase: String {
     switch self {
+    case .virsh(let action, let node): "\(node) \(action.rawValue)"
     case .missingLine(let node): "\(node) is missing from the cluster file"
     case .unmountedPool: "the pool's file system is not mounted"
     case .undefined(let node): "the domain of \(node) is undefined"
@@ -68,6 +79,7 @@ extension SimulatedCluster {
     return { [self] in
       change { world in
         world.domains[Self.borrower] = nil
+        world.cleanUpAfterVirsh()
         for (key, pool) in before.pools {
           let hidden = pool.volumes.filter { after.pools[key]?.volumes[$0.key] == nil }
           // What was written under the mount point is out of sight then.
@@ -94,6 +106,7 @@ extension SimulatedWorld {
     else { return }
     switch accident {
     case .missingLine, .foreignWipe, .unmountedPool: break
+    case .virsh(let action, _): perform(action, on: domain, clone: borrower)
     case .undefined:
       powerOff(disk)
       takeAway(disk)

@@ -166,7 +166,7 @@ package struct SimulatedHypervisor: Hypervisor {
   }
 
   /// Lists the domains.
-  package func domains() async throws(ForgeError) -> [DomainRecord] {
+  package func domains(withDefinitions: Bool) async throws(ForgeError) -> [DomainRecord] {
     try await call("domains") { world throws(ForgeError) in world.domainRecords(on: name) }
   }
 
@@ -186,7 +186,7 @@ package struct SimulatedHypervisor: Hypervisor {
   /// Starts a domain: its machine begins to boot.
   package func startDomain(uuid: String) async throws(ForgeError) {
     try await call("start-domain", uuid) { world throws(ForgeError) in
-      try world.startDomain(uuid: uuid)
+      try world.startDomain(uuid: uuid, on: name)
     }
   }
 
@@ -203,9 +203,7 @@ package struct SimulatedHypervisor: Hypervisor {
   ) async throws(ForgeError) -> [VolumeRecord] {
     try await call("volumes", pool) { world throws(ForgeError) in
       let volumes = world.pools[try world.activePool(pool, on: name)]?.volumes ?? [:]
-      return names.compactMap { volumes[$0]?.definition }.map {
-        VolumeRecord(name: $0.name, capacity: $0.capacity, allocation: .mebibytes(1), modified: nil)
-      }
+      return names.compactMap { volumes[$0]?.record }
     }
   }
 
@@ -213,13 +211,25 @@ package struct SimulatedHypervisor: Hypervisor {
     to definition: DomainDefinition, parts: Set<MachinePart>
   ) async throws(ForgeError) {
     try await call("define-domain", definition.name) { world throws(ForgeError) in
-      let devices = try world.domain(definition.uuid).record.extraDevices
-      try world.defineDomain(definition, on: name, extraDevices: devices)
+      try world.defineDomain(
+        definition, on: name, keeping: try world.domain(definition.uuid).record)
     }
   }
 
-  package func diskUsers() async throws(ForgeError) -> [DiskUser] {
-    try await call("disk-users") { world throws(ForgeError) in world.diskUsers(on: name) }
+  package func files(at paths: Set<String>) async throws(ForgeError) -> [String: VolumeRecord] {
+    try await call("files") { world throws(ForgeError) in world.files(at: paths, on: name) }
+  }
+
+  package func downloadVolume(_ volume: String, in pool: String, limit: Int)
+    async throws(ForgeError) -> [UInt8]
+  {
+    try await call("download-volume", volume) { world throws(ForgeError) in
+      guard
+        let content = world.pools[try world.activePool(pool, on: name)]?.volumes[volume]?.content,
+        content.count <= limit
+      else { throw SimulatedWorld.fault("no such volume within the limit", on: volume) }
+      return content
+    }
   }
 
   package func setAutostart(_ isOn: Bool, uuid: String) async throws(ForgeError) {

@@ -189,7 +189,7 @@ extension SimulatedWorld {
   // MARK: domains
 
   mutating func defineDomain(
-    _ wanted: DomainDefinition, on hypervisor: String, extraDevices: [String] = []
+    _ wanted: DomainDefinition, on hypervisor: String, keeping devices: DomainRecord? = nil
   ) throws(ForgeError) {
     if let other = domains.named(wanted.name), other.record.uuid != wanted.uuid {
       throw Self.fault("domain already exists with UUID \(other.record.uuid)", on: wanted.name)
@@ -205,10 +205,22 @@ extension SimulatedWorld {
       name: wanted.name, uuid: wanted.uuid, state: old?.record.state ?? .shutoff,
       mark: wanted.mark)
     record.hypervisor = hypervisor
-    record.extraDevices = extraDevices
+    record.extraDevices = devices?.extraDevices ?? []
     record.autostarts = old?.record.autostarts ?? false
-    record.diskPath = pools(on: hypervisor).first { $0.definition.name == wanted.pool }
-      .map { "\($0.definition.path)/\(wanted.diskVolume)" }
+    func path(_ volume: String, in pool: String) -> String {
+      "\(pools(on: hypervisor).first { $0.definition.name == pool }?.definition.path ?? pool)/\(volume)"
+    }
+    record.disks =
+      devices?.disks ?? [.init(path(wanted.diskVolume, in: wanted.pool), target: "vda")]
+    for (data, letter) in zip(wanted.dataVolumes, "cdefghijklmnopqr")
+    where record.dataDisk(data.serial) == nil {
+      record.disks.append(
+        .init(path(data.volume.name, in: data.pool), target: "vd\(letter)", serial: data.serial))
+    }
+    switch wanted.attachment {
+    case .network(let source), .bridge(let source):
+      record.interfaces = [.init(mac: "\(wanted.mac)", sources: [source])]
+    }
     domains[wanted.uuid] = Domain(record: record, definition: wanted)
     change(.hypervisor(verb: "define-domain", object: wanted.name))
   }
@@ -227,10 +239,15 @@ extension SimulatedWorld {
     return domain
   }
 
-  mutating func startDomain(uuid: String) throws(ForgeError) {
+  mutating func startDomain(uuid: String, on hypervisor: String? = nil) throws(ForgeError) {
+    if let index = leftBehind.firstIndex(where: { $0.uuid == uuid && $0.hypervisor == hypervisor })
+    {
+      leftBehind[index].state = .running
+      return change(.hypervisor(verb: "start-domain", object: leftBehind[index].name))
+    }
     let domain = try domain(uuid)
     guard domain.record.state != .running else { return }
-    let wasPaused = domain.record.state == .paused
+    let wasPaused = domain.record.state.hasMemory
     if !wasPaused { try prepareMachine(of: domain) }
     domains[uuid]?.record.state = .running
     domains[uuid]?.record.shutdownRequested = nil
@@ -292,7 +309,7 @@ extension SimulatedWorld {
 
   mutating func undefineDomain(uuid: String) throws(ForgeError) {
     guard let domain = domains[uuid] else { return }
-    guard domain.record.state == .shutoff || domain.record.state == .crashed else {
+    guard !domain.record.state.isOn else {
       throw Self.fault("domain is still running", on: domain.record.name)
     }
     domains[uuid] = nil
@@ -329,9 +346,11 @@ extension SimulatedWorld {
         data: definition.dataVolumes.map { "\(folder)/\($0.volume.name)" }))
   }
 
-  /// Whether a guest is paused or has its link down.
+  /// Whether a guest is paused or saved, or has its link down.
   func isCutOff(_ disk: String) -> Bool {
-    domains.on(disk: disk).map { $0.record.state == .paused || $0.record.isLinkDown } ?? false
+    domains.on(disk: disk).map {
+      [.paused, .saved].contains($0.record.state) || $0.record.isLinkDown
+    } ?? false
   }
 
   // MARK: records
@@ -360,22 +379,33 @@ extension SimulatedWorld {
   }
 
   func domainRecords(on hypervisor: String) -> [DomainRecord] {
-    domains.values.map(\.record).filter { $0.hypervisor == hypervisor }.sorted { $0.name < $1.name }
+    (domains.values.map(\.record) + leftBehind).filter { $0.hypervisor == hypervisor }.map {
+      record in
+      var record = record
+      record.disks += record.extraDevices.map { .init($0, target: "vdz") }
+      return record
+    }.sorted { $0.name < $1.name }
   }
 
   /// The paths of a domain's disks, without backing files.
   func diskPaths(of domain: Domain) -> [String] {
-    let data = (domain.definition?.dataVolumes ?? []).map { data in
-      let pool = pools(on: domain.record.hypervisor).first { $0.definition.name == data.pool }
-      return "\(pool?.definition.path ?? data.pool)/\(data.volume.name)"
-    }
-    return [domain.record.diskPath].compactMap(\.self) + data + domain.record.extraDevices
+    domain.record.disks.map(\.path) + domain.record.extraDevices
   }
 
-  func diskUsers(on hypervisor: String) -> [DiskUser] {
-    domains.values.filter { $0.record.hypervisor == hypervisor }.map {
-      DiskUser(name: $0.record.name, uuid: $0.record.uuid, paths: Set(diskPaths(of: $0)))
-    }.sorted { $0.name < $1.name }
+  func files(at paths: Set<String>, on hypervisor: String) -> [String: VolumeRecord] {
+    var (files, open) = ([String: VolumeRecord](), Array(paths))
+    let pools = pools(on: hypervisor).filter(\.isActive)
+    while let path = open.popLast() {
+      guard files[path] == nil,
+        let pool = pools.first(where: { "\($0.definition.path)/\(path.fileName)" == path }),
+        let volume = pool.volumes[path.fileName]
+      else { continue }
+      var record = volume.record
+      record.backing = volume.definition.backing.map { "\(pool.definition.path)/\($0)" }
+      files[path] = record
+      if let backing = record.backing { open.append(backing) }
+    }
+    return files
   }
 
   func hostFacts(of hypervisor: String) -> HostFacts {

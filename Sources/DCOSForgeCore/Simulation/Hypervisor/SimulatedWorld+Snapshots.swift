@@ -14,7 +14,7 @@ extension SimulatedWorld {
 
   mutating func shutDownDomain(uuid: String, at time: Int64) throws(ForgeError) {
     let domain = try domain(uuid)
-    guard ![.shutoff, .crashed].contains(domain.record.state) else { return }
+    guard domain.record.state.isOn else { return }
     domains[uuid]?.record.shutdownRequested = time
     change(.hypervisor(verb: "shut-down-domain", object: domain.record.name))
     guard let disk = domain.disk, machines[disk]?.isListening == true else { return }

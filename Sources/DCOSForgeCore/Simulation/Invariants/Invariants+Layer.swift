@@ -18,7 +18,7 @@ extension InvariantState {
       return over.map { "layer: \(object) is deleted while it backs \($0)" }
     case "start-domain":
       let domain = world.domains.named(object)
-      guard let disk = domain?.disk else { return nil }
+      guard let disk = domain?.disk, disk.fileName == domain?.record.diskName else { return nil }
       return disks(over: parted(disk), world).first.map {
         "layer: \(object) boots from the backing volume of \($0)"
       }

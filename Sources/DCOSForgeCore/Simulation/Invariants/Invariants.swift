@@ -226,8 +226,11 @@ package struct InvariantState: Sendable {
     switch event.kind {
     case .hypervisor(let verb, let whole):
       let object = parted(whole)
+      if let violation = layer(verb, object, world) ?? start(verb, object, world) {
+        return violation
+      }
       return ownership(of: object, verb, world) ?? once(verb, object, world)
-        ?? quorum(verb, object, world) ?? spread(verb, object, world) ?? layer(verb, object, world)
+        ?? quorum(verb, object, world) ?? spread(verb, object, world)
         ?? foreign.violation(in: world)
         ?? secrets(in: object, world)
         ?? (isChange ? idle(object) : nil) ?? loss(verb, object, world)

@@ -29,7 +29,8 @@ struct DestroyStep: Step {
     let departed = plain.filter {
       identity.origin(of: $0, isPlain: true).map { context.spec.node($0.node) == nil } ?? false
     }
-    let first = disks.filter { $0.pool != identity.poolName } + departed.map(inPool)
+    let overlays = disks.filter { identity.owner(of: $0.name) == nil && !plain.contains($0.name) }
+    let first = overlays + disks.filter { $0.pool != identity.poolName } + departed.map(inPool)
     for volume in first { try await gate.erase(volume, besides: own) }
     for vm in vms { try await gate.undefine(vm.record) }
     // System disks first: a node that `up` brings back after a kill needs all of its data disks.

@@ -7,6 +7,8 @@ import ForgePorts
 /// Creates a node's VM, or starts the existing one.
 struct MachineStep: Step {
   let node: NodeSpec
+  /// The metadata of a node that returns with its kept disks.
+  let returning: OwnershipMark?
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
     let machines = context.machines
@@ -33,8 +35,17 @@ struct MachineStep: Step {
   ) async throws(ForgeError) -> StepOutcome {
     let (blueprint, machines) = (context.blueprint, context.machines)
     let pool = try await pool(context) ?? PoolListing([])
-    if let kept = blueprint.keptVolumes(of: node, among: pool.volumes) {
-      return try await define(domain.using(kept), context)
+    let kept = blueprint.keptVolumes(of: node, among: pool.volumes)
+    if let kept, let returning {
+      var domain = domain.using(kept)
+      domain.mark = returning
+      return try await define(domain, context)
+    }
+    // Planning cannot list an inactive pool.
+    guard kept == nil, returning == nil else {
+      var error = ForgeError.stalePlan("its kept disks differ from the plan", on: node.name)
+      error.disposition = .replan
+      throw error
     }
     let disk = blueprint.diskVolume(node, among: pool.layers)
     try await machines.create(domain, disk: disk, for: node, progress: context.progress)
@@ -50,6 +61,9 @@ struct MachineStep: Step {
     var domain = domain
     let machines = context.machines
     let hypervisor = try machines.hypervisor(of: node)
+    if try await machines.findVM(of: node.name) != nil {
+      _ = try await StopStep(node: node, mode: .forced).run(context)
+    }
     let there = try await hypervisor.volumes(
       [domain.diskVolume, domain.seedVolume], in: domain.pool)
     if !there.contains(where: { $0.name == domain.seedVolume }) {
@@ -59,13 +73,22 @@ struct MachineStep: Step {
       domain.mark.pending.insert(.disks)
     }
     try await machines.growDisks(of: domain, for: node, having: node.size.dataDisks)
-    // The disk is past its first boot, and its master may belong to the ensemble.
-    (domain.mark.hasAnswered, domain.mark.awaitsProof) = (true, false)
     if node.role.isAgent, context.spec.dcos.version.drainsAgents {
       domain.mark.pending.insert(.reactivation)
     }
-    try await hypervisor.defineDomain(domain)
-    try await machines.boot(node, uuid: domain.uuid, on: hypervisor)
+    try await context.gate.define(domain, on: machines.placement[node.name])
+    await machines.noteConsole(of: node, uuid: domain.uuid, on: hypervisor)
+    try await context.gate.start(domain, on: machines.placement[node.name])
+    guard
+      domain.mark.pending.contains(.verification)
+        || domain.mark.parts == context.blueprint.mark(node).parts
+    else {
+      throw ForgeError(
+        .refused, "has returned with the keys of another state directory",
+        on: node.name.description,
+        advice: "once it has booted: `dcosforge adopt --identity FILE`, then `dcosforge up`",
+        disposition: .final)
+    }
     return .changed("defined over its kept disks")
   }
 

@@ -39,6 +39,16 @@ struct PreparedLayerStep: Step {
     }
     let builder = layer.builder(inPlaceOf: try await machines.definition(of: node))
     let host = machines.placement[node.name]
+    // Its marker, or the layer itself, was deleted: a new one would have other blocks.
+    if let disk = try await context.gate.overlays(
+      of: VolumeID(layer.disk.name, in: builder.pool, on: host)
+    ).first {
+      return .unchanged(
+        "VMs use the base image",
+        warnings: [
+          "\(layer.disk.name) or its .sealed marker is missing, and it backs \(disk.fileName), so it is not rebuilt"
+        ])
+    }
     for name in [layer.seal.name, layer.disk.name] {
       try await context.gate.erase(VolumeID(name, in: builder.pool, on: host))
     }

@@ -1,5 +1,6 @@
 import ForgeClusterAccess
 import ForgeEngine
+import ForgeLibvirtXML
 import ForgeModel
 import ForgeNodeProtocol
 import ForgePlanning
@@ -63,12 +64,10 @@ struct Provisioner: Sendable {
     return own
   }
 
-  /// Starts a VM that is off and may have run before.
-  func boot(_ node: NodeSpec, uuid: String, on hypervisor: any Hypervisor) async throws(ForgeError)
-  {
+  /// Call before starting a VM that is off and may have run before.
+  func noteConsole(of node: NodeSpec, uuid: String, on hypervisor: any Hypervisor) async {
     let console = await hypervisor.consoleTail(uuid: uuid, lines: BootWatch.lines)
     consoles.withLock { $0[node.name] = console }
-    try await hypervisor.startDomain(uuid: uuid)
   }
 
   /// What earlier boots had left in the console's log when this run started the VM.
@@ -108,18 +107,19 @@ struct Provisioner: Sendable {
     guard try await hypervisor.volumes([disk.name], in: domain.pool).isEmpty else {
       throw .stalePlan("its disk appeared after planning", on: node.name)
     }
-    try await hypervisor.defineDomain(domain)
+    try await gate.define(domain, on: placement[node.name])
     try await hypervisor.createVolume(disk, in: domain.pool)
-    for data in domain.dataVolumes { try await ensure(data.volume, in: data.pool, on: hypervisor) }
+    for data in domain.dataVolumes { try await ensure(data, of: domain) }
     progress("starting VM")
-    try await hypervisor.startDomain(uuid: domain.uuid)
+    try await gate.start(domain, on: placement[node.name])
   }
 
-  private func ensure(
-    _ volume: VolumeDefinition, in pool: String, on hypervisor: any Hypervisor
-  ) async throws(ForgeError) {
-    if try await !hypervisor.growVolume(volume, in: pool) {
-      try await hypervisor.createVolume(volume, in: pool)
+  private func ensure(_ data: DomainDefinition.DataVolume, of domain: DomainDefinition)
+    async throws(ForgeError)
+  {
+    let host = placement[domain.mark.node]
+    if try await !gate.grow(data.volume, in: data.pool, on: host, of: domain) {
+      try await context.hypervisors.named(host).createVolume(data.volume, in: data.pool)
     }
   }
 
@@ -127,13 +127,12 @@ struct Provisioner: Sendable {
   func growDisks(
     of domain: DomainDefinition, for node: NodeSpec, having old: [DataDisk]
   ) async throws(ForgeError) {
-    let hypervisor = try hypervisor(of: node)
     var system = blueprint.diskVolume(node)
     system.name = domain.diskVolume
     let known = Set(old.map(\.serial))
     let data = domain.dataVolumes.filter { known.contains($0.serial) }.map { ($0.volume, $0.pool) }
     for (volume, pool) in [(system, domain.pool)] + data {
-      guard try await hypervisor.growVolume(volume, in: pool) else {
+      guard try await gate.grow(volume, in: pool, on: placement[node.name], of: domain) else {
         throw ForgeError(
           .refused, "a disk is missing", on: node.name.description,
           observed: "no volume \(volume.name) in pool \(pool)",
@@ -141,17 +140,20 @@ struct Provisioner: Sendable {
       }
     }
     for data in domain.dataVolumes where !known.contains(data.serial) {
-      try await ensure(data.volume, in: data.pool, on: hypervisor)
+      try await ensure(data, of: domain)
     }
   }
 
   /// Builds and uploads the cloud-init seed image.
   func uploadSeed(_ name: String, for node: NodeSpec) async throws(ForgeError) {
     let seed = try await context.buildSeed(try seeds.files(for: node))
-    try await upload(
-      VolumeDefinition(name: name, capacity: ByteCount(bytes: Int64(seed.count)), format: .raw),
-      on: placement[node.name], from: .bytes(seed)
-    ) { _ in }
+    try await upload(seed, as: name, on: placement[node.name])
+  }
+
+  private func upload(_ bytes: [UInt8], as name: String, on host: String) async throws(ForgeError) {
+    let volume = VolumeDefinition(
+      name: name, capacity: ByteCount(bytes: Int64(bytes.count)), format: .raw)
+    try await upload(volume, on: host, from: .bytes(bytes)) { _ in }
   }
 
   /// Uploads a volume, replacing one of the same name.
@@ -174,10 +176,25 @@ struct Provisioner: Sendable {
       var mark = own.mark
       change(&mark)
       guard mark != own.mark else { continue }
+      if mark.outdates(own.mark) { try await storeMetadata(of: (own.record, mark)) }
       try await context.hypervisors.named(own.record.hypervisor).setMark(
         mark, uuid: own.record.uuid)
       inventory.invalidate(node.name)
     }
+  }
+
+  /// Keeps a copy of a VM's metadata beside its disks, for when its domain is gone.
+  private func storeMetadata(of vm: VM) async throws(ForgeError) {
+    let mark = vm.mark
+    guard mark.hasAnswered, !mark.isCondemned, !mark.pending.contains(.verification) else { return }
+    let hypervisor = try context.hypervisors.named(vm.record.hypervisor)
+    // A VM may have been migrated to a host that lacks the pool.
+    guard
+      try await hypervisor.pools().contains(where: { $0.uuid == identity.poolUUID && $0.isActive })
+    else { return }
+    try await recordDataPools(of: vm)
+    let name = identity.volumes(of: mark.node, generation: mark.generation).metadata
+    try await upload(Array(DomainXML.metadata(mark).utf8), as: name, on: vm.record.hypervisor)
   }
 
   // MARK: deleting
@@ -185,6 +202,7 @@ struct Provisioner: Sendable {
   /// Undefines a VM that is off, after recording what only its metadata says of its disks.
   func undefineKeepingDisks(_ vm: VM) async throws(ForgeError) {
     try await recordDataPools(of: vm)
+    try await storeMetadata(of: vm)
     let current = identity.volumes(of: vm.mark.node, generation: vm.mark.generation)
     // A name of format 1 proves nothing once the node has left the file.
     if identity.volumes(of: vm) != current { try await record(current.console, beside: vm) }
@@ -202,9 +220,9 @@ struct Provisioner: Sendable {
     let hypervisor = try context.hypervisors.named(vm.record.hypervisor)
     let volume = VolumeDefinition(name: name, capacity: ByteCount(bytes: 0), format: .raw)
     do throws(ForgeError) {
-      try await ensure(volume, in: identity.poolName, on: hypervisor)
+      try await hypervisor.createVolume(volume, in: identity.poolName)
     } catch {
-      // Another step may have made the same one meanwhile.
+      // An earlier run or another step may have made the same one.
       guard try await !hypervisor.volumes([name], in: identity.poolName).isEmpty else {
         throw error
       }
@@ -243,15 +261,31 @@ struct Provisioner: Sendable {
     await connections.close(node.name)
     try await gate.powerOff(record)
     let layer = blueprint.layer(node)
-    var leftovers = [identity.volumes(of: (record, mark)).seed]
-    if mark.preparesLayer, try await !isSealed(layer, on: hypervisor) {
+    var leftovers = [
+      identity.volumes(of: (record, mark)).seed,
+      identity.volumes(of: mark.node, generation: mark.generation).metadata,
+    ]
+    if mark.preparesLayer, try await !isSealed(layer, on: hypervisor),
+      try await gate.overlays(
+        of: VolumeID(layer.disk.name, in: identity.poolName, on: record.hypervisor)
+      ).isEmpty
+    {
       leftovers.append(layer.disk.name)
     }
     try await gate.discardDisk(of: record)
     for name in leftovers {
-      try await gate.erase(VolumeID(name, in: identity.poolName, on: record.hypervisor))
+      try await gate.erase(
+        VolumeID(name, in: identity.poolName, on: record.hypervisor), besides: [record.uuid])
     }
     try await gate.undefine(record)
+  }
+}
+
+extension OwnershipMark {
+  /// Whether a stored copy of the earlier mark would mislead; a resize ends by clearing `disks`.
+  fileprivate func outdates(_ old: OwnershipMark) -> Bool {
+    hasAnswered != old.hasAnswered
+      || !old.pending.subtracting(pending).isDisjoint(with: [.disks, .verification])
   }
 }
 

@@ -27,7 +27,12 @@ struct ReachableStep: Step {
     let context = node.existing == nil ? context : context.limited(to: Self.existingTimeout)
     var difference: String?
     let cloudInit = try await waitForBoot(context) { () async throws(ForgeError) in
-      try await context.machines.updateMarks(of: [node]) { $0.hasAnswered = true }
+      try await context.machines.updateMarks(of: [node]) { mark in
+        mark.hasAnswered = true
+        if mark.pending.remove(.verification) != nil {
+          mark.parts[.hostKey] = context.blueprint.mark(node).parts[.hostKey]
+        }
+      }
       if isAssumedInstalled { difference = try await findDifference(context) }
     }
     if let difference {
@@ -47,7 +52,7 @@ struct ReachableStep: Step {
   }
 
   private func findDifference(_ context: StepContext) async throws(ForgeError) -> String? {
-    // A VM that was paused or disconnected still has its old size.
+    // A VM that was paused, saved or disconnected still has its old size.
     let vm = try await context.machines.vm(of: node)
     if let change = context.blueprint.transition(node, among: [vm.record]).appliedChanges.first {
       return change.description

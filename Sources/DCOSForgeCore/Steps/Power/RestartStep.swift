@@ -10,7 +10,7 @@ import ForgeSupport
 struct RestartStep: Step {
   let node: NodeSpec
   let appliesChanges: Bool
-  let mode: Plan.StopMode
+  let mode: StopMode
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
     let vm = try await context.machines.vm(of: node)

@@ -7,9 +7,7 @@ import ForgeSupport
 
 /// Creates, reverts to or deletes every VM's part of a snapshot.
 struct SnapshotStep: Step {
-  enum Action { case create, revert, delete }
-
-  let action: Action
+  let action: SnapshotAction
   /// libvirt's name.
   let name: String
 

@@ -31,14 +31,14 @@ struct StartStep: Step {
       }
       _ = try await StopStep(node: node, mode: .graceful).run(context)
       let wanted = try await machines.definition(of: node).using(volumes)
-      try await resize(to: wanted, from: vm.mark, changes, context)
+      try await resize(to: wanted, from: vm, changes, context)
     }
-    if vm.record.isLinkDown { try await hypervisor.setLinkUp(uuid: vm.record.uuid) }
-    if vm.record.state.isOn, changes.isEmpty {
-      try await hypervisor.startDomain(uuid: vm.record.uuid)
-    } else {
-      try await machines.boot(node, uuid: vm.record.uuid, on: hypervisor)
+    var record = vm.record
+    if !changes.isEmpty { record.state = .shutoff }
+    if !record.state.hasMemory {
+      await machines.noteConsole(of: node, uuid: record.uuid, on: hypervisor)
     }
+    try await context.gate.start(record)
     machines.inventory.invalidate(node.name)
 
     guard changes.isEmpty else {
@@ -46,25 +46,24 @@ struct StartStep: Step {
     }
     return switch vm.record.state {
     case .running: vm.record.isLinkDown ? .changed("link is up") : .unchanged("running")
-    case .paused: .changed("resumed")
+    case .paused, .saved: .changed("resumed")
     case .shutoff, .crashed: .changed("started")
     }
   }
 
   /// The definition comes last: until then, a later run finds the same changes.
   private func resize(
-    to wanted: DomainDefinition, from old: OwnershipMark, _ changes: [MachineChange],
+    to wanted: DomainDefinition, from vm: Provisioner.VM, _ changes: [MachineChange],
     _ context: StepContext
   ) async throws(ForgeError) {
     var domain = wanted
-    domain.mark = old
+    domain.mark = vm.mark
     domain.mark.parts = wanted.mark.parts
     if node.role != .bootstrap { domain.mark.pending.insert(.rejoin) }
     if changes.contains(where: \.concernsDisks) {
-      try await context.machines.growDisks(of: domain, for: node, having: old.dataDisks)
+      try await context.machines.growDisks(of: domain, for: node, having: vm.mark.dataDisks)
       domain.mark.pending.insert(.disks)
     }
-    try await context.machines.hypervisor(of: node)
-      .resizeDomain(to: domain, parts: Set(changes.map(\.part)))
+    try await context.gate.resize(vm.record, to: domain, parts: Set(changes.map(\.part)))
   }
 }

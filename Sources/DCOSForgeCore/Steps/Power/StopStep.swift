@@ -8,7 +8,7 @@ import ForgeSupport
 /// Shuts a VM down and waits until it is off, even after the first Ctrl-C.
 struct StopStep: Step {
   let node: NodeSpec
-  let mode: Plan.StopMode
+  let mode: StopMode
   /// A power cut would tear a first boot that is to be continued.
   var isRestart = false
 
@@ -18,7 +18,7 @@ struct StopStep: Step {
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
     let machines = context.machines
     let (vm, mark) = try await machines.vm(of: node)
-    guard vm.state.isOn else { return .unchanged("already off") }
+    guard vm.state.hasMemory else { return .unchanged("already off") }
     if mode == .guarded { try await context.guardQuorum(without: node, before: "power off") }
     defer { machines.inventory.invalidate(node.name) }
     await context.connections.close(node.name)
@@ -26,6 +26,11 @@ struct StopStep: Step {
     if mode == .forced, !isRestart, !mark.hasAnswered {
       try await context.gate.powerOff(vm)
       return .changed("powered off: it never completed its first boot")
+    }
+    // A save image that cannot be restored must not block `--force`.
+    if mode == .forced, vm.state == .saved, (try? await context.gate.start(vm)) == nil {
+      try await context.gate.powerOff(vm)
+      return .changed("powered off: its saved state could not be resumed")
     }
     if mode != .immediate {
       context.progress("shutting down")
@@ -41,6 +46,8 @@ struct StopStep: Step {
   private func shutDown(_ vm: DomainRecord, _ context: StepContext) async throws(ForgeError) -> Bool
   {
     try await context.gate.shutDown(vm)
+    // The listing that showed it saved would pass for a finished shutdown.
+    if vm.state == .saved { context.machines.inventory.invalidate(node.name) }
     let started = context.now
     var lastRequest = started
     while true {

@@ -1,0 +1,143 @@
+import ForgeLibvirtXML
+package import ForgeModel
+import ForgeNodeProtocol
+package import ForgePlanning
+package import ForgePorts
+
+extension Hypervisors {
+  /// The objects of each, a broken connection tried again after a pause that follows from the seed.
+  package func observed(
+    for identity: ClusterIdentity, clock: any ForgeClock, seed: UInt64, forRemoval: Bool = false
+  ) async -> [String: Result<ObservedHypervisor, ForgeError>] {
+    await onEach { (name, hypervisor) async throws(ForgeError) in
+      try await hypervisor.observed(
+        as: name, for: identity, clock: clock, seed: seed, forRemoval: forRemoval)
+    }
+  }
+}
+
+extension Hypervisor {
+  fileprivate func observed(
+    as name: String, for identity: ClusterIdentity, clock: any ForgeClock, seed: UInt64,
+    forRemoval: Bool
+  ) async throws(ForgeError) -> ObservedHypervisor {
+    let policy = RetryPolicy.hypervisor
+    var attempt = 0
+    while true {
+      attempt += 1
+      do throws(ForgeError) {
+        var storage = try await storage(as: name, of: identity, forRemoval: forRemoval)
+        let isGoing = identity.owned(among: storage.domains).contains {
+          $0.mark.isCondemned || identity.spec.node($0.mark.node) == nil
+        }
+        if isGoing, !forRemoval {
+          storage = try await self.storage(as: name, of: identity, forRemoval: true)
+        }
+        let networks = try await networks()
+        // After the domains: the memory of a machine that powers itself off meanwhile is free.
+        var found = ObservedHypervisor(
+          host: try await host(), networks: networks, pools: storage.pools,
+          poolContents: storage.contents,
+          domains: storage.domains)
+        (found.dataPools, found.files) = (storage.dataPools, storage.files)
+        found.keptDisks = try await keptDisks(as: name, of: identity, found)
+        if isGoing || forRemoval { found.snapshots = try await snapshots() }
+        return found
+      } catch {
+        guard error.disposition == .retry, attempt < policy.attempts else { throw error }
+      }
+      let delay = policy.delay(after: attempt, of: StepID(.network), seed: seed)
+      do { try await clock.sleep(for: delay) } catch { throw .stopped }
+    }
+  }
+
+  /// Reads the cluster's pools, and all domains with their backing chains.
+  ///
+  /// The cluster's own disks are backed only by its images and layers, which matters only
+  /// `forRemoval`; leaving them out saves a call for each.
+  func storage(
+    as name: String, of identity: ClusterIdentity, forRemoval: Bool
+  ) async throws(ForgeError) -> HypervisorStorage {
+    // Before the list: libvirt stops a pool whose directory is gone.
+    let contents = try await poolContents(uuid: identity.poolUUID)
+    var found = HypervisorStorage(
+      contents: contents, pools: try await pools(),
+      domains: try await domains(as: name, withDefinitions: forRemoval))
+    var scanned = contents.map { [$0] } ?? []
+    let named = identity.dataPools(among: found.domains, volumes: contents?.all ?? [])
+    for pool in found.pools where named.contains(pool.name) {
+      guard let contents = try await poolContents(uuid: pool.uuid) else { continue }
+      found.dataPools[pool.name] = Set(contents.volumes)
+      scanned.append(contents)
+    }
+    let listed = scanned.flatMap { pool in pool.volumes.map { "\(pool.path)/\($0)" } }
+    let paths = Set(listed + found.domains.flatMap(\.disks).compactMap(\.chain.last)).filter {
+      path in
+      !["-seed.iso", "-console.log", ".xml"].contains { path.hasSuffix($0) }
+        && (forRemoval || !identity.isOursByName(path.fileName))
+    }
+    if !paths.isEmpty { found.add(try await files(at: paths)) }
+    return found
+  }
+
+  private func keptDisks(
+    as name: String, of identity: ClusterIdentity, _ found: ObservedHypervisor
+  ) async throws(ForgeError) -> [KeptDisk] {
+    var kept: [KeptDisk] = []
+    let names = Set(found.poolContents?.volumes ?? [])
+    func content(of volume: String) async throws(ForgeError) -> [UInt8]? {
+      guard names.contains(volume) else { return nil }
+      do throws(ForgeError) {
+        return try await downloadVolume(volume, in: identity.poolName, limit: 4 << 20)
+      } catch {
+        guard error.disposition != .retry else { throw error }
+        return nil
+      }
+    }
+    let pools = Dictionary(grouping: identity.keptDisks(on: name, found), by: \.id.pool)
+    for (pool, disks) in pools.sorted(by: { $0.key < $1.key }) {
+      let records = try await volumes(disks.map(\.id.name), in: pool)
+      let byName = Dictionary(records.map { ($0.name, $0) }) { first, _ in first }
+      for var disk in disks {
+        guard let record = byName[disk.id.name] else { continue }
+        disk.volume = record
+        let formats = MachineVolumes.Format.allCases.map {
+          identity.volumes(of: disk.node, generation: disk.generation, format: $0)
+        }
+        let mark = try await content(of: formats[0].metadata)
+          .flatMap { DomainXML.mark(in: String(decoding: $0, as: UTF8.self)) }
+        if mark?.node == disk.node, mark?.generation == disk.generation {
+          disk.mark = mark
+        } else if let own = formats.first(where: { $0.disk == disk.id.name }) {
+          disk.seed = try await content(of: own.seed).flatMap(SeedIdentity.init)
+        }
+        kept.append(disk)
+      }
+    }
+    return kept
+  }
+}
+
+/// The part of an `ObservedHypervisor` that says who uses which file.
+struct HypervisorStorage {
+  var contents: PoolContents?
+  var pools: [PoolRecord]
+  var domains: [DomainRecord]
+  var dataPools: [String: Set<String>] = [:]
+  var files: [String: VolumeRecord] = [:]
+
+  /// Only a running guest's XML lists its whole backing chain; the pools know the rest.
+  fileprivate mutating func add(_ files: [String: VolumeRecord]) {
+    self.files = files
+    for index in domains.indices {
+      domains[index].disks = domains[index].disks.map { disk in
+        var disk = disk
+        while let next = files[disk.backing.last ?? disk.path]?.backing, !disk.chain.contains(next)
+        {
+          disk.backing.append(next)
+        }
+        return disk
+      }
+    }
+  }
+}

@@ -1,0 +1,45 @@
+package import ForgeModel
+
+/// What the planner has decided for one step, besides its node or hypervisor.
+package enum StepArguments: Hashable, Sendable {
+  /// `returning` is the metadata of a VM over kept disks.
+  case machine(returning: OwnershipMark?)
+  case stop(StopMode)
+  /// Without `appliesChanges` a VM starts as it is defined, whatever the cluster file says.
+  case start(appliesChanges: Bool)
+  case restart(StopMode, appliesChanges: Bool)
+  /// `name` is libvirt's.
+  case snapshot(SnapshotAction, name: String)
+  /// `keepsImage` leaves the pool with the base images.
+  case destroy(keepsImage: Bool)
+  /// A node that is installed only according to its VM's metadata is checked once it answers.
+  case reachable(isAssumedInstalled: Bool)
+  /// The agents that have left the cluster file, and those in the middle of an earlier upgrade.
+  case upgradeGate(leaving: Set<IPv4Address>, excused: Set<IPv4Address>)
+  /// A recovered installer must reproduce the configuration of the `witnesses`.
+  case generate(witnesses: [NodeName], upgradesFrom: [DCOSVersion])
+  case upgradeMasters(from: [DCOSVersion])
+  case health(excluded: Set<NodeName>)
+}
+
+package enum SnapshotAction: Sendable { case create, revert, delete }
+
+/// How a VM is stopped.
+package enum StopMode: Sendable {
+  /// A guest that does not shut down fails the step.
+  case graceful
+  /// A guest that does not shut down is powered off, and no quorum guard runs.
+  case forced
+  /// As `forced`, but a master stops only while the others keep the quorum.
+  case guarded
+  /// The power is cut.
+  case immediate
+}
+
+extension PlannedStep {
+  func with(_ arguments: StepArguments) -> PlannedStep {
+    var step = self
+    step.arguments = arguments
+    return step
+  }
+}

@@ -1,0 +1,123 @@
+import ForgeModel
+import ForgeNodeProtocol
+
+/// A node without a VM is compared with what it was.
+extension Planner {
+  /// The kept disks of the node's generation, on all hypervisors.
+  private func disks(of node: NodeSpec) -> [KeptDisk] {
+    keptDisksByNode[node.name, default: []].filter { $0.generation == blueprint.generation(node) }
+  }
+
+  /// The metadata of the node's last VM, as far as it is known; the rest follows the cluster file.
+  private func formerMark(of node: NodeSpec) -> OwnershipMark? {
+    if let mark = disks(of: node).compactMap(\.mark).first { return mark }
+    guard let seed = disks(of: node).compactMap(\.seed).first else { return nil }
+    var mark = blueprint.mark(node)
+    (mark.parts[.address], mark.parts[.mac]) = ("\(seed.address)", seed.mac)
+    // `adopt` may have authorized a later user key, and has then recovered the host key too.
+    if mark.parts[.hostKey] != HostKey.line(of: seed.hostKey) {
+      mark.parts[.hostKey] = HostKey.line(of: seed.hostKey)
+      mark.parts[.userKey] = Blueprint.userKeyPart(seed.userPublicLine)
+    }
+    return mark
+  }
+
+  /// The metadata of a returning node's VM, which names only keys that its disk is known to have.
+  func returningMark(of node: NodeSpec) -> OwnershipMark {
+    var mark = blueprint.mark(node)
+    // The disk is past its first boot, and its master may belong to the ensemble.
+    (mark.hasAnswered, mark.awaitsProof) = (true, false)
+    let former = formerMark(of: node)
+    mark.parts[.hostKey] = former?.parts[.hostKey]
+    mark.parts[.userKey] = former?.parts[.userKey] ?? mark.parts[.userKey]
+    if former == nil { mark.pending.insert(.verification) }
+    return mark
+  }
+
+  /// What only a reimage would change.
+  private func lastingChanges(of node: NodeSpec) -> [MachineChange] {
+    guard var former = formerMark(of: node) else { return [] }
+    // A data disk that has been deleted since need not return.
+    let pools = observed.hypervisors[placement[node.name]]?.dataPools ?? [:]
+    former.parts[.dataDisks] = DataDisk.text(
+      former.dataDisks.filter { disk in
+        disks(of: node).contains { $0.id.name == blueprint.volumes(node).name(of: disk) }
+          || disk.pool.map { $0 != blueprint.identity.poolName && pools[$0] == nil } ?? false
+      })
+    return MachineChange.changes(from: former, to: blueprint.mark(node)).filter { $0.need > .keys }
+  }
+
+  /// The node works with its old values, and the other nodes may have the new ones.
+  private static let tolerated: Set<MachinePart> = [.image, .resolvers, .login, .disk]
+
+  func returnWarnings(_ situations: [Situation]) -> [String] {
+    situations.filter(\.returns).flatMap { situation in
+      lastingChanges(of: situation.node).filter { Self.tolerated.contains($0.part) }.map {
+        "\(situation.node.name) returns as it was, without this change: \($0.description)"
+      }
+    }
+  }
+
+  /// Why a new VM must not be attached to the disks that the node has left.
+  func keptDiskRefusal(_ situation: Situation) -> ForgeError? {
+    let node = situation.node
+    let overlaid = disks(of: node).compactMap { disk in
+      diskUsage[disk.id.hypervisor].flatMap {
+        $0.refusal(writing: $0.path(of: disk.id), by: "", of: node.name)
+      }
+    }
+    if let refusal = copyRefusal(node) ?? overlaid.first { return refusal }
+    guard situation.returns else { return nil }
+    var changes = lastingChanges(of: node).filter { !Self.tolerated.contains($0.part) }.map(
+      \.description)
+    if disks(of: node).allSatisfy({ $0.mark == nil }) {
+      let wanted = node.size.dataDisks.map(blueprint.volumes(node).name)
+      changes += disks(of: node).filter {
+        $0.id.name.contains(".data-") && !wanted.contains($0.id.name)
+      }
+      .map { "data_disks lacks the \($0.detail)" }
+    }
+    guard !changes.isEmpty else { return nil }
+    return ForgeError(
+      .refused, "its kept disks do not match the cluster file", on: node.name.description,
+      observed: changes.joined(separator: "\n"),
+      advice: "give the node its former values; or erase its disks: dcosforge wipe \(node.name)")
+  }
+
+  /// A migration with storage leaves the old files behind; a shared pool lists one file twice.
+  private func copyRefusal(_ node: NodeSpec) -> ForgeError? {
+    let copies = Dictionary(grouping: disks(of: node), by: \.id.name).sorted { $0.key < $1.key }
+      .map(\.value).first { copies in
+        copies.dropFirst().contains { $0.volume != copies[0].volume || $0.volume.modified == nil }
+      }
+    guard let copies else { return nil }
+    let latest = copies.compactMap(\.volume.modified).max()
+    let lines = copies.map { copy in
+      "\(copy.id.name) in pool \(copy.id.pool)"
+        + (copy.id.hypervisor.isEmpty ? "" : " on \(copy.id.hypervisor)")
+        + (latest != nil && copy.volume.modified == latest ? " (written last)" : "")
+    }
+    return ForgeError(
+      .refused, "has more than one copy of a kept disk", on: node.name.description,
+      observed: lines.joined(separator: "\n"),
+      advice:
+        "move the outdated copies of its disks out of their pools; `dcosforge disks` lists them with their dates"
+    )
+  }
+
+  /// A node that was installed gets a new system disk, although nobody is wiping it.
+  func emptyReturn(of node: NodeSpec) -> Loss? {
+    guard !wiping.contains(node.name),
+      let names = volumes[placement[node.name]] ?? (hasInstalledMember ? [] : nil),
+      blueprint.keptVolumes(of: node, among: names) == nil
+    else { return nil }
+    let isListed = observed.agentList?.agents(at: node.address).isEmpty == false
+    let wasInstalled =
+      names.contains(blueprint.volumes(node).metadata) || isListed
+      || !node.role.isAgent && hasInstalledMember
+    guard wasInstalled else { return nil }
+    return Loss(
+      .detach, .data, of: node.name,
+      "the node from its data: no hypervisor has its disk, so it starts empty")
+  }
+}

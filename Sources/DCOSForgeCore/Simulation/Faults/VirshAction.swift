@@ -1,0 +1,81 @@
+import ForgeModel
+
+/// What an operator does to a VM with libvirt's own tools.
+package enum VirshAction: String, CaseIterable, Sendable {
+  case snapshot = "gets an external snapshot, then it is resized"
+  case snapshotAndUndefine = "gets an external snapshot, then it is undefined"
+  case save = "is saved, then it is resized"
+  /// As `virsh migrate --persistent --copy-storage-all`; nothing happens with one hypervisor.
+  case migrate = "is migrated and stays defined on its source, then it loses power"
+  case migrateAndUndefine = "is migrated, then it is undefined"
+  case clone = "is off while a clone of it runs"
+}
+
+extension SimulatedWorld {
+  private static let overlaySuffix = ".overlay"
+
+  mutating func perform(_ action: VirshAction, on domain: Domain, clone uuid: String) {
+    guard let disk = domain.disk else { return }
+    switch action {
+    case .snapshot, .snapshotAndUndefine: addOverlays(to: domain.record)
+    case .save:
+      domains[domain.record.uuid]?.record.state = .saved
+      membershipChanged()
+    case .migrate, .migrateAndUndefine:
+      powerOff(disk)
+      leaveCopy(of: domain.record, isDefined: action == .migrate)
+    case .clone:
+      powerOff(disk)
+      var clone = domain.record
+      (clone.name, clone.uuid, clone.disks) = (clone.name + "-clone", uuid, [])
+      domains[uuid] = Domain(record: clone)
+    }
+    guard action == .snapshotAndUndefine || action == .migrateAndUndefine else { return }
+    powerOff(disk)
+    takeAway(disk)
+    domains[domain.record.uuid] = nil
+  }
+
+  private mutating func addOverlays(to vm: DomainRecord) {
+    for (index, disk) in vm.disks.enumerated() {
+      let name = disk.path.fileName
+      for (key, pool) in pools where pool.hypervisor == vm.hypervisor {
+        guard var overlay = pool.volumes[name] else { continue }
+        (overlay.definition.name, overlay.definition.backing) = (name + Self.overlaySuffix, name)
+        pools[key]?.volumes[overlay.definition.name] = overlay
+        domains[vm.uuid]?.record.disks[index].path += Self.overlaySuffix
+      }
+    }
+  }
+
+  /// The VM stays where it is, and another hypervisor gets what the source of a migration keeps.
+  private mutating func leaveCopy(of vm: DomainRecord, isDefined: Bool) {
+    guard let name = vm.diskName, let own = pools.values.first(where: { $0.volumes[name] != nil }),
+      let source = pools.filter({
+        $0.value.definition.uuid == own.definition.uuid && $0.value.hypervisor != vm.hypervisor
+      }).min(by: { $0.key < $1.key })
+    else { return }
+    for name in vm.disks.map(\.path.fileName) {
+      pools[source.key]?.volumes[name] = own.volumes[name]
+      pools[source.key]?.volumes[name]?.isOutdated = true
+    }
+    var definition = vm
+    (definition.hypervisor, definition.state) = (source.value.hypervisor, .shutoff)
+    if isDefined { leftBehind.append(definition) }
+  }
+
+  /// What the refusals advise: overlays are committed, and outdated copies removed.
+  mutating func cleanUpAfterVirsh() {
+    leftBehind = []
+    for (key, pool) in pools {
+      pools[key]?.volumes = pool.volumes.filter {
+        !$0.value.isOutdated && !$0.key.hasSuffix(Self.overlaySuffix)
+      }
+    }
+    for vm in domains.values.map(\.record) {
+      for (index, disk) in vm.disks.enumerated() where disk.path.hasSuffix(Self.overlaySuffix) {
+        domains[vm.uuid]?.record.disks[index].path.removeLast(Self.overlaySuffix.count)
+      }
+    }
+  }
+}

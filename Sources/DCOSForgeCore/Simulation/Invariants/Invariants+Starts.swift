@@ -1,0 +1,26 @@
+import ForgeModel
+
+/// What may be started, read from the world.
+extension InvariantState {
+  func start(_ verb: String, _ object: String, _ world: SimulatedWorld) -> String? {
+    guard let vm = world.domains.named(object)?.record else { return nil }
+    if verb == "define-domain", vm.state == .saved {
+      return "truth: \(object) is redefined, but will resume with its saved size"
+    }
+    guard verb == "start-domain" else { return nil }
+    if let copy = world.leftBehind.first(where: \.state.isOn) {
+      return "twin: \(copy.location), which a migration left behind, is started"
+    }
+    let twin = world.domains.values.first {
+      $0.record.state.isOn && $0.record.uuid != vm.uuid && $0.record.interfaces == vm.interfaces
+    }
+    if let twin { return "twin: \(object) starts beside \(twin.record.location)" }
+    let volumes = world.pools.values.filter { $0.hypervisor == vm.hypervisor }.map(\.volumes)
+    let outdated = vm.disks.map(\.path.fileName).first { name in
+      volumes.contains {
+        $0[name]?.isOutdated == true || $0.values.contains { $0.definition.backing == name }
+      }
+    }
+    return outdated.map { "rollback: \(object) boots from \($0), which lacks its latest data" }
+  }
+}
