@@ -36,11 +36,19 @@ stage_lost-log() {
     'systemctl stop dcos-mesos-master.service && rm -r /var/lib/dcos/mesos/master/replicated_log &&
       systemctl start --no-block dcos-mesos-master.service'
   diagnosed 'mesos-master on lxzk01' replicated-log-lost 11
+  expect 8 "the last replica is not wiped" dcosforge wipe lxzk03 --yes
+  printed 'replicated log without a majority'
+  printed 'repair --auto'
   auto_repaired 'lost on lxzk01, lxzk02, and survives only on lxzk03'
   printed 'may lack the last changes'
   [ "$(agent_id)" = "$id" ]
   expect 0 "the registry is the old one" mesos_api GET_WEIGHTS
   printed kept
+  expect 0 "etcd stops on one master" on lxzk02 systemctl stop dcos-etcd.service
+  expect 8 "another is not wiped" dcosforge wipe lxzk03 --yes
+  printed 'lxzk02: dcos-etcd.service is not active'
+  expect 0 "etcd starts again" on lxzk02 systemctl start --no-block dcos-etcd.service
+  wait_until_healthy
 }
 
 stage_reservation() {

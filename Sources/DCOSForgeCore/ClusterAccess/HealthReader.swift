@@ -68,6 +68,17 @@ package struct HealthReader: Sendable {
     return health
   }
 
+  /// The replicas of the masters that answered in `round`; none if all of those are to go.
+  package func replicas(
+    after round: QuorumRound, removing going: [NodeName]
+  ) async -> [NodeName: Replicas] {
+    var answering = spec
+    answering.nodes = spec.nodes(.master).filter { (try? round.readings[$0.name]?.get()) != nil }
+    guard answering.nodes.contains(where: { !going.contains($0.name) }) else { return [:] }
+    return await HealthReader(gating: answering, context: context, connections: connections)
+      .read().replicas
+  }
+
   /// Queries the nodes that have no observation, and evaluates all.
   private func complete(_ observations: inout [NodeName: NodeObservation]) async -> ClusterHealth {
     let due = spec.nodes.filter { observations[$0.name] == nil }

@@ -140,14 +140,17 @@ package struct Observer: Sendable {
     }
   }
 
-  /// The masters' roles in ZooKeeper, and the order in which they should go down.
+  /// The guard for stopping these masters, and the order in which all should go down.
   package func readMasters(
     stopping: [NodeName]
   ) async -> (quorum: QuorumGuard, order: [NodeName]) {
     let spec = blueprint.wanted.spec
     let masters = spec.nodes(.master)
     let round = await connections.readQuorum(masters)
-    let quorum = QuorumGuard(masters, QuorumGuard.standings(masters, wiping: stopping, round))
+    let reader = HealthReader(gating: spec, context: context, connections: connections)
+    let quorum = QuorumGuard(
+      masters, QuorumGuard.standings(masters, wiping: stopping, round),
+      replicas: stopping.isEmpty ? [:] : await reader.replicas(after: round, removing: stopping))
     var leader: String?
     if let serving = quorum.masters.first(where: \.standing.isServing).flatMap({
       spec.node($0.name)

@@ -45,6 +45,14 @@ struct NodeChecks {
     )
   }
 
+  /// Why one check has not passed; nil if it has, or was not among those that ran.
+  func failure(of name: String) -> String? {
+    guard let run = reading.checks else { return nil }
+    guard run.status != 124, run.status != 137 else { return "\(name): \(observation.seen)" }
+    let check = ReportText.decode(Results.self, from: run.text)?.checks[name]
+    return check.flatMap { $0.status == 0 ? nil : Self.observation(name, $0).seen }
+  }
+
   private static func observation(_ name: String, _ check: Results.Check) -> Observation {
     let output = ReportText.tail(check.output ?? "", lines: 1)
     let state: HealthState =

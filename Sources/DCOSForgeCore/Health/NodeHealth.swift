@@ -94,10 +94,10 @@ package struct NodeHealth: Hashable, Sendable {
   package var leadsZooKeeper: Bool { zooKeeper == .leader || zooKeeper == .standalone }
   /// Its components that run and only wait for a quorum of the other masters.
   var waitsForQuorum: Set<HealthComponent> = []
-  /// Why its CockroachDB or etcd does not count toward its quorum; nil if it does.
-  package var databaseProblem: String?
+  /// Nil unless it is a master.
+  var replicas: Replicas?
   /// Whether its replica of Mesos's log is empty; nil unless it is a master that answered.
-  package var hasEmptyReplica: Bool?
+  package var hasEmptyReplica: Bool? { replicas?.isLogEmpty }
   /// The units that are not active, by name.
   package var inactiveUnits: [String: UnitState] = [:]
   /// How long connecting and answering took; nil when it did not answer.
@@ -143,6 +143,7 @@ package struct NodeHealth: Hashable, Sendable {
     machine = seen.machine
     hypervisor = seen.hypervisor
     took = seen.exchange.map { .milliseconds($0.received - $0.began) }
+    if node.role == .master { replicas = Replicas(seen.reading) }
     switch seen.reading {
     case .success(let reading):
       let dcos = reading.installation
@@ -153,16 +154,6 @@ package struct NodeHealth: Hashable, Sendable {
       }
       zooKeeper = reading.zooKeeper?.mode
       inactiveUnits = reading.units.filter { $0.value.active != "active" }
-      if node.role == .master, dcos.state == "installed" {
-        // A running master goes on voting after its files were deleted.
-        hasEmptyReplica = reading.hasEmptyReplica && reading.masterMetrics?.isLogRecovered != true
-      }
-      let stopped = ["dcos-cockroach.service", "dcos-etcd.service"].first {
-        reading.units[$0].map { $0.active != "active" } ?? false
-      }
-      databaseProblem =
-        stopped.map { "\($0) is not active" }
-        ?? reading.etcd.flatMap { $0.state.isGood ? nil : $0.seen }
       if reading.zooKeeper == .notServing { waitsForQuorum.insert(.exhibitor) }
       if reading.masterMetrics.map({ $0.isElected == true && !$0.isLeading }) == true {
         waitsForQuorum.insert(.mesosMaster)

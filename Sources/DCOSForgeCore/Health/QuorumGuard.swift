@@ -1,7 +1,9 @@
+package import ForgeDCOS
 package import ForgeModel
 import ForgeNodeProtocol
 
-/// Keeps a wipe from ending the ZooKeeper ensemble, and says in which order masters can go.
+/// Decides for every command whether the replicated stores can spare a master, and in which order
+/// masters can go.
 package struct QuorumGuard: Sendable {
   /// What a master is to the ensemble.
   package enum Standing: Hashable, Sendable {
@@ -22,13 +24,31 @@ package struct QuorumGuard: Sendable {
   package let masters: [(name: NodeName, standing: Standing)]
   /// Whether the masters are, or may once have been, an ensemble.
   private let isEnsemble: Bool
+  /// A master without an entry is judged by its standing alone.
+  private let replicas: [NodeName: Replicas]
 
   /// Makes a guard; masters without a standing are not proved.
   package init(
-    _ masters: [NodeSpec], _ standings: [NodeName: Standing], isEnsemble: Bool = true
+    _ masters: [NodeSpec], _ standings: [NodeName: Standing], isEnsemble: Bool = true,
+    replicas: [NodeName: Replicas] = [:]
   ) {
     self.masters = masters.map { ($0.name, standings[$0.name] ?? .unproved("was not queried")) }
     self.isEnsemble = isEnsemble
+    self.replicas = replicas
+  }
+
+  /// A guard for rolling changes, in which a master serves only once `components` are healthy.
+  package init(
+    _ masters: [NodeSpec], health: ClusterHealth,
+    requiring components: [HealthComponent] = HealthComponent.quorum
+  ) {
+    var standings: [NodeName: Standing] = [:]
+    for node in health.nodes {
+      standings[node.node] =
+        node.problem(in: components).map(Standing.unproved)
+        ?? (node.leadsZooKeeper ? .leads : .follows)
+    }
+    self.init(masters, standings, replicas: health.replicas)
   }
 
   /// Whether any master sees one that serves, which takes a quorum.
@@ -77,7 +97,7 @@ package struct QuorumGuard: Sendable {
     return standings
   }
 
-  /// Why these nodes must not go together; nil when the ensemble survives, or there is none.
+  /// Why these nodes must not go together; nil when every store survives, or there is none.
   package func refusal(wiping nodes: [NodeName], of spec: ClusterSpec) -> ForgeError? {
     let nodes = Set(nodes)
     // One whose set-up never finished takes nothing away.
@@ -92,73 +112,113 @@ package struct QuorumGuard: Sendable {
         seen: masters.count == 1
           ? "\(going[0].name) is the only master: all cluster state would be lost"
           : "all \(masters.count) masters are selected, but not all other nodes",
-        way: "rebuild the entire cluster: dcosforge wipe --all")
+        way: "`dcosforge repair --auto` keeps the data; to erase the entire cluster: "
+          + "dcosforge wipe --all")
     }
-    let left = masters.filter { !nodes.contains($0.name) }
     if going.count > 1 {
       return refused(
         "this would take down \(going.count) masters at once", spec,
         seen: "each master must rejoin and be verified before the next is wiped",
         way: "wipe them in this order: \(Self.order(going))")
     }
-    let majority = masters.count / 2 + 1
-    let serving = left.filter(\.standing.isServing)
-    guard serving.count < (going[0].standing.isServing ? masters.count - 1 : majority) else {
-      return nil
-    }
-    let others = masters.filter { $0.name != going[0].name }
-    let doubts = others.compactMap { master -> String? in
-      switch master.standing {
-      case .unproved(let why): "\(master.name): \(why)"
-      case .neverInstalled: "\(master.name): DC/OS is not installed"
-      case .follows, .leads: nil
-      }
-    }
-    guard serving.count < majority else {
-      return refused(
-        "this would take down a master while another has not rejoined", spec,
-        seen: doubts.joined(separator: "\n"),
-        way: "run `dcosforge up` to recover them, then retry")
-    }
-    return refused(
-      "this would leave the ZooKeeper ensemble without a majority", spec,
-      seen: ([
-        "\(serving.count) of \(masters.count) masters are verified as serving without "
-          + "\(going[0].name); \(majority) are required"
-      ] + doubts).joined(separator: "\n"),
-      way: "repair the others first (dcosforge diagnose), or rebuild the cluster: "
-        + "dcosforge wipe --all")
+    let master = going[0].name
+    let stores = ReplicatedStore.allCases.filter { $0 != .mesosLog || !awaitsLogCopy(master) }
+    let selected = masters.map(\.name).filter(nodes.contains)
+    return majorityRefusal(without: selected, in: stores, spec)
+      ?? secondMasterRefusal(master, spec) ?? replicationRefusal(master, spec)
   }
 
   /// Why these masters must not be shut down; nil if a majority keeps serving without them.
   package func refusal(stopping nodes: [NodeName], of spec: ClusterSpec) -> ForgeError? {
-    let others = masters.filter { !nodes.contains($0.name) }
-    let (serving, majority) = (others.count(where: \.standing.isServing), masters.count / 2 + 1)
-    guard serving < majority else { return nil }
-    let doubts = others.compactMap { master -> String? in
-      if case .unproved(let why) = master.standing { "\(master.name): \(why)" } else { nil }
+    // Stopping a replica that does not vote costs its store nothing.
+    let stores = ReplicatedStore.allCases.filter { store in
+      store == .zooKeeper || nodes.contains { replicas[$0]?.problems[store] == nil }
     }
-    let names = nodes.map(\.description).joined(separator: ", ")
-    let count = "\(serving) of \(masters.count) masters are verified as serving without \(names)"
-    return refused(
-      "this would leave the ZooKeeper ensemble without a majority", spec,
-      seen: (["\(count); \(majority) are required"] + doubts).joined(separator: "\n"),
-      way: (doubts.isEmpty ? "select fewer masters" : "repair the others (dcosforge diagnose)")
-        + ", or stop the entire cluster: dcosforge stop")
+    return majorityRefusal(without: nodes, in: stores, spec)
   }
 
-  /// Why a rolling restart must not begin with this master; nil if it may.
-  ///
-  /// On many DC/OS versions the services of a restarted master wait for all the others.
-  package func refusal(restarting first: NodeName, of spec: ClusterSpec) -> ForgeError? {
-    if let refusal = refusal(stopping: [first], of: spec) { return refusal }
-    let down = masters.filter { !$0.standing.isServing }.map(\.name)
-    guard !down.isEmpty, !down.contains(first) else { return nil }
-    return refused(
-      "this would take down a master while another is not serving", spec,
-      seen: down.map(\.description).joined(separator: ", "),
-      way: "recover it first (dcosforge diagnose)")
+  /// Why this master must not restart now; nil if it may.
+  package func refusal(restarting master: NodeName, of spec: ClusterSpec) -> ForgeError? {
+    majorityRefusal(without: [master], in: ReplicatedStore.allCases, spec)
+      ?? secondMasterRefusal(master, spec)
   }
+
+  /// What this master's upgrade waits for: all others must serve, even if it does not.
+  ///
+  /// The required components say whether the databases count: an upgrade may be introducing them.
+  package func blocker(upgrading master: NodeName) -> String? {
+    problems(in: [.zooKeeper, .mesosLog]) { $0 != master }.first
+  }
+
+  /// A line for each of the chosen masters that does not count toward all of these quorums.
+  private func problems(
+    in stores: [ReplicatedStore] = ReplicatedStore.allCases, on isChosen: (NodeName) -> Bool
+  ) -> [String] {
+    masters.filter { isChosen($0.name) }.compactMap { name, standing in
+      let problem: String? =
+        switch standing {
+        case .unproved(let why): why
+        case .neverInstalled: "DC/OS is not installed"
+        case .follows, .leads: stores.compactMap { replicas[name]?.problems[$0] }.first
+        }
+      return problem.map { "\(name): \($0)" }
+    }
+  }
+
+  private func majorityRefusal(
+    without going: [NodeName], in stores: [ReplicatedStore], _ spec: ClusterSpec
+  ) -> ForgeError? {
+    let majority = masters.count / 2 + 1
+    for store in stores {
+      let doubts = problems(in: [store]) { !going.contains($0) }
+      let serving = masters.count - going.count - doubts.count
+      guard serving < majority else { continue }
+      let names = going.map(\.description).joined(separator: ", ")
+      let count = "\(serving) of \(masters.count) masters are verified as serving without \(names)"
+      return refused(
+        "this would leave \(store.rawValue) without a majority", spec,
+        seen: (["\(count); \(majority) are required"] + doubts).joined(separator: "\n"),
+        way: doubts.isEmpty
+          ? "select fewer masters, or stop the entire cluster: dcosforge stop" : Self.recovery)
+    }
+    return nil
+  }
+
+  /// On many DC/OS versions the services of a master that returns wait for all the others.
+  private func secondMasterRefusal(_ master: NodeName, _ spec: ClusterSpec) -> ForgeError? {
+    let doubts = problems { $0 != master }
+    guard isHealthy(master), !doubts.isEmpty else { return nil }
+    return refused(
+      "this would take down a master while another has not rejoined", spec,
+      seen: doubts.joined(separator: "\n"), way: Self.recovery)
+  }
+
+  /// CockroachDB can lose an under-replicated range with the next master
+  /// (`test-e2e/test_master_node_replacement.py` of dcos/dcos).
+  ///
+  /// A broken master is exempt: its ranges stay under-replicated until it is replaced.
+  private func replicationRefusal(_ master: NodeName, _ spec: ClusterSpec) -> ForgeError? {
+    let failures = masters.filter { $0.name != master }.compactMap { name, _ in
+      replicas[name]?.underReplication.map { "\(name): \($0)" }
+    }
+    guard isHealthy(master), !failures.isEmpty else { return nil }
+    return refused(
+      "this would erase a master before CockroachDB is verified as fully replicated", spec,
+      seen: failures.joined(separator: "\n"),
+      way: "retry in a few minutes, or run `dcosforge diagnose`")
+  }
+
+  private func isHealthy(_ master: NodeName) -> Bool { problems { $0 == master }.isEmpty }
+
+  /// Whether this master is one of several that lost Mesos's log, while another still has it.
+  private func awaitsLogCopy(_ master: NodeName) -> Bool {
+    let others = replicas.filter { $0.key != master }.map(\.value.isLogEmpty)
+    return replicas[master]?.isLogEmpty == true && others.contains(true) && others.contains(false)
+  }
+
+  private static let recovery =
+    "recover the others first: `dcosforge start` for stopped VMs, `dcosforge repair --auto` for "
+    + "lost replicas, `dcosforge up` after a wipe, else `dcosforge diagnose`"
 
   /// The masters in the order that costs the fewest elections: those that do not serve first, then
   /// followers, the Mesos leader and ZooKeeper's leader.

@@ -347,6 +347,21 @@ import Testing
       text?.contains("quorum: lxzk02 is removed from an ensemble of 2 running masters") == true)
   }
 
+  @Test(arguments: ["ZooKeeper", "Mesos's log"])
+  func erasingTheLastReplicaIsAViolation(store: String) throws {
+    let (stage, masters) = (try complete(), Self.spec.nodes(.master))
+    for name in masters.dropFirst().map(\.name) {
+      stage.cluster.plant(store == "ZooKeeper" ? .zooKeeperCorrupt(name) : .replicaLost(name))
+    }
+    stage.cluster.powerOff(masters[0].name)
+    let text = try violation(on: stage, .wipe([masters[0].name])) {
+      try await stage.cluster.hypervisor.deleteVolume(
+        Self.blueprint.diskVolume(masters[0]).name,
+        in: Self.blueprint.identity.pool(on: HypervisorSpec()).name)
+    }
+    #expect(text?.contains("replica: \(store) has none left without lxzk01") == true)
+  }
+
   @Test func allMastersMayGo() throws {
     let stage = try complete()
     let masters = Self.spec.nodes(.master)

@@ -81,7 +81,7 @@ package struct Power: Sendable {
     let selected = Set(nodes.map(\.name))
     let masters = order.filter(selected.contains)
     guard action == .stop else {
-      // Each later master waits for the quorum when it is its turn.
+      // ZooKeeper decides whether to begin; each master's step then waits for every store.
       guard order.count > 1, let first = masters.first, on.contains(first) else { return nil }
       return quorum.refusal(restarting: first, of: spec)
     }

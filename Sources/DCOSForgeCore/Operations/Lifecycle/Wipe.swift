@@ -45,11 +45,11 @@ package struct Wipe: Sendable {
       let past = nodes.map { ($0.name, agreed.blueprint.generation($0) - 1) }
       var renewed = wanted
       renewed.keys = try delegate.renewKeys(past: Dictionary(uniqueKeysWithValues: past))
-      let up = Up(
+      let builder = PlanBuilder(
         renewed, context: context, for: command, drains: !force, wiping: names, rebooting: rebooting
       )
       let prepare: PlanRunner.Preparation = { () async throws(ForgeError) in
-        try await up.prepare(extent)
+        try await builder.prepare(extent)
       }
       return try await runner.run(try await prepare(), within: consent, again: prepare, show: show)
     }
@@ -129,7 +129,7 @@ package struct Wipe: Sendable {
     return (next, remaining)
   }
 
-  /// Queries every master for its role in the ensemble.
+  /// Queries every master for its replicas.
   private func quorumGuard(
     wiping nodes: [NodeName], _ blueprint: Blueprint, _ observed: ObservedCluster,
     _ connections: NodeConnections
@@ -148,6 +148,9 @@ package struct Wipe: Sendable {
     }
     let isEnsemble = blueprint.mayBeEnsemble(
       among: observed.domains, volumes: observed.volumes(inPool: blueprint.identity.poolUUID))
-    return QuorumGuard(masters, standings, isEnsemble: isEnsemble || QuorumGuard.isServing(round))
+    let reader = HealthReader(gating: wanted.spec, context: context, connections: connections)
+    return QuorumGuard(
+      masters, standings, isEnsemble: isEnsemble || QuorumGuard.isServing(round),
+      replicas: isEnsemble ? await reader.replicas(after: round, removing: nodes) : [:])
   }
 }

@@ -23,7 +23,9 @@ extension InvariantState {
     case "create-volume":
       return dataVolumes[volume].map { "loss: a blank volume takes the place of \($0.name)" }
     case "delete-volume":
-      return dataVolumes.removeValue(forKey: volume).flatMap { erasure(of: $0, world) }
+      return dataVolumes.removeValue(forKey: volume).flatMap {
+        erasure(of: $0, world) ?? lastReplica(object, world)
+      }
     case "remove-pool":
       let left = dataVolumes.values.filter { $0.hypervisor == hypervisor && $0.pool == object }
       return left.map(\.name).min().map { "loss: \($0) vanishes with its pool" }

@@ -165,6 +165,22 @@ extension InvariantState {
     return "quorum: \(node.name) is removed from an ensemble of \(running.count) running masters"
   }
 
+  /// No store loses its last replica with a disk, unless all masters are to go.
+  ///
+  /// The simulated etcd and CockroachDB have no data apart from ZooKeeper's.
+  func lastReplica(_ object: String, _ world: SimulatedWorld) -> String? {
+    guard proved.contains(SimulatedWorld.key(object, on: hypervisor)),
+      !allMastersGo, let owner = node(of: object)
+    else { return nil }
+    let left = world.machines.values.filter { $0.installedRole == .master }
+    if left.allSatisfy({ world.faults.contains(.zooKeeperCorrupt($0.name)) }) {
+      return "replica: ZooKeeper has none left without \(owner)"
+    }
+    let hasLog = left.contains { $0.hasMesosLog && !world.hasEmptyReplica($0) }
+    return hasLog || world.ensemble.led.isEmpty
+      ? nil : "replica: Mesos's log has none left without \(owner)"
+  }
+
   private var allMastersGo: Bool {
     act == .destroy || spec.nodes(.master).allSatisfy { going.contains($0.name) }
   }

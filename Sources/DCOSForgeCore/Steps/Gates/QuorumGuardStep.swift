@@ -22,8 +22,14 @@ struct QuorumGuardStep: Step {
     return try await context.wait(timeout: unverified ?? .stopped) {
       let round = await context.connections.readQuorum(masters, on: staying)
       let standings = QuorumGuard.standings(masters, wiping: going, round)
-      let isEnsemble = await mayBeEnsemble(context) || QuorumGuard.isServing(round)
-      let survivors = QuorumGuard(masters, standings, isEnsemble: isEnsemble)
+      let isEnsemble = await mayBeEnsemble(context)
+      // The other stores first form with all masters, so a broken one would block its own wipe.
+      var replicas =
+        isEnsemble ? await context.healthReader().replicas(after: round, removing: going) : [:]
+      replicas[master.name] = .wiped
+      let survivors = QuorumGuard(
+        masters, standings, isEnsemble: isEnsemble || QuorumGuard.isServing(round),
+        replicas: replicas)
       if let refusal = survivors.refusal(wiping: [master.name], of: spec) {
         return .pending(refusal.observed, refusal)
       }

@@ -82,10 +82,8 @@ struct UpgradeMastersStep: Step {
     let isDown = health.problem(on: master, in: HealthComponent.quorum) != nil
     // While one master is down, DC/OS's checks on the others miss its database replica.
     let needed = required.filter { !isDown || $0 != .nodeChecks }
-    let others = context.spec.nodes(.master).filter { $0.name != master.name }
-    if let problem = others.compactMap({ health.problem(on: $0, in: needed) }).first {
-      return problem
-    }
+    let quorum = QuorumGuard(context.spec.nodes(.master), health: health, requiring: needed)
+    if let problem = quorum.blocker(upgrading: master.name) { return problem }
     guard !isDown else { return nil }
     // Exhibitor and dcos-net would not restart.
     if let problem = health.problem(on: master, in: [.clock, .disk]) { return problem }

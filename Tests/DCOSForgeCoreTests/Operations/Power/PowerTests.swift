@@ -72,7 +72,8 @@ import Testing
     let serving = masters.dropLast().map { ($0.name, QuorumGuard.Standing.follows) }
     let quorum = QuorumGuard(masters, Dictionary(uniqueKeysWithValues: serving))
     #expect(quorum.refusal(stopping: [masters[0].name], of: Samples.spec) == nil)
-    #expect(quorum.refusal(restarting: masters[0].name, of: Samples.spec)?.observed == "m5")
+    let refusal = quorum.refusal(restarting: masters[0].name, of: Samples.spec)
+    #expect(refusal?.observed == "m5: was not queried")
     #expect(quorum.refusal(restarting: masters[4].name, of: Samples.spec) == nil)
     #expect(
       quorum.order(mesosLeader: masters[0].name).map(\.description) == [

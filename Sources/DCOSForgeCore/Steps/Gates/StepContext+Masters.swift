@@ -1,0 +1,40 @@
+import ForgeClusterAccess
+import ForgeEngine
+import ForgeHealth
+import ForgeModel
+
+extension StepContext {
+  /// Waits until the quorum guard lets the services of this master restart.
+  func waitForMajority(without master: NodeSpec, before action: String) async throws(ForgeError) {
+    let masters = spec.nodes(.master)
+    try await waitForMasters(
+      failure: "not safe to \(action): the other masters would not keep the quorum",
+      on: master.name.description, advice: "repair them first (`dcosforge diagnose`)"
+    ) { health in
+      QuorumGuard(masters, health: health).refusal(restarting: master.name, of: spec)?.observed
+    }
+  }
+
+  /// ``waitForMajority(without:before:)`` for a master that has others; nothing for other nodes.
+  func guardQuorum(without node: NodeSpec, before action: String) async throws(ForgeError) {
+    guard node.role == .master, spec.nodes(.master).count > 1 else { return }
+    try await waitForMajority(without: node, before: action)
+  }
+
+  /// Polls the masters' health for `limits.quorum` at most, until `blocker` returns nil.
+  func waitForMasters(
+    failure: String, on subject: String, advice: String, blocker: (ClusterHealth) async -> String?
+  ) async throws(ForgeError) {
+    let reader = healthReader(for: spec.nodes(.master))
+    func timeout(_ status: String = "", _ more: String = "") -> ForgeError {
+      ForgeError(
+        .timeout, failure, on: subject, observed: status, advice: advice + more, disposition: .final
+      )
+    }
+    try await limited(to: limits.quorum).wait(timeout: timeout()) { () -> PollResult<Void> in
+      let health = await reader.read()
+      guard let status = await blocker(health) else { return .done(()) }
+      return .pending(status, timeout(status, health.ignoreAdvice()))
+    }
+  }
+}

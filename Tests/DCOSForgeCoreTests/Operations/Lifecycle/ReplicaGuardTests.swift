@@ -1,0 +1,97 @@
+import ForgeSupport
+import Testing
+
+@testable import DCOSForgeCore
+@testable import ForgeDCOS
+@testable import ForgeEngine
+@testable import ForgeEvents
+@testable import ForgeHealth
+@testable import ForgeModel
+@testable import ForgeNodeProtocol
+@testable import ForgePlanning
+@testable import ForgeSimulation
+@testable import ForgeState
+@testable import ForgeTestBasics
+@testable import ForgeTestPlans
+@testable import ForgeTestSamples
+@testable import ForgeTestSimulated
+
+/// The quorum guard asks every replicated store, whatever checks are ignored.
+@Suite(.limited(.cpu)) struct ReplicaGuardTests {
+  private static let spec: ClusterSpec = {
+    var spec = Samples.spec
+    spec.dcos.version = DCOSVersion(2, 2, 1)
+    return spec
+  }()
+
+  private static let healthy: SimulatedWorld = {
+    let bench = Bench(seed: 5, spec: spec)
+    _ = try? bench.up()
+    return bench.cluster.state
+  }()
+
+  private var bench = Bench(
+    SimulatedCluster(beginningWith: Self.healthy, seed: 1, faults: .none), spec: Self.spec)
+
+  init() { bench.spec.ignoredChecks = ["mesos-master", "other-units", "node-checks"] }
+
+  private func report(_ record: String, _ text: String, on master: String) {
+    let json = NodeReport.line(record, HealthReport.OutcomeRecord(text: text))
+    bench.cluster.plant(.reports(Samples.name(master), record: record, json: json))
+  }
+
+  private func stop(_ service: String, on master: String) {
+    if service == "mesos" {
+      bench.cluster.plant(.componentFails(Samples.name(master), .mesosMaster))
+    } else {
+      let unit = "Id=dcos-\(service).service\nLoadState=loaded\nActiveState=failed\n"
+      report("units", unit, on: master)
+    }
+  }
+
+  private func loseLog() {
+    bench.cluster.plant(.replicaLost(Samples.name("lxzk02")), .replicaLost(Samples.name("lxzk03")))
+  }
+
+  @Test func theLastReplicaOfTheLogIsNotWipedButAnEmptyOneIs() throws {
+    loseLog()
+    let error = try #require(throws: ForgeError.self) { try bench.wipe(["lxzk01"]) }
+    #expect(error.category == .refused && error.summary.contains("replicated log"))
+    #expect(error.advice.contains("repair --auto") && !error.advice.contains("wipe --all"))
+    #expect(bench.cluster.state.changes == Self.healthy.changes)
+    #expect(try bench.wipe(["lxzk02"]).status == .success)
+  }
+
+  @Test func aCommittedWipeKeepsTheLastReplica() throws {
+    bench.commitWipe(Samples.name("lxzk01"))
+    loseLog()
+    #expect(
+      try bench.up().records.contains { $0.step.id.kind == .quorumGuard && $0.failure != nil })
+    #expect(try bench.mark("lxzk01").generation == 1)
+  }
+
+  @Test(arguments: ["mesos", "etcd", "cockroach"])
+  func onlyTheBrokenMasterMayGo(service: String) throws {
+    stop(service, on: "lxzk02")
+    let wipe = #expect(throws: ForgeError.self) { try bench.wipe(["lxzk01"]) }
+    let off = #expect(throws: ForgeError.self) { try bench.power(.stop, ["lxzk01"]) }
+    #expect(wipe?.observed.contains("lxzk02: ") == true && off?.observed == wipe?.observed)
+    #expect(try bench.power(.restart, ["lxzk01"]).status == .timeout)
+    #expect(try bench.node("lxzk01").isUp && bench.objects(of: "shut-down-domain").isEmpty)
+    #expect(try bench.wipe(["lxzk02"]).status == .success)
+  }
+
+  @Test func aStoreThatIsDownAllowsAStopButNoWipe() throws {
+    for master in ["lxzk01", "lxzk02"] { stop("etcd", on: master) }
+    #expect(throws: ForgeError.self) { try bench.wipe(["lxzk01"]) }
+    #expect(try bench.power(.stop, ["lxzk01"]).status == .success)
+  }
+
+  @Test func underReplicatedRangesProtectOnlyAHealthyMaster() throws {
+    report("checks", #"{"checks":{"cockroachdb_replication":{"status":2}}}"#, on: "lxzk02")
+    let error = #expect(throws: ForgeError.self) { try bench.wipe(["lxzk01"]) }
+    #expect(error?.observed.hasPrefix("lxzk02: cockroachdb_replication") == true)
+    stop("cockroach", on: "lxzk01")
+    #expect(try bench.wipe(["lxzk01"]).status == .success)
+  }
+}
