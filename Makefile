@@ -15,6 +15,7 @@ OPTIMIZED_TEST = DCOSFORGE_OPTIMIZE=1 $(SWIFT_TEST) --scratch-path .build/optimi
 # The suites that try more with more DCOSFORGE_SEEDS.
 SWEEPS = [.](Up|Rehearsal|AnyCluster|Exhaustive|RunEstimate|ClusterLease|StepCatalog)Tests
 SWEEPS := $(SWEEPS)|[.](AdoptResume|Loss|Power|RehearsalSeed|Resize|Restore|Upgrade|Wipe)Tests
+SWEEPS := $(SWEEPS)|[.](SimulatedReport|Snapshot)Tests
 SWIFT_SOURCES = Plugins Sources Tests Package.swift
 SHELL_SOURCES = $(shell grep -rlE --exclude='*.in' '^(\#!/.*sh$$|\# shellcheck shell)' \
 	lab packaging .ci genconf Tests/package Tests/monitoring Tests/run Tests/lab-runner \
@@ -153,7 +154,7 @@ test-package: ## a package of the debug build, used in a clean Debian; after `ma
 present = @ls -d $(addprefix Tests/DCOSForgeCoreTests/,$(1)) >/dev/null
 
 # $(call sanitized,NAME,TESTS,COMMAND): a build of its own.
-sanitized = DCOSFORGE_TEST_NO_SKIP=1 DCOSFORGE_PART_OF_TESTS="$(2)" \
+sanitized = DCOSFORGE_DEBUGGER=1 DCOSFORGE_TEST_NO_SKIP=1 DCOSFORGE_PART_OF_TESTS="$(2)" \
 	swift $(3) --scratch-path .build/$(1) --sanitize $(1)
 
 # libvirt is loaded late, and with it libtirpc. The sanitizers wrap its functions, and call nothing

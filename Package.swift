@@ -21,12 +21,12 @@ let strict: [SwiftSetting] =
     .enableUpcomingFeature("ImmutableWeakCaptures"),
   ]
 
-// Line tables are enough for backtraces; DCOSFORGE_DEBUGGER=1 keeps the variables too.
+// Debug information slows the compiler down, most of all on macros; DCOSFORGE_DEBUGGER=1 keeps it.
 let quick: [SwiftSetting] = [
   .unsafeFlags(
     ["-index-ignore-system-modules"]
       + (Context.environment["DCOSFORGE_DEBUGGER"] == nil
-        ? ["-Xfrontend", "-gline-tables-only"] : []),
+        ? ["-Xfrontend", "-gnone"] : []),
     .when(configuration: .debug))
 ]
 let quickLinker: [LinkerSetting] = [.unsafeFlags(["-use-ld=lld"], .when(configuration: .debug))]

@@ -120,3 +120,28 @@ stage_rejoin() {
   expect 0 "up installs the wiped agents" dcosforge up
   expect 0 "all agents are active" all_agents_active
 }
+
+# registry_has LIST ID: the list is `unreachable` or `gone`.
+registry_has() {
+  local leader
+  leader=$(mesos_leader) && http "http://$leader:5050/registrar(1)/registry" |
+    json "agent['id']['value'] for agent in doc.get('$1', {}).get('slaves', [])" | grep -wF "$2"
+}
+
+# Mesos keeps no address for an unreachable agent: `wipe` marks its recorded ID gone.
+stage_unreachable() {
+  local id name extras=/opt/mesosphere/etc/mesos-master-extras
+  local restart='systemctl restart dcos-mesos-master'
+  name=$(node_name "$task_host")
+  id=$(resources "$task_host" "agent['id']")
+  expect 0 "up records the agents' IDs" dcosforge up
+  expect 0 "Mesos gives up an agent after 40 s, not 5 minutes" \
+    dcosforge exec --role master -- "echo MESOS_AGENT_PING_TIMEOUT=2secs >$extras && $restart"
+  expect 0 "a new leader has all agents" until_true 300 all_agents_active
+  expect 0 "the app's agent is powered off" virsh -q destroy "dcos-lab-$name"
+  expect 0 "it becomes unreachable" until_true 360 registry_has unreachable "$id"
+  expect 0 "the agent is wiped" dcosforge wipe "$name" --yes
+  printed 'drain +done: marked gone'
+  expect 0 "its ID is gone" registry_has gone "$id"
+  expect 0 "Mesos has its usual timeout" dcosforge exec --role master -- "rm $extras && $restart"
+}

@@ -51,7 +51,9 @@ struct RunView {
     }
     if let fault = journal.fault { Console.standard.printError(fault) }
     if isJSON || !printsResult {
-      Console.standard.printNote(LossText(report.losses).gone.joined(separator: "\n"))
+      let warnings = printsResult ? [] : report.records.flatMap(\.outcome.warnings)
+      let lines = LossText(report.losses).gone + warnings.map { "warning: \($0)" }
+      Console.standard.printNote(lines.joined(separator: "\n"))
     } else {
       let summary = RunSummary(session.spec, report)
       Console.standard.printResult(summary.lines.joined(separator: "\n"))

@@ -41,10 +41,11 @@ package struct MesosClient: Sendable {
     }
   }
 
-  /// Sends a call of the operator API; throws unless the leader accepts it.
-  package func send(_ call: OperatorCall, via master: NodeSpec) async throws(ForgeError) {
+  /// Sends a call of the operator API; throws and returns as `OperatorCall.check` does.
+  @discardableResult
+  package func send(_ call: OperatorCall, via master: NodeSpec) async throws(ForgeError) -> Bool {
     let result = try await run(.callMesos(call, at: master.address), on: master)
-    try call.check(result, on: master.name)
+    return try call.check(result, on: master.name)
   }
 
   /// The frameworks that are registered with Mesos.

@@ -44,6 +44,12 @@ extension DCOSVersion {
   /// From 2.0 on (Mesos 1.9) the master drains agents itself.
   package var drainsAgents: Bool { self >= DCOSVersion(2, 0, 0) }
 
+  /// Whether marking an unreachable agent gone is sure to end its tasks (MESOS-9545, Mesos 1.9).
+  package var endsUnreachableTasks: Bool { self >= DCOSVersion(2, 0, 0) }
+
+  /// 1.11 sets `MESOS_SLAVE_REMOVAL_RATE_LIMIT=1/20mins` (`gen/dcos-config.yaml`).
+  package var limitsAgentRemoval: Bool { self < DCOSVersion(1, 12, 0) }
+
   /// Up to 2.0.4 an agent that was drained while empty drops the next task it gets (MESOS-10118).
   package var dropsTaskAfterDrain: Bool { drainsAgents && self < DCOSVersion(2, 0, 5) }
 

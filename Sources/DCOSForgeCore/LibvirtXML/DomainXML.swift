@@ -198,6 +198,7 @@ package enum DomainXML {
     if mark.isFromFile { element.add("source", "file") }
     if mark.awaitsProof { element.add("proved", "no") }
     if let snapshot = mark.awaitedSnapshot { element.add("awaits-snapshot", snapshot) }
+    if let id = mark.agentID { element.add("agent-id", id) }
     return element
   }
 
@@ -222,6 +223,7 @@ package enum DomainXML {
     mark.isFromFile = root["source"] == "file"
     mark.awaitsProof = root["proved"] == "no"
     mark.awaitedSnapshot = root["awaits-snapshot"]
+    mark.agentID = root["agent-id"].flatMap { OwnershipMark.isAgentID($0) ? $0 : nil }
     let pending = root["pending"]?.split(separator: " ") ?? []
     mark.pending = Set(pending.compactMap { OwnershipMark.PendingWork(rawValue: String($0)) })
     return mark

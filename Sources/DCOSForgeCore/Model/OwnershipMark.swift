@@ -45,6 +45,15 @@ package struct OwnershipMark: Hashable, Sendable {
   package var isFromFile = false
   /// What a run has begun or decided for this VM, and any later run finishes.
   package var pending: Set<PendingWork> = []
+  /// The ID under which the Mesos leader last listed the agent: its registry keeps no address for
+  /// an unreachable one.
+  package var agentID: String?
+
+  /// Whether Mesos could have given this ID; any other text stays out of metadata and URLs.
+  package static func isAgentID(_ text: String) -> Bool {
+    (1...128).contains(text.utf8.count)
+      && text.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "-.".contains($0)) }
+  }
 
   package enum PendingWork: String, CaseIterable, Sendable {
     /// DC/OS is not installed yet; on the bootstrap node, not served yet.

@@ -198,6 +198,7 @@ package struct Planner: Sendable {
   func arguments(of kind: StepKind) -> StepArguments? {
     let appliesChanges = [.up, .wipe, .repair].contains(command)
     return switch kind {
+    case .drain: .drain(keptAgents: [])
     case .machine: .machine(returning: nil)
     case .stop: .stop(rebooting.isEmpty ? .graceful : .guarded)
     case .start: .start(appliesChanges: appliesChanges)
@@ -250,6 +251,9 @@ package struct Planner: Sendable {
     if case .replace = situation.transition, node.role.isAgent, drains(node), hasMaster {
       steps.append(
         step(.drain, node.name, reason: "drain tasks before removal", after: comingMasters))
+    }
+    if case .create = situation.transition, node.role.isAgent, drains(node), hasMaster {
+      steps += drainOfKeptDisks(of: node.name, after: comingMasters)
     }
     if case .replace(let record) = situation.transition, node.role == .master, drains(node),
       record.state == .running, !staying.isEmpty
@@ -347,6 +351,16 @@ package struct Planner: Sendable {
       case .notRunning, nil: false
       }
     }
+  }
+
+  var retirementWarnings: [String] {
+    let count = spec.dcos.version.limitsAgentRemoval ? departureSteps(after: []).count : 0
+    guard count > 1 else { return [] }
+    // The first goes after 20 pings of 15 seconds.
+    return [
+      "DC/OS 1.11 drops one agent every 20 minutes: tasks of the \(count) retired agents may "
+        + "take \(5 + 20 * (count - 1)) minutes to restart elsewhere; retire one at a time"
+    ]
   }
 
   /// Agents that left the file: drained, and removed last.

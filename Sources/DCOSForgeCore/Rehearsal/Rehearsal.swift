@@ -20,6 +20,7 @@ package struct Rehearsal: Sendable {
   let host: HostFacts
   /// What the nodes of all its simulated clusters printed.
   let cache = OutputCache()
+  private let healthy = Locked<HealthyCluster?>(nil)
 
   /// Makes a rehearsal of a cluster file; every content that the file names is stood in for.
   package init(_ spec: ClusterSpec) {
@@ -103,8 +104,10 @@ package struct Rehearsal: Sendable {
 
   /// A cluster that one undisturbed `up` has made; nil when even that does not end well.
   func healthyCluster() -> HealthyCluster? {
+    if let known = healthy.withLock(\.self) { return known }
     var driver = SimulationDriver(self, Scenario(seed: 1))
     driver.oneRun()
+    healthy.withLock { [cluster = driver.healthyCluster] in $0 = cluster }
     return driver.healthyCluster
   }
 

@@ -94,14 +94,13 @@ package struct StepRunner: Sendable {
     case .network: NetworkStep(hypervisor: try hypervisor())
     case .pool: PoolStep(hypervisor: try hypervisor())
     case .baseImage: BaseImageStep(hypervisor: try hypervisor())
-    case .drain: DrainStep(agent: try node().name)
     case .quorumGuard: QuorumGuardStep(master: try node())
     case .remove: RemoveStep(node: try node(), disks: planned.erasedDisks)
     case .preparedLayer: PreparedLayerStep(node: try node())
-    case .machine, .stop, .createSnapshot, .revertSnapshot, .deleteSnapshot, .destroy, .start,
+    case .drain, .deleteDisks, .machine, .stop, .createSnapshot, .revertSnapshot, .deleteSnapshot,
+      .destroy, .start,
       .reachable, .upgradeGate, .generate, .upgradeMasters, .restart, .health:
       try stepWithArguments(planned, node: node, hypervisor: hypervisor)
-    case .deleteDisks: DeleteDisksStep(hypervisor: try hypervisor(), disks: planned.erasedDisks)
     case .disks: DisksStep(node: try node())
     case .autostart: AutostartStep(hypervisor: try hypervisor())
     case .stepClock: StepClockStep(node: try node())
@@ -139,6 +138,9 @@ package struct StepRunner: Sendable {
   ) throws(ForgeError) -> any Step {
     switch try planned.id.require(planned.arguments, "a command that gives it arguments") {
     case .machine(let returning): MachineStep(node: try node(), returning: returning)
+    case .drain(let kept): DrainStep(agent: try node().name, kept: kept)
+    case .deleteDisks(let kept):
+      DeleteDisksStep(hypervisor: try hypervisor(), disks: planned.erasedDisks, keptAgents: kept)
     case .stop(let mode): StopStep(node: try node(), mode: mode)
     case .start(let applies): StartStep(node: try node(), appliesChanges: applies)
     case .restart(let mode, let applies):

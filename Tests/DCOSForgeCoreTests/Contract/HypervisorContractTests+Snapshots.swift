@@ -24,7 +24,7 @@ extension HypervisorContractTests {
         try await hypervisor.createSnapshot("b-one", uuid: domain.uuid)
       }
       var mark = domain.mark
-      (mark.generation, mark.awaitedSnapshot) = (7, "b-one")
+      (mark.generation, mark.awaitedSnapshot, mark.agentID) = (7, "b-one", "a-S1")
       try await hypervisor.setMark(mark, uuid: domain.uuid)
       #expect(try await world.record(domain.uuid)?.mark == mark)
       try await hypervisor.revertDomain(uuid: domain.uuid, to: "b-one")

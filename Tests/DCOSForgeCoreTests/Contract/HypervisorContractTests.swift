@@ -360,11 +360,11 @@ import Testing
       #expect(found.map(\.capacity) == [data.capacity])
 
       (wanted.size.memory, wanted.mark.parts[.memory]) = (.mebibytes(128), "128MiB")
+      wanted.mark.parts[.dataDisks] = DataDisk.text([disk])
       for _ in 1...2 { try await world.hypervisor.resizeDomain(to: wanted, parts: [.memory]) }
       let record = try #require(try await world.record(wanted.uuid))
       #expect(record.mark == wanted.mark && record.extraDevices == devices)
-      let user = try await world.hypervisor.diskUsers().first { $0.uuid == wanted.uuid }
-      let names = Set(user?.paths.map(\.fileName) ?? [])
+      let names = Set(record.disks.map(\.path.fileName))
       #expect(names.isSuperset(of: [data.name, wanted.diskVolume]))
     }
   }

@@ -39,7 +39,7 @@ import Testing
     let tree = try #require(XMLTree(xml, root: "domain"))
     #expect(tree.elements("memory").map(\.text) == ["1048576"] && tree.first("vcpu")?.text == "7")
     #expect(tree.first("description")?.text == "mine" && !xml.contains("topology"))
-    #expect(DomainXML.extraDevices(in: xml).contains("/srv/mine.img"))
+    #expect(DomainXML.diskRecords(of: tree).map(\.path).contains("/srv/mine.img"))
     let targets = DomainXML.disks(of: tree).compactMap { $0.first("target")?["dev"] }
     #expect(targets.suffix(2) == ["vdc", "vdd"])
     #expect(resized(cpu: "<numa/>") == nil)

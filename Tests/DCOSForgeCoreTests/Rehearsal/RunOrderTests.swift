@@ -25,7 +25,7 @@ import Testing
     return report
   }
 
-  @Test(arguments: [7, 50, 200])
+  @Test(arguments: TestSize.isLarge ? [7, 50, 200] : [7, 50])
   func aRunWithoutLimitsTakesAsLongAsItsCriticalPath(nodes: Int) throws {
     var spec = Samples.cluster(of: nodes)
     let parallel = spec.parallel
@@ -55,7 +55,8 @@ import Testing
   ///
   /// `DCOSFORGE_TEST_LARGE` tries 200 orders of the largest cluster, too.
   @Test(arguments: [
-    (7, 2, 200), (50, 4, TestSize.isLarge ? 200 : 40), (200, 16, TestSize.isLarge ? 200 : 5),
+    (7, 2, 200), (50, 4, TestSize.isLarge ? 200 : 40),
+    (TestSize.isLarge ? 200 : 80, 16, TestSize.isLarge ? 200 : 5),
   ])
   func aRunWithLimitsIsNotMuchLongerThanInTheBestOrder(
     nodes: Int, preparations: Int, orders: Int

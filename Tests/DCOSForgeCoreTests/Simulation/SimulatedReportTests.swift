@@ -132,7 +132,7 @@ import Testing
     #expect(states == [.ok, .ok, .ok, .ok])
   }
 
-  @Test(arguments: 1...20)
+  @Test(arguments: TestSize.sample(1...20))
   func theGateStaysShutWhileAMasterIsBlocked(seed: UInt64) throws {
     let blocked = masters[1].name
     let cluster = SimulatedCluster(seed: seed, faults: [.portsBlocked(blocked)])

@@ -21,7 +21,17 @@ import Testing
       hosts: [:], servedInstaller: nil)
   }
 
-  private func step(_ id: StepID) -> PlannedStep { PlannedStep(id, reason: "", limit: .seconds(9)) }
+  private func step(_ id: StepID) -> PlannedStep {
+    var step = PlannedStep(id, reason: "", limit: .seconds(9))
+    step.arguments =
+      switch id.kind {
+      case .createSnapshot, .revertSnapshot, .deleteSnapshot: .snapshot(.create, name: "a")
+      case .destroy: .destroy(keepsImage: false)
+      case .deleteDisks: .deleteDisks(keptAgents: [])
+      default: Planner(Samples.wanted(), observed: Samples.empty).arguments(of: id.kind)
+      }
+    return step
+  }
 
   /// It must never pass as a step that had nothing to do.
   @Test func aStepForAnUnknownNodeOrHypervisorIsAnInternalFault() throws {

@@ -145,11 +145,12 @@ extension ForbiddenCode {
   static let destructive = ForbiddenCode(
     code: [
       ".destroyDomain(", ".shutDownDomain(", ".undefineDomain(", ".revertDomain(",
-      ".deleteVolume(", ".removePool(", ".deleteSnapshot(",
+      ".deleteVolume(", ".removePool(", ".deleteSnapshot(", ".defineDomain(", ".resizeDomain(",
+      ".startDomain(", ".growVolume(", ".setLinkUp(",
     ],
     covers: {
       $0.isUnder("Sources") && !["Libvirt", "Simulation"].contains($0.module)
-        && $0.path != core + "ClusterAccess/LossGate.swift"
+        && !$0.path.hasPrefix(core + "ClusterAccess/LossGate")
     }, exceptions: [])
 
   static let forced = ForbiddenCode(

@@ -33,7 +33,7 @@ struct DisksDeleteCommand: AsyncParsableCommand {
     try await session.locked("disks", lock) { session in
       let delegate = try session.quietDelegate(confirmation, output)
       try await KeptDisks(session.spec, context: delegate.view.context)
-        .delete(all ? nil : names, delegate: delegate)
+        .delete(all ? nil : names, keys: session.keys, delegate: delegate)
       try await DisksListCommand.show(session, as: output)
     }
   }

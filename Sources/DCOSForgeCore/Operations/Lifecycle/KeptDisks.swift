@@ -28,9 +28,13 @@ package struct KeptDisks: Sendable {
   }
 
   /// Erases the kept disks of these names, each a volume's or a node's; nil selects all.
-  package func delete(_ names: [String]?, delegate: some RunDelegate) async throws {
+  ///
+  /// An agent is marked gone with its last disk; `keys` are for reaching the masters.
+  package func delete(_ names: [String]?, keys: ClusterKeys, delegate: some RunDelegate)
+    async throws
+  {
     let prepare: PlanRunner.Preparation = { () async throws(ForgeError) in
-      let holdings = try await Holdings(of: spec, context: context)
+      let holdings = try await Holdings(of: spec, keys: keys, context: context)
       let chosen = try select(names, among: try disks(in: holdings.observed))
       return holdings.prepare(.disks) { $0.plan(deleting: chosen) }
     }

@@ -4,6 +4,9 @@ package import ForgeModel
 package enum StepArguments: Hashable, Sendable {
   /// `returning` is the metadata of a VM over kept disks.
   case machine(returning: OwnershipMark?)
+  /// `keptAgents` have no VM, and are marked gone because their disks are erased.
+  case drain(keptAgents: [OwnershipMark])
+  case deleteDisks(keptAgents: [OwnershipMark])
   case stop(StopMode)
   /// Without `appliesChanges` a VM starts as it is defined, whatever the cluster file says.
   case start(appliesChanges: Bool)

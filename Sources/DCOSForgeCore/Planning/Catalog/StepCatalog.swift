@@ -69,7 +69,7 @@ package enum StepCatalog {
     StepRow(
       .deleteDisks, .eachHypervisor, stage: .machines, retry: .hypervisor, usualTime: .seconds(5),
       limit: \.transfer,
-      losses: [.erase]),
+      losses: [.erase, .markGone]),
     StepRow(
       .destroy, .eachHypervisor, stage: .machines, retry: .hypervisor, usualTime: .seconds(5),
       limit: \.transfer,

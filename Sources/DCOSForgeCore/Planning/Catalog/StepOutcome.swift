@@ -22,9 +22,16 @@ extension StepOutcome {
     .unchanged(([text] + warnings).joined(separator: warningMark))
   }
 
+  package static func changed(_ text: String, warnings: [String]) -> StepOutcome {
+    .changed(([text] + warnings).joined(separator: warningMark))
+  }
+
   /// What the step warned of.
   package var warnings: [String] {
-    guard case .unchanged(let text) = self else { return [] }
-    return text.split(separator: Self.warningMark).dropFirst().map(String.init)
+    switch self {
+    case .changed(let text), .unchanged(let text):
+      text.split(separator: Self.warningMark).dropFirst().map(String.init)
+    case .failed, .skipped, .stopped: []
+    }
   }
 }

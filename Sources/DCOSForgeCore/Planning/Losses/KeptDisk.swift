@@ -10,6 +10,7 @@ package struct KeptDisk: Hashable, Sendable {
   /// `system disk`, or `data disk` with its mount point if that is a usual one.
   package let purpose: String
   package var volume: VolumeRecord
+  /// The metadata that its VM had last.
   package var mark: OwnershipMark?
   /// Read only for a disk without ``mark``, as releases up to 0.1.0 kept them.
   package var seed: SeedIdentity?

@@ -68,9 +68,16 @@ extension Planner {
 
   /// Erases these kept disks.
   package func plan(deleting disks: [KeptDisk]) -> Plan {
+    let agents = lastDisksOfAgents(among: disks)
+    let warnings = agents.filter { $0.mark?.agentID == nil }
+      .flatMap { StepOutcome.notMarkedGone($0.node).warnings }
     let steps = spec.hypervisors.compactMap { hypervisor -> PlannedStep? in
       var step = step(.deleteDisks, on: hypervisor.name, reason: "selected for deletion")
       step.losses = disks.filter { $0.id.hypervisor == hypervisor.name }.map(\.erasure)
+      let marks = agents.filter { $0.id.hypervisor == hypervisor.name }.compactMap(\.mark)
+        .filter { $0.agentID != nil }
+      step.arguments = .deleteDisks(keptAgents: marks)
+      step.losses += Set(marks.map(\.node)).sorted().map(Loss.markGone)
       return step.losses.isEmpty ? nil : step
     }
     let parts = snapshots.values.joined().sorted { $0.name < $1.name }
@@ -82,7 +89,7 @@ extension Planner {
       }
     }
     var plan = Plan(
-      ordering: steps, refusals: erasureRefusals(steps, besides: []) + needed, warnings: [])
+      ordering: steps, refusals: erasureRefusals(steps, besides: []) + needed, warnings: warnings)
     plan.needsConfirmation = true
     return plan
   }

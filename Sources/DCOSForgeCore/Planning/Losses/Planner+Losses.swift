@@ -24,8 +24,7 @@ extension Planner {
       return facts.dcos.isFinished || spec.node(node)?.existing != nil ? interruption(detail) : []
     }
     switch kind {
-    case .drain:
-      return [Loss(.markGone, .agent, of: node, "the agent's ID in Mesos"), tasks(on: node)]
+    case .drain: return [.markGone(node), tasks(on: node)]
     case .retire: return [tasks(on: node)] + (vm.map { removal(of: $0, erases: false) } ?? [])
     case .remove:
       let erases = vm.map { $0.mark.pending.contains(.wipe) } ?? erasesLeftovers(of: node)

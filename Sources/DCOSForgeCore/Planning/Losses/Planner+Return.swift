@@ -30,6 +30,7 @@ extension Planner {
     let former = formerMark(of: node)
     mark.parts[.hostKey] = former?.parts[.hostKey]
     mark.parts[.userKey] = former?.parts[.userKey] ?? mark.parts[.userKey]
+    mark.agentID = former?.agentID
     if former == nil { mark.pending.insert(.verification) }
     return mark
   }

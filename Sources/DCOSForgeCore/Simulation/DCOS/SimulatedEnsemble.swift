@@ -35,6 +35,12 @@ package struct SimulatedEnsemble: Sendable {
   package internal(set) var drained: Set<IPv4Address> = []
   /// Those of them in the state DRAINING, and whether they are marked gone afterwards.
   var draining: [IPv4Address: Bool] = [:]
+  /// Every agent that was ever admitted, by ID; one that is neither listed nor gone is unreachable.
+  var admitted: [String: (disk: String, number: Int)] = [:]
+  /// The unreachable agents that this leader has marked gone only in its registry (MESOS-9545).
+  var markingGone: Set<String> = []
+  /// The highest agent number at each address: Mesos gives no ID twice.
+  var agentNumbers: [IPv4Address: Int] = [:]
 
   /// The releases of the masters that have ever led Mesos.
   package internal(set) var led: Set<DCOSVersion> = []
@@ -52,7 +58,9 @@ package struct SimulatedEnsemble: Sendable {
 extension SimulatedWorld {
   /// The id that Mesos gives the agent at the address.
   func agentID(_ address: IPv4Address) -> String {
-    let number = disk(at: address).flatMap { machines[$0]?.agentNumber } ?? 0
+    let node = disk(at: address).flatMap { machines[$0] }
+    let number =
+      (node?.hasRegistered == true ? node?.agentNumber : ensemble.agentNumbers[address]) ?? 0
     return "S-\(address)" + (number == 0 ? "" : "-\(number)")
   }
 
@@ -199,6 +207,7 @@ extension SimulatedWorld {
     let leader = serving[draw.index(below: serving.count)]
     ensemble.mesosLeader = leader
     ensemble.mesosElected = now
+    ensemble.markingGone = []
     if let node = disk(at: leader).flatMap({ machines[$0] }),
       let release = DCOSVersion(release(of: node))
     {
@@ -225,11 +234,16 @@ extension SimulatedWorld {
     ensemble.registered = (ensemble.registered + [address]).sorted()
     ensemble.disconnected.remove(address)
     // A new machine is a new agent.
+    let highest = ensemble.agentNumbers[address] ?? -1
+    let number = node.hasRegistered ? node.agentNumber : highest + 1
     if !node.hasRegistered {
       ensemble.drained.remove(address)
       ensemble.draining[address] = nil
     }
     machines[disk]?.hasRegistered = true
+    machines[disk]?.agentNumber = number
+    ensemble.agentNumbers[address] = max(highest, number)
+    ensemble.admitted[agentID(address)] = (disk, number)
     emit(.registered(node.name))
     schedule(.settles, within: timings.settling, disk: disk)
   }

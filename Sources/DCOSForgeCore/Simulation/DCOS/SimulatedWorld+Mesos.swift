@@ -122,7 +122,9 @@ extension SimulatedWorld {
         "resources":{"cpus":2,"mem":6000}}
         """
     }
-    let names = recovered(among: id == nil ? nil : own).map { #"{"hostname":"\#($0)"}"# }
+    let names = recovered(among: id == nil ? nil : own).filter(isAskedFor).map {
+      #"{"hostname":"\#($0)"}"#
+    }
     return #"{"slaves":[\#(entries.joined(separator: ","))],"#
       + #""recovered_slaves":[\#(names.joined(separator: ","))]}"#
   }
@@ -151,7 +153,16 @@ extension SimulatedWorld {
     let agent = listed.first { agentID($0) == call.agent }
     switch (call, agent) {
     case (.update, _): break
-    case (.markGone, nil): return (404, "Agent '\(call.agent)' not found")
+    case (.markGone, nil):
+      guard ensemble.admitted[call.agent] != nil else {
+        return (404, "Agent '\(call.agent)' not found")
+      }
+      if DCOSVersion(release(of: node))?.endsUnreachableTasks == false,
+        !ensemble.markingGone.insert(call.agent).inserted
+      {
+        return (503, "Agent '\(call.agent)' is already being transitioned to gone")
+      }
+      markGone(call.agent)
     case (.drain, nil): return (400, "Unknown agent")
     case (.reactivate, nil): return (400, "Agent is not deactivated")
     case (.markGone, let agent?): deregister(agent)
@@ -186,15 +197,21 @@ extension SimulatedWorld {
     if forGood { deregister(agent) }
   }
 
-  /// Marks an agent gone: that machine registers no more.
   private mutating func deregister(_ agent: IPv4Address) {
     ensemble.registered.removeAll { $0 == agent }
     ensemble.disconnected.remove(agent)
     ensemble.drained.remove(agent)
     ensemble.draining[agent] = nil
-    guard let disk = disk(at: agent), let name = machines[disk]?.name else { return }
+    markGone(agentID(agent))
+  }
+
+  /// The machine with that ID registers no more.
+  private mutating func markGone(_ id: String) {
+    guard let (disk, number) = ensemble.admitted[id], let node = machines[disk],
+      node.hasRegistered, node.agentNumber == number, !node.isGone
+    else { return }
     machines[disk]?.isGone = true
     machines[disk]?.isSettled = false
-    change(.deregistered(name))
+    change(.deregistered(node.name))
   }
 }

@@ -66,6 +66,9 @@ extension SimulatedWorld {
     }
     if strike(where: { $0 == .upgradeFails(node.name, .identity) }) != nil {
       machines[disk]?.agentNumber += 1
+      if let address = node.address {
+        ensemble.admitted[agentID(address)] = (disk, node.agentNumber + 1)
+      }
     }
     if strike(where: { $0 == .upgradeFails(node.name, .tasks) }) != nil {
       machines[disk]?.taskNumber += 1

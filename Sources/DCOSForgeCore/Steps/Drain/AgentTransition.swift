@@ -113,7 +113,7 @@ struct AgentTransition {
         case .send(let call):
           defer { lastCall = context.now }
           try await context.gate.incur(losses(of: call)) { () async throws(ForgeError) in
-            try await context.mesos.send(call, via: master)
+            _ = try await context.mesos.send(call, via: master)
           }
           if case .drain = call { isDeactivated = true }
           blocker = Blocker(

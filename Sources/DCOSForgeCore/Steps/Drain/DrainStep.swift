@@ -8,13 +8,17 @@ import ForgePlanning
 /// longer lists it.
 struct DrainStep: Step {
   let agent: NodeName
+  /// The metadata of its kept disks, if it has no VM.
+  var kept: [OwnershipMark] = []
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
-    guard let address = try await context.machines.findVM(of: agent)?.mark.address else {
-      return .unchanged("the VM no longer exists")
+    guard let mark = try await context.machines.findVM(of: agent)?.mark else {
+      let known = kept.filter { $0.agentID != nil }
+      guard !known.isEmpty else { return .notMarkedGone(agent) }
+      return try await RecordedAgent.markGone(known, context)
     }
-    var outcome = StepOutcome.unchanged("not registered with Mesos")
-    try await drive(address, context) { listed in
+    var outcome: StepOutcome?
+    try await drive(mark.address, context) { listed in
       guard let listed else { return .finish }
       // A disconnected agent cannot stop its tasks gracefully.
       if listed.canDrain, listed.drain == nil, listed.isActive || listed.isDeactivated {
@@ -25,7 +29,8 @@ struct DrainStep: Step {
         listed.canDrain ? "marked gone" : "marked gone (draining requires DC/OS 2.0 or later)")
       return .send(.markGone(agent: listed.id))
     }
-    return outcome
+    if let outcome { return outcome }
+    return try await RecordedAgent(mark: mark).markGone(context)
   }
 
   /// An ``AgentTransition`` of an agent that is leaving, and may be unknown to Mesos already.

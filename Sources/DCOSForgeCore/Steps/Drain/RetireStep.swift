@@ -16,6 +16,7 @@ struct RetireStep: Step {
       return .unchanged("the VM no longer exists")
     }
     let node = NodeSpec(name: agent, role: vm.mark.role, address: vm.mark.address)
+    if vm.mark.agentID == nil { try await context.recordAgentIDs(of: [node]) }
     if context.spec.dcos.version.drainsAgents {
       // First, so that a later run reactivates an agent that is back in the file.
       try await machines.updateMarks(of: [node]) { $0.pending.insert(.reactivation) }
@@ -28,7 +29,7 @@ struct RetireStep: Step {
       }
     }
     _ = try await StopStep(node: node, mode: .forced).run(context)
-    try await machines.undefineKeepingDisks(vm)
+    try await machines.undefineKeepingDisks(try await machines.findVM(of: agent) ?? vm)
     return .changed("retired; its disks are kept")
   }
 }

@@ -21,7 +21,11 @@ struct HealthStep: Step {
     var unrecorded = nodes.filter { $0.existing == nil }
     var resized: Set<NodeName> = []
     var healthy: [NodeName: NodeObservation] = [:]
+    // Here and not in `join`, so that one listing serves all agents; first, as health may not come.
+    var hasAgentIDs = (try? await context.recordAgentIDs(of: nodes)) ?? false
     return try await context.wait(timeout: timeout(nil, context), maxInterval: Self.maxInterval) {
+      // An agent that becomes healthy later may do so with a new ID.
+      defer { hasAgentIDs = false }
       // Every installation has succeeded by now, and one listing of the domains serves all nodes.
       var failure: ForgeError?
       do throws(ForgeError) {
@@ -51,6 +55,7 @@ struct HealthStep: Step {
       do throws(ForgeError) {
         let back = nodes.filter { resized.contains($0.name) }
         try await context.machines.updateMarks(of: back) { $0.pending.remove(.rejoin) }
+        if !hasAgentIDs { try await context.recordAgentIDs(of: nodes) }
       } catch {
         failure = error
       }

@@ -284,7 +284,7 @@ struct Provisioner: Sendable {
 extension OwnershipMark {
   /// Whether a stored copy of the earlier mark would mislead; a resize ends by clearing `disks`.
   fileprivate func outdates(_ old: OwnershipMark) -> Bool {
-    hasAnswered != old.hasAnswered
+    hasAnswered != old.hasAnswered || agentID != old.agentID
       || !old.pending.subtracting(pending).isDisjoint(with: [.disks, .verification])
   }
 }

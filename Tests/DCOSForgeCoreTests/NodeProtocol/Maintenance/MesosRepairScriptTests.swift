@@ -32,6 +32,15 @@ import Testing
     #expect(node.read("var/calls") == calls + calls)
   }
 
+  @Test func theOverlayLogIsCopiedOutsideTheWorkDirectory() async throws {
+    let logs = ["data/", "var/lib/dcos/mesos/master/overlay_"].map { $0 + "replicated_log/3.log" }
+    for log in logs { try node.write(log, log) }
+    #expect(try await run(.packLog).succeeded)
+    for log in logs { try node.write(log, "") }
+    #expect(try await run(.installLog).succeeded)
+    for log in logs { #expect(node.read(log) == log) }
+  }
+
   @Test func anEmptyReplicaIsNotHandedOn() async throws {
     try node.write("data/replicated_log/000003.log", "")
     #expect(try await run(.packLog).standardError.contains("no replica on disk"))

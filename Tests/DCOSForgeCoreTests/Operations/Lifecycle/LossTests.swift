@@ -54,14 +54,20 @@ import Testing
     return error
   }
 
-  private static let accidents: [Accident] = [
-    .missingLine(agent), .unmountedPool, .undefined(agent), .undefined(Samples.name("lxzk01")),
-    .attachedDisk(agent), .missingVolume(agent), .sharedDisk(agent), .foreignWipe(agent),
-  ]
+  private static let accidents: [Accident] =
+    [
+      .missingLine(agent), .unmountedPool, .undefined(agent), .undefined(Samples.name("lxzk01")),
+      .attachedDisk(agent), .missingVolume(agent), .sharedDisk(agent), .foreignWipe(agent),
+    ] + VirshAction.allCases.map { .virsh($0, agent) }
+
+  private static let onOneHost = Rehearsal(spec)
+  private static let onTwoHosts = Rehearsal(Samples.spec(on: 2))
 
   /// The seed picks the command that meets the accident.
   @Test(arguments: accidents) func noCommandLosesAnythingByAccident(_ accident: Accident) throws {
-    let rehearsal = Rehearsal(Self.spec)
+    let isMigration = [.virsh(.migrate, Self.agent), .virsh(.migrateAndUndefine, Self.agent)]
+      .contains(accident)
+    let rehearsal = isMigration ? Self.onTwoHosts : Self.onOneHost
     let healthy = try #require(rehearsal.healthyCluster())
     for seed in TestSize.sample(1...8 as ClosedRange<UInt64>) {
       var driver = SimulationDriver(rehearsal, Scenario(seed: seed, of: .healthy), healthy)
@@ -96,7 +102,8 @@ import Testing
     try bench.up()
     let delete = {
       try run(bench) {
-        try await KeptDisks($0.spec, context: $1).delete(["lxb001"], delegate: Unattended())
+        try await KeptDisks($0.spec, context: $1).delete(
+          ["lxb001"], keys: $0.keys, delegate: Unattended())
       }
     }
     var rescue = DomainRecord(name: "rescue", uuid: "f", state: .shutoff, mark: nil)

@@ -108,7 +108,7 @@ import Testing
   }
 
   /// Killed after any change: `up` never starts a mixture of old and new machines.
-  @Test(arguments: [1, 5, 9, 14, 17, 20, 23])
+  @Test(arguments: TestSize.sample([1, 5, 9, 14, 17, 20, 23]))
   func aKilledRestoreGoesOn(_ changes: Int) throws {
     let bench = Bench(seed: 64)
     try bench.up()

@@ -77,7 +77,8 @@ import Testing
   @Test(arguments: UpgradeFault.allCases)
   func aNodeThatFailsIsTriedAgain(_ fault: UpgradeFault) {
     let some = ["lxzk02", "lxb001"].map(Samples.name)
-    for node in Samples.spec.nodes where fault == .exchange || some.contains(node.name) {
+    let nodes = Samples.spec.nodes.filter { fault == .exchange || some.contains($0.name) }
+    for node in TestSize.sample(nodes) {
       let run = simulate(faults: [.upgradeFails(node.name, fault)])
       #expect(run.violation == nil, explanation(run))
     }

@@ -68,7 +68,8 @@ extension Samples {
       domain.mark.pending = []
       var record = DomainRecord(
         name: domain.name, uuid: domain.uuid, state: .running, mark: domain.mark)
-      record.diskPath = observed.only.poolContents.map { "\($0.path)/\(domain.diskVolume)" }
+      let pool = observed.only.poolContents?.path ?? ""
+      record.disks = [.init("\(pool)/\(domain.diskVolume)", target: "vda")]
       observed.only.domains.append(record)
       observed.only.poolContents?.volumes +=
         [domain.diskVolume] + domain.dataVolumes.map(\.volume.name)
@@ -76,6 +77,19 @@ extension Samples {
         facts(node) ?? .facts(goodFacts(node, generated: blueprint.generation.inputs))
     }
     return observed
+  }
+}
+
+extension Plan {
+  /// The DC/OS versions that it upgrades from.
+  var releases: [DCOSVersion] {
+    for case .generate(_, let versions)? in steps.map(\.arguments) { return versions }
+    return []
+  }
+
+  var interruptedAgents: Set<IPv4Address> {
+    for case .upgradeGate(_, let excused)? in steps.map(\.arguments) { return excused }
+    return []
   }
 }
 

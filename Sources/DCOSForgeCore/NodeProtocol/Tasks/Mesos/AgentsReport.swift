@@ -5,9 +5,7 @@ extension NodeScript {
   static func listAgents(_ address: IPv4Address, only id: String?) -> NodeScript {
     // A node names the id. One that Mesos would not give stays out of the URL.
     let id = id ?? ""
-    let isPlain =
-      (1...128).contains(id.utf8.count)
-      && id.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || $0 == "-") }
+    let isPlain = OwnershipMark.isAgentID(id)
     return NodeScript(
       [
         ("address", .text(address.description)), ("query", .text(isPlain ? "?slave_id=\(id)" : "")),
@@ -184,6 +182,13 @@ package struct AgentsReport: Hashable, Sendable {
   /// The agents with that address: a node that was wiped may be listed under its old id as well.
   package func agents(at address: IPv4Address) -> [Agent] {
     byHost[address.description, default: []]
+  }
+
+  /// The ID of the agent with that address; nil if it is malformed, or one of several candidates.
+  package func id(at address: IPv4Address) -> String? {
+    let listed = agents(at: address)
+    let ids = listed.filter { $0.isActive || listed.count == 1 }.map(\.id)
+    return ids.count == 1 ? ids.first(where: OwnershipMark.isAgentID) : nil
   }
 
   /// The addresses of the active agents that the cluster file lacks, without those in `leaving`.

@@ -78,11 +78,19 @@ package enum OperatorCall: Hashable, Sendable {
 
   /// Throws unless the master accepted the call: category `refused` when it never will, else
   /// `step`.
-  package func check(_ result: CommandResult, on node: NodeName) throws(ForgeError) {
+  ///
+  /// Returns false if the agent to mark gone is not in the registry.
+  @discardableResult
+  package func check(_ result: CommandResult, on node: NodeName) throws(ForgeError) -> Bool {
     let action = "calling the Mesos master"
     let report = try NodeReport(result, of: action, on: node.description)
     let answer: HTTPReading = try report.record(Self.record, of: action, on: node.description)
-    guard !answer.isGood else { return }
+    guard !answer.isGood else { return true }
+    if case .markGone = self, answer.text.hasPrefix("Agent '") {
+      if answer.http == 404 { return false }
+      // Of an unreachable agent that is gone, old leaders say this until they restart (MESOS-9545).
+      if answer.text.contains("is already being transitioned to gone") { return true }
+    }
     let isFinal = answer.http == 400 && !Self.outdated.contains(where: answer.text.hasPrefix)
     throw ForgeError(
       isFinal ? .refused : .step, "the Mesos master rejected the call", on: node.description,

@@ -3,9 +3,13 @@
 
 suffix=replaced-$(date -u +%Y%m%dT%H%M%SZ)
 detail=''
-# DC/OS's overlay module has a replicated log of its own beside the registry's. The registry's comes
-# last, as it tells whether the repair is done.
-logs=(overlay_replicated_log replicated_log)
+
+# DC/OS's overlay module has a replicated log of its own, which mesos_master_work_dir does not move
+# (gen/dcos-config.yaml). The registry's comes last, as it tells whether the repair is done.
+find_logs() {
+  find_master_work_dir
+  logs=(/var/lib/dcos/mesos/master/overlay_replicated_log "$REPLY/replicated_log")
+}
 
 # A lost connection must not leave the unit stopped.
 stop_for_now() {
@@ -46,30 +50,37 @@ part_reset_agent() {
 
 part_pack_log() {
   local log present=()
-  find_master_work_dir
+  find_logs
   # A master that still has its deleted files open must not be stopped.
   ! is_empty_replica "$REPLY/replicated_log" || die 'this master has no replica on disk either'
-  cd "$REPLY" && mkdir -p "$state_folder" || return
+  mkdir -p "$state_folder" || return
   stop_for_now
-  for log in "${logs[@]}"; do is_empty_replica "$log" || present+=("$log"); done
+  for log in "${logs[@]}"; do
+    is_empty_replica "$log" || present+=(-C "${log%/*}" "${log##*/}")
+  done
   (umask 077 && tar -czf "$archive" "${present[@]}")
 }
 
 part_install_log() {
-  local log directory
-  find_master_work_dir
-  directory=$REPLY
-  mkdir -p "$directory" && cd "$directory" && rm -rf dcosforge-new && mkdir dcosforge-new &&
-    tar -xzf "$archive" -C dcosforge-new && sync || return
+  local log packed
+  find_logs
+  packed=$'\n'$(tar -tzf "$archive") || return
+  # Each is unpacked on its own file system, so that a rename installs it.
+  for log in "${logs[@]}"; do
+    rm -rf "$log.dcosforge-new" || return
+    [[ $packed == *$'\n'"${log##*/}"/* ]] || continue
+    mkdir -p "$log.dcosforge-new" && tar -xzf "$archive" -C "$log.dcosforge-new" "${log##*/}" &&
+      sync || return
+  done
   stop_for_now
   for log in "${logs[@]}"; do
-    if [[ -d dcosforge-new/$log ]] && is_empty_replica "$log"; then
+    if [[ -d $log.dcosforge-new ]] && is_empty_replica "$log"; then
       [[ ! -e $log ]] || mv -T "$log" "$log.$suffix" || return
-      mv -T "dcosforge-new/$log" "$log" || return
-      detail="previous files in $directory/*.$suffix"
+      mv -T "$log.dcosforge-new/${log##*/}" "$log" || return
+      detail="previous files in ${log%/*}/*.$suffix"
     fi
   done
-  rm -rf dcosforge-new "$archive" && sync
+  rm -rf "${logs[@]/%/.dcosforge-new}" "$archive" && sync
 }
 
 part_discard_log() { rm -f "$archive"; }

@@ -1,0 +1,84 @@
+import Testing
+
+@testable import ForgeLibvirt
+@testable import ForgeModel
+@testable import ForgePorts
+@testable import ForgeSimulation
+@testable import ForgeTestHypervisors
+
+/// What an operator does beside us shows alike on every back end.
+extension HypervisorContractTests {
+  private func simulate(_ action: VirshAction, _ uuid: String, in world: HypervisorWorld) {
+    (world.hypervisor as? SimulatedHypervisor)?.cluster.change { world in
+      if let domain = world.domains[uuid] { world.perform(action, on: domain, clone: "") }
+    }
+  }
+
+  @Test(arguments: HypervisorBackEnd.all)
+  func aSavedDomainIsResumedOrDiscarded(_ backEnd: HypervisorBackEnd) async throws {
+    try await backEnd.inWorld { world in
+      try await world.makeGround()
+      let uuid = world.domain().uuid
+      try await world.hypervisor.defineDomain(world.domain())
+      for _ in 1...2 {
+        try await world.hypervisor.startDomain(uuid: uuid)
+        #expect(try await world.record(uuid)?.state == .running)
+        simulate(.save, uuid, in: world)
+        try await (world.hypervisor as? LibvirtHypervisor)?.perform("save", on: uuid) {
+          try $0.domain(uuid: uuid)?.save() ?? ()
+        }
+        #expect(try await world.record(uuid)?.state == .saved)
+      }
+      try await world.hypervisor.destroyDomain(uuid: uuid)
+      #expect(try await world.record(uuid)?.state == .shutoff)
+    }
+  }
+
+  @Test(arguments: HypervisorBackEnd.all)
+  func aDataDiskKeepsItsSerialUnderAnOverlay(_ backEnd: HypervisorBackEnd) async throws {
+    try await backEnd.inWorld { world in
+      try await world.makeGround()
+      var wanted = world.domain()
+      let (disk, uuid) = (DataDisk(mount: "/dcos/volume0", size: .mebibytes(8)), wanted.uuid)
+      wanted.dataVolumes = [.init(disk, named: "data.qcow2", defaultPool: wanted.pool)]
+      try await world.hypervisor.createVolume(wanted.dataVolumes[0].volume, in: wanted.pool)
+      try await world.hypervisor.defineDomain(wanted)
+      simulate(.snapshot, uuid, in: world)
+      if let libvirt = world.hypervisor as? LibvirtHypervisor {
+        try await libvirt.createVolume(
+          .init(
+            name: "data.qcow2.overlay", capacity: disk.size, format: .qcow2, backing: "data.qcow2"),
+          in: wanted.pool)
+        let xml = try await libvirt.domainXML(uuid: uuid).replacing(
+          "data.qcow2", with: "data.qcow2.overlay")
+        try await libvirt.perform("define", on: uuid) { _ = try $0.defineDomain(xml) }
+      }
+
+      try await world.hypervisor.resizeDomain(to: wanted, parts: [.memory])
+      let record = try #require(try await world.record(uuid))
+      let path = world.pool().path + "/data.qcow2"
+      #expect(record.disks.filter { $0.serial != nil }.map(\.path) == [path + ".overlay"])
+      #expect(record.interfaces == [.init(mac: "\(wanted.mac)", sources: [world.network().name])])
+      let files = try await world.hypervisor.files(at: [path + ".overlay", "/no/such/file"])
+      #expect(files.mapValues(\.backing) == [path + ".overlay": path, path: nil])
+    }
+  }
+
+  @Test(arguments: HypervisorBackEnd.all.filter { !$0.lacks.contains(.uploads) })
+  func aVolumeIsDownloadedWithinItsLimit(_ backEnd: HypervisorBackEnd) async throws {
+    try await backEnd.inWorld { world in
+      try await world.makeGround()
+      let (pool, bytes) = (world.pool().name, Array("<node/>".utf8))
+      try await world.hypervisor.uploadVolume(
+        .init(name: "a.xml", capacity: ByteCount(bytes: 7), format: .raw), in: pool,
+        from: .bytes(bytes)
+      ) { _ in }
+      #expect(try await world.hypervisor.downloadVolume("a.xml", in: pool, limit: 7) == bytes)
+      for name in ["a.xml", "absent"] {
+        await expectRefusal {
+          _ = try await world.hypervisor.downloadVolume(name, in: pool, limit: 6)
+        }
+      }
+    }
+  }
+}

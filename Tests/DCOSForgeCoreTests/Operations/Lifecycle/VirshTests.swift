@@ -1,0 +1,236 @@
+import Testing
+
+@testable import DCOSForgeCore
+@testable import ForgeClusterAccess
+@testable import ForgeEngine
+@testable import ForgeModel
+@testable import ForgePlanning
+@testable import ForgePorts
+@testable import ForgeSimulation
+@testable import ForgeTestBasics
+@testable import ForgeTestPlans
+@testable import ForgeTestSamples
+@testable import ForgeTestSimulated
+
+/// What virsh has done to a VM is understood, or refused before anything changes.
+@Suite(.limited(.cpu)) struct VirshTests {
+  private static let agent = Samples.name("a1")
+  private static let identity = ClusterIdentity(Samples.spec)
+  private static let volumes = identity.volumes(of: agent, generation: 1)
+
+  /// `nodes[2]` is the agent, the only node with a data disk.
+  private func running(hosts: Int = 1, agents: Int = 1) throws -> Bench {
+    var spec = Samples.cluster(masters: 1, agents: agents, publicAgents: 0)
+    spec.nodes[2].size.dataDisks = [DataDisk(mount: "/dcos/volume0", size: .gibibytes(1))]
+    spec.spread(over: hosts)
+    let bench = Bench(seed: 1, spec: spec)
+    try #require(try bench.up().status == .success)
+    return bench
+  }
+
+  @discardableResult
+  private func virsh(_ action: VirshAction, _ bench: Bench) -> @Sendable () -> Void {
+    bench.cluster.suffer(.virsh(action, Self.agent))
+  }
+
+  private func delete(_ names: [String], _ bench: Bench) {
+    bench.cluster.change { world in
+      for name in names { world.pools[Self.identity.poolUUID]?.volumes[name] = nil }
+    }
+  }
+
+  private func run(_ bench: Bench, _ body: @escaping @Sendable (ForgeContext) async throws -> Void)
+    throws
+  {
+    _ = try Simulation.run(on: bench.cluster) { try await body($0.context()) }
+  }
+
+  private func expectRefusal(
+    _ text: String, _ bench: Bench, at location: SourceLocation = #_sourceLocation,
+    _ body: () throws -> Void
+  ) throws {
+    let changes = bench.cluster.state.changes
+    let error = try #require(throws: ForgeError.self, sourceLocation: location, performing: body)
+    let message = "\(error.summary) \(error.observed) \(error.advice)"
+    #expect(
+      error.category == .refused && message.contains(text), "\(message)", sourceLocation: location)
+    #expect(bench.cluster.state.changes == changes, sourceLocation: location)
+  }
+
+  @Test(arguments: [false, true]) func aRenamedClusterCreatesNoTwins(isStopped: Bool) throws {
+    var bench = try running(hosts: 2)
+    if isStopped { try bench.power(.stop) }
+    bench.spec.name = "prod"
+    try expectRefusal("set `cluster: dcos_gsi`", bench) { try bench.up() }
+  }
+
+  @Test(arguments: [
+    (VirshAction.clone, "is in use by another domain"), (.migrate, "has more than one VM"),
+    (.migrateAndUndefine, "more than one copy"), (.snapshotAndUndefine, "qemu-img commit"),
+  ])
+  func aTwinOrAnOutdatedDiskDoesNotStart(_ action: VirshAction, _ text: String) throws {
+    let bench = try running(hosts: 2)
+    let disk = try bench.node("a1").disk
+    let followAdvice = virsh(action, bench)
+    try expectRefusal(text, bench) { try bench.up() }
+    if [.clone, .migrate].contains(action) {
+      try expectRefusal(text, bench) { try bench.power(.start) }
+    }
+    followAdvice()
+    #expect(try bench.up().status == .success && bench.node("a1").disk == disk)
+  }
+
+  /// As when it happens after planning; without the gate, the invariant notices.
+  @Test(arguments: [(VirshAction.clone, "twin: "), (.snapshotAndUndefine, "rollback: ")])
+  func theGateRefusesToo(_ action: VirshAction, _ violation: String) throws {
+    let bench = try running()
+    let vm = try #require(bench.cluster.state.domains.named("dcos_gsi-a1"))
+    let definition = try #require(vm.definition)
+    virsh(action, bench)
+    var record = vm.record
+    record.state = .shutoff
+    let calls: [@Sendable (LossGate) async throws -> Void] = [
+      { try await $0.define(definition, on: "") }, { [record] in try await $0.start(record) },
+    ]
+    for call in calls {
+      try expectRefusal("another", bench) {
+        try run(bench) { try await call(LossGate([], identity: Self.identity, context: $0)) }
+      }
+    }
+    var world = bench.cluster.state
+    world.domains[vm.record.uuid] = vm
+    let seen = InvariantState(bench.spec, secret: "secret").start(
+      "start-domain", vm.record.name, world)
+    #expect(seen?.hasPrefix(violation) == true)
+  }
+
+  @Test func aBackingFileIsNotGrown() throws {
+    var bench = try running()
+    virsh(.snapshot, bench)
+    bench.spec.nodes[2].size.dataDisks[0].size = .gibibytes(2)
+    try expectRefusal("virsh blockcommit dcos_gsi-a1 vdc --base", bench) { try bench.up() }
+  }
+
+  @Test(arguments: [false, true]) func overlaysAreErasedWithTheirVM(destroys: Bool) throws {
+    let bench = try running()
+    virsh(.snapshot, bench)
+    if destroys {
+      try bench.destroy()
+    } else {
+      #expect(try bench.wipe(["a1"]).losses.count { $0.detail.hasPrefix("external snapshot") } == 2)
+    }
+    #expect(!bench.volumes.contains { $0.hasPrefix("a1-1-") })
+  }
+
+  @Test func aKeptDiskWithAnOverlayIsNotErased() throws {
+    let bench = try running()
+    virsh(.snapshotAndUndefine, bench)
+    try expectRefusal("is backed by a volume", bench) { _ = try bench.wipe(["a1"]) }
+  }
+
+  @Test func anOverlayOutsideThePoolBlocksRetirement() throws {
+    var bench = try running(agents: 2)
+    bench.changeDomain("a1") {
+      ($0.disks[0].backing, $0.disks[0].path) = ($0.disks[0].chain, "/srv/top")
+    }
+    bench.spec.nodes.remove(at: 2)
+    try expectRefusal("writes to /srv/top", bench) { try bench.up() }
+  }
+
+  @Test(arguments: [(1, false), (3, true)])
+  func aCommittedOverlayDoesNotBlockAStart(written: Int64, isRefused: Bool) {
+    let size = ByteCount.mebibytes(1)
+    var vm = DomainRecord(name: "vm", uuid: "u", state: .shutoff, mark: nil)
+    vm.disks = [.init("/p/disk", target: "vda")]
+    var files = ["/p/disk": 2, "/p/top": written].mapValues {
+      VolumeRecord(name: "", capacity: size, allocation: size, modified: $0)
+    }
+    files["/p/top"]?.backing = "/p//disk"
+    let usage = DiskUsage(Self.identity, domains: [vm], pools: [], files: files)
+    #expect((usage.refusal(writing: "/p/disk", by: "u", of: nil) != nil) == isRefused)
+  }
+
+  @Test(arguments: [".sealed", ".qcow2"]) func aLayerInUseIsNotRebuilt(deleted: String) throws {
+    let bench = try running(agents: 3)
+    _ = try bench.wipe(["a2"], rejoins: true)
+    let layer = Blueprint(bench.wanted).layer(bench.spec.nodes[3]).disk.name
+    delete(bench.volumes.filter { PreparedLayer.owns($0) && $0.hasSuffix(deleted) }, bench)
+    #expect(try bench.wipe(["a3"]).status == .success)
+    #expect(bench.objects(of: "create-volume").count { $0.hasSuffix(layer) } == 1)
+    try expectRefusal("would be erased", bench) {
+      try run(bench) {
+        try await LossGate([], identity: Self.identity, context: $0).erase(
+          VolumeID(layer, in: Self.identity.poolName, on: ""))
+      }
+    }
+  }
+
+  @Test func aSavedVMBootsIntoItsNewSize() throws {
+    var bench = try running()
+    virsh(.save, bench)
+    bench.spec.nodes[2].size.memory = .gibibytes(9)
+    #expect(try bench.up().status == .success)
+    #expect(try bench.node("a1").boots == 2 && bench.mark("a1").parts[.memory] == "9GiB")
+  }
+
+  @Test func snapshotsHandleASavedVM() throws {
+    let bench = try running()
+    let (spec, keys) = (bench.spec, bench.wanted.keys)
+    virsh(.save, bench)
+    try run(bench) { try await Snapshots(spec, keys: keys, context: $0).create("a") }
+    #expect(
+      try bench.up().status == .success && bench.objects(of: "shut-down-domain").contains("a1"))
+    virsh(.save, bench)
+    try run(bench) { try await Snapshots(spec, keys: keys, context: $0).restore("a") }
+    #expect(try bench.up().status == .success && bench.node("a1").boots == 3)
+  }
+
+  /// Without the metadata, as 0.1.0 kept disks, the seed image and the volumes tell.
+  @Test(arguments: [true, false]) func aReturningNodeIsCompared(hasMetadata: Bool) throws {
+    let bench = try running()
+    _ = bench.cluster.suffer(.undefined(Self.agent))
+    delete([hasMetadata ? Self.volumes.seed : Self.volumes.metadata], bench)
+    var (shifted, bare) = (bench, bench)
+    shifted.spec.nodes[2].address = Samples.address("10.1.1.20")
+    try expectRefusal("10.1.1.13 → 10.1.1.20", bench) { try shifted.up() }
+    bare.spec.nodes[2].size.dataDisks = []
+    try expectRefusal("/dcos/volume0", bench) { try bare.up() }
+    #expect(try bench.up().status == .success && !bench.plan().hasChanges)
+  }
+
+  @Test func aReturningNodeKeepsItsHostKey() throws {
+    let bench = try running()
+    let key = try bench.mark("a1").parts[.hostKey]
+    _ = bench.cluster.suffer(.undefined(Self.agent))
+    var wanted = bench.wanted
+    wanted.keys.hosts[Self.agent]?.key.publicBytes[0] = 99
+    let report = try Simulated.up(on: bench.cluster, wanted: wanted).report
+    #expect(report.records.compactMap(\.failure).first?.advice.contains("adopt --identity") == true)
+    #expect(try bench.mark("a1").parts[.hostKey] == key && bench.node("a1").isUp)
+  }
+
+  @Test func anAssumedAddressCanBeCorrected() throws {
+    let bench = try running()
+    let disk = try bench.node("a1").disk
+    _ = bench.cluster.suffer(.undefined(Self.agent))
+    delete([Self.volumes.metadata], bench)
+    // The guest still finds its address in the seed, but dcosforge cannot read it.
+    bench.cluster.change {
+      $0.pools[Self.identity.poolUUID]?.volumes[Self.volumes.seed]?.content.insert(
+        contentsOf: "\"address\" \"\"\n".utf8, at: 0)
+    }
+    var shifted = bench
+    shifted.spec.nodes[2].address = Samples.address("10.1.1.20")
+    #expect(try shifted.up().status != .success && bench.mark("a1").parts[.hostKey] == nil)
+    #expect(try bench.up().status == .success && bench.node("a1").disk == disk)
+    #expect(try !bench.plan().hasChanges && bench.mark("a1").parts[.hostKey] != nil)
+  }
+
+  @Test(arguments: ["a1", "m1"]) func anEmptyReturnIsAListedLoss(_ name: String) throws {
+    let (bench, node) = (try running(), Samples.name(name))
+    _ = bench.cluster.suffer(.undefined(node))
+    #expect(try !bench.plan().losses.contains { $0.key.object == .data })
+    delete(name == "m1" ? bench.volumes.filter { $0.hasPrefix("m1-") } : [Self.volumes.disk], bench)
+    #expect(try bench.plan().losses.map(\.key).contains(.init(.detach, .data, of: node)))
+  }
+}
