@@ -1,4 +1,4 @@
-# A disaster drill: everything in a backup comes back after all masters are lost.
+# A disaster drill: a backup comes back on a second cluster, and after all masters are lost.
 # shellcheck shell=bash source=lab/lib/scenario.sh
 source "$LAB_SOURCE/lib/scenario.sh"
 scenario size=small version=2.2.1 start=healthy
@@ -6,6 +6,7 @@ scenario size=small version=2.2.1 start=healthy
 backup=$LAB_STATE/drill.tar.gz writes=$LAB_STATE/writes writer=$LAB_STATE/writer.pid
 volumes=/var/lib/mesos/slave/volumes/roles/slave_public
 key=/v2/keys/docker/network/a%20b
+copy=$LAB_STATE/copy copy_range=10.1.1.128/25 copy_master=10.1.1.149 copy_agent=10.1.1.213
 
 prepare() { "$LAB_SOURCE/lib/install-packages" python3-kazoo; }
 
@@ -45,6 +46,92 @@ login_works() {
 }
 
 calico_pid() { on lxb001 systemctl show -p MainPID dcos-calico-felix.service; }
+
+# On the original's bridge, so that nothing separates them. The MACs follow from the addresses.
+write_copy_files() {
+  local bridge
+  bridge=$(virsh net-info dcosforge-lab | awk '$1 == "Bridge:" { print $2 }')
+  mkdir -p "$copy"
+  cp -rT "$DCOSFORGE_LAB_GENCONF" "$copy/genconf"
+  sed -i "s/10\.1\.1\.8:/10.1.1.208:/; s/^peer=.*/peer=$copy_master/" "$copy"/genconf/*
+  sed -e 's/^cluster: .*/cluster: dcos-copy/; s/^  genconf: .*/  genconf: genconf/' \
+    -e "s/^  name: dcosforge-lab$/  name: $bridge/; s/^  mode: isolated$/  mode: bridge/" \
+    -e '/^nodes:/q' "$LAB_SOURCE/dcosforge.yaml" >"$copy/dcosforge.yaml"
+  printf '  - {names: %s, role: %s, address: %s}\n' copy-bootstrap bootstrap 10.1.1.208 \
+    copy-master master "$copy_master" copy-agent agent "$copy_agent" >>"$copy/dcosforge.yaml"
+}
+
+# in_copy COMMAND...
+in_copy() {
+  local masters=("$copy_master")
+  DCOSFORGE_CONFIG=$copy/dcosforge.yaml "$@"
+}
+
+# counters -I|-D: a rule on each of the original's masters, which counts the copy's packets.
+counters() {
+  local master
+  for master in "${masters[@]}"; do
+    over_ssh "$master" "iptables -w $1 INPUT -s $copy_range -d $master -j ACCEPT" || return
+  done
+}
+
+packet_counts() {
+  local master
+  for master in "${masters[@]}"; do
+    over_ssh "$master" 'iptables -w -nvxL INPUT' </dev/null |
+      awk -v range="$copy_range" 'index($0, range) && !seen++ { print $1 }'
+  done | xargs
+}
+
+# The original's agents and etcd members.
+members() {
+  mesos_state "sorted(agent['id'] + '@' + agent['hostname'] for agent in doc['slaves'])" &&
+    http "http://${masters[0]}:2379/v2/members" |
+    json "sorted(member['id'] + '@' + member['peerURLs'][0] for member in doc['members'])"
+}
+
+# znode ADDRESS PATH
+znode() {
+  /usr/bin/python3 -c 'import sys, kazoo.client
+client = kazoo.client.KazooClient(sys.argv[1], timeout=60)
+client.start(60)
+print(client.get(sys.argv[2])[0].decode())
+client.stop()' "$@"
+}
+
+stage_copy() {
+  local before marker=marker-$EPOCHSECONDS
+  start_app
+  expect 0 "a marker in etcd" etcdctl_on lxzk01 put /lab/marker "$marker"
+  expect 0 "backup" dcosforge backup "$work/original.tar.gz"
+  before=$(members)
+  write_copy_files
+  expect 0 "a second cluster is up" in_copy dcosforge up
+  expect 0 "the original's masters count its packets" counters -I
+  expect 0 "restore ends with a healthy copy" \
+    in_copy dcosforge restore "$work/original.tar.gz" --force --yes
+  cat "$work/out"
+  printed 'apps and jobs will start on dcos-copy'
+  expect 0 "the copy has the marker" in_copy etcdctl_on copy-master get /lab/marker
+  printed "$marker"
+  expect 0 "its etcd member list names only its master" znode "$copy_master" /etcd/nodes
+  printed "\[\"$copy_master\"\]"
+  expect 0 "the app starts on the copy" in_copy until_true 300 app_task
+  printed " $copy_agent$"
+  expect 0 "no packet has reached the original's masters" packet_counts
+  printed '^0( 0)*$'
+  expect 0 "they answer a ping from the copy's master and agent" in_copy dcosforge exec \
+    --role master --role agent -- "for to in ${masters[*]}; do ping -c 1 -W 60 \$to || exit; done"
+  expect 0 "and count both" packet_counts
+  printed '^2( 2)*$'
+  expect 0 "the original has the same agents and etcd members" test "$(members)" = "$before"
+  expect 0 "and the same task" until_true 60 is_same_task
+  expect 0 "the copy is destroyed" in_copy dcosforge destroy --yes
+  printed '0 owned objects left'
+  expect 0 "the counters are removed" counters -D
+  remove_app
+  wait_until_healthy
+}
 
 stage_data() {
   start_database old

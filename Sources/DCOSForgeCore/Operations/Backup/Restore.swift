@@ -50,6 +50,8 @@ package struct Restore: Sendable {
         lines =
           changes.map { $0.isEmpty ? ["no app, pod or job definition differs"] : $0 }
           ?? ["Marathon and Metronome do not respond, so their changes cannot be listed"]
+        lines.append(
+          "the backup's apps and jobs will start on \(spec.name), even if they also run elsewhere")
       }
       if restoration.stores.contains(.mesos), let saved = backup.settings {
         lines +=
@@ -110,7 +112,7 @@ package struct Restore: Sendable {
     return refused(
       "the backup is from another cluster",
       "cluster ID \(backup.clusterID) in the backup, \(own.about.clusterID) on the master",
-      "if this cluster was rebuilt to replace that one, use --force")
+      "if this cluster replaces that one or is a copy of it, use --force; its apps will start here")
   }
 
   /// Runs to the health verdict; failures are in the report.

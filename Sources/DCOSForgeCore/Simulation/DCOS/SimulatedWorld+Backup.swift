@@ -6,6 +6,8 @@ package struct SimulatedData: Hashable, Sendable {
   package var content = "initial"
   /// Grows with each election, which the server with the highest one wins.
   var epoch = 0
+  /// The masters that a restore has written into the member lists.
+  var members: [IPv4Address] = []
 }
 
 /// Backups, and the data that they hold.
@@ -58,7 +60,8 @@ extension SimulatedWorld {
     case .space: return
     case .stage:
       guard case .bytes(let bytes)? = node.files[RestoreRequest.archivePath] else { return }
-      node.stagedData = SimulatedData(content: String(decoding: bytes, as: UTF8.self))
+      node.stagedData = SimulatedData(
+        content: String(decoding: bytes, as: UTF8.self), members: request.masters)
     case .replace:
       (node.isFenced, node.runsZooKeeper, node.isSettled) = (true, false, false)
       node.exhibitorView = []

@@ -62,6 +62,39 @@ import Testing
     #expect(left.map { node.read("var/lib/dcosforge/\($0)") } == ["new"], "\(left)")
   }
 
+  /// Data of ZooKeeper 3.4.14 from other masters, without a manifest: three open sessions, and an
+  /// ephemeral node each in the snapshot and the log. With `expected.log`, 3.4.14 and 3.8.0 served
+  /// neither, and listed the sample's masters in `/etcd/nodes`.
+  private func uploadForeignData(after change: String) async throws {
+    let recorded = ProjectTree.root + "/Tests/DCOSForgeCoreTests/NodeProtocol/Recorded/backup"
+    try await box.shell(
+      """
+      mkdir foreign; cd foreign; tar -xzf '\(recorded)/sessions.tar.gz' --no-same-owner
+      \(change)
+      tar -czf ..\(RestoreRequest.archivePath) var
+      """)
+  }
+
+  @Test(arguments: [
+    "true", "rm $s/snapshot.*", "head -c 99 $s/snapshot.100000013 >$s/snapshot.10000001f",
+    "head -c 40 $l/log.100000015 >$l/log.100000020",
+  ])
+  func sessionsAreClosedAndMembersRewrittenBeforeZooKeeperStarts(change: String) async throws {
+    try await uploadForeignData(after: change)
+    try await box.restore(.stage, .stage, .replace) { $0.stores = [.zooKeeper] }
+    try await box.shell("cmp foreign/expected.log $l/log.100000020")
+    let next = try await BackupArchive.read(try await box.archive())
+    #expect(next.unverified.isEmpty)
+  }
+
+  @Test func dataWhoseSessionsCannotBeReadAreNotStaged() async throws {
+    try await uploadForeignData(after: "flip $l/log.100000015 40")
+    await #expect(throws: ForgeError.self) {
+      try await box.restore(.stage) { $0.stores = [.zooKeeper] }
+    }
+    #expect(try box.names(in: "\(BackupSandbox.zooKeeper)/transactions") == ["version-2"])
+  }
+
   @Test func thereMustBeRoomForASecondRun() async throws {
     try node.program("usr/local/sbin/df", "printf 'head\\nfs 9 9 1800000 9%% /\\n'")
     await #expect(throws: ForgeError.self) {

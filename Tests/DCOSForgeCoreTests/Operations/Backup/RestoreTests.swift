@@ -66,6 +66,21 @@ import Testing
     let masters = Self.masters.compactMap(cluster.state.node)
     #expect(masters.map(\.data.content) == ["saved", "saved", "saved"], comment)
     #expect(masters.map(\.replacedData.first) == ["newer", "newer", "newer"], comment)
+    let addresses = Samples.spec.nodes(.master).map(\.address)
+    #expect(masters.allSatisfy { $0.data.members == addresses }, comment)
+  }
+
+  @Test(arguments: [BackupStore.zooKeeper, .users])
+  func thePromptSaysThatAppsWillStart(store: BackupStore) throws {
+    var wanted = Restoration(backup)
+    wanted.stores = [store]
+    let lines = try Simulation.run(on: cluster()) { [wanted] cluster in
+      try await Restore(
+        wanted, onto: Samples.spec, keys: Samples.wanted().keys, context: cluster.context()
+      ).check()
+    }.value
+    let isAnnounced = lines.contains { $0.hasPrefix("the backup's apps and jobs will start on") }
+    #expect(isAnnounced == (store == .zooKeeper))
   }
 
   @Test(arguments: [false, true])

@@ -42,7 +42,7 @@ struct BackupSandbox {
       case $1 in
         iam-database-backup) cp /var/stub/users "$2" ;;
         iam-database-restore) cp "$2" /var/stub/users ;;
-        python3) cp "$4" /var/stub/keys ;;
+        python3) if [ "$2" = - ]; then exec "$@"; else cp "$4" /var/stub/keys; fi ;;
       esac
       """)
     try node.program(

@@ -7,7 +7,7 @@ package struct RestoreRequest: Hashable, Sendable {
   package enum Part: String, CaseIterable, Sendable {
     /// Verifies that there is space for the archive and its content.
     case space
-    /// Unpacks the archive next to the data in use.
+    /// Unpacks the archive next to the data in use, with no session and these masters as members.
     case stage
     /// Stops ZooKeeper, etcd and their clients, also across reboots, and renames the data.
     case replace
@@ -64,7 +64,12 @@ package struct RestoreReport: Codable, Hashable, Sendable {
 extension NodeScript {
   static func restore(_ request: RestoreRequest) -> NodeScript {
     func flag(_ isSet: Bool) -> Value { .text(isSet ? "1" : "0") }
-    let program = String(decoding: PackageResources.put_etcd_keys_py, as: UTF8.self)
+    let program: [UInt8] =
+      switch request.part {
+      case .stage: PackageResources.detach_zookeeper_py
+      case .keys: PackageResources.put_etcd_keys_py
+      case .space, .replace, .resume, .users, .clients: []
+      }
     return NodeScript(
       [
         ("part", .text(request.part.rawValue)), ("archive", .text(RestoreRequest.archivePath)),
@@ -76,7 +81,7 @@ extension NodeScript {
         ("with_etcd", flag(request.stores.contains(.etcd))),
         ("with_users", flag(request.stores.contains(.users))),
         ("epoch", .text("\(request.epoch)")), ("force", flag(request.force)),
-        ("put_etcd_keys", .text(request.part == .keys ? program : "")),
+        ("program", .text(String(decoding: program, as: UTF8.self))),
       ], files: [PackageResources.restore_sh])
   }
 }

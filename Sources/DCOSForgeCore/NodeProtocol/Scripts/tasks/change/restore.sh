@@ -1,7 +1,7 @@
 # shellcheck shell=bash disable=SC2154,SC2317
 # One part of restoring a backup on a node; each may be repeated. Given: part, archive (its path
 # here), size and unpacked (KiB), address, the array masters, with_zookeeper, with_etcd and
-# with_users (1 to restore it), epoch, force, and put_etcd_keys (the Python program).
+# with_users (1 to restore it), epoch, force, and program (the part's Python program).
 
 content=$state_folder/restore
 zookeeper=/var/lib/dcos/exhibitor/zookeeper
@@ -45,8 +45,10 @@ part_space() {
     need_space "${zookeeper%/*}" $((copies * unpacked))
 }
 
+# Always detached: a copy that was restored before has the original's cluster ID, too.
 stage_zookeeper() {
   local name new
+  "$shell" python3 - "$content$zookeeper" "${masters[@]}" <<<"$program" >&2 || return
   for name in snapshot transactions; do
     new=$zookeeper/$name/version-2.restore
     mv -T "$content$zookeeper/$name/version-2" "$new" &&
@@ -150,7 +152,7 @@ part_keys() {
     note='the backup has no v2 keys, and the current ones could not be read'
     return
   fi
-  note=$("$shell" python3 -c "$put_etcd_keys" "$keys" "http://$address:2379") && rm -f "$keys"
+  note=$("$shell" python3 -c "$program" "$keys" "http://$address:2379") && rm -f "$keys"
 }
 
 part_users() {
