@@ -44,7 +44,7 @@ stage_resize() {
   edit_cluster_file 's/size: 2GiB/size: 1GiB/; s/agent: \{memory: 768MiB/agent: {memory: 1GiB/'
   expect 0 "up resumes and resizes it" dcosforge up
   expect 0 "the guest has the new size" \
-    on $agent grep -E "'^MemTotal: +(9|10)[0-9]{5} '" /proc/meminfo
+    on $agent grep -E '^MemTotal: +(9|10)[0-9]{5} ' /proc/meminfo
 }
 
 stage_return() {

@@ -40,7 +40,7 @@ package struct Observer: Sendable {
       guard !unasked.contains($0.name) else { return false }
       let transition = blueprint.transition($0, among: domains[$0.name, default: []])
       if case .restart = transition { restarting.append($0) }
-      if transition == .create { missing.append($0) }
+      if transition == .create, domains[$0.name, default: []].isEmpty { missing.append($0) }
       return switch transition {
       case .keep, .restart: true
       case .changed(let changes): !changes.contains { $0.need == .keys }

@@ -4,13 +4,18 @@ package import ForgeModel
 /// Reading the files of a host, which libvirt allows only through its pools.
 extension LibvirtHypervisor {
   package func files(at paths: Set<String>) async throws(ForgeError) -> [String: VolumeRecord] {
-    try await perform("read the backing chains", on: uri) { connection in
+    let pools = try await pools()
+    return try await perform("read the backing chains", on: uri) { connection in
       var (files, open) = ([String: VolumeRecord](), Array(paths))
       while let path = open.popLast() {
-        guard files[path] == nil, let xml = try Self.volumeXML(at: path, connection) else {
+        let name = path.fileName
+        guard files[path] == nil,
+          let pool = pools.first(where: { "\($0.path ?? "")/\(name)".isSamePath(as: path) }),
+          let xml = try Self.volumeXML(name, in: pool, connection)
+        else {
           continue
         }
-        files[path] = VolumeXML.record(path.fileName, in: xml)
+        files[path] = VolumeXML.record(name, in: xml)
         if let backing = files[path]?.backing { open.append(backing) }
       }
       return files
@@ -18,12 +23,16 @@ extension LibvirtHypervisor {
   }
 
   private static func volumeXML(
-    at path: String, _ connection: borrowing ConnectHandle
+    _ name: String, in pool: PoolRecord, _ connection: borrowing ConnectHandle
   ) throws(LibvirtFault) -> String? {
-    guard let slash = path.lastIndex(of: "/"), slash != path.startIndex else { return nil }
-    guard let pool = try connection.pool(path: String(path[..<slash])) else { return nil }
-    // Another pool's listing may be out of date, and its files unreadable.
-    return try? pool.volume(path.fileName)?.xml()
+    guard let pool = try connection.pool(uuid: pool.uuid) else { return nil }
+    do throws(LibvirtFault) {
+      return try pool.volume(name)?.xml()
+    } catch {
+      // Another pool's listing may be out of date, and its files unreadable.
+      guard connection.isAlive else { throw error }
+      return nil
+    }
   }
 
   package func downloadVolume(

@@ -21,11 +21,12 @@ package struct SimulatedWorld: Sendable {
       var content: [UInt8] = []
       /// Whether the node has since written to a copy of it on another hypervisor.
       var isOutdated = false
+      var modified: Int64?
 
       var record: VolumeRecord {
         VolumeRecord(
           name: definition.name, capacity: definition.capacity, allocation: .mebibytes(1),
-          modified: nil)
+          modified: modified)
       }
     }
 

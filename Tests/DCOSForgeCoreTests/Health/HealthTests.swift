@@ -84,7 +84,7 @@ import Testing
     #expect(sample.health.isHealthy)
     sample.answer("lxzk02", .etcd) { ($0.status, $0.http) = (status, http) }
     #expect(sample.health.verdict == .degraded && sample.health.summary.contains(text))
-    #expect(sample.health.nodes.filter { $0.databaseProblem != nil }.count == 1)
+    #expect(sample.health.nodes.filter { $0.replicas?.databaseProblem != nil }.count == 1)
     var older = HealthSample(version: DCOSVersion(2, 0, 6))
     older.answer("lxzk02", .etcd) { ($0.status, $0.http) = (status, http) }
     #expect(older.health.isHealthy)

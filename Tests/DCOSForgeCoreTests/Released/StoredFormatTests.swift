@@ -237,7 +237,7 @@ private struct StoredCluster: Sendable {
     #expect(report.status == .success)
     let agent = stored.agent
     let own = [agent.disk, agent.seed, agent.console] + (agent.data ?? []).map(\.name)
-    #expect(before.subtracting(stored.volumes) == Set(own))
+    #expect(before.subtracting(stored.volumes).filter { !$0.hasSuffix(".xml") } == Set(own))
     let refusal = #expect(throws: ForgeError.self) { try stored.destroy() }
     #expect(refusal?.observed == foreign.sorted().joined(separator: ", "))
   }

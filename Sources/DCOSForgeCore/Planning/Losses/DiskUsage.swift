@@ -47,19 +47,40 @@ package struct DiskUsage: Sendable {
 
   /// The overlays of a file, attached or not; the file itself need not exist.
   package func overlays(of path: String) -> [String] {
-    let attached = uses[path.fileName, default: []].filter { $0.path.isSamePath(as: path) }
-    let listed = overlays[path.fileName, default: []].filter {
-      files[$0]?.backing?.isSamePath(as: path) == true
+    // A pool may have been moved behind a symbolic link, which libvirt does not resolve.
+    func matches(_ backing: String, below overlay: String) -> Bool {
+      backing.isSamePath(as: path)
+        || files[backing] == nil
+          && [backing, overlay].contains { identity.owner(of: $0.fileName) != nil }
     }
-    return Set(attached.compactMap(\.overlay) + listed).sorted()
+    let attached = uses[path.fileName, default: []].compactMap { use in
+      use.overlay.flatMap { matches(use.path, below: $0) ? $0 : nil }
+    }
+    let listed = overlays[path.fileName, default: []].filter {
+      matches(files[$0]?.backing ?? "", below: $0)
+    }
+    return Set(attached + listed).sorted()
+  }
+
+  /// An overlay and all files above it, from the bottom up.
+  private func stack(from overlay: String) -> [String] {
+    var (stack, next) = ([overlay], 0)
+    while next < stack.count {
+      stack += overlays(of: stack[next]).filter { !stack.contains($0) }
+      next += 1
+    }
+    return stack
+  }
+
+  /// Whether its backing file was written after it and after all files above it.
+  private func isOutdated(_ overlay: String) -> Bool {
+    guard let below = files[overlay]?.backing.flatMap({ files[$0]?.modified }) else { return false }
+    return stack(from: overlay).allSatisfy { files[$0]?.modified ?? .max <= below }
   }
 
   /// `virsh blockcommit` leaves the overlay behind, and the guest then writes to its backing file.
   private func isObsolete(_ overlay: String) -> Bool {
-    guard user(of: overlay) == nil, let file = files[overlay], let written = file.modified,
-      let backing = file.backing, user(of: backing) != nil, let below = files[backing]?.modified
-    else { return false }
-    return below >= written && overlays(of: overlay).isEmpty
+    user(of: overlay) == nil && files[overlay]?.backing.flatMap(user) != nil && isOutdated(overlay)
   }
 
   private func user(of path: String) -> DomainRecord? {
@@ -87,15 +108,21 @@ package struct DiskUsage: Sendable {
 
   private func advice(toFree path: String, from overlay: String, own uuid: String) -> String {
     guard let user = user(of: overlay) else {
-      return
-        "on the hypervisor, merge the overlay if it holds the node's data (`qemu-img commit \(overlay)`), "
-        + "then move it out of the pool"
+      let stack = stack(from: overlay)
+      let removal = "move \(stack.map(\.fileName).joined(separator: ", ")) out of the pool"
+      // Committing an overlay onto a file that has changed since corrupts it.
+      if isOutdated(overlay) { return "the backing file is newer: " + removal }
+      let top = stack.max { files[$0]?.modified ?? 0 <= files[$1]?.modified ?? 0 } ?? overlay
+      return "on the hypervisor, merge the overlay if it holds the node's data "
+        + "(`qemu-img commit -b \(path) \(top)`), then " + removal
     }
     let target = user.disks.first { $0.chain.contains(overlay) }?.target ?? overlay
     // Without --base, libvirt would commit into the image that all nodes share.
     return user.uuid == uuid
-      ? "merge the snapshot while the VM runs: `virsh blockcommit \(user.name) \(target) --base \(path) --pivot`"
-      : "make \(user.location) independent while it runs: `virsh blockpull \(user.name) \(target) --wait`"
+      ? "merge the snapshot while the VM runs, then delete its overlay: "
+        + "`virsh blockcommit \(user.name) \(target) --base \(path) --pivot`"
+      : "make \(user.location) independent while it runs: "
+        + "`virsh blockpull \(user.name) \(target) --wait`"
   }
 
   /// Why a volume must not be erased, together with these domains and the volumes of these names.
@@ -109,6 +136,13 @@ package struct DiskUsage: Sendable {
       !own.contains($0.domain.uuid)
         && (path == volume.name || $0.path.isSamePath(as: path)
           || identity.owner(of: volume.name) != nil)
+    }
+    if let use, use.domain.hypervisor != volume.hypervisor {
+      return ForgeError(
+        .refused, "uses a volume that would be erased", on: "domain \(use.domain.name)",
+        observed: "\(use.domain.location) has \(use.path), and hosts may share a pool",
+        advice: "if \(volume.hypervisor) has only the copy that a migration left, run there: "
+          + "`virsh vol-delete --pool \(volume.pool) \(volume.name)`", disposition: .final)
     }
     if let use {
       return ForgeError(

@@ -35,7 +35,8 @@ package struct NetworkUsage: Sendable {
       .refused, "has more than one VM", on: node.description,
       observed: own.map { "\($0.location) is \($0.state.rawValue)" }.joined(separator: "\n"),
       advice:
-        "undefine the one that is not needed, which keeps its disks: `virsh undefine \(own[0].name)` on its hypervisor",
+        "shut down the one that is not needed and undefine it, which keeps its disks: "
+        + "`virsh undefine \(own[0].name) --managed-save --snapshots-metadata` on its hypervisor",
       disposition: .final)
   }
 
@@ -64,7 +65,8 @@ package struct NetworkUsage: Sendable {
       observed: "\(twin.location) is \(twin.state.rawValue)"
         + (cluster.map { ", in cluster \($0)" } ?? ""),
       advice: cluster.map {
-        "a cluster cannot be renamed: set `cluster: \($0)` again; a second cluster needs other addresses"
+        "a cluster cannot be renamed: set `cluster: \($0)` again; "
+          + "a second cluster needs other addresses"
       }
         ?? (isNew
           ? "give that domain another MAC or network, or undefine it"

@@ -49,11 +49,14 @@ extension Planner {
   }
 
   /// The node works with its old values, and the other nodes may have the new ones.
-  private static let tolerated: Set<MachinePart> = [.image, .resolvers, .login, .disk]
+  private func isTolerated(_ change: MachineChange) -> Bool {
+    [.image, .resolvers, .disk].contains(change.part)
+      || change.part == .login && owned.contains { $0.mark.parts[.login] == change.wanted }
+  }
 
   func returnWarnings(_ situations: [Situation]) -> [String] {
     situations.filter(\.returns).flatMap { situation in
-      lastingChanges(of: situation.node).filter { Self.tolerated.contains($0.part) }.map {
+      lastingChanges(of: situation.node).filter(isTolerated).map {
         "\(situation.node.name) returns as it was, without this change: \($0.description)"
       }
     }
@@ -68,9 +71,8 @@ extension Planner {
       }
     }
     if let refusal = copyRefusal(node) ?? overlaid.first { return refusal }
-    guard situation.returns else { return nil }
-    var changes = lastingChanges(of: node).filter { !Self.tolerated.contains($0.part) }.map(
-      \.description)
+    guard situation.returns else { return hiddenDiskRefusal(situation) }
+    var changes = lastingChanges(of: node).filter { !isTolerated($0) }.map(\.description)
     if disks(of: node).allSatisfy({ $0.mark == nil }) {
       let wanted = node.size.dataDisks.map(blueprint.volumes(node).name)
       changes += disks(of: node).filter {
@@ -83,6 +85,19 @@ extension Planner {
       .refused, "its kept disks do not match the cluster file", on: node.name.description,
       observed: changes.joined(separator: "\n"),
       advice: "give the node its former values; or erase its disks: dcosforge wipe \(node.name)")
+  }
+
+  /// An inactive pool on another host may hold the node's disks.
+  private func hiddenDiskRefusal(_ situation: Situation) -> ForgeError? {
+    let name = situation.node.name
+    guard situation.vm == nil, hasInstalledMember, !wiping.contains(name) else { return nil }
+    return spec.hypervisors.map(\.name).first {
+      $0 != placement[name] && pool(on: $0)?.isActive == false
+    }.map { host in
+      var refusal = ForgeError.inactivePool(blueprint.identity.poolName)
+      refusal.observed = "\(name) has no VM, and may have its disks on \(host)"
+      return refusal
+    }
   }
 
   /// A migration with storage leaves the old files behind; a shared pool lists one file twice.
@@ -102,7 +117,8 @@ extension Planner {
       .refused, "has more than one copy of a kept disk", on: node.name.description,
       observed: lines.joined(separator: "\n"),
       advice:
-        "move the outdated copies of its disks out of their pools; `dcosforge disks` lists them with their dates"
+        "move the outdated copies of its disks out of their pools; "
+        + "`dcosforge disks` lists them with their dates"
     )
   }
 
@@ -115,7 +131,7 @@ extension Planner {
     let isListed = observed.agentList?.agents(at: node.address).isEmpty == false
     let wasInstalled =
       names.contains(blueprint.volumes(node).metadata) || isListed
-      || !node.role.isAgent && hasInstalledMember
+      || hasInstalledMember && !(node.role.isAgent && disks(of: node).isEmpty)
     guard wasInstalled else { return nil }
     return Loss(
       .detach, .data, of: node.name,

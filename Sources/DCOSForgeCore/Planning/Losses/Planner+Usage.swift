@@ -6,7 +6,26 @@ extension Planner {
   func usageRefusal(starting vm: VM, with changes: [MachineChange] = []) -> ForgeError? {
     let written = vm.record.disks.filter { !$0.isReadOnly }.map(\.path)
     return networkUsage.refusal(starting: vm.record) ?? writeRefusal(written, by: vm)
+      ?? staleCopyRefusal(vm)
       ?? (changes.contains(where: \.concernsDisks) ? growthRefusal(vm) : nil)
+  }
+
+  /// After a migration without `--persistent`, a shutdown leaves only the source's definition.
+  private func staleCopyRefusal(_ vm: VM) -> ForgeError? {
+    let files = observed.hypervisors[vm.record.hypervisor]?.files ?? [:]
+    let newer = keptDisksByNode[vm.mark.node]?.first { copy in
+      vm.record.disks.contains {
+        $0.path.fileName == copy.id.name
+          && files[$0.path]?.modified ?? .max < copy.volume.modified ?? .min
+      }
+    }
+    guard let newer, vm.record.state == .shutoff else { return nil }
+    return ForgeError(
+      .refused, "has a newer copy of its disk", on: vm.mark.node.description,
+      observed: "\(newer.id.name) in pool \(newer.id.pool) on \(newer.id.hypervisor) was written "
+        + "after the disk of \(vm.record.location)",
+      advice: "to use that copy, undefine the domain and move its disks out of their pool; "
+        + "otherwise move the copy out of its pool")
   }
 
   func writeRefusal(_ paths: [String], by vm: VM) -> ForgeError? {

@@ -28,7 +28,7 @@ struct RetireStep: Step {
         return .send(.drain(agent: listed.id, forGood: false))
       }
     }
-    _ = try await StopStep(node: node, mode: .forced).run(context)
+    _ = try await StopStep(node: node, mode: vm.mark.hasAnswered ? .guarded : .forced).run(context)
     try await machines.undefineKeepingDisks(try await machines.findVM(of: agent) ?? vm)
     return .changed("retired; its disks are kept")
   }

@@ -72,7 +72,7 @@ struct MachineStep: Step {
     if there.contains(where: { $0.name == domain.diskVolume && $0.capacity < node.size.disk }) {
       domain.mark.pending.insert(.disks)
     }
-    try await machines.growDisks(of: domain, for: node, having: node.size.dataDisks)
+    try await machines.growDisks(of: domain, for: node, from: nil)
     if node.role.isAgent, context.spec.dcos.version.drainsAgents {
       domain.mark.pending.insert(.reactivation)
     }

@@ -125,13 +125,19 @@ struct Provisioner: Sendable {
 
   /// Grows the disks of a VM that is off; it creates only data disks that the VM has not had.
   func growDisks(
-    of domain: DomainDefinition, for node: NodeSpec, having old: [DataDisk]
+    of domain: DomainDefinition, for node: NodeSpec, from old: OwnershipMark?
   ) async throws(ForgeError) {
     var system = blueprint.diskVolume(node)
     system.name = domain.diskVolume
-    let known = Set(old.map(\.serial))
-    let data = domain.dataVolumes.filter { known.contains($0.serial) }.map { ($0.volume, $0.pool) }
-    for (volume, pool) in [(system, domain.pool)] + data {
+    let known = Set((old ?? domain.mark).dataDisks.map(\.serial))
+    // A disk that keeps its size may have been moved.
+    let unchanged = old?.dataDisks.filter(node.size.dataDisks.contains).map(\.serial) ?? []
+    let growing = known.subtracting(unchanged)
+    var volumes = domain.dataVolumes.filter { growing.contains($0.serial) }.map {
+      ($0.volume, $0.pool)
+    }
+    if old?.parts[.disk] != "\(node.size.disk)" { volumes.insert((system, domain.pool), at: 0) }
+    for (volume, pool) in volumes {
       guard try await gate.grow(volume, in: pool, on: placement[node.name], of: domain) else {
         throw ForgeError(
           .refused, "a disk is missing", on: node.name.description,
@@ -192,9 +198,14 @@ struct Provisioner: Sendable {
     guard
       try await hypervisor.pools().contains(where: { $0.uuid == identity.poolUUID && $0.isActive })
     else { return }
-    try await recordDataPools(of: vm)
     let name = identity.volumes(of: mark.node, generation: mark.generation).metadata
-    try await upload(Array(DomainXML.metadata(mark).utf8), as: name, on: vm.record.hypervisor)
+    do throws(ForgeError) {
+      try await recordDataPools(of: vm)
+      try await upload(Array(DomainXML.metadata(mark).utf8), as: name, on: vm.record.hypervisor)
+    } catch {
+      // A full pool must not block a retirement; without the copy, the seed image is compared.
+      guard error.category == .hypervisor, error.disposition != .retry else { throw error }
+    }
   }
 
   // MARK: deleting

@@ -61,7 +61,7 @@ struct StartStep: Step {
     domain.mark.parts = wanted.mark.parts
     if node.role != .bootstrap { domain.mark.pending.insert(.rejoin) }
     if changes.contains(where: \.concernsDisks) {
-      try await context.machines.growDisks(of: domain, for: node, having: vm.mark.dataDisks)
+      try await context.machines.growDisks(of: domain, for: node, from: vm.mark)
       domain.mark.pending.insert(.disks)
     }
     try await context.gate.resize(vm.record, to: domain, parts: Set(changes.map(\.part)))

@@ -28,9 +28,14 @@ struct StopStep: Step {
       return .changed("powered off: it never completed its first boot")
     }
     // A save image that cannot be restored must not block `--force`.
-    if mode == .forced, vm.state == .saved, (try? await context.gate.start(vm)) == nil {
-      try await context.gate.powerOff(vm)
-      return .changed("powered off: its saved state could not be resumed")
+    if mode == .forced, vm.state == .saved {
+      do throws(ForgeError) {
+        try await context.gate.start(vm)
+      } catch {
+        guard error.category == .hypervisor, error.disposition != .retry else { throw error }
+        try await context.gate.powerOff(vm)
+        return .changed("powered off: its saved state could not be resumed")
+      }
     }
     if mode != .immediate {
       context.progress("shutting down")

@@ -19,7 +19,7 @@
     <acpi></acpi>
     <apic></apic>
   </features>
-  <cpu mode="host-passthrough" migratable="off"></cpu>
+  <cpu mode="host-passthrough"></cpu>
   <clock offset="utc">
     <timer name="rtc" tickpolicy="catchup"></timer>
     <timer name="pit" tickpolicy="delay"></timer>

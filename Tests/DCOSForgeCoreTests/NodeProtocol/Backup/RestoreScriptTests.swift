@@ -95,6 +95,27 @@ import Testing
     #expect(try box.names(in: "\(BackupSandbox.zooKeeper)/transactions") == ["version-2"])
   }
 
+  private func stageCalicoNodes(ofMastersIn subnet: String) async throws {
+    let members = (49...51).map { #"{"name":"etcd-\#(subnet).\#($0)"}"# }.joined()
+    try node.write("etcd.db", members + "/calico/resources/v3/projectcalico.org/nodes/a")
+    try node.program("opt/mesosphere/bin/etcd", "true")
+    try await box.shell("tar -czf .\(RestoreRequest.archivePath) etcd.db")
+    try await box.restore(.stage) { $0.stores = [.etcd] }
+  }
+
+  @Test(arguments: [("10.1.1", false), ("10.2.2", true)])
+  func calicoNodesAreDeletedOnlyOnOtherMasters(subnet: String, isEdited: Bool) async throws {
+    try await stageCalicoNodes(ofMastersIn: subnet)
+    let staged = node.read("var/lib/dcos/etcd/default.etcd.restore/db")
+    #expect(staged == (isEdited ? "edited\n" : node.read("etcd.db")))
+  }
+
+  @Test func calicoNodesThatCannotBeDeletedAreNotStaged() async throws {
+    try node.write("var/stub/down", "the temporary etcd")
+    await #expect(throws: ForgeError.self) { try await stageCalicoNodes(ofMastersIn: "10.2.2") }
+    #expect(try box.names(in: "var/lib/dcos/etcd") == ["default.etcd"])
+  }
+
   @Test func thereMustBeRoomForASecondRun() async throws {
     try node.program("usr/local/sbin/df", "printf 'head\\nfs 9 9 1800000 9%% /\\n'")
     await #expect(throws: ForgeError.self) {

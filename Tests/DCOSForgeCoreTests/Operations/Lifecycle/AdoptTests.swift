@@ -488,7 +488,7 @@ extension StateDirectory {
     let before = reference.cluster.state.hypervisorCalls
     try reference.adopt(first, as: reference.operatorKey)
     let calls = reference.cluster.state.hypervisorCalls - before
-    #expect(calls == 6)
+    #expect(calls == 12)
     for call in TestSize.sample(1...calls) {
       let (bench, folder) = try lost(322)
       let number = bench.cluster.state.hypervisorCalls + call

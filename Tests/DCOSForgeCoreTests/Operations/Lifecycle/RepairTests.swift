@@ -241,8 +241,7 @@ import Testing
     bench.cluster.change { $0.pools[pool.uuid]?.isActive = false }
     let report = try bench.up()
     #expect(report.status == .success)
-    let image = report.records.first { $0.step.id.kind == .baseImage }
-    #expect(image?.outcome == .unchanged("already uploaded"))
+    #expect(bench.objects(of: "create-volume").count { $0.contains("/base-") } == 1)
   }
 
   @Test func whatAMachineStartsWithIsMadeAgain() throws {

@@ -104,6 +104,21 @@ import Testing
     #expect(seen?.hasPrefix(violation) == true)
   }
 
+  @Test(arguments: [true, false]) func onlyTheNewestCopyStarts(isCopyNewer: Bool) throws {
+    let bench = try running(hosts: 2)
+    virsh(.migrate, bench)
+    bench.cluster.change { world in
+      world.leftBehind = []
+      for (key, pool) in world.pools {
+        let isCopy = pool.volumes[Self.volumes.disk]?.isOutdated
+        world.pools[key]?.volumes[Self.volumes.disk]?.modified = isCopy == isCopyNewer ? 2 : 1
+      }
+    }
+    #expect(
+      try bench.plan().refusals.map(\.summary)
+        == (isCopyNewer ? ["has a newer copy of its disk"] : []))
+  }
+
   @Test func aBackingFileIsNotGrown() throws {
     var bench = try running()
     virsh(.snapshot, bench)
@@ -146,8 +161,29 @@ import Testing
       VolumeRecord(name: "", capacity: size, allocation: size, modified: $0)
     }
     files["/p/top"]?.backing = "/p//disk"
+    files["/p//disk"] = files["/p/disk"]
     let usage = DiskUsage(Self.identity, domains: [vm], pools: [], files: files)
     #expect((usage.refusal(writing: "/p/disk", by: "u", of: nil) != nil) == isRefused)
+  }
+
+  @Test(arguments: [(1, "commit -b /p/disk /p/top`"), (9, "is newer: move mid, top out")])
+  func onlyACurrentChainIsCommitted(written: Int64, advice: String) {
+    let size = ByteCount.mebibytes(1)
+    var files = ["/p/disk": written, "/p/mid": 2, "/p/top": 3].mapValues {
+      VolumeRecord(name: "", capacity: size, allocation: size, modified: $0)
+    }
+    files["/p/mid"]?.backing = "/p/disk"
+    files["/p/top"]?.backing = "/p/mid"
+    let usage = DiskUsage(Self.identity, domains: [], pools: [], files: files)
+    #expect(usage.refusal(writing: "/p/disk", by: "u", of: nil)?.advice.contains(advice) == true)
+  }
+
+  @Test func anOverlayIsFoundBehindASymbolicLink() {
+    let size = ByteCount.mebibytes(1)
+    var top = VolumeRecord(name: "top", capacity: size, allocation: size, modified: 1)
+    top.backing = "/link/" + Self.volumes.disk
+    let usage = DiskUsage(Self.identity, domains: [], pools: [], files: ["/p/top": top])
+    #expect(usage.overlays(of: "/p/" + Self.volumes.disk) == ["/p/top"])
   }
 
   @Test(arguments: [".sealed", ".qcow2"]) func aLayerInUseIsNotRebuilt(deleted: String) throws {

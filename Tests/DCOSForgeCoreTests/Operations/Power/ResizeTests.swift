@@ -63,7 +63,7 @@ import Testing
     ]
     try whole.up()
     let count = whole.cluster.state.changes - world.changes
-    #expect(count == 13)
+    #expect(count == 16)
     for change in TestSize.sample(1...count) {
       let cluster = SimulatedCluster(beginningWith: world, seed: UInt64(change), faults: .none)
       let bench = Bench(cluster, spec: whole.spec)
@@ -75,7 +75,7 @@ import Testing
       #expect(try bench.node("lxb001").mounted == whole.spec.nodes[4].size.dataDisks)
       #expect(
         volumes(bench, ".data-").map(\.capacity).sorted() == [.gibibytes(10), .gibibytes(200)])
-      #expect(bench.objects(of: "delete-volume").isEmpty)
+      #expect(bench.objects(of: "delete-volume").allSatisfy { $0.hasSuffix(".xml") })
     }
   }
 

@@ -49,6 +49,8 @@ struct BackupSandbox {
       "opt/mesosphere/bin/etcdctl",
       """
       echo "etcdctl $*" >>/var/stub/calls
+      [ "$4" != del ] || { [ ! -e /var/stub/down ]; exit; }
+      [ "$5" != save ] || { echo edited >"$6"; exit; }
       [ "$3" != save ] || exec cp /etcd.db "$4"
       mkdir "$7" && cp "$3" "$7/db"
       """)

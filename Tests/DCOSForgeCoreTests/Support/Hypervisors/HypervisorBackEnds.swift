@@ -3,6 +3,7 @@ import Testing
 
 @testable import ForgeLibvirt
 @testable import ForgeModel
+@testable import ForgePorts
 @testable import ForgeSimulation
 @testable import ForgeSupport
 

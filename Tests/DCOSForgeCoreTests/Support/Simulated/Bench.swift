@@ -76,7 +76,7 @@ struct Bench {
   func plan() throws -> Plan {
     let wanted = wanted
     return try Simulation.run(on: cluster) { cluster in
-      try await Up(wanted, context: cluster.context()).plan()
+      try await Up(wanted, context: cluster.context(of: wanted.spec)).plan()
     }.value
   }
 
@@ -87,7 +87,7 @@ struct Bench {
     let (wanted, ring, spec) = (wanted, ring, spec)
     let nodes = spec.nodes.filter { names.isEmpty || names.contains($0.name.description) }
     return try Simulation.run(on: cluster, killAtChanges: killAtChanges) { cluster in
-      let wipe = Wipe(wanted, context: cluster.context())
+      let wipe = Wipe(wanted, context: cluster.context(of: wanted.spec))
       let extent: RunExtent =
         rejoins ? .cluster(until: .health) : .machines(of: nodes.map(\.name))
       return try await wipe.run(
@@ -105,7 +105,8 @@ struct Bench {
     let nodes = spec.nodes.filter { names.isEmpty || names.contains($0.name.description) }
     return try Simulation.run(on: cluster, killAtChanges: killAtChanges) { cluster in
       try await Power(
-        action, nodes, of: spec, keys: keys, context: cluster.context(), drain: drain, force: force
+        action, nodes, of: spec, keys: keys, context: cluster.context(of: spec), drain: drain,
+        force: force
       ).run()
     }.value
   }
@@ -137,7 +138,7 @@ struct Bench {
   func destroy(keepingImage: Bool = false) throws {
     let spec = spec
     _ = try Simulation.run(on: cluster) { cluster in
-      let context = cluster.context()
+      let context = cluster.context(of: spec)
       try await Destroy(spec, context: context, keepingImage: keepingImage).run()
     }
   }

@@ -32,7 +32,8 @@ enum Simulated {
   ) throws -> (report: RunReport, events: [Event]) {
     let events = EventLog()
     let outcome = try Simulation.run(on: cluster, killAtChanges: killAtChanges) { cluster in
-      try await Up(wanted, context: cluster.context(events)).run(.cluster(until: stage))
+      try await Up(wanted, context: cluster.context(events, of: wanted.spec)).run(
+        .cluster(until: stage))
     }
     return (outcome.value, events.all)
   }

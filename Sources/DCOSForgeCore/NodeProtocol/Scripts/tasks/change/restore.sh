@@ -7,6 +7,7 @@ content=$state_folder/restore
 zookeeper=/var/lib/dcos/exhibitor/zookeeper
 etcd=/var/lib/dcos/etcd
 shell=/opt/mesosphere/bin/dcos-shell
+calico_nodes=/calico/resources/v3/projectcalico.org/nodes/
 # The first master loads these once the databases run.
 users=$state_folder/restore-iam.sql keys=$state_folder/restore-etcd-v2.json
 # A kept copy is never overwritten, not by a second restore within the second either.
@@ -56,14 +57,47 @@ stage_zookeeper() {
   done
 }
 
+etcdctl() { ETCDCTL_API=3 /opt/mesosphere/bin/etcdctl "$@" >&2; }
+
+# A snapshot holds its keys and its members as plain text.
+has_foreign_calico_nodes() {
+  local master
+  grep -qF "$calico_nodes" "$content/etcd.db" || return
+  for master in "${masters[@]}"; do
+    grep -qF "\"name\":\"etcd-$master\"" "$content/etcd.db" || return 0
+  done
+  return 1
+}
+
+# Calico peers with every node that has a record; dcos-calico-felix writes its own when it starts.
+# A temporary etcd on Unix sockets edits the snapshot. All masters must reach the same revision, so
+# it ends before a lease can expire, which takes 2.5 election timeouts (etcd, lease/lessor.go).
+delete_calico_nodes() (
+  local url=unix://client:0 status
+  local client=(etcdctl --endpoints="$url" --dial-timeout=70s --command-timeout=70s)
+  cd "$content" && etcdctl snapshot restore etcd.db --name default --data-dir detached &&
+    rm etcd.db || return
+  timeout -k 2 70 /opt/mesosphere/bin/etcd --data-dir detached --election-timeout 30000 \
+    --listen-peer-urls unix://peer:0 --listen-client-urls "$url" --advertise-client-urls "$url" \
+    --heartbeat-interval 1000 &>etcd.log &
+  "${client[@]}" del --prefix "$calico_nodes" && "${client[@]}" snapshot save etcd.db
+  status=$?
+  kill "$!"
+  wait
+  ((status == 0)) || tail -n 5 etcd.log >&2
+  rm -rf detached && return "$status"
+)
+
 # As dcos-etcdctl does (dcos/dcos, packages/etcd), which would delete the data in use first.
 stage_etcd() {
   local peers=() master
   for master in "${masters[@]}"; do peers+=("etcd-$master=https://$master:2380"); done
-  ETCDCTL_API=3 /opt/mesosphere/bin/etcdctl snapshot restore "$content/etcd.db" \
+  ! has_foreign_calico_nodes || delete_calico_nodes ||
+    die "cannot delete Calico's node records from the backup; try again, or omit etcd with --only"
+  etcdctl snapshot restore "$content/etcd.db" \
     --name "etcd-$address" --data-dir "$etcd/default.etcd.restore" \
     --initial-cluster "$(IFS=, && echo "${peers[*]}")" --initial-cluster-token etcd-dcos \
-    --initial-advertise-peer-urls "https://$address:2380" >&2 &&
+    --initial-advertise-peer-urls "https://$address:2380" &&
     chown -R --reference="$etcd" "$etcd/default.etcd.restore"
 }
 
