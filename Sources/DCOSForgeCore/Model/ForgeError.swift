@@ -47,8 +47,10 @@ package struct ForgeError: Error, Hashable, Sendable, CustomStringConvertible {
   package var subject: String
   /// What was seen last: an error text, a value, the tail of an output.
   package var observed: String
-  /// What to do next.
-  package var advice: String
+  /// What to do next; every refusal has a move.
+  package var next: [Move]
+  /// Advice beyond the moves.
+  private var note: String
   /// Which fault it is, where logic or a known fault depends on that.
   package var code: FaultCode?
   /// The single faults, when a check found several at once; `observed` names them too.
@@ -72,15 +74,23 @@ package struct ForgeError: Error, Hashable, Sendable, CustomStringConvertible {
 
   package init(
     _ category: Category, _ summary: String, on subject: String = "", observed: String = "",
-    advice: String = "", disposition: Disposition = .afterFix, code: FaultCode? = nil
+    next: [Move] = [], advice: String = "", disposition: Disposition = .afterFix,
+    code: FaultCode? = nil
   ) {
     self.category = category
     self.disposition = disposition
     self.summary = summary
     self.subject = subject
     self.observed = observed
-    self.advice = advice
+    self.next = next
+    note = advice
     self.code = code
+  }
+
+  /// The moves and the note as text; setting it replaces both.
+  package var advice: String {
+    get { [next.text, note].filter { !$0.isEmpty }.joined(separator: "; ") }
+    set { (next, note) = ([], newValue) }
   }
 
   /// The one-line form: subject, summary, observation.
@@ -92,7 +102,7 @@ package struct ForgeError: Error, Hashable, Sendable, CustomStringConvertible {
   /// The same error with one more clause of advice.
   package func addingAdvice(_ more: String) -> ForgeError {
     var error = self
-    error.advice = [advice, more].filter { !$0.isEmpty }.joined(separator: "; ")
+    error.note = [note, more].filter { !$0.isEmpty }.joined(separator: "; ")
     return error
   }
 }
