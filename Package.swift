@@ -115,7 +115,7 @@ let modules: [Target] = [
     [subprocess, systemPackage]),
   module(
     "ClusterAccess",
-    uses: "Support Model NodeProtocol Health LibvirtXML Planning Ports Engine State"),
+    uses: "Support Model DCOS NodeProtocol Health LibvirtXML Planning Ports Engine State"),
   module(
     "Steps",
     uses: """

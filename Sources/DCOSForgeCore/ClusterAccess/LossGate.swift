@@ -52,7 +52,8 @@ package struct LossGate: Sendable {
   private static func undeclared(_ loss: String, on node: NodeName?) -> ForgeError {
     ForgeError(
       .refused, "this loss is not part of the plan that was shown", on: node?.description ?? "",
-      observed: loss, advice: "run the command again to see a new plan", disposition: .final)
+      observed: loss, next: [.retry("run the command again to see a new plan")], disposition: .final
+    )
   }
 
   // MARK: VMs

@@ -124,6 +124,16 @@ extension ClusterHealth {
   /// Whether everything is well.
   package var isHealthy: Bool { verdict == .healthy }
 
+  /// The first failed check of each node, unless it only waits for a quorum.
+  package var causes: [HealthCause] {
+    nodes.compactMap { node in
+      node.components.first { $0.state == .fail }.flatMap {
+        node.waitsForQuorum.contains($0.component)
+          ? nil : HealthCause(node: node.node, component: $0.component)
+      }
+    }
+  }
+
   /// The code of the first cause; nil when nothing failed, or its fault is not known.
   package var faultCode: FaultCode? {
     firstCause.flatMap { self[$0] }.flatMap(KnownFaults.of)?.code

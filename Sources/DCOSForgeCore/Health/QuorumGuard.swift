@@ -112,14 +112,16 @@ package struct QuorumGuard: Sendable {
         seen: masters.count == 1
           ? "\(going[0].name) is the only master: all cluster state would be lost"
           : "all \(masters.count) masters are selected, but not all other nodes",
-        way: "`dcosforge repair --auto` keeps the data; to erase the entire cluster: "
-          + "dcosforge wipe --all")
+        next: [
+          .run("repair --auto", to: "keep the data"),
+          .run("wipe --all", to: "start over", erasing: "the entire cluster"),
+        ])
     }
     if going.count > 1 {
       return refused(
         "this would take down \(going.count) masters at once", spec,
         seen: "each master must rejoin and be verified before the next is wiped",
-        way: "wipe them in this order: \(Self.order(going))")
+        next: [.retry("wipe them in this order: \(Self.order(going))")])
     }
     let master = going[0].name
     let stores = ReplicatedStore.allCases.filter { $0 != .mesosLog || !awaitsLogCopy(master) }
@@ -178,8 +180,9 @@ package struct QuorumGuard: Sendable {
       return refused(
         "this would leave \(store.rawValue) without a majority", spec,
         seen: (["\(count); \(majority) are required"] + doubts).joined(separator: "\n"),
-        way: doubts.isEmpty
-          ? "select fewer masters, or stop the entire cluster: dcosforge stop" : Self.recovery)
+        next: doubts.isEmpty
+          ? [.retry("select fewer masters"), .run("stop", to: "stop the entire cluster")]
+          : Self.recovery)
     }
     return nil
   }
@@ -190,7 +193,7 @@ package struct QuorumGuard: Sendable {
     guard isHealthy(master), !doubts.isEmpty else { return nil }
     return refused(
       "this would take down a master while another has not rejoined", spec,
-      seen: doubts.joined(separator: "\n"), way: Self.recovery)
+      seen: doubts.joined(separator: "\n"), next: Self.recovery)
   }
 
   /// CockroachDB can lose an under-replicated range with the next master
@@ -205,7 +208,7 @@ package struct QuorumGuard: Sendable {
     return refused(
       "this would erase a master before CockroachDB is verified as fully replicated", spec,
       seen: failures.joined(separator: "\n"),
-      way: "retry in a few minutes, or run `dcosforge diagnose`")
+      next: [.retry("retry in a few minutes"), .run("diagnose")])
   }
 
   private func isHealthy(_ master: NodeName) -> Bool { problems { $0 == master }.isEmpty }
@@ -216,9 +219,7 @@ package struct QuorumGuard: Sendable {
     return replicas[master]?.isLogEmpty == true && others.contains(true) && others.contains(false)
   }
 
-  private static let recovery =
-    "recover the others first: `dcosforge start` for stopped VMs, `dcosforge repair --auto` for "
-    + "lost replicas, `dcosforge up` after a wipe, else `dcosforge diagnose`"
+  private static let recovery = [Move.run("repair --auto", to: "recover the others first")]
 
   /// The masters in the order that costs the fewest elections: those that do not serve first, then
   /// followers, the Mesos leader and ZooKeeper's leader.
@@ -237,10 +238,11 @@ package struct QuorumGuard: Sendable {
   }
 
   private func refused(
-    _ summary: String, _ spec: ClusterSpec, seen: String, way: String
+    _ summary: String, _ spec: ClusterSpec, seen: String, next: [Move]
   ) -> ForgeError {
     ForgeError(
-      .refused, summary, on: spec.name, observed: seen, advice: way + "; --force skips this check",
+      .refused, summary, on: spec.name, observed: seen, next: next,
+      advice: "--force skips this check",
       disposition: .final)
   }
 }

@@ -54,7 +54,10 @@ extension Planner {
       return ForgeError(
         .refused, "would host a majority of the masters", on: "hypervisor \(name)",
         observed: "\(count) of \(masters); losing this host would break the quorum",
-        advice: "free up capacity on the other hypervisors, or unpin masters from this one")
+        next: [
+          .external(.freeMemory, "free up capacity on the other hypervisors"),
+          .edit("unpin masters from this one"),
+        ])
     }
   }
 
@@ -65,7 +68,8 @@ extension Planner {
     if let fault = blueprint.wanted.keys.faults[situation.node.name] {
       return ForgeError(
         .refused, "SSH keys cannot be read", on: name,
-        observed: fault.description, advice: fault.advice)
+        observed: fault.description,
+        next: fault.next.isEmpty ? [.external(.provideFile, fault.advice)] : fault.next)
     }
     if let refusal = networkUsage.duplicateRefusal(situation.node.name) { return refusal }
     if situation.node.existing != nil {
@@ -77,7 +81,10 @@ extension Planner {
         .refused, "name is in use by a domain not managed by this cluster", on: name,
         observed:
           "domain \(record.name) (\(record.uuid)) has no ownership metadata for cluster \(cluster)",
-        advice: "rename or remove that domain, or choose another cluster name",
+        next: [
+          .external(.moveForeignObject, "rename or remove that domain"),
+          .edit("choose another cluster name"),
+        ],
         code: .machineForeign)
     case .changed(let changes) where waits(changes): return nil
     case .changed(let changes):
@@ -89,10 +96,7 @@ extension Planner {
           "\($0.description) needs \($0.need.text): \($0.reason)"
         }
         .joined(separator: "\n"),
-        advice: need == .keys
-          ? Self.way(need, name)
-          : "revert the change, or \(Self.way(need, name))"
-            + (situation.vm?.mark.dataDisks.isEmpty == false ? " (erases its data disks)" : ""))
+        next: Self.moves(need, situation.node.name))
     case .create, .remake, .replace: return creationRefusal(situation)
     case .restart where !resizes: return missingDataRefusal(situation)
     case .start, .restart:
@@ -136,9 +140,12 @@ extension Planner {
       return ForgeError(
         .refused, "already has a VM created by dcosforge", on: name,
         observed: "domain \(own.name)",
-        advice:
-          "remove \(name) from the cluster file, run `dcosforge up`, then add it back as an "
-          + "existing machine"
+        next: [
+          .revert(),
+          .edit(
+            "remove \(name) from the cluster file, run `dcosforge up`, then add it back as an "
+              + "existing machine"),
+        ]
       )
     }
     // With the cluster that it belonged to went the ensemble that it knows.
@@ -146,7 +153,8 @@ extension Planner {
     guard isOrphan, let dcos = situation.facts?.dcos, dcos != .absent else { return nil }
     return ForgeError(
       .refused, "still has DC/OS from a destroyed cluster", on: name,
-      observed: "no VM of \(cluster) exists", advice: ExistingMachine.reimaging)
+      observed: "no VM of \(cluster) exists",
+      next: [.external(.reimageMachine, ExistingMachine.reimaging)])
   }
 
   /// Two machines of the cluster would have one address, such as after a node was renamed.
@@ -166,16 +174,21 @@ extension Planner {
     return ForgeError(
       .refused, "the disk is smaller than the base image", on: node.name.description,
       observed: "disk \(node.size.disk.rounded), image \(size.rounded)",
-      advice: "give the node a disk at least as large as the image", code: .diskTooSmall)
+      next: [.edit("give the node a disk at least as large as the image")], code: .diskTooSmall)
   }
 
-  private static func way(_ need: ChangeNeed, _ name: String) -> String {
+  private static let recreate = Move.run(
+    "destroy", to: "recreate the cluster", erasing: "all its disks")
+
+  private static func moves(_ need: ChangeNeed, _ name: NodeName) -> [Move] {
     switch need {
     case .keys:
-      "select the correct state directory with --state-dir, rebuild it from the VMs: "
-        + "dcosforge adopt --identity FILE, or reimage the node: dcosforge wipe \(name)"
-    case .restart, .reimage: "reimage it: dcosforge wipe \(name) --rejoin"
-    case .scratch: "recreate the cluster: dcosforge destroy, then dcosforge up"
+      [
+        .retry("select the correct state directory", with: "--state-dir"),
+        .run("adopt --identity FILE", to: "rebuild it from the VMs"), .reimage(name),
+      ]
+    case .restart, .reimage: [.revert(), .reimage(name)]
+    case .scratch: [.revert(), recreate]
     }
   }
 
@@ -188,9 +201,12 @@ extension Planner {
       (
         ForgeError(
           .refused, summary, on: node.name.description, observed: observed,
-          advice: node.existing == nil
-            ? "reimage it: dcosforge wipe \(node.name)"
-            : ExistingMachine.reimaging, code: kind == .halfInstalled ? .leftovers : nil), kind
+          next: node.existing == nil
+            ? (kind == .volumeMissing ? [.external(.restoreVolume, "put the volume back")] : []) + [
+              .run("repair --auto", to: "replace the VM, which keeps its old disks")
+            ]
+            : [.external(.reimageMachine, ExistingMachine.reimaging)],
+          code: kind == .halfInstalled ? .leftovers : nil), kind
       )
     }
     if case .start = situation.transition, let disk = missingDisk(of: node) {

@@ -60,6 +60,9 @@ package struct Problem: Hashable, Sendable {
     case reimage
     /// Nothing that dcosforge does by itself; the advice says what.
     case byHand = "by-hand"
+
+    /// Whether it works inside a running node, not on VMs.
+    package var isInsideNode: Bool { [.stepClock, .resync, .copyLog, .reregister].contains(self) }
   }
 
   package var kind: Kind
@@ -69,20 +72,22 @@ package struct Problem: Hashable, Sendable {
   package var seen: String
   /// What repairs it.
   package var resolution: Resolution
+  /// What the operator can do about it.
+  package var next: [Move]
   /// What to do where dcosforge does nothing by itself.
-  package var advice: String
+  package var advice: String { resolution == .byHand ? next.text : "" }
   /// The masters that get the node's replica, for ``Resolution/copyLog``.
   package var recipients: [NodeName] = []
 
   package init(
     _ kind: Kind, on node: NodeName? = nil, seen: String, _ resolution: Resolution,
-    advice: String = ""
+    next: [Move] = [.run("repair --auto")]
   ) {
     self.kind = kind
     self.node = node
     self.seen = seen
     self.resolution = resolution
-    self.advice = advice
+    self.next = next
   }
 }
 
@@ -96,8 +101,10 @@ extension Planner {
       + blueprint.wanted.spec.nodes.flatMap { nodeProblems(situation($0), addresses) }
   }
 
-  /// The plan for the problems that are repaired inside running nodes; nil if there are none.
-  package static func repairPlan(_ problems: [Problem], of wanted: WantedCluster) -> Plan? {
+  /// The plan for the problems that are repaired inside running nodes.
+  package static func repairPlan(
+    _ problems: [Problem], of wanted: WantedCluster, awaitsHealth: Bool
+  ) -> Plan {
     let planner = Planner(wanted, observed: ObservedCluster(hypervisors: [:]), for: .repair)
     var steps = problems.compactMap { problem -> PlannedStep? in
       guard let node = problem.node.flatMap(wanted.spec.node) else { return nil }
@@ -114,7 +121,7 @@ extension Planner {
       case .start, .make, .restart, .reimage, .byHand: return nil
       }
     }
-    guard !steps.isEmpty else { return nil }
+    guard awaitsHealth else { return Plan(ordering: steps, refusals: [], warnings: []) }
     if steps.contains(where: { $0.id.kind == .resyncZooKeeper }) {
       steps.append(planner.step(.quorum, reason: "every master must serve again"))
     }
@@ -134,7 +141,7 @@ extension Planner {
       Problem(
         emptyPools.contains(name) ? .pool : .foreignObject,
         seen: "\($0.subject): \($0.summary), \($0.observed)", .byHand,
-        advice: $0.advice)
+        next: $0.next)
     }
     if problems.isEmpty, let reason = networkReason(on: name) {
       problems.append(Problem(.network, seen: reason, .make))
@@ -157,7 +164,7 @@ extension Planner {
       return [
         node.existing == nil
           ? Problem(kind, on: node.name, seen: seen, .reimage)
-          : Problem(kind, on: node.name, seen: seen, .byHand, advice: error.advice)
+          : Problem(kind, on: node.name, seen: seen, .byHand, next: error.next)
       ]
     }
     let starts = if case .start = situation.transition { true } else { situation.returns }
@@ -165,8 +172,20 @@ extension Planner {
       let kind: Problem.Kind =
         observed.strays.contains(node.name) ? .machineMissing : .volumeMissing
       let seen = "\(error.summary): \(error.observed)"
-      return [Problem(kind, on: node.name, seen: seen, .byHand, advice: error.advice)]
+      return [Problem(kind, on: node.name, seen: seen, .byHand, next: error.next)]
     }
+    if let error = starts ? machineRefusal(situation) : nil {
+      let kind: Problem.Kind = situation.returns ? .machineMissing : .machineStopped
+      let seen = "\(error.summary): \(error.observed)"
+      return [Problem(kind, on: node.name, seen: seen, .byHand, next: error.next)]
+    }
+    return transitionProblems(situation, addresses)
+  }
+
+  private func transitionProblems(
+    _ situation: Situation, _ addresses: [NodeName: [IPv4Address]]
+  ) -> [Problem] {
+    let node = situation.node
     switch situation.transition {
     case .create:
       let seen = "VM does not exist" + (situation.returns ? "; its disks are kept" : "")
@@ -178,7 +197,7 @@ extension Planner {
       return [
         Problem(
           .machineChanged, on: node.name, seen: changes.map(\.description).joined(separator: "\n"),
-          .byHand, advice: "revert the change, or apply it with a restart: dcosforge up")
+          .byHand, next: [.revert(), .run("up", to: "apply it with a restart")])
       ]
     case .remake(let record, let why):
       return [
@@ -197,7 +216,7 @@ extension Planner {
       return [
         Problem(
           isForeign ? .foreignObject : .machineChanged, on: node.name, seen: error.observed,
-          .byHand, advice: error.advice)
+          .byHand, next: error.next)
       ]
     case .keep:
       guard case .unreachable = situation.inside, let known = addresses[node.name],

@@ -110,11 +110,14 @@ struct StepContext: Sendable {
       var error = error
       error.code = fault.code
       error.observed = "\(node.name): \(fault.text)\n\(error.observed)"
-      error.advice = "run `dcosforge up`, which brings the VM back and continues"
+      error.advice = ""
+      error.next = [.run("up", to: "bring the VM back and continue")]
       return error
     }
     return error
   }
+
+  var faultWatch: FaultWatch { FaultWatch(spec, connections: connections, clock: forge.clock) }
 
   /// A reader of these nodes' health, DC/OS's own checks included.
   func healthReader(for nodes: [NodeSpec]? = nil) -> HealthReader {

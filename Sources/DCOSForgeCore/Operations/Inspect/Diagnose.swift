@@ -51,15 +51,30 @@ package struct Diagnose: Sendable {
 
   /// Reads everything and explains the first cause.
   package func run() async -> Diagnosis {
+    await reader.connections.closing { await diagnosis(of: await reader.read()) }
+  }
+
+  /// As ``run()``, and then for the first failure of other nodes, `limit` in all.
+  func runOnFailingNodes(limit: Int) async -> [Diagnosis] {
     await reader.connections.closing {
-      let health = await reader.read()
-      var diagnosis = Diagnosis(health: health, fault: nil, journal: [], console: [])
-      if let cause = health.firstCause, let node = spec.node(cause.node) {
-        await explain(cause, on: node, &diagnosis)
-        if let fault = diagnosis.fault { diagnosis.fault = await addressed(fault, to: node) }
+      var health = await reader.read()
+      var all = [await diagnosis(of: health)]
+      let first = health.firstCause
+      for cause in health.causes.filter({ $0 != first }).prefix(limit - 1) {
+        health.firstCause = cause
+        all.append(await diagnosis(of: health))
       }
-      return diagnosis
+      return all
     }
+  }
+
+  private func diagnosis(of health: ClusterHealth) async -> Diagnosis {
+    var diagnosis = Diagnosis(health: health, fault: nil, journal: [], console: [])
+    if let cause = health.firstCause, let node = spec.node(cause.node) {
+      await explain(cause, on: node, &diagnosis)
+      if let fault = diagnosis.fault { diagnosis.fault = await addressed(fault, to: node) }
+    }
+    return diagnosis
   }
 
   private func addressed(_ fault: KnownFault, to node: NodeSpec) async -> KnownFault {

@@ -1,4 +1,5 @@
 import ForgeClusterAccess
+import ForgeDCOS
 package import ForgeEngine
 package import ForgeHealth
 package import ForgeModel
@@ -39,18 +40,25 @@ package struct Wait: Sendable {
     context.stop = StopSignal()
     let deadline = context.clock.now.advanced(by: timeout)
     return try await reader.connections.closing { () async throws(ForgeError) in
-      try await context.poll(
+      var watch = FaultWatch(reader.spec, connections: reader.connections, clock: context.clock)
+      return try await context.poll(
         until: deadline, every: .atLeast(.seconds(3)), onChange: { status, _ in seen(status) },
         {
           let health = await reader.read()
           guard let status = Self.unmet(goal, of: nodes, in: health) else { return .done(health) }
-          return .pending(
+          let failing = health.causes.filter { cause in
+            nodes.isEmpty
+              ? goal == .healthy || (goal == .agents) == (cause.component == .mesosAgent)
+              : nodes.contains { $0.name == cause.node }
+          }
+          return await watch.pending(
             status,
             ForgeError(
               .timeout, "timed out after \(timeout.brief) waiting for condition \(goal.rawValue)",
               observed: status,
               advice: "`dcosforge diagnose` explains the root cause"
-                + (goal == .quorum ? "" : health.ignoreAdvice()), disposition: .final))
+                + (goal == .quorum ? "" : health.ignoreAdvice()), disposition: .final),
+            failing: failing)
         })
     }
   }

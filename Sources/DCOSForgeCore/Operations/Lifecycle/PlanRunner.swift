@@ -123,6 +123,7 @@ struct PlanRunner: Sendable {
     return ForgeError(
       .refused, "the plan now has losses that were not agreed to",
       observed: more.joined(separator: "\n"),
-      advice: "run the command again to see the new plan and confirm it", disposition: .final)
+      next: [.retry("run the command again to see the new plan and confirm it")],
+      disposition: .final)
   }
 }

@@ -94,7 +94,7 @@ package struct DiskUsage: Sendable {
       return ForgeError(
         .refused, "would write to the backing file of another disk", on: subject,
         observed: "\(path) backs \(overlay), which may hold newer data",
-        advice: advice(toFree: path, from: overlay, own: uuid), disposition: .final)
+        next: [move(toFree: path, from: overlay, own: uuid)], disposition: .final)
     }
     let writer = uses[path.fileName]?.first { use in
       use.domain.uuid != uuid && use.domain.state.hasMemory && use.path.isSamePath(as: path)
@@ -102,27 +102,34 @@ package struct DiskUsage: Sendable {
     guard let writer, identity.owner(of: path.fileName) != nil else { return nil }
     return ForgeError(
       .refused, "its disk is in use by another domain", on: subject,
-      observed: "\(writer.domain.location) has \(path)", advice: "shut that domain down",
+      observed: "\(writer.domain.location) has \(path)",
+      next: [.external(.stopDomain, "shut that domain down")],
       disposition: .final)
   }
 
-  private func advice(toFree path: String, from overlay: String, own uuid: String) -> String {
+  private func move(toFree path: String, from overlay: String, own uuid: String) -> Move {
     guard let user = user(of: overlay) else {
       let stack = stack(from: overlay)
       let removal = "move \(stack.map(\.fileName).joined(separator: ", ")) out of the pool"
       // Committing an overlay onto a file that has changed since corrupts it.
-      if isOutdated(overlay) { return "the backing file is newer: " + removal }
+      if isOutdated(overlay) {
+        return .external(.removeCopy, "the backing file is newer: " + removal)
+      }
       let top = stack.max { files[$0]?.modified ?? 0 <= files[$1]?.modified ?? 0 } ?? overlay
-      return "on the hypervisor, merge the overlay if it holds the node's data "
-        + "(`qemu-img commit -b \(path) \(top)`), then " + removal
+      return .external(
+        .mergeOverlay,
+        "on the hypervisor, merge the overlay if it holds the node's data "
+          + "(`qemu-img commit -b \(path) \(top)`), then " + removal)
     }
     let target = user.disks.first { $0.chain.contains(overlay) }?.target ?? overlay
     // Without --base, libvirt would commit into the image that all nodes share.
     return user.uuid == uuid
-      ? "merge the snapshot while the VM runs, then delete its overlay: "
-        + "`virsh blockcommit \(user.name) \(target) --base \(path) --pivot`"
-      : "make \(user.location) independent while it runs: "
-        + "`virsh blockpull \(user.name) \(target) --wait`"
+      ? .external(
+        .mergeOverlay, "merge the snapshot while the VM runs, then delete its overlay",
+        command: "virsh blockcommit \(user.name) \(target) --base \(path) --pivot")
+      : .external(
+        .mergeOverlay, "make \(user.location) independent while it runs",
+        command: "virsh blockpull \(user.name) \(target) --wait")
   }
 
   /// Why a volume must not be erased, together with these domains and the volumes of these names.
@@ -141,15 +148,19 @@ package struct DiskUsage: Sendable {
       return ForgeError(
         .refused, "uses a volume that would be erased", on: "domain \(use.domain.name)",
         observed: "\(use.domain.location) has \(use.path), and hosts may share a pool",
-        advice: "if \(volume.hypervisor) has only the copy that a migration left, run there: "
-          + "`virsh vol-delete --pool \(volume.pool) \(volume.name)`", disposition: .final)
+        next: [
+          .external(
+            .removeCopy,
+            "if \(volume.hypervisor) has only the copy that a migration left, run there",
+            command: "virsh vol-delete --pool \(volume.pool) \(volume.name)", erasing: "that file")
+        ], disposition: .final)
     }
     if let use {
       return ForgeError(
         .refused, "uses a volume that would be erased", on: "domain \(use.domain.name)",
         observed: "\(use.path) is one of its disks, or backs one",
-        advice: "detach the disk from that domain, or undefine it; if a newer dcosforge created "
-          + "it, use that version", disposition: .final)
+        next: [.external(.detachDevice, "detach the disk from that domain, or undefine it")],
+        advice: "if a newer dcosforge created it, use that version", disposition: .final)
     }
     let overlay = overlays(of: path).first {
       !going.contains($0.fileName) && !isObsolete($0) && !own.contains(user(of: $0)?.uuid ?? "")
@@ -157,8 +168,11 @@ package struct DiskUsage: Sendable {
     return overlay.map {
       ForgeError(
         .refused, "is backed by a volume that would be erased", on: $0, observed: path,
-        advice:
-          "on the hypervisor, make it independent (`qemu-img rebase -b '' \($0)`), or delete it",
+        next: [
+          .external(
+            .mergeOverlay, "on the hypervisor, delete it or make it independent",
+            command: "qemu-img rebase -b '' \($0)")
+        ],
         disposition: .final)
     }
   }

@@ -34,9 +34,12 @@ package struct NetworkUsage: Sendable {
     return ForgeError(
       .refused, "has more than one VM", on: node.description,
       observed: own.map { "\($0.location) is \($0.state.rawValue)" }.joined(separator: "\n"),
-      advice:
-        "shut down the one that is not needed and undefine it, which keeps its disks: "
-        + "`virsh undefine \(own[0].name) --managed-save --snapshots-metadata` on its hypervisor",
+      next: [
+        .external(
+          .undefineDomain,
+          "shut down the one that is not needed and undefine it there, which keeps its disks",
+          command: "virsh undefine \(own[0].name) --managed-save --snapshots-metadata")
+      ],
       disposition: .final)
   }
 
@@ -64,13 +67,16 @@ package struct NetworkUsage: Sendable {
       .refused, "\(claim) is in use by another domain on the network", on: node.description,
       observed: "\(twin.location) is \(twin.state.rawValue)"
         + (cluster.map { ", in cluster \($0)" } ?? ""),
-      advice: cluster.map {
-        "a cluster cannot be renamed: set `cluster: \($0)` again; "
-          + "a second cluster needs other addresses"
-      }
-        ?? (isNew
-          ? "give that domain another MAC or network, or undefine it"
-          : "shut that domain down, or move it to another network"),
+      next: cluster.map {
+        [
+          .revert("a cluster cannot be renamed: set `cluster: \($0)` again"),
+          .edit("give a second cluster other addresses"),
+        ]
+      } ?? [
+        isNew
+          ? .external(.undefineDomain, "give that domain another MAC or network, or undefine it")
+          : .external(.stopDomain, "shut that domain down, or move it to another network")
+      ],
       disposition: .final)
   }
 }

@@ -17,9 +17,13 @@ extension Blueprint {
       .refused, "has none of its VMs' disks; is its file system mounted?",
       on: "pool \(identity.poolName)",
       observed: "\(contents.path) lacks the disks of \(expected.count.of("VM"))",
-      advice: "mount it and run the command again; if the disks are lost for good, reimage the "
-        + "nodes, which erases their data disks too: dcosforge wipe "
-        + (nodes.count < wanted.spec.nodes.count ? nodes.joined(separator: " ") : "--all"),
+      next: [
+        .external(.mountPool, "mount it and run the command again"),
+        .run(
+          "wipe "
+            + (nodes.count < wanted.spec.nodes.count ? nodes.joined(separator: " ") : "--all"),
+          to: "if the disks are lost for good, reimage the nodes", erasing: "their data disks too"),
+      ],
       disposition: .final)
   }
 
@@ -53,10 +57,14 @@ extension Planner {
       return ForgeError(
         .refused, "data disk \(disk.mount) is missing", on: node.name.description,
         observed: "no volume \(name) in pool \(pool)",
-        advice: "mount the pool's file system, or put the volume back; "
-          + (situation.returns ? "if the disk is new, add it after the node has returned; " : "")
-          + "if it is lost for good, reimage the node, which erases its other disks: "
-          + "dcosforge wipe \(node.name) --rejoin")
+        next: [.external(.restoreVolume, "mount the pool's file system, or put the volume back")]
+          + (situation.returns
+            ? [.revert("if the disk is new, add it after the node has returned")] : [])
+          + [
+            .run(
+              "wipe \(node.name) --rejoin", to: "if it is lost for good, reimage the node",
+              erasing: "its other disks")
+          ])
     }
     return nil
   }
@@ -82,7 +90,7 @@ extension Planner {
       on: node.name.description,
       observed: "generation \(generation) in the state directory, \(mark.generation) on the VM; "
         + "it may belong to another cluster named \(spec.name), or to an earlier one",
-      advice: "keep the VM: dcosforge adopt; or erase it: dcosforge wipe \(node.name)")
+      next: [.run("adopt", to: "keep the VM"), .reimage(node.name)])
   }
 
   /// Another state directory has wiped the node since this one last saw it.
@@ -95,7 +103,7 @@ extension Planner {
       .refused, "has kept disks of a later generation than the state directory knows",
       on: name.description,
       observed: "\(disk.id.name); generation \(generation) in the state directory",
-      advice: "keep them: dcosforge adopt; or erase them: dcosforge wipe \(name)")
+      next: [.run("adopt", to: "keep them"), .reimage(name)])
   }
 
   /// The node runs where no hypervisor of the file shows it.
@@ -104,7 +112,10 @@ extension Planner {
     return ForgeError(
       .refused, "is running, but not on a hypervisor of the cluster file",
       on: node.name.description, observed: "\(node.address) answers with the node's host key",
-      advice: "add its hypervisor to the cluster file, or power that VM off")
+      next: [
+        .edit("add its hypervisor to the cluster file"),
+        .external(.stopDomain, "power that VM off"),
+      ])
   }
 
   /// A shutdown would drop a device that is not in the VM's definition.
@@ -116,6 +127,8 @@ extension Planner {
       .refused, "a restart would detach devices that only the running VM has",
       on: situation.node.name.description,
       observed: record.transientDevices.joined(separator: ", "),
-      advice: "add them to domain \(record.name) with --config, or detach them")
+      next: [
+        .external(.detachDevice, "add them to domain \(record.name) with --config, or detach them")
+      ])
   }
 }

@@ -131,6 +131,8 @@ extension ForgeError {
   package static func inactivePool(_ name: String) -> ForgeError {
     ForgeError(
       .refused, "may hold disks of this cluster, but is inactive or transient",
-      on: "pool \(name)", advice: "start it: virsh pool-start \(name)", disposition: .final)
+      on: "pool \(name)",
+      next: [.external(.startPool, "start it", command: "virsh pool-start \(name)")],
+      disposition: .final)
   }
 }

@@ -84,7 +84,7 @@ extension Planner {
     return ForgeError(
       .refused, "its kept disks do not match the cluster file", on: node.name.description,
       observed: changes.joined(separator: "\n"),
-      advice: "give the node its former values; or erase its disks: dcosforge wipe \(node.name)")
+      next: [.revert("give the node its former values"), .reimage(node.name)])
   }
 
   /// An inactive pool on another host may hold the node's disks.
@@ -116,9 +116,8 @@ extension Planner {
     return ForgeError(
       .refused, "has more than one copy of a kept disk", on: node.name.description,
       observed: lines.joined(separator: "\n"),
-      advice:
-        "move the outdated copies of its disks out of their pools; "
-        + "`dcosforge disks` lists them with their dates"
+      next: [.external(.removeCopy, "move the outdated copies of its disks out of their pools")],
+      advice: "`dcosforge disks` lists them with their dates"
     )
   }
 

@@ -24,8 +24,12 @@ extension Planner {
       .refused, "has a newer copy of its disk", on: vm.mark.node.description,
       observed: "\(newer.id.name) in pool \(newer.id.pool) on \(newer.id.hypervisor) was written "
         + "after the disk of \(vm.record.location)",
-      advice: "to use that copy, undefine the domain and move its disks out of their pool; "
-        + "otherwise move the copy out of its pool")
+      next: [
+        .external(
+          .removeCopy,
+          "to use that copy, undefine the domain and move its disks out of their pool; "
+            + "otherwise move the copy out of its pool")
+      ])
   }
 
   func writeRefusal(_ paths: [String], by vm: VM) -> ForgeError? {
@@ -75,8 +79,8 @@ extension Planner {
     return ForgeError(
       .refused, summary + " that has an external snapshot or was moved", on: "\(vm.mark.node)",
       observed: "\(vm.record.location) writes to \(disk.files[0]), not to \(path)",
-      advice: "revert the change, or "
-        + (writeRefusal([path], by: vm)?.advice ?? "move the disk back"))
+      next: [.revert()]
+        + (writeRefusal([path], by: vm)?.next ?? [.external(.restoreVolume, "move the disk back")]))
   }
 
   /// The disk's overlays that are in the pool of its volume, from the top down.

@@ -19,6 +19,7 @@ struct HealthStep: Step {
     let nodes = context.spec.nodes.filter { !excluded.contains($0.name) }
     let reader = context.healthReader(for: nodes)
     var unrecorded = nodes.filter { $0.existing == nil }
+    var watch = context.faultWatch
     var resized: Set<NodeName> = []
     var healthy: [NodeName: NodeObservation] = [:]
     // Here and not in `join`, so that one listing serves all agents; first, as health may not come.
@@ -51,7 +52,9 @@ struct HealthStep: Step {
         for node in reused { healthy[node] = nil }
         health = await reader.read(reusing: &healthy)
       }
-      guard health.isHealthy else { return .pending(health.summary, timeout(health, context)) }
+      guard health.isHealthy else {
+        return await watch.pending(health.summary, timeout(health, context), failing: health.causes)
+      }
       do throws(ForgeError) {
         let back = nodes.filter { resized.contains($0.name) }
         try await context.machines.updateMarks(of: back) { $0.pending.remove(.rejoin) }
@@ -70,6 +73,7 @@ struct HealthStep: Step {
       .timeout, "the cluster did not become healthy within \(context.limits.health.brief)",
       on: health?.firstCause?.node.description ?? context.spec.name,
       observed: health?.summary ?? "",
+      next: [.run("diagnose", to: "find the cause")],
       advice: "`dcosforge status` shows every component" + (health?.ignoreAdvice() ?? ""),
       disposition: .final, code: health?.faultCode)
   }

@@ -1,5 +1,7 @@
 import ForgeClusterAccess
+import ForgeDCOS
 import ForgeEngine
+import ForgeHealth
 import ForgeModel
 import ForgeNodeProtocol
 import ForgePlanning
@@ -10,12 +12,15 @@ struct JoinStep: Step {
   let agent: NodeSpec
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
-    var round = 0
+    var (round, watch) = (0, context.faultWatch)
     return try await context.wait(timeout: timeout(context)) {
       defer { round += 1 }
       switch await status(via: context.mesos.master(inRound: round), context.mesos) {
       case .joined(let evidence): return .done(.unchanged(evidence))
-      case .notYet(let status): return .pending(status, timeout(context, observed: status))
+      case .notYet(let status):
+        return await watch.pending(
+          status, timeout(context, observed: status),
+          failing: [HealthCause(node: agent.name, component: .mesosAgent)])
       }
     }
   }
@@ -24,6 +29,7 @@ struct JoinStep: Step {
     ForgeError(
       .timeout, "did not register with Mesos within \(context.limits.join.brief)",
       on: agent.name.description, observed: observed,
+      next: [.run("diagnose", to: "find the cause")],
       advice: "check `dcosforge logs \(agent.name) --component mesos-agent`", disposition: .final,
       code: .agentNotRegistered)
   }

@@ -1,4 +1,5 @@
 import ForgeClusterAccess
+import ForgeDCOS
 import ForgeEngine
 import ForgeEvents
 import ForgeHealth
@@ -31,7 +32,7 @@ extension StepContext {
   fileprivate func waitForQuorum(
     _ gate: QuorumGate
   ) async throws(ForgeError) -> (leader: NodeName, evidence: [String]) {
-    var gate = gate
+    var (gate, watch) = (gate, faultWatch)
     let masters = spec.nodes(.master)
     return try await wait(timeout: quorumTimeout([])) {
       switch gate.feed(await connections.readQuorum(masters)) {
@@ -42,7 +43,10 @@ extension StepContext {
           reasons.isEmpty
           ? "\(good) of \(gate.needed) consecutive checks passed"
           : reasons.map(\.description).joined(separator: "; ")
-        return .pending(status, await addingVMFault(of: masters, to: quorumTimeout(reasons)))
+        let failing = Set(reasons.compactMap(\.master)).sorted()
+        return await watch.pending(
+          status, await addingVMFault(of: masters, to: quorumTimeout(reasons)),
+          failing: failing.map { HealthCause(node: $0, component: .exhibitor) })
       }
     }
   }
@@ -52,6 +56,7 @@ extension StepContext {
       .timeout, "timed out after \(limits.quorum.brief) waiting for the ZooKeeper quorum",
       on: reasons.compactMap(\.master?.description).first ?? spec.name,
       observed: reasons.map(\.description).joined(separator: "\n"),
+      next: [.run("diagnose", to: "find the cause")],
       advice: "no agent was changed; check that ports 2181, 2888 and 3888 are open between the "
         + "masters, and `journalctl -u dcos-exhibitor` on the first master listed",
       disposition: .final, code: reasons.lazy.compactMap(\.code).first)

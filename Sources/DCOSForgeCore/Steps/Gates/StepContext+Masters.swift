@@ -31,10 +31,13 @@ extension StepContext {
         .timeout, failure, on: subject, observed: status, advice: advice + more, disposition: .final
       )
     }
+    var watch = faultWatch
     try await limited(to: limits.quorum).wait(timeout: timeout()) { () -> PollResult<Void> in
       let health = await reader.read()
       guard let status = await blocker(health) else { return .done(()) }
-      return .pending(status, timeout(status, health.ignoreAdvice()))
+      // The master that is to be repaired or restarted may have any fault.
+      let failing = health.causes.filter { status.contains("\($0.node): ") }
+      return await watch.pending(status, timeout(status, health.ignoreAdvice()), failing: failing)
     }
   }
 }

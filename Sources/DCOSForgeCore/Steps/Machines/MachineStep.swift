@@ -86,7 +86,7 @@ struct MachineStep: Step {
       throw ForgeError(
         .refused, "has returned with the keys of another state directory",
         on: node.name.description,
-        advice: "once it has booted: `dcosforge adopt --identity FILE`, then `dcosforge up`",
+        next: [.run("adopt --identity FILE", to: "once it has booted, recover its keys")],
         disposition: .final)
     }
     return .changed("defined over its kept disks")

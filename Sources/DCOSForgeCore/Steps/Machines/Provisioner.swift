@@ -142,7 +142,8 @@ struct Provisioner: Sendable {
         throw ForgeError(
           .refused, "a disk is missing", on: node.name.description,
           observed: "no volume \(volume.name) in pool \(pool)",
-          advice: "mount the pool's file system, then run `dcosforge plan`", disposition: .final)
+          next: [.external(.restoreVolume, "mount the pool's file system, or put the volume back")],
+          disposition: .final)
       }
     }
     for data in domain.dataVolumes where !known.contains(data.serial) {
@@ -306,7 +307,8 @@ extension ForgeError {
     _ summary: String = "the VM changed after planning", on node: NodeName
   ) -> ForgeError {
     ForgeError(
-      .refused, summary, on: node.description, advice: "run `dcosforge plan` again",
+      .refused, summary, on: node.description,
+      next: [.retry("run the command again to see a new plan")],
       disposition: .final)
   }
 }
