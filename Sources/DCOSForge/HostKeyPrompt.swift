@@ -31,8 +31,11 @@ enum HostKeyPrompt {
       guard console.isInteractive, await console.readAnswer() == "yes" else {
         throw ForgeError(
           .refused, "host keys not confirmed, nothing was written",
-          advice: "compare them with `ssh-keygen -lf /etc/ssh/ssh_host_*_key.pub` on the nodes; "
-            + "then type yes, or use --accept-host-keys", disposition: .final)
+          next: [
+            .retry(
+              "compare them with `ssh-keygen -lf /etc/ssh/ssh_host_*_key.pub` on the nodes;"
+                + " then type yes, or confirm", with: "--accept-host-keys")
+          ], disposition: .final)
       }
     }
     for key in keys { try OpenSSH.trust(key) }

@@ -50,7 +50,10 @@ struct ImportedFiles {
     else { return }
     throw ForgeError(
       .refused, "already exists", on: taken,
-      advice: "import into an empty directory, or use --force to replace it")
+      next: [
+        .external(.changeArguments, "import into an empty directory"),
+        .retry("replace it", with: "--force", erasing: "the file"),
+      ])
   }
 
   /// Nil if the earlier files are those of another cluster.
@@ -85,8 +88,10 @@ struct ImportedFiles {
     guard FileManager.default.fileExists(atPath: path) else { return }
     throw ForgeError(
       .refused, "is missing or has errors, so the earlier import cannot be updated", on: config,
-      advice: "pass its cluster file with -c, and fix what `dcosforge validate` reports; or, to "
-        + "replace all files, remove \(path)")
+      next: [
+        .edit("pass its cluster file with -c, and fix what `dcosforge validate` reports"),
+        .external(.moveForeignObject, "to replace all files, remove \(path)"),
+      ])
   }
 
   /// Returns all paths, the configuration's first, and those whose content is new.

@@ -89,13 +89,15 @@ extension InitCommand {
     for path in outputs.map(\.path) + directories {
       guard let identity = Self.identity(of: path), spared.contains(identity) else { continue }
       throw ForgeError(
-        .refused, "belongs to the original cluster", on: path, advice: Self.elsewhere)
+        .refused, "belongs to the original cluster", on: path,
+        next: [.external(.changeArguments, Self.elsewhere)])
     }
     for output in outputs {
       _ = try AtomicFile.place(output.path)
       guard force || Self.identity(of: output.path) == nil else {
         throw ForgeError(
-          .refused, "file already exists", on: output.path, advice: "use --force to replace it")
+          .refused, "file already exists", on: output.path,
+          next: [.retry("replace it", with: "--force", erasing: "the file")])
       }
     }
     // Parents sort first. If one cannot be made, writing the file says why.

@@ -23,7 +23,9 @@ struct Confirmation: ParsableArguments {
     guard answer == spec.name || acceptingYes && answer == "yes" else {
       throw ForgeError(
         .refused, "not confirmed, nothing was changed", on: spec.name,
-        advice: "type \(acceptingYes ? "yes" : "the cluster's name"), or use --yes",
+        next: [
+          .retry("type \(acceptingYes ? "yes" : "the cluster's name"), or confirm", with: "--yes")
+        ],
         disposition: .final)
     }
   }

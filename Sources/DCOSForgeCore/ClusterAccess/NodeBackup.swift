@@ -31,7 +31,7 @@ package struct NodeBackup: Sendable {
     guard sources.isEmpty else { return sources }
     throw ForgeError(
       .refused, "no master's ZooKeeper is serving", on: spec.name,
-      advice: "a backup needs the quorum; run `dcosforge diagnose`", disposition: .retry)
+      next: [.repair], advice: "a backup needs the quorum", disposition: .retry)
   }
 
   /// Reads a downloaded archive back; one that is corrupt is renamed, and none is deleted.

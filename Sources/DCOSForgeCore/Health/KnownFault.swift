@@ -80,12 +80,15 @@ package struct KnownFault: Sendable {
   ///
   /// NODE, ADDRESS, DOMAIN and URI stand for the node and its machine, in the fix too.
   package var command: String
+  /// What mends it, with the same placeholders; never empty.
+  package var next: [Move]
   /// Where the fact comes from.
   package var source: String
 
+  /// Without `next`, the move is the command if that mends the fault, and otherwise the fix.
   init(
     _ id: String, _ title: String, signs: [Sign] = [], cause: String, fix: String,
-    command: String = "", source: String
+    command: String = "", next: [Move]? = nil, orWipe: Bool = false, source: String
   ) {
     self.id = id
     code = FaultCode(rawValue: id)
@@ -95,6 +98,27 @@ package struct KnownFault: Sendable {
     self.fix = fix
     self.command = command
     self.source = source
+    self.next = next ?? [Self.move(running: command) ?? .fix(id, fix)]
+    if orWipe {
+      self.next.append(Self.wipe)
+      self.fix += "; or \(Self.wipe.text)"
+    }
+  }
+
+  private static let wipe = Move.wipe("NODE")
+
+  /// Nil for a command that only inspects.
+  private static func move(running command: String) -> Move? {
+    if command.hasPrefix("dcosforge repair") { return .repair }
+    let mends = ["systemctl restart", "systemctl enable", "systemctl disable", "groupadd"]
+      .contains { command.hasPrefix("dcosforge exec --node NODE -- \($0) ") }
+    return mends ? .run(String(command.trimmingPrefix("dcosforge "))) : nil
+  }
+
+  /// The moves where the node is not known.
+  package var nextWithoutNode: [Move] {
+    let moves = next.filter { !$0.command.contains("NODE") }
+    return moves.isEmpty ? [.fix(id, fix)] : moves
   }
 
   /// The fault with its commands as they run for a node.
@@ -103,20 +127,30 @@ package struct KnownFault: Sendable {
       "NODE": "\(node.name)", "ADDRESS": "\(node.address)", "DOMAIN": domain,
     ]
     func fill(_ text: String) -> String {
+      let isPublic = node.role == .publicAgent && text.hasSuffix(" dcos-mesos-slave")
       // One pass: a value is never taken for a placeholder.
-      text.replacing(/\b(?:NODE|ADDRESS|DOMAIN)\b|-c URI/.wordBoundaryKind(.simple)) {
+      return text.replacing(/\b(?:NODE|ADDRESS|DOMAIN)\b|-c URI/.wordBoundaryKind(.simple)) {
         values[String($0.0)] ?? "-c \(uri)"
-      }
+      } + (isPublic ? "-public" : "")
     }
+    var fault = node.existing == nil ? self : withoutVM
+    (fault.fix, fault.command) = (fill(fault.fix), fill(fault.command))
+    for (index, move) in fault.next.enumerated() {
+      fault.next[index].purpose = fill(move.purpose)
+      if case .run(let line) = move.action { fault.next[index].action = .run(fill(line)) }
+    }
+    return fault
+  }
+
+  /// An existing machine has no domain, and no console that dcosforge could open.
+  private var withoutVM: KnownFault {
     var fault = self
-    (fault.fix, fault.command) = (fill(fix), fill(command))
-    if node.role == .publicAgent, command.hasSuffix(" dcos-mesos-slave") {
-      fault.command += "-public"
+    if command.contains("virsh") || command.contains("dcosforge console") { fault.command = "" }
+    fault.next = next.filter { $0 != .replaceVM }.map { move in
+      if move == .run("restart NODE") { return .fix(id, "fix the cause, and reboot the machine") }
+      return move == Self.wipe ? .reimageMachine : move
     }
-    // An existing machine has no domain, and no console that dcosforge could open.
-    if node.existing != nil, command.contains("virsh") || command.contains("dcosforge console") {
-      fault.command = ""
-    }
+    if fault.next != next { fault.fix = fault.next.text }
     return fault
   }
 
@@ -129,6 +163,9 @@ package struct KnownFault: Sendable {
     }
     if command.contains("systemctl restart") {
       fault.command = "dcosforge logs NODE --component \(component.rawValue)"
+    }
+    if next.contains(where: { $0.command.contains("systemctl restart") }) {
+      fault.next = [.fix(id, fault.fix)]
     }
     return fault
   }

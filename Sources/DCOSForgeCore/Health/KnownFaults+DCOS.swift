@@ -1,4 +1,5 @@
 import ForgeDCOS
+import ForgeModel
 
 /// DC/OS's own parts, and building a cluster.
 extension KnownFaults {
@@ -56,8 +57,9 @@ extension KnownFaults {
       "address-changed", "dcos-net refuses the node's new address",
       signs: [.init(.journal(.dnsForwarder), "IP address was changed")],
       cause: "the node previously had a different address, which dcos-net has stored",
-      fix: "restore the old address, or reimage the node: `dcosforge wipe NODE`",
+      fix: "restore the old address",
       command: "dcosforge logs NODE --component dns-forwarder",
+      orWipe: true,
       source: "dcos/dcos packages/dcos-net/extra/dcos-net-env"),
     KnownFault(
       "exhibitor-down", "Exhibitor or ZooKeeper is not running on a master",
@@ -86,6 +88,7 @@ extension KnownFaults {
         + ".mesos names do not resolve through this master",
       fix: "start the unit, and check its journal if it does not stay up",
       command: "dcosforge logs NODE --component mesos-dns",
+      next: [.run("exec --node NODE -- systemctl restart dcos-mesos-dns")],
       source: "mesosphere/mesos-dns main.go"),
     KnownFault(
       "port-53-taken", "port 53 is in use by another process",
@@ -189,7 +192,8 @@ extension KnownFaults {
         + "incomplete",
       fix:
         "`dcosforge up` starts or resumes the upgrade; see the upgrading guide (`man dcosforge`)",
-      command: "dcosforge plan", source: "DC/OS: /dcos-metadata/dcos-version.json"),
+      command: "dcosforge plan", next: [.run("up")],
+      source: "DC/OS: /dcos-metadata/dcos-version.json"),
     KnownFault(
       "router-down", "Admin Router is not responding",
       cause:
@@ -202,6 +206,7 @@ extension KnownFaults {
       cause: "the node was wiped or never installed",
       fix: "`dcosforge up` installs DC/OS on it without changing the other nodes",
       command: "dcosforge plan",
+      next: [.run("up")],
       source: "/opt/mesosphere"),
   ]
 
@@ -214,8 +219,9 @@ extension KnownFaults {
       cause:
         "DC/OS cannot be uninstalled, and an old ZooKeeper ID or agent identity breaks a new "
         + "installation",
-      fix: "reimage the node: `dcosforge wipe NODE`, then `dcosforge up`",
-      command: "dcosforge wipe NODE",
+      fix: "`dcosforge repair --auto` replaces the VM",
+      command: "dcosforge repair",
+      next: [.replaceVM], orWipe: true,
       source: "dcos/dcos gen/build_deploy/bash.py"),
     KnownFault(
       "docker-misread", "the installer wrongly reports Docker as too old",
@@ -231,6 +237,7 @@ extension KnownFaults {
       cause: "DC/OS 1.11 does not install with SELinux enforcing",
       fix: "set SELinux to permissive, now and across reboots: `dcosforge up` does both",
       command: "dcosforge exec --node NODE -- getenforce",
+      next: [.run("up")],
       source: "dcos/dcos gen/build_deploy/bash.py"),
     KnownFault(
       "xfs-ftype", "Docker's backing file system does not support overlay2",
@@ -263,12 +270,14 @@ extension KnownFaults {
         "`dcosforge up` restarts the server; check that the address and port in bootstrap_url "
         + "point to the bootstrap node",
       command: "dcosforge exec --role bootstrap -- docker ps",
+      next: [.run("up")],
       source: "dcos/dcos pkgpanda/actions.py; dcos-vagrant issue 57"),
     KnownFault(
       "installation-torn", "the installation was interrupted",
       cause: "the machine ran out of memory or was stopped, or the installation was killed",
       fix: "`dcosforge up` resumes where possible and reports the nodes that must be wiped",
-      command: "dcosforge logs NODE --component install", source: "systemd: transient units"),
+      command: "dcosforge logs NODE --component install", next: [.run("up")],
+      source: "systemd: transient units"),
     KnownFault(
       "installation-failed", "dcos_install.sh failed",
       cause: "the error shows the last lines of the script's output and of the dcos-setup journal",

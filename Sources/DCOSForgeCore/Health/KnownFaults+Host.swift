@@ -175,8 +175,8 @@ extension KnownFaults {
           "Cannot access backing file…No such file")
       ],
       cause: "the file was deleted or moved, or the pool's file system is not mounted",
-      fix: "mount or restore it; otherwise reimage the node: `dcosforge wipe NODE`",
-      command: "dcosforge plan",
+      fix: "mount or restore it",
+      command: "dcosforge plan", orWipe: true,
       source: "libvirt src/storage_file/storage_source.c"),
     KnownFault(
       "apparmor-profile", "the domain's AppArmor profile cannot be loaded",

@@ -1,4 +1,5 @@
 import ForgeDCOS
+import ForgeModel
 
 /// Fatal lines in journals that a restart does not fix.
 extension KnownFaults {
@@ -22,6 +23,7 @@ extension KnownFaults {
         "if the other masters have a quorum, `dcosforge repair --auto` moves the files aside and "
         + "synchronizes this server from them; otherwise restore a backup",
       command: "dcosforge exec --node NODE -- ls -lR /var/lib/dcos/exhibitor/zookeeper",
+      next: [.repair],
       source: "apache/zookeeper QuorumPeer.java; dcos/dcos start_exhibitor.py"),
     KnownFault(
       "environment-file", "a unit's environment file is missing",
@@ -29,9 +31,8 @@ extension KnownFaults {
       cause:
         "a file listed in EnvironmentFile= was deleted, or the installation was interrupted; "
         + "restarting does not help",
-      fix:
-        "`systemctl cat UNIT` lists the files; copy the missing one from a node with the same "
-        + "role, or run `dcosforge wipe NODE --rejoin`",
+      fix: "`systemctl cat UNIT` lists the files; copy the missing one from a node with "
+        + "the same role",
       command:
         "dcosforge exec --node NODE -- ls -lL /opt/mesosphere/environment /opt/mesosphere/etc",
       source: "systemd 252 (libsystemd-core); mesosphere/mesos-dns issue 540"),
@@ -41,9 +42,8 @@ extension KnownFaults {
       cause:
         "the program named in the journal is missing or not executable, or its file system is "
         + "mounted noexec",
-      fix:
-        "install the program (ping is in iputils) or remount with exec; for a DC/OS program, "
-        + "run `dcosforge wipe NODE --rejoin`",
+      fix: "install the program (ping is in iputils) or remount with exec; copy a DC/OS "
+        + "program from a node with the same role",
       command: "dcosforge exec --node NODE -- findmnt -T /opt/mesosphere",
       source: "systemd 252 (libsystemd-core); systemd.exec(5)"),
     KnownFault(
@@ -61,6 +61,7 @@ extension KnownFaults {
         + "unit's PATH",
       fix: "run `dcosforge up` to install Docker; the agent then starts automatically",
       command: "dcosforge exec --node NODE -- docker --version",
+      next: [.run("up")],
       source: "apache/mesos src/slave/containerizer/containerizer.cpp, src/docker/docker.cpp"),
     KnownFault(
       "replicated-log-corrupt", "the Mesos master cannot open its replicated log",

@@ -1,4 +1,5 @@
 import ForgeDCOS
+import ForgeModel
 
 /// Machines, the way in, and nodes under DC/OS.
 extension KnownFaults {
@@ -6,37 +7,42 @@ extension KnownFaults {
     KnownFault(
       "machine-gone", "the node's VM does not exist",
       cause: "the libvirt domain was undefined or never created",
-      fix: "`dcosforge up` recreates the VM: with its old disk if that is still in the pool, "
-        + "otherwise with an empty one",
-      command: "dcosforge plan", source: "libvirt: virDomainUndefine"),
+      fix: "`dcosforge repair --auto` recreates the VM: with its old disk if that is "
+        + "still in the pool, otherwise with an empty one",
+      command: "dcosforge plan", next: [.repair],
+      source: "libvirt: virDomainUndefine"),
     KnownFault(
       "machine-paused", "the node's VM is paused",
       cause:
         "the VM was suspended manually, or QEMU paused it on a write error, usually because the "
         + "host's disk is full",
       fix: "free up disk space on the hypervisor host, then resume the VM: `dcosforge start NODE`",
-      command: "virsh -c URI domblkerror DOMAIN", source: "libvirt: VIR_DOMAIN_PAUSED_IOERROR"),
+      command: "virsh -c URI domblkerror DOMAIN",
+      next: [.repair, .external(.freeSpace, "free up disk space on the hypervisor host")],
+      source: "libvirt: VIR_DOMAIN_PAUSED_IOERROR"),
     KnownFault(
       "machine-crashed", "the node's VM crashed",
       cause: "the guest kernel or QEMU crashed, often because the host ran out of memory",
-      fix: "check the console log, then run `dcosforge up` to restart the VM",
+      fix: "check the console log, then run `dcosforge repair --auto` to restart the VM",
       command: "dcosforge logs --bundle evidence.tar.gz",
+      next: [.repair],
       source: "libvirt: VIR_DOMAIN_SHUTOFF_CRASHED"),
     KnownFault(
       "machine-off", "the node's VM is not running",
       cause: "the VM was powered off, from the guest or manually, or its host rebooted",
-      fix: "start every VM that is off; its services start automatically",
+      fix: "`dcosforge start` starts every VM that is off; its services start "
+        + "automatically",
       command: "dcosforge start",
+      next: [.repair],
       source: "libvirt: VIR_DOMAIN_SHUTOFF"),
     KnownFault(
       "boot-failed", "the guest cannot boot",
       cause:
         "the image is damaged or does not boot from BIOS, or the node's boot loader, kernel or "
         + "/etc/fstab is broken",
-      fix:
-        "repair the guest from its console, or reimage it with `dcosforge wipe NODE`, which "
-        + "erases all of its disks; if it has never booted, replace the image first",
+      fix: "repair the guest from its console; if it has never booted, replace the image",
       command: "dcosforge console NODE",
+      orWipe: true,
       source: "SeaBIOS src/boot.c; GRUB's rescue shell; Linux kernel/panic.c; systemd.special(7)"),
     KnownFault(
       "link-down", "the VM's network link is down",
@@ -56,9 +62,8 @@ extension KnownFaults {
       cause:
         "the guest's network settings were changed, or it got a different DHCP lease; dcos-net, "
         + "ZooKeeper and Exhibitor only know the configured address",
-      fix:
-        "restore the configured address from the console, or reimage the node: `dcosforge wipe "
-        + "NODE`, then `dcosforge up`",
+      fix: "restore the configured address from the console; for a wrong lease, "
+        + "`dcosforge repair --auto` restarts the VM",
       command: "dcosforge console NODE", source: "dcos-net refuses a changed address"),
     KnownFault(
       "address-twice", "two machines have the same address",
@@ -107,10 +112,9 @@ extension KnownFaults {
       cause:
         "another machine has the address, the node's keys were regenerated, or the connection "
         + "is being intercepted",
-      fix:
-        "find the cause before continuing; if the node's keys were lost, reimage it with "
-        + "`dcosforge wipe NODE`",
-      command: "ssh-keyscan -t ed25519 ADDRESS", source: "ssh_config(5): StrictHostKeyChecking"),
+      fix: "find the cause before continuing, and restore the node's keys",
+      command: "ssh-keyscan -t ed25519 ADDRESS", orWipe: true,
+      source: "ssh_config(5): StrictHostKeyChecking"),
     KnownFault(
       "login-refused", "the node rejects the cluster's SSH key",
       cause: "cloud-init has not installed the key, or authorized_keys was changed on the node",
@@ -180,6 +184,7 @@ extension KnownFaults {
         + "paused), or it drifted while unsynchronized",
       fix: "`dcosforge repair --auto` restarts chronyd, which steps the clock when it starts",
       command: "dcosforge exec --node NODE -- systemctl restart chronyd",
+      next: [.repair],
       source: "dcos/dcos pull request 3594; acs-engine issue 565"),
     KnownFault(
       "clock-unsynchronised", "the kernel reports the clock as not synchronized",
@@ -218,11 +223,10 @@ extension KnownFaults {
       cause:
         "the kernel remounted it to protect the data after a disk or file system error, or it "
         + "was remounted manually",
-      fix:
-        "check the kernel log; after a disk error, unmount that file system and repair it with "
-        + "fsck, or reimage the node with `dcosforge wipe NODE`, which erases all of its disks; "
-        + "otherwise remount it, as with `mount -o remount,rw /`",
-      command: "dcosforge exec --node NODE -- dmesg", source: "ext4(5): errors=remount-ro"),
+      fix: "check the kernel log; after a disk error, unmount that file system and "
+        + "repair it with fsck; otherwise remount it, as with `mount -o remount,rw /`",
+      command: "dcosforge exec --node NODE -- dmesg", orWipe: true,
+      source: "ext4(5): errors=remount-ro"),
     KnownFault(
       "inodes-gone", "a file system has no inodes left",
       cause: "too many small files, usually Docker layers or Mesos sandboxes",
@@ -251,6 +255,7 @@ extension KnownFaults {
         + "start without it",
       fix: "check the disk; `dcosforge restart NODE` mounts it and starts the services",
       command: "dcosforge exec --node NODE -- lsblk --fs",
+      next: [.run("restart NODE")],
       source: "systemd.mount(5)"),
     KnownFault(
       "mount-hangs", "a mounted file system is not responding",
@@ -285,7 +290,9 @@ extension KnownFaults {
       "docker-chains-gone", "Docker's iptables chains are missing",
       cause: "firewalld or iptables-restore flushed or reloaded the rules after Docker started",
       fix: "restart Docker, which recreates the chains",
-      command: "dcosforge exec --node NODE -- iptables -S", source: "Docker and iptables"),
+      command: "dcosforge exec --node NODE -- iptables -S",
+      next: [.run("exec --node NODE -- systemctl restart docker")],
+      source: "Docker and iptables"),
     KnownFault(
       "firewalld-on", "firewalld is running",
       cause:

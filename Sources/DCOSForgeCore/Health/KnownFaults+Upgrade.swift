@@ -1,4 +1,5 @@
 import ForgeDCOS
+import ForgeModel
 
 /// What an upgrade or a rolling change leaves behind when it goes wrong.
 extension KnownFaults {
@@ -87,8 +88,9 @@ extension KnownFaults {
       cause:
         "the machine went down while the old packages were being swapped for the new ones; "
         + "DC/OS cannot recover from this automatically",
-      fix: "reimage the node: `dcosforge wipe NODE --rejoin`",
+      fix: Move.wipe("NODE").text,
       command: "dcosforge exec --node NODE -- ls -l /opt/mesosphere",
+      next: [.wipe("NODE")],
       source: "dcos/dcos pkgpanda/__init__.py: recover_swap_active"),
   ]
 }

@@ -101,7 +101,7 @@ extension LibvirtHypervisor {
           == true
       else {
         throw ForgeError(
-          .hypervisor, "domain not found", on: subject, advice: "run `dcosforge plan` again")
+          .hypervisor, "domain not found", on: subject, next: [.retry()])
       }
     }
   }

@@ -323,6 +323,12 @@ package struct SSHSpec: Hashable, Sendable {
     login.port = node.existing?.port ?? port
     return login
   }
+
+  /// Whether the login is known to be root; ssh_config may choose an imported node's user.
+  package func isRoot(on node: NodeSpec) -> Bool {
+    if let imported = node.existing?.login { return imported.user == "root" }
+    return login(of: node).user == "root"
+  }
 }
 
 /// What is installed on nodes before DC/OS.

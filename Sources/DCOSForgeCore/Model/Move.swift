@@ -88,6 +88,8 @@ package enum ExternalAction: String, CaseIterable, Sendable {
   case undefineDomain = "undefine-domain"
   /// A domain, network, pool or file that is not the cluster's is in the way.
   case moveForeignObject = "move-foreign-object"
+  case changeArguments = "change-arguments"
+  case useOtherTool = "use-other-tool"
   case provideFile = "provide-file"
   case fixNode = "fix-node"
   case reimageMachine = "reimage-machine"

@@ -103,7 +103,9 @@ package final class ClusterIdentity: Sendable {
       ForgeError(
         .refused, "belongs to a cluster file, and there is none in this directory", on: spec.name,
         observed: "domain \($0.record.name) is not a VM of the built-in cluster",
-        advice: "change to the cluster's directory, or pass its file with -c", disposition: .final)
+        next: [
+          .external(.changeArguments, "change to the cluster's directory, or pass its file with -c")
+        ], disposition: .final)
     }
   }
 

@@ -5,7 +5,7 @@ package import ForgeModel
 /// `plan` shows its refusals and warnings, `doctor` also what was compared where there are none.
 package struct HostCheck: Hashable, Sendable {
   /// What is looked at, by the names that `doctor` prints.
-  package enum Kind: String, Sendable {
+  package enum Kind: String, CaseIterable, Sendable {
     case network, pool, memory, processors, disk, kvm
   }
 

@@ -16,21 +16,22 @@ extension Planner {
           (
             "was not adopted as this node",
             machine.claim.isEmpty ? "\(AuthorizeReport.claimPath) not found" : machine.claim,
-            "dcosforge adopt --identity FILE"
+            .external(.provideFile, "pass a key that it accepts: dcosforge adopt --identity FILE")
           ))
       }
       if let twin = owners[machine.id]?.first, twin.node.name != name, !facts.dcos.isFinished {
         reasons.append(
           (
             "has the same machine ID as \(twin.node.name)", machine.id,
-            "if it is a clone: rm /etc/machine-id; systemd-machine-id-setup; reboot"
+            .external(
+              .fixNode, "if it is a clone: rm /etc/machine-id; systemd-machine-id-setup; reboot")
           ))
       }
       if facts.dcos == .absent, facts.generated == nil {
         reasons += otherWork(on: machine, situation)
       }
       return reasons.map {
-        ForgeError(.refused, $0.summary, on: "\(name)", observed: $0.seen, advice: $0.advice)
+        ForgeError(.refused, $0.summary, on: "\(name)", observed: $0.seen, next: [$0.next])
       }
     }
   }
@@ -50,7 +51,7 @@ extension Planner {
       .map { "\($0.map(\.node.name.description).brief) have the same /etc/machine-id" }.sorted()
   }
 
-  private typealias Reason = (summary: String, seen: String, advice: String)
+  private typealias Reason = (summary: String, seen: String, next: Move)
 
   private func otherWork(on machine: FactsReport.MachineRecord, _ situation: Situation) -> [Reason]
   {
@@ -62,7 +63,7 @@ extension Planner {
       reasons.append(
         (
           "is running other containers", containers.joined(separator: ", "),
-          "stop them: the installation restarts Docker"
+          .external(.fixNode, "stop them: the installation restarts Docker")
         ))
     }
     // The prerequisites free port 53.
@@ -77,7 +78,7 @@ extension Planner {
         (
           "has ports in use that DC/OS needs",
           Set(taken.map { "\($0.port) (\($0.program))" }).sorted().joined(separator: ", "),
-          "stop the processes listening on them"
+          .external(.fixNode, "stop the processes listening on them")
         ))
     }
     return reasons

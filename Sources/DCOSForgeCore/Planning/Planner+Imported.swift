@@ -32,7 +32,7 @@ extension Planner {
       return ForgeError(
         .refused, "\(unclaimed.count.of("node")) not adopted yet", on: spec.name,
         observed: names + (unclaimed.count > 5 ? ", …" : ""),
-        advice: "run `dcosforge adopt`, which shows what it writes and asks first")
+        next: [.run("adopt")], advice: "it shows what it writes and asks first")
     }
     guard spec.bootstrap == nil, !upgrade.nodes.isEmpty, upgrade.forbidden.isEmpty,
       driftRefusal == nil
@@ -42,8 +42,12 @@ extension Planner {
       .refused, "this change needs a bootstrap node and the installer", on: spec.name,
       observed: (upgrade.lines { _ in "" } + ["installed with the old values: \(names)"])
         .joined(separator: "\n"),
-      advice: "add a node with the role bootstrap, put dcos_generate_config.sh next to the "
-        + "cluster file (`dcosforge recover-installer` rebuilds a lost one) and run "
-        + "`dcosforge adopt`; or revert the change")
+      next: [
+        .revert(),
+        .edit(
+          "add a node with the role bootstrap, put dcos_generate_config.sh next to the "
+            + "cluster file (`dcosforge recover-installer` rebuilds a lost one) and run "
+            + "`dcosforge adopt`"),
+      ])
   }
 }

@@ -81,7 +81,12 @@ package struct ClusterFileInput: Sendable {
   private static func unreadable(_ name: String, _ error: any Error) -> ForgeError {
     ForgeError(
       .configuration, "the cluster file cannot be read", on: name, observed: "\(error)",
-      advice: NearFile.advice(
-        for: name, else: "create one with `dcosforge init`, or select one with -c or \(variable)"))
+      next: [
+        .external(
+          .provideFile,
+          NearFile.advice(
+            for: name,
+            else: "create one with `dcosforge init`, or select one with -c or \(variable)"))
+      ])
   }
 }

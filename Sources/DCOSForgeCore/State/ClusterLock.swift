@@ -88,6 +88,6 @@ extension ForgeError {
   package static func locked(by holder: String, on subject: String) -> ForgeError {
     ForgeError(
       .locked, "the cluster is locked by another run", on: subject, observed: holder,
-      advice: "wait for that run or stop it; use --lock-timeout to wait for the lock")
+      next: [.retry("wait for that run", with: "--lock-timeout 1h")])
   }
 }

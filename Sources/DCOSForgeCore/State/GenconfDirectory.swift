@@ -140,8 +140,12 @@ package struct GenconfDirectory: Sendable {
     ForgeError(
       .configuration, "the genconf directory is incomplete", on: path,
       observed: faults.joined(separator: "; "),
-      advice: nearNames.first { !exists($0.wanted) }.map { "rename \($0.name) to \($0.wanted)" }
-        ?? "set dcos.genconf in the cluster file, or create genconf/ with `dcosforge init`"
+      next: [
+        .external(
+          .provideFile,
+          nearNames.first { !exists($0.wanted) }.map { "rename \($0.name) to \($0.wanted)" }
+            ?? "set dcos.genconf in the cluster file, or create genconf/ with `dcosforge init`")
+      ]
     )
   }
 

@@ -22,7 +22,9 @@ package final class InstallerParts: Sendable {
   package init(for path: String) throws(ForgeError) {
     (self.path, directory) = (path, path + ".dcosforge-partial")
     guard (try? FileManager.default.attributesOfItem(atPath: path)) == nil else {
-      throw ForgeError(.refused, "already exists", on: path, advice: "name a new file")
+      throw ForgeError(
+        .refused, "already exists", on: path, next: [.external(.changeArguments, "name a new file")]
+      )
     }
     do {
       guard unsafe mkdir(directory, 0o700) == 0 || errno == EEXIST else {
@@ -36,10 +38,12 @@ package final class InstallerParts: Sendable {
     var status = stat()
     guard unsafe fstat(lock.rawValue, &status) == 0, status.st_uid == geteuid() else {
       throw ForgeError(
-        .refused, "belongs to another user", on: directory, advice: "name another file")
+        .refused, "belongs to another user", on: directory,
+        next: [.external(.changeArguments, "name another file")])
     }
     guard flock(lock.rawValue, LOCK_EX | LOCK_NB) == 0 || errno != EWOULDBLOCK else {
-      throw ForgeError(.locked, "another run is writing it", on: path, advice: "wait for that run")
+      throw ForgeError(
+        .locked, "another run is writing it", on: path, next: [.retry("wait for that run")])
     }
   }
 

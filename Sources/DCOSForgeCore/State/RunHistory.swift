@@ -37,7 +37,7 @@ package struct RunHistory: Sendable {
   package func run(_ number: Int?) throws(ForgeError) -> PastRun {
     guard let last = runs.last else {
       throw ForgeError(
-        .configuration, "no runs recorded yet", advice: "run `dcosforge up` first")
+        .configuration, "no runs recorded yet", next: [.run("up")])
     }
     guard let number else { return last }
     guard runs.indices.contains(number - 1) else {

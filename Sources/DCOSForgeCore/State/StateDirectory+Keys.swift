@@ -104,7 +104,10 @@ extension StateDirectory {
         throw ForgeError(
           .refused, "has reached the maximum number of reimages", on: node.description,
           observed: "generation \(next - 1)",
-          advice: "recreate the cluster: dcosforge destroy, remove \(path), then dcosforge up",
+          next: [
+            .edit("give the node another name"),
+            .run("destroy", to: "recreate the cluster", erasing: "all of its data"),
+          ], advice: "after a destroy, remove \(path)",
           disposition: .final)
       }
       try removeGarbledKey(at: hostKeyPath(node, next))

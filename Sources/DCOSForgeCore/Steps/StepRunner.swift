@@ -57,9 +57,9 @@ package struct StepRunner: Sendable {
     } catch {
       guard let node = id.node.flatMap(spec.node) else { throw error }
       var error = await context.addingVMFault(of: [node], to: error)
-      // These errors advise `wipe`, which refuses existing machines.
+      // dcosforge cannot reimage an existing machine.
       if [.leftovers, .installationFailed].contains(error.code), node.existing != nil {
-        error.advice = ExistingMachine.reimaging
+        error.next = error.next.filter { $0.command.isEmpty } + [.reimageMachine]
       }
       throw Self.addingHostFirewall(to: error, of: node, spec.network.mode)
     }

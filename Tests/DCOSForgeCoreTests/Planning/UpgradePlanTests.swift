@@ -130,7 +130,7 @@ import Testing
   @Test func aWipeIsNoUpgrade() {
     let wanted = Samples.wanted().adding("resolvers: [1.1.1.1]")
     let refusals = plan(wanted, wiping: [Samples.name("lxb001")]).refusals
-    #expect(refusals.map(\.advice).first?.contains("run dcosforge up, then wipe") == true)
+    #expect(refusals.map(\.advice).first?.contains("before the wipe: dcosforge up") == true)
   }
 
   /// The first agent alone, then a tenth of all at once.

@@ -29,6 +29,7 @@ struct TidyRule: Sendable, CustomTestStringConvertible {
     TidyRule(name: "destructive calls go through the loss gate") {
       ForbiddenCode.destructive.findings(in: $0)
     },
+    TidyRule(name: "refusals have moves, which say what they erase", findings: MoveRule.findings),
     TidyRule(name: "nothing is forced") { ForbiddenCode.forced.findings(in: $0) },
     TidyRule(name: "nothing is left open", findings: ForbiddenText.leftOpen),
     TidyRule(name: "every declaration is used", findings: UnusedRule.findings),

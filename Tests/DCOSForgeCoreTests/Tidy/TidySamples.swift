@@ -212,6 +212,11 @@ extension TidySample {
       found: ["Sources/A.swift:1: lab/"],
       clean: ["Sources/A.swift": "\"collab/\"", "Tests/A.swift": "\"lab/lab\""]),
     TidySample(
+      rule: "refusals have moves, which say what they erase",
+      planted: ["Sources/A.swift": "ForgeError(.refused, f(next: 1))\nMove.run(\"wipe a\")"],
+      found: ["Sources/A.swift:1: lacks next:", "Sources/A.swift:2: lacks erasing:"],
+      clean: ["Sources/A.swift": "ForgeError(.refused, a, next: [.run(\"wipe a\", erasing: b)])"]),
+    TidySample(
       rule: "the project stands by itself",
       planted: ["docs/a.md": "see /Users/me/a.md"],
       found: ["docs/a.md:1: /Users/"],

@@ -49,8 +49,10 @@ struct ExportCommand: AsyncParsableCommand {
     guard missing.isEmpty else {
       throw ForgeError(
         .step, "the export is incomplete", observed: missing.sorted().joined(separator: "\n"),
-        advice: "if a scheduler is down, check `dcosforge status` and export again with --force; "
-          + "`dcosforge backup` saves larger definitions, as apps.json, pods.json and jobs.json"
+        next: [
+          .retry("once every scheduler is up, export again", with: "--force"),
+          .run("backup", to: "save larger definitions, as apps.json, pods.json and jobs.json"),
+        ]
       )
     }
   }

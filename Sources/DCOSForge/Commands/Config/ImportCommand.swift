@@ -167,7 +167,9 @@ struct ImportCommand: AsyncParsableCommand {
     guard force else {
       throw ForgeError(
         .refused, "already exists; nothing was written", on: config,
-        advice: update.changes.isEmpty ? "" : "use --force to update the files")
+        next: [
+          .retry(update.changes.isEmpty ? "rewrite the files" : "update the files", with: "--force")
+        ])
     }
   }
 

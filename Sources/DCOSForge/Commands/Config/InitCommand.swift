@@ -104,7 +104,8 @@ struct InitCommand: ParsableCommand {
     }
     guard !written.isEmpty else {
       throw ForgeError(
-        .refused, "file already exists", on: config, advice: "use --force to replace it")
+        .refused, "file already exists", on: config,
+        next: [.retry("replace it", with: "--force", erasing: "the file")])
     }
     printNext(after: written, for: wroteFile ? reading.cluster : nil)
   }

@@ -72,7 +72,7 @@ struct BackupCommand: AsyncParsableCommand {
       throw ForgeError(
         .step, "the backup lacks \(databases.names)", on: archive.path,
         observed: "no master could dump it; the rest can be restored",
-        advice: "run `dcosforge diagnose`, then take another backup")
+        next: [.repair], advice: "then take another backup")
     }
   }
 

@@ -82,8 +82,11 @@ package struct ScriptReport: Hashable, Codable, Sendable {
     return ForgeError(
       .step, "script \(script.name) \(ending)", on: node.description,
       observed: ReportText.tail(output),
-      advice: "fix the script and run `dcosforge up` again; full output: `dcosforge exec --node "
-        + "\(node) -- cat /var/lib/dcosforge/dcosforge-script.log`")
+      next: [
+        .edit(
+          "fix the script and run `dcosforge up` again; full output: `dcosforge exec --node "
+            + "\(node) -- cat /var/lib/dcosforge/dcosforge-script.log`")
+      ])
   }
 
   /// The output of a script that prints this report.

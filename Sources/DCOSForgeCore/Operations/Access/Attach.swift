@@ -32,7 +32,7 @@ package struct Attach: Sendable {
     guard node.existing == nil else {
       throw ForgeError(
         .configuration, "is an existing machine and has no console on the cluster's hypervisors",
-        on: name, advice: "dcosforge ssh \(name)")
+        on: name, next: [.run("ssh \(name)")])
     }
     let answers = await hypervisors.onEach { (name, hypervisor) async throws(ForgeError) in
       try await hypervisor.domains(as: name)
@@ -41,7 +41,7 @@ package struct Attach: Sendable {
     guard let own = ClusterIdentity(spec).domain(of: node.name, among: domains)?.record else {
       for answer in answers.values { _ = try answer.get() }
       throw ForgeError(
-        .hypervisor, "has no VM", on: name, advice: "run `dcosforge up` to create it")
+        .hypervisor, "has no VM", on: name, next: [.run("up", to: "create it")])
     }
     return try await hypervisors.named(own.hypervisor).openConsole(uuid: own.uuid)
   }

@@ -19,7 +19,10 @@ package struct ExportDirectory: Sendable {
     guard force || names.isEmpty else {
       throw ForgeError(
         .refused, "directory is not empty", on: path,
-        advice: "choose another directory, or use --force to replace an earlier export")
+        next: [
+          .external(.changeArguments, "choose another directory"),
+          .retry("replace it", with: "--force", erasing: "an earlier export"),
+        ])
     }
   }
 

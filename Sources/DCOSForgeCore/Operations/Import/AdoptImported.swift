@@ -89,14 +89,15 @@ package struct AdoptImported: Sendable {
     guard changed.count * 2 > masters.count else { return }
     throw ForgeError(
       .refused, "has changed since the import", on: spec.name,
-      observed: changed[0].map(\.description).joined(separator: "\n"), advice: spec.driftAdvice,
+      observed: changed[0].map(\.description).joined(separator: "\n"),
+      next: [.edit(spec.driftAdvice)],
       disposition: .final)
   }
 
   private func refusal(
-    _ node: NodeSpec, _ summary: String, _ observed: String, _ advice: String
+    _ node: NodeSpec, _ summary: String, _ observed: String, _ next: Move...
   ) -> ForgeError {
-    ForgeError(.refused, summary, on: "\(node.name)", observed: observed, advice: advice)
+    ForgeError(.refused, summary, on: "\(node.name)", observed: observed, next: next)
   }
 
   /// Nil if there is nothing to write.
@@ -106,7 +107,8 @@ package struct AdoptImported: Sendable {
       throw refusal(
         node, "is already managed through another cluster file",
         claim.isEmpty ? "dcosforge created it" : claim.shortened(to: 200),
-        "use that file; or, if it is lost, remove /var/lib/dcosforge on the node")
+        .external(.changeArguments, "use that file"),
+        .external(.fixNode, "if it is lost, remove /var/lib/dcosforge on the node"))
     }
     var adoption = Adoption(claim: spec.claim(of: node.name))
     (adoption.oldClaim, adoption.oldInputs) = (claim, own.active.record.inputs)
@@ -123,7 +125,8 @@ package struct AdoptImported: Sendable {
     guard own.dcos == .installed(node.role), own.active.version != nil else {
       throw refusal(
         node, "has no complete DC/OS installation as \(node.role.rawValue)", "",
-        "correct its role in the cluster file, or reimage the machine")
+        .edit("correct its role in the cluster file"),
+        .external(.reimageMachine, "reimage the machine", erasing: "its system disk"))
     }
     let genconf = try RecoveredGenconf(own.active.files, of: "\(node.name)")
     let ids = Set([own.about.clusterID, spec.imported?.clusterID ?? ""])
@@ -133,7 +136,7 @@ package struct AdoptImported: Sendable {
       throw refusal(
         node, "belongs to another cluster",
         "cluster ID \(own.about.clusterID), masters \(genconf.values["master_list"] ?? "unknown")"
-          .shortened(to: 300), "remove it from the cluster file")
+          .shortened(to: 300), .edit("remove it from the cluster file"))
     }
     return try GenerationInputs(own.active, of: "\(node.name)").text
   }
@@ -151,8 +154,9 @@ package struct AdoptImported: Sendable {
       throw refusal(
         node, Self.drifted,
         missing.map(\.description).joined(separator: "\n"),
-        "to keep it, \(spec.driftAdvice); `dcosforge plan` shows the way to "
-          + "undo it")
+        .edit(
+          "to keep it, \(spec.driftAdvice); `dcosforge plan` shows the way to "
+            + "undo it"))
     }
     // Releases up to f3c29dd recorded JSON in clear text, secrets included.
     let hasClearText = own.active.record.inputs.contains("{") && !drift.inputs.text.contains("{")
@@ -175,7 +179,8 @@ package struct AdoptImported: Sendable {
         if let other = try AuthorizeReport(result, on: node.name).other {
           throw ForgeError(
             .refused, "was adopted through another cluster file meanwhile", on: "\(node.name)",
-            observed: other.shortened(to: 200), disposition: .final)
+            observed: other.shortened(to: 200),
+            next: [.external(.changeArguments, "use that file")], disposition: .final)
         }
         return .changed(adoption.oldClaim.isEmpty ? "adopted" : "record updated")
       }

@@ -92,7 +92,8 @@ package struct Import: Sendable {
         .refused, "has no working DC/OS installation", on: start.login.host,
         observed: "/opt/mesosphere must have a finished setup and a version, and "
           + "/etc/mesosphere/roles one of master, slave and slave_public",
-        advice: "pass a master of the running cluster", disposition: .final)
+        next: [.external(.changeArguments, "pass a master of the running cluster")],
+        disposition: .final)
     }
     return origin
   }

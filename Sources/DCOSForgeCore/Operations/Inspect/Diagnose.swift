@@ -21,6 +21,16 @@ package struct Diagnosis: Sendable {
   package var console: [String]
   /// Why the journal could not be read.
   package var journalError: ForgeError?
+
+  /// What leads on; empty only for a healthy cluster.
+  package var next: [Move] {
+    guard !health.isHealthy else { return [] }
+    if let fault { return fault.next }
+    if let cause = health.firstCause { return [.external(.fixNode, "fix \(cause)")] }
+    return health.nodes.contains { $0[.machine]?.state == .unknown }
+      ? [.external(.startHypervisor, "make the hypervisor reachable; see `dcosforge doctor`")]
+      : [.external(.fixNode, "fix what keeps the unknown checks from running")]
+  }
 }
 
 /// Reads the cluster, and looks into the first cause.

@@ -35,7 +35,7 @@ struct InstallerSource: Sendable {
       _ = try name.flatMap { readings[$0] }?.get()
       throw ForgeError(
         .refused, "DC/OS is not installed", on: chosen?.name.description ?? spec.name,
-        advice: "an installer can be recovered only from a master or agent that runs DC/OS")
+        next: [.external(.changeArguments, "choose a master or agent that runs DC/OS with --node")])
     }
     try Self.refuseUpgrade(chosen == nil ? found : [(node, own)], of: spec)
     self.node = node
@@ -75,7 +75,7 @@ struct InstallerSource: Sendable {
       throw ForgeError(
         .refused, "only the running version can be recovered", on: spec.name,
         observed: "\(nodes[0].node.name) runs \(release), dcos.version is \(spec.dcos.version)",
-        advice: "set dcos.version to \(release)", disposition: .final)
+        next: [.edit("set dcos.version to \(release)")], disposition: .final)
     }
   }
 }

@@ -72,7 +72,10 @@ package struct RecoverInstaller: Sendable {
       throw ForgeError(
         .refused, "no second node to compare the packages with", on: source.node.name.description,
         observed: "no other node that responds runs the same build of DC/OS",
-        advice: "start another node, or use --accept-risk to take this node's files unchecked")
+        next: [
+          .external(.fixNode, "start another node"),
+          .retry("take this node's files unchecked", with: "--accept-risk"),
+        ])
     }
     let (nodes, ids) = ([source.node, source.second].compactMap(\.self), source.build.packages)
     let names = nodes.map(\.name.description).joined(separator: " and ")
@@ -111,8 +114,12 @@ package struct RecoverInstaller: Sendable {
       throw ForgeError(
         .refused, "package files differ from those on \(other), or were changed on both",
         on: "\(own)", observed: suspect.joined(separator: "\n"),
-        advice: "recover from another node, such as with --node \(other); or check that the files "
-          + "in /opt/mesosphere/active hold no secret, and use --accept-risk to take them",
+        next: [
+          .retry("recover from another node, such as", with: "--node \(other)"),
+          .retry(
+            "check that the files in /opt/mesosphere/active hold no secret, and take them",
+            with: "--accept-risk"),
+        ],
         disposition: .final)
     }
     for (title, files) in [

@@ -97,9 +97,7 @@ package struct Adopt: Sendable {
         .refused, "there is nothing to adopt", on: spec.name,
         observed:
           "no domain at \(uris.joined(separator: ", ")) has this cluster's ownership metadata",
-        advice:
-          "check cluster and hypervisor.uri in the cluster file, or create the cluster with "
-          + "`dcosforge up`",
+        next: [.edit("check cluster and hypervisor.uri in the cluster file"), .run("up")],
         disposition: .final)
     }
     let keys = try folder.keys(for: spec).all
@@ -112,8 +110,11 @@ package struct Adopt: Sendable {
       throw ForgeError(
         .configuration, "no SSH key is available that the nodes accept", on: spec.name,
         observed: "the VMs' metadata records a different user key than the one in \(folder.path)",
-        advice:
-          "pass the private key for one of ssh.authorized_keys: dcosforge adopt --identity FILE")
+        next: [
+          .external(
+            .provideFile,
+            "pass the private key for one of ssh.authorized_keys: dcosforge adopt --identity FILE")
+        ])
     }
     let existing = hasIdentity ? spec.existingNodes : []
     let later = observed.keptDisks.filter {
@@ -229,9 +230,11 @@ package struct Adopt: Sendable {
         .refused, "already belongs to another cluster or has another node name",
         on: node.name.description,
         observed: other.shortened(to: 200),
-        advice:
-          "reimage the machine; or, if DC/OS is not installed, remove "
-          + "\(AuthorizeReport.claimPath) on it",
+        next: [
+          .external(
+            .fixNode, "if DC/OS is not installed, remove \(AuthorizeReport.claimPath) on it"),
+          .reimageMachine,
+        ],
         disposition: .final)
     }
     return report.isNew
@@ -250,7 +253,8 @@ package struct Adopt: Sendable {
     guard machine.hostKey != nil else {
       throw ForgeError(
         .refused, "the VM's metadata has no host key", on: name.description,
-        advice: "reimage it: dcosforge wipe \(name)", disposition: .final)
+        next: [.external(.provideFile, "restore the cluster's state directory"), .wipe("\(name)")],
+        disposition: .final)
     }
     do throws(ForgeError) {
       var done = ["generation \(machine.mark.generation), host key \(machine.fingerprint)"]
@@ -286,7 +290,7 @@ package struct Adopt: Sendable {
       throw ForgeError(
         .refused, "the host key file does not match the VM's metadata", on: name.description,
         observed: "\(HostKey.privatePath), expected \(machine.fingerprint)",
-        advice: "find out who changed it, or reimage the node: dcosforge wipe \(name)",
+        next: [.external(.fixNode, "find out who changed it, and restore it"), .wipe("\(name)")],
         disposition: .final)
     }
     return key
@@ -314,18 +318,20 @@ package struct Adopt: Sendable {
     return ForgeError(
       .unreachable, "the VM is not running", on: machine.node.name.description,
       observed: "domain \(machine.record.name) is \(machine.record.state.rawValue)",
-      advice: "virsh -c '\(uri)' start \(machine.record.name), then adopt again; "
-        + "or reimage it: dcosforge wipe \(machine.node.name)", disposition: .final)
+      next: [
+        .external(.fixNode, "start it", command: "virsh -c '\(uri)' start \(machine.record.name)")
+      ], advice: "then adopt again", disposition: .final)
   }
 
   private func advised(_ error: ForgeError, _ machine: Machine) -> ForgeError {
     guard error.disposition == .retry else { return error }
     var error = error
-    error.advice =
+    let check =
       "check that the node is running and accepts "
       + (hasIdentity ? "the --identity key" : "the state directory's user key (or pass --identity)")
-      + " for \(spec.ssh.user), then adopt again; "
-      + "or reimage it: dcosforge wipe \(machine.node.name)"
+      + " for \(spec.ssh.user), then adopt again"
+    error.advice = ""
+    error.next = [.external(.fixNode, check), .wipe("\(machine.node.name)")]
     return error
   }
 }

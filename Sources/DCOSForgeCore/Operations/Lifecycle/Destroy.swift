@@ -64,7 +64,7 @@ package struct Destroy: Sendable {
     guard left.isEmpty else {
       throw ForgeError(
         .hypervisor, "some resources could not be removed", on: identity.spec.name,
-        observed: left.joined(separator: ", "), advice: "run `dcosforge destroy` again",
+        observed: left.joined(separator: ", "), next: [.retry("run `dcosforge destroy` again")],
         disposition: .retry)
     }
     return removed

@@ -78,7 +78,7 @@ package struct Wipe: Sendable {
       throw ForgeError(
         .refused, "cannot reimage a machine that dcosforge did not create",
         on: existing.map(\.name.description).joined(separator: ", "),
-        observed: "an existing machine in the cluster file", advice: ExistingMachine.reimaging,
+        observed: "an existing machine in the cluster file", next: [.reimageMachine],
         disposition: .final)
     }
     let (blueprint, names) = (Blueprint(wanted), nodes.map(\.name))

@@ -60,7 +60,10 @@ extension Planner {
         ForgeError(
           .refused, "contains volumes not managed by this cluster", on: "pool \(identity.poolName)",
           observed: foreign.joined(separator: ", "),
-          advice: "move them out of the pool directory, or keep the pool with --keep-image",
+          next: [
+            .retry("keep the pool", with: "--keep-image"),
+            .external(.moveForeignObject, "move them out of the pool directory"),
+          ],
           disposition: .final))
     }
     return refusals
@@ -85,7 +88,9 @@ extension Planner {
       parts.first { $0.disks.contains { $0.fileName == disk.id.name } }.map {
         ForgeError(
           .refused, "is part of snapshot \($0.label)", on: disk.id.name,
-          advice: "delete that first: dcosforge snapshot delete \($0.label)")
+          next: [
+            .run("snapshot delete \($0.label)", to: "delete that first", erasing: "the snapshot")
+          ])
       }
     }
     var plan = Plan(

@@ -98,8 +98,7 @@ extension Planner {
       ForgeError(
         .refused, "would be too small for the resources that frameworks have reserved on it",
         on: name.description, observed: change.description,
-        advice: "revert the change, move those services first, or reimage the node: "
-          + "dcosforge wipe \(name) --rejoin")
+        next: [.revert(), .external(.fixNode, "move those services first")])
     }
   }
 
@@ -111,7 +110,9 @@ extension Planner {
       ForgeError(
         .refused, "agents of DC/OS \(spec.dcos.version) cannot be drained", on: spec.name,
         observed: "draining requires DC/OS 2.0 or later",
-        advice: "omit --drain: Marathon restarts the tasks after the reboot")
+        next: [
+          .external(.changeArguments, "omit --drain: Marathon restarts the tasks after the reboot")
+        ])
     ]
   }
 }

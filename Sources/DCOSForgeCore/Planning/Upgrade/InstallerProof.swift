@@ -61,7 +61,7 @@ extension Blueprint {
     return ForgeError(
       .refused, "the recovered installer has not run yet", on: "dcos.installer",
       observed: "after this wipe no node is left to verify it against, or to recover it from",
-      advice: "run `dcosforge up` first, which verifies it; or use --force"
+      next: [.run("up", to: "verify it first"), .retry("skip that", with: "--force")]
     )
   }
 }
@@ -75,7 +75,7 @@ extension Planner {
       ForgeError(
         .refused, "installer version mismatch", on: "dcos.installer",
         observed: "the installer is for DC/OS \(own), dcos.version is \(spec.dcos.version)",
-        advice: "correct one of them", disposition: .final)
+        next: [.edit("correct one of them")], disposition: .final)
     ]
   }
 

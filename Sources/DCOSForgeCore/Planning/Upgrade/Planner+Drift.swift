@@ -47,8 +47,9 @@ extension Planner {
       on: spec.name,
       observed: drift.flatMap { drift in drift.changes.map { "\($0) on \(drift.nodes.brief)" } }
         .joined(separator: "\n"),
-      advice: "to keep the change, \(spec.driftAdvice); to undo it, run "
-        + "`dcosforge up --accept-risk`"
+      next: [
+        .edit("to keep the change, \(spec.driftAdvice)"), .run("up --accept-risk", to: "undo it"),
+      ]
     )
   }
 
@@ -90,8 +91,10 @@ extension ClusterSpec {
     return ForgeError(
       .refused, "Mesos has agents that the cluster file lacks; upgrade not started", on: name,
       observed: agents.brief,
-      advice: (imported == nil ? "add them as existing machines" : driftAdvice)
-        + "; or leave them as they are: `dcosforge up --accept-risk`",
+      next: [
+        .edit(imported == nil ? "add them as existing machines" : driftAdvice),
+        .run("up --accept-risk", to: "leave them as they are"),
+      ],
       disposition: .final)
   }
 }

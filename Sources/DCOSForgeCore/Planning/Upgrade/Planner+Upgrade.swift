@@ -56,18 +56,21 @@ extension Planner {
   }
 
   /// What to do where nodes that run cannot get what the file says.
-  private var recoveryAdvice: String {
+  private var recoveryMoves: [Move] {
     if let later = upgrade.releases.max(), later > spec.dcos.version {
-      return
-        "set \(later) in the cluster file again and run `dcosforge up`; rolling back to "
-        + "\(spec.dcos.version) requires a snapshot, or a rebuild and the backup; "
-        + "see the upgrading guide (`man dcosforge`)"
+      return [
+        .revert(
+          "set \(later) in the cluster file again and run `dcosforge up`; rolling back to "
+            + "\(spec.dcos.version) requires a snapshot, or a rebuild and the backup; "
+            + "see the upgrading guide (`man dcosforge`)")
+      ]
     }
-    guard spec.imported == nil else { return "revert the change" }
-    return "revert the change, or rebuild the cluster, which erases all data: "
-      + (spec.existingNodes.isEmpty
-        ? "dcosforge wipe --all --rejoin"
-        : "dcosforge destroy, reimage the existing machines, then dcosforge adopt and dcosforge up")
+    guard spec.imported == nil else { return [.revert()] }
+    let rebuild: Move =
+      spec.existingNodes.isEmpty
+      ? .run("wipe --all --rejoin", to: "rebuild the cluster", erasing: "all data")
+      : .run("destroy", to: "start over, with reimaged existing machines", erasing: "all data")
+    return [.revert(), rebuild]
   }
 
   /// Why nodes that run cannot get what the file says.
@@ -77,29 +80,29 @@ extension Planner {
         ForgeError(
           .refused, "cannot be installed while an upgrade is due", on: new.node.name.description,
           observed: "the cluster file has another DC/OS version or configuration than the nodes",
-          advice: "revert that change, or apply it with `dcosforge up`")
+          next: [.revert("revert that change"), .run("up", to: "apply it")])
       ]
     }
     guard !upgrade.nodes.isEmpty else { return [] }
     let names = upgrade.nodes.map(\.name.description).joined(separator: ", ")
-    func refusal(_ summary: String, _ observed: [String], _ advice: String) -> ForgeError {
+    func refusal(_ summary: String, _ observed: [String], _ next: [Move]) -> ForgeError {
       ForgeError(
         .refused, summary, on: "genconf",
         observed: (observed + ["installed with the old values: \(names)"]).joined(separator: "\n"),
-        advice: advice)
+        next: next)
     }
     if !upgrade.forbidden.isEmpty {
       return [
         refusal(
           "this configuration change cannot be applied to running nodes", upgrade.forbidden,
-          recoveryAdvice)
+          recoveryMoves)
       ]
     }
     if !upgrade.risks.isEmpty, !blueprint.wanted.acceptsRisk {
       return [
         refusal(
           "this change is risky to apply to running nodes", upgrade.risks,
-          "revert the change, or accept the risk: dcosforge up --accept-risk")
+          [.revert(), .run("up --accept-risk", to: "accept the risk")])
       ]
     }
     let releases = upgrade.releases.union([spec.dcos.version])
@@ -107,7 +110,7 @@ extension Planner {
       return [
         refusal(
           "agents of DC/OS \(old) cannot be drained", ["draining requires DC/OS 2.0 or later"],
-          "omit --drain: tasks keep running during the upgrade")
+          [.external(.changeArguments, "omit --drain: tasks keep running during the upgrade")])
       ]
     }
     // A node that does not get through it may be made again in its middle.
@@ -115,9 +118,10 @@ extension Planner {
       return [
         refusal(
           "other nodes must be upgraded first", upgrade.lines { _ in "" },
-          isWhole
-            ? "run dcosforge up, then wipe; or revert the change"
-            : "run dcosforge up without --node, or revert the change")
+          [
+            .revert(),
+            .run("up", to: isWhole ? "upgrade before the wipe" : "upgrade without --node"),
+          ])
       ]
     }
     let absent = situations.filter {
@@ -128,7 +132,7 @@ extension Planner {
       return [
         refusal(
           "the nodes differ among themselves", upgrade.lines { _ in "" },
-          "to bring all of them to the cluster file: dcosforge up --accept-risk")
+          [.run("up --accept-risk", to: "bring all of them to the cluster file")])
       ]
     }
     if upgrade.isMixedWithoutCause || !absent.isEmpty {
@@ -136,7 +140,7 @@ extension Planner {
         refusal(
           "all masters and agents must run the same version and configuration before an upgrade",
           absent.map { "DC/OS is not installed on \($0.node.name)" },
-          "revert the change, run dcosforge up, then apply the change again")
+          [.revert("revert the change, run dcosforge up, then apply the change again")])
       ]
     }
     return unlistedRefusal.map { [$0] } ?? []

@@ -45,10 +45,14 @@ struct GenerateStep: Step {
       throw ForgeError(
         .refused, "the recovered installer does not reproduce the running configuration",
         on: "dcos.installer", observed: "\(witness.name): \(proof.request.id)\n\(output)",
-        advice: "recover it from this cluster with `dcosforge recover-installer`, or compare "
-          + "/opt/mesosphere/etc/expanded.config.json with that of the package dcos-config in "
-          + "\(request.folder)/\(proof.request.root) on \(node.name); "
-          + "nothing was installed or upgraded",
+        next: [
+          .external(
+            .provideFile,
+            "recover it from this cluster with `dcosforge recover-installer`, or compare "
+              + "/opt/mesosphere/etc/expanded.config.json with that of the package dcos-config in "
+              + "\(request.folder)/\(proof.request.root) on \(node.name); "
+              + "nothing was installed or upgraded")
+        ],
         disposition: .final)
     }
     if let failure = report.failure(on: node.name) { throw failure }
@@ -56,7 +60,9 @@ struct GenerateStep: Step {
       throw ForgeError(
         .refused, "installer version mismatch", on: "dcos.installer",
         observed: "the installer is for DC/OS \(other.target), dcos.version is \(version)",
-        advice: "correct one of them and run `dcosforge up` again; no master or agent was changed",
+        next: [
+          .edit("correct one of them and run `dcosforge up` again; no master or agent was changed")
+        ],
         disposition: .final)
     }
     if !report.scripts.isEmpty { upgradeScripts.set(report.scripts) }

@@ -75,7 +75,8 @@ struct AgentTransition {
       ForgeError(
         .timeout, "\(failure) within \(context.limits.join.brief)", on: agent.description,
         observed: blocker.status + (isDeactivated ? "; it is deactivated and gets no tasks" : ""),
-        advice: "\(blocker.advice), then run `dcosforge up`", disposition: .final
+        next: [.external(.fixNode, "\(blocker.advice), then run `dcosforge up`")],
+        disposition: .final
       ).addingAdvice(alternative)
     }
     func action(on list: AgentsReport, from master: NodeSpec) async -> Action {
@@ -140,7 +141,7 @@ struct AgentTransition {
   private func rejected(_ error: ForgeError) -> ForgeError {
     ForgeError(
       .refused, "\(failure): \(error.summary)", on: agent.description, observed: error.observed,
-      advice: "fix the cause, then run `dcosforge up`", disposition: .final
+      next: [.external(.fixNode, "fix the cause, then run `dcosforge up`")], disposition: .final
     ).addingAdvice(alternative)
   }
 }

@@ -76,8 +76,8 @@ struct RecordedAgent {
   private func timeout(_ observed: String) -> ForgeError {
     ForgeError(
       .timeout, "could not be marked gone", on: mark.node.description, observed: observed,
-      advice: "repair the masters (`dcosforge diagnose`), then run `dcosforge up`; "
-        + "`dcosforge wipe \(mark.node) --force` skips this", disposition: .final)
+      next: [.repair], advice: "then run `dcosforge up`; a wipe with --force skips this",
+      disposition: .final)
   }
 }
 

@@ -20,7 +20,10 @@ struct PreflightStep: Step {
       var error = ForgeError(
         .step, "\(failures.count.of("preflight check")) failed", on: node.name.description,
         observed: failures.map(\.line).joined(separator: "\n"),
-        advice: "fix these and run `dcosforge up` again; nothing was installed on this node",
+        next: [
+          .external(
+            .fixNode, "fix these and run `dcosforge up` again; nothing was installed on this node")
+        ],
         code: failures.lazy.compactMap(\.code).first)
       error.findings = failures.map { .init(check: $0.check, detail: $0.detail, fix: $0.fix) }
       throw error

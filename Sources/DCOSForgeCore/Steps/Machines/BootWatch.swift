@@ -34,11 +34,16 @@ struct BootWatch {
     return ForgeError(
       .unreachable, "cannot boot: \(cause)", on: node.name.description,
       observed: "console output:\n" + Redaction().text(excerpt),
-      advice: vm.mark.hasAnswered
-        ? "repair it from `dcosforge console \(node.name)`; if root's password is locked, as in "
-          + "cloud images, add rd.break to the kernel's line in GRUB's menu"
-        : "check that `image` in the cluster file is an intact cloud image that boots from BIOS; "
-          + "after `dcosforge stop \(node.name) --force`, `dcosforge up` creates the VM again",
+      next: [
+        .fix(
+          FaultCode.bootFailed.rawValue,
+          vm.mark.hasAnswered
+            ? "repair it from `dcosforge console \(node.name)`; if root's password is locked, "
+              + "as in cloud images, add rd.break to the kernel's line in GRUB's menu"
+            : "check that `image` in the cluster file is an intact cloud image that boots "
+              + "from BIOS; after `dcosforge stop \(node.name) --force`, `dcosforge up` creates "
+              + "the VM again")
+      ],
       disposition: .final, code: .bootFailed)
   }
 

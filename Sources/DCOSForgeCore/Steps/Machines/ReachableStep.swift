@@ -38,13 +38,13 @@ struct ReachableStep: Step {
     if let difference {
       throw ForgeError(
         .step, "differs from the cluster file", on: node.name.description, observed: difference,
-        advice: "run `dcosforge up` to apply the changes", disposition: .replan)
+        next: [.run("up", to: "apply the changes")], disposition: .replan)
     }
     // An existing machine is changed only by a plan that has inspected it.
     guard node.existing == nil else {
       throw ForgeError(
         .unreachable, "became reachable after planning", on: node.name.description,
-        advice: "run `dcosforge up` again", disposition: .replan)
+        next: [.run("up")], disposition: .replan)
     }
     return .unchanged(
       "reachable after \(context.now.since(started).brief)",

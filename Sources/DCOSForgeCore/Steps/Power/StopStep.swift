@@ -73,7 +73,8 @@ struct StopStep: Step {
   private var timeout: ForgeError {
     ForgeError(
       .timeout, "did not power off within \(LimitSpec.powerOff.brief)", on: node.name.description,
-      advice: "`dcosforge console \(node.name)` shows what blocks the shutdown; "
-        + "`dcosforge stop \(node.name) --force` powers it off", disposition: .final)
+      next: [.run("stop \(node.name) --force", to: "power it off")],
+      advice: "`dcosforge console \(node.name)` shows what blocks the shutdown", disposition: .final
+    )
   }
 }

@@ -68,7 +68,7 @@ struct UpgradeAgentStep: Step {
       throw ForgeError(
         .step, "cannot list its running tasks", on: agent.name.description,
         observed: "no response from the Mesos agent",
-        advice: "fix it first (`dcosforge diagnose`), then run `dcosforge up` again",
+        next: [.repair], advice: "then run `dcosforge up` again",
         disposition: .retry)
     }
     return before
@@ -104,8 +104,8 @@ struct UpgradeAgentStep: Step {
     ForgeError(
       .step, "did not recover its state after the upgrade", on: agent.name.description,
       observed: observed,
-      advice: "no further agent was changed; check `dcosforge services`, then run `dcosforge up` "
-        + "to resume", disposition: .final, code: .tasksLost)
+      next: [.run("up", to: "check `dcosforge services`, then resume")],
+      advice: "no further agent was changed", disposition: .final, code: .tasksLost)
   }
 
   /// Whether the leader lists the agent as deactivated; without a leader, whether this run drains.

@@ -21,14 +21,14 @@ struct UpgradeGateStep: Step {
         return .failed(
           ForgeError(
             .step, "found an interrupted upgrade", on: node.description,
-            advice: "run `dcosforge up` to resume", disposition: .replan))
+            next: [.run("up", to: "resume")], disposition: .replan))
       }
       let health = await reader.read()
       guard health.verdict == .healthy else {
         let node = health.firstCause?.node.description ?? spec.name
-        var error = refusal("unhealthy", health.summary, on: node)
+        var error = refusal(
+          "unhealthy", health.summary, on: node, note: health.ignoreAdvice(except: [.marathon]))
         error.code = health.faultCode
-        error.advice += health.ignoreAdvice(except: [.marathon])
         return .pending(health.summary, error)
       }
       return await blocker(context) ?? .done(.unchanged("\(health.summary); no deployments"))
@@ -71,9 +71,12 @@ struct UpgradeGateStep: Step {
     return context.blueprint.witnessOfUpgrade(among: facts.compactMapValues { try? $0.get() })
   }
 
-  private func refusal(_ state: String, _ observed: String, on subject: String) -> ForgeError {
+  private func refusal(_ state: String, _ observed: String, on subject: String, note: String = "")
+    -> ForgeError
+  {
     ForgeError(
       .refused, "\(state); upgrade not started", on: subject, observed: observed,
-      advice: "fix it first (`dcosforge diagnose`); nothing was changed", disposition: .final)
+      next: [.external(.fixNode, "fix it first (`dcosforge diagnose`)"), .revert()],
+      advice: "nothing was changed" + note, disposition: .final)
   }
 }

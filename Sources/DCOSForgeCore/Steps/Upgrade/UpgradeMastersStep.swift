@@ -106,7 +106,8 @@ struct UpgradeMastersStep: Step {
     throw ForgeError(
       .refused, "can no longer roll back to DC/OS \(version)", on: context.spec.name,
       observed: "a master may have been leader with \(newer), whose data \(version) cannot read",
-      advice: "set dcos.version back to \(newer) and run `dcosforge up`", disposition: .final)
+      next: [.revert("set dcos.version back to \(newer) and run `dcosforge up`")],
+      disposition: .final)
   }
 
   private func waitForRecovery(of master: NodeSpec, _ context: StepContext) async throws(ForgeError)

@@ -286,7 +286,7 @@ import Testing
       "version: 1\nnodes: [{names: m, role: master, address: 192.0.2.7}]\n"
       + "imported: {cluster_id: a, \(rest)"
     let spec = try #require(readClusterFile(text).cluster)
-    #expect(spec.unsupported?.advice.hasPrefix("ssh, exec, cp") == true)
+    #expect(spec.unsupported?.advice.contains("ssh, exec, cp") == true)
     #expect(throws: spec.unsupported ?? .stopped) { try adopt(spec) }
   }
 

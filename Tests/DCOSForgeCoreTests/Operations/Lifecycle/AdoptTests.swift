@@ -291,7 +291,6 @@ struct Adopting {
     #expect(try !bench.plan(folder).hasChanges)
   }
 
-  /// The other advice for a node that is off.
   @Test func aNodeThatIsGivenUpIsWiped() throws {
     let bench = try Adopting(seed: 308)
     try bench.up(try bench.folder("old"))

@@ -99,8 +99,12 @@ package struct CloudInitReport: Sendable {
       throw ForgeError(
         .step, "cloud-init failed: \(problem)", on: node.name.description,
         observed: failed.map(Self.line).joined(separator: "\n"),
-        advice: "see `dcosforge exec --node \(node.name) -- cloud-init status --long`; "
-          + "fix it on the node or in the image, then run `dcosforge up` again",
+        next: [
+          .external(
+            .fixNode,
+            "see `dcosforge exec --node \(node.name) -- cloud-init status --long`; "
+              + "fix it on the node or in the image, then run `dcosforge up` again")
+        ],
         code: .cloudInit)
     }
     if let name = record.hostname, name.prefix(while: { $0 != "." }) != node.name.description {

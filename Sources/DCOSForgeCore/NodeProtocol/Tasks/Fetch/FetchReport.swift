@@ -96,9 +96,11 @@ package struct FetchReport: Hashable, Sendable {
       throw ForgeError(
         .step, "dcos_install.sh was generated for a different bootstrap_url", on: node.description,
         observed: "\(ArtifactSource(String(other)).place), not \(ArtifactSource(url).place)",
-        advice:
-          "set bootstrap_url to \(ArtifactSource(url).place) in the DC/OS configuration and run "
-          + "`dcosforge up` again",
+        next: [
+          .edit(
+            "set bootstrap_url to \(ArtifactSource(url).place) in the DC/OS configuration and run "
+              + "`dcosforge up` again")
+        ],
         code: .installationNotServed)
     }
     installerBytes = script.bytes

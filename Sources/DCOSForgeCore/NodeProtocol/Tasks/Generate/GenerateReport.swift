@@ -81,7 +81,7 @@ package struct GenerateReport: Hashable, Sendable {
       throw ForgeError(
         .step, "dcos_generate_config.sh on the node failed verification", on: node.description,
         observed: "SHA-256 mismatch, or the file is missing",
-        advice: "run `dcosforge up` again to upload it", disposition: .retry)
+        next: [.run("up", to: "upload it again")], disposition: .retry)
     default: self.init(changed: true, findings: Self.findings(record))
     }
     scripts = report.records(UpgradeScript.kind, as: UpgradeScript.self)

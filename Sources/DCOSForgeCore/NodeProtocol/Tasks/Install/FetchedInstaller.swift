@@ -44,8 +44,12 @@ package struct FetchedInstaller: Codable, Hashable, Sendable {
         on: node.description,
         observed: "\(url) returned SHA-256 \(came?.description ?? "unknown"), "
           + "the bootstrap node has \(installation.installer)",
-        advice: "the file was modified in transit or on the bootstrap node: "
-          + "check which server responds at that address, then run `dcosforge up` again")
+        next: [
+          .external(
+            .fixNode,
+            "the file was modified in transit or on the bootstrap node: "
+              + "check which server responds at that address, then run `dcosforge up` again")
+        ])
     }
   }
 }

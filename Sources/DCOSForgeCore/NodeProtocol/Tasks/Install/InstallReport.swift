@@ -80,22 +80,21 @@ package struct InstallReport: Hashable, Sendable {
   }
 
   private static func failure(_ record: Record, role: String, on node: NodeName) -> ForgeError {
-    let wipe =
-      "wipe the node: DC/OS has no uninstaller (`dcosforge wipe \(node)`, then `dcosforge up`)"
+    let reinstall = [Move.replaceVM, .wipe("\(node)")]
     switch record.state {
     case "other-role":
       return ForgeError(
         .step, "DC/OS is installed with a different role", on: node.description,
-        observed: "\(record.roles), expected \(role)", advice: wipe, disposition: .final,
+        observed: "\(record.roles), expected \(role)", next: reinstall, disposition: .final,
         code: .leftovers)
     case "outdated":
       return ForgeError(
         .step, "was down while DC/OS was upgraded on other nodes", on: node.description,
-        advice: "run `dcosforge up` again to upgrade this node too", disposition: .replan)
+        next: [.run("up", to: "upgrade this node too")], disposition: .replan)
     case "broken":
       return ForgeError(
         .step, "has leftovers of an earlier DC/OS installation", on: node.description,
-        observed: record.detail, advice: wipe, disposition: .final, code: .leftovers)
+        observed: record.detail, next: reinstall, disposition: .final, code: .leftovers)
     case "torn":
       return ForgeError(
         .step, "dcos_install.sh was killed", on: node.description,
@@ -107,7 +106,8 @@ package struct InstallReport: Hashable, Sendable {
         record.status == 0
           ? "dcos_install.sh succeeded, but setup has not finished"
           : "dcos_install.sh failed with status \(record.status.map(String.init) ?? "unknown")",
-        on: node.description, observed: evidence(record), advice: advice(record, wipe: wipe),
+        on: node.description, observed: evidence(record),
+        next: [.external(.fixNode, advice(record))],
         disposition: record.dcos == "installing" ? .retry : .afterFix, code: .installationFailed)
     }
   }
@@ -119,7 +119,7 @@ package struct InstallReport: Hashable, Sendable {
       .filter { !$0.isEmpty }.joined(separator: "\n")
   }
 
-  private static func advice(_ record: Record, wipe: String) -> String {
+  private static func advice(_ record: Record) -> String {
     let text = record.log + record.journal
     if text.contains("Preflight checks failed") {
       return "`dcosforge up` shows the failed checks and how to fix each"
@@ -127,7 +127,7 @@ package struct InstallReport: Hashable, Sendable {
     if text.contains("curl:") {
       return "check that the dcosforge-serve container is running on the bootstrap node"
     }
-    if text.contains("No space left") { return "give the node a larger disk, then \(wipe)" }
-    return "see `journalctl -u dcos-download -u dcos-setup` on the node; if it persists, \(wipe)"
+    if text.contains("No space left") { return "give the node a larger disk" }
+    return "see `journalctl -u dcos-download -u dcos-setup` on the node, and fix the cause"
   }
 }

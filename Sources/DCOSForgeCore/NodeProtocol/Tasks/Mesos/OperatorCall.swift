@@ -95,6 +95,7 @@ package enum OperatorCall: Hashable, Sendable {
     throw ForgeError(
       isFinal ? .refused : .step, "the Mesos master rejected the call", on: node.description,
       observed: answer.observation + " " + ReportText.tail(answer.text, lines: 1),
+      next: [isFinal ? .external(.fixNode, "fix what Mesos reports") : .retry()],
       disposition: isFinal ? .final : .retry)
   }
 }

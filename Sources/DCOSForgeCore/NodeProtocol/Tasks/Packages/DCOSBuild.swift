@@ -70,7 +70,10 @@ extension ForgeError {
   package static func unfinishedUpgrade(_ observed: String, on subject: String) -> ForgeError {
     ForgeError(
       .refused, "an upgrade is unfinished", on: subject, observed: observed,
-      advice: "finish it, or use --node to choose a node that runs the version you need",
+      next: [
+        .external(.fixNode, "finish it"),
+        .external(.changeArguments, "use --node to choose a node that runs the version you need"),
+      ],
       disposition: .final)
   }
 }

@@ -58,7 +58,10 @@ package struct PackageListing: Sendable {
       throw ForgeError(
         .refused, "the package \(id.name) is missing", on: node.description,
         observed: "/opt/mesosphere/packages/\(id) has no valid pkginfo.json",
-        advice: "choose another node with --node, or copy that directory from one with `cp -a`",
+        next: [
+          .external(.changeArguments, "choose another node with --node"),
+          .external(.fixNode, "copy that directory from one with `cp -a`"),
+        ],
         disposition: .final)
     }
     self.info = info

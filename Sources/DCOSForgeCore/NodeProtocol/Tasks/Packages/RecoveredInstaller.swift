@@ -25,7 +25,8 @@ package struct RecoveredInstaller: Sendable {
         throw ForgeError(
           .refused, "the package \(name.shortened(to: 80)) is missing", on: node.description,
           observed: "DC/OS's generator needs it, but the node's configuration does not list it",
-          advice: "choose another node with --node", disposition: .final)
+          next: [.external(.changeArguments, "choose another node with --node")],
+          disposition: .final)
       }
       core.append(package)
       wanted += (package.info.requires ?? []).map(\.name)

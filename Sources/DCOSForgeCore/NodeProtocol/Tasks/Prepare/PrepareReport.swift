@@ -32,7 +32,8 @@ package struct PrepareReport: Hashable, Sendable {
     if let leftovers = bad.first(where: { $0.item == "leftovers" }) {
       return ForgeError(
         .step, "has leftovers of an earlier DC/OS installation", on: node.description,
-        observed: leftovers.detail, advice: Self.advice(for: leftovers.item, on: node),
+        observed: leftovers.detail,
+        next: [.external(.fixNode, "move them aside"), .wipe("\(node)")],
         disposition: .final,
         code: .leftovers)
     }
@@ -55,8 +56,6 @@ package struct PrepareReport: Hashable, Sendable {
   /// What an operator can do about an item that is not right.
   static func advice(for item: String, on node: NodeName) -> String {
     switch item.hasPrefix("package:") ? "repositories" : item {
-    case "leftovers":
-      "DC/OS has no uninstaller: `dcosforge wipe \(node)` reimages the node"
     case "cgroups":
       "boot the kernel with systemd.unified_cgroup_hierarchy=0: in `image.kernel_arguments`, or "
         + "in the image's boot loader"

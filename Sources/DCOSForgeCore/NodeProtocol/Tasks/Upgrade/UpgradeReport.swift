@@ -58,27 +58,30 @@ package struct UpgradeReport: Hashable, Sendable {
     case "no-room":
       throw ForgeError(
         .refused, "not enough free space for another DC/OS version", on: name, observed: evidence,
-        advice: "free up space under /opt/mesosphere; nothing was changed on this node")
+        next: [.external(.fixNode, "free up space under /opt/mesosphere")],
+        advice: "nothing was changed on this node")
     case "network-manager":
       throw ForgeError(
         .refused, "dcos-net of the new DC/OS version cannot start with NetworkManager", on: name,
         observed: "NetworkManager.service is installed; the node keeps DC/OS \(record.release)",
-        advice: PreflightFinding.avoidNetworkManager, code: .netNetworkManager)
+        next: [.revert(PreflightFinding.avoidNetworkManager)], code: .netNetworkManager)
     case "other-release":
       throw ForgeError(
         .step, "no upgrade script was generated for the installed DC/OS version", on: name,
-        observed: record.release, advice: "run `dcosforge up` again to recheck every node",
+        observed: record.release, next: [.run("up", to: "recheck every node")],
         disposition: .final)
     case "torn":
       throw ForgeError(
         .step, "the upgrade was killed", on: name, observed: evidence,
-        advice: "run `dcosforge up` again to resume", disposition: .retry,
+        next: [.run("up", to: "resume")], disposition: .retry,
         code: .installationTorn)
     default:
       throw ForgeError(
         .step, "the upgrade failed with status \(record.status.map(String.init) ?? "unknown")",
         on: name, observed: evidence,
-        advice: "fix the reported problem, then run `dcosforge up` again to resume")
+        next: [
+          .external(.fixNode, "fix the reported problem, then run `dcosforge up` again to resume")
+        ])
     }
   }
 
@@ -89,7 +92,10 @@ package struct UpgradeReport: Hashable, Sendable {
       ? ForgeError(
         .step, "dcos_node_upgrade.sh checksum mismatch; the script was not run",
         on: node, observed: "\(came.url) returned SHA-256 \(came.sum)",
-        advice: "check which server responds at that address, then run `dcosforge up` again")
+        next: [
+          .external(
+            .fixNode, "check which server responds at that address, then run `dcosforge up` again")
+        ])
       : ForgeError(
         .step, "could not fetch dcos_node_upgrade.sh", on: node,
         observed: "\(came.url): \(reading.observation)",
