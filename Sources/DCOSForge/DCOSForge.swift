@@ -120,7 +120,9 @@ struct DCOSForge: AsyncParsableCommand {
     do {
       let command = try parseAsRoot()
       let options = GivenOptions.parsed.withLock { $0 }
-        .advised(variable: ProcessInfo.processInfo.environment[ClusterFileInput.variable])
+        .advised(variable: ProcessInfo.processInfo.environment[ClusterFileInput.variable]) {
+          GivenOptions.parsed.withLock { $0.cluster }
+        }
       return await AdvisedOptions.$current.withValue(options) { await run(command) }
     } catch {
       guard exitCode(for: error) == .validationFailure else { return report(error) }

@@ -2,8 +2,8 @@ import ArgumentParser
 import ForgeConfiguration
 import ForgeEvents
 import ForgeGenconf
-import ForgeHealth
 import ForgeModel
+import ForgeReporting
 import ForgeSimulation
 import ForgeState
 import FoundationEssentials
@@ -37,9 +37,9 @@ enum Candidates {
     return history.runs.map { String($0.number) }
   }
 
-  /// Parameters of DC/OS and ids of known faults.
+  /// Parameters of DC/OS and the IDs that commands print.
   static let subjects = CompletionKind.custom { _, _, _ in
-    GenconfParameters.all.map(\.name) + KnownFaults.all.map(\.id)
+    GenconfParameters.all.map(\.name) + Glossary.ids
   }
 
   static let clusterFile = CompletionKind.file(extensions: ["yaml", "yml"])

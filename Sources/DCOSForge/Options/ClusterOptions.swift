@@ -46,6 +46,7 @@ struct ClusterOptions: ParsableArguments {
     var reading = ClusterFileReader(environment: environment)
       .read(input.bytes, file: input.name, baseDirectory: input.baseDirectory)
     reading.findings += input.findings
+    GivenOptions.parsed.withLock { [cluster = reading.cluster] in $0.cluster = cluster }
     if input.isBuiltIn, let name = reading.cluster?.name {
       Console.standard.printNote(
         "note: no \(input.name) in this directory; using the built-in cluster \(name)")

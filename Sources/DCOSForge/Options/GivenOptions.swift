@@ -1,5 +1,6 @@
 import ArgumentParser
 import ForgeEvents
+import ForgeModel
 import ForgeNodeProtocol
 import ForgeSupport
 
@@ -7,6 +8,8 @@ import ForgeSupport
 struct GivenOptions {
   var config: String?
   var stateDir: String?
+  /// Set when the cluster file is read.
+  var cluster: ClusterSpec?
 
   /// What the parser has found; the declarations of the options record it when they are validated.
   static let parsed = Locked(GivenOptions())
@@ -19,7 +22,8 @@ struct GivenOptions {
   private static let writers = ["init", "import"]
 
   /// The options for each command that takes some; `variable` is `$DCOSFORGE_CONFIG`.
-  func advised(variable: String?) -> AdvisedOptions {
+  func advised(variable: String?, cluster: (@Sendable () -> ClusterSpec?)? = nil) -> AdvisedOptions
+  {
     var commands: [String: [String]] = [:]
     for name in Self.names(below: DCOSForge.self) where !Self.withoutCluster.contains(name) {
       if Self.writers.contains(name) {
@@ -30,7 +34,7 @@ struct GivenOptions {
         commands[name] = Self.option("-c", config) + Self.option("--state-dir", state)
       }
     }
-    return AdvisedOptions(commands.filter { !$0.value.isEmpty })
+    return AdvisedOptions(commands.filter { !$0.value.isEmpty }, cluster: cluster)
   }
 
   /// The commands that run, such as `snapshot list`.

@@ -1,3 +1,5 @@
+package import ForgeModel
+
 /// The options that make an advised command work on the same cluster as the running one.
 ///
 /// Messages name their commands without them; what prints advice passes it through `advised`. Text
@@ -9,9 +11,29 @@ package struct AdvisedOptions: Sendable {
   /// The options of each command, as words for a shell, by its name such as `snapshot list`.
   fileprivate let commands: [(name: String, options: [String])]
 
-  package init(_ commands: [String: [String]] = [:]) {
+  /// Gives the cluster once its file is read. Without this function, no command gets sudo.
+  let cluster: (@Sendable () -> ClusterSpec?)?
+
+  package init(_ commands: [String: [String]] = [:], cluster: (@Sendable () -> ClusterSpec?)? = nil)
+  {
+    self.cluster = cluster
     // `disks list` before `disks`.
     self.commands = commands.map { ($0.key, $0.value) }.sorted { $0.name.count > $1.name.count }
+  }
+
+  /// `exec` runs as the login user, and what is advised needs root.
+  fileprivate func addingSudo(to text: String) -> String {
+    guard let cluster, text.contains("dcosforge exec ") else { return text }
+    let spec = cluster()
+    return text.replacing(/(dcosforge exec(?: ([^\s\x60<]+))+? -- )(sudo |\x27|\x22)?/) { match in
+      let (whole, head, selection, start) = match.output
+      let named = NodeName(String(selection)).flatMap { spec?.node($0) }
+      let nodes = named.map { [$0] } ?? spec?.nodes
+      let isRoot = nodes?.allSatisfy { spec?.ssh.isRoot(on: $0) == true } ?? false
+      if isRoot || start == "sudo " { return String(whole) }
+      // A single quoted argument is a line for the node's shell.
+      return "\(head)sudo " + (start.map { "sh -c \($0)" } ?? "")
+    }
   }
 }
 
@@ -21,8 +43,9 @@ extension String {
   /// A command that starts with a `-c` of its own keeps it.
   package var advised: String {
     let commands = AdvisedOptions.current.commands
-    guard !commands.isEmpty else { return self }
-    var (text, rest) = ("", self[...])
+    let whole = AdvisedOptions.current.addingSudo(to: self)
+    guard !commands.isEmpty else { return whole }
+    var (text, rest) = ("", whole[...])
     while let program = rest.firstRange(of: "dcosforge ") {
       let startsWord = rest[..<program.lowerBound].last.map { " `(\n".contains($0) } ?? true
       text += rest[..<program.upperBound]

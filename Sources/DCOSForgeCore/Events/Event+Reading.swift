@@ -86,8 +86,13 @@ extension EventRecord.Failure {
     guard let category = ForgeError.Category(rawValue: category),
       let disposition = ForgeError.Disposition(rawValue: disposition)
     else { return nil }
+    // The advice begins with the error's own moves, but not with those of its known fault.
+    let moves = nextMoves?.compactMap(\.move) ?? []
+    let areOwn = !moves.isEmpty && (advice + "; ").hasPrefix(moves.text + "; ")
     return ForgeError(
-      category, summary, on: subject, observed: observed, advice: advice, disposition: disposition,
+      category, summary, on: subject, observed: observed, next: areOwn ? moves : [],
+      advice: areOwn ? String(advice.dropFirst(moves.text.count + 2)) : advice,
+      disposition: disposition,
       code: code.flatMap { FaultCode(rawValue: $0) })
   }
 }

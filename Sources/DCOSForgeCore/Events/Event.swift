@@ -104,10 +104,13 @@ package struct EventRecord: Codable, Hashable, Sendable {
     package var code: String?
     /// The id that `explain` takes; absent when no known fault fits.
     package var knownFault: String?
+    /// Absent in the journals of earlier releases.
+    package var nextMoves: [MoveRecord]?
 
     enum CodingKeys: String, CodingKey {
       case category, disposition, summary, subject, observed, advice, code
       case knownFault = "known_fault"
+      case nextMoves = "next_moves"
     }
 
     /// Takes an error apart.
@@ -120,6 +123,7 @@ package struct EventRecord: Codable, Hashable, Sendable {
       advice = error.advice.advised
       code = error.code?.rawValue
       knownFault = KnownFaults.of(error)?.id
+      nextMoves = MoveRecord.all(of: error)
     }
   }
 

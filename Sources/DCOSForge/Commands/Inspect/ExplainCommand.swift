@@ -9,7 +9,7 @@ import ForgeSupport
 struct ExplainCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "explain",
-    abstract: "Explain a DC/OS configuration parameter or a known fault.",
+    abstract: "Explain a DC/OS configuration parameter, a known fault or another ID.",
     discussion: """
       Without a name, lists all known faults.
       Examples:
@@ -19,7 +19,7 @@ struct ExplainCommand: ParsableCommand {
       """)
 
   @Argument(
-    help: "A parameter name or the ID of a known fault.", completion: Candidates.subjects)
+    help: "A parameter name or an ID that a command printed.", completion: Candidates.subjects)
   var name: String?
 
   @OptionGroup var output: OutputOptions
@@ -30,14 +30,17 @@ struct ExplainCommand: ParsableCommand {
         KnownFaults.all.map { "\($0.id): \($0.title)" }
       }
     }
-    if let fault = KnownFaults.named(name) {
-      try show(KnownFaultsRecord([fault])) { KnownFaultText(fault).lines }
-    } else if let found = GenconfParameters.named(name) {
+    let (faults, terms) = (Glossary.fault(name).map { [$0] } ?? [], Glossary.terms(name))
+    if let found = GenconfParameters.named(name) {
       try show(ParameterText(found).record) { ParameterText(found).lines }
+    } else if !faults.isEmpty || !terms.isEmpty {
+      try show(KnownFaultsRecord(faults, terms: terms)) {
+        faults.flatMap { KnownFaultText($0).lines } + terms.map(\.line)
+      }
     } else {
       let near = GenconfParameters.nearest(to: name) ?? KnownFaults.nearest(to: name)
       throw ForgeError(
-        .configuration, "not a known fault or a parameter of DC/OS 1.11 to 2.2", on: name,
+        .configuration, "not a known ID or a parameter of DC/OS 1.11 to 2.2", on: name,
         advice: near.map { "did you mean \($0)?" }
           ?? "`dcosforge explain` lists the faults; see also the parameters guide (`man dcosforge`)"
       )

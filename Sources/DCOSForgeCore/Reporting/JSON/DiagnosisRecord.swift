@@ -1,4 +1,5 @@
 package import DCOSForgeCore
+package import ForgeEvents
 package import ForgeHealth
 package import ForgeModel
 import ForgeNodeProtocol
@@ -28,6 +29,12 @@ package struct DiagnosisRecord: Codable, Sendable {
   package var journal: [String]
   /// The end of the machine's console.
   package var console: [String]
+  package var nextMoves: [MoveRecord]
+
+  enum CodingKeys: String, CodingKey {
+    case schema, status, fault, journal, console
+    case nextMoves = "next_moves"
+  }
 
   package init(_ spec: ClusterSpec, _ diagnosis: Diagnosis, at time: Int64) {
     status = StatusRecord(spec, diagnosis.health, at: time)
@@ -38,6 +45,7 @@ package struct DiagnosisRecord: Codable, Sendable {
     }
     journal = diagnosis.journal.map(\.message)
     console = diagnosis.console
+    nextMoves = diagnosis.next.map(MoveRecord.init)
   }
 }
 
@@ -53,18 +61,28 @@ package struct KnownFaultsRecord: Encodable, Sendable {
     /// A command that says more or puts it right; absent when none does.
     package var command: String?
     package var source: String
+    package var nextMoves: [MoveRecord]
+
+    enum CodingKeys: String, CodingKey {
+      case id, title, signs, cause, fix, command, source
+      case nextMoves = "next_moves"
+    }
   }
 
   /// The version of this form.
   package var schema = 1
   package var faults: [Fault]
+  /// What else has the ID.
+  package var terms: [Glossary.Term]
 
-  package init(_ faults: [KnownFault]) {
+  package init(_ faults: [KnownFault], terms: [Glossary.Term] = []) {
+    self.terms = terms
     self.faults = faults.map { fault in
       Fault(
         id: fault.id, title: fault.title, signs: fault.recognition,
-        cause: fault.cause, fix: fault.fix, command: fault.command.isEmpty ? nil : fault.command,
-        source: fault.source)
+        cause: fault.cause, fix: fault.fix,
+        command: fault.command.isEmpty ? nil : fault.command.advised,
+        source: fault.source, nextMoves: fault.next.map(MoveRecord.init))
     }
   }
 }

@@ -61,7 +61,9 @@ package struct DiagnosisText: Sendable {
   }
 
   private var explanation: [String] {
-    guard let cause = diagnosis.health.firstCause else { return [] }
+    guard let cause = diagnosis.health.firstCause else {
+      return diagnosis.next.isEmpty ? [] : ["next: \(diagnosis.next.text.advised)", ""]
+    }
     var lines = ["cause: \(cause): \(diagnosis.health[cause]?.evidence ?? "")"]
     if let fault = diagnosis.fault {
       lines += [
@@ -83,13 +85,11 @@ package struct DiagnosisText: Sendable {
     return lines + [""]
   }
 
-  /// The command to go on with.
+  /// The command that mends the cause, or else one that helps with a manual fix.
   func next(_ cause: HealthCause) -> String {
+    if let move = diagnosis.next.first, !move.command.isEmpty { return move.command.advised }
     let command = diagnosis.fault?.command ?? ""
-    let isMade = spec.existingNodes.allSatisfy { $0.name != cause.node }
-    let needsMachine = ["dcosforge wipe", "dcosforge console", "virsh"].contains(
-      where: command.hasPrefix)
-    return command.isEmpty || !isMade && needsMachine
+    return command.isEmpty
       ? (LogSource.names.contains(cause.component.rawValue)
         ? "dcosforge logs \(cause.node) --component \(cause.component.rawValue)"
         : "dcosforge doctor").advised
@@ -109,6 +109,8 @@ package struct KnownFaultText: Sendable {
       "symptoms:",
     ] + fault.recognition.map { "  " + $0 } + [
       "why: \(fault.cause)", "fix: \(fault.fix)",
-    ] + (fault.command.isEmpty ? [] : ["command: \(fault.command)"]) + ["source: \(fault.source)"]
+    ] + (fault.command.isEmpty ? [] : ["command: \(fault.command.advised)"]) + [
+      "source: \(fault.source)"
+    ]
   }
 }

@@ -1,0 +1,64 @@
+import Testing
+
+@testable import ForgeDCOS
+@testable import ForgeHealth
+@testable import ForgeModel
+@testable import ForgePlanning
+@testable import ForgeReporting
+@testable import ForgeTestBasics
+@testable import ForgeTestHosts
+
+/// `explain` knows every ID that a command prints.
+@Suite(.limited(.io)) struct GlossaryTests {
+  private func missing<ID: CaseIterable & RawRepresentable<String>>(
+    _ type: ID.Type, from section: Glossary.Section
+  ) -> Set<String> {
+    Set(ID.allCases.map(\.rawValue)).subtracting(section.terms.map(\.id))
+      .filter { Glossary.fault($0) == nil }
+  }
+
+  @Test func everyCaseIsExplained() {
+    #expect(missing(Problem.Kind.self, from: Glossary.problems) == [])
+    #expect(missing(Problem.Resolution.self, from: Glossary.resolutions) == [])
+    #expect(missing(FaultCode.self, from: Glossary.codes) == [])
+    #expect(missing(HealthComponent.self, from: Glossary.components) == [])
+    #expect(missing(StepKind.self, from: Glossary.steps) == [])
+    #expect(missing(Stage.self, from: Glossary.stages) == [])
+    #expect(missing(Loss.Kind.self, from: Glossary.losses) == [])
+    #expect(missing(ExternalAction.self, from: Glossary.actions) == [])
+    #expect(missing(Workstation.Program.self, from: Glossary.doctor) == [])
+    #expect(missing(HostCheck.Kind.self, from: Glossary.doctor) == [])
+  }
+
+  @Test(arguments: [
+    (#"(?:Finding\(\s*id: |DoctorCheck\(\s*)"([a-z-]+)""#, ".swift"),
+    (#""(?!ssh-[dr]s)([a-z]{2,}(?:-[a-z]+)+)""#, "Configuration/"),
+    (#"(?:finding\(\s*|id: )"([a-z-]+)""#, "Genconf/"),
+  ])
+  func everyFindingAndCheckIsExplained(_ pattern: String, _ part: String) throws {
+    let ids = try SourceText.matches(of: pattern, in: part)
+    #expect(ids.count > 20)
+    #expect(ids.subtracting(Glossary.ids) == [])
+  }
+
+  @Test func theReferenceIsUpToDate() throws {
+    let tables = [("Error", Glossary.errors), ("Warning", Glossary.warnings)].map {
+      title, section in
+      let rows = section.rows.map { "\n| `\($0.ids.joined(separator: "`, `"))` | \($0.meaning) |" }
+      return "| \(title) | Meaning |\n|---|---|" + rows.joined()
+    }
+    try GeneratedPage.expect(
+      tables.joined(separator: "\n\n"), is: "findings", of: "docs/reference/configuration.md")
+  }
+
+  @Test(arguments: [
+    ("machine-stopped", "machine-off: "), ("pool", "pool (step): "),
+    ("agent-down", "-- sudo systemctl restart"),
+  ])
+  func theCommandExplains(_ id: String, _ expected: String) async throws {
+    try await Executable.inFolder { tool in
+      let output = try await tool.run("explain", id).standardOutput
+      #expect(output.contains(expected))
+    }
+  }
+}
