@@ -49,8 +49,9 @@ extension Hypervisor {
           host: try await host(), networks: networks, pools: storage.pools,
           poolContents: storage.contents,
           domains: storage.domains)
+        found.isPoolUndefined = storage.directory != nil
         (found.dataPools, found.files) = (storage.dataPools, storage.files)
-        found.keptDisks = try await keptDisks(as: name, of: identity, found)
+        found.keptDisks = try await keptDisks(as: name, of: identity, found, storage.directory)
         if isGoing || forRemoval { found.snapshots = try await snapshots() }
         return found
       } catch {
@@ -73,8 +74,9 @@ extension Hypervisor {
     var found = HypervisorStorage(
       contents: contents, pools: try await pools(),
       domains: try await domains(as: name, withDefinitions: forRemoval))
+    if contents == nil { try await addUndefinedPool(to: &found, as: name, of: identity) }
     var scanned = contents.map { [$0] } ?? []
-    let named = identity.dataPools(among: found.domains, volumes: contents?.all ?? [])
+    let named = identity.dataPools(among: found.domains, volumes: found.contents?.all ?? [])
     for pool in found.pools where named.contains(pool.name) {
       guard let contents = try await poolContents(uuid: pool.uuid) else { continue }
       found.dataPools[pool.name] = Set(contents.volumes)
@@ -90,15 +92,36 @@ extension Hypervisor {
     return found
   }
 
+  /// It counts as an inactive pool whose contents are known.
+  private func addUndefinedPool(
+    to found: inout HypervisorStorage, as name: String, of identity: ClusterIdentity
+  ) async throws(ForgeError) {
+    found.directory = try await undefinedPool(
+      as: name, of: identity, pools: found.pools, domains: found.domains)
+    // The scan has stopped a transient pool that a killed run left.
+    if found.pools.contains(where: { $0.uuid == identity.poolUUID }) {
+      found.pools = try await pools()
+    }
+    guard let directory = found.directory else { return }
+    let path = directory.contents.path
+    found.contents = directory.contents
+    found.pools.append(
+      PoolRecord(name: identity.poolName, uuid: identity.poolUUID, isActive: false, path: path))
+    found.add(Dictionary(uniqueKeysWithValues: directory.records.map { ("\(path)/\($0)", $1) }))
+  }
+
   private func keptDisks(
-    as name: String, of identity: ClusterIdentity, _ found: ObservedHypervisor
+    as name: String, of identity: ClusterIdentity, _ found: ObservedHypervisor,
+    _ directory: PoolDirectory?
   ) async throws(ForgeError) -> [KeptDisk] {
     var kept: [KeptDisk] = []
     let names = Set(found.poolContents?.volumes ?? [])
     func content(of volume: String) async throws(ForgeError) -> [UInt8]? {
       guard names.contains(volume) else { return nil }
+      if let directory { return directory.downloads[volume] }
       do throws(ForgeError) {
-        return try await downloadVolume(volume, in: identity.poolName, limit: 4 << 20)
+        return try await downloadVolume(
+          volume, in: identity.poolName, limit: PoolDirectory.downloadLimit)
       } catch {
         guard error.disposition != .retry else { throw error }
         return nil
@@ -106,8 +129,11 @@ extension Hypervisor {
     }
     let pools = Dictionary(grouping: identity.keptDisks(on: name, found), by: \.id.pool)
     for (pool, disks) in pools.sorted(by: { $0.key < $1.key }) {
-      let records = try await volumes(disks.map(\.id.name), in: pool)
-      let byName = Dictionary(records.map { ($0.name, $0) }) { first, _ in first }
+      var byName = directory?.records ?? [:]
+      if directory == nil || pool != identity.poolName {
+        let records = try await volumes(disks.map(\.id.name), in: pool)
+        byName = Dictionary(records.map { ($0.name, $0) }) { first, _ in first }
+      }
       for var disk in disks {
         guard let record = byName[disk.id.name] else { continue }
         disk.volume = record
@@ -135,10 +161,13 @@ struct HypervisorStorage {
   var domains: [DomainRecord]
   var dataPools: [String: Set<String>] = [:]
   var files: [String: VolumeRecord] = [:]
+  /// Set while the cluster's pool is not defined.
+  var directory: PoolDirectory?
 
   /// Only a running guest's XML lists its whole backing chain; the pools know the rest.
-  fileprivate mutating func add(_ files: [String: VolumeRecord]) {
-    self.files = files
+  fileprivate mutating func add(_ more: [String: VolumeRecord]) {
+    files.merge(more) { $1 }
+    let files = files
     for index in domains.indices {
       domains[index].disks = domains[index].disks.map { disk in
         var disk = disk

@@ -18,8 +18,8 @@ import SystemPackage
 //
 // The folder of a new pool is looked into through a pool that is not defined: it writes nothing,
 // and is gone once it is stopped. Only what was looked into is defined, so a defined pool is ours.
-// Killed in between, the other one stays; every reader takes it for none, and the next run that
-// writes stops it.
+// Killed in between, the other one stays; every reader takes it for none, and the next scan
+// stops it.
 
 /// The name of the companion of a volume that is not whole.
 private func companion(of volume: String) -> String { volume + ".partial" }
@@ -71,11 +71,62 @@ extension LibvirtHypervisor {
     return try pool.isActive()
   }
 
-  /// Defines a persistent directory pool with autostart, builds its folder, and starts it.
-  package func ensurePool(_ definition: PoolDefinition) async throws(ForgeError) {
+  package func scanDirectory(
+    of definition: PoolDefinition, downloading select: @escaping @Sendable ([String]) -> [String]
+  ) async throws(ForgeError) -> PoolDirectory? {
+    try await perform("read the directory", on: definition.path) { connection in
+      if case .some = try Self.ownPool(definition.uuid, connection) { return nil }
+      return try Self.withTransientPool(definition, connection) { pool in
+        guard let contents = try Self.contents(of: pool) else { throw Self.disturbed(definition) }
+        var directory = PoolDirectory(contents)
+        let (selected, limit) = (Set(select(contents.volumes)), PoolDirectory.downloadLimit)
+        for name in contents.volumes {
+          guard let volume = try pool.volume(name) else { throw Self.disturbed(definition) }
+          directory.records[name] = VolumeXML.record(name, in: try volume.xml())
+          guard selected.contains(name) else { continue }
+          let bytes = try? Self.read(volume, from: 0, count: limit + 1, connection)
+          if let bytes, bytes.count <= limit { directory.downloads[name] = bytes }
+        }
+        return directory
+      }
+    }
+  }
+
+  // Nil if the directory does not exist.
+  private static func withTransientPool<Value>(
+    _ definition: PoolDefinition, _ connection: borrowing ConnectHandle,
+    _ body: (borrowing PoolHandle) throws -> Value
+  ) throws -> Value? {
+    do {
+      let pool = try connection.openPool(PoolXML.render(definition))
+      let result: Result<Value, any Error>
+      do { result = .success(try body(pool)) } catch { result = .failure(error) }
+      // `plan` holds no lease, so another run may have defined or stopped it meanwhile.
+      if try !pool.isPersistent() { try pool.stop() }
+      switch result {
+      case .failure(let fault as LibvirtFault) where fault.isMissingFile:
+        throw disturbed(definition)
+      default: return try result.get()
+      }
+    } catch let fault as LibvirtFault {
+      if fault.isMissingFile { return nil }
+      if fault.isAbsence || fault.isWrongState { throw disturbed(definition) }
+      throw fault
+    }
+  }
+
+  private static func disturbed(_ definition: PoolDefinition) -> ForgeError {
+    ForgeError(
+      .hypervisor, "changed while it was being read", on: definition.path, next: [.retry()],
+      disposition: .retry)
+  }
+
+  package func ensurePool(
+    _ definition: PoolDefinition, adoptingFiles: Bool
+  ) async throws(ForgeError) {
     let subject = "storage pool \(definition.name)"
     try await perform("define the storage pool", on: subject) { connection in
-      try Self.checkFolder(definition, connection)
+      try Self.checkDirectory(definition, adoptingFiles, connection)
       let pool = try connection.definePool(PoolXML.render(definition))
       try Self.start(pool)
       try pool.setAutostart()
@@ -93,40 +144,22 @@ extension LibvirtHypervisor {
   }
 
   // A pool that is there must keep its folder.
-  private static func checkFolder(
-    _ definition: PoolDefinition, _ connection: borrowing ConnectHandle
+  private static func checkDirectory(
+    _ definition: PoolDefinition, _ adoptingFiles: Bool, _ connection: borrowing ConnectHandle
   ) throws {
     guard let existing = try ownPool(definition.uuid, connection) else {
-      return try refuseUsedFolder(definition, connection)
+      guard !adoptingFiles else { return }
+      let files = try withTransientPool(definition, connection) { try $0.volumeNames() }
+      if let refusal = definition.refusal(over: files ?? []) { throw refusal }
+      return
     }
     let path = PoolXML.path(in: try existing.xml())
     guard path == definition.path else {
       throw ForgeError(
         .hypervisor, "the storage pool uses a different directory",
         on: "storage pool \(definition.name)", observed: path ?? "none",
-        advice: "revert the pool path, or destroy the cluster first")
+        next: [.revert("revert hypervisor.pool_path")])
     }
-  }
-
-  // The pool's volumes are ours to delete, so a folder with somebody else's files cannot be one.
-  private static func refuseUsedFolder(
-    _ definition: PoolDefinition, _ connection: borrowing ConnectHandle
-  ) throws {
-    let names: [String]
-    do throws(LibvirtFault) {
-      let pool = try connection.openPool(PoolXML.render(definition))
-      names = try pool.volumeNames()
-      try pool.stop()
-    } catch {
-      if error.isMissingFile { return }
-      throw error
-    }
-    guard let first = names.first else { return }
-    throw ForgeError(
-      .hypervisor, "the directory of the new storage pool is not empty",
-      on: "storage pool \(definition.name)",
-      observed: "\(definition.path) contains \(names.count.of("file")), such as \(first)",
-      advice: "choose a directory that does not exist yet, or empty it")
   }
 
   package func startPool(uuid: String) async throws(ForgeError) {
@@ -160,7 +193,8 @@ extension LibvirtHypervisor {
           throw ForgeError(
             .hypervisor, "contains volumes not managed by this cluster",
             on: "storage pool \(pool.name)",
-            observed: others.joined(separator: ", "), advice: "move them out of the pool directory")
+            observed: others.joined(separator: ", "),
+            next: [.external(.moveForeignObject, "move them out of the pool directory")])
         }
         try pool.stop()
       }
@@ -253,7 +287,7 @@ extension LibvirtHypervisor {
   }
 
   static func absent(_ subject: String) -> ForgeError {
-    ForgeError(.hypervisor, "not found", on: subject, advice: "run `dcosforge up` to recreate it")
+    ForgeError(.hypervisor, "not found", on: subject, next: [.run("up", to: "recreate it")])
   }
 
   private static func backing(
@@ -266,7 +300,7 @@ extension LibvirtHypervisor {
       throw ForgeError(
         .hypervisor, "the disk is smaller than the base image",
         on: "volume \(volume.name)", observed: "disk \(volume.capacity), image \(size)",
-        advice: "give the VM a disk at least as large as the image", code: .diskTooSmall)
+        next: [.edit("give the VM a disk at least as large as the image")], code: .diskTooSmall)
     }
     return VolumeXML.Backing(
       path: try base.path(), format: VolumeXML.format(in: try base.xml()) ?? "qcow2")
@@ -284,7 +318,7 @@ extension LibvirtHypervisor {
       // Before the companion is made: beside it the whole volume would pass for a torn one.
       throw ForgeError(
         .hypervisor, "the volume already exists", on: "volume \(volume.name)",
-        advice: "delete it first", disposition: .final)
+        next: [.retry()], disposition: .final)
     } else {
       _ = try pool.createVolume(VolumeXML.render(mark, backing: nil))
     }
@@ -380,6 +414,7 @@ private final class SourceReader {
     _ summary: String, _ path: String, _ observed: String
   ) -> ForgeError {
     ForgeError(
-      .hypervisor, summary, on: path, observed: observed, advice: "check the file and try again")
+      .hypervisor, summary, on: path, observed: observed,
+      next: [.external(.provideFile, "check the file")])
   }
 }

@@ -307,7 +307,35 @@ package struct PoolContents: Hashable, Sendable {
   }
 }
 
+/// The directory of a storage pool that is not defined.
+package struct PoolDirectory: Sendable {
+  package var contents: PoolContents
+  /// Its whole volumes, by name.
+  package var records: [String: VolumeRecord] = [:]
+  /// The content of the volumes that were asked for and could be read, by name.
+  package var downloads: [String: [UInt8]] = [:]
+
+  /// In bytes; a seed image has about 400 KiB.
+  package static let downloadLimit = 4 << 20
+
+  package init(_ contents: PoolContents) { self.contents = contents }
+}
+
 extension PoolDefinition {
+  /// Why the pool is not defined over a directory that has these files.
+  package func refusal(over files: [String]) -> ForgeError? {
+    files.min().map { first in
+      ForgeError(
+        .hypervisor, "the directory of the new storage pool has files of others",
+        on: "storage pool \(name)",
+        observed: "\(path) contains \(files.count.of("file")), such as \(first)",
+        next: [
+          .edit("set hypervisor.pool_path to a dedicated directory"),
+          .revert("if the cluster was renamed, restore its name"),
+        ])
+    }
+  }
+
   /// Where new pools go: SELinux lets virtlogd write console logs here, but not below `images`.
   package static let root = "/var/lib/libvirt/dcosforge/"
 

@@ -114,6 +114,24 @@ extension ClusterIdentity {
       || referencedPool(volume) != nil
   }
 
+  /// Whether these files of a directory include volumes of the cluster's nodes.
+  package func hasNodeVolumes(among names: [String], domains: [DomainRecord]) -> Bool {
+    names.contains { owner(of: $0) != nil }
+      || plainVolumes(among: names, domains: domains).contains(where: holdsData)
+  }
+
+  /// The volumes that say what kept disks were made with: their metadata, or else their seed image.
+  package func metadataVolumes(among names: [String]) -> [String] {
+    let all = Set(names)
+    return names.filter { name in
+      guard let (node, generation) = origin(of: name, isPlain: owner(of: name) == nil) else {
+        return false
+      }
+      let metadata = volumes(of: node, generation: generation).metadata
+      return name == metadata || name.hasSuffix("-seed.iso") && !all.contains(metadata)
+    }
+  }
+
   /// Whether a volume of the cluster is a node's disk, which nothing can make again.
   package func holdsData(_ volume: String) -> Bool {
     volume.hasSuffix(".qcow2") && !Blueprint.isBase(volume) && !PreparedLayer.owns(volume)

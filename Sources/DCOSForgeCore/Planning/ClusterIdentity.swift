@@ -34,6 +34,27 @@ package final class ClusterIdentity: Sendable {
       path: hypervisor.poolPath ?? existing ?? PoolDefinition.root + spec.name)
   }
 
+  /// The directories in which a pool whose definition is gone may have been, the likeliest first.
+  package func poolDirectories(
+    on hypervisor: HypervisorSpec, pools: [PoolRecord], domains: [DomainRecord]
+  ) -> [String] {
+    // The second is the default of releases 96dbb5d and 52b4c04.
+    let defaults = [PoolDefinition.root + spec.name, "/var/lib/libvirt/images/\(poolName)"]
+    let path = pool(on: hypervisor, pools: pools, domains: domains).path
+    guard hypervisor.poolPath == nil, owned(among: domains).isEmpty else { return [path] }
+    return defaults.contains(path) ? defaults : [path]
+  }
+
+  /// Another pool that has the name of the cluster's, or one of these directories.
+  ///
+  /// libvirt gives a directory to one pool only, active or not (virStoragePoolObjListAdd).
+  package func conflictingPool(among pools: [PoolRecord], at paths: [String]) -> PoolRecord? {
+    pools.first { pool in
+      pool.uuid != poolUUID
+        && (pool.name == poolName || paths.contains { pool.path?.isSamePath(as: $0) == true })
+    }
+  }
+
   /// The directory of the cluster's pool on a hypervisor.
   package func poolPath(on hypervisor: HypervisorSpec, _ found: ObservedHypervisor) -> String {
     pool(on: hypervisor, pools: found.pools, domains: found.domains).path

@@ -1,4 +1,5 @@
 package import ForgeModel
+import ForgeNodeProtocol
 
 /// One thing that a hypervisor must have for the cluster's machines.
 ///
@@ -57,7 +58,7 @@ extension Planner {
       poolCheck(found, hypervisor, for: own.filter(\.transition.makes).map(\.node) + starting),
       memoryCheck(own.map(\.node), starting, hypervisor, found.host),
       processorCheck(own.map(\.node), starting, found.host),
-      diskCheck(own.filter(\.transition.makes).map(\.node), found),
+      diskCheck(own.filter { $0.transition.makes && !$0.returns }.map(\.node), found),
       accelerationCheck(hypervisor, found.host, makes: own.contains(where: \.transition.makes)),
     ]
   }
@@ -98,7 +99,7 @@ extension Planner {
             .refused, "subnet is already in use on this host", on: "network \(network.name)",
             observed:
               "\(network.cidr) overlaps the route to \(route.network) via \(route.interface)",
-            advice: "choose another network.cidr", code: .networkInUse))
+            next: [.edit("choose another network.cidr")], code: .networkInUse))
       }
     }
     return check
@@ -107,12 +108,13 @@ extension Planner {
   private func networkRefusals(_ found: ObservedHypervisor) -> [ForgeError] {
     guard let network = blueprint.network else { return [] }
     return found.networks.filter { $0.uuid != network.uuid }.compactMap { other in
-      if other.name == network.name { return foreign("network", other.name, other.uuid) }
+      if other.name == network.name { return nameConflict(with: other) }
       guard other.isActive, let range = other.cidr, range.overlaps(network.cidr) else { return nil }
       return ForgeError(
         .refused, "subnet overlaps an active network", on: "network \(network.name)",
         observed: "\(network.cidr) overlaps \(range) of network \(other.name)",
-        advice: "choose another subnet, or stop that network", code: .networkInUse)
+        next: [.edit("choose another subnet"), .external(.moveForeignObject, "stop that network")],
+        code: .networkInUse)
     }
   }
 
@@ -122,33 +124,18 @@ extension Planner {
     _ found: ObservedHypervisor, _ hypervisor: HypervisorSpec, for nodes: [NodeSpec] = []
   ) -> HostCheck {
     let identity = blueprint.identity
-    let named = found.pools.first { $0.name == identity.poolName }
-    var check = HostCheck(
-      .pool,
-      seen: named == nil ? "\(identity.poolName) will be created" : "\(identity.poolName) exists")
-    if let named, named.uuid != identity.poolUUID {
-      check.refusals = [foreign("pool", named.name, named.uuid)]
-    }
-    // libvirt gives a directory to one pool only, active or not (virStoragePoolObjListAdd).
-    let path = identity.poolPath(on: hypervisor, found)
-    let parts = path.split(separator: "/")
-    if named == nil,
-      let other = found.pools.first(where: { $0.path?.split(separator: "/") == parts })
-    {
-      check.refusals = [
-        ForgeError(
-          .refused, "directory is already used by storage pool \(other.name)",
-          on: "pool \(identity.poolName)", observed: path,
-          advice: "set hypervisor.pool_path to a dedicated directory, such as "
-            + "/\((parts + [identity.poolName[...]]).joined(separator: "/"))",
-          code: .poolPathInUse)
-      ]
-    }
+    let state =
+      found.isPoolUndefined
+      ? "will be defined again over \(identity.poolPath(on: hypervisor, found))"
+      : pool(on: hypervisor.name) == nil ? "will be created" : "exists"
+    var check = HostCheck(.pool, seen: "\(identity.poolName) \(state)")
+    check.refusals = [poolConflict(on: hypervisor)].compactMap(\.self)
     if let contents = found.poolContents,
       let refusal = blueprint.emptyPoolRefusal(contents, found.domains)
     {
       check.refusals.append(refusal)
     }
+    let rename = Move.edit("name a persistent, active directory pool in data_disks")
     let others = Set(nodes.flatMap(\.size.dataDisks).compactMap(\.pool))
     for name in others.subtracting([identity.poolName]).sorted() {
       let pool = found.pools.first { $0.name == name }
@@ -161,30 +148,80 @@ extension Planner {
             $0.isActive ? "it is not a directory" : "it is inactive or transient"
           }
             ?? "\(found.host.name) has no such pool",
-          advice:
-            "name a persistent, active directory pool in data_disks: virsh pool-list --details"))
+          next: pool?.isActive == true
+            ? [rename] : [activation(of: name, pool, on: hypervisor), rename]))
     }
     return check
+  }
+
+  /// A data pool is the operator's, and nothing records its directory.
+  private func activation(of name: String, _ pool: PoolRecord?, on host: HypervisorSpec) -> Move {
+    guard pool == nil else {
+      return .external(.startPool, "start it", command: host.virsh(["pool-start", name]))
+    }
+    return .external(
+      .startPool, "define it over the DIRECTORY of its disks",
+      command: host.virsh(
+        ["pool-define-as", name, "dir", "--target", "DIRECTORY"], ["pool-start", name],
+        ["pool-autostart", name]))
+  }
+
+  /// Another pool keeps the cluster's from being defined, and may hide its disks.
+  func poolConflict(on host: HypervisorSpec) -> ForgeError? {
+    let identity = blueprint.identity
+    guard pool(on: host.name) == nil, let found = observed.hypervisors[host.name] else {
+      return nil
+    }
+    let paths = identity.poolDirectories(on: host, pools: found.pools, domains: found.domains)
+    guard let other = identity.conflictingPool(among: found.pools, at: paths) else { return nil }
+    let path = other.path ?? ""
+    let command =
+      (other.isActive ? host.virsh(["pool-destroy", other.name]) + " && " : "")
+      + host.virsh(["pool-undefine", other.name])
+    let undefine = Move.external(
+      .moveForeignObject,
+      "if that pool was defined for this cluster, "
+        + (paths.contains(where: path.isSamePath) ? "" : "set hypervisor.pool_path to \(path) and ")
+        + "undefine it, which keeps its files", command: command)
+    guard other.name != identity.poolName else {
+      return ForgeError(
+        .refused, "name is in use by a pool not managed by this cluster", on: "pool \(other.name)",
+        observed: "UUID \(other.uuid) instead of \(identity.poolUUID)",
+        next: [undefine, .edit("choose another cluster name")], code: .machineForeign)
+    }
+    let relocate = Move.edit(
+      "for a new cluster, set hypervisor.pool_path to a dedicated directory, such as "
+        + "\(path)/\(identity.poolName)")
+    // libvirt's default pool, and that of another cluster, are not there for this one.
+    let isInUse = ["default", "dcosforge-"].contains { other.name.hasPrefix($0) }
+    return ForgeError(
+      .refused, "directory is already used by storage pool \(other.name)",
+      on: "pool \(identity.poolName)", observed: path,
+      next: isInUse ? [relocate, undefine] : [undefine, relocate], code: .poolPathInUse)
   }
 
   private func diskCheck(_ making: [NodeSpec], _ found: ObservedHypervisor) -> HostCheck {
     let disks = making.reduce(ByteCount(bytes: 0)) {
       $1.size.dataDisks.filter { $0.pool == nil }.map(\.size).reduce($0 + $1.size.disk, +)
     }
-    guard let contents = found.poolContents else {
+    guard let left = found.freeSpace ?? found.poolContents?.available else {
       var check = HostCheck(.disk, seen: "free space is unknown until the pool is active")
       check.isKnown = false
       return check
     }
-    let left = contents.available
     var check = HostCheck(.disk, seen: "\(disks.rounded) of disks to create, \(left.rounded) free")
     let (base, pool) = (blueprint.baseVolume, blueprint.identity.poolName)
-    if !making.isEmpty, !contents.volumes.contains(base.name), base.capacity > left {
+    let mayHaveImage =
+      found.poolContents?.volumes.contains(base.name) ?? found.pools.contains { $0.name == pool }
+    if !making.isEmpty, !mayHaveImage, base.capacity > left {
       check.refusals = [
         ForgeError(
           .refused, "not enough free space for the base image", on: "pool \(pool)",
           observed: "needs \(base.capacity.rounded), \(left.rounded) free",
-          advice: "free up space, or set hypervisor.pool_path to a larger file system")
+          next: [
+            .external(.freeSpace, "free up space"),
+            .edit("set hypervisor.pool_path to a larger file system"),
+          ])
       ]
     }
     if disks > left {
@@ -208,9 +245,13 @@ extension Planner {
         ForgeError(
           .refused, "not enough free memory for \(starting.count) VMs", on: host.name,
           observed: seen,
-          advice: "reduce node sizes, free up memory, or set "
-            + (spec.hypervisors.count > 1
-              ? "the hypervisor's capacity" : "hypervisor.allow_overcommit"),
+          next: [
+            .external(.freeMemory, "free up memory"),
+            .edit(
+              "reduce node sizes, or set "
+                + (spec.hypervisors.count > 1
+                  ? "the hypervisor's capacity" : "hypervisor.allow_overcommit")),
+          ],
           code: .hostMemory)
       ]
     }
@@ -221,7 +262,7 @@ extension Planner {
           .refused, "VM memory exceeds the configured capacity",
           on: "hypervisor \(hypervisor.name)",
           observed: "\(all.rounded) of \(capacity.rounded)",
-          advice: "raise the capacity, or add a hypervisor"))
+          next: [.edit("raise the capacity, or add a hypervisor")]))
     }
     return check
   }
@@ -236,7 +277,7 @@ extension Planner {
       ForgeError(
         .refused, "more vCPUs than the host has CPUs", on: node.name.description,
         observed: "\(node.size.vcpus) requested, \(host.processors) available",
-        advice: "give the node at most \(host.processors) vCPUs")
+        next: [.edit("give the node at most \(host.processors) vCPUs")])
     }
     if vcpus > host.processors { check.warnings = [seen] }
     return check
@@ -257,10 +298,23 @@ extension Planner {
     return check
   }
 
-  private func foreign(_ kind: String, _ name: String, _ uuid: String) -> ForgeError {
+  private func nameConflict(with network: NetworkRecord) -> ForgeError {
     ForgeError(
-      .refused, "name is in use by a \(kind) not managed by this cluster", on: "\(kind) \(name)",
-      observed: "UUID \(uuid)", advice: "choose another name in the cluster file",
-      code: .machineForeign)
+      .refused, "name is in use by a network not managed by this cluster",
+      on: "network \(network.name)", observed: "UUID \(network.uuid)",
+      next: [
+        .external(.moveForeignObject, "if it was defined for this cluster, stop and undefine it"),
+        .edit("for a new cluster, choose another name in the cluster file"),
+      ], code: .machineForeign)
+  }
+}
+
+extension HypervisorSpec {
+  /// Shell commands for this hypervisor, quoted because names may come from it.
+  func virsh(_ commands: [String]...) -> String {
+    commands.map { words in
+      (["virsh", "-c", uri] + words).map { (try? ShellCommand.quoted($0)) ?? "''" }
+        .joined(separator: " ")
+    }.joined(separator: " && ")
   }
 }

@@ -73,8 +73,12 @@ package struct ObservedHypervisor: Sendable {
   package var networks: [NetworkRecord]
   /// All its storage pools.
   package var pools: [PoolRecord]
-  /// What is in the cluster's pool; nil while it does not run, or is not there.
+  /// What is in the cluster's pool; nil while it is inactive, or has no directory.
   package var poolContents: PoolContents?
+  /// Whether only the directory of the cluster's pool is left; ``pools`` then lists it as inactive.
+  package var isPoolUndefined = false
+  /// What the pool's file system reports; only `doctor` asks it.
+  package var freeSpace: ByteCount?
   /// All its domains.
   package var domains: [DomainRecord]
   /// The volumes of the other pools that may hold data disks; a pool that does not run is left out.

@@ -19,14 +19,19 @@ extension Planner {
     if let reason = networkReason(on: name) {
       steps.append(step(.network, on: name, reason: reason))
     }
-    let pool = pool(on: name)
-    if pool?.isActive != true {
-      let reason =
-        pool == nil
-        ? "pool \(blueprint.identity.poolName) does not exist" : "the pool is not active"
-      steps.append(step(.pool, on: name, reason: reason))
-    }
+    if let reason = poolReason(on: name) { steps.append(step(.pool, on: name, reason: reason)) }
     return steps
+  }
+
+  /// Why the pool has to be defined or started; nil while it runs.
+  func poolReason(on name: String) -> String? {
+    guard let pool = pool(on: name) else {
+      return "pool \(blueprint.identity.poolName) does not exist"
+    }
+    if observed.hypervisors[name]?.isPoolUndefined == true {
+      return "the pool is not defined; its volumes are in \(pool.path ?? "its directory")"
+    }
+    return pool.isActive ? nil : "the pool is not active"
   }
 
   private func sharedSteps(_ situations: [Situation], on name: String) -> [PlannedStep] {

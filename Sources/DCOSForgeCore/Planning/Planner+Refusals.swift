@@ -47,7 +47,7 @@ extension Planner {
     let spec = blueprint.wanted.spec
     let masters = spec.nodes(.master).count
     guard spec.hypervisors.count(where: { !$0.isClosed }) > 2, masters > 1 else { return [] }
-    let making = situations.filter { $0.node.role == .master && $0.transition.makes }
+    let making = situations.filter { $0.node.role == .master && $0.transition.makes && !$0.returns }
     return Set(making.map { placement[$0.node.name] }).sorted().compactMap { name in
       let count = placement.masters(on: name)
       guard count * 2 > masters else { return nil }

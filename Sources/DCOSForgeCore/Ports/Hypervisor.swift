@@ -32,11 +32,17 @@ package protocol Hypervisor: Sendable {
   /// What is in the pool with that UUID, freshly scanned; nil when there is no such pool or it does
   /// not run.
   func poolContents(uuid: String) async throws(ForgeError) -> PoolContents?
-  /// Defines a persistent directory pool with autostart, builds its folder, and starts it.
+  /// Reads the directory of a pool that is not defined, and downloads the volumes that `select`
+  /// picks from its listing; nil if the pool is defined, or there is no such directory.
   ///
-  /// A pool that is new must find its folder empty or none at all; a folder that is refused stays
-  /// as it is.
-  func ensurePool(_ definition: PoolDefinition) async throws(ForgeError)
+  /// A transient pool with that UUID is stopped. Throws if another pool has the name or directory.
+  func scanDirectory(
+    of definition: PoolDefinition, downloading select: @escaping @Sendable ([String]) -> [String]
+  ) async throws(ForgeError) -> PoolDirectory?
+  /// Defines a persistent directory pool with autostart, builds its directory, and starts it.
+  ///
+  /// Unless `adoptingFiles`, a new pool refuses a directory that has files, and leaves it as it is.
+  func ensurePool(_ definition: PoolDefinition, adoptingFiles: Bool) async throws(ForgeError)
   /// Starts the pool with that UUID as it is defined, with an empty folder where its own is gone;
   /// no pool is no error.
   func startPool(uuid: String) async throws(ForgeError)

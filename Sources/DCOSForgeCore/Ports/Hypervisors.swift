@@ -54,6 +54,10 @@ package struct Hypervisors: Sendable {
 }
 
 extension Hypervisor {
+  package func ensurePool(_ definition: PoolDefinition) async throws(ForgeError) {
+    try await ensurePool(definition, adoptingFiles: false)
+  }
+
   package func domains() async throws(ForgeError) -> [DomainRecord] {
     try await domains(withDefinitions: false)
   }

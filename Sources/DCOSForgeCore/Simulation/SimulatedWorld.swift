@@ -123,6 +123,8 @@ package struct SimulatedWorld: Sendable {
   /// The bridges that every host has.
   var bridges: Set<String> = ["br0"]
   var pools: [String: Pool] = [:]
+  /// The pools of which only the directory is left, by its path.
+  var undefinedPools: [String: Pool] = [:]
   var domains = Domains()
   /// The definitions that migrations have left on their source hosts.
   var leftBehind: [DomainRecord] = []

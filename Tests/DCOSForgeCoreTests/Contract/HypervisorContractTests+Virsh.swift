@@ -81,4 +81,38 @@ extension HypervisorContractTests {
       }
     }
   }
+
+  /// The test driver has no files.
+  @Test(arguments: HypervisorBackEnd.all.filter { !$0.lacks.contains(.uploads) })
+  func aDirectoryOutlivesItsPool(_ backEnd: HypervisorBackEnd) async throws {
+    try await backEnd.inWorld { world in
+      let (host, pool, bytes) = (world.hypervisor, world.pool(), Array("<node/>".utf8))
+      let scan = { try await host.scanDirectory(of: pool) { $0.filter { $0 == "a.xml" } } }
+      #expect(try await scan() == nil)
+      try await host.ensurePool(pool)
+      try await host.createVolume(HypervisorWorld.disk, in: pool.name)
+      try await host.createVolume(
+        .init(name: "top.qcow2", capacity: .mebibytes(16), format: .qcow2, backing: "disk.qcow2"),
+        in: pool.name)
+      try await host.uploadVolume(
+        .init(name: "a.xml", capacity: ByteCount(bytes: 7), format: .raw), in: pool.name,
+        from: .bytes(bytes)
+      ) { _ in }
+      #expect(try await scan() == nil)
+      (host as? SimulatedHypervisor)?.cluster.change { $0.undefinePool(pool.uuid) }
+      try await (host as? LibvirtHypervisor)?.perform("undefine", on: pool.name) {
+        try $0.pool(uuid: pool.uuid)?.stop()
+        try $0.pool(uuid: pool.uuid)?.undefine()
+      }
+
+      let directory = try #require(try await scan())
+      #expect(directory.contents.volumes == ["a.xml", "disk.qcow2", "top.qcow2"])
+      #expect(directory.downloads == ["a.xml": bytes])
+      #expect(directory.records["top.qcow2"]?.backing == pool.path + "/disk.qcow2")
+      #expect(try await !host.pools().contains { $0.uuid == pool.uuid })
+      await expectRefusal { try await host.ensurePool(pool) }
+      try await host.ensurePool(pool, adoptingFiles: true)
+      #expect(try await world.volumes() == directory.contents.volumes)
+    }
+  }
 }

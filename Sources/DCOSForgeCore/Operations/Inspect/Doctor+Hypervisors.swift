@@ -165,10 +165,8 @@ extension Doctor {
     let path = ClusterIdentity(spec).poolPath(on: hypervisor, found)
     guard hypervisor.isLocal, let room = DirectoryInfo(path: path).room else { return found }
     var found = found
-    if found.poolContents == nil {
-      found.poolContents = PoolContents(path: path, available: room, volumes: [])
-    } else if FileManager.default.fileExists(atPath: path) {
-      found.poolContents?.available = room
+    if found.poolContents == nil || FileManager.default.fileExists(atPath: path) {
+      found.freeSpace = room
     }
     return found
   }

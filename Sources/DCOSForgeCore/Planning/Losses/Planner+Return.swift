@@ -92,7 +92,7 @@ extension Planner {
     let name = situation.node.name
     guard situation.vm == nil, hasInstalledMember, !wiping.contains(name) else { return nil }
     return spec.hypervisors.map(\.name).first {
-      $0 != placement[name] && pool(on: $0)?.isActive == false
+      $0 != placement[name] && pool(on: $0)?.isActive == false && volumes[$0] == nil
     }.map { host in
       var refusal = ForgeError.inactivePool(blueprint.identity.poolName)
       refusal.observed = "\(name) has no VM, and may have its disks on \(host)"
@@ -124,7 +124,7 @@ extension Planner {
 
   /// A node that was installed gets a new system disk, although nobody is wiping it.
   func emptyReturn(of node: NodeSpec) -> Loss? {
-    guard !wiping.contains(node.name),
+    guard !wiping.contains(node.name), spec.hypervisors.allSatisfy({ poolConflict(on: $0) == nil }),
       let names = volumes[placement[node.name]] ?? (hasInstalledMember ? [] : nil),
       blueprint.keptVolumes(of: node, among: names) == nil
     else { return nil }

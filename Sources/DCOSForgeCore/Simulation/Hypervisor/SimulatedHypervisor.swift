@@ -101,10 +101,20 @@ package struct SimulatedHypervisor: Hypervisor {
     }
   }
 
+  package func scanDirectory(
+    of definition: PoolDefinition, downloading select: @escaping @Sendable ([String]) -> [String]
+  ) async throws(ForgeError) -> PoolDirectory? {
+    try await call("scan-directory", definition.path) { world throws(ForgeError) in
+      try world.scanDirectory(of: definition, on: name, downloading: select)
+    }
+  }
+
   /// Defines and starts a pool.
-  package func ensurePool(_ definition: PoolDefinition) async throws(ForgeError) {
+  package func ensurePool(_ definition: PoolDefinition, adoptingFiles: Bool)
+    async throws(ForgeError)
+  {
     try await call("ensure-pool", definition.name) { world throws(ForgeError) in
-      try world.ensurePool(definition, on: name)
+      try world.ensurePool(definition, on: name, adoptingFiles: adoptingFiles)
     }
   }
 

@@ -57,7 +57,7 @@ extension SimulatedWorld {
     pools.values.filter { $0.hypervisor == hypervisor }
   }
 
-  mutating func ensurePool(
+  private func refuseConflict(
     _ wanted: PoolDefinition, on hypervisor: String
   ) throws(ForgeError) {
     if let other = pools(on: hypervisor).first(where: {
@@ -71,14 +71,46 @@ extension SimulatedWorld {
       throw Self.fault(
         "Storage source conflict with pool: '\(other.definition.name)'", on: wanted.name)
     }
-    let key = Self.key(wanted.uuid, on: hypervisor)
-    let old = pools[key]
+  }
+
+  func scanDirectory(
+    of wanted: PoolDefinition, on hypervisor: String, downloading select: ([String]) -> [String]
+  ) throws(ForgeError) -> PoolDirectory? {
+    guard pools[Self.key(wanted.uuid, on: hypervisor)] == nil else { return nil }
+    try refuseConflict(wanted, on: hypervisor)
+    guard let pool = undefinedPools[Self.key(wanted.path, on: hypervisor)] else { return nil }
+    let names = pool.volumes.keys.sorted()
+    var directory = PoolDirectory(
+      PoolContents(path: wanted.path, available: .gibibytes(500), volumes: names))
+    for (name, volume) in pool.volumes {
+      directory.records[name] = volume.record
+      directory.records[name]?.backing = volume.definition.backing.map { "\(wanted.path)/\($0)" }
+    }
+    for name in select(names) { directory.downloads[name] = pool.volumes[name]?.content }
+    return directory
+  }
+
+  mutating func ensurePool(
+    _ wanted: PoolDefinition, on hypervisor: String, adoptingFiles: Bool
+  ) throws(ForgeError) {
+    try refuseConflict(wanted, on: hypervisor)
+    let (key, path) = (Self.key(wanted.uuid, on: hypervisor), Self.key(wanted.path, on: hypervisor))
+    let (old, files) = (pools[key], undefinedPools[path]?.volumes ?? [:])
+    if let old, old.definition.path != wanted.path {
+      var error = Self.fault("the storage pool uses a different directory", on: wanted.name)
+      error.next = [.revert()]
+      throw error
+    }
+    if old == nil, !adoptingFiles, let refusal = wanted.refusal(over: Array(files.keys)) {
+      throw refusal
+    }
     if let old, old.definition.name != wanted.name {
       throw Self.fault("UUID belongs to pool \(old.definition.name)", on: wanted.name)
     }
     guard old?.definition != wanted || old?.isActive != true else { return }
     pools[key] = Pool(
-      definition: wanted, hypervisor: hypervisor, isActive: true, volumes: old?.volumes ?? [:])
+      definition: wanted, hypervisor: hypervisor, isActive: true, volumes: old?.volumes ?? files)
+    undefinedPools[path] = nil
     change(.hypervisor(verb: "ensure-pool", object: Self.key(wanted.name, on: hypervisor)))
   }
 

@@ -214,7 +214,10 @@ package struct InvariantState: Sendable {
 
   /// What is in the cluster's pool on the hypervisor that the last event was about.
   func volumes(_ world: SimulatedWorld) -> [String: SimulatedWorld.Pool.Volume] {
-    world.pools[SimulatedWorld.key(poolUUID, on: hypervisor)]?.volumes ?? [:]
+    world.pools[SimulatedWorld.key(poolUUID, on: hypervisor)]?.volumes
+      ?? world.undefinedPools.values.first {
+        $0.hypervisor == hypervisor && $0.definition.uuid == poolUUID
+      }?.volumes ?? [:]
   }
 
   /// The invariant that a world's event breaks, in words.
@@ -270,6 +273,8 @@ package struct InvariantState: Sendable {
       }
     case .runStarted, .runKilled:
       runBegan = event.moment
+      // A domain that was undefined between two runs took its devices along.
+      devices = devices.filter { world.domains.named($0.key) != nil }
       running = [:]
       proof = nil
     case .booting: lastDisturbance = event.moment

@@ -13,6 +13,7 @@ struct DestroyStep: Step {
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
     let (identity, gate) = (context.blueprint.identity, context.gate)
     let host = try context.forge.hypervisors.named(hypervisor.name)
+    try await host.redefinePool(as: hypervisor.name, of: identity)
     let domains = try await host.domains(as: hypervisor.name)
     let vms = identity.owned(among: domains)
     let own = Set(vms.map(\.record.uuid))

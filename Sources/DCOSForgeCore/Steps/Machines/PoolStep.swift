@@ -1,3 +1,4 @@
+import ForgeClusterAccess
 import ForgeEngine
 import ForgeModel
 import ForgePlanning
@@ -9,6 +10,7 @@ struct PoolStep: Step {
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
     let host = try context.forge.hypervisors.named(hypervisor.name)
+    try await host.redefinePool(as: hypervisor.name, of: context.blueprint.identity)
     let domains = try await host.domains()
     let pool = context.blueprint.identity.pool(
       on: hypervisor, pools: try await host.pools(), domains: domains)

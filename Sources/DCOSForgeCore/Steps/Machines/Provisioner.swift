@@ -244,6 +244,10 @@ struct Provisioner: Sendable {
   ///
   /// `vm` is the VM that has them, if any.
   func erase(_ disks: [VolumeID], of vm: VM?) async throws(ForgeError) {
+    // No `pool` step need come before the erasure of kept disks.
+    for host in Set(disks.map(\.hypervisor)).sorted() where vm == nil {
+      try await context.hypervisors.named(host).redefinePool(as: host, of: identity)
+    }
     for disk in disks {
       try await gate.erase(disk, besides: Set([vm?.record.uuid].compactMap(\.self)))
     }

@@ -298,4 +298,16 @@ import Testing
     #expect(check?.state == .warn && check?.commands.first?.contains(word) == true)
     #expect(Doctor.confinement(of: "/data/a", nil).isEmpty)
   }
+
+  @Test func theDisksOfAnInactivePoolAreNotCalledMissing() throws {
+    var surroundings = try Surroundings()
+    let (spec, path) = (surroundings.spec, surroundings.scratch.file("closed/pool"))
+    var vm = Samples.complete(Samples.wanted(spec)).domains[0]
+    vm.disks[0].path = path + "/" + vm.disks[0].path.fileName
+    surroundings.plant = { [vm] in
+      $0.plantForeign(pool: ClusterIdentity(spec).pool(on: spec.hypervisors[0]), isActive: false)
+      $0.plantForeign(domain: vm)
+    }
+    #expect(try surroundings.examine().first { $0.name == "pool" }?.state == .ok)
+  }
 }

@@ -1,0 +1,42 @@
+import ForgeModel
+
+/// libvirt loses dcosforge's definitions, and the files stay. So do foreign objects, which the
+/// invariants watch.
+extension SimulatedCluster {
+  /// As `virsh pool-destroy` and `pool-undefine`; the VMs keep running.
+  package func undefinePool(on hypervisor: String) {
+    change { world in
+      for (key, pool) in world.pools
+      where pool.hypervisor == hypervisor && pool.definition.name.hasPrefix("dcosforge-") {
+        world.undefinePool(key)
+      }
+    }
+  }
+
+  /// The VMs lose power, and domains, snapshots, leases, network and pool are undefined.
+  package func reinstallHypervisor(_ name: String) {
+    change { world in
+      let domains = world.domains.values.filter { $0.record.hypervisor == name }
+      for domain in domains.sorted(by: { $0.record.name < $1.record.name }) {
+        guard let disk = domain.disk else { continue }
+        world.powerOff(disk)
+        world.takeAway(disk)
+        world.domains[domain.record.uuid] = nil
+        world.snapshots[domain.record.uuid] = nil
+        if case .network(let network)? = domain.definition?.attachment {
+          world.networks = world.networks.filter { $0.value.definition.name != network }
+        }
+      }
+      world.leftBehind.removeAll { $0.hypervisor == name }
+      world.leases = world.leases.filter { $0.value.hypervisor != name }
+    }
+    undefinePool(on: name)
+  }
+}
+
+extension SimulatedWorld {
+  mutating func undefinePool(_ key: String) {
+    guard let pool = pools.removeValue(forKey: key) else { return }
+    undefinedPools[Self.key(pool.definition.path, on: pool.hypervisor)] = pool
+  }
+}
