@@ -76,6 +76,11 @@ package struct OwnershipMark: Hashable, Sendable {
   /// Whether the operator has agreed that this VM goes.
   package var isCondemned: Bool { pending.contains(.wipe) || pending.contains(.replacement) }
 
+  /// Whether the node may leave the cluster file: an agent, or a master that never joined.
+  package var mayRetire: Bool {
+    role.isAgent || role == .master && awaitsProof && generation == 1
+  }
+
   /// The data disks that the VM has.
   package var dataDisks: [DataDisk] { DataDisk.list(in: parts[.dataDisks] ?? "") }
 

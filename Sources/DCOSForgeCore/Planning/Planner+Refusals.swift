@@ -81,7 +81,9 @@ extension Planner {
         code: .machineForeign)
     case .changed(let changes) where waits(changes): return nil
     case .changed(let changes):
-      if let refusal = unrecordedWipeRefusal(situation) { return refusal }
+      if let refusal = unrecordedWipeRefusal(situation) ?? addressRefusal(situation.node) {
+        return refusal
+      }
       let need = changes.map(\.need).max() ?? .restart
       return ForgeError(
         .refused, "the VM no longer matches the cluster file", on: name,
@@ -152,11 +154,18 @@ extension Planner {
   /// Two machines of the cluster would have one address, such as after a node was renamed.
   private func addressRefusal(_ node: NodeSpec) -> ForgeError? {
     machines[node.address]?.first { $0.mark.node != node.name }.map { other in
-      ForgeError(
+      let own = vm(of: node.name)?.mark ?? keptDisksByNode[node.name]?.compactMap(\.mark).last
+      let edit =
+        own.map {
+          "keep \(node.name) at \($0.address): if its set lost its first nodes, raise `address`"
+        } ?? "choose a free address; to reuse this one, first let `up` retire \(other.mark.node)"
+      return ForgeError(
         .refused, "address is in use by another VM of the cluster", on: node.name.description,
         observed: "domain \(other.record.name) was created with \(node.address)",
-        advice: "if this is \(other.mark.node), give it that name again: a node cannot be renamed. "
-          + "To start it empty, remove it from the cluster file, run `dcosforge up`, then add it")
+        next: [
+          .revert("revert the change" + (own == nil ? ": a node cannot be renamed" : "")),
+          .edit(edit),
+        ])
     }
   }
 
@@ -214,7 +223,11 @@ extension Planner {
   /// Masters and bootstrap nodes that left the file: the ensemble is fixed when it is installed,
   /// and its majority is not that of the masters that the file still names.
   var departureRefusals: [ForgeError] {
-    blueprint.identity.departed(among: found).filter { !$0.mark.role.isAgent }.map {
+    // The guard of a wipe counts the file's masters, and no node has confirmed their list yet.
+    let wipesMaster = wiping.contains { spec.node($0)?.role == .master }
+    return blueprint.identity.departed(among: found).filter {
+      !$0.mark.mayRetire || wipesMaster && $0.mark.role == .master
+    }.map {
       (record, mark) in
       ForgeError(
         .refused, "a \(mark.role.rawValue) node cannot be removed from a live cluster",
@@ -222,7 +235,7 @@ extension Planner {
         observed:
           "domain \(record.name) was created as \(mark.role.rawValue) and is no longer in the "
           + "cluster file",
-        advice: "add the node back, or recreate the cluster: dcosforge destroy, then dcosforge up")
+        next: [mark.mayRetire ? .run("up", to: "retire it first") : .revert("add the node back")])
     }
   }
 

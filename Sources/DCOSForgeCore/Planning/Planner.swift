@@ -139,7 +139,7 @@ package struct Planner: Sendable {
       plan.warnings.append(mismatch)
     }
     plan.placement = placement
-    plan.needsConfirmation = undoesDrift
+    plan.needsConfirmation = undoesDrift || retiresAllAgents
     plan.isEmulated = spec.hypervisors.contains { hypervisor in
       observed.hosts[hypervisor.name].map { !hypervisor.usesKVM(on: $0) } ?? false
     }
@@ -274,7 +274,7 @@ package struct Planner: Sendable {
     if let reason = machineReason(situation), !situation.rolls {
       steps.append(
         step(
-          .machine, node.name, reason: reason,
+          .machine, node.name, reason: reason, requires: masterListChecks(before: situation),
           after: situation.layerMaker.map { [StepID(.preparedLayer, $0)] } ?? []
         ).with(.machine(returning: situation.returns ? returningMark(of: node) : nil)))
     }
@@ -290,6 +290,20 @@ package struct Planner: Sendable {
     steps += preparationSteps(situation)
     if node.role == .bootstrap { steps += bootstrapSteps(situation) }
     return steps
+  }
+
+  /// What a master without VM and disks waits for while no installed master has answered.
+  ///
+  /// Only their `master_list` tells a lost master from an added one, which can never join.
+  func masterListChecks(before new: Situation) -> [StepID] {
+    guard new.node.role == .master, new.transition == .create, !new.returns, wiping.isEmpty else {
+      return []
+    }
+    let masters = situations.filter { $0.node.role == .master }
+    guard !masters.contains(where: { $0.facts?.dcos.isFinished == true }) else { return [] }
+    return masters.filter { $0.isAssumedInstalled && !$0.rolls }.map {
+      StepID(.reachable, $0.node.name)
+    }
   }
 
   /// Whether a node leaves Mesos and the ensemble in good order: `wipe --force` spares that to its
@@ -363,10 +377,15 @@ package struct Planner: Sendable {
     ]
   }
 
-  /// Agents that left the file: drained, and removed last.
+  /// More likely a missing line than an intent.
+  private var retiresAllAgents: Bool {
+    !spec.nodes.contains(where: \.role.isAgent) && departureSteps(after: []).count > 1
+  }
+
+  /// Nodes that left the file: drained, and removed last.
   private func departureSteps(after everything: [StepID]) -> [PlannedStep] {
     guard isWhole, command.may(.retire) else { return [] }
-    return blueprint.identity.departed(among: found).filter(\.mark.role.isAgent).map {
+    return blueprint.identity.departed(among: found).filter(\.mark.mayRetire).map {
       (_, mark) in
       step(
         .retire, mark.node, reason: "removed from the cluster file; its disks are kept",

@@ -186,7 +186,14 @@ import Testing
     unfinished.only.domains[4].mark?.pending = [.installation]
     let reboot = Planner(
       Samples.wanted(), observed: unfinished, for: .repair, rebooting: [Samples.name("lxb001")])
+    var (lost, poolless) = (Samples.complete(), Samples.complete())
+    lost.only.domains.remove(at: 3)
+    lost.only.poolContents?.volumes.removeAll { $0.hasPrefix("lxzk03") }
+    lost.nodes = [:]
+    poolless.only.pools[0].isActive = false
     return [
+      Planner(Samples.wanted(), observed: lost).plan(),
+      Planner(Samples.wanted(), observed: poolless).plan(restoringSnapshot: "a"),
       planner.plan(creatingSnapshot: "a"), planner.plan(restoringSnapshot: "a"),
       planner.plan(deletingSnapshot: "a", labeled: "a"), planner.plan(deleting: [kept]),
       planner.destroyPlan(keepingImage: false), Planner(resized, observed: failed).plan(),

@@ -43,7 +43,7 @@ package struct Adopt: Sendable {
     package let plan: Plan
     fileprivate let userLine: String
     fileprivate let machines: [Machine]
-    /// The generations of kept disks that are ahead of the state directory.
+    /// The generations of kept disks that the state directory does not have.
     fileprivate let kept: [NodeName: Int]
   }
 
@@ -116,21 +116,36 @@ package struct Adopt: Sendable {
           "pass the private key for one of ssh.authorized_keys: dcosforge adopt --identity FILE")
     }
     let existing = hasIdentity ? spec.existingNodes : []
-    let later = observed.keptDisks.filter {
-      $0.generation > keys.hosts[$0.node]?.generation ?? .max
-        && identity.domain(of: $0.node, among: domains) == nil
-    }
-    let kept = Dictionary(later.map { ($0.node, $0.generation) }, uniquingKeysWith: max)
+    let kept = keptGenerations(observed, identity, keys)
     var reasons =
       lacking.map { ($0.node.name, $0.lack ?? "") }
       + existing.map { ($0.name, "existing machine: authorize the cluster's user key") }
-    reasons += kept.keys.sorted().map { ($0, "its kept disks are of a later generation") }
+    reasons += kept.keys.sorted().map { ($0, "its kept disks are of another generation") }
     let steps = reasons.map { name, reason in
       PlannedStep(
         StepID(.adopt, name), reason: reason, limit: StepKind.adopt.row.limit(spec.limits))
     }
     let plan = Plan(steps: steps, warnings: warnings(identity, domains, keys))
     return Prepared(plan: plan, userLine: keys.userPublicLine, machines: machines, kept: kept)
+  }
+
+  /// The latest generation that each node without a VM has disks of, where the directory differs.
+  private func keptGenerations(
+    _ observed: ObservedCluster, _ identity: ClusterIdentity, _ keys: ClusterKeys
+  ) -> [NodeName: Int] {
+    let (disks, domains) = (observed.keptDisks, observed.domains)
+    let isComplete = observed.hypervisors.values.allSatisfy { identity.inactivePools($0).isEmpty }
+    let latest = Dictionary(disks.map { ($0.node, $0.generation) }, uniquingKeysWith: max)
+    return latest.filter { node, generation in
+      guard let own = keys.hosts[node]?.generation, own != generation,
+        identity.domain(of: node, among: domains) == nil
+      else { return false }
+      let canBoot = disks.contains {
+        $0.node == node && $0.generation == generation && !$0.id.name.contains(".data-")
+      }
+      return generation > own
+        || isComplete && canBoot && folder.hostKey(of: node, generation: generation) != nil
+    }
   }
 
   /// A node's machine; nil without one, and where a later generation is about to replace it.
@@ -200,7 +215,11 @@ package struct Adopt: Sendable {
           return try await claim(node, prepared.userLine, connections)
         }
         if let node = step.id.node, let generation = prepared.kept[node] {
-          try folder.retire([node: generation - 1])
+          if let key = folder.hostKey(of: node, generation: generation) {
+            try folder.adopt(key, of: node, generation: generation)
+          } else {
+            try folder.retire([node: generation - 1])
+          }
           return .changed("generation \(generation): `dcosforge up` will return it to its disks")
         }
         guard let machine = step.id.node.flatMap({ machines[$0] }) else {

@@ -77,7 +77,10 @@ package enum StepCatalog {
     StepRow(
       .machine, .each(.nodes), stage: .machines, lane: .machines, prepares: true,
       retry: .hypervisor, usualTime: .seconds(1), limit: \.boot, losses: powerOff,
-      requires: [.step(.network), .step(.pool), .step(.baseImage), .step(.remove), .step(.stop)],
+      requires: [
+        .step(.network), .step(.pool), .step(.baseImage), .step(.remove), .step(.stop),
+        .some(.reachable, of: .masters, "for a new master, reachable of the stopped ones"),
+      ],
       after: [.some(.preparedLayer, of: .nodes, "prepared-layer that it starts from")]),
     StepRow(
       .start, .each(.nodes), stage: .machines, lane: .machines, retry: .hypervisor,

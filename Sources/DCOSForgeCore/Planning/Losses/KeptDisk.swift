@@ -14,6 +14,8 @@ package struct KeptDisk: Hashable, Sendable {
   package var mark: OwnershipMark?
   /// Read only for a disk without ``mark``, as releases up to 0.1.0 kept them.
   package var seed: SeedIdentity?
+  /// For the system disk of a replaced VM: the moves, one after the other, that go back to it.
+  package var rollback: [Move] = []
 
   /// The volume's name, purpose and size.
   package var detail: String { "kept \(purpose) \(id.name) (\(volume.capacity.rounded))" }
@@ -33,7 +35,8 @@ extension [KeptDisk] {
 extension ClusterIdentity {
   /// The kept disks on a hypervisor, without their sizes and dates.
   package func keptDisks(on hypervisor: String, _ found: ObservedHypervisor) -> [KeptDisk] {
-    let attached = Set(owned(among: found.domains).flatMap(disks).map(\.id))
+    let vms = owned(among: found.domains)
+    let attached = Set(vms.flatMap(disks).map(\.id))
     let own = found.poolContents?.volumes ?? []
     let plain = Set(plainVolumes(among: own, domains: found.domains))
     // Outside the cluster's pool, a file with the name of a system disk is somebody's copy.
@@ -47,11 +50,26 @@ extension ClusterIdentity {
       guard id.name.hasSuffix(".qcow2"), !attached.contains(id),
         let (node, generation) = origin(of: id.name, isPlain: plain.contains(id.name))
       else { return nil }
+      let replacement = vms.first { $0.mark.node == node && $0.mark.generation == generation + 1 }
       let empty = ByteCount(bytes: 0)
       return KeptDisk(
         id: id, node: node, generation: generation, purpose: purpose(of: id.name),
-        volume: VolumeRecord(name: id.name, capacity: empty, allocation: empty, modified: nil))
+        volume: VolumeRecord(name: id.name, capacity: empty, allocation: empty, modified: nil),
+        rollback: id.name.contains(".data-") ? [] : replacement.map(rollback) ?? [])
     }
+  }
+
+  private func rollback(from vm: (record: DomainRecord, mark: OwnershipMark)) -> [Move] {
+    let host = spec.hypervisors.first { $0.name == vm.record.hypervisor } ?? HypervisorSpec()
+    return [
+      .run("stop \(vm.mark.node)"),
+      .external(
+        .undefineDomain, "",
+        command: host.virsh(["undefine", vm.record.name, "--snapshots-metadata"])),
+      .run(
+        "disks delete " + disks(of: vm).map(\.id.name).joined(separator: " "),
+        erasing: "the new VM's disks"), .run("adopt"), .run("up"),
+    ]
   }
 
   /// A name holds only the digest of the mount point.

@@ -25,5 +25,9 @@ package struct KeptDiskText: Sendable {
       ])
     }
     return table.lines
+      + disks.filter { !$0.rollback.isEmpty }.flatMap { disk in
+        ["", "To return \(disk.node) to generation \(disk.generation):"]
+          + disk.rollback.map { "  \($0.text)" }
+      }
   }
 }

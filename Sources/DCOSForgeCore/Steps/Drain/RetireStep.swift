@@ -3,7 +3,7 @@ import ForgeModel
 import ForgeNodeProtocol
 import ForgePlanning
 
-/// Takes an agent that was removed from the cluster file out of service, and keeps its disks.
+/// Takes a node that was removed from the cluster file out of service, and keeps its disks.
 ///
 /// It is not marked gone: Mesos would refuse the ID on those disks (`Master::reregisterSlave`), and
 /// Marathon would give up the persistent volumes there.
@@ -16,8 +16,8 @@ struct RetireStep: Step {
       return .unchanged("the VM no longer exists")
     }
     let node = NodeSpec(name: agent, role: vm.mark.role, address: vm.mark.address)
-    if vm.mark.agentID == nil { try await context.recordAgentIDs(of: [node]) }
-    if context.spec.dcos.version.drainsAgents {
+    if node.role.isAgent, vm.mark.agentID == nil { try await context.recordAgentIDs(of: [node]) }
+    if node.role.isAgent, context.spec.dcos.version.drainsAgents {
       // First, so that a later run reactivates an agent that is back in the file.
       try await machines.updateMarks(of: [node]) { $0.pending.insert(.reactivation) }
       let limited = context.limited(to: context.limits.join)
@@ -28,7 +28,9 @@ struct RetireStep: Step {
         return .send(.drain(agent: listed.id, forGood: false))
       }
     }
-    _ = try await StopStep(node: node, mode: vm.mark.hasAnswered ? .guarded : .forced).run(context)
+    // A master that may retire has never been part of the quorum.
+    let isMember = node.role.isAgent && vm.mark.hasAnswered
+    _ = try await StopStep(node: node, mode: isMember ? .guarded : .forced).run(context)
     try await machines.undefineKeepingDisks(try await machines.findVM(of: agent) ?? vm)
     return .changed("retired; its disks are kept")
   }

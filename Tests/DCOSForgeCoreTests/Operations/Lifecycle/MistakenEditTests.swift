@@ -1,0 +1,90 @@
+import Testing
+
+@testable import DCOSForgeCore
+@testable import ForgeEngine
+@testable import ForgeModel
+@testable import ForgePlanning
+@testable import ForgeSimulation
+@testable import ForgeState
+@testable import ForgeTestBasics
+@testable import ForgeTestPlans
+@testable import ForgeTestSamples
+@testable import ForgeTestSimulated
+
+/// A mistake can be taken back.
+@Suite(.limited(.cpu)) struct MistakenEditTests {
+  private static var fiveMasters: ClusterSpec {
+    var spec = Samples.spec
+    spec.nodes += [4, 5].map {
+      NodeSpec(
+        name: Samples.name("lxzk0\($0)"), role: .master,
+        address: Samples.must(IPv4Address("10.1.1.\(48 + $0)")))
+    }
+    return spec
+  }
+
+  @Test(arguments: [true, false]) func addedMastersGetNoVM(isStopped: Bool) throws {
+    var bench = Bench(seed: 1)
+    try bench.up()
+    if isStopped { try bench.power(.stop) }
+    bench.spec = Self.fiveMasters
+    let error = try #require(throws: ForgeError.self) { try bench.up() }
+    #expect(error.observed.contains("master_list") && error.advice.hasPrefix("revert"))
+    #expect(bench.cluster.state.domains.values.count == Samples.spec.nodes.count)
+    bench.spec = Samples.spec
+    #expect(try bench.up().status == .success)
+  }
+
+  @Test func aMasterThatNeverJoinedRetires() throws {
+    var bench = Bench(seed: 2, spec: Self.fiveMasters)
+    try bench.up(until: .machines)
+    bench.spec = Samples.spec
+    let error = #expect(throws: ForgeError.self) { try bench.wipe(["lxzk01"]) }
+    #expect(error?.next.first?.action == .run("up"))
+    #expect(try bench.up().status == .success)
+    #expect(bench.cluster.state.domains.values.count == Samples.spec.nodes.count)
+  }
+
+  @Test func droppingTheFirstAgentOfASetAdvisesRaisingItsAddress() throws {
+    var wanted = Samples.wanted()
+    for index in [5, 6] { wanted.spec.nodes[index].address = Samples.spec.nodes[index - 1].address }
+    wanted.spec.nodes.remove(at: 4)
+    let refusal = try #require(Planner(wanted, observed: Samples.complete()).plan().refusals.first)
+    #expect(refusal.next.map(\.action) == [.revert, .edit])
+    #expect(refusal.advice.contains("raise `address`"))
+  }
+
+  @Test(arguments: [(3, 0, true), (3, 1, false), (1, 0, false)])
+  func retiringAllAgentsNeedsConfirmation(before: Int, after: Int, asks: Bool) {
+    var wanted = Samples.wanted()
+    wanted.spec.nodes.removeLast(3 - before)
+    let observed = Samples.complete(wanted)
+    wanted.spec.nodes.removeLast(before - after)
+    #expect(Planner(wanted, observed: observed).plan().needsConfirmation == asks)
+  }
+
+  @Test func theDiskOfAReplacedVMListsItsRollback() throws {
+    let (agent, identity) = (Samples.name("lxb001"), ClusterIdentity(Samples.spec))
+    var wanted = Samples.wanted()
+    wanted.keys.hosts[agent]?.generation = 2
+    var found = Samples.complete(wanted).only
+    found.poolContents?.volumes += Samples.volumes("lxb001")
+    let moves = try #require(identity.keptDisks(on: "", found).first).rollback
+    let new = identity.volumes(of: agent, generation: 2).disk
+    #expect(moves.filter { !$0.erases.isEmpty }.map(\.action) == [.run("disks delete \(new)")])
+  }
+
+  /// The replacement has been undefined, and its disks deleted.
+  @Test func adoptGoesBackToTheLatestKeptDisks() throws {
+    let (bench, agent) = (try Adopting(seed: 3), Samples.name("lxb001"))
+    let folder = try bench.folder("state")
+    try bench.up(folder)
+    let disk = try bench.record("lxb001").diskPath
+    _ = bench.cluster.suffer(.undefined(agent))
+    try folder.retire([agent: 1])
+    #expect(try bench.adopt(folder).status == .success)
+    #expect(try bench.wanted(folder).keys.hosts[agent]?.generation == 1)
+    try bench.up(folder)
+    #expect(try bench.record("lxb001").diskPath == disk)
+  }
+}
