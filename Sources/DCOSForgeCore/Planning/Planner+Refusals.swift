@@ -127,7 +127,7 @@ extension Planner {
         .refused, "a snapshot restore was interrupted before it reached this node",
         on: "\(mark.node)",
         observed: "restore of snapshot \(snapshot) is pending",
-        advice: "resume it: dcosforge snapshot restore \(snapshot)")
+        next: [.resumeRestore(of: snapshot), .abandonRestore(of: snapshot)])
     }
   }
 

@@ -145,7 +145,8 @@ package struct StepRunner: Sendable {
     case .start(let applies): StartStep(node: try node(), appliesChanges: applies)
     case .restart(let mode, let applies):
       RestartStep(node: try node(), appliesChanges: applies, mode: mode)
-    case .snapshot(let action, let name): SnapshotStep(action: action, name: name)
+    case .snapshot(let action, let name):
+      SnapshotStep(action: action, name: name, losses: planned.losses)
     case .destroy(let keepsImage):
       DestroyStep(hypervisor: try hypervisor(), losses: planned.losses, keepsImage: keepsImage)
     case .reachable(let isAssumed): ReachableStep(node: try node(), isAssumedInstalled: isAssumed)

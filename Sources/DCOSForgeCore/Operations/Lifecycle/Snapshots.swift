@@ -71,7 +71,7 @@ package struct Snapshots: Sendable {
       throw ForgeError(
         .refused, "snapshot not found", on: name,
         observed: snapshots.isEmpty ? "none" : snapshots.map(\.name).joined(separator: ", "),
-        advice: "dcosforge snapshot list")
+        next: [.run("snapshot list")])
     }
     return snapshot
   }
@@ -129,20 +129,23 @@ package struct Snapshots: Sendable {
         .refused,
         "disks are not managed by dcosforge, so a snapshot cannot cover the whole cluster",
         on: existing.joined(separator: ", "), observed: "an existing machine in the cluster file",
-        advice: "back up the cluster with `dcosforge backup`", disposition: .final)
+        next: [.run("backup", to: "back up the cluster instead")], disposition: .final)
     }
     let whole = Set(
       machines.filter { $0.mark.hasAnswered && !$0.mark.preparesLayer }.map(\.mark.node))
     if let node = spec.nodes.first(where: { !whole.contains($0.name) }) {
       throw ForgeError(
         .refused, "has no VM that has completed its first boot", on: "\(node.name)",
-        advice: "run `dcosforge up` to create it")
+        next: [.run("up", to: "create it")])
     }
     try refuseDuringRestore(machines)
     guard !snapshots.contains(where: { $0.name == name }) else {
       throw ForgeError(
         .refused, "snapshot already exists", on: name,
-        advice: "choose another name, or delete it: dcosforge snapshot delete \(name)")
+        next: [
+          .retry("choose another name"),
+          .run("snapshot delete \(name)", to: "delete it", erasing: "snapshot \(name)"),
+        ])
     }
   }
 
@@ -151,7 +154,7 @@ package struct Snapshots: Sendable {
     throw ForgeError(
       .refused, "a restore was interrupted", on: spec.name,
       observed: "some VMs are not yet restored to snapshot \(awaited)",
-      advice: "resume it: dcosforge snapshot restore \(awaited)")
+      next: [.resumeRestore(of: awaited), .abandonRestore(of: awaited)])
   }
 
   // MARK: going back
@@ -159,14 +162,22 @@ package struct Snapshots: Sendable {
   /// Gives every VM back what the snapshot holds, and starts them.
   ///
   /// Throws category `refused`, before anything is touched, when the snapshot does not hold every
-  /// VM. It is decided in their metadata first: until each has its part, nothing but another
-  /// restore starts them.
+  /// node of the cluster file; other agents that it lacks are retired. It is decided in the VMs'
+  /// metadata first: nothing starts them until each has its part, or the restore is abandoned.
   package func restore(_ name: String, delegate: some RunDelegate) async throws {
     let prepare: PlanRunner.Preparation = { () async throws(ForgeError) in
       let holdings = try await holdings()
-      let snapshot = try find(name, among: snapshots(in: holdings))
-      try refuseToRestore(snapshot, holdings.vms)
-      return holdings.prepare(.snapshot) { $0.plan(restoringSnapshot: snapshot.id) }
+      do throws(ForgeError) {
+        let snapshot = try find(name, among: snapshots(in: holdings))
+        try refuseToRestore(snapshot, holdings.vms)
+        return holdings.prepare(.snapshot) { $0.plan(restoringSnapshot: snapshot.id) }
+      } catch {
+        guard holdings.vms.contains(where: { $0.mark.awaitedSnapshot == name }) else { throw error }
+        // Other commands are refused until then.
+        var error = error
+        error.next = error.next.filter(\.command.isEmpty) + [.abandonRestore(of: name)]
+        throw error
+      }
     }
     let runner = unstoppable(delegate)
     let (prepared, consent) = try await runner.confirm(try await prepare(), again: prepare)
@@ -183,7 +194,7 @@ package struct Snapshots: Sendable {
     guard try await machines().contains(where: { $0.mark.parts[.userKey] != key }) else { return }
     throw ForgeError(
       .refused, "was restored, but with the user key of an earlier state directory", on: spec.name,
-      advice: "once the VMs have booted: dcosforge adopt --identity FILE")
+      next: [.run("adopt --identity FILE", to: "once the VMs have booted, adopt them")])
   }
 
   private func refuseToRestore(_ snapshot: Snapshot, _ machines: [Machine]) throws(ForgeError) {
@@ -191,17 +202,19 @@ package struct Snapshots: Sendable {
     where mark.isCondemned && mark.generation < keys.hosts[mark.node]?.generation ?? 1 {
       throw ForgeError(
         .refused, "is being wiped, which deletes its part of the snapshot", on: "\(mark.node)",
-        advice: "run `dcosforge up` to finish the wipe")
+        next: [.run("up", to: "finish the wipe")])
     }
-    guard snapshot.missing.isEmpty else {
-      throw ForgeError(
-        .refused, "the snapshot does not cover the whole cluster", on: snapshot.name,
-        observed: "missing " + snapshot.missing.map(\.description).joined(separator: ", "),
-        advice:
-          "remove nodes added since the snapshot from the cluster file; if a VM was created "
-          + "since, the snapshot can only be deleted",
-        disposition: .final)
-    }
+    // The restored Marathon would destroy the persistent volumes of an agent that stayed.
+    let retiring = machines.map(\.mark).filter { $0.mayRetire && spec.node($0.node) == nil }
+    let missing = snapshot.missing.filter { !retiring.map(\.node).contains($0) }
+    guard !missing.isEmpty else { return }
+    let names = missing.map(\.description).joined(separator: ", ")
+    throw ForgeError(
+      .refused, "the snapshot does not cover the whole cluster", on: snapshot.name,
+      observed: "missing \(names)",
+      next: missing.allSatisfy { spec.node($0)?.role.isAgent == true }
+        ? [.edit("remove \(names) from the cluster file; the restore then keeps their disks")]
+        : [.run("snapshot list", to: "choose a snapshot that has \(names)")], disposition: .final)
   }
 
   private func machines() async throws(ForgeError) -> [Machine] {
@@ -221,27 +234,28 @@ package struct Snapshots: Sendable {
 
   // MARK: deleting
 
-  /// Deletes the snapshot; throws category `refused` when there is none of that name, or an
-  /// interrupted restore has yet to go on.
+  /// Deletes the snapshot, and abandons an unfinished restore of it; throws category `refused` when
+  /// there is neither.
   package func delete(_ name: String, delegate: some RunDelegate) async throws {
     let holdings = try await holdings()
-    let (snapshot, machines) = (try find(name, among: snapshots(in: holdings)), holdings.vms)
-    // An agent without a machine can be taken out of the file.
-    let isLost = snapshot.missing.contains { spec.node($0)?.role.isAgent != true }
-    let abandons = isLost && machines.contains { $0.mark.awaitedSnapshot == name }
-    if !abandons { try refuseDuringRestore(machines) }
-    var planned = holdings.prepare(.snapshot) {
-      $0.plan(deletingSnapshot: snapshot.id, labeled: name)
-    }
+    let (all, machines) = (snapshots(in: holdings), holdings.vms)
+    let waiting = machines.filter { $0.mark.awaitedSnapshot == name }
+    let abandons = !waiting.isEmpty
+    // Its parts may have been deleted with virsh.
+    let id = abandons ? all.first { $0.name == name }?.id ?? name : try find(name, among: all).id
+    var planned = holdings.prepare(.snapshot) { $0.plan(deletingSnapshot: id, labeled: name) }
     if abandons {
+      let names = waiting.map(\.mark.node.description).joined(separator: ", ")
+      planned.plan.needsConfirmation = true
       planned.plan.warnings = [
-        "abandoning the restore, which cannot be resumed: some VMs may already be reverted"
+        "abandoning the restore, which has not reverted \(names); "
+          + "`dcosforge up` then starts all VMs as they are"
       ]
     }
     let runner = PlanRunner(.snapshot, context: context, delegate: delegate)
     let (prepared, consent) = try await runner.confirm(planned) { [planned] in planned }
     try await delegate.supervise { show in
-      if abandons { try await mark(machines) { _ in nil } }
+      try await mark(waiting) { _ in nil }
       return try await runner.execute(prepared, within: consent, show: show)
     }.check()
   }

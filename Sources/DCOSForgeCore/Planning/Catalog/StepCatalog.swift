@@ -61,7 +61,7 @@ package enum StepCatalog {
     StepRow(
       .revertSnapshot, .once, stage: .machines, retry: .never, usualTime: .seconds(5),
       limit: \.transfer,
-      losses: [.erase, .detach], requires: [.all(.stop, of: .nodes)]),
+      losses: [.erase, .detach], requires: [.step(.pool), .all(.stop, of: .nodes)]),
     StepRow(
       .deleteSnapshot, .once, stage: .machines, retry: .hypervisor, usualTime: .seconds(5),
       limit: \.transfer,

@@ -1,4 +1,16 @@
-import ForgeModel
+package import ForgeModel
+
+extension Move {
+  package static func resumeRestore(of snapshot: String) -> Move {
+    .run("snapshot restore \(snapshot)", to: "resume it")
+  }
+
+  package static func abandonRestore(of snapshot: String) -> Move {
+    .run(
+      "snapshot delete \(snapshot)", to: "if the restore cannot finish, abandon it",
+      erasing: "snapshot \(snapshot)")
+  }
+}
 
 /// The plans of `snapshot`; each takes libvirt's name of the snapshot.
 extension Planner {
@@ -14,9 +26,12 @@ extension Planner {
     let on = owned.filter(\.record.state.hasMemory)
     var revert = step(.revertSnapshot, reason: "all VMs are off").with(
       .snapshot(.revert, name: name))
+    let starts = startAll(owned.filter { part(of: name, in: $0) != nil || !$0.mark.mayRetire })
+    revert.requires =
+      revert.requires.filter { $0.kind != .pool } + starts.map(\.id).filter { $0.kind == .pool }
     revert.losses = owned.flatMap { vm -> [Loss] in
-      guard let part = snapshots[vm.record.uuid]?.first(where: { $0.name == name }) else {
-        return []
+      guard let part = part(of: name, in: vm) else {
+        return removal(of: vm, erases: false).filter { $0.key.kind == .detach }
       }
       let (node, then) = (vm.mark.node, Set(part.disks.map(\.fileName)))
       let overlaid = divergedDisks(of: vm).filter {
@@ -35,14 +50,41 @@ extension Planner {
         + later.map { Loss(.detach, .disk($0.id), of: node, "\($0.detail), which is kept") }
         + devices.map { Loss(.detach, .device($0), of: node, "\($0), if it was attached since") }
     }
-    let stops = on.map {
-      step(.stop, $0.mark.node, reason: "its state is discarded").with(.stop(.immediate))
+    let stops = on.map { vm in
+      part(of: name, in: vm) == nil
+        ? step(.stop, vm.mark.node, reason: "not in the snapshot; it retires").with(.stop(.forced))
+        : step(.stop, vm.mark.node, reason: "its state is discarded").with(.stop(.immediate))
     }
-    let refusals = owned.compactMap { vm in
-      let disks = snapshots[vm.record.uuid]?.first { $0.name == name }?.disks ?? []
-      return networkUsage.refusal(starting: vm.record) ?? writeRefusal(disks, by: vm)
+    let refusals = owned.compactMap { vm -> ForgeError? in
+      guard let part = part(of: name, in: vm) else { return retirementRefusal(vm) }
+      return networkUsage.refusal(starting: vm.record) ?? writeRefusal(part.disks, by: vm)
+        ?? missingDiskRefusal(part, of: vm)
     }
-    return snapshotPlan(stops + [revert] + startAll(), refusals: refusals)
+    return snapshotPlan(stops + [revert] + starts, refusals: refusals)
+  }
+
+  private func part(of name: String, in vm: VM) -> SnapshotRecord? {
+    snapshots[vm.record.uuid]?.first { $0.name == name }
+  }
+
+  /// libvirt cannot say whether a disk still holds its internal snapshot, only whether it exists.
+  private func missingDiskRefusal(_ part: SnapshotRecord, of vm: VM) -> ForgeError? {
+    guard let found = observed.hypervisors[vm.record.hypervisor] else { return nil }
+    var listings = found.dataPools
+    listings[blueprint.identity.poolName] = volumes[vm.record.hypervisor]
+    let missing = part.disks.first { path in
+      blueprint.identity.holdsData(path.fileName)
+        && found.pools.contains { pool in
+          listings[pool.name]?.contains(path.fileName) == false
+            && path.isSamePath(as: "\(pool.path ?? "")/\(path.fileName)")
+        }
+    }
+    return missing.map { path in
+      ForgeError(
+        .refused, "a disk of the snapshot is missing", on: "\(vm.mark.node)", observed: path,
+        next: [.external(.restoreVolume, "put it back")]
+          + (vm.mark.awaitedSnapshot.map { [.abandonRestore(of: $0)] } ?? []))
+    }
   }
 
   package func plan(deletingSnapshot name: String, labeled label: String) -> Plan {
@@ -52,11 +94,11 @@ extension Planner {
   }
 
   /// Starts every VM as it is defined, and waits for none.
-  package func planStartingAll() -> Plan { snapshotPlan(startAll(), refusals: []) }
+  package func planStartingAll() -> Plan { snapshotPlan(startAll(owned), refusals: []) }
 
-  private func startAll() -> [PlannedStep] {
+  private func startAll(_ vms: [VM]) -> [PlannedStep] {
     Set(owned.map(\.record.hypervisor)).sorted().flatMap(infrastructureSteps)
-      + owned.map { step(.start, $0.mark.node, reason: "was stopped for the snapshot") }
+      + vms.map { step(.start, $0.mark.node, reason: "was stopped for the snapshot") }
   }
 
   private func snapshotPlan(_ steps: [PlannedStep], refusals: [ForgeError]) -> Plan {

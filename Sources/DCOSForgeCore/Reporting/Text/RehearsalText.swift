@@ -265,6 +265,7 @@ extension Fault {
     case .neverBoots(let node): "\(node) never boots"
     case .prints(let node, _): "\(node) prints on its console"
     case .neverPowersOff(let node): "\(node) never powers off"
+    case .revertFails(let node): "\(node) cannot be reverted to a snapshot"
     case .cloudInitFails(let node): "cloud-init fails on \(node)"
     case .wrongHostKey(let node): "\(node) presents the wrong host key"
     case .portsBlocked(let node): "ZooKeeper ports on \(node) are blocked"

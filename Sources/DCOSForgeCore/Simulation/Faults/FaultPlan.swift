@@ -35,6 +35,8 @@ package enum Fault: Hashable, Sendable {
   case prints(NodeName, String)
   /// The machine does not go down when it is asked to.
   case neverPowersOff(NodeName)
+  /// The node's disk has lost its internal snapshots, as after `qemu-img convert`.
+  case revertFails(NodeName)
   /// Cloud-init ends with an error.
   case cloudInitFails(NodeName)
   /// The node shows another host key than the planned one.

@@ -45,6 +45,9 @@ extension SimulatedWorld {
     guard let snapshot = snapshots[uuid]?.first(where: { $0.record.name == name }) else {
       throw Self.fault("no snapshot \(name)", on: domain.record.name)
     }
+    if let node = domain.record.mark?.node, faults.contains(.revertFails(node)) {
+      throw Self.fault("cannot restore snapshot \(name)", on: domain.record.name)
+    }
     domains[uuid] = snapshot.domain
     domains[uuid]?.record.autostarts = domain.record.autostarts
     if let disk = snapshot.domain.disk, var machine = snapshot.machine {

@@ -10,6 +10,7 @@ struct SnapshotStep: Step {
   let action: SnapshotAction
   /// libvirt's name.
   let name: String
+  let losses: [Loss]
 
   /// The most calls under way: the wait for its turn counts towards the limit of each.
   private static let atOnce = 16
@@ -23,7 +24,15 @@ struct SnapshotStep: Step {
       (node) async throws(ForgeError) in
       if let vm = byNode[node.name] { try await run(on: vm, context) }
     }
-    for node in nodes { try results[node.name]?.get() }
+    for node in nodes {
+      guard case .failure(var error)? = results[node.name] else { continue }
+      if action == .revert, let label = byNode[node.name]?.mark.awaitedSnapshot {
+        error.subject = node.name.description
+        error.next.append(
+          error.disposition == .retry ? .resumeRestore(of: label) : .abandonRestore(of: label))
+      }
+      throw error
+    }
     return .changed(vms.count.of("VM"))
   }
 
@@ -32,6 +41,8 @@ struct SnapshotStep: Step {
     case .create:
       try await context.forge.hypervisors.named(vm.record.hypervisor)
         .createSnapshot(name, uuid: vm.record.uuid)
+    case .revert where losses.contains { $0.key == Loss.Key(.detach, .vm, of: vm.mark.node) }:
+      try await context.machines.undefineKeepingDisks(vm)
     case .revert:
       // It detaches the data disks that were added since.
       try await context.machines.recordDataPools(of: vm)

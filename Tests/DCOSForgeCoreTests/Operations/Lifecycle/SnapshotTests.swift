@@ -132,7 +132,6 @@ import Testing
       #expect(throws: ForgeError.self) { try on(bench) { try await $0.create("new") } }
       // No way would lead on.
       #expect(throws: ForgeError.self) { try bench.wipe(["lxb001"]) }
-      #expect(throws: ForgeError.self) { try on(bench) { try await $0.delete("old") } }
       // One that fails before it touches a disk must not take the others' refusal away.
       let calls = bench.cluster.state.hypervisorCalls
       _ = try on(bench) { try await $0.list() }
@@ -145,6 +144,52 @@ import Testing
     try bench.up()
     #expect(try isHealthy(bench))
     #expect(try generations(bench) == Array(repeating: 1, count: spec.nodes.count))
+  }
+
+  @Test(arguments: [true, false]) func aFailedRestoreIsAbandoned(isDeletedByHand: Bool) throws {
+    let bench = Bench(seed: 70)
+    try bench.up()
+    try on(bench) { try await $0.create("old") }
+    #expect(try isHealthy(bench))
+    bench.cluster.plant(.revertFails(Samples.name("lxzk01")))
+    for _ in 1...2 {
+      let error = #expect(throws: ForgeError.self) { try on(bench) { try await $0.restore("old") } }
+      #expect(error?.next == [.abandonRestore(of: "old")])
+      if isDeletedByHand { bench.cluster.change { $0.snapshots = [:] } }
+    }
+    #expect(try bench.plan().refusals.map(\.subject) == ["lxzk01"])
+    try on(bench) { try await $0.delete("old") }
+    #expect(try bench.up().status == .success)
+  }
+
+  @Test func aMissingDiskIsFoundBeforeAnyVMStops() throws {
+    let bench = Bench(seed: 71)
+    try bench.up()
+    try on(bench) { try await $0.create("old") }
+    let identity = ClusterIdentity(bench.spec)
+    let disk = identity.volumes(of: Samples.name("lxb001"), generation: 1).disk
+    bench.cluster.change { $0.pools[identity.poolUUID]?.volumes[disk] = nil }
+    let changes = bench.cluster.state.changes
+    let error = #expect(throws: ForgeError.self) { try on(bench) { try await $0.restore("old") } }
+    #expect(error?.subject == "lxb001" && bench.cluster.state.changes == changes)
+  }
+
+  @Test func aRestoreRetiresANewerAgentThatLeftTheFile() throws {
+    var bench = Bench(seed: 72)
+    let agent = bench.spec.nodes.removeLast()
+    try bench.up()
+    try on(bench) { try await $0.create("old") }
+    bench.spec = Samples.spec
+    #expect(try bench.up().status == .success)
+    let error = #expect(throws: ForgeError.self) { try on(bench) { try await $0.restore("old") } }
+    #expect(error?.next.map(\.action) == [.edit])
+    bench.spec.nodes.removeLast()
+    let delegate = Unattended()
+    try on(bench) { try await $0.restore("old", delegate: delegate) }
+    #expect(
+      delegate.shown.withLock(\.self).map(\.key).contains(.init(.detach, .vm, of: agent.name)))
+    #expect(try bench.plan().keptDisks.map(\.node) == [agent.name])
+    #expect(try bench.up().status == .success)
   }
 
   /// The snapshot would come back without it.
