@@ -154,7 +154,7 @@ extension LibvirtHypervisor {
       return
     }
     let path = PoolXML.path(in: try existing.xml())
-    guard path == definition.path else {
+    guard path?.isSamePath(as: definition.path) == true else {
       throw ForgeError(
         .hypervisor, "the storage pool uses a different directory",
         on: "storage pool \(definition.name)", observed: path ?? "none",

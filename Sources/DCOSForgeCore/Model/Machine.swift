@@ -1,3 +1,5 @@
+import ForgeSupport
+
 /// The libvirt network to have.
 package struct NetworkDefinition: Hashable, Sendable {
   /// A node's fixed place: MAC, address and name.
