@@ -312,9 +312,11 @@ extension Planner {
 extension HypervisorSpec {
   /// Shell commands for this hypervisor, quoted because names may come from it.
   func virsh(_ commands: [String]...) -> String {
-    commands.map { words in
-      (["virsh", "-c", uri] + words).map { (try? ShellCommand.quoted($0)) ?? "''" }
-        .joined(separator: " ")
-    }.joined(separator: " && ")
+    func quoted(_ word: String) -> String {
+      let isPlain = word.allSatisfy { $0.isLetter || $0.isNumber || "-_./:+@".contains($0) }
+      return isPlain ? word : (try? ShellCommand.quoted(word)) ?? "''"
+    }
+    return commands.map { (["virsh", "-c", uri] + $0).map(quoted).joined(separator: " ") }
+      .joined(separator: " && ")
   }
 }
