@@ -61,7 +61,7 @@ package enum StepCatalog {
     StepRow(
       .revertSnapshot, .once, stage: .machines, retry: .never, usualTime: .seconds(5),
       limit: \.transfer,
-      losses: [.erase, .detach], requires: [.all(.stop, of: .nodes)]),
+      losses: [.erase, .detach], requires: [.step(.pool), .all(.stop, of: .nodes)]),
     StepRow(
       .deleteSnapshot, .once, stage: .machines, retry: .hypervisor, usualTime: .seconds(5),
       limit: \.transfer,
@@ -77,7 +77,10 @@ package enum StepCatalog {
     StepRow(
       .machine, .each(.nodes), stage: .machines, lane: .machines, prepares: true,
       retry: .hypervisor, usualTime: .seconds(1), limit: \.boot, losses: powerOff,
-      requires: [.step(.network), .step(.pool), .step(.baseImage), .step(.remove), .step(.stop)],
+      requires: [
+        .step(.network), .step(.pool), .step(.baseImage), .step(.remove), .step(.stop),
+        .some(.reachable, of: .masters, "for a new master, reachable of the stopped ones"),
+      ],
       after: [.some(.preparedLayer, of: .nodes, "prepared-layer that it starts from")]),
     StepRow(
       .start, .each(.nodes), stage: .machines, lane: .machines, retry: .hypervisor,
