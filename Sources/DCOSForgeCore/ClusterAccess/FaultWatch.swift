@@ -74,6 +74,6 @@ package struct FaultWatch {
   {
     ForgeError(
       .timeout, "stopped waiting: \(fault.title)", on: subject, observed: observed,
-      next: [.run("repair --auto")], disposition: .final, code: fault.code)
+      next: [.repair], disposition: .final, code: fault.code)
   }
 }

@@ -39,10 +39,6 @@ package struct Move: Hashable, Sendable {
     Move(action: .revert, purpose: purpose)
   }
 
-  package static func reimage(_ node: NodeName) -> Move {
-    .run("wipe \(node) --rejoin", to: "reimage it", erasing: "its system and data disks")
-  }
-
   package static func edit(_ purpose: String) -> Move { Move(action: .edit, purpose: purpose) }
 
   package static func external(

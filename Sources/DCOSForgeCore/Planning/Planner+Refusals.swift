@@ -156,7 +156,7 @@ extension Planner {
     return ForgeError(
       .refused, "still has DC/OS from a destroyed cluster", on: name,
       observed: "no VM of \(cluster) exists",
-      next: [.external(.reimageMachine, ExistingMachine.reimaging)])
+      next: [.reimageMachine])
   }
 
   /// Two machines of the cluster would have one address, such as after a node was renamed.
@@ -194,9 +194,9 @@ extension Planner {
     case .keys:
       [
         .retry("select the correct state directory", with: "--state-dir"),
-        .run("adopt --identity FILE", to: "rebuild it from the VMs"), .reimage(name),
+        .run("adopt --identity FILE", to: "rebuild it from the VMs"), .wipe(name.description),
       ]
-    case .restart, .reimage: [.revert(), .reimage(name)]
+    case .restart, .reimage: [.revert(), .wipe(name.description)]
     case .scratch: [.revert(), recreate]
     }
   }
@@ -214,7 +214,7 @@ extension Planner {
             ? (kind == .volumeMissing ? [.external(.restoreVolume, "put the volume back")] : []) + [
               .run("repair --auto", to: "replace the VM, which keeps its old disks")
             ]
-            : [.external(.reimageMachine, ExistingMachine.reimaging)],
+            : [.reimageMachine],
           code: kind == .halfInstalled ? .leftovers : nil), kind
       )
     }

@@ -81,7 +81,7 @@ package struct Problem: Hashable, Sendable {
 
   package init(
     _ kind: Kind, on node: NodeName? = nil, seen: String, _ resolution: Resolution,
-    next: [Move] = [.run("repair --auto")]
+    next: [Move] = [.repair]
   ) {
     self.kind = kind
     self.node = node
@@ -146,11 +146,9 @@ extension Planner {
     if problems.isEmpty, let reason = networkReason(on: name) {
       problems.append(Problem(.network, seen: reason, .make))
     }
-    let pool = pool(on: name)
-    if pool?.isActive != true {
-      problems.append(
-        Problem(
-          .pool, seen: pool == nil ? "the pool does not exist" : "the pool is not active", .start))
+    if let reason = poolReason(on: name), spec.nodes.contains(where: { placement[$0.name] == name })
+    {
+      problems.append(Problem(.pool, seen: reason, .start))
     }
     return problems
   }

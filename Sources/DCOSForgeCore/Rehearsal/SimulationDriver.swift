@@ -158,11 +158,11 @@ struct SimulationDriver {
 
   // MARK: runs
 
-  private var wanted: WantedCluster {
+  var wanted: WantedCluster {
     rehearsal.wanted(keys.current, after: simulationRun.scenario.act).with(mistake)
   }
 
-  private var delegate: SimulatedOperator {
+  var delegate: SimulatedOperator {
     SimulatedOperator(invariants: invariants, renew: keys.renewal(on: cluster))
   }
 
@@ -215,10 +215,7 @@ struct SimulationDriver {
   mutating func repair(cutShort interruption: Scenario.Interruption?) {
     let (wanted, delegate) = (wanted, delegate)
     run("repair --auto", .up(changing: nil), interruption) { context in
-      let repair = Repair(wanted, context: context)
-      let problems = try await repair.problems() ?? []
-      guard !problems.isEmpty else { return nil }
-      return try await repair.run(problems, delegate: delegate)
+      try await Repair(wanted, context: context).run(delegate: delegate)
     }
   }
 
@@ -293,7 +290,7 @@ struct SimulationDriver {
   }
 
   /// One command run of the simulation run; nothing runs after a violation.
-  private mutating func run(
+  mutating func run(
     _ command: String, _ act: Invariants.Act, _ interruption: Scenario.Interruption?,
     _ body: @escaping @Sendable (ForgeContext) async throws -> RunReport?
   ) {

@@ -1,164 +1,125 @@
 import ForgeClusterAccess
-import ForgeDCOS
 package import ForgeEngine
 import ForgeHealth
 package import ForgeModel
-import ForgeNodeProtocol
 package import ForgePlanning
-import ForgePorts
-import ForgeRedaction
 
 /// Finds drift from what dcosforge created, and repairs what it can without losing the quorum.
 package struct Repair: Sendable {
-  private let wanted: WantedCluster
-  private let context: ForgeContext
+  private(set) var wanted: WantedCluster
+  let context: ForgeContext
 
   package init(_ wanted: WantedCluster, context: ForgeContext) {
     self.wanted = wanted
     self.context = context
   }
 
-  /// Looks for problems; changes nothing.
+  /// Finds problems and repairs them; nil if there are none.
   ///
-  /// Nil if the cluster does not exist, empty only if it is healthy.
-  package func problems() async throws(ForgeError) -> [Problem]? {
-    let connections = NodeConnections(wanted.spec, keys: wanted.keys, shell: context.shell)
-    let observed = try await connections.closing { () async throws(ForgeError) in
-      try await Observer(blueprint: Blueprint(wanted), context: context, connections: connections)
-        .observe()
-    }
-    var addresses: [NodeName: [IPv4Address]] = [:]
-    for (record, mark) in ClusterIdentity(wanted.spec).owned(among: observed.domains) {
-      guard case .unreachable? = observed.nodes[mark.node], addresses[mark.node] == nil
-      else { continue }
-      addresses[mark.node] = try await context.hypervisors.addresses(of: record)
-    }
-    let planner = Planner(wanted, observed: observed, for: .repair)
-    let isInstalled = observed.nodes.values.contains {
-      if case .facts(let facts) = $0 { facts.dcos.isFinished } else { false }
-    }
-    guard planner.hasObjects || isInstalled else { return nil }
-    let problems = planner.problems(addresses: addresses)
-    guard problems.allSatisfy({ $0.kind == .machineChanged }) else { return problems }
-    return await healthProblems(planner.plan(), besides: problems)
-  }
-
-  /// The root cause that `status` reports, if any.
-  ///
-  /// What can be repaired goes before `changes` in the cluster file: applying them needs a quorum.
-  private func healthProblems(_ plan: Plan, besides changes: [Problem]) async -> [Problem] {
-    let diagnosis = await Diagnose(
-      wanted.spec, keys: wanted.keys, context: context, redaction: Redaction()
-    ).run()
-    let health = diagnosis.health
-    guard !health.isHealthy else { return changes }
-    let repairable = plan.refusals.isEmpty ? await nodeProblems(diagnosis) : []
-    guard repairable.isEmpty else { return repairable }
-    guard changes.isEmpty else { return changes }
-    let upHelps = plan.hasChanges && plan.refusals.isEmpty
-    return [
-      Problem(
-        .unhealthy, on: health.firstCause?.node, seen: health.summary, upHelps ? .make : .byHand,
-        advice: upHelps ? "" : "run `dcosforge diagnose` to find the cause")
-    ]
-  }
-
-  /// Clocks that are apart, and data that ZooKeeper or Mesos cannot use.
-  private func nodeProblems(_ diagnosis: Diagnosis) async -> [Problem] {
-    let health = diagnosis.health
-    let clocks = health.nodes.compactMap { node -> Problem? in
-      guard let clock = node[.clock], clock.state == .fail, clock.codes.contains(.clockApart) else {
-        return nil
+  /// `list` gets the problems at first, and again before a round that repairs new ones.
+  package func run(
+    delegate: some RunDelegate, list: ([Problem]?) throws -> Void = { _ in }
+  ) async throws -> RunReport? {
+    let found: [Problem]?
+    do throws(ForgeError) {
+      found = try await problems()
+    } catch {
+      if error.needs(.startHypervisor), wanted.spec.hypervisors.count > 1 {
+        _ = try await startVMs(delegate)
       }
-      return Problem(.clockApart, on: node.node, seen: clock.evidence, .stepClock)
+      throw error
     }
-    guard let fault = diagnosis.fault, let kind = Problem.Kind(rawValue: fault.id),
-      let node = health.firstCause.flatMap({ wanted.spec.node($0.node) })
-    else { return clocks }
-    switch kind {
-    case .zooKeeperData: return clocks + [zooKeeperProblem(on: node.name, health)]
-    case .replicatedLogLost:
-      return clocks + (LostReplicas(health.nodes).map { [logProblem($0)] } ?? [])
-    case .agentCheckpoint, .agentGone: return clocks + [await agentProblem(kind, fault, on: node)]
-    default: return clocks
-    }
+    try list(found)
+    guard let found, !found.isEmpty else { return nil }
+    return try await run(found, delegate: delegate, list: list)
   }
 
-  private func zooKeeperProblem(on master: NodeName, _ health: ClusterHealth) -> Problem {
-    let masters = health.nodes.filter { $0.role == .master }
-    let hasQuorum = masters.count { $0.node != master && $0.zooKeeper != nil } > masters.count / 2
-    return Problem(
-      .zooKeeperData, on: master, seen: "ZooKeeper cannot load its data",
-      hasQuorum ? .resync : .byHand,
-      advice: hasQuorum
-        ? "" : "the other masters have no quorum: start them, or run `dcosforge restore BACKUP`")
-  }
-
-  private func logProblem(_ replicas: LostReplicas) -> Problem {
-    guard replicas.unknown == 0 else {
-      return Problem(
-        .replicatedLogLost, seen: replicas.description, .byHand,
-        advice: "bring back the masters that do not respond: they may have a later replica")
-    }
-    var problem = Problem(
-      .replicatedLogLost, on: replicas.survivors[0],
-      seen: replicas.description
-        + "\nthat copy may lack the last changes: agents that were added, removed or marked gone, "
-        + "quotas, weights and maintenance", .copyLog)
-    problem.recipients = replicas.recipients
-    return problem
-  }
-
-  /// A new ID loses nothing only while no task runs there.
+  /// Repairs and observes in turn, until the cluster is healthy; returns the last round's report.
   ///
-  /// From 1.8 on, Marathon gives up its reservations on an agent that is marked gone, and destroys
-  /// their volumes once they are offered again (`InstanceUpdater.scala`).
-  private func agentProblem(
-    _ kind: Problem.Kind, _ fault: KnownFault, on agent: NodeSpec
-  ) async -> Problem {
-    func byHand(_ reason: String, _ advice: String) -> Problem {
-      Problem(kind, on: agent.name, seen: "\(fault.title); \(reason)", .byHand, advice: advice)
+  /// Each problem is tried once. Throws category `refused` when only manual repairs remain.
+  func run(
+    _ first: [Problem], delegate: some RunDelegate, list: ([Problem]?) throws -> Void = { _ in }
+  ) async throws -> RunReport {
+    var (repair, problems) = (self, first)
+    var tried: [Problem] = []
+    var last: RunReport?
+    while true {
+      let fresh = problems.filter { problem in
+        problem.resolution != .byHand && !tried.contains(where: problem.isSame)
+          && (last == nil || problem.kind != .unhealthy)
+      }
+      let manual = problems.first {
+        $0.resolution == .byHand && (last == nil || $0.kind != .unhealthy)
+      }
+      if fresh.isEmpty {
+        // Nodes that have just started may yet settle what looks manual inside another.
+        let isSettling = last?.awaitedHealth == false && manual?.kind.needsQuorum != false
+        if let manual, !isSettling { throw refusal(manual) }
+        if let last, !isSettling { return last }
+      } else if last != nil {
+        try list(fresh)
+      }
+      let (report, repaired) = try await repair.round(fresh, among: problems, delegate)
+      if report.status == .success, report.awaitedHealth, manual == nil { return report }
+      guard report.status == .success || report.status == .timeout else { return report }
+      if fresh.isEmpty, !report.awaitedHealth { return report }
+      (tried, last) = (tried + repaired, report)
+      problems = try await repair.problems() ?? []
     }
-    let connections = NodeConnections(wanted.spec, keys: wanted.keys, shell: context.shell)
-    let findings = try? await connections.closing { () async throws(ForgeError) in
-      let result = try await connections.run(
-        .repairMesos(.inspectAgent), on: agent, timeout: connections.queryTimeout)
-      return try MaintenanceReport(result, of: "inspecting the agent", on: agent.name).detail
-    }
-    guard let findings else { return byHand("its tasks cannot be listed", "run the command again") }
-    if findings.contains("tasks") {
-      return byHand(
-        "a new agent ID would kill the tasks that still run there",
-        "when they may end, reboot the node, and run `dcosforge repair --auto` again")
-    }
-    if kind == .agentGone, findings.contains("reservations") {
-      return byHand(
-        "if it returns, schedulers may destroy its persistent volumes",
-        "copy their data, then remove /var/lib/mesos/slave/meta/slaves/latest on the node")
-    }
-    return Problem(kind, on: agent.name, seen: fault.title, .reregister)
   }
 
-  /// Repairs these problems and continues until the cluster is healthy.
-  ///
-  /// Throws category `refused`, before anything changes, if a reimage would lose the quorum or a
-  /// problem needs a manual repair.
-  package func run(_ problems: [Problem], delegate: some RunDelegate) async throws -> RunReport {
-    if let problem = problems.first(where: { $0.resolution == .byHand }) {
-      throw ForgeError(
-        .refused, "manual repair required", on: problem.node?.description ?? wanted.spec.name,
-        observed: problem.seen, advice: problem.advice, disposition: .final)
+  /// Runs one plan; returns the problems that it was for.
+  private mutating func round(
+    _ fresh: [Problem], among all: [Problem], _ delegate: some RunDelegate
+  ) async throws -> (RunReport, [Problem]) {
+    let inside = fresh.filter(\.resolution.isInsideNode)
+    // A clock's time server may be among the VMs that are off.
+    let stopped = fresh.filter { $0.resolution == .start }
+    if !stopped.isEmpty, try await mustStartFirst(among: all),
+      let report = try await startVMs(delegate)
+    {
+      return (report, stopped)
     }
-    let rebooting = Set(problems.filter { $0.resolution == .restart }.compactMap(\.node))
+    if !inside.isEmpty {
+      let plan = Planner.repairPlan(inside, of: wanted, awaitsHealth: inside.count == all.count)
+      let connections = NodeConnections(wanted.spec, keys: wanted.keys, shell: context.shell)
+      let prepared = Prepared(plan: plan, blueprint: Blueprint(wanted), connections: connections)
+      return (try await run(prepared, delegate), inside)
+    }
+    let rebooting = Set(fresh.filter { $0.resolution == .restart }.compactMap(\.node))
     try await guardQuorum(without: rebooting)
-    guard let plan = Planner.repairPlan(problems, of: wanted) else {
-      return try await Up(wanted, context: context, for: .repair, rebooting: rebooting)
-        .run(delegate: delegate)
+    let report = try await Up(wanted, context: context, for: .repair, rebooting: rebooting)
+      .run(delegate: delegate)
+    // A VM that was replaced has a new host key.
+    if report.plan.steps.contains(where: { $0.id.kind == .remove }) {
+      wanted.keys = try delegate.renewKeys(past: [:])
     }
-    let connections = NodeConnections(wanted.spec, keys: wanted.keys, shell: context.shell)
-    let prepared = Prepared(plan: plan, blueprint: Blueprint(wanted), connections: connections)
-    return try await PlanRunner(.repair, context: context, delegate: delegate)
-      .run(prepared) { prepared }
+    return (report, fresh)
+  }
+
+  /// Whether the whole plan would be refused, or wait in vain, before stopped VMs are back.
+  private func mustStartFirst(among problems: [Problem]) async throws(ForgeError) -> Bool {
+    if problems.contains(where: { ![.start, .make].contains($0.resolution) }) { return true }
+    return try await !Up(wanted, context: context, for: .repair).plan().refusals.isEmpty
+  }
+
+  /// Starts the stopped VMs that can start; nil if there are none.
+  private func startVMs(_ delegate: some RunDelegate) async throws -> RunReport? {
+    let spec = wanted.spec
+    let prepared = try await Power(
+      .start, spec.nodes, of: spec, keys: wanted.keys, context: context
+    ).prepareStart()
+    return prepared.plan.steps.isEmpty ? nil : try await run(prepared, delegate)
+  }
+
+  private func run(_ prepared: Prepared, _ delegate: some RunDelegate) async throws -> RunReport {
+    try await PlanRunner(.repair, context: context, delegate: delegate).run(prepared) { prepared }
+  }
+
+  private func refusal(_ problem: Problem) -> ForgeError {
+    ForgeError(
+      .refused, "manual repair required", on: problem.node?.description ?? wanted.spec.name,
+      observed: problem.seen, next: problem.next, disposition: .final)
   }
 
   /// Throws unless the other masters keep the quorum while these nodes reboot.
@@ -171,9 +132,22 @@ package struct Repair: Sendable {
       blueprint: Blueprint(wanted), context: context, connections: connections)
     let quorum = await connections.closing { await observer.readMasters(stopping: going).quorum }
     guard var refusal = quorum.refusal(stopping: going, of: wanted.spec) else { return }
-    refusal.advice =
-      "check whether they serve at the other address; to reboot one all the same: "
-      + "dcosforge restart NODE --force"
+    refusal.advice = "check first whether they serve at the other address"
+    refusal.next = [.run("restart \(going[0]) --force", to: "reboot one all the same")]
     throw refusal
   }
+}
+
+extension Problem {
+  fileprivate func isSame(as other: Problem) -> Bool {
+    kind == other.kind && node == other.node && resolution == other.resolution
+  }
+}
+
+extension Problem.Kind {
+  fileprivate var needsQuorum: Bool { self == .zooKeeperData || self == .replicatedLogLost }
+}
+
+extension RunReport {
+  fileprivate var awaitedHealth: Bool { plan.steps.contains { $0.id.kind == .health } }
 }

@@ -90,7 +90,7 @@ extension Planner {
       on: node.name.description,
       observed: "generation \(generation) in the state directory, \(mark.generation) on the VM; "
         + "it may belong to another cluster named \(spec.name), or to an earlier one",
-      next: [.run("adopt", to: "keep the VM"), .reimage(node.name)])
+      next: [.run("adopt", to: "keep the VM"), .wipe(node.name.description)])
   }
 
   /// Another state directory has wiped the node since this one last saw it.
@@ -103,7 +103,7 @@ extension Planner {
       .refused, "has kept disks of a later generation than the state directory knows",
       on: name.description,
       observed: "\(disk.id.name); generation \(generation) in the state directory",
-      next: [.run("adopt", to: "keep them"), .reimage(name)])
+      next: [.run("adopt", to: "keep them"), .wipe(name.description)])
   }
 
   /// The node runs where no hypervisor of the file shows it.

@@ -84,7 +84,7 @@ extension Planner {
     return ForgeError(
       .refused, "its kept disks do not match the cluster file", on: node.name.description,
       observed: changes.joined(separator: "\n"),
-      next: [.revert("give the node its former values"), .reimage(node.name)])
+      next: [.revert("give the node its former values"), .wipe(node.name.description)])
   }
 
   /// An inactive pool on another host may hold the node's disks.

@@ -1,4 +1,4 @@
-import ForgeEvents
+package import ForgeEvents
 import ForgeModel
 package import ForgePlanning
 
@@ -15,6 +15,12 @@ package struct ProblemsRecord: Codable, Sendable {
     package var resolution: String
     /// What to do where dcosforge does nothing by itself.
     package var advice: String
+    package var nextMoves: [MoveRecord]
+
+    private enum CodingKeys: String, CodingKey {
+      case problem, node, seen, resolution, advice
+      case nextMoves = "next_moves"
+    }
   }
 
   /// The version of this form.
@@ -27,7 +33,8 @@ package struct ProblemsRecord: Codable, Sendable {
     self.problems = problems.map {
       Problem(
         problem: $0.kind.rawValue, node: $0.node?.description, seen: $0.seen,
-        resolution: $0.resolution.rawValue, advice: $0.advice.advised)
+        resolution: $0.resolution.rawValue, advice: $0.advice.advised,
+        nextMoves: $0.next.map(MoveRecord.init))
     }
   }
 }

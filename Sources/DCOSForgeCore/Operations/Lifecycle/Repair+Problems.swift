@@ -1,0 +1,156 @@
+import ForgeClusterAccess
+import ForgeDCOS
+import ForgeEngine
+import ForgeHealth
+package import ForgeModel
+import ForgeNodeProtocol
+package import ForgePlanning
+import ForgePorts
+import ForgeRedaction
+
+extension Repair {
+  /// On how many nodes one round reads a journal.
+  private static let diagnosedNodes = 10
+
+  /// Looks for problems; changes nothing.
+  ///
+  /// Nil if the cluster does not exist, empty only if it is healthy.
+  package func problems() async throws(ForgeError) -> [Problem]? {
+    let connections = NodeConnections(wanted.spec, keys: wanted.keys, shell: context.shell)
+    let observed = try await connections.closing { () async throws(ForgeError) in
+      try await Observer(blueprint: Blueprint(wanted), context: context, connections: connections)
+        .observe()
+    }
+    var addresses: [NodeName: [IPv4Address]] = [:]
+    for (record, mark) in ClusterIdentity(wanted.spec).owned(among: observed.domains) {
+      guard case .unreachable? = observed.nodes[mark.node], addresses[mark.node] == nil
+      else { continue }
+      addresses[mark.node] = try await context.hypervisors.addresses(of: record)
+    }
+    let planner = Planner(wanted, observed: observed, for: .repair)
+    let isInstalled = observed.nodes.values.contains {
+      if case .facts(let facts) = $0 { facts.dcos.isFinished } else { false }
+    }
+    guard planner.hasObjects || isInstalled else { return nil }
+    let problems = planner.problems(addresses: addresses)
+    return await healthProblems(planner.plan(), besides: problems)
+  }
+
+  /// Adds what is wrong inside nodes, or else the root cause that `status` reports.
+  private func healthProblems(_ plan: Plan, besides problems: [Problem]) async -> [Problem] {
+    let diagnoses = await Diagnose(
+      wanted.spec, keys: wanted.keys, context: context, redaction: Redaction()
+    ).runOnFailingNodes(limit: Self.diagnosedNodes)
+    let health = diagnoses[0].health
+    guard !health.isHealthy else { return problems }
+    // Any other refusal may mean that the cluster file does not describe these nodes.
+    let refusal = plan.refusals.first { refusal in
+      refusal.category == .refused && !problems.contains { $0.node?.description == refusal.subject }
+    }
+    let inside = refusal == nil ? await nodeProblems(diagnoses) : []
+    // Changes in the cluster file wait: applying them needs a quorum.
+    guard inside.isEmpty else { return problems.filter { $0.kind != .machineChanged } + inside }
+    guard problems.isEmpty else { return problems }
+    let node = health.firstCause?.node
+    if plan.hasChanges, plan.refusals.isEmpty {
+      return [Problem(.unhealthy, on: node, seen: health.summary, .make)]
+    }
+    let moves = plan.refusals.first?.next ?? Self.manualMoves(diagnoses) ?? [.run("diagnose")]
+    let seen = [health.summary] + plan.refusals.prefix(1).map(\.description)
+    return [Problem(.unhealthy, on: node, seen: seen.joined(separator: "\n"), .byHand, next: moves)]
+  }
+
+  /// The moves of the first fault that does not lead back to `repair`.
+  private static func manualMoves(_ diagnoses: [Diagnosis]) -> [Move]? {
+    diagnoses.map(\.next).first { $0.first?.action != Move.repair.action }
+  }
+
+  /// Clocks that are apart, and data that ZooKeeper or Mesos cannot use.
+  private func nodeProblems(_ diagnoses: [Diagnosis]) async -> [Problem] {
+    let health = diagnoses[0].health
+    var problems = health.nodes.compactMap { node -> Problem? in
+      guard let clock = node[.clock], clock.state == .fail, clock.codes.contains(.clockApart) else {
+        return nil
+      }
+      return Problem(.clockApart, on: node.node, seen: clock.evidence, .stepClock)
+    }
+    let masters = wanted.spec.nodes(.master).map(\.name)
+    let onMasters = Self.manualMoves(
+      diagnoses.filter { $0.health.firstCause.map { masters.contains($0.node) } == true })
+    for diagnosis in diagnoses {
+      guard let fault = diagnosis.fault, let kind = Problem.Kind(rawValue: fault.id),
+        let node = diagnosis.health.firstCause.flatMap({ wanted.spec.node($0.node) })
+      else { continue }
+      switch kind {
+      case .zooKeeperData:
+        problems.append(zooKeeperProblem(on: node.name, health, first: onMasters))
+      case .agentCheckpoint, .agentGone: problems.append(await agentProblem(kind, fault, on: node))
+      default: break
+      }
+    }
+    return problems + (LostReplicas(health.nodes).map { [logProblem($0, first: onMasters)] } ?? [])
+  }
+
+  /// `first` is what other masters need before this can be repaired.
+  private func zooKeeperProblem(on master: NodeName, _ health: ClusterHealth, first: [Move]?)
+    -> Problem
+  {
+    let masters = health.nodes.filter { $0.role == .master }
+    let seen = "ZooKeeper cannot load its data"
+    if masters.count(where: { $0.node != master && $0.zooKeeper != nil }) > masters.count / 2 {
+      return Problem(.zooKeeperData, on: master, seen: seen, .resync)
+    }
+    return Problem(
+      .zooKeeperData, on: master, seen: seen + ", and the other masters have no quorum", .byHand,
+      next: first ?? [.run("restore BACKUP", erasing: "all changes since that backup")])
+  }
+
+  private func logProblem(_ replicas: LostReplicas, first: [Move]?) -> Problem {
+    guard replicas.unknown == 0 else {
+      return Problem(
+        .replicatedLogLost,
+        seen: replicas.description + "\na master that does not respond may have a later replica",
+        .byHand,
+        next: first ?? [.external(.fixNode, "bring back the masters that do not respond")])
+    }
+    var problem = Problem(
+      .replicatedLogLost, on: replicas.survivors[0],
+      seen: replicas.description
+        + "\nthat copy may lack the last changes: agents that were added, removed or marked gone, "
+        + "quotas, weights and maintenance", .copyLog)
+    problem.recipients = replicas.recipients
+    return problem
+  }
+
+  /// A new ID loses nothing only while no task runs there.
+  ///
+  /// From 1.8 on, Marathon gives up its reservations on an agent that is marked gone, and destroys
+  /// their volumes once they are offered again (`InstanceUpdater.scala`).
+  private func agentProblem(
+    _ kind: Problem.Kind, _ fault: KnownFault, on agent: NodeSpec
+  ) async -> Problem {
+    func byHand(_ reason: String, _ move: Move) -> Problem {
+      Problem(kind, on: agent.name, seen: "\(fault.title); \(reason)", .byHand, next: [move])
+    }
+    let connections = NodeConnections(wanted.spec, keys: wanted.keys, shell: context.shell)
+    let findings = try? await connections.closing { () async throws(ForgeError) in
+      let result = try await connections.run(
+        .repairMesos(.inspectAgent), on: agent, timeout: connections.queryTimeout)
+      return try MaintenanceReport(result, of: "inspecting the agent", on: agent.name).detail
+    }
+    guard let findings else { return byHand("its tasks cannot be listed", .retry()) }
+    if findings.contains("tasks") {
+      return byHand(
+        "a new agent ID would kill the tasks that still run there",
+        .external(.fixNode, "when they may end, reboot the node"))
+    }
+    if kind == .agentGone, findings.contains("reservations") {
+      return byHand(
+        "if it returns, schedulers may destroy its persistent volumes",
+        .external(
+          .fixNode,
+          "copy their data, then remove /var/lib/mesos/slave/meta/slaves/latest on the node"))
+    }
+    return Problem(kind, on: agent.name, seen: fault.title, .reregister)
+  }
+}
