@@ -14,7 +14,7 @@ package struct Artifacts: Sendable {
   private let cache: String
   private let progress: @Sendable (String, Int64, Int64) -> Void
 
-  /// Uses a folder for downloads and for checksums that were computed before.
+  /// `cache` is for checksums and downloaded images; installers go to `downloads` beside it.
   ///
   /// `progress` gets what is going on, the bytes that are there, and all bytes (0: not known).
   package init(
@@ -59,9 +59,9 @@ package struct Artifacts: Sendable {
     _ source: ArtifactSource, as artifact: Artifact
   ) async throws(ForgeError) -> LocalArtifact {
     let (written, source) = (source, Self.effective(source))
-    let path = source.isRemote ? downloadPath(source) : Self.localPath(source)
+    let path = source.isRemote ? downloadPath(source, artifact) : Self.localPath(source)
     if source.isRemote {
-      try await download(source, artifact, advice: Self.advice(for: written, artifact))
+      try await download(source, artifact, to: path, advice: Self.advice(for: written, artifact))
     }
     do throws(ForgeError) {
       return try prove(source, at: path, artifact)
@@ -80,7 +80,10 @@ package struct Artifacts: Sendable {
       throw ForgeError(
         .configuration, "\(artifact.name) has a checksum mismatch",
         on: source.place, observed: "expected \(wanted), found \(sum)",
-        advice: "check where it came from, or set \(artifact.checksumKey)",
+        next: [
+          .external(.provideFile, "provide the right file"),
+          .edit("check where this one came from, and set \(artifact.checksumKey)"),
+        ],
         disposition: .final, code: .imageChecksum)
     }
     var local = LocalArtifact(content: .file(path: path, size: size, sum: sum), sum: sum)
@@ -111,12 +114,12 @@ package struct Artifacts: Sendable {
       file = try FileDescriptor.open(
         FilePath(path), .readOnly, options: [.nonBlocking, .closeOnExec])
     } catch {
+      let advice = NearFile.advice(
+        for: path,
+        else: "copy it to that path, or set its path or URL in \(artifact.key)" + artifact.recovery)
       throw ForgeError(
         .configuration, "\(what) was not found", on: path, observed: "\(error)",
-        advice: NearFile.advice(
-          for: path,
-          else: "copy it to that path, or set its path or URL in \(artifact.key)"
-            + artifact.recovery))
+        next: [.external(.provideFile, advice)])
     }
     defer { try? file.close() }
     guard unsafe fstat(file.rawValue, &status) == 0, status.st_mode & S_IFMT == S_IFREG else {
@@ -128,7 +131,7 @@ package struct Artifacts: Sendable {
       throw ForgeError(
         .configuration, "\(what) is \(form.rawValue)", on: source.place,
         observed: "expected \(artifact.wanted)",
-        advice: form.advice(for: artifact, isRemote: source.isRemote))
+        next: [.external(.provideFile, form.advice(for: artifact, isRemote: source.isRemote))])
     }
     var stamp = Stamp(path, status)
     var known = (try? JSONDecoder().decode([Stamp].self, from: readCache())) ?? []
@@ -210,26 +213,74 @@ package struct Artifacts: Sendable {
   /// Whether ``fetch(_:as:)`` would find the content on this machine.
   package func isAtHand(_ source: ArtifactSource) -> Bool {
     let source = Self.effective(source)
-    return !source.isRemote || FileManager.default.fileExists(atPath: downloadPath(source))
+    moveInstallers()
+    return !source.isRemote || downloaded(source) != nil
   }
 
-  private func downloadPath(_ source: ArtifactSource) -> String {
-    let name = Blueprint.digest([source.location, source.sha256?.description ?? ""]).prefix(24)
-    return "\(cache)/\(name)"
+  /// Whether only a download can show that a URL has another file than the cluster.
+  ///
+  /// The vendor has one installer for each version.
+  package static func isUnpinned(_ source: ArtifactSource) -> Bool {
+    let remote = effective(source)
+    return remote.sha256 == nil
+      && (source.isRemote || URLAuthority(of: remote.location).host != PublishedInstaller.host)
+  }
+
+  package static func notDownloaded(_ source: ArtifactSource, _ artifact: Artifact) -> ForgeError {
+    ForgeError(
+      .configuration, "\(artifact.name) was not \(source.isRemote ? "downloaded" : "found")",
+      on: source.place, next: [.run("plan", to: "download it")])
+  }
+
+  /// Unlike an image, an installer has no copy in the pool, and its server may be gone.
+  private var downloads: String {
+    FilePath(cache).removingLastComponent().appending("downloads").string
+  }
+
+  /// Releases up to 0.1.0 kept installers in the cache; one that cannot be moved is used there.
+  private func moveInstallers() {
+    let names = (try? FileManager.default.contentsOfDirectory(atPath: cache)) ?? []
+    for name in names where name.allSatisfy(\.isHexDigit) {
+      let path = "\(cache)/\(name)"
+      guard
+        let file = try? FileDescriptor.open(
+          FilePath(path), .readOnly, options: [.nonBlocking, .closeOnExec, .noFollow])
+      else { continue }
+      defer { try? file.close() }
+      guard let head = try? Self.head(of: file, path, what: name),
+        FileFormat(head: head) == .installer, (try? PrivateFile.makeFolder(downloads)) != nil
+      else { continue }
+      _ = unsafe rename(path, "\(downloads)/\(name)")
+    }
+  }
+
+  private static func fileName(_ source: ArtifactSource) -> Substring {
+    Blueprint.digest([source.location, source.sha256?.description ?? ""]).prefix(24)
+  }
+
+  private func downloaded(_ source: ArtifactSource) -> String? {
+    [downloads, cache].map { "\($0)/\(Self.fileName(source))" }
+      .first { FileManager.default.fileExists(atPath: $0) }
+  }
+
+  private func downloadPath(_ source: ArtifactSource, _ artifact: Artifact) -> String {
+    moveInstallers()
+    return downloaded(source)
+      ?? "\(artifact == .installer ? downloads : cache)/\(Self.fileName(source))"
   }
 
   private func download(
-    _ source: ArtifactSource, _ artifact: Artifact, advice: String
+    _ source: ArtifactSource, _ artifact: Artifact, to path: String, advice: String
   ) async throws(ForgeError) {
     // 96dbb5d made it with the umask. The state directory above it is private.
     _ = unsafe chmod(cache, 0o700)
-    try PrivateFile.makeFolder(cache)
+    try PrivateFile.makeFolder(FilePath(path).removingLastComponent().string)
     // What killed runs of 96dbb5d and 52b4c04 left cannot be continued.
     let names = (try? FileManager.default.contentsOfDirectory(atPath: cache)) ?? []
     for name in names where name.hasSuffix(".part") {
       try? FileManager.default.removeItem(atPath: "\(cache)/\(name)")
     }
-    let download = Download(source: source, what: artifact.name, path: downloadPath(source))
+    let download = Download(source: source, what: artifact.name, path: path)
     try await download.run(advice: advice) { progress("downloading \(artifact.name)", $0, $1) }
   }
 

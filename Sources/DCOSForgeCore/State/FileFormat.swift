@@ -31,8 +31,12 @@ package enum Artifact: Sendable {
 
   /// The end of the advice for one that cannot be had.
   var recovery: String {
-    self == .installer
-      ? "; `dcosforge recover-installer` rebuilds it from a cluster that runs this version" : ""
+    switch self {
+    case .image: "; the pool directory of an existing cluster has a copy, base-*.qcow2"
+    case .installer:
+      "; `dcosforge recover-installer` rebuilds it from a cluster that runs this version"
+    case .nginxArchive: ""
+    }
   }
 
   /// What it must be.

@@ -60,6 +60,6 @@ package struct StateDirectory: Sendable {
   package var knownHostsPath: String { path + "/known_hosts" }
   /// Where backups are, a folder each.
   package var backupsPath: String { path + "/backups" }
-  /// Where downloads and checksums are kept.
+  /// Where downloaded images and checksums are kept.
   package var cachePath: String { path + "/cache" }
 }

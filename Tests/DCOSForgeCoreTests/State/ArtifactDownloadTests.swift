@@ -221,6 +221,19 @@ import Testing
     }
   }
 
+  @Test(arguments: [false, true]) func anInstallerOutlivesTheCache(wasCached: Bool) async throws {
+    let content = Array(SampleFiles.installer.utf8)
+    let server = try await Server(serving: wasCached ? new : content)
+    let (artifacts, url) = (Artifacts(cache: cache), server.url + "/installer")
+    // That of an earlier version moves too.
+    let urls = wasCached ? [url, url + "-old"] : [url]
+    for url in urls where wasCached { try PrivateFile.write(content, to: path(of: url)) }
+    let found = try await artifacts.fetch(ArtifactSource(url), as: .installer)
+    try FileManager.default.removeItem(atPath: cache)
+    #expect(found.sum == SHA256Sum(hashing: content))
+    #expect(urls.allSatisfy { artifacts.isAtHand(ArtifactSource($0)) })
+  }
+
   @Test func aFileThatIsCutOffIsNotKept() async throws {
     let server = try await Server(serving: new)
     let url = server.url + "/cut"
