@@ -2,7 +2,6 @@ import ArgumentParser
 import ForgeClusterAccess
 import ForgeEngine
 import ForgeEvents
-import ForgeGenconf
 import ForgeKeys
 import ForgeLibvirt
 import ForgeModel
@@ -23,6 +22,8 @@ struct Session {
   private(set) var user: KeyPair
   private(set) var keys: ClusterKeys
   let clock = SystemClock()
+  /// The hypervisors on which the run has no lease, by name; it stays away even if they return.
+  var unreachable: [String: ForgeError] = [:]
 
   /// The session with the keys that the state folder has now: a run may have renewed them.
   var current: Session {
@@ -44,7 +45,8 @@ struct Session {
   /// Lets the state directory know which cluster of its name this is.
   private func recordHypervisors() async throws(ForgeError) {
     var names: [String: String] = [:]
-    for uri in try folder.unrecorded(of: spec) {
+    let skipped = spec.hypervisors.filter { unreachable[$0.name] != nil }.map(\.uri)
+    for uri in try folder.unrecorded(of: spec) where !skipped.contains(uri) {
       names[uri] = try await LibvirtHypervisor(uri: uri, connections: 1).host().name
     }
     try folder.record(names, of: spec)
@@ -53,25 +55,34 @@ struct Session {
   /// Runs the body while no other run works on the cluster, neither on this machine nor on another,
   /// with a session of which the state folder keeps all keys.
   func locked<Value: Sendable>(
-    _ command: String, _ options: LockOptions,
+    _ command: String, _ options: LockOptions, policy: LeasePolicy? = nil,
     _ body: @escaping @Sendable (Session) async throws -> Value
   ) async throws -> Value {
     let clock = ContinuousSystemClock()
     let deadline = clock.now.advanced(by: options.timeout.duration)
     let holder = LockHolder.current(command, clock: clock)
     let lock = try await ClusterLock(folder, holder: holder, until: deadline, clock: clock)
+    let policy = policy ?? LeasePolicy(command: command)
     // By URI, so that cluster files that list them otherwise keep the order.
-    let leases = spec.hypervisors.map(\.uri).sorted().map { uri in
-      ClusterLease(
+    let leases = spec.hypervisors.sorted { $0.uri < $1.uri }.map { host in
+      let lease = ClusterLease(
         spec.name, uuid: UUID().uuidString.lowercased(), holder: holder, origin: lock.origin,
-        on: LibvirtHypervisor(uri: uri, connections: 1), clock: clock
+        on: LibvirtHypervisor(uri: host.uri, connections: 1), clock: clock
       ) { Console.standard.printNote($0) }
+      return (host: host.name, lease: lease)
     }
-    let value = try await ClusterLease.hold(leases, until: deadline) {
-      try await checkBuiltInCluster()
-      try await recordHypervisors()
-      _ = try folder.selecting(spec).keys(for: spec)
-      return try await body(current)
+    let value = try await ClusterLease.hold(leases, policy, until: deadline) { unreachable in
+      var session = self
+      session.unreachable = unreachable
+      try await session.checkBuiltInCluster()
+      do throws(ForgeError) {
+        try await session.recordHypervisors()
+        _ = try folder.selecting(spec).keys(for: spec)
+      } catch {
+        // These commands give no key to a node, so none has to be saved.
+        guard policy.freesSpace, error.needs(.freeSpace) else { throw error }
+      }
+      return try await body(session.current)
     }
     lock.release()
     return value
@@ -88,79 +99,15 @@ struct Session {
       ? OpenSSHShell()
       : try SSHShell(
         identity: identity ?? user, tunnel: spec.jumpHost.map { HostLink(to: $0).tunnel })
-    return ForgeContext(
+    var context = ForgeContext(
       hypervisors: Hypervisors(
-        spec.hypervisors.map { ($0.name, LibvirtHypervisor(uri: $0.uri)) }),
+        spec.hypervisors.map { ($0.name, LibvirtHypervisor(uri: $0.uri)) }
+      ).excluding(unreachable),
       shell: shell, clock: clock, buildSeed: SeedImage.build,
       sink: sink, jitterSeed: UInt64(bitPattern: clock.wallMilliseconds),
       backups: folder.backupsPath)
-  }
-
-  /// Finds every content that `up` sends; throws all that is missing at once.
-  func wanted(
-    _ layers: LayerOptions, _ risk: RiskOptions? = nil
-  ) async throws -> WantedCluster {
-    Console.standard.print(warnings)
-    // Before anything is downloaded. Without a bootstrap node nothing is generated.
-    let generates = spec.bootstrap != nil
-    let evaluated = generates ? try evaluatedConfig() : nil
-    let site = SiteFiles(spec.site)
-    guard site.errors.isEmpty else { throw Faults(errors: site.errors) }
-    let progress = DownloadProgress(clock: clock)
-    let artifacts = Artifacts(cache: folder.cachePath, progress: progress.show)
-    var faults: [ForgeError] = []
-    func find(_ source: ArtifactSource?, _ artifact: Artifact) async -> LocalArtifact? {
-      guard let source else { return nil }
-      defer { progress.end() }
-      do throws(ForgeError) {
-        return try await artifacts.fetch(source, as: artifact)
-      } catch {
-        faults.append(error)
-        return nil
-      }
-    }
-    let image = spec.imported == nil ? await find(spec.image.source, .image) : .unneeded
-    let installer = generates ? await find(spec.dcos.installer, .installer) : .unneeded
-    let nginx = await find(spec.dcos.nginxArchive, .nginxArchive)
-    var genconf: GenconfFiles?
-    do throws(ForgeError) {
-      genconf = try GenconfDirectory(path: spec.dcos.genconf).read()
-    } catch {
-      faults.append(error)
-    }
-    guard faults.isEmpty, let image, let installer, let genconf else {
-      throw Faults(errors: faults)
-    }
-    var wanted = WantedCluster(
-      spec: spec, keys: keys, image: image, installer: installer,
-      nginxArchive: nginx,
-      genconf: evaluated.map(genconf.with(config:)) ?? genconf)
-    wanted.siteFiles = site.texts
-    wanted.isFromFile = !file.isBuiltIn
-    wanted.usesPreparedLayer = !layers.noLayer
-    wanted.acceptsRisk = risk?.acceptRisk ?? false
-    wanted.drainsAgents = risk?.drain ?? false
-    wanted.workstation = await Workstation.current()
-    return wanted
-  }
-}
-
-extension Session {
-  /// DC/OS's configuration for the installer, with what follows from the nodes filled in.
-  ///
-  /// Nil when the folder cannot be read. Prints warnings; throws ``InvalidConfiguration`` when
-  /// DC/OS would refuse it or nodes would break.
-  private func evaluatedConfig() throws -> [UInt8]? {
-    guard let contents = try? GenconfDirectory(path: spec.dcos.genconf).contents() else {
-      return nil
-    }
-    let review = contents.evaluated(for: spec)
-    let findings = contents.warnings + review.findings(of: contents.config, spec.dcos.version)
-    guard !findings.contains(where: { $0.severity == .error }) else {
-      throw InvalidConfiguration(findings: findings)
-    }
-    Console.standard.print(findings)
-    return review.filled?.config ?? contents.config
+    context.download = { (file) async throws(ForgeError) in try await fetch(file) }
+    return context
   }
 }
 

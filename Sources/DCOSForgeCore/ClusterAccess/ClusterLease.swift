@@ -31,6 +31,7 @@ package struct ClusterLease: Sendable {
   private let hypervisor: any Hypervisor
   private let clock: any ForgeClock
   private let report: @Sendable (String) -> Void
+  private var freesSpace = false
 
   /// Makes the lease of one run; nothing is asked yet.
   ///
@@ -87,17 +88,43 @@ package struct ClusterLease: Sendable {
     _ leases: some Collection<ClusterLease> & Sendable, until deadline: Moment,
     _ body: @escaping @Sendable () async throws -> Value
   ) async throws -> Value {
-    guard let first = leases.first else { return try await body() }
-    let others = Array(leases.dropFirst())
-    return try await first.hold(until: deadline) {
-      try await hold(others, until: deadline, body)
+    try await hold(leases.map { ("", $0) }, LeasePolicy(), until: deadline) { _ in
+      try await body()
     }
+  }
+
+  /// The same with the leases that the policy requires, at least one.
+  ///
+  /// The body gets the errors of the hosts that were skipped, and must not use those hosts.
+  package static func hold<Value: Sendable>(
+    _ leases: [(host: String, lease: ClusterLease)], _ policy: LeasePolicy, until deadline: Moment,
+    _ body: @escaping @Sendable ([String: ForgeError]) async throws -> Value
+  ) async throws -> Value {
+    @Sendable func hold(from index: Int, skipped: [String: ForgeError]) async throws -> Value {
+      guard index < leases.count else { return try await body(skipped) }
+      var (host, lease) = leases[index]
+      lease.freesSpace = policy.freesSpace
+      let wasAcquired = Locked(false)
+      do {
+        return try await lease.hold(until: deadline) {
+          wasAcquired.withLock { $0 = true }
+          return try await hold(from: index + 1, skipped: skipped)
+        }
+      } catch let error as ForgeError {
+        guard policy.skipsUnreachable, error.needs(.startHypervisor),
+          !wasAcquired.withLock(\.self), skipped.count + 1 < leases.count
+        else { throw error }
+        lease.report("warning: continuing without hypervisor \(host): \(error)")
+        return try await hold(from: index + 1, skipped: skipped.merging([host: error]) { $1 })
+      }
+    }
+    return try await hold(from: 0, skipped: [:])
   }
 
   // MARK: taking it
 
-  /// Takes the lease; the moment is one at which it was certainly not yet there.
-  private func acquire(until deadline: Moment) async throws(ForgeError) -> Moment {
+  /// Takes the lease; it was certainly not yet there at the moment of the result.
+  private func acquire(until deadline: Moment) async throws(ForgeError) -> Renewal {
     for _ in 1...Self.contestLimit {
       if let dead = try await deadLease(until: deadline) {
         try await insisting { () async throws(ForgeError) in
@@ -109,11 +136,17 @@ package struct ClusterLease: Sendable {
         }
       }
       let start = clock.now
-      if try await create() { return start }
+      do throws(ForgeError) {
+        if try await create() { return Renewal(at: start) }
+      } catch {
+        guard freesSpace, error.needs(.freeSpace) else { throw error }
+        report("warning: libvirt has no space for the lease; no other run holds it, so continuing")
+        return Renewal(at: start, exists: false)
+      }
     }
     throw ForgeError(
       .locked, "cannot acquire the lease: too much contention", on: mine.cluster,
-      observed: "lost to other runs \(Self.contestLimit) times", advice: "run the command again")
+      observed: "lost to other runs \(Self.contestLimit) times", next: [.retry()])
   }
 
   /// Waits until the lease is free, which is nil, or its holder dead; throws category `locked` when
@@ -181,13 +214,15 @@ package struct ClusterLease: Sendable {
   private struct Renewal {
     var at: Moment
     var failure: ForgeError?
+    /// False while libvirt has had no space for it.
+    var exists = true
   }
 
   private func keep<Value: Sendable>(
-    from start: Moment, within fences: [LeaseFence],
+    from start: Renewal, within fences: [LeaseFence],
     during body: @escaping @Sendable () async throws -> Value
   ) async throws -> Value {
-    let last = Locked(Renewal(at: start))
+    let last = Locked(start)
     let fence = LeaseFence(on: clock) { last.withLock(\.at).advanced(by: Self.lateLimit) }
     return try await withThrowingTaskGroup(of: Value?.self) { group in
       group.addTask {
@@ -214,19 +249,20 @@ package struct ClusterLease: Sendable {
   private func renew(_ last: Locked<Renewal>) async throws(ForgeError) {
     var lease = mine
     var previous = last.withLock(\.at)
+    var exists = last.withLock(\.exists)
     var pause: Duration {
       let isFresh = clock.now.since(last.withLock(\.at)) < Self.lookInterval
-      return isFresh ? Self.renewalInterval : Self.lookInterval
+      return isFresh && exists ? Self.renewalInterval : Self.lookInterval
     }
     while (try? await clock.sleep(for: pause)) != nil {
       let start = clock.now
       lease.beat += 1
       lease.renewed = clock.wallMilliseconds
       do throws(ForgeError) {
-        guard try await hypervisor.renewLease(lease) else { throw await lost() }
+        exists = try await save(lease, exists: exists)
         // After a longer gap a takeover may be under way, which only the next renewal shows.
         if clock.now.since(previous) < Self.earliestTakeover {
-          last.withLock { $0 = Renewal(at: start) }
+          last.withLock { $0 = Renewal(at: start, exists: exists) }
         }
         previous = start
       } catch {
@@ -236,14 +272,32 @@ package struct ClusterLease: Sendable {
     }
   }
 
+  /// Renews the lease, or creates it as soon as there is space; returns whether it exists.
+  private func save(_ lease: Lease, exists: Bool) async throws(ForgeError) -> Bool {
+    do throws(ForgeError) {
+      if exists {
+        guard try await hypervisor.renewLease(lease) else { throw await lost() }
+      } else {
+        try await hypervisor.createLease(lease)
+      }
+      return true
+    } catch {
+      guard !exists || error.needs(.freeSpace) else { throw error }
+      // Other runs read libvirt's memory, which may have the heartbeat that it could not save.
+      let found = try await hypervisor.lease(of: mine.cluster)
+      if let found, found.uuid != lease.uuid { throw await lost() }
+      guard !exists || found?.beat == lease.beat else { throw error }
+      return found != nil
+    }
+  }
+
   private func lost() async -> ForgeError {
     let other = try? await hypervisor.lease(of: mine.cluster)
     return ForgeError(
       .locked, "lost the lease to another run", on: mine.cluster,
       observed: other.map(describe) ?? "the lease was removed",
-      advice:
-        "no further steps were started; when the other run has finished, run the command "
-        + "again to resume",
+      next: [.retry("when the other run has finished, run the command again to resume")],
+      advice: "no further steps were started",
       disposition: .final)
   }
 
@@ -258,7 +312,8 @@ package struct ClusterLease: Sendable {
           .hypervisor, "the lease on the cluster could not be renewed", on: mine.cluster,
           observed: "for \(clock.now.since(renewal.at).brief)"
             + (renewal.failure.map { ": \($0)" } ?? ""),
-          advice: "no further steps were started; run the command again to resume",
+          next: (renewal.failure?.next ?? []) + [.retry("run the command again to resume")],
+          advice: "no further steps were started",
           disposition: .retry)
       }
       let late = renewal.at.advanced(by: Self.lateLimit)

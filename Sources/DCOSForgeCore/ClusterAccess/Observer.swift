@@ -31,8 +31,10 @@ package struct Observer: Sendable {
   package func observe(
     without unasked: Set<NodeName> = [], awaitingShutdowns: Bool = false, forRemoval: Bool = false
   ) async throws(ForgeError) -> ObservedCluster {
+    // Without the local image, its virtual size comes from the pool.
+    let readsFiles = forRemoval || blueprint.wanted.missing[.image] != nil
     var observed = try await observeHypervisors(
-      awaitingShutdowns: awaitingShutdowns, forRemoval: forRemoval)
+      awaitingShutdowns: awaitingShutdowns, forRemoval: readsFiles)
     observed.unasked = unasked
     let domains = blueprint.identity.candidates(among: observed.domains)
     var (restarting, missing) = ([NodeSpec](), [NodeSpec]())
@@ -76,7 +78,7 @@ package struct Observer: Sendable {
   /// The nodes without a VM that answer all the same, as after a migration to another host.
   ///
   /// Not before the first quorum, when most VMs have yet to be made.
-  private func strays(among missing: [NodeSpec], _ observed: ObservedCluster) async -> Set<NodeName>
+  package func strays(among missing: [NodeSpec], _ observed: ObservedCluster) async -> Set<NodeName>
   {
     let marks = missing.isEmpty ? [] : blueprint.identity.owned(among: observed.domains).map(\.mark)
     guard marks.contains(where: { $0.hasAnswered && !$0.pending.contains(.installation) }) else {
@@ -106,9 +108,10 @@ package struct Observer: Sendable {
   /// The hypervisors' objects alone; `forRemoval` adds what depends on the cluster's VMs and disks.
   ///
   /// A VM that an interrupted run has asked to shut down still looks as if it will keep running:
-  /// `awaitingShutdowns` waits until it is off, or has had its time.
+  /// `awaitingShutdowns` waits until it is off, or has had its time. `reachableOnly` is for plans
+  /// that create nothing.
   package func observeHypervisors(
-    awaitingShutdowns: Bool, forRemoval: Bool = false
+    awaitingShutdowns: Bool, forRemoval: Bool = false, reachableOnly: Bool = false
   ) async throws(ForgeError) -> ObservedCluster {
     let clock = context.clock
     while true {
@@ -116,6 +119,12 @@ package struct Observer: Sendable {
         for: blueprint.identity, clock: clock, seed: context.jitterSeed, forRemoval: forRemoval)
       var observed = ObservedCluster(hypervisors: [:])
       for name in context.hypervisors.names {
+        if reachableOnly, case .failure(let error)? = answers[name], error.needs(.startHypervisor),
+          observed.unreachable.count + 1 < answers.count
+        {
+          observed.unreachable[name] = error
+          continue
+        }
         // One that does not answer may hold any node: without it nothing is planned.
         observed.hypervisors[name] = try answers[name]?.get()
       }

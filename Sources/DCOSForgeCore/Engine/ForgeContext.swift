@@ -1,4 +1,5 @@
 package import ForgeEvents
+package import ForgePlanning
 package import ForgePorts
 
 /// The world that an operation works in: every capability it has, in one value.
@@ -17,6 +18,8 @@ package struct ForgeContext: Sendable {
   package var jitterSeed: UInt64
   /// The folder for backups; nil keeps none.
   package var backups: String?
+  /// Downloads an input file once a plan turns out to read it.
+  package var download: InputFile.Downloader?
   /// When the run began.
   package var start: Moment
 

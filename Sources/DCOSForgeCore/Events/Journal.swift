@@ -31,6 +31,9 @@ package final class Journal: Sendable {
         }
         if last[0] != UInt8(ascii: "\n") { try file.writeAll([UInt8(ascii: "\n")]) }
       }
+    } catch let error as Errno where error == .noSpace || error == .diskQuotaExceeded {
+      // A full disk tore that line, and this run may be the one that frees space.
+      failure.withLock { $0 = unwritable(error) }
     } catch {
       throw ForgeError(
         .configuration, "the journal cannot be opened", on: path, observed: "\(error)",
@@ -58,11 +61,15 @@ package final class Journal: Sendable {
         try file.writeAll(line.utf8)
         if !isProgress, fsync(file.rawValue) != 0 { throw Errno(rawValue: lastErrorNumber()) }
       } catch {
-        failure = ForgeError(
-          .internalFault, "the journal cannot be written", on: path, observed: "\(error)",
-          advice: "free up space on that file system")
+        failure = unwritable(error)
       }
     }
+  }
+
+  private func unwritable(_ error: any Error) -> ForgeError {
+    ForgeError(
+      .internalFault, "the journal cannot be written", on: path, observed: "\(error)",
+      next: [.freeLocalSpace])
   }
 
   /// Why records could not be written, if so; the run itself goes on without them.

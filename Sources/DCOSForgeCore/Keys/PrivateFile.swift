@@ -20,11 +20,19 @@ package enum PrivateFile {
     let code = unsafe ckeys_replace_file(
       path, temporary.string, folder.isEmpty ? "." : folder.string, bytes, bytes.count, replacing)
     guard code == 0 else {
+      if let full = diskFull(code, "a private file cannot be written", path) { throw full }
       throw ForgeError(
         .configuration, "a private file cannot be written", on: path,
         observed: Errno(rawValue: code).description,
-        advice: "check that the directory exists, is writable and has free space")
+        advice: "check that the directory exists and is writable")
     }
+  }
+
+  private static func diskFull(_ code: Int32, _ summary: String, _ path: String) -> ForgeError? {
+    guard code == ENOSPC || code == EDQUOT else { return nil }
+    return ForgeError(
+      .configuration, summary, on: path, observed: Errno(rawValue: code).description,
+      next: [.freeLocalSpace])
   }
 
   /// The largest private file that is read.
@@ -98,6 +106,9 @@ package enum PrivateFile {
   private static func refusal(
     _ code: Int32, _ path: String, of what: String, mode: String, others: String
   ) -> ForgeError {
+    if let full = diskFull(code, "\(what) cannot be used", path) {
+      return full.addingAdvice("--state-dir selects another directory")
+    }
     let (observed, advice): (String, String) =
       switch code {
       case Int32(CKEYS_OTHER_KIND):

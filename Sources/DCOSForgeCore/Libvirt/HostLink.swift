@@ -152,7 +152,7 @@ package actor HostLink {
     }
     let error = ForgeError(
       .unreachable, "cannot connect to the hypervisor host over SSH", on: host.name,
-      observed: observed,
+      observed: observed, next: [.startHypervisor],
       advice:
         "`\(login) true` must succeed without prompting; for a new host, log in once and verify "
         + "its host key",

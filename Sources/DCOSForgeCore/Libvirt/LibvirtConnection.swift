@@ -70,9 +70,8 @@ actor LibvirtConnection {
     } catch {
       throw ForgeError(
         .hypervisor, "cannot connect to libvirt", on: uri, observed: error.message,
-        advice:
-          "check that libvirtd is running (systemctl start libvirtd), that the URI is correct, "
-          + "and that you are root or in the libvirt group",
+        next: [.startHypervisor],
+        advice: "the URI must be correct, and you must be root or in the libvirt group",
         disposition: wasOpen ? .retry : .afterFix, code: .libvirtOutOfReach)
     }
   }

@@ -47,6 +47,12 @@ struct LibvirtFault: Error {
   /// Whether a file or folder does not exist on the hypervisor's host.
   var isMissingFile: Bool { code == VIR_ERR_SYSTEM_ERROR && number == ENOENT }
 
+  /// libvirt passes on only the text of an error from qemu-img or QEMU.
+  var isDiskFull: Bool {
+    code == VIR_ERR_SYSTEM_ERROR && [ENOSPC, EDQUOT].contains(number)
+      || message.contains("No space left on device")
+  }
+
   /// Whether a definition was refused because its name is another object's.
   ///
   /// libvirt uses the general code for networks, pools and domains, and for other refusals too.
@@ -69,8 +75,12 @@ struct LibvirtFault: Error {
     if connectionBroke {
       return ForgeError(
         .hypervisor, "cannot \(action): lost the connection to libvirt", on: subject,
-        observed: message, advice: "check that libvirtd is running on the hypervisor host",
+        observed: message, next: [.startHypervisor],
         disposition: .retry, code: .libvirtOutOfReach)
+    }
+    if isDiskFull {
+      return ForgeError(
+        .hypervisor, "cannot \(action)", on: subject, observed: message, next: [.freeHostSpace])
     }
     if isNameTaken {
       return ForgeError(

@@ -7,9 +7,14 @@ extension LibvirtHypervisor {
     try await onDomain(uuid, "shut down the domain") { domain in
       guard try ![.shutoff, .crashed].contains(domain.state()) else { return }
       do throws(LibvirtFault) {
-        try domain.setLiveMetadata(
-          DomainXML.shutdown(at: time), prefix: "dcosforge-shutdown",
-          namespace: DomainXML.shutdownNamespace)
+        do throws(LibvirtFault) {
+          try domain.setLiveMetadata(
+            DomainXML.shutdown(at: time), prefix: "dcosforge-shutdown",
+            namespace: DomainXML.shutdownNamespace)
+        } catch {
+          // The note only makes a later run wait.
+          guard error.isDiskFull else { throw error }
+        }
         try domain.shutDown()
       } catch {
         // It may have powered off meanwhile.

@@ -87,7 +87,7 @@ package final class LibvirtHypervisor: Hypervisor {
     // Not tried again: it may still take effect.
     throw ForgeError(
       .hypervisor, "cannot \(action)", on: subject,
-      observed: "\(uri) did not respond within \(limit.brief)",
+      observed: "\(uri) did not respond within \(limit.brief)", next: [.startHypervisor],
       advice: "check the libvirt log on that host: journalctl -u libvirtd -u 'virt*d'",
       disposition: .afterFix)
   }

@@ -52,13 +52,15 @@ package final class Blueprint: Sendable {
 
   private static let basePrefix = "base-"
 
-  private static func baseName(_ sum: SHA256Sum) -> String { "\(basePrefix)\(sum).qcow2" }
+  static func baseName(_ sum: SHA256Sum) -> String { "\(basePrefix)\(sum).qcow2" }
 
   /// Whether a volume of our pool is a base image, this cluster file's or an earlier one's.
-  package static func isBase(_ volume: String) -> Bool {
-    guard volume.hasPrefix(basePrefix) else { return false }
+  package static func isBase(_ volume: String) -> Bool { baseSum(volume) != nil }
+
+  static func baseSum(_ volume: String) -> SHA256Sum? {
+    guard volume.hasPrefix(basePrefix) else { return nil }
     let sum = SHA256Sum(volume.dropFirst(basePrefix.count).prefix { $0 != "." })
-    return sum.map(baseName) == volume
+    return sum.map(baseName) == volume ? sum : nil
   }
 
   /// The copy-on-write system disk of a node.
@@ -327,6 +329,11 @@ extension Blueprint {
   /// What has to happen to a node's machine.
   package func transition(_ node: NodeSpec, among domains: [DomainRecord]) -> MachineTransition {
     guard node.existing == nil else { return .keep }
-    return MachineTransition(wanted: mark(node), found: identity.place(of: node, among: domains))
+    let place = identity.place(of: node, among: domains)
+    var mark = mark(node)
+    if wanted.acceptsAnyImage, case .ours(_, let own) = place {
+      mark.parts[.image] = own.parts[.image]
+    }
+    return MachineTransition(wanted: mark, found: place)
   }
 }

@@ -17,6 +17,8 @@ package struct ObservedCluster: Sendable {
 
   /// The hypervisors, by their names in the cluster file.
   package var hypervisors: [String: ObservedHypervisor]
+  /// The hypervisors that did not answer; empty for every command that creates something.
+  package var unreachable: [String: ForgeError] = [:]
   /// The planned nodes.
   package var nodes: [NodeName: Node]
   /// The planned nodes that the run is not about: nothing is known of their inside.
@@ -53,6 +55,22 @@ package struct ObservedCluster: Sendable {
   /// The kept disks of all hypervisors.
   package var keptDisks: [KeptDisk] {
     hypervisors.sorted { $0.key < $1.key }.flatMap(\.value.keptDisks)
+  }
+
+  /// The nodes whose VM may be on an unreachable hypervisor.
+  package func unlocatedNodes(of spec: ClusterSpec) -> [NodeSpec] {
+    guard !unreachable.isEmpty else { return [] }
+    let seen = Set(ClusterIdentity(spec).owned(among: domains).map(\.mark.node))
+    return spec.nodes.filter { $0.existing == nil && !seen.contains($0.name) }
+  }
+
+  /// The error of work that has to wait for the unreachable hypervisors.
+  package func hostError(_ summary: String, on subjects: [String]) -> ForgeError {
+    let causes = unreachable.sorted { $0.key < $1.key }
+    return ForgeError(
+      causes.first?.value.category ?? .hypervisor, summary, on: subjects.joined(separator: ", "),
+      observed: causes.map { "hypervisor \($0.key): \($0.value)" }.joined(separator: "\n"),
+      next: [.startHypervisor], code: .libvirtOutOfReach)
   }
 
   /// The hosts by the names of their hypervisors.

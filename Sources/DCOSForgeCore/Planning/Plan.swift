@@ -48,6 +48,8 @@ package struct Plan: Hashable, Sendable {
   package var unseen: [NodeName: String]
   /// The nodes that were not asked: nothing is planned for them.
   package var unasked: Set<NodeName> = []
+  /// The hypervisors that its steps do without.
+  package var unreachable: [String: ForgeError] = [:]
   /// Where each machine is, or will be made; nil where no machine is planned.
   package var placement: Placement?
   /// Whether machines are emulated, which takes many times as long as KVM.
@@ -87,6 +89,26 @@ package struct Plan: Hashable, Sendable {
   package func until(_ stage: Stage) -> Plan {
     var plan = self
     plan.steps.removeAll { $0.id.kind.stage > stage }
+    return plan
+  }
+
+  /// The plan without the nodes that may be on an unreachable hypervisor.
+  package func skippingUnlocated(_ observed: ObservedCluster, of spec: ClusterSpec) -> Plan {
+    let nodes = observed.unlocatedNodes(of: spec).map(\.name)
+    let skipped = Set(nodes)
+    func isSkipped(_ id: StepID) -> Bool { id.node.map(skipped.contains) ?? false }
+    var plan = self
+    plan.unreachable = observed.unreachable
+    plan.warnings += nodes.map { "skipping \($0): no reachable hypervisor has its VM" }
+    plan.steps = steps.filter { !isSkipped($0.id) }.map { step in
+      var step = step
+      step.requires.removeAll(where: isSkipped)
+      step.after.removeAll(where: isSkipped)
+      if case .health(let excluded)? = step.arguments {
+        step.arguments = .health(excluded: excluded.union(skipped))
+      }
+      return step
+    }
     return plan
   }
 

@@ -41,7 +41,11 @@ extension Planner {
         )
       }
     }
-    if situations.contains(where: \.transition.needsImage),
+    // Without the file, VMs that exist start on whatever image their pool has.
+    let usesPool =
+      blueprint.wanted.missing[.image] != nil && !situations.contains(where: \.transition.makes)
+      && volumes[name]?.contains(where: Blueprint.isBase) != false
+    if !usesPool, situations.contains(where: \.transition.needsImage),
       volumes[name]?.contains(blueprint.baseVolume.name) != true
     {
       let isSeen = pool(on: name) == nil || observed.hypervisors[name]?.poolContents != nil

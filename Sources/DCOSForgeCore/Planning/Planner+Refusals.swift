@@ -92,7 +92,8 @@ extension Planner {
         advice: need == .keys
           ? Self.way(need, name)
           : "revert the change, or \(Self.way(need, name))"
-            + (situation.vm?.mark.dataDisks.isEmpty == false ? " (erases its data disks)" : ""))
+            + (situation.vm?.mark.dataDisks.isEmpty == false ? " (erases its data disks)" : "")
+      ).addingAdvice(originalImageAdvice(changes))
     case .create, .remake, .replace: return creationRefusal(situation)
     case .restart where !resizes: return missingDataRefusal(situation)
     case .start, .restart:

@@ -4,7 +4,7 @@ import ForgeNodeProtocol
 
 /// Compares what is wanted with what there is, and says what to do: a pure function.
 package struct Planner: Sendable {
-  let blueprint: Blueprint
+  package let blueprint: Blueprint
   let observed: ObservedCluster
   /// The domains of all hypervisors.
   let found: [DomainRecord]
@@ -55,7 +55,7 @@ package struct Planner: Sendable {
     _ wanted: WantedCluster, observed: ObservedCluster, for command: Command = .up,
     drains: Bool = true, wiping: [NodeName] = [], rebooting: Set<NodeName> = []
   ) {
-    let blueprint = Blueprint(wanted)
+    let blueprint = Blueprint(wanted.completed(from: observed))
     self.blueprint = blueprint
     self.observed = observed.translated(for: blueprint)
     found = observed.domains

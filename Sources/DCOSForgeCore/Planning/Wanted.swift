@@ -29,6 +29,10 @@ package struct WantedCluster: Hashable, Sendable {
   package var restoration: Restoration?
   /// The machine that the run begins on; nil when nothing of it counts.
   package var workstation: Workstation?
+  /// The files above that are only placeholders.
+  package var missing: [InputFile: MissingFile] = [:]
+  /// What the bootstrap node has recorded of a missing installer.
+  var recordedInstaller: String?
 
   package init(
     spec: ClusterSpec, keys: ClusterKeys, image: LocalArtifact, installer: LocalArtifact,

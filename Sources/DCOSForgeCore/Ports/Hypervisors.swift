@@ -5,6 +5,8 @@ package struct Hypervisors: Sendable {
   /// The names in file order.
   package let names: [String]
   private let byName: [String: any Hypervisor]
+  /// Those that a run does without, and why.
+  package private(set) var excluded: [String: ForgeError] = [:]
 
   /// The only hypervisor of a cluster.
   package init(_ only: any Hypervisor) { self.init([("", only)]) }
@@ -14,8 +16,16 @@ package struct Hypervisors: Sendable {
     byName = Dictionary(all.map { ($0.name, $0.hypervisor) }) { first, _ in first }
   }
 
+  /// Calls to these fail at once with their error, and ``domains()`` skips them.
+  package func excluding(_ unreachable: [String: ForgeError]) -> Hypervisors {
+    var hypervisors = self
+    hypervisors.excluded.merge(unreachable) { first, _ in first }
+    return hypervisors
+  }
+
   /// The hypervisor of that name; nil and the empty name stand for the only one.
   package func named(_ name: String?) throws(ForgeError) -> any Hypervisor {
+    if let error = excluded[name ?? ""] { throw error }
     guard let hypervisor = byName[name ?? ""] else {
       throw ForgeError(
         .internalFault, "is not a hypervisor of this cluster", on: name ?? "", disposition: .final)
@@ -29,10 +39,9 @@ package struct Hypervisors: Sendable {
   ) async -> [String: Result<Value, ForgeError>] {
     await withTaskGroup(of: (String, Result<Value, ForgeError>).self) { group in
       for name in names {
-        guard let hypervisor = byName[name] else { continue }
         group.addTask {
           do throws(ForgeError) {
-            return (name, .success(try await body(name, hypervisor)))
+            return (name, .success(try await body(name, named(name))))
           } catch {
             return (name, .failure(error))
           }
@@ -48,7 +57,7 @@ package struct Hypervisors: Sendable {
       try await hypervisor.domains(as: name)
     }
     var domains: [DomainRecord] = []
-    for name in names { domains += try answers[name]?.get() ?? [] }
+    for name in names where excluded[name] == nil { domains += try answers[name]?.get() ?? [] }
     return domains
   }
 }

@@ -25,6 +25,8 @@ package struct StepRunner: Sendable {
     hosts: [String: HostFacts], servedInstaller: SHA256Sum?
   ) {
     let spec = blueprint.wanted.spec
+    var context = context
+    context.hypervisors = context.hypervisors.excluding(plan.unreachable)
     self.plan = plan
     self.blueprint = blueprint
     forge = context

@@ -19,6 +19,50 @@ import Testing
 
 /// The lease on a simulated hypervisor, beside other holders of every kind.
 @Suite(.limited(.cpu)) struct ClusterLeaseTests {
+  // MARK: a full disk
+
+  private func free(
+    _ cluster: SimulatedCluster, _ body: @escaping @Sendable () async throws -> Void
+  ) throws {
+    _ = try Simulation.run(on: cluster) { cluster in
+      let lease = ClusterLease(
+        "lab", uuid: "mine", holder: Others.alice(on: cluster).holder, origin: Run.origin,
+        on: cluster.hypervisor, clock: cluster.clock
+      ) { _ in }
+      try await ClusterLease.hold(
+        [("", lease)], LeasePolicy(command: "disks"), until: cluster.clock.now
+      ) { _ in try await body() }
+    }
+  }
+
+  @Test func onlyWhatFreesSpaceRunsAndItTakesTheLeaseWhenItCan() throws {
+    let cluster = SimulatedCluster(seed: 1, faults: [.noSpaceForLease("")])
+    let error = #expect(throws: ForgeError.self) { try Run.body(on: cluster) {} }
+    #expect(error?.next == [.freeHostSpace])
+    let holder = Locked<String?>(nil)
+    try free(cluster) {
+      try await cluster.clock.sleep(for: .seconds(100))
+      cluster.removeFaults()
+      try await cluster.clock.sleep(for: .seconds(3))
+      cluster.plant(.noSpaceForLease(""))
+      try await cluster.clock.sleep(for: .seconds(100))
+      holder.withLock { $0 = cluster.state.lease(of: "lab")?.uuid }
+    }
+    #expect(holder.withLock { $0 } == "mine" && cluster.state.leases.isEmpty)
+  }
+
+  @Test func aRunWithoutSpaceForItsLeaseYieldsToAnother() throws {
+    let cluster = SimulatedCluster(seed: 1, faults: [.noSpaceForLease("")])
+    let during = #expect(throws: ForgeError.self) {
+      try free(cluster) {
+        cluster.plantLease(Others.alice(on: cluster), renewing: .seconds(5))
+        try await cluster.clock.sleep(for: .seconds(3))
+      }
+    }
+    let before = #expect(throws: ForgeError.self) { try free(cluster) {} }
+    #expect(during?.category == .locked && before?.category == .locked)
+  }
+
   // MARK: held by others
 
   @Test func aHolderThatRunsIsNamedAtOnce() throws {

@@ -68,6 +68,31 @@ import Testing
     }
   }
 
+  @Test(.needs(.namespaces)) func repairOnlyWarnsOfMissingFiles() async throws {
+    try await Executable.inFolder { tool in
+      try tool.write("version: 1\nhypervisor: {uri: \"test:///default\"}\n", to: "dcosforge.yaml")
+      let result = try await tool.runAlone("repair", "--state-dir", "state")
+      #expect(result.succeeded && result.standardError.contains("image was not found"), "\(result)")
+    }
+  }
+
+  @Test(.needs(.root, .namespaces))
+  func aFullStateDirectoryDoesNotBlockFreeingSpace() async throws {
+    try await Executable.inFolder { tool in
+      try tool.write("version: 1\nhypervisor: {uri: \"test:///default\"}\n", to: "dcosforge.yaml")
+      let script = """
+        mkdir s && mount -t tmpfs -o size=1m,mode=700 none s && mkdir -m 700 s/dcos_gsi
+        (umask 077; head -c 65536 /dev/zero >s/dcos_gsi/journal.ndjson)
+        cat /dev/zero >s/filler || true
+        "$1" disks delete --all --yes --state-dir s
+        "$1" destroy --yes --state-dir s
+        ! "$1" up --state-dir s
+        """
+      let result = try await tool.runScriptAlone(script, [])
+      #expect(result.succeeded && result.standardError.contains("dcosforge disks"), "\(result)")
+    }
+  }
+
   @Test func tooFewOpenFilesAreAnError() async throws {
     let script = "ulimit -n 10; exec \"$0\" up"
     let result = try await LocalProgram.run(["/bin/sh", "-c", script, Executable.path])

@@ -19,7 +19,8 @@ struct DisksListCommand: AsyncParsableCommand {
   func run() async throws { try await Self.show(try session.open(), as: session.output) }
 
   static func show(_ session: Session, as output: OutputFormat) async throws {
-    let disks = try await KeptDisks(session.spec, context: try session.context()).list()
+    let disks = try await KeptDisks(session.spec, context: try session.context())
+      .list { Console.standard.printNote($0) }
     switch output {
     case .text:
       let text = KeptDiskText(cluster: session.spec.name, disks)

@@ -51,11 +51,11 @@ struct RepairCommand: AsyncParsableCommand, ChangingCommand {
     let session = try self.session.open()
     switch mode {
     case .report:
-      let problems = try await list(session, try await session.wanted(layers))
+      let problems = try await list(session, try await session.wanted(layers, for: .repair))
       if !problems.isEmpty { throw ExitCode(ExitStatus.changes.rawValue) }
     case .auto:
       try await change(session, as: "repair", confirmation) { session, delegate in
-        let wanted = try await session.wanted(layers)
+        let wanted = try await session.wanted(layers, for: .repair)
         let problems = try await list(session, wanted)
         guard !problems.isEmpty else { return .success }
         return try await Repair(wanted, context: delegate.view.context)

@@ -1,5 +1,6 @@
 import ArgumentParser
 import DCOSForgeCore
+import ForgeClusterAccess
 
 /// Deletes a snapshot.
 struct SnapshotDeleteCommand: AsyncParsableCommand {
@@ -20,7 +21,8 @@ struct SnapshotDeleteCommand: AsyncParsableCommand {
 
   func run() async throws {
     let (session, name) = (try self.session.open(), name.text)
-    let left = try await session.locked("snapshot", lock) { session in
+    let policy = LeasePolicy(freesSpace: true)
+    let left = try await session.locked("snapshot", lock, policy: policy) { session in
       let delegate = try session.quietDelegate(confirmation, self.session.output)
       let snapshots = Snapshots(session.spec, keys: session.keys, context: delegate.view.context)
       try await snapshots.delete(name, delegate: delegate)

@@ -25,7 +25,9 @@ package struct Backup: Sendable {
   ) async throws(ForgeError) -> (archive: BackupArchive, missing: String) {
     if let unsupported = spec.unsupported { throw unsupported }
     guard !FileManager.default.fileExists(atPath: path) else {
-      throw ForgeError(.refused, "already exists", on: path, advice: "name a new file")
+      throw ForgeError(
+        .refused, "already exists", on: path,
+        next: [.external(.moveForeignObject, "name a new file, or move that one away")])
     }
     return try await connections.closing { () async throws(ForgeError) in
       let backup = NodeBackup(spec, connections: connections)

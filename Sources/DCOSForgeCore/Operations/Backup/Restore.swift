@@ -37,6 +37,7 @@ package struct Restore: Sendable {
   /// Throws unless the backup fits every master; returns what the restore will change, a line each.
   package func check() async throws(ForgeError) -> [String] {
     if let unsupported = spec.unsupported { throw unsupported }
+    _ = try await observeWithoutExcludedHosts()
     return try await connections.closing { () async throws(ForgeError) in
       let readings = await connections.describe(spec.nodes(.master))
       for master in spec.nodes(.master) {
@@ -115,11 +116,25 @@ package struct Restore: Sendable {
       "if this cluster replaces that one or is a copy of it, use --force; its apps will start here")
   }
 
+  /// Throws unless the run has the lease of every master's host; asks nothing if it has all leases.
+  private func observeWithoutExcludedHosts() async throws(ForgeError) -> ObservedCluster {
+    guard !context.hypervisors.excluded.isEmpty else { return ObservedCluster(hypervisors: [:]) }
+    let observed = try await Holdings(of: spec, context: context, reachableOnly: true).observed
+    let hidden = observed.unlocatedNodes(of: spec).filter { $0.role == .master }
+    guard hidden.isEmpty else {
+      throw observed.hostError(
+        "a restore needs the hypervisor of every master", on: hidden.map(\.name.description))
+    }
+    return observed
+  }
+
   /// Runs to the health verdict; failures are in the report.
   package func run(delegate: some RunDelegate) async throws -> RunReport {
+    let observed = try await observeWithoutExcludedHosts()
     let prepare: PlanRunner.Preparation = {
       Prepared(
-        plan: Planner.restorePlan(restoration, onto: wanted, agents: await survey()),
+        plan: Planner.restorePlan(restoration, onto: wanted, agents: await survey())
+          .skippingUnlocated(observed, of: spec),
         blueprint: Blueprint(wanted), connections: connections)
     }
     return try await PlanRunner(.restore, context: context, delegate: delegate)

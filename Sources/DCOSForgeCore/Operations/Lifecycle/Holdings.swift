@@ -12,14 +12,15 @@ struct Holdings: Sendable {
   /// Without `keys`, no node can be reached.
   init(
     of spec: ClusterSpec, keys: ClusterKeys = ClusterKeys(userPublicLine: "", hosts: [:]),
-    context: ForgeContext, awaitingShutdowns: Bool = false, readingMasters: Bool = false
+    context: ForgeContext, awaitingShutdowns: Bool = false, readingMasters: Bool = false,
+    reachableOnly: Bool = false
   ) async throws(ForgeError) {
     wanted = WantedCluster(spec: spec, keys: keys)
     let connections = NodeConnections(spec, keys: keys, shell: context.shell)
     let observer = Observer(
       blueprint: Blueprint(wanted), context: context, connections: connections)
     var observed = try await observer.observeHypervisors(
-      awaitingShutdowns: awaitingShutdowns, forRemoval: true)
+      awaitingShutdowns: awaitingShutdowns, forRemoval: true, reachableOnly: reachableOnly)
     if readingMasters {
       observed.masterOrder = await connections.closing {
         await observer.readMasters(stopping: []).order

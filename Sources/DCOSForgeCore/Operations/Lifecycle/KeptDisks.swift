@@ -13,8 +13,12 @@ package struct KeptDisks: Sendable {
   }
 
   /// Throws category `refused` while a pool that may hold some cannot be listed.
-  package func list() async throws(ForgeError) -> [KeptDisk] {
-    try disks(in: try await Holdings(of: spec, context: context).observed)
+  package func list(warn: (String) -> Void = { _ in }) async throws(ForgeError) -> [KeptDisk] {
+    let observed = try await Holdings(of: spec, context: context, reachableOnly: true).observed
+    for host in observed.unreachable.keys.sorted() {
+      warn("warning: the list may be incomplete: hypervisor \(host) is unreachable")
+    }
+    return try disks(in: observed)
   }
 
   private func disks(in observed: ObservedCluster) throws(ForgeError) -> [KeptDisk] {
@@ -22,7 +26,9 @@ package struct KeptDisks: Sendable {
     for found in observed.hypervisors.values {
       if let pool = identity.inactivePools(found).first { throw .inactivePool(pool) }
     }
-    return observed.keptDisks.sorted {
+    // A VM on an unreachable host may use a disk in a shared pool, or have left its last copy here.
+    let unlocated = Set(observed.unlocatedNodes(of: spec).map(\.name))
+    return observed.keptDisks.filter { !unlocated.contains($0.node) }.sorted {
       ($0.node, $0.generation, $1.purpose) < ($1.node, $1.generation, $0.purpose)
     }
   }
@@ -34,8 +40,12 @@ package struct KeptDisks: Sendable {
     async throws
   {
     let prepare: PlanRunner.Preparation = { () async throws(ForgeError) in
-      let holdings = try await Holdings(of: spec, keys: keys, context: context)
-      let chosen = try select(names, among: try disks(in: holdings.observed))
+      let holdings = try await Holdings(of: spec, keys: keys, context: context, reachableOnly: true)
+      let chosen = try select(names, in: holdings.observed)
+      let shared = chosen.filter { $0.id.pool != ClusterIdentity(spec).poolName }.map(\.id.name)
+      if !shared.isEmpty, !holdings.observed.unreachable.isEmpty {
+        throw holdings.observed.hostError("may be in use on an unreachable hypervisor", on: shared)
+      }
       return holdings.prepare(.disks) { $0.plan(deleting: chosen) }
     }
     let prepared = try await prepare()
@@ -44,14 +54,19 @@ package struct KeptDisks: Sendable {
       .run(prepared, again: prepare).check()
   }
 
-  private func select(_ names: [String]?, among disks: [KeptDisk]) throws(ForgeError) -> [KeptDisk]
+  private func select(_ names: [String]?, in observed: ObservedCluster) throws(ForgeError)
+    -> [KeptDisk]
   {
+    let disks = try disks(in: observed)
     guard let names else { return disks }
     let known = Set(disks.flatMap { [$0.id.name, $0.node.description] })
     if let name = names.first(where: { !known.contains($0) }) {
+      guard observed.unreachable.isEmpty else {
+        throw observed.hostError("has no kept disk on a reachable hypervisor", on: [name])
+      }
       throw ForgeError(
         .configuration, "is neither a kept disk nor a node that has one", on: name,
-        advice: "`dcosforge disks` lists them")
+        next: [.run("disks", to: "list them")])
     }
     return disks.filter { names.contains($0.id.name) || names.contains($0.node.description) }
   }

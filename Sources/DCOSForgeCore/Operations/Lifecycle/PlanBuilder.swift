@@ -31,6 +31,12 @@ struct PlanBuilder: Sendable {
   func prepare(_ extent: RunExtent, awaitingShutdowns: Bool = true)
     async throws(ForgeError) -> Prepared
   {
+    try await prepare(extent, for: blueprint, awaitingShutdowns: awaitingShutdowns)
+  }
+
+  private func prepare(_ extent: RunExtent, for blueprint: Blueprint, awaitingShutdowns: Bool)
+    async throws(ForgeError) -> Prepared
+  {
     let spec = blueprint.wanted.spec
     let observer = Observer(blueprint: blueprint, context: context, connections: connections)
     var observed = try await observer.observe(
@@ -40,12 +46,44 @@ struct PlanBuilder: Sendable {
     let planner = Planner(
       blueprint.wanted, observed: observed, for: command, drains: drains, wiping: wiping,
       rebooting: rebooting)
+    let plan = planner.plan(extent)
+    if let missing = blueprint.wanted.missingFile(for: plan) {
+      await connections.close()
+      let wanted = try await blueprint.wanted.obtaining(missing, planner, context)
+      return try await prepare(extent, for: Blueprint(wanted), awaitingShutdowns: awaitingShutdowns)
+    }
     var served: SHA256Sum?
     if let node = spec.bootstrap, case .facts(let facts)? = observed.nodes[node.name] {
       served = facts.served
     }
     return Prepared(
-      plan: planner.plan(extent), blueprint: blueprint, connections: connections,
+      plan: plan, blueprint: planner.blueprint, connections: connections,
       hosts: observed.hosts, servedInstaller: served)
+  }
+}
+
+extension WantedCluster {
+  /// With the file downloaded; throws category `configuration` if it cannot be had.
+  func obtaining(
+    _ missing: (file: InputFile, reason: MissingFile), _ planner: Planner, _ context: ForgeContext
+  ) async throws(ForgeError) -> WantedCluster {
+    do throws(ForgeError) {
+      guard missing.reason.isDownloadable, let download = context.download else {
+        throw missing.reason.error
+      }
+      var wanted = self
+      wanted.set(missing.file, to: try await download(missing.file))
+      return wanted
+    } catch {
+      guard error.category == .configuration else { throw error }
+      var error = error
+      if error.next.isEmpty {
+        let advice = error.advice.isEmpty ? "provide the file" : error.advice
+        error.advice = ""
+        error.next = [.external(.provideFile, advice)]
+      }
+      error.next = planner.moves(avoiding: missing.file) + error.next
+      throw error
+    }
   }
 }

@@ -99,7 +99,8 @@ struct PlanRunner: Sendable {
   /// Throws, with the connections closed, unless the plan may run.
   private func check(_ prepared: Prepared, within consent: Consent? = nil) async throws(ForgeError)
   {
-    guard let refusal = refusal(of: prepared.plan, within: consent) else { return }
+    let missing = prepared.blueprint.wanted.missingFile(for: prepared.plan)?.reason.error
+    guard let refusal = missing ?? refusal(of: prepared.plan, within: consent) else { return }
     await prepared.connections.close()
     throw refusal
   }

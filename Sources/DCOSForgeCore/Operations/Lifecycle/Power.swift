@@ -29,39 +29,94 @@ package struct Power: Sendable {
   private var spec: ClusterSpec { wanted.spec }
 
   /// Plans and runs; failures of steps are in the report.
+  ///
+  /// Afterwards, throws for the selected nodes that may be on an unreachable hypervisor.
   package func run(delegate: some RunDelegate) async throws -> RunReport {
-    try await PlanRunner(action.command, context: context, delegate: delegate)
-      .run(try await prepare()) { () async throws(ForgeError) in try await prepare() }
+    let (prepared, skipped) = try await prepare()
+    let report = try await PlanRunner(action.command, context: context, delegate: delegate)
+      .run(prepared) { () async throws(ForgeError) in try await prepare().0 }
+    if let skipped, report.status == .success { throw skipped }
+    return report
+  }
+
+  /// The plan that starts the stopped VMs on the reachable hypervisors, without any gate.
+  func prepareStart() async throws(ForgeError) -> Prepared {
+    let connections = NodeConnections(spec, keys: wanted.keys, shell: context.shell)
+    let observed = try await observe(connections)
+    let planner = Planner(wanted, observed: observed, for: .start)
+    return Prepared(
+      plan: planner.startPlan(of: nodes), blueprint: planner.blueprint, connections: connections,
+      hosts: observed.hosts)
+  }
+
+  private func observe(_ connections: NodeConnections) async throws(ForgeError) -> ObservedCluster {
+    let blueprint = Blueprint(wanted)
+    let observer = Observer(blueprint: blueprint, context: context, connections: connections)
+    var observed = try await observer.observeHypervisors(
+      awaitingShutdowns: !force, reachableOnly: true)
+    guard !observed.unreachable.isEmpty, action != .stop else { return observed }
+    // A migration leaves its definition behind, and the VM may run on a host that cannot be asked.
+    let vms = blueprint.identity.owned(among: observed.domains)
+    let off = Set(vms.filter { !$0.record.state.isOn }.map(\.mark.node))
+    observed.strays = await connections.closing { [observed] in
+      await observer.strays(among: nodes.filter { off.contains($0.name) }, observed)
+    }
+    return observed
   }
 
   /// Observes and plans; throws what the quorum guard refuses.
-  func prepare() async throws(ForgeError) -> Prepared {
+  private func prepare() async throws(ForgeError) -> (Prepared, skipped: ForgeError?) {
     if let node = nodes.first(where: { $0.existing != nil }) {
       throw ForgeError(
         .refused, "cannot \(action.rawValue) a machine that dcosforge did not create",
-        on: node.name.description, advice: "use its own hypervisor, or `dcosforge exec`",
+        on: node.name.description,
+        next: [.external(.fixNode, "use its own hypervisor, or `dcosforge exec`")],
         disposition: .final)
     }
     let blueprint = Blueprint(wanted)
     let connections = NodeConnections(spec, keys: wanted.keys, shell: context.shell)
     let observer = Observer(blueprint: blueprint, context: context, connections: connections)
-    var observed = try await observer.observeHypervisors(awaitingShutdowns: !force)
+    var observed = try await observe(connections)
+    let unlocated = Set(observed.unlocatedNodes(of: spec).map(\.name))
+    let skipped = nodes.map(\.name).filter(unlocated.contains).map(\.description)
+    let error = observed.hostError(
+      "cannot \(action.rawValue): no reachable hypervisor has the VM", on: skipped)
+    if !skipped.isEmpty, skipped.count == nodes.count { throw error }
     let on = Set(
       blueprint.identity.owned(among: observed.domains).filter(\.record.state.isOn).map(\.mark.node)
     )
-    if action == .restart, !force, let refusal = stoppedRefusal(on: on) { throw refusal }
     let masters = nodes.filter { $0.role == .master && on.contains($0.name) }.map(\.name)
+    if !force, action == .restart || action == .stop && !masters.isEmpty && !isEverything {
+      // Two runs on disjoint hosts could each take a master down; only one can have the majority.
+      let vms = spec.nodes(.master).filter { $0.existing == nil }.map(\.name)
+      let hidden = vms.filter(unlocated.contains).map(\.description)
+      if !hidden.isEmpty, hidden.count * 2 >= vms.count {
+        var refusal = observed.hostError("too many masters on unreachable hypervisors", on: hidden)
+        refusal.next.append(.retry("skip the quorum guard", with: "--force"))
+        throw refusal
+      }
+    }
+    if action == .restart, !force, let refusal = stoppedRefusal(on: on) { throw refusal }
     if action != .start, !masters.isEmpty {
-      let (quorum, order) = await connections.closing {
+      let (quorum, ranked) = await connections.closing {
         await observer.readMasters(stopping: action == .stop ? masters : [])
       }
-      observed.masterOrder = order
+      // Masters that are skipped go last, so that the guard judges the first one that restarts.
+      let order = ranked.filter { !unlocated.contains($0) } + ranked.filter(unlocated.contains)
+      observed.masterOrder = ranked
+      // A VM that cannot be seen may be running.
+      let on = on.union(unlocated)
       if !force, let refusal = refusal(quorum, order: order, on: on) { throw refusal }
     }
     let plan = Planner(wanted, observed: observed, for: action.command).plan(
       action, of: nodes, mode: force ? .forced : .graceful)
-    return Prepared(
+    let prepared = Prepared(
       plan: plan, blueprint: blueprint, connections: connections, hosts: observed.hosts)
+    return (prepared, skipped.isEmpty ? nil : error)
+  }
+
+  private var isEverything: Bool {
+    Set(nodes.map(\.name)).isSuperset(of: spec.nodes.filter { $0.existing == nil }.map(\.name))
   }
 
   /// A restart waits for each node to rejoin, which takes a quorum.
@@ -74,7 +129,7 @@ package struct Power: Sendable {
     return ForgeError(
       .refused, "cannot be restarted while most masters are off", on: spec.name,
       observed: "shut off: " + off.map(\.name.description).joined(separator: ", "),
-      advice: "run `dcosforge start`", disposition: .final)
+      next: [.run("start")], disposition: .final)
   }
 
   private func refusal(_ quorum: QuorumGuard, order: [NodeName], on: Set<NodeName>) -> ForgeError? {
@@ -89,7 +144,6 @@ package struct Power: Sendable {
     let isWhole = spec.members.allSatisfy {
       selected.contains($0.name) || $0.existing == nil && !on.contains($0.name)
     }
-    let isEverything = spec.nodes.allSatisfy { selected.contains($0.name) || $0.existing != nil }
     return isWhole || isEverything && masters.count == order.count
       ? nil : quorum.refusal(stopping: masters, of: spec)
   }

@@ -43,7 +43,7 @@ package struct Wipe: Sendable {
     return try await delegate.supervise { [runner] show in
       try await record(on: Set(names))
       let past = nodes.map { ($0.name, agreed.blueprint.generation($0) - 1) }
-      var renewed = wanted
+      var renewed = agreed.blueprint.wanted
       renewed.keys = try delegate.renewKeys(past: Dictionary(uniqueKeysWithValues: past))
       let builder = PlanBuilder(
         renewed, context: context, for: command, drains: !force, wiping: names, rebooting: rebooting
@@ -88,9 +88,15 @@ package struct Wipe: Sendable {
       let observed = try await observer.observe(
         without: extent.unasked(of: wanted.spec), forRemoval: true)
       let (next, remaining) = afterCommit(of: Set(names), observed, blueprint.identity)
-      var plan = Planner(
+      let planner = Planner(
         next, observed: remaining, for: command, drains: !force, wiping: names, rebooting: rebooting
-      ).plan(extent)
+      )
+      var plan = planner.plan(extent)
+      if let missing = wanted.missingFile(for: plan) {
+        let complete = try await wanted.obtaining(missing, planner, context)
+        return try await Wipe(complete, context: context, for: command, rebooting: rebooting)
+          .preview(nodes, extent, force: force)
+      }
       plan.needsConfirmation = true
       if !force, let refusal = blueprint.unprovedRefusal(wiping: names, observed) { throw refusal }
       if plan.refusals.isEmpty, !force, nodes.contains(where: { $0.role == .master }) {

@@ -68,9 +68,14 @@ extension Planner {
 
   /// Erases these kept disks.
   package func plan(deleting disks: [KeptDisk]) -> Plan {
-    let agents = lastDisksOfAgents(among: disks)
-    let warnings = agents.filter { $0.mark?.agentID == nil }
+    var agents = lastDisksOfAgents(among: disks)
+    var warnings = agents.filter { $0.mark?.agentID == nil }
       .flatMap { StepOutcome.notMarkedGone($0.node).warnings }
+    if !observed.unreachable.isEmpty {
+      let reason = "an unreachable hypervisor may have a copy of it"
+      warnings = agents.flatMap { StepOutcome.notMarkedGone($0.node, reason).warnings }
+      agents = []
+    }
     let steps = spec.hypervisors.compactMap { hypervisor -> PlannedStep? in
       var step = step(.deleteDisks, on: hypervisor.name, reason: "selected for deletion")
       step.losses = disks.filter { $0.id.hypervisor == hypervisor.name }.map(\.erasure)
@@ -90,6 +95,7 @@ extension Planner {
     }
     var plan = Plan(
       ordering: steps, refusals: erasureRefusals(steps, besides: []) + needed, warnings: warnings)
+    plan.unreachable = observed.unreachable
     plan.needsConfirmation = true
     return plan
   }

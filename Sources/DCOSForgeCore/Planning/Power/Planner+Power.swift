@@ -18,7 +18,8 @@ extension Planner {
   package func plan(_ action: PowerAction, of nodes: [NodeSpec], mode: StopMode = .graceful) -> Plan
   {
     let all = spec.nodes.filter { $0.existing == nil }.map(powerSituation)
-    let names = Set(nodes.map(\.name))
+    let unlocated = observed.unlocatedNodes(of: spec).map(\.name)
+    let names = Set(nodes.map(\.name)).subtracting(unlocated)
     var selected = all.filter { names.contains($0.node.name) }
     guard action != .stop else { return powerPlan(stopSteps(selected, mode), of: names) }
 
@@ -44,7 +45,8 @@ extension Planner {
     }
     var warnings: [String] = []
     if let master = offline.first(where: { $0.node.role == .master }) {
-      warnings = ["health is not checked: \(master.node.name) is not running"]
+      let state = unlocated.contains(master.node.name) ? "may not be" : "is not"
+      warnings = ["health is not checked: \(master.node.name) \(state) running"]
     } else if isUninstalled {
       warnings = ["health is not checked: `dcosforge up` has yet to install DC/OS"]
     } else {
@@ -57,6 +59,19 @@ extension Planner {
           .with(.health(excluded: excluded)))
     }
     return powerPlan(steps, of: names, refusals: refusals, warnings: warnings)
+  }
+
+  /// Starts those of these VMs that are stopped and can start, and waits only for their logins.
+  package func startPlan(of nodes: [NodeSpec]) -> Plan {
+    let stopped = nodes.filter { $0.existing == nil }.map(powerSituation).filter {
+      $0.transition != .keep && startRefusal($0) == nil && brokenRefusal($0) == nil
+    }
+    let places = Set(stopped.map { placement[$0.node.name] }).sorted()
+    // Reactivation needs a leading master.
+    let steps = stopped.flatMap(startSteps).filter { $0.id.kind != .reactivate }
+    return powerPlan(
+      places.flatMap(infrastructureSteps) + steps, of: Set(stopped.map(\.node.name)),
+      refusals: places.flatMap { hostChecks(stopped, on: $0).flatMap(\.refusals) })
   }
 
   private func unselectedAgents(_ selected: Set<NodeName>) -> Set<NodeName> {
@@ -80,7 +95,7 @@ extension Planner {
     plan.needsConfirmation = !plan.losses.isEmpty
     plan.placement = placement
     plan.unasked = unselectedAgents(selected)
-    return plan
+    return plan.skippingUnlocated(observed, of: spec)
   }
 
   /// Agents first, so that ZooKeeper serves as long as anyone writes; then its followers; its
@@ -109,6 +124,10 @@ extension Planner {
     let node = situation.node
     let why: String
     if let vm = situation.vm {
+      if !vm.record.state.isOn, observed.strays.contains(node.name) {
+        return observed.hostError(
+          "answers although its VM is off: it may have migrated", on: ["\(node.name)"])
+      }
       if let refusal = restoreRefusal(vm.mark) ?? unrecordedWipeRefusal(situation) {
         return refusal
       }
@@ -124,6 +143,6 @@ extension Planner {
     }
     return ForgeError(
       .refused, "has no VM that can be started", on: node.name.description, observed: why,
-      advice: "run `dcosforge up` to create it")
+      next: [.run("up", to: "create it")])
   }
 }

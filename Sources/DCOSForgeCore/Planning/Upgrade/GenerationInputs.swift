@@ -35,8 +35,13 @@ package struct GenerationInputs: Hashable, Sendable {
 
   init(_ wanted: WantedCluster) {
     let installer = wanted.spec.bootstrap == nil ? nil : wanted.installer
-    let name = installer.map {
+    var name = installer.map {
       ($0.isRecovered ? Self.recovered : "") + Blueprint.short($0.sum.description)
+    }
+    if let missing = wanted.missing[.installer] {
+      // A checksum does not say whether its file is a recovered one.
+      let recorded = wanted.recordedInstaller
+      if missing.sum == nil || recorded == name.map({ Self.recovered + $0 }) { name = recorded }
     }
     self.init(wanted.spec.dcos.version, installer: name, wanted.genconf)
   }

@@ -124,6 +124,12 @@ extension ObservedCluster {
     var drifts: [ActiveConfiguration: NodeDrift] = [:]
     let files = [generatedConfig, blueprint.wanted.genconf].compactMap(\.self)
     for case (let name, .facts(var facts)) in nodes {
+      guard blueprint.wanted.missing[.genconf] == nil else {
+        facts.installedFrom = facts.installedFrom.map { _ in wanted }
+        facts.generated = facts.generated.map { _ in wanted }
+        observed.nodes[name] = .facts(facts)
+        continue
+      }
       if let active = facts.active {
         let drift = drifts[active] ?? NodeDrift(active, known: files)
         drifts[active] = drift

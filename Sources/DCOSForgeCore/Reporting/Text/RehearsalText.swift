@@ -245,6 +245,7 @@ extension Fault {
   var phrase: String {
     switch self {
     case .hypervisorSilent(let name): "hypervisor \(name) does not respond"
+    case .noSpaceForLease(let name): "hypervisor \(name) has no space for a lease"
     case .hypervisorStalls(let name, let time, let length):
       "hypervisor \(name) stalls for \(length.brief) at \(time.brief)"
     case .hypervisorCall(let number, let afterEffect):

@@ -13,6 +13,8 @@ package enum Fault: Hashable, Sendable {
   /// The hypervisor of that name queues all calls for a while, that long after the world's
   /// beginning.
   case hypervisorStalls(String, at: Duration, lasting: Duration)
+  /// The hypervisor of that name has no space to save a lease.
+  case noSpaceForLease(String)
   /// The n-th upload of a volume is cut off in the middle.
   case uploadCut(Int)
   /// The node's sshd refuses so many connections.

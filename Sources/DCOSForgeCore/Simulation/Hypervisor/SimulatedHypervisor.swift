@@ -25,7 +25,8 @@ package struct SimulatedHypervisor: Hypervisor {
       guard !world.faults.contains(.hypervisorSilent(name)) else {
         throw ForgeError(
           .hypervisor, "cannot connect to libvirt", on: name,
-          observed: "connection accepted, but no response for 45 s", disposition: .retry,
+          observed: "connection accepted, but no response for 45 s", next: [.startHypervisor],
+          disposition: .retry,
           code: .libvirtOutOfReach)
       }
       world.hypervisorCalls += 1
@@ -41,7 +42,8 @@ package struct SimulatedHypervisor: Hypervisor {
       world.emit(.hypervisorFailed(verb: verb, object: object))
       throw ForgeError(
         .hypervisor, "lost the connection to libvirt", on: object,
-        observed: "Cannot recv data: Connection reset by peer", disposition: .retry,
+        observed: "Cannot recv data: Connection reset by peer", next: [.startHypervisor],
+        disposition: .retry,
         code: .libvirtOutOfReach)
     }
   }

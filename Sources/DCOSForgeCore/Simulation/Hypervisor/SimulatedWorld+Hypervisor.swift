@@ -142,7 +142,7 @@ extension SimulatedWorld {
     if strike(where: { $0 == .diskFull(atVolume: number) }) != nil {
       throw ForgeError(
         .hypervisor, "cannot create a volume", on: "\(pool)/\(volume.name)",
-        observed: "No space left on device", advice: "free space on the hypervisor's disk")
+        observed: "No space left on device", next: [.freeHostSpace])
     }
     pools[key]?.volumes[volume.name] = Pool.Volume(definition: volume, content: content)
     let object = Self.volume(volume.name, in: pool, on: hypervisor)

@@ -36,8 +36,16 @@ extension SimulatedWorld {
       others.first { $0.lease.domainName == name && $0.lease.uuid != wanted.uuid }?.lease.uuid
       ?? domains.values.first { $0.record.name == name }?.record.uuid
     if let other { throw Self.fault("domain already exists with UUID \(other)", on: name) }
+    try save(wanted, on: hypervisor)
     leases[wanted.uuid] = HeldLease(lease: wanted, hypervisor: hypervisor, since: now)
     emit(.hypervisor(verb: "create-lease", object: name))
+  }
+
+  func save(_ lease: Lease, on hypervisor: String) throws(ForgeError) {
+    guard faults.contains(.noSpaceForLease(hypervisor)) else { return }
+    throw ForgeError(
+      .hypervisor, "cannot save the lease", on: lease.domainName,
+      observed: "No space left on device", next: [.freeHostSpace])
   }
 
   mutating func renewLease(_ lease: Lease) -> Bool {
@@ -81,7 +89,9 @@ extension SimulatedHypervisor {
   /// Renews a lease, which is no event: it would drown the others.
   package func renewLease(_ lease: Lease) async throws(ForgeError) -> Bool {
     try await call("renew-lease", lease.domainName) { world throws(ForgeError) in
-      world.renewLease(lease)
+      guard world.renewLease(lease) else { return false }
+      try world.save(lease, on: name)
+      return true
     }
   }
 

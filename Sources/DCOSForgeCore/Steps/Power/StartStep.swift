@@ -59,6 +59,7 @@ struct StartStep: Step {
     var domain = wanted
     domain.mark = vm.mark
     domain.mark.parts = wanted.mark.parts
+    domain.mark.parts[.image] = vm.mark.parts[.image]
     if node.role != .bootstrap { domain.mark.pending.insert(.rejoin) }
     if changes.contains(where: \.concernsDisks) {
       try await context.machines.growDisks(of: domain, for: node, from: vm.mark)

@@ -42,6 +42,7 @@ struct Bench {
   var spec: ClusterSpec
   var usesLayer = true
   var siteFiles: [String: String] = [:]
+  var missing: [InputFile: MissingFile] = [:]
 
   init(seed: UInt64, spec: ClusterSpec = Samples.spec, faults: FaultPlan = .none) {
     cluster = SimulatedCluster(seed: seed, faults: faults)
@@ -61,6 +62,7 @@ struct Bench {
     for (name, host) in ring.all.hosts { wanted.keys.hosts[name] = host }
     wanted.usesPreparedLayer = usesLayer
     wanted.siteFiles = siteFiles
+    for (file, reason) in missing { wanted.setMissing(file, reason) }
     return wanted
   }
 

@@ -1,0 +1,137 @@
+import ForgeEngine
+import ForgeGenconf
+import ForgeModel
+import ForgePlanning
+import ForgePorts
+import ForgeState
+
+extension Session {
+  /// Reads the input files; for a new cluster, throws all that are missing at once.
+  ///
+  /// An existing cluster needs its image and installer only if a plan reads them. `repair` applies
+  /// no changes, so there the same holds for every file.
+  func wanted(
+    _ layers: LayerOptions, _ risk: RiskOptions? = nil, for command: Command = .up
+  ) async throws -> WantedCluster {
+    Console.standard.print(warnings)
+    let repairs = command == .repair
+    var wanted = WantedCluster(spec: spec, keys: keys)
+    // Before anything is downloaded.
+    try readConfiguration(into: &wanted, isRequired: !repairs)
+    await read([.image, .installer, .nginxArchive], into: &wanted, downloading: false)
+    let images = wanted.missing.isEmpty ? nil : try await imagesInUse()
+    let isNew = images == nil && !repairs
+    let due = InputFile.allCases.filter { file in
+      guard wanted.missing[file]?.isDownloadable == true, !repairs else { return false }
+      return isNew || source(of: file).map { Artifacts.isUnpinned($0.source) } == true
+    }
+    await read(due, into: &wanted, downloading: true)
+    let faults = InputFile.allCases.compactMap { wanted.missing[$0]?.error }
+    if !faults.isEmpty, isNew || !repairs && wanted.missing[.genconf] != nil {
+      throw Faults(errors: faults)
+    }
+    // VMs from the operator's own file do not change to `image.name` because that file is gone.
+    let named = CloudImage.allCases.compactMap(\.source.sha256?.description)
+    if var image = wanted.missing[.image], image.isDownloadable,
+      (images ?? []).allSatisfy({ used in named.contains { $0.hasPrefix(used) } })
+    {
+      image.sum = Artifacts.effective(spec.image.source).sha256
+      wanted.setMissing(.image, image)
+    }
+    for fault in faults {
+      Console.standard.printNote("warning: \(fault); continuing with what the cluster has")
+    }
+    wanted.isFromFile = !file.isBuiltIn
+    wanted.usesPreparedLayer = !layers.noLayer
+    wanted.acceptsRisk = risk?.acceptRisk ?? false
+    wanted.drainsAgents = risk?.drain ?? false
+    wanted.workstation = await Workstation.current()
+    return wanted
+  }
+
+  func fetch(_ file: InputFile) async throws(ForgeError) -> LocalArtifact {
+    guard let (source, artifact) = source(of: file) else { return .unneeded }
+    let progress = DownloadProgress(clock: clock)
+    defer { progress.end() }
+    return try await Artifacts(cache: folder.cachePath, progress: progress.show)
+      .fetch(source, as: artifact)
+  }
+
+  private func source(of file: InputFile) -> (source: ArtifactSource, artifact: Artifact)? {
+    switch file {
+    case .image: spec.imported == nil ? (spec.image.source, .image) : nil
+    case .installer: spec.bootstrap == nil ? nil : (spec.dcos.installer, .installer)
+    case .nginxArchive: spec.dcos.nginxArchive.map { ($0, .nginxArchive) }
+    case .genconf, .siteFiles: nil
+    }
+  }
+
+  private func read(_ files: [InputFile], into wanted: inout WantedCluster, downloading: Bool) async
+  {
+    for file in files {
+      guard let (source, artifact) = source(of: file) else { continue }
+      if !downloading, !Artifacts(cache: folder.cachePath).isAtHand(source) {
+        var missing = MissingFile(Artifacts.notDownloaded(source, artifact), sum: source.sha256)
+        missing.isDownloadable = true
+        wanted.setMissing(file, missing)
+        continue
+      }
+      do throws(ForgeError) {
+        wanted.set(file, to: try await fetch(file))
+      } catch {
+        wanted.setMissing(file, MissingFile(error, sum: source.sha256))
+      }
+    }
+  }
+
+  /// The images in the VMs' metadata; nil if no reachable hypervisor has anything of the cluster.
+  private func imagesInUse() async throws(ForgeError) -> [String]? {
+    guard spec.imported == nil else { return [] }
+    let identity = ClusterIdentity(spec)
+    let found = try await context().hypervisors.onEach {
+      (_, hypervisor) async throws(ForgeError) -> [String]? in
+      let vms = identity.owned(among: try await hypervisor.domains())
+      let hasPool = try await hypervisor.pools().contains { $0.uuid == identity.poolUUID }
+      return vms.isEmpty && !hasPool ? nil : vms.compactMap { $0.mark.parts[.image] }
+    }.values.compactMap { try? $0.get() }
+    return found.isEmpty ? nil : Array(found.joined())
+  }
+
+  private func readConfiguration(into wanted: inout WantedCluster, isRequired: Bool) throws {
+    do {
+      // Without a bootstrap node nothing is generated.
+      let evaluated = spec.bootstrap == nil ? nil : try evaluatedConfig()
+      let genconf = try GenconfDirectory(path: spec.dcos.genconf).read()
+      wanted.genconf = evaluated.map(genconf.with(config:)) ?? genconf
+    } catch let error as ForgeError {
+      wanted.setMissing(.genconf, MissingFile(error))
+    } catch is InvalidConfiguration where !isRequired {
+      let error = ForgeError(
+        .configuration, "the DC/OS configuration is invalid", on: spec.dcos.genconf,
+        next: [.revert(), .edit("correct the errors that `dcosforge validate` lists")])
+      wanted.setMissing(.genconf, MissingFile(error))
+    }
+    let site = SiteFiles(spec.site)
+    wanted.siteFiles = site.texts
+    guard let error = site.errors.first else { return }
+    guard !isRequired else { throw Faults(errors: site.errors) }
+    wanted.setMissing(.siteFiles, MissingFile(error))
+  }
+
+  /// DC/OS's configuration for the installer, with what follows from the nodes filled in.
+  ///
+  /// Nil when the folder cannot be read. Prints warnings; throws ``InvalidConfiguration`` when
+  /// DC/OS would refuse it or nodes would break.
+  private func evaluatedConfig() throws -> [UInt8]? {
+    guard let contents = try? GenconfDirectory(path: spec.dcos.genconf).contents() else {
+      return nil
+    }
+    let review = contents.evaluated(for: spec)
+    let findings = contents.warnings + review.findings(of: contents.config, spec.dcos.version)
+    guard !findings.contains(where: { $0.severity == .error }) else {
+      throw InvalidConfiguration(findings: findings)
+    }
+    Console.standard.print(findings)
+    return review.filled?.config ?? contents.config
+  }
+}

@@ -1,0 +1,104 @@
+import Testing
+
+@testable import DCOSForgeCore
+@testable import ForgeEngine
+@testable import ForgeModel
+@testable import ForgeNodeProtocol
+@testable import ForgePlanning
+@testable import ForgePorts
+@testable import ForgeSimulation
+@testable import ForgeTestBasics
+@testable import ForgeTestPlans
+@testable import ForgeTestSamples
+@testable import ForgeTestSimulated
+
+/// A running cluster whose local image and installer are gone.
+@Suite(.limited(.cpu)) struct MissingFileTests {
+  private static let healthy: SimulatedWorld = {
+    let bench = Bench(seed: 5)
+    _ = try? bench.up()
+    return bench.cluster.state
+  }()
+  private static let gone = MissingFile(ForgeError(.configuration, "was not found"))
+
+  private let bench: Bench
+
+  init() {
+    var bench = Bench(
+      SimulatedCluster(beginningWith: Self.healthy, seed: 1, faults: .none), spec: Samples.spec)
+    bench.missing = [.image: Self.gone, .installer: Self.gone]
+    self.bench = bench
+  }
+
+  /// The error of a wipe, which must come before its commit point.
+  private func refusal(wiping name: String, rejoins: Bool, _ bench: Bench) throws -> ForgeError {
+    let (changes, keys) = (bench.cluster.state.changes, bench.ring.all)
+    let error = try #require(throws: ForgeError.self) { try bench.wipe([name], rejoins: rejoins) }
+    #expect(error.exitStatus == .configuration && error.needs(.provideFile))
+    #expect(bench.cluster.state.changes == changes && bench.ring.all == keys)
+    return error
+  }
+
+  @Test func nothingChangesAndAColdStartWorks() throws {
+    let plan = try bench.plan()
+    #expect(!plan.hasChanges && plan.refusals.isEmpty && plan.unseen.isEmpty)
+    try bench.power(.stop)
+    #expect(try bench.up().status == .success)
+  }
+
+  @Test func anAgentIsReimagedFromThePoolAndKeepsTheRecordedInstaller() throws {
+    #expect(try bench.wipe(["lxb001"], rejoins: true).status == .success)
+    var inputs: [String] = []
+    for case .taskStarted(_, .install(let installation)) in bench.cluster.state.trace.map(\.kind) {
+      inputs.append(installation.inputs)
+    }
+    #expect(inputs.last == Blueprint(Samples.wanted()).generation.inputs)
+    #expect(try bench.mark("lxb001").parts[.image] == bench.mark("lxb002").parts[.image])
+  }
+
+  @Test(arguments: [false, true]) func theBootstrapNodeIsNotWiped(rejoins: Bool) throws {
+    let bootstrap = try #require(bench.spec.bootstrap).name
+    #expect(try refusal(wiping: "\(bootstrap)", rejoins: rejoins, bench).next.count == 1)
+  }
+
+  @Test func aStoppedBootstrapNodeIsStartedFirst() throws {
+    let bootstrap = try #require(bench.spec.bootstrap).name
+    bench.cluster.powerOff(bootstrap)
+    let error = try refusal(wiping: "lxb001", rejoins: true, bench)
+    #expect(error.next.first?.action == .run("start \(bootstrap)"))
+  }
+
+  @Test func anotherChecksumNeedsItsFile() throws {
+    var bench = bench
+    bench.missing[.image]?.sum = SHA256Sum(hashing: [9])
+    #expect(try bench.plan().refusals.first?.advice.contains("\(Samples.sum)") == true)
+    _ = try refusal(wiping: "lxb001", rejoins: false, bench)
+  }
+
+  @Test func aFileIsDownloadedOnlyForAStepThatReadsIt() throws {
+    var wanted = bench.wanted
+    for file in InputFile.allCases { wanted.missing[file]?.isDownloadable = true }
+    let report = try Simulation.run(on: bench.cluster) { [wanted, ring = bench.ring] cluster in
+      var context = cluster.context()
+      context.download = { (file) async throws(ForgeError) in
+        guard file == .installer else { throw ForgeError(.internalFault, "not needed") }
+        return Samples.wanted().installer
+      }
+      return try await Wipe(wanted, context: context).run(
+        wanted.spec.nodes(.bootstrap), .cluster(until: .health),
+        delegate: Unattended { ring.renew($0) })
+    }.value
+    #expect(report.status == .success)
+  }
+
+  @Test func repairStartsVMsWithoutGenconf() throws {
+    var wanted = bench.wanted
+    wanted.genconf = GenconfFiles(config: [], ipDetect: "")
+    wanted.setMissing(.genconf, Self.gone)
+    try bench.power(.stop)
+    let report = try Simulation.run(on: bench.cluster) { [wanted] in
+      try await Up(wanted, context: $0.context(), for: .repair).run(delegate: Unattended())
+    }.value
+    #expect(report.status == .success && report.plan.steps.contains { $0.id.kind == .start })
+  }
+}

@@ -1,0 +1,169 @@
+import Testing
+
+@testable import DCOSForgeCore
+@testable import ForgeClusterAccess
+@testable import ForgeEngine
+@testable import ForgeModel
+@testable import ForgePlanning
+@testable import ForgePorts
+@testable import ForgeSimulation
+@testable import ForgeSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestPlans
+@testable import ForgeTestSamples
+@testable import ForgeTestSimulated
+
+/// Commands that create nothing, on three hypervisors with a master and an agent each.
+@Suite(.limited(.cpu)) struct UnreachableHostTests {
+  private static let spec: ClusterSpec = {
+    var spec = Samples.spec(on: 3)
+    for (index, node) in spec.nodes.enumerated() {
+      spec.nodes[index].hypervisor =
+        node.role == .bootstrap ? "hv2" : "hv\(node.name.description.suffix(1))"
+    }
+    return spec
+  }()
+  private static let healthy: SimulatedWorld = {
+    let cluster = SimulatedCluster(seed: 5)
+    _ = try? Simulation.run(on: cluster) {
+      try await Up(Samples.wanted(spec), context: $0.context(of: spec)).run()
+    }
+    return cluster.state
+  }()
+
+  private let bench = Bench(
+    SimulatedCluster(beginningWith: Self.healthy, seed: 1, faults: .none), spec: Self.spec)
+
+  private var running: Int { bench.cluster.state.domains.values.count { $0.record.state.isOn } }
+
+  private func run<Value: Sendable>(
+    _ body: @escaping @Sendable (ForgeContext) async throws -> Value
+  ) throws -> Value {
+    try Simulation.run(on: bench.cluster) { try await body($0.context(of: Self.spec)) }.value
+  }
+
+  @Test func startUsesTheOtherHostsAndNamesWhatItSkipped() throws {
+    try bench.power(.stop)
+    bench.cluster.plant(.hypervisorSilent("hv1"))
+    #expect(try bench.power(.start, ["lxzk02", "lxzk03"]).status == .success)
+    let error = try #require(throws: ForgeError.self) { try bench.power(.start) }
+    #expect(error.subject == "lxzk01, lxb001" && error.next == [.startHypervisor])
+    #expect(running == 5)
+  }
+
+  @Test func theStartPlanOfRepairHasNoGate() throws {
+    try bench.power(.stop)
+    bench.cluster.plant(.hypervisorSilent("hv1"))
+    let plan = try run { [keys = bench.wanted.keys] in
+      try await Power(.start, Self.spec.nodes, of: Self.spec, keys: keys, context: $0)
+        .prepareStart().plan
+    }
+    #expect(Set(plan.steps.map(\.id.kind)) == [.start, .reachable])
+    #expect(plan.steps.count == 10 && plan.refusals.isEmpty)
+  }
+
+  @Test func nodesThatCannotBeSeenStillNeedTheQuorum() throws {
+    bench.cluster.plant(.hypervisorSilent("hv1"))
+    let error = #expect(throws: ForgeError.self) {
+      try bench.power(.stop, ["lxzk02", "lxzk03", "lxb002", "lxb003"])
+    }
+    #expect(error?.category == .refused && running == 7)
+  }
+
+  @Test func aMinorityOfHostsStopsNoMaster() throws {
+    bench.cluster.plant(.hypervisorSilent("hv1"), .hypervisorSilent("hv2"))
+    let error = #expect(throws: ForgeError.self) { try bench.power(.stop, ["lxzk03"]) }
+    #expect(error?.next.first == .startHypervisor && running == 7)
+    #expect(try bench.power(.stop, ["lxb003"]).status == .success)
+  }
+
+  @Test func aNodeThatAnswersIsNotStartedTwice() {
+    let node = Samples.spec.nodes[0]
+    var observed = Samples.complete()
+    observed.only.domains[0].state = .shutoff
+    observed.strays = [node.name]
+    let plan = Planner(Samples.wanted(), observed: observed, for: .start).plan(.start, of: [node])
+    #expect(plan.refusals.first?.next == [.startHypervisor])
+  }
+
+  @Test func onlyDisksOfRetiredAgentsAreDeletedAndNoneIsMarkedGone() throws {
+    var shrunk = bench.wanted
+    shrunk.spec.nodes.removeAll { $0.name == Samples.name("lxb003") }
+    let (wanted, delegate) = (shrunk, Unattended())
+    _ = try run { try await Up(wanted, context: $0).run() }
+    bench.cluster.plant(.hypervisorSilent("hv1"))
+    func delete(from spec: ClusterSpec) throws {
+      try run {
+        try await KeptDisks(spec, context: $0)
+          .delete(["lxb003"], keys: wanted.keys, delegate: delegate)
+      }
+    }
+    let error = #expect(throws: ForgeError.self) { try delete(from: Self.spec) }
+    #expect(error?.next == [.startHypervisor])
+    try delete(from: wanted.spec)
+    #expect(Set(delegate.shown.withLock { $0.map(\.key.kind) }) == [.erase])
+  }
+
+  @Test func aDiskInAPoolThatHostsMayShareIsKept() throws {
+    bench.cluster.change { world in
+      guard var pool = world.pools.values.first(where: { $0.hypervisor == "hv3" }) else { return }
+      pool.definition = PoolDefinition(name: "ssd", uuid: "ssd", path: "/ssd")
+      pool.volumes = [:]
+      world.pools[SimulatedWorld.key("ssd", on: "hv3")] = pool
+    }
+    var wanted = bench.wanted
+    wanted.spec.nodes[6].size.dataDisks = [
+      DataDisk(mount: "/dcos/volume0", size: .gibibytes(10), fileSystem: .xfs, pool: "ssd")
+    ]
+    _ = try run { [wanted] in try await Up(wanted, context: $0).run() }
+    wanted.spec.nodes.removeLast()
+    _ = try run { [wanted] in try await Up(wanted, context: $0).run() }
+    bench.cluster.plant(.hypervisorSilent("hv1"))
+    let error = #expect(throws: ForgeError.self) {
+      try run { [wanted] in
+        try await KeptDisks(wanted.spec, context: $0)
+          .delete(nil, keys: wanted.keys, delegate: Unattended())
+      }
+    }
+    #expect(error?.subject.contains(".data-") == true)
+  }
+
+  @Test func aHostWithoutALeaseIsNotUsedWhenItReturns() throws {
+    let (wanted, cluster) = (bench.wanted, bench.cluster)
+    let holder = LockHolder(user: "bob", host: "lap", pid: 1, command: "repair", since: 0)
+    func hold(as command: String) throws -> [String: ForgeError] {
+      try run { context in
+        let leases = try context.hypervisors.names.map { name in
+          let lease = ClusterLease(
+            Self.spec.name, uuid: name, holder: holder, origin: "here",
+            on: try context.hypervisors.named(name), clock: cluster.clock
+          ) { _ in }
+          return (host: name, lease: lease)
+        }
+        return try await ClusterLease.hold(
+          leases, LeasePolicy(command: command), until: cluster.clock.now
+        ) { $0 }
+      }
+    }
+    cluster.plant(.hypervisorSilent("hv1"))
+    #expect(throws: ForgeError.self) { try hold(as: "up") }
+    let skipped = try hold(as: "repair")
+    #expect(Array(skipped.keys) == ["hv1"])
+    cluster.removeFaults()
+    let backup = BackupArchive(
+      path: "b", file: LocalArtifact(bytes: []), clusterID: "simulated", release: "1.11.2")
+    for restores in [false, true] {
+      let error = #expect(throws: ForgeError.self) {
+        try run { context in
+          var context = context
+          context.hypervisors = context.hypervisors.excluding(skipped)
+          guard restores else { return try await Up(wanted, context: context).plan().warnings }
+          return try await Restore(
+            Restoration(backup), onto: Self.spec, keys: wanted.keys, context: context
+          ).check()
+        }
+      }
+      #expect(error?.next == [.startHypervisor])
+    }
+  }
+}
