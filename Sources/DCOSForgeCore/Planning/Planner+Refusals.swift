@@ -98,7 +98,8 @@ extension Planner {
           "\($0.description) needs \($0.need.text): \($0.reason)"
         }
         .joined(separator: "\n"),
-        next: Self.moves(need, situation.node.name))
+        next: Self.moves(need, situation.node.name)
+      ).addingAdvice(originalImageAdvice(changes))
     case .create, .remake, .replace: return creationRefusal(situation)
     case .restart where !resizes: return missingDataRefusal(situation)
     case .start, .restart:
