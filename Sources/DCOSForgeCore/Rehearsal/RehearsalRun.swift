@@ -71,34 +71,38 @@ final class RunRecorder: Sendable {
   /// All runs of a simulation run have one state folder, so that a killed one's lease is replaced
   /// at once.
   private func locked(
-    _ body: @escaping @Sendable () async throws -> RunReport?
+    _ command: String, _ body: @escaping @Sendable (ForgeContext) async throws -> RunReport?
   ) async throws -> RunReport? {
     let holder = LockHolder(
       user: "rehearsal", host: "simulated", pid: Int32(number), command: "rehearsed",
       since: cluster.clock.wallMilliseconds)
     let hypervisors = cluster.hypervisors(of: spec)
     let leases = try Self.leases(number, of: spec).map { hypervisor, uuid in
-      ClusterLease(
+      let lease = ClusterLease(
         spec.name, uuid: uuid, holder: holder, origin: "rehearsal",
         on: try hypervisors.named(hypervisor), clock: cluster.clock
       ) { _ in }
+      return (host: hypervisor, lease: lease)
     }
-    return try await ClusterLease.hold(leases, until: cluster.clock.now, body)
+    let policy = LeasePolicy(command: String(command.prefix { $0 != " " }))
+    return try await ClusterLease.hold(leases, policy, until: cluster.clock.now) { [self] skipped in
+      try await body(
+        ForgeContext(
+          hypervisors: hypervisors.excluding(skipped), shell: cluster.shell, clock: cluster.clock,
+          buildSeed: SimulatedCluster.buildSeed, sink: { self.receive($0) }, stop: stop,
+          jitterSeed: cluster.seed))
+    }
   }
 
   /// Runs the body, and cancels it when the scenario says so.
   func run(
-    _ body: @escaping @Sendable (ForgeContext) async throws -> RunReport?
+    _ command: String, _ body: @escaping @Sendable (ForgeContext) async throws -> RunReport?
   ) async throws -> RunReport? {
-    let context = ForgeContext(
-      hypervisors: cluster.hypervisors(of: spec), shell: cluster.shell, clock: cluster.clock,
-      buildSeed: SimulatedCluster.buildSeed, sink: { self.receive($0) }, stop: stop,
-      jitterSeed: cluster.seed)
     guard case .cancelAtRecord = interruption else {
-      return try await locked { try await body(context) }
+      return try await locked(command, body)
     }
     return try await withThrowingTaskGroup(of: RunReport??.self) { group in
-      group.addTask { .some(try await self.locked { try await body(context) }) }
+      group.addTask { .some(try await self.locked(command, body)) }
       group.addTask { [cancellations] in
         for await _ in cancellations { break }
         return nil

@@ -146,8 +146,8 @@ struct SimulationDriver {
   }
 
   /// How the cluster is now.
-  func diagnose() throws -> Diagnosis {
-    let (spec, keys) = (rehearsal.spec, self.keys.current)
+  func diagnose(_ edited: WantedCluster? = nil) throws -> Diagnosis {
+    let (spec, keys) = (edited?.spec ?? rehearsal.spec, edited?.keys ?? self.keys.current)
     return try Simulation.run(on: cluster, limits: limits) { cluster in
       let context = ForgeContext(
         hypervisors: cluster.hypervisors(of: spec), shell: cluster.shell, clock: cluster.clock,
@@ -312,7 +312,7 @@ struct SimulationDriver {
       let outcome = try Simulation.run(
         on: cluster, limits: limits, killAtChanges: lastChange, killAtJob: lastJob
       ) { cluster in
-        try await recorder.run { context in try await body(context) }
+        try await recorder.run(command, body)
       }
       commandRun.report = outcome.value
       commandRun.jobs = outcome.jobs

@@ -14,9 +14,11 @@ struct RepairCommand: AsyncParsableCommand, ChangingCommand {
     discussion: """
       --auto starts, resumes or reconnects VMs, steps clocks, resynchronizes one master's \
       ZooKeeper, copies Mesos's replicated log to masters that lost it, gives an agent without \
-      tasks a new ID if it cannot use its own, creates whatever is missing, and replaces VMs that \
+      tasks a new ID if it cannot use its own, rebuilds a lost majority of masters, \
+      creates whatever is missing, and replaces VMs that \
       cannot be repaired otherwise, keeping their disks unless a wipe was interrupted. It never \
-      retires an agent, upgrades or risks the quorum, and waits until the cluster is healthy.
+      retires an agent, upgrades or risks the quorum. It repeats until the cluster is healthy, \
+      or only manual repairs remain.
       Exit codes of --report: 0 no problems; 2 problems found, or the cluster is unhealthy. Exit \
       code 8 of --auto: the quorum would be lost, or a problem needs a manual repair.
 
@@ -51,29 +53,27 @@ struct RepairCommand: AsyncParsableCommand, ChangingCommand {
     let session = try self.session.open()
     switch mode {
     case .report:
-      let problems = try await list(session, try await session.wanted(layers, for: .repair))
-      if !problems.isEmpty { throw ExitCode(ExitStatus.changes.rawValue) }
+      let wanted = try await session.wanted(layers, for: .repair)
+      let problems = try await Repair(wanted, context: session.context()).problems()
+      try list(problems, of: session.spec)
+      if problems?.isEmpty == false { throw ExitCode(ExitStatus.changes.rawValue) }
     case .auto:
       try await change(session, as: "repair", confirmation) { session, delegate in
         let wanted = try await session.wanted(layers, for: .repair)
-        let problems = try await list(session, wanted)
-        guard !problems.isEmpty else { return .success }
-        return try await Repair(wanted, context: delegate.view.context)
-          .run(problems, delegate: delegate).status
+        let report = try await Repair(wanted, context: delegate.view.context)
+          .run(delegate: delegate) { try list($0, of: session.spec) }
+        return report?.status ?? .success
       }
     }
   }
 
-  private func list(_ session: Session, _ wanted: WantedCluster) async throws -> [Problem] {
-    let problems = try await Repair(wanted, context: session.context()).problems()
-    switch self.session.output {
+  private func list(_ problems: [Problem]?, of spec: ClusterSpec) throws {
+    switch session.output {
     case .text:
-      let text = ProblemText(session.spec, problems)
-      Console.standard.printResult(text.lines.joined(separator: "\n"))
+      Console.standard.printResult(ProblemText(spec, problems).lines.joined(separator: "\n"))
     case .json:
-      let record = ProblemsRecord(cluster: session.spec.name, problems ?? [])
-      Console.standard.printData(try record.prettyJSON())
+      let record = ProblemsRecord(cluster: spec.name, problems ?? [])
+      Console.standard.printData(try mode == .auto ? record.lineJSON() : record.prettyJSON())
     }
-    return problems ?? []
   }
 }

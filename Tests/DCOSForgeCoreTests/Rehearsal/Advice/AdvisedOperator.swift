@@ -1,0 +1,130 @@
+@testable import DCOSForgeCore
+@testable import ForgeEngine
+@testable import ForgeHealth
+@testable import ForgeModel
+@testable import ForgePlanning
+@testable import ForgeRedaction
+@testable import ForgeRehearsal
+@testable import ForgeSimulation
+@testable import ForgeSupport
+
+/// An operator who does only what dcosforge advises, under all invariants.
+struct AdvisedOperator {
+  private var driver: SimulationDriver
+  private let incidents: [Incident]
+  private var open: [(incident: Incident, undo: @Sendable () -> Void)] = []
+  private(set) var log: [String] = []
+
+  /// Each incident may take a command, a diagnosis, a move outside and a repair.
+  private var moveLimit: Int { 2 + 4 * incidents.count }
+
+  init(_ rehearsal: Rehearsal, seed: UInt64, _ incidents: [Incident]) {
+    var scenario = Scenario(seed: seed)
+    scenario.beginning = .healthy
+    driver = SimulationDriver(rehearsal, scenario, rehearsal.healthyCluster())
+    self.incidents = incidents
+  }
+
+  /// Begins with this command; returns the dead end or the loss, if any.
+  mutating func recover(with command: String) throws -> String? {
+    let (cluster, before) = (driver.cluster, driver.cluster.state)
+    for incident in incidents where incident.kind == .failedRevert {
+      _ = try run("snapshot create old")
+      cluster.plant(.revertFails(incident.node.name))
+      _ = try run("snapshot restore old")
+    }
+    open = incidents.map { ($0, $0.strike(cluster, driver.rehearsal.spec)) }
+    if let failure = try follow(command) { return failure }
+    open.removeAll(where: \.incident.isEdit)
+    if let failure = try follow("up") { return "with the edits reverted: " + failure }
+    let after = cluster.state
+    let lost = incidents.filter(\.kind.losesDisk).map(\.node)
+    return driver.rehearsal.spec.nodes.first { node in
+      let (old, new) = (before.node(node.name), after.node(node.name))
+      return !lost.contains(node) && old?.disk != new?.disk
+        || old?.data.content != new?.data.content
+    }.map { "loss: \($0.name) no longer has its data" }
+  }
+
+  private mutating func follow(_ goal: String) throws -> String? {
+    var (command, seen) = (goal, Set<String>())
+    for _ in 0...moveLimit {
+      var moves = try run(command)
+      if let violation = driver.simulationRun.violation { return violation }
+      if moves == nil, command != "diagnose" {
+        command = "diagnose"
+        moves = try run(command)
+      }
+      guard let moves else { return nil }
+      guard let move = moves.first(where: isPossible) else { return "dead end: \(moves.text)" }
+      guard move.erases.isEmpty else { return "advises an erasure: \(move.text)" }
+      let progress = "\(open.count) \(driver.cluster.read(\.changes))"
+      guard seen.insert("\(command) \(move) \(progress)").inserted else {
+        return "repeats without progress: \(move.text)"
+      }
+      log.append("  → \(move.text)")
+      if let index = open.firstIndex(where: { $0.incident.isMended(by: move) }) {
+        open.remove(at: index).undo()
+      } else if case .run(let line) = move.action {
+        command = line
+      }
+    }
+    return "not healthy after \(moveLimit) moves"
+  }
+
+  private func isPossible(_ move: Move) -> Bool {
+    if open.contains(where: { $0.incident.isMended(by: move) }) { return true }
+    return switch move.action {
+    case .run(let line): !line.hasPrefix("exec ")
+    case .retry(let options): options.isEmpty
+    default: false
+    }
+  }
+
+  /// Runs a command after some minutes; returns its moves, or nil if it succeeded.
+  private mutating func run(_ line: String) throws -> [Move]? {
+    var edited = driver.wanted
+    for (incident, _) in open { incident.edit(&edited) }
+    let (wanted, delegate) = (edited, driver.delegate)
+    let omitted = open.first { $0.incident.kind == .missingLine }?.incident.node.name
+    driver.invariants.note(omitted.map(Accident.missingLine), on: driver.cluster)
+    _ = try Simulation.run(on: driver.cluster) { try await $0.clock.sleep(for: .seconds(300)) }
+    if line == "diagnose" {
+      let diagnosis = try driver.diagnose(wanted)
+      log.append("diagnose: \(diagnosis.health.summary)")
+      return diagnosis.health.isHealthy ? nil : diagnosis.next
+    }
+    let words = line.split(separator: " ").map(String.init)
+    let named = wanted.spec.nodes.filter { words.contains("\($0.name)") }
+    let nodes = named.isEmpty ? wanted.spec.nodes : named
+    let action = words[0] == "snapshot" ? .stop : PowerAction(rawValue: words[0])
+    driver.run(line, action.map { .power($0, Set(nodes.map(\.name))) } ?? .up(changing: nil), nil) {
+      try await Self.execute(words, on: nodes, wanted, $0, delegate)
+    }
+    guard let last = driver.simulationRun.commandRuns.last else { return [] }
+    log.append("\(line) \(last.outcome)")
+    var error = last.report?.records.compactMap(\.failure).first
+    if case .threw(let thrown) = last.ending { error = thrown }
+    return error.map { $0.next.isEmpty ? KnownFaults.of($0)?.nextWithoutNode ?? [] : $0.next }
+  }
+
+  private static func execute(
+    _ words: [String], on nodes: [NodeSpec], _ wanted: WantedCluster, _ context: ForgeContext,
+    _ delegate: SimulatedOperator
+  ) async throws -> RunReport? {
+    if let action = PowerAction(rawValue: words[0]) {
+      return try await Power(action, nodes, of: wanted.spec, keys: wanted.keys, context: context)
+        .run(delegate: delegate)
+    }
+    let snapshots = Snapshots(wanted.spec, keys: wanted.keys, context: context)
+    switch words.joined(separator: " ") {
+    case "up": return try await Up(wanted, context: context).run(delegate: delegate)
+    case "repair --auto": return try await Repair(wanted, context: context).run(delegate: delegate)
+    case "snapshot create old": try await snapshots.create("old", delegate: delegate)
+    case "snapshot restore old": try await snapshots.restore("old", delegate: delegate)
+    case "snapshot delete old": try await snapshots.delete("old", delegate: delegate)
+    default: throw ForgeError(.internalFault, "is not simulated")
+    }
+    return nil
+  }
+}

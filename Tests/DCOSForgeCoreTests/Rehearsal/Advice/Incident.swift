@@ -1,0 +1,164 @@
+@testable import ForgeDCOS
+@testable import ForgeModel
+@testable import ForgePlanning
+@testable import ForgeRehearsal
+@testable import ForgeSimulation
+@testable import ForgeSupport
+@testable import ForgeTestSamples
+
+/// A fault, an accident or a wrong edit, which lasts until a move mends it.
+struct Incident: Sendable, CustomStringConvertible {
+  enum Kind: CaseIterable {
+    case off, paused, linkDown, undefined, clock, serviceDown, systemDiskLost, machineLost
+    case tornZooKeeper, lostLog, portsBlocked
+    case tornCheckpoint, missingLine, otherAddress
+    case smallerDisk, missingMaster, addedMasters, otherResolvers, filesDeleted
+    case powerCut, hostDown, hostFull
+    case unmountedPool, undefinedPool, reinstalledHost, missingVolume, overlay, migration, clone
+    case failedRevert
+
+    /// Each of these rearranges the pools, so a seed draws only one.
+    static let storage: [Kind] = [
+      .unmountedPool, .undefinedPool, .reinstalledHost, .missingVolume, .overlay, .migration,
+      .clone, .failedRevert,
+    ]
+
+    var losesDisk: Bool { self == .systemDiskLost || self == .machineLost }
+    var losesReplica: Bool { losesDisk || self == .tornZooKeeper || self == .lostLog }
+
+    func fits(_ role: NodeRole) -> Bool {
+      switch self {
+      case .tornZooKeeper, .lostLog, .portsBlocked, .missingMaster: role == .master
+      case .tornCheckpoint, .missingLine, .otherAddress, .missingVolume: role == .agent
+      case .serviceDown, .clock: role != .bootstrap
+      default: true
+      }
+    }
+  }
+
+  let kind: Kind
+  let node: NodeSpec
+  var description: String { "\(kind) \(node.name)" }
+
+  /// One to three, on different nodes; one master keeps all its replicas.
+  static func drawn(seed: UInt64, for spec: ClusterSpec) -> [Incident] {
+    var draw = SeededGenerator(seed: seed, stream: "incidents")
+    let (count, masters) = (1 + draw.index(below: 3), spec.nodes(.master).count)
+    var all: [Incident] = []
+    while all.count < count {
+      // The same on a second node is what costs a majority.
+      let kind = draw.chance(percent: 30) ? all.last?.kind : nil
+      let next = Incident(
+        kind: kind ?? Kind.allCases[draw.index(below: Kind.allCases.count)],
+        node: spec.nodes[draw.index(below: spec.nodes.count)])
+      let more = all + [next]
+      guard next.kind.fits(next.node.role), !all.contains(where: { $0.node == next.node }),
+        more.count(where: { Kind.storage.contains($0.kind) }) < 2,
+        more.count(where: { [.missingLine, .missingMaster, .addedMasters].contains($0.kind) }) < 2,
+        more.count(where: { $0.kind.losesReplica && $0.node.role == .master }) < masters,
+        masters > 1 || ![.missingMaster, .portsBlocked].contains(next.kind)
+      else { continue }
+      all = more
+    }
+    return Kind.allCases.flatMap { kind in all.filter { $0.kind == kind } }
+  }
+
+  /// The part that is in the operator's files.
+  func edit(_ wanted: inout WantedCluster) {
+    guard let index = wanted.spec.nodes.firstIndex(where: { $0.name == node.name }) else { return }
+    switch kind {
+    case .missingLine, .missingMaster: wanted.spec.nodes.remove(at: index)
+    case .otherAddress: wanted.spec.nodes[index].address = Samples.address("10.1.1.\(100 + index)")
+    case .smallerDisk: wanted.spec.nodes[index].size.disk = .gibibytes(30)
+    case .otherResolvers: wanted.spec.network.resolvers = [Samples.address("10.1.1.2")]
+    case .filesDeleted:
+      let error = ForgeError(
+        .configuration, "does not exist", next: [.external(.provideFile, "put it back")])
+      for file in [InputFile.image, .installer] { wanted.missing[file] = MissingFile(error) }
+    case .addedMasters:
+      for number in 8...9 {
+        let name = Samples.name("m\(number)")
+        wanted.spec.nodes.append(
+          NodeSpec(name: name, role: .master, address: Samples.address("10.1.1.6\(number)")))
+        wanted.keys.hosts[name] = wanted.keys.hosts[node.name]
+      }
+    default: break
+    }
+    if kind == .missingMaster || kind == .addedMasters {
+      wanted.genconf = Rehearsal(wanted.spec).genconf
+    }
+  }
+
+  var isEdit: Bool {
+    [.missingLine, .missingMaster, .otherAddress, .smallerDisk, .otherResolvers, .addedMasters]
+      .contains(kind)
+  }
+
+  /// Whether a move outside dcosforge undoes it.
+  func isMended(by move: Move) -> Bool {
+    switch (kind, move.action) {
+    case (_, .revert): isEdit
+    case (.serviceDown, .run(let line)):
+      line.hasPrefix("exec --node \(node.name) -- systemctl restart dcos-mesos-")
+    case (.portsBlocked, .fix(let id)):
+      ["ports-silent", "filter-rule", "no-zookeeper-leader"].contains(id)
+    case (.filesDeleted, .external(.provideFile, _)), (.hostDown, .external(.startHypervisor, _)),
+      (.hostFull, .external(.freeSpace, _)), (.unmountedPool, .external(.mountPool, _)),
+      (.missingVolume, .external(.restoreVolume, _)), (.overlay, .external(.mergeOverlay, _)),
+      (.migration, .external(.undefineDomain, _)), (.clone, .external(.stopDomain, _)):
+      true
+    default: false
+    }
+  }
+
+  /// Lets the world's part happen; returns how an operator undoes it.
+  func strike(_ cluster: SimulatedCluster, _ spec: ClusterSpec) -> @Sendable () -> Void {
+    let name = node.name
+    let vm = cluster.state.domains.named("\(spec.name)-\(name)")?.record
+    let (host, uuid) = (vm?.hypervisor ?? "", vm?.uuid ?? "")
+    func plant(_ fault: Fault) -> @Sendable () -> Void {
+      cluster.plant(fault)
+      return { cluster.remove(fault) }
+    }
+    defer { cluster.change { $0.membershipChanged() } }
+    switch kind {
+    case .off: cluster.powerOff(name)
+    case .powerCut: spec.nodes.map(\.name).forEach(cluster.powerOff)
+    case .paused: cluster.change { $0.domains[uuid]?.record.state = .paused }
+    case .linkDown: cluster.change { $0.domains[uuid]?.record.isLinkDown = true }
+    case .clock: cluster.plant(.clockJumps(name))
+    case .lostLog: cluster.plant(.replicaLost(name))
+    case .systemDiskLost, .machineLost:
+      cluster.loseDisks(of: name, keepingDomain: kind == .systemDiskLost)
+    case .tornZooKeeper:
+      cluster.plant(.zooKeeperCorrupt(name))
+      cluster.powerOff(name)
+    case .tornCheckpoint:
+      cluster.plant(.componentFails(name, .mesosAgent))
+      cluster.log(
+        name, unit: "dcos-mesos-slave.service",
+        "Failed to perform recovery: Failed to read agent info")
+    case .undefinedPool: cluster.undefinePool(on: host)
+    case .reinstalledHost: cluster.reinstallHypervisor(host)
+    case .serviceDown:
+      return plant(.componentFails(name, node.role == .master ? .mesosMaster : .mesosAgent))
+    case .portsBlocked: return plant(.portsBlocked(name))
+    case .hostFull:
+      cluster.change { if vm?.state == .running { $0.domains[uuid]?.record.state = .paused } }
+      return plant(.noSpaceForLease(host))
+    case .hostDown:
+      cluster.state.domainRecords(on: host).compactMap(\.mark?.node).forEach(cluster.powerOff)
+      return plant(.hypervisorSilent(host))
+    case .undefined: _ = cluster.suffer(.undefined(name))
+    case .unmountedPool: return cluster.suffer(.unmountedPool)
+    case .missingVolume: return cluster.suffer(.missingVolume(name))
+    case .overlay: return cluster.suffer(.virsh(.snapshotAndUndefine, name))
+    case .migration: return cluster.suffer(.virsh(.migrate, name))
+    case .clone: return cluster.suffer(.virsh(.clone, name))
+    case .missingLine, .otherAddress, .smallerDisk, .missingMaster, .addedMasters, .otherResolvers,
+      .filesDeleted, .failedRevert:
+      break
+    }
+    return {}
+  }
+}
