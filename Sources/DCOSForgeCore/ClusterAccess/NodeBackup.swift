@@ -58,19 +58,39 @@ package struct NodeBackup: Sendable {
   package func save(
     _ node: NodeSpec, includingData: Bool, isPartial: Bool = false, to path: String?
   ) async throws(ForgeError) -> BackupReport {
-    // First: a path that cannot be written must not cost a whole backup.
-    let file = try path.map { (path) throws(ForgeError) in try AtomicFile(at: path) }
     var request = BackupRequest(
       of: spec.name, master: node.role == .master ? node.address : nil, includesData: includingData)
     request.peers = spec.nodes(.master).map(\.address).filter { $0 != node.address }
     request.isPartial = isPartial
+    return try await save(request, on: node, to: path)
+  }
+
+  /// The verified archive of a master whose services are stopped; in memory if there is no path.
+  package func saveOffline(
+    _ master: NodeSpec, to path: String?
+  ) async throws(ForgeError) -> BackupArchive {
+    var request = BackupRequest(of: spec.name, master: master.address, includesData: true)
+    request.isOffline = true
+    let bytes = Locked<[UInt8]>([])
+    _ = try await save(request, on: master, to: path, copy: path == nil ? bytes : nil)
+    if let path { return try await Self.verify(path, of: master.name) }
+    return BackupArchive(
+      path: "", file: LocalArtifact(bytes: bytes.withLock(\.self)), clusterID: "", release: "")
+  }
+
+  private func save(
+    _ request: BackupRequest, on node: NodeSpec, to path: String?, copy: Locked<[UInt8]>? = nil
+  ) async throws(ForgeError) -> BackupReport {
+    var request = request
+    // First: a path that cannot be written must not cost a whole backup.
+    let file = try path.map { (path) throws(ForgeError) in try AtomicFile(at: path) }
     let result = try await connections.run(
       .backUp(request), on: node, timeout: spec.limits.transfer)
     let report = try BackupReport(result, on: node.name)
     var failure: ForgeError?
     do throws(ForgeError) {
       if let path { try Self.checkSpace(for: report.size, at: path) }
-      try await download(report, from: node, to: file)
+      try await download(report, from: node, to: file, copy: copy)
     } catch {
       failure = error
     }
@@ -89,7 +109,7 @@ package struct NodeBackup: Sendable {
   }
 
   private func download(
-    _ report: BackupReport, from node: NodeSpec, to file: AtomicFile?
+    _ report: BackupReport, from node: NodeSpec, to file: AtomicFile?, copy: Locked<[UInt8]>?
   ) async throws(ForgeError) {
     let hash = Locked(SHA256())
     _ = try await connections.with(node) { (connection) async throws(ForgeError) in
@@ -97,6 +117,7 @@ package struct NodeBackup: Sendable {
         (_, piece) throws(ForgeError) in
         hash.withLock { $0.update(piece.span) }
         _ = try file?.write(piece)
+        copy?.withLock { $0 += piece }
       }
     }
     guard hash.withLock({ SHA256Sum($0) }) == report.sum else {

@@ -13,6 +13,24 @@ extension KnownFaults {
       fix: "run the same restore command again", command: "dcosforge history",
       source: "the backup guide (`man dcosforge`)"),
     KnownFault(
+      "majority-lost", "a majority of the masters have lost their data",
+      signs: [
+        .init(.journal(.exhibitor), "a rebuild of the masters is in progress"),
+        .init(.journal(.otherUnits), "a rebuild of the masters is in progress"),
+      ],
+      cause:
+        "their disks are gone, or their rebuild was interrupted; empty masters could outvote the "
+        + "survivors",
+      fix: "`dcosforge repair --auto` rebuilds them from a survivor; do not wipe that one",
+      command: "dcosforge repair", source: "the troubleshooting guide (`man dcosforge`)"),
+    KnownFault(
+      "masters-lost", "no master has the cluster's data",
+      cause: "the disks of all masters are gone",
+      fix:
+        "`dcosforge repair --auto` creates empty masters and keeps the agents; then run "
+        + "`dcosforge restore BACKUP --force`",
+      command: "dcosforge repair", source: "the troubleshooting guide (`man dcosforge`)"),
+    KnownFault(
       "zookeeper-data", "ZooKeeper cannot load its data",
       signs: [.init(.journal(.exhibitor), "Unable to load database on disk")],
       cause:

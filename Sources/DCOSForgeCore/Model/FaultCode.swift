@@ -69,6 +69,8 @@ package enum FaultCode: String, CaseIterable, Sendable {
 
   // Mesos.
   case replicatedLog = "replicated-log"
+  case majorityLost = "majority-lost"
+  case mastersLost = "masters-lost"
   case replicatedLogLost = "replicated-log-lost"
   case registryNotRecovered = "registry-not-recovered"
   case noMesosLeader = "no-mesos-leader"

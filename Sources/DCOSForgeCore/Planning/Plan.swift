@@ -54,6 +54,8 @@ package struct Plan: Hashable, Sendable {
   package var isEmulated = false
   /// Whether it runs only with `--yes` or a confirmation, also where nobody can be asked.
   package var needsConfirmation = false
+  /// Whether it replaces a lost majority of the masters: there is no quorum left to guard.
+  package var rebuildsMasters = false
   /// The disks that no VM has, and that the plan neither uses nor erases.
   package var keptDisks: [KeptDisk] = []
 

@@ -43,6 +43,7 @@ package struct Planner: Sendable {
   private var situations: [Situation] = []
   /// Start masters before steps that query them; with one slot the query would deadlock.
   private var comingMasters: [StepID] = []
+  private(set) var lostMajority: LostMajority?
   /// What changes on nodes where DC/OS runs.
   private(set) var upgrade = UpgradeDecision([], wanted: "")
 
@@ -89,8 +90,9 @@ package struct Planner: Sendable {
     self.drains = drains
     self.wiping = Set(wiping)
     situations = spec.nodes.filter { !observed.unasked.contains($0.name) }.map(situation)
+    lostMajority = findLostMajority()
     upgrade = decision(on: situations)
-    defersUpgrade = !upgrade.nodes.isEmpty && !command.may(.upgradeMasters)
+    defersUpgrade = !upgrade.nodes.isEmpty && (!command.may(.upgradeMasters) || rebuild != nil)
     if defersUpgrade { upgrade = UpgradeDecision([], wanted: "") }
     situations = assumingInstalled(situations)
     comingMasters = situations.filter { situation in
@@ -116,6 +118,7 @@ package struct Planner: Sendable {
     var steps = sharedSteps(situations)
     for situation in situations { steps += nodeSteps(situation) }
     steps += installSteps(situations) + upgradeSteps() + scriptSteps(situations)
+    steps += rebuildSteps(situations)
     steps += rejoinSteps(situations)
     steps += restartSteps(situations, after: steps.map(\.id).filter { $0.kind != .preparedLayer })
     // Without a layer nothing is amiss with the cluster.
@@ -131,6 +134,10 @@ package struct Planner: Sendable {
     refusals += steps.filter { $0.id.kind == .retire }.compactMap {
       $0.id.node.flatMap(vm).flatMap(retirementRefusal)
     }
+    // Other refusals may explain it, such as a master that was renamed or added.
+    if refusals.count == reimages.count, let refusal = lostMajorityRefusal {
+      (refusals, reimages) = ([refusal], [])
+    }
     var plan = Plan(
       ordering: steps, refusals: refusals, warnings: warnings(situations),
       reimages: reimages.count == refusals.count ? reimages : [], unseen: unseen)
@@ -140,6 +147,8 @@ package struct Planner: Sendable {
     }
     plan.placement = placement
     plan.needsConfirmation = undoesDrift
+    if rebuild != nil { (plan.needsConfirmation, plan.rebuildsMasters) = (true, true) }
+    plan.warnings += rebuildWarnings
     plan.isEmulated = spec.hypervisors.contains { hypervisor in
       observed.hosts[hypervisor.name].map { !hypervisor.usesKVM(on: $0) } ?? false
     }
@@ -164,6 +173,7 @@ package struct Planner: Sendable {
       refusals: machineRefusals(situations) + departureRefusals + erasureRefusals(steps),
       warnings: warnings(situations), unseen: unseen)
     plan.placement = placement
+    if drains, let refusal = lostMajorityRefusal { plan.refusals.append(refusal) }
     return plan.until(.machines)
   }
 
@@ -256,7 +266,7 @@ package struct Planner: Sendable {
       steps += drainOfKeptDisks(of: node.name, after: comingMasters)
     }
     if case .replace(let record) = situation.transition, node.role == .master, drains(node),
-      record.state == .running, !staying.isEmpty
+      record.state == .running, !staying.isEmpty, rebuild == nil || command == .wipe
     {
       steps.append(
         step(
@@ -276,7 +286,7 @@ package struct Planner: Sendable {
         step(
           .machine, node.name, reason: reason,
           after: situation.layerMaker.map { [StepID(.preparedLayer, $0)] } ?? []
-        ).with(.machine(returning: situation.returns ? returningMark(of: node) : nil)))
+        ).with(machineArguments(situation)))
     }
     let isUnconfirmed =
       situation.vm.map { !$0.mark.hasAnswered || $0.mark.pending.contains(.verification) } ?? false
@@ -290,6 +300,11 @@ package struct Planner: Sendable {
     steps += preparationSteps(situation)
     if node.role == .bootstrap { steps += bootstrapSteps(situation) }
     return steps
+  }
+
+  private func machineArguments(_ situation: Situation) -> StepArguments {
+    if lostMajority?.unlisted.contains(situation.node.name) == true { return .replan }
+    return .machine(returning: situation.returns ? returningMark(of: situation.node) : nil)
   }
 
   /// Whether a node leaves Mesos and the ensemble in good order: `wipe --force` spares that to its
@@ -344,7 +359,8 @@ package struct Planner: Sendable {
   /// Whether there may be a Mesos that an agent could be drained from: what does not answer is not
   /// absent.
   private var hasMaster: Bool {
-    spec.nodes(.master).contains { master in
+    guard rebuild == nil else { return false }
+    return spec.nodes(.master).contains { master in
       switch observed.nodes[master.name] {
       case .facts(let facts): facts.dcos == .installed(.master)
       case .unreachable: true
@@ -455,7 +471,7 @@ package struct Planner: Sendable {
       steps.append(step(.verifyServed, reason: "new nodes install from \(spec.bootstrapURL)"))
     }
     steps += masters.map { step(.installMaster, $0.node.name, reason: $0.install ?? "") }
-    let isUnproved = owned.contains(where: \.mark.awaitsProof)
+    let isUnproved = owned.contains(where: \.mark.awaitsProof) || rebuild != nil
     guard !due.isEmpty || isUnproved || !upgrade.nodes.isEmpty || !comingMasters.isEmpty else {
       return steps
     }

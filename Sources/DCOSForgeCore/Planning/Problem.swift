@@ -14,6 +14,10 @@ package struct Problem: Hashable, Sendable {
     case zooKeeperData = "zookeeper-data"
     /// Too few masters have Mesos's replicated log.
     case replicatedLogLost = "replicated-log-lost"
+    /// Too few masters have their data for a quorum, or their rebuild is unfinished.
+    case majorityLost = "majority-lost"
+    /// No master has its data.
+    case mastersLost = "masters-lost"
     /// An agent cannot read its checkpoint.
     case agentCheckpoint = "agent-checkpoint"
     /// An agent's ID is marked gone.
@@ -58,6 +62,8 @@ package struct Problem: Hashable, Sendable {
     case restart
     /// Makes the machine again, unless that would cost the quorum.
     case reimage
+    /// Replaces the lost masters, with the data of a survivor if there is one.
+    case rebuild
     /// Nothing that dcosforge does by itself; the advice says what.
     case byHand = "by-hand"
   }
@@ -92,7 +98,7 @@ extension Planner {
   /// `addresses` are those under which the hypervisor knows running machines that did not answer.
   package func problems(addresses: [NodeName: [IPv4Address]] = [:]) -> [Problem] {
     guard hasObjects else { return [] }
-    return spec.hypervisors.map(\.name).flatMap(sharedProblems)
+    return spec.hypervisors.map(\.name).flatMap(sharedProblems) + rebuildProblems
       + blueprint.wanted.spec.nodes.flatMap { nodeProblems(situation($0), addresses) }
   }
 
@@ -111,7 +117,7 @@ extension Planner {
           Loss(.interrupt, .services, of: $0, "the Mesos master, for the copy")
         }
         return step
-      case .start, .make, .restart, .reimage, .byHand: return nil
+      case .start, .make, .restart, .reimage, .rebuild, .byHand: return nil
       }
     }
     guard !steps.isEmpty else { return nil }

@@ -24,6 +24,8 @@ package struct WorldEvent: Hashable, Sendable, CustomStringConvertible {
     case listening(NodeName)
     /// A machine stopped.
     case powerOff(NodeName)
+    /// These volumes of a node are gone for good, by accident.
+    case volumesLost(NodeName, [String])
     /// A connection was opened.
     case connected(NodeName)
     /// A connection broke.
@@ -69,6 +71,7 @@ extension WorldEvent.Kind {
     case .booting(let node): "\(node) boots"
     case .listening(let node): "\(node) listens"
     case .powerOff(let node): "\(node) is off"
+    case .volumesLost(let node, _): "\(node) loses its disks"
     case .connected(let node): "\(node) connected"
     case .dropped(let node): "\(node) connection lost"
     case .uploaded(let node, let path): "\(node) gets \(path)"

@@ -19,6 +19,8 @@ struct StepContext: Sendable {
   let mesos: MesosClient
   let machines: Provisioner
   let gate: LossGate
+  /// What a run without a backup restores: ``SaveSurvivorStep`` adds the archive.
+  let rebuild: Locked<Restoration>
 
   private static let pollInterval = Duration.seconds(5)
 
@@ -137,7 +139,7 @@ extension NodeTask {
     case .upgrade, .resetZooKeeper, .repairMesos(.packLog), .repairMesos(.installLog):
       [interruption]
     case .repairMesos(.resetAgent): [Loss.Key(.detach, .agent, of: node)]
-    case .restore(let request) where request.part == .clients: [interruption]
+    case .restore(let request) where [.clients, .fenceSource].contains(request.part): [interruption]
     case .restore(let request) where [.replace, .users].contains(request.part):
       [interruption, Loss.Key(.erase, .data, of: node)]
     default: []

@@ -5,6 +5,7 @@ package import ForgeModel
 import ForgeNodeProtocol
 package import ForgePlanning
 package import ForgePorts
+import ForgeSupport
 
 /// Turns the planned steps of one run into ``Step`` values, wires their inputs and outputs, and
 /// runs them.
@@ -16,6 +17,7 @@ package struct StepRunner: Sendable {
   private let mesos: MesosClient
   private let machines: Provisioner
   private let gate: LossGate
+  private let rebuild: Locked<Restoration>
   private let installer: StepOutput<SHA256Sum>
   private let upgradeScripts = StepOutput<[UpgradeScript]>(.upgradeScripts)
 
@@ -34,6 +36,7 @@ package struct StepRunner: Sendable {
     machines = Provisioner(
       blueprint, context: context, connections: connections, gate: gate,
       placement: plan.placement ?? Placement(spec, standing: [:], room: [:]), hosts: hosts)
+    rebuild = Locked(Restoration(rebuilding: spec))
     installer = StepOutput(.installerChecksum, observed: servedInstaller)
   }
 
@@ -51,7 +54,7 @@ package struct StepRunner: Sendable {
     defer { machines.inventory.invalidate(id.kind == .preparedLayer ? nil : id.node) }
     let context = StepContext(
       id: id, deadline: deadline, blueprint: blueprint, forge: forge, connections: connections,
-      mesos: mesos, machines: machines, gate: gate)
+      mesos: mesos, machines: machines, gate: gate, rebuild: rebuild)
     do throws(ForgeError) {
       return try await step(for: planned).run(context)
     } catch {
@@ -98,7 +101,7 @@ package struct StepRunner: Sendable {
     case .remove: RemoveStep(node: try node(), disks: planned.erasedDisks)
     case .preparedLayer: PreparedLayerStep(node: try node())
     case .drain, .deleteDisks, .machine, .stop, .createSnapshot, .revertSnapshot, .deleteSnapshot,
-      .destroy, .start,
+      .destroy, .start, .saveSurvivor,
       .reachable, .upgradeGate, .generate, .upgradeMasters, .restart, .health:
       try stepWithArguments(planned, node: node, hypervisor: hypervisor)
     case .disks: DisksStep(node: try node())
@@ -118,7 +121,8 @@ package struct StepRunner: Sendable {
     case .fetchPackages: FetchPackagesStep(node: try node(), upgrade: upgrade)
     case .installMaster, .installAgent: InstallStep(node: try node(), installer: installer.input)
     case .stageBackup, .replaceData, .resumeServices, .restoreEtcdKeys, .restoreUsers,
-      .restoreMesos, .restartClients, .resyncZooKeeper, .copyReplicatedLog, .resetAgent:
+      .restoreMesos, .restartClients, .resyncZooKeeper, .copyReplicatedLog, .resetAgent,
+      .fenceMaster, .finishRebuild:
       try recoveryStep(for: planned, on: node)
     case .quorum: QuorumStep()
     case .upgradeAgent:
@@ -138,6 +142,8 @@ package struct StepRunner: Sendable {
   ) throws(ForgeError) -> any Step {
     switch try planned.id.require(planned.arguments, "a command that gives it arguments") {
     case .machine(let returning): MachineStep(node: try node(), returning: returning)
+    case .replan: ReplanStep(master: try node())
+    case .saveSurvivor(let names): SaveSurvivorStep(survivors: names.compactMap(spec.node))
     case .drain(let kept): DrainStep(agent: try node().name, kept: kept)
     case .deleteDisks(let kept):
       DeleteDisksStep(hypervisor: try hypervisor(), disks: planned.erasedDisks, keptAgents: kept)
@@ -166,6 +172,8 @@ package struct StepRunner: Sendable {
     for planned: PlannedStep, on node: () throws(ForgeError) -> NodeSpec
   ) throws(ForgeError) -> any Step {
     switch planned.id.kind {
+    case .fenceMaster: RebuildStateStep(master: try node(), part: .fenceTarget)
+    case .finishRebuild: RebuildStateStep(master: try node(), part: .finish)
     case .stageBackup: StageBackupStep(master: try node())
     case .replaceData: ReplaceDataStep(master: try node())
     case .resumeServices: ResumeServicesStep(master: try node(), losses: planned.losses)

@@ -105,6 +105,8 @@ enum Plant: Sendable {
     ("machine-off", .domain { try await $0.destroyDomain(uuid: $1) }),
     ("machine-paused", machine(.domain(.paused))), ("machine-crashed", machine(.domain(.crashed))),
     ("machine-foreign", machine(.foreign)),
+    ("majority-lost", .error(ForgeError(.refused, "lost", code: .majorityLost))),
+    ("masters-lost", .error(ForgeError(.refused, "lost", code: .mastersLost))),
     ("boot-failed", .error(ForgeError(.unreachable, "cannot boot", code: .bootFailed))),
     ("link-down", .seen { $0.seen[agent]?.isLinkDown = true }),
     (

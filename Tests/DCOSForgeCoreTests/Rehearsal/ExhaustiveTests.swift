@@ -197,6 +197,15 @@ extension SimulationDriver {
   fileprivate mutating func shortRun() {
     act()
     cluster.removeFaults()
+    // A destroy that was cut short may leave the disk of only one master.
+    if case .destroy = simulationRun.scenario.act {
+      up()
+      if case .threw(let error)? = simulationRun.commandRuns.last?.ending,
+        error.code == .majorityLost
+      {
+        repair(cutShort: nil)
+      }
+    }
     if !isUp { upWithoutFaults() }
     destroy(killedAfter: nil)
     if simulationRun.violation == nil { simulationRun.violation = invariants.leftovers(cluster) }

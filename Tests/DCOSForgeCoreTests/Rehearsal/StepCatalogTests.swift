@@ -140,6 +140,7 @@ import Testing
       unknown.only.domains[index].mark?.pending = [.installation]
     }
     return scripted + dayTwoPlans + removalPlans + [
+      rebuildPlan,
       (spec, Planner(recovered, observed: unknown).plan()),
       (imported.spec, Planner(imported, observed: Samples.empty).plan()),
       (mixed, Planner(Samples.wanted(mixed), observed: Samples.empty).plan()),
@@ -159,6 +160,20 @@ import Testing
       (spec, Planner(changed, observed: complete).plan()),
       (spec, Planner(changed, observed: begun).plan()),
     ]
+  }
+
+  /// Two masters are wiped while all VMs are off.
+  private var rebuildPlan: (spec: ClusterSpec, plan: Plan) {
+    var spec = Samples.spec
+    spec.dcos.version = Samples.must(DCOSVersion("2.2.1"))
+    var wanted = Samples.wanted(spec)
+    let lost = ["lxzk01", "lxzk02"].map(Samples.name)
+    var observed = Samples.complete(wanted).recordingWipe(of: lost)
+    for name in lost { wanted.keys.hosts[name]?.generation = 2 }
+    for index in observed.only.domains.indices { observed.only.domains[index].state = .shutoff }
+    observed.only.domains[4].mark?.pending = [.reactivation]
+    observed.nodes = [:]
+    return (spec, Planner(wanted, observed: observed, for: .repair).plan())
   }
 
   /// Plans about snapshots and kept disks, of `destroy` and `restore`, a reboot, a failed resize.

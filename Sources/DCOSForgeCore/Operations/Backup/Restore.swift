@@ -20,9 +20,7 @@ package struct Restore: Sendable {
     _ restoration: Restoration, onto spec: ClusterSpec, keys: ClusterKeys, context: ForgeContext
   ) {
     var restoration = restoration
-    // Clients may have seen an epoch that no master remembers, as after `wipe --all`. No ensemble
-    // has held an election in every minute since 1970.
-    restoration.epoch = context.clock.wallMilliseconds / 60_000
+    restoration.epoch = Restoration.epoch(atMilliseconds: context.clock.wallMilliseconds)
     var wanted = WantedCluster(spec: spec, keys: keys)
     wanted.restoration = restoration
     self.wanted = wanted

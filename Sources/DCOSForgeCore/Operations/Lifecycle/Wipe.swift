@@ -93,7 +93,8 @@ package struct Wipe: Sendable {
       ).plan(extent)
       plan.needsConfirmation = true
       if !force, let refusal = blueprint.unprovedRefusal(wiping: names, observed) { throw refusal }
-      if plan.refusals.isEmpty, !force, nodes.contains(where: { $0.role == .master }) {
+      let isGuarded = command == .wipe || !plan.rebuildsMasters
+      if plan.refusals.isEmpty, isGuarded, !force, nodes.contains(where: { $0.role == .master }) {
         let survivors = await quorumGuard(wiping: names, blueprint, observed, connections)
         if let refusal = survivors.refusal(wiping: names, of: wanted.spec) { throw refusal }
       }

@@ -1,3 +1,4 @@
+import ForgeDCOS
 package import ForgeModel
 package import ForgeNodeProtocol
 
@@ -11,12 +12,25 @@ package struct Restoration: Hashable, Sendable {
   package var destroysVolumes = false
   /// The least epoch that ZooKeeper continues from.
   package var epoch: Int64 = 0
+  private var rebuilds = false
 
   /// Everything that the backup holds.
   package init(_ backup: BackupArchive) {
     self.backup = backup
     stores = backup.stores
   }
+
+  /// A rebuild from a surviving master, whose archive is yet to be made.
+  package init(rebuilding spec: ClusterSpec) {
+    var backup = BackupArchive(path: "", file: .unneeded, clusterID: "", release: "")
+    (backup.hasUsers, backup.hasEtcd) = (spec.dcos.version.hasBouncer, spec.dcos.version.hasCalico)
+    self.init(backup)
+    rebuilds = true
+  }
+
+  /// Clients may have seen an epoch that no master remembers, as after `wipe --all`. No ensemble
+  /// has held an election in every minute since 1970.
+  package static func epoch(atMilliseconds now: Int64) -> Int64 { now / 60_000 }
 
   /// Those that are replaced while their servers are stopped.
   var offlineStores: [BackupStore] { stores.filter { $0 == .zooKeeper || $0 == .etcd } }
@@ -29,6 +43,7 @@ package struct Restoration: Hashable, Sendable {
     (request.size, request.unpacked) = (
       ByteCount(bytes: backup.file.content.count), backup.unpackedSize
     )
+    request.rebuilds = rebuilds
     return request
   }
 }

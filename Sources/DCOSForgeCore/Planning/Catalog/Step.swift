@@ -42,6 +42,8 @@ package enum StepKind: String, CaseIterable, Sendable {
   case drain
   /// The remaining masters keep the quorum without the node.
   case quorumGuard = "quorum-guard"
+  /// The masters that outlived a majority are stopped, and the newest data are downloaded.
+  case saveSurvivor = "save-survivor"
   /// A node's VM of an earlier generation is gone; after `wipe`, its disks too.
   case remove
   /// A disk with the prerequisites, which backs the disks of later VMs.
@@ -97,11 +99,13 @@ package enum StepKind: String, CaseIterable, Sendable {
   case preflight
   /// The packages of an upgrade are on the node.
   case fetchPackages = "fetch-packages"
+  /// The databases of a new master cannot start before it has the survivor's data.
+  case fenceMaster = "fence-master"
   /// `dcos_install.sh` on a master.
   case installMaster = "install-master"
   /// DC/OS on the masters is upgraded, one at a time.
   case upgradeMasters = "upgrade-masters"
-  /// A backup is unpacked on a master. This and the next two belong to `restore`.
+  /// A backup is unpacked on a master. This and the next two belong to `restore` and rebuilds.
   case stageBackup = "stage-backup"
   /// The master's services are stopped, and its data are those of the backup.
   case replaceData = "replace-data"
@@ -121,6 +125,8 @@ package enum StepKind: String, CaseIterable, Sendable {
   case restoreMesos = "restore-mesos"
   /// The node's services that have cached restored data are restarted.
   case restartClients = "restart-clients"
+  /// The master no longer records an unfinished rebuild.
+  case finishRebuild = "finish-rebuild"
   /// An agent that cannot use its ID, and runs no task, registers with a new one.
   case resetAgent = "reset-agent"
   /// DC/OS on an agent is upgraded.

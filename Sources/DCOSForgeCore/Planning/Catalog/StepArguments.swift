@@ -4,6 +4,9 @@ package import ForgeModel
 package enum StepArguments: Hashable, Sendable {
   /// `returning` is the metadata of a VM over kept disks.
   case machine(returning: OwnershipMark?)
+  /// In place of `machine`: the plan is made again once the pool can be listed.
+  case replan
+  case saveSurvivor(among: [NodeName])
   /// `keptAgents` have no VM, and are marked gone because their disks are erased.
   case drain(keptAgents: [OwnershipMark])
   case deleteDisks(keptAgents: [OwnershipMark])

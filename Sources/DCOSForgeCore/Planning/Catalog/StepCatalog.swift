@@ -38,11 +38,15 @@ package enum StepCatalog {
       requires: [.some(.drain, of: .agents, "all drains")],
       after: [.some(.reachable, of: .masters, "reachable of the masters that are started")]),
     StepRow(
+      .saveSurvivor, .once, stage: .machines, retry: .node, usualTime: .seconds(50),
+      limit: { $0.transfer + $0.install },
+      requires: [.some(.reachable, of: .masters, "reachable of the surviving masters")]),
+    StepRow(
       .remove, .each(.nodes), stage: .machines, lane: .machines, retry: .hypervisor,
       usualTime: .seconds(1),
       limit: { _ in .seconds(60) }, losses: [.erase, .detach, .powerOff, .interrupt],
       requires: [
-        .step(.pool), .step(.quorumGuard),
+        .step(.pool), .step(.quorumGuard), .step(.saveSurvivor),
         .some(.drain, of: .agents, "its drain (for a master: all drains)"),
       ]),
     StepRow(
@@ -105,7 +109,7 @@ package enum StepCatalog {
     StepRow(
       .reactivate, .each(.agents), stage: .machines, retry: .hypervisor, usualTime: .seconds(10),
       limit: { $0.quorum + $0.join }, requires: [.step(.reachable), .step(.disks)],
-      after: [.all(.reachable, of: .masters)]),
+      after: [.all(.reachable, of: .masters), .all(.resumeServices, of: .masters)]),
     StepRow(
       .preScripts, .each(.nodes), stage: .prerequisites, retry: .node, usualTime: .seconds(15),
       limit: \.scripts,
@@ -192,12 +196,15 @@ package enum StepCatalog {
       requires: [.step(.prerequisites), .all(.serve, of: .bootstrap)], input: .upgradeScripts),
 
     StepRow(
+      .fenceMaster, .each(.masters), stage: .masters, retry: .node, usualTime: .seconds(1),
+      limit: \.install, requires: [.step(.saveSurvivor), .step(.preflight)]),
+    StepRow(
       .installMaster, .each(.masters), stage: .masters, lane: .installs, retry: .install,
       usualTime: .seconds(220),
       limit: \.install,
 
       // A fault that all nodes share fails the masters too, so they need not wait for the agents.
-      requires: [.all(.preflight, of: .masters)],
+      requires: [.all(.preflight, of: .masters), .step(.fenceMaster)],
       input: .installerChecksum),
 
     StepRow(
@@ -211,11 +218,13 @@ package enum StepCatalog {
     StepRow(
       .stageBackup, .each(.masters), stage: .masters, lane: .transfers, retry: .node,
       usualTime: .seconds(10),
-      limit: \.transfer),
+      limit: \.transfer,
+      requires: [.step(.saveSurvivor), .all(.fenceMaster, of: .masters), .step(.installMaster)]),
     StepRow(
       .replaceData, .each(.masters), stage: .masters, retry: .install, usualTime: .seconds(10),
       limit: \.install,
-      losses: [.erase, .interrupt], requires: [.all(.stageBackup, of: .masters)]),
+      losses: [.erase, .interrupt],
+      requires: [.all(.stageBackup, of: .masters), .step(.reachable)]),
     StepRow(
       .resumeServices, .each(.masters), stage: .masters, retry: .install, usualTime: .seconds(1),
       limit: \.install,
@@ -254,7 +263,13 @@ package enum StepCatalog {
       losses: [.interrupt],
       requires: [
         .all(.stageBackup, of: .masters), .all(.resumeServices, of: .masters), .step(.quorum),
+        .step(.reachable),
       ], after: [.step(.restoreEtcdKeys), .step(.restoreUsers)]),
+    StepRow(
+      .finishRebuild, .each(.masters), stage: .agents, retry: .node, usualTime: .seconds(1),
+      limit: \.install,
+      requires: [.step(.quorum), .step(.restoreEtcdKeys), .step(.restartClients)],
+      after: [.all(.restartClients, of: .agents)]),
     StepRow(
       .resetAgent, .each(.agents), stage: .agents, retry: .node, usualTime: .seconds(5),
       limit: \.join, losses: [.detach]),

@@ -10,6 +10,10 @@ package enum Command: String, CaseIterable, Sendable {
     .time, .prerequisites, .ipDetect, .reachPeers, .generate, .serve, .verifyServed, .fetch,
     .preflight, .installMaster, .installAgent, .join, .postScripts,
   ])
+  private static let rebuilding = installing.union([
+    .saveSurvivor, .fenceMaster, .stageBackup, .replaceData, .resumeServices, .restoreEtcdKeys,
+    .restartClients, .finishRebuild,
+  ])
   private static let upgrading: Set<StepKind> = [
     .upgradeGate, .backup, .fetchPackages, .upgradeMasters, .upgradeAgent,
   ]
@@ -18,8 +22,8 @@ package enum Command: String, CaseIterable, Sendable {
     switch self {
     case .up: Self.installing.union(Self.upgrading).union([.rejoin, .restart, .retire])
     // A node that an upgrade broke is wiped in its middle, and the upgrade goes on.
-    case .wipe: Self.installing.union(Self.upgrading)
-    case .repair: Self.installing.union([.stop, .resyncZooKeeper, .copyReplicatedLog, .resetAgent])
+    case .wipe: Self.rebuilding.union(Self.upgrading)
+    case .repair: Self.rebuilding.union([.stop, .resyncZooKeeper, .copyReplicatedLog, .resetAgent])
     case .stop: [.stop]
     case .start: Self.starting
     case .restart: [.network, .pool, .restart, .health]

@@ -107,6 +107,11 @@ extension Planner {
 
   private func startRefusal(_ situation: Situation) -> ForgeError? {
     let node = situation.node
+    if node.role == .master, situation.vm == nil || missingDisk(of: node) != nil,
+      let refusal = lostMajorityRefusal
+    {
+      return refusal
+    }
     let why: String
     if let vm = situation.vm {
       if let refusal = restoreRefusal(vm.mark) ?? unrecordedWipeRefusal(situation) {

@@ -113,6 +113,7 @@ extension Blueprint {
       guard facts.served != nil else { return "install files are not being served" }
     } else {
       guard facts.dcos == .installed(node.role) else { return "DC/OS is not installed" }
+      guard facts.rebuild == nil else { return "a rebuild of the masters was interrupted" }
       let installed = [(node, facts.installedFrom ?? generation.inputs, facts.release)]
       guard UpgradeDecision(installed, wanted: generation.inputs).nodes.isEmpty else {
         return "DC/OS has another version or configuration"

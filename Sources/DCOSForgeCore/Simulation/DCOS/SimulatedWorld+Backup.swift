@@ -8,13 +8,19 @@ package struct SimulatedData: Hashable, Sendable {
   var epoch = 0
   /// The masters that a restore has written into the member lists.
   var members: [IPv4Address] = []
+
+  var isEmpty: Bool { epoch == 0 && members.isEmpty }
 }
 
 /// Backups, and the data that they hold.
 extension SimulatedWorld {
   private static let backupPath = "/var/lib/dcosforge/backup.tar.gz"
 
-  func backedUp(_ node: SimulatedNode) -> CommandResult {
+  func backedUp(_ request: BackupRequest, _ node: SimulatedNode) -> CommandResult {
+    if request.isOffline, node.data.isEmpty || faults.contains(.zooKeeperCorrupt(node.name)) {
+      return Self.printed(
+        BackupReport.text(.init(status: 69, path: "", sum: "", size: 0, log: "no data")))
+    }
     let content = node.files[Self.backupPath]
     return Self.printed(
       BackupReport.text(
@@ -40,6 +46,28 @@ extension SimulatedWorld {
     machines[disk]?.data = data
   }
 
+  /// The violation if empty servers could elect a leader that overwrites a survivor's data.
+  var emptyQuorum: String? {
+    let masters = nodes.filter { $0.installedRole == .master }
+    guard masters.count(where: { $0.runsZooKeeper && $0.data.isEmpty }) >= ensemble.quorum else {
+      return nil
+    }
+    let survivor = masters.first { master in
+      let mark = domains.on(disk: master.disk)?.record.mark
+      return !master.data.isEmpty && mark?.awaitsProof == false && mark?.isCondemned == false
+    }
+    return survivor.map { "quorum: empty masters can outvote \($0.name)" }
+  }
+
+  func restored(_ request: RestoreRequest, _ node: SimulatedNode) -> CommandResult {
+    guard request.rebuilds || node.rebuild == nil else {
+      return Self.failed("a rebuild of the masters is unfinished")
+    }
+    var report = RestoreReport(kept: "")
+    if request.part == .fenceSource { report.note = "\(node.data.epoch)" }
+    return Self.printed(report.text)
+  }
+
   mutating func resetZooKeeper(on disk: String) {
     guard var node = machines[disk] else { return }
     node.replacedData.append(node.data.content)
@@ -55,27 +83,42 @@ extension SimulatedWorld {
     guard var node = machines[disk] else { return }
     let part = request.part
     // ZooKeeper's data stand for all stores.
-    guard request.stores.contains(.zooKeeper) else { return }
+    guard request.stores.contains(.zooKeeper), request.rebuilds || node.rebuild == nil else {
+      return
+    }
     switch part {
     case .space: return
     case .stage:
       guard case .bytes(let bytes)? = node.files[RestoreRequest.archivePath] else { return }
       node.stagedData = SimulatedData(
         content: String(decoding: bytes, as: UTF8.self), members: request.masters)
+    case .fenceSource: node.rebuild = .source
+    case .fenceTarget: node.rebuild = .target
+    case .finish: node.rebuild = nil
     case .replace:
-      (node.isFenced, node.runsZooKeeper, node.isSettled) = (true, false, false)
-      node.exhibitorView = []
+      if request.rebuilds {
+        guard node.rebuild != nil else { return }
+        (node.rebuild, node.hasMesosLog) = (.committed, true)
+      }
       if let staged = node.stagedData.take() {
         node.replacedData.append(node.data.content)
         node.data = staged
+        faults.removeAll { [name = node.name] in $0 == .zooKeeperCorrupt(name) }
       }
     case .resume: node.isFenced = false
     case .clients: node.files[RestoreRequest.archivePath] = nil
     case .keys, .users: break
     }
+    let stops = [.replace, .fenceSource, .fenceTarget].contains(part)
+    if stops {
+      (node.isFenced, node.runsZooKeeper, node.isSettled) = (true, false, false)
+      node.exhibitorView = []
+    }
     machines[disk] = node
     change(.changed(node.name, "restore \(part.rawValue)"))
-    if part == .replace { membershipChanged() }
-    if part == .resume { schedule(.zooKeeperStarts, within: timings.zooKeeperStart, disk: disk) }
+    if stops { membershipChanged() }
+    if part == .resume, node.installedRole != nil {
+      schedule(.zooKeeperStarts, within: timings.zooKeeperStart, disk: disk)
+    }
   }
 }

@@ -180,6 +180,7 @@ extension SimulatedWorld {
       return schedule(.zooKeeperStarts, after: .seconds(30), disk: disk)
     }
     machines[disk]?.runsZooKeeper = true
+    violation = violation ?? emptyQuorum
     machines[disk]?.electing = now
     schedule(.exhibitorPolls, within: .zero...timings.exhibitorPoll, disk: disk)
     membershipChanged()

@@ -179,7 +179,7 @@ extension SimulatedWorld {
     change(.hypervisor(verb: "delete-volume", object: object))
   }
 
-  private mutating func forgetDisk(_ disk: String) {
+  mutating func forgetDisk(_ disk: String) {
     guard machines[disk] != nil else { return }
     powerOff(disk)
     takeAway(disk)

@@ -272,6 +272,12 @@ package struct InvariantState: Sendable {
       runBegan = event.moment
       running = [:]
       proof = nil
+    case .volumesLost(let node, let volumes):
+      defined[node] = nil
+      answered.subtract(volumes)
+      installing.subtract(volumes)
+      proved.subtract(volumes)
+      for volume in volumes { dataVolumes[volume] = nil }
     case .booting: lastDisturbance = event.moment
     case .powerOff: lastDisturbance = event.moment
     case .fault(.upgradeFails(let name, .tasks)), .fault(.upgradeFails(let name, .identity)):

@@ -109,6 +109,7 @@ package struct SimulatedNode: Sendable {
   package internal(set) var replacedData: [String] = []
   /// Whether a restore keeps ZooKeeper from starting.
   var isFenced = false
+  var rebuild: RebuildState?
   var generated: Generated?
   var generation: (wanted: GenerateRequest, ends: Moment)?
   var generationFailure: String?

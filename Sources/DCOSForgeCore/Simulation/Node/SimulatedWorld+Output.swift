@@ -50,8 +50,8 @@ extension SimulatedWorld {
     case .install(let wanted): return installed(wanted, course, node)
     case .fetchPackages(let wanted): return fetchedPackages(wanted, course, node)
     case .upgrade(let wanted): return upgraded(wanted, course, node)
-    case .backUp: return backedUp(node)
-    case .restore: return Self.printed(RestoreReport(kept: "").text)
+    case .backUp(let request): return backedUp(request, node)
+    case .restore(let request): return restored(request, node)
     case .setUpDisks(let setup):
       return node.mounted == setup.disks
         ? Self.printed(MaintenanceReport(detail: "all disks are set up").text)
@@ -143,6 +143,7 @@ extension SimulatedWorld {
     if request.isExisting { facts.machine = .init(id: node.disk, claim: node.claim ?? "") }
     facts.active = drift(on: node)
     facts.master = master(node)
+    facts.rebuild = node.rebuild
     facts.scripts = node.scripts
     return facts
   }

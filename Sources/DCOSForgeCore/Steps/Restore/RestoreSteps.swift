@@ -49,7 +49,7 @@ struct LoadDatabaseStep: Step {
 /// Sets the backup's quotas, weights and maintenance schedule through Mesos's operator API.
 struct RestoreMesosStep: Step {
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
-    let saved = try context.restoration.backup.settings
+    let saved = context.restoration.backup.settings
     let live = try await context.wait(
       timeout: ForgeError(.timeout, "timed out waiting for a leading Mesos master")
     ) { () -> PollResult<MesosSettings> in
@@ -78,21 +78,22 @@ struct RestartClientsStep: Step {
 }
 
 extension StepContext {
-  var restoration: Restoration {
-    get throws(ForgeError) {
-      if let restoration = blueprint.wanted.restoration { return restoration }
-      throw ForgeError(.internalFault, "planned without a backup", disposition: .final)
-    }
-  }
+  var restoration: Restoration { blueprint.wanted.restoration ?? rebuild.withLock(\.self) }
 
   /// Runs one part of a restore; returns clauses for its note and the replaced data, if any.
   func restore(_ part: RestoreRequest.Part, on node: NodeSpec) async throws(ForgeError) -> String {
+    let report = try await report(of: part, on: node)
+    return (report.note.isEmpty ? "" : ": \(report.note)")
+      + (report.kept.isEmpty ? "" : "; previous data in \(report.kept)")
+  }
+
+  func report(of part: RestoreRequest.Part, on node: NodeSpec) async throws(ForgeError)
+    -> RestoreReport
+  {
     do throws(ForgeError) {
-      let request = try restoration.request(part, on: node, of: spec)
+      let request = restoration.request(part, on: node, of: spec)
       let result = try await run(.restore(request), on: node, timeout: deadline.since(now))
-      let report = try RestoreReport(result, on: node.name)
-      return (report.note.isEmpty ? "" : ": \(report.note)")
-        + (report.kept.isEmpty ? "" : "; previous data in \(report.kept)")
+      return try RestoreReport(result, on: node.name)
     } catch {
       throw error.addingAdvice("then repeat this command")
     }

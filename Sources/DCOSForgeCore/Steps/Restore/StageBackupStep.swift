@@ -8,7 +8,7 @@ struct StageBackupStep: Step {
   let master: NodeSpec
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
-    let restoration = try context.restoration
+    let restoration = context.restoration
     let (backup, space) = (
       restoration.backup, restoration.request(.space, on: master, of: context.spec)
     )

@@ -18,7 +18,7 @@ struct BackupStep: Step {
     try await context.waitForQuorum()
     let source = try await backup.sources()[0]
     context.progress("backing up ZooKeeper on \(source.name)")
-    let directory = try createDirectory(context.forge)
+    let directory = try Self.createDirectory(context.forge)
     let results = await context.connections.onEach(members, atOnce: context.spec.parallel.transfers)
     { (node) async throws(ForgeError) in
       try await backup.save(
@@ -36,7 +36,7 @@ struct BackupStep: Step {
   }
 
   /// Nil in a simulation, which writes no files.
-  private func createDirectory(_ forge: ForgeContext) throws(ForgeError) -> String? {
+  static func createDirectory(_ forge: ForgeContext) throws(ForgeError) -> String? {
     guard let backups = forge.backups else { return nil }
     let now = Date(timeIntervalSince1970: Double(forge.clock.wallMilliseconds) / 1000)
     let directory = "\(backups)/\(now.formatted(Date.ISO8601FormatStyle(timeSeparator: .omitted)))"

@@ -62,6 +62,32 @@ import Testing
     #expect(left.map { node.read("var/lib/dcosforge/\($0)") } == ["new"], "\(left)")
   }
 
+  private func rebuild(_ parts: RestoreRequest.Part...) async throws {
+    for part in parts { try await box.restore(part) { $0.rebuilds = true } }
+  }
+
+  @Test func aNewMasterIsFencedUntilItHasTheSurvivorsData() async throws {
+    let logs = ["", "overlay_"].map { "var/lib/dcos/mesos/master/\($0)replicated_log/1.log" }
+    for log in logs { try node.write(log, "replica") }
+    try await box.shell("rm \(Self.later)")
+    let position = try await box.restore(.fenceSource) { $0.rebuilds = true }
+    #expect(Int64(position?.note ?? "") ?? 0 > 1 << 32)
+    let saved = try BackupReport(try await box.backUp { $0.isOffline = true }, on: box.master.name)
+    _ = try await BackupArchive.read(node.root.path + saved.path)
+
+    try await box.shell("rm -r var/lib/dcos/mesos \(BackupSandbox.zooKeeper) \(Self.fence)")
+    try node.write("var/lib/dcos/cockroach/store", "no quorum")
+    try await rebuild(.fenceTarget, .space)
+    #expect(node.read(Self.fence)?.contains("exit 1") == true)
+    await #expect(throws: ForgeError.self) { try await rebuild(.replace) }
+    await #expect(throws: ForgeError.self) { try await box.restore(.resume) }
+    try await box.shell("mv .\(saved.path) .\(RestoreRequest.archivePath)")
+    try await rebuild(.stage, .replace, .resume, .replace, .resume, .finish, .replace)
+    #expect(logs.map(node.read) == ["replica", "replica"] && node.read(Self.accepted) == "9")
+    #expect(try box.names(in: "var/lib/dcos/cockroach").isEmpty && node.read(Self.fence) == nil)
+    try await box.shell(#"grep -aq 'cockroach/nodes.*"nodes": ..}' $l/log.*"#)
+  }
+
   /// Data of ZooKeeper 3.4.14 from other masters, without a manifest: three open sessions, and an
   /// ephemeral node each in the snapshot and the log. With `expected.log`, 3.4.14 and 3.8.0 served
   /// neither, and listed the sample's masters in `/etcd/nodes`.

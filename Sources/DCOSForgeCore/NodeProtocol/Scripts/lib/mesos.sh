@@ -19,6 +19,14 @@ find_master_work_dir() {
   find_work_dir /var/lib/dcos/mesos/master /opt/mesosphere/etc/mesos-master{,-extras}
 }
 
+# DC/OS's overlay module has a replicated log of its own, which mesos_master_work_dir does not move
+# (gen/dcos-config.yaml). The registry's comes last, as it tells whether a repair is done.
+find_replicated_logs() {
+  find_master_work_dir
+  # shellcheck disable=SC2034 # read by the task files
+  replicated_logs=(/var/lib/dcos/mesos/master/overlay_replicated_log "$REPLY/replicated_log")
+}
+
 # is_empty_replica DIRECTORY: a replica in EMPTY status has written no record to its LevelDB
 # (src/log/replica.cpp). Starts no process.
 is_empty_replica() {

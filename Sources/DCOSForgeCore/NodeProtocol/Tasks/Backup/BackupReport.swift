@@ -13,6 +13,8 @@ package struct BackupRequest: Hashable, Sendable {
   package var peers: [IPv4Address] = []
   /// Whether a database that cannot be dumped is left out, instead of failing the backup.
   package var isPartial = false
+  /// Whether the services are stopped: Mesos's logs are saved, and the IAM database cannot be.
+  package var isOffline = false
   /// Whether the archive of an earlier request is only removed from the node.
   package var removes = false
 
@@ -90,8 +92,12 @@ extension NodeScript {
         ("with_data", .text(request.includesData ? "1" : "0")),
         ("cluster", .text(request.cluster)), ("removes", .text(request.removes ? "1" : "0")),
         ("peers", .list(request.peers.map(\.description))),
+        ("is_offline", .text(request.isOffline ? "1" : "0")),
         ("is_partial", .text(request.isPartial ? "1" : "0")),
       ],
-      files: [PackageResources.capture_sh, PackageResources.dcos_sh, PackageResources.back_up_sh])
+      files: [
+        PackageResources.capture_sh, PackageResources.dcos_sh, PackageResources.mesos_sh,
+        PackageResources.back_up_sh,
+      ])
   }
 }

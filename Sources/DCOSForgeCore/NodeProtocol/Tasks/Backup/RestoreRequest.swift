@@ -5,6 +5,10 @@ import ForgeSupport
 package struct RestoreRequest: Hashable, Sendable {
   /// In their order.
   package enum Part: String, CaseIterable, Sendable {
+    /// In a rebuild, stops a survivor's services, also across reboots; notes its last zxid.
+    case fenceSource = "fence_source"
+    /// In a rebuild, keeps the databases of a new master from starting once they are installed.
+    case fenceTarget = "fence_target"
     /// Verifies that there is space for the archive and its content.
     case space
     /// Unpacks the archive next to the data in use, with no session and these masters as members.
@@ -19,6 +23,8 @@ package struct RestoreRequest: Hashable, Sendable {
     case users
     /// Restarts the services that have cached the replaced data, on every master and agent.
     case clients
+    /// Removes the ``RebuildState``.
+    case finish
   }
 
   package static let archivePath = "/var/lib/dcosforge/restore.tar.gz"
@@ -31,6 +37,8 @@ package struct RestoreRequest: Hashable, Sendable {
   package var epoch: Int64 = 0
   /// Whether the IAM database is replaced although it cannot be saved first.
   package var force = false
+  /// Whether the archive is that of a surviving master; the IAM database is then emptied.
+  package var rebuilds = false
   /// The archive's size, and that of its content.
   package var size = ByteCount(bytes: 0)
   package var unpacked = ByteCount(bytes: 0)
@@ -40,6 +48,16 @@ package struct RestoreRequest: Hashable, Sendable {
     address = node.address
     masters = spec.nodes(.master).map(\.address)
   }
+}
+
+/// What a master records of an unfinished rebuild.
+package enum RebuildState: String, Codable, Sendable {
+  /// It has survived, and is stopped.
+  case source
+  /// It is new, and has yet to get the survivor's data.
+  case target
+  /// All masters have staged those data, and this one has begun to put them in place.
+  case committed
 }
 
 /// What ``NodeTask/restore(_:)`` did.
@@ -66,9 +84,9 @@ extension NodeScript {
     func flag(_ isSet: Bool) -> Value { .text(isSet ? "1" : "0") }
     let program: [UInt8] =
       switch request.part {
-      case .stage: PackageResources.detach_zookeeper_py
+      case .fenceSource, .stage: PackageResources.detach_zookeeper_py
       case .keys: PackageResources.put_etcd_keys_py
-      case .space, .replace, .resume, .users, .clients: []
+      case .space, .replace, .resume, .users, .clients, .fenceTarget, .finish: []
       }
     return NodeScript(
       [
@@ -79,9 +97,10 @@ extension NodeScript {
         ("masters", .list(request.masters.map(\.description))),
         ("with_zookeeper", flag(request.stores.contains(.zooKeeper))),
         ("with_etcd", flag(request.stores.contains(.etcd))),
-        ("with_users", flag(request.stores.contains(.users))),
+        ("with_users", flag(request.stores.contains(.users) && !request.rebuilds)),
+        ("rebuilds", flag(request.rebuilds)),
         ("epoch", .text("\(request.epoch)")), ("force", flag(request.force)),
         ("program", .text(String(decoding: program, as: UTF8.self))),
-      ], files: [PackageResources.restore_sh])
+      ], files: [PackageResources.dcos_sh, PackageResources.mesos_sh, PackageResources.restore_sh])
   }
 }

@@ -22,6 +22,12 @@ extension FactsReport {
     var digest: String
   }
 
+  private struct RebuildRecord: Codable, Hashable {
+    static let kind = "rebuild"
+
+    var state: RebuildState
+  }
+
   private struct BootstrapRecord: Codable, Hashable {
     static let kind = "bootstrap"
 
@@ -97,6 +103,7 @@ extension FactsReport {
     scripts = Set(report.records(ScriptRecord.kind, as: ScriptRecord.self).map(\.digest))
     machine = report.records(MachineRecord.kind, as: MachineRecord.self).last
     active = ActiveConfiguration(report)
+    rebuild = report.records(RebuildRecord.kind, as: RebuildRecord.self).last?.state
     master = report.records(MasterRecord.kind, as: MasterRecord.self).last
   }
 
@@ -118,6 +125,9 @@ extension FactsReport {
     if let machine = facts.machine { own += NodeReport.line(MachineRecord.kind, machine) }
     for digest in facts.scripts.sorted() {
       own += NodeReport.line(ScriptRecord.kind, ScriptRecord(digest: digest))
+    }
+    if let state = facts.rebuild {
+      own += NodeReport.line(RebuildRecord.kind, RebuildRecord(state: state))
     }
     own += facts.active?.text ?? ""
     return own

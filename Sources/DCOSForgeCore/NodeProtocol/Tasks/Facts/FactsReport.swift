@@ -23,6 +23,8 @@ package struct FactsReport: Hashable, Sendable {
   package var machine: MachineRecord?
   /// What a master says of its part in elections; nil on other nodes.
   package var master: MasterRecord?
+  /// Nil unless a rebuild of the masters is unfinished.
+  package var rebuild: RebuildState?
   /// On the bootstrap node: as in ``GenerateRequest/inputs``, those of the last good generation.
   package var generated: String?
   /// On the bootstrap node: the SHA-256 of `dcos_install.sh` when the container serves that

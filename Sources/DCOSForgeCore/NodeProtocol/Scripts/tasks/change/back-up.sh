@@ -1,8 +1,8 @@
 # shellcheck shell=bash disable=SC2154
 # Archives the node's DC/OS settings; no service stops or pauses. Given: cluster, address (of a
 # master, else empty), with_data (1 to add ZooKeeper, the IAM database and etcd), the array peers
-# (the other masters), is_partial (1 to go on without a database that fails), and removes (1 to only
-# remove the archive again).
+# (the other masters), is_partial (1 to go on without a database that fails), is_offline (1 if
+# the services are stopped for a rebuild), and removes (1 to only remove the archive again).
 
 archive=$state_folder/backup.tar.gz
 zookeeper=/var/lib/dcos/exhibitor/zookeeper
@@ -76,9 +76,9 @@ dump_users() {
 
 # From any member. A snapshot has only the v3 keys, and a member that is cut off serves a stale one;
 # the quorum read of the v2 keys fails there.
-dump_etcd() {
+dump_etcd_of() {
   local member
-  for member in "$address" ${peers[@]+"${peers[@]}"}; do
+  for member; do
     curl -q -fsS --connect-timeout 5 -m 60 --noproxy '*' -o "$content/etcd-v2.json" \
       "http://$member:2379/v2/keys/?recursive=true&quorum=true" >&2 &&
       ETCDCTL_API=3 timeout 300 "$bin/etcdctl" --endpoints="http://$member:2379" \
@@ -86,6 +86,37 @@ dump_etcd() {
   done
   echo 'no etcd member is in a quorum' >&2
   return 1
+}
+
+dump_etcd() { dump_etcd_of "$address" ${peers[@]+"${peers[@]}"}; }
+
+# A member without a quorum serves nothing, so a copy of its data runs as a cluster of one, at an
+# address that no client knows. That drops the writes that its log does not record as committed.
+dump_stopped_etcd() (
+  local url=http://127.0.0.2:2379 status=1
+  cd "$work" && cp -R /var/lib/dcos/etcd/default.etcd etcd || return
+  timeout -k 2 600 "$bin/etcd" --data-dir etcd --force-new-cluster --enable-v2=true \
+    --listen-peer-urls unix://peer:0 --listen-client-urls $url --advertise-client-urls $url \
+    &>etcd.log &
+  while ((status)) && sleep 1 && kill -0 "$!" 2>/dev/null; do
+    ! dump_etcd_of 127.0.0.2 2>>etcd.log || status=0
+  done
+  kill "$!" 2>/dev/null
+  wait
+  ((status == 0)) || { tail -n 20 etcd.log &&
+    echo "to go on without etcd's keys, move /var/lib/dcos/etcd/default.etcd aside"; } >&2
+  rm -rf etcd && return "$status"
+)
+
+copy_stopped_stores() {
+  local log
+  [[ -n $(by_zxid "$logs/log")$(by_zxid "$snapshots/snapshot") ]] ||
+    { echo "$zookeeper has no data" >&2 && return 69; }
+  find_replicated_logs
+  for log in "${replicated_logs[@]}"; do
+    is_empty_replica "$log" || cp -R "$log" "$content" || return
+  done
+  [[ ! -d /var/lib/dcos/etcd/default.etcd/member ]] || dump_stopped_etcd
 }
 
 # dump UNIT FUNCTION FILE...: a database, if this release has it.
@@ -149,11 +180,13 @@ back_up() {
     "$bin/detect_ip"; do
     [[ ! -e $path ]] || cp -R -L --parents "$path" . || return
   done
-  if ((with_data)); then
+  if ((is_offline)); then
+    copy_stopped_stores || return
+  elif ((with_data)); then
     dump dcos-cockroach.service dump_users iam.sql &&
       dump dcos-etcd.service dump_etcd etcd.db etcd.db.part etcd-v2.json || return
   fi
-  [[ -z $address ]] || save_definitions || return
+  ((is_offline)) || [[ -z $address ]] || save_definitions || return
   ((!with_data)) || copy_zookeeper || return
   find_release
   { read -r id </var/lib/dcos/cluster-id; } 2>/dev/null

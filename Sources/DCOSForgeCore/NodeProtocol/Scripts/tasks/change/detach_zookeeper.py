@@ -1,4 +1,7 @@
-"""Detaches ZooKeeper's data from the cluster that wrote them: DIRECTORY MASTER...
+"""Detaches ZooKeeper's data from the cluster that wrote them: DIRECTORY MASTER... [LIST]...
+
+Each member LIST is emptied, so that its database is founded anew. With DIRECTORY alone, this only
+prints the last zxid.
 
 Ephemeral nodes hold the addresses of the leaders and of Mesos's log replicas, and a server serves
 them until their sessions time out. This adds a transaction log that closes every session and sets
@@ -105,15 +108,20 @@ def replay(snapshots: "dict[int, Path]", logs: "dict[int, Path]") -> "tuple[int,
     return last, sessions - {0}
 
 
-def detach(directory: Path, masters: "list[str]") -> None:
+def detach(directory: Path, arguments: "list[str]") -> None:
     snapshots, logs = directory / "snapshot/version-2", directory / "transactions/version-2"
     last, sessions = replay(by_zxid(snapshots, "snapshot"), by_zxid(logs, "log"))
+    if not arguments:
+        print(last)
+        return
     if not last and not sessions:
         return
     changes = [(session, CLOSE_SESSION, b"") for session in sorted(sessions)]
     # A replay skips a node that this release lacks. DC/OS does not read the version.
-    members, version = buffer(json.dumps({"nodes": masters}).encode()), struct.pack(">i", 1)
-    changes += [(0, SET_DATA, buffer(path) + members + version) for path in MEMBER_LISTS]
+    masters = [one for one in arguments if not one.startswith("/")]
+    for path in MEMBER_LISTS:
+        members = json.dumps({"nodes": [] if path.decode() in arguments else masters}).encode()
+        changes.append((0, SET_DATA, buffer(path) + buffer(members) + struct.pack(">i", 1)))
     # If a log of this name exists, it holds no complete transaction.
     with (logs / f"log.{last + 1:x}").open("wb") as file:
         file.write(struct.pack(">4siq", b"ZKLG", 2, 0))

@@ -4,13 +4,6 @@
 suffix=replaced-$(date -u +%Y%m%dT%H%M%SZ)
 detail=''
 
-# DC/OS's overlay module has a replicated log of its own, which mesos_master_work_dir does not move
-# (gen/dcos-config.yaml). The registry's comes last, as it tells whether the repair is done.
-find_logs() {
-  find_master_work_dir
-  logs=(/var/lib/dcos/mesos/master/overlay_replicated_log "$REPLY/replicated_log")
-}
-
 # A lost connection must not leave the unit stopped.
 stop_for_now() {
   trap '' HUP PIPE
@@ -50,12 +43,12 @@ part_reset_agent() {
 
 part_pack_log() {
   local log present=()
-  find_logs
+  find_replicated_logs
   # A master that still has its deleted files open must not be stopped.
   ! is_empty_replica "$REPLY/replicated_log" || die 'this master has no replica on disk either'
   mkdir -p "$state_folder" || return
   stop_for_now
-  for log in "${logs[@]}"; do
+  for log in "${replicated_logs[@]}"; do
     is_empty_replica "$log" || present+=(-C "${log%/*}" "${log##*/}")
   done
   (umask 077 && tar -czf "$archive" "${present[@]}")
@@ -63,24 +56,24 @@ part_pack_log() {
 
 part_install_log() {
   local log packed
-  find_logs
+  find_replicated_logs
   packed=$'\n'$(tar -tzf "$archive") || return
   # Each is unpacked on its own file system, so that a rename installs it.
-  for log in "${logs[@]}"; do
+  for log in "${replicated_logs[@]}"; do
     rm -rf "$log.dcosforge-new" || return
     [[ $packed == *$'\n'"${log##*/}"/* ]] || continue
     mkdir -p "$log.dcosforge-new" && tar -xzf "$archive" -C "$log.dcosforge-new" "${log##*/}" &&
       sync || return
   done
   stop_for_now
-  for log in "${logs[@]}"; do
+  for log in "${replicated_logs[@]}"; do
     if [[ -d $log.dcosforge-new ]] && is_empty_replica "$log"; then
       [[ ! -e $log ]] || mv -T "$log" "$log.$suffix" || return
       mv -T "$log.dcosforge-new/${log##*/}" "$log" || return
       detail="previous files in ${log%/*}/*.$suffix"
     fi
   done
-  rm -rf "${logs[@]/%/.dcosforge-new}" "$archive" && sync
+  rm -rf "${replicated_logs[@]/%/.dcosforge-new}" "$archive" && sync
 }
 
 part_discard_log() { rm -f "$archive"; }

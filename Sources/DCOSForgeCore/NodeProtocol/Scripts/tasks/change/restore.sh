@@ -1,11 +1,13 @@
 # shellcheck shell=bash disable=SC2154,SC2317
 # One part of restoring a backup on a node; each may be repeated. Given: part, archive (its path
 # here), size and unpacked (KiB), address, the array masters, with_zookeeper, with_etcd and
-# with_users (1 to restore it), epoch, force, and program (the part's Python program).
+# with_users (1 to restore it), epoch, force, program (the part's Python program), and rebuilds (1
+# if the archive is that of a surviving master, and the others may never have run).
 
 content=$state_folder/restore
 zookeeper=/var/lib/dcos/exhibitor/zookeeper
 etcd=/var/lib/dcos/etcd
+cockroach=/var/lib/dcos/cockroach
 shell=/opt/mesosphere/bin/dcos-shell
 calico_nodes=/calico/resources/v3/projectcalico.org/nodes/
 # The first master loads these once the databases run.
@@ -27,6 +29,23 @@ if ((with_zookeeper)); then
 fi
 ((!with_etcd)) || servers+=(dcos-etcd.service) directories+=("$etcd/default.etcd")
 
+# A rebuild also replaces Mesos's logs, and empties CockroachDB, whose ranges have lost their
+# quorum. Units are fenced before they are installed.
+fenced=(${servers[@]+"${servers[@]}"}) state=''
+reason='a restore is in progress: repeat that command'
+{ read -r state <"$state_folder/rebuild"; } 2>/dev/null
+if ((rebuilds)); then
+  find_replicated_logs
+  directories+=("${replicated_logs[@]}" "$cockroach")
+  fenced+=(dcos-{mesos-master,cockroach}.service) servers=()
+  reason='a rebuild of the masters is in progress'
+  for unit in dcos-{exhibitor,etcd,cockroach,bouncer}.service; do
+    ! has_unit "$unit" || servers+=("$unit")
+  done
+elif [[ -n $state ]]; then
+  die 'a rebuild of the masters is unfinished; run dcosforge repair --auto first'
+fi
+
 fence_of() { REPLY=/etc/systemd/system/$1.d/dcosforge-restore.conf; }
 
 # need_space DIRECTORY KIB; ZooKeeper does not survive a full file system.
@@ -37,9 +56,18 @@ need_space() {
     die "not enough space in $1: $((needed / 1024)) MiB needed, $((free / 1024)) MiB free"
 }
 
+# Exhibitor would create them; pkgpanda has given it their parent.
+make_zookeeper_directories() {
+  local path
+  for path in "$zookeeper"{,/snapshot,/transactions}; do
+    mkdir -p "$path" && chown --reference="${zookeeper%/*}" "$path" || return
+  done
+}
+
 # A run that is repeated after the data were replaced must find room for them once more.
 part_space() {
   local copies=2
+  ((!rebuilds)) || make_zookeeper_directories || return
   rm -rf "$content" "$archive" "$zookeeper"/*/version-2.restore "$etcd/default.etcd.restore"
   ! compgen -G '/etc/systemd/system/dcos-*.d/dcosforge-restore.conf' >/dev/null || copies=1
   mkdir -p "$state_folder" && need_space "$state_folder" $((size + copies * unpacked)) &&
@@ -48,8 +76,12 @@ part_space() {
 
 # Always detached: a copy that was restored before has the original's cluster ID, too.
 stage_zookeeper() {
-  local name new
-  "$shell" python3 - "$content$zookeeper" "${masters[@]}" <<<"$program" >&2 || return
+  local name new arguments=("${masters[@]}")
+  if ((rebuilds)); then
+    arguments+=(/cockroach/nodes)
+    ((with_etcd)) || arguments+=(/etcd/nodes)
+  fi
+  "$shell" python3 - "$content$zookeeper" "${arguments[@]}" <<<"$program" >&2 || return
   for name in snapshot transactions; do
     new=$zookeeper/$name/version-2.restore
     mv -T "$content$zookeeper/$name/version-2" "$new" &&
@@ -92,7 +124,7 @@ delete_calico_nodes() (
 stage_etcd() {
   local peers=() master
   for master in "${masters[@]}"; do peers+=("etcd-$master=https://$master:2380"); done
-  ! has_foreign_calico_nodes || delete_calico_nodes ||
+  ((rebuilds)) || ! has_foreign_calico_nodes || delete_calico_nodes ||
     die "cannot delete Calico's node records from the backup; try again, or omit etcd with --only"
   etcdctl snapshot restore "$content/etcd.db" \
     --name "etcd-$address" --data-dir "$etcd/default.etcd.restore" \
@@ -118,11 +150,28 @@ stage_keys() {
   fi
 }
 
+# The epoch is raised here, as a later run that replaces the data would bring another.
+stage_rebuild() {
+  local log
+  for log in "${replicated_logs[@]}"; do
+    rm -rf "$log.restore" && mkdir -p "${log%/*}" || return
+    [[ ! -d $content/${log##*/} ]] || mv -T "$content/${log##*/}" "$log.restore" || return
+  done
+  if [[ -d $cockroach ]]; then
+    mkdir -p "$cockroach.restore" && chown --reference="$cockroach" "$cockroach.restore" &&
+      chmod --reference="$cockroach" "$cockroach.restore" || return
+  fi
+  raise_epoch
+}
+
 # The data go next to those in use, on the same file system, so that replacing them is a rename.
 part_stage() {
   rm -rf "$content" "$zookeeper"/*/version-2.restore "$etcd/default.etcd.restore" "$users"
   mkdir -m 700 "$content" && tar -xzf "$archive" --no-same-owner -C "$content" || return
+  # etcd does not run where Calico is disabled.
+  ((!rebuilds)) || [[ -e $content/etcd.db ]] || with_etcd=0
   ((!with_zookeeper)) || stage_zookeeper || return
+  ((!rebuilds)) || stage_rebuild || return
   ((!with_etcd)) || stage_etcd || return
   if [[ $address == "${masters[0]}" ]]; then
     ((!with_etcd)) || stage_keys || return
@@ -134,10 +183,9 @@ part_stage() {
 # A server with the newer data would win the election and undo the restore. So none may start until
 # all masters have the backup, not even after a reboot.
 fence() {
-  local message='a restore is in progress: repeat that command'
   fence_of "$1"
   mkdir -p "${REPLY%/*}" &&
-    printf "[Service]\nExecStartPre=/bin/sh -c 'echo %s; exit 1'\n" "$message" >"$REPLY"
+    printf "[Service]\nExecStartPre=/bin/sh -c 'echo %s; exit 1'\n" "$reason" >"$REPLY"
 }
 
 # A server turns away for good a client that has seen a higher zxid than its own. The next leader's
@@ -153,12 +201,40 @@ raise_epoch() {
   printf %s "$epoch" >"$staged/acceptedEpoch"
 }
 
+stop_services() {
+  local unit
+  for unit in "${fenced[@]}"; do fence "$unit" || return; done
+  sync && systemctl daemon-reload || return
+  ((${#servers[@]} == 0)) || systemctl stop ${clients[@]+"${clients[@]}"} "${servers[@]}"
+}
+
+# A rebuild that starts over must not find half of the data replaced.
+begin_rebuild() {
+  [[ $state != committed ]] || part_replace || return
+  mkdir -p "$state_folder" && keep_file rebuild "$1" && stop_services
+}
+
+part_fence_target() { begin_rebuild target; }
+
+part_fence_source() {
+  begin_rebuild source || return
+  note=$("$shell" python3 - "$zookeeper" <<<"$program") || note=0
+}
+
+part_finish() { rm -f "$state_folder/rebuild" && sync; }
+
 part_replace() {
-  local unit data
-  for unit in "${servers[@]}"; do fence "$unit" || return; done
-  sync && systemctl daemon-reload &&
-    systemctl stop ${clients[@]+"${clients[@]}"} "${servers[@]}" || return
-  ((!with_zookeeper)) || raise_epoch || return
+  local data
+  ((!rebuilds)) || [[ -n $state ]] || return 0
+  stop_services || return
+  if ((rebuilds)); then
+    [[ $state != target || -d $zookeeper/transactions/version-2.restore ]] ||
+      die "this master has no copy of the survivor's data; wipe it with --force"
+    keep_file rebuild committed
+    rm -f /run/dcos/dcos-bouncer/bouncer_private.key && sync || return
+  elif ((with_zookeeper)); then
+    raise_epoch || return
+  fi
   for data in "${directories[@]}"; do
     [[ -e $data.restore ]] || continue
     if [[ -e $data ]]; then
@@ -172,18 +248,19 @@ part_replace() {
 
 part_resume() {
   local unit
-  for unit in "${servers[@]}"; do
+  for unit in "${fenced[@]}"; do
     fence_of "$unit"
     [[ ! -e $REPLY ]] || { rm -f "$REPLY" && rmdir --ignore-fail-on-non-empty "${REPLY%/*}"; } ||
       return
   done
-  sync && systemctl daemon-reload &&
+  sync && systemctl daemon-reload || return
+  ((${#servers[@]} == 0)) ||
     systemctl start --no-block "${servers[@]}" ${clients[@]+"${clients[@]}"}
 }
 
 part_keys() {
   if [[ ! -e $keys ]]; then
-    note='the backup has no v2 keys, and the current ones could not be read'
+    ((rebuilds)) || note='the backup has no v2 keys, and the current ones could not be read'
     return
   fi
   note=$("$shell" python3 -c "$program" "$keys" "http://$address:2379") && rm -f "$keys"

@@ -83,6 +83,7 @@ main() {
   find_release
   json dcos state "$dcos_state" roles "$dcos_roles" detail "$dcos_detail" release "$release"
   print_drift
+  [[ ! -s $state_folder/rebuild ]] || json rebuild state "$(<"$state_folder/rebuild")"
   [[ "$dcos_state $dcos_roles" != 'installed master' ]] || observe_master
   [[ -z $claim_file ]] || observe_machine
   items observe

@@ -1,0 +1,163 @@
+import ForgeNodeProtocol
+import Testing
+
+@testable import DCOSForgeCore
+@testable import ForgeEngine
+@testable import ForgeModel
+@testable import ForgePlanning
+@testable import ForgePorts
+@testable import ForgeSimulation
+@testable import ForgeTestBasics
+@testable import ForgeTestPlans
+@testable import ForgeTestSamples
+@testable import ForgeTestSimulated
+
+/// A majority of the masters lose their disks. The simulation ends a run in which empty masters
+/// could outvote a survivor.
+@Suite(.limited(.cpu)) struct RebuildTests {
+  private let survivor = Samples.name("m3")
+
+  private func bench(losing lost: Int, of count: Int, keepingDomain: Bool = false) throws -> Bench {
+    let bench = Bench(seed: 91, spec: Samples.cluster(masters: count, agents: 1, publicAgents: 0))
+    try bench.up()
+    bench.cluster.change { world in
+      for disk in world.machines.keys { world.machines[disk]?.data.content = "apps" }
+    }
+    for master in bench.spec.nodes(.master).prefix(lost) {
+      bench.cluster.loseDisks(of: master.name, keepingDomain: keepingDomain)
+    }
+    return bench
+  }
+
+  private func repair(_ bench: Bench, killAtChanges: Int? = nil) throws -> RunReport {
+    let (wanted, ring) = (bench.wanted, bench.ring)
+    return try Simulation.run(on: bench.cluster, killAtChanges: killAtChanges) { cluster in
+      try await Up(wanted, context: cluster.context(of: wanted.spec), for: .repair)
+        .run(delegate: Unattended { ring.renew($0) })
+    }.value
+  }
+
+  private func expectData(_ content: String, _ bench: Bench) throws {
+    for master in bench.spec.nodes(.master) {
+      let node = try bench.node("\(master.name)")
+      #expect(node.data.content == content && node.rebuild == nil, "\(master.name)")
+    }
+    #expect(try bench.node("a1").boots == 1 && bench.mark("a1").generation == 1)
+    #expect(try bench.plan().steps.map(\.id.kind) == [.health])
+  }
+
+  @Test(arguments: [(2, 3, false), (2, 3, true), (4, 5, false)])
+  func onlyRepairRebuildsALostMajority(lost: Int, count: Int, keepingDomain: Bool) throws {
+    let bench = try bench(losing: lost, of: count, keepingDomain: keepingDomain)
+    let refusals = [
+      try bench.plan().refusals.first,
+      #expect(throws: ForgeError.self) { try bench.power(.start) },
+      #expect(throws: ForgeError.self) { try bench.wipe(["a1"]) },
+    ]
+    for refusal in refusals { #expect(refusal?.next.first?.action == .run("repair --auto")) }
+    let report = try repair(bench)
+    try report.check()
+    #expect(report.plan.needsConfirmation)
+    try expectData("apps", bench)
+  }
+
+  @Test func upReplacesALostMinority() throws {
+    let bench = try bench(losing: 2, of: 5)
+    try bench.up().check()
+    try expectData("apps", bench)
+  }
+
+  @Test(arguments: [false, true]) func theNewestIntactSurvivorIsTheSource(isCorrupt: Bool) throws {
+    let bench = try bench(losing: 3, of: 5)
+    let newest = try bench.node("m5")
+    bench.cluster.change { (world) -> Void in
+      world.machines[newest.disk]?.data = SimulatedData(content: "newer", epoch: 99)
+    }
+    if isCorrupt { bench.cluster.plant(.zooKeeperCorrupt(newest.name)) }
+    try repair(bench).check()
+    try expectData(isCorrupt ? "apps" : "newer", bench)
+  }
+
+  @Test func nothingIsInstalledUntilTheSurvivorAnswers() throws {
+    let bench = try bench(losing: 2, of: 3)
+    bench.cluster.powerOff(survivor)
+    bench.cluster.plant(.neverBoots(survivor))
+    #expect(try repair(bench).status != .success)
+    #expect(try bench.node("m1").dcos == .absent)
+    #expect(try bench.plan().refusals.map(\.code) == [.majorityLost])
+    bench.cluster.removeFaults()
+    bench.cluster.powerOff(survivor)
+    bench.cluster.plant(.slowBoot(survivor, by: .seconds(120)), .reboot(survivor, during: .backUp))
+    if try repair(bench).status != .success { try repair(bench).check() }
+    try expectData("apps", bench)
+  }
+
+  @Test(arguments: [false, true]) func aKilledRebuildIsResumed(cuttingPower: Bool) throws {
+    let whole = try bench(losing: 2, of: 3)
+    let start = whole.cluster.state
+    try repair(whole).check()
+    let end = whole.cluster.state.changes
+    // Most changes only prepare the new VMs.
+    let points = TestSize.sample(start.changes + 1..<end - 24) + TestSize.sample(end - 24..<end)
+    for point in points {
+      let cluster = SimulatedCluster(beginningWith: start, seed: UInt64(point), faults: .none)
+      let bench = Bench(cluster, spec: whole.spec)
+      #expect(throws: Simulation.Failure.self) { try repair(bench, killAtChanges: point) }
+      let isCommitted = cluster.state.nodes.contains { $0.rebuild == .committed }
+      if cuttingPower { cluster.powerOff(survivor) }
+      _ = try Simulation.run(on: cluster) { try await $0.clock.sleep(for: .seconds(600)) }
+      if !cuttingPower { #expect(try bench.plan().refusals.map(\.code) == [.majorityLost]) }
+      // If only the master that is off records the rebuild, its losses come too late for one run.
+      let report = try (try? repair(bench)) ?? repair(bench)
+      try report.check()
+      #expect(report.plan.steps.contains { $0.id.kind == .saveSurvivor } == !isCommitted)
+      try expectData("apps", bench)
+    }
+  }
+
+  @Test func anInactivePoolDoesNotHideTheLoss() throws {
+    let bench = try bench(losing: 2, of: 3)
+    bench.cluster.change { world in
+      for key in world.pools.keys { world.pools[key]?.isActive = false }
+    }
+    let error = #expect(throws: ForgeError.self) { try bench.up() }
+    #expect(error?.code == .majorityLost)
+  }
+
+  @Test func aForcedWipeOfAMajorityRejoinsWithTheSurvivorsData() throws {
+    let bench = try bench(losing: 0, of: 3)
+    try bench.wipe(["m1", "m2"], rejoins: true, force: true).check()
+    try expectData("apps", bench)
+    try bench.wipe(["m1", "m2", "m3"], force: true).check()
+    try bench.up().check()
+    try expectData("initial", bench)
+  }
+
+  @Test(arguments: [(1, true), (3, false)])
+  func withoutASurvivorNewMastersTakeABackup(count: Int, keepingDomain: Bool) throws {
+    let bench = try bench(losing: count, of: count, keepingDomain: keepingDomain)
+    #expect(try bench.plan().refusals.map(\.code) == [.mastersLost])
+    let report = try repair(bench)
+    try report.check()
+    #expect(report.plan.needsConfirmation)
+    #expect(report.plan.warnings.contains { $0.contains("dcosforge restore") })
+    let backup = BackupArchive(
+      path: "", file: LocalArtifact(bytes: Array("saved".utf8)), clusterID: "", release: "")
+    let (spec, keys) = (bench.spec, bench.wanted.keys)
+    try Simulation.run(on: bench.cluster) {
+      try await Restore(Restoration(backup), onto: spec, keys: keys, context: $0.context(of: spec))
+        .run()
+    }.value.check()
+    try expectData("saved", bench)
+  }
+
+  @Test func theSimulationNoticesAnEmptyQuorum() throws {
+    let bench = try bench(losing: 0, of: 3)
+    let disks = try ["m1", "m2"].map { try bench.node($0).disk }
+    #expect(bench.cluster.state.emptyQuorum == nil)
+    bench.cluster.change { world in
+      for disk in disks { world.machines[disk]?.data = SimulatedData() }
+    }
+    #expect(bench.cluster.state.emptyQuorum == "quorum: empty masters can outvote m3")
+  }
+}
