@@ -125,3 +125,20 @@ mesos_api() {
   leader=$(mesos_leader) && http "http://$leader:5050/api/v1" -H 'Content-Type: application/json' \
     -d "{\"type\": \"$1\"${2:+, \"${1,,}\": $2}}"
 }
+
+volumes=/var/lib/mesos/slave/volumes/roles/slave_public
+
+on_agents() { dcosforge exec --role agent -- "$1"; }
+
+# volume_says APP: prints what the app's tasks have written to its volume.
+volume_says() { on_agents "cat $volumes/$1#*/log 2>/dev/null; true" | grep written; }
+volume_is_gone() { [ "$(on_agents "ls $volumes 2>/dev/null; true" | grep -c "$1#")" = 0 ]; }
+
+# start_database APP
+start_database() {
+  expect 0 "Marathon accepts $1, with a persistent volume" \
+    marathon apps -H 'Content-Type: application/json' -d '{"id": "/'"$1"'", "cpus": 0.1, "mem": 16,
+      "cmd": "echo written >>data/log; exec sleep 86400", "container": {"type": "MESOS",
+      "volumes": [{"containerPath": "data", "mode": "RW", "persistent": {"size": 10}}]}}'
+  expect 0 "its task writes to the volume" until_true 300 volume_says "$1"
+}

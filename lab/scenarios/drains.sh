@@ -24,7 +24,7 @@ mesos_reports() {
   [ "$found" = "$1" ] || { echo "Mesos reports '$found', expected '$1'"; return 1; }
 }
 all_agents_active() {
-  mesos_reports 'True True True' "agent['active'] and not agent.get('deactivated')
+  mesos_reports "${agents[*]/*/True}" "agent['active'] and not agent.get('deactivated')
     and 'drain_info' not in agent for agent in doc['slaves']"
 }
 # drain_state_is STATE, of the app's agent; empty once Mesos no longer lists it.

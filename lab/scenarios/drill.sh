@@ -4,26 +4,10 @@ source "$LAB_SOURCE/lib/scenario.sh"
 scenario size=small version=2.2.1 start=healthy
 
 backup=$LAB_STATE/drill.tar.gz writes=$LAB_STATE/writes writer=$LAB_STATE/writer.pid
-volumes=/var/lib/mesos/slave/volumes/roles/slave_public
 key=/v2/keys/docker/network/a%20b
 copy=$LAB_STATE/copy copy_range=10.1.1.128/25 copy_master=10.1.1.149 copy_agent=10.1.1.213
 
 prepare() { "$LAB_SOURCE/lib/install-packages" python3-kazoo; }
-
-on_agents() { dcosforge exec --role agent -- "$1"; }
-
-# volume_says APP: prints what the app's tasks have written to its volume.
-volume_says() { on_agents "cat $volumes/$1#*/log 2>/dev/null; true" | grep written; }
-volume_is_gone() { [ "$(on_agents "ls $volumes 2>/dev/null; true" | grep -c "$1#")" = 0 ]; }
-
-# start_database APP
-start_database() {
-  expect 0 "Marathon accepts $1, with a persistent volume" \
-    marathon apps -H 'Content-Type: application/json' -d '{"id": "/'"$1"'", "cpus": 0.1, "mem": 16,
-      "cmd": "echo written >>data/log; exec sleep 86400", "container": {"type": "MESOS",
-      "volumes": [{"containerPath": "data", "mode": "RW", "persistent": {"size": 10}}]}}'
-  expect 0 "its task writes to the volume" until_true 300 volume_says "$1"
-}
 
 set_quota() {
   mesos_api UPDATE_QUOTA '{"force": true, "quota_configs": [{"role": "dev",

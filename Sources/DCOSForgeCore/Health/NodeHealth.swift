@@ -94,6 +94,8 @@ package struct NodeHealth: Hashable, Sendable {
   package var leadsZooKeeper: Bool { zooKeeper == .leader || zooKeeper == .standalone }
   /// Its components that run and only wait for a quorum of the other masters.
   var waitsForQuorum: Set<HealthComponent> = []
+  /// Whether its ZooKeeper has loaded its data, with or without a quorum.
+  package var runsZooKeeper: Bool { zooKeeper != nil || waitsForQuorum.contains(.exhibitor) }
   /// Nil unless it is a master.
   var replicas: Replicas?
   /// Whether its replica of Mesos's log is empty; nil unless it is a master that answered.

@@ -213,6 +213,7 @@ package struct Planner: Sendable {
     case .stop: .stop(rebooting.isEmpty ? .graceful : .guarded)
     case .start: .start(appliesChanges: appliesChanges)
     case .restart: .restart(.graceful, appliesChanges: appliesChanges)
+    case .resyncZooKeeper: .resync(awaitsQuorum: true)
     case .reachable: .reachable(isAssumedInstalled: false)
     case .upgradeGate:
       .upgradeGate(leaving: leaving, excused: Set(upgrade.interruptedAgents.map(\.address)))

@@ -84,6 +84,8 @@ package struct Problem: Hashable, Sendable {
   package var advice: String { resolution == .byHand ? next.text : "" }
   /// The masters that get the node's replica, for ``Resolution/copyLog``.
   package var recipients: [NodeName] = []
+  /// False if a ``Resolution/resync`` takes the data of a minority.
+  package var hasQuorum = true
 
   package init(
     _ kind: Kind, on node: NodeName? = nil, seen: String, _ resolution: Resolution,
@@ -116,7 +118,13 @@ extension Planner {
       guard let node = problem.node.flatMap(wanted.spec.node) else { return nil }
       switch problem.resolution {
       case .stepClock: return planner.clockStep(node, reason: problem.seen)
-      case .resync: return planner.step(.resyncZooKeeper, node.name, reason: problem.seen)
+      case .resync:
+        var step = planner.step(.resyncZooKeeper, node.name, reason: problem.seen)
+        if !problem.hasQuorum {
+          step.losses.append(
+            Loss(.detach, .data, of: node.name, "changes that the intact masters missed"))
+        }
+        return step.with(.resync(awaitsQuorum: problem.hasQuorum))
       case .reregister: return planner.step(.resetAgent, node.name, reason: problem.seen)
       case .copyLog:
         var step = planner.step(.copyReplicatedLog, reason: problem.seen)
@@ -127,14 +135,17 @@ extension Planner {
       case .start, .make, .restart, .reimage, .rebuild, .byHand: return nil
       }
     }
-    guard awaitsHealth else { return Plan(ordering: steps, refusals: [], warnings: []) }
-    if steps.contains(where: { $0.id.kind == .resyncZooKeeper }) {
-      steps.append(planner.step(.quorum, reason: "every master must serve again"))
+    if awaitsHealth {
+      if steps.contains(where: { $0.id.kind == .resyncZooKeeper }) {
+        steps.append(planner.step(.quorum, reason: "every master must serve again"))
+      }
+      steps.append(
+        planner.step(
+          .health, reason: "verify that every component is healthy", requires: steps.map(\.id)))
     }
-    steps.append(
-      planner.step(
-        .health, reason: "verify that every component is healthy", requires: steps.map(\.id)))
-    return Plan(ordering: steps, refusals: [], warnings: [])
+    var plan = Plan(ordering: steps, refusals: [], warnings: [])
+    plan.needsConfirmation = !problems.allSatisfy(\.hasQuorum)
+    return plan
   }
 
   /// Whether a hypervisor has anything of the cluster.

@@ -103,7 +103,7 @@ package struct StepRunner: Sendable {
     case .remove: RemoveStep(node: try node(), disks: planned.erasedDisks)
     case .preparedLayer: PreparedLayerStep(node: try node())
     case .drain, .deleteDisks, .machine, .stop, .createSnapshot, .revertSnapshot, .deleteSnapshot,
-      .destroy, .start, .saveSurvivor,
+      .destroy, .start, .saveSurvivor, .resyncZooKeeper,
       .reachable, .upgradeGate, .generate, .upgradeMasters, .restart, .health:
       try stepWithArguments(planned, node: node, hypervisor: hypervisor)
     case .disks: DisksStep(node: try node())
@@ -123,7 +123,7 @@ package struct StepRunner: Sendable {
     case .fetchPackages: FetchPackagesStep(node: try node(), upgrade: upgrade)
     case .installMaster, .installAgent: InstallStep(node: try node(), installer: installer.input)
     case .stageBackup, .replaceData, .resumeServices, .restoreEtcdKeys, .restoreUsers,
-      .restoreMesos, .restartClients, .resyncZooKeeper, .copyReplicatedLog, .resetAgent,
+      .restoreMesos, .restartClients, .copyReplicatedLog, .resetAgent,
       .fenceMaster, .finishRebuild:
       try recoveryStep(for: planned, on: node)
     case .quorum: QuorumStep()
@@ -144,6 +144,7 @@ package struct StepRunner: Sendable {
   ) throws(ForgeError) -> any Step {
     switch try planned.id.require(planned.arguments, "a command that gives it arguments") {
     case .machine(let returning): MachineStep(node: try node(), returning: returning)
+    case .resync(let awaits): ResyncZooKeeperStep(master: try node(), awaitsQuorum: awaits)
     case .replan: ReplanStep(master: try node())
     case .saveSurvivor(let names): SaveSurvivorStep(survivors: names.compactMap(spec.node))
     case .drain(let kept): DrainStep(agent: try node().name, kept: kept)
@@ -180,7 +181,6 @@ package struct StepRunner: Sendable {
     case .stageBackup: StageBackupStep(master: try node())
     case .replaceData: ReplaceDataStep(master: try node())
     case .resumeServices: ResumeServicesStep(master: try node(), losses: planned.losses)
-    case .resyncZooKeeper: ResyncZooKeeperStep(master: try node())
     case .restoreEtcdKeys: LoadDatabaseStep(part: .keys)
     case .restoreUsers: LoadDatabaseStep(part: .users)
     case .restoreMesos: RestoreMesosStep()

@@ -213,7 +213,7 @@ import Testing
       planner.plan(deletingSnapshot: "a", labeled: "a"), planner.plan(deleting: [kept]),
       planner.destroyPlan(keepingImage: false), Planner(resized, observed: failed).plan(),
       reboot.plan(), Planner.restorePlan(restoring, onto: Samples.wanted(), agents: AgentSurvey()),
-      Planner.repairPlan(mesos, of: Samples.wanted()) ?? Plan(steps: []),
+      Planner.repairPlan(mesos, of: Samples.wanted(), awaitsHealth: true),
     ].map { (Samples.spec, $0) }
   }
 
@@ -253,7 +253,7 @@ import Testing
         Planner(Samples.wanted(spec), observed: complete).plan(),
         Planner(Samples.wanted(), observed: paused).plan(),
         Planner(Samples.wanted().adding("resolvers: [1.1.1.1]"), observed: drained).plan(),
-        Planner.repairPlan(problems, of: Samples.wanted()),
+        Planner.repairPlan(problems, of: Samples.wanted(), awaitsHealth: true),
       ]
       + PowerAction.allCases.map {
         Planner(Samples.wanted(), observed: paused).plan($0, of: spec.nodes)

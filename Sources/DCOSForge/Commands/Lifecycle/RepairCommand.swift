@@ -62,6 +62,11 @@ struct RepairCommand: AsyncParsableCommand, ChangingCommand {
         let wanted = try await session.wanted(layers, for: .repair)
         let report = try await Repair(wanted, context: delegate.view.context)
           .run(delegate: delegate) { try list($0, of: session.spec) }
+        if let report, report.status == .success, report.plan.rebuildsMasters {
+          for warning in report.plan.warnings {
+            Console.standard.printNote("warning: \(warning.advised)")
+          }
+        }
         return report?.status ?? .success
       }
     }

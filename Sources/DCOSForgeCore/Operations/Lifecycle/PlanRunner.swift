@@ -69,7 +69,14 @@ struct PlanRunner: Sendable {
     let first = try await execute(prepared, within: consent, show: show)
     let isOutdated = first.records.contains { $0.failure?.disposition == .replan }
     guard isOutdated, !context.stop.isRaised else { return first }
-    var second = try await execute(try await prepare(), within: consent, show: show)
+    let current = try await prepare()
+    if current.plan.rebuildsMasters, !prepared.plan.rebuildsMasters {
+      await current.connections.close()
+      throw ForgeError(
+        .refused, "the masters must be rebuilt, which was not confirmed", next: [.repair],
+        disposition: .final)
+    }
+    var second = try await execute(current, within: consent, show: show)
     second.losses = first.losses + second.losses
     return second
   }

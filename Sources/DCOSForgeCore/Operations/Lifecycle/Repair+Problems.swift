@@ -47,7 +47,8 @@ extension Repair {
     let refusal = plan.refusals.first { refusal in
       refusal.category == .refused && !problems.contains { $0.node?.description == refusal.subject }
     }
-    let inside = refusal == nil ? await nodeProblems(diagnoses) : []
+    let isRebuilt = problems.contains { $0.resolution == .rebuild }
+    let inside = refusal == nil && !isRebuilt ? await nodeProblems(diagnoses) : []
     // Changes in the cluster file wait: applying them needs a quorum.
     guard inside.isEmpty else { return problems.filter { $0.kind != .machineChanged } + inside }
     guard problems.isEmpty else { return problems }
@@ -77,32 +78,48 @@ extension Repair {
     let masters = wanted.spec.nodes(.master).map(\.name)
     let onMasters = Self.manualMoves(
       diagnoses.filter { $0.health.firstCause.map { masters.contains($0.node) } == true })
+    var torn: [NodeName] = []
     for diagnosis in diagnoses {
       guard let fault = diagnosis.fault, let kind = Problem.Kind(rawValue: fault.id),
         let node = diagnosis.health.firstCause.flatMap({ wanted.spec.node($0.node) })
       else { continue }
       switch kind {
-      case .zooKeeperData:
-        problems.append(zooKeeperProblem(on: node.name, health, first: onMasters))
+      case .zooKeeperData: torn.append(node.name)
       case .agentCheckpoint, .agentGone: problems.append(await agentProblem(kind, fault, on: node))
       default: break
       }
     }
-    return problems + (LostReplicas(health.nodes).map { [logProblem($0, first: onMasters)] } ?? [])
+    return problems + zooKeeperProblems(on: torn, health, first: onMasters)
+      + (LostReplicas(health.nodes).map { [logProblem($0, first: onMasters)] } ?? [])
   }
 
   /// `first` is what other masters need before this can be repaired.
-  private func zooKeeperProblem(on master: NodeName, _ health: ClusterHealth, first: [Move]?)
-    -> Problem
+  private func zooKeeperProblems(on torn: [NodeName], _ health: ClusterHealth, first: [Move]?)
+    -> [Problem]
   {
     let masters = health.nodes.filter { $0.role == .master }
-    let seen = "ZooKeeper cannot load its data"
-    if masters.count(where: { $0.node != master && $0.zooKeeper != nil }) > masters.count / 2 {
-      return Problem(.zooKeeperData, on: master, seen: seen, .resync)
+    let (quorum, seen) = (masters.count / 2 + 1, "ZooKeeper cannot load its data")
+    let intact = masters.filter { !torn.contains($0.node) && $0.runsZooKeeper }
+    if intact.count >= quorum,
+      first == nil || intact.count(where: { $0.zooKeeper != nil }) >= quorum
+    {
+      return torn.map { Problem(.zooKeeperData, on: $0, seen: seen, .resync) }
     }
-    return Problem(
-      .zooKeeperData, on: master, seen: seen + ", and the other masters have no quorum", .byHand,
-      next: first ?? [.run("restore BACKUP", erasing: "all changes since that backup")])
+    // Just enough for a quorum, which then includes every intact master.
+    let isKnown = !intact.isEmpty && intact.count + torn.count == masters.count
+    let emptied = torn.prefix(isKnown ? max(0, quorum - intact.count) : 0)
+    return torn.map { master in
+      let seen = seen + ", and the other masters have no quorum"
+      guard emptied.contains(master) else {
+        let restore = Move.run("restore BACKUP", erasing: "all changes since that backup")
+        return Problem(
+          .zooKeeperData, on: master, seen: seen, .byHand,
+          next: first ?? [emptied.isEmpty ? restore : .repair])
+      }
+      var problem = Problem(.zooKeeperData, on: master, seen: seen, .resync)
+      problem.hasQuorum = false
+      return problem
+    }
   }
 
   private func logProblem(_ replicas: LostReplicas, first: [Move]?) -> Problem {

@@ -1,7 +1,7 @@
 import ForgeClusterAccess
 package import ForgeEngine
 import ForgeHealth
-package import ForgeModel
+import ForgeModel
 package import ForgePlanning
 
 /// Finds drift from what dcosforge created, and repairs what it can without losing the quorum.

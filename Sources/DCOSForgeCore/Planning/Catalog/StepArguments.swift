@@ -24,6 +24,7 @@ package enum StepArguments: Hashable, Sendable {
   case upgradeGate(leaving: Set<IPv4Address>, excused: Set<IPv4Address>)
   /// A recovered installer must reproduce the configuration of the `witnesses`.
   case generate(witnesses: [NodeName], upgradesFrom: [DCOSVersion])
+  case resync(awaitsQuorum: Bool)
   case upgradeMasters(from: [DCOSVersion])
   case health(excluded: Set<NodeName>)
 }

@@ -235,7 +235,7 @@ package enum StepCatalog {
     StepRow(
       .resyncZooKeeper, .each(.masters), stage: .masters, retry: .node, usualTime: .seconds(10),
       limit: \.quorum,
-      losses: [.interrupt], requires: [.step(.stepClock)]),
+      losses: [.detach, .interrupt], requires: [.step(.stepClock)]),
     StepRow(
       .copyReplicatedLog, .once, stage: .masters, retry: .node, usualTime: .seconds(10),
       limit: \.transfer,

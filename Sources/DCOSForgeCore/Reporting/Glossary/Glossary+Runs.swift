@@ -43,6 +43,9 @@ extension Glossary {
     replace-data: the master's services are stopped, and its data are those of the backup
     resume-services: the master's services are started again
     resync-zookeeper: a master's corrupt ZooKeeper data are replaced by those of the others
+    save-survivor: the surviving masters are stopped, and the newest one's data are saved locally
+    fence-master: a new master cannot start its services before it has the survivor's data
+    finish-rebuild: the master no longer records an unfinished rebuild
     copy-replicated-log: a quorum of masters has Mesos's replicated log again, from one that kept \
     it
     quorum: the ZooKeeper quorum is verified
@@ -119,6 +122,7 @@ extension Glossary {
     start: starts what is stopped, paused or disconnected
     step-clock: steps the clock to its time source
     resync: moves ZooKeeper's data aside, so that it synchronizes from the other masters
+    rebuild: replaces lost masters, with the data of a survivor if there is one
     copy-log: copies a surviving replica of Mesos's log to other masters
     reregister: lets an agent that runs no task register with a new ID
     make: creates what is missing, and installs it

@@ -4,21 +4,16 @@ import ForgeHealth
 import ForgeModel
 
 extension StepContext {
-  /// Waits until the quorum guard lets the services of this master restart.
-  func waitForMajority(without master: NodeSpec, before action: String) async throws(ForgeError) {
+  /// Waits until the quorum guard lets this node restart, if it is one of several masters.
+  func guardQuorum(without master: NodeSpec, before action: String) async throws(ForgeError) {
     let masters = spec.nodes(.master)
+    guard master.role == .master, masters.count > 1 else { return }
     try await waitForMasters(
       failure: "not safe to \(action): the other masters would not keep the quorum",
-      on: master.name.description, advice: "repair them first (`dcosforge diagnose`)"
+      on: master.name.description, advice: "repair them first"
     ) { health in
       QuorumGuard(masters, health: health).refusal(restarting: master.name, of: spec)?.observed
     }
-  }
-
-  /// ``waitForMajority(without:before:)`` for a master that has others; nothing for other nodes.
-  func guardQuorum(without node: NodeSpec, before action: String) async throws(ForgeError) {
-    guard node.role == .master, spec.nodes(.master).count > 1 else { return }
-    try await waitForMajority(without: node, before: action)
   }
 
   /// Polls the masters' health for `limits.quorum` at most, until `blocker` returns nil.
@@ -28,7 +23,8 @@ extension StepContext {
     let reader = healthReader(for: spec.nodes(.master))
     func timeout(_ status: String = "", _ more: String = "") -> ForgeError {
       ForgeError(
-        .timeout, failure, on: subject, observed: status, advice: advice + more, disposition: .final
+        .timeout, failure, on: subject, observed: status, next: [.run("diagnose")],
+        advice: advice + more, disposition: .final
       )
     }
     var watch = faultWatch

@@ -15,7 +15,7 @@ struct RejoinStep: Step {
     if node.role == .master {
       try await context.waitForMasters(
         failure: "did not recover after its restart", on: node.name.description,
-        advice: "\(advice); run `dcosforge diagnose`"
+        advice: advice
       ) { $0.problem(on: node, in: Self.services) }
     } else {
       do throws(ForgeError) {

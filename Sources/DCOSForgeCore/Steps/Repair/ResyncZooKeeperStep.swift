@@ -1,3 +1,4 @@
+import ForgeHealth
 import ForgeModel
 import ForgeNodeProtocol
 import ForgePlanning
@@ -5,9 +6,21 @@ import ForgePlanning
 /// Empties a master's ZooKeeper while the others hold the quorum, and keeps its files.
 struct ResyncZooKeeperStep: Step {
   let master: NodeSpec
+  /// False if it is needed for that quorum.
+  let awaitsQuorum: Bool
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
-    try await context.waitForMajority(without: master, before: "resync")
+    // Only ZooKeeper counts: on many DC/OS versions, the other services wait for this master.
+    try await context.waitForMasters(
+      failure: "not safe to resync: the other masters have no quorum", on: master.name.description,
+      advice: "repair them first"
+    ) { health in
+      let others = health.nodes.filter { $0.node != master.name }
+      let serving = others.count { $0.zooKeeper != nil }
+      let isSafe =
+        awaitsQuorum ? serving > health.nodes.count / 2 : others.contains(where: \.runsZooKeeper)
+      return isSafe ? nil : "\(serving) of \(health.nodes.count) masters are serving"
+    }
     let result = try await context.run(.resetZooKeeper, on: master, timeout: context.limits.quorum)
     return .changed(
       try MaintenanceReport(result, of: "resetting ZooKeeper", on: master.name).detail)

@@ -67,8 +67,8 @@ import Testing
     #expect(try problems(bench).isEmpty && bench.node("lxzk02").boots == 1)
   }
 
-  @Test(arguments: [1, 2])
-  func corruptZooKeeperDataAreReplacedOnlyUnderAQuorum(count: Int) throws {
+  @Test(arguments: [1, 2, 3])
+  func corruptZooKeeperDataAreReplacedOnlyFromAnIntactMaster(count: Int) throws {
     let bench = Bench(seed: 44)
     try bench.up()
     let masters = bench.spec.nodes(.master).prefix(count).map(\.name)
@@ -77,14 +77,15 @@ import Testing
       bench.cluster.reboot(master)
     }
     _ = try Simulation.run(on: bench.cluster) { try await $0.clock.sleep(for: .seconds(300)) }
-    #expect(try problems(bench).map(\.kind) == [.zooKeeperData])
-    if count == 1 {
+    #expect(try problems(bench).map(\.kind) == masters.map { _ in .zooKeeperData })
+    #expect(try problems(bench).count { $0.resolution == .resync } == (count < 3 ? 1 : 0))
+    if count < 3 {
       #expect(try repair(bench).status == .success)
     } else {
       let error = #expect(throws: ForgeError.self) { try repair(bench) }
       #expect(error?.category == .refused)
     }
-    #expect(try bench.node("lxzk01").replacedData == (count == 1 ? ["initial"] : []))
+    #expect(try bench.node("lxzk01").replacedData == (count < 3 ? ["initial"] : []))
     #expect(try bench.node("lxzk01").data.content == "initial")
   }
 
