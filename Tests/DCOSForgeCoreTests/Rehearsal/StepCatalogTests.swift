@@ -258,7 +258,7 @@ import Testing
       + PowerAction.allCases.map {
         Planner(Samples.wanted(), observed: paused).plan($0, of: spec.nodes)
       }
-    return plans.compactMap { $0.map { (spec, $0) } }
+    return plans.map { (spec, $0) }
   }
 
   @Test func stepsThatTakeAMachineAwayAreShownWithAMinus() {

@@ -69,11 +69,11 @@ import Testing
     #expect(lines.filter { $0.contains("too small") } == ["refused: lxb00[1-3]: too small"])
     #expect(lines.count { $0.contains("is silent") } == 1)
     let problems = Self.agents.map {
-      Problem(.machineStopped, on: $0, seen: "off", .start, advice: "start \($0)")
+      Problem(.machineStopped, on: $0, seen: "off", .byHand, next: [.edit("start \($0)")])
     }
     #expect(
       ProblemText(Samples.spec, problems).lines.dropFirst() == [
-        "lxb00[1-3]  machine-stopped  start       off", "→ start lxb001; likewise for lxb00[2-3]",
+        "lxb00[1-3]  machine-stopped  by-hand     off", "→ start lxb001; likewise for lxb00[2-3]",
       ])
   }
 }

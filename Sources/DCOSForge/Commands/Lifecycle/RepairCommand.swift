@@ -1,6 +1,7 @@
 import ArgumentParser
 import DCOSForgeCore
 import ForgeEngine
+import ForgeEvents
 import ForgeModel
 import ForgePlanning
 import ForgeReporting

@@ -3,6 +3,7 @@
 @testable import ForgeHealth
 @testable import ForgeModel
 @testable import ForgePlanning
+@testable import ForgePorts
 @testable import ForgeRedaction
 @testable import ForgeRehearsal
 @testable import ForgeSimulation
