@@ -4,6 +4,7 @@ import ForgeModel
 import ForgePlanning
 import ForgePorts
 import ForgeState
+import FoundationEssentials
 
 extension Session {
   /// Reads the input files; for a new cluster, throws all that are missing at once.
@@ -27,7 +28,11 @@ extension Session {
     }
     await read(due, into: &wanted, downloading: true)
     let faults = InputFile.allCases.compactMap { wanted.missing[$0]?.error }
-    if !faults.isEmpty, isNew || !repairs && wanted.missing[.genconf] != nil {
+    // A file that is there but invalid may be meant as an upgrade.
+    let isInvalid = wanted.missing.keys.contains { file in
+      source(of: file).map { FileManager.default.fileExists(atPath: $0.source.location) } ?? true
+    }
+    if !faults.isEmpty, isNew || !repairs && isInvalid {
       throw Faults(errors: faults)
     }
     // VMs from the operator's own file do not change to `image.name` because that file is gone.

@@ -66,6 +66,8 @@ package struct FaultWatch {
       let result = try? await connections.run(.readLogs(request), on: node, timeout: .seconds(10))
     else { return nil }
     return LogReport.entries(in: result.standardOutput, of: node.name).0.lazy
+      // After a reboot, Mesos quotes the error that it recovers from (slave.cpp, `Slave::recover`).
+      .filter { !$0.message.contains("Falling back to recover as a new agent") }
       .compactMap { KnownFaults.of(suspect.component, journal: $0.message) }
       .first { Self.fatal.contains($0.id) }
   }

@@ -29,6 +29,10 @@ extension KnownFaults {
       fix: "recover any master that is down; if the others are serving, open TCP ports 2181, 2888 "
         + "and 3888 between them and this one",
       command: "dcosforge logs --component exhibitor",
+      next: [
+        .fix("no-zookeeper-leader", "open TCP ports 2181, 2888 and 3888 between the masters"),
+        .run("repair --auto", to: "recover masters that are down or missing"),
+      ],
       source: "dcos/dcos packages/bootstrap: exhibitor.py"),
     KnownFault(
       "exhibitor-memory", "Exhibitor or ZooKeeper is out of memory",

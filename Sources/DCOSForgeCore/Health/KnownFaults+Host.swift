@@ -1,3 +1,5 @@
+import ForgeModel
+
 /// The hypervisor's host: daemons, networks, permissions, QEMU.
 extension KnownFaults {
   static let hosts: [KnownFault] = [
@@ -234,7 +236,11 @@ extension KnownFaults {
       "libvirt-out-of-reach", "libvirt is unreachable",
       cause: "libvirtd is not running, the URI is wrong, or the user lacks permission",
       fix: "start libvirtd, correct hypervisor.uri, or add the user to the libvirt group",
-      command: "virsh -c qemu:///system list --all", source: "libvirt: connection URIs"),
+      command: "virsh -c qemu:///system list --all",
+      next: [
+        .external(.startHypervisor, "start the host and its libvirtd, or join the libvirt group"),
+        .edit("correct hypervisor.uri"),
+      ], source: "libvirt: connection URIs"),
     KnownFault(
       "network-in-use", "the network's subnet is already in use on the host",
       signs: [.init(.error, "already in use by interface")],

@@ -64,7 +64,12 @@ extension KnownFaults {
         + "ZooKeeper and Exhibitor only know the configured address",
       fix: "restore the configured address from the console; for a wrong lease, "
         + "`dcosforge repair --auto` restarts the VM",
-      command: "dcosforge console NODE", source: "dcos-net refuses a changed address"),
+      command: "dcosforge console NODE",
+      next: [
+        .revert("if you changed the address in the cluster file, revert that"),
+        .fix("address-elsewhere", "restore it from the console"),
+        .run("repair --auto", to: "renew a wrong lease"),
+      ], source: "dcos-net refuses a changed address"),
     KnownFault(
       "address-twice", "two machines have the same address",
       cause:

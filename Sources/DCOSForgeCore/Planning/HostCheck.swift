@@ -251,6 +251,7 @@ extension Planner {
               "reduce node sizes, or set "
                 + (spec.hypervisors.count > 1
                   ? "the hypervisor's capacity" : "hypervisor.allow_overcommit")),
+            .revert("remove the nodes that you added"),
           ],
           code: .hostMemory)
       ]

@@ -268,7 +268,7 @@ import Testing
     #expect(
       Set(removing) == [
         "drain", "remove", "retire", "destroy", "delete-disks", "delete-snapshot", "replace-data",
-        "restore-users", "reset-agent",
+        "restore-users", "reset-agent", "machine", "revert-snapshot",
       ])
   }
 

@@ -26,6 +26,7 @@ import Testing
     step.arguments =
       switch id.kind {
       case .createSnapshot, .revertSnapshot, .deleteSnapshot: .snapshot(.create, name: "a")
+      case .saveSurvivor: .saveSurvivor(among: [])
       case .destroy: .destroy(keepsImage: false)
       case .deleteDisks: .deleteDisks(keptAgents: [])
       default: Planner(Samples.wanted(), observed: Samples.empty).arguments(of: id.kind)

@@ -47,8 +47,11 @@ extension Repair {
     let refusal = plan.refusals.first { refusal in
       refusal.category == .refused && !problems.contains { $0.node?.description == refusal.subject }
     }
-    let isRebuilt = problems.contains { $0.resolution == .rebuild }
-    let inside = refusal == nil && !isRebuilt ? await nodeProblems(diagnoses) : []
+    var inside = refusal == nil ? await nodeProblems(diagnoses) : []
+    if problems.contains(where: { $0.resolution == .rebuild }) {
+      // The rebuild replaces the data of a minority.
+      inside.removeAll { !$0.hasQuorum || [.copyLog, .byHand].contains($0.resolution) }
+    }
     // Changes in the cluster file wait: applying them needs a quorum.
     guard inside.isEmpty else { return problems.filter { $0.kind != .machineChanged } + inside }
     guard problems.isEmpty else { return problems }
@@ -75,9 +78,17 @@ extension Repair {
       }
       return Problem(.clockApart, on: node.node, seen: clock.evidence, .stepClock)
     }
+    // Clocks are compared with their median, which is wrong itself if most have jumped.
+    if problems.contains(where: { $0.node == wanted.spec.bootstrap?.name }) {
+      problems += health.nodes.filter { $0[.clock]?.state.isGood == true }.map {
+        Problem(.clockApart, on: $0.node, seen: "differs from the bootstrap node", .stepClock)
+      }
+    }
     let masters = wanted.spec.nodes(.master).map(\.name)
     let onMasters = Self.manualMoves(
-      diagnoses.filter { $0.health.firstCause.map { masters.contains($0.node) } == true })
+      diagnoses.filter { $0.health.firstCause.map { masters.contains($0.node) } == true }
+    )
+    .map { $0 + [.retry("if the masters have just started, run the command again")] }
     var torn: [NodeName] = []
     for diagnosis in diagnoses {
       guard let fault = diagnosis.fault, let kind = Problem.Kind(rawValue: fault.id),
@@ -106,7 +117,9 @@ extension Repair {
       return torn.map { Problem(.zooKeeperData, on: $0, seen: seen, .resync) }
     }
     // Just enough for a quorum, which then includes every intact master.
-    let isKnown = !intact.isEmpty && intact.count + torn.count == masters.count
+    // A master that was just replaced runs ZooKeeper too, but has no data.
+    let isKnown =
+      intact.contains { $0.hasEmptyReplica == false } && intact.count + torn.count == masters.count
     let emptied = torn.prefix(isKnown ? max(0, quorum - intact.count) : 0)
     return torn.map { master in
       let seen = seen + ", and the other masters have no quorum"

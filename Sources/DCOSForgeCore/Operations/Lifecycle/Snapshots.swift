@@ -249,7 +249,8 @@ package struct Snapshots: Sendable {
       planned.plan.needsConfirmation = true
       planned.plan.warnings = [
         "abandoning the restore, which has not reverted \(names); "
-          + "`dcosforge up` then starts all VMs as they are"
+          + "`dcosforge up` then starts all VMs as they are, and reverted masters destroy the "
+          + "persistent volumes that are newer than the snapshot"
       ]
     }
     let runner = PlanRunner(.snapshot, context: context, delegate: delegate)

@@ -144,7 +144,9 @@ package struct Wipe: Sendable {
     let masters = wanted.spec.nodes(.master)
     let round = await connections.readQuorum(masters)
     var standings = QuorumGuard.standings(masters, wiping: nodes, round)
+    let planner = Planner(wanted, observed: observed, for: command)
     for master in masters {
+      if planner.hasLostDisk(master) { standings[master.name] = .neverInstalled }
       let transition = blueprint.transition(master, among: observed.domains)
       switch (transition, observed.nodes[master.name]) {
       case (.create, _), (.remake, _): standings[master.name] = .neverInstalled

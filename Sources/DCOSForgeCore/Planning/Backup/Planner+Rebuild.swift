@@ -1,5 +1,5 @@
 import ForgeDCOS
-import ForgeModel
+package import ForgeModel
 import ForgeNodeProtocol
 
 /// Too few masters have the cluster's data for a quorum, or the rebuild after that is unfinished.
@@ -10,6 +10,10 @@ struct LostMajority: Sendable {
   var isCommitted: Bool
   /// Those of the lost masters whose disks may be in a pool that cannot be listed yet.
   var unlisted: Set<NodeName>
+  /// Whether the disks came back before any master had more than its services stopped.
+  var isAbandoned = false
+  /// What must come first, if the data may not be lost at all.
+  var doubt: Move?
 
   var summary: String {
     if isCommitted || lost.isEmpty { return "a rebuild of the masters was interrupted" }
@@ -41,9 +45,7 @@ extension Planner {
       let mayExist = observed.strays.contains(name) || emptyPools.contains(placement[name])
       return master.returns || mayExist && !wiping.contains(name) ? .data : .nothing
     case .remake, .replace: return .nothing
-    case .start(let state, _) where !state.hasMemory && missingDisk(of: master.node) != nil:
-      return .nothing
-    default: break
+    default: if hasLostDisk(master.node) { return .nothing }
     }
     let isProved = master.vm?.mark.awaitsProof != true
     guard let facts = master.facts else { return isProved || isCommitted ? .data : .unknown }
@@ -51,6 +53,11 @@ extension Planner {
     if let state = facts.rebuild { return state == .target && !isCommitted ? .nothing : .data }
     if isProved || facts.master?.electing ?? 0 > 0 { return .data }
     return facts.dcos.isFinished ? .unjoined : .nothing
+  }
+
+  /// Whether the node's VM is off, and its system disk is gone.
+  package func hasLostDisk(_ node: NodeSpec) -> Bool {
+    vm(of: node.name)?.record.state.hasMemory == false && missingDisk(of: node) != nil
   }
 
   func findLostMajority() -> LostMajority? {
@@ -68,9 +75,21 @@ extension Planner {
     let unlisted = lost.filter { $0.transition == .create }.map(\.node.name).filter {
       volumes[placement[$0]] == nil && !wiping.contains($0)
     }
-    return LostMajority(
+    var loss = LostMajority(
       lost: lost.map(\.node.name), survivors: survivors.map(\.node.name),
       isCommitted: hasQuorum && states.contains(.committed), unlisted: Set(unlisted))
+    loss.isAbandoned = hasQuorum && states.allSatisfy { $0 == .source }
+    guard states.isEmpty, wiping.isEmpty else { return loss }
+    let silent = zip(masters, holdings).count { $1 == .unknown && $0.vm?.mark.hasAnswered == true }
+    let marks = owned.map(\.mark) + keptDisks.compactMap(\.mark)
+    if let other = marks.first(where: {
+      $0.role == .master && !$0.awaitsProof && spec.node($0.node) == nil
+    }) {
+      loss.doubt = .revert("put the master \(other.node) back into the cluster file")
+    } else if survivors.count + silent > masters.count / 2 {
+      loss.doubt = .run("diagnose", to: "reach the silent masters, which may have the data")
+    }
+    return loss
   }
 
   /// False during the first installation. Existing machines have no metadata, but agents are
@@ -104,7 +123,7 @@ extension Planner {
 
   /// The loss that this command repairs; a wipe of masters goes on to install them.
   var rebuild: LostMajority? {
-    guard let loss = lostMajority, loss.unlisted.isEmpty else { return nil }
+    guard let loss = lostMajority, loss.unlisted.isEmpty, loss.doubt == nil else { return nil }
     return command == .repair || loss.lost.contains(where: erasesLeftovers) ? loss : nil
   }
 
@@ -116,7 +135,10 @@ extension Planner {
       : "rebuild the masters from the surviving data"
     return ForgeError(
       .refused, loss.summary, on: spec.name, observed: loss.details,
-      next: [.run("repair --auto", to: purpose)],
+      next: loss.doubt.map { [$0] } ?? [
+        .revert("if you added masters or removed a hypervisor by mistake, revert that"),
+        .run("repair --auto", to: purpose),
+      ],
       advice: loss.isCommitted ? "" : "if their disks still exist, bring those back instead",
       code: loss.survivors.isEmpty ? .mastersLost : .majorityLost)
   }
@@ -130,7 +152,7 @@ extension Planner {
   /// A new Marathon has a new framework ID, and leaves the volumes of any other alone
   /// (`OfferMatcherReconciler.scala`).
   var rebuildWarnings: [String] {
-    guard let loss = rebuild else { return [] }
+    guard let loss = rebuild, !loss.isAbandoned else { return [] }
     guard !loss.survivors.isEmpty else {
       return [
         "the new masters start empty, and agents keep their volumes: run "
@@ -141,8 +163,8 @@ extension Planner {
       "changes that the survivor missed are lost, and schedulers destroy the persistent volumes "
       + "that were created while it was down"
     let users =
-      "the IAM database starts empty: afterwards, run `dcosforge restore BACKUP --only users`, or "
-      + "add the users again"
+      "the IAM database starts empty, and the first login becomes administrator: afterwards, run "
+      + "`dcosforge restore BACKUP --only users`, or add the users again"
     return Restoration(rebuilding: spec).stores.contains(.users) ? [stale, users] : [stale]
   }
 
@@ -151,8 +173,8 @@ extension Planner {
     let masters = situations.filter { $0.node.role == .master }
     var names = loss.isCommitted ? loss.survivors : masters.map(\.node.name)
     var steps: [PlannedStep] = []
-    if loss.survivors.isEmpty {
-      // The survivor was lost in the middle of a rebuild.
+    if loss.survivors.isEmpty || loss.isAbandoned {
+      // Without survivors, the last one was lost in the middle of a rebuild.
       names = masters.filter { $0.facts?.rebuild != nil }.map(\.node.name)
     } else {
       steps = (loss.isCommitted ? [] : stagingSteps(loss)) + replacementSteps(on: names, situations)

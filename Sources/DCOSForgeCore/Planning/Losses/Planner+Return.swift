@@ -87,9 +87,21 @@ extension Planner {
       next: [.revert("give the node its former values"), .wipe(node.name.description)])
   }
 
-  /// An inactive pool on another host may hold the node's disks.
+  /// An unmounted pool on a reinstalled host, or an inactive one on another, may hold the node's disks.
   private func hiddenDiskRefusal(_ situation: Situation) -> ForgeError? {
     let name = situation.node.name
+    if owned.isEmpty, wiping.isEmpty,
+      !keptDisks.contains(where: { $0.id.pool == blueprint.identity.poolName }),
+      pool(on: placement[name])?.isActive != false, let disk = disks(of: situation.node).first
+    {
+      return ForgeError(
+        .refused, "has a data disk, but no node has a system disk", on: name.description,
+        observed: "\(disk.id.name) in pool \(disk.id.pool)",
+        next: [
+          .external(.mountPool, "mount the file system of pool \(blueprint.identity.poolName)"),
+          .external(.removeCopy, "for a new cluster, move the data disks out of their pool"),
+        ])
+    }
     guard situation.vm == nil, hasInstalledMember, !wiping.contains(name) else { return nil }
     return spec.hypervisors.map(\.name).first {
       $0 != placement[name] && pool(on: $0)?.isActive == false && volumes[$0] == nil

@@ -64,7 +64,7 @@ extension Planner {
   /// Starts those of these VMs that are stopped and can start, and waits only for their logins.
   package func startPlan(of nodes: [NodeSpec]) -> Plan {
     let stopped = nodes.filter { $0.existing == nil }.map(powerSituation).filter {
-      $0.transition != .keep && startRefusal($0) == nil && brokenRefusal($0) == nil
+      $0.transition != .keep && startRefusal($0) == nil
     }
     let places = Set(stopped.map { placement[$0.node.name] }).sorted()
     // Reactivation needs a leading master.
@@ -139,7 +139,7 @@ extension Planner {
       let isWiped = vm.mark.generation < blueprint.generation(node)
       guard let reason = isWiped ? "a wipe was interrupted" : vm.record.whyUnusable else {
         let starts = command == .restart || situation.transition != .keep
-        return missingDataRefusal(situation)
+        return brokenRefusal(situation)?.0 ?? missingDataRefusal(situation)
           ?? (starts ? usageRefusal(starting: vm) : networkUsage.duplicateRefusal(node.name))
       }
       why = reason

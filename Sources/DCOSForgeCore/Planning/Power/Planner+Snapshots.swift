@@ -8,7 +8,7 @@ extension Move {
   package static func abandonRestore(of snapshot: String) -> Move {
     .run(
       "snapshot delete \(snapshot)", to: "if the restore cannot finish, abandon it",
-      erasing: "snapshot \(snapshot)")
+      erasing: "snapshot \(snapshot), and persistent volumes that reverted masters do not know")
   }
 }
 

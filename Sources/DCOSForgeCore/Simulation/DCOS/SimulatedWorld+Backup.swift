@@ -49,7 +49,9 @@ extension SimulatedWorld {
   /// The violation if empty servers could elect a leader that overwrites a survivor's data.
   var emptyQuorum: String? {
     let masters = nodes.filter { $0.installedRole == .master }
-    guard masters.count(where: { $0.runsZooKeeper && $0.data.isEmpty }) >= ensemble.quorum else {
+    guard ensemble.leader == nil,
+      masters.count(where: { $0.runsZooKeeper && $0.data.isEmpty }) >= ensemble.quorum
+    else {
       return nil
     }
     let survivor = masters.first { master in

@@ -18,6 +18,8 @@ extension InvariantState {
     case "create-volume", "delete-volume", "resize-volume":
       isOurs = object.hasPrefix(poolName + "/")
     default:
+      // A snapshot's name follows that of its domain.
+      let object = String(object.prefix { $0 != " " })
       let there = world.domains.named(object)
       guard let record = (there ?? world.undefined)?.record, record.name == object else {
         return "\(verb) of unknown \(object)"
@@ -29,7 +31,9 @@ extension InvariantState {
 
   /// Nothing is changed but by the run that holds the cluster's lease.
   func unlocked(_ event: WorldEvent, _ world: SimulatedWorld) -> String? {
-    guard !leases.isEmpty, held(in: world) != leases else { return nil }
+    guard !leases.isEmpty else { return nil }
+    let silent = spec.hypervisors.count { world.faults.contains(.hypervisorSilent($0.name)) }
+    guard held(in: world).symmetricDifference(leases).count > silent else { return nil }
     return "lock: \(event.kind.line), and the run does not hold the cluster's lease"
   }
 
@@ -75,7 +79,7 @@ extension InvariantState {
     switch act {
     case .up(let nodes): nodes
     case .wipe(let nodes): nodes.count == spec.nodes.count || accident != nil ? nil : nodes
-    case .power(_, let nodes): nodes
+    case .power(_, let nodes): accident == nil ? nodes : nil
     case .destroy: nil
     }
   }

@@ -144,6 +144,7 @@ struct ReachableStep: Step {
       .timeout, "timed out after \(context.limits.boot.brief) waiting for SSH",
       on: node.name.description,
       observed: cause + (console.isEmpty ? "" : "\nlast console output:\n" + console),
+      next: last.code ?? .nodeSilent == .nodeSilent ? [.run("diagnose", to: "find the cause")] : [],
       advice: last.code == .loginSlow || last.code == .sshThrottled
         ? last.advice : "limits.boot in the cluster file sets this timeout", disposition: .final,
       code: last.code ?? .nodeSilent)

@@ -22,7 +22,14 @@ struct ResyncZooKeeperStep: Step {
       return isSafe ? nil : "\(serving) of \(health.nodes.count) masters are serving"
     }
     let result = try await context.run(.resetZooKeeper, on: master, timeout: context.limits.quorum)
-    return .changed(
-      try MaintenanceReport(result, of: "resetting ZooKeeper", on: master.name).detail)
+    let report = try MaintenanceReport(result, of: "resetting ZooKeeper", on: master.name)
+    // The next round of `repair` must not take it for broken.
+    try await context.waitForMasters(
+      failure: "ZooKeeper did not start", on: master.name.description, advice: report.detail
+    ) { health in
+      health.nodes.contains { $0.node == master.name && $0.runsZooKeeper }
+        ? nil : "ZooKeeper is starting"
+    }
+    return .changed(report.detail)
   }
 }

@@ -54,11 +54,30 @@ import Testing
       #expect(throws: ForgeError.self) { try bench.power(.start) },
       #expect(throws: ForgeError.self) { try bench.wipe(["a1"]) },
     ]
-    for refusal in refusals { #expect(refusal?.next.first?.action == .run("repair --auto")) }
+    for refusal in refusals { #expect(refusal?.next.last?.action == .run("repair --auto")) }
     let report = try repair(bench)
     try report.check()
     #expect(report.plan.needsConfirmation)
     try expectData("apps", bench)
+  }
+
+  @Test func aRebuildIsAbandonedIfTheDisksReturn() throws {
+    let bench = try bench(losing: 0, of: 3)
+    let disk = try bench.node("m3").disk
+    bench.cluster.change { $0.machines[disk]?.rebuild = .source }
+    let report = try repair(bench)
+    #expect(report.status == .success && report.plan.losses.isEmpty)
+    try expectData("apps", bench)
+  }
+
+  @Test func silentMastersAreNotRebuilt() throws {
+    let bench = try bench(losing: 0, of: 3)
+    for name in ["m1", "m2"] {
+      bench.changeDomain(name) { $0.mark?.awaitsProof = true }
+      bench.cluster.plant(.connectionRefused(Samples.name(name), times: 99))
+    }
+    let refusal = #expect(throws: ForgeError.self) { try repair(bench) }
+    #expect(refusal?.next.map(\.action) == [.run("diagnose")])
   }
 
   @Test func upReplacesALostMinority() throws {
@@ -83,7 +102,7 @@ import Testing
     bench.cluster.powerOff(survivor)
     bench.cluster.plant(.neverBoots(survivor))
     #expect(try repair(bench).status != .success)
-    #expect(try bench.node("m1").dcos == .absent)
+    #expect(bench.cluster.state.node(Samples.name("m1")) == nil)
     #expect(try bench.plan().refusals.map(\.code) == [.majorityLost])
     bench.cluster.removeFaults()
     bench.cluster.powerOff(survivor)
@@ -158,6 +177,7 @@ import Testing
     bench.cluster.change { world in
       for disk in disks { world.machines[disk]?.data = SimulatedData() }
     }
+    bench.cluster.change { $0.ensemble.leader = nil }
     #expect(bench.cluster.state.emptyQuorum == "quorum: empty masters can outvote m3")
   }
 }

@@ -58,7 +58,9 @@ struct AdvisedOperator {
       }
       guard let moves else { return nil }
       guard let move = moves.first(where: isPossible) else { return "dead end: \(moves.text)" }
-      guard move.erases.isEmpty else { return "advises an erasure: \(move.text)" }
+      guard move.erases.isEmpty || move == .abandonRestore(of: "old") else {
+        return "advises an erasure: \(move.text)"
+      }
       let progress = "\(open.count) \(driver.cluster.read(\.changes))"
       guard seen.insert("\(command) \(move) \(progress)").inserted else {
         return "repeats without progress: \(move.text)"
@@ -76,7 +78,7 @@ struct AdvisedOperator {
   private func isPossible(_ move: Move) -> Bool {
     if open.contains(where: { $0.incident.isMended(by: move) }) { return true }
     return switch move.action {
-    case .run(let line): !line.hasPrefix("exec ")
+    case .run: true
     case .retry(let options): options.isEmpty
     default: false
     }
@@ -88,7 +90,8 @@ struct AdvisedOperator {
     for (incident, _) in open { incident.edit(&edited) }
     let (wanted, delegate) = (edited, driver.delegate)
     let omitted = open.first { $0.incident.kind == .missingLine }?.incident.node.name
-    driver.invariants.note(omitted.map(Accident.missingLine), on: driver.cluster)
+    // Any accident allows `start` to change the network and the pool.
+    driver.invariants.note(omitted.map(Accident.missingLine) ?? .unmountedPool, on: driver.cluster)
     _ = try Simulation.run(on: driver.cluster) { try await $0.clock.sleep(for: .seconds(300)) }
     if line == "diagnose" {
       let diagnosis = try driver.diagnose(wanted)
@@ -98,8 +101,10 @@ struct AdvisedOperator {
     let words = line.split(separator: " ").map(String.init)
     let named = wanted.spec.nodes.filter { words.contains("\($0.name)") }
     let nodes = named.isEmpty ? wanted.spec.nodes : named
-    let action = words[0] == "snapshot" ? .stop : PowerAction(rawValue: words[0])
-    driver.run(line, action.map { .power($0, Set(nodes.map(\.name))) } ?? .up(changing: nil), nil) {
+    // A snapshot restore may cut the power of all masters, as `destroy` may.
+    let act: Invariants.Act = words[0] == "snapshot" ? .destroy : .up(changing: nil)
+    let action = PowerAction(rawValue: words[0])
+    driver.run(line, action.map { .power($0, Set(nodes.map(\.name))) } ?? act, nil) {
       try await Self.execute(words, on: nodes, wanted, $0, delegate)
     }
     guard let last = driver.simulationRun.commandRuns.last else { return [] }

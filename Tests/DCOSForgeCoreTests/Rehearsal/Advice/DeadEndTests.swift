@@ -51,14 +51,18 @@ import Testing
   @Test(
     arguments: [
       [.machineLost, .machineLost], [.undefinedPool], [.reinstalledHost], [.failedRevert],
-      [.off, .filesDeleted], [.hostFull], [.addedMasters, .powerCut],
+      [.systemDiskLost, .tornZooKeeper], [.off, .filesDeleted], [.hostFull],
+      [.addedMasters, .powerCut],
     ] as [[Incident.Kind]])
   func upLeadsOut(of kinds: [Incident.Kind]) throws {
     try recover(from: incidents(kinds), with: "up")
   }
 
   @Test(
-    arguments: [[.tornZooKeeper, .off], [.lostLog, .lostLog, .off], [.clock, .paused]]
+    arguments: [
+      [.tornZooKeeper, .off], [.lostLog, .lostLog, .off], [.clock, .paused],
+      [.clock, .clock, .clock],
+    ]
       as [[Incident.Kind]])
   func oneRepairConverges(_ kinds: [Incident.Kind]) throws {
     let log = try recover(from: incidents(kinds), with: "repair --auto")

@@ -98,8 +98,8 @@ struct Incident: Sendable, CustomStringConvertible {
   func isMended(by move: Move) -> Bool {
     switch (kind, move.action) {
     case (_, .revert): isEdit
-    case (.serviceDown, .run(let line)):
-      line.hasPrefix("exec --node \(node.name) -- systemctl restart dcos-mesos-")
+    case (.serviceDown, .fix(let id)):
+      id == (node.role == .master ? "mesos-master-down" : "agent-down")
     case (.portsBlocked, .fix(let id)):
       ["ports-silent", "filter-rule", "no-zookeeper-leader"].contains(id)
     case (.filesDeleted, .external(.provideFile, _)), (.hostDown, .external(.startHypervisor, _)),

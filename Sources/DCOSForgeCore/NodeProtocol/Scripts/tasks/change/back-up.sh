@@ -63,6 +63,8 @@ copy_zookeeper() {
   for file in ${needed[@]+"${needed[@]}"}; do
     if [[ $file == "${needed[-1]}" ]]; then take_growing "$file"; else take "$file"; fi || return
   done
+  # A power cut tears these first, and ZooKeeper derives missing ones from the last zxid.
+  ((!is_offline)) || return 0
   for file in "$snapshots"/{current,accepted}Epoch; do
     [[ ! -e $file ]] || cp -- "$file" "$content$file" || return
   done
