@@ -1,4 +1,5 @@
 import ForgeDCOS
+import ForgeModel
 
 /// Mesos masters and agents.
 extension KnownFaults {
@@ -49,7 +50,12 @@ extension KnownFaults {
       cause: "the masters cannot reach ZooKeeper, or an election is in progress",
       fix: "make sure that ZooKeeper has a quorum, then restart dcos-mesos-master on one master "
         + "at a time",
-      command: "dcosforge logs --component mesos-master", source: "Mesos: leader election"),
+      command: "dcosforge logs --component mesos-master",
+      next: [
+        .fix("no-mesos-leader", "restart dcos-mesos-master on one master at a time"),
+        .run("repair --auto", to: "recover masters that are down or missing"),
+      ],
+      source: "Mesos: leader election"),
     KnownFault(
       "mesos-master-down", "the Mesos master is not running",
       cause: "the unit was stopped or is failing; another master takes over as leader",

@@ -138,6 +138,11 @@ package struct Planner: Sendable {
     if refusals.count == reimages.count, let refusal = lostMajorityRefusal {
       (refusals, reimages) = ([refusal], [])
     }
+    // A VM is replaced only once nothing else is refused, so that advice comes last.
+    let replaced = Set(reimages.map(\.description))
+    refusals =
+      refusals.filter { !replaced.contains($0.subject) }
+      + refusals.filter { replaced.contains($0.subject) }
     var plan = Plan(
       ordering: steps, refusals: refusals, warnings: warnings(situations),
       reimages: reimages.count == refusals.count ? reimages : [], unseen: unseen)

@@ -12,6 +12,9 @@ extension Blueprint {
     }
     let names = Set(expected.compactMap(\.record.diskName))
     guard !names.isEmpty, names.isDisjoint(with: contents.volumes) else { return nil }
+    // The copy of a VM's metadata shows that the file system is mounted.
+    let copies = expected.map { identity.volumes(of: $1.node, generation: $1.generation).metadata }
+    guard Set(copies).isDisjoint(with: contents.volumes) else { return nil }
     let nodes = expected.map(\.mark.node.description).sorted()
     return ForgeError(
       .refused, "has none of its VMs' disks; is its file system mounted?",

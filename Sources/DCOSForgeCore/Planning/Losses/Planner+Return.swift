@@ -50,8 +50,9 @@ extension Planner {
 
   /// The node works with its old values, and the other nodes may have the new ones.
   private func isTolerated(_ change: MachineChange) -> Bool {
-    [.image, .resolvers, .disk].contains(change.part)
-      || change.part == .login && owned.contains { $0.mark.parts[.login] == change.wanted }
+    change.part == .disk
+      || [.image, .resolvers, .login].contains(change.part)
+        && owned.contains { $0.mark.parts[change.part] == change.wanted }
   }
 
   func returnWarnings(_ situations: [Situation]) -> [String] {

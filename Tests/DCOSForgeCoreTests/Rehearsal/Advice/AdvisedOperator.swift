@@ -102,8 +102,8 @@ struct AdvisedOperator {
     let named = wanted.spec.nodes.filter { words.contains("\($0.name)") }
     let nodes = named.isEmpty ? wanted.spec.nodes : named
     // A snapshot restore may cut the power of all masters, as `destroy` may.
-    let act: Invariants.Act = words[0] == "snapshot" ? .destroy : .up(changing: nil)
-    let action = PowerAction(rawValue: words[0])
+    let act: Invariants.Act = words.contains("restore") ? .destroy : .up(changing: nil)
+    let action = words.contains("create") ? .stop : PowerAction(rawValue: words[0])
     driver.run(line, action.map { .power($0, Set(nodes.map(\.name))) } ?? act, nil) {
       try await Self.execute(words, on: nodes, wanted, $0, delegate)
     }

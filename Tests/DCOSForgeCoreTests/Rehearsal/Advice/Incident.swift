@@ -56,6 +56,8 @@ struct Incident: Sendable, CustomStringConvertible {
         more.count(where: { Kind.storage.contains($0.kind) }) < 2,
         more.count(where: { [.missingLine, .missingMaster, .addedMasters].contains($0.kind) }) < 2,
         more.count(where: { $0.kind.losesReplica && $0.node.role == .master }) < masters,
+        // Nothing shows that a VM was migrated to a host that is down; see docs/hosts.md.
+        !Set(more.map(\.kind)).isSuperset(of: [.hostDown, .migration]),
         masters > 1 || ![.missingMaster, .portsBlocked].contains(next.kind)
       else { continue }
       all = more
