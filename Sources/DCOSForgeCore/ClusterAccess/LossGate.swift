@@ -6,8 +6,8 @@ import ForgeSupport
 
 /// The only way to a call that takes something away: it is refused unless the plan declares it.
 ///
-/// Exempt are seeds, logs, images and unused layers, which can be made again, and VMs that have never
-/// completed their first boot.
+/// Exempt are seeds, logs, images and unused layers, which can be made again, and VMs that have
+/// never completed their first boot.
 package struct LossGate: Sendable {
   private let declared: [Loss]
   private let keys: Set<Loss.Key>

@@ -1,4 +1,5 @@
 package import ForgeEvents
+package import ForgeModel
 package import ForgePlanning
 package import ForgePorts
 
@@ -19,7 +20,7 @@ package struct ForgeContext: Sendable {
   /// The folder for backups; nil keeps none.
   package var backups: String?
   /// Downloads an input file once a plan turns out to read it.
-  package var download: InputFile.Downloader?
+  package var download: (@Sendable (InputFile) async throws(ForgeError) -> LocalArtifact)?
   /// When the run began.
   package var start: Moment
 

@@ -11,7 +11,9 @@ package struct AdvisedOptions: Sendable {
   /// The options of each command, as words for a shell, by its name such as `snapshot list`.
   fileprivate let commands: [(name: String, options: [String])]
 
-  /// Gives the cluster once its file is read. Without this function, no command gets sudo.
+  /// Gives the cluster once its file is read.
+  ///
+  /// Without this function, no command gets sudo.
   let cluster: (@Sendable () -> ClusterSpec?)?
 
   package init(_ commands: [String: [String]] = [:], cluster: (@Sendable () -> ClusterSpec?)? = nil)

@@ -4,7 +4,7 @@
 /// the command that advised it.
 package struct Move: Hashable, Sendable {
   package enum Action: Hashable, Sendable {
-    /// A dcosforge command line, without the program's name and the options that select the cluster.
+    /// A dcosforge command line, without the program and the options that select the cluster.
     case run(String)
     /// The same command again, with these options added.
     case retry(options: String)

@@ -5,8 +5,6 @@ import ForgeNodeProtocol
 package enum InputFile: CaseIterable, Sendable {
   case image, installer, nginxArchive, genconf, siteFiles
 
-  package typealias Downloader = @Sendable (InputFile) async throws(ForgeError) -> LocalArtifact
-
   fileprivate var readers: Set<StepKind> {
     switch self {
     case .image: [.baseImage]

@@ -3,6 +3,7 @@ enum AssertionRule {
   /// Calls of functions of the tests that assert.
   static let helpers = [
     "Goldens.expect(", "GeneratedPage.expect(", "expectRefusal {", "expectInterrupted(", "tryAll(",
+    "expectRefusal(", "expectData(", "expectReturn(", "expectRecovery(",
   ]
 
   /// A helper that does not assert, or is not needed, is a finding, too.

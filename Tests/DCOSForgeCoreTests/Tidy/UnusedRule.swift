@@ -16,7 +16,8 @@ enum UnusedRule {
 
   /// Names that only tests use, and for what they stand in `Sources`.
   static let usedByTests = [
-    "isListed": "TableTests compare the list of the installer's preflight by it",
+    "loseDisks": "tests take a simulated node's disks away",
+    "reinstallHypervisor": "tests take libvirt's definitions away",
     "plantLease": "tests put the lease of another run into the simulated world",
     "suspend": "LibvirtHypervisorTests pause a domain that is to be resumed",
   ]

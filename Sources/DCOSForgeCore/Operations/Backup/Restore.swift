@@ -89,29 +89,34 @@ package struct Restore: Sendable {
   }
 
   private func refusal(of master: NodeSpec, _ own: NodeDescription) -> ForgeError? {
-    func refused(_ summary: String, _ observed: String, _ advice: String) -> ForgeError {
+    func refused(_ summary: String, _ observed: String, _ move: Move) -> ForgeError {
       ForgeError(
         .refused, summary, on: "\(master.name)", observed: observed.shortened(to: 300),
-        advice: "\(advice); nothing was changed", disposition: .final)
+        next: [move], advice: "nothing was changed", disposition: .final)
     }
     if own.dcos != .installed(.master) {
-      return refused("DC/OS is not installed", "", "run `dcosforge up` first")
+      return refused("DC/OS is not installed", "", .run("up"))
     }
     if master.existing != nil, !spec.accepts(claim: own.about.claim, of: master.name) {
-      return refused("is not adopted", "", "run `dcosforge adopt` first")
+      return refused("is not adopted", "", .run("adopt"))
     }
     if !backup.hasVersion(of: own) {
       return refused(
         "the backup is from another DC/OS version",
         "running \(own.release), backup "
           + (backup.release.isEmpty ? "with a different package list" : backup.release),
-        "use a backup of the running version, or reinstall the cluster with the backup's version")
+        .external(
+          .provideFile,
+          "use a backup of the running version, or reinstall the cluster with the backup's version")
+      )
     }
     guard !restoration.force, own.about.clusterID != backup.clusterID else { return nil }
     return refused(
       "the backup is from another cluster",
       "cluster ID \(backup.clusterID) in the backup, \(own.about.clusterID) on the master",
-      "if this cluster replaces that one or is a copy of it, use --force; its apps will start here")
+      .retry(
+        "if this cluster replaces or copies that one, its apps will start here: repeat",
+        with: "--force"))
   }
 
   /// Throws unless the run has the lease of every master's host; asks nothing if it has all leases.

@@ -92,8 +92,9 @@ extension Planner {
     return loss
   }
 
-  /// False during the first installation. Existing machines have no metadata, but agents are
-  /// installed only behind a quorum.
+  /// False during the first installation.
+  ///
+  /// Existing machines have no metadata, but agents are installed only behind a quorum.
   private func hadQuorum(_ survivors: [Situation], with lost: [Situation]) -> Bool {
     let hasKeptDisk = survivors.contains { $0.returns || $0.vm?.mark.awaitsProof == false }
     return hasInstalledMember || hasKeptDisk && lost.contains { $0.vm == nil }
@@ -105,8 +106,9 @@ extension Planner {
       }
   }
 
-  /// False if the operator has wiped them. A wipe raises the generation, and leaves a master
-  /// without a VM only for a moment.
+  /// False if the operator has wiped them.
+  ///
+  /// A wipe raises the generation, and leaves a master without a VM only for a moment.
   private func wereLostByAccident(_ masters: [Situation]) -> Bool {
     masters.contains { master in
       let node = master.node

@@ -120,8 +120,12 @@ extension Planner {
         ? "the restore may destroy \(count): this backup does not list the ones that it knows"
         : "the restore would destroy \(count) created since the backup",
       observed: (lines + (volumes.count > lines.count ? ["…"] : [])).joined(separator: "\n"),
-      advice: "schedulers destroy the volumes that their data in ZooKeeper lack; copy what you "
-        + "need, then pass --destroy-volumes, or leave ZooKeeper out with --only; nothing was "
-        + "changed", disposition: .final)
+      next: [
+        .external(.changeArguments, "leave ZooKeeper out with --only"),
+        .retry(
+          "copy what you need, then repeat", with: "--destroy-volumes", erasing: "those volumes"),
+      ],
+      advice: "schedulers destroy the volumes that ZooKeeper lacks; nothing was changed",
+      disposition: .final)
   }
 }

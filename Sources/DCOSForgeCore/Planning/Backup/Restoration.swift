@@ -28,8 +28,9 @@ package struct Restoration: Hashable, Sendable {
     rebuilds = true
   }
 
-  /// Clients may have seen an epoch that no master remembers, as after `wipe --all`. No ensemble
-  /// has held an election in every minute since 1970.
+  /// Clients may have seen an epoch that no master remembers, as after `wipe --all`.
+  ///
+  /// No ensemble has held an election in every minute since 1970.
   package static func epoch(atMilliseconds now: Int64) -> Int64 { now / 60_000 }
 
   /// Those that are replaced while their servers are stopped.

@@ -88,7 +88,7 @@ extension Planner {
       next: [.revert("give the node its former values"), .wipe(node.name.description)])
   }
 
-  /// An unmounted pool on a reinstalled host, or an inactive one on another, may hold the node's disks.
+  /// An unmounted pool on a reinstalled host, or an inactive one on another, may hide the disks.
   private func hiddenDiskRefusal(_ situation: Situation) -> ForgeError? {
     let name = situation.node.name
     if owned.isEmpty, wiping.isEmpty,

@@ -83,7 +83,8 @@ extension Planner {
       ForgeError(
         .refused, "a disk of the snapshot is missing", on: "\(vm.mark.node)", observed: path,
         next: [.external(.restoreVolume, "put it back")]
-          + (vm.mark.awaitedSnapshot.map { [.abandonRestore(of: $0)] } ?? []))
+          + (owned.compactMap(\.mark.awaitedSnapshot).first.map { [.abandonRestore(of: $0)] } ?? [])
+      )
     }
   }
 

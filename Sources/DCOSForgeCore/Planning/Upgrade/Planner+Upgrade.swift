@@ -92,11 +92,8 @@ extension Planner {
         next: next)
     }
     if !upgrade.forbidden.isEmpty {
-      return [
-        refusal(
-          "this configuration change cannot be applied to running nodes", upgrade.forbidden,
-          recoveryMoves)
-      ]
+      let summary = "this configuration change cannot be applied to running nodes"
+      return [refusal(summary, upgrade.forbidden, recoveryMoves)]
     }
     if !upgrade.risks.isEmpty, !blueprint.wanted.acceptsRisk {
       return [

@@ -1,6 +1,8 @@
 package import ForgeHealth
 
-/// The IDs that commands print, for `explain`. One ID may name things of several kinds.
+/// The IDs that commands print, for `explain`.
+///
+/// One ID may name things of several kinds.
 package enum Glossary {
   package struct Term: Encodable, Sendable {
     package var id: String

@@ -240,7 +240,8 @@ extension SimulatedWorld {
     record.extraDevices = devices?.extraDevices ?? []
     record.autostarts = old?.record.autostarts ?? false
     func path(_ volume: String, in pool: String) -> String {
-      "\(pools(on: hypervisor).first { $0.definition.name == pool }?.definition.path ?? pool)/\(volume)"
+      (pools(on: hypervisor).first { $0.definition.name == pool }?.definition.path ?? pool)
+        + "/\(volume)"
     }
     record.disks =
       devices?.disks ?? [.init(path(wanted.diskVolume, in: wanted.pool), target: "vda")]

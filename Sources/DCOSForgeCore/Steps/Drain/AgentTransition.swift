@@ -30,7 +30,7 @@ struct AgentTransition {
     var advice: String
 
     static func noLeader(_ status: String) -> Blocker {
-      Blocker(status: status, advice: "repair the masters (`dcosforge diagnose`)")
+      Blocker(status: status, advice: "repair the masters")
     }
 
     static func unregistered(_ name: NodeName) -> Blocker {

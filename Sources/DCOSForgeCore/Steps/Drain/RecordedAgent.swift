@@ -76,7 +76,8 @@ struct RecordedAgent {
   private func timeout(_ observed: String) -> ForgeError {
     ForgeError(
       .timeout, "could not be marked gone", on: mark.node.description, observed: observed,
-      next: [.repair], advice: "then run `dcosforge up`; a wipe with --force skips this",
+      next: [.run("diagnose", to: "repair the masters")],
+      advice: "then run `dcosforge up`; a wipe with --force skips this",
       disposition: .final)
   }
 }

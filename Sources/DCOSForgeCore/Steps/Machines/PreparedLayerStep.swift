@@ -46,7 +46,8 @@ struct PreparedLayerStep: Step {
       return .unchanged(
         "VMs use the base image",
         warnings: [
-          "\(layer.disk.name) or its .sealed marker is missing, and it backs \(disk.fileName), so it is not rebuilt"
+          "\(layer.disk.name) or its .sealed marker is missing, and it backs \(disk.fileName), "
+            + "so it is not rebuilt"
         ])
     }
     for name in [layer.seal.name, layer.disk.name] {

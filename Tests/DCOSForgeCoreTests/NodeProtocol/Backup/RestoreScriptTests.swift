@@ -89,8 +89,10 @@ import Testing
   }
 
   /// Data of ZooKeeper 3.4.14 from other masters, without a manifest: three open sessions, and an
-  /// ephemeral node each in the snapshot and the log. With `expected.log`, 3.4.14 and 3.8.0 served
-  /// neither, and listed the sample's masters in `/etcd/nodes`.
+  /// ephemeral node each in the snapshot and the log.
+  ///
+  /// With `expected.log`, 3.4.14 and 3.8.0 served neither, and listed the sample's masters in
+  /// `/etcd/nodes`.
   private func uploadForeignData(after change: String) async throws {
     let recorded = ProjectTree.root + "/Tests/DCOSForgeCoreTests/NodeProtocol/Recorded/backup"
     try await box.shell(

@@ -12,8 +12,9 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
 
-/// A majority of the masters lose their disks. The simulation ends a run in which empty masters
-/// could outvote a survivor.
+/// A majority of the masters lose their disks.
+///
+/// The simulation ends a run in which empty masters could outvote a survivor.
 @Suite(.limited(.cpu)) struct RebuildTests {
   private let survivor = Samples.name("m3")
 

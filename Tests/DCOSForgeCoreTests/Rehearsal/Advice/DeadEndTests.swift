@@ -21,13 +21,14 @@ import Testing
   }
 
   @discardableResult
-  private func recover(
+  private func expectRecovery(
     from incidents: [Incident], with command: String, on topology: Int = 0, seed: Int = 1
   ) throws -> [String] {
     var user = AdvisedOperator(Self.topologies[topology], seed: UInt64(seed), incidents)
     if let failure = try user.recover(with: command) {
+      let log = user.log.joined(separator: "\n")
       Issue.record(
-        "\(failure)\nseed \(seed), topology \(topology): \(incidents)\n\(user.log.joined(separator: "\n"))"
+        "\(failure)\nseed \(seed), topology \(topology): \(incidents)\n\(log)"
       )
     }
     return user.log
@@ -39,13 +40,25 @@ import Testing
   }
 
   @Test(arguments: 0..<4) func randomIncidents(topology: Int) throws {
-    for round in 0..<TestSize.seeds(default: 3) {
-      try recover(
-        from: Incident.drawn(
-          seed: UInt64(4 * round + topology), for: Self.topologies[topology].spec),
-        with: ["up", "repair --auto", "start", "diagnose"][round % 4], on: topology,
-        seed: 4 * round + topology)
-    }
+    for round in 0..<TestSize.seeds(default: 3) { try expectRecovery(seed: 4 * round + topology) }
+  }
+
+  @Test(arguments: [
+    (28, Incident.Kind.missingMaster), (219, .otherAddress), (447, .addedMasters),
+    (464, .reinstalledHost),
+    (764, .missingMaster), (825, .systemDiskLost), (1948, .serviceDown), (2118, .serviceDown),
+    (2225, .failedRevert),
+  ])
+  func regression(seed: Int, kind: Incident.Kind) throws {
+    #expect(try expectRecovery(seed: seed).contains { $0.kind == kind })
+  }
+
+  @discardableResult
+  private func expectRecovery(seed: Int) throws -> [Incident] {
+    let incidents = Incident.drawn(seed: UInt64(seed), for: Self.topologies[seed % 4].spec)
+    let command = ["up", "repair --auto", "start", "diagnose"][seed / 4 % 4]
+    try expectRecovery(from: incidents, with: command, on: seed % 4, seed: seed)
+    return incidents
   }
 
   @Test(
@@ -55,7 +68,7 @@ import Testing
       [.addedMasters, .powerCut],
     ] as [[Incident.Kind]])
   func upLeadsOut(of kinds: [Incident.Kind]) throws {
-    try recover(from: incidents(kinds), with: "up")
+    try expectRecovery(from: incidents(kinds), with: "up")
   }
 
   @Test(
@@ -65,12 +78,12 @@ import Testing
     ]
       as [[Incident.Kind]])
   func oneRepairConverges(_ kinds: [Incident.Kind]) throws {
-    let log = try recover(from: incidents(kinds), with: "repair --auto")
+    let log = try expectRecovery(from: incidents(kinds), with: "repair --auto")
     #expect(log.prefix(2) == ["repair --auto succeeded", "diagnose: healthy"])
   }
 
   @Test func aWaitEndsWithItsCause() throws {
-    let log = try recover(from: incidents([.tornZooKeeper]), with: "start")
+    let log = try expectRecovery(from: incidents([.tornZooKeeper]), with: "start")
     #expect(log[0].contains("code 7: m1: stopped waiting: ZooKeeper cannot load its data"))
   }
 }

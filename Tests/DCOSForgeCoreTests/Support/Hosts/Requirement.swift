@@ -56,7 +56,7 @@ struct Requirement: SuiteTrait, TestTrait {
 
   func prepare(for test: Test) async throws {
     guard let reason = try await reasonToSkip() else { return }
-    try await ConditionTrait.disabled(reason).prepare(for: test)
+    try await ConditionTrait.disabled("skipped: \(reason)").prepare(for: test)
   }
 
   /// Skips the running test case, where only some arguments have the requirement.
