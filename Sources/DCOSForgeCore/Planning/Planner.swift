@@ -335,7 +335,9 @@ package struct Planner: Sendable {
   /// of all agents.
   private func drains(before node: NodeSpec) -> [StepID] {
     guard drains(node) else { return [] }
-    let agents = node.role == .master ? spec.nodes.filter(\.role.isAgent) : [node]
+    // The drains may need the replacement of a master that is off.
+    let mayLead = node.role == .master && vm(of: node.name)?.record.state != .shutoff
+    let agents = mayLead ? spec.nodes.filter(\.role.isAgent) : [node]
     return agents.map { StepID(.drain, $0.name) }
   }
 

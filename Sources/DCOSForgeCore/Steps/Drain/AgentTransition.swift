@@ -75,7 +75,10 @@ struct AgentTransition {
       ForgeError(
         .timeout, "\(failure) within \(context.limits.join.brief)", on: agent.description,
         observed: blocker.status + (isDeactivated ? "; it is deactivated and gets no tasks" : ""),
-        next: [.external(.fixNode, "\(blocker.advice), then run `dcosforge up`")],
+        next: [
+          .external(.fixNode, "\(blocker.advice), then run `dcosforge up`"),
+          .run("diagnose", to: "find the cause"),
+        ],
         disposition: .final
       ).addingAdvice(alternative)
     }

@@ -63,9 +63,9 @@ copy_zookeeper() {
   for file in ${needed[@]+"${needed[@]}"}; do
     if [[ $file == "${needed[-1]}" ]]; then take_growing "$file"; else take "$file"; fi || return
   done
-  # A power cut tears these first, and ZooKeeper derives missing ones from the last zxid.
-  ((!is_offline)) || return 0
   for file in "$snapshots"/{current,accepted}Epoch; do
+    # A power cut tears these first, and ZooKeeper derives missing ones from the last zxid.
+    if ((is_offline)) && [[ $file == */currentEpoch || ! -s $file ]]; then continue; fi
     [[ ! -e $file ]] || cp -- "$file" "$content$file" || return
   done
 }
