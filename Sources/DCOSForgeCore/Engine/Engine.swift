@@ -132,3 +132,7 @@ package struct Engine: Sendable {
       disposition: .final)
   }
 }
+
+extension InputFile {
+  package typealias Downloader = @Sendable (InputFile) async throws(ForgeError) -> LocalArtifact
+}

@@ -1,12 +1,9 @@
 package import ForgeEvents
-import ForgeModel
 package import ForgePlanning
 package import ForgePorts
 
 /// The world that an operation works in: every capability it has, in one value.
 package struct ForgeContext: Sendable {
-  package typealias Downloader = @Sendable (InputFile) async throws(ForgeError) -> LocalArtifact
-
   package var hypervisors: Hypervisors
   /// The way onto nodes.
   package var shell: any RemoteShell
@@ -22,7 +19,7 @@ package struct ForgeContext: Sendable {
   /// The folder for backups; nil keeps none.
   package var backups: String?
   /// Downloads an input file once a plan turns out to read it.
-  package var download: Downloader?
+  package var download: InputFile.Downloader?
   /// When the run began.
   package var start: Moment
 
