@@ -38,7 +38,7 @@ extension Hypervisor {
       do throws(ForgeError) {
         var storage = try await storage(as: name, of: identity, forRemoval: forRemoval)
         let isGoing = identity.owned(among: storage.domains).contains {
-          $0.mark.isCondemned || identity.spec.node($0.mark.node) == nil
+          $0.mark.isCondemned || $0.mark.isReimaging || identity.spec.node($0.mark.node) == nil
         }
         if isGoing, !forRemoval {
           storage = try await self.storage(as: name, of: identity, forRemoval: true)

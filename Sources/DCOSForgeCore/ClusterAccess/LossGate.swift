@@ -160,7 +160,9 @@ package struct LossGate: Sendable {
   }
 
   package func delete(snapshot name: String, of vm: DomainRecord) async throws(ForgeError) {
-    try await incur([Loss.Key(.erase, .snapshot(name), of: nil)]) { () async throws(ForgeError) in
+    let part = Loss.Key(.erase, .snapshot(name), of: vm.mark?.node)
+    try await incur([keys.contains(part) ? part : Loss.Key(.erase, .snapshot(name), of: nil)]) {
+      () async throws(ForgeError) in
       try await context.hypervisors.named(vm.hypervisor).deleteSnapshot(name, uuid: vm.uuid)
     }
   }

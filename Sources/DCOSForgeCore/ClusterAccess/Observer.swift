@@ -56,12 +56,35 @@ package struct Observer: Sendable {
     if restarting.contains(where: { $0.role == .master }) {
       observed.masterOrder = await readMasters(stopping: []).order
     }
+    observed.systemVolumes = await systemVolumes(observed)
+    restarting += blueprint.wanted.spec.nodes.filter {
+      observed.systemVolumes[$0.name] != nil
+        && blueprint.transition($0, among: domains[$0.name, default: []]).appliedChanges.isEmpty
+    }
     let mesos = MesosClient(blueprint.wanted.spec, connections: connections)
     let agents = restarting.filter(\.role.isAgent)
     observed.agents = await connections.onEach(agents) { (agent) async throws(ForgeError) in
       try await mesos.state(of: agent)
     }.compactMapValues { try? $0.get() }
     return observed
+  }
+
+  private func systemVolumes(
+    _ observed: ObservedCluster
+  ) async -> [NodeName: Result<SystemVolumes, ForgeError>] {
+    let marks = blueprint.identity.owned(among: observed.domains).filter { record, mark in
+      record.state == .running && !observed.unasked.contains(mark.node)
+        && (blueprint.wanted.reimaging.contains(mark.node) || mark.pending.contains(.reimage))
+    }.map(\.mark)
+    guard !marks.isEmpty else { return [:] }
+    let mounts = Dictionary(marks.map { ($0.node, $0.dataDisks.map(\.mount)) }) { first, _ in first
+    }
+    let agents = blueprint.wanted.spec.nodes.filter { mounts[$0.name] != nil }
+    return await connections.onEach(agents) { (agent) async throws(ForgeError) in
+      let task = NodeTask.repairMesos(.listVolumes(mounts: mounts[agent.name] ?? []))
+      let result = try await connections.run(task, on: agent, timeout: connections.queryTimeout)
+      return try SystemVolumes(result, on: agent.name)
+    }
   }
 
   /// The leader's list of agents, through the first master that has answered.

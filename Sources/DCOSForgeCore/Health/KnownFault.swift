@@ -139,6 +139,9 @@ package struct KnownFault: Sendable {
       fault.next[index].purpose = fill(move.purpose)
       if case .run(let line) = move.action { fault.next[index].action = .run(fill(line)) }
     }
+    let wipe = [Move.wipe("\(node.name)")]
+    fault.fix = fault.fix.replacing(wipe.text, with: wipe.keepingDataDisks(of: node).text)
+    fault.next = fault.next.keepingDataDisks(of: node)
     return fault
   }
 

@@ -195,6 +195,9 @@ package enum DomainXML {
     if !mark.pending.isEmpty {
       element.add("pending", mark.pending.map(\.rawValue).sorted().joined(separator: " "))
     }
+    if !mark.keptSerials.isEmpty {
+      element.add("kept-disks", mark.keptSerials.joined(separator: " "))
+    }
     if mark.isFromFile { element.add("source", "file") }
     if mark.awaitsProof { element.add("proved", "no") }
     if let snapshot = mark.awaitedSnapshot { element.add("awaits-snapshot", snapshot) }
@@ -220,6 +223,7 @@ package enum DomainXML {
       parts: parts)
     mark.hasAnswered = root["answered"] != "no"
     mark.preparesLayer = root["prepares-layer"] == "yes"
+    mark.keptSerials = root["kept-disks"]?.split(separator: " ").map(String.init) ?? []
     mark.isFromFile = root["source"] == "file"
     mark.awaitsProof = root["proved"] == "no"
     mark.awaitedSnapshot = root["awaits-snapshot"]

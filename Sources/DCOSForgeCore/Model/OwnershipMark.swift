@@ -48,6 +48,8 @@ package struct OwnershipMark: Hashable, Sendable {
   /// The ID under which the Mesos leader last listed the agent: its registry keeps no address for
   /// an unreachable one.
   package var agentID: String?
+  /// The serial numbers of the data disks that an unfinished reimage must not create or format.
+  package var keptSerials: [String] = []
 
   /// Whether Mesos could have given this ID; any other text stays out of metadata and URLs.
   package static func isAgentID(_ text: String) -> Bool {
@@ -71,7 +73,14 @@ package struct OwnershipMark: Hashable, Sendable {
     case wipe
     /// The operator has agreed to replace the VM; its disks are kept.
     case replacement
+    /// The operator has agreed to erase the system disk, and no other.
+    case reimage
+    /// The agent's checkpoint is saved or given up, and the agent has yet to be seen back.
+    case recovery
   }
+
+  /// Whether a reimage that keeps the data disks is unfinished.
+  package var isReimaging: Bool { pending.contains(.reimage) || pending.contains(.recovery) }
 
   /// Whether the operator has agreed that this VM goes.
   package var isCondemned: Bool { pending.contains(.wipe) || pending.contains(.replacement) }

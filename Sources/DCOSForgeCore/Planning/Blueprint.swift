@@ -241,7 +241,7 @@ package enum MachineTransition: Hashable, Sendable {
   /// There is none, or one over kept disks whose assumed values the cluster file has corrected.
   case create
   /// It is ours, was cut off before it ever answered or only makes a prepared layer, and is made
-  /// again: nothing on it is of worth; why.
+  /// again: nothing on it is of worth; why. Or it is an agent that keeps its data disks.
   case remake(DomainRecord, String)
   /// It is ours and is off, paused or disconnected; if it is off, it starts with these changes.
   case start(DomainRecord.State, [MachineChange])
@@ -261,6 +261,13 @@ package enum MachineTransition: Hashable, Sendable {
     case .foreign(let record): self = .foreign(record)
     case .ours(let record, let mark) where mark.generation < wanted.generation && mark.isCondemned:
       self = .replace(record)
+    case .ours(let record, let mark)
+    where mark.pending.contains(.reimage) || mark.isReimaging && record.whyUnusable != nil:
+      let needsKeys = record.whyUnusable == nil || mark.generation != wanted.generation
+      let changes = mark.changes(preventingReimageTo: wanted).filter {
+        needsKeys || $0.need != .keys
+      }
+      self = changes.isEmpty ? .remake(record, "reimage was interrupted") : .changed(changes)
     case .ours(let record, let mark):
       if let why = record.whyUnusable {
         self = .remake(record, why)
@@ -301,10 +308,11 @@ package enum MachineTransition: Hashable, Sendable {
 }
 
 extension DomainRecord {
-  /// Why nothing on a machine of ours is of worth; nil when something may be.
+  /// Why nothing on the system disk of a machine of ours is of worth; nil when something may be.
   package var whyUnusable: String? {
     guard let mark else { return nil }
     if mark.preparesLayer { return "prepared layer build was interrupted" }
+    if mark.pending.isSuperset(of: [.reimage, .recovery]) { return "reimage was interrupted" }
     let isTorn = !mark.hasAnswered && (state == .shutoff || state == .crashed)
     return isTorn ? "first boot was interrupted" : nil
   }
@@ -331,7 +339,8 @@ extension Blueprint {
     guard node.existing == nil else { return .keep }
     let place = identity.place(of: node, among: domains)
     var mark = mark(node)
-    if wanted.acceptsAnyImage, case .ours(_, let own) = place {
+    // An image is for new system disks: a cluster's only master can never get another.
+    if case .ours(_, let own) = place {
       mark.parts[.image] = own.parts[.image]
     }
     return MachineTransition(wanted: mark, found: place)

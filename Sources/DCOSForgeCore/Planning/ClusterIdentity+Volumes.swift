@@ -30,6 +30,9 @@ package struct MachineVolumes: Hashable, Sendable {
   /// A copy of the VM's metadata, which outlives its domain.
   package var metadata: String { stem + ".xml" }
 
+  /// The agent's checkpoint, while its system disk is replaced.
+  package var checkpoint: String { stem + ".checkpoint" }
+
   package func name(of disk: DataDisk) -> String { "\(stem).\(disk.serial).qcow2" }
 
   fileprivate func isDataDisk(_ name: String) -> Bool {
@@ -39,7 +42,7 @@ package struct MachineVolumes: Hashable, Sendable {
 
   /// Whether it is one of them; virtlogd rotates the console log to `NAME.0` and so on.
   package func contains(_ name: String) -> Bool {
-    all.contains(name) || format == .digest && name == metadata
+    all.contains(name) || format == .digest && (name == metadata || name == checkpoint)
       || name.hasPrefix(console + ".") && UInt(name.dropFirst(console.count + 1)) != nil
   }
 }

@@ -123,12 +123,8 @@ extension Planner {
     }
   }
 
-  /// How to keep the image of a VM whose local file has changed; empty if no pool has it.
-  func originalImageAdvice(_ changes: [MachineChange]) -> String {
-    guard let change = changes.first(where: { $0.part == .image }),
-      let sum = observed.baseImage(prefix: change.made)
-    else { return "" }
-    return "the original image is still in pool \(blueprint.identity.poolName): to keep it, set "
-      + "image.sha256 to \(sum)"
+  /// How to go back to the image with this short checksum; nil if no pool has it.
+  func originalImageAdvice(_ image: String) -> String? {
+    observed.baseImage(prefix: image).map { "to stay on the old image, set image.sha256 to \($0)" }
   }
 }

@@ -109,7 +109,8 @@ extension Placement {
       }
       standing[node.name] = own.hypervisor
       let transition = blueprint.transition(node, among: candidates)
-      if transition.makes, transition != .create { remade.append(node) }
+      let keepsDisks = own.mark?.isReimaging == true && own.mark?.isCondemned == false
+      if transition.makes, transition != .create, !keepsDisks { remade.append(node) }
     }
     let masters = spec.nodes(.master)
     let spreads = spec.hypervisors.count - closed.count > 2 && masters.count > 1

@@ -75,6 +75,7 @@ extension Planner {
     if situation.node.existing != nil {
       return existingRefusal(situation, situation.vm?.record) ?? addressRefusal(situation.node)
     }
+    if let refusal = reimageRefusal(situation) { return refusal }
     switch situation.transition {
     case .foreign(let record):
       return ForgeError(
@@ -98,8 +99,7 @@ extension Planner {
           "\($0.description) needs \($0.need.text): \($0.reason)"
         }
         .joined(separator: "\n"),
-        next: Self.moves(need, situation.node.name)
-      ).addingAdvice(originalImageAdvice(changes))
+        next: offeringReimage(in: Self.moves(need, situation.node.name), situation))
     case .create, .remake, .replace: return creationRefusal(situation)
     case .restart where !resizes: return missingDataRefusal(situation)
     case .start, .restart:
@@ -261,7 +261,8 @@ extension Planner {
     let staying = blueprint.identity.departed(among: command.may(.retire) ? [] : found).map {
       "\($0.mark.node) is not in the cluster file; only `dcosforge up` retires it"
     }
-    return upgradeWarnings + driftWarnings + cloneWarnings(situations) + resizeWarnings(situations)
+    return imageWarnings(situations) + upgradeWarnings + driftWarnings + cloneWarnings(situations)
+      + resizeWarnings(situations)
       + staying + retirementWarnings + returnWarnings(situations)
       + spec.hypervisors.flatMap { hostChecks(situations, on: $0.name).flatMap(\.warnings) }
   }

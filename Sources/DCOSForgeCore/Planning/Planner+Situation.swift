@@ -56,6 +56,9 @@ extension Planner {
     if rebooting.contains(node.name), situation.transition == .keep {
       (situation.transition, situation.inside) = (.start(.running, []), .notRunning)
     }
+    if let record = situation.vm?.record, beginsReimage(situation) {
+      (situation.transition, situation.inside) = (.remake(record, "new system disk"), .notRunning)
+    }
     guard case .restart = situation.transition, resizes else { return situation }
     let facts = situation.facts
     // A larger VM may be what the installation needs.

@@ -103,7 +103,8 @@ package struct Planner: Sendable {
 
   /// Whether a difference from the file waits for a later wipe.
   func waits(_ changes: [MachineChange]) -> Bool {
-    !wiping.isEmpty && changes.allSatisfy { $0.need == .restart || $0.need == .reimage }
+    !(wiping.isEmpty && blueprint.wanted.reimaging.isEmpty)
+      && changes.allSatisfy { $0.need == .restart || $0.need == .reimage }
   }
 
   var spec: ClusterSpec { blueprint.wanted.spec }
@@ -118,7 +119,7 @@ package struct Planner: Sendable {
     var steps = sharedSteps(situations)
     for situation in situations { steps += nodeSteps(situation) }
     steps += installSteps(situations) + upgradeSteps() + scriptSteps(situations)
-    steps += rebuildSteps(situations)
+    steps += rebuildSteps(situations) + situations.flatMap(reimageSteps)
     steps += rejoinSteps(situations)
     steps += restartSteps(situations, after: steps.map(\.id).filter { $0.kind != .preparedLayer })
     // Without a layer nothing is amiss with the cluster.

@@ -117,7 +117,7 @@ extension Planner {
     let places = Dictionary(
       grouping: situations.indices.filter {
         situations[$0].transition.makes && !situations[$0].returns && situations[$0].node.fitsLayer
-          && masterListChecks(before: situations[$0]).isEmpty
+          && masterListChecks(before: situations[$0]).isEmpty && !keepsDataDisks(situations[$0])
       }
     ) { place in
       let node = situations[place].node

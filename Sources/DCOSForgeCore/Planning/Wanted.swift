@@ -23,6 +23,10 @@ package struct WantedCluster: Hashable, Sendable {
   package var acceptsRisk = false
   /// Whether the tasks of an agent end before DC/OS changes there.
   package var drainsAgents = false
+  /// The agents that get a new system disk, and keep their data disks.
+  package var reimaging: Set<NodeName> = []
+  /// Whether they do so without a drain, and without a checkpoint that cannot be read.
+  package var forcesReimage = false
   /// Whether the cluster is that of a file, and not the built-in one.
   package var isFromFile = false
   /// What the run restores.

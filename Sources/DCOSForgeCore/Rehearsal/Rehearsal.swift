@@ -53,6 +53,9 @@ package struct Rehearsal: Sendable {
       spec.dcos.version = DCOSVersion(now.major, now.minor, now.patch + 1)
     case .upgrade(isRelease: false): genconf = changedGenconf
     case .resize: spec.nodes = spec.nodes.map(Self.resized)
+    case .reimage(let names):
+      let names = Set(names)
+      spec.nodes = spec.nodes.map { names.contains($0.name) ? Self.resized($0) : $0 }
     case .up, .wipe, .power, .repair, .destroy: break
     }
     let drains =

@@ -114,6 +114,7 @@ struct SimulationDriver {
     case .repair: repair(cutShort: simulationRun.scenario.interruption)
     case .destroy: destroy(simulationRun.scenario.interruption)
     case .wipe(let names, let rejoins): wipe(names, rejoins: rejoins)
+    case .reimage(let names): reimage(names)
     }
   }
 
@@ -251,6 +252,19 @@ struct SimulationDriver {
         nodes, extent, delegate: delegate)
     }
     if !rejoins.isEmpty { noteHealth() }
+  }
+
+  private mutating func reimage(_ names: [NodeName]) {
+    up()
+    guard isUp else { return }
+    simulationRun.timeToHealthy = nil
+    let (wanted, delegate, scenario) = (wanted, delegate, simulationRun.scenario)
+    let command = "wipe \(names.map(\.description).joined(separator: " ")) --keep-data-disks"
+    run(command, .reimage(Set(names)), scenario.interruption) { context in
+      try await RollingReimage(wanted, context: context)
+        .run(names.compactMap(wanted.spec.node), delegate: delegate)
+    }
+    if scenario.faults.faults.isEmpty, scenario.interruption == nil { mustHaveEndedWell() }
   }
 
   /// Removes everything; a run that was killed is continued.

@@ -66,6 +66,7 @@ package struct StepRunner: Sendable {
       if [.leftovers, .installationFailed].contains(error.code), node.existing != nil {
         error.next = error.next.filter { $0.command.isEmpty } + [.reimageMachine]
       }
+      if id.kind == .installAgent { error.next = error.next.keepingDataDisks(of: node) }
       throw Self.addingHostFirewall(to: error, of: node, spec.network.mode)
     }
   }
@@ -103,7 +104,7 @@ package struct StepRunner: Sendable {
     case .remove: RemoveStep(node: try node(), disks: planned.erasedDisks)
     case .preparedLayer: PreparedLayerStep(node: try node())
     case .drain, .deleteDisks, .machine, .stop, .createSnapshot, .revertSnapshot, .deleteSnapshot,
-      .destroy, .start, .saveSurvivor, .resyncZooKeeper,
+      .destroy, .start, .saveSurvivor, .resyncZooKeeper, .reimage, .recoverAgent,
       .reachable, .upgradeGate, .generate, .upgradeMasters, .restart, .health:
       try stepWithArguments(planned, node: node, hypervisor: hypervisor)
     case .disks: DisksStep(node: try node())
@@ -150,6 +151,10 @@ package struct StepRunner: Sendable {
     case .drain(let kept): DrainStep(agent: try node().name, kept: kept)
     case .deleteDisks(let kept):
       DeleteDisksStep(hypervisor: try hypervisor(), disks: planned.erasedDisks, keptAgents: kept)
+    case .reimage(let saves, let isForced):
+      ReimageStep(
+        agent: try node(), savesCheckpoint: saves, isForced: isForced, losses: planned.losses)
+    case .recoverAgent(let volumes): RecoverAgentStep(agent: try node(), volumes: volumes)
     case .stop(let mode): StopStep(node: try node(), mode: mode)
     case .start(let applies): StartStep(node: try node(), appliesChanges: applies)
     case .restart(let mode, let applies):

@@ -59,6 +59,22 @@ import Testing
     }
   }
 
+  @Test(arguments: ["1.11.13", "2.2.1"])
+  func aReimageMayBeKilledAfterAnyChange(version: String) {
+    var spec = Samples.spec
+    spec.dcos.version = Samples.must(DCOSVersion(version))
+    let rehearsal = Rehearsal(spec)
+    // The later changes are mostly prerequisites.
+    for change in Array(1...24) + TestSize.sample(25...70 as ClosedRange<UInt64>).map({ Int($0) }) {
+      let run = rehearsal.simulate(
+        Scenario(
+          seed: 4, .reimage([Samples.name("lxb002")]), of: .healthy,
+          interruption: .killAtChange(change)))
+      #expect(run.violation == nil, "killed at change \(change)")
+      #expect(change > 24 || run.commandRuns.contains { $0.outcome == "was killed" })
+    }
+  }
+
   /// A wipe of all agents was drawn where there are none.
   @Test func aClusterWithoutAgentsIsRehearsed() {
     let rehearsal = Rehearsal(Samples.cluster(masters: 3, agents: 0, publicAgents: 0))

@@ -140,7 +140,7 @@ import Testing
       unknown.only.domains[index].mark?.pending = [.installation]
     }
     return scripted + dayTwoPlans + removalPlans + [
-      rebuildPlan,
+      rebuildPlan, reimagePlan,
       (spec, Planner(recovered, observed: unknown).plan()),
       (imported.spec, Planner(imported, observed: Samples.empty).plan()),
       (mixed, Planner(Samples.wanted(mixed), observed: Samples.empty).plan()),
@@ -160,6 +160,15 @@ import Testing
       (spec, Planner(changed, observed: complete).plan()),
       (spec, Planner(changed, observed: begun).plan()),
     ]
+  }
+
+  /// A reimage resumes after the host has lost its pool and network.
+  private var reimagePlan: (spec: ClusterSpec, plan: Plan) {
+    var observed = Samples.complete()
+    observed.only.domains[4].mark?.pending = [.reimage]
+    (observed.only.networks, observed.only.pools, observed.only.poolContents) = ([], [], nil)
+    observed.nodes = [:]
+    return (Samples.spec, Planner(Samples.wanted(), observed: observed).plan())
   }
 
   /// Two masters are wiped while all VMs are off.
@@ -268,7 +277,7 @@ import Testing
     #expect(
       Set(removing) == [
         "drain", "remove", "retire", "destroy", "delete-disks", "delete-snapshot", "replace-data",
-        "restore-users", "reset-agent", "machine", "revert-snapshot",
+        "restore-users", "reset-agent", "machine", "revert-snapshot", "reimage",
       ])
   }
 

@@ -26,6 +26,8 @@ import Testing
     step.arguments =
       switch id.kind {
       case .createSnapshot, .revertSnapshot, .deleteSnapshot: .snapshot(.create, name: "a")
+      case .reimage: .reimage(savesCheckpoint: true, isForced: false)
+      case .recoverAgent: .recoverAgent(volumes: [])
       case .saveSurvivor: .saveSurvivor(among: [])
       case .destroy: .destroy(keepsImage: false)
       case .deleteDisks: .deleteDisks(keptAgents: [])

@@ -15,12 +15,14 @@ struct WipeCommand: AsyncParsableCommand, ChangingCommand {
       are drained first. Masters are reimaged one at a time, and only while the others keep the \
       quorum. The first wipe also builds a prepared layer, which speeds up later VMs.
 
+      A wipe erases the data disks too, unless you pass --keep-data-disks.
+
       Exit code 8: the quorum would be lost, or the wipe was not confirmed.
 
       Examples:
         dcosforge wipe lxb001 --rejoin
         dcosforge wipe 'lxb00[1-3]' --yes
-        dcosforge wipe --role agent
+        dcosforge wipe --role agent --keep-data-disks
       """)
 
   @OptionGroup var session: SessionOptions
@@ -40,14 +42,32 @@ struct WipeCommand: AsyncParsableCommand, ChangingCommand {
 
   @Flag(
     help: """
+      Replace only the system disk of agents, one at a time; they rejoin with their reservations \
+      and the persistent volumes on their data disks.
+      """)
+  var keepDataDisks = false
+
+  @Flag(
+    help: """
       Skip draining agents, and wipe masters even if the quorum would be lost, or a recovered \
-      installer is not verified yet.
+      installer is not verified yet. With --keep-data-disks, give up reservations that cannot be \
+      read.
       """)
   var force = false
 
   func run() async throws {
     let session = try self.session.open()
     let nodes = try selection.nodes(named: names, of: session.spec)
+    if keepDataDisks {
+      return try await change(session, as: "wipe", confirmation) { session, delegate in
+        try await RollingReimage(
+          session.wanted(layers), context: delegate.view.context, force: force
+        )
+        .run(nodes, delegate: delegate) {
+          Console.standard.printNote("Stopped. To \($0.purpose): \($0.command)")
+        }?.status ?? .success
+      }
+    }
     let extent: RunExtent = rejoin ? .cluster(until: .health) : .machines(of: nodes.map(\.name))
     try await change(session, as: "wipe", confirmation) { session, delegate in
       try await Wipe(session.wanted(layers), context: delegate.view.context)

@@ -6,6 +6,10 @@ import ForgeSupport
 package struct DiskSetup: Hashable, Sendable {
   package var disks: [DataDisk]
   package var role: NodeRole
+  /// The serial numbers of the disks that must not be formatted.
+  package var kept: [String] = []
+  /// False while an agent may have its file of resources, but no DC/OS.
+  package var updatesAgent = true
 
   package init(_ disks: [DataDisk], role: NodeRole) {
     self.disks = disks
@@ -33,11 +37,14 @@ extension NodeScript {
   static func setUpDisks(_ setup: DiskSetup) -> NodeScript {
     // A parent directory is mounted before what lies in it.
     let disks = setup.disks.sorted { $0.mount < $1.mount }
-    let agent = setup.role.isAgent ? HealthComponent.mesosAgent.units(for: setup.role).first : nil
+    let agent =
+      setup.role.isAgent && setup.updatesAgent
+      ? HealthComponent.mesosAgent.units(for: setup.role).first : nil
     return NodeScript(
       [
         ("serials", .list(disks.map(\.serial))), ("mounts", .list(disks.map(\.mount))),
         ("types", .list(disks.map(\.fileSystem.rawValue))), ("agent_unit", .text(agent ?? "")),
+        ("kept", .list(disks.filter { setup.kept.contains($0.serial) }.map(\.mount))),
       ], files: [PackageResources.dcos_sh, PackageResources.set_up_disks_sh])
   }
 

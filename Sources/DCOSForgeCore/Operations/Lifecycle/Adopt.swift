@@ -265,7 +265,8 @@ package struct Adopt: Sendable {
   ) async throws(ForgeError) -> StepOutcome {
     let name = machine.node.name
     if machine.isTorn {
-      try folder.retire([name: machine.mark.generation])
+      // The names of kept data disks hold the generation.
+      try folder.retire([name: machine.mark.generation - (machine.mark.isReimaging ? 1 : 0)])
       return .changed("VM creation was interrupted: `dcosforge up` will recreate it")
     }
     guard machine.record.state == .running else { throw off(machine) }

@@ -41,7 +41,7 @@ struct PlanBuilder: Sendable {
     let observer = Observer(blueprint: blueprint, context: context, connections: connections)
     var observed = try await observer.observe(
       without: extent.unasked(of: spec), awaitingShutdowns: awaitingShutdowns,
-      forRemoval: !wiping.isEmpty)
+      forRemoval: !wiping.isEmpty || !blueprint.wanted.reimaging.isEmpty)
     if command == .up, wiping.isEmpty { observed.agentList = await observer.agentList(observed) }
     let planner = Planner(
       blueprint.wanted, observed: observed, for: command, drains: drains, wiping: wiping,

@@ -132,7 +132,8 @@ package struct Snapshots: Sendable {
         next: [.run("backup", to: "back up the cluster instead")], disposition: .final)
     }
     let whole = Set(
-      machines.filter { $0.mark.hasAnswered && !$0.mark.preparesLayer }.map(\.mark.node))
+      machines.filter { $0.mark.hasAnswered && !$0.mark.preparesLayer && !$0.mark.isReimaging }.map(
+        \.mark.node))
     if let node = spec.nodes.first(where: { !whole.contains($0.name) }) {
       throw ForgeError(
         .refused, "has no VM that has completed its first boot", on: "\(node.name)",

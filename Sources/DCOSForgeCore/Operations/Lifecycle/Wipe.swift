@@ -69,10 +69,7 @@ package struct Wipe: Sendable {
     }
   }
 
-  /// The plan that would follow the commit point; throws if the quorum forbids it.
-  private func preview(
-    _ nodes: [NodeSpec], _ extent: RunExtent, force: Bool
-  ) async throws(ForgeError) -> Prepared {
+  static func refuseExisting(among nodes: [NodeSpec]) throws(ForgeError) {
     let existing = nodes.filter { $0.existing != nil }
     guard existing.isEmpty else {
       throw ForgeError(
@@ -81,6 +78,13 @@ package struct Wipe: Sendable {
         observed: "an existing machine in the cluster file", next: [.reimageMachine],
         disposition: .final)
     }
+  }
+
+  /// The plan that would follow the commit point; throws if the quorum forbids it.
+  private func preview(
+    _ nodes: [NodeSpec], _ extent: RunExtent, force: Bool
+  ) async throws(ForgeError) -> Prepared {
+    try Self.refuseExisting(among: nodes)
     let (blueprint, names) = (Blueprint(wanted), nodes.map(\.name))
     let connections = NodeConnections(wanted.spec, keys: wanted.keys, shell: context.shell)
     return try await connections.closing { () async throws(ForgeError) in

@@ -46,6 +46,8 @@ package enum StepKind: String, CaseIterable, Sendable {
   case saveSurvivor = "save-survivor"
   /// A node's VM of an earlier generation is gone; after `wipe`, its disks too.
   case remove
+  /// An agent's checkpoint is saved and its system disk erased; its data disks stay.
+  case reimage
   /// A disk with the prerequisites, which backs the disks of later VMs.
   case preparedLayer = "prepared-layer"
   /// A VM is shut down.
@@ -133,6 +135,8 @@ package enum StepKind: String, CaseIterable, Sendable {
   case upgradeAgent = "upgrade-agent"
   /// `dcos_install.sh` on an agent.
   case installAgent = "install-agent"
+  /// A reimaged agent is active again, with its persistent volumes.
+  case recoverAgent = "recover-agent"
   /// The leader lists the agent.
   case join
   /// The operator's scripts after the installation.

@@ -10,6 +10,9 @@ package enum StepArguments: Hashable, Sendable {
   /// `keptAgents` have no VM, and are marked gone because their disks are erased.
   case drain(keptAgents: [OwnershipMark])
   case deleteDisks(keptAgents: [OwnershipMark])
+  case reimage(savesCheckpoint: Bool, isForced: Bool)
+  /// The IDs of the persistent volumes that the agent had, as far as this run has seen them.
+  case recoverAgent(volumes: Set<String>)
   case stop(StopMode)
   /// Without `appliesChanges` a VM starts as it is defined, whatever the cluster file says.
   case start(appliesChanges: Bool)

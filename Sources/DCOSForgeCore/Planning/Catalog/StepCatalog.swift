@@ -50,6 +50,12 @@ package enum StepCatalog {
         .some(.drain, of: .agents, "its drain (for a master: all drains)"),
       ]),
     StepRow(
+      .reimage, .each(.agents), stage: .machines, retry: .node, usualTime: .seconds(30),
+      limit: { $0.boot + $0.join + $0.transfer + LimitSpec.powerOff },
+      losses: powerOff.union([.erase]),
+      requires: [.step(.network), .step(.pool), .step(.baseImage)],
+      after: [.all(.reachable, of: .masters)]),
+    StepRow(
       .preparedLayer, .each(.nodes), stage: .machines, prepares: true, retry: .layer,
       usualTime: .seconds(150),
       limit: { $0.boot * 2 + $0.prerequisites },
@@ -83,6 +89,7 @@ package enum StepCatalog {
       retry: .hypervisor, usualTime: .seconds(1), limit: \.boot, losses: powerOff,
       requires: [
         .step(.network), .step(.pool), .step(.baseImage), .step(.remove), .step(.stop),
+        .step(.reimage),
         .some(.reachable, of: .masters, "for a new master, reachable of the stopped ones"),
       ],
       after: [.some(.preparedLayer, of: .nodes, "prepared-layer that it starts from")]),
@@ -296,9 +303,14 @@ package enum StepCatalog {
         .some(.join, of: .privateAgents, "join of the private agents (for public ones)")
       ], input: .installerChecksum),
     StepRow(
+      .recoverAgent, .each(.agents), stage: .agents, retry: .node, usualTime: .seconds(15),
+      limit: { $0.quorum + $0.join * 2 },
+      requires: [.step(.reachable), .step(.disks), .step(.installAgent)],
+      after: [.all(.reachable, of: .masters)]),
+    StepRow(
       .join, .each(.agents), stage: .agents, retry: .never, usualTime: .seconds(15), limit: \.join,
       changes: false,
-      requires: [.step(.installAgent)]),
+      requires: [.step(.installAgent), .step(.recoverAgent)]),
     StepRow(
       .postScripts, .each(.nodes), stage: .agents, retry: .node, usualTime: .seconds(15),
       limit: \.scripts,

@@ -8,7 +8,7 @@ package enum Command: String, CaseIterable, Sendable {
   private static let installing = starting.union([
     .baseImage, .drain, .quorumGuard, .remove, .preparedLayer, .machine, .autostart, .preScripts,
     .time, .prerequisites, .ipDetect, .reachPeers, .generate, .serve, .verifyServed, .fetch,
-    .preflight, .installMaster, .installAgent, .join, .postScripts,
+    .preflight, .installMaster, .installAgent, .join, .postScripts, .reimage, .recoverAgent,
   ])
   private static let rebuilding = installing.union([
     .saveSurvivor, .fenceMaster, .stageBackup, .replaceData, .resumeServices, .restoreEtcdKeys,

@@ -74,7 +74,7 @@ extension Planner {
     return Loss(.interrupt, .tasks, of: node, list ?? "any tasks that run")
   }
 
-  private func powerOff(_ vm: VM) -> [Loss] {
+  func powerOff(_ vm: VM) -> [Loss] {
     let node = vm.mark.node
     let hasTasks = vm.mark.role.isAgent && !vm.mark.pending.contains(.installation)
     return [Loss(.powerOff, .vm, of: node, "the VM")] + (hasTasks ? [tasks(on: node)] : [])

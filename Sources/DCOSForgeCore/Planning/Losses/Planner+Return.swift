@@ -31,6 +31,11 @@ extension Planner {
     mark.parts[.hostKey] = former?.parts[.hostKey]
     mark.parts[.userKey] = former?.parts[.userKey] ?? mark.parts[.userKey]
     mark.agentID = former?.agentID
+    mark.parts[.image] = former?.parts[.image] ?? mark.parts[.image]
+    if let former, former.isReimaging {
+      mark.pending.formUnion(former.pending.intersection([.reimage, .recovery, .disks]))
+      mark.keptSerials = former.keptSerials
+    }
     if former == nil { mark.pending.insert(.verification) }
     return mark
   }
@@ -50,8 +55,8 @@ extension Planner {
 
   /// The node works with its old values, and the other nodes may have the new ones.
   private func isTolerated(_ change: MachineChange) -> Bool {
-    change.part == .disk
-      || [.image, .resolvers, .login].contains(change.part)
+    change.part == .disk || change.part == .image
+      || [.resolvers, .login].contains(change.part)
         && owned.contains { $0.mark.parts[change.part] == change.wanted }
   }
 

@@ -74,7 +74,7 @@ extension Planner {
       ?? networkUsage.duplicateRefusal(vm.mark.node)
   }
 
-  private func refusal(_ summary: String, _ disk: DivergedDisk, of vm: VM) -> ForgeError {
+  func refusal(_ summary: String, _ disk: DivergedDisk, of vm: VM) -> ForgeError {
     let path = diskUsage[disk.volume.hypervisor]?.path(of: disk.volume) ?? disk.volume.name
     return ForgeError(
       .refused, summary + " that has an external snapshot or was moved", on: "\(vm.mark.node)",

@@ -136,7 +136,8 @@ extension Planner {
       if let refusal = restoreRefusal(vm.mark) ?? unrecordedWipeRefusal(situation) {
         return refusal
       }
-      let isWiped = vm.mark.generation < blueprint.generation(node)
+      let isWiped =
+        vm.mark.generation < blueprint.generation(node) || vm.mark.pending.contains(.reimage)
       guard let reason = isWiped ? "a wipe was interrupted" : vm.record.whyUnusable else {
         let starts = command == .restart || situation.transition != .keep
         return brokenRefusal(situation)?.0 ?? missingDataRefusal(situation)

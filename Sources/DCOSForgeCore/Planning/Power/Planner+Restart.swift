@@ -92,7 +92,7 @@ extension Planner {
   func reservationRefusal(_ situation: Situation) -> ForgeError? {
     let name = situation.node.name
     let unreserved = observed.agents[name]?.unreserved ?? [:]
-    return situation.transition.appliedChanges.first {
+    return (situation.transition.appliedChanges + reimageChanges(situation)).first {
       $0.reduction ?? 0 > unreserved[$0.part] ?? .infinity
     }.map { change in
       ForgeError(

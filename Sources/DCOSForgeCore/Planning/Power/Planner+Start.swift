@@ -52,6 +52,7 @@ extension Planner {
     var restart: String?
     if resizes, let vm = situation.vm, vm.record.state.hasMemory {
       let changes = MachineChange.changes(from: vm.mark, to: blueprint.mark(situation.node))
+        .filter { $0.part != .image }
       if !changes.isEmpty {
         restart = "a restart then applies " + changes.map(\.description).joined(separator: ", ")
       }
@@ -71,6 +72,9 @@ extension Planner {
       return [step(.disks, node.name, reason: "mount the kept disks, and grow them if need be")]
         + (mayBeDrained && situation.isAssumedInstalled
           ? [step(.reactivate, node.name, reason: "it may have been drained")] : [])
+    }
+    if transition.makes, keepsDataDisks(situation) {
+      return [step(.disks, node.name, reason: "mount the kept disks, and restore the checkpoint")]
     }
     guard !transition.makes else {
       let disks = DataDisk.text(node.size.dataDisks)

@@ -10,6 +10,7 @@ extension Glossary {
     drain: an agent that will be reimaged is drained, and the Mesos leader no longer lists it
     quorum-guard: the remaining masters keep the quorum without the node
     remove: a node's VM of an earlier generation is gone; after `wipe`, its disks too
+    reimage: an agent's checkpoint is saved and its system disk erased; its data disks stay
     prepared-layer: a disk with the prerequisites, which backs the disks of later VMs
     stop: a VM is shut down
     create-snapshot: every VM has a part of the snapshot
@@ -56,6 +57,7 @@ extension Glossary {
     reset-agent: an agent that cannot use its ID, and runs no task, registers with a new one
     upgrade-agent: DC/OS on an agent is upgraded
     install-agent: `dcos_install.sh` on an agent
+    recover-agent: a reimaged agent is active again, with its persistent volumes
     join: the leader lists the agent
     post-scripts: the operator's scripts after the installation
     rejoin: a node that an earlier run resized is back in the cluster

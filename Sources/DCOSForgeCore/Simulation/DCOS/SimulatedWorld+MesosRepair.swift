@@ -18,7 +18,14 @@ extension SimulatedWorld {
     guard let node = machines[disk] else { return }
     let path = MesosRepair.archivePath
     switch repair {
-    case .inspectAgent: return
+    case .inspectAgent, .listVolumes: return
+    case .saveAgent: saveAgent(node)
+    case .restoreAgent:
+      guard node.dcos == .absent, case .bytes(let saved)? = node.files[MesosRepair.checkpointPath],
+        let number = Int(String(decoding: saved, as: UTF8.self))
+      else { return }
+      machines[disk]?.hasRegistered = true
+      machines[disk]?.agentNumber = number
     case .resetAgent:
       if faults.contains(.executorsRemain(node.name)) {
         violation = "losses: \(node.name) gets a new ID while its tasks run"
@@ -36,7 +43,24 @@ extension SimulatedWorld {
     change(.changed(node.name, "Mesos's files"))
   }
 
+  private mutating func saveAgent(_ node: SimulatedNode) {
+    let path = MesosRepair.checkpointPath
+    let id = node.hasRegistered ? "\(node.agentNumber)" : "none"
+    machines[node.disk]?.files[path] = .bytes(Array(id.utf8))
+    machines[node.disk]?.modes[path] = 0o600
+    machines[node.disk]?.isFenced = true
+    guard let address = node.address else { return }
+    ensemble.registered.removeAll { $0 == address }
+    if ensemble.drained.contains(address) { ensemble.disconnected.insert(address) }
+  }
+
   func repairedMesos(_ repair: MesosRepair, _ node: SimulatedNode) -> CommandResult {
+    if case .listVolumes = repair {
+      // A simulated agent with data disks has its volumes there.
+      var ids: [String] = []
+      for case .hasVolume(node.name, let id) in faults where node.mounted.isEmpty { ids.append(id) }
+      return Self.printed(SystemVolumes(ids: ids).text)
+    }
     var findings = faults.contains(.executorsRemain(node.name)) ? " tasks" : ""
     for case .hasVolume(node.name, _) in faults { findings += " reservations" }
     return Self.printed(MaintenanceReport(detail: repair == .inspectAgent ? findings : "").text)

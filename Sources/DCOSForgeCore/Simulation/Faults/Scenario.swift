@@ -31,6 +31,8 @@ package struct Scenario: Hashable, Sendable {
     case up
     /// `wipe` of these nodes, with `--rejoin` or without.
     case wipe([NodeName], rejoins: Bool)
+    /// `wipe --keep-data-disks` of these agents, after an `up` that gives each a data disk.
+    case reimage([NodeName])
     /// `up` with another configuration of DC/OS than the cluster has, or with the next release.
     case upgrade(isRelease: Bool)
     /// `stop`, `start` or `restart` of these nodes; before `start` they lose their power.
@@ -121,6 +123,11 @@ package struct Scenario: Hashable, Sendable {
     }
     if case .wipe = scenario.act, draw.chance(percent: 20) {
       scenario.faults.faults.append(.callRefused)
+    }
+    if case .wipe(let names, _) = scenario.act,
+      names.allSatisfy({ spec.node($0)?.role.isAgent == true }), draw.chance(percent: 40)
+    {
+      scenario.act = .reimage(names)
     }
     return scenario
   }

@@ -50,7 +50,8 @@ extension InvariantState {
     }
     if let user { return "loss: \(volume.name) is erased although \(user.record.name) uses it" }
     let owner = identity.owner(of: volume.name)
-    guard act == .destroy || owner.map(going.contains) == true else {
+    let isReimaged = owner.map(reimaging.contains) == true && !volume.name.contains(".data-")
+    guard act == .destroy || isReimaged || owner.map(going.contains) == true else {
       return "loss: \(volume.name) is erased, but nobody wiped its node"
     }
     return unagreed(.erase, .disk(volume), of: owner)

@@ -80,7 +80,7 @@ extension InvariantState {
     case .up(let nodes): nodes
     case .wipe(let nodes): nodes.count == spec.nodes.count || accident != nil ? nil : nodes
     case .power(_, let nodes): accident == nil ? nodes : nil
-    case .destroy: nil
+    case .destroy, .reimage: nil
     }
   }
 

@@ -17,12 +17,19 @@ package final class Invariants: Sendable {
     case up(changing: Set<NodeName>?)
     /// Making these nodes again.
     case wipe(Set<NodeName>)
+    /// Replacing the system disks of these agents.
+    case reimage(Set<NodeName>)
     /// Stopping, starting or restarting these nodes.
     case power(PowerAction, Set<NodeName>)
     case destroy
 
     /// Whether the run leaves other nodes out of its health check.
-    var isPartial: Bool { if case .power = self { true } else { false } }
+    var isPartial: Bool {
+      switch self {
+      case .power, .reimage: true
+      case .up, .wipe, .destroy: false
+      }
+    }
   }
 
   private let state: Locked<InvariantState>
@@ -125,6 +132,10 @@ package struct InvariantState: Sendable {
   /// The nodes that a wipe set out to make again, until the cluster is healthy: the next `up` goes
   /// on with it.
   private(set) var going: Set<NodeName> = []
+  /// The same for a reimage that keeps the data disks.
+  private(set) var reimaging: Set<NodeName> = []
+  /// The IDs that those agents had when their VMs stopped.
+  var agentNumbers: [NodeName: Int] = [:]
   /// The leases that the run must hold for what it changes.
   var leases: Set<String> = []
   /// The hypervisor that the last event was about.
@@ -189,6 +200,9 @@ package struct InvariantState: Sendable {
   }
 
   mutating func begin(_ act: Invariants.Act) {
+    if reportedHealthy, !self.act.isPartial { (reimaging, agentNumbers) = ([], [:]) }
+    if case .reimage(let nodes) = act { reimaging.formUnion(nodes) }
+    if case .wipe(let nodes) = act { reimaging.subtract(nodes) }
     (self.act, agreed) = (act, [])
     if reportedHealthy { (going, reportedHealthy) = ([], false) }
     if case .wipe(let nodes) = act { going.formUnion(nodes) }
@@ -225,6 +239,7 @@ package struct InvariantState: Sendable {
     checks += 1
     defer { note(event, world) }
     let isChange = world.changes != changes
+    if !reimaging.isEmpty, let violation = reimage(event, world) { return violation }
     if isChange, let violation = unlocked(event, world) { return violation }
     switch event.kind {
     case .hypervisor(let verb, let whole):

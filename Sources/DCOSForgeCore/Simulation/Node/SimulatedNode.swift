@@ -107,7 +107,7 @@ package struct SimulatedNode: Sendable {
   var stagedData: SimulatedData?
   /// The contents that restores have replaced and kept.
   package internal(set) var replacedData: [String] = []
-  /// Whether a restore keeps ZooKeeper from starting.
+  /// Whether a restore keeps ZooKeeper from starting, or a reimage the Mesos agent.
   var isFenced = false
   var rebuild: RebuildState?
   var generated: Generated?

@@ -35,12 +35,12 @@ struct DrainStep: Step {
 
   /// An ``AgentTransition`` of an agent that is leaving, and may be unknown to Mesos already.
   func drive(
-    _ address: IPv4Address, _ context: StepContext,
+    _ address: IPv4Address, _ context: StepContext, skippedBy options: String = "--force",
     decide: (AgentsReport.Agent?) async -> AgentTransition.Action
   ) async throws(ForgeError) {
     let alternative =
       context.spec.node(agent) != nil
-      ? "`dcosforge wipe \(agent) --force` skips the drain"
+      ? "`dcosforge wipe \(agent) \(options)` skips the drain"
       : "Mesos drops an agent within minutes once its VM is powered off"
     let transition = AgentTransition(
       agent: agent, address: address, failure: "drain did not complete", alternative: alternative)

@@ -9,11 +9,21 @@ struct DisksStep: Step {
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
     let mark = try await context.machines.vm(of: node).mark
     guard mark.pending.contains(.disks) else { return .unchanged("already set up") }
-    let result = try await context.run(
-      .setUpDisks(DiskSetup(mark.dataDisks, role: mark.role)), on: node,
-      timeout: context.limits.prerequisites)
-    let report = try MaintenanceReport(result, of: "setting up the disks", on: node.name)
+    let isReimaged = mark.pending.contains(.recovery)
+    var detail = try await setUp(mark, updatingAgent: !isReimaged, context)
+    if isReimaged { detail += "; " + (try await AgentCheckpoint(node, context).restore(mark)) }
     try await context.machines.updateMarks(of: [node]) { $0.pending.remove(.disks) }
-    return .changed(report.detail)
+    return .changed(detail)
+  }
+
+  /// Returns what the node has done.
+  func setUp(
+    _ mark: OwnershipMark, updatingAgent: Bool, _ context: StepContext
+  ) async throws(ForgeError) -> String {
+    var setup = DiskSetup(mark.dataDisks, role: mark.role)
+    (setup.kept, setup.updatesAgent) = (mark.keptSerials, updatingAgent)
+    let result = try await context.run(
+      .setUpDisks(setup), on: node, timeout: context.limits.prerequisites)
+    return try MaintenanceReport(result, of: "setting up the disks", on: node.name).detail
   }
 }

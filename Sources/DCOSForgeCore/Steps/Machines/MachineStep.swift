@@ -22,6 +22,9 @@ struct MachineStep: Step {
     case .replace, .changed, .foreign:
       throw .stalePlan(on: node.name)
     case .remake(let record, _):
+      if let mark = record.mark, mark.isReimaging {
+        return try await redefine((record, mark), as: domain, context)
+      }
       try await machines.deleteUnfinished(record, of: node)
       machines.inventory.invalidate(node.name)
       return try await create(domain, context)
@@ -47,11 +50,45 @@ struct MachineStep: Step {
       error.disposition = .replan
       throw error
     }
+    var domain = domain
+    // The domain was lost in the middle of a reimage.
+    if pool.volumes.contains(blueprint.volumes(node).checkpoint) {
+      domain.mark.pending.formUnion([.recovery, .disks])
+      domain.mark.keptSerials = node.size.dataDisks.map(\.serial)
+    }
     let disk = blueprint.diskVolume(node, among: pool.layers)
     try await machines.create(domain, disk: disk, for: node, progress: context.progress)
     return .changed(
       (domain.usesKVM ? "created, KVM" : "created, emulated")
         + (disk.backing == blueprint.baseVolume.name ? "" : ", from the prepared layer"))
+  }
+
+  /// Gives a VM a new system disk; it stays defined, so its metadata always guards the others.
+  private func redefine(
+    _ old: Provisioner.VM, as domain: DomainDefinition, _ context: StepContext
+  ) async throws(ForgeError) -> StepOutcome {
+    guard old.mark.pending.contains(.recovery), !old.record.state.hasMemory else {
+      throw .stalePlan(on: node.name)
+    }
+    if !old.mark.hasAnswered { try await context.gate.discardDisk(of: old.record) }
+    var domain = domain
+    (domain.mark.agentID, domain.mark.keptSerials) = (old.mark.agentID, old.mark.keptSerials)
+    domain.mark.pending.formUnion([.recovery, .disks])
+    if old.mark.pending.contains(.rejoin)
+      || MachineChange.changes(from: old.mark, to: domain.mark).contains(where: \.concernsDisks)
+    {
+      domain.mark.pending.insert(.rejoin)
+    }
+    let devices = old.record.extraDevices.map { Loss.Key(.detach, .device($0), of: node.name) }
+    let pool = try await pool(context) ?? PoolListing([])
+    try await context.gate.incur(devices) { () async throws(ForgeError) in
+      await context.machines.noteConsole(
+        of: node, uuid: domain.uuid, on: try context.machines.hypervisor(of: node))
+      try await context.machines.create(
+        domain, disk: context.blueprint.diskVolume(node, among: pool.layers), for: node,
+        progress: context.progress)
+    }
+    return .changed("started with a new system disk")
   }
 
   /// Defines and starts a VM over the disks that an earlier one has left.
@@ -77,11 +114,17 @@ struct MachineStep: Step {
       domain.mark.pending.insert(.reactivation)
     }
     try await context.gate.define(domain, on: machines.placement[node.name])
+    guard !domain.mark.pending.contains(.reimage) else {
+      var error = ForgeError.stalePlan("its reimage was interrupted", on: node.name)
+      error.disposition = .replan
+      throw error
+    }
     await machines.noteConsole(of: node, uuid: domain.uuid, on: hypervisor)
     try await context.gate.start(domain, on: machines.placement[node.name])
     guard
       domain.mark.pending.contains(.verification)
-        || domain.mark.parts == context.blueprint.mark(node).parts
+        || !MachineChange.changes(from: domain.mark, to: context.blueprint.mark(node))
+          .contains(where: { $0.need == .keys })
     else {
       throw ForgeError(
         .refused, "has returned with the keys of another state directory",

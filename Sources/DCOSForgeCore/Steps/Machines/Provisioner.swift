@@ -119,6 +119,9 @@ struct Provisioner: Sendable {
   {
     let host = placement[domain.mark.node]
     if try await !gate.grow(data.volume, in: data.pool, on: host, of: domain) {
+      guard !domain.mark.keptSerials.contains(data.serial) else {
+        throw .missingDisk(data.volume.name, in: data.pool, of: domain.mark.node)
+      }
       try await context.hypervisors.named(host).createVolume(data.volume, in: data.pool)
     }
   }
@@ -139,11 +142,7 @@ struct Provisioner: Sendable {
     if old?.parts[.disk] != "\(node.size.disk)" { volumes.insert((system, domain.pool), at: 0) }
     for (volume, pool) in volumes {
       guard try await gate.grow(volume, in: pool, on: placement[node.name], of: domain) else {
-        throw ForgeError(
-          .refused, "a disk is missing", on: node.name.description,
-          observed: "no volume \(volume.name) in pool \(pool)",
-          next: [.external(.restoreVolume, "mount the pool's file system, or put the volume back")],
-          disposition: .final)
+        throw .missingDisk(volume.name, in: pool, of: node.name)
       }
     }
     for data in domain.dataVolumes where !known.contains(data.serial) {
@@ -157,7 +156,7 @@ struct Provisioner: Sendable {
     try await upload(seed, as: name, on: placement[node.name])
   }
 
-  private func upload(_ bytes: [UInt8], as name: String, on host: String) async throws(ForgeError) {
+  func upload(_ bytes: [UInt8], as name: String, on host: String) async throws(ForgeError) {
     let volume = VolumeDefinition(
       name: name, capacity: ByteCount(bytes: Int64(bytes.count)), format: .raw)
     try await upload(volume, on: host, from: .bytes(bytes)) { _ in }
@@ -301,11 +300,20 @@ extension OwnershipMark {
   /// Whether a stored copy of the earlier mark would mislead; a resize ends by clearing `disks`.
   fileprivate func outdates(_ old: OwnershipMark) -> Bool {
     hasAnswered != old.hasAnswered || agentID != old.agentID
+      || !pending.symmetricDifference(old.pending).isDisjoint(with: [.reimage, .recovery])
       || !old.pending.subtracting(pending).isDisjoint(with: [.disks, .verification])
   }
 }
 
 extension ForgeError {
+  fileprivate static func missingDisk(_ name: String, in pool: String, of node: NodeName) -> Self {
+    ForgeError(
+      .refused, "a disk is missing", on: node.description,
+      observed: "no volume \(name) in pool \(pool)",
+      next: [.external(.restoreVolume, "mount the pool's file system, or put the volume back")],
+      disposition: .final)
+  }
+
   /// The hypervisor no longer matches what the plan was made from.
   static func stalePlan(
     _ summary: String = "the VM changed after planning", on node: NodeName

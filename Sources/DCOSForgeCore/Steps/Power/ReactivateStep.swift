@@ -11,6 +11,13 @@ struct ReactivateStep: Step {
     guard try await context.machines.vm(of: agent).mark.pending.contains(.reactivation) else {
       return .unchanged("not drained")
     }
+    try await reactivate(context)
+    try await context.machines.updateMarks(of: [agent]) { $0.pending.remove(.reactivation) }
+    return .changed("reactivated")
+  }
+
+  /// Waits for the agent to register first.
+  func reactivate(_ context: StepContext) async throws(ForgeError) {
     // Until then its ID may still change.
     let timeout = JoinStep(agent: agent).timeout(context)
     try await context.wait(timeout: timeout) { () -> PollResult<Void> in
@@ -18,7 +25,5 @@ struct ReactivateStep: Step {
         ? .done(()) : .pending("the Mesos agent has not registered yet", timeout)
     }
     try await AgentMaintenance(agent: agent).reactivate(context)
-    try await context.machines.updateMarks(of: [agent]) { $0.pending.remove(.reactivation) }
-    return .changed("reactivated")
   }
 }

@@ -59,6 +59,21 @@ import Testing
     #expect(calls.contains("systemctl start dcos-volume0.mount") == isMounted)
   }
 
+  @Test(arguments: [true, false])
+  func aKeptDiskIsNeitherFormattedNorOverwritten(isBlank: Bool) async throws {
+    try node.program("usr/local/sbin/blkid", isBlank ? "exit 2" : "echo TYPE=xfs")
+    try node.program("usr/local/sbin/head", "true")
+    try node.write("run/dcosforge-disk/file", "kept")
+    for name in ["file", "new"] { try node.write("dcos/volume0/\(name)", "image") }
+    var setup = DiskSetup([Self.disk], role: .agent)
+    setup.kept = [Self.disk.serial]
+    let result = try await node.run(
+      "touch -d 2001-01-01 /run/dcosforge-disk/file\n" + NodeTask.setUpDisks(setup).script)
+    #expect(result.succeeded == !isBlank, "\(result.standardError)")
+    #expect(!calls.contains("mkfs") && node.read("run/dcosforge-disk/file") == "kept")
+    #expect(node.read("run/dcosforge-disk/new") == (isBlank ? nil : "image"))
+  }
+
   /// The sandbox's file system has more than 1 MiB free, and less than 2^40 MiB.
   @Test(arguments: [(root: 1, isReserved: false), (root: 1 << 40, isReserved: true)])
   func anAgentsDiskResourcesNeverShrink(root: Int, isReserved: Bool) async throws {

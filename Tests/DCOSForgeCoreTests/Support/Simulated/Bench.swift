@@ -41,6 +41,7 @@ struct Bench {
   let ring: KeyRing
   var spec: ClusterSpec
   var usesLayer = true
+  var image: SHA256Sum?
   var siteFiles: [String: String] = [:]
   var missing: [InputFile: MissingFile] = [:]
 
@@ -61,6 +62,7 @@ struct Bench {
     var wanted = Samples.wanted(spec)
     for (name, host) in ring.all.hosts { wanted.keys.hosts[name] = host }
     wanted.usesPreparedLayer = usesLayer
+    if let image { wanted.image.sum = image }
     wanted.siteFiles = siteFiles
     for (file, reason) in missing { wanted.setMissing(file, reason) }
     return wanted

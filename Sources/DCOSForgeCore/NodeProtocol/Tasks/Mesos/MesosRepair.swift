@@ -13,7 +13,14 @@ package enum MesosRepair: Hashable, Sendable {
   case installLog
   /// Removes the archive.
   case discardLog
+  /// Prints ``SystemVolumes``, given the data disks' mount points; changes nothing.
+  case listVolumes(mounts: [String])
+  /// Stops an agent for good, and archives its checkpoint in ``checkpointPath``.
+  case saveAgent(NodeRole)
+  /// Prepares a new system disk for kept data disks, with that archive if there is one.
+  case restoreAgent(mounts: [String])
 
+  package static let checkpointPath = "/var/lib/dcosforge/checkpoint.tar"
   package static let archivePath = "/var/lib/dcosforge/replicated-log.tar.gz"
 }
 
@@ -27,11 +34,23 @@ extension NodeScript {
       case .packLog: ("pack_log", master)
       case .installLog: ("install_log", master)
       case .discardLog: ("discard_log", [])
+      case .listVolumes: ("list_volumes", [])
+      case .saveAgent(let role): ("save_agent", HealthComponent.mesosAgent.units(for: role))
+      case .restoreAgent: ("restore_agent", [])
+      }
+    let mounts: [String] =
+      switch repair {
+      case .listVolumes(let mounts), .restoreAgent(let mounts): mounts
+      default: []
       }
     return NodeScript(
       [
         ("part", .text(part)), ("unit", .text(units.first ?? "")),
         ("archive", .text(MesosRepair.archivePath)),
-      ], files: [PackageResources.mesos_sh, PackageResources.repair_mesos_sh])
+        ("checkpoint", .text(MesosRepair.checkpointPath)), ("mounts", .list(mounts)),
+      ],
+      files: [
+        PackageResources.mesos_sh, PackageResources.checkpoint_sh, PackageResources.repair_mesos_sh,
+      ])
   }
 }

@@ -1,5 +1,5 @@
 # shellcheck shell=bash disable=SC2154,SC2317
-# Repairs what Mesos keeps on this node's disk; nothing is deleted. Given: part, unit, archive.
+# Repairs what Mesos keeps on this node's disk. Given: part, unit, archive.
 
 suffix=replaced-$(date -u +%Y%m%dT%H%M%SZ)
 detail=''

@@ -1,8 +1,11 @@
 # shellcheck shell=bash disable=SC2154
 # Formats, mounts and grows the disks of a VM. Given: the arrays serials, mounts and types, alike in
-# length, and agent_unit (empty except on agents).
+# length, kept (the mount points whose disks have been in use) and agent_unit (empty except on
+# installed agents).
 
 notes=()
+
+is_kept() { [[ " ${kept[*]-} " == *" $1 "* ]]; }
 
 # find_device SERIAL: sets REPLY.
 find_device() {
@@ -24,6 +27,7 @@ format() {
   if ((status == 2)) && head -c 1048576 "$1" >/dev/null; then
     [[ ! -s /etc/systemd/system/$(systemd-escape --path --suffix=mount "$3") ]] ||
       die "refusing to format $1: $3 was set up before, and this blank disk is not its disk"
+    ! is_kept "$3" || die "refusing to format $1: $3 was kept, but has no file system; repair it"
     have "mkfs.$2" || die "cannot format the disk for $3: mkfs.$2 is not installed in the image"
     case $2 in
       xfs) mkfs.xfs -q -n ftype=1 "$1" ;; # Docker's overlay2 needs ftype=1
@@ -40,14 +44,22 @@ format() {
 
 # copy_contents DEVICE MOUNT: what the image has in the directory must not vanish under the disk.
 copy_contents() {
-  local staging=/run/dcosforge-disk
+  local staging=/run/dcosforge-disk entry
   # Docker may come with the image; the prerequisites start it again.
   [[ /var/lib/docker/ != "$2"/* ]] || ! unit_runs docker.service || systemctl stop docker.service
   mkdir -p "$2" "$staging" || return
   ! mountpoint -q "$staging" || umount "$staging" || return
   mount "$1" "$staging" || return
-  rmdir "$staging/lost+found" 2>/dev/null
-  cp -au "$2/." "$staging/" && umount "$staging"
+  if is_kept "$2"; then
+    # Its files stay as they are, and so does its owner.
+    for entry in "$2"/* "$2"/.[!.]*; do
+      [[ ! -e $entry || -e $staging/${entry##*/} ]] || cp -a "$entry" "$staging/" || return
+    done
+  else
+    rmdir "$staging/lost+found" 2>/dev/null
+    cp -au "$2/." "$staging/" || return
+  fi
+  umount "$staging"
 }
 
 # mount_disk SERIAL DEVICE TYPE MOUNT. A missing disk holds up Docker and DC/OS, but not the boot.

@@ -1,0 +1,78 @@
+# shellcheck shell=bash disable=SC2034,SC2154
+# The parts of repair-mesos.sh that carry an agent's ID and reservations to a new system disk.
+# Given: checkpoint (the archive), mounts (of the data disks), unit.
+
+# Sets work_dir.
+find_checkpoint() {
+  find_agent_work_dir
+  [[ -d $REPLY/meta ]] || die "the Mesos agent has no checkpoint in $REPLY"
+  work_dir=$(readlink -f "$REPLY")
+}
+
+is_on_data_disk() {
+  local device mount
+  device=$(stat -Lc %d "$1") && [[ $device != "$(stat -c %d /)" ]] || return
+  for mount in ${mounts[@]+"${mounts[@]}"}; do
+    [[ $device != "$(stat -Lc %d "$mount")" ]] || return 0
+  done
+  return 1
+}
+
+part_list_volumes() {
+  local volume
+  find_checkpoint
+  for volume in "$work_dir"/volumes/roles/*/*; do
+    [[ ! -d $volume ]] || is_on_data_disk "$volume" || json volume id "${volume##*/}"
+  done
+}
+
+# What Slave::recover needs, less the executors, which end with the VM:
+# - boot_id: only after a reboot does a changed agent take a new ID, rather than exit.
+# - mesos-resources: DC/OS measures free space once, and reservations must fit it.
+# - The volumes' directories, which Mesos creates only with the volume.
+list_checkpoint() {
+  local path
+  find "$work_dir/meta" -path '*/meta/slaves/*/frameworks' -prune -o -print0 || return
+  for path in /var/lib/dcos/mesos-{resources,slave-common} "$work_dir"/volumes/roles/*/*; do
+    [[ ! -e $path ]] || printf '%s\0' "$path"
+  done
+}
+
+part_save_agent() {
+  local folder=/etc/systemd/system/$unit.d
+  find_checkpoint
+  # After a reboot too, it must accept no reservation that the archive lacks.
+  mkdir -p "$folder" "$state_folder" &&
+    printf '%s\n' '[Unit]' 'ConditionPathExists=!/' >"$folder/reimage.conf" &&
+    systemctl daemon-reload || return
+  ! has_unit "$unit" || systemctl stop "$unit" || die "cannot stop $unit"
+  list_checkpoint | sed -z 's|^/||' |
+    (umask 077 && tar -cf "$checkpoint" -C / --null --no-recursion -T -) && sync
+}
+
+# Mesos would offer such a disk as free, and erase it with the next volume there.
+refuse_unreserved_data() {
+  local mount
+  for mount in ${mounts[@]+"${mounts[@]}"}; do
+    [[ $mount != /dcos/volume* || -z $(ls -A -I lost+found "$mount") ]] ||
+      die "$mount has files, but the agent's checkpoint is lost: move them off that disk"
+  done
+}
+
+part_restore_agent() {
+  local settings=/var/lib/dcos/mesos-slave-common
+  detail='the checkpoint is in place'
+  [[ ! -e $state_folder/reimaged && ! -e $state_folder/installed ]] || return 0
+  find_agent_work_dir
+  if [[ -e $checkpoint ]]; then
+    tar -xpf "$checkpoint" -C / --numeric-owner || die "cannot unpack the agent's checkpoint"
+  elif [[ ! -d $REPLY/meta || ! -e /var/lib/dcos/mesos-resources ]]; then
+    refuse_unreserved_data
+    detail='no checkpoint was saved'
+  fi
+  # The installation writes those of the cluster file.
+  [[ ! -e $settings ]] || sed -i '/^MESOS_ATTRIBUTES=/d' "$settings" || return
+  # dcos_install.sh refuses to run over the old packages, which a data disk may hold.
+  find /opt/mesosphere -xdev -mindepth 1 -delete 2>/dev/null
+  mkdir -p "$state_folder" && sync && : >"$state_folder/reimaged" && sync
+}

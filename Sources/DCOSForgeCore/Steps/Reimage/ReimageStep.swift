@@ -1,0 +1,78 @@
+import ForgeClusterAccess
+import ForgeDCOS
+import ForgeModel
+import ForgeNodeProtocol
+import ForgePlanning
+import ForgePorts
+
+/// Saves an agent's checkpoint, shuts its VM down and erases its system disk.
+///
+/// Its first change of the metadata is the commit point. The generation stays, so no release takes
+/// this for a wipe of all disks.
+struct ReimageStep: Step {
+  let agent: NodeSpec
+  let savesCheckpoint: Bool
+  let isForced: Bool
+  let losses: [Loss]
+
+  func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
+    let machines = context.machines
+    // A restored snapshot may have canceled an earlier reimage.
+    if try await !machines.vm(of: agent).mark.isReimaging {
+      try await AgentCheckpoint(agent, context).discard()
+    }
+    try await machines.updateMarks(of: [agent]) { mark in
+      mark.pending.subtract([.wipe, .replacement])
+      if mark.pending.insert(.reimage).inserted { mark.pending.remove(.recovery) }
+      if !savesCheckpoint { mark.pending.insert(.recovery) }
+      if !mark.pending.contains(.disks) { mark.keptSerials = mark.dataDisks.map(\.serial) }
+    }
+    let mark = try await machines.vm(of: agent).mark
+    if !mark.pending.contains(.recovery) { try await save(context) }
+    let mode: StopMode = isForced || !mark.hasAnswered ? .forced : .graceful
+    _ = try await StopStep(node: agent, mode: mode).run(context)
+    try await erase(try await machines.vm(of: agent), context)
+    return .changed("erased the system disk")
+  }
+
+  private func save(_ context: StepContext) async throws(ForgeError) {
+    do throws(ForgeError) {
+      _ = try await StartStep(node: agent, appliesChanges: false).run(context)
+      _ = try await ReachableStep(node: agent).waitForBoot(context.limited(to: context.limits.boot))
+    } catch {
+      var error = error
+      error.next.append(.reimageWithoutCheckpoint(agent.name))
+      throw error
+    }
+    if !isForced, context.spec.dcos.version.drainsAgents {
+      try await DrainStep(agent: agent.name).drive(
+        agent.address, context.limited(to: context.limits.join),
+        skippedBy: "--keep-data-disks --force"
+      ) { entry in
+        guard let entry, entry.canDrain, entry.isActive else { return .finish }
+        return .send(.drain(agent: entry.id, forGood: false))
+      }
+    }
+    try await AgentCheckpoint(agent, context).save()
+    try await context.machines.updateMarks(of: [agent]) { $0.pending.insert(.recovery) }
+  }
+
+  private func erase(_ vm: Provisioner.VM, _ context: StepContext) async throws(ForgeError) {
+    let (gate, identity) = (context.gate, context.blueprint.identity)
+    // First, so that libvirt also removes them from the data disks.
+    for case .snapshot(let name) in losses.map(\.key.object) {
+      try await gate.delete(snapshot: name, of: vm.record)
+    }
+    let system = identity.disks(of: vm)[0].id
+    try await gate.incur(losses.map(\.key).filter { $0.kind == .erase }) {
+      () async throws(ForgeError) in try await gate.erase(system, besides: [vm.record.uuid])
+    }
+    // The seed and logs of format 1 have other names than their successors.
+    let old = identity.volumes(of: vm)
+    guard old != context.blueprint.volumes(agent) else { return }
+    let names = try await context.machines.volumes(on: context.machines.hypervisor(of: agent))
+    for name in names where old.contains(name) {
+      try await gate.erase(VolumeID(name, in: system.pool, on: system.hypervisor))
+    }
+  }
+}

@@ -1,0 +1,183 @@
+import Testing
+
+@testable import DCOSForgeCore
+@testable import ForgeEngine
+@testable import ForgeLibvirtXML
+@testable import ForgeModel
+@testable import ForgeNodeProtocol
+@testable import ForgePlanning
+@testable import ForgePorts
+@testable import ForgeSimulation
+@testable import ForgeSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestPlans
+@testable import ForgeTestSamples
+@testable import ForgeTestSimulated
+
+/// `wipe --keep-data-disks` on the simulated cluster; lxb003 has no data disk.
+@Suite(.limited(.cpu)) struct ReimageTests {
+  private let bench: Bench
+  private let delegate = Unattended()
+  private let advice = Locked<Move?>(nil)
+  private let first = Samples.name("lxb001")
+
+  init() throws {
+    var spec = Samples.spec
+    spec.dcos.version = Samples.must(DCOSVersion("2.2.1"))
+    for index in 4...5 {
+      spec.nodes[index].size.dataDisks = [DataDisk(mount: "/dcos/volume0", size: .gibibytes(2))]
+    }
+    var bench = Bench(seed: 61, spec: spec)
+    try bench.up()
+    bench.image = SHA256Sum(hashing: [61])
+    self.bench = bench
+  }
+
+  private func reimage(
+    _ names: [String] = ["lxb001"], on edited: Bench? = nil, force: Bool = false
+  ) throws -> ForgeModel.ExitStatus? {
+    let (wanted, delegate, advice) = ((edited ?? bench).wanted, delegate, advice)
+    let nodes = names.map(Samples.name).compactMap(wanted.spec.node)
+    return try Simulation.run(on: bench.cluster) { cluster in
+      try await RollingReimage(wanted, context: cluster.context(of: wanted.spec), force: force)
+        .run(nodes, delegate: delegate) { move in advice.withLock { $0 = move } }
+    }.value?.status
+  }
+
+  /// Ends the reimage of lxb001 once its system disk is gone.
+  private func interrupt() throws {
+    var wanted = bench.wanted
+    wanted.reimaging = [first]
+    _ = try Simulation.run(on: bench.cluster) { [wanted] cluster in
+      let up = Up(wanted, context: cluster.context(of: wanted.spec))
+      var prepared = try await up.prepare()
+      prepared.plan.steps.removeAll { ![.baseImage, .reimage].contains($0.id.kind) }
+      return try await up.run(prepared)
+    }
+    try #require(erased.count == 1)
+  }
+
+  private var erased: [String] {
+    bench.objects(of: "delete-volume").filter { $0.hasSuffix(".qcow2") }
+  }
+  private var shown: [Loss.Key] { delegate.shown.withLock { $0.map(\.key) } }
+
+  private func isBack(_ name: String = "lxb001") throws -> Bool {
+    let (mark, node) = (try bench.mark(name), try bench.node(name))
+    return mark.pending.isEmpty && mark.generation == 1 && node.agentNumber == 0 && node.isSettled
+      && mark.parts[.image] == bench.image.map { Blueprint.short("\($0)") }
+      && !erased.contains { $0.contains(".data-") } && bench.cluster.state.ensemble.drained.isEmpty
+      && !bench.volumes.contains { $0.hasSuffix(".checkpoint") }
+  }
+
+  @Test func aNewImageIsAdvisedAndRolledOut() throws {
+    let plan = try bench.plan()
+    #expect(plan.refusals.isEmpty && !plan.hasChanges)
+    #expect(
+      plan.warnings.contains { $0.hasPrefix("lxb001, lxb002:") && $0.contains("--keep-data") })
+    #expect(try reimage(["lxb001", "lxb002"]) == .success)
+    #expect(try isBack() && isBack("lxb002"))
+    #expect(erased.count == 2 && !shown.contains { $0.kind == .markGone })
+    #expect(try !bench.plan().hasChanges && bench.plan().keptDisks.isEmpty)
+    #expect(advice.withLock { $0 } == nil)
+  }
+
+  @Test func volumesOnTheSystemDiskAreNamed() throws {
+    let plain = Samples.name("lxb003")
+    bench.cluster.plant(.hasVolume(first, "kept"), .hasVolume(plain, "lost"))
+    #expect(try reimage(["lxb001", "lxb003"]) == .success)
+    #expect(shown.contains(Loss.Key(.erase, .volume("lost"), of: plain)))
+    #expect(!shown.contains { $0.object == .volume("kept") })
+  }
+
+  @Test func theFirstAgentThatDoesNotReturnEndsTheRun() throws {
+    bench.cluster.plant(.neverRegisters(first))
+    #expect(try reimage(["lxb001", "lxb002"]) == .timeout)
+    #expect(advice.withLock { $0?.action } == .run("wipe lxb001 lxb002 --keep-data-disks"))
+    #expect(try reimage(["lxb002", "lxb001"]) == .timeout)
+    #expect(erased.allSatisfy { $0.contains("lxb001") })
+    bench.cluster.removeFaults()
+    #expect(try reimage(["lxb001", "lxb002"]) == .success)
+    #expect(try isBack() && isBack("lxb002"))
+  }
+
+  @Test func aVolumeThatDoesNotReturnIsAFailure() throws {
+    var wanted = bench.wanted
+    wanted.reimaging = [first]
+    let volume = Fault.hasVolume(first, "db")
+    bench.cluster.plant(volume)
+    let report = try Simulation.run(on: bench.cluster) { [wanted] cluster in
+      let up = Up(wanted, context: cluster.context(of: wanted.spec))
+      let prepared = try await up.prepare()
+      cluster.remove(volume)
+      return try await up.run(prepared)
+    }.value
+    #expect(report.records.compactMap(\.failure).first?.observed == "db")
+  }
+
+  @Test func aBrokenInstallationKeepsTheDisksToo() throws {
+    bench.cluster.plant(.installBreaks(first))
+    #expect(try reimage() != .success)
+    #expect(try bench.up().status == .success && isBack())
+  }
+
+  @Test func anAgentThatIsOffIsNotGivenUpWithoutForce() throws {
+    bench.cluster.powerOff(first)
+    let error = try #require(throws: ForgeError.self) { try reimage() }
+    #expect(error.next.first == .run("start lxb001") && erased.isEmpty)
+    #expect(try reimage(force: true) == .success)
+    #expect(erased.count == 1 && shown.contains(Loss.Key(.erase, .data, of: first)))
+  }
+
+  @Test func disksMayGrowButNotGo() throws {
+    var edited = bench
+    edited.spec.nodes[4].size.dataDisks[0].mount = "/var/lib/docker"
+    #expect(throws: ForgeError.self) { try reimage(on: edited) }
+    edited.spec.nodes[4].size.dataDisks.append(
+      DataDisk(mount: "/dcos/volume0", size: .gibibytes(3)))
+    #expect(try edited.plan().refusals.first?.next.contains(.reimage("lxb001")) == true)
+    #expect(try reimage(on: edited) == .success && isBack())
+    #expect(try bench.node("lxb001").mounted.count == 2 && !edited.plan().hasChanges)
+  }
+
+  @Test func mastersAndUnfinishedWipesAreRefused() throws {
+    #expect(throws: ForgeError.self) { try reimage(["lxzk01"]) }
+    bench.commitWipe(first)
+    let error = try #require(throws: ForgeError.self) { try reimage() }
+    #expect(error.observed == "an earlier wipe is unfinished" && erased.isEmpty)
+  }
+
+  @Test func theAgentLeavesItsSnapshots() throws {
+    let wanted = bench.wanted
+    _ = try Simulation.run(on: bench.cluster) { cluster in
+      try await Snapshots(wanted.spec, keys: wanted.keys, context: cluster.context()).create("old")
+    }
+    try bench.up()
+    #expect(try reimage() == .success)
+    #expect(bench.objects(of: "delete-snapshot").map { $0.prefix(6) } == ["lxb001"])
+  }
+
+  @Test(arguments: [false, true]) func upFinishesIt(losesDomain: Bool) throws {
+    try interrupt()
+    // Release 0.1.0 erases data disks only if the VM is condemned.
+    let mark = try bench.mark("lxb001")
+    #expect(!mark.isCondemned && DomainXML.mark(in: DomainXML.metadata(mark)) == mark)
+    let uuid = ClusterIdentity(bench.spec).domainUUID(first, generation: 1)
+    if losesDomain { bench.cluster.change { $0.domains[uuid] = nil } }
+    #expect(try bench.up().status == .success && isBack())
+  }
+
+  @Test func aMissingDataDiskIsNotCreated() throws {
+    try interrupt()
+    let name = try #require(bench.volumes.first { $0.hasPrefix("lxb001") && $0.contains(".data-") })
+    let pool = ClusterIdentity(bench.spec).poolUUID
+    bench.cluster.change { $0.pools[pool]?.volumes[name] = nil }
+    #expect(try bench.up().status != .success && !bench.volumes.contains(name))
+  }
+
+  @Test func aPlainWipeStillErasesEverything() throws {
+    try interrupt()
+    #expect(try bench.wipe(["lxb001"], rejoins: true).status == .success)
+    #expect(!bench.volumes.contains { $0.hasPrefix("lxb001-1-") })
+  }
+}
