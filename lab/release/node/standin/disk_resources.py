@@ -21,6 +21,8 @@ def configured(text: str) -> list[dict[str, Any]]:
 
 def disk(path: str) -> dict[str, Any]:
     size = (shutil.disk_usage(path).free >> 20) - TOLERANCE_MIB
+    if size <= 0:
+        raise SystemExit(f"ERROR: {path} has no more than {TOLERANCE_MIB} MiB free")
     return {
         "name": "disk",
         "type": "SCALAR",

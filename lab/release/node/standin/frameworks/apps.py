@@ -273,10 +273,14 @@ class AppScheduler(Scheduler):
             f"{spec.id_prefix}#{one['containerPath']}#{node.new_id()}": one
             for one in volumes.of_app(spec.run)
         }
-        disk = spec.run["disk"] + sum(one["persistent"]["size"] for one in wanted.values())
+        mounts = offer.mount_disks(volumes.sizes(wanted, "mount"))
+        if mounts is None:
+            return []
+        disk = spec.run["disk"] + sum(volumes.sizes(wanted, "root").values())
         allocation = offer.allocate(spec._replace(run=spec.run | {"disk": disk}))
         if allocation is None:
             return []
+        offer.remove(list(mounts.values()))
         instance_id = f"{spec.id_prefix}.{node.new_id()}"
         self.instances[instance_id] = volumes.Instance(
             owner=spec.owner,
@@ -286,7 +290,7 @@ class AppScheduler(Scheduler):
             reserved_at=time.time(),
             launches=0,
         )
-        return volumes.reserve(self.framework_id, instance_id, allocation.resources, wanted)
+        return volumes.reserve(self.framework_id, instance_id, allocation.resources, wanted, mounts)
 
     def task_ended(self, task: Task, status: Json) -> None:
         app, now = self.apps.get(task["owner"]), time.time()

@@ -47,6 +47,27 @@ class Offer:
                 found.setdefault(labels[INSTANCE_LABEL], []).append(resource)
         return found
 
+    def mount_disks(self, sizes: dict[str, float]) -> dict[str, Json] | None:
+        """The smallest free MOUNT disk for each volume; it cannot be split (findMountMatches)."""
+        free = [
+            one
+            for one in self._resources
+            if one.get("role", "*") == "*"
+            and one.get("disk", {}).get("source", {}).get("type") == "MOUNT"
+        ]
+        free.sort(key=lambda one: one["scalar"]["value"])
+        found = {}
+        for volume_id, size in sizes.items():
+            disk = next((one for one in free if one["scalar"]["value"] >= size), None)
+            if disk is None:
+                return None
+            free.remove(disk)
+            found[volume_id] = disk
+        return found
+
+    def remove(self, resources: list[Json]) -> None:
+        self._resources = [one for one in self._resources if one not in resources]
+
     def allocate(self, spec: TaskSpec) -> Allocation | None:
         """Takes the task's resources out of the offer, or nothing if it does not fit."""
         usable = [

@@ -51,8 +51,8 @@ def _parse_volume(given: object) -> Json:
         raise invalid(f"{path}/mode", "must be RW")
     if not volume["persistent"]["size"]:
         raise invalid(f"{path}/persistent/size", "must be greater than 0")
-    if volume["persistent"] | {"size": 0} != persistent:
-        raise invalid(f"{path}/persistent", "the stand-in supports only root disks, unconstrained")
+    if volume["persistent"] | {"size": 0} not in (persistent, persistent | {"type": "mount"}):
+        raise invalid(f"{path}/persistent", "the stand-in supports only plain root and mount disks")
     return volume
 
 
@@ -76,28 +76,34 @@ def validate_update(old: Json, new: Json) -> None:
         raise invalid("/", "Resident Tasks may not change resource requirements!")
 
 
+def sizes(volumes: dict[str, Json], disk_type: str) -> dict[str, float]:
+    disks = {volume_id: one["persistent"] for volume_id, one in volumes.items()}
+    return {volume_id: one["size"] for volume_id, one in disks.items() if one["type"] == disk_type}
+
+
 def reserve(
-    framework_id: str, instance_id: str, resources: list[Json], volumes: dict[str, Json]
+    framework_id: str,
+    instance_id: str,
+    resources: list[Json],
+    volumes: dict[str, Json],
+    mounts: dict[str, Json],
 ) -> list[Json]:
-    """RESERVE and CREATE. `resources` include the disk of `volumes`, whose keys are their ids."""
+    """RESERVE and CREATE. Keys are volume ids; `resources` include the root disk's share."""
     labels = [
         {"key": FRAMEWORK_LABEL, "value": framework_id},
         {"key": INSTANCE_LABEL, "value": instance_id},
     ]
     claim = {"role": ROLE, "reservation": {"principal": PRINCIPAL, "labels": {"labels": labels}}}
-    reserved = [one | claim for one in resources]
-    disk = next(one for one in reserved if one["name"] == "disk")
-    created = [
-        disk
-        | {
-            "scalar": {"value": volume["persistent"]["size"]},
-            "disk": {
-                "persistence": {"id": volume_id, "principal": PRINCIPAL},
-                "volume": {"container_path": volume["containerPath"], "mode": "RW"},
-            },
+    reserved = [one | claim for one in (*resources, *mounts.values())]
+    root = next((one for one in resources if one["name"] == "disk"), {})
+    created = []
+    for volume_id, volume in volumes.items():
+        disk = mounts.get(volume_id, root | {"scalar": {"value": volume["persistent"]["size"]}})
+        info = {
+            "persistence": {"id": volume_id, "principal": PRINCIPAL},
+            "volume": {"container_path": volume["containerPath"], "mode": "RW"},
         }
-        for volume_id, volume in volumes.items()
-    ]
+        created.append(disk | claim | {"disk": disk.get("disk", {}) | info})
     return [
         {"type": "RESERVE", "reserve": {"resources": reserved}},
         {"type": "CREATE", "create": {"volumes": created}},
@@ -106,11 +112,21 @@ def reserve(
 
 def release(resources: list[Json]) -> list[Json]:
     """DESTROY, upon which the agent erases the data, and UNRESERVE."""
-    volumes = [one for one in resources if "disk" in one]
-    plain = [{key: one[key] for key in one if key != "disk"} for one in resources]
+    volumes = _volumes(resources)
+    plain = [_without_volume(one) for one in resources]
     destroy = [{"type": "DESTROY", "destroy": {"volumes": volumes}}] if volumes else []
     return [*destroy, {"type": "UNRESERVE", "unreserve": {"resources": plain}}]
 
 
 def ids(resources: list[Json]) -> set[str]:
-    return {one["disk"]["persistence"]["id"] for one in resources if "disk" in one}
+    return {one["disk"]["persistence"]["id"] for one in _volumes(resources)}
+
+
+def _volumes(resources: list[Json]) -> list[Json]:
+    return [one for one in resources if "persistence" in one.get("disk", {})]
+
+
+def _without_volume(resource: Json) -> Json:
+    plain = {key: resource[key] for key in resource if key != "disk"}
+    source = resource.get("disk", {}).get("source")
+    return plain | {"disk": {"source": source}} if source else plain
