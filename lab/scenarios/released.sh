@@ -3,41 +3,13 @@
 # A stage is a commit. Both executables get the same cluster file. It needs the Git history;
 # shellcheck shell=bash source=lab/lib/imported.sh
 source "$LAB_SOURCE/lib/imported.sh"
+# shellcheck source=lab/lib/released.sh
+source "$LAB_SOURCE/lib/released.sh"
 scenario size=tiny version=1.11.13 start=empty
 
 nodes=(lxcm02 lxzk01 lxb001)
 
-# compile DIRECTORY COMMIT: leaves the commit's debug executable in the directory, and nothing else.
-compile() {
-  local sources=$1/sources
-  mkdir "$sources" &&
-    git -C "$LAB_PROJECT" archive "$2" | tar -x -C "$sources" &&
-    swift build --package-path "$sources" -debug-info-format none --product dcosforge &&
-    cp "$sources/.build/debug/dcosforge" "$1/" &&
-    rm -rf "$sources"
-}
-
-prepare() {
-  local commit
-  for commit; do
-    git -C "$LAB_PROJECT" cat-file -e "$commit^{commit}" || die "this clone has no commit $commit"
-    {
-      flock 8
-      artifact_build "$LAB_CACHE/executable-$commit" compile "$commit"
-    } 8>"$LAB_CACHE/lock"
-  done
-}
-
-# The commit's own cluster file of the lab, which has only keys that it knows, with the values that
-# today's lab needs.
-cluster_file() {
-  git -C "$LAB_PROJECT" show "$commit:lab/dcosforge.yaml" | python3 -c 'import re, sys
-text, today = sys.stdin.read(), open(sys.argv[1]).read()
-for key in "accelerator", "kernel_arguments", "version", "genconf":
-    line = re.compile(r"^  %s: .*" % key, re.M)
-    text = line.sub(lambda _: line.search(today)[0], text)
-print(text.replace("[1-3]", "1"), end="")' "$LAB_SOURCE/dcosforge.yaml"
-}
+prepare() { build_commits "$@"; }
 
 has_snapshots() { [[ $("$old" --help) == *$'\n  snapshot '* ]]; }
 
@@ -52,15 +24,6 @@ note() { "$1" exec --all -- "echo $2 >/root/note && sync"; }
 noted() { dcosforge exec --all -- grep -x "$1" /root/note; }
 
 nothing_lost() { not_printed '^refused|wipe|reimage|is gone|volume is missing'; }
-
-# use_commit COMMIT: sets `old`, its executable, and the cluster file.
-use_commit() {
-  commit=$1 old=$LAB_CACHE/executable-$1/dcosforge
-  cluster_file >"$own_file"
-  export DCOSFORGE_CONFIG=$own_file
-  # destroy keeps the history, and the commit must make the state directory itself.
-  rm -rf "$state"
-}
 
 leave_traces() {
   expect 0 "$commit leaves a note on each node" note "$old" released

@@ -1,0 +1,129 @@
+# Keys, resolvers, attributes and the image change on a cluster of 0.1.0, and an app keeps its data.
+#
+# It needs the Git history.
+# shellcheck shell=bash source=lab/lib/scenario.sh
+source "$LAB_SOURCE/lib/scenario.sh"
+# shellcheck source=lab/lib/released.sh
+source "$LAB_SOURCE/lib/released.sh"
+scenario size=tiny version=2.2.1 start=empty
+
+release=93d7862 app=database volume=/dcos/volume0 resolver=10.1.1.2
+
+prepare() { build_commits "$release"; }
+
+# logins STATUS KEY: OpenSSH's exit code on every node.
+logins() {
+  local address ssh_key=$LAB_STATE/$2
+  for address in "$bootstrap" "${masters[@]}" "${agents[@]}"; do
+    expect "$1" "ssh to $address as $2 exits with $1" over_ssh "$address" true
+    [ "$1" = 0 ] || printed 'Permission denied'
+  done
+}
+
+has_keys() {
+  logins 0 colleague
+  logins 255 operator
+}
+
+has_resolver() {
+  expect 0 "the new resolver is in use" on lxcm02 "grep -x 'nameserver $resolver' /etc/resolv.conf"
+}
+
+in_rack() {
+  expect 0 "Mesos lists the agent in rack $1" resources "${agents[0]}" "agent['attributes']['rack']"
+  printed "^$1$"
+}
+
+# Each task logs its ID with the marker, which only the first one writes.
+task_has_read() {
+  note_task && on lxb001 "grep -Fx '$task $(<"$LAB_STATE/first-task")' $volume/log"
+}
+
+app_has_data() { expect 0 "the app's task has read its data" until_true 420 task_has_read; }
+
+stage_released() {
+  use_commit "$release"
+  edit_cluster_file -e 's/rack:r1/rack:a/' \
+    -e "s|^sizes:$|&\n  agent: {data_disks: [{mount: $volume, size: 1GiB}]}|"
+  expect 0 "0.1.0 makes a cluster with a data disk" "$old" up
+  # shellcheck disable=SC2016 # for the task's shell
+  local id='$MESOS_TASK_ID' marker='$(cat data/marker)' command
+  command="test -e data/marker || echo $id >data/marker; echo $id $marker >>data/log"
+  expect 0 "Marathon accepts an app with a volume on it" \
+    marathon apps -H 'Content-Type: application/json' -d '{"id": "/'"$app"'", "cpus": 0.1,
+      "mem": 16, "cmd": "'"$command"'; exec sleep 86400", "container": {"type": "MESOS", "volumes":
+      [{"containerPath": "data", "mode": "RW", "persistent": {"type": "mount", "size": 10}}]}}'
+  app_runs
+  echo "$task" >"$LAB_STATE/first-task"
+  app_has_data
+  expect 0 "the disk has less free space than Mesos has reserved" \
+    on lxb001 "fallocate -l 200M $volume/ballast"
+  in_rack a
+  logins 0 operator
+}
+
+stage_keys() {
+  local key=$LAB_STATE/colleague
+  [ -e "$key" ] || ssh-keygen -q -t ed25519 -N '' -C colleague -f "$key"
+  edit_cluster_file "s|^  authorized_keys: .*|  authorized_keys: [\"$(<"$key.pub")\"]|"
+  app_runs
+  expect 2 "plan shows the new key and the revoked one" dcosforge plan
+  printed colleague
+  printed operator
+  expect 0 "up applies them" dcosforge up --yes
+  has_keys
+  expect 0 "the task has kept running" is_same_task
+}
+
+stage_resolvers() {
+  edit_cluster_file -e '/^  resolvers:/d' -e "s|^  gateway: (.*)|&\n  resolvers: [\1, $resolver]|"
+  expect 2 "plan shows the new resolver" dcosforge plan
+  printed "$resolver"
+  expect 0 "up applies it" dcosforge up --yes
+  has_resolver
+}
+
+stage_attributes() {
+  edit_cluster_file 's/rack:a/rack:b/'
+  expect 2 "plan shows the new rack" dcosforge plan
+  printed 'rack:b'
+  expect 0 "up applies it" dcosforge up --yes
+  in_rack b
+  app_has_data
+}
+
+stage_reimage() {
+  local image=$LAB_STATE/patched.qcow2 sum
+  # Unused bytes give the same system another checksum.
+  cp --reflink=auto "$DCOSFORGE_LAB_IMAGE" "$image"
+  truncate -s +64K "$image"
+  sum=$(sha256sum <"$image")
+  edit_cluster_file "s|^  source: .*|  source: $image|"
+  start_database scratch
+  expect 0 "a file on the system disk" on lxb001 'touch /root/old-system'
+  expect 0 "plan advises a reimage that keeps the data disk" dcosforge plan
+  printed 'dcosforge wipe lxb001 --keep-data-disks'
+  expect 8 "which names what will be lost, and asks" dcosforge wipe lxb001 --keep-data-disks
+  printed 'persistent volume scratch#'
+  not_printed "persistent volume $app#|mark gone"
+  expect 0 "the agent is reimaged" dcosforge wipe lxb001 --keep-data-disks --yes
+  expect 0 "it has a new system disk" on lxb001 'test ! -e /root/old-system'
+  expect 0 "on the new image" virsh dumpxml dcos-lab-lxb001
+  printed "base-${sum%% *}"
+  app_has_data
+  expect 0 "the other app starts over on an empty volume" until_true 300 volume_says scratch
+}
+
+stage_reboot() {
+  expect 0 "the cluster stops" dcosforge stop --yes
+  # `start` would apply the keys again.
+  local node
+  for node in lxcm02 lxzk01 lxb001; do virsh -q start "dcos-lab-$node"; done
+  wait_until_healthy
+  has_keys
+  has_resolver
+  in_rack b
+  app_has_data
+  plan_is_empty
+  not_printed 'lxb001.*image'
+}
