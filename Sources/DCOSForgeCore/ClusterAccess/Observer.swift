@@ -57,11 +57,23 @@ package struct Observer: Sendable {
       observed.masterOrder = await readMasters(stopping: []).order
     }
     let mesos = MesosClient(blueprint.wanted.spec, connections: connections)
-    let agents = restarting.filter(\.role.isAgent)
+    let resized = Set(restarting.map(\.name))
+    let agents = running.filter(\.role.isAgent).filter {
+      resized.contains($0.name) || changesAttributes($0, observed, domains[$0.name, default: []])
+    }
     observed.agents = await connections.onEach(agents) { (agent) async throws(ForgeError) in
       try await mesos.state(of: agent)
     }.compactMapValues { try? $0.get() }
     return observed
+  }
+
+  private func changesAttributes(
+    _ agent: NodeSpec, _ observed: ObservedCluster, _ domains: [DomainRecord]
+  ) -> Bool {
+    guard case .facts(let facts)? = observed.nodes[agent.name], let record = facts.attributes
+    else { return false }
+    let vm = blueprint.identity.domain(of: agent.name, among: domains)?.record
+    return AttributeUpdate(record, of: agent, vm: vm, in: blueprint.wanted.spec).isDue
   }
 
   /// The leader's list of agents, through the first master that has answered.

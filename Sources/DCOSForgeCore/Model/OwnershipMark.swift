@@ -135,6 +135,8 @@ package enum MachinePart: String, CaseIterable, Sendable {
 
 /// What a change in the cluster file needs to become true of a node that exists.
 package enum ChangeNeed: String, CaseIterable, Comparable, Sendable {
+  /// A step of `up` on the running node.
+  case live
   /// The next start of the machine.
   case restart
   /// The keys that the machine was made with: they are gone from the state folder.
@@ -187,7 +189,8 @@ package struct MachineChange: Hashable, Sendable {
     case .dataDisks:
       DataDisk.canChange(from: DataDisk.list(in: made), to: DataDisk.list(in: wanted))
         ? .restart : .reimage
-    case .image, .resolvers, .login, .attributes: .reimage
+    case .attributes: .live
+    case .image, .resolvers, .login: .reimage
     case .address, .mac, .role: role.isAgent ? .reimage : .scratch
     case .network, .range, .domain, .region: .scratch
     }
@@ -221,7 +224,7 @@ package struct MachineChange: Hashable, Sendable {
     case .image, .resolvers, .login: "this is set when the VM is created"
     case .region:
       "a master ignores agents unless all nodes have had the same region since their first start"
-    case .attributes: "an agent cannot restart with different attributes"
+    case .attributes: "a Mesos agent reads its attributes when it starts"
     case .address, .mac, .role:
       role.isAgent
         ? "Mesos identifies an agent by its address"

@@ -57,6 +57,8 @@ package enum NodeTask: Hashable, Sendable {
   case resetZooKeeper
   /// Repairs what Mesos keeps on the node's disk.
   case repairMesos(MesosRepair)
+  /// Changes an agent's attributes; prints a ``MaintenanceReport``.
+  case setAttributes(AttributeRequest)
   /// Prints ``NodeDescription``; changes nothing.
   case describe
   /// Lists or archives DC/OS's packages; changes nothing.
@@ -105,7 +107,7 @@ extension NodeTask {
     case .listAgents(_, only: nil): 80 << 20
     case .shell, .awaitCloudInit, .facts, .configureTime, .clock, .detectIP, .reachPeers, .checksum,
       .serve, .fetchServed, .backUp, .readQuorum, .callMesos, .seal, .authorize, .restore, .claim,
-      .inspectServed, .setUpDisks, .stepClock, .resetZooKeeper, .repairMesos:
+      .inspectServed, .setUpDisks, .stepClock, .resetZooKeeper, .repairMesos, .setAttributes:
       Self.briefLimit
     case .prepare, .runScript, .generate, .preflight, .install, .fetchPackages, .upgrade,
       .listAgents,
@@ -152,6 +154,7 @@ extension NodeTask {
     case .stepClock(let time): NodeScript.stepClock(to: time)
     case .resetZooKeeper: NodeScript.resetZooKeeper
     case .repairMesos(let repair): NodeScript.repairMesos(repair)
+    case .setAttributes(let request): NodeScript.setAttributes(request)
     case .describe: NodeScript.describe
     case .readPackages(let request): request.script
     case .claim(let adoption): NodeScript.claim(adoption)

@@ -268,7 +268,7 @@ package enum MachineTransition: Hashable, Sendable {
       }
       let isAssumed = mark.pending.contains(.verification) && mark.generation == wanted.generation
       let changes = MachineChange.changes(from: mark, to: wanted).filter {
-        !isAssumed || $0.part != .hostKey
+        $0.need != .live && (!isAssumed || $0.part != .hostKey)
       }
       switch (record.state, changes.map(\.need).max()) {
       case (.running, nil) where !record.isLinkDown: self = .keep

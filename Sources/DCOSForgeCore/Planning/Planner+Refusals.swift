@@ -262,7 +262,7 @@ extension Planner {
       "\($0.mark.node) is not in the cluster file; only `dcosforge up` retires it"
     }
     return upgradeWarnings + driftWarnings + cloneWarnings(situations) + resizeWarnings(situations)
-      + staying + retirementWarnings + returnWarnings(situations)
+      + staying + retirementWarnings + returnWarnings(situations) + attributeWarnings(situations)
       + spec.hypervisors.flatMap { hostChecks(situations, on: $0.name).flatMap(\.warnings) }
   }
 }
@@ -271,6 +271,7 @@ extension ChangeNeed {
   /// The need as a noun for sentences.
   fileprivate var text: String {
     switch self {
+    case .live: "no restart"
     case .restart: "a restart"
     case .keys: "the original keys"
     case .reimage: "a reimage"

@@ -119,7 +119,7 @@ package struct Planner: Sendable {
     for situation in situations { steps += nodeSteps(situation) }
     steps += installSteps(situations) + upgradeSteps() + scriptSteps(situations)
     steps += rebuildSteps(situations)
-    steps += rejoinSteps(situations)
+    steps += attributeSteps(situations) + rejoinSteps(situations)
     steps += restartSteps(situations, after: steps.map(\.id).filter { $0.kind != .preparedLayer })
     // Without a layer nothing is amiss with the cluster.
     steps += departureSteps(after: steps.map(\.id).filter { $0.kind != .preparedLayer })

@@ -53,6 +53,11 @@ package struct Rehearsal: Sendable {
       spec.dcos.version = DCOSVersion(now.major, now.minor, now.patch + 1)
     case .upgrade(isRelease: false): genconf = changedGenconf
     case .resize: spec.nodes = spec.nodes.map(Self.resized)
+    case .attributes:
+      // Agents change one at a time, so a thousand would only repeat the first few.
+      for index in spec.nodes.indices.filter({ spec.nodes[$0].role.isAgent }).prefix(4) {
+        spec.nodes[index].attributes.append("rehearsed:new")
+      }
     case .up, .wipe, .power, .repair, .destroy: break
     }
     let drains =

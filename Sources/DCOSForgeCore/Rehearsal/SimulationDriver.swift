@@ -111,6 +111,11 @@ struct SimulationDriver {
     switch simulationRun.scenario.act {
     case .power(let action, let names): power(action, names)
     case .up, .upgrade, .resize: up(cutShort: simulationRun.scenario.interruption)
+    case .attributes:
+      for agent in rehearsal.spec.nodes(.agent).prefix(2) {
+        cluster.setAttribute("rehearsed", to: "old", on: agent.name)
+      }
+      up(cutShort: simulationRun.scenario.interruption)
     case .repair: repair(cutShort: simulationRun.scenario.interruption)
     case .destroy: destroy(simulationRun.scenario.interruption)
     case .wipe(let names, let rejoins): wipe(names, rejoins: rejoins)

@@ -141,6 +141,9 @@ extension NodeTask {
     return switch self {
     case .upgrade, .resetZooKeeper, .repairMesos(.packLog), .repairMesos(.installLog):
       [interruption]
+    case .setAttributes(let request) where request.part == .extend: [interruption]
+    case .setAttributes(let request) where request.part == .replace:
+      [interruption, Loss.Key(.interrupt, .tasks, of: node), Loss.Key(.detach, .agent, of: node)]
     case .repairMesos(.resetAgent): [Loss.Key(.detach, .agent, of: node)]
     case .restore(let request) where [.clients, .fenceSource].contains(request.part): [interruption]
     case .restore(let request) where [.replace, .users].contains(request.part):

@@ -133,6 +133,7 @@ package struct StepRunner: Sendable {
         upgrade: upgrade)
     case .join: JoinStep(agent: try node())
     case .postScripts: ScriptsStep(node: try node(), phase: .afterInstall)
+    case .attributes: AttributesStep(agent: try node())
     case .rejoin: RejoinStep(node: try node())
     case .retire: RetireStep(agent: try id.require(id.node, "a node"))
     }

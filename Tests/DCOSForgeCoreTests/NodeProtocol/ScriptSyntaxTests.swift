@@ -18,6 +18,7 @@ import Testing
       .setUpDisks(DiskSetup([DataDisk(mount: "/a", size: .gibibytes(1))], role: .agent))
     ),
     ("step-clock", .stepClock(to: 1)), ("reset-zookeeper", .resetZooKeeper),
+    ("set-attributes", .setAttributes(AttributeRequest(.replace, "rack:r1", role: .agent))),
     ("repair-mesos", .repairMesos(.packLog)), ("read-packages", .readPackages(.build)),
   ]
 

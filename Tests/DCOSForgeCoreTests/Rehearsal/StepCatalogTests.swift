@@ -129,6 +129,7 @@ import Testing
     ].map { wanted, observed in
       var wanted = wanted
       wanted.spec.site.scripts = ScriptSpec.Phase.allCases.map { ScriptSpec(file: "/s", phase: $0) }
+      for index in 4...6 { wanted.spec.nodes[index].attributes = ["rack:r2"] }
       return (wanted.spec, Planner(wanted, observed: observed).plan())
     }
     var imported = Samples.wanted()
@@ -242,6 +243,7 @@ import Testing
     (paused.nodes, paused.only.networks, paused.only.pools, paused.only.poolContents) = (
       [:], [], [], nil
     )
+    paused.only.domains[4].mark?.parts[.attributes] = "rack:r1"
     var drained = complete
     drained.only.domains[4].mark?.pending = [.reactivation]
     let problems = [Problem.Resolution.stepClock, .resync].map {
@@ -268,7 +270,7 @@ import Testing
     #expect(
       Set(removing) == [
         "drain", "remove", "retire", "destroy", "delete-disks", "delete-snapshot", "replace-data",
-        "restore-users", "reset-agent", "machine", "revert-snapshot",
+        "restore-users", "reset-agent", "machine", "revert-snapshot", "attributes",
       ])
   }
 

@@ -73,6 +73,7 @@ struct AdoptCommand: AsyncParsableCommand {
           /var/lib/dcosforge/claim          the names of the cluster and the node
           /var/lib/dcosforge/installed      the DC/OS version and parameters, secrets as digests
           /var/lib/dcosforge/configuration  the ID of that configuration
+          /var/lib/dcosforge/attributes-*   an agent's attributes in the cluster file
         It adds no key, restarts nothing, and leaves Docker and the system as they are.
         """)
       try await confirmation.confirm("up and restore can then modify the nodes.", session.spec)

@@ -113,6 +113,9 @@ package struct AdoptImported: Sendable {
     var adoption = Adoption(claim: spec.claim(of: node.name))
     (adoption.oldClaim, adoption.oldInputs) = (claim, own.active.record.inputs)
     adoption.id = own.active.record.id
+    if node.role.isAgent, !own.about.hasRecord {
+      adoption.attributes = AgentAttributes(node.attributes).text
+    }
     if own.dcos != .absent {
       adoption.inputs =
         own.about.hasRecord ? try updatedRecord(of: node, own) : try firstRecord(of: node, own)

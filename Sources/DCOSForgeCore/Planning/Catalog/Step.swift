@@ -137,6 +137,8 @@ package enum StepKind: String, CaseIterable, Sendable {
   case join
   /// The operator's scripts after the installation.
   case postScripts = "post-scripts"
+  /// An agent has registered with the attributes of the cluster file.
+  case attributes
   /// A node that an earlier run resized is back in the cluster.
   case rejoin
   /// A node is rebooted, with its new size if it has one, and is back in the cluster.

@@ -313,6 +313,15 @@ package enum StepCatalog {
         .some(.join, of: .agents, "all joins (except on agents)"),
       ]),
     StepRow(
+      .attributes, .each(.agents), stage: .agents, retry: .node, usualTime: .seconds(15),
+      limit: { $0.quorum * 2 + $0.install + $0.join * 4 }, losses: [.detach, .interrupt],
+      requires: [
+        .step(.reachable), .step(.disks), .step(.reactivate), .step(.preScripts),
+        .step(.prerequisites), .step(.quorum), .step(.join), .step(.postScripts),
+        .some(.upgradeAgent, of: .agents, "all upgraded agents"),
+        .some(.attributes, of: .agents, "attributes of the previous agent"),
+      ]),
+    StepRow(
       .rejoin, .each(.members), stage: .agents, retry: .never, usualTime: .seconds(10),
       limit: { $0.quorum + $0.join },
       changes: false,

@@ -69,7 +69,7 @@ extension Planner {
     }
   }
 
-  private func tasks(on node: NodeName) -> Loss {
+  func tasks(on node: NodeName) -> Loss {
     let list = taskList(on: node).flatMap { $0.isEmpty ? nil : $0 }
     return Loss(.interrupt, .tasks, of: node, list ?? "any tasks that run")
   }

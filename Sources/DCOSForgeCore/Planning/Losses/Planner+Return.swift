@@ -31,6 +31,7 @@ extension Planner {
     mark.parts[.hostKey] = former?.parts[.hostKey]
     mark.parts[.userKey] = former?.parts[.userKey] ?? mark.parts[.userKey]
     mark.agentID = former?.agentID
+    if let former { mark.parts[.attributes] = former.parts[.attributes] }
     if former == nil { mark.pending.insert(.verification) }
     return mark
   }

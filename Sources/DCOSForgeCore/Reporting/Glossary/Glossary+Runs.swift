@@ -58,6 +58,7 @@ extension Glossary {
     install-agent: `dcos_install.sh` on an agent
     join: the leader lists the agent
     post-scripts: the operator's scripts after the installation
+    attributes: an agent has registered with the attributes of the cluster file
     rejoin: a node that an earlier run resized is back in the cluster
     restart: a node is rebooted, with its new size if it has one, and is back in the cluster
     retire: an agent that was removed from the cluster file is drained and undefined; its disks \

@@ -228,7 +228,7 @@ extension SimulatedWorld {
   mutating func register(_ disk: String) {
     guard let node = machines[disk], let address = node.address, node.isUp,
       node.installedRole?.isAgent == true, ensemble.mesosLeader != nil,
-      !ensemble.registered.contains(address), !node.isGone,
+      !ensemble.registered.contains(address), !node.isGone, !node.attributes.isIncompatible,
       !faults.contains(.neverRegisters(node.name))
     else { return }
     ensemble.registered = (ensemble.registered + [address]).sorted()
@@ -241,6 +241,7 @@ extension SimulatedWorld {
       ensemble.draining[address] = nil
     }
     machines[disk]?.hasRegistered = true
+    machines[disk]?.attributes.checkpoint = (node.attributes.running, node.boots)
     machines[disk]?.agentNumber = number
     ensemble.agentNumbers[address] = max(highest, number)
     ensemble.admitted[agentID(address)] = (disk, number)

@@ -75,7 +75,7 @@ extension SimulatedWorld {
   ) -> HTTPReading {
     // It answers whether or not a master knows it.
     guard let address = node.address, node.installedRole?.isAgent == true, !node.isHalfUpgraded,
-      !faults.contains(.componentFails(node.name, .mesosAgent))
+      !faults.contains(.componentFails(node.name, .mesosAgent)), !node.attributes.isIncompatible
     else {
       return HTTPReading(status: 7, http: 0, url: url, error: "Connection refused")
     }
@@ -94,6 +94,8 @@ extension SimulatedWorld {
     return HTTPReading(
       url: url,
       text: #"{"id":"\#(id)","frameworks":[{"executors":[{"tasks":[\#(task)]}]}],"#
+        + #""flags":{"attributes":"\#(node.attributes.running.configured)","#
+        + #""reconfiguration_policy":"additive"},"#
         + #""reserved_resources_full":{"db":[\#(volumes.joined(separator: ","))]}}"#)
   }
 

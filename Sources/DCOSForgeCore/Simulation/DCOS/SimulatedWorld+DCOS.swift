@@ -102,7 +102,12 @@ extension SimulatedWorld {
     let delay = node.draw.duration(in: timings.install)
     node.installation = (wanted, now, now.advanced(by: delay))
     node.installationFailure = nil
-    if node.dcos == .absent { node.installedFrom = wanted.inputs }
+    if node.dcos == .absent {
+      node.installedFrom = wanted.inputs
+      node.attributes.files.configured = wanted.mesosAttributes
+      node.attributes.files.applied = wanted.mesosAttributes
+      node.attributes.files.zone = wanted.zone
+    }
     node.dcos = .installing
     machines[disk] = node
     change(.dcos(node.name, .installing))
@@ -166,7 +171,7 @@ extension SimulatedWorld {
       }
       schedule(.zooKeeperStarts, within: timings.zooKeeperStart, disk: disk)
     } else {
-      schedule(.registers, within: timings.registration, disk: disk)
+      startAgent(disk)
     }
   }
 

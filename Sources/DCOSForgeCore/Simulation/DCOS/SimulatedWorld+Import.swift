@@ -46,6 +46,7 @@ extension SimulatedWorld {
     if !adoption.inputs.isEmpty, installedFrom(node) ?? "" == adoption.oldInputs {
       machines[disk]?.installedFrom = adoption.inputs
       machines[disk]?.hasRecord = true
+      if let text = adoption.attributes { machines[disk]?.attributes.files.applied = text }
       machines[disk]?.staleRecord = nil
     }
     change(.changed(node.name, "claim"))

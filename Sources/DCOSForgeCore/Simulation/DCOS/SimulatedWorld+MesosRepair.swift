@@ -24,6 +24,10 @@ extension SimulatedWorld {
         violation = "losses: \(node.name) gets a new ID while its tasks run"
       }
       faults.removeAll { $0 == .componentFails(node.name, .mesosAgent) }
+      if node.attributes.isIncompatible {
+        dropAgentID(disk)
+        startAgent(disk)
+      }
     case .packLog:
       guard !hasEmptyReplica(node) else { return }
       machines[disk]?.files[path] = .bytes(Array("replica".utf8))

@@ -154,6 +154,7 @@ package enum TaskKind: String, CaseIterable, Sendable {
   case stepClock = "step-clock"
   case resetZooKeeper = "reset-zookeeper"
   case repairMesos = "repair-mesos"
+  case setAttributes = "set-attributes"
   /// Reading the ensemble.
   case readQuorum = "read-quorum"
   /// Reading the list of agents.
@@ -201,6 +202,7 @@ extension NodeTask {
     case .stepClock: .stepClock
     case .resetZooKeeper: .resetZooKeeper
     case .repairMesos: .repairMesos
+    case .setAttributes: .setAttributes
     case .claim: .claim
     case .inspectServed: .inspectServed
     case .readQuorum: .readQuorum

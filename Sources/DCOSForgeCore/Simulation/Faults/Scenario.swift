@@ -37,6 +37,8 @@ package struct Scenario: Hashable, Sendable {
     case power(PowerAction, [NodeName])
     /// `up` with other sizes than the VMs have, and one more disk on the agents.
     case resize
+    /// `up` with an attribute that is new to some agents, and has another value on the others.
+    case attributes
     case repair
     case destroy
   }
@@ -119,6 +121,9 @@ package struct Scenario: Hashable, Sendable {
         } ?? [[]]
       scenario.faults.faults += faults[draw.index(below: faults.count)]
     }
+    if scenario.act == .attributes, draw.chance(percent: 30), let agent = spec.nodes(.agent).first {
+      scenario.faults.faults.append(.reboot(agent.name, during: .setAttributes))
+    }
     if case .wipe = scenario.act, draw.chance(percent: 20) {
       scenario.faults.faults.append(.callRefused)
     }
@@ -127,10 +132,10 @@ package struct Scenario: Hashable, Sendable {
 }
 
 extension Scenario.Act {
-  /// Now and then a stop, start, restart or resize, from a stream of its own.
+  /// Now and then a stop, start, restart or change, from a stream of its own.
   fileprivate static func operation(on nodes: [NodeSpec], seed: UInt64) -> Self? {
     var draw = SeededGenerator(seed: seed, stream: "operation")
-    guard draw.chance(percent: 25) else { return nil }
+    guard draw.chance(percent: 25) else { return draw.chance(percent: 7) ? .attributes : nil }
     let isWhole = draw.chance(percent: 50)
     let one = draw.index(below: nodes.count)
     let names = nodes.indices.filter { isWhole || $0 == one || draw.chance(percent: 20) }

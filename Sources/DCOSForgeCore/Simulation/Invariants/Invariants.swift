@@ -246,6 +246,8 @@ package struct InvariantState: Sendable {
     case .upgrade(let node):
       return ownership(of: node, world) ?? upgradeOrder(node, world)
         ?? (isChange ? idle(node) : nil)
+    case .changed(let node, SimulatedWorld.newAgentID):
+      return ownership(of: node, world) ?? idle(node) ?? unagreed(.interrupt, .tasks, of: node)
     case .changed(let node, _):
       return ownership(of: node, world) ?? (isChange ? idle(node) : nil)
     case .dcos(let node, .installing):

@@ -90,6 +90,7 @@ package struct SimulatedNode: Sendable {
   var (agentNumber, taskNumber) = (0, 0)
   /// Whether Mesos knows that the agent is gone for good.
   var isGone = false
+  var attributes = SimulatedAttributes()
   /// Whether every component that the node's role has answers well.
   package internal(set) var isSettled = false
 

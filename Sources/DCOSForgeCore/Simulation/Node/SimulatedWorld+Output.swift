@@ -60,6 +60,7 @@ extension SimulatedWorld {
       return Self.printed(MaintenanceReport(detail: "restarted chronyd.service").text)
     case .resetZooKeeper: return Self.printed(MaintenanceReport(detail: "previous data kept").text)
     case .repairMesos(let repair): return repairedMesos(repair, node)
+    case .setAttributes: return Self.printed(MaintenanceReport(detail: "").text)
     case .describe: return description(of: node)
     case .readPackages(let request): return packages(request, of: node)
     case .claim(let adoption):
@@ -143,6 +144,8 @@ extension SimulatedWorld {
     if request.isExisting { facts.machine = .init(id: node.disk, claim: node.claim ?? "") }
     facts.active = drift(on: node)
     facts.master = master(node)
+    if node.installedRole?.isAgent == true { facts.attributes = node.attributes.files }
+    if !node.hasRecord { facts.attributes?.applied = nil }
     facts.rebuild = node.rebuild
     facts.scripts = node.scripts
     return facts

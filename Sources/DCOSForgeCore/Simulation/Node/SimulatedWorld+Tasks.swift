@@ -27,6 +27,7 @@ extension SimulatedWorld {
     case backUp(BackupRequest)
     case restore(RestoreRequest)
     case repairMesos(MesosRepair)
+    case setAttributes(AttributeRequest)
     case callMesos(OperatorCall)
     case seal
     case mount([DataDisk])
@@ -104,6 +105,7 @@ extension SimulatedWorld {
       course.steps = [.work(time, .backUp(request))]
     case .restore(let request): course.steps = [.work(.seconds(5), .restore(request))]
     case .repairMesos(let repair): course.steps = [.work(.seconds(3), .repairMesos(repair))]
+    case .setAttributes(let request): course.steps = [.work(.seconds(3), .setAttributes(request))]
     case .setUpDisks(let setup): course.steps = [.work(.seconds(3), .mount(setup.disks))]
     case .stepClock: course.steps = [.work(.seconds(1), .stepClock)]
     case .resetZooKeeper: course.steps = [.work(.seconds(3), .resetZooKeeper)]
@@ -273,6 +275,7 @@ extension SimulatedWorld {
     case .backUp(let request): backUp(request, on: disk)
     case .restore(let request): restore(request, on: disk)
     case .repairMesos(let repair): repairMesos(repair, on: disk)
+    case .setAttributes(let request): setAttributes(request, on: disk)
     case .callMesos(let call): course.mesosAnswer = obey(call, through: node)
     case .seal: seal(disk)
     case .mount(let disks):

@@ -81,7 +81,8 @@ struct MachineStep: Step {
     try await context.gate.start(domain, on: machines.placement[node.name])
     guard
       domain.mark.pending.contains(.verification)
-        || domain.mark.parts == context.blueprint.mark(node).parts
+        || MachineChange.changes(from: domain.mark, to: context.blueprint.mark(node))
+          .allSatisfy({ $0.need == .live })
     else {
       throw ForgeError(
         .refused, "has returned with the keys of another state directory",

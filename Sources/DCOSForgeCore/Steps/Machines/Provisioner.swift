@@ -301,6 +301,7 @@ extension OwnershipMark {
   /// Whether a stored copy of the earlier mark would mislead; a resize ends by clearing `disks`.
   fileprivate func outdates(_ old: OwnershipMark) -> Bool {
     hasAnswered != old.hasAnswered || agentID != old.agentID
+      || parts[.attributes] != old.parts[.attributes]
       || !old.pending.subtracting(pending).isDisjoint(with: [.disks, .verification])
   }
 }

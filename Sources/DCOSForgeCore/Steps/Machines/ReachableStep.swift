@@ -57,7 +57,15 @@ struct ReachableStep: Step {
     if let change = context.blueprint.transition(node, among: [vm.record]).appliedChanges.first {
       return change.description
     }
-    return context.blueprint.difference(on: node, try await factsAfterBoot(context))
+    let facts = try await factsAfterBoot(context)
+    // What the metadata shows is planned already.
+    if vm.mark.parts[.attributes] == context.blueprint.mark(node).parts[.attributes],
+      let record = facts.attributes,
+      AttributeUpdate(record, of: node, vm: vm.record, in: context.spec).isDue
+    {
+      return "to apply: attributes"
+    }
+    return context.blueprint.difference(on: node, facts)
   }
 
   /// Whether the bootstrap node serves the install files shows only once Docker and nginx are up.

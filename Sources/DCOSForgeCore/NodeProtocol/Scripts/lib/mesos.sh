@@ -15,6 +15,11 @@ find_work_dir() {
   REPLY=${REPLY//[\"\']/}
 }
 
+find_agent_work_dir() {
+  find_work_dir /var/lib/mesos/slave /opt/mesosphere/etc/mesos-slave-common{,-extras} \
+    /var/lib/dcos/mesos-slave-common /etc/mesosphere/mesos/agent.env
+}
+
 find_master_work_dir() {
   find_work_dir /var/lib/dcos/mesos/master /opt/mesosphere/etc/mesos-master{,-extras}
 }

@@ -59,16 +59,23 @@ package struct AgentStateReport: Hashable, Sendable {
       var state: String
     }
 
+    struct Flags: Decodable {
+      enum CodingKeys: String, CodingKey { case attributes, policy = "reconfiguration_policy" }
+
+      var attributes: String?
+      var policy: String?
+    }
     struct Totals: Decodable {
       var cpus: Double?
       var mem: Double?
     }
     enum CodingKeys: String, CodingKey {
-      case id, frameworks, resources
+      case id, frameworks, resources, flags
       case ended = "completed_frameworks"
       case reserved = "reserved_resources_full"
     }
     var resources: Totals?
+    var flags: Flags?
     var reserved: [String: [ReservedResource]]?
 
     var id: String
@@ -85,6 +92,10 @@ package struct AgentStateReport: Hashable, Sendable {
   package var volumes: Set<PersistentVolume> = []
   /// What dynamic reservations leave of its CPUs, and of its memory in MiB; no entry without any.
   package var unreserved: [MachinePart: Double] = [:]
+  /// As they were spelled when it started.
+  package var attributes = AgentAttributes("")
+  /// Whether it may restart with more attributes, as DC/OS configures it.
+  package var isAdditive = false
 
   /// Reads the answer to ``ClusterQuestion/agentState``; throws category `step` when it is torn or
   /// no such account.
@@ -94,6 +105,8 @@ package struct AgentStateReport: Hashable, Sendable {
     let reading = try report.answer(to: .agent, of: action, on: node)
     let answer = try reading.answer(Answer.self, from: "the Mesos agent", on: node)
     id = answer.id
+    attributes = AgentAttributes(answer.flags?.attributes ?? "")
+    isAdditive = answer.flags?.policy == "additive"
     volumes = answer.reserved?.volumes(on: node.address.description) ?? []
     let reserved = (answer.reserved ?? [:]).values.joined().filter {
       $0.reservations?.contains { $0.type == "DYNAMIC" } == true

@@ -103,6 +103,7 @@ extension FactsReport {
     scripts = Set(report.records(ScriptRecord.kind, as: ScriptRecord.self).map(\.digest))
     machine = report.records(MachineRecord.kind, as: MachineRecord.self).last
     active = ActiveConfiguration(report)
+    attributes = report.records(AttributeRecord.kind, as: AttributeRecord.self).last
     rebuild = report.records(RebuildRecord.kind, as: RebuildRecord.self).last?.state
     master = report.records(MasterRecord.kind, as: MasterRecord.self).last
   }
@@ -130,6 +131,7 @@ extension FactsReport {
       own += NodeReport.line(RebuildRecord.kind, RebuildRecord(state: state))
     }
     own += facts.active?.text ?? ""
+    if let record = facts.attributes { own += NodeReport.line(AttributeRecord.kind, record) }
     return own
       + NodeReport.line(Self.installation, installation)
       + (facts.master.map { NodeReport.line(MasterRecord.kind, $0) } ?? "")

@@ -23,6 +23,8 @@ package struct FactsReport: Hashable, Sendable {
   package var machine: MachineRecord?
   /// What a master says of its part in elections; nil on other nodes.
   package var master: MasterRecord?
+  /// Nil except on an installed agent.
+  package var attributes: AttributeRecord?
   /// Nil unless a rebuild of the masters is unfinished.
   package var rebuild: RebuildState?
   /// On the bootstrap node: as in ``GenerateRequest/inputs``, those of the last good generation.

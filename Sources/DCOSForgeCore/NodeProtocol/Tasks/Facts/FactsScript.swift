@@ -12,7 +12,7 @@ extension NodeScript {
       request.preparation.variables + request.time.variables + own,
       files: [
         PackageResources.dcos_sh, PackageResources.active_sh, PackageResources.docker_sh,
-        PackageResources.survey_sh,
+        PackageResources.survey_sh, PackageResources.attributes_sh,
         PackageResources.packages_sh, PackageResources.site_sh, PackageResources.checks_sh,
         PackageResources.kernel_clock_sh, PackageResources.time_sh, PackageResources.serving_sh,
         PackageResources.facts_sh,

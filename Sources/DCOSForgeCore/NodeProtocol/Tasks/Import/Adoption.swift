@@ -5,6 +5,8 @@ package struct Adoption: Hashable, Sendable {
   package var inputs = ""
   /// The ID of that configuration.
   package var id = ""
+  /// An agent's attributes in the cluster file, which are written with its first record.
+  package var attributes: String?
   /// What the node had when it was inspected: nothing else is replaced.
   package var oldClaim = ""
   package var oldInputs = ""
@@ -22,6 +24,7 @@ extension NodeScript {
         ("claim", .text(adoption.claim)), ("claim_file", .text(AuthorizeReport.claimPath)),
         ("inputs", .text(adoption.inputs)), ("id", .text(adoption.id)),
         ("old_claim", .text(adoption.oldClaim)), ("old_inputs", .text(adoption.oldInputs)),
+        ("attributes", .list(adoption.attributes.map { [$0] } ?? [])),
       ], files: [PackageResources.dcos_sh, PackageResources.active_sh, PackageResources.claim_sh])
   }
 }

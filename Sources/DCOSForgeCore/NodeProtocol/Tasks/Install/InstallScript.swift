@@ -26,7 +26,7 @@ extension Installation {
   /// The value of `MESOS_ATTRIBUTES`; empty for DC/OS's own.
   ///
   /// It takes the place of the one that DC/OS gives public agents.
-  private var mesosAttributes: String {
+  package var mesosAttributes: String {
     guard !attributes.isEmpty else { return "" }
     return (attributes + (role == .publicAgent ? ["public_ip:true"] : [])).joined(separator: ";")
   }

@@ -93,6 +93,7 @@ if ((!joined)); then
   # What is begun is kept before it begins: a later run compares it with what it wants.
   if ((!resumes)); then
     keep_file installed "$inputs"
+    [[ $role == master ]] || keep_file attributes-applied "$attributes"
     [[ -z $attributes ]] || set_attributes || die 'could not write the Mesos attributes'
     [[ -z $region ]] || set_fault_domain || die 'could not write the Mesos fault domain'
   fi

@@ -17,11 +17,6 @@ runs_tasks() {
     [[ -n $(timeout 20 docker ps -q --filter name=mesos- 2>/dev/null) ]]
 }
 
-find_agent_work_dir() {
-  find_work_dir /var/lib/mesos/slave /opt/mesosphere/etc/mesos-slave-common{,-extras} \
-    /var/lib/dcos/mesos-slave-common
-}
-
 part_inspect_agent() {
   find_agent_work_dir
   ! runs_tasks || detail+=' tasks'

@@ -85,6 +85,8 @@ main() {
   print_drift
   [[ ! -s $state_folder/rebuild ]] || json rebuild state "$(<"$state_folder/rebuild")"
   [[ "$dcos_state $dcos_roles" != 'installed master' ]] || observe_master
+  [[ "$dcos_state $dcos_roles" != 'installed slave'* ]] ||
+    print_attributes "dcos-mesos-${dcos_roles/_/-}.service"
   [[ -z $claim_file ]] || observe_machine
   items observe
   observe_scripts

@@ -1,0 +1,81 @@
+# shellcheck shell=bash disable=SC2154,SC2317
+# Changes the attributes of a Mesos agent. Given: part, unit, text, zone.
+
+# replace_file FILE TEXT: keeps owner and mode. A power cut leaves the old or the new file.
+replace_file() {
+  local file
+  file=$(readlink -f "$1") && { [[ ! -e $file ]] || cp -p "$file" "$file.dcosforge-new"; } &&
+    printf '%s\n' "$2" | dd of="$file.dcosforge-new" conv=fsync status=none &&
+    mv -f "$file.dcosforge-new" "$file"
+}
+
+write_attributes() {
+  local others=''
+  if [[ -e $attributes_file ]]; then
+    others=$(sed '/^[[:blank:]]*MESOS_ATTRIBUTES[[:blank:]]*=/d' "$attributes_file") || return
+  fi
+  # The empty line ends a last line that is continued.
+  [[ -z $others ]] || others+=$'\n\n'
+  replace_file "$attributes_file" "${others}MESOS_ATTRIBUTES='$text'"
+}
+
+write_zone() {
+  local content old="\"zone\":{\"name\":\"$configured_zone\"" new="\"zone\":{\"name\":\"$zone\""
+  content=$(<"$zone_file") && replace_file "$zone_file" "${content/"$old"/$new}"
+}
+
+start_agent() {
+  [[ ! -e $zone_file ]] || systemctl daemon-reload
+  systemctl start --no-block "$unit"
+}
+
+# On SIGUSR1 the agent unregisters, shuts its executors down and exits (Slave::signaled). Stopping
+# the unit at once, as DC/OS's "Updating Nodes" does, could cut that short.
+shut_down_agent() {
+  local pid tries
+  pid=$(systemctl show -p MainPID "$unit")
+  pid=${pid#MainPID=}
+  [[ $pid == [1-9]* ]] && kill -USR1 "$pid" || return 0
+  for ((tries = 0; tries < 240; tries++)); do
+    kill -0 "$pid" 2>/dev/null || return 0
+    sleep 0.5
+  done
+}
+
+part_begin() {
+  keep_file attributes-pending "$text"
+  sync && start_agent
+}
+
+part_extend() {
+  trap start_agent EXIT
+  write_attributes && sync && systemctl stop "$unit"
+}
+
+# The ID goes first: with it, the agent would exit on the new values at every start. Reservations
+# and persistent volumes are checkpointed elsewhere, in meta/resources, and stay.
+part_replace() {
+  trap start_agent EXIT
+  shut_down_agent
+  systemctl stop "$unit" || return
+  find_agent_work_dir
+  rm -f "$REPLY/meta/slaves/latest" && sync && write_attributes || return
+  [[ -z $zone ]] || write_zone || return
+  sync
+}
+
+part_end() {
+  keep_file attributes-applied "$text"
+  rm -f "$state_folder/attributes-pending" && sync
+}
+
+# The script of a killed run goes on, and the next one waits for it.
+trap '' HUP PIPE
+{ mkdir -p "$state_folder" && exec 9<"$state_folder" && flock 9; } ||
+  die "cannot lock $state_folder"
+find_attributes "$unit"
+[[ $configured$text != *[\'\"\\$'\n']* ]] ||
+  die "write MESOS_ATTRIBUTES in $attributes_file on one line, without escapes or inner quotes"
+"part_$part" || exit
+json 'done' detail ''
+finish

@@ -1,0 +1,188 @@
+import ForgeDCOS
+import ForgeSupport
+import Testing
+
+@testable import DCOSForgeCore
+@testable import ForgeEngine
+@testable import ForgeModel
+@testable import ForgeNodeProtocol
+@testable import ForgePlanning
+@testable import ForgeSimulation
+@testable import ForgeTestBasics
+@testable import ForgeTestSamples
+@testable import ForgeTestSimulated
+
+/// Changed attributes on the simulated cluster.
+@Suite(.limited(.cpu)) struct AttributeTests {
+  private let first = Samples.name("lxb001")
+
+  private func bench(_ version: String = "2.2.1", spec: ClusterSpec = Samples.spec) throws -> Bench
+  {
+    var spec = spec
+    spec.dcos.version = Samples.must(DCOSVersion(version))
+    for index in 4...6 { spec.nodes[index].attributes = ["rack:r1"] }
+    let bench = Bench(seed: 1, spec: spec)
+    bench.cluster.startExistingMachines(of: spec, areAdopted: true)
+    #expect(try bench.up().status == .success)
+    return bench
+  }
+
+  private func reasons(_ bench: Bench) throws -> [String] {
+    try bench.plan().steps.filter { $0.id.kind == .attributes }.map(\.reason)
+  }
+
+  private func registered(_ bench: Bench, _ name: String = "lxb001") throws -> String? {
+    try bench.node(name).attributes.checkpoint?.info.configured
+  }
+
+  private func converges(_ bench: Bench) throws -> Bool {
+    try bench.up().status == .success && !bench.plan().hasChanges
+  }
+
+  /// As release 0.1.0 left the nodes.
+  private func removeRecords(_ bench: Bench) {
+    bench.cluster.change { world in
+      for disk in world.machines.keys { world.machines[disk]?.attributes.files.applied = nil }
+    }
+  }
+
+  @Test(arguments: ["1.11.13", "2.2.1"])
+  func onlyAChangedOrRemovedAttributeEndsTasks(version: String) throws {
+    var spec = Samples.spec
+    spec.nodes[6].role = .publicAgent
+    var bench = try bench(version, spec: spec)
+    bench.spec.nodes[4].attributes = ["rack:r2"]
+    bench.spec.nodes[5].attributes = ["rack:r1", "gpu:yes"]
+    bench.spec.nodes[6].attributes = []
+    #expect(
+      try reasons(bench) == [
+        "rack: r1 → r2; ends its tasks, new agent ID",
+        "gpu: (none) → yes; restarts the Mesos agent, tasks keep running",
+        "rack: r1 → (none); ends its tasks, new agent ID",
+      ])
+    let tasks = try bench.plan().losses.filter { $0.key.object == .tasks }.map(\.detail)
+    #expect(tasks == ["1 task: task-0-of-lxb001", "1 task: task-0-of-lxb003"])
+    #expect(try converges(bench))
+    let agents = ["lxb001", "lxb002", "lxb003"]
+    let found = try agents.map { try registered(bench, $0) }
+    #expect(found == ["rack:r2", "gpu:yes;rack:r1", "public_ip:true"])
+    #expect(try agents.map { try bench.node($0).agentNumber } == [1, 0, 1])
+  }
+
+  @Test(arguments: ["rack:r1", "rack:r2"])
+  func aKilledChangeIsFinishedOrReverted(then attribute: String) throws {
+    var whole = try bench()
+    removeRecords(whole)
+    let world = whole.cluster.state
+    whole.spec.nodes[4].attributes = ["rack:r2"]
+    try whole.up()
+    for change in 1...(whole.cluster.state.changes - world.changes) {
+      let cluster = SimulatedCluster(beginningWith: world, seed: UInt64(change), faults: .none)
+      var bench = Bench(cluster, spec: whole.spec)
+      #expect(throws: Simulation.Failure.self) {
+        try Simulated.up(on: cluster, wanted: bench.wanted, killAtChanges: world.changes + change)
+      }
+      if change % 2 == 1 { cluster.powerOff(first) }
+      bench.spec.nodes[4].attributes = [attribute]
+      #expect(try converges(bench), "change \(change)")
+      #expect(try registered(bench) == attribute, "change \(change)")
+      #expect(cluster.state.ensemble.drained.isEmpty, "change \(change)")
+    }
+  }
+
+  @Test(arguments: [true, false]) func whatWasSetByHandStays(hasRecord: Bool) throws {
+    var bench = try bench()
+    if !hasRecord { removeRecords(bench) }
+    bench.cluster.setAttribute("rack", to: "mine", on: first)
+    bench.cluster.setAttribute("own", to: "1", on: first)
+    #expect(try !bench.plan().hasChanges)
+    #expect(try bench.plan().warnings.contains { $0.contains("lxb001 (rack: mine → r1)") })
+    bench.spec.nodes[4].attributes.append("gpu:yes")
+    #expect(try converges(bench))
+    #expect(try registered(bench) == "gpu:yes;own:1;rack:mine")
+    #expect(try bench.node("lxb001").taskNumber == 0)
+  }
+
+  @Test func anExistingMachineChangesOnlyWithARecord() throws {
+    var spec = Samples.spec
+    spec.network.mode = .bridge
+    let key = try #require(Samples.wanted().keys.hosts[first]).key.publicBytes
+    spec.nodes[4].existing = ExistingMachine(hostKey: key)
+    var bench = try bench(spec: spec)
+    bench.spec.nodes[4].attributes = ["rack:r2"]
+    #expect(try converges(bench))
+    #expect(try registered(bench) == "host:lxb001;rack:r2")
+    removeRecords(bench)
+    bench.spec.nodes[4].attributes = ["rack:r3"]
+    #expect(try reasons(bench).isEmpty)
+    let disk = try bench.node("lxb001").disk
+    bench.cluster.change { $0.machines[disk]?.attributes.files.applied = "" }
+    #expect(try reasons(bench) == ["rack: r2 → r3; ends its tasks, new agent ID"])
+  }
+
+  @Test(arguments: [true, false]) func anAgentThatIsOffChangesOnceItRuns(isDefined: Bool) throws {
+    var bench = try bench()
+    removeRecords(bench)
+    if isDefined {
+      bench.cluster.powerOff(first)
+    } else {
+      _ = bench.cluster.suffer(.undefined(first))
+    }
+    bench.spec.nodes[4].attributes = ["rack:r2"]
+    bench.spec.nodes[4].size.vcpus = 4
+    #expect(try reasons(bench) == ["rack: r1 → r2; ends its tasks, new agent ID"])
+    #expect(try converges(bench))
+    #expect(try registered(bench) == "rack:r2")
+  }
+
+  @Test(arguments: [true, false]) func hostAndZoneFollowAMigratedVM(hasRecord: Bool) throws {
+    var spec = Samples.spec(on: 3)
+    spec.dcos.region = "dc1"
+    let bench = try bench(spec: spec)
+    let node = try bench.node("lxb001")
+    let here = node.attributes.files.zone
+    let old = try #require(spec.hypervisors.map(\.name).first { $0 != here })
+    bench.cluster.change {
+      $0.machines[node.disk]?.attributes.files.zone = old
+      $0.machines[node.disk]?.attributes.files.applied = hasRecord ? "rack:r1;host:\(old)" : nil
+    }
+    bench.cluster.setAttribute("host", to: old, on: first)
+    let move = "\(old) → \(here)"
+    #expect(try reasons(bench) == ["host: \(move), @zone: \(move); ends its tasks, new agent ID"])
+    #expect(try converges(bench))
+    #expect(try registered(bench) == "host:\(here);rack:r1")
+    #expect(try bench.node("lxb001").attributes.running.zone == here)
+  }
+
+  @Test func everyRunStopsAtTheAgentThatDoesNotComeBack() throws {
+    var bench = try bench()
+    bench.cluster.change { $0.faults.append(.neverRegisters(Samples.name("lxb002"))) }
+    for changed in [5...6, 4...6] {
+      for index in changed { bench.spec.nodes[index].attributes = ["rack:r2"] }
+      #expect(try bench.up().status != .success)
+      #expect(
+        try ["lxb001", "lxb002", "lxb003"].map { try bench.node($0).taskNumber } == [0, 1, 0])
+    }
+  }
+
+  @Test(arguments: [["lxzk01", "lxzk02"], ["lxb001"]])
+  func nothingChangesWithoutAQuorumOrOnAFailedAgent(failing: [String]) throws {
+    var bench = try bench("1.11.13")
+    for name in failing.map(Samples.name) {
+      let fault = Fault.componentFails(name, name == first ? .mesosAgent : .mesosMaster)
+      bench.cluster.change { $0.faults.append(fault) }
+    }
+    let before = try bench.node("lxb001").attributes.files
+    bench.spec.nodes[4].attributes = ["rack:r2"]
+    #expect(try bench.up().status != .success)
+    #expect(try bench.node("lxb001").attributes.files == before)
+  }
+
+  @Test func anAgentWithAnIncompatibleCheckpointNeverRegisters() throws {
+    let bench = try bench()
+    let disk = try bench.node("lxb001").disk
+    bench.cluster.change { $0.setAttributes(.init(.extend, "rack:r2", role: .agent), on: disk) }
+    #expect(try bench.up().status != .success)
+    #expect(try registered(bench) == "rack:r1")
+  }
+}
