@@ -69,7 +69,7 @@ TYPE_ONESHOT = ("dcos-gen-resolvconf", "dcos-diagnostics-mesos-state",
 RESTARTED_ON_FAILURE = ("dcos-signal", "dcos-bouncer-migrate-users")
 
 
-def mesos_settings(name):
+def mesos_settings(name, version):
     """The lines that only Mesos's units have (dcos/dcos, packages/mesos/extra)."""
     if name == "dcos-mesos-master":
         return ["SyslogIdentifier=mesos-master", f"EnvironmentFile={ETC}/mesos-master",
@@ -81,7 +81,9 @@ def mesos_settings(name):
                 f"EnvironmentFile={ETC}/{name.removeprefix('dcos-')}",
                 f"EnvironmentFile=-{ETC}/mesos-slave-common-extras",
                 "EnvironmentFile=-/var/lib/dcos/mesos-slave-common",
-                "EnvironmentFile=-/var/lib/dcos/mesos-resources"]
+                "EnvironmentFile=-/var/lib/dcos/mesos-resources",
+                *(["EnvironmentFile=-/etc/mesosphere/mesos/agent.env"]
+                  if version[:2] >= (1, 13) else [])]
     return []
 
 
@@ -122,7 +124,7 @@ def unit_text(unit, version):
     lines = ["[Unit]", f"Description={description} (stand-in)", "StartLimitIntervalSec=0",
              "[Service]",
              *behaviour, "EnvironmentFile=/opt/mesosphere/environment",
-             *mesos_settings(name), *before, f"ExecStart={command}"]
+             *mesos_settings(name, version), *before, f"ExecStart={command}"]
     return "\n".join(lines) + "\n"
 
 

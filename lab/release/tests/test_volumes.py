@@ -83,6 +83,25 @@ class Volumes(test_frameworks.Frameworks):
         world.wait_for("the wipe", lambda: volume_id not in self.directories())
         self.running(1)
 
+    def test_a_volume_outlives_the_id_of_its_agent(self) -> None:
+        self.addCleanup(world.wait_for, "no volume", lambda: not self.reserved())
+        (first,) = self.deploy(1, **RESIDENT)
+        (volume_id,) = self.directories()
+        self.wait_for_writers(volume_id, [first])
+        (old,) = self.mesos("/slaves")["slaves"]
+        (agent,) = self.agent.processes("standin mesos agent ")
+        os.kill(agent, signal.SIGUSR1)
+        world.wait_for("its exit", lambda: not self.agent.processes("standin mesos agent "))
+        renew = "systemctl stop $0; rm -f /var/lib/mesos/slave/meta/slaves/latest"
+        self.agent.run("sh", "-c", f"{renew}; systemctl start $0", "dcos-mesos-slave")
+        world.wait_for("the agent", lambda: self.mesos("/slaves")["slaves"])
+        self.assertNotEqual(self.mesos("/slaves")["slaves"][0]["id"], old["id"])
+        if self.version != "1.11.13":
+            (task,) = self.marathon("/v2/tasks")[1]["tasks"]
+            self.assertEqual(task["state"], "TASK_UNREACHABLE")
+            self.control("restart", "marathon")  # which reconciles
+        self.wait_for_writers(volume_id, [first, first.removesuffix(".1") + ".2"])
+
     def test_older_data_cost_the_newer_task_and_volume(self):
         (old_task,) = self.deploy(1, **RESIDENT)
         (old_volume,) = self.directories()

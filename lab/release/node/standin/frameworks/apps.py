@@ -9,7 +9,7 @@ from .. import node, zookeeper
 from . import volumes
 from .driver import Json
 from .offers import Allocation, Offer, TaskSpec
-from .scheduler import FINISHED, RUNNING, Scheduler, Task
+from .scheduler import FINISHED, RUNNING, UNREACHABLE, Scheduler, Task
 from .service import ApiError, invalid, timestamp, validate_run, with_defaults
 
 KEPT_VERSIONS = 10
@@ -124,8 +124,10 @@ def instance_of(task: Task) -> str:
 
 
 class AppScheduler(Scheduler):
-    def __init__(self, session: zookeeper.Session, info: Json) -> None:
+    def __init__(self, session: zookeeper.Session, info: Json, version: str) -> None:
         super().__init__(session, info)
+        # Marathon 1.7 dropped UnreachableReservedOfferMonitor (MARATHON-8272).
+        self._monitors_offers = version.startswith("1.6.")
         self.apps: dict[str, App] = self.state.setdefault("apps", {})
         self.deployments: dict[str, Json] = self.state.setdefault("deployments", {})  # by app id
         self.groups: dict[str, Json] = self.state.setdefault("groups", {})  # the posted ones
@@ -231,9 +233,21 @@ class AppScheduler(Scheduler):
     def waits_for(self, task: Task) -> bool:
         return instance_of(task) in self.instances and not task["killed"]
 
+    def _monitored(self) -> list[Task]:
+        """The unreachable tasks that count as gone once their reservation is offered."""
+        tasks = self.tasks.values()
+        return [task for task in tasks if self._monitors_offers and task["state"] == UNREACHABLE]
+
+    def _on_offer(self, offer: Offer) -> None:
+        for task in self._monitored():
+            if instance_of(task) in offer.reservations(self.framework_id):
+                self._on_update({"task_id": {"value": task["id"]}, "state": "TASK_GONE"})
+        super()._on_offer(offer)
+
     def demand(self) -> list[str]:
         cleaning = self._clean_up_until > time.time()
-        return super().demand() + ([f"clean-up {self._clean_up_until}"] if cleaning else [])
+        wanted = super().demand() + [task["id"] for task in self._monitored()]
+        return wanted + ([f"clean-up {self._clean_up_until}"] if cleaning else [])
 
     def expect_leftovers(self) -> None:
         self._clean_up_until = time.time() + CLEAN_UP_SECONDS

@@ -201,7 +201,7 @@ class Marathon(Service[AppScheduler]):
 
     def make_scheduler(self, session: zookeeper.Session, info: Json) -> AppScheduler:
         identity = {"name": "marathon", "role": ROLE, "principal": PRINCIPAL}
-        return AppScheduler(session, info | identity)
+        return AppScheduler(session, info | identity, self.version)
 
     def no_leader(self) -> web.Message:
         # LeaderProxyFilter changed the status in Marathon 1.7.

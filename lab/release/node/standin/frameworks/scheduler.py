@@ -18,6 +18,8 @@ FINISHED, UNREACHABLE = "TASK_FINISHED", "TASK_UNREACHABLE"
 # unreachableStrategy: the task is replaced at once, and killed if its agent comes back.
 # Scheduler.waits_for() makes exceptions.
 ACTIVE_STATES = (STAGING, STARTING, RUNNING, "TASK_KILLING")
+# Marathon's TaskConditionMapping. An agent is removed when it unregisters or gets a new ID.
+MIGHT_COME_BACK = ("REASON_RECONCILIATION", "REASON_AGENT_DISCONNECTED", "REASON_AGENT_REMOVED")
 FAILOVER_SECONDS = 7 * 24 * 3600  # Marathon's default
 REFUSE_SECONDS = 10
 EARLY_HEARTBEATS, RECONCILE_HEARTBEATS = 12, 40  # of 15 s each
@@ -206,6 +208,8 @@ class Scheduler(abc.ABC):
 
     def _on_heartbeat(self) -> None:
         self._heartbeats += 1
+        if self._heartbeats % RECONCILE_HEARTBEATS == 0:
+            self._unconfirmed = set(self.tasks)
         # An agent that reregisters after we subscribed may bring tasks that only Mesos knows.
         if self._heartbeats <= EARLY_HEARTBEATS or self._heartbeats % RECONCILE_HEARTBEATS == 0:
             self._call("RECONCILE", {"tasks": []})
@@ -227,6 +231,8 @@ class Scheduler(abc.ABC):
         task_id, state = status["task_id"]["value"], status["state"]
         if "uuid" in status:
             self._call("ACKNOWLEDGE", {key: status[key] for key in ("agent_id", "task_id", "uuid")})
+        if state == "TASK_LOST" and status.get("reason") in MIGHT_COME_BACK:
+            state = UNREACHABLE
         self._unconfirmed.discard(task_id)
         task = self.tasks.get(task_id)
         if task is None:
