@@ -197,7 +197,7 @@ extension Planner {
         .retry("select the correct state directory", with: "--state-dir"),
         .run("adopt --identity FILE", to: "rebuild it from the VMs"), .wipe(name.description),
       ]
-    case .restart, .reimage: [.revert(), .wipe(name.description)]
+    case .live, .restart, .reimage: [.revert(), .wipe(name.description)]
     case .scratch: [.revert(), recreate]
     }
   }

@@ -137,9 +137,7 @@ import Testing
     var recovered = Samples.wanted(spec)
     recovered.installer.recoveredVersion = spec.dcos.version
     var unknown = stopped
-    for index in unknown.only.domains.indices {
-      unknown.only.domains[index].mark?.pending = [.installation]
-    }
+    for index in spec.nodes.indices { unknown.only.domains[index].mark?.pending = [.installation] }
     return scripted + dayTwoPlans + removalPlans + [
       rebuildPlan,
       (spec, Planner(recovered, observed: unknown).plan()),

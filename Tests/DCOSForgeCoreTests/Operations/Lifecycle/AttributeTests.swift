@@ -9,6 +9,7 @@ import Testing
 @testable import ForgePlanning
 @testable import ForgeSimulation
 @testable import ForgeTestBasics
+@testable import ForgeTestPlans
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
 
