@@ -62,7 +62,10 @@ package struct Observer: Sendable {
         && blueprint.transition($0, among: domains[$0.name, default: []]).appliedChanges.isEmpty
     }
     let mesos = MesosClient(blueprint.wanted.spec, connections: connections)
-    let agents = restarting.filter(\.role.isAgent)
+    let resized = Set(restarting.map(\.name))
+    let agents = running.filter(\.role.isAgent).filter {
+      resized.contains($0.name) || changesAttributes($0, observed, domains[$0.name, default: []])
+    }
     observed.agents = await connections.onEach(agents) { (agent) async throws(ForgeError) in
       try await mesos.state(of: agent)
     }.compactMapValues { try? $0.get() }
@@ -85,6 +88,15 @@ package struct Observer: Sendable {
       let result = try await connections.run(task, on: agent, timeout: connections.queryTimeout)
       return try SystemVolumes(result, on: agent.name)
     }
+  }
+
+  private func changesAttributes(
+    _ agent: NodeSpec, _ observed: ObservedCluster, _ domains: [DomainRecord]
+  ) -> Bool {
+    guard case .facts(let facts)? = observed.nodes[agent.name], let record = facts.attributes
+    else { return false }
+    let vm = blueprint.identity.domain(of: agent.name, among: domains)?.record
+    return AttributeUpdate(record, of: agent, vm: vm, in: blueprint.wanted.spec).isDue
   }
 
   /// The leader's list of agents, through the first master that has answered.

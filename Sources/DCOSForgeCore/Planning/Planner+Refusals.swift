@@ -197,7 +197,7 @@ extension Planner {
         .retry("select the correct state directory", with: "--state-dir"),
         .run("adopt --identity FILE", to: "rebuild it from the VMs"), .wipe(name.description),
       ]
-    case .restart, .reimage: [.revert(), .wipe(name.description)]
+    case .live, .restart, .reimage: [.revert(), .wipe(name.description)]
     case .scratch: [.revert(), recreate]
     }
   }
@@ -263,7 +263,7 @@ extension Planner {
     }
     return imageWarnings(situations) + upgradeWarnings + driftWarnings + cloneWarnings(situations)
       + resizeWarnings(situations)
-      + staying + retirementWarnings + returnWarnings(situations)
+      + staying + retirementWarnings + returnWarnings(situations) + attributeWarnings(situations)
       + spec.hypervisors.flatMap { hostChecks(situations, on: $0.name).flatMap(\.warnings) }
   }
 }
@@ -272,6 +272,7 @@ extension ChangeNeed {
   /// The need as a noun for sentences.
   fileprivate var text: String {
     switch self {
+    case .live: "no restart"
     case .restart: "a restart"
     case .keys: "the original keys"
     case .reimage: "a reimage"

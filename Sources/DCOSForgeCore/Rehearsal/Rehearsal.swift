@@ -56,6 +56,11 @@ package struct Rehearsal: Sendable {
     case .reimage(let names):
       let names = Set(names)
       spec.nodes = spec.nodes.map { names.contains($0.name) ? Self.resized($0) : $0 }
+    case .attributes:
+      // Agents change one at a time, so a thousand would only repeat the first few.
+      for index in spec.nodes.indices.filter({ spec.nodes[$0].role.isAgent }).prefix(4) {
+        spec.nodes[index].attributes.append("rehearsed:new")
+      }
     case .up, .wipe, .power, .repair, .destroy: break
     }
     let drains =

@@ -36,6 +36,7 @@ extension Planner {
       mark.pending.formUnion(former.pending.intersection([.reimage, .recovery, .disks]))
       mark.keptSerials = former.keptSerials
     }
+    if let former { mark.parts[.attributes] = former.parts[.attributes] }
     if former == nil { mark.pending.insert(.verification) }
     return mark
   }

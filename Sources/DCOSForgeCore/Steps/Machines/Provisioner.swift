@@ -301,6 +301,7 @@ extension OwnershipMark {
   fileprivate func outdates(_ old: OwnershipMark) -> Bool {
     hasAnswered != old.hasAnswered || agentID != old.agentID
       || !pending.symmetricDifference(old.pending).isDisjoint(with: [.reimage, .recovery])
+      || parts[.attributes] != old.parts[.attributes]
       || !old.pending.subtracting(pending).isDisjoint(with: [.disks, .verification])
   }
 }
