@@ -41,6 +41,7 @@ extension InitCommand {
       starter.useInstaller(
         ArtifactSource(source.dcos.installer.location, sha256: source.dcos.installer.sha256))
     }
+    authorizeOwnKey(in: &starter)
     let bytes = Array(starter.text.utf8)
     let result = ClusterFileReader(environment: [:]).read(bytes, file: config, baseDirectory: "/")
     guard let cluster = result.cluster else {

@@ -74,6 +74,17 @@ package struct Starter: Sendable {
 
   package mutating func useInstaller(_ source: ArtifactSource) { file.dcos.installer = source }
 
+  /// Lists the key of a `.pub` file, if that is one Ed25519 key.
+  package mutating func authorize(_ text: String) {
+    let lines = text.split(whereSeparator: \.isNewline).map(String.init)
+    guard lines.count == 1, let key = HostKey.publicKey(inLine: lines[0]) else { return }
+    // The cluster file allows no control characters.
+    let isPlain = lines[0].unicodeScalars.allSatisfy {
+      ![.control, .unassigned].contains($0.properties.generalCategory)
+    }
+    file.ssh.authorizedKeys = [isPlain ? lines[0] : HostKey.line(of: key)]
+  }
+
   private mutating func choose(_ image: String) throws(ForgeError) {
     file.image.name = CloudImage(rawValue: image.lowercased())
     guard file.image.name == nil else { return }

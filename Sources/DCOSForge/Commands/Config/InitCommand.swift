@@ -17,7 +17,8 @@ struct InitCommand: ParsableCommand {
     discussion: """
       The DC/OS configuration consists of cluster.yaml and ip-detect in the genconf directory next \
       to the cluster file. Only missing files are written; --force also regenerates the genconf \
-      files that init wrote, unless you have edited them.
+      files that init wrote, unless you have edited them. Your ~/.ssh/id_ed25519.pub is listed in \
+      ssh.authorized_keys, so that adopt can recover a lost state directory.
       With --from, init writes a practice copy of another cluster, on which to try an upgrade: the \
       same DC/OS version, configuration and number of masters, on VMs in a free subnet, with up to \
       three private agents and one public agent. Parameters that tie the configuration to the \
@@ -78,10 +79,12 @@ struct InitCommand: ParsableCommand {
 
   func run() throws {
     if let from { return try writeCopy(of: from) }
-    let text = try Starter(
+    var starter = try Starter(
       masters: masters ?? 3, agents: agents ?? 3, memory: memory, version: dcosVersion?.version,
-      cidr: cidr, image: imageForFile
-    ).text
+      cidr: cidr, image: imageForFile)
+    let hasOptions = try starter.text != Starter().text
+    authorizeOwnKey(in: &starter)
+    let text = starter.text
     let bytes = Array(text.utf8)
     let reading = ClusterFileReader(environment: [:]).read(bytes, file: config, baseDirectory: "/")
     guard reading.cluster != nil else { throw InvalidConfiguration(findings: reading.findings) }
@@ -98,7 +101,6 @@ struct InitCommand: ParsableCommand {
       written = [config]
     }
     let wroteFile = !written.isEmpty
-    let hasOptions = try text != Starter().text
     if wroteFile || !hasOptions {
       written += try makeGenconf(for: wroteFile ? reading.cluster : existingCluster)
     }
@@ -110,10 +112,32 @@ struct InitCommand: ParsableCommand {
     printNext(after: written, for: wroteFile ? reading.cluster : nil)
   }
 
+  private static let ownKey = ".ssh/id_ed25519.pub"
+
+  func authorizeOwnKey(in starter: inout Starter) {
+    guard let home = ProcessInfo.processInfo.environment["HOME"], home.hasPrefix("/") else {
+      return
+    }
+    let path = "\(home)/\(Self.ownKey)"
+    var status = stat()
+    // Reading a FIFO or a device would wait.
+    guard unsafe stat(path, &status) == 0, status.st_mode & S_IFMT == S_IFREG,
+      status.st_size < 4096, let data = FileManager.default.contents(atPath: path)
+    else { return }
+    starter.authorize(String(decoding: data, as: UTF8.self))
+  }
+
   /// `cluster` is nil when its file was there already.
   func printNext(after written: [String], for cluster: ClusterSpec?) {
     Console.standard.printNote(
       "wrote \(written.joined(separator: ", ")); next: dcosforge validate")
+    if let keys = cluster?.ssh.authorizedKeys {
+      Console.standard.printNote(
+        keys.isEmpty
+          ? "Found no key in ~/\(Self.ownKey). Add one to ssh.authorized_keys\n"
+            + "(ssh-keygen -t ed25519): without it, losing the state directory locks you out."
+          : "Listed ~/\(Self.ownKey) in ssh.authorized_keys.")
+    }
     if let url = cluster?.dcos.installer.fallbackURL {
       Console.standard.printNote(
         "Put your copy of dcos_generate_config.sh next to \(config). Without one, up tries\n"
