@@ -22,6 +22,8 @@ struct Provisioner: Sendable {
   private let hosts: [String: HostFacts]
   private let seeds: CloudInit
   private let consoles = Locked<[NodeName: String]>([:])
+  /// The nodes whose metadata a step is rewriting.
+  private let marking = Locked<Set<NodeName>>([])
 
   init(
     _ blueprint: Blueprint, context: ForgeContext, connections: NodeConnections, gate: LossGate,
@@ -178,15 +180,20 @@ struct Provisioner: Sendable {
     of nodes: [NodeSpec], _ change: (inout OwnershipMark) -> Void
   ) async throws(ForgeError) {
     for node in nodes {
+      // Steps of one node run concurrently, and each writes the whole metadata.
+      while !marking.withLock({ $0.insert(node.name).inserted }) {
+        do { try await context.clock.sleep(for: .milliseconds(50)) } catch { throw .stopped }
+      }
+      defer { marking.withLock { _ = $0.remove(node.name) } }
       let domains = try await inventory.domains(of: node.name)
       guard let own = identity.domain(of: node.name, among: domains) else { continue }
       var mark = own.mark
       change(&mark)
       guard mark != own.mark else { continue }
+      defer { inventory.invalidate(node.name) }
       if mark.outdates(own.mark) { try await storeMetadata(of: (own.record, mark)) }
       try await context.hypervisors.named(own.record.hypervisor).setMark(
         mark, uuid: own.record.uuid)
-      inventory.invalidate(node.name)
     }
   }
 
@@ -300,7 +307,7 @@ struct Provisioner: Sendable {
 extension OwnershipMark {
   /// Whether a stored copy of the earlier mark would mislead; a resize ends by clearing `disks`.
   fileprivate func outdates(_ old: OwnershipMark) -> Bool {
-    hasAnswered != old.hasAnswered || agentID != old.agentID
+    hasAnswered != old.hasAnswered || agentID != old.agentID || parts != old.parts
       || !old.pending.subtracting(pending).isDisjoint(with: [.disks, .verification])
   }
 }
