@@ -197,7 +197,7 @@ extension ClusterFile {
     .value("port", \.port, .integer(1...65535), "SSH port", minor: true),
     .list(
       "authorized_keys", \.authorizedKeys, .authorizedKey,
-      "Additional public keys allowed to log in",
+      "Additional public keys allowed to log in to the VMs",
       example: .array([
         .string(
           "ssh-ed25519 "

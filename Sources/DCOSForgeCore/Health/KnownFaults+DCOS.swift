@@ -166,8 +166,8 @@ extension KnownFaults {
         "the server is down or unreachable from the node; external names do not resolve, so "
         + "image pulls fail",
       fix:
-        "restore the server, or change `resolvers` in the DC/OS configuration and run "
-        + "`dcosforge up`; changing `network.resolvers` requires reimaging the VMs",
+        "restore the server, or change `network.resolvers` (and `resolvers` in the DC/OS "
+        + "configuration, if set) and run `dcosforge up`",
       command: "dcosforge exec --node NODE -- cat /etc/resolv.conf",
       source: "DC/OS: resolvers must be reachable from all nodes"),
     KnownFault(

@@ -180,6 +180,7 @@ package enum DomainXML {
   }
 
   private static func element(_ mark: OwnershipMark, prefix: String) -> XMLElement {
+    let keys = mark.keyLabels.joined(separator: "\n")
     let element = XMLElement(
       prefix + "node",
       [
@@ -190,7 +191,7 @@ package enum DomainXML {
       ],
       MachinePart.allCases.map { part in
         mark.parts[part].map { XMLElement(prefix + part.rawValue, text: $0) }
-      })
+      } + [keys.isEmpty ? nil : XMLElement(prefix + "authorized-keys", text: keys)])
     if mark.preparesLayer { element.add("prepares-layer", "yes") }
     if !mark.pending.isEmpty {
       element.add("pending", mark.pending.map(\.rawValue).sorted().joined(separator: " "))
@@ -224,6 +225,8 @@ package enum DomainXML {
     mark.awaitsProof = root["proved"] == "no"
     mark.awaitedSnapshot = root["awaits-snapshot"]
     mark.agentID = root["agent-id"].flatMap { OwnershipMark.isAgentID($0) ? $0 : nil }
+    let keys = root.first(localName: "authorized-keys")?.text ?? ""
+    mark.keyLabels = keys.split(separator: "\n").map(String.init)
     let pending = root["pending"]?.split(separator: " ") ?? []
     mark.pending = Set(pending.compactMap { OwnershipMark.PendingWork(rawValue: String($0)) })
     return mark

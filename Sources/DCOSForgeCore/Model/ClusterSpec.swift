@@ -216,6 +216,11 @@ package struct NetworkSpec: Hashable, Sendable {
     resolvers.isEmpty && mode != .bridge ? [gateway] : resolvers
   }
 
+  /// Those in a VM's network configuration that count: resolv.conf(5) allows three.
+  package var guestResolvers: [IPv4Address] {
+    resolvers.isEmpty ? [gateway] : Array(resolvers.prefix(3))
+  }
+
   package init(
     name: String, mode: Mode = .nat, cidr: IPv4Network, gateway: IPv4Address,
     resolvers: [IPv4Address] = [], domain: String? = nil

@@ -48,6 +48,16 @@ package struct OwnershipMark: Hashable, Sendable {
   /// The ID under which the Mesos leader last listed the agent: its registry keeps no address for
   /// an unreachable one.
   package var agentID: String?
+  /// The ``AuthorizedKey/label`` of each key in ``MachinePart/login``; none up to 0.1.0.
+  package var keyLabels: [String] = []
+
+  /// Takes over the parts that only a step inside the node changes, for a new definition of its VM.
+  package mutating func keepLiveParts(of former: OwnershipMark) {
+    for change in MachineChange.changes(from: former, to: self) where change.need == .live {
+      parts[change.part] = former.parts[change.part]
+      if change.part == .login { keyLabels = former.keyLabels }
+    }
+  }
 
   /// Whether Mesos could have given this ID; any other text stays out of metadata and URLs.
   package static func isAgentID(_ text: String) -> Bool {
@@ -126,7 +136,7 @@ package enum MachinePart: String, CaseIterable, Sendable {
   case attributes
   /// The region of Mesos's fault domains.
   case region
-  /// The account, the port and the operator's own keys of SSH.
+  /// `USER:PORT DIGEST` of SSH; the digest covers the operator's own keys.
   case login
   /// The cluster's user key.
   case userKey = "user-key"
@@ -135,6 +145,8 @@ package enum MachinePart: String, CaseIterable, Sendable {
 
 /// What a change in the cluster file needs to become true of a node that exists.
 package enum ChangeNeed: String, CaseIterable, Comparable, Sendable {
+  /// A step inside the running node, which then records the part.
+  case live
   /// The next start of the machine.
   case restart
   /// The keys that the machine was made with: they are gone from the state folder.
@@ -187,7 +199,9 @@ package struct MachineChange: Hashable, Sendable {
     case .dataDisks:
       DataDisk.canChange(from: DataDisk.list(in: made), to: DataDisk.list(in: wanted))
         ? .restart : .reimage
-    case .image, .resolvers, .login, .attributes: .reimage
+    case .resolvers: .live
+    case .login: made.prefix { $0 != " " } == wanted.prefix { $0 != " " } ? .live : .reimage
+    case .image, .attributes: .reimage
     case .address, .mac, .role: role.isAgent ? .reimage : .scratch
     case .network, .range, .domain, .region: .scratch
     }
@@ -218,7 +232,8 @@ package struct MachineChange: Hashable, Sendable {
     case .userKey, .hostKey: "the VM was created with a different state directory"
     case .disk: diskGrows ? "a disk grows while its VM is off" : "a disk cannot shrink"
     case .dataDisks: "a VM can only get larger data disks, or a new /dcos/volumeN"
-    case .image, .resolvers, .login: "this is set when the VM is created"
+    case .resolvers: "they are part of the node's network configuration"
+    case .image, .login: "this is set when the VM is created"
     case .region:
       "a master ignores agents unless all nodes have had the same region since their first start"
     case .attributes: "an agent cannot restart with different attributes"
@@ -237,6 +252,7 @@ package struct MachineChange: Hashable, Sendable {
   }
 
   private func brief(_ value: String) -> String {
+    if part == .login { return String(value.prefix { $0 != " " }) }
     guard part == .hostKey, let key = HostKey.publicKey(inLine: value) else { return value }
     return HostKey.fingerprint(of: key)
   }

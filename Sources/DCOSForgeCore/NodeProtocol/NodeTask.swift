@@ -88,6 +88,10 @@ package enum NodeTask: Hashable, Sendable {
   /// Lets a public key, a line of `authorized_keys`, log in to the account; with a claim only where
   /// the machine is not another node already.
   case authorize(key: String, account: String, claim: String? = nil)
+  /// Applies the edit, if any, to the account's `authorized_keys`; prints ``KeysReport``.
+  case setKeys(account: String, KeyEdit?)
+  /// Changes a VM's resolvers, now and for later boots; prints ``ResolversReport``.
+  case setResolvers([IPv4Address])
 }
 
 extension NodeTask {
@@ -113,6 +117,7 @@ extension NodeTask {
       .ask, .describe:
       Self.fullLimit
     case .readPackages(let request): request.outputLimit
+    case .setKeys, .setResolvers: Self.briefLimit
     case .readLogs: 2 * LogRequest.byteLimit + Self.briefLimit
     }
   }
@@ -163,6 +168,8 @@ extension NodeTask {
     case .collectEvidence(let request): NodeScript.collectEvidence(request)
     case .callMesos(let call, let address): call.script(at: address)
     case .ask(let question, let address): NodeScript.ask(question, address)
+    case .setKeys(let account, let edit): NodeScript.setKeys(account, edit)
+    case .setResolvers(let servers): NodeScript.setResolvers(servers)
     case .seal: NodeScript.seal
     case .authorize(let key, let account, let claim):
       NodeScript.authorize(key, account, claim)

@@ -13,12 +13,17 @@ package final class Blueprint: Sendable {
   /// The names and UUIDs that follow from the cluster's name alone.
   package let identity: ClusterIdentity
   /// The parts that all machines have alike.
-  private let commonParts: [MachinePart: String]
+  let commonParts: [MachinePart: String]
+  /// `ssh.authorized_keys`.
+  let listedKeys: [AuthorizedKey]
+  let keyLabels: [String]
 
   package init(_ wanted: WantedCluster) {
     self.wanted = wanted
     identity = ClusterIdentity(wanted.spec)
     commonParts = Self.commonParts(of: wanted)
+    listedKeys = wanted.spec.ssh.authorizedKeys.compactMap(AuthorizedKey.init)
+    keyLabels = listedKeys.map(\.label)
     generation = GenerateRequest(
       folder: Self.bootstrapFolder, installer: wanted.installer.sum,
       inputs: GenerationInputs(wanted).text)
@@ -107,6 +112,7 @@ package final class Blueprint: Sendable {
       cluster: spec.name, node: node.name, role: node.role, address: node.address,
       generation: generation(node), parts: parts(node))
     mark.awaitsProof = node.role == .master
+    mark.keyLabels = keyLabels
     mark.isFromFile = wanted.isFromFile
     mark.pending = node.size.dataDisks.isEmpty ? [.installation] : [.installation, .disks]
     return mark
@@ -135,7 +141,6 @@ package final class Blueprint: Sendable {
   private static func commonParts(of wanted: WantedCluster) -> [MachinePart: String] {
     let spec = wanted.spec
     let boot = [spec.image.kernel, spec.image.initrd, spec.image.kernelArguments]
-    let login = [spec.ssh.user, String(spec.ssh.port)] + spec.ssh.authorizedKeys
     var parts: [MachinePart: String] = [
       .image: Self.short(wanted.image.sum.description),
       .boot: boot.allSatisfy { $0 == nil }
@@ -143,13 +148,17 @@ package final class Blueprint: Sendable {
       .network: "\(spec.network.name) (\(spec.network.mode.rawValue))",
       .range: "\(spec.network.cidr) by \(spec.network.gateway)",
       .resolvers: spec.network.resolvers.map(\.description).joined(separator: ", "),
-      .login: "\(spec.ssh.user):\(spec.ssh.port) \(Self.short(Self.digest(login)))",
+      .login: loginPart(spec.ssh, keys: spec.ssh.authorizedKeys),
       .userKey: Self.userKeyPart(wanted.keys.userPublicLine),
     ]
     parts[.domain] = spec.domain == spec.ownDomain ? nil : spec.domain
     parts[.region] = spec.dcos.region
     parts.reserveCapacity(MachinePart.allCases.count)
     return parts
+  }
+
+  static func loginPart(_ ssh: SSHSpec, keys: [String]) -> String {
+    "\(ssh.user):\(ssh.port) \(short(digest([ssh.user, String(ssh.port)] + keys)))"
   }
 
   /// What a mark says of the cluster's user key.
@@ -200,7 +209,8 @@ package final class Blueprint: Sendable {
   package func factsRequest(_ node: NodeSpec) -> FactsRequest {
     FactsRequest(
       role: node.role, preparation: preparation(node), time: timeSettings(node),
-      serving: node.role == .bootstrap ? serving(node) : nil, isExisting: node.existing != nil)
+      serving: node.role == .bootstrap ? serving(node) : nil, isExisting: node.existing != nil,
+      account: node.existing == nil ? spec.ssh.user : nil)
   }
 
   /// Where a node gets its time from.
@@ -268,7 +278,7 @@ package enum MachineTransition: Hashable, Sendable {
       }
       let isAssumed = mark.pending.contains(.verification) && mark.generation == wanted.generation
       let changes = MachineChange.changes(from: mark, to: wanted).filter {
-        !isAssumed || $0.part != .hostKey
+        $0.need != .live && (!isAssumed || $0.part != .hostKey)
       }
       switch (record.state, changes.map(\.need).max()) {
       case (.running, nil) where !record.isLinkDown: self = .keep

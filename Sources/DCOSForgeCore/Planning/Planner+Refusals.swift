@@ -197,7 +197,7 @@ extension Planner {
         .retry("select the correct state directory", with: "--state-dir"),
         .run("adopt --identity FILE", to: "rebuild it from the VMs"), .wipe(name.description),
       ]
-    case .restart, .reimage: [.revert(), .wipe(name.description)]
+    case .live, .restart, .reimage: [.revert(), .wipe(name.description)]
     case .scratch: [.revert(), recreate]
     }
   }
@@ -262,7 +262,7 @@ extension Planner {
       "\($0.mark.node) is not in the cluster file; only `dcosforge up` retires it"
     }
     return upgradeWarnings + driftWarnings + cloneWarnings(situations) + resizeWarnings(situations)
-      + staying + retirementWarnings + returnWarnings(situations)
+      + staying + retirementWarnings + returnWarnings(situations) + settingsWarnings(situations)
       + spec.hypervisors.flatMap { hostChecks(situations, on: $0.name).flatMap(\.warnings) }
   }
 }
@@ -271,6 +271,7 @@ extension ChangeNeed {
   /// The need as a noun for sentences.
   fileprivate var text: String {
     switch self {
+    case .live: "no restart"
     case .restart: "a restart"
     case .keys: "the original keys"
     case .reimage: "a reimage"

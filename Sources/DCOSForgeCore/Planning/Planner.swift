@@ -116,7 +116,7 @@ package struct Planner: Sendable {
     if let refusal = unsupportedRefusal(situations) { return Plan(steps: [], refusals: [refusal]) }
     let situations = withLayers(situations)
     var steps = sharedSteps(situations)
-    for situation in situations { steps += nodeSteps(situation) }
+    for situation in situations { steps += nodeSteps(situation) + settingsSteps(situation) }
     steps += installSteps(situations) + upgradeSteps() + scriptSteps(situations)
     steps += rebuildSteps(situations)
     steps += rejoinSteps(situations)
@@ -153,7 +153,7 @@ package struct Planner: Sendable {
     plan.placement = placement
     plan.needsConfirmation = undoesDrift || retiresAllAgents
     if rebuild != nil { (plan.needsConfirmation, plan.rebuildsMasters) = (true, true) }
-    plan.warnings += rebuildWarnings
+    plan.warnings += rebuildWarnings + plan.blockedKeysWarnings
     plan.isEmulated = spec.hypervisors.contains { hypervisor in
       observed.hosts[hypervisor.name].map { !hypervisor.usesKVM(on: $0) } ?? false
     }

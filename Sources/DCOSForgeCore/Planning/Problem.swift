@@ -234,6 +234,9 @@ extension Planner {
           .byHand, next: error.next)
       ]
     case .keep:
+      if situation.facts != nil, let reason = keysReason(situation) {
+        return [Problem(.machineChanged, on: node.name, seen: reason, .make)]
+      }
       guard case .unreachable = situation.inside, let known = addresses[node.name],
         !known.isEmpty, !known.contains(node.address)
       else { return [] }

@@ -31,6 +31,7 @@ package struct Rehearsal: Sendable {
       for index in node.size.dataDisks.indices { node.size.dataDisks[index].pool = nil }
       return node
     }
+    if spec.ssh.authorizedKeys.isEmpty { spec.ssh.authorizedKeys = [Self.key(1)] }
     self.spec = spec
     let masters = spec.nodes(.master).map(\.address.description).joined(separator: ", ")
     let config = "cluster_name: \(spec.name)\nmaster_list: [\(masters)]\n"
@@ -53,6 +54,9 @@ package struct Rehearsal: Sendable {
       spec.dcos.version = DCOSVersion(now.major, now.minor, now.patch + 1)
     case .upgrade(isRelease: false): genconf = changedGenconf
     case .resize: spec.nodes = spec.nodes.map(Self.resized)
+    case .reconfigure:
+      spec.ssh.authorizedKeys[0] = Self.key(2)
+      spec.network.resolvers = [IPv4Address(rawValue: 0x0909_0909)]
     case .up, .wipe, .power, .repair, .destroy: break
     }
     let drains =
@@ -69,6 +73,10 @@ package struct Rehearsal: Sendable {
     wanted.acceptsRisk = true
     wanted.drainsAgents = drains
     return wanted
+  }
+
+  private static func key(_ byte: UInt8) -> String {
+    HostKey.line(of: Array(repeating: byte, count: 32)) + " rehearsed"
   }
 
   private static func resized(_ node: NodeSpec) -> NodeSpec {

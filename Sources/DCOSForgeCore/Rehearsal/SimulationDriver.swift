@@ -110,7 +110,7 @@ struct SimulationDriver {
   mutating func act() {
     switch simulationRun.scenario.act {
     case .power(let action, let names): power(action, names)
-    case .up, .upgrade, .resize: up(cutShort: simulationRun.scenario.interruption)
+    case .up, .upgrade, .resize, .reconfigure: up(cutShort: simulationRun.scenario.interruption)
     case .repair: repair(cutShort: simulationRun.scenario.interruption)
     case .destroy: destroy(simulationRun.scenario.interruption)
     case .wipe(let names, let rejoins): wipe(names, rejoins: rejoins)
@@ -175,6 +175,11 @@ struct SimulationDriver {
       try await Up(wanted, context: context).run(delegate: delegate)
     }
     noteHealth()
+    if simulationRun.violation == nil, simulationRun.commandRuns.last?.isWell == true {
+      simulationRun.violation = cluster.read {
+        $0.staleSetting(of: wanted.spec, userKey: wanted.keys.userPublicLine)
+      }
+    }
     guard changing != nil, simulationRun.violation == nil,
       let last = simulationRun.commandRuns.last, !last.isWell
     else {

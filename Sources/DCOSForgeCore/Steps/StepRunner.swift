@@ -106,6 +106,8 @@ package struct StepRunner: Sendable {
       .destroy, .start, .saveSurvivor, .resyncZooKeeper,
       .reachable, .upgradeGate, .generate, .upgradeMasters, .restart, .health:
       try stepWithArguments(planned, node: node, hypervisor: hypervisor)
+    case .authorizedKeys: AuthorizedKeysStep(node: try node())
+    case .resolvers: ResolversStep(node: try node())
     case .disks: DisksStep(node: try node())
     case .autostart: AutostartStep(hypervisor: try hypervisor())
     case .stepClock: StepClockStep(node: try node())

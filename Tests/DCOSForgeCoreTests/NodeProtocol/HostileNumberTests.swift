@@ -90,6 +90,7 @@ import Testing
           role: .bootstrap, version: Cluster.version, packages: PackageSpec()),
         time: TimeSettings(servers: []), serving: Cluster.serving)),
     .authorize(key: "ssh-ed25519 x", account: "root"),
+    .setKeys(account: "root", nil), .setResolvers([Samples.address("9.9.9.9")]),
   ]
 
   private static let upgrade = Upgrade(
@@ -255,6 +256,8 @@ import Testing
       ])
     case .readPackages: _ = try DCOSBuild(result, on: name)
     case .inspectServed(let url): _ = try ServedInstallation(result, url: url, on: name)
+    case .setKeys: _ = try KeysReport(result, on: name)
+    case .setResolvers: _ = try ResolversReport(result, on: name).servers
     case .authorize, .claim: _ = try AuthorizeReport(result, on: name)
     }
     return []

@@ -17,6 +17,8 @@ import Testing
       "set-up-disks",
       .setUpDisks(DiskSetup([DataDisk(mount: "/a", size: .gibibytes(1))], role: .agent))
     ),
+    ("set-keys", .setKeys(account: "root", KeyEdit(own: "AAAA"))),
+    ("set-resolvers", .setResolvers([IPv4Address(rawValue: 1)])),
     ("step-clock", .stepClock(to: 1)), ("reset-zookeeper", .resetZooKeeper),
     ("repair-mesos", .repairMesos(.packLog)), ("read-packages", .readPackages(.build)),
   ]

@@ -127,8 +127,7 @@ import Testing
     let scripted = [
       (Samples.wanted(mixed), Samples.empty), (changed, complete), (changed, begun),
     ].map { wanted, observed in
-      var wanted = wanted
-      wanted.spec.site.scripts = ScriptSpec.Phase.allCases.map { ScriptSpec(file: "/s", phase: $0) }
+      let wanted = customized(wanted)
       return (wanted.spec, Planner(wanted, observed: observed).plan())
     }
     var imported = Samples.wanted()
@@ -160,6 +159,14 @@ import Testing
       (spec, Planner(changed, observed: complete).plan()),
       (spec, Planner(changed, observed: begun).plan()),
     ]
+  }
+
+  private func customized(_ wanted: WantedCluster) -> WantedCluster {
+    var wanted = wanted
+    wanted.spec.ssh.authorizedKeys = [Samples.publicLine(200)]
+    wanted.spec.network.resolvers = [Samples.address("1.1.1.1")]
+    wanted.spec.site.scripts = ScriptSpec.Phase.allCases.map { ScriptSpec(file: "/s", phase: $0) }
+    return wanted
   }
 
   /// Two masters are wiped while all VMs are off.

@@ -166,6 +166,17 @@ private struct StoredCluster: Sendable {
   }
 
   @Test(arguments: Release.all)
+  func keysAndResolversChangeWithoutAReimage(_ release: Release) throws {
+    var stored = try StoredCluster(release)
+    stored.spec.ssh.authorizedKeys = [Samples.publicLine(200)]
+    stored.spec.network.resolvers = [Samples.address("9.9.9.9")]
+    #expect(try stored.up() == .success)
+    let own = try stored.wanted().keys.userPublicLine
+    #expect(stored.cluster.state.staleSetting(of: stored.spec, userKey: own) == nil)
+    #expect(try !stored.plan().hasChanges)
+  }
+
+  @Test(arguments: Release.all)
   func aDiskThatIsGoneIsNamed(_ release: Release) throws {
     let stored = try StoredCluster(release)
     try stored.cutPower()

@@ -103,6 +103,15 @@ package struct Snapshots: Sendable {
       let start = try await finish(delegate, show) { $0.planStartingAll() }
       return report.status == .success ? start : report
     }.check()
+    try await updateKeys(delegate)
+  }
+
+  /// A VM that was off, or is reverted, may accept a key that has been revoked since.
+  private func updateKeys(_ delegate: some RunDelegate) async throws {
+    let prepared = try await holdings().prepare(.snapshot) { $0.keysPlan(of: spec.nodes) }
+    guard !prepared.plan.steps.isEmpty else { return }
+    try await PlanRunner(.snapshot, context: context, delegate: delegate)
+      .run(prepared) { prepared }.check()
   }
 
   /// Runs a plan that puts right what this command has done, also after the first Ctrl-C.
@@ -191,10 +200,13 @@ package struct Snapshots: Sendable {
       return try await runner.execute(prepared, within: consent, show: show)
     }.check()
     let key = Blueprint.userKeyPart(keys.userPublicLine)
-    guard try await machines().contains(where: { $0.mark.parts[.userKey] != key }) else { return }
+    guard try await machines().contains(where: { $0.mark.parts[.userKey] != key }) else {
+      return try await updateKeys(delegate)
+    }
     throw ForgeError(
       .refused, "was restored, but with the user key of an earlier state directory", on: spec.name,
-      next: [.run("adopt --identity FILE", to: "once the VMs have booted, adopt them")])
+      next: [.run("adopt --identity FILE", to: "once the VMs have booted, adopt them")],
+      advice: "they accept the snapshot's ssh.authorized_keys until the next `dcosforge up`")
   }
 
   private func refuseToRestore(_ snapshot: Snapshot, _ machines: [Machine]) throws(ForgeError) {

@@ -65,6 +65,10 @@ package enum StepKind: String, CaseIterable, Sendable {
   case start
   /// SSH login works with the expected host key, and cloud-init is done.
   case reachable
+  /// A VM accepts the keys of `ssh.authorized_keys`, and none that has left that list.
+  case authorizedKeys = "authorized-keys"
+  /// A VM's network configuration has `network.resolvers`.
+  case resolvers = "set-resolvers"
   /// Data disks are formatted and mounted, and file systems fill their disks.
   case disks
   /// The VMs start with their host, or not, as the cluster file says.

@@ -97,6 +97,12 @@ package enum StepCatalog {
       usualTime: .seconds(50), limit: \.boot,
       changes: false, requires: [.step(.machine), .step(.start)]),
     StepRow(
+      .authorizedKeys, .each(.nodes), stage: .machines, retry: .node, usualTime: .seconds(1),
+      limit: \.boot, requires: [.step(.reachable)]),
+    StepRow(
+      .resolvers, .each(.nodes), stage: .machines, retry: .node, usualTime: .seconds(1),
+      limit: \.boot, requires: [.step(.reachable)]),
+    StepRow(
       .disks, .each(.nodes), stage: .machines, retry: .node, usualTime: .seconds(10),
       limit: \.prerequisites,
       losses: [.interrupt], requires: [.step(.reachable)]),
@@ -118,14 +124,14 @@ package enum StepCatalog {
       limit: \.scripts,
       losses: [.interrupt],
       requires: [
-        .step(.reachable), .step(.disks),
+        .step(.reachable), .step(.resolvers), .step(.disks),
         .some(.ipDetect, of: .members, "ip-detect (on an existing machine)"),
         .some(.preScripts, of: .masters, "pre-scripts of the previous master (where DC/OS runs)"),
       ]),
     StepRow(
       .time, .each(.nodes), stage: .prerequisites, retry: .node, usualTime: .seconds(15),
       limit: \.timeSync,
-      requires: [.step(.reachable), .step(.preScripts)],
+      requires: [.step(.reachable), .step(.resolvers), .step(.preScripts)],
       after: [.some(.time, of: .bootstrap, "time of the bootstrap node (if it is the time server)")]
     ),
     StepRow(
@@ -133,7 +139,7 @@ package enum StepCatalog {
       usualTime: .seconds(80),
       limit: \.prerequisites, losses: [.interrupt],
       requires: [
-        .step(.reachable), .step(.disks), .step(.preScripts),
+        .step(.reachable), .step(.resolvers), .step(.disks), .step(.preScripts),
         .some(.ipDetect, of: .members, "ip-detect (on an existing machine)"),
       ]),
     StepRow(
@@ -154,6 +160,7 @@ package enum StepCatalog {
       after: [
         .all(.reachable, of: .nodes), .all(.preScripts, of: .nodes), .all(.time, of: .nodes),
         .all(.prerequisites, of: .nodes), .all(.reactivate, of: .agents),
+        .all(.resolvers, of: .nodes),
       ]),
     StepRow(
       .backup, .once, stage: .bootstrap, retry: .node, usualTime: .seconds(50),

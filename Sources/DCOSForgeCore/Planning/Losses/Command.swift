@@ -4,11 +4,12 @@ package enum Command: String, CaseIterable, Sendable {
 
   private static let starting: Set<StepKind> = [
     .network, .pool, .start, .reachable, .disks, .stepClock, .reactivate, .quorum, .health,
+    .authorizedKeys,
   ]
   private static let installing = starting.union([
     .baseImage, .drain, .quorumGuard, .remove, .preparedLayer, .machine, .autostart, .preScripts,
     .time, .prerequisites, .ipDetect, .reachPeers, .generate, .serve, .verifyServed, .fetch,
-    .preflight, .installMaster, .installAgent, .join, .postScripts,
+    .preflight, .installMaster, .installAgent, .join, .postScripts, .resolvers,
   ])
   private static let rebuilding = installing.union([
     .saveSurvivor, .fenceMaster, .stageBackup, .replaceData, .resumeServices, .restoreEtcdKeys,
@@ -33,7 +34,10 @@ package enum Command: String, CaseIterable, Sendable {
         .restoreMesos, .restartClients, .health,
       ]
     case .snapshot:
-      [.network, .pool, .stop, .createSnapshot, .revertSnapshot, .deleteSnapshot, .start]
+      [
+        .network, .pool, .stop, .createSnapshot, .revertSnapshot, .deleteSnapshot, .start,
+        .reachable, .authorizedKeys,
+      ]
     case .disks: [.deleteDisks]
     case .destroy: [.destroy]
     }

@@ -31,6 +31,12 @@ extension Planner {
     mark.parts[.hostKey] = former?.parts[.hostKey]
     mark.parts[.userKey] = former?.parts[.userKey] ?? mark.parts[.userKey]
     mark.agentID = former?.agentID
+    if let former { mark.keepLiveParts(of: former) }
+    if disks(of: node).allSatisfy({ $0.mark == nil }) {
+      // Unknown until their steps have run.
+      mark.parts[.login] = "\(spec.ssh.user):\(spec.ssh.port)"
+      (mark.parts[.resolvers], mark.keyLabels) = (nil, [])
+    }
     if former == nil { mark.pending.insert(.verification) }
     return mark
   }
@@ -51,7 +57,7 @@ extension Planner {
   /// The node works with its old values, and the other nodes may have the new ones.
   private func isTolerated(_ change: MachineChange) -> Bool {
     change.part == .disk
-      || [.image, .resolvers, .login].contains(change.part)
+      || [.image, .login].contains(change.part)
         && owned.contains { $0.mark.parts[change.part] == change.wanted }
   }
 

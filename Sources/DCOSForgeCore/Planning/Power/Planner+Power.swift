@@ -30,7 +30,7 @@ extension Planner {
       + drainRefusals(restarting: nodes)
     var steps = places.flatMap(infrastructureSteps)
     if action == .start {
-      steps += selected.flatMap(startSteps)
+      steps += selected.flatMap(startSteps) + selected.flatMap(settingsSteps)
     } else {
       for index in selected.indices { selected[index].rolls = true }
       steps += restartSteps(selected, after: steps.map(\.id)).map {
@@ -68,7 +68,9 @@ extension Planner {
     }
     let places = Set(stopped.map { placement[$0.node.name] }).sorted()
     // Reactivation needs a leading master.
-    let steps = stopped.flatMap(startSteps).filter { $0.id.kind != .reactivate }
+    let steps =
+      stopped.flatMap(startSteps).filter { $0.id.kind != .reactivate }
+      + stopped.flatMap(settingsSteps)
     return powerPlan(
       places.flatMap(infrastructureSteps) + steps, of: Set(stopped.map(\.node.name)),
       refusals: places.flatMap { hostChecks(stopped, on: $0).flatMap(\.refusals) })

@@ -52,6 +52,7 @@ extension Planner {
     var restart: String?
     if resizes, let vm = situation.vm, vm.record.state.hasMemory {
       let changes = MachineChange.changes(from: vm.mark, to: blueprint.mark(situation.node))
+        .filter { $0.need != .live }
       if !changes.isEmpty {
         restart = "a restart then applies " + changes.map(\.description).joined(separator: ", ")
       }

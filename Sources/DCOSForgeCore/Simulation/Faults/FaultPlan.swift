@@ -171,6 +171,8 @@ package enum TaskKind: String, CaseIterable, Sendable {
   case runScript = "run-script"
   /// Letting a key log in.
   case authorize
+  case setKeys = "set-keys"
+  case setResolvers = "set-resolvers"
 }
 
 extension NodeTask {
@@ -213,6 +215,8 @@ extension NodeTask {
     case .runScript: .runScript
     case .seal: .seal
     case .authorize: .authorize
+    case .setKeys: .setKeys
+    case .setResolvers: .setResolvers
     }
   }
 }

@@ -37,6 +37,8 @@ package struct Scenario: Hashable, Sendable {
     case power(PowerAction, [NodeName])
     /// `up` with other sizes than the VMs have, and one more disk on the agents.
     case resize
+    /// `up` with one authorized key replaced, and other resolvers.
+    case reconfigure
     case repair
     case destroy
   }
@@ -111,6 +113,14 @@ package struct Scenario: Hashable, Sendable {
       let kinds = UpgradeFault.allCases
       scenario.faults.faults.append(.upgradeFails(name, kinds[draw.index(below: kinds.count)]))
     }
+    if scenario.act == .reconfigure, draw.chance(percent: 50) {
+      let name = spec.nodes[draw.index(below: spec.nodes.count)].name
+      let faults: [Fault] = [
+        .powersOff(name, at: .zero), .reboot(name, during: .setKeys),
+        .reboot(name, during: .setResolvers),
+      ]
+      scenario.faults.faults.append(faults[draw.index(below: faults.count)])
+    }
     if scenario.act == .repair, draw.chance(percent: 40) {
       let master = spec.nodes(.master).last?.name
       let faults: [[Fault]] =
@@ -154,7 +164,7 @@ extension Scenario.Act {
     case 1, 4..<14: .wipe([one], rejoins: rejoins)
     case 14..<16: .repair
     case 16..<19: .upgrade(isRelease: rejoins)
-    default: .up
+    default: rejoins ? .up : .reconfigure
     }
   }
 }

@@ -1,5 +1,6 @@
 import ForgeLibvirtXML
 import ForgeModel
+import ForgeNodeProtocol
 import FoundationXML
 
 /// What libvirt would do, each as one indivisible change.
@@ -327,7 +328,10 @@ extension SimulatedWorld {
       let layer = machines[Self.volume(backing, in: definition.pool, on: hypervisor)]
     {
       node.satisfied = layer.satisfied
+      node.keys.file += layer.keys.file.filter { !seed.authorizedKeys.contains($0) }
     }
+    // cloud-init stores the user data at every boot, and applies them only at the first.
+    node.keys.seed = seed.authorizedKeys
     node.exists = true
     node.address = seed.address ?? hosts.first { $0.mac == definition.mac }?.address
     add(node)

@@ -43,7 +43,9 @@ package struct SimulatedNode: Sendable {
   /// What an existing machine says that it is: ``ClusterSpec/claim(of:)``.
   var claim: String?
   /// The Ed25519 user keys that may log in.
-  package internal(set) var authorizedKeys: [[UInt8]]
+  package var authorizedKeys: [[UInt8]] { keys.file.compactMap(HostKey.publicKey(inLine:)) }
+  package internal(set) var keys: KeysReport
+  package internal(set) var resolvers: ResolversReport
   /// Whether its domain is defined and the disk exists.
   package internal(set) var exists = true
   /// Whether guest code runs.
@@ -145,7 +147,8 @@ package struct SimulatedNode: Sendable {
     self.disk = disk
     hostname = nocloud.hostname ?? name.description
     hostKey = nocloud.hostKey
-    authorizedKeys = nocloud.authorizedKeys
+    keys = KeysReport(file: nocloud.authorizedKeys, seed: nocloud.authorizedKeys)
+    resolvers = ResolversReport(nocloud.resolvers, isManaged: false)
     self.group = group
     draw = SeededGenerator(seed: seed, stream: disk)
     guard let key = nocloud.privateHostKey else { return }
@@ -159,7 +162,7 @@ package struct SimulatedNode: Sendable {
       name: node.name, disk: "existing/\(node.name)", setUpBy: Seed([]), group: group, seed: seed)
     address = node.address
     hostKey = machine.hostKey
-    authorizedKeys = keys
+    self.keys.file = keys.map(HostKey.line(of:))
   }
 
   /// The role that DC/OS was installed for.
@@ -174,28 +177,32 @@ extension SimulatedNode {
     var hostname: String?
     var hostKey: [UInt8] = []
     var privateHostKey: String?
-    var authorizedKeys: [[UInt8]] = []
+    var authorizedKeys: [String] = []
+    var resolvers: [IPv4Address] = []
     /// The address that the seed's own network settings give; it takes the place of DHCP's.
     var address: IPv4Address?
 
     /// Reads the few lines that matter, in YAML or JSON.
     init(_ bytes: [UInt8]) {
+      var list: String?
       for line in bytes.split(separator: 0x0A) {
         // The line with everybody's addresses is as long as the cluster.
         let start = String(decoding: line.prefix(2000), as: UTF8.self)
         let words = line.prefix(2000).split { " \"',:".utf8.contains($0) }
           .map { String(decoding: $0, as: UTF8.self) }
         switch words.first {
+        case "]": list = nil
+        case _ where list == "ssh_authorized_keys":
+          let text = ":" + String(decoding: line, as: UTF8.self)
+          if let key = Self.value(in: text) { authorizedKeys.append(key) }
+        case _ where list == "dns_nameservers": resolvers += words.compactMap { IPv4Address($0) }
+        case "ssh_authorized_keys", "dns_nameservers": list = words.last == "[" ? words[0] : nil
         case "local-hostname" where words.count > 1:
           hostname = String(words[1])
         case "ed25519_public":
           hostKey = HostKey.publicKey(inLine: words.dropFirst().joined(separator: " ")) ?? []
         case "ed25519_private":
           privateHostKey = Self.value(in: start)
-        case "ssh-ed25519":
-          if let key = HostKey.publicKey(inLine: words.joined(separator: " ")) {
-            authorizedKeys.append(key)
-          }
         case "address" where words.count > 1:
           address = words[1].split(separator: "/").first.flatMap { IPv4Address($0) } ?? address
         default: break

@@ -42,6 +42,8 @@ extension SimulatedWorld {
         return Self.printed(AuthorizeReport.text(claimedBy: other))
       }
       return Self.printed(AuthorizeReport.text(isNew: !course.steps.isEmpty))
+    case .setKeys: return Self.printed(node.keys.text)
+    case .setResolvers: return Self.printed(node.resolvers.output)
     case .generate(let wanted): return generated(wanted, course, node)
     case .serve: return served(course, node)
     case .fetchServed(let url):
@@ -141,6 +143,7 @@ extension SimulatedWorld {
         ? nil : node.generated?.installer)
     facts.release = DCOSVersion(release(of: node))
     if request.isExisting { facts.machine = .init(id: node.disk, claim: node.claim ?? "") }
+    if request.account != nil { (facts.keys, facts.resolvers) = (node.keys, node.resolvers) }
     facts.active = drift(on: node)
     facts.master = master(node)
     facts.rebuild = node.rebuild

@@ -33,6 +33,7 @@ extension SimulatedWorld {
     case stepClock
     case resetZooKeeper
     case authorize([UInt8])
+    case setting(Setting)
     case claim(Adoption)
   }
 
@@ -122,6 +123,7 @@ extension SimulatedWorld {
       if let key = HostKey.publicKey(inLine: line), !node.authorizedKeys.contains(key) {
         course.steps.append(.work(.milliseconds(100), .authorize(key)))
       }
+    case .setKeys, .setResolvers: course.steps = Self.settingSteps(of: task)
     case .readLogs(let request) where request.follows:
       course.steps = [.work(Self.followTime, .nothing)]
     case .readLogs, .collectEvidence, .facts, .clock, .detectIP, .reachPeers, .checksum,
@@ -275,6 +277,7 @@ extension SimulatedWorld {
     case .repairMesos(let repair): repairMesos(repair, on: disk)
     case .callMesos(let call): course.mesosAnswer = obey(call, through: node)
     case .seal: seal(disk)
+    case .setting(let setting): write(setting, on: node)
     case .mount(let disks):
       let attached = domains.on(disk: disk)?.definition?.dataVolumes.map(\.serial) ?? []
       machines[disk]?.mounted = disks.filter { attached.contains($0.serial) }
@@ -284,7 +287,7 @@ extension SimulatedWorld {
       change(.changed(node.name, "clock"))
     case .resetZooKeeper: resetZooKeeper(on: disk)
     case .authorize(let key):
-      machines[disk]?.authorizedKeys.append(key)
+      machines[disk]?.keys.file.append(HostKey.line(of: key))
       change(.changed(node.name, "authorized keys"))
     case .claim(let adoption): claim(adoption, on: disk)
     }

@@ -79,9 +79,8 @@ struct MachineStep: Step {
     try await context.gate.define(domain, on: machines.placement[node.name])
     await machines.noteConsole(of: node, uuid: domain.uuid, on: hypervisor)
     try await context.gate.start(domain, on: machines.placement[node.name])
-    guard
-      domain.mark.pending.contains(.verification)
-        || domain.mark.parts == context.blueprint.mark(node).parts
+    let changes = MachineChange.changes(from: domain.mark, to: context.blueprint.mark(node))
+    guard domain.mark.pending.contains(.verification) || changes.allSatisfy({ $0.need == .live })
     else {
       throw ForgeError(
         .refused, "has returned with the keys of another state directory",

@@ -57,7 +57,9 @@ struct ReachableStep: Step {
     if let change = context.blueprint.transition(node, among: [vm.record]).appliedChanges.first {
       return change.description
     }
-    return context.blueprint.difference(on: node, try await factsAfterBoot(context))
+    let facts = try await factsAfterBoot(context)
+    return context.blueprint.difference(on: node, facts)
+      ?? context.blueprint.unplannedSetting(facts, mark: vm.mark)
   }
 
   /// Whether the bootstrap node serves the install files shows only once Docker and nginx are up.

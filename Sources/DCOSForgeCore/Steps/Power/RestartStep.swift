@@ -39,6 +39,12 @@ struct RestartStep: Step {
     outcomes.append(try await StartStep(node: node, appliesChanges: appliesChanges).run(context))
     context.progress("booting")
     _ = try await ReachableStep(node: node).waitForBoot(context.limited(to: context.limits.boot))
+    if context.blueprint.isDue(.login, in: vm.mark) {
+      outcomes.append(try await AuthorizedKeysStep(node: node).run(context))
+    }
+    if appliesChanges, context.blueprint.isDue(.resolvers, in: vm.mark) {
+      outcomes.append(try await ResolversStep(node: node).run(context))
+    }
     outcomes.append(try await DisksStep(node: node).run(context))
 
     if isMember, node.role.isAgent {

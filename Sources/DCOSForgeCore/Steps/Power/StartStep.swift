@@ -60,6 +60,7 @@ struct StartStep: Step {
     domain.mark = vm.mark
     domain.mark.parts = wanted.mark.parts
     domain.mark.parts[.image] = vm.mark.parts[.image]
+    domain.mark.keepLiveParts(of: vm.mark)
     if node.role != .bootstrap { domain.mark.pending.insert(.rejoin) }
     if changes.contains(where: \.concernsDisks) {
       try await context.machines.growDisks(of: domain, for: node, from: vm.mark)

@@ -212,14 +212,14 @@ import Testing
   @Test func mastersAreRolledOneByOne() throws {
     var bench = Bench(seed: 38)
     try bench.up()
-    bench.spec.network.resolvers = [Samples.address("9.9.9.9")]
+    bench.spec.ssh.user = "centos"
     #expect(throws: ForgeError.self) { try bench.up() }
     for node in bench.spec.nodes {
       #expect(try bench.wipe([node.name.description], rejoins: true).status == .success)
     }
     #expect(try !bench.up().plan.hasChanges)
     for node in bench.spec.nodes {
-      #expect(try bench.mark(node.name.description).parts[.resolvers] == "9.9.9.9")
+      #expect(try bench.mark(node.name.description).parts[.login]?.hasPrefix("centos:") == true)
     }
   }
 

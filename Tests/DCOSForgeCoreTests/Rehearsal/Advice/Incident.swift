@@ -12,7 +12,7 @@ struct Incident: Sendable, CustomStringConvertible {
     case off, paused, linkDown, undefined, clock, serviceDown, systemDiskLost, machineLost
     case tornZooKeeper, lostLog, portsBlocked
     case tornCheckpoint, missingLine, otherAddress
-    case smallerDisk, missingMaster, addedMasters, otherResolvers, filesDeleted
+    case smallerDisk, missingMaster, addedMasters, otherUser, filesDeleted
     case powerCut, hostDown, hostFull
     case unmountedPool, undefinedPool, reinstalledHost, missingVolume, overlay, migration, clone
     case failedRevert
@@ -72,7 +72,7 @@ struct Incident: Sendable, CustomStringConvertible {
     case .missingLine, .missingMaster: wanted.spec.nodes.remove(at: index)
     case .otherAddress: wanted.spec.nodes[index].address = Samples.address("10.1.1.\(100 + index)")
     case .smallerDisk: wanted.spec.nodes[index].size.disk = .gibibytes(30)
-    case .otherResolvers: wanted.spec.network.resolvers = [Samples.address("10.1.1.2")]
+    case .otherUser: wanted.spec.ssh.user = "centos"
     case .filesDeleted:
       let error = ForgeError(
         .configuration, "does not exist", next: [.external(.provideFile, "put it back")])
@@ -92,7 +92,7 @@ struct Incident: Sendable, CustomStringConvertible {
   }
 
   var isEdit: Bool {
-    [.missingLine, .missingMaster, .otherAddress, .smallerDisk, .otherResolvers, .addedMasters]
+    [.missingLine, .missingMaster, .otherAddress, .smallerDisk, .otherUser, .addedMasters]
       .contains(kind)
   }
 
@@ -157,7 +157,7 @@ struct Incident: Sendable, CustomStringConvertible {
     case .overlay: return cluster.suffer(.virsh(.snapshotAndUndefine, name))
     case .migration: return cluster.suffer(.virsh(.migrate, name))
     case .clone: return cluster.suffer(.virsh(.clone, name))
-    case .missingLine, .otherAddress, .smallerDisk, .missingMaster, .addedMasters, .otherResolvers,
+    case .missingLine, .otherAddress, .smallerDisk, .missingMaster, .addedMasters, .otherUser,
       .filesDeleted, .failedRevert:
       break
     }

@@ -128,7 +128,10 @@ package struct CloudInit: Sendable {
       files = [File(path: "/etc/hosts", permissions: "0644", content: names)]
       hostKeys = ["ed25519_private": key.privateText, "ed25519_public": key.publicLine]
       disablesRoot = spec.ssh.user != "root"
-      users = [User(name: spec.ssh.user, authorizedKeys: [user] + spec.ssh.authorizedKeys)]
+      // A second line for the cluster's key could restrict it.
+      let own = AuthorizedKey(user)?.blob ?? ""
+      let listed = spec.ssh.authorizedKeys.filter { AuthorizedKey($0)?.blob != own }
+      users = [User(name: spec.ssh.user, authorizedKeys: [user] + listed)]
     }
   }
 

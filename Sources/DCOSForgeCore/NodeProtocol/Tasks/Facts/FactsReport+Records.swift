@@ -101,6 +101,8 @@ extension FactsReport {
       served: bootstrap.flatMap { SHA256Sum($0.served) })
     release = dcos.release.flatMap { DCOSVersion($0) }
     scripts = Set(report.records(ScriptRecord.kind, as: ScriptRecord.self).map(\.digest))
+    keys = report.records(KeysReport.kind, as: KeysReport.self).last
+    resolvers = report.records(ResolversReport.kind, as: ResolversReport.self).last
     machine = report.records(MachineRecord.kind, as: MachineRecord.self).last
     active = ActiveConfiguration(report)
     rebuild = report.records(RebuildRecord.kind, as: RebuildRecord.self).last?.state
@@ -123,6 +125,8 @@ extension FactsReport {
       generated: facts.generated ?? "", served: facts.served?.description ?? "")
     var own = NodeReport.line(NodeRecord.kind, node)
     if let machine = facts.machine { own += NodeReport.line(MachineRecord.kind, machine) }
+    if let keys = facts.keys { own += NodeReport.line(KeysReport.kind, keys) }
+    if let servers = facts.resolvers { own += NodeReport.line(ResolversReport.kind, servers) }
     for digest in facts.scripts.sorted() {
       own += NodeReport.line(ScriptRecord.kind, ScriptRecord(digest: digest))
     }

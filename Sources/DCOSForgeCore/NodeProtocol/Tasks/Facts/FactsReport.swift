@@ -21,6 +21,9 @@ package struct FactsReport: Hashable, Sendable {
   package var active: ActiveConfiguration?
   /// What an existing machine says besides; nil on others.
   package var machine: MachineRecord?
+  /// Both are nil on an existing machine.
+  package var keys: KeysReport?
+  package var resolvers: ResolversReport?
   /// What a master says of its part in elections; nil on other nodes.
   package var master: MasterRecord?
   /// Nil unless a rebuild of the masters is unfinished.

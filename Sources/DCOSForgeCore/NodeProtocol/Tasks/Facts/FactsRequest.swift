@@ -12,11 +12,14 @@ package struct FactsRequest: Hashable, Sendable {
   package var serving: Serving?
   /// Whether it is an existing machine, which also says who it is and what else it runs.
   package var isExisting: Bool
+  /// The login account of a VM, which also reports its keys and resolvers.
+  package var account: String?
 
   package init(
     role: NodeRole, preparation: Preparation, time: TimeSettings, serving: Serving? = nil,
-    isExisting: Bool = false
+    isExisting: Bool = false, account: String? = nil
   ) {
+    self.account = account
     self.isExisting = isExisting
     self.role = role
     self.preparation = preparation

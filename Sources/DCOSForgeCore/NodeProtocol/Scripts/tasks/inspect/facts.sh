@@ -2,8 +2,8 @@
 # What a node says of itself. Changes nothing, and starts few processes.
 #
 # Besides the values that checks.sh and time.sh name: serving_folder (empty but on the bootstrap
-# node), serving_image and serving_published (ADDRESS:PORT), and claim_file (empty but on an
-# existing machine).
+# node), serving_image and serving_published (ADDRESS:PORT), claim_file (empty but on an
+# existing machine) and account (empty there).
 # shellcheck disable=SC2154
 
 # observe ITEM CHECK FIX [ARGUMENT]: what the item is.
@@ -86,6 +86,10 @@ main() {
   [[ ! -s $state_folder/rebuild ]] || json rebuild state "$(<"$state_folder/rebuild")"
   [[ "$dcos_state $dcos_roles" != 'installed master' ]] || observe_master
   [[ -z $claim_file ]] || observe_machine
+  if [[ -n $account ]]; then
+    print_keys
+    print_resolvers
+  fi
   items observe
   observe_scripts
   read_clock

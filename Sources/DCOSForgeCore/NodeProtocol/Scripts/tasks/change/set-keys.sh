@@ -1,0 +1,47 @@
+# shellcheck shell=bash
+# shellcheck disable=SC2154
+# Edits the authorized_keys of $account, and prints them. Given, unless it only prints: own (the
+# cluster's key in Base64), remove (other keys), append (lines), and the record of the lines that
+# dcosforge has added, as it is during and after the edit.
+
+# has_key TEXT KEY...
+has_key() {
+  local key
+  for key in "${@:2}"; do
+    [[ "$1 " != *[[:space:]]"$key"[[:space:]]* ]] || return 0
+  done
+  return 1
+}
+
+edit() {
+  local line text='' has_own='' offset=0 revoked=()
+  find_key_file
+  if [[ -f $key_file ]]; then
+    while IFS= read -r line || [[ -n $line ]]; do
+      if has_key "$line" "$own"; then
+        text+=$line$'\n' has_own=yes
+      elif [[ $line == \#* ]] || ! has_key "$line" ${remove[@]+"${remove[@]}"}; then
+        text+=$line$'\n'
+      else
+        revoked+=("$offset")
+      fi
+      offset=$((offset + ${#line} + 1))
+    done <"$key_file"
+  fi
+  [[ -n $has_own ]] ||
+    die "$key_file lacks the cluster's key: make it a link to the file that sshd reads"
+  if ! rewrite "$key_record" "$during" || ! rewrite "$key_file" "$text$append"; then
+    # Commenting a line out takes no space. Offsets hold only without NUL bytes, which read drops.
+    for offset in ${revoked[@]+"${revoked[@]}"}; do
+      line=$(tail -c "+$((offset + 1))" -- "$key_file" | head -n 1)
+      ! has_key "$line" "${remove[@]}" || has_key "$line" "$own" ||
+        printf '#' | dd of="$key_file" bs=1 seek="$offset" conv=notrunc,fsync 2>/dev/null
+    done
+    die "cannot write $key_file"
+  fi
+  rewrite "$key_record" "$after" || die "cannot write $key_record"
+}
+
+[[ -z $own ]] || edit
+print_keys
+finish

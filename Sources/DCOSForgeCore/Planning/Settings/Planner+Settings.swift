@@ -1,0 +1,130 @@
+package import ForgeModel
+package import ForgeNodeProtocol
+
+/// Authorized keys and resolvers, which change inside a running VM.
+///
+/// Existing machines keep their owner's.
+extension Planner {
+  func settingsSteps(_ situation: Situation) -> [PlannedStep] {
+    // The restart of a node that does not answer applies them itself.
+    guard !situation.rolls || situation.facts != nil else { return [] }
+    let reasons = [
+      (StepKind.authorizedKeys, keysReason(situation)), (.resolvers, resolversReason(situation)),
+    ]
+    return reasons.compactMap { kind, reason in
+      guard let reason, command.may(kind) else { return nil }
+      return step(kind, situation.node.name, reason: reason)
+    }
+  }
+
+  /// Brings the keys of these running VMs up to date, where their metadata has others.
+  package func keysPlan(of nodes: [NodeSpec]) -> Plan {
+    let steps = nodes.map(situation).flatMap { situation -> [PlannedStep] in
+      let steps = settingsSteps(situation)
+      var reachable = step(.reachable, situation.node.name, reason: "its keys are out of date")
+      reachable.prepares = false
+      return steps.isEmpty ? [] : [reachable] + steps
+    }
+    var plan = Plan(ordering: steps, refusals: [], warnings: [])
+    plan.placement = placement
+    return plan
+  }
+
+  /// The metadata of the disk that the node will run on; nil for a new disk.
+  private func lastingMark(_ situation: Situation) -> OwnershipMark? {
+    if situation.returns { return returningMark(of: situation.node) }
+    return situation.transition.makes ? nil : situation.vm?.mark
+  }
+
+  func keysReason(_ situation: Situation) -> String? {
+    guard let mark = lastingMark(situation) else { return nil }
+    let isDue = blueprint.isDue(.login, in: mark)
+    guard let found = situation.facts?.keys else {
+      return isDue ? blueprint.keySummary(from: mark) : nil
+    }
+    return blueprint.keyChange(found, mark: mark).summary
+      ?? (isDue ? "record the list; no key changes on the node" : nil)
+  }
+
+  private func resolversReason(_ situation: Situation) -> String? {
+    guard let mark = lastingMark(situation) else { return nil }
+    let found = situation.facts?.resolvers
+    let other = blueprint.otherResolvers(found)
+    guard blueprint.isDue(.resolvers, in: mark) || other != nil && found?.isManaged == true else {
+      return nil
+    }
+    let old = other ?? mark.parts[.resolvers] ?? "unknown"
+    return (old.isEmpty ? "\(spec.network.gateway)" : old) + " → " + blueprint.resolverList
+  }
+
+  func settingsWarnings(_ situations: [Situation]) -> [String] {
+    var nodes: [String: [String]] = [:]
+    let changesKeys = situations.contains { keysReason($0) != nil }
+    for situation in situations {
+      var texts: [String] = []
+      if situation.node.existing != nil, changesKeys {
+        texts = ["ssh.authorized_keys does not apply to existing machines"]
+      } else if case .unreachable = situation.inside {
+        texts = [keysReason(situation), resolversReason(situation).map { "resolvers \($0)" }]
+          .compactMap { $0.map { "pending until reachable: \($0)" } }
+      } else if let found = situation.facts?.keys, let mark = lastingMark(situation) {
+        texts = blueprint.keyChange(found, mark: mark).warnings(namingForeignKeys: changesKeys)
+      }
+      if let other = blueprint.otherResolvers(situation.facts?.resolvers),
+        resolversReason(situation) == nil
+      {
+        texts.append("resolvers \(other) stay until network.resolvers changes")
+      }
+      for text in texts { nodes[text, default: []].append("\(situation.node.name)") }
+    }
+    return nodes.map { text, names in
+      names.prefix(10).joined(separator: ", ")
+        + (names.count > 10 ? " and \(names.count - 10) more" : "") + ": \(text)"
+    }.sorted()
+  }
+}
+
+extension Plan {
+  /// A refusal must not keep a leaked key valid.
+  var blockedKeysWarnings: [String] {
+    refusals.isEmpty || !steps.contains { $0.id.kind == .authorizedKeys }
+      ? [] : ["to change only the keys meanwhile, run `dcosforge start` with the running nodes"]
+  }
+}
+
+extension Blueprint {
+  /// Whether a live change of a part that all VMs share has yet to be recorded.
+  package func isDue(_ part: MachinePart, in mark: OwnershipMark) -> Bool {
+    let (made, wanted) = (mark.parts[part] ?? "nothing", commonParts[part] ?? "nothing")
+    return made != wanted
+      && MachineChange(part, made: made, wanted: wanted, role: mark.role).need == .live
+  }
+
+  /// Records that the part's step has succeeded.
+  package func record(_ part: MachinePart, in mark: inout OwnershipMark) {
+    guard isDue(part, in: mark) else { return }
+    mark.parts[part] = commonParts[part]
+    if part == .login { mark.keyLabels = keyLabels }
+  }
+
+  package var resolverList: String {
+    wanted.spec.network.guestResolvers.map(\.description).joined(separator: ", ")
+  }
+
+  fileprivate func otherResolvers(_ found: ResolversReport?) -> String? {
+    guard let servers = found?.servers, !servers.isEmpty,
+      Set(servers) != Set(wanted.spec.network.guestResolvers)
+    else { return nil }
+    return servers.map(\.description).joined(separator: ", ")
+  }
+
+  /// What a node needs although its metadata gave no reason to plan it.
+  package func unplannedSetting(_ facts: FactsReport, mark: OwnershipMark) -> String? {
+    if !isDue(.resolvers, in: mark), facts.resolvers?.isManaged == true,
+      otherResolvers(facts.resolvers) != nil
+    {
+      return "to apply: network.resolvers"
+    }
+    return isDue(.login, in: mark) ? nil : facts.keys.flatMap { keyChange($0, mark: mark).summary }
+  }
+}

@@ -1,0 +1,50 @@
+package import ForgeModel
+import ForgeNodeProtocol
+
+/// Authorized keys and resolvers on simulated nodes.
+extension SimulatedWorld {
+  /// One file that a script replaces; a run can be killed between any two.
+  enum Setting: Sendable {
+    case keyRecord([String])
+    case keyFile(KeyEdit)
+    case resolvers([IPv4Address])
+  }
+
+  static func settingSteps(of task: NodeTask) -> [TaskStep] {
+    let settings: [Setting] =
+      switch task {
+      case .setKeys(_, let edit?):
+        [.keyRecord(edit.during), .keyFile(edit), .keyRecord(edit.after)]
+      case .setResolvers(let servers): [.resolvers(servers)]
+      default: []
+      }
+    return settings.map { .work(.milliseconds(100), .setting($0)) }
+  }
+
+  mutating func write(_ setting: Setting, on node: SimulatedNode) {
+    switch setting {
+    case .keyRecord(let lines): machines[node.disk]?.keys.added = lines
+    case .keyFile(let edit):
+      machines[node.disk]?.keys.file =
+        node.keys.file.filter { !edit.remove.contains(AuthorizedKey($0)?.blob ?? "") } + edit.append
+    case .resolvers(let servers):
+      machines[node.disk]?.resolvers = ResolversReport(servers, isManaged: true)
+    }
+    change(.changed(node.name, "settings"))
+  }
+
+  /// The violation if a VM has other keys or resolvers than the cluster file.
+  package func staleSetting(of spec: ClusterSpec, userKey: String) -> String? {
+    let keys = Set([userKey] + spec.ssh.authorizedKeys)
+    for wanted in spec.nodes where wanted.existing == nil {
+      guard let node = node(wanted.name) else { continue }
+      if Set(node.keys.file) != keys {
+        return "truth: the run succeeds although \(node.name) accepts other keys"
+      }
+      if node.resolvers.servers != spec.network.guestResolvers {
+        return "truth: the run succeeds although \(node.name) has other resolvers"
+      }
+    }
+    return nil
+  }
+}

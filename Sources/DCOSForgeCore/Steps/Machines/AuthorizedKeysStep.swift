@@ -1,0 +1,25 @@
+import ForgeModel
+import ForgeNodeProtocol
+import ForgePlanning
+
+/// Applies `ssh.authorized_keys` to a running VM.
+struct AuthorizedKeysStep: Step {
+  let node: NodeSpec
+
+  func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
+    let mark = try await context.machines.vm(of: node).mark
+    let change = context.blueprint.keyChange(try await keys(after: nil, context), mark: mark)
+    _ = try await keys(after: change.edit, context)
+    try await context.machines.updateMarks(of: [node]) { context.blueprint.record(.login, in: &$0) }
+    return .changed(
+      change.summary ?? "recorded the list", warnings: change.warnings(namingForeignKeys: true))
+  }
+
+  private func keys(
+    after edit: KeyEdit?, _ context: StepContext
+  ) async throws(ForgeError) -> KeysReport {
+    let result = try await context.run(
+      .setKeys(account: context.spec.ssh.user, edit), on: node, timeout: context.limits.boot)
+    return try KeysReport(result, on: node.name)
+  }
+}

@@ -1,0 +1,190 @@
+import ForgeEvents
+import ForgeHealth
+import ForgeLibvirtXML
+import ForgeNodeProtocol
+import Testing
+
+@testable import DCOSForgeCore
+@testable import ForgeEngine
+@testable import ForgeModel
+@testable import ForgePlanning
+@testable import ForgeReporting
+@testable import ForgeSimulation
+@testable import ForgeSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestSamples
+@testable import ForgeTestSimulated
+
+/// Authorized keys and resolvers of a running cluster.
+@Suite(.limited(.cpu)) struct SettingsTests {
+  private let own = Self.key(200, "own")
+  private let alice = Self.key(201, "alice")
+  private let bob = Self.key(202, "bob")
+  private let agent = Samples.name("lxb001")
+
+  private static func key(_ byte: UInt8, _ comment: String) -> String {
+    HostKey.line(of: Array(repeating: byte, count: 32)) + " " + comment
+  }
+
+  private func label(_ line: String) -> String { AuthorizedKey(line)?.label ?? "none" }
+
+  /// A cluster that accepts Alice, with a file that lists Bob.
+  private func bench(then: (inout Bench) throws -> Void = { _ in }) throws -> Bench {
+    var bench = Bench(seed: 71)
+    bench.spec.ssh.authorizedKeys = [alice]
+    try bench.up()
+    try then(&bench)
+    bench.spec.ssh.authorizedKeys = [bob]
+    return bench
+  }
+
+  private func stale(_ bench: Bench) -> String? {
+    bench.cluster.state.staleSetting(of: bench.spec, userKey: bench.wanted.keys.userPublicLine)
+  }
+
+  private func reason(_ bench: Bench, _ kind: StepKind = .authorizedKeys) throws -> String? {
+    try bench.plan().steps.first { $0.id == StepID(kind, agent) }?.reason
+  }
+
+  private func snapshots(
+    _ bench: Bench, _ body: @escaping @Sendable (Snapshots) async throws -> Void
+  ) throws {
+    let (spec, keys) = (bench.spec, bench.wanted.keys)
+    _ = try Simulation.run(on: bench.cluster) {
+      try await body(Snapshots(spec, keys: keys, context: $0.context()))
+    }
+  }
+
+  @Test func bothChangeWithoutARestart() throws {
+    var bench = try bench()
+    bench.spec.network.resolvers = [Samples.address("9.9.9.9")]
+    #expect(stale(bench) != nil)
+    #expect(try reason(bench)?.contains("revoke \(label(alice))") == true)
+    #expect(try reason(bench, .resolvers) == "10.1.1.1 → 9.9.9.9")
+    #expect(try bench.up().status == .success && stale(bench) == nil)
+    #expect(try bench.node("lxb001").boots == 1)
+    #expect(try !bench.plan().hasChanges)
+    let mark = try bench.mark("lxb001")
+    #expect(DomainXML.mark(in: DomainXML.metadata(mark))?.keyLabels == [label(bob)])
+  }
+
+  @Test(arguments: [1, 8, 15, 22], [false, true])
+  func aKilledChangeIsFinishedOrUndone(after changes: Int, isUndone: Bool) throws {
+    var bench = try bench()
+    bench.spec.network.resolvers = [Samples.address("9.9.9.9")]
+    let (wanted, kill) = (bench.wanted, bench.cluster.state.changes + changes)
+    #expect(throws: Simulation.Failure.self) {
+      _ = try Simulation.run(on: bench.cluster, killAtChanges: kill) {
+        try await Up(wanted, context: $0.context()).run()
+      }
+    }
+    if isUndone { (bench.spec.ssh.authorizedKeys, bench.spec.network.resolvers) = ([alice], []) }
+    bench.cluster.powerOff(agent)
+    #expect(try bench.up().status == .success && stale(bench) == nil)
+    #expect(try !bench.plan().hasChanges)
+  }
+
+  @Test(arguments: [PowerAction.start, .restart])
+  func aNodeThatIsOffGetsTheKeysWhenItReturns(_ action: PowerAction) throws {
+    let bench = try bench()
+    bench.cluster.powerOff(agent)
+    #expect(try reason(bench) == "revoke \(label(alice)); add \(label(bob))")
+    #expect(try bench.power(action, ["lxb001"]).status == .success)
+    #expect(try bench.node("lxb001").keys.file.dropFirst() == [bob])
+  }
+
+  @Test func anUnreachableNodeDoesNotHoldUpTheOthers() throws {
+    let bench = try bench()
+    let disk = try bench.node("lxb001").disk
+    bench.cluster.change { $0.machines[disk]?.isListening = false }
+    #expect(try bench.up().status != .success)
+    #expect(
+      bench.cluster.state.nodes.filter { $0.keys.file.contains(alice) }.map(\.name) == [agent])
+    #expect(try bench.plan().warnings.contains { $0.hasPrefix("lxb001: pending until reachable") })
+  }
+
+  @Test func aResizeRecordsNothingThatItDoesNotApply() throws {
+    var bench = try bench()
+    bench.cluster.powerOff(agent)
+    bench.spec.nodes[4].size.memory = .gibibytes(9)
+    let agent = agent
+    let bob = bob
+    let login = Blueprint(bench.wanted).mark(bench.spec.nodes[4]).parts[.login]
+    bench.cluster.observe { _, world in
+      let mark = world.domains.values.compactMap(\.record.mark).first { $0.node == agent }
+      let isApplied = world.node(agent)?.keys.file.contains(bob) == true
+      return mark?.parts[.login] == login && !isApplied ? "recorded too early" : nil
+    }
+    #expect(try bench.up().status == .success && stale(bench) == nil)
+  }
+
+  @Test func keptDisksDoNotBringOldSettingsBack() throws {
+    var bench = try bench {
+      $0.spec.nodes.removeLast()
+      try $0.up()
+    }
+    bench.spec.nodes = Samples.spec.nodes
+    bench.spec.network.resolvers = [Samples.address("9.9.9.9")]
+    #expect(try bench.up().status == .success && stale(bench) == nil)
+  }
+
+  @Test func aPreparedLayerDoesNotBringAKeyBack() throws {
+    let bench = try bench { _ = try $0.wipe(["lxb001"], rejoins: true) }
+    try bench.up()
+    #expect(try bench.wipe(["lxb002"], rejoins: true).status == .success && stale(bench) == nil)
+  }
+
+  @Test func aSnapshotDoesNotBringAKeyBack() throws {
+    let bench = try bench { try snapshots($0) { try await $0.create("one") } }
+    try bench.up()
+    try snapshots(bench) { try await $0.restore("one") }
+    #expect(stale(bench) == nil)
+  }
+
+  @Test func repairRevokesAKeyThatIsBack() throws {
+    let bench = try bench()
+    try bench.up()
+    let (disk, wanted) = (try bench.node("lxb001").disk, bench.wanted)
+    bench.cluster.change { $0.machines[disk]?.keys.file.append(alice) }
+    #expect(try reason(bench) == "revoke \(label(alice))")
+    _ = try Simulation.run(on: bench.cluster) {
+      try await Repair(wanted, context: $0.context()).run(delegate: Unattended())
+    }
+    #expect(stale(bench) == nil)
+  }
+
+  private func change(
+    listed: [String], file: [String], seed: [String], isInstalled: Bool = true
+  ) -> KeyChange {
+    KeyChange(
+      listed: listed.compactMap(AuthorizedKey.init), own: AuthorizedKey(own)?.blob ?? "",
+      found: KeysReport(file: [own] + file, seed: [own] + seed), isSeedInstalled: isInstalled)
+  }
+
+  @Test func theClustersKeyIsNeverEdited() {
+    for listed in [[], ["command=\"false\" " + own]] {
+      let edit = change(listed: listed, file: [], seed: [own]).edit
+      #expect(edit.remove.isEmpty && edit.append.isEmpty)
+    }
+  }
+
+  @Test func aKeyThatWasAddedByHandIsNamedAndLeft() {
+    for listed in [[], [bob]] {
+      let change = change(listed: listed, file: [bob], seed: [])
+      #expect(change.edit.remove.isEmpty && change.edit.after.isEmpty)
+      #expect(change.warnings(namingForeignKeys: true).map { $0.contains(label(bob)) } == [true])
+    }
+  }
+
+  @Test func manualEditsLastUntilTheListedLineChanges() {
+    let limited = "from=\"10.0.0.1\" " + alice
+    #expect(change(listed: [alice], file: [limited], seed: [alice]).summary == nil)
+    #expect(change(listed: [alice], file: [], seed: [alice]).summary == nil)
+    #expect(change(listed: [limited], file: [alice], seed: [alice]).edit.append == [limited])
+    #expect(change(listed: [], file: [limited], seed: [alice]).summary == "revoke \(label(alice))")
+  }
+
+  @Test func theKeysOfARebuiltSeedAreAdded() {
+    #expect(change(listed: [bob], file: [], seed: [bob], isInstalled: false).edit.append == [bob])
+  }
+}
