@@ -50,6 +50,16 @@ package struct OwnershipMark: Hashable, Sendable {
   package var agentID: String?
   /// The serial numbers of the data disks that an unfinished reimage must not create or format.
   package var keptSerials: [String] = []
+  /// The ``AuthorizedKey/label`` of each key in ``MachinePart/login``; none up to 0.1.0.
+  package var keyLabels: [String] = []
+
+  /// Takes over the parts that only a step inside the node changes, for a new definition of its VM.
+  package mutating func keepLiveParts(of former: OwnershipMark) {
+    for change in MachineChange.changes(from: former, to: self) where change.need == .live {
+      parts[change.part] = former.parts[change.part]
+      if change.part == .login { keyLabels = former.keyLabels }
+    }
+  }
 
   /// Whether Mesos could have given this ID; any other text stays out of metadata and URLs.
   package static func isAgentID(_ text: String) -> Bool {
@@ -135,7 +145,7 @@ package enum MachinePart: String, CaseIterable, Sendable {
   case attributes
   /// The region of Mesos's fault domains.
   case region
-  /// The account, the port and the operator's own keys of SSH.
+  /// `USER:PORT DIGEST` of SSH; the digest covers the operator's own keys.
   case login
   /// The cluster's user key.
   case userKey = "user-key"
@@ -144,7 +154,7 @@ package enum MachinePart: String, CaseIterable, Sendable {
 
 /// What a change in the cluster file needs to become true of a node that exists.
 package enum ChangeNeed: String, CaseIterable, Comparable, Sendable {
-  /// A step of `up` on the running node.
+  /// A step inside the running node, which then records the part.
   case live
   /// The next start of the machine.
   case restart
@@ -198,8 +208,9 @@ package struct MachineChange: Hashable, Sendable {
     case .dataDisks:
       DataDisk.canChange(from: DataDisk.list(in: made), to: DataDisk.list(in: wanted))
         ? .restart : .reimage
-    case .attributes: .live
-    case .image, .resolvers, .login: .reimage
+    case .attributes, .resolvers: .live
+    case .login: made.prefix { $0 != " " } == wanted.prefix { $0 != " " } ? .live : .reimage
+    case .image: .reimage
     case .address, .mac, .role: role.isAgent ? .reimage : .scratch
     case .network, .range, .domain, .region: .scratch
     }
@@ -230,7 +241,8 @@ package struct MachineChange: Hashable, Sendable {
     case .userKey, .hostKey: "the VM was created with a different state directory"
     case .disk: diskGrows ? "a disk grows while its VM is off" : "a disk cannot shrink"
     case .dataDisks: "a VM can only get larger data disks, or a new /dcos/volumeN"
-    case .image, .resolvers, .login: "this is set when the VM is created"
+    case .resolvers: "they are part of the node's network configuration"
+    case .image, .login: "this is set when the VM is created"
     case .region:
       "a master ignores agents unless all nodes have had the same region since their first start"
     case .attributes: "a Mesos agent reads its attributes when it starts"
@@ -249,6 +261,7 @@ package struct MachineChange: Hashable, Sendable {
   }
 
   private func brief(_ value: String) -> String {
+    if part == .login { return String(value.prefix { $0 != " " }) }
     guard part == .hostKey, let key = HostKey.publicKey(inLine: value) else { return value }
     return HostKey.fingerprint(of: key)
   }

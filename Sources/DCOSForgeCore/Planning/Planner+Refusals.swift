@@ -263,7 +263,7 @@ extension Planner {
     }
     return imageWarnings(situations) + upgradeWarnings + driftWarnings + cloneWarnings(situations)
       + resizeWarnings(situations)
-      + staying + retirementWarnings + returnWarnings(situations) + attributeWarnings(situations)
+      + staying + retirementWarnings + returnWarnings(situations) + attributeWarnings(situations) + settingsWarnings(situations)
       + spec.hypervisors.flatMap { hostChecks(situations, on: $0.name).flatMap(\.warnings) }
   }
 }

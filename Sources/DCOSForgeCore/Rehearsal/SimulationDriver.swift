@@ -110,7 +110,7 @@ struct SimulationDriver {
   mutating func act() {
     switch simulationRun.scenario.act {
     case .power(let action, let names): power(action, names)
-    case .up, .upgrade, .resize: up(cutShort: simulationRun.scenario.interruption)
+    case .up, .upgrade, .resize, .reconfigure: up(cutShort: simulationRun.scenario.interruption)
     case .attributes:
       for agent in rehearsal.spec.nodes(.agent).prefix(2) {
         cluster.setAttribute("rehearsed", to: "old", on: agent.name)
@@ -181,6 +181,11 @@ struct SimulationDriver {
       try await Up(wanted, context: context).run(delegate: delegate)
     }
     noteHealth()
+    if simulationRun.violation == nil, simulationRun.commandRuns.last?.isWell == true {
+      simulationRun.violation = cluster.read {
+        $0.staleSetting(of: wanted.spec, userKey: wanted.keys.userPublicLine)
+      }
+    }
     guard changing != nil, simulationRun.violation == nil,
       let last = simulationRun.commandRuns.last, !last.isWell
     else {

@@ -127,9 +127,7 @@ import Testing
     let scripted = [
       (Samples.wanted(mixed), Samples.empty), (changed, complete), (changed, begun),
     ].map { wanted, observed in
-      var wanted = wanted
-      wanted.spec.site.scripts = ScriptSpec.Phase.allCases.map { ScriptSpec(file: "/s", phase: $0) }
-      for index in 4...6 { wanted.spec.nodes[index].attributes = ["rack:r2"] }
+      let wanted = customized(wanted)
       return (wanted.spec, Planner(wanted, observed: observed).plan())
     }
     var imported = Samples.wanted()
@@ -168,6 +166,15 @@ import Testing
     (observed.only.networks, observed.only.pools, observed.only.poolContents) = ([], [], nil)
     observed.nodes = [:]
     return (Samples.spec, Planner(Samples.wanted(), observed: observed).plan())
+  }
+
+  private func customized(_ wanted: WantedCluster) -> WantedCluster {
+    var wanted = wanted
+    wanted.spec.ssh.authorizedKeys = [Samples.publicLine(200)]
+    for index in 4...6 { wanted.spec.nodes[index].attributes = ["rack:r2"] }
+    wanted.spec.network.resolvers = [Samples.address("1.1.1.1")]
+    wanted.spec.site.scripts = ScriptSpec.Phase.allCases.map { ScriptSpec(file: "/s", phase: $0) }
+    return wanted
   }
 
   /// Two masters are wiped while all VMs are off.

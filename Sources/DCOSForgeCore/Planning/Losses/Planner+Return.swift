@@ -36,7 +36,12 @@ extension Planner {
       mark.pending.formUnion(former.pending.intersection([.reimage, .recovery, .disks]))
       mark.keptSerials = former.keptSerials
     }
-    if let former { mark.parts[.attributes] = former.parts[.attributes] }
+    if let former { mark.keepLiveParts(of: former) }
+    if disks(of: node).allSatisfy({ $0.mark == nil }) {
+      // Unknown until their steps have run.
+      mark.parts[.login] = "\(spec.ssh.user):\(spec.ssh.port)"
+      (mark.parts[.resolvers], mark.keyLabels) = (nil, [])
+    }
     if former == nil { mark.pending.insert(.verification) }
     return mark
   }
@@ -56,8 +61,8 @@ extension Planner {
 
   /// The node works with its old values, and the other nodes may have the new ones.
   private func isTolerated(_ change: MachineChange) -> Bool {
-    change.part == .disk || change.part == .image
-      || [.resolvers, .login].contains(change.part)
+    change.part == .disk
+      || [.image, .login].contains(change.part)
         && owned.contains { $0.mark.parts[change.part] == change.wanted }
   }
 

@@ -41,6 +41,8 @@ package struct Scenario: Hashable, Sendable {
     case resize
     /// `up` with an attribute that is new to some agents, and has another value on the others.
     case attributes
+    /// `up` with one authorized key replaced, and other resolvers.
+    case reconfigure
     case repair
     case destroy
   }
@@ -115,6 +117,14 @@ package struct Scenario: Hashable, Sendable {
       let kinds = UpgradeFault.allCases
       scenario.faults.faults.append(.upgradeFails(name, kinds[draw.index(below: kinds.count)]))
     }
+    if scenario.act == .reconfigure, draw.chance(percent: 50) {
+      let name = spec.nodes[draw.index(below: spec.nodes.count)].name
+      let faults: [Fault] = [
+        .powersOff(name, at: .zero), .reboot(name, during: .setKeys),
+        .reboot(name, during: .setResolvers),
+      ]
+      scenario.faults.faults.append(faults[draw.index(below: faults.count)])
+    }
     if scenario.act == .repair, draw.chance(percent: 40) {
       let master = spec.nodes(.master).last?.name
       let faults: [[Fault]] =
@@ -166,7 +176,7 @@ extension Scenario.Act {
     case 1, 4..<14: .wipe([one], rejoins: rejoins)
     case 14..<16: .repair
     case 16..<19: .upgrade(isRelease: rejoins)
-    default: .up
+    default: rejoins ? .up : .reconfigure
     }
   }
 }

@@ -121,10 +121,8 @@ struct MachineStep: Step {
     }
     await machines.noteConsole(of: node, uuid: domain.uuid, on: hypervisor)
     try await context.gate.start(domain, on: machines.placement[node.name])
-    guard
-      domain.mark.pending.contains(.verification)
-        || !MachineChange.changes(from: domain.mark, to: context.blueprint.mark(node))
-          .contains(where: { $0.need == .keys })
+    let changes = MachineChange.changes(from: domain.mark, to: context.blueprint.mark(node))
+    guard domain.mark.pending.contains(.verification) || !changes.contains(where: { $0.need == .keys })
     else {
       throw ForgeError(
         .refused, "has returned with the keys of another state directory",

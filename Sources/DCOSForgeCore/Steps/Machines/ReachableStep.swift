@@ -66,6 +66,7 @@ struct ReachableStep: Step {
       return "to apply: attributes"
     }
     return context.blueprint.difference(on: node, facts)
+      ?? context.blueprint.unplannedSetting(facts, mark: vm.mark)
   }
 
   /// Whether the bootstrap node serves the install files shows only once Docker and nginx are up.
