@@ -101,7 +101,7 @@ stage_reimage() {
   edit_cluster_file "s|^  source: .*|  source: $image|"
   start_database scratch
   expect 0 "a file on the system disk" on lxb001 'touch /root/old-system'
-  expect 0 "plan advises a reimage that keeps the data disk" dcosforge plan
+  expect 8 "plan advises a reimage that keeps the data disk" dcosforge plan
   printed 'dcosforge wipe lxb001 --keep-data-disks'
   expect 8 "which names what will be lost, and asks" dcosforge wipe lxb001 --keep-data-disks
   printed 'persistent volume scratch#'

@@ -349,7 +349,7 @@ extension Blueprint {
     guard node.existing == nil else { return .keep }
     let place = identity.place(of: node, among: domains)
     var mark = mark(node)
-    // An image is for new system disks: a cluster's only master can never get another.
+    // An image is for new system disks; `Planner.imageRefusals` compares it.
     if case .ours(_, let own) = place {
       mark.parts[.image] = own.parts[.image]
     }

@@ -122,9 +122,4 @@ extension Planner {
     case .genconf, .siteFiles: return []
     }
   }
-
-  /// How to go back to the image with this short checksum; nil if no pool has it.
-  func originalImageAdvice(_ image: String) -> String? {
-    observed.baseImage(prefix: image).map { "to stay on the old image, set image.sha256 to \($0)" }
-  }
 }

@@ -9,7 +9,7 @@ extension Planner {
     let broken = situations.filter { brokenRefusal($0) != nil }
     return (
       machineRefusals(situations) + broken.compactMap { brokenRefusal($0)?.0 } + departureRefusals
-        + inspectionRefusals(situations) + upgradeRefusals(situations)
+        + imageRefusals(situations) + inspectionRefusals(situations) + upgradeRefusals(situations)
         + situations.compactMap(reservationRefusal)
         + drainRefusals(restarting: situations.filter(\.rolls).map(\.node)),
       broken.map(\.node).filter { $0.existing == nil }.map(\.name)
@@ -27,7 +27,8 @@ extension Planner {
   /// What `doctor` lists of the machines: names, addresses and the values that they were made from.
   package var placeRefusals: [ForgeError] {
     let situations = spec.nodes.map(situation)
-    return situations.compactMap(machineRefusal) + majorityRefusals(situations) + departureRefusals
+    return situations.compactMap(machineRefusal) + imageRefusals(situations)
+      + majorityRefusals(situations) + departureRefusals
   }
 
   /// Without the program a run would stop at the first machine, after the upload of the image.
@@ -261,9 +262,11 @@ extension Planner {
     let staying = blueprint.identity.departed(among: command.may(.retire) ? [] : found).map {
       "\($0.mark.node) is not in the cluster file; only `dcosforge up` retires it"
     }
-    return imageWarnings(situations) + upgradeWarnings + driftWarnings + cloneWarnings(situations)
-      + resizeWarnings(situations)
-      + staying + retirementWarnings + returnWarnings(situations) + attributeWarnings(situations) + settingsWarnings(situations)
+    let ofNodes = [
+      cloneWarnings, resizeWarnings, imageWarnings, returnWarnings, attributeWarnings,
+      settingsWarnings,
+    ].flatMap { $0(situations) }
+    return upgradeWarnings + driftWarnings + ofNodes + staying + retirementWarnings
       + spec.hypervisors.flatMap { hostChecks(situations, on: $0.name).flatMap(\.warnings) }
   }
 }

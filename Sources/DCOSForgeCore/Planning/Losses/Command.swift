@@ -9,7 +9,8 @@ package enum Command: String, CaseIterable, Sendable {
   private static let installing = starting.union([
     .baseImage, .drain, .quorumGuard, .remove, .preparedLayer, .machine, .autostart, .preScripts,
     .time, .prerequisites, .ipDetect, .reachPeers, .generate, .serve, .verifyServed, .fetch,
-    .preflight, .installMaster, .installAgent, .join, .postScripts, .reimage, .recoverAgent, .resolvers,
+    .preflight, .installMaster, .installAgent, .join, .postScripts, .reimage, .recoverAgent,
+    .resolvers,
   ])
   private static let rebuilding = installing.union([
     .saveSurvivor, .fenceMaster, .stageBackup, .replaceData, .resumeServices, .restoreEtcdKeys,

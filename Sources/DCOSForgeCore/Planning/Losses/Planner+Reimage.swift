@@ -4,9 +4,6 @@ import ForgeSupport
 
 /// An agent gets a new system disk, and keeps its data disks and its generation.
 extension Planner {
-  /// How many nodes a warning names.
-  private static let shownNodes = 10
-
   private func isSelected(_ node: NodeSpec) -> Bool {
     blueprint.wanted.reimaging.contains(node.name)
   }
@@ -139,28 +136,5 @@ extension Planner {
       mark.changes(preventingReimageTo: wanted).isEmpty
     else { return moves }
     return moves.keepingDataDisks(of: situation.node)
-  }
-
-  /// The nodes that run another image than the cluster file's, and how each gets that one.
-  func imageWarnings(_ situations: [Situation]) -> [String] {
-    guard command == .up, !blueprint.wanted.acceptsAnyImage else { return [] }
-    let image = Blueprint.short(blueprint.wanted.image.sum.description)
-    let old = situations.filter { !$0.transition.makes }.compactMap(\.vm?.mark).filter {
-      $0.parts[.image] != image
-    }
-    guard let first = old.first else { return [] }
-    let hasOneMaster = spec.nodes(.master).count == 1
-    let groups = Dictionary(grouping: old) { mark in
-      if mark.role == .master, hasOneMaster { return "the only master cannot be reimaged" }
-      let keeps = mark.role.isAgent && !mark.dataDisks.isEmpty
-      return (keeps ? Move.reimage("NODE") : .wipe("NODE")).text
-    }
-    let lines = groups.map { advice, marks in
-      let names = marks.prefix(Self.shownNodes).map(\.node.description).joined(separator: ", ")
-      let more = marks.count > Self.shownNodes ? " and \(marks.count - Self.shownNodes) more" : ""
-      return "\(names)\(more): not on the cluster file's image; "
-        + (marks.count == 1 ? advice.replacing("NODE", with: names) : advice)
-    }
-    return lines.sorted() + [first.parts[.image].flatMap(originalImageAdvice)].compactMap(\.self)
   }
 }

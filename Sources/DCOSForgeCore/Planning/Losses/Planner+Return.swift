@@ -61,8 +61,8 @@ extension Planner {
 
   /// The node works with its old values, and the other nodes may have the new ones.
   private func isTolerated(_ change: MachineChange) -> Bool {
-    change.part == .disk
-      || [.image, .login].contains(change.part)
+    change.part == .disk || change.part == .image
+      || change.part == .login
         && owned.contains { $0.mark.parts[change.part] == change.wanted }
   }
 

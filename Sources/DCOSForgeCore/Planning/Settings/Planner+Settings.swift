@@ -78,8 +78,7 @@ extension Planner {
       for text in texts { nodes[text, default: []].append("\(situation.node.name)") }
     }
     return nodes.map { text, names in
-      names.prefix(10).joined(separator: ", ")
-        + (names.count > 10 ? " and \(names.count - 10) more" : "") + ": \(text)"
+      "\(names.brief): \(text)"
     }.sorted()
   }
 }

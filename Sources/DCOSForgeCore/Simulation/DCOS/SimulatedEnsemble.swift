@@ -228,7 +228,8 @@ extension SimulatedWorld {
   mutating func register(_ disk: String) {
     guard let node = machines[disk], let address = node.address, node.isUp,
       node.installedRole?.isAgent == true, ensemble.mesosLeader != nil,
-      !ensemble.registered.contains(address), !node.isGone, !node.isFenced, !node.attributes.isIncompatible,
+      !ensemble.registered.contains(address), !node.isGone, !node.isFenced,
+      !node.attributes.isIncompatible,
       !faults.contains(.neverRegisters(node.name))
     else { return }
     ensemble.registered = (ensemble.registered + [address]).sorted()

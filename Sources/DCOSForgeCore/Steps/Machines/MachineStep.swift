@@ -122,7 +122,8 @@ struct MachineStep: Step {
     await machines.noteConsole(of: node, uuid: domain.uuid, on: hypervisor)
     try await context.gate.start(domain, on: machines.placement[node.name])
     let changes = MachineChange.changes(from: domain.mark, to: context.blueprint.mark(node))
-    guard domain.mark.pending.contains(.verification) || !changes.contains(where: { $0.need == .keys })
+    guard
+      domain.mark.pending.contains(.verification) || !changes.contains(where: { $0.need == .keys })
     else {
       throw ForgeError(
         .refused, "has returned with the keys of another state directory",

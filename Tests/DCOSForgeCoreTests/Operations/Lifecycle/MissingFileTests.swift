@@ -71,7 +71,7 @@ import Testing
   @Test func anotherChecksumNeedsItsFile() throws {
     var bench = bench
     bench.missing[.image]?.sum = SHA256Sum(hashing: [9])
-    #expect(try bench.plan().warnings.contains { $0.hasSuffix("\(Samples.sum)") })
+    #expect(try bench.plan().refusals.first?.advice.contains("\(Samples.sum)") == true)
     _ = try refusal(wiping: "lxb001", rejoins: false, bench)
   }
 

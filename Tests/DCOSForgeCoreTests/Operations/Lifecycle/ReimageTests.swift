@@ -72,14 +72,15 @@ import Testing
 
   @Test func aNewImageIsAdvisedAndRolledOut() throws {
     let plan = try bench.plan()
-    #expect(plan.refusals.isEmpty && !plan.hasChanges)
     #expect(
-      plan.warnings.contains { $0.hasPrefix("lxb001, lxb002:") && $0.contains("--keep-data") })
+      plan.refusals.first { $0.subject == "lxb001" }?.next == [.revert(), .reimage("lxb001")])
     #expect(try reimage(["lxb001", "lxb002"]) == .success)
     #expect(try isBack() && isBack("lxb002"))
     #expect(erased.count == 2 && !shown.contains { $0.kind == .markGone })
     #expect(try !bench.plan().hasChanges && bench.plan().keptDisks.isEmpty)
     #expect(advice.withLock { $0 } == nil)
+    #expect(try bench.plan().refusals.isEmpty)
+    #expect(try bench.plan().warnings.contains { $0.contains("not on the cluster file's image") })
   }
 
   @Test func volumesOnTheSystemDiskAreNamed() throws {

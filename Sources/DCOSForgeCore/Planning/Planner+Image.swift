@@ -1,0 +1,62 @@
+import ForgeModel
+import ForgeSupport
+
+/// A changed image is refused until its rollout has begun, because the change may be an accident.
+///
+/// From then on it is a warning: a cluster's only master can never follow.
+extension Planner {
+  private var image: String { Blueprint.short(blueprint.wanted.image.sum.description) }
+
+  private func onOtherImage(_ situations: [Situation]) -> [OwnershipMark] {
+    guard command == .up, !blueprint.wanted.acceptsAnyImage else { return [] }
+    let image = image
+    return situations.filter { !$0.transition.makes }.compactMap(\.vm?.mark).filter {
+      $0.parts[.image] != image
+    }
+  }
+
+  private func hasRolloutBegun(_ situations: [Situation]) -> Bool {
+    let image = image
+    return owned.contains { $0.mark.parts[.image] == image }
+      || situations.contains { $0.transition.makes && !$0.returns }
+  }
+
+  /// Nil for the only master.
+  private func reimageMove(_ mark: OwnershipMark, naming name: String) -> Move? {
+    if mark.role == .master, spec.nodes(.master).count == 1 { return nil }
+    return mark.role.isAgent && !mark.dataDisks.isEmpty ? .reimage(name) : .wipe(name)
+  }
+
+  func imageRefusals(_ situations: [Situation]) -> [ForgeError] {
+    let marks = onOtherImage(situations)
+    guard let first = marks.first, !hasRolloutBegun(situations) else { return [] }
+    let advice = observed.baseImage(prefix: first.parts[.image]).map {
+      "the original image is still in pool \(blueprint.identity.poolName): to keep it, set "
+        + "image.sha256 to \($0)"
+    }
+    return marks.map { mark in
+      let change = MachineChange(
+        .image, made: mark.parts[.image] ?? "nothing", wanted: image, role: mark.role)
+      let move = reimageMove(mark, naming: "\(mark.node)")
+      return ForgeError(
+        .refused, "the VM no longer matches the cluster file", on: "\(mark.node)",
+        observed: change.description
+          + (move == nil
+            ? "; the only master may keep its image once another node has the new one"
+            : " needs a reimage: \(change.reason)"),
+        next: [.revert()] + [move].compactMap(\.self)
+      ).addingAdvice(advice ?? "")
+    }
+  }
+
+  func imageWarnings(_ situations: [Situation]) -> [String] {
+    let marks = onOtherImage(situations)
+    guard !marks.isEmpty, hasRolloutBegun(situations) else { return [] }
+    return Dictionary(grouping: marks) { reimageMove($0, naming: "NODE") }.values.map { marks in
+      let names = marks.map(\.node.description).brief
+      let move = reimageMove(marks[0], naming: marks.count == 1 ? names : "NODE")
+      return "\(names): not on the cluster file's image; "
+        + (move?.text ?? "the only master cannot be reimaged")
+    }.sorted()
+  }
+}
