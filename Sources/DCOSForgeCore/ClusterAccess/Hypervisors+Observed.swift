@@ -13,16 +13,7 @@ extension Hypervisors {
       try await hypervisor.observed(
         as: name, for: identity, clock: clock, seed: seed, forRemoval: forRemoval)
     }
-    let kept = Set(all.values.flatMap { (try? $0.get())?.keptDisks.map(\.id.name) ?? [] })
-    guard all.count > 1, !kept.isEmpty else { return all }
-    // The dates of the disks that have a copy on another host.
-    return await onEach { (name, hypervisor) async throws(ForgeError) in
-      guard var found = try all[name]?.get() else { throw .stopped }
-      let copied = found.domains.filter { $0.state == .shutoff }.flatMap(\.disks).map(\.path)
-        .filter { kept.contains($0.fileName) }
-      if !copied.isEmpty { found.files.merge(try await hypervisor.files(at: Set(copied))) { $1 } }
-      return found
-    }
+    return await comparingCopies(in: all, of: identity)
   }
 }
 

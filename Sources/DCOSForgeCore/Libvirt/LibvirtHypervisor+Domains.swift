@@ -119,6 +119,10 @@ extension LibvirtHypervisor {
       case .paused: try domain.resume()
       case .asleep: try domain.wake()
       case .shutoff, .crashed:
+        // A host whose disk is full cannot store a definition, but may still start the VM.
+        if let xml = DomainXML.migratable(try domain.xmlWithSecrets()) {
+          _ = try? connection.defineDomain(xml)
+        }
         try domain.start()
         // A guest that was saved while paused is restored as paused.
         if try domain.state() == .paused { try domain.resume() }

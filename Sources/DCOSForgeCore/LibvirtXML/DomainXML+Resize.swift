@@ -2,6 +2,18 @@ package import ForgeModel
 import FoundationXML
 
 extension DomainXML {
+  /// A definition that libvirt dumped, without `migratable="off"`; nil if it does not have that.
+  ///
+  /// Up to 0.1.0 this passed the invariant TSC on, which blocks saving and migrating.
+  package static func migratable(_ xml: String) -> String? {
+    guard let tree = XMLTree(xml, root: "domain"), tree.first("cpu")?["migratable"] == "off" else {
+      return nil
+    }
+    let domain = tree.element
+    domain.child("cpu")?.removeAttribute(forName: "migratable")
+    return domain.rendered
+  }
+
   /// A definition that libvirt dumped, with these parts and the mark of `wanted`; all else stays.
   ///
   /// `data` are the paths of its data volumes. Nil if the XML cannot be read, has no free target
@@ -16,10 +28,6 @@ extension DomainXML {
       return nil
     }
     let domain = tree.element
-    // Up to 0.1.0 this passed the invariant TSC on, which blocks saving and migrating.
-    if tree.first("cpu")?["migratable"] == "off" {
-      domain.child("cpu")?.removeAttribute(forName: "migratable")
-    }
     if parts.contains(.memory) {
       let memory = XMLElement("memory", ["unit": "b"], text: String(wanted.size.memory.bytes))
       domain.replace(["memory", "currentMemory"], with: [memory])

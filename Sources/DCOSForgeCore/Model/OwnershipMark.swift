@@ -67,6 +67,8 @@ package struct OwnershipMark: Hashable, Sendable {
     /// Nothing said what its kept disks were made with: until the node answers, address and keys
     /// are assumed.
     case verification
+    /// Only beside disks that a migration left: the VM has gone on without them.
+    case superseded
     /// The operator has agreed to erase the VM with its disks.
     case wipe
     /// The operator has agreed to replace the VM; its disks are kept.
@@ -188,7 +190,8 @@ package struct MachineChange: Hashable, Sendable {
       DataDisk.canChange(from: DataDisk.list(in: made), to: DataDisk.list(in: wanted))
         ? .restart : .reimage
     case .image, .resolvers, .login, .attributes: .reimage
-    case .address, .mac, .role: role.isAgent ? .reimage : .scratch
+    case .address, .role: role.isAgent ? .reimage : .scratch
+    case .mac: .reimage
     case .network, .range, .domain, .region: .scratch
     }
   }
@@ -216,17 +219,23 @@ package struct MachineChange: Hashable, Sendable {
     switch part {
     case .memory, .vcpus, .boot: "a running VM keeps the settings it was started with"
     case .userKey, .hostKey: "the VM was created with a different state directory"
-    case .disk: diskGrows ? "a disk grows while its VM is off" : "a disk cannot shrink"
+    case .disk:
+      diskGrows
+        ? "a disk grows while its VM is off"
+        : "a disk cannot shrink: libvirt would cut off its file system"
     case .dataDisks: "a VM can only get larger data disks, or a new /dcos/volumeN"
     case .image, .resolvers, .login: "this is set when the VM is created"
     case .region:
       "a master ignores agents unless all nodes have had the same region since their first start"
     case .attributes: "an agent cannot restart with different attributes"
-    case .address, .mac, .role:
+    case .address:
       role.isAgent
         ? "Mesos identifies an agent by its address"
         : "ZooKeeper and all nodes identify the masters and the bootstrap node by address"
-    case .network, .range, .domain: "every node depends on this setting"
+    case .role: "DC/OS is installed for one role, and has no uninstaller"
+    case .mac: "cloud-init ties the node's address to its MAC at the first boot"
+    case .network: "every VM is defined on this network"
+    case .range, .domain: "cloud-init sets this on every node at its first boot"
     }
   }
 

@@ -262,7 +262,7 @@ extension Planner {
       "\($0.mark.node) is not in the cluster file; only `dcosforge up` retires it"
     }
     return upgradeWarnings + driftWarnings + cloneWarnings(situations) + resizeWarnings(situations)
-      + staying + retirementWarnings + returnWarnings(situations)
+      + staying + retirementWarnings + returnWarnings(situations) + pinWarnings(situations)
       + spec.hypervisors.flatMap { hostChecks(situations, on: $0.name).flatMap(\.warnings) }
   }
 }

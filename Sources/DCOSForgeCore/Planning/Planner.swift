@@ -115,7 +115,7 @@ package struct Planner: Sendable {
   package func plan() -> Plan {
     if let refusal = unsupportedRefusal(situations) { return Plan(steps: [], refusals: [refusal]) }
     let situations = withLayers(situations)
-    var steps = sharedSteps(situations)
+    var steps = sharedSteps(situations) + migrationSteps(situations)
     for situation in situations { steps += nodeSteps(situation) }
     steps += installSteps(situations) + upgradeSteps() + scriptSteps(situations)
     steps += rebuildSteps(situations)
@@ -218,6 +218,7 @@ package struct Planner: Sendable {
     case .stop: .stop(rebooting.isEmpty ? .graceful : .guarded)
     case .start: .start(appliesChanges: appliesChanges)
     case .restart: .restart(.graceful, appliesChanges: appliesChanges)
+    case .recordMigration: .recordMigration(copiesOn: [])
     case .resyncZooKeeper: .resync(awaitsQuorum: true)
     case .reachable: .reachable(isAssumedInstalled: false)
     case .upgradeGate:

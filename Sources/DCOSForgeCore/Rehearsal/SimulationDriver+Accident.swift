@@ -12,8 +12,9 @@ extension SimulationDriver {
     guard simulationRun.violation == nil else { return }
     var draw = SeededGenerator(seed: simulationRun.scenario.seed, stream: "after the accident")
     let nodes = rehearsal.spec.nodes.filter { $0.existing == nil }
-    let before = cluster.state
+    var before = cluster.state
     let putRight = cluster.suffer(accident)
+    if case .virsh(.move, _) = accident { before = cluster.state }
     invariants.note(accident, on: cluster)
     mistake = accident
 

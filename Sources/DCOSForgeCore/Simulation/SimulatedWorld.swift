@@ -236,6 +236,20 @@ package struct SimulatedWorld: Sendable {
     if let address = node.address, disksByAddress[address] == disk { disksByAddress[address] = nil }
   }
 
+  /// Lets a machine run on from another disk.
+  mutating func moveMachine(from old: String, to new: String) {
+    guard var node = machines.removeValue(forKey: old) else { return }
+    node.disk = new
+    add(node)
+    ensemble.admitted = ensemble.admitted.mapValues { ($0.disk == old ? new : $0.disk, $0.number) }
+    var alarms = agenda
+    agenda = Heap()
+    while var alarm = alarms.removeFirst() {
+      if alarm.disk == old { alarm.disk = new }
+      agenda.insert(alarm)
+    }
+  }
+
   // MARK: happening
 
   /// Records an event, and lets the observers evaluate the world after it.

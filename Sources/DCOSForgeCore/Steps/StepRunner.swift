@@ -103,7 +103,7 @@ package struct StepRunner: Sendable {
     case .remove: RemoveStep(node: try node(), disks: planned.erasedDisks)
     case .preparedLayer: PreparedLayerStep(node: try node())
     case .drain, .deleteDisks, .machine, .stop, .createSnapshot, .revertSnapshot, .deleteSnapshot,
-      .destroy, .start, .saveSurvivor, .resyncZooKeeper,
+      .destroy, .start, .saveSurvivor, .resyncZooKeeper, .recordMigration,
       .reachable, .upgradeGate, .generate, .upgradeMasters, .restart, .health:
       try stepWithArguments(planned, node: node, hypervisor: hypervisor)
     case .disks: DisksStep(node: try node())
@@ -150,6 +150,7 @@ package struct StepRunner: Sendable {
     case .drain(let kept): DrainStep(agent: try node().name, kept: kept)
     case .deleteDisks(let kept):
       DeleteDisksStep(hypervisor: try hypervisor(), disks: planned.erasedDisks, keptAgents: kept)
+    case .recordMigration(let hosts): RecordMigrationStep(node: try node(), hosts: hosts)
     case .stop(let mode): StopStep(node: try node(), mode: mode)
     case .start(let applies): StartStep(node: try node(), appliesChanges: applies)
     case .restart(let mode, let applies):

@@ -26,6 +26,13 @@ import Testing
     return xml.replacing("<vcpu", with: "<description>mine</description><cpu>\(cpu)</cpu><vcpu")
   }
 
+  @Test func aReleasedDefinitionBecomesMigratable() throws {
+    let old = "<domain><title>mine</title><cpu mode='host-passthrough' migratable='off'/></domain>"
+    let new = try #require(DomainXML.migratable(old))
+    #expect(!new.contains("migratable") && new.contains("host-passthrough") && new.contains("mine"))
+    #expect(DomainXML.migratable(new) == nil)
+  }
+
   @Test func aResizeKeepsWhatWasAddedByHand() throws {
     var wanted = domain()
     (wanted.size.memory, wanted.size.vcpus) = (.mebibytes(1), 7)

@@ -162,6 +162,19 @@ import Testing
     ]
   }
 
+  private var migrationPlan: Plan {
+    var observed = Samples.complete()
+    observed.only.domains[4].disks = [.init("/pool/moved.qcow2", target: "vda")]
+    observed.only.keptDisks = [
+      KeptDisk(
+        id: VolumeID("moved.qcow2", in: "pool", on: "hv1"), node: Samples.spec.nodes[4].name,
+        generation: 1, purpose: "system disk",
+        volume: .init(name: "", capacity: .gibibytes(1), allocation: .gibibytes(1), modified: 1),
+        supersededOn: "hv2")
+    ]
+    return Planner(Samples.wanted(), observed: observed).plan()
+  }
+
   /// Two masters are wiped while all VMs are off.
   private var rebuildPlan: (spec: ClusterSpec, plan: Plan) {
     var spec = Samples.spec
@@ -207,6 +220,7 @@ import Testing
     lost.nodes = [:]
     poolless.only.pools[0].isActive = false
     return [
+      migrationPlan,
       Planner(Samples.wanted(), observed: lost).plan(),
       Planner(Samples.wanted(), observed: poolless).plan(restoringSnapshot: "a"),
       planner.plan(creatingSnapshot: "a"), planner.plan(restoringSnapshot: "a"),

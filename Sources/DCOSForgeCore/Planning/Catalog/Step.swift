@@ -69,6 +69,8 @@ package enum StepKind: String, CaseIterable, Sendable {
   case disks
   /// The VMs start with their host, or not, as the cluster file says.
   case autostart
+  /// The disks that a migration left are marked, so that no VM boots from them.
+  case recordMigration = "record-migration"
   /// A clock that has fallen behind or jumped is stepped.
   case stepClock = "step-clock"
   /// An agent that was drained for an interrupted restart gets tasks again.

@@ -10,6 +10,8 @@ package enum StepArguments: Hashable, Sendable {
   /// `keptAgents` have no VM, and are marked gone because their disks are erased.
   case drain(keptAgents: [OwnershipMark])
   case deleteDisks(keptAgents: [OwnershipMark])
+  /// `copiesOn` names hypervisors.
+  case recordMigration(copiesOn: [String])
   case stop(StopMode)
   /// Without `appliesChanges` a VM starts as it is defined, whatever the cluster file says.
   case start(appliesChanges: Bool)

@@ -105,6 +105,9 @@ package enum StepCatalog {
       limit: \.boot,
       after: [.all(.reachable, of: .nodes)]),
     StepRow(
+      .recordMigration, .each(.nodes), stage: .machines, lane: .machines, retry: .hypervisor,
+      usualTime: .seconds(1), limit: { _ in .seconds(60) }),
+    StepRow(
       .stepClock, .each(.nodes), stage: .machines, retry: .node, usualTime: .seconds(1),
       limit: \.timeSync,
       requires: [.step(.reachable)],

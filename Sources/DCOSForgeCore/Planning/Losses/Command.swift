@@ -20,7 +20,8 @@ package enum Command: String, CaseIterable, Sendable {
 
   package var kinds: Set<StepKind> {
     switch self {
-    case .up: Self.installing.union(Self.upgrading).union([.rejoin, .restart, .retire])
+    case .up:
+      Self.installing.union(Self.upgrading).union([.rejoin, .restart, .retire, .recordMigration])
     // A node that an upgrade broke is wiped in its middle, and the upgrade goes on.
     case .wipe: Self.rebuilding.union(Self.upgrading)
     case .repair: Self.rebuilding.union([.stop, .resyncZooKeeper, .copyReplicatedLog, .resetAgent])

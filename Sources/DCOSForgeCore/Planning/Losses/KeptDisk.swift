@@ -16,9 +16,14 @@ package struct KeptDisk: Hashable, Sendable {
   package var seed: SeedIdentity?
   /// For the system disk of a replaced VM: the moves, one after the other, that go back to it.
   package var rollback: [Move] = []
+  /// The hypervisor on which its VM has another file of this name, as after a migration.
+  package var supersededOn: String?
 
   /// The volume's name, purpose and size.
-  package var detail: String { "kept \(purpose) \(id.name) (\(volume.capacity.rounded))" }
+  package var detail: String {
+    "kept \(purpose) \(id.name) (\(volume.capacity.rounded))"
+      + (supersededOn.map { " on \(id.hypervisor); the VM has its own on \($0)" } ?? "")
+  }
 
   package var erasure: Loss { Loss(.erase, .disk(id), of: node, detail) }
 }

@@ -89,7 +89,7 @@ extension Planner {
       return step.losses.isEmpty ? nil : step
     }
     let parts = snapshots.values.joined().sorted { $0.name < $1.name }
-    let needed = disks.compactMap { disk in
+    let needed = disks.filter { $0.supersededOn == nil }.compactMap { disk in
       parts.first { $0.disks.contains { $0.fileName == disk.id.name } }.map {
         ForgeError(
           .refused, "is part of snapshot \($0.label)", on: disk.id.name,

@@ -108,6 +108,7 @@ extension Planner {
   /// Why these steps must not erase what they would.
   func erasureRefusals(_ steps: [PlannedStep], besides own: Set<String>? = nil) -> [ForgeError] {
     let going = Set(steps.flatMap(\.erasedDisks).map(\.name))
+    let copies = Set(keptDisks.filter { $0.supersededOn != nil }.map(\.id))
     return steps.flatMap(\.losses).compactMap { loss in
       guard let disk = loss.erasedDisk, let found = observed.hypervisors[disk.hypervisor] else {
         return nil
@@ -117,7 +118,8 @@ extension Planner {
       {
         return .inactivePool(disk.pool)
       }
-      let own = own ?? Set([loss.key.node.flatMap(vm)?.record.uuid].compactMap(\.self))
+      let node = Set([loss.key.node.flatMap(vm)?.record.uuid].compactMap(\.self))
+      let own = (own ?? node).union(copies.contains(disk) ? node : [])
       // Hosts may share a pool; a digest in the name identifies the volume on any of them.
       let hosts =
         blueprint.identity.owner(of: disk.name) == nil ? [disk.hypervisor] : diskUsage.keys.sorted()

@@ -71,7 +71,9 @@ extension Planner {
         $0.refusal(writing: $0.path(of: disk.id), by: "", of: node.name)
       }
     }
-    if let refusal = copyRefusal(node) ?? overlaid.first { return refusal }
+    if let refusal = copyRefusal(node) ?? supersededRefusal(disks(of: node)) ?? overlaid.first {
+      return refusal
+    }
     guard situation.returns else { return hiddenDiskRefusal(situation) }
     var changes = lastingChanges(of: node).filter { !isTolerated($0) }.map(\.description)
     if disks(of: node).allSatisfy({ $0.mark == nil }) {

@@ -22,6 +22,7 @@ extension Glossary {
     reachable: SSH login works with the expected host key, and cloud-init is done
     disks: data disks are formatted and mounted, and file systems fill their disks
     autostart: the VMs start with their host, or not, as the cluster file says
+    record-migration: the disks that a migration left are marked, so that no VM boots from them
     step-clock: a clock that has fallen behind or jumped is stepped
     reactivate: an agent that was drained for an interrupted restart gets tasks again
     pre-scripts: the operator's scripts before the prerequisites

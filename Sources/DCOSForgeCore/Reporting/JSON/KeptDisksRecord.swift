@@ -18,6 +18,8 @@ package struct KeptDisksRecord: Encodable, Sendable {
     package var used: Int64
     /// When it was last written, ISO 8601 in UTC; absent if libvirt does not say.
     package var modified: String?
+    /// For a copy that a migration left: the hypervisor of the VM.
+    package var supersededOn: String?
 
     init(_ disk: KeptDisk) {
       (name, pool) = (disk.id.name, disk.id.pool)
@@ -25,11 +27,12 @@ package struct KeptDisksRecord: Encodable, Sendable {
       (node, generation, origin) = (disk.node.description, disk.generation, disk.purpose)
       (size, used) = (disk.volume.capacity.bytes, disk.volume.allocation.bytes)
       modified = disk.volume.modified.map { EventRecord.iso($0 * 1000) }
+      supersededOn = disk.supersededOn
     }
 
     enum CodingKeys: String, CodingKey {
       case name, pool, hypervisor, node, generation, origin, modified
-      case size = "size_bytes", used = "used_bytes"
+      case size = "size_bytes", used = "used_bytes", supersededOn = "superseded_on"
     }
   }
 

@@ -18,7 +18,9 @@ package struct KeptDiskText: Sendable {
     var table = Table(header: ["NAME", "NODE", "ORIGIN", "SIZE", "USED", "LAST WRITTEN", "POOL"])
     for disk in disks {
       table.add([
-        disk.id.name, disk.node.description, "\(disk.purpose), generation \(disk.generation)",
+        disk.id.name, disk.node.description,
+        "\(disk.purpose), generation \(disk.generation)"
+          + (disk.supersededOn.map { ", superseded on \($0)" } ?? ""),
         "\(disk.volume.capacity.rounded)", "\(disk.volume.allocation.rounded)",
         disk.volume.modified.map { EventRecord.iso($0 * 1000) } ?? "-",
         disk.id.pool + (disk.id.hypervisor.isEmpty ? "" : " on \(disk.id.hypervisor)"),

@@ -27,11 +27,12 @@ package enum Accident: Hashable, Sendable {
     let (agent, node) = (
       agents[draw.index(below: agents.count)], nodes[draw.index(below: nodes.count)].name
     )
+    // A moved master could give one host the majority, which the invariants forbid.
     let all: [Accident] =
       [
         .missingLine(agent), .unmountedPool, .undefined(node), .attachedDisk(node),
         .missingVolume(agent), .sharedDisk(agent), .foreignWipe(node),
-      ] + VirshAction.allCases.map { .virsh($0, node) }
+      ] + VirshAction.allCases.map { .virsh($0, $0 == .move ? agent : node) }
     return all[draw.index(below: all.count)]
   }
 

@@ -8,6 +8,8 @@ package enum VirshAction: String, CaseIterable, Sendable {
   /// As `virsh migrate --persistent --copy-storage-all`; nothing happens with one hypervisor.
   case migrate = "is migrated and stays defined on its source, then it loses power"
   case migrateAndUndefine = "is migrated, then it is undefined"
+  /// As in docs/hosts.md, to the first other hypervisor that has the cluster's pool.
+  case move = "is migrated with its disks"
   case clone = "is off while a clone of it runs"
 }
 
@@ -24,6 +26,11 @@ extension SimulatedWorld {
     case .migrate, .migrateAndUndefine:
       powerOff(disk)
       leaveCopy(of: domain.record, isDefined: action == .migrate)
+    case .move:
+      let others = pools.values.filter {
+        $0.definition.name == domain.definition?.pool && $0.hypervisor != domain.record.hypervisor
+      }
+      if let target = others.map(\.hypervisor).min() { migrate(domain, to: target) }
     case .clone:
       powerOff(disk)
       var clone = domain.record
@@ -46,6 +53,40 @@ extension SimulatedWorld {
         domains[vm.uuid]?.record.disks[index].path += Self.overlaySuffix
       }
     }
+  }
+
+  /// The recipe of docs/hosts.md; an aborted migration leaves only its volumes on the target.
+  ///
+  /// libvirt refuses a VM that has snapshots, and does not copy autostart (qemu_migration.c).
+  mutating func migrate(_ domain: Domain, to target: String, isAborted: Bool = false) {
+    let vm = domain.record
+    guard vm.state.isOn, snapshots[vm.uuid, default: []].isEmpty, let old = domain.disk else {
+      return
+    }
+    var moved = domain
+    (moved.record.hypervisor, moved.record.autostarts) = (target, false)
+    let names = vm.disks.map(\.path.fileName)
+    for (source, pool) in pools where pool.hypervisor == vm.hypervisor {
+      let key = Self.key(pool.definition.uuid, on: target)
+      for (name, volume) in pool.volumes
+      where names.contains(name) || name == domain.definition?.seedVolume {
+        var there =
+          pools[key] ?? Pool(definition: pool.definition, hypervisor: target, isActive: true)
+        var (original, copy) = (volume, volume)
+        let written = volume.modified ?? 0
+        (original.modified, original.isOutdated) = (written, !isAborted)
+        (copy.modified, copy.isOutdated, copy.definition.backing) = (written + 1, isAborted, nil)
+        there.volumes[name] = copy
+        pools[key] = there
+        pools[source]?.volumes[name] = original
+        if let index = names.firstIndex(of: name) {
+          moved.record.disks[index].path = "\(there.definition.path)/\(name)"
+        }
+      }
+    }
+    guard !isAborted, let new = moved.disk else { return }
+    domains[vm.uuid] = moved
+    moveMachine(from: old, to: new)
   }
 
   /// The VM stays where it is, and another hypervisor gets what the source of a migration keeps.

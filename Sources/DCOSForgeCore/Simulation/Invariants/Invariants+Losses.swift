@@ -17,6 +17,16 @@ extension InvariantState {
     }
   }
 
+  /// What a migration left is no longer a node's data.
+  mutating func forgetOutdatedVolumes(in world: SimulatedWorld) {
+    for pool in world.pools.values {
+      for (name, volume) in pool.volumes where volume.isOutdated {
+        let key = SimulatedWorld.volume(name, in: pool.definition.name, on: pool.hypervisor)
+        dataVolumes[key] = nil
+      }
+    }
+  }
+
   mutating func loss(_ verb: String, _ object: String, _ world: SimulatedWorld) -> String? {
     let volume = SimulatedWorld.key(object, on: hypervisor)
     switch verb {

@@ -103,7 +103,8 @@ extension InvariantState {
     case "shut-down-domain": return shutdown(of: name, world)
     case "delete-volume":
       guard let domain = node(of: object).flatMap({ domain($0, world) }),
-        domain.record.state == .running, domain.definition?.seedVolume == name
+        domain.record.state == .running, domain.definition?.seedVolume == name,
+        domain.record.hypervisor == hypervisor
       else { return nil }
       return "quorum: \(object) is deleted while its VM is running"
     case "remove-pool":

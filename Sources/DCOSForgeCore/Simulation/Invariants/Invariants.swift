@@ -76,6 +76,7 @@ package final class Invariants: Sendable {
     cluster.read { world in
       state.withLock { state in
         state.accident = accident
+        state.forgetOutdatedVolumes(in: world)
         for domain in world.domains.values { state.noteHoldings(of: domain) }
       }
     }

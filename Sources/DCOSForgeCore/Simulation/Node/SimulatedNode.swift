@@ -33,7 +33,7 @@ package struct SimulatedNode: Sendable {
   /// The node that the domain's mark names.
   package let name: NodeName
   /// The disk that holds it: `pool/volume`.
-  package let disk: String
+  package internal(set) var disk: String
   /// The address it took at its last boot.
   package internal(set) var address: IPv4Address?
   /// The host name from its seed.

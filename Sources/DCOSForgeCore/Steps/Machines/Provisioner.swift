@@ -191,7 +191,7 @@ struct Provisioner: Sendable {
   }
 
   /// Keeps a copy of a VM's metadata beside its disks, for when its domain is gone.
-  private func storeMetadata(of vm: VM) async throws(ForgeError) {
+  func storeMetadata(of vm: VM) async throws(ForgeError) {
     let mark = vm.mark
     guard mark.hasAnswered, !mark.isCondemned, !mark.pending.contains(.verification) else { return }
     let hypervisor = try context.hypervisors.named(vm.record.hypervisor)

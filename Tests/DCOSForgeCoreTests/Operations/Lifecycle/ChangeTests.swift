@@ -74,6 +74,15 @@ import Testing
     #expect(try !bench.up().plan.hasChanges)
   }
 
+  @Test func aMasterGetsAnotherMACByAReimage() throws {
+    var bench = Bench(seed: 34)
+    try bench.up()
+    bench.spec.nodes[1].mac = MACAddress(for: Samples.address("10.1.1.200"))
+    #expect(try bench.plan().refusals.first?.observed.contains("needs a reimage") == true)
+    #expect(try bench.wipe(["lxzk01"], rejoins: true).status == .success)
+    #expect(try !bench.plan().hasChanges)
+  }
+
   @Test func aStoppedMachineStartsWithItsNewSize() throws {
     var bench = Bench(seed: 35)
     try bench.up()

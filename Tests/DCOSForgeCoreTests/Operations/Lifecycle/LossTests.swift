@@ -65,8 +65,9 @@ import Testing
 
   /// The seed picks the command that meets the accident.
   @Test(arguments: accidents) func noCommandLosesAnythingByAccident(_ accident: Accident) throws {
-    let isMigration = [.virsh(.migrate, Self.agent), .virsh(.migrateAndUndefine, Self.agent)]
-      .contains(accident)
+    let isMigration = [VirshAction.migrate, .migrateAndUndefine, .move].contains {
+      accident == .virsh($0, Self.agent)
+    }
     let rehearsal = isMigration ? Self.onTwoHosts : Self.onOneHost
     let healthy = try #require(rehearsal.healthyCluster())
     for seed in TestSize.sample(1...8 as ClosedRange<UInt64>) {

@@ -1,0 +1,149 @@
+import Testing
+
+@testable import DCOSForgeCore
+@testable import ForgeClusterAccess
+@testable import ForgeEngine
+@testable import ForgeModel
+@testable import ForgePlanning
+@testable import ForgePorts
+@testable import ForgeSimulation
+@testable import ForgeTestBasics
+@testable import ForgeTestPlans
+@testable import ForgeTestSamples
+@testable import ForgeTestSimulated
+
+/// A host is emptied with `virsh migrate`, as in docs/hosts.md.
+@Suite(.limited(.cpu)) struct MigrationTests {
+  private static let agent = Samples.name("a1")
+  private static let identity = ClusterIdentity(Samples.spec)
+  private static let volumes = identity.volumes(of: agent, generation: 1)
+
+  /// All VMs are on hv1, and hv2 has no pool; `nodes[2]` is the agent.
+  private func running() throws -> Bench {
+    var spec = Samples.cluster(masters: 1, agents: 1, publicAgents: 0)
+    spec.nodes[2].size.dataDisks = [DataDisk(mount: "/dcos/volume0", size: .gibibytes(1))]
+    spec.spread(over: 2)
+    (spec.hypervisors[1].isClosed, spec.hypervisors[1].autostart) = (true, true)
+    var bench = Bench(seed: 1, spec: spec)
+    try #require(try bench.up().status == .success)
+    bench.spec.hypervisors[1].isClosed = false
+    return bench
+  }
+
+  private func migrate(_ bench: Bench, _ node: NodeName = agent, isAborted: Bool = false) throws {
+    let domain = try #require(bench.cluster.state.domains.named(Self.identity.domainName(node)))
+    bench.cluster.change { $0.migrate(domain, to: "hv2", isAborted: isAborted) }
+  }
+
+  private func run<Value: Sendable>(
+    _ bench: Bench, _ body: @escaping @Sendable (WantedCluster, ForgeContext) async throws -> Value
+  ) throws -> Value {
+    let wanted = bench.wanted
+    return try Simulation.run(on: bench.cluster) {
+      try await body(wanted, $0.context(of: wanted.spec))
+    }.value
+  }
+
+  private func deleteKeptDisks(_ bench: Bench) throws {
+    try run(bench) {
+      try await KeptDisks($0.spec, context: $1).delete(nil, keys: $0.keys, delegate: Unattended())
+    }
+  }
+
+  private static func pool(on host: String) -> String {
+    SimulatedWorld.key(identity.poolUUID, on: host)
+  }
+
+  private func agentVolumes(_ bench: Bench, on host: String) -> [String] {
+    let volumes = bench.cluster.state.pools[Self.pool(on: host)]?.volumes ?? [:]
+    return volumes.keys.filter { $0.hasPrefix("a1-1-") }.sorted()
+  }
+
+  @Test func anEmptiedHostLeavesTheClusterFile() throws {
+    var bench = try running()
+    for node in bench.spec.nodes { try migrate(bench, node.name) }
+    #expect(try bench.plan().keptDisks.map(\.supersededOn) == ["hv2", "hv2", "hv2", "hv2"])
+    #expect(try bench.up().status == .success && !bench.plan().hasChanges)
+    #expect(bench.cluster.state.domains.values.allSatisfy { $0.record.autostarts })
+    #expect(agentVolumes(bench, on: "hv2").contains(Self.volumes.metadata))
+    try deleteKeptDisks(bench)
+    #expect(agentVolumes(bench, on: "hv1").isEmpty)
+    bench.spec.hypervisors.removeFirst()
+    #expect(try !bench.plan().hasChanges && bench.up().status == .success)
+    #expect(try bench.node("a1").boots == 1)
+  }
+
+  @Test(arguments: [false, true]) func aMigratedVMIsManagedAsBefore(keepsCopies: Bool) throws {
+    var bench = try running()
+    try migrate(bench)
+    #expect(try bench.up().status == .success)
+    #expect(try bench.power(.stop).status == .success && bench.power(.start).status == .success)
+    bench.spec.nodes[2].size.dataDisks[0].size = .gibibytes(2)
+    #expect(try bench.up().status == .success)
+    _ = try run(bench) { try await Snapshots($0.spec, keys: $0.keys, context: $1).create("a") }
+    if !keepsCopies { try deleteKeptDisks(bench) }
+    #expect(try bench.up().status == .success && bench.node("a1").disk.hasPrefix("hv2:"))
+    #expect(try bench.wipe(["a1"], rejoins: true).status == .success)
+    #expect(agentVolumes(bench, on: "hv1").isEmpty && agentVolumes(bench, on: "hv2").isEmpty)
+    try bench.destroy()
+    #expect(bench.volumes.isEmpty)
+  }
+
+  @Test func aSupersededDiskDoesNotBoot() throws {
+    var bench = try running()
+    try migrate(bench)
+    try bench.up()
+    bench.cluster.powerOff(Self.agent)
+    bench.spec.hypervisors.removeLast()
+    #expect(
+      try bench.plan().refusals.map(\.summary) == ["has only the disks that a migration left"])
+    bench.cluster.change { $0.pools[Self.pool(on: "hv1")]?.volumes[Self.volumes.metadata] = nil }
+    #expect(try bench.plan().refusals.isEmpty)
+  }
+
+  @Test func anAbortedMigrationIsCleanedUp() throws {
+    let bench = try running()
+    let before = agentVolumes(bench, on: "hv1")
+    try migrate(bench, isAborted: true)
+    try deleteKeptDisks(bench)
+    #expect(agentVolumes(bench, on: "hv2").isEmpty && agentVolumes(bench, on: "hv1") == before)
+    #expect(try !bench.plan().hasChanges)
+  }
+
+  /// The VM's disk was written at 1: an equal time may be a shared pool, a later one the node.
+  @Test(arguments: [1, 2] as [Int64]) func aDiskThatMayBeCurrentIsKept(written: Int64) throws {
+    let bench = try running()
+    try migrate(bench)
+    bench.cluster.powerOff(Self.agent)
+    bench.cluster.change {
+      $0.pools[Self.pool(on: "hv1")]?.volumes[Self.volumes.disk]?.modified = written
+    }
+    let error = try #require(throws: ForgeError.self) { try deleteKeptDisks(bench) }
+    #expect(error.summary == "uses a volume that would be erased")
+  }
+
+  @Test func aSharedDiskThatIsBeingWrittenIsNoCopy() throws {
+    let bench = try running()
+    try migrate(bench)
+    let cluster = bench.cluster
+    let kept = try run(bench) { wanted, context in
+      let (hosts, identity) = (context.hypervisors, ClusterIdentity(wanted.spec))
+      var first = await hosts.observed(for: identity, clock: context.clock, seed: 1)
+      var source = try #require(try first["hv1"]?.get())
+      for index in source.keptDisks.indices { source.keptDisks[index].supersededOn = nil }
+      first["hv1"] = .success(source)
+      cluster.change { $0.pools[Self.pool(on: "hv1")]?.volumes[Self.volumes.disk]?.modified = 1 }
+      return try await hosts.comparingCopies(in: first, of: identity)["hv1"]?.get().keptDisks ?? []
+    }
+    #expect(kept.filter { $0.supersededOn == nil }.map(\.purpose) == ["system disk"])
+  }
+
+  @Test func aPinDoesNotMoveTheVMBack() throws {
+    var bench = try running()
+    bench.spec.nodes[2].hypervisor = "hv1"
+    try migrate(bench)
+    let plan = try bench.plan()
+    #expect(plan.refusals.isEmpty && plan.placement?[Self.agent] == "hv2")
+    #expect(plan.warnings.contains { $0.hasPrefix("a1 is pinned to hv1, but stays on hv2") })
+  }
+}
