@@ -42,6 +42,8 @@ auth_unix_ro = "none"
 auth_unix_rw = "none"
 log_outputs = "2:file:/var/log/libvirt/libvirtd.log"
 CONF
+  # libvirt refuses a migration between hosts with one UUID.
+  echo "host_uuid = \"$(sha256sum <<<"$LAB_STATE" | cut -c -32)\"" >>"$LAB_STATE/etc/libvirtd.conf"
   : >"$LAB_STATE/etc/libvirt.conf"
 }
 

@@ -15,12 +15,16 @@ at() {
   nsenter --target "$pid" --net "${@:2}"
 }
 
-# nodes_on HOST PATTERN: the running VMs.
-nodes_on() {
+# socket_uri HOST
+socket_uri() {
   local directory=$LAB_STATE
   [ "$1" = hv1 ] || directory=$second
-  virsh -q -c "qemu+unix:///system?socket=$directory/run/libvirt/libvirt-sock" list --name |
-    sed -n "s/^dcos-lab-\($2\)/\1/p" | sort | xargs
+  echo "qemu+unix:///system?socket=$directory/run/libvirt/libvirt-sock"
+}
+
+# nodes_on HOST PATTERN: the running VMs.
+nodes_on() {
+  virsh -q -c "$(socket_uri "$1")" list --name | sed -n "s/^dcos-lab-\($2\)/\1/p" | sort | xargs
 }
 
 # The id of each running task, with the `host` attribute of its agent.
@@ -108,6 +112,36 @@ stage_reconnect() {
   ip link set to-hv2 up
   wait_until_healthy
   expect 0 "a task runs on each host" until_true 300 tasks_run_on_both
+  plan_is_empty
+}
+
+# has_tasks HOST COUNT
+has_tasks() { [ "$(tasks | grep -o "$1=" | wc -l)" = "$2" ]; }
+
+# One agent moves from hv1 to hv2, with the script of the manual.
+stage_migrate() {
+  local node before
+  read -r node _ < <(nodes_on hv1 lxb)
+  before=$(tasks)
+  sed -n '/^# migrate-vm /,/^```/p' "$LAB_PROJECT/docs/hosts.md" | sed '$d' >"$work/migrate-vm"
+  expect 0 "$node writes a marker" on "$node" 'echo moved >/root/marker && sync'
+  expect 0 "the manual's script migrates it" timeout 15m bash "$work/migrate-vm" \
+    "$(socket_uri hv1)" "$(socket_uri hv2)" "dcos-lab-$node" --migrateuri tcp://10.1.1.2
+  expect 0 "it runs on hv2" test "$(nodes_on hv2 "$node")" = "$node"
+  expect 0 "its task still runs" until_true 120 on "$node" "grep -qx sleep /proc/[0-9]*/comm"
+  expect 0 "Mesos has the same tasks" test "$(tasks)" = "$before"
+  expect 2 "plan sees the move" dcosforge plan
+  printed 'its disks on hv1 are outdated'
+  printed 'host: hv1 → hv2'
+  expect 0 "up applies it" dcosforge up --yes
+  expect 0 "disks lists the old disk" dcosforge disks
+  printed "$node.*superseded on hv2.* on hv1"
+  expect 0 "disks delete erases it" dcosforge disks delete "$node" --yes
+  expect 1 "hv1 has nothing of $node" grep "$node" <(virsh -q vol-list "$pool")
+  expect 0 "the marker is on the new disk" on "$node" 'dd if=/root/marker iflag=direct bs=4096'
+  printed moved
+  expect 0 "each agent on hv2 has a task and that attribute" \
+    until_true 300 has_tasks hv2 "$(nodes_on hv2 lxb | wc -w)"
   plan_is_empty
 }
 
