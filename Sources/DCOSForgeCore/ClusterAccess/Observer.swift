@@ -134,7 +134,7 @@ package struct Observer: Sendable {
         identity.owned(among: observed.domains).flatMap(identity.disks).map(\.id.name))
       for name in context.hypervisors.names {
         observed.hypervisors[name]?.keptDisks.removeAll {
-          $0.id.pool != identity.poolName && attached.contains($0.id.name)
+          $0.id.pool != identity.poolName && attached.contains($0.id.name) && $0.supersededOn == nil
         }
       }
       let now = clock.wallMilliseconds / 1000

@@ -22,9 +22,12 @@ import Testing
   private func running() throws -> Bench {
     var spec = Samples.cluster(masters: 1, agents: 1, publicAgents: 0)
     spec.nodes[2].size.dataDisks = [DataDisk(mount: "/dcos/volume0", size: .gibibytes(1))]
+    spec.nodes[2].size.dataDisks[0].pool = "ssd"
     spec.spread(over: 2)
     (spec.hypervisors[1].isClosed, spec.hypervisors[1].autostart) = (true, true)
     var bench = Bench(seed: 1, spec: spec)
+    bench.cluster.plantForeign(
+      pool: PoolDefinition(name: "ssd", uuid: "ssd", path: "/ssd"), on: "hv1", volumes: [])
     try #require(try bench.up().status == .success)
     bench.spec.hypervisors[1].isClosed = false
     return bench
@@ -55,8 +58,8 @@ import Testing
   }
 
   private func agentVolumes(_ bench: Bench, on host: String) -> [String] {
-    let volumes = bench.cluster.state.pools[Self.pool(on: host)]?.volumes ?? [:]
-    return volumes.keys.filter { $0.hasPrefix("a1-1-") }.sorted()
+    bench.cluster.state.pools.values.filter { $0.hypervisor == host }.flatMap(\.volumes.keys)
+      .filter { $0.hasPrefix("a1-1-") }.sorted()
   }
 
   @Test func anEmptiedHostLeavesTheClusterFile() throws {
