@@ -79,6 +79,8 @@ package struct OwnershipMark: Hashable, Sendable {
     /// Nothing said what its kept disks were made with: until the node answers, address and keys
     /// are assumed.
     case verification
+    /// Only beside disks that a migration left: the VM has gone on without them.
+    case superseded
     /// The operator has agreed to erase the VM with its disks.
     case wipe
     /// The operator has agreed to replace the VM; its disks are kept.
@@ -210,8 +212,8 @@ package struct MachineChange: Hashable, Sendable {
         ? .restart : .reimage
     case .attributes, .resolvers: .live
     case .login: made.prefix { $0 != " " } == wanted.prefix { $0 != " " } ? .live : .reimage
-    case .image: .reimage
-    case .address, .mac, .role: role.isAgent ? .reimage : .scratch
+    case .image, .mac: .reimage
+    case .address, .role: role.isAgent ? .reimage : .scratch
     case .network, .range, .domain, .region: .scratch
     }
   }
@@ -239,18 +241,24 @@ package struct MachineChange: Hashable, Sendable {
     switch part {
     case .memory, .vcpus, .boot: "a running VM keeps the settings it was started with"
     case .userKey, .hostKey: "the VM was created with a different state directory"
-    case .disk: diskGrows ? "a disk grows while its VM is off" : "a disk cannot shrink"
+    case .disk:
+      diskGrows
+        ? "a disk grows while its VM is off"
+        : "a disk cannot shrink: libvirt would cut off its file system"
     case .dataDisks: "a VM can only get larger data disks, or a new /dcos/volumeN"
     case .resolvers: "they are part of the node's network configuration"
     case .image, .login: "this is set when the VM is created"
     case .region:
       "a master ignores agents unless all nodes have had the same region since their first start"
     case .attributes: "a Mesos agent reads its attributes when it starts"
-    case .address, .mac, .role:
+    case .address:
       role.isAgent
         ? "Mesos identifies an agent by its address"
         : "ZooKeeper and all nodes identify the masters and the bootstrap node by address"
-    case .network, .range, .domain: "every node depends on this setting"
+    case .role: "DC/OS is installed for one role, and has no uninstaller"
+    case .mac: "cloud-init ties the node's address to its MAC at the first boot"
+    case .network: "every VM is defined on this network"
+    case .range, .domain: "cloud-init sets this on every node at its first boot"
     }
   }
 

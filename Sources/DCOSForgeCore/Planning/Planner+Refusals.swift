@@ -264,7 +264,7 @@ extension Planner {
     }
     let ofNodes = [
       cloneWarnings, resizeWarnings, imageWarnings, returnWarnings, attributeWarnings,
-      settingsWarnings,
+      settingsWarnings, pinWarnings,
     ].flatMap { $0(situations) }
     return upgradeWarnings + driftWarnings + ofNodes + staying + retirementWarnings
       + spec.hypervisors.flatMap { hostChecks(situations, on: $0.name).flatMap(\.warnings) }

@@ -116,7 +116,7 @@ package struct Planner: Sendable {
   package func plan() -> Plan {
     if let refusal = unsupportedRefusal(situations) { return Plan(steps: [], refusals: [refusal]) }
     let situations = withLayers(situations)
-    var steps = sharedSteps(situations)
+    var steps = sharedSteps(situations) + migrationSteps(situations)
     for situation in situations { steps += nodeSteps(situation) + settingsSteps(situation) }
     steps += installSteps(situations) + upgradeSteps() + scriptSteps(situations)
     steps += rebuildSteps(situations) + situations.flatMap(reimageSteps)
@@ -219,6 +219,7 @@ package struct Planner: Sendable {
     case .stop: .stop(rebooting.isEmpty ? .graceful : .guarded)
     case .start: .start(appliesChanges: appliesChanges)
     case .restart: .restart(.graceful, appliesChanges: appliesChanges)
+    case .recordMigration: .recordMigration(copiesOn: [])
     case .resyncZooKeeper: .resync(awaitsQuorum: true)
     case .reachable: .reachable(isAssumedInstalled: false)
     case .upgradeGate:

@@ -104,7 +104,7 @@ package struct StepRunner: Sendable {
     case .remove: RemoveStep(node: try node(), disks: planned.erasedDisks)
     case .preparedLayer: PreparedLayerStep(node: try node())
     case .drain, .deleteDisks, .machine, .stop, .createSnapshot, .revertSnapshot, .deleteSnapshot,
-      .destroy, .start, .saveSurvivor, .resyncZooKeeper, .reimage, .recoverAgent,
+      .destroy, .start, .saveSurvivor, .resyncZooKeeper, .reimage, .recoverAgent, .recordMigration,
       .reachable, .upgradeGate, .generate, .upgradeMasters, .restart, .health:
       try stepWithArguments(planned, node: node, hypervisor: hypervisor)
     case .authorizedKeys: AuthorizedKeysStep(node: try node())
@@ -158,6 +158,7 @@ package struct StepRunner: Sendable {
       ReimageStep(
         agent: try node(), savesCheckpoint: saves, isForced: isForced, losses: planned.losses)
     case .recoverAgent(let volumes): RecoverAgentStep(agent: try node(), volumes: volumes)
+    case .recordMigration(let hosts): RecordMigrationStep(node: try node(), hosts: hosts)
     case .stop(let mode): StopStep(node: try node(), mode: mode)
     case .start(let applies): StartStep(node: try node(), appliesChanges: applies)
     case .restart(let mode, let applies):

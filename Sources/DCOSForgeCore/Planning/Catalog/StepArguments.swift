@@ -13,6 +13,8 @@ package enum StepArguments: Hashable, Sendable {
   case reimage(savesCheckpoint: Bool, isForced: Bool)
   /// The IDs of the persistent volumes that the agent had, as far as this run has seen them.
   case recoverAgent(volumes: Set<String>)
+  /// `copiesOn` names hypervisors.
+  case recordMigration(copiesOn: [String])
   case stop(StopMode)
   /// Without `appliesChanges` a VM starts as it is defined, whatever the cluster file says.
   case start(appliesChanges: Bool)

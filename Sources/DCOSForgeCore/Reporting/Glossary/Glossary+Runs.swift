@@ -25,6 +25,7 @@ extension Glossary {
     autostart: the VMs start with their host, or not, as the cluster file says
     authorized-keys: a VM accepts the keys of `ssh.authorized_keys`, and none that has left it
     set-resolvers: a VM's network configuration has `network.resolvers`
+    record-migration: the disks that a migration left are marked, so that no VM boots from them
     step-clock: a clock that has fallen behind or jumped is stepped
     reactivate: an agent that was drained for an interrupted restart gets tasks again
     pre-scripts: the operator's scripts before the prerequisites
