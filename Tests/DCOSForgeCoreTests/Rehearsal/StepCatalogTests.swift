@@ -272,6 +272,7 @@ import Testing
       [:], [], [], nil
     )
     paused.only.domains[4].mark?.parts[.attributes] = "rack:r1"
+    paused.only.domains[4].mark?.pending.insert(.recovery)
     var drained = complete
     drained.only.domains[4].mark?.pending = [.reactivation]
     let problems = [Problem.Resolution.stepClock, .resync].map {

@@ -53,8 +53,10 @@ package enum StepCatalog {
       .reimage, .each(.agents), stage: .machines, retry: .node, usualTime: .seconds(30),
       limit: { $0.boot + $0.join + $0.transfer + LimitSpec.powerOff },
       losses: powerOff.union([.erase]),
-      requires: [.step(.network), .step(.pool), .step(.baseImage)],
-      after: [.all(.reachable, of: .masters)]),
+      requires: [
+        .step(.network), .step(.pool), .step(.baseImage), .all(.reachable, of: .bootstrap),
+        .all(.reachable, of: .masters),
+      ]),
     StepRow(
       .preparedLayer, .each(.nodes), stage: .machines, prepares: true, retry: .layer,
       usualTime: .seconds(150),
@@ -339,7 +341,8 @@ package enum StepCatalog {
       limit: { $0.quorum * 2 + $0.install + $0.join * 4 }, losses: [.detach, .interrupt],
       requires: [
         .step(.reachable), .step(.disks), .step(.reactivate), .step(.preScripts),
-        .step(.prerequisites), .step(.quorum), .step(.join), .step(.postScripts),
+        .step(.prerequisites), .step(.quorum), .step(.recoverAgent), .step(.join),
+        .step(.postScripts),
         .some(.upgradeAgent, of: .agents, "all upgraded agents"),
         .some(.attributes, of: .agents, "attributes of the previous agent"),
       ]),

@@ -176,6 +176,14 @@ import Testing
     #expect(try bench.up().status != .success && !bench.volumes.contains(name))
   }
 
+  @Test(arguments: ["lxcm02", "lxzk03"])
+  func nothingIsErasedThatCannotBeReinstalled(silent: String) throws {
+    let disk = try bench.node(silent).disk
+    bench.cluster.change { $0.machines[disk]?.isListening = false }
+    #expect(try reimage() != .success && erased.isEmpty)
+    #expect(try !bench.mark("lxb001").isReimaging)
+  }
+
   @Test func aPlainWipeStillErasesEverything() throws {
     try interrupt()
     #expect(try bench.wipe(["lxb001"], rejoins: true).status == .success)
