@@ -111,6 +111,12 @@ extension Planner {
       return refusal("cannot reimage a disk", disk, of: vm)
     }
     if vm.mark.hasAnswered, let refusal = missingDataRefusal(situation) { return refusal }
+    if !isCheckpointFinal(vm.mark), let change = unusableLogin(situation) {
+      let user = "give every node that login, with the cluster's key and passwordless sudo"
+      return refused(
+        "cannot log in to save its checkpoint\n\(change.description)",
+        [.revert(), .external(.fixNode, user)])
+    }
     guard isSelected(node), !blueprint.wanted.forcesReimage, !vm.mark.pending.contains(.reimage),
       !isCheckpointFinal(vm.mark)
     else { return nil }
@@ -123,6 +129,12 @@ extension Planner {
         [vm.mark.isReimaging ? .run("up") : .run("diagnose", to: "find the cause"), force])
     case nil: refused("its VM is not running", [.run("start \(name)"), force])
     }
+  }
+
+  /// A new SSH user or port that the old system disk is not known to accept.
+  private func unusableLogin(_ situation: Situation) -> MachineChange? {
+    guard case .failure? = observed.systemVolumes[situation.node.name] else { return nil }
+    return reimageChanges(situation).first { $0.part == .login && $0.need == .reimage }
   }
 
   // MARK: advice

@@ -184,6 +184,15 @@ import Testing
     #expect(try !bench.mark("lxb001").isReimaging)
   }
 
+  @Test(arguments: [false, true]) func anotherLoginCostsNoReservations(force: Bool) throws {
+    var edited = bench
+    edited.spec.ssh.user = "operator"
+    let disk = try bench.node("lxb001").disk
+    bench.cluster.change { $0.machines[disk]?.isListening = false }
+    let error = try #require(throws: ForgeError.self) { try reimage(on: edited, force: force) }
+    #expect(error.next.first == .revert() && error.observed.contains("operator") && erased.isEmpty)
+  }
+
   @Test func aPlainWipeStillErasesEverything() throws {
     try interrupt()
     #expect(try bench.wipe(["lxb001"], rejoins: true).status == .success)
