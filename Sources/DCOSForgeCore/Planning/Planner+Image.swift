@@ -15,10 +15,16 @@ extension Planner {
     }
   }
 
-  private func hasRolloutBegun(_ situations: [Situation]) -> Bool {
+  private func toleratesOtherImages(_ situations: [Situation]) -> Bool {
     let image = image
-    return owned.contains { $0.mark.parts[.image] == image }
-      || situations.contains { $0.transition.makes && !$0.returns }
+    // A wipe is refused until the upgrade is done.
+    return !upgrade.nodes.isEmpty || owned.contains { $0.mark.parts[.image] == image }
+      || situations.contains { situation in
+        // Adding a node says nothing about the image.
+        situation.transition.makes && !situation.returns
+          && (situation.vm != nil || blueprint.generation(situation.node) > 1
+            || keepsDataDisks(situation))
+      }
   }
 
   /// Nil for the only master.
@@ -29,7 +35,7 @@ extension Planner {
 
   func imageRefusals(_ situations: [Situation]) -> [ForgeError] {
     let marks = onOtherImage(situations)
-    guard let first = marks.first, !hasRolloutBegun(situations) else { return [] }
+    guard let first = marks.first, !toleratesOtherImages(situations) else { return [] }
     let advice = observed.baseImage(prefix: first.parts[.image]).map {
       "the original image is still in pool \(blueprint.identity.poolName): to keep it, set "
         + "image.sha256 to \($0)"
@@ -51,7 +57,7 @@ extension Planner {
 
   func imageWarnings(_ situations: [Situation]) -> [String] {
     let marks = onOtherImage(situations)
-    guard !marks.isEmpty, hasRolloutBegun(situations) else { return [] }
+    guard !marks.isEmpty, toleratesOtherImages(situations) else { return [] }
     return Dictionary(grouping: marks) { reimageMove($0, naming: "NODE") }.values.map { marks in
       let names = marks.map(\.node.description).brief
       let move = reimageMove(marks[0], naming: marks.count == 1 ? names : "NODE")

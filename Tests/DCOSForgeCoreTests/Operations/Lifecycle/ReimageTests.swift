@@ -193,6 +193,22 @@ import Testing
     #expect(error.next.first == .revert() && error.observed.contains("operator") && erased.isEmpty)
   }
 
+  @Test func aNewAgentDoesNotBeginTheRollout() throws {
+    var small = Bench(seed: 62)
+    small.spec.nodes.removeLast()
+    try small.up()
+    (small.spec, small.image) = (Samples.spec, bench.image)
+    #expect(try small.plan().refusals.first?.observed.hasPrefix("image: ") == true)
+  }
+
+  @Test func theUpgradeThatAWipeWaitsForIsNotRefused() {
+    var wanted = Samples.wanted().adding("resolvers: [1.1.1.1]")
+    wanted.image.sum = SHA256Sum(hashing: [61])
+    let plan = Planner(wanted, observed: Samples.complete()).plan()
+    #expect(plan.refusals.isEmpty && plan.steps.contains { $0.id.kind == .upgradeMasters })
+    #expect(plan.warnings.contains { $0.contains("not on the cluster file's image") })
+  }
+
   @Test func aPlainWipeStillErasesEverything() throws {
     try interrupt()
     #expect(try bench.wipe(["lxb001"], rejoins: true).status == .success)
