@@ -70,6 +70,14 @@ struct MachineStep: Step {
     guard old.mark.pending.contains(.recovery), !old.record.state.hasMemory else {
       throw .stalePlan(on: node.name)
     }
+    // The host must not resume a torn first boot; the step `autostart` enables it again.
+    if old.record.autostarts,
+      context.spec.hypervisors.contains(where: {
+        $0.name == old.record.hypervisor && $0.autostart != nil
+      })
+    {
+      try await context.machines.hypervisor(of: node).setAutostart(false, uuid: old.record.uuid)
+    }
     if !old.mark.hasAnswered { try await context.gate.discardDisk(of: old.record) }
     var domain = domain
     (domain.mark.agentID, domain.mark.keptSerials) = (old.mark.agentID, old.mark.keptSerials)

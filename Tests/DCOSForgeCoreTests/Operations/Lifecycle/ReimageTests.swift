@@ -209,6 +209,18 @@ import Testing
     #expect(plan.warnings.contains { $0.contains("not on the cluster file's image") })
   }
 
+  @Test func autostartIsOffDuringTheFirstBoot() throws {
+    var edited = bench
+    edited.spec.hypervisors[0].autostart = true
+    bench.changeDomain("lxb001") { $0.autostarts = true }
+    bench.cluster.observe { _, world in
+      world.domains.values.contains { $0.record.autostarts && $0.record.mark?.hasAnswered == false }
+        ? "a torn first boot would resume" : nil
+    }
+    #expect(try reimage(on: edited) == .success)
+    #expect(bench.objects(of: "set-autostart").count { $0 == "lxb001" } == 2)
+  }
+
   @Test func aPlainWipeStillErasesEverything() throws {
     try interrupt()
     #expect(try bench.wipe(["lxb001"], rejoins: true).status == .success)
