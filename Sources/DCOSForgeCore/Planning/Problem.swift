@@ -234,6 +234,9 @@ extension Planner {
           .byHand, next: error.next)
       ]
     case .keep:
+      if situation.facts != nil, keepsDataDisks(situation) {
+        return [Problem(.wipeUnfinished, on: node.name, seen: "reimage was interrupted", .make)]
+      }
       if situation.facts != nil, let reason = keysReason(situation) {
         return [Problem(.machineChanged, on: node.name, seen: reason, .make)]
       }

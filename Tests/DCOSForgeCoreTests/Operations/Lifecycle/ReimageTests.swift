@@ -221,6 +221,16 @@ import Testing
     #expect(bench.objects(of: "set-autostart").count { $0 == "lxb001" } == 2)
   }
 
+  @Test func repairFinishesItOnAHealthyAgent() throws {
+    #expect(try reimage() == .success)
+    bench.changeDomain("lxb001") { $0.mark?.pending = [.recovery] }
+    let wanted = bench.wanted
+    _ = try Simulation.run(on: bench.cluster) {
+      try await Repair(wanted, context: $0.context(of: wanted.spec)).run(delegate: Unattended())
+    }
+    #expect(try isBack())
+  }
+
   @Test func aPlainWipeStillErasesEverything() throws {
     try interrupt()
     #expect(try bench.wipe(["lxb001"], rejoins: true).status == .success)
