@@ -85,8 +85,13 @@ extension Planner {
     if let refusal = copyRefusal(node) ?? supersededRefusal(disks(of: node)) ?? overlaid.first {
       return refusal
     }
-    guard situation.returns else { return hiddenDiskRefusal(situation) }
-    var changes = lastingChanges(of: node).filter { !isTolerated($0) }.map(\.description)
+    let resumesReimage = situation.vm == nil && keepsDataDisks(situation) && !situation.returns
+    guard situation.returns || resumesReimage else { return hiddenDiskRefusal(situation) }
+    let lasting =
+      resumesReimage
+      ? formerMark(of: node)?.changes(preventingReimageTo: blueprint.mark(node)) ?? []
+      : lastingChanges(of: node).filter { !isTolerated($0) }
+    var changes = lasting.filter { $0.need != .keys }.map(\.description)
     if disks(of: node).allSatisfy({ $0.mark == nil }) {
       let wanted = node.size.dataDisks.map(blueprint.volumes(node).name)
       changes += disks(of: node).filter {

@@ -54,7 +54,8 @@ struct MachineStep: Step {
     // The domain was lost in the middle of a reimage.
     if pool.volumes.contains(blueprint.volumes(node).checkpoint) {
       domain.mark.pending.formUnion([.recovery, .disks])
-      domain.mark.keptSerials = node.size.dataDisks.map(\.serial)
+      let former = try await machines.storedMetadata(of: node)
+      domain.mark.keptSerials = (former?.dataDisks ?? node.size.dataDisks).map(\.serial)
     }
     let disk = blueprint.diskVolume(node, among: pool.layers)
     try await machines.create(domain, disk: disk, for: node, progress: context.progress)

@@ -215,6 +215,15 @@ struct Provisioner: Sendable {
     }
   }
 
+  /// The copy that ``storeMetadata(of:)`` has made, if there is one.
+  func storedMetadata(of node: NodeSpec) async throws(ForgeError) -> OwnershipMark? {
+    let (hypervisor, name) = (try hypervisor(of: node), blueprint.volumes(node).metadata)
+    guard try await volumes(on: hypervisor).contains(name) else { return nil }
+    let bytes = try await hypervisor.downloadVolume(
+      name, in: identity.poolName, limit: PoolDirectory.downloadLimit)
+    return DomainXML.mark(in: String(decoding: bytes, as: UTF8.self))
+  }
+
   // MARK: deleting
 
   /// Undefines a VM that is off, after recording what only its metadata says of its disks.
@@ -318,7 +327,10 @@ extension ForgeError {
     ForgeError(
       .refused, "a disk is missing", on: node.description,
       observed: "no volume \(name) in pool \(pool)",
-      next: [.external(.restoreVolume, "mount the pool's file system, or put the volume back")],
+      next: [
+        .external(.restoreVolume, "mount the pool's file system, or put the volume back"),
+        .wipe(node.description),
+      ],
       disposition: .final)
   }
 

@@ -231,6 +231,17 @@ import Testing
     #expect(try isBack())
   }
 
+  @Test func withoutItsDomainDisksMayComeButNotGo() throws {
+    try interrupt()
+    let uuid = ClusterIdentity(bench.spec).domainUUID(first, generation: 1)
+    bench.cluster.change { $0.domains[uuid] = nil }
+    var edited = bench
+    edited.spec.nodes[4].size.dataDisks[0].mount = "/dcos/volume1"
+    #expect(try edited.plan().refusals.map(\.subject) == ["lxb001"])
+    edited.spec.nodes[4].size.dataDisks.insert(bench.spec.nodes[4].size.dataDisks[0], at: 0)
+    #expect(try edited.up().status == .success && bench.node("lxb001").mounted.count == 2)
+  }
+
   @Test func aPlainWipeStillErasesEverything() throws {
     try interrupt()
     #expect(try bench.wipe(["lxb001"], rejoins: true).status == .success)
