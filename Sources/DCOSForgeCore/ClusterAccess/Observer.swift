@@ -57,14 +57,10 @@ package struct Observer: Sendable {
       observed.masterOrder = await readMasters(stopping: []).order
     }
     observed.systemVolumes = await systemVolumes(observed)
-    restarting += blueprint.wanted.spec.nodes.filter {
-      observed.systemVolumes[$0.name] != nil
-        && blueprint.transition($0, among: domains[$0.name, default: []]).appliedChanges.isEmpty
-    }
     let mesos = MesosClient(blueprint.wanted.spec, connections: connections)
-    let resized = Set(restarting.map(\.name))
-    let agents = running.filter(\.role.isAgent).filter {
-      resized.contains($0.name) || changesAttributes($0, observed, domains[$0.name, default: []])
+    let stopping = Set(restarting.map(\.name)).union(observed.systemVolumes.keys)
+    let agents = blueprint.wanted.spec.nodes.filter(\.role.isAgent).filter {
+      stopping.contains($0.name) || changesAttributes($0, observed, domains[$0.name, default: []])
     }
     observed.agents = await connections.onEach(agents) { (agent) async throws(ForgeError) in
       try await mesos.state(of: agent)

@@ -242,6 +242,12 @@ import Testing
     #expect(try edited.up().status == .success && bench.node("lxb001").mounted.count == 2)
   }
 
+  @Test func aResumedReimageKnowsTheVolumesToo() throws {
+    bench.cluster.plant(.hasVolume(first, "db"))
+    bench.changeDomain("lxb001") { $0.mark?.pending = [.reimage] }
+    #expect(try bench.plan().steps.contains { $0.arguments == .recoverAgent(volumes: ["db"]) })
+  }
+
   @Test func aPlainWipeStillErasesEverything() throws {
     try interrupt()
     #expect(try bench.wipe(["lxb001"], rejoins: true).status == .success)
