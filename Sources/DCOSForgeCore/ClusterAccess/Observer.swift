@@ -51,6 +51,7 @@ package struct Observer: Sendable {
     }
     observed.nodes = await connections.onEach(running) { await ask($0) }
       .compactMapValues { try? $0.get() }
+    observed.seedKeys = await context.hypervisors.seedKeys(observed, blueprint)
     observed.strays = await strays(among: missing, observed)
     observed.generatedConfig = await generatedConfig(observed)
     if restarting.contains(where: { $0.role == .master }) {

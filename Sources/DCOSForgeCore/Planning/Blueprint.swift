@@ -157,7 +157,7 @@ package final class Blueprint: Sendable {
     return parts
   }
 
-  static func loginPart(_ ssh: SSHSpec, keys: [String]) -> String {
+  package static func loginPart(_ ssh: SSHSpec, keys: [String]) -> String {
     "\(ssh.user):\(ssh.port) \(short(digest([ssh.user, String(ssh.port)] + keys)))"
   }
 

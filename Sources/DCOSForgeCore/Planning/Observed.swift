@@ -35,6 +35,8 @@ package struct ObservedCluster: Sendable {
   var generatedNodes: Set<NodeName> = []
   /// The nodes that answer although no hypervisor has their VM.
   package var strays: Set<NodeName> = []
+  /// By `MachinePart.login`: the listed keys of silent VMs from releases up to 0.1.0.
+  package var seedKeys: [String: [String]] = [:]
   /// What the running agents that will be reimaged have on their system disks.
   package var systemVolumes: [NodeName: Result<SystemVolumes, ForgeError>] = [:]
   /// The state of the agents that will be restarted.

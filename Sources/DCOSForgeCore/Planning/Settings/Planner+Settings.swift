@@ -37,9 +37,12 @@ extension Planner {
   }
 
   func keysReason(_ situation: Situation) -> String? {
-    guard let mark = lastingMark(situation) else { return nil }
+    guard var mark = lastingMark(situation) else { return nil }
     let isDue = blueprint.isDue(.login, in: mark)
     guard let found = situation.facts?.keys else {
+      if let keys = observed.seedKeys[mark.parts[.login] ?? ""] {
+        mark.keyLabels = keys.compactMap(AuthorizedKey.init).map(\.label)
+      }
       return isDue ? blueprint.keySummary(from: mark) : nil
     }
     return blueprint.keyChange(found, mark: mark).summary

@@ -93,6 +93,13 @@ import Testing
     #expect(try bench.node("lxb001").keys.file.dropFirst() == [bob])
   }
 
+  @Test func theSeedNamesTheKeysOfAnOlderVMThatIsOff() throws {
+    let bench = try bench()
+    bench.changeDomain("lxb001") { $0.mark?.keyLabels = [] }
+    bench.cluster.powerOff(agent)
+    #expect(try reason(bench) == "revoke \(label(alice)); add \(label(bob))")
+  }
+
   @Test func anUnreachableNodeDoesNotHoldUpTheOthers() throws {
     let bench = try bench()
     let disk = try bench.node("lxb001").disk
