@@ -80,6 +80,11 @@ extension Planner {
       }
       for text in texts { nodes[text, default: []].append("\(situation.node.name)") }
     }
+    for (_, mark) in owned
+    where observed.unasked.contains(mark.node) && blueprint.isDue(.login, in: mark) {
+      let text = "pending until `dcosforge up` on all nodes: \(blueprint.keySummary(from: mark))"
+      nodes[text, default: []].append("\(mark.node)")
+    }
     return nodes.map { text, names in
       "\(names.brief): \(text)"
     }.sorted()

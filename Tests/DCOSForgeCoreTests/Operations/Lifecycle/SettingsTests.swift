@@ -100,6 +100,15 @@ import Testing
     #expect(try reason(bench) == "revoke \(label(alice)); add \(label(bob))")
   }
 
+  @Test func aRunOnSomeAgentsNamesThoseThatKeepTheKey() throws {
+    let bench = try bench()
+    let (wanted, extent) = (bench.wanted, RunExtent.nodes([agent], until: .health))
+    let plan = try Simulation.run(on: bench.cluster) {
+      try await Up(wanted, context: $0.context()).plan(extent)
+    }.value
+    #expect(plan.warnings.contains { $0.contains("lxb002") && $0.contains(label(alice)) })
+  }
+
   @Test func anUnreachableNodeDoesNotHoldUpTheOthers() throws {
     let bench = try bench()
     let disk = try bench.node("lxb001").disk
