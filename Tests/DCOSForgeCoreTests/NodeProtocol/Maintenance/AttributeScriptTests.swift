@@ -68,6 +68,16 @@ import Testing
     #expect(node.read(latest) == "S0" && node.read(file) == old)
   }
 
+  @Test func noExecutorStartsTheAgentThroughItsSocket() async throws {
+    try node.write("etc/systemd/system/dcos-mesos-slave.socket", "")
+    try node.program("usr/local/sbin/systemctl", "[ $1 = show ] || echo $* >>/var/stub/calls")
+    #expect(try await run(.extend, "rack:r1;x:1"))
+    #expect(try node.takeCalls() == ["restart dcos-mesos-slave.service"])
+    #expect(try await run(.replace, "rack:r2"))
+    let units = "dcos-mesos-slave.socket dcos-mesos-slave.service"
+    #expect(try node.takeCalls() == ["stop \(units)", "start --no-block \(units)"])
+  }
+
   @Test func aChangeIsPendingUntilItEnds() async throws {
     var expected = AttributeRecord()
     (expected.configured, expected.pending) = ("rack:r1", "rack")

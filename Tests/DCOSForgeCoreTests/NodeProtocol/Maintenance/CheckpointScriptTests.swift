@@ -61,6 +61,13 @@ import Testing
     #expect(volumes.ids == (isMounted ? [] : ["a b#1"]))
   }
 
+  @Test func theSocketStopsBeforeTheAgent() async throws {
+    try node.write("etc/systemd/system/dcos-mesos-slave.socket", "")
+    try node.program("usr/local/sbin/systemctl", "[ $1 != stop ] || echo $2 >>/var/stub/calls")
+    #expect(try await run(.saveAgent(.agent)).succeeded)
+    #expect(try node.takeCalls() == ["dcos-mesos-slave.socket", "dcos-mesos-slave.service"])
+  }
+
   @Test func dataWithoutAReservationAreNotOffered() async throws {
     try node.remove("var/lib/mesos")
     #expect(try await run(Self.restore).standardError.contains("/dcos/volume0 has files"))

@@ -39,13 +39,16 @@ list_checkpoint() {
 }
 
 part_save_agent() {
-  local folder=/etc/systemd/system/$unit.d
+  local name folder=/etc/systemd/system/$unit.d
   find_checkpoint
   # After a reboot too, it must accept no reservation that the archive lacks.
   mkdir -p "$folder" "$state_folder" &&
     printf '%s\n' '[Unit]' 'ConditionPathExists=!/' >"$folder/reimage.conf" &&
     systemctl daemon-reload || return
-  ! has_unit "$unit" || systemctl stop "$unit" || die "cannot stop $unit"
+  # An executor that reconnects through the socket would cancel the stop job.
+  for name in "${unit%.service}.socket" "$unit"; do
+    ! has_unit "$name" || systemctl stop "$name" || die "cannot stop $name"
+  done
   list_checkpoint | sed -z 's|^/||' |
     (umask 077 && tar -cf "$checkpoint" -C / --null --no-recursion -T -) && sync
 }

@@ -1,6 +1,11 @@
 # shellcheck shell=bash disable=SC2154,SC2317
 # Changes the attributes of a Mesos agent. Given: part, unit, text, zone.
 
+# From DC/OS 2.1 on, an executor that reconnects starts the agent through its socket, which also
+# cancels a stop job (socket_enter_running in systemd 219).
+units=("$unit")
+! has_unit "${unit%.service}.socket" || units=("${unit%.service}.socket" "$unit")
+
 # replace_file FILE TEXT: keeps owner and mode. A power cut leaves the old or the new file.
 replace_file() {
   local file
@@ -26,7 +31,7 @@ write_zone() {
 
 start_agent() {
   [[ ! -e $zone_file ]] || systemctl daemon-reload
-  systemctl start --no-block "$unit"
+  systemctl start --no-block "${units[@]}"
 }
 
 # On SIGUSR1 the agent unregisters, shuts its executors down and exits (Slave::signaled). Stopping
@@ -47,9 +52,9 @@ part_begin() {
   sync && start_agent
 }
 
+# The socket stays, for the executors.
 part_extend() {
-  trap start_agent EXIT
-  write_attributes && sync && systemctl stop "$unit"
+  write_attributes && sync && systemctl restart "$unit"
 }
 
 # The ID goes first: with it, the agent would exit on the new values at every start. Reservations
@@ -57,7 +62,7 @@ part_extend() {
 part_replace() {
   trap start_agent EXIT
   shut_down_agent
-  systemctl stop "$unit" || return
+  systemctl stop "${units[@]}" || return
   find_agent_work_dir
   rm -f "$REPLY/meta/slaves/latest" && sync && write_attributes || return
   [[ -z $zone ]] || write_zone || return
