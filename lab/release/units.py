@@ -83,7 +83,7 @@ def mesos_settings(name, version):
                 "EnvironmentFile=-/var/lib/dcos/mesos-slave-common",
                 "EnvironmentFile=-/var/lib/dcos/mesos-resources",
                 *(["EnvironmentFile=-/etc/mesosphere/mesos/agent.env"]
-                  if version[:2] >= (1, 13) else [])]
+                  if version >= (1, 12, 5) else [])]
     return []
 
 

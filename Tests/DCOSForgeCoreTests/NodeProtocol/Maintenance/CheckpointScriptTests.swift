@@ -68,6 +68,16 @@ import Testing
     #expect(try node.takeCalls() == ["dcos-mesos-slave.socket", "dcos-mesos-slave.service"])
   }
 
+  @Test func theAgentFindsAWorkDirectoryThatWasMoved() async throws {
+    let file = "etc/mesosphere/mesos/agent.env"
+    try node.write(file, "MESOS_WORK_DIR=/data\n MESOS_ATTRIBUTES=rack:a\n")
+    #expect(try await run(.saveAgent(.agent), after: "mv /\(Self.work) /data").succeeded)
+    for path in ["data", "etc/mesosphere"] { try node.remove(path) }
+    #expect(try await run(Self.restore).succeeded)
+    #expect(node.read(file) == "MESOS_WORK_DIR=/data\n")
+    #expect(node.read("data/meta/resources/resources.info") != nil)
+  }
+
   @Test func dataWithoutAReservationAreNotOffered() async throws {
     try node.remove("var/lib/mesos")
     #expect(try await run(Self.restore).standardError.contains("/dcos/volume0 has files"))

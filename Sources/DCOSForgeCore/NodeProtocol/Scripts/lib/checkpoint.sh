@@ -2,6 +2,9 @@
 # The parts of repair-mesos.sh that carry an agent's ID and reservations to a new system disk.
 # Given: checkpoint (the archive), mounts (of the data disks), unit.
 
+# Any of them may set the work directory or the resources.
+agent_settings=(/var/lib/dcos/mesos-{resources,slave-common} /etc/mesosphere/mesos/agent.env)
+
 # Sets work_dir.
 find_checkpoint() {
   find_agent_work_dir
@@ -33,7 +36,7 @@ part_list_volumes() {
 list_checkpoint() {
   local path
   find "$work_dir/meta" -path '*/meta/slaves/*/frameworks' -prune -o -print0 || return
-  for path in /var/lib/dcos/mesos-{resources,slave-common} "$work_dir"/volumes/roles/*/*; do
+  for path in "${agent_settings[@]}" "$work_dir"/volumes/roles/*/*; do
     [[ ! -e $path ]] || printf '%s\0' "$path"
   done
 }
@@ -63,7 +66,7 @@ refuse_unreserved_data() {
 }
 
 part_restore_agent() {
-  local settings=/var/lib/dcos/mesos-slave-common
+  local file
   detail='the checkpoint is in place'
   [[ ! -e $state_folder/reimaged && ! -e $state_folder/installed ]] || return 0
   find_agent_work_dir
@@ -74,7 +77,9 @@ part_restore_agent() {
     detail='no checkpoint was saved'
   fi
   # The installation writes those of the cluster file.
-  [[ ! -e $settings ]] || sed -i '/^MESOS_ATTRIBUTES=/d' "$settings" || return
+  for file in "${agent_settings[@]}"; do
+    [[ ! -e $file ]] || sed -i '/^[[:blank:]]*MESOS_ATTRIBUTES[[:blank:]]*=/d' "$file" || return
+  done
   # dcos_install.sh refuses to run over the old packages, which a data disk may hold.
   find /opt/mesosphere -xdev -mindepth 1 -delete 2>/dev/null
   mkdir -p "$state_folder" && sync && : >"$state_folder/reimaged" && sync
