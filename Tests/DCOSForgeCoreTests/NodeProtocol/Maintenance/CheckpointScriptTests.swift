@@ -15,6 +15,7 @@ import Testing
   ]
   private static let dropped = [
     "\(work)/meta/slaves/S1/frameworks/F1/framework.info", "\(work)/volumes/roles/db/a b#1/data",
+    "\(work)/meta/slaves/S1/drain.config",
   ]
   private static let restore = MesosRepair.restoreAgent(mounts: ["/dcos/volume0"])
   private let node: NodeSandbox

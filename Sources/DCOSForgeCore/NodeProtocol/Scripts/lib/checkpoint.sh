@@ -52,6 +52,8 @@ part_save_agent() {
   for name in "${unit%.service}.socket" "$unit"; do
     ! has_unit "$name" || systemctl stop "$name" || die "cannot stop $name"
   done
+  # The agent drains until its executors have exited, and would go on with that under a new ID.
+  rm -f "$work_dir"/meta/slaves/*/drain.config || return
   list_checkpoint | sed -z 's|^/||' |
     (umask 077 && tar -cf "$checkpoint" -C / --null --no-recursion -T -) && sync
 }
