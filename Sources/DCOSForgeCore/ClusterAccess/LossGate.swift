@@ -15,6 +15,7 @@ package struct LossGate: Sendable {
   private let identity: ClusterIdentity
   let context: ForgeContext
   let usage: UsageCache
+  let probe: PoolProbe
   /// The names of the disks that the plan erases.
   private let erased: Set<String>
   private let happened = Locked<Set<Loss.Key>>([])
@@ -28,6 +29,7 @@ package struct LossGate: Sendable {
     self.identity = identity
     self.context = context
     usage = UsageCache(identity, context: context)
+    probe = PoolProbe(identity, context: context)
     erased = Set(disks.keys.map(\.name))
   }
 
@@ -122,6 +124,8 @@ package struct LossGate: Sendable {
         .deleteVolume(volume.name, in: volume.pool)
     }
     guard let key = disks[volume] else { throw Self.undeclared("erase \(volume.name)", on: nil) }
+    let isKept = own.isEmpty && !keys.contains(Loss.Key(.erase, .vm, of: key.node))
+    if isKept, let refusal = try await sharedPoolRefusal(volume) { throw refusal }
     try await incur([key]) { () async throws(ForgeError) in try await delete(volume, besides: own) }
   }
 

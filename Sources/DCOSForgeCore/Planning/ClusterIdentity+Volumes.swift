@@ -145,6 +145,11 @@ extension ClusterIdentity {
     "pool-\(Blueprint.digest(["pool", spec.name, pool]).prefix(8))-\(pool).ref"
   }
 
+  /// The empty volume that tests whether hosts share a pool.
+  ///
+  /// It is named as a reference to the cluster's own pool, so a leftover is ours and has no effect.
+  package var probeVolume: String { reference(toPool: poolName) }
+
   private func referencedPool(_ volume: String) -> String? {
     guard volume.hasSuffix(".ref") else { return nil }
     let pool = String(volume.dropFirst("pool-01234567-".count).dropLast(".ref".count))

@@ -34,6 +34,9 @@ package struct SimulatedWorld: Sendable {
     var hypervisor = ""
     var isActive: Bool
     var volumes: [String: Volume] = [:]
+    /// Whether the pools of its name are one directory, of which `volumes` is a stale NFS cache.
+    var isShared = false
+    var isFull = false
   }
 
   /// A domain; a foreign one has no definition.

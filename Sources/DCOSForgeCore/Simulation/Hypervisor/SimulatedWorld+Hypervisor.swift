@@ -170,9 +170,12 @@ extension SimulatedWorld {
   ) throws(ForgeError) {
     try checkVolume(volume, in: pool, on: hypervisor)
     let key = try activePool(pool, on: hypervisor)
+    if sharing(key).contains(where: { $0.volumes[volume.name] != nil }) {
+      throw Self.fault("File exists", on: "\(pool)/\(volume.name)")
+    }
     volumesMade += 1
     let number = volumesMade
-    if strike(where: { $0 == .diskFull(atVolume: number) }) != nil {
+    if pools[key]?.isFull == true || strike(where: { $0 == .diskFull(atVolume: number) }) != nil {
       throw ForgeError(
         .hypervisor, "cannot create a volume", on: "\(pool)/\(volume.name)",
         observed: "No space left on device", next: [.freeHostSpace])
@@ -210,6 +213,12 @@ extension SimulatedWorld {
     let object = Self.volume(name, in: pool, on: hypervisor)
     forgetDisk(object)
     change(.hypervisor(verb: "delete-volume", object: object))
+    for other in sharing(key) { try deleteVolume(name, in: pool, on: other.hypervisor) }
+  }
+
+  private func sharing(_ key: String) -> [Pool] {
+    guard let pool = pools[key], pool.isShared else { return [] }
+    return pools.values.filter { $0.definition.name == pool.definition.name }
   }
 
   mutating func forgetDisk(_ disk: String) {

@@ -90,6 +90,7 @@ extension InvariantState {
     let name = object.split(separator: "/").last.map(String.init) ?? object
     // A prepared layer comes with the machine that makes it.
     if !changing.isEmpty, PreparedLayer.owns(name) { return nil }
+    if !changing.isEmpty, name == identity.probeVolume { return nil }
     let isAllowed = node(of: object).map(changing.contains) ?? false
     return isAllowed ? nil : "idle: \(object) is changed unnecessarily"
   }

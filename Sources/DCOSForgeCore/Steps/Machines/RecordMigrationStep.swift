@@ -1,3 +1,4 @@
+import ForgeClusterAccess
 import ForgeModel
 import ForgePlanning
 
@@ -12,11 +13,19 @@ struct RecordMigrationStep: Step {
     guard !hosts.contains(vm.record.hypervisor) else { throw .stalePlan(on: node.name) }
     // The copies come last: until they are marked, a later run plans this step again.
     try await context.machines.storeMetadata(of: vm)
+    var warnings: [String] = []
     for host in hosts {
+      var disk = context.blueprint.identity.disks(of: vm)[0].id
+      disk.hypervisor = host
+      if let doubt = try await context.gate.sharedPoolRefusal(disk) {
+        warnings.append("\(disk.name) on \(host) is not marked as outdated: it \(doubt.summary)")
+        continue
+      }
       var copy = vm
       (copy.record.hypervisor, copy.mark.pending) = (host, [.superseded])
       try await context.machines.storeMetadata(of: copy)
     }
-    return .changed("on \(vm.record.hypervisor); `dcosforge disks` lists its old disks")
+    let hint = warnings.isEmpty ? "; `dcosforge disks` lists its old disks" : ""
+    return .changed("on \(vm.record.hypervisor)" + hint, warnings: warnings)
   }
 }

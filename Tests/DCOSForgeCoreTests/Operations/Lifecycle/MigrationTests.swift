@@ -70,7 +70,7 @@ import Testing
     #expect(bench.cluster.state.domains.values.allSatisfy { $0.record.autostarts })
     #expect(agentVolumes(bench, on: "hv2").contains(Self.volumes.metadata))
     try deleteKeptDisks(bench)
-    #expect(agentVolumes(bench, on: "hv1").isEmpty)
+    #expect(agentVolumes(bench, on: "hv1").isEmpty && !hasProbe(bench))
     bench.spec.hypervisors.removeFirst()
     #expect(try !bench.plan().hasChanges && bench.up().status == .success)
     #expect(try bench.node("a1").boots == 1)
@@ -139,6 +139,86 @@ import Testing
       return try await hosts.comparingCopies(in: first, of: identity)["hv1"]?.get().keptDisks ?? []
     }
     #expect(kept.filter { $0.supersededOn == nil }.map(\.purpose) == ["system disk"])
+  }
+
+  private func hasProbe(_ bench: Bench) -> Bool {
+    bench.cluster.state.pools.values.contains { $0.volumes[Self.identity.probeVolume] != nil }
+  }
+
+  @Test(arguments: [false, true]) func aSharedDiskWithACachedTimeIsKept(isData: Bool) throws {
+    let bench = try running()
+    try migrate(bench)
+    bench.cluster.change { world in
+      for (key, pool) in world.pools {
+        world.pools[key]?.isShared = (pool.definition.name == "ssd") == isData
+      }
+    }
+    let before = agentVolumes(bench, on: "hv2")
+    let error = try #require(throws: ForgeError.self) { try deleteKeptDisks(bench) }
+    #expect(error.summary == "may be the disk of a VM, in a pool that hosts share")
+    #expect(agentVolumes(bench, on: "hv2") == before && !hasProbe(bench))
+  }
+
+  @Test func sharedMetadataIsNotMarked() throws {
+    let bench = try running()
+    try migrate(bench)
+    bench.cluster.change { world in
+      for key in world.pools.keys { world.pools[key]?.isShared = true }
+    }
+    #expect(try bench.up().status == .success)
+    let marks = try bench.plan().keptDisks.compactMap(\.mark)
+    #expect(!marks.isEmpty && !marks.contains { $0.pending.contains(.superseded) })
+  }
+
+  @Test(arguments: ["hv1", "hv2"]) func copiesAreDeletedWhileAHostIsFull(host: String) throws {
+    let bench = try running()
+    try migrate(bench)
+    bench.cluster.change { world in
+      for (key, pool) in world.pools { world.pools[key]?.isFull = pool.hypervisor == host }
+    }
+    try deleteKeptDisks(bench)
+    #expect(agentVolumes(bench, on: "hv1").isEmpty && !hasProbe(bench))
+    #expect(bench.cluster.state.ensemble.drained.isEmpty)
+  }
+
+  @Test(arguments: [false, true]) func aLeftoverProbeBlocksNothing(destroys: Bool) throws {
+    let bench = try running()
+    try migrate(bench)
+    let probe = VolumeDefinition(
+      name: Self.identity.probeVolume, capacity: .gibibytes(0), format: .raw)
+    bench.cluster.change { world in
+      for host in ["hv1", "hv2"] {
+        world.pools[Self.pool(on: host)]?.volumes[probe.name] = .init(definition: probe)
+      }
+    }
+    if destroys { try bench.destroy() } else { try deleteKeptDisks(bench) }
+    #expect(agentVolumes(bench, on: "hv1").isEmpty && !hasProbe(bench))
+  }
+
+  @Test func aVMMigratesBack() throws {
+    let bench = try running()
+    for host in ["hv2", "hv1"] {
+      let name = Self.identity.domainName(Self.agent)
+      let domain = try #require(bench.cluster.state.domains.named(name))
+      bench.cluster.change { $0.migrate(domain, to: host) }
+      #expect(try bench.up().status == .success)
+      try deleteKeptDisks(bench)
+    }
+    #expect(try agentVolumes(bench, on: "hv2").isEmpty && !bench.plan().hasChanges)
+  }
+
+  @Test(arguments: [false, true]) func aReimageStaysWithItsDataDisks(isClosed: Bool) throws {
+    var bench = try running()
+    try migrate(bench)
+    try bench.up()
+    bench.spec.hypervisors[1].isClosed = isClosed
+    bench.spec.nodes[2].hypervisor = isClosed ? nil : "hv1"
+    let status = try run(bench) {
+      try await RollingReimage($0, context: $1).run([$0.spec.nodes[2]], delegate: Unattended())?
+        .status
+    }
+    #expect(try status == .success && bench.node("a1").disk.hasPrefix("hv2:"))
+    #expect(!bench.objects(of: "delete-volume").contains { $0.contains(".data-") })
   }
 
   @Test func aPinDoesNotMoveTheVMBack() throws {
