@@ -23,7 +23,9 @@ extension Hypervisors {
 
   /// The user data is JSON with one key on each line, the cluster's first.
   private static func listedKeys(in seed: [UInt8]) -> [String] {
-    let lines = seed.split(separator: UInt8(ascii: "\n")).map { $0.drop { $0 == UInt8(ascii: " ") } }
+    let lines = seed.split(separator: UInt8(ascii: "\n")).map {
+      $0.drop { $0 == UInt8(ascii: " ") }
+    }
     let list = lines.drop { !$0.starts(with: "\"ssh_authorized_keys\"".utf8) }.dropFirst(2)
       .prefix { $0.first == UInt8(ascii: "\"") }
     let json = "[\(String(decoding: Array(list.joined()), as: UTF8.self))]"
