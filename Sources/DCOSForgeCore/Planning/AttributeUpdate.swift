@@ -79,7 +79,11 @@ package struct AttributeUpdate: Sendable {
   /// What would change if the cluster file overruled what was set on the node.
   var drift: [String] {
     var forced = target(nil)
-    forced.values.merge(wanted.values) { $1 }
+    // An import has Mesos's spelling: 1 for 01, and a blank between ranges.
+    func parsed(_ values: Set<String>) -> Set<String> {
+      Set(values.map { text in Double(text)?.description ?? text.filter { $0 != " " } })
+    }
+    forced.values.merge(wanted.values) { parsed($0) == parsed($1) ? $0 : $1 }
     return Self.changes(from: target(nil), to: forced)
   }
 

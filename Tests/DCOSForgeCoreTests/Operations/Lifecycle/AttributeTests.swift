@@ -104,6 +104,13 @@ import Testing
     #expect(try bench.node("lxb001").taskNumber == 0)
   }
 
+  @Test func anotherSpellingIsNoDrift() {
+    var (record, node) = (AttributeRecord(), Samples.spec.nodes[4])
+    record.configured = "host:a;rack:01;row:2;vlan:[1-2,5-6]"
+    node.attributes = ["host:a", "rack:1", "row:3", "vlan:[1-2, 5-6]"]
+    #expect(AttributeUpdate(record, of: node, vm: nil, in: Samples.spec).drift == ["row: 2 → 3"])
+  }
+
   @Test func anExistingMachineChangesOnlyWithARecord() throws {
     var spec = Samples.spec
     spec.network.mode = .bridge
