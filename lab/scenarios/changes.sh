@@ -86,7 +86,7 @@ stage_resolvers() {
 stage_attributes() {
   edit_cluster_file 's/rack:a/rack:b/'
   expect 2 "plan shows the new rack" dcosforge plan
-  printed 'rack:b'
+  printed 'rack: a → b'
   expect 0 "up applies it" dcosforge up --yes
   in_rack b
   app_has_data

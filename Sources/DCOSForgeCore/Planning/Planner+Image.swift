@@ -8,7 +8,7 @@ extension Planner {
   private var image: String { Blueprint.short(blueprint.wanted.image.sum.description) }
 
   private func onOtherImage(_ situations: [Situation]) -> [OwnershipMark] {
-    guard command == .up, !blueprint.wanted.acceptsAnyImage else { return [] }
+    guard [.up, .repair].contains(command), !blueprint.wanted.acceptsAnyImage else { return [] }
     let image = image
     return situations.filter { !$0.transition.makes }.compactMap(\.vm?.mark).filter {
       $0.parts[.image] != image
@@ -18,7 +18,8 @@ extension Planner {
   private func toleratesOtherImages(_ situations: [Situation]) -> Bool {
     let image = image
     // A wipe is refused until the upgrade is done.
-    return !upgrade.nodes.isEmpty || owned.contains { $0.mark.parts[.image] == image }
+    return command == .repair || !upgrade.nodes.isEmpty
+      || owned.contains { $0.mark.parts[.image] == image }
       || situations.contains { situation in
         // Adding a node says nothing about the image.
         situation.transition.makes && !situation.returns

@@ -40,6 +40,7 @@ package struct NetworkUsage: Sendable {
           "shut down the one that is not needed and undefine it there, which keeps its disks",
           command: "virsh undefine \(own[0].name) --managed-save --snapshots-metadata")
       ],
+      advice: own.allSatisfy(\.state.isOn) ? "if a migration is running, wait for it to end" : "",
       disposition: .final)
   }
 

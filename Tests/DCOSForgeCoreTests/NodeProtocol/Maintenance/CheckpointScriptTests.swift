@@ -62,6 +62,13 @@ import Testing
     #expect(volumes.ids == (isMounted ? [] : ["a b#1"]))
   }
 
+  @Test func aLinkedWorkDirectoryIsRefused() async throws {
+    let link =
+      "mount -t tmpfs none /dcos && mv /var/lib/mesos /dcos/ && ln -s /dcos/mesos /var/lib/mesos"
+    let result = try await run(.listVolumes(mounts: ["/dcos"]), after: link)
+    #expect(!result.succeeded && result.standardError.contains("set MESOS_WORK_DIR"))
+  }
+
   @Test func theSocketStopsBeforeTheAgent() async throws {
     try node.write("etc/systemd/system/dcos-mesos-slave.socket", "")
     try node.program("usr/local/sbin/systemctl", "[ $1 != stop ] || echo $2 >>/var/stub/calls")

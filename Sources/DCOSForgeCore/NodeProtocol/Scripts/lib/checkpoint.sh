@@ -21,9 +21,18 @@ is_on_data_disk() {
   return 1
 }
 
+# The new system would lack the link, and start an agent without reservations.
+refuse_linked_work_dir() {
+  local mount
+  is_on_data_disk "$work_dir" || return 0
+  for mount in "${mounts[@]}"; do [[ $1/ != "$mount"/* ]] || return 0; done
+  die "$1 is a link or bind mount: set MESOS_WORK_DIR to its path on the data disk"
+}
+
 part_list_volumes() {
   local volume
   find_checkpoint
+  refuse_linked_work_dir "$REPLY"
   for volume in "$work_dir"/volumes/roles/*/*; do
     [[ ! -d $volume ]] || is_on_data_disk "$volume" || json volume id "${volume##*/}"
   done
