@@ -27,6 +27,8 @@ has_keys() {
 
 has_resolver() {
   expect 0 "the new resolver is in use" on lxcm02 "grep -x 'nameserver $resolver' /etc/resolv.conf"
+  expect 0 "DC/OS forwards to it" dcosforge exec --role master --role agent -- \
+    grep -qwF "$resolver" /opt/mesosphere/etc/gate.env
 }
 
 in_rack() {
@@ -68,8 +70,9 @@ stage_keys() {
   edit_cluster_file "s|^  authorized_keys: .*|  authorized_keys: [\"$(<"$key.pub")\"]|"
   app_runs
   expect 2 "plan shows the new key and the revoked one" dcosforge plan
-  printed colleague
-  printed operator
+  cat "$work/out"
+  printed 'add SHA256:[^ ]+ colleague'
+  printed 'revoke SHA256:[^ ]+ .*operator'
   expect 0 "up applies them" dcosforge up --yes
   has_keys
   expect 0 "the task has kept running" is_same_task
@@ -78,7 +81,9 @@ stage_keys() {
 stage_resolvers() {
   edit_cluster_file -e '/^  resolvers:/d' -e "s|^  gateway: (.*)|&\n  resolvers: [\1, $resolver]|"
   expect 2 "plan shows the new resolver" dcosforge plan
-  printed "$resolver"
+  printed "set-resolvers .*$resolver"
+  printed 'resolvers-not-planned'
+  set_resolvers 10.1.1.1 "$resolver"
   expect 0 "up applies it" dcosforge up --yes
   has_resolver
 }
@@ -86,6 +91,7 @@ stage_resolvers() {
 stage_attributes() {
   edit_cluster_file 's/rack:a/rack:b/'
   expect 2 "plan shows the new rack" dcosforge plan
+  cat "$work/out"
   printed 'rack: a → b'
   expect 0 "up applies it" dcosforge up --yes
   in_rack b
@@ -102,8 +108,10 @@ stage_reimage() {
   start_database scratch
   expect 0 "a file on the system disk" on lxb001 'touch /root/old-system'
   expect 8 "plan advises a reimage that keeps the data disk" dcosforge plan
+  cat "$work/out"
   printed 'dcosforge wipe lxb001 --keep-data-disks'
   expect 8 "which names what will be lost, and asks" dcosforge wipe lxb001 --keep-data-disks
+  cat "$work/out"
   printed 'persistent volume scratch#'
   not_printed "persistent volume $app#|mark gone"
   expect 0 "the agent is reimaged" dcosforge wipe lxb001 --keep-data-disks --yes
