@@ -41,12 +41,12 @@ import Testing
   @Test func theUsersOwnKeyIsListed() async throws {
     try await Executable.inFolder { tool in
       let without = try await tool.runNamed(in: "export HOME=$PWD; dcosforge init")
-      #expect(without.standardError.contains("Found no key in ~/.ssh/id_ed25519.pub"))
+      #expect(without.standardOutput.contains("Found no key in ~/.ssh/id_ed25519.pub"))
       let key = Samples.publicLine(7) + " \"${x}\" #"
       let with = try await tool.runNamed(
         in: "export HOME=$PWD; mkdir .ssh; echo '\(key)' >.ssh/id_ed25519.pub; "
           + "dcosforge init --force")
-      #expect(with.standardError.contains("Listed ~/.ssh/id_ed25519.pub"))
+      #expect(with.standardOutput.contains("Listed ~/.ssh/id_ed25519.pub"))
       #expect(readClusterFile(try tool.read("dcosforge.yaml")).cluster?.ssh.authorizedKeys == [key])
     }
   }

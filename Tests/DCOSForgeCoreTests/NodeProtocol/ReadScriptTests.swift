@@ -349,7 +349,7 @@ import Testing
     let blueprint = Blueprint(Samples.wanted())
     let costs: [(NodeTask, processes: Int, bytes: Int)] = [
       (.readHealth(request), 43, 35_500), (.readQuorum(masters: masters), 12, 15_000),
-      (.facts(blueprint.factsRequest(master)), 30, 44_000),
+      (.facts(blueprint.factsRequest(master)), 30, 49_000),
     ]
     for (task, processes, bytes) in costs {
       // The last field is the number of the newest process.

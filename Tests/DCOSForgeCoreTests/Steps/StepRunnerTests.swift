@@ -71,13 +71,16 @@ import Testing
 
   @Test func aStepRequiresTheProducerOfItsInput() throws {
     func requirements(of kind: StepKind) -> Set<StepKind> {
-      kind.row.requires.reduce(into: []) { found, wait in
+      // Kinds may form a cycle through different nodes.
+      var (found, waits) = (Set<StepKind>(), kind.row.requires)
+      while let wait = waits.popLast() {
         switch wait {
         case .step(let other), .all(let other, of: _):
-          found.formUnion(requirements(of: other).union([other]))
+          if found.insert(other).inserted { waits += other.row.requires }
         case .some, .everything: break
         }
       }
+      return found
     }
     for row in StepCatalog.rows where row.input != nil {
       let producer = try #require(StepCatalog.rows.first { $0.output == row.input })

@@ -29,6 +29,12 @@ extension GenconfReview {
     guard !hosts.isEmpty, hosts != Set(planned),
       !cluster.network.resolvers.isEmpty || hosts == [Self.shippedResolver]
     else { return nil }
+    guard !planned.isEmpty else {
+      return finding(
+        "resolvers-not-planned", "resolvers",
+        "\(Self.shippedResolver) is the resolver of the example, and a bridge provides none",
+        "list your network's name servers here and in network.resolvers")
+    }
     let key = cluster.network.resolvers.isEmpty ? "the gateway" : "network.resolvers"
     let wanted = planned.joined(separator: ", ")
     return finding(

@@ -41,7 +41,9 @@ extension Planner {
       default: return []
       }
     case .disks:
-      return vm?.mark.role.isAgent == true ? whereInUse("the Mesos agent; tasks keep running") : []
+      guard let mark = vm?.mark, mark.role.isAgent else { return [] }
+      let isReimaged = mark.isReimaging || blueprint.wanted.reimaging.contains(node)
+      return whereInUse("the Mesos agent" + (isReimaged ? "" : "; tasks keep running"))
     case .prerequisites: return whereInUse("Docker and its containers, if its settings change")
     case .preScripts, .postScripts: return whereInUse("whatever the operator's scripts restart")
     case .upgradeAgent:

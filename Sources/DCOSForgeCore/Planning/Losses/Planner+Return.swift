@@ -82,6 +82,8 @@ extension Planner {
         $0.refusal(writing: $0.path(of: disk.id), by: "", of: node.name)
       }
     }
+    // Its VM says which copy is the node's.
+    if case .remake = situation.transition { return overlaid.first }
     if let refusal = copyRefusal(node) ?? supersededRefusal(disks(of: node)) ?? overlaid.first {
       return refusal
     }

@@ -153,7 +153,9 @@ import Testing
     _ = try Simulation.run(on: bench.cluster) { cluster in
       try await Snapshots(wanted.spec, keys: wanted.keys, context: cluster.context()).create("old")
     }
-    try bench.up()
+    var unchanged = bench
+    unchanged.image = nil
+    try unchanged.up()
     #expect(try reimage() == .success)
     #expect(bench.objects(of: "delete-snapshot").map { $0.prefix(6) } == ["lxb001"])
   }
