@@ -6,8 +6,8 @@ extension Hypervisors {
   /// Tells the copies that a migration left from a VM's own disks, which a shared pool lists too.
   ///
   /// libvirt reports no identity of a file. So a kept disk is read before and after the VM's: if it
-  /// has not changed and yet differs from that one, it looks like another file. NFS caches times, so
-  /// the gate wants a ``PoolProbe`` before anything is done to it.
+  /// has not changed and yet differs from that one, it looks like another file. NFS caches times,
+  /// so the gate wants a ``PoolProbe`` before anything is done to it.
   func comparingCopies(
     in all: [String: Result<ObservedHypervisor, ForgeError>], of identity: ClusterIdentity
   ) async -> [String: Result<ObservedHypervisor, ForgeError>] {

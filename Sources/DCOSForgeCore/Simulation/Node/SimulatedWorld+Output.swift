@@ -37,10 +37,9 @@ extension SimulatedWorld {
     case .seal:
       return node.isSealed
         ? Self.printed(SealReport.text) : Self.failed("cannot seal a disk that has DC/OS")
-    case .authorize:
-      if case .authorize(_, _, let claim?) = task, let other = node.claim, other != claim {
-        return Self.printed(AuthorizeReport.text(claimedBy: other))
-      }
+    case .authorize(_, _, let claim):
+      let other = claim == nil || claim == node.claim ? nil : node.claim
+      if let other { return Self.printed(AuthorizeReport.text(claimedBy: other)) }
       return Self.printed(AuthorizeReport.text(isNew: !course.steps.isEmpty))
     case .setKeys: return Self.printed(node.keys.text)
     case .setResolvers: return Self.printed(node.resolvers.output)
