@@ -74,7 +74,9 @@ extension LibvirtHypervisor {
   package func scanDirectory(
     of definition: PoolDefinition, downloading select: @escaping @Sendable ([String]) -> [String]
   ) async throws(ForgeError) -> PoolDirectory? {
-    try await perform("read the directory", on: definition.path) { connection in
+    // The test driver has no files, and all its connections would share the transient pool.
+    guard !uri.hasPrefix("test:") else { return nil }
+    return try await perform("read the directory", on: definition.path) { connection in
       if case .some = try Self.ownPool(definition.uuid, connection) { return nil }
       return try Self.withTransientPool(definition, connection) { pool in
         guard let contents = try Self.contents(of: pool) else { throw Self.disturbed(definition) }
@@ -138,8 +140,13 @@ extension LibvirtHypervisor {
     _ uuid: String, _ connection: borrowing ConnectHandle
   ) throws(LibvirtFault) -> PoolHandle? {
     guard let pool = try connection.pool(uuid: uuid) else { return nil }
-    if try pool.isPersistent() { return pool }
-    try pool.stop()
+    do throws(LibvirtFault) {
+      if try pool.isPersistent() { return pool }
+      try pool.stop()
+    } catch {
+      // Another command's scan may have ended meanwhile.
+      guard error.isAbsence else { throw error }
+    }
     return nil
   }
 

@@ -82,13 +82,20 @@ extension HypervisorContractTests {
     }
   }
 
+  @Test(arguments: HypervisorBackEnd.all)
+  func aMissingDirectoryIsNoPool(_ backEnd: HypervisorBackEnd) async throws {
+    try await backEnd.inWorld { world in
+      let directory = try await world.hypervisor.scanDirectory(of: world.pool()) { $0 }
+      #expect(directory == nil)
+    }
+  }
+
   /// The test driver has no files.
   @Test(arguments: HypervisorBackEnd.all.filter { !$0.lacks.contains(.uploads) })
   func aDirectoryOutlivesItsPool(_ backEnd: HypervisorBackEnd) async throws {
     try await backEnd.inWorld { world in
       let (host, pool, bytes) = (world.hypervisor, world.pool(), Array("<node/>".utf8))
       let scan = { try await host.scanDirectory(of: pool) { $0.filter { $0 == "a.xml" } } }
-      #expect(try await scan() == nil)
       try await host.ensurePool(pool)
       try await host.createVolume(HypervisorWorld.disk, in: pool.name)
       try await host.createVolume(
