@@ -3,6 +3,7 @@ package import ForgeEngine
 import ForgeHealth
 import ForgeModel
 package import ForgePlanning
+import ForgePorts
 
 /// Finds drift from what dcosforge created, and repairs what it can without losing the quorum.
 package struct Repair: Sendable {
@@ -42,7 +43,7 @@ package struct Repair: Sendable {
   ) async throws -> RunReport {
     var (repair, problems) = (self, first)
     var tried: [Problem] = []
-    var last: RunReport?
+    var (last, lastEnded) = (RunReport?.none, context.clock.now)
     while true {
       let fresh = problems.filter { problem in
         problem.resolution != .byHand && !tried.contains(where: problem.isSame)
@@ -52,6 +53,15 @@ package struct Repair: Sendable {
         $0.resolution == .byHand && (last == nil || $0.kind != .unhealthy)
       }
       if fresh.isEmpty {
+        // Another master's fault may have ended the wait before a new one's ZooKeeper started.
+        if manual?.kind.needsQuorum == true,
+          last?.plan.steps.contains(where: { $0.id.kind == .installMaster }) == true,
+          context.clock.now.since(lastEnded) < .seconds(180)
+        {
+          do { try await context.clock.sleep(for: .seconds(15)) } catch { throw ForgeError.stopped }
+          problems = try await repair.problems() ?? []
+          continue
+        }
         // Nodes that have just started may yet settle what looks manual inside another.
         let isSettling = last?.awaitedHealth == false && manual?.kind.needsQuorum != false
         if let manual, !isSettling { throw refusal(manual) }
@@ -63,7 +73,7 @@ package struct Repair: Sendable {
       if report.status == .success, report.awaitedHealth, manual == nil { return report }
       guard report.status == .success || report.status == .timeout else { return report }
       if fresh.isEmpty, !report.awaitedHealth { return report }
-      (tried, last) = (tried + repaired, report)
+      (tried, last, lastEnded) = (tried + repaired, report, context.clock.now)
       problems = try await repair.problems() ?? []
     }
   }

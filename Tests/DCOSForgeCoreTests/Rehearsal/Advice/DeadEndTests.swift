@@ -47,7 +47,7 @@ import Testing
     (28, Incident.Kind.missingMaster), (219, .otherAddress), (447, .addedMasters),
     (464, .reinstalledHost),
     (764, .missingMaster), (825, .systemDiskLost), (1948, .serviceDown), (2118, .serviceDown),
-    (2225, .failedRevert), (3616, .portsBlocked), (4573, .portsBlocked),
+    (2225, .failedRevert), (3616, .portsBlocked), (4573, .portsBlocked), (7300, .systemDiskLost),
   ])
   func regression(seed: Int, kind: Incident.Kind) throws {
     #expect(try expectRecovery(seed: seed).contains { $0.kind == kind })
