@@ -139,6 +139,8 @@ static int no_answer(clv_error *error, const char *message) {
 }
 
 int clv_open(const char *uri, int seconds, virConnectPtr *out, clv_error *error) {
+  // libvirt would open the user's default hypervisor.
+  if (*uri == '\0') return no_answer(error, "the URI is empty");
   attempt *it = calloc(1, sizeof *it + strlen(uri) + 1);
   if (it == NULL) return no_answer(error, "out of memory");
   strcpy(it->uri, uri);

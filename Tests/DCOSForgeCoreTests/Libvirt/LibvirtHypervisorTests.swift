@@ -33,7 +33,7 @@ import Testing
 
   @Test(arguments: ["", "nonsense://", "qemu+tcp://[::bad", "test:///nonexistent.xml", "\u{0}"])
   func aURIThatLeadsNowhereIsAnError(_ uri: String) async throws {
-    let hypervisor = LibvirtHypervisor(uri: uri.isEmpty ? "x:" : uri)
+    let hypervisor = LibvirtHypervisor(uri: uri)
     let error = await #expect(throws: ForgeError.self) { try await hypervisor.networks() }
     #expect(error?.category == .hypervisor)
   }
