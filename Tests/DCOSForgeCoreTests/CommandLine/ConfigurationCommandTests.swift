@@ -28,7 +28,7 @@ import Testing
   }
 
   /// What is left to say is what only a person can bring.
-  @Test(.needs(.namespaces, .curl)) func initLeavesAFolderThatWorks() async throws {
+  @Test(.needs(.isolatedState, .curl)) func initLeavesAFolderThatWorks() async throws {
     try await Executable.inFolder { tool in
       #expect(try await tool.run("init", "-c", "dcosforge.yaml").succeeded)
       for name in ["cluster.yaml", "ip-detect"] {

@@ -62,7 +62,7 @@ import Testing
     return try await LocalProgram.run(words).standardOutput
   }
 
-  @Test(.needs(.namespaces))
+  @Test(.needs(.isolatedState))
   func anArchiveIsMadeWhateverAnswers() async throws {
     try await inFolder { tool in
       try tool.write(
@@ -111,7 +111,7 @@ import Testing
   }
 
   /// A run that fails on the cluster's side leaves evidence, and ends with its own exit code.
-  @Test(.needs(.namespaces))
+  @Test(.needs(.isolatedState))
   func aFailedRunLeavesEvidence() async throws {
     try await inFolder { tool in
       try FileManager.default.createDirectory(

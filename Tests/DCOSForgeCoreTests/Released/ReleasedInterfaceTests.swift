@@ -31,7 +31,7 @@ import Testing
 
   private static let today = Task { try await facts(of: Executable.path) }
 
-  @Test(.needs(.namespaces, .curl, .ssh, .xorriso), arguments: Release.all)
+  @Test(.needs(.isolatedState, .curl, .ssh, .xorriso), arguments: Release.all)
   func nothingIsRemoved(_ release: Release) async throws {
     let recorded = String(decoding: try release.bytes("interface.txt"), as: UTF8.self)
       .split(separator: "\n").map(String.init)
@@ -96,7 +96,7 @@ import Testing
       let folder = tool.folder.path(percentEncoded: false)
       func run(_ call: String) async throws -> CommandResult {
         try await LocalProgram.run(
-          LocalScript.root + ["/usr/bin/unshare", "--net", executable]
+          ["/usr/bin/unshare", "--net", executable]
             + call.split(separator: " ").map(String.init),
           environment: ["DCOSFORGE_STATE_DIR": folder + "/state"], folder: folder)
       }

@@ -33,9 +33,12 @@ import Testing
     try sandbox.write("opt/mesosphere/etc/dcos-version.json", #"{"version": "2.1.3"}"#)
     try sandbox.write("etc/mesosphere/roles/" + (node.role == .master ? "master" : "slave"), "")
     try sandbox.write("etc/machine-id", "\(node.name)\n")
-    try FileManager.default.copyItem(
-      at: release.url("imported/nodes/\(node.name)"),
-      to: sandbox.root.appending(path: "var/lib/dcosforge"))
+    let records = release.url("imported/nodes/\(node.name)")
+    // `copyItem` also copies the owner, which needs root.
+    for name in try FileManager.default.contentsOfDirectory(atPath: records.path) {
+      let text = try String(contentsOf: records.appending(path: name), encoding: .utf8)
+      try sandbox.write("var/lib/dcosforge/\(name)", text)
+    }
     let task = NodeTask.facts(Blueprint(wanted).factsRequest(node))
     return try FactsReport(try await sandbox.run(task.script), on: node.name)
   }

@@ -29,8 +29,9 @@ extension SSHServerTests {
       ("exit 255", .exited(255)),
       ("no-such-command-here", .exited(127)), ("if then", .exited(1)),
       ("(exit 3) # comment", .exited(3)),
-      ("kill -9 $BASHPID", .signalled("KILL")), ("sh -c 'kill -TERM $$'", .signalled("TERM")),
-      ("kill -9 $$", .signalled("KILL")), ("trap 'exit 4' TERM; kill -TERM $BASHPID", .exited(4)),
+      ("read pid rest </proc/self/stat; kill -9 $pid", .signalled("KILL")),
+      ("sh -c 'kill -TERM $$'", .signalled("TERM")), ("kill -9 $$", .signalled("KILL")),
+      ("read pid rest </proc/self/stat; trap 'exit 4' TERM; kill -TERM $pid", .exited(4)),
       ("set -e; false; true", .exited(1)), ("exec >/dev/null 2>&1; exit 6", .exited(6)),
     ])
     func everyEndIsReported(_ command: String, _ status: CommandResult.Status) async throws {
@@ -117,9 +118,9 @@ extension SSHServerTests {
       for count in [0, 1, 32_700, 32_701, 5 << 20] {
         let bytes = (0..<count).map { UInt8(truncatingIfNeeded: $0 &* 31) }
         let result = try await connection.execute(
-          "tee >(sha256sum >&2) | wc -c", input: .bytes(bytes), timeout: .seconds(60))
+          "sha256sum", input: .bytes(bytes), timeout: .seconds(60))
         #expect(result.status == .exited(0))
-        #expect(result.standardOutput == "\(count)\n")
+        #expect(result.standardOutput == "\(SHA256Sum(hashing: bytes))  -\n")
       }
       let ignored = try await connection.execute(
         "head -c 10; exit 2", input: .bytes([UInt8](repeating: 65, count: 8 << 20)),

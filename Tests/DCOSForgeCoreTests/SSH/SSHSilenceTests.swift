@@ -13,7 +13,9 @@ import Testing
     let connection = try await server.open()
     let scratch = try Scratch()
     let file = scratch.file("pid")
-    let command = "trap '' HUP TERM; echo $BASHPID >\(file); while :; do sleep 1; done"
+    let command =
+      "trap '' HUP TERM; read pid rest </proc/self/stat; echo $pid >\(file); "
+      + "while :; do sleep 1; done"
     let written = try await withGrowingTimeout(from: 1) { (seconds: Int) async -> Int32? in
       _ = await #expect(throws: ForgeError.self) {
         try await connection.execute(command, timeout: .seconds(seconds))

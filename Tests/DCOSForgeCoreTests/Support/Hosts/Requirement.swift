@@ -42,6 +42,10 @@ struct Requirement: SuiteTrait, TestTrait {
     "permission to create namespaces",
     probe: "unshare \(NodeSandbox.namespaces.joined(separator: " ")) --mount-proc true")
 
+  /// For a run without a network that writes state: in an ordinary user's namespace, `/` belongs to
+  /// nobody, so no directory below it is private.
+  static let isolatedState = all([root, namespaces])
+
   /// For a ``NodeSandbox`` and the node scripts in it.
   static let sandbox = all([namespaces, ip, curl, python, program("ping", from: "iputils-ping")])
   /// For a ``NetworkNamespace``.
