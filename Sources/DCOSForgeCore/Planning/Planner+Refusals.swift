@@ -254,7 +254,23 @@ extension Planner {
           "domain \(record.name) was created as \(mark.role.rawValue) and is no longer in the "
           + "cluster file",
         next: [mark.mayRetire ? .run("up", to: "retire it first") : .revert("add the node back")])
-    }
+    } + undefinedMasterRefusals
+  }
+
+  /// Members of the ensemble that left the file, and of which only the disks remain.
+  private var undefinedMasterRefusals: [ForgeError] {
+    let members = keptDisks.filter { $0.mark?.role == .master && $0.mark?.awaitsProof == false }
+    return Set(members.map(\.node)).filter { spec.node($0) == nil && vm(of: $0) == nil }.sorted()
+      .map {
+        ForgeError(
+          .refused, "a master node cannot be removed from a live cluster", on: $0.description,
+          observed: "its disks belong to a master that is no longer in the cluster file",
+          next: [
+            .revert("add the node back"),
+            .run(
+              "disks delete \($0)", to: "if they are of an earlier cluster", erasing: "its disks"),
+          ])
+      }
   }
 
   /// Doubts that do not stop the run.

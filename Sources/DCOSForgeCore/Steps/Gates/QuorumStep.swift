@@ -13,10 +13,10 @@ struct QuorumStep: Step {
     let masters = context.spec.nodes(.master)
     let (leader, evidence) = try await context.waitForQuorum(QuorumGate(masters: masters))
     // Before any agent: from here on the quorum guard protects these masters.
-    try await context.machines.updateMarks(of: masters) {
-      $0.awaitsProof = false
-      $0.pending.remove(.installation)
-    }
+    try await context.machines.updateMarks(of: masters) { $0.awaitsProof = false }
+    // A second pass: after a power cut, one installed master beside unproved ones would look like
+    // the survivor of a lost majority.
+    try await context.machines.updateMarks(of: masters) { $0.pending.remove(.installation) }
     let rule = QuorumEvaluation.rule(for: context.spec.dcos.version)
     context.forge.emit(.gateOpened(context.id, evidence: evidence + [rule]))
     return .unchanged("leader \(leader), \(masters.count) of \(masters.count) serving")

@@ -315,7 +315,7 @@ struct Provisioner: Sendable {
 extension OwnershipMark {
   /// Whether a stored copy of the earlier mark would mislead; a resize ends by clearing `disks`.
   fileprivate func outdates(_ old: OwnershipMark) -> Bool {
-    hasAnswered != old.hasAnswered || agentID != old.agentID
+    hasAnswered != old.hasAnswered || awaitsProof != old.awaitsProof || agentID != old.agentID
       || !pending.symmetricDifference(old.pending).isDisjoint(with: [.reimage, .recovery])
       || parts != old.parts
       || !old.pending.subtracting(pending).isDisjoint(with: [.disks, .verification])

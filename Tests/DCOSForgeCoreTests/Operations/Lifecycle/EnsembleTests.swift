@@ -45,21 +45,23 @@ import Testing
 
   /// Killed at the last changes, which note the gate: a cluster without agents has nothing else
   /// left to do.
-  @Test func aGateThatWasNotNotedOpensAgain() throws {
+  @Test(arguments: [false, true]) func aGateThatWasNotNotedOpensAgain(powerCut: Bool) throws {
     let spec = Samples.cluster(masters: 3, agents: 0, publicAgents: 0)
     let reference = Bench(seed: 83, spec: spec)
     try reference.up()
-    let end = reference.cluster.state.changes
-    for point in end - 3..<end {
+    var unproved: Set<Int> = []
+    for point in (1..<reference.cluster.state.changes).reversed() where !unproved.contains(3) {
       let bench = Bench(seed: 83, spec: spec)
       #expect(throws: Simulation.Failure.self) {
         try Simulated.up(on: bench.cluster, wanted: bench.wanted, killAtChanges: point)
       }
-      let left = try ["m1", "m2", "m3"].count { try bench.mark($0).awaitsProof }
-      #expect(left == end - point)
+      unproved.insert(try ["m1", "m2", "m3"].count { try bench.mark($0).awaitsProof })
+      if powerCut { for node in spec.nodes { bench.cluster.powerOff(node.name) } }
       #expect(try bench.up().status == .success)
-      #expect(try !["m1", "m2", "m3"].contains { try bench.mark($0).awaitsProof })
+      let marks = try ["m1", "m2", "m3"].map { try bench.mark($0) }
+      #expect(marks.allSatisfy { !$0.awaitsProof && $0.pending.isEmpty })
     }
+    #expect(unproved == [0, 1, 2, 3])
   }
 
   /// Two masters are silent: nobody serves, and the third may hold what the others have lost.
