@@ -45,6 +45,15 @@ import Testing
     #expect(bench.cluster.state.domains.values.count == Samples.spec.nodes.count)
   }
 
+  @Test func aMasterOfTheEnsembleDoesNotRetire() throws {
+    var bench = Bench(seed: 2, spec: Self.fiveMasters)
+    try bench.up()
+    bench.spec = Samples.spec
+    let error = #expect(throws: ForgeError.self) { try bench.up() }
+    #expect(error?.summary == "a master node cannot be removed from a live cluster")
+    #expect(bench.cluster.state.domains.values.count == Self.fiveMasters.nodes.count)
+  }
+
   @Test func droppingTheFirstAgentOfASetAdvisesRaisingItsAddress() throws {
     var wanted = Samples.wanted()
     for index in [5, 6] { wanted.spec.nodes[index].address = Samples.spec.nodes[index - 1].address }
