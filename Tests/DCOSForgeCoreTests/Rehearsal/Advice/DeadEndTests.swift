@@ -49,6 +49,7 @@ import Testing
     (764, .missingMaster), (825, .systemDiskLost), (1948, .serviceDown), (2118, .serviceDown),
     (2225, .failedRevert), (3616, .portsBlocked), (4573, .portsBlocked), (7300, .systemDiskLost),
     (4701, .portsBlocked), (6653, .portsBlocked), (8988, .missingMaster), (9560, .portsBlocked),
+    (7650, .paused),
   ])
   func regression(seed: Int, kind: Incident.Kind) throws {
     #expect(try expectRecovery(seed: seed).contains { $0.kind == kind })

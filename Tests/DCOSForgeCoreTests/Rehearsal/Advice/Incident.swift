@@ -126,7 +126,11 @@ struct Incident: Sendable, CustomStringConvertible {
     switch kind {
     case .off: cluster.powerOff(name)
     case .powerCut: spec.nodes.map(\.name).forEach(cluster.powerOff)
-    case .paused: cluster.change { $0.domains[uuid]?.record.state = .paused }
+    case .paused:
+      // libvirt cannot pause a VM that another incident has left off.
+      if cluster.state.domains[uuid]?.record.state == .running {
+        cluster.change { $0.domains[uuid]?.record.state = .paused }
+      }
     case .linkDown: cluster.change { $0.domains[uuid]?.record.isLinkDown = true }
     case .clock: cluster.plant(.clockJumps(name))
     case .lostLog: cluster.plant(.replicaLost(name))
