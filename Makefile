@@ -18,7 +18,7 @@ SWEEPS := $(SWEEPS)|[.](AdoptResume|Loss|Power|RehearsalSeed|Resize|Restore|Upgr
 SWEEPS := $(SWEEPS)|[.](DeadEnd|Rebuild|SimulatedReport|Snapshot)Tests
 SWIFT_SOURCES = Plugins Sources Tests Package.swift
 SHELL_SOURCES = $(shell grep -rlE --exclude='*.in' '^(\#!/.*sh$$|\# shellcheck shell)' \
-	lab packaging .ci genconf Tests/package Tests/monitoring Tests/run Tests/lab-runner \
+	bench lab packaging .ci genconf Tests/package Tests/monitoring Tests/run Tests/lab-runner \
 	Sources/DCOSForgeCore/NodeProtocol/Scripts 2>/dev/null)
 BUILD_PACKAGES = libvirt-dev libssh2-1-dev libssl-dev libxml2-dev libyaml-dev pkg-config
 TEST_PACKAGES = curl openssh-server openssh-client python3-yaml python3-jsonschema xorriso \

@@ -14,6 +14,7 @@ network=by-hand dns_domain=by-hand.internal gateway=10.1.1.1
 created=("$bootstrap" "${masters[@]}" "${agents[@]}" "$spare")
 # Further lines of config.yaml, which a scenario may set.
 more_parameters=''
+oauth_enabled=true
 
 # as_root ADDRESS SCRIPT: traced, for the machine's log.
 as_root() { over_ssh "$1" "set -ex; $2"; }
@@ -206,7 +207,7 @@ master_list:
 $(printf -- '- %s\n' "${masters[@]}")
 resolvers:
 - $gateway
-oauth_enabled: 'true'
+oauth_enabled: '$oauth_enabled'
 telemetry_enabled: 'false'
 $more_parameters
 END
@@ -263,6 +264,12 @@ all_serve() {
     marathon apps
 }
 
+install_nodes() {
+  on_each "dcos_install.sh master" install_master "${masters[@]}"
+  expect 0 "ZooKeeper serves on all masters" until_true 600 zookeeper_serves
+  on_each "dcos_install.sh slave" install_agent "${agents[@]}"
+}
+
 # A second run replaces the machines of the first.
 install_by_hand() {
   mkdir -p "$by_hand"
@@ -272,8 +279,6 @@ install_by_hand() {
   on_each "${#created[@]} machines boot" boot_machine "${created[@]}"
   on_each "Docker runs, and the bootstrap machine serves DC/OS" \
     set_up_machine "$bootstrap" "${masters[@]}" "${agents[@]}"
-  on_each "dcos_install.sh master" install_master "${masters[@]}"
-  expect 0 "ZooKeeper serves on all masters" until_true 600 zookeeper_serves
-  on_each "dcos_install.sh slave" install_agent "${agents[@]}"
+  install_nodes
   expect 0 "the agents have joined, and Marathon responds" until_true 600 all_serve
 }

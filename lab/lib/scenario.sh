@@ -17,7 +17,7 @@ scenario() { :; }
 # Of the cluster in lab/dcosforge.yaml.
 state=$LAB_STATE/dcosforge/dcos-lab
 pool='dcosforge-dcos-lab'
-ssh_key=$state/id_ed25519 host_keys=$state/known_hosts
+ssh_key=$state/id_ed25519 host_keys=$state/known_hosts ssh_options=()
 # How long a reading waits for a node; emulated ones beside other work need more than the default.
 patience=(--node-timeout 60s)
 # What a scenario changes is kept with the lab, so that a later run of single stages finds it.
@@ -31,7 +31,7 @@ on() { dcosforge exec --node "$1" -- "${@:2}"; }
 # over_ssh ADDRESS SCRIPT: without dcosforge, and with our standard input.
 over_ssh() {
   timeout 20m ssh -F /dev/null -i "$ssh_key" -o IdentitiesOnly=yes -o BatchMode=yes \
-    -o StrictHostKeyChecking=yes -o UserKnownHostsFile="$host_keys" \
+    -o StrictHostKeyChecking=yes -o UserKnownHostsFile="$host_keys" "${ssh_options[@]}" \
     -o GlobalKnownHostsFile=/dev/null -o ConnectTimeout=60 "root@$1" "$2"
 }
 
