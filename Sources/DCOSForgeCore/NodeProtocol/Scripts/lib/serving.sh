@@ -7,7 +7,7 @@
 # A folder that was deleted and made again is another one under the old mount: its inode shows it.
 serving_fault() {
   local served=$1/genconf/serve image=$2 at=$3
-  local running image_id source published policy pid wanted format
+  local running image_id source published policy pid format
   format='{{.State.Running}} {{.Image}} '
   format+='{{with index .HostConfig.PortBindings "80/tcp"}}'
   format+='{{with index . 0}}{{.HostIp}}:{{.HostPort}}{{end}}{{else}}-{{end}} '
@@ -18,12 +18,11 @@ serving_fault() {
   read -r running image_id published policy pid source < <(
     docker inspect --type container -f "$format" dcosforge-serve 2>/dev/null
   )
-  wanted=$(docker inspect --type image -f '{{.Id}}' "$image" 2>/dev/null)
   if [[ -z ${running:-} ]]; then
     echo 'the container does not exist'
   elif [[ $running != true ]]; then
     echo 'the container is not running'
-  elif [[ $image_id != "$wanted" ]]; then
+  elif [[ $image_id != "$(docker inspect --type image -f '{{.Id}}' "$image" 2>/dev/null)" ]]; then
     echo 'the container uses a different image'
   elif [[ $published != "$at" ]]; then
     # Without an address Docker publishes a port at every one.
