@@ -3,6 +3,7 @@ import DCOSForgeCore
 import ForgeEngine
 import ForgeModel
 import ForgePlanning
+import ForgeState
 import ForgeSupport
 
 /// What `stop`, `start` and `restart` share.
@@ -27,7 +28,7 @@ struct PowerOptions: ParsableArguments, ChangingCommand {
     try await change(session, as: action.rawValue, confirmation) { session, delegate in
       let power = Power(
         action, nodes, of: session.spec, keys: session.keys, context: delegate.view.context,
-        drain: drain, force: force)
+        drain: drain, force: force, workstation: await Workstation.current())
       return try await power.run(delegate: delegate).status
     }
   }

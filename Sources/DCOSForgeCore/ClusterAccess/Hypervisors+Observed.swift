@@ -41,6 +41,7 @@ extension Hypervisor {
           poolContents: storage.contents,
           domains: storage.domains)
         found.isPoolUndefined = storage.directory != nil
+        found.foreignFiles = storage.foreignFiles
         (found.dataPools, found.files) = (storage.dataPools, storage.files)
         found.keptDisks = try await keptDisks(as: name, of: identity, found, storage.directory)
         if isGoing || forRemoval { found.snapshots = try await snapshots() }
@@ -87,7 +88,7 @@ extension Hypervisor {
   private func addUndefinedPool(
     to found: inout HypervisorStorage, as name: String, of identity: ClusterIdentity
   ) async throws(ForgeError) {
-    found.directory = try await undefinedPool(
+    (found.directory, found.foreignFiles) = try await undefinedPool(
       as: name, of: identity, pools: found.pools, domains: found.domains)
     // The scan has stopped a transient pool that a killed run left.
     if found.pools.contains(where: { $0.uuid == identity.poolUUID }) {
@@ -154,6 +155,7 @@ struct HypervisorStorage {
   var files: [String: VolumeRecord] = [:]
   /// Set while the cluster's pool is not defined.
   var directory: PoolDirectory?
+  var foreignFiles: [String] = []
 
   /// Only a running guest's XML lists its whole backing chain; the pools know the rest.
   fileprivate mutating func add(_ more: [String: VolumeRecord]) {

@@ -165,8 +165,7 @@ extension KnownFaults {
         "the QEMU user cannot enter a parent directory, such as a home directory, or AppArmor "
         + "or SELinux denies access",
       fix:
-        "put hypervisor.pool_path under /var/lib/libvirt/images, or `chmod o+x` each parent "
-        + "directory",
+        "`chmod o+x` each parent directory; for a new cluster, use the default hypervisor.pool_path",
       command: "dcosforge doctor",
       source: "libvirt src/storage_file/storage_source.c; QEMU 7.2"),
     KnownFault(
@@ -187,8 +186,8 @@ extension KnownFaults {
         "virt-aa-helper failed: it rejects a disk path, or the AppArmor tools or libvirt's "
         + "templates are missing",
       fix:
-        "check libvirt's journal for the reason; keep hypervisor.pool_path under "
-        + "/var/lib/libvirt/images",
+        "check libvirt's journal for the reason; for a new cluster, use the default "
+        + "hypervisor.pool_path",
       command: "journalctl -b -u libvirtd -u virtqemud",
       source: "libvirt src/security/security_apparmor.c"),
     KnownFault(

@@ -86,6 +86,7 @@ extension KnownFaults {
       signs: [
         .init(
           .error, "could not find capabilities for", "Cannot check QEMU binary",
+          "Cannot find suitable emulator", "QEMU binary…is not executable",
           "does not support machine type", "unsupported machine type")
       ],
       cause: "QEMU is not installed, or is not the build that the domain was defined with",

@@ -110,6 +110,8 @@ struct LibvirtFault: Error {
       "run as root, or join the libvirt group and log in again"
     case VIR_ERR_XML_INVALID_SCHEMA, VIR_ERR_CONFIG_UNSUPPORTED, VIR_ERR_NO_SUPPORT:
       "this libvirt or QEMU version lacks a required feature; try a newer version"
+    case VIR_ERR_SYSTEM_ERROR where [ENOTDIR, EROFS].contains(number):
+      "make that path a writable directory; a new cluster can use another hypervisor.pool_path"
     default: "check the libvirt log on the hypervisor host: journalctl -u libvirtd -u 'virt*d'"
     }
   }

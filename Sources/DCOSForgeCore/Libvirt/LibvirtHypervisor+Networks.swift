@@ -7,9 +7,11 @@ extension LibvirtHypervisor {
     try await perform("list the networks", on: uri) { connection in
       try connection.networks { (network) throws(LibvirtFault) in
         let content = NetworkXML.read(try network.xml())
-        return NetworkRecord(
+        var record = NetworkRecord(
           name: network.name, uuid: try network.uuid(), isActive: try network.isActive(),
           cidr: content?.cidr, hosts: content?.hosts ?? [])
+        record.otherRanges = content?.otherRanges ?? []
+        return record
       }.sorted { $0.name < $1.name }
     }
   }

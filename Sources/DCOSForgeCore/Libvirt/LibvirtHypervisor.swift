@@ -122,6 +122,10 @@ package final class LibvirtHypervisor: Hypervisor {
       let capabilities = try? connection.capabilities()
       host.emulator = capabilities.flatMap(HostXML.emulator)
       host.confinement = capabilities.flatMap(HostXML.confinement)
+      // The test driver lists only i686 guests.
+      if host.version.hasPrefix("QEMU") {
+        host.domainTypes = capabilities.flatMap(HostXML.domainTypes)
+      }
       return host
     }
   }

@@ -23,6 +23,14 @@ package enum HostXML {
       .first
   }
 
+  /// The domain types that the host's capabilities offer for x86_64 guests.
+  package static func domainTypes(in capabilities: String) -> Set<String>? {
+    guard let root = XMLTree(capabilities, root: "capabilities") else { return nil }
+    let all = root.elements("guest").compactMap { $0.first("arch") }
+    let domains = all.filter { $0["name"] == "x86_64" }.flatMap { $0.elements("domain") }
+    return Set(domains.compactMap { $0["type"] })
+  }
+
   /// A network interface of the host.
   package static func bridge(_ interface: String) -> BridgeRecord {
     let root = XMLTree(interface, root: "interface")

@@ -65,6 +65,7 @@ package enum NetworkXML {
     /// The host's own address on it.
     package var gateway: IPv4Address?
     package var cidr: IPv4Network?
+    package var otherRanges: [IPv4Network] = []
     /// The fixed hosts of the DHCP server that have a name, a hardware address and an address.
     package var hosts: [NetworkDefinition.Host] = []
     /// The entries of the DNS server, each with its names in order.
@@ -108,12 +109,11 @@ package enum NetworkXML {
     default: content.mode = nil
     }
     content.dns = root.first("dns")?.elements("host").compactMap(DNSEntry.init) ?? []
-    let ip = root.elements("ip").first { ($0["family"] ?? "ipv4") == "ipv4" }
-    guard let ip, let gateway = ip["address"].flatMap({ IPv4Address($0) }) else { return content }
-    content.gateway = gateway
-    content.cidr = prefixLength(of: ip).flatMap {
-      network(around: gateway, prefixLength: $0)
-    }
+    let ips = root.elements("ip").filter { ($0["family"] ?? "ipv4") == "ipv4" }
+    guard let ip = ips.first else { return content }
+    content.gateway = ip["address"].flatMap { IPv4Address($0) }
+    content.cidr = range(of: ip)
+    content.otherRanges = ips.dropFirst().compactMap(range)
     let hosts = ip.first("dhcp")?.elements("host") ?? []
     content.hosts = hosts.compactMap { host in
       guard let name = host["name"].flatMap({ NodeName($0) }),
@@ -130,7 +130,10 @@ package enum NetworkXML {
     return ip["netmask"].flatMap { IPv4Address($0) }?.rawValue.nonzeroBitCount
   }
 
-  private static func network(around address: IPv4Address, prefixLength: Int) -> IPv4Network? {
+  private static func range(of ip: XMLTree) -> IPv4Network? {
+    guard let address = ip["address"].flatMap({ IPv4Address($0) }) else { return nil }
+    // Without a mask, libvirt takes the address's class (virSocketAddrGetIPPrefix).
+    let prefixLength = Self.prefixLength(of: ip) ?? [8, 8, 16, 24][Int(address.rawValue >> 30)]
     guard (0...32).contains(prefixLength) else { return nil }
     let mask = prefixLength == 0 ? 0 : ~UInt32(0) << UInt32(32 - prefixLength)
     return IPv4Network(

@@ -201,6 +201,8 @@ package struct HostFacts: Hashable, Sendable {
   package var emulator: Account?
   /// What else keeps machines away from files; nil for nothing.
   package var confinement: Confinement?
+  /// libvirt's domain types for x86_64 guests, such as `kvm`; nil when it does not say.
+  package var domainTypes: Set<String>?
 
   /// A security module of the kernel, by libvirt's name.
   package enum Confinement: String, Sendable {
@@ -253,6 +255,8 @@ package struct NetworkRecord: Hashable, Sendable {
   package var isActive: Bool
   /// Its IPv4 range, where it has one.
   package var cidr: IPv4Network?
+  /// The IPv4 ranges after the first, which only foreign networks have.
+  package var otherRanges: [IPv4Network] = []
   /// The fixed hosts of its DHCP.
   package var hosts: [NetworkDefinition.Host]
 
@@ -332,7 +336,7 @@ extension PoolDefinition {
         on: "storage pool \(name)",
         observed: "\(path) contains \(files.count.of("file")), such as \(first)",
         next: [
-          .edit("set hypervisor.pool_path to a dedicated directory"),
+          .edit("set hypervisor.pool_path to a dedicated directory, such as \(path)/\(name)"),
           .revert("if the cluster was renamed, restore its name"),
         ])
     }

@@ -12,6 +12,27 @@ package struct Workstation: Hashable, Sendable {
     }
   }
 
+  /// A network interface.
+  package struct Interface: Hashable, Sendable {
+    /// Whether it is enabled; a bridge without VMs may be up and have no carrier.
+    package var isUp: Bool
+    package var addresses: [IPv4Address]
+
+    package init(isUp: Bool, addresses: [IPv4Address] = []) {
+      self.isUp = isUp
+      self.addresses = addresses
+    }
+  }
+
+  /// What may stop a libvirt daemon on this machine.
+  package enum HostDefect: Sendable {
+    case noQEMUImg, noDnsmasq, noIptables, noNft, noTun, noVirtlogd
+    /// A TCP listener on all IPv4 addresses.
+    case dnsPortTaken
+    /// A socket on all addresses whose options, which cannot be seen, may leave room for dnsmasq.
+    case dnsPortBound, dhcpPortBound
+  }
+
   /// A program that dcosforge calls.
   package enum Program: String, CaseIterable, Sendable {
     case curl, ssh, tar, xorriso
@@ -45,6 +66,9 @@ package struct Workstation: Hashable, Sendable {
   package var isClockSynchronised: Bool?
   /// Where the KVM device would be; nil if it is not to be looked at.
   package var kvmDevice: String?
+  /// By name; empty if they were not read.
+  package var interfaces: [String: Interface] = [:]
+  package var hostDefects: Set<HostDefect> = []
 
   package init(
     missingPrograms: Set<Program> = [], routes: [Route] = [], isClockSynchronised: Bool? = nil

@@ -53,8 +53,10 @@ extension Planner {
       case .keep, .changed, .foreign: return nil
       }
     }
+    var network = networkCheck(found, hypervisor, startsVMs: !starting.isEmpty)
+    network.refusals += hostAddressRefusals(starting)
     return [
-      networkCheck(found, hypervisor),
+      network,
       poolCheck(found, hypervisor, for: own.filter(\.transition.makes).map(\.node) + starting),
       memoryCheck(own.map(\.node), starting, hypervisor, found.host),
       processorCheck(own.map(\.node), starting, found.host),
@@ -74,19 +76,27 @@ extension Planner {
   // MARK: network
 
   private func networkCheck(
-    _ found: ObservedHypervisor, _ hypervisor: HypervisorSpec
+    _ found: ObservedHypervisor, _ hypervisor: HypervisorSpec, startsVMs: Bool
   ) -> HostCheck {
     guard let network = blueprint.network else {
-      let bridge = hypervisor.bridge ?? spec.network.name
-      return HostCheck(.network, seen: "nodes use host bridge \(bridge)")
+      return bridgeCheck(hypervisor, startsVMs: startsVMs)
     }
     var check = HostCheck(
       .network,
       seen: "no conflict for subnet \(network.cidr) or network \(network.name)")
     check.refusals = networkRefusals(found)
-    let isActive = found.networks.contains { $0.uuid == network.uuid && $0.isActive }
+    let active = found.networks.first { $0.uuid == network.uuid && $0.isActive }
+    // With VMs, each of them refuses the change.
+    if let cidr = active?.cidr, cidr != network.cidr, owned.isEmpty {
+      let stop = hypervisor.virsh(["net-destroy", network.name])
+      check.refusals.append(
+        ForgeError(
+          .hypervisor, "is active with another subnet", on: "network \(network.name)",
+          observed: "\(cidr) instead of \(network.cidr)",
+          next: [.revert(), .external(.configureHost, "if no VM uses it, stop it", command: stop)]))
+    }
     // Once the network runs, its own route is among them.
-    guard check.refusals.isEmpty, hypervisor.isLocal, !isActive else { return check }
+    guard check.refusals.isEmpty, hypervisor.isLocal, active == nil else { return check }
     for route in blueprint.wanted.workstation?.routes ?? []
     where route.network.prefixLength > 0 && route.network.overlaps(network.cidr) {
       if route.network.prefixLength < network.cidr.prefixLength {
@@ -109,7 +119,10 @@ extension Planner {
     guard let network = blueprint.network else { return [] }
     return found.networks.filter { $0.uuid != network.uuid }.compactMap { other in
       if other.name == network.name { return nameConflict(with: other) }
-      guard other.isActive, let range = other.cidr, range.overlaps(network.cidr) else { return nil }
+      let ranges = [other.cidr].compactMap(\.self) + other.otherRanges
+      guard other.isActive, let range = ranges.first(where: network.cidr.overlaps) else {
+        return nil
+      }
       return ForgeError(
         .refused, "subnet overlaps an active network", on: "network \(network.name)",
         observed: "\(network.cidr) overlaps \(range) of network \(other.name)",
@@ -134,6 +147,10 @@ extension Planner {
       let refusal = blueprint.emptyPoolRefusal(contents, found.domains)
     {
       check.refusals.append(refusal)
+    }
+    if !nodes.isEmpty, !found.foreignFiles.isEmpty {
+      let pool = identity.pool(on: hypervisor, pools: found.pools, domains: found.domains)
+      check.refusals += [pool.refusal(over: found.foreignFiles)].compactMap(\.self)
     }
     let rename = Move.edit("name a persistent, active directory pool in data_disks")
     let others = Set(nodes.flatMap(\.size.dataDisks).compactMap(\.pool))
@@ -288,14 +305,32 @@ extension Planner {
     _ hypervisor: HypervisorSpec, _ host: HostFacts, makes: Bool
   ) -> HostCheck {
     var check = HostCheck(.kvm, seen: "libvirt supports KVM and the CPU has vmx or svm")
-    if !hypervisor.usesKVM(on: host) {
+    var remedies: [Move] = []
+    if host.domainTypes?.isEmpty == true {
+      check.seen = "\(host.name) has no QEMU for x86_64 guests"
+      remedies = [
+        .external(.configureHost, "install qemu-system-x86 or qemu-kvm, and restart libvirtd"),
+        .edit("choose an x86_64 hypervisor"),
+      ]
+    } else if !hypervisor.usesKVM(on: host) {
       check.seen = "\(host.name) has no usable KVM: VMs will be emulated (slow)"
     } else if !host.offersKVM {
       check.seen = "the cluster file requires KVM, which was not detected on \(host.name)"
+      if host.domainTypes?.contains("kvm") == false {
+        remedies = [
+          .external(.configureHost, "enable KVM: see `dcosforge explain kvm-unavailable`"),
+          .edit("set hypervisor.accelerator to emulation, which is slow"),
+        ]
+      }
     } else {
       return check
     }
-    if makes { check.warnings = [check.seen] }
+    guard makes else { return check }
+    if remedies.isEmpty {
+      check.warnings = [check.seen]
+    } else {
+      check.refusals = [ForgeError(.hypervisor, check.seen, next: remedies)]
+    }
     return check
   }
 

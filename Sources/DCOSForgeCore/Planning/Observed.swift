@@ -99,6 +99,8 @@ package struct ObservedHypervisor: Sendable {
   package var poolContents: PoolContents?
   /// Whether only the directory of the cluster's pool is left; ``pools`` then lists it as inactive.
   package var isPoolUndefined = false
+  /// What others keep in the directory where the cluster's pool would be created.
+  package var foreignFiles: [String] = []
   /// What the pool's file system reports; only `doctor` asks it.
   package var freeSpace: ByteCount?
   /// All its domains.

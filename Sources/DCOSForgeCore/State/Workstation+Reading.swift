@@ -14,12 +14,14 @@ extension Workstation {
     let table = try? String(contentsOfFile: "/proc/net/route", encoding: .utf8)
     var workstation = Workstation(missingPrograms: missing, routes: routes(in: table ?? ""))
     workstation.kvmDevice = "/dev/kvm"
+    workstation.interfaces = currentInterfaces()
     return workstation
   }
 
-  /// The same with its clock, for which another program is asked.
-  package static func currentWithClock() async -> Workstation {
+  /// The same with what only `doctor` asks: its defects as a host, and its clock.
+  package static func examined() async -> Workstation {
     var workstation = await current()
+    workstation.hostDefects = hostDefects()
     let answer = try? await Subprocess.run(
       .name("timedatectl"), arguments: ["show", "--property=NTPSynchronized", "--value"],
       output: .string(limit: 4096), error: .discarded)
@@ -66,6 +68,33 @@ package struct DirectoryInfo {
 
   private var nearest: String { ancestors.last ?? "/" }
 
+  /// The parts of the path that do not exist yet.
+  private var missing: [String] {
+    path.split(separator: "/").dropFirst(ancestors.count - 1).map(String.init)
+  }
+
+  /// The path without symbolic links.
+  package var resolved: String {
+    let real = URL(filePath: nearest).resolvingSymlinksInPath().path
+    return "/" + (real.split(separator: "/").map(String.init) + missing).joined(separator: "/")
+  }
+
+  /// Why not even root could create files there.
+  package var defect: String? {
+    var (file, system) = (stat(), statvfs())
+    let next = (nearest == "/" ? "" : nearest) + "/" + (missing.first ?? "")
+    if unsafe stat(nearest, &file) == 0, file.st_mode & S_IFMT != S_IFDIR {
+      return "\(nearest) is not a directory"
+    }
+    if unsafe lstat(next, &file) == 0, unsafe stat(next, &file) != 0, errno != EACCES {
+      return "\(next) is a broken symbolic link"
+    }
+    guard unsafe statvfs(nearest, &system) == 0, system.f_flag & UInt(ST_RDONLY) != 0 else {
+      return nil
+    }
+    return "\(nearest) is on a read-only file system"
+  }
+
   /// Whether this process could write there.
   package var isWritable: Bool { unsafe access(nearest, W_OK | X_OK) == 0 }
 
@@ -82,7 +111,7 @@ package struct DirectoryInfo {
   /// access control list, which may let it in; nil when it may reach the place.
   package func barrier(for account: HostFacts.Account) -> (folder: String, hasList: Bool)? {
     guard account.user != 0 else { return nil }
-    for folder in ancestors {
+    for folder in ancestors + DirectoryInfo(path: resolved).ancestors {
       var facts = stat()
       guard unsafe stat(folder, &facts) == 0 else { return (folder, false) }
       if Self.rights(of: account, facts) & 1 == 0 { return (folder, Self.hasList(folder)) }
@@ -100,20 +129,21 @@ package struct DirectoryInfo {
     return Self.hasList(path)
   }
 
-  /// The three bits of a mode that apply; libvirt gives QEMU its user's supplementary groups.
+  /// The three bits of a mode that apply; libvirt gives QEMU all groups of its user.
   private static func rights(of account: HostFacts.Account, _ facts: stat) -> mode_t {
     if facts.st_uid == account.user { return facts.st_mode >> 6 & 7 }
     return facts.st_mode >> (groups(of: account).contains(facts.st_gid) ? 3 : 0) & 7
   }
 
-  private static func groups(of account: HostFacts.Account) -> [gid_t] {
+  static func groups(of account: HostFacts.Account) -> [gid_t] {
     let own = gid_t(clamping: account.group)
     var groups = Array(repeating: own, count: 256)
     var count = Int32(groups.count)
-    if let name = unsafe getpwuid(uid_t(clamping: account.user))?.pointee.pw_name {
-      _ = unsafe getgrouplist(name, own, &groups, &count)
+    // On Debian `kvm` is the user's primary group, and libvirt reports another (virGetGroupList).
+    if let user = unsafe getpwuid(uid_t(clamping: account.user))?.pointee {
+      _ = unsafe getgrouplist(user.pw_name, user.pw_gid, &groups, &count)
     }
-    return groups
+    return groups + [own]
   }
 
   private static func hasList(_ folder: String) -> Bool {

@@ -37,7 +37,7 @@ struct DoctorCommand: AsyncParsableCommand {
       spec, root: try place.folder.root,
       hypervisors: Hypervisors(
         spec.hypervisors.map { ($0.name, LibvirtHypervisor(uri: $0.uri)) }),
-      clock: SystemClock(), workstation: await Workstation.currentWithClock())
+      clock: SystemClock(), workstation: await Workstation.examined())
     let checks = await doctor.examine().map { check in
       var check = check
       (check.evidence, check.fix) = (check.evidence.advised, check.fix.advised)

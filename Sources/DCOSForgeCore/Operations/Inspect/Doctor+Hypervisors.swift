@@ -21,10 +21,8 @@ extension Doctor {
       switch answers[hypervisor.name] {
       case .success(let found):
         checks.append(Self.libvirt(hypervisor, found.host))
-        checks += kvmDevice(hypervisor, found.host)
-        checks.append(pool(hypervisor, found))
-        checks += Self.confinement(
-          of: identity.poolPath(on: hypervisor, found), found.host.confinement)
+        checks += localFaults(hypervisor, found) + kvmDevice(hypervisor, found.host)
+        checks += pools(hypervisor, found)
         checks += await bridge(hypervisor) + lease(hypervisor)
         observed.hypervisors[hypervisor.name] = withRoom(found, hypervisor)
       case .failure(let error): checks.append(Self.silent(hypervisor, error))
@@ -55,8 +53,7 @@ extension Doctor {
 
   private static func libvirt(_ hypervisor: HypervisorSpec, _ host: HostFacts) -> DoctorCheck {
     let check = DoctorCheck("libvirt", on: hypervisor.uri, .ok, "\(host.version) on \(host.name)")
-    let number = host.version.split(separator: "libvirt ").last?.prefix { $0.isNumber }
-    guard let number, let major = Int(number), major < oldestLibvirt else { return check }
+    guard isLibvirt(of: host, olderThan: [oldestLibvirt]) else { return check }
     return DoctorCheck("libvirt", on: hypervisor.uri, .fail, "\(host.version) is too old")
       .fixed(by: "install libvirt \(oldestLibvirt).0 or newer on \(host.name)")
   }
@@ -70,8 +67,10 @@ extension Doctor {
       ],
     ]
     let fault = hypervisor.isLocal ? KnownFaults.of(error)?.id : nil
-    return DoctorCheck(
+    var check = DoctorCheck(
       "libvirt", on: hypervisor.uri, error, commands: fault.flatMap { commands[$0] } ?? [])
+    if error.code == nil, let known = KnownFaults.of(error) { check.fix = known.fix }
+    return check
   }
 
   /// Whether the emulator may open the KVM device; nothing where it may, or that cannot be seen.
@@ -90,70 +89,6 @@ extension Doctor {
   }
 
   // MARK: storage
-
-  /// Whether the emulator, which is another user, gets to the pool's folder.
-  private func pool(_ hypervisor: HypervisorSpec, _ found: ObservedHypervisor) -> DoctorCheck {
-    let path = ClusterIdentity(spec).poolPath(on: hypervisor, found)
-    let check = { (state: HealthState, text: String) in
-      DoctorCheck("pool-path", on: path, state, text)
-    }
-    let owned = ClusterIdentity(spec).owned(among: found.domains)
-    if owned.contains(where: { $0.record.state == .running }) {
-      return check(.ok, "in use by running VMs")
-    }
-    guard hypervisor.isLocal else {
-      return check(.unknown, "QEMU's access to it cannot be checked through libvirt")
-    }
-    guard let account = found.host.emulator else {
-      return check(.unknown, "libvirt does not report which user runs the VMs")
-    }
-    guard let (folder, hasList) = DirectoryInfo(path: path).barrier(for: account) else {
-      return check(.ok, "accessible to user \(account.user), which runs the VMs")
-    }
-    let text = "\(folder) is not accessible to user \(account.user), which runs the VMs"
-    if hasList { return check(.unknown, text + ", unless its ACL grants access") }
-    let command = (try? ShellCommand.quoted(folder)).map { "setfacl -m u:\(account.user):x \($0)" }
-    return check(.fail, text).fixed(
-      by: "grant access, or choose another hypervisor.pool_path", [command].compactMap(\.self))
-  }
-
-  /// Whether AppArmor or SELinux knows the pool's folder; nothing on a host that has neither.
-  static func confinement(of path: String, _ module: HostFacts.Confinement?) -> [DoctorCheck] {
-    guard let module else { return [] }
-    // virt-aa-helper's profile reads *.qcow2 and *.iso anywhere but in these parts of a home.
-    let isPrivate = path.prefixMatch(of: /(\/home\/[^\/]+|\/root)\/(\.|bin(\/|$))/) != nil
-    guard module == .apparmor ? isPrivate : !path.hasPrefix(PoolDefinition.root) else {
-      return [DoctorCheck(module.rawValue, on: path, .ok, "the libvirt policy allows the pool")]
-    }
-    if module == .selinux, path.hasPrefix("/var/lib/libvirt/images/") {
-      return [
-        DoctorCheck(
-          module.rawValue, on: path, .warn, "denies console logs at this path: none are kept"
-        )
-        .fixed(by: "for a new cluster, remove hypervisor.pool_path")
-      ]
-    }
-    let command: String? =
-      switch module {
-      case .apparmor:
-        (try? ShellCommand.quoted("\"\(path)/**\" rk,")).map {
-          "echo \($0) >>/etc/apparmor.d/local/usr.lib.libvirt.virt-aa-helper && "
-            + "systemctl reload apparmor"
-        }
-      case .selinux:
-        (try? ShellCommand.quoted(path)).map {
-          "semanage fcontext -a -t virt_image_t \($0)'(/.*)?' && restorecon -Ri \($0)"
-        }
-      }
-    return [
-      DoctorCheck(
-        module.rawValue, on: path, .warn,
-        "may deny disks at this path" + (module == .selinux ? "; no console log is kept" : "")
-      ).fixed(
-        by: "if VMs fail to start, allow the directory on the hypervisor host",
-        [command].compactMap(\.self))
-    ]
-  }
 
   /// What was found, with the room that the file system of a local pool reports.
   ///
@@ -180,9 +115,22 @@ extension Doctor {
     do throws(ForgeError) {
       answer = try await hypervisors.named(hypervisor.name).bridge(name)
     } catch {
-      return [DoctorCheck("bridge", on: name, error, .unknown)]
+      return [bridge(name, on: hypervisor, unread: error)]
     }
     return [Self.bridge(name, on: hypervisor.uri, answer)]
+  }
+
+  private func bridge(_ name: String, on host: HypervisorSpec, unread error: ForgeError)
+    -> DoctorCheck
+  {
+    if host.isLocal, !workstation.interfaces.isEmpty, workstation.interfaces[name] == nil {
+      return Self.bridge(name, on: host.uri, nil)
+    }
+    let check = DoctorCheck("bridge", on: name, error, .unknown)
+    guard error.next.isEmpty else { return check }
+    return check.fixed(
+      by: "for this check, install libvirt-daemon-driver-interface and restart libvirtd, or start "
+        + "virtinterfaced.socket")
   }
 
   /// The MTU that machines take for granted: they begin with that of Ethernet.

@@ -15,10 +15,13 @@ package struct Power: Sendable {
   /// `force` skips the quorum guard, and powers off guests that do not shut down.
   package init(
     _ action: PowerAction, _ nodes: [NodeSpec], of spec: ClusterSpec, keys: ClusterKeys,
-    context: ForgeContext, drain: Bool = false, force: Bool = false
+    context: ForgeContext, drain: Bool = false, force: Bool = false,
+    workstation: Workstation? = nil
   ) {
     var wanted = WantedCluster(spec: spec, keys: keys)
     wanted.drainsAgents = drain
+    // libvirt checks its own networks as it starts them, but not a bridge of the host.
+    if spec.network.mode == .bridge { wanted.workstation = workstation }
     self.action = action
     self.nodes = nodes
     self.wanted = wanted

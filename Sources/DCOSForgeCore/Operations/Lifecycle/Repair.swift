@@ -117,7 +117,8 @@ package struct Repair: Sendable {
   private func startVMs(_ delegate: some RunDelegate) async throws -> RunReport? {
     let spec = wanted.spec
     let prepared = try await Power(
-      .start, spec.nodes, of: spec, keys: wanted.keys, context: context
+      .start, spec.nodes, of: spec, keys: wanted.keys, context: context,
+      workstation: wanted.workstation
     ).prepareStart()
     return prepared.plan.steps.isEmpty ? nil : try await run(prepared, delegate)
   }

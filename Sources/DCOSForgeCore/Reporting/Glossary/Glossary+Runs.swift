@@ -166,7 +166,7 @@ extension Glossary {
     state: the state directory is writable and private
     image, installer, nginx, site-file: the file is available and usable
     genconf: the DC/OS configuration is valid
-    libvirt: the hypervisor responds, and its version is supported
+    libvirt: the hypervisor responds, has a supported version and, if local, all that it needs
     kvm: the VMs can use hardware virtualization
     memory, processors, disk: the host has enough for the VMs
     network, pool: nothing on the host conflicts with that of the cluster

@@ -55,6 +55,15 @@ import Testing
         [.posixPermissions: mode], ofItemAtPath: scratch.file(name))
     }
 
+    mutating func useBridge(at address: String, isUp: Bool = true) {
+      (spec.network.mode, spec.network.name) = (.bridge, "br0")
+      let addresses = [Samples.must(IPv4Address(address))]
+      workstation.interfaces = ["br0": .init(isUp: isUp, addresses: addresses)]
+      workstation.routes = [
+        .init(interface: "br0", network: Samples.must(IPv4Network("0.0.0.0/0")))
+      ]
+    }
+
     func examine() throws -> [DoctorCheck] {
       let cluster = SimulatedCluster(seed: 7, host: host)
       plant(cluster)
@@ -167,7 +176,84 @@ import Testing
     },
   ]
 
-  @Test(arguments: here + there)
+  static let unready: [Obstacle] = [
+    Obstacle("libvirt", "no qemu-img") { $0.workstation.hostDefects = [.noQEMUImg] },
+    Obstacle("libvirt", "no dnsmasq") { $0.workstation.hostDefects = [.noDnsmasq] },
+    Obstacle("libvirt", "no tun") { $0.workstation.hostDefects = [.noTun] },
+    Obstacle("libvirt", "no virtlogd") { $0.workstation.hostDefects = [.noVirtlogd] },
+    Obstacle("libvirt", "a DNS server") { $0.workstation.hostDefects = [.dnsPortTaken] },
+    Obstacle("libvirt", "a DHCP server", .warn) { $0.workstation.hostDefects = [.dhcpPortBound] },
+    Obstacle("libvirt", "only nftables") {
+      ($0.host.version, $0.workstation.hostDefects) = ("QEMU 7.2.0, libvirt 9.0.0", [.noIptables])
+    },
+    Obstacle("kvm", "an ARM host") {
+      $0.host.domainTypes = HostXML.domainTypes(
+        in: "<capabilities><guest><arch name='aarch64'><domain type='kvm'/></arch></guest>"
+          + "</capabilities>")
+    },
+    Obstacle("kvm", "required KVM") {
+      ($0.host.offersKVM, $0.host.domainTypes) = (false, ["qemu"])
+      $0.spec.hypervisors[0].accelerator = .kvm
+    },
+    Obstacle("pool-path", "a file") { try $0.write(Data(), to: "closed/pool") },
+    Obstacle("pool-path", "a broken link") {
+      try FileManager.default.createSymbolicLink(
+        atPath: $0.scratch.file("closed/pool"), withDestinationPath: "unmounted")
+    },
+    Obstacle("network", "the bridge's address") { $0.useBridge(at: "10.1.1.49") },
+    Obstacle("network", "a bridge that is down") { $0.useBridge(at: "10.1.1.2", isUp: false) },
+    Obstacle("network", "a bridge in another subnet", .warn) { $0.useBridge(at: "10.2.2.2") },
+    Obstacle("network", "a changed subnet") {
+      $0.spec.network.cidr = Samples.must(IPv4Network("10.1.0.0/16"))
+      $0.plant = { $0.plantForeign(network: Samples.must(Blueprint(Samples.wanted()).network)) }
+    },
+    Obstacle("network", "no route", .warn) {
+      $0.useBridge(at: "10.1.1.2")
+      $0.workstation.routes = []
+    },
+  ]
+
+  @Test func whatTheClusterDoesNotNeedIsNoFinding() throws {
+    var surroundings = try Surroundings()
+    surroundings.host.version = "QEMU 10.0.0, libvirt 11.3.0"
+    surroundings.workstation.hostDefects = [.noIptables]
+    #expect(try surroundings.examine().filter { $0.state != .ok } == [])
+    surroundings.useBridge(at: "10.1.1.2")
+    surroundings.workstation.hostDefects = [.noDnsmasq, .dnsPortTaken]
+    #expect(try surroundings.examine().filter { $0.state != .ok } == [])
+  }
+
+  @Test func theHostsDefectsAreRead() throws {
+    let host = try Surroundings()
+    let files = [
+      "usr/sbin/dnsmasq": "", "usr/bin/qemu-img": "",
+      "etc/libvirt/qemu.conf": "#stdio_handler = \"file\"\n",
+      "proc/net/tcp": "   0: 017AA8C0:0035 00000000:0000 0A\n",
+      "proc/net/udp": " 7964: 00000000:0043 00000000:0000 07\n",
+    ]
+    for (name, text) in files { try host.write(Data(text.utf8), to: name) }
+    try FileManager.default.setAttributes(
+      [.posixPermissions: 0o755], ofItemAtPath: host.scratch.file("usr/sbin/dnsmasq"))
+    let found = Workstation.hostDefects(below: host.scratch.file("."))
+    #expect(found == [.noQEMUImg, .noIptables, .noNft, .noTun, .noVirtlogd, .dhcpPortBound])
+  }
+
+  @Test func qemuHasThePrimaryGroupOfItsUser() {
+    #expect(Set(DirectoryInfo.groups(of: .init(user: 0, group: 64999))).isSuperset(of: [0, 64999]))
+  }
+
+  @Test func everyRangeOfAForeignNetworkIsCompared() throws {
+    let xml = "<network><ip address='192.168.7.1' prefix='24'/><ip address='10.9.9.1'/></network>"
+    let content = try #require(NetworkXML.read(xml))
+    var other = NetworkRecord(name: "n", uuid: "x", isActive: true, cidr: content.cidr, hosts: [])
+    other.otherRanges = content.otherRanges
+    var observed = Samples.empty
+    observed.only.networks = [other]
+    let refusals = Planner(Samples.wanted(), observed: observed).plan().refusals
+    #expect(refusals.map(\.code) == [.networkInUse])
+  }
+
+  @Test(arguments: here + there + unready)
   func eachObstacleIsSeenByItsCheck(_ obstacle: Obstacle) throws {
     var surroundings = try Surroundings()
     try obstacle.plant(&surroundings)
@@ -289,13 +375,15 @@ import Testing
     #expect(nodes == wanted.spec.nodes.map(\.name.description))
   }
 
-  @Test(arguments: [("apparmor", "virt-aa-helper"), ("selinux", "virt_image_t")])
-  func aSecurityModuleMayNotKnowThePool(_ model: String, _ word: String) {
+  @Test(arguments: ["apparmor", "selinux"])
+  func aSecurityModuleMayNotKnowThePool(_ model: String) {
     let module = HostXML.confinement(
       in: "<capabilities><host><secmodel><model>\(model)</model></secmodel></host></capabilities>")
     #expect(Doctor.confinement(of: "/var/lib/libvirt/dcosforge/a", module).map(\.state) == [.ok])
     let check = Doctor.confinement(of: "/home/u/.a", module).first
-    #expect(check?.state == .warn && check?.commands.first?.contains(word) == true)
+    #expect(check?.state == (module == .selinux ? .warn : .fail))
+    #expect(
+      check?.commands.map { $0.contains("virt_image_t") } == (module == .selinux ? [true] : []))
     #expect(Doctor.confinement(of: "/data/a", nil).isEmpty)
   }
 

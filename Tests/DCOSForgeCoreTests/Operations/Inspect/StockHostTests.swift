@@ -54,9 +54,10 @@ import Testing
 
   @Test(arguments: [
     ("/data/a", true), ("/home/u/vms", true), ("/home/u/.local/vms", false), ("/root/bin/a", false),
+    ("/libvirt/dcos", false), ("/etc", false), ("/etcd", true),
   ])
-  func appArmorForbidsOnlyHiddenDirectoriesAndBin(_ path: String, _ isAllowed: Bool) {
-    #expect(Doctor.confinement(of: path, .apparmor).map(\.state) == [isAllowed ? .ok : .warn])
+  func appArmorForbidsHiddenAndSystemDirectories(_ path: String, _ isAllowed: Bool) {
+    #expect(Doctor.confinement(of: path, .apparmor).map(\.state) == [isAllowed ? .ok : .fail])
   }
 
   @Test func aBootLoaderGetsVideoAndASerialBIOS() {

@@ -89,7 +89,7 @@ import Testing
     spec.hypervisors[0].poolPath = "/data/pool"
     var bench = try reinstalled(spec)
     bench.spec.name = "other"
-    let failure = try bench.up().records.compactMap(\.failure).first
+    let failure = try bench.plan().refusals.first
     #expect(failure?.next.map(\.action) == [.edit, .revert] && bench.cluster.state.pools.isEmpty)
   }
 

@@ -1,0 +1,44 @@
+import ForgeHealth
+import ForgeModel
+import ForgePlanning
+
+extension Doctor {
+  /// The known faults that a libvirt on this machine would run into.
+  func localFaults(_ hypervisor: HypervisorSpec, _ found: ObservedHypervisor) -> [DoctorCheck] {
+    guard hypervisor.isLocal else { return [] }
+    func has(_ defect: Workstation.HostDefect) -> Bool { workstation.hostDefects.contains(defect) }
+    func finding(_ id: String, _ state: HealthState = .fail, _ seen: String? = nil) -> DoctorCheck {
+      let fault = KnownFaults.named(id)
+      var check = DoctorCheck("libvirt", on: hypervisor.uri, state, seen ?? fault?.title ?? id)
+      (check.fix, check.knownFault) = (fault?.fix ?? "", id)
+      return check
+    }
+    var checks: [DoctorCheck] = []
+    if has(.noQEMUImg) { checks.append(finding("qemu-img-missing")) }
+    if has(.noTun) { checks.append(finding("tun-missing")) }
+    if has(.noVirtlogd), hypervisor.uri.hasSuffix("/system") {
+      checks.append(finding("virtlogd-down"))
+    }
+    let active = found.networks.filter(\.isActive).map(\.name)
+    guard spec.network.mode != .bridge, !active.contains(spec.network.name) else { return checks }
+    if has(.noDnsmasq) { checks.append(finding("dnsmasq-missing")) }
+    // The nftables backend came with libvirt 10.4.
+    if has(.noIptables), has(.noNft) || Self.isLibvirt(of: found.host, olderThan: [10, 4]) {
+      checks.append(finding("host-firewall-missing"))
+    }
+    if has(.dnsPortTaken) {
+      checks.append(finding("dnsmasq-port-taken", .fail, "port 53 is in use on all addresses"))
+    } else if active.isEmpty, has(.dnsPortBound) || has(.dhcpPortBound) {
+      let port = has(.dnsPortBound) ? 53 : 67
+      checks.append(
+        finding("dnsmasq-port-taken", .warn, "port \(port) is in use: the network may not start"))
+    }
+    return checks
+  }
+
+  static func isLibvirt(of host: HostFacts, olderThan version: [Int]) -> Bool {
+    let parts = host.version.split(separator: "libvirt ").last?.split(separator: ".") ?? []
+    let numbers = parts.prefix { Int($0) != nil }.compactMap { Int($0) }
+    return !numbers.isEmpty && numbers.lexicographicallyPrecedes(version)
+  }
+}

@@ -1,0 +1,77 @@
+import ForgeModel
+internal import FoundationEssentials
+internal import Glibc
+
+/// What libvirt does not report of its host.
+extension Workstation {
+  /// This machine's network interfaces, by name; empty if the kernel does not list them.
+  static func currentInterfaces() -> [String: Interface] {
+    var list: UnsafeMutablePointer<ifaddrs>?
+    guard unsafe getifaddrs(&list) == 0 else { return [:] }
+    defer { unsafe freeifaddrs(list) }
+    var interfaces: [String: Interface] = [:]
+    var next = unsafe list
+    while let entry = unsafe next?.pointee {
+      unsafe next = entry.ifa_next
+      // An address may have a label, such as `br0:1`.
+      let label = unsafe String(cString: entry.ifa_name)
+      let name = String(label.prefix { $0 != ":" })
+      let flags = unsafe entry.ifa_flags
+      var interface = interfaces[name] ?? Interface(isUp: flags & UInt32(IFF_UP) != 0)
+      if let address = unsafe entry.ifa_addr, unsafe address.pointee.sa_family == AF_INET {
+        let number = unsafe UnsafeRawPointer(address).load(as: sockaddr_in.self).sin_addr.s_addr
+        interface.addresses.append(IPv4Address(rawValue: UInt32(bigEndian: number)))
+      }
+      interfaces[name] = interface
+    }
+    return interfaces
+  }
+
+  /// What a libvirt daemon would miss in the file system below `root`.
+  static func hostDefects(below root: String = "") -> Set<HostDefect> {
+    func text(_ path: String) -> String? {
+      try? String(contentsOfFile: root + path, encoding: .utf8)
+    }
+    func status(_ path: String) -> stat {
+      var facts = stat()
+      _ = unsafe stat(root + path, &facts)
+      return facts
+    }
+    // The daemon has systemd's PATH; that of a Debian user lacks sbin.
+    let search =
+      "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin:"
+      + (ProcessInfo.processInfo.environment["PATH"] ?? "")
+    func lacks(_ program: String) -> Bool {
+      !search.split(separator: ":").map { status("\($0)/\(program)").st_mode }.contains {
+        $0 & S_IFMT == S_IFREG && $0 & 0o111 != 0
+      }
+    }
+    func listens(_ table: String, _ port: Int) -> Bool {
+      wildcardPorts(in: text("/proc/net/\(table)") ?? "").contains(port)
+    }
+    // Usually only root can read it.
+    let logsToFiles = text("/etc/libvirt/qemu.conf")?.contains(/(?m)^\s*stdio_handler\s*=\s*.file/)
+    let found: [HostDefect: Bool] = [
+      .noQEMUImg: lacks("qemu-img"), .noDnsmasq: lacks("dnsmasq"),
+      .noIptables: lacks("iptables"), .noNft: lacks("nft"),
+      .noTun: status("/dev/net/tun").st_rdev != tunDevice,
+      .noVirtlogd: logsToFiles == false && status("/run/libvirt/virtlogd-sock").st_mode == 0,
+      .dnsPortTaken: listens("tcp", 53),
+      .dnsPortBound: ["udp", "tcp6", "udp6"].contains { listens($0, 53) },
+      .dhcpPortBound: listens("udp", 67),
+    ]
+    return Set(found.filter(\.value).keys)
+  }
+
+  /// Major 10, minor 200.
+  private static let tunDevice: dev_t = 0x0AC8
+
+  /// The ports that are bound on all addresses, in a table such as `/proc/net/tcp`.
+  private static func wildcardPorts(in table: String) -> [Int] {
+    table.split(separator: "\n").compactMap { line in
+      let local = line.split(separator: " ", maxSplits: 2).dropFirst().first?.split(separator: ":")
+      guard let local, local.count == 2, local[0].allSatisfy({ $0 == "0" }) else { return nil }
+      return Int(local[1], radix: 16)
+    }
+  }
+}
