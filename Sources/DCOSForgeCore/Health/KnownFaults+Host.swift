@@ -165,7 +165,7 @@ extension KnownFaults {
         "the QEMU user cannot enter a parent directory, such as a home directory, or AppArmor "
         + "or SELinux denies access",
       fix:
-        "`chmod o+x` each parent directory; for a new cluster, use the default hypervisor.pool_path",
+        "`chmod o+x` each parent directory; for a new cluster, remove hypervisor.pool_path",
       command: "dcosforge doctor",
       source: "libvirt src/storage_file/storage_source.c; QEMU 7.2"),
     KnownFault(
