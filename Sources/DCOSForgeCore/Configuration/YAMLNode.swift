@@ -34,6 +34,8 @@ package struct YAMLNode: Hashable, Sendable {
   package var position: SourcePosition
   /// How many nodes it holds, itself included, with every alias counted in full.
   var weight: Int
+  /// The bytes of its scalars and tags, with every alias counted in full.
+  var textBytes: Int
   /// How many levels it has, itself included.
   var height: Int
 
@@ -48,6 +50,8 @@ package struct YAMLNode: Hashable, Sendable {
       case .mapping(let pairs): pairs.flatMap { [$0.key, $0.value] }
       }
     self.weight = children.reduce(1) { $0 + $1.weight }
+    self.textBytes = children.reduce(tag?.utf8.count ?? 0) { $0 + $1.textBytes }
+    if case .scalar(let text, _) = content { textBytes += text.utf8.count }
     self.height = 1 + (children.map(\.height).max() ?? 0)
   }
 }

@@ -18,6 +18,8 @@ package struct YAMLReader: Sendable {
     package var nodes = 100_000
     /// Nodes when every alias is written out.
     package var expandedNodes = 200_000
+    /// Scalars and tags when every alias and tag prefix is written out.
+    package var expandedBytes = 4 << 20
     /// `%TAG` lines, which libyaml compares with each other.
     package var directives = 100
 
@@ -86,6 +88,7 @@ private struct YAMLComposer: ~Copyable {
   private var open: Set<String> = []
   private var nodes = 0
   private var expandedNodes = 0
+  private var expandedBytes = 0
 
   init(_ bytes: [UInt8], file: String, limits: YAMLReader.Limits) throws(Finding) {
     self.bytes = bytes
@@ -126,6 +129,7 @@ private struct YAMLComposer: ~Copyable {
     guard nodes <= limits.nodes else {
       throw Finding(id: "yaml-limit", "more than \(limits.nodes) values", at: position)
     }
+    try expand(by: event.text.utf8.count + (event.tag?.utf8.count ?? 0), at: position)
     if let anchor = event.anchor { open.insert(anchor) }
     let content = try compose(contentOf: event, depth: depth)
     let node = YAMLNode(content, tag: event.tag, position: position)
@@ -185,8 +189,17 @@ private struct YAMLComposer: ~Copyable {
         id: "yaml-limit", "aliases nest the file more than \(limits.depth) levels deep",
         at: position)
     }
+    try expand(by: node.textBytes, at: position)
     node.position = position
     return node
+  }
+
+  private mutating func expand(by count: Int, at position: SourcePosition) throws(Finding) {
+    expandedBytes += count
+    guard expandedBytes > limits.expandedBytes else { return }
+    let limit = ByteCount(bytes: Int64(limits.expandedBytes))
+    throw Finding(
+      id: "yaml-limit", "aliases or tags expand the file to more than \(limit)", at: position)
   }
 
   private func finding(for fault: YAMLFault) -> Finding {

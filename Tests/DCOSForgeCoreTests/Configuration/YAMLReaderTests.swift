@@ -93,6 +93,13 @@ import Testing
     #expect(fault?.position?.line == 64)
   }
 
+  @Test(arguments: [("- &a [TEXT]\n", "- *a\n"), ("%TAG !a! TEXT\n---\n", "- !a!b c\n")])
+  func refusesManyCopiesOfALongText(_ definition: String, _ use: String) {
+    let start = definition.replacing("TEXT", with: String(repeating: "a", count: 100_000))
+    #expect(read(start + String(repeating: use, count: 40)).fault == nil)
+    #expect(read(start + String(repeating: use, count: 42)).fault?.id == "yaml-limit")
+  }
+
   @Test func givesTheLinesOfTheSource() {
     let source = SourceText(Array("\u{FEFF}a\r\nb\rc\u{2028}d".utf8))
     #expect(source.lines == ["a", "b", "c", "d"])

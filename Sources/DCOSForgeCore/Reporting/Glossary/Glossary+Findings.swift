@@ -4,7 +4,7 @@ extension Glossary {
     """
     yaml-syntax, yaml-encoding: not YAML, or not UTF-8
     yaml-limit: over 1 MiB (also after expanding variables), 64 levels, 100,000 values, or 200,000 \
-    after expanding aliases
+    values or 4 MiB after expanding aliases
     undefined-alias, recursive-alias: an alias without an anchor, or inside its own anchor
     several-documents: more than one YAML document
     unknown-key, bad-key, duplicate-key: an unknown, malformed or repeated key
