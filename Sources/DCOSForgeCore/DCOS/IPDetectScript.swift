@@ -22,4 +22,14 @@ package enum IPDetectScript {
     }
     return findings
   }
+
+  /// The first word outside comments that looks like a template's, such as `<interface>`.
+  package static func placeholder(in script: [UInt8]) -> String? {
+    let word = /[\s="'](<[A-Za-z][\w -]{0,40}\w>)/
+    for line in script.split(separator: 0x0A) where line.contains(UInt8(ascii: "<")) {
+      let code = String(decoding: line.prefix { $0 != UInt8(ascii: "#") }, as: UTF8.self)
+      if let match = code.firstMatch(of: word) { return String(match.1) }
+    }
+    return nil
+  }
 }

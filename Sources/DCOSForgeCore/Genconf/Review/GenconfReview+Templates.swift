@@ -137,9 +137,13 @@ extension GenconfReview {
       guard let bytes = contents.text(at: path),
         GenconfParameters.known(in: version).contains(where: { $0.name == parameter })
       else { return [] }
-      return IPDetectScript.findings(bytes).map {
+      let errors = IPDetectScript.findings(bytes).map {
         finding("ip-detect", parameter, error: true, "\(path): \($0)")
       }
+      // Only a warning: it may be part of a message or pattern.
+      guard let word = IPDetectScript.placeholder(in: bytes) else { return errors }
+      let message = "\(path): \(word) looks like a placeholder"
+      return errors + [finding("ip-detect", parameter, message, "replace it with your value")]
     }
   }
 }

@@ -98,6 +98,11 @@ import Testing
     #expect(IPDetectScript.findings(Array(text.utf8)).contains { $0.contains(words) })
   }
 
+  @Test func aPlaceholderIsNeitherACommentNorARedirection() {
+    #expect(IPDetectScript.placeholder(in: Array("ip a s <interface>".utf8)) == "<interface>")
+    #expect(IPDetectScript.placeholder(in: Array("cat <in >out # <interface>".utf8)) == nil)
+  }
+
   @Test func invalidUTF8IsNamedAndAGoodTextIsNot() {
     #expect(
       IPDetectScript.findings(Array("#!/bin/sh\n".utf8) + [0xFF]).contains {
