@@ -18,6 +18,15 @@ import Testing
     }
   }
 
+  @Test func anInvalidGenconfIsAWarning() async throws {
+    try await Executable.inFolder { tool in
+      #expect(try await tool.run("init").succeeded)
+      try tool.write("master_discovery: nonsense\n", to: "genconf/cluster.yaml")
+      let run = try await tool.run("rehearse")
+      #expect(run.succeeded && run.standardError.contains("ignores genconf/"))
+    }
+  }
+
   @Test func aFailedUpgradeNamesTheMaster() async throws {
     try await Executable.inFolder { tool in
       let run = try await tool.run(

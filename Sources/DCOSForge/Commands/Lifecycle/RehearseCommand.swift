@@ -1,6 +1,7 @@
 import ArgumentParser
 import ForgeEngine
 import ForgeEvents
+import ForgeGenconf
 import ForgeModel
 import ForgeRedaction
 import ForgeRehearsal
@@ -16,8 +17,8 @@ struct RehearseCommand: AsyncParsableCommand {
     abstract: "Simulate a run of the cluster file, optionally with injected faults.",
     discussion: """
       Shows what would happen and how long it would take. Connects to nothing, changes nothing, \
-      and needs no image or installer. --seed and --seeds inject random faults, kills and a wipe, \
-      and check every invariant listed in the testing guide (`man dcosforge`).
+      and needs no image, installer or genconf/. --seed and --seeds inject random faults, kills \
+      and a wipe, and check every invariant listed in the testing guide (`man dcosforge`).
       Exit codes: 1 an invariant was violated, or a run with random faults finished unhealthy; 3 \
       the first run finished before --kill-at.
       Examples:
@@ -85,6 +86,7 @@ struct RehearseCommand: AsyncParsableCommand {
 
   func run() async throws {
     let spec = try cluster.specWithWarnings()
+    warnOfGenconf(spec)
     if let seeds { return try await simulateMany(spec, seeds.range) }
     var words = ["--seed \(seed ?? 1)"] + faults.map { "--fault \($0)" }
     if let from { words.append("--from \(from.version)") }
@@ -119,6 +121,15 @@ struct RehearseCommand: AsyncParsableCommand {
         observed: "the first run finished after change \(first.changes)",
         advice: "use a number from 1 to \(first.changes)")
     }
+  }
+
+  private func warnOfGenconf(_ spec: ClusterSpec) {
+    guard let contents = try? GenconfDirectory(path: spec.dcos.genconf).contents(),
+      contents.evaluated(for: spec).evaluation.findings.contains(where: { $0.severity == .error })
+    else { return }
+    Console.standard.printNote(
+      "warning: the simulation ignores genconf/, which has errors that would stop up; "
+        + "run `\("dcosforge validate".advised)`")
   }
 
   /// Runs the scenario, and shows the run and the cluster that it leaves as a real one is shown.
