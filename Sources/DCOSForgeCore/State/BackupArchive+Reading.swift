@@ -72,7 +72,9 @@ extension BackupArchive {
       throw tarball.corrupt("\(absent) is missing")
     }
     guard contents.members["iam.sql"]?.size != 0 else { throw tarball.corrupt("iam.sql is empty") }
-    let sum = try Artifacts.digest(ofFile: path, what: "the backup")
+    let sum = try await blocking { () throws(ForgeError) in
+      try Artifacts.digest(ofFile: path, what: "the backup")
+    }
     var archive = BackupArchive(
       path: path, file: LocalArtifact(content: .file(path: path, size: size, sum: sum), sum: sum),
       clusterID: ReportText.trimmed(contents.text(of: "var/lib/dcos/cluster-id")),

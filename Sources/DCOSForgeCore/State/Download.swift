@@ -74,9 +74,9 @@ struct Download: Sendable {
     }
     if !isDone {
       try await transfer(to: file, advice: advice)
-      guard fsync(file.rawValue) == 0, unsafe rename(partial, path) == 0 else {
-        throw Errno(rawValue: errno)
-      }
+      let failure = try await blocking { fsync(file.rawValue) == 0 ? nil : Errno(rawValue: errno) }
+      if let failure { throw failure }
+      guard unsafe rename(partial, path) == 0 else { throw Errno(rawValue: errno) }
     }
     for path in [partial, headersPath] { try? FileManager.default.removeItem(atPath: path) }
   }

@@ -80,6 +80,8 @@ extension ForbiddenCode {
         core + "Libvirt/QueueExecutor.swift", "DispatchQueue",
         because: "libvirt's calls block, on a queue of their own"),
       Exception(
+        core + "State/Blocking.swift", "DispatchQueue", because: "reading a large file blocks"),
+      Exception(
         core + "SSH/SSHShell.swift", "Task {", because: "a cancellation handler is synchronous"),
       Exception(
         core + "SSH/SSHConnection.swift", "Task {",
