@@ -131,7 +131,8 @@ package struct Planner: Sendable {
         reason: "verify that every component is healthy"
           + (isWhole ? "" : " on the selected nodes"), requires: everything))
     var (refusals, reimages) = refusals(situations)
-    refusals += erasureRefusals(steps) + installerRefusals
+    let files = fileChecks(steps, situations)
+    refusals += erasureRefusals(steps) + files.refusals
     refusals += steps.filter { $0.id.kind == .retire }.compactMap {
       $0.id.node.flatMap(vm).flatMap(retirementRefusal)
     }
@@ -147,10 +148,7 @@ package struct Planner: Sendable {
     var plan = Plan(
       ordering: steps, refusals: refusals, warnings: warnings(situations),
       reimages: reimages.count == refusals.count ? reimages : [], unseen: unseen)
-    if let mismatch = PublishedInstaller.mismatch(blueprint.wanted.installer.sum, spec.dcos.version)
-    {
-      plan.warnings.append(mismatch)
-    }
+    plan.warnings += files.warnings
     plan.placement = placement
     plan.needsConfirmation = undoesDrift || retiresAllAgents
     if rebuild != nil { (plan.needsConfirmation, plan.rebuildsMasters) = (true, true) }
@@ -179,6 +177,9 @@ package struct Planner: Sendable {
       refusals: machineRefusals(situations) + departureRefusals + erasureRefusals(steps),
       warnings: warnings(situations), unseen: unseen)
     plan.placement = placement
+    let files = fileChecks(steps, situations)
+    plan.refusals += files.refusals
+    plan.warnings += files.warnings
     if drains, let refusal = lostMajorityRefusal { plan.refusals.append(refusal) }
     return plan.until(.machines)
   }

@@ -35,6 +35,8 @@ package struct WantedCluster: Hashable, Sendable {
   package var workstation: Workstation?
   /// The files above that are only placeholders.
   package var missing: [InputFile: MissingFile] = [:]
+  /// What is wrong with the kernel and initrd on this machine.
+  package var bootFaults: [ForgeError] = []
   /// What the bootstrap node has recorded of a missing installer.
   var recordedInstaller: String?
 
@@ -75,6 +77,13 @@ package struct LocalArtifact: Hashable, Sendable {
   package var virtualSize: ByteCount?
   /// The version of an installer that was recovered from a node; nil for anything else.
   package var recoveredVersion: DCOSVersion?
+  /// The version of an installer that was built from the commit of a release.
+  package var publishedVersion: DCOSVersion?
+  package var isEnterprise = false
+  /// The images in a Docker archive; nil if they are unknown.
+  package var tags: [String]?
+  /// Not thrown when the file is read, because a cluster may already run on it.
+  package var damage: ForgeError?
 
   package var isRecovered: Bool { recoveredVersion != nil }
 

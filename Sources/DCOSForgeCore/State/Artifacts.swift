@@ -52,7 +52,7 @@ package struct Artifacts: Sendable {
     }
   }
 
-  /// Brings one content to this machine, looks at its first bytes and proves its checksum.
+  /// Brings one content to this machine, inspects it and proves its checksum.
   ///
   /// Throws category `configuration`.
   package func fetch(
@@ -64,7 +64,19 @@ package struct Artifacts: Sendable {
       try await download(source, artifact, to: path, advice: Self.advice(for: written, artifact))
     }
     do throws(ForgeError) {
-      return try prove(source, at: path, artifact)
+      var local = try await blocking { () throws(ForgeError) in
+        try prove(source, at: path, artifact)
+      }
+      if artifact == .nginxArchive, local.damage == nil {
+        let archive = await DockerArchive(path, cache: "\(cache)/manifest-\(local.sum).json")
+        local.tags = archive.tags
+        if archive.isTruncated {
+          local.damage = FileStructure.Damage.truncated.error(artifact.name, on: source.place)
+        }
+      }
+      // With the right checksum, another download would bring the same.
+      if source.isRemote, source.sha256 == nil, let damage = local.damage { throw damage }
+      return local
     } catch {
       // The next run downloads it again.
       if source.isRemote { try? FileManager.default.removeItem(atPath: path) }
@@ -75,20 +87,17 @@ package struct Artifacts: Sendable {
   private func prove(
     _ source: ArtifactSource, at path: String, _ artifact: Artifact
   ) throws(ForgeError) -> LocalArtifact {
-    let (sum, size, head) = try checksum(path, source, artifact)
-    if let wanted = source.sha256, wanted != sum {
+    let local = try inspect(path, source, artifact)
+    if let wanted = source.sha256, wanted != local.sum {
       throw ForgeError(
         .configuration, "\(artifact.name) has a checksum mismatch",
-        on: source.place, observed: "expected \(wanted), found \(sum)",
+        on: source.place, observed: "expected \(wanted), found \(local.sum)",
         next: [
           .external(.provideFile, "provide the right file"),
           .edit("check where this one came from, and set \(artifact.checksumKey)"),
         ],
         disposition: .final, code: .imageChecksum)
     }
-    var local = LocalArtifact(content: .file(path: path, size: size, sum: sum), sum: sum)
-    local.virtualSize = artifact == .image ? FileFormat.virtualSize(ofImage: head) : nil
-    local.recoveredVersion = RecoveredInstaller.version(ofFile: head)
     return local
   }
 
@@ -103,9 +112,9 @@ package struct Artifacts: Sendable {
 
   private var recordPath: String { cache + "/checksums.json" }
 
-  private func checksum(
+  private func inspect(
     _ path: String, _ source: ArtifactSource, _ artifact: Artifact
-  ) throws(ForgeError) -> (sum: SHA256Sum, size: Int64, head: [UInt8]) {
+  ) throws(ForgeError) -> LocalArtifact {
     let what = artifact.name
     let file: FileDescriptor
     var status = stat()
@@ -131,13 +140,30 @@ package struct Artifacts: Sendable {
       throw ForgeError(
         .configuration, "\(what) is \(form.rawValue)", on: source.place,
         observed: "expected \(artifact.wanted)",
-        next: [.external(.provideFile, form.advice(for: artifact, isRemote: source.isRemote))])
+        next: [.external(.provideFile, form.advice(for: artifact, from: source))])
     }
-    var stamp = Stamp(path, status)
+    let stamp = Stamp(path, status)
+    let sum = try checksum(file, stamp, what: what)
+    var local = LocalArtifact(content: .file(path: path, size: stamp.size, sum: sum), sum: sum)
+    local.virtualSize = artifact == .image ? FileFormat.virtualSize(ofImage: head) : nil
+    local.recoveredVersion = RecoveredInstaller.version(ofFile: head)
+    if artifact == .installer, let header = InstallerHeader(head) {
+      (local.publishedVersion, local.isEnterprise) = (header.version, header.isEnterprise)
+    }
+    let structure = FileStructure(file: file, size: UInt64(stamp.size), head: head)
+    local.damage = structure.damage?.error(what, on: source.place)
+    return local
+  }
+
+  private func checksum(
+    _ file: FileDescriptor, _ stamp: Stamp, what: String
+  ) throws(ForgeError) -> SHA256Sum {
+    var stamp = stamp
+    let path = stamp.path
     var known = (try? JSONDecoder().decode([Stamp].self, from: readCache())) ?? []
     for record in known {
       stamp.sum = record.sum
-      if stamp == record, let sum = SHA256Sum(record.sum) { return (sum, stamp.size, head) }
+      if stamp == record, let sum = SHA256Sum(record.sum) { return sum }
     }
     let sum = try Self.digest(file, path, what: what)
     stamp.sum = sum.description
@@ -147,12 +173,12 @@ package struct Artifacts: Sendable {
     if let json = try? JSONEncoder().encode(known), (try? PrivateFile.makeFolder(cache)) != nil {
       try? PrivateFile.write(json, to: recordPath)
     }
-    return (sum, stamp.size, head)
+    return sum
   }
 
   private func readCache() throws -> Data { Data(try PrivateFile.read(recordPath) ?? []) }
 
-  private static func head(
+  static func head(
     of file: FileDescriptor, _ path: String, what: String
   ) throws(ForgeError) -> [UInt8] {
     do {

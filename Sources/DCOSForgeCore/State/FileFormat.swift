@@ -1,3 +1,4 @@
+import ForgeDCOS
 import ForgeModel
 
 /// A content that a run sends, to the hypervisor or to the bootstrap node.
@@ -85,6 +86,7 @@ enum FileFormat: String, CaseIterable {
   ///
   /// Sources: file(1)'s magic files; QEMU's docs/interop/qcow2.txt.
   private static let signs: [(form: FileFormat, offset: Int, bytes: [UInt8])] = [
+    (.disk, 0, [0x51, 0x46, 0x49, 0xFB, 0, 0, 0, 1]),  // qcow, version 1
     (.qcow2, 0, [0x51, 0x46, 0x49, 0xFB]),
     (.xz, 0, [0xFD, 0x37, 0x7A, 0x58, 0x5A, 0]),
     (.gzip, 0, [0x1F, 0x8B]),
@@ -108,7 +110,7 @@ enum FileFormat: String, CaseIterable {
     let sign = Self.signs.first { head.dropFirst($0.offset).starts(with: $0.bytes) }
     switch sign?.form {
     case .qcow2: self = Self.needsAnotherFile(head) ? .dependentImage : .qcow2
-    case .script: self = head.contains(Array("\n#EOF#\n".utf8)) ? .installer : .script
+    case .script: self = InstallerHeader(head) != nil ? .installer : .script
     case .some(let form): self = form
     case nil:
       let text = head.drop { $0 == 0xEF || $0 == 0xBB || $0 == 0xBF || $0 <= 0x20 }
@@ -137,27 +139,32 @@ enum FileFormat: String, CaseIterable {
     return Int64(exactly: size).map(ByteCount.init(bytes:))
   }
 
-  /// What unpacks it.
+  /// What unpacks it, whatever the suffix of its name.
   private var unpacker: String? {
     switch self {
-    case .xz: "xz -d"
-    case .gzip: "gzip -d"
-    case .bzip2: "bzip2 -d"
-    case .zstd: "zstd -d"
-    case .zip: "unzip"
+    case .xz: "xz -d <FILE >NEW"
+    case .gzip: "gzip -d <FILE >NEW"
+    case .bzip2: "bzip2 -d <FILE >NEW"
+    case .zstd: "zstd -d <FILE >NEW"
+    case .zip: "unzip FILE"
     default: nil
     }
   }
 
   /// What to do when an artifact has this form and must not.
-  func advice(for artifact: Artifact, isRemote: Bool) -> String {
+  func advice(for artifact: Artifact, from source: ArtifactSource) -> String {
+    let download = source.isRemote ? "download it, " : ""
+    let isPackage = source.location.lowercased().contains(/\.(box|ova|tgz|tar\.\w+)($|\?)/)
+    if artifact == .image, self == .tar || isPackage && unpacker != nil && self != .zip {
+      return "\(download)extract its disk with `tar -xf FILE`, convert that with `qemu-img convert "
+        + "-O qcow2 DISK NEW` and set \(artifact.key) to NEW; it must have cloud-init"
+    }
     if let unpacker {
-      let download = isRemote ? "download it, " : ""
-      return "\(download)unpack it with `\(unpacker) FILE` and set \(artifact.key) to the result"
+      return "\(download)unpack it with `\(unpacker)` and set \(artifact.key) to the result"
     }
     switch (self, artifact) {
     case (.markup, _):
-      return isRemote
+      return source.isRemote
         ? "the URL returns a web page: open it in a browser and use the direct download URL"
         : "a web page was saved instead of the file: download it from its direct URL"
     case (.pointer, _): return "run `git lfs pull` in its repository to fetch the content"

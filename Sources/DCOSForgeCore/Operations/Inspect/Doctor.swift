@@ -162,6 +162,7 @@ package struct Doctor: Sendable {
       do throws(ForgeError) {
         let found = try await artifacts.fetch(source, as: artifact)
         if artifact == .image { image = found }
+        if let fault = found.fault(for: spec) { throw fault }
         let mismatch = PublishedInstaller.mismatch(found.sum, spec.dcos.version)
         checks.append(
           DoctorCheck(
@@ -171,6 +172,7 @@ package struct Doctor: Sendable {
         checks.append(DoctorCheck(name, on: source.place, error))
       }
     }
+    checks += BootFiles.faults(of: spec).map { DoctorCheck("image", on: $0.subject, $0) }
     checks += SiteFiles(spec.site).errors.map { DoctorCheck("site-file", on: $0.subject, $0) }
     return (image, checks)
   }

@@ -67,18 +67,6 @@ extension Blueprint {
 }
 
 extension Planner {
-  var installerRefusals: [ForgeError] {
-    guard let own = blueprint.wanted.installer.recoveredVersion, own != spec.dcos.version else {
-      return []
-    }
-    return [
-      ForgeError(
-        .refused, "installer version mismatch", on: "dcos.installer",
-        observed: "the installer is for DC/OS \(own), dcos.version is \(spec.dcos.version)",
-        next: [.edit("correct one of them")], disposition: .final)
-    ]
-  }
-
   /// A few nodes that may run DC/OS, for the proof of a recovered installer; none for another.
   func witnesses(among situations: [Situation]) -> [NodeName] {
     guard blueprint.wanted.installer.isRecovered else { return [] }

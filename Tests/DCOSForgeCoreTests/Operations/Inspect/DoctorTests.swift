@@ -119,6 +119,9 @@ import Testing
       image[26] = 1  // 2^40 bytes
       try $0.write(Data(image), to: "image")
     },
+    Obstacle("image", "a truncated image") {
+      try $0.write(Data(SampleFiles.qcow2.prefix(50)), to: "image")
+    },
     Obstacle("installer", "a short installer") { try $0.write(Data(), to: "installer") },
     Obstacle("genconf", "no ip-detect") {
       try FileManager.default.removeItem(atPath: $0.scratch.file("genconf/ip-detect"))

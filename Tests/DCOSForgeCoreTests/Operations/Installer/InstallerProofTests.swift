@@ -58,6 +58,13 @@ import Testing
     #expect(refusals.map(\.summary) == ["installer version mismatch"])
   }
 
+  @Test func aClusterKeepsTheMismatchedInstallerThatItRuns() throws {
+    try bench.up()
+    var wanted = bench.wanted.adding("dns_search: a.example")
+    wanted.installer.publishedVersion = DCOSVersion(2, 2, 1)
+    #expect(try steps(of: wanted).contains(.generate))
+  }
+
   @Test func theLastNodesAreNotWipedBeforeTheInstallerHasRun() {
     let (blueprint, all) = (Blueprint(recovered), bench.spec.nodes.map(\.name))
     let before = Samples.complete(bench.wanted)

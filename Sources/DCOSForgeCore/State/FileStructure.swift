@@ -1,0 +1,147 @@
+import ForgeDCOS
+import ForgeModel
+import ForgeNodeProtocol
+internal import SystemPackage
+
+/// Follows a file's own tables to find damage without a checksum.
+///
+/// Only evidence counts: a structure that is unknown or unreadable is not damaged.
+struct FileStructure {
+  enum Damage: String {
+    case truncated
+    case encrypted
+    case corrupt = "marked as corrupt"
+
+    func error(_ what: String, on place: String) -> ForgeError {
+      let advice =
+        switch self {
+        case .truncated: "download or copy the file again"
+        case .encrypted: "decrypt it with `qemu-img convert`, or use another image"
+        case .corrupt: "download it again, or repair a copy with `qemu-img check -r all FILE`"
+        }
+      return ForgeError(
+        .configuration, "\(what) is \(rawValue)", on: place,
+        next: [.external(.provideFile, advice)])
+    }
+  }
+
+  let file: FileDescriptor
+  let size: UInt64
+  /// The first ``FileFormat/headLength`` bytes.
+  let head: [UInt8]
+
+  var damage: Damage? {
+    switch FileFormat(head: head) {
+    case .qcow2: imageDamage
+    case .installer: isInstallerTruncated ? .truncated : nil
+    case .tar: isTarTruncated(from: 0) ? .truncated : nil
+    default: isKernelTruncated ? .truncated : nil
+    }
+  }
+
+  private func read(_ count: UInt64, at offset: UInt64) -> [UInt8] {
+    var bytes = [UInt8](repeating: 0, count: Int(count))
+    let found = try? unsafe bytes.withUnsafeMutableBytes {
+      try unsafe file.read(fromAbsoluteOffset: Int64(clamping: offset), into: $0)
+    }
+    return Array(bytes.prefix(found ?? 0))
+  }
+
+  private func lacks(_ count: UInt64, at offset: UInt64) -> Bool {
+    count > 0 && (offset > size || count > size - offset)
+  }
+
+  private func bigEndian(_ bytes: some Sequence<UInt8>) -> UInt64 {
+    bytes.reduce(0) { $0 << 8 | UInt64($1) }
+  }
+
+  // MARK: qcow2, by QEMU's docs/interop/qcow2.txt
+
+  private static let offsetMask: UInt64 = 0x00FF_FFFF_FFFF_FE00
+
+  /// The lowest byte of the incompatible features.
+  private var features: UInt8 { head[7] >= 3 ? head[79] : 0 }
+
+  private var imageDamage: Damage? {
+    guard head.count >= 104 else { return .truncated }
+    if bigEndian(head[32..<36]) != 0 { return .encrypted }
+    if isImageTruncated { return .truncated }
+    return features & 2 != 0 ? .corrupt : nil
+  }
+
+  private var isImageTruncated: Bool {
+    let bits = bigEndian(head[20..<24])
+    guard (9...21).contains(bits) else { return false }
+    let (top, length) = (bigEndian(head[40..<48]), bigEndian(head[36..<40]) * 8)
+    let refcounts = bigEndian(head[48..<56])
+    if lacks(length, at: top) || refcounts >= size { return true }
+    let blocks = table(bigEndian(head[56..<60]) << bits, at: refcounts)
+    if blocks.contains(where: { $0 & Self.offsetMask >= size }) { return true }
+    // Distinct clusters, so that no more is read than the file has.
+    let tables = Set(table(length, at: top).map { (($0 & Self.offsetMask) >> bits) << bits })
+    // An extended entry is followed by the bitmap of its subclusters.
+    let width = features & 16 != 0 ? 2 : 1
+    return tables.subtracting([0]).sorted().contains { offset in
+      let entries = table(1 << bits, at: offset)
+      return lacks(1 << bits, at: offset)
+        || stride(from: 0, to: entries.count, by: width).contains {
+          Self.lastNeededByte(of: entries[$0], clusterBits: bits) >= size
+        }
+    }
+  }
+
+  /// As for `qemu-img check`, the file may end within its last cluster or compressed sector.
+  private static func lastNeededByte(of entry: UInt64, clusterBits: UInt64) -> UInt64 {
+    let (isCompressed, isZero) = (entry & (1 << 62) != 0, entry & 1 != 0)
+    guard isCompressed else { return isZero ? 0 : entry & offsetMask }
+    let offsetBits = 70 - clusterBits
+    let offset: UInt64 = entry & ((1 << offsetBits) - 1)
+    let furtherSectors: UInt64 = (entry << 2) >> (offsetBits + 2)
+    return max(offset, (offset / 512 + furtherSectors) * 512)
+  }
+
+  /// QEMU opens no image with a table above 32 MiB.
+  private func table(_ length: UInt64, at offset: UInt64) -> [UInt64] {
+    let bytes = read(min(length, 32 << 20), at: offset)
+    return unsafe bytes.withUnsafeBytes { raw in
+      (0..<bytes.count / 8).map {
+        UInt64(bigEndian: unsafe raw.loadUnaligned(fromByteOffset: $0 * 8, as: UInt64.self))
+      }
+    }
+  }
+
+  // MARK: tar, by POSIX's ustar format
+
+  private var isInstallerTruncated: Bool {
+    guard let header = InstallerHeader(head) else { return false }
+    let start = UInt64(header.length)
+    let hasArchive = header.commit != nil || RecoveredInstaller.version(ofFile: head) != nil
+    return hasArchive && lacks(512, at: start) || isTarTruncated(from: start)
+  }
+
+  /// Whether the file ends before the block of zeros that ends an archive.
+  private func isTarTruncated(from start: UInt64) -> Bool {
+    var offset = start
+    repeat {
+      let header = read(512, at: offset)
+      guard header.dropFirst(257).starts(with: "ustar".utf8) else { return false }
+      let digits = header[124..<136].filter { $0 > 0x20 }
+      guard let length = UInt64(String(decoding: digits, as: UTF8.self), radix: 8) else {
+        return false
+      }
+      offset += 512 + (length + 511) / 512 * 512
+    } while !lacks(512, at: offset)
+    return true
+  }
+
+  // MARK: bzImage, by Linux's Documentation/arch/x86/boot.rst
+
+  private var isKernelTruncated: Bool {
+    guard head.count > 0x207, head[0x202...].starts(with: "HdrS".utf8), head[0x206] >= 4 else {
+      return false
+    }
+    let setup = (UInt64(head[0x1F1]) + 1) * 512
+    // In units of 16 bytes, rounded up.
+    return setup + bigEndian(head[0x1F4..<0x1F8].reversed()) * 16 > size + 15
+  }
+}

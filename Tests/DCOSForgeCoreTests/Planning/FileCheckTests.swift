@@ -1,0 +1,35 @@
+import Testing
+
+@testable import ForgeModel
+@testable import ForgePlanning
+@testable import ForgeTestBasics
+@testable import ForgeTestPlans
+@testable import ForgeTestSamples
+
+/// When a damaged or mismatched file stops a plan.
+@Suite(.limited(.cpu)) struct FileCheckTests {
+  private static let damage = ForgeError(.configuration, "is truncated")
+  private static let faults: [@Sendable (inout WantedCluster) -> Void] = [
+    { $0.image.damage = damage },
+    { $0.installer.damage = damage },
+    { $0.installer.publishedVersion = DCOSVersion(2, 2, 1) },
+    { $0.installer.isEnterprise = true },
+    { $0.bootFaults = [damage] },
+    {
+      $0.nginxArchive = LocalArtifact(bytes: [1])
+      $0.nginxArchive?.tags = ["httpd:2"]
+    },
+  ]
+
+  @Test(arguments: 0..<6) func aNewClusterIsRefusedAndAnExistingOneWarned(fault: Int) {
+    var wanted = Samples.wanted()
+    let usual = Planner(wanted, observed: Samples.complete(wanted)).plan().warnings
+    Self.faults[fault](&wanted)
+    let new = Planner(wanted, observed: Samples.empty)
+    #expect(new.plan().refusals.count == 1)
+    #expect(new.machinesPlan(of: wanted.spec.nodes.map(\.name)).refusals.count == 1)
+    let plan = Planner(wanted, observed: Samples.complete(wanted)).plan()
+    #expect(plan.refusals.isEmpty && !plan.hasChanges)
+    #expect(plan.warnings.count == usual.count + 1)
+  }
+}

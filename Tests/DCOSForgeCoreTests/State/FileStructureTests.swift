@@ -1,0 +1,107 @@
+import Foundation
+import Testing
+
+@testable import ForgeModel
+@testable import ForgePlanning
+@testable import ForgeState
+@testable import ForgeTestBasics
+@testable import ForgeTestHosts
+@testable import ForgeTestSamples
+
+/// What a file says of itself beyond its format.
+@Suite(.limited(.io)) struct FileStructureTests {
+  private let scratch: Scratch
+
+  init() throws { scratch = try Scratch() }
+
+  private func fetch(_ bytes: some Sequence<UInt8>, as artifact: Artifact) async throws
+    -> LocalArtifact
+  {
+    let path = scratch.file(UUID().uuidString)
+    try Data(bytes).write(to: URL(filePath: path))
+    return try await Artifacts(cache: scratch.file("cache"))
+      .fetch(ArtifactSource(path), as: artifact)
+  }
+
+  /// Clusters of 1 KiB: header, refcount table, L1 table, L2 table, data.
+  private static func image(_ changes: [Int: UInt8] = [:]) -> [UInt8] {
+    var bytes = SampleFiles.qcow2 + [UInt8](repeating: 0, count: 5120 - 104)
+    let fields: [Int: UInt8] = [23: 10, 39: 1, 46: 8, 54: 4, 59: 1, 2054: 12, 3078: 16]
+    for (offset, byte) in fields.merging(changes, uniquingKeysWith: { $1 }) { bytes[offset] = byte }
+    return bytes
+  }
+
+  private func archive(_ options: String = "-cf") async throws -> [UInt8] {
+    try Data(#"[{"RepoTags": ["docker.io/library/nginx:latest"]}]"#.utf8)
+      .write(to: URL(filePath: scratch.file("manifest.json")))
+    _ = try await LocalProgram.run(
+      ["/bin/tar", options, "archive", "manifest.json"], folder: scratch.path)
+    return Array(try Data(contentsOf: URL(filePath: scratch.file("archive"))))
+  }
+
+  @Test(arguments: [4, 1024, 2050, 3500, 4096]) func aTruncatedImageIsFound(size: Int) async throws
+  {
+    #expect(try await fetch(Self.image(), as: .image).damage == nil)
+    let found = try await fetch(Self.image().prefix(size), as: .image)
+    #expect(found.damage?.summary == "the node image is truncated")
+  }
+
+  @Test func aCompressedClusterNeedsItsLastSector() async throws {
+    let image = Self.image([3072: 0x50])
+    #expect(try await fetch(image.prefix(4609), as: .image).damage == nil)
+    #expect(try await fetch(image.prefix(4608), as: .image).damage != nil)
+  }
+
+  @Test(arguments: [(35, "encrypted"), (79, "marked as corrupt")])
+  func anImagesFlagsAreRead(offset: Int, text: String) async throws {
+    let found = try await fetch(Self.image([offset: 2]), as: .image)
+    #expect(found.damage?.summary == "the node image is \(text)")
+  }
+
+  @Test func anInstallerNamesItsVersionVariantAndLength() async throws {
+    let script = "#!/bin/bash\n# variant: ee\n: dcos-genconf.98026513dca295f990-0.tar\n#EOF#\n"
+    let installer = Array(script.utf8) + (try await archive())
+    let found = try await fetch(installer, as: .installer)
+    #expect(found.publishedVersion == DCOSVersion(2, 2, 1))
+    #expect(found.isEnterprise && found.damage == nil)
+    for size in [0, 100, 520] {
+      #expect(try await fetch(installer.prefix(script.count + size), as: .installer).damage != nil)
+    }
+    let unknown = try await fetch(SampleFiles.installer.utf8, as: .installer)
+    #expect(unknown.fault(for: Samples.spec) == nil)
+  }
+
+  @Test(arguments: ["-cf", "-czf"])
+  func anNginxArchiveNamesItsImageAndLength(options: String) async throws {
+    let bytes = try await archive(options)
+    var spec = Samples.spec
+    for (image, isThere) in [("nginx", true), ("nginx:1.25", false), ("sha256:00", true)] {
+      spec.dcos.nginxImage = image
+      let fault = try await fetch(bytes, as: .nginxArchive).fault(for: spec)
+      #expect((fault == nil) == isThere)
+    }
+    #expect(try await fetch(bytes.dropLast(20).prefix(520), as: .nginxArchive).damage != nil)
+  }
+
+  @Test func bootFilesAreReadOnlyForALocalHypervisor() throws {
+    var kernel = [UInt8](repeating: 0, count: 0x202) + Array("HdrS".utf8) + [15, 2]
+    kernel[0x1F5] = 1
+    try Data(kernel).write(to: URL(filePath: scratch.file("kernel")))
+    var spec = Samples.spec
+    (spec.image.kernel, spec.image.initrd) = (scratch.file("kernel"), scratch.file("initrd"))
+    spec.hypervisors[0].uri = "qemu:///system"
+    let summaries = BootFiles.faults(of: spec).map(\.summary)
+    #expect(summaries == ["image.kernel is truncated", "image.initrd was not found"])
+    spec.hypervisors[0].uri = "qemu+ssh://host/system"
+    #expect(BootFiles.faults(of: spec).isEmpty)
+  }
+
+  @Test(arguments: ["node.box", "node.ova"]) func aPackagedVMIsUnpacked(name: String) {
+    #expect(FileFormat.gzip.advice(for: .image, from: ArtifactSource(name)).contains("tar -xf"))
+  }
+
+  @Test func blockingWorkLeavesThePool() async throws {
+    let isInTask = try await blocking { unsafe withUnsafeCurrentTask { unsafe $0 != nil } }
+    #expect(!isInTask)
+  }
+}
