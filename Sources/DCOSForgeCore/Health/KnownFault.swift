@@ -33,7 +33,7 @@ package struct KnownFault: Sendable {
     /// The same texts in the journal of every component that has units.
     static func anyJournal(_ texts: String...) -> [Sign] {
       HealthComponent.allCases.filter { part in
-        NodeRole.allCases.contains { !part.units(for: $0).isEmpty }
+        part == .otherUnits || NodeRole.allCases.contains { !part.units(for: $0).isEmpty }
       }.map { part in
         var sign = Sign(.journal(part))
         sign.texts = texts

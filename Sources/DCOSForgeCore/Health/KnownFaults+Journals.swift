@@ -56,9 +56,11 @@ extension KnownFaults {
       source: "systemd 252 (libsystemd-core); mesosphere/mesos-dns issue 540"),
     KnownFault(
       "unit-cannot-execute", "systemd cannot execute a unit's program (203/EXEC)",
-      signs: KnownFault.Sign.anyJournal("Failed at step EXEC spawning"),
+      // systemd 219 seldom files "Failed at step" under the unit (`src/core/execute.c`).
+      signs: KnownFault.Sign.anyJournal(
+        "Failed at step EXEC spawning", "process exited, code=exited…status=203"),
       cause:
-        "the program named in the journal is missing or not executable, or its file system is "
+        "a program in `systemctl cat UNIT` is missing or not executable, or its file system is "
         + "mounted noexec",
       fix: "install the program (ping is in iputils) or remount with exec; copy a DC/OS "
         + "program from a node with the same role",
@@ -66,7 +68,8 @@ extension KnownFaults {
       source: "systemd 252 (libsystemd-core); systemd.exec(5)"),
     KnownFault(
       "unit-user-missing", "a unit's user does not exist (217/USER)",
-      signs: KnownFault.Sign.anyJournal("Failed at step USER spawning"),
+      signs: KnownFault.Sign.anyJournal(
+        "Failed at step USER spawning", "process exited, code=exited…status=217"),
       cause: "a dcos_ account was removed, for example by a tool that manages /etc/passwd",
       fix: "add the user shown by `systemctl cat UNIT`, with the UID that owns its files",
       command: "dcosforge exec --node NODE -- grep dcos_ /etc/passwd",
