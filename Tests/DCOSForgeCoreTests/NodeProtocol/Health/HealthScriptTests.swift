@@ -31,11 +31,13 @@ import Testing
     try sandbox.node.program(
       "usr/local/sbin/systemctl",
       """
+      \(NodeSandbox.systemd219)
       while read -r unit load active sub status; do
         [[ " $* " == *" $unit "* ]] || continue
         [ $1 = show ] || { echo "$unit $load $active $sub What it is"; continue; }
         printf '%s\\n' Id=$unit LoadState=$load ActiveState=$active SubState=$sub \\
           ExecMainStatus=$status ''
+        check_properties $unit
       done </var/stub/states
       """)
   }
@@ -85,6 +87,15 @@ import Testing
     let part = try await health(before: try cosmos())[.otherUnits]
     #expect(part?.state == .fail)
     #expect(part?.evidence == "\(name).service keeps failing, last exit status 1")
+  }
+
+  @Test(arguments: ["dcos-log-master.socket", "dcos-docker-gc.timer"])
+  func aFailedSocketOrTimerHidesNoOtherUnit(_ name: String) async throws {
+    try systemd(wants: [name: "failed failed", "dcos-net.service": "failed failed 3"])
+    let node = try await health(before: try cosmos())
+    #expect(node[.firewall]?.state == .ok)
+    #expect(node[.otherUnits]?.evidence.contains("\(name) is failed") == true)
+    #expect(node[.dnsForwarder]?.evidence.contains("last exit status 3") == true)
   }
 
   /// The unit has no `Type=`, so it is active while the checks run.

@@ -150,6 +150,7 @@ import Testing
     try sandbox.write("var/lib/dcosforge/dcosforge-install.log", "Checking if disks: PASS\n")
     try sandbox.program("opt/mesosphere/bin/detect_ip", "echo 10.1.1.49; env | wc -l >&2")
     try sandbox.write("opt/mesosphere/etc/user.config.yaml", "password: x\n")
+    try sandbox.makeFolder("opt/mesosphere/etc/telegraf")
     let (parts, isWhole) = try await evidence(.master)
     #expect(isWhole)
     #expect(parts["firewall"]?.text == "*nat\n\t\"quo\\ted\"\r\n é \u{FFFD}\n")
@@ -160,6 +161,7 @@ import Testing
     #expect(parts["dcos"]?.text.contains("password") == false)
     #expect(parts["addresses"]?.text.contains("10.1.1.49/32") == true)
     #expect(parts["units"]?.text.contains("LoadState") == true)
+    #expect(parts["units"]?.fault == nil && parts["dcos"]?.fault == nil)
     // What is not there is said, and stops nothing.
     #expect(parts["docker-info"]?.fault == "command not found")
     #expect(parts["zookeeper-srvr"]?.fault?.hasPrefix("exit status 1: zookeeper srvr: ") == true)

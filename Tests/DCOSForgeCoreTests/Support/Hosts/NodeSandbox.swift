@@ -170,7 +170,26 @@ enum NodeStubs {
     ("groupadd", groupadd), ("journalctl", journalctl), ("chronyc", chronyc),
   ].filter { !$0.1.isEmpty }
 
+  /// Defines `check_properties UNIT` for a stub of `systemctl show`.
+  ///
+  /// Red Hat's systemd 219 exits silently after the first unit that lacks a requested property
+  /// (`show_one` in `systemctl.c`).
+  static let systemd219 = """
+    requested= previous=
+    for word; do [ "$previous" != -p ] || requested+=" ${word//,/ }"; previous=$word; done
+    check_properties() {
+      for property in $requested; do
+        case $property in
+          Id | LoadState | ActiveState | SubState | UnitFileState | *EnterTimestamp) ;;
+          MainPID | ExecMain*) [[ $1 == *.service || $1 != *.* ]] || exit 1 ;;
+          *) exit 1 ;;
+        esac
+      done
+    }
+    """
+
   static let systemctl = """
+    \(systemd219)
     u=/var/stub/units
     command=$1; shift
     case $command in
@@ -183,6 +202,7 @@ enum NodeStubs {
           load=not-found active=inactive file=
           [ ! -e $u/$unit ] || read -r load active file <$u/$unit
           echo LoadState=$load; echo ActiveState=$active; echo UnitFileState=$file
+          check_properties $unit
         done
         exit ;;
     esac

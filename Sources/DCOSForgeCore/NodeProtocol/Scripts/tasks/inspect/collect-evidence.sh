@@ -44,12 +44,14 @@ for unit in "${journal_units[@]}"; do
 done
 
 part system 3 bash -c 'uname -a; cat /etc/os-release /proc/uptime /proc/loadavg; free -m'
-part units 6 systemctl show -p "$properties" -- "${units[@]}"
+# With -p, systemd 219 stops at the first unit that lacks one of the properties.
+part units 6 bash -o pipefail -c 'systemctl show -- "${@:2}" | grep -E "^($1)=|^\$"' \
+  units "${properties//,/|}" "${units[@]}"
 part failed-units 4 systemctl list-units --all --failed --full --no-legend --no-pager
 part journal 12 journalctl -q --no-pager -o short-iso -n 1500 "${words[@]}"
 part journal-warnings 8 journalctl -q --no-pager -o short-iso -n 400 -p warning
 part kernel 4 dmesg
-part installation 3 bash -c \
+part installation 3 bash -O nullglob -c \
   'for f in /var/lib/dcosforge/*.log; do echo "== $f"; tail -c 60000 "$f"; done'
 part cloud-init 4 bash -c 'cloud-init status --long; tail -c 60000 /var/log/cloud-init-output.log'
 if [[ $role == master ]]; then
@@ -58,9 +60,9 @@ if [[ $role == master ]]; then
   done
 fi
 if [[ $role != bootstrap ]]; then
-  part dcos 4 bash -c \
+  part dcos 4 bash -o pipefail -c \
     'ls /etc/mesosphere/roles; cd /opt/mesosphere && cat etc/dcos-version.json; ls -l active
-    sha256sum etc/*'
+    find -L etc -maxdepth 1 -type f -exec sha256sum {} + | sort -k 2'
   part ip-detect 10 env -i PATH=/usr/sbin:/usr/bin:/sbin:/bin bash /opt/mesosphere/bin/detect_ip
 fi
 part addresses 3 bash -c 'ip addr; ip route; cat /etc/resolv.conf /etc/hosts'

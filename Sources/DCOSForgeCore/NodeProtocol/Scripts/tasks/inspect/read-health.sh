@@ -136,7 +136,8 @@ wall_time() {
 # answers that with everything it knows of each unit, which costs ten times what the list of loaded
 # units does. So it is asked only about those that neither run nor have ended well.
 show_units() {
-  local words unit odd=()
+  local words unit services=() others=()
+  local show=(systemctl show -p Id -p LoadState -p ActiveState -p SubState)
   local -A listed=()
   for unit in /etc/systemd/system/dcos.target.wants/[[:alnum:]]*.{service,socket,timer}; do
     [[ ! -e $unit && ! -L $unit ]] || units+=("${unit##*/}")
@@ -155,13 +156,14 @@ show_units() {
       printf 'Id=%s\nLoadState=loaded\nActiveState=inactive\nSubState=dead\nExecMainStatus=0\n\n' \
         "$unit"
     elif [[ -n ${listed[$unit]-} ]] || has_unit "$unit"; then
-      odd+=("$unit")
+      if [[ $unit == *.service ]]; then services+=("$unit"); else others+=("$unit"); fi
     else
       printf 'Id=%s\nLoadState=not-found\n\n' "$unit"
     fi
   done
-  ((!${#odd[@]})) || systemctl show -p Id -p LoadState -p ActiveState -p SubState \
-    -p ExecMainStatus "${odd[@]}"
+  # systemd 219 stops at the first unit that lacks one of the properties.
+  ((!${#others[@]})) || { "${show[@]}" "${others[@]}" && echo; } || return
+  ((!${#services[@]})) || "${show[@]}" -p ExecMainStatus "${services[@]}"
 }
 
 # show_filter: the rules that traffic between nodes passes; Calico adds thousands of others.
