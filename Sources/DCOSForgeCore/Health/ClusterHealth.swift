@@ -51,6 +51,7 @@ extension ClusterHealth {
     let clocks = ClockComparison(ordered.compactMap { observations[$0.name]?.clockOffset })
     let neighbours = Self.neighbours(observations)
     let conflicts = Self.addressConflicts(observations, neighbours, nodes: ordered)
+    let addresses = nodes.map(\.address).sorted()
     var health = ordered.map { node in
       var seen =
         observations[node.name]
@@ -59,6 +60,7 @@ extension ClusterHealth {
           reading: .failure(ForgeError(.unreachable, "was not queried")))
       seen.knownAddresses += neighbours[node.mac] ?? []
       seen.addressConflict = conflicts[node.name]
+      seen.clusterAddresses = addresses
       return NodeHealth(seen, of: node, version: version, clocks)
     }
     let plane = ControlPlane(masters: masters, observations: observations)

@@ -124,7 +124,9 @@ struct HostEvaluator {
     case .clock: clock(reading)
     case .disk: disk(reading)
     case .docker: docker(reading)
-    case .firewall: Firewall(reading: reading, node: node, release: release).observation
+    case .firewall:
+      Firewall(reading: reading, node: node, release: release, cluster: seen.clusterAddresses)
+        .observation
     default: .unknown("was not queried")
     }
   }
@@ -195,6 +197,8 @@ struct Firewall {
   let reading: HealthReport
   let node: NodeSpec
   let release: DCOSVersion
+  /// The nodes' addresses, sorted.
+  let cluster: [IPv4Address]
 
   var observation: Observation { .worst(of: [firewalld, rules, silence]) }
 
@@ -225,7 +229,7 @@ struct Firewall {
     }
     let lines = ReportText.lines(filter.text)
     let ports = RequiredPort.list(for: node.role, release).map(\.number) + [22]
-    let barring = FilterRule.barring(lines, ports: ports, for: node.address)
+    let barring = FilterRule.barring(lines, ports: ports, for: node.address, among: cluster)
     if !barring.rules.isEmpty {
       let seen = barring.rules.prefix(3).map { "rule `\($0)`" }.joined(separator: ", ")
       // What a chain of somebody's own lets through before is not known.
@@ -258,18 +262,21 @@ struct FilterRule {
   private let chain: String
   private let target: Target
   private let source: IPv4Network?
+  private var destination: IPv4Network?
   private let ports: [ClosedRange<Int>]
 
-  /// The rules that keep away what comes to any of the ports from nodes in the node's network, and
+  /// The rules that keep away what comes to any of the ports from the sorted `nodes`, and
   /// whether that is certain.
   static func barring(
-    _ lines: [Substring], ports: [Int], for address: IPv4Address
+    _ lines: [Substring], ports: [Int], for address: IPv4Address, among nodes: [IPv4Address]
   ) -> (rules: [String], isCertain: Bool) {
     var (rules, isCertain) = ([String](), true)
     for chain in ["INPUT", "OUTPUT"] {
       var open = ports
       for line in lines {
-        guard let rule = FilterRule(line), rule.chain == chain else { continue }
+        guard let rule = FilterRule(line), rule.chain == chain,
+          covers(rule.source, anyOf: nodes), covers(rule.destination, anyOf: nodes)
+        else { continue }
         switch rule.target {
         case .chain: isCertain = isCertain && !rules.isEmpty
         case .accept:
@@ -284,6 +291,18 @@ struct FilterRule {
     return (rules, rules.isEmpty || isCertain)
   }
 
+  /// A binary search, as each node may have a long block list.
+  private static func covers(_ network: IPv4Network?, anyOf sorted: [IPv4Address]) -> Bool {
+    guard let network else { return true }
+    var rest = sorted[...]
+    while !rest.isEmpty {
+      let middle = rest.startIndex + rest.count / 2
+      if network.contains(rest[middle]) { return true }
+      rest = rest[middle] < network.address ? rest[(middle + 1)...] : rest[..<middle]
+    }
+    return false
+  }
+
   /// Reads `-A INPUT -s 10.1.1.49/32 -p tcp -m tcp --dport 2888:3888 -j DROP`; nil for other rules.
   private init?(_ line: Substring) {
     guard line.hasPrefix("-A ") else { return nil }
@@ -294,10 +313,9 @@ struct FilterRule {
     while let word = words.popFirst() {
       guard let value = words.popFirst(), value != "!" else { return nil }
       switch word {
-      case "-s":
-        guard let network = IPv4Network(value), !value.hasPrefix("127.") else { return nil }
-        source = network
-      case "-d": guard !value.hasPrefix("127.") else { return nil }
+      case "-s", "-d":
+        guard let network = IPv4Network(value) else { return nil }
+        if word == "-s" { source = network } else { destination = network }
       case "-p": guard ["tcp", "udp", "all"].contains(value) else { return nil }
       case "-m":
         guard ["tcp", "udp", "multiport", "comment", "statistic"].contains(value) else {

@@ -167,9 +167,11 @@ package struct NodeHealth: Hashable, Sendable {
         }
       }
       let wanted = Wanted(role: node.role, address: node.address, version: version)
+      // What a rule with an address means depends on the other nodes.
+      let cache = reading.filter?.text.utf8.contains(UInt8(ascii: "/")) == true ? nil : reading.cache
       self.components =
         components.filter { $0 <= .clock }.map(host.health)
-        + (reading.cache?.value(of: wanted, inside) ?? inside())
+        + (cache?.value(of: wanted, inside) ?? inside())
       if !reading.isWhole { markSlow() }
     case .failure(let error):
       self.components = components.map { component in

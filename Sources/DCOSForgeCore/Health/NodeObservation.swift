@@ -62,6 +62,8 @@ package struct NodeObservation: Sendable {
   /// What speaks for two machines with one address, this node's or one that it has taken; nil when
   /// nothing does.
   var addressConflict: String?
+  /// The addresses of the nodes that are evaluated together, sorted.
+  var clusterAddresses: [IPv4Address] = []
 
   /// The release of DC/OS on the node; nil where none is, or none that is supported.
   var release: DCOSVersion? {

@@ -255,6 +255,10 @@ import Testing
     ("-A INPUT -i lo -j ACCEPT\n-A INPUT -j DROP", .fail),
     ("-A INPUT -s 10.1.1.49/32 -m statistic --mode random --probability 0.3 -j DROP", .fail),
     ("-A INPUT -m statistic --mode nth --every 2 -j ACCEPT\n-A INPUT -j DROP", .fail),
+    ("-A INPUT -s 203.0.113.5/32 -j DROP", .ok), ("-A OUTPUT -d 203.0.113.0/24 -j DROP", .ok),
+    ("-A INPUT -s 10.1.1.200/32 -j DROP", .ok), ("-A INPUT -s 10.0.0.0/8 -j DROP", .fail),
+    ("-A OUTPUT -d 10.1.1.51/32 -j DROP", .fail),
+    ("-A OUTPUT -d 203.0.113.5/32 -j ACCEPT\n-A OUTPUT -j DROP", .fail),
     ("-P INPUT DROP", .warn), ("-A INPUT -p tcp --dport x:y -j DROP", .ok),
   ])
   func aFilterRuleCountsWhereItStopsTheCluster(_ rule: String, _ state: HealthState) {
