@@ -111,6 +111,15 @@ stage_read-only() {
   on "$agent" 'mount -o remount,rw /'
 }
 
+# As XFS does after an I/O error.
+stage_xfs-shutdown() {
+  on "$agent" 'truncate -s 300M /var/xfs.img && mkfs.xfs -q /var/xfs.img &&
+    mkdir -p /dcos/volume9 && mount -o loop /var/xfs.img /dcos/volume9 &&
+    xfs_io -x -c shutdown /dcos/volume9'
+  diagnosed "disk on $agent" io-error 10
+  on "$agent" 'umount /dcos/volume9 && rmdir /dcos/volume9 && rm /var/xfs.img'
+}
+
 # A file system of nine inodes: filling that of the disk takes an emulated machine an hour.
 stage_inodes() {
   on "$agent" 'mount -t tmpfs -o size=1m,nr_inodes=9 few-inodes /var/log

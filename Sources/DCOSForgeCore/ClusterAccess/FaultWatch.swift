@@ -20,7 +20,7 @@ package struct FaultWatch {
   /// These must show in two checks in a row.
   private static let states: Set<FaultCode> = [
     .machineGone, .machineOff, .machinePaused, .machineCrashed, .linkDown, .readOnly,
-    .replicatedLogLost,
+    .ioError, .replicatedLogLost,
   ]
   /// Known faults with which a service fails on every start.
   private static let fatal: Set = [

@@ -153,6 +153,7 @@ struct HostEvaluator {
   private static let (full, nearlyFull): (Int64, Int64) = (1, 5)
 
   private func disk(_ reading: HealthReport) -> Observation {
+    if let path = reading.unreadable.first { return .fail("\(path) returns I/O errors", .ioError) }
     guard !reading.disks.isEmpty else {
       return .unknown("timed out: a mounted file system may be hung", .mountHangs)
     }

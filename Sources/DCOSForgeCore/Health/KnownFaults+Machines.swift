@@ -255,6 +255,14 @@ extension KnownFaults {
       command: "dcosforge exec --node NODE -- du -xh --max-depth=2 /var", source: "write(2): ENOSPC"
     ),
     KnownFault(
+      "io-error", "a file system that DC/OS writes to returns I/O errors",
+      cause: "XFS shuts down after a disk error or corruption, until it is mounted again",
+      fix:
+        "check the kernel log and the disk, then run `dcosforge restart NODE`; if the file "
+        + "system does not mount, run xfs_repair",
+      command: "dcosforge exec --node NODE -- dmesg", next: [.run("restart NODE")],
+      source: "Linux fs/xfs/xfs_iops.c, xfs_vn_getattr"),
+    KnownFault(
       "not-mounted", "a data disk is not mounted",
       cause: "it was unmounted or detached, or its file system is damaged; Docker and DC/OS do not "
         + "start without it",

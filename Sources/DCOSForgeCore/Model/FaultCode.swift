@@ -31,6 +31,7 @@ package enum FaultCode: String, CaseIterable, Sendable {
   case clockUnsynchronised = "clock-unsynchronised"
   case clockInaccurate = "clock-inaccurate"
   case readOnly = "read-only"
+  case ioError = "io-error"
   case inodesGone = "inodes-gone"
   case diskFull = "disk-full"
   case mountHangs = "mount-hangs"

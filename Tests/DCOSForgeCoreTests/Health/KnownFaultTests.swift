@@ -213,6 +213,7 @@ enum Plant: Sendable {
       ])
     ),
     ("read-only", reports(agent, "disk", "read-only /\n/ 1000 500 1000 900 ext2/ext3\n")),
+    ("io-error", reports(agent, "disk", "io-error /opt\n/opt 1000 500 1000 900 xfs\n")),
     ("not-mounted", reports(agent, "disk", "not-mounted /data\n/ 1000 500 1000 900 xfs\n")),
     ("inodes-gone", reports(agent, "disk", "/ 1000 500 1000 0 ext2/ext3\n")),
     ("disk-full", reports(master, "disk", "/ 1000 0 1000 900 xfs\n")),

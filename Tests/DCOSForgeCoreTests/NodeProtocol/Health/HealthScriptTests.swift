@@ -98,6 +98,17 @@ import Testing
     #expect(node[.dnsForwarder]?.evidence.contains("last exit status 3") == true)
   }
 
+  @Test(arguments: [("Input/output error", HealthState.fail), ("No such file or directory", .ok)])
+  func aFileSystemThatHasShutDownIsAFailure(_ error: String, _ state: HealthState) async throws {
+    try sandbox.node.program(
+      "usr/local/sbin/stat",
+      """
+      [ $1 != -f ] || exec echo / 9 9 9 9 xfs
+      echo "stat: cannot stat '$2': \(error)" >&2; exit 1
+      """)
+    #expect(try await health()[.disk]?.state == state)
+  }
+
   /// The unit has no `Type=`, so it is active while the checks run.
   @Test func checksThatAreRunningAreNoFault() async throws {
     try systemd(wants: ["dcos-checks-poststart.service": "active running"])

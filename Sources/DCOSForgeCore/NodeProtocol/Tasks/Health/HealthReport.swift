@@ -61,6 +61,8 @@ package struct HealthReport: Hashable, Sendable {
   package var disks: [FileSystem]
   /// Those of the paths that DC/OS writes to that cannot be written to.
   package var readOnly: [String]
+  /// The paths whose file system returns an I/O error.
+  package var unreadable: [String]
   /// The mount points of data disks that are not mounted.
   package var unmounted: [String]
   /// The guest's own addresses.
@@ -221,6 +223,7 @@ package struct HealthReport: Hashable, Sendable {
     let disk = Self.lines(outcome(.disk))
     disks = disk.compactMap { FileSystem($0) }
     readOnly = disk.compactMap { Self.path(in: $0, that: "read-only") }
+    unreadable = disk.compactMap { Self.path(in: $0, that: "io-error") }
     unmounted = disk.compactMap { Self.path(in: $0, that: "not-mounted") }
     // Part of a list would pass for all of it.
     func complete(_ question: Question) -> OutcomeRecord? {

@@ -187,9 +187,9 @@ check_node() {
   exec "$bin/dcos-shell" "$runner" check node-poststart
 }
 
-# look_at_disks: first the data disks that are not mounted, and the paths that cannot be written to.
+# look_at_disks: first the data disks that are not mounted, and the paths that cannot be used.
 look_at_disks() {
-  local path mounts=() table=''
+  local path line mounts=() missing=() table=''
   { read -ra mounts <"$state_folder/mounts" && IFS= read -r -d '' table </proc/mounts; } 2>/dev/null
   for path in ${mounts[@]+"${mounts[@]}"}; do
     if [[ $table != *" $path "* ]]; then
@@ -201,6 +201,16 @@ look_at_disks() {
   for path in "${paths[@]}"; do
     [[ ! -e $path || -w $path ]] || printf 'read-only %s\n' "$path"
   done
+  # After an I/O error XFS shuts down: its paths seem not to exist, but `stat -f` still answers.
+  for path in "${paths[@]}" /var/lib/dcos /dcos/volume*; do
+    [[ -e $path || $path == *'*' ]] || missing+=("$path")
+  done
+  if ((${#missing[@]})) && ! stat -L "${missing[@]}" &>"$work/missing"; then
+    while read -r line; do
+      [[ ! $line =~ (/[^\']*)\':\ (Input/output|Structure|Stale|Transport) ]] ||
+        printf 'io-error %s\n' "${BASH_REMATCH[1]}"
+    done <"$work/missing"
+  fi
   exec stat -f -c '%n %b %a %c %d %T' "${paths[@]}"
 }
 
