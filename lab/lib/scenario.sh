@@ -77,7 +77,8 @@ diagnosed() {
   local began took status seen='' limit=${LAB_DIAGNOSE_SECONDS:-30} end=$((SECONDS + 360))
   while ((SECONDS < end)); do
     status=0 began=$SECONDS
-    dcosforge diagnose --node-timeout 45s -o json >"$work/diagnosis" 2>"$work/error" || status=$?
+    dcosforge diagnose --node-timeout "$((limit + 15))s" -o json >"$work/diagnosis" \
+      2>"$work/error" || status=$?
     took=$((SECONDS - began))
     seen=$(json "[(cause := doc['status'].get('cause') or {}).get('component'), 'on',
       cause.get('node'), (doc.get('fault') or {}).get('id')]" <"$work/diagnosis")

@@ -144,7 +144,8 @@ stage_docker() {
 
 stage_agent() {
   on "$agent" 'systemctl kill -s STOP dcos-mesos-slave'
-  diagnosed "mesos-agent on $agent" agent-down 10
+  # For 30 s it may just be busy.
+  LAB_DIAGNOSE_SECONDS=75 diagnosed "mesos-agent on $agent" agent-down 10
   advised
 }
 

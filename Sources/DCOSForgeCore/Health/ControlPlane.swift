@@ -41,7 +41,7 @@ struct ControlPlane {
   private mutating func add(_ reading: HealthReport, of name: NodeName) {
     let mesos = reading.probes[.mesosMaster]
     if reading.zooKeeper != nil { zooKeeperReporters.insert(name) }
-    if reading.zooKeeper != nil, mesos != nil { answered.insert(name) }
+    if reading.zooKeeper != nil, reading.inconclusive(.mesosMaster) == nil { answered.insert(name) }
     if let mode = reading.zooKeeper?.mode {
       serving.insert(name)
       if mode == .leader || mode == .standalone && masters.count == 1 {

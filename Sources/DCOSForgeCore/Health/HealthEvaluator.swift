@@ -27,7 +27,7 @@ struct HealthEvaluator {
 
   private func units(_ component: HealthComponent) -> [Observation] {
     guard component != .nodeChecks else { return [] }
-    if reading.units.isEmpty { return [.unknown("systemctl timed out")] }
+    if let unknown = reading.unknownUnits { return [unknown] }
     let wanted = reading.units.filter { !HealthProbe.hostUnits.contains($0.key) }
     var names = component.units(for: node.role)
     if component == .otherUnits {
@@ -61,9 +61,8 @@ struct HealthEvaluator {
 
   private func answers(_ component: HealthComponent) -> [Observation] {
     func probe(_ kind: HealthProbe.Kind, _ evaluate: (HTTPReading) -> Observation) -> Observation {
-      guard let answer = reading.probes[kind] else {
-        return .unknown("\(kind.rawValue) timed out")
-      }
+      guard let answer = reading.probes[kind] else { return reading.timedOut(kind.rawValue) }
+      if let unknown = reading.inconclusive(kind) { return unknown }
       guard !answer.isGood else { return evaluate(answer) }
       let seen = "\(kind.target.path) on port \(kind.target.port): \(answer.observation)"
       return .fail(seen).coded(Self.outages[component])
@@ -163,8 +162,10 @@ extension HealthEvaluator {
     // A slow node may not have said yet which name servers are silent.
     guard let answer = reading.dns, reading.isWhole || !reading.nameServers.isEmpty else {
       return seen.isEmpty
-        ? .unknown("timed out") : .fail(seen.joined(separator: "; "), code)
+        ? reading.timedOut("getent") : .fail(seen.joined(separator: "; "), code)
     }
+    // A usage error, or it could not start, or was killed; an unknown name gives 2.
+    if answer.status == 1 || answer.status > 125 { return answer.failure(of: "getent") }
     let text = ReportText.trimmed(answer.text)
     guard answer.status == 0, !text.isEmpty else {
       let failure = "ready.spartan does not resolve: \(ReportText.tail(text, lines: 1))"
@@ -211,8 +212,8 @@ extension HealthReport {
   /// differs between masters during an upgrade.
   var etcd: Observation? {
     guard units["dcos-etcd.service"]?.active == "active" else { return nil }
-    guard let answer = probes[.etcd] else { return .unknown("etcd timed out") }
-    guard !answer.isGood else { return .ok() }
+    if let unknown = inconclusive(.etcd) { return unknown }
+    guard let answer = probes[.etcd], !answer.isGood else { return .ok() }
     return answer.http == 503
       ? .fail("etcd is unhealthy: it has no quorum, or has raised an alarm")
       : .fail("etcd on port \(HealthProbe.Kind.etcd.target.port): \(answer.observation)")

@@ -91,6 +91,7 @@ struct HostEvaluator {
   }
 
   private func guest(_ reading: HealthReport) -> Observation? {
+    if let run = reading.failures[.addresses] { return run.failure(of: "ip") }
     guard let own = reading.addresses, !own.contains(node.address) else { return nil }
     return .fail("no interface has \(node.address)", .detectIPWrong)
   }
@@ -138,7 +139,7 @@ struct HostEvaluator {
         "at least \(seconds) s \(error > 0 ? "ahead of" : "behind") the other nodes", .clockApart)
     }
     guard let clock = reading.clock, reading.time != nil else {
-      return .unknown("was not read")
+      return reading.failures[.timedatectl]?.failure(of: "timedatectl") ?? .unknown("was not read")
     }
     // The cluster's own time server trusts itself; the kernel's flag says nothing there.
     if clock.isGood || clock.source == ClockRecord.local { return .ok(clock.source) }
@@ -155,7 +156,8 @@ struct HostEvaluator {
   private func disk(_ reading: HealthReport) -> Observation {
     if let path = reading.unreadable.first { return .fail("\(path) returns I/O errors", .ioError) }
     guard !reading.disks.isEmpty else {
-      return .unknown("timed out: a mounted file system may be hung", .mountHangs)
+      return reading.failures[.disk]?.failure(of: "stat")
+        ?? .unknown("timed out: a mounted file system may be hung", .mountHangs)
     }
     if let path = reading.unmounted.first {
       return .fail("the data disk at \(path) is not mounted", .notMounted)
@@ -182,10 +184,15 @@ struct HostEvaluator {
         .coded($0.load != "loaded" || $0.active == "inactive" ? .dockerStopped : .dockerFails)
     }
     if let unit, unit.state != .ok { return unit }
-    guard let ping = reading.docker else { return .unknown("timed out") }
+    guard let ping = reading.docker, ping.status != 124 else {
+      return reading.timeoutsAreHangs && reading.isWhole
+        ? .fail("the daemon does not respond to a ping: timed out", .dockerStuck)
+        : reading.timedOut("docker")
+    }
     switch (ping.status, ReportText.trimmed(ping.text)) {
     case (0, "OK"): return .ok()
-    case (127, _): return unit ?? .unknown("could not be queried with systemctl or docker")
+    case (127, _): return unit ?? ping.failure(of: "the Docker probe")
+    case (126...254, _): return ping.failure(of: "the Docker probe")
     default:
       let why = ReportText.tail(ping.error + ping.text, lines: 1)
       return .fail("the daemon does not respond to a ping: \(why)", .dockerStuck)
@@ -204,7 +211,7 @@ struct Firewall {
   var observation: Observation { .worst(of: [firewalld, rules, silence]) }
 
   private var firewalld: Observation {
-    guard !reading.units.isEmpty else { return .unknown("systemctl timed out") }
+    if let unknown = reading.unknownUnits { return unknown }
     return reading.units["firewalld.service"]?.active == "active"
       ? .fail("firewalld is running", .firewalldOn) : .ok()
   }
@@ -223,10 +230,14 @@ struct Firewall {
   }
 
   private var rules: Observation {
-    guard let filter = reading.filter, filter.status == 0 else {
+    guard let filter = reading.filter else {
       // A slow node may not have come so far.
-      let isAsked = reading.isWhole || reading.filter != nil
-      return Observation(isAsked ? .warn : .unknown, "the iptables rules could not be read")
+      return Observation(reading.isWhole ? .warn : .unknown, "iptables timed out")
+    }
+    guard filter.status == 0 else {
+      let failure = filter.failure(of: "iptables")
+      // Docker and Calico hold the lock in normal operation.
+      return filter.error.contains("xtables lock") ? .warn(failure.seen) : failure
     }
     let lines = ReportText.lines(filter.text)
     let ports = RequiredPort.list(for: node.role, release).map(\.number) + [22]

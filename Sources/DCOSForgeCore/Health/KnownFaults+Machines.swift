@@ -271,6 +271,18 @@ extension KnownFaults {
       next: [.run("restart NODE")],
       source: "systemd.mount(5)"),
     KnownFault(
+      "probe-failed", "a health check could not run",
+      cause: "a program that the check needs is missing or failed; the service may be healthy",
+      fix: "install or fix the program that the check names",
+      source: "the troubleshooting guide (`man dcosforge`)"),
+    KnownFault(
+      "probe-timeout", "a health check timed out",
+      cause: "the service is busy or hung; it counts as hung after 30 s",
+      fix: "allow more time with `--node-timeout` or `limits.answer`",
+      command: "dcosforge diagnose --node-timeout 60s",
+      next: [.run("diagnose --node-timeout 60s", to: "tell a busy service from a hung one")],
+      source: "dcos/dcos gen/calc.py"),
+    KnownFault(
       "mount-hangs", "a mounted file system is not responding",
       cause:
         "a network file system lost its server; any process that accesses it blocks indefinitely",

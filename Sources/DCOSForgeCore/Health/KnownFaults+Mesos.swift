@@ -57,8 +57,8 @@ extension KnownFaults {
       ],
       source: "Mesos: leader election"),
     KnownFault(
-      "mesos-master-down", "the Mesos master is not running",
-      cause: "the unit was stopped or is failing; another master takes over as leader",
+      "mesos-master-down", "the Mesos master is not running or not responding",
+      cause: "the unit was stopped, is failing or is hung; another master takes over as leader",
       fix: "start the unit, and check its journal if it does not stay up",
       command: "dcosforge exec --node NODE -- systemctl restart dcos-mesos-master",
       source: "DC/OS troubleshooting: Mesos master second"),

@@ -71,7 +71,7 @@ struct NodeChecks {
   /// The outcome of their last run by timer.
   private var lastRun: Observation {
     guard let state = reading.units[Self.unit] else {
-      return .unknown("\(Self.unit) was not listed")
+      return reading.unknownUnits ?? .unknown("\(Self.unit) was not listed")
     }
     // The unit is a simple service, so it is active and has no exit status while it runs.
     if state.active == "active" { return .ok("running now") }

@@ -168,7 +168,8 @@ package struct NodeHealth: Hashable, Sendable {
       }
       let wanted = Wanted(role: node.role, address: node.address, version: version)
       // What a rule with an address means depends on the other nodes.
-      let cache = reading.filter?.text.utf8.contains(UInt8(ascii: "/")) == true ? nil : reading.cache
+      let cache =
+        reading.filter?.text.utf8.contains(UInt8(ascii: "/")) == true ? nil : reading.cache
       self.components =
         components.filter { $0 <= .clock }.map(host.health)
         + (cache?.value(of: wanted, inside) ?? inside())
@@ -192,7 +193,9 @@ package struct NodeHealth: Hashable, Sendable {
   /// Says of each part that a slow node did not answer in time how many it did.
   private mutating func markSlow() {
     let parts = components.indices.filter { ![.machine, .ssh].contains(components[$0].component) }
-    let missing = parts.filter { components[$0].state == .unknown }
+    let missing = parts.filter {
+      components[$0].state == .unknown && !components[$0].codes.contains(.probeFailed)
+    }
     let time = took.map { " within \($0.brief)" } ?? ""
     for index in missing {
       components[index].evidence =

@@ -34,15 +34,19 @@ extension Replicas {
     let reading = try? result.get()
     isLogEmpty = reading?.isLogEmpty
     guard let reading, !reading.units.isEmpty else {
-      for store in ReplicatedStore.allCases { problems[store] = "did not report its services" }
+      let reason = reading?.unknownUnits.map { ": \($0.seen)" } ?? ""
+      for store in ReplicatedStore.allCases {
+        problems[store] = "did not report its services" + reason
+      }
       return
     }
     func inactive(_ unit: String) -> String? {
       reading.units[unit].flatMap { $0.active == "active" ? nil : "\(unit) is not active" }
     }
     if reading.masterMetrics?.isLogRecovered != true {
+      let state = reading.inconclusive(.mesosMaster).map { "unknown: \($0.seen)" } ?? "not voting"
       problems[.mesosLog] =
-        "its replica of Mesos's log is " + (isLogEmpty == true ? "empty" : "not voting")
+        "its replica of Mesos's log is " + (isLogEmpty == true ? "empty" : state)
     }
     problems[.cockroachDB] = inactive("dcos-cockroach.service")
     problems[.etcd] =

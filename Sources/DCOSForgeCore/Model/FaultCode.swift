@@ -26,6 +26,8 @@ package enum FaultCode: String, CaseIterable, Sendable {
   case nodeSilent = "node-silent"
 
   // Nodes.
+  case probeFailed = "probe-failed"
+  case probeTimeout = "probe-timeout"
   case cgroupV2 = "cgroup-v2"
   case clockApart = "clock-apart"
   case clockUnsynchronised = "clock-unsynchronised"

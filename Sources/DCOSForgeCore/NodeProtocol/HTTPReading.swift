@@ -31,6 +31,10 @@ package struct HTTPReading: Codable, Hashable, Sendable {
   package var isRefused: Bool { status == 7 }
   /// Whether no whole answer came in time.
   package var isTimedOut: Bool { status == 28 }
+  /// Whether `curl` itself failed; the statuses listed speak of the server (libcurl-errors(3)).
+  package var isLocalFailure: Bool {
+    ![0, 6, 7, 8, 18, 22, 28, 35, 47, 51, 52, 55, 56, 60, 63].contains(status)
+  }
 
   /// What was seen, for messages: `HTTP 503`, or why there was no answer.
   package var observation: String {

@@ -78,8 +78,8 @@ import Testing
   }
 
   /// Its unit stays active, so only its answer tells.
-  @Test(arguments: [(0, 503, "has no quorum"), (28, 0, "etcd on port 2379")])
-  func anEtcdThatHangsOrHasNoQuorumIsAFailure(_ status: Int, _ http: Int, _ text: String) {
+  @Test(arguments: [(0, 503, "has no quorum"), (28, 0, "etcd timed out")])
+  func anEtcdThatHangsOrHasNoQuorumIsNotHealthy(_ status: Int, _ http: Int, _ text: String) {
     var sample = HealthSample(version: DCOSVersion(2, 2, 1))
     #expect(sample.health.isHealthy)
     sample.answer("lxzk02", .etcd) { ($0.status, $0.http) = (status, http) }

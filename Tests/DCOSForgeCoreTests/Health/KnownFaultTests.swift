@@ -221,6 +221,8 @@ enum Plant: Sendable {
       "disk-full",
       logs(.exhibitor, "dcos-exhibitor.service", "java.io.IOException: No space left on device")
     ),
+    ("probe-failed", .seen { $0.answer("lxzk02", .marathon) { $0.status = 127 } }),
+    ("probe-timeout", .seen { $0.answer("lxzk02", .marathon) { $0.status = 28 } }),
     ("mount-hangs", .seen { $0.change("lxzk02") { $0.disks = [] } }),
     ("docker-stopped", unit(agent, "docker.service", "inactive")),
     ("docker-fails", unit(agent, "docker.service", "failed")),

@@ -27,6 +27,10 @@ package struct Diagnosis: Sendable {
     guard !health.isHealthy else { return [] }
     if let fault { return fault.next }
     if let cause = health.firstCause { return [.external(.fixNode, "fix \(cause)")] }
+    let slow = health.nodes.flatMap(\.components).first {
+      $0.state == .unknown && $0.codes.contains(.probeTimeout)
+    }
+    if let fault = slow.flatMap(KnownFaults.of) { return fault.next }
     return health.nodes.contains { $0[.machine]?.state == .unknown }
       ? [.external(.startHypervisor, "make the hypervisor reachable; see `dcosforge doctor`")]
       : [.external(.fixNode, "fix what keeps the unknown checks from running")]

@@ -109,6 +109,28 @@ import Testing
     #expect(try await health()[.disk]?.state == state)
   }
 
+  @Test(arguments: [
+    ("curl", HealthComponent.marathon), ("curl", .mesosMaster), ("systemctl", .nodeChecks),
+    ("stat", .disk), ("ip", .address), ("iptables", .firewall), ("getent", .dnsForwarder),
+    ("perl python3 python2 python timedatectl", .clock),
+  ])
+  func aBrokenProgramIsUnknownWithItsError(_ names: String, _ check: HealthComponent) async throws {
+    try sandbox.node.program("var/stub/broken", "echo no libc >&2; exit 127")
+    let before = "for name in \(names); do ln -sf /var/stub/broken /usr/local/sbin/$name; done"
+    let part = try #require(try await health(before: before + "; hash -r")[check])
+    #expect(part.state == .unknown && part.evidence.hasSuffix(": no libc"), "\(part)")
+  }
+
+  @Test func aProbeThatTimesOutIsAskedAgainAlone() async throws {
+    try sandbox.answer("10.1.1.49:8080", "/v2/leader", #"{"leader":"y"}"#)
+    // Only the shared curl runs under stdbuf.
+    try sandbox.node.program(
+      "usr/local/sbin/stdbuf",
+      #"for url; do [[ $url != *://* ]] || printf 'curl: (28)\n000 2 %s\n' $url; done"#)
+    let node = try await health(before: sandbox.start("http", "10.1.1.49:8080"))
+    #expect(node[.marathon]?.state == .ok)
+  }
+
   /// The unit has no `Type=`, so it is active while the checks run.
   @Test func checksThatAreRunningAreNoFault() async throws {
     try systemd(wants: ["dcos-checks-poststart.service": "active running"])

@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # The clock as the kernel sees it: what DC/OS's check-time asks by adjtimex.
 
-# read_clock: prints the record "clock".
+# read_clock: prints the record "clock", or with clock_strict why it cannot be read.
 read_clock() {
   local answer state bits error='' synchronised=false REPLY
   if answer=$(ask_kernel); then
@@ -9,8 +9,11 @@ read_clock() {
     read -r state bits error <<<"$answer"
     ((state != 5 && (bits & 64) == 0)) && synchronised=true
     printf -v error '%d.%03d' $((error / 1000)) $((error % 1000))
-  elif answer=$(timedatectl status 2>/dev/null); then
+  elif answer=$(timedatectl status 2>&1); then
     [[ $answer == *[Ss]ynchronized:\ yes* ]] && synchronised=true
+  elif [[ -n ${clock_strict-} ]]; then
+    json timedatectl status: 1 text '' error "$answer"
+    return
   fi
   # Who disciplines a good clock need not be asked: that takes another program.
   if [[ $synchronised == true && ${clock_brief:-0} == 1 ]]; then

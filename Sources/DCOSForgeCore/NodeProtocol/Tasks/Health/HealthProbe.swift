@@ -97,6 +97,10 @@ package struct HealthProbe: Hashable, Sendable {
     }
   }
 
+  /// How long a busy service may take to respond; DC/OS gives its own checks of Mesos as much
+  /// (`gen/calc.py`).
+  package static let hangSeconds: Int64 = 30
+
   /// The units to look at beside those that the node's `dcos.target` wants.
   package static let hostUnits = ["docker.service", "firewalld.service"]
 

@@ -28,6 +28,8 @@ extension HealthReport {
     case checks
     /// `ping`, once for each other master.
     case echoes
+    /// The last means of reading the clock; printed only if that failed too.
+    case timedatectl
   }
 
   /// How a command ended, and what it printed: the records of ``Question``.

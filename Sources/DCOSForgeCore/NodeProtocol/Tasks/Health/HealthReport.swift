@@ -93,6 +93,8 @@ package struct HealthReport: Hashable, Sendable {
   package var checks: OutcomeRecord?
   /// The answers of the probes.
   package var probes: [HealthProbe.Kind: HTTPReading]
+  /// The commands that failed, of those whose outcome is not kept above.
+  package var failures: [Question: OutcomeRecord] = [:]
   /// What was found in this report at other times; nil for a real node's.
   @Uncompared package var cache: OutputCache? = nil
 
@@ -248,6 +250,9 @@ package struct HealthReport: Hashable, Sendable {
     probes = [:]
     for probe in report.records(ProbeRecord.kind, as: ProbeRecord.self) {
       probes[probe.name] = probe.reading
+    }
+    for question in [Question.units, .disk, .addresses, .timedatectl] {
+      failures[question] = outcome(question).flatMap { $0.status == 0 ? nil : $0 }
     }
   }
 

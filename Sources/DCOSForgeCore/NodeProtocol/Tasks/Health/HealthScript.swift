@@ -10,6 +10,7 @@ extension NodeScript {
         ("zookeeper", .text(request.role == .master ? "1" : "0")),
         ("neighbours", .text(request.role.isAgent ? "0" : "1")),
         ("limit", .text(String(request.seconds))),
+        ("hang_seconds", .text(String(HealthProbe.hangSeconds))),
         ("peers", .list(request.peers.map(\.description))),
         ("resolvers", .list(request.resolvers.map(\.description))),
         ("runs_checks", .text(request.runsChecks ? "1" : "0")),

@@ -5,7 +5,8 @@
 # peers (the other masters' addresses), units (those beside DC/OS's own), paths (what DC/OS writes
 # to), resolvers (the name servers that DC/OS asks for other names), and, alike in length,
 # probe_names, probe_urls, probe_accepts (a media type, or empty) and probe_fields (`all`, `none`,
-# or a regular expression for the names of the fields to keep).
+# or a regular expression for the names of the fields to keep). After hang_seconds without a
+# response, a service counts as hung.
 #
 # Everything runs in the background and into files, and starts as few programs as it can. This
 # process prints each part as soon as it has ended, so that a slow one does not cost the others.
@@ -28,9 +29,14 @@ print_outcome() {
 
 # print_part NAME: prints what has ended, and starts what follows from it.
 print_part() {
-  local text peer port
+  local text peer port index
   case $1 in
-    probes*) print_probes ;;
+    probes)
+      print_probes
+      # If the shared curl failed, each of the rest gets an answer or an error of its own.
+      for index in "${!probe_names[@]}"; do ask_alone "$index"; done
+      ;;
+    probes.*) print_probes ;;
     clock)
       IFS= read -r text <"$work/clock" && printf '%s\n' "$text"
       print_time
@@ -61,7 +67,7 @@ print_part() {
 
 # print_probes: prints the answers that have come since the last call.
 print_probes() {
-  local index name bytes
+  local index name bytes status
   for index in "${!probe_names[@]}"; do
     name=${probe_names[index]} bytes=262144
     [[ -s $work/probe.$name.status ]] || continue
@@ -71,19 +77,34 @@ print_probes() {
       *) keep_fields "$work/probe.$name.body" "${probe_fields[index]}" ;;
     esac
     json_fetched probe "probe.$name" "$bytes" name "$name"
-    { [[ $name == etcd ]] && retry_etcd "${probe_urls[index]}"; } || unset "probe_names[index]"
+    read -r status <"$work/probe.$name.status"
+    # Exhibitor is expected to time out while a peer is away.
+    [[ $status == 28 && $name != exhibitor ]] && ask_alone "$index" && continue
+    { [[ $name == etcd ]] && retry_etcd "$index"; } || unset "probe_names[index]"
   done
 }
 
-# retry_etcd URL: etcd also answers 503 when a single read took over a second (`checkHealth` in
+# ask_alone INDEX: gives a probe, once, a curl of its own and the time that is left, or enough of it
+# to tell a busy service from a hung one. The last record counts.
+ask_alone() {
+  local name=${probe_names[$1]} left=$((limit - SECONDS - 1))
+  local enough=$((limit / 3 > hang_seconds ? limit / 3 : hang_seconds))
+  [[ -z ${alone[$1]-} ]] || return 1
+  alone[$1]=1
+  : >"$work/probe.$name.status"
+  start "probes.$name" fetch "probe.$name" "$((left < 2 ? 2 : left < enough ? left : enough))" \
+    "${probe_urls[$1]}" -L --max-redirs 3 -H "Accept: ${probe_accepts[$1]:-*/*}"
+}
+
+# retry_etcd INDEX: etcd also answers 503 when a single read took over a second (`checkHealth` in
 # etcdhttp/metrics.go), as on a busy master. The last record counts.
 retry_etcd() {
   local code
   read -r code _ <"$work/probe.etcd.meta"
   [[ $code == 503 && -z ${retried-} ]] || return 1
-  retried=1
+  retried=1 alone[$1]=1
   : >"$work/probe.etcd.status"
-  start probes.etcd fetch probe.etcd 3 "$1" --retry 2 --retry-delay 1
+  start probes.etcd fetch probe.etcd 3 "${probe_urls[$1]}" --retry 2 --retry-delay 1
 }
 
 # keep_fields FILE PATTERN: reduces a flat JSON object of numbers to the fields whose names match.
@@ -94,14 +115,13 @@ keep_fields() {
 }
 
 # start_probes: one curl asks all that need no header, as starting it costs a slow node more than
-# an answer does.
+# an answer does. A busy Mesos leader would hold up the others.
 start_probes() {
   local index name seconds=$((limit < 6 ? 2 : limit / 3)) urls=()
   for index in "${!probe_names[@]}"; do
     name=${probe_names[index]}
-    if [[ -n ${probe_accepts[index]} ]]; then
-      start "probes.$name" fetch "probe.$name" "$seconds" "${probe_urls[index]}" \
-        -H "Accept: ${probe_accepts[index]}"
+    if [[ -n ${probe_accepts[index]} || $name == mesos-master ]]; then
+      ask_alone "$index"
     else
       urls+=("probe.$name" "${probe_urls[index]}")
     fi
@@ -169,7 +189,11 @@ show_units() {
 # show_filter: the rules that traffic between nodes passes; Calico adds thousands of others.
 show_filter() {
   local rule
-  iptables -w 2 -S >"$work/rules" || return
+  # Before iptables 1.6, -w takes no number: status 2.
+  iptables -w 2 -S >"$work/rules" || case $? in
+    2) iptables -S >"$work/rules" || return ;;
+    *) return ;;
+  esac
   exceeds "$work/rules" 8192 && exec grep -E '^-(P|N DOCKER$|A (IN|OUT)PUT )' -- "$work/rules"
   while IFS= read -r rule; do printf '%s\n' "$rule"; done <"$work/rules"
 }
@@ -309,7 +333,7 @@ if ((member)); then
   ((!zookeeper)) || start zookeeper ask_zookeeper "$address"
 fi
 # shellcheck disable=SC2034 # read by kernel-clock.sh
-clock_brief=1
+clock_brief=1 clock_strict=1
 start clock read_clock
 declare -A name_servers=()
 ((!member)) || ask_name_servers

@@ -1,0 +1,53 @@
+import Testing
+
+@testable import DCOSForgeCore
+@testable import ForgeDCOS
+@testable import ForgeHealth
+@testable import ForgeModel
+@testable import ForgeNodeProtocol
+@testable import ForgeTestSamples
+
+/// A probe that learned nothing neither blames its service nor vouches for it.
+@Suite(.limited(.cpu)) struct UnknownCheckTests {
+  private func waitLonger(_ sample: inout HealthSample) {
+    sample.change("lxzk01") { $0.time = .init(began: 1500, ended: 31_500) }
+  }
+
+  @Test(arguments: [
+    HealthProbe.Kind.mesosMaster, .mesosDNS, .marathon, .jobs, .adminRouter, .cosmos, .etcd,
+  ])
+  func aTimeoutIsUnknownUntilTheServiceCountsAsHung(_ kind: HealthProbe.Kind) {
+    var sample = HealthSample(version: DCOSVersion(2, 2, 1))
+    sample.answer("lxzk01", kind) { $0.status = 28 }
+    #expect(sample.health.verdict == (kind == .mesosMaster ? .unknown : .degraded))
+    let diagnosis = Diagnosis(health: sample.health, fault: nil, journal: [], console: [])
+    #expect(diagnosis.next.map(\.action) == [.run("diagnose --node-timeout 60s")])
+    waitLonger(&sample)
+    #expect(sample.health.firstCause?.component == kind.component)
+    #expect(sample.health.verdict == (kind == .mesosMaster ? .down : .degraded))
+  }
+
+  @Test func aBusyDockerIsNotStuck() {
+    var sample = HealthSample()
+    sample.change("lxzk01") { $0.docker = .init(status: 124) }
+    #expect(sample.health.nodes[0][.docker]?.state == .unknown)
+    waitLonger(&sample)
+    #expect(sample.health.faultCode == .dockerStuck)
+  }
+
+  @Test(arguments: [true, false]) func aFailedCurlIsNoOutageAndNoTimeout(isWhole: Bool) {
+    var sample = HealthSample()
+    sample.answer("lxzk01", .mesosMaster) { ($0.status, $0.error) = (23, "write error") }
+    sample.change("lxzk01") { $0.isWhole = isWhole }
+    #expect(sample.health.verdict == .unknown)
+    #expect(sample.health.summary.hasSuffix("curl failed with status 23: write error"))
+  }
+
+  @Test(arguments: [28, 127]) func anUnknownReplicaDoesNotCountTowardAQuorum(_ status: Int) {
+    var sample = HealthSample(version: DCOSVersion(2, 2, 1))
+    sample.answer("lxzk01", .mesosMaster) { $0.status = status }
+    sample.answer("lxzk01", .etcd) { $0.status = status }
+    let problems = sample.health.nodes[0].replicas?.problems ?? [:]
+    #expect(Set(problems.keys) == [.mesosLog, .etcd])
+  }
+}
