@@ -114,8 +114,8 @@ stage_read() {
 }
 
 stage_fault() {
-  expect 0 "diagnose names an agent that hangs" \
-    LAB_DIAGNOSE_SECONDS=75 with_hanging_agent diagnosed 'mesos-agent on lxb001' agent-down 10
+  LAB_DIAGNOSE_SECONDS=75 expect 0 "diagnose names an agent that hangs" \
+    with_hanging_agent diagnosed 'mesos-agent on lxb001' agent-down 10
   wait_until_healthy
 }
 

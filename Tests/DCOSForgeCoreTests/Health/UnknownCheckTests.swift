@@ -5,6 +5,7 @@ import Testing
 @testable import ForgeHealth
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
+@testable import ForgeTestBasics
 @testable import ForgeTestSamples
 
 /// A probe that learned nothing neither blames its service nor vouches for it.

@@ -31,7 +31,7 @@ import Testing
     try sandbox.node.program(
       "usr/local/sbin/systemctl",
       """
-      \(NodeSandbox.systemd219)
+      \(NodeStubs.systemd219)
       while read -r unit load active sub status; do
         [[ " $* " == *" $unit "* ]] || continue
         [ $1 = show ] || { echo "$unit $load $active $sub What it is"; continue; }
