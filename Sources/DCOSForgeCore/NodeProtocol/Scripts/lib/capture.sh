@@ -1,6 +1,9 @@
 # shellcheck shell=bash
 # Taking in what tools and servers print, and handing it on as JSON.
 
+# read_small FILE: sets `text`; fails beyond 8 KiB or at a NUL. In bash 4.2, -N would stop at 0xFF.
+read_small() { ! { IFS= read -r -d '' -n 8193 text <"$1"; } 2>/dev/null; }
+
 # json_file FILE [BYTES]: sets REPLY to the end of a file as a JSON string with its quotes. What is
 # neither ASCII text nor an escape character becomes a question mark. A small file starts no
 # process.
@@ -8,8 +11,7 @@ json_file() {
   REPLY='""'
   [[ -s $1 ]] || return 0
   local text='' odd=$'[^\t\n\r\e -~]' size=${2:-65536}
-  { IFS= read -r -N 8193 text <"$1"; } 2>/dev/null
-  if ((${#text} > 8192 || ${#text} > size)); then
+  if ! read_small "$1" || ((${#text} > size)); then
     json_large_file "$1" "$size"
     return
   fi
@@ -34,8 +36,7 @@ json_large_file() {
 # small file starts no process.
 exceeds() {
   local text=''
-  { IFS= read -r -N 8193 text <"$1"; } 2>/dev/null
-  ((${#text} > $2)) || { ((${#text} > 8192)) && (($(stat -c %s -- "$1") > $2)); }
+  if read_small "$1"; then ((${#text} > $2)); else (($(stat -L -c %s -- "$1") > $2)); fi
 }
 
 # json_whole_file FILE BYTES: as json_file, but ends the script rather than cut the file.
