@@ -105,4 +105,4 @@ exec 9<"$self"
 flock 9
 [[ -e $tree/artifacts/extracted ]] || extract
 mkdir -p genconf/state
-exec "${namespace[@]}" bash -c "$(call enter)" "$0" "$@"
+exec "${namespace[@]}" -- bash -c "$(call enter)" "$0" "$@"
