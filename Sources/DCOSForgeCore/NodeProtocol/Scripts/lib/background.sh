@@ -4,7 +4,7 @@
 # folder) and limit (seconds of the script after which what is started from now on is killed).
 
 # Nothing ever comes from here: reading it with a limit is a pause without a process.
-exec {never}<>/dev/udp/127.0.0.1/9
+exec {never}<> <(:)
 declare -A process=() outcome=() deadline=()
 # Between two looks, in hundredths of a second.
 pause=0
@@ -52,14 +52,17 @@ next_ended() {
   return 0
 }
 
-# ask_zookeeper ADDRESS: four letters, as DC/OS itself asks. Starts no process. Fails with 142 when
-# the connection is taken and nothing comes in time.
+# ask_zookeeper ADDRESS: four letters, as DC/OS itself asks. Fails as python_socket does.
 ask_zookeeper() {
   local line status=0 patience=$((limit > 15 ? limit / 3 : limit > 8 ? 5 : limit / 2 + 1))
+  if ! bash_has_sockets; then
+    printf srvr | python_socket tcp "$1" 2181 "$patience"
+    return
+  fi
   exec 3<>"/dev/tcp/$1/2181" || return 1
   printf srvr >&3
   while IFS= read -r -t "$patience" line <&3 || { status=$?; false; }; do
-    printf '%s\n' "$line"
+    printf '%s\n' "$line" || return 69
   done
   # What has no line end.
   [[ -z $line ]] || printf '%s\n' "$line"

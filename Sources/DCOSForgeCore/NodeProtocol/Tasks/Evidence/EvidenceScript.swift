@@ -13,6 +13,6 @@ extension NodeScript {
         ("container", .text(usual.container ?? "")),
         ("seconds", .text(String(EvidenceRequest.seconds))),
         ("limit", .text(String(EvidenceRequest.byteLimit))),
-      ], files: [PackageResources.collect_evidence_sh])
+      ], files: [PackageResources.sockets_sh, PackageResources.collect_evidence_sh])
   }
 }

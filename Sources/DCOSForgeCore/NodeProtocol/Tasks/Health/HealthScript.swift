@@ -25,7 +25,8 @@ extension NodeScript {
       files: [
         PackageResources.capture_sh, PackageResources.background_sh, PackageResources.dcos_sh,
         PackageResources.active_sh, PackageResources.docker_sh, PackageResources.mesos_sh,
-        PackageResources.kernel_clock_sh, PackageResources.read_health_sh,
+        PackageResources.kernel_clock_sh, PackageResources.sockets_sh,
+        PackageResources.read_health_sh,
       ])
   }
 }

@@ -5,7 +5,7 @@ extension NodeScript {
     NodeScript(
       [("masters", .list(masters.map(\.description)))],
       files: [
-        PackageResources.capture_sh, PackageResources.background_sh,
+        PackageResources.capture_sh, PackageResources.sockets_sh, PackageResources.background_sh,
         PackageResources.read_quorum_sh,
       ])
   }

@@ -31,8 +31,10 @@ part() {
 
 # asking NAME WORD: what ZooKeeper answers to a four-letter word.
 asking() {
-  part "zookeeper-$1" 4 bash -c \
-    'exec 3<>"/dev/tcp/$1/2181" && printf %s "$2" >&3 && cat <&3' "zookeeper $1" "$address" "$1"
+  local script='exec 3<>"/dev/tcp/$1/2181" && printf %s "$2" >&3 && cat <&3'
+  bash_has_sockets ||
+    script=$(declare -f python_socket)'; printf %s "$2" | python_socket tcp "$1" 2181 4'
+  part "zookeeper-$1" 4 bash -c "$script" "zookeeper $1" "$address" "$1"
 }
 
 SECONDS=0

@@ -49,13 +49,16 @@ print_part() {
     zookeeper)
       print_outcome zookeeper server "$address"
       IFS= read -r -d '' text <"$work/zookeeper"
-      [[ $text != *Mode:* ]] || return 0
+      [[ $text != *Mode:* && ${outcome[$1]} != 69 ]] || return 0
       # Without a quorum: whether the peers can be reached at all.
       for peer in ${peers[@]+"${peers[@]}"}; do
         for port in 2181 2888 3888; do
           start "knock.$peer.$port" knock "$peer" "$port"
         done
       done
+      ;;
+    name-server.*)
+      [[ ${outcome[$1]} == 69 ]] || json name-server server "${1#*.}" status: "${outcome[$1]}"
       ;;
     knock.*)
       peer=${1#knock.}
@@ -239,24 +242,32 @@ look_at_disks() {
 }
 
 # ask_name_servers: asks each server that the node or DC/OS uses for a name that it has itself.
-# Starts no process.
+# Starts no process where bash has sockets.
 ask_name_servers() {
   local word server name label question socket
   while read -r word server _; do
     [[ $word != nameserver ]] || resolvers+=("$server")
   done </etc/resolv.conf
   for server in ${resolvers[@]+"${resolvers[@]}"}; do
-    name=$HOSTNAME question='' name_servers[$server]=$never
+    name=$HOSTNAME question=''
     [[ $server != 198.51.100.* ]] || name=ready.spartan
     for label in ${name//./ }; do
       printf -v label '\\%03o%s' "${#label}" "$label"
       question+=$label
     done
-    { exec {socket}<>"/dev/udp/$server/53" &&
-      printf 'dc\1\0\0\1\0\0\0\0\0\0%b\0\0\1\0\1' "$question" >&"$socket"; } 2>/dev/null &&
+    if ! bash_has_sockets; then
+      start "name-server.$server" ask_name_server "$server" "$question"
+      continue
+    fi
+    name_servers[$server]=$never
+    { exec {socket}<>"/dev/udp/$server/53" && dns_query "$question" >&"$socket"; } 2>/dev/null &&
       name_servers[$server]=$socket
   done
 }
+
+dns_query() { printf 'dc\1\0\0\1\0\0\0\0\0\0%b\0\0\1\0\1' "$1"; }
+
+ask_name_server() { dns_query "$2" | python_socket udp "$1" 53 $((limit > 8 ? 5 : 2)); }
 
 # print_name_servers [SECONDS]: prints which of them have answered since the last call; given
 # SECONDS to wait, all that are left. When one was waited for, the others have had that time, too.
@@ -265,7 +276,7 @@ print_name_servers() {
   for server in "${!name_servers[@]}"; do
     (($#)) || read -r -t 0 -u "${name_servers[$server]}" || continue
     status=0
-    read -r -N 1 -t "$patience" -u "${name_servers[$server]}" 2>/dev/null || status=$?
+    read -r -n 1 -t "$patience" -u "${name_servers[$server]}" 2>/dev/null || status=$?
     ((status <= 128)) || patience=0.01
     json name-server server "$server" status: "$status"
     unset "name_servers[$server]"
@@ -274,6 +285,10 @@ print_name_servers() {
 
 # knock ADDRESS PORT: whether TCP gets through; 124 when nothing comes back in time.
 knock() {
+  if ! bash_has_sockets; then
+    python_socket tcp "$1" "$2" 4
+    return
+  fi
   { exec 3<>"/dev/tcp/$1/$2"; } &
   local pid=$! _
   for _ in {1..80}; do

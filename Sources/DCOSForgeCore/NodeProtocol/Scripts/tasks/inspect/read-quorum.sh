@@ -22,6 +22,10 @@ while next_ended; do :; done
 
 json observer address "$own"
 for master in "${masters[@]}"; do
+  if [[ ${outcome[$master]-} == 69 ]]; then
+    tail_of "$work/$master.error"
+    die "${REPLY:-cannot write to /run}" 69
+  fi
   # ZooKeeper's answer has 300 bytes; a longer one is not ZooKeeper's.
   REPLY='""'
   exceeds "$work/$master" 4096 || json_file "$work/$master" 4096
