@@ -23,14 +23,17 @@ package struct NodeBackup: Sendable {
   /// One that does not serve may have stale data.
   package func sources() async throws(ForgeError) -> [NodeSpec] {
     let masters = spec.nodes(.master)
-    let standings = QuorumGuard.standings(
-      masters, wiping: [], await connections.readQuorum(masters))
+    let round = await connections.readQuorum(masters)
+    if let failure = round.scriptFailure { throw failure }
+    let standings = QuorumGuard.standings(masters, wiping: [], round)
     let sources =
       masters.filter { standings[$0.name] == .follows }
       + masters.filter { standings[$0.name] == .leads }
     guard sources.isEmpty else { return sources }
+    let failures = round.failures.map(\.description)
     throw ForgeError(
-      .refused, "no master's ZooKeeper is serving", on: spec.name,
+      .refused, "no master's ZooKeeper is \(failures.isEmpty ? "" : "known to be ")serving",
+      on: spec.name, observed: failures.joined(separator: "\n"),
       next: [.repair], advice: "a backup needs the quorum", disposition: .retry)
   }
 

@@ -90,7 +90,8 @@ struct HealthEvaluator {
 extension HealthEvaluator {
   private var zooKeeper: Observation {
     guard let answer = reading.zooKeeper else {
-      return .unknown("ZooKeeper timed out")
+      let failure = reading.zooKeeperFailure.map { "could not query ZooKeeper: \($0)" }
+      return .unknown(failure ?? "ZooKeeper timed out")
     }
     let seen = "ZooKeeper \(answer.observation)"
     return switch answer {

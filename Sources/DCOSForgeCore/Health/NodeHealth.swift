@@ -90,6 +90,8 @@ package struct NodeHealth: Hashable, Sendable {
   package var hypervisor: String
   /// The part that its ZooKeeper plays; nil on agents and where it does not serve.
   package var zooKeeper: ZooKeeperAnswer.Mode?
+  /// Whether the node has reported on its ZooKeeper.
+  var hasZooKeeperReport = false
   /// Whether its ZooKeeper is the leader, or the only server.
   package var leadsZooKeeper: Bool { zooKeeper == .leader || zooKeeper == .standalone }
   /// Its components that run and only wait for a quorum of the other masters.
@@ -154,7 +156,7 @@ package struct NodeHealth: Hashable, Sendable {
       if let metrics = reading.masterMetrics, metrics.isLeading {
         (leadsMesos, listedAgents) = (true, metrics.agents)
       }
-      zooKeeper = reading.zooKeeper?.mode
+      (zooKeeper, hasZooKeeperReport) = (reading.zooKeeper?.mode, reading.zooKeeper != nil)
       inactiveUnits = reading.units.filter { $0.value.active != "active" }
       if reading.zooKeeper == .notServing { waitsForQuorum.insert(.exhibitor) }
       if reading.masterMetrics.map({ $0.isElected == true && !$0.isLeading }) == true {
@@ -177,7 +179,7 @@ package struct NodeHealth: Hashable, Sendable {
     case .failure(let error):
       self.components = components.map { component in
         guard component > .ssh else { return host.health(component) }
-        return ComponentHealth(component, .unknown, error.summary)
+        return ComponentHealth(component, .unknown, error.summaryWithCause)
       }
     }
     markUnread()
@@ -213,5 +215,18 @@ package struct NodeHealth: Hashable, Sendable {
     where components[index].state == .unknown && components[index].component > barrier.component {
       components[index].waitsOn = HealthCause(node: node, component: barrier.component)
     }
+  }
+}
+
+extension ClusterHealth {
+  /// How many masters' ZooKeeper is serving; one that may run and could not be asked is unknown.
+  package var zooKeeperSummary: String {
+    let masters = nodes.filter { $0.role == .master }
+    let serving = masters.count { $0.zooKeeper != nil }
+    let unknown = masters.count { !$0.hasZooKeeperReport && $0[.machine]?.state != .fail }
+    if unknown > 0, unknown == masters.count { return "unknown, no master could be queried" }
+    let leaders = masters.filter(\.leadsZooKeeper).map(\.node.description).joined(separator: ", ")
+    return "\(serving) of \(masters.count) serving" + (unknown > 0 ? ", \(unknown) unknown" : "")
+      + (leaders.isEmpty ? ", no leader found" : ", leader \(leaders)")
   }
 }

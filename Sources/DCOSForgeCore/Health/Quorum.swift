@@ -10,6 +10,18 @@ package struct QuorumRound: Hashable, Sendable {
   package init(_ readings: [NodeName: Result<QuorumReport, ForgeError>]) {
     self.readings = readings
   }
+
+  /// Why masters could not be asked, in the order of their names.
+  package var failures: [ForgeError] {
+    readings.sorted { $0.key < $1.key }.compactMap {
+      if case .failure(let error) = $0.value { error } else { nil }
+    }
+  }
+
+  /// The error of a master on which the script failed, if no master has reported.
+  package var scriptFailure: ForgeError? {
+    failures.count == readings.count ? failures.first { $0.category == .step } : nil
+  }
 }
 
 /// Whether one polling round proves the ZooKeeper quorum.
@@ -92,7 +104,7 @@ struct QuorumEvaluator {
       switch round.readings[master.name] {
       case nil: reasons.append(.init(master.name, "was not queried"))
       case .failure(let error):
-        reasons.append(.init(master.name, "query failed: \(error.summary)"))
+        reasons.append(.init(master.name, "query failed: \(error.summaryWithCause)"))
       case .success(let reading):
         if reading.observer == master.address {
           readings.append((master, reading))

@@ -51,9 +51,10 @@ package struct QuorumGuard: Sendable {
     self.init(masters, standings, replicas: health.replicas)
   }
 
-  /// Whether any master sees one that serves, which takes a quorum.
-  package static func isServing(_ round: QuorumRound) -> Bool {
-    round.readings.values.contains { reading in
+  /// Whether any master sees one that serves, which takes a quorum, or a failed script hides it.
+  package static func mayBeServing(_ round: QuorumRound) -> Bool {
+    if round.scriptFailure != nil { return true }
+    return round.readings.values.contains { reading in
       guard case .success(let report) = reading else { return false }
       return report.servers.values.contains { $0.mode != nil }
     }
@@ -74,7 +75,7 @@ package struct QuorumGuard: Sendable {
       switch round.readings[master.name] {
       case .success(let reading):
         if !goes.contains(master.name) { readings.append(reading) }
-      case .failure(let error): standings[master.name] = .unproved(error.summary)
+      case .failure(let error): standings[master.name] = .unproved(error.summaryWithCause)
       case nil: standings[master.name] = .unproved("was not queried")
       }
     }
@@ -86,7 +87,9 @@ package struct QuorumGuard: Sendable {
     }
     for master in masters where standings[master.name] == nil {
       let seen = modes(of: master)
-      if seen.contains(nil) {
+      if seen.isEmpty {
+        standings[master.name] = .unproved("no other master could be queried")
+      } else if seen.contains(nil) {
         standings[master.name] = .unproved("is not serving")
       } else if leaders.count != 1 {
         standings[master.name] = .unproved("no single leader")

@@ -132,3 +132,10 @@ package struct NodeReport: Sendable {
       .joined(separator: "\n")
   }
 }
+
+extension ForgeError {
+  /// The summary, followed on the same line by a failed script's own error.
+  package var summaryWithCause: String {
+    category == .step && !observed.isEmpty ? "\(summary): \(ReportText.oneLine(observed))" : summary
+  }
+}

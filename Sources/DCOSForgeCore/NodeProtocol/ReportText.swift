@@ -48,6 +48,11 @@ package enum ReportText {
       .joined(separator: "\n")
   }
 
+  /// The last lines of an error, joined for a table or a list.
+  static func oneLine(_ text: String) -> String {
+    lines(tail(text, lines: 3)).joined(separator: "; ")
+  }
+
   /// A value from JSON; nil when the text is no such JSON.
   package static func decode<Value: Decodable>(
     _ type: Value.Type, from text: String, valueLimit: Int? = nil

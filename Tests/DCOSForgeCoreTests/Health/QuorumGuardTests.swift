@@ -107,9 +107,9 @@ import Testing
         masters[1].name: .failure(ForgeError(.unreachable, "is silent")),
       ])
     }
-    #expect(QuorumGuard.isServing(round(.serving(.follower, zxid: ""))))
-    #expect(!QuorumGuard.isServing(round(.unreachable("blocked"))))
-    #expect(!QuorumGuard.isServing(QuorumRound([:])))
+    #expect(QuorumGuard.mayBeServing(round(.serving(.follower, zxid: ""))))
+    #expect(!QuorumGuard.mayBeServing(round(.unreachable("blocked"))))
+    #expect(!QuorumGuard.mayBeServing(QuorumRound([:])))
   }
 
   @Test func aSickMasterDoesNotVetoItsOwnLeave() {

@@ -84,7 +84,7 @@ package struct Wait: Sendable {
       let serving = masters.count { $0.zooKeeper != nil }
       let leaders = masters.count(where: \.leadsZooKeeper)
       return serving == masters.count && leaders == 1
-        ? nil : "\(serving) of \(masters.count) masters serving, \(leaders.of("leader"))"
+        ? nil : "ZooKeeper: \(health.zooKeeperSummary)"
     }
   }
 }

@@ -163,7 +163,7 @@ package struct Wipe: Sendable {
       among: observed.domains, volumes: observed.volumes(inPool: blueprint.identity.poolUUID))
     let reader = HealthReader(gating: wanted.spec, context: context, connections: connections)
     return QuorumGuard(
-      masters, standings, isEnsemble: isEnsemble || QuorumGuard.isServing(round),
+      masters, standings, isEnsemble: isEnsemble || QuorumGuard.mayBeServing(round),
       replicas: isEnsemble ? await reader.replicas(after: round, removing: nodes) : [:])
   }
 }

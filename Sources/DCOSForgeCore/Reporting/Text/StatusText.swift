@@ -69,14 +69,7 @@ package struct StatusText: Sendable {
     return component.state == .fail ? "FAIL" : component.state.rawValue.lowercased()
   }
 
-  private var ensemble: String {
-    let masters = health.nodes.filter { $0.role == .master }
-    let leaders = masters.filter { $0.leadsZooKeeper }
-    let serving = masters.count { $0.zooKeeper != nil }
-    let names = leaders.map(\.node.description).joined(separator: ", ")
-    return "zookeeper: \(serving) of \(masters.count) serving"
-      + (names.isEmpty ? ", no leader found" : ", leader \(names)")
-  }
+  private var ensemble: String { "zookeeper: \(health.zooKeeperSummary)" }
 
   /// Which DC/OS runs where, when nodes differ among themselves or from the file: before an
   /// upgrade, in its middle, or after one that missed some.

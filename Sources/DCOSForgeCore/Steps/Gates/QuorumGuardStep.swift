@@ -28,7 +28,7 @@ struct QuorumGuardStep: Step {
         isEnsemble ? await context.healthReader().replicas(after: round, removing: going) : [:]
       replicas[master.name] = .wiped
       let survivors = QuorumGuard(
-        masters, standings, isEnsemble: isEnsemble || QuorumGuard.isServing(round),
+        masters, standings, isEnsemble: isEnsemble || QuorumGuard.mayBeServing(round),
         replicas: replicas)
       if let refusal = survivors.refusal(wiping: [master.name], of: spec) {
         return .pending(refusal.observed, refusal)

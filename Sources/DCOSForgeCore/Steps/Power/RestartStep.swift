@@ -19,7 +19,7 @@ struct RestartStep: Step {
     var mustRejoin = node.role == .master
     if mustRejoin, mode == .forced {
       // Without a quorum there is none to lose, and it may take the next master to form one.
-      mustRejoin = QuorumGuard.isServing(await context.connections.readQuorum(masters))
+      mustRejoin = QuorumGuard.mayBeServing(await context.connections.readQuorum(masters))
     } else if vm.record.state.isOn {
       try await context.guardQuorum(without: node, before: "restart")
     }

@@ -83,6 +83,8 @@ package struct HealthReport: Hashable, Sendable {
   package var units: [String: UnitState]
   /// The master's own ZooKeeper; nil on agents.
   package var zooKeeper: ZooKeeperAnswer?
+  /// Why the node could not ask its ZooKeeper.
+  package var zooKeeperFailure: String?
   /// Whether the master's replica of Mesos's log holds no record on disk.
   package var hasEmptyReplica = false
   /// The query for `ready.spartan`.
@@ -240,9 +242,9 @@ package struct HealthReport: Hashable, Sendable {
     let replies = report.records(Question.echoes.rawValue, as: OutcomeRecord.self)
     echoes = ReportText.lines(replies.map(\.text).joined(separator: "\n")).compactMap(Echo.init)
     units = UnitState.parse(complete(.units)?.text ?? "")
-    zooKeeper = report.records(
-      ZooKeeperAnswer.Record.kind, as: ZooKeeperAnswer.Record.self
-    ).last.map(ZooKeeperAnswer.init)
+    let answer = report.records(ZooKeeperAnswer.Record.kind, as: ZooKeeperAnswer.Record.self).last
+    zooKeeperFailure = answer?.failure
+    zooKeeper = answer?.failure == nil ? answer.map(ZooKeeperAnswer.init) : nil
     hasEmptyReplica = !report.records(Record.emptyReplica.kind, as: [String: String].self).isEmpty
     dns = outcome(.dns)
     nameServers = report.records(NameServerRecord.kind)

@@ -49,13 +49,19 @@ package enum ZooKeeperAnswer: Hashable, Sendable {
 
     /// The server's address.
     package var server: String
-    /// 0, 124 after the time ran out, 142 when it ran out after the connection was taken, else the
-    /// shell's status.
+    /// 0, 124 after the time ran out, 142 when it ran out after the connection was taken, 69 when
+    /// the node could not ask, else the shell's status.
     @InRange<NodeNumbers.ExitStatus> package var status: Int
     /// The answer.
     package var text: String
     /// What the shell complained of.
     package var error: String
+
+    /// Why the node could not ask; the record then says nothing about ZooKeeper.
+    var failure: String? {
+      guard status == 69 else { return nil }
+      return error.isEmpty ? "cannot write to /run" : ReportText.oneLine(error)
+    }
 
     package init(server: String, status: Int = 0, text: String = "", error: String = "") {
       self.server = server
