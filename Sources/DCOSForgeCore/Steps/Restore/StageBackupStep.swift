@@ -1,4 +1,5 @@
 import ForgeClusterAccess
+import ForgeHealth
 import ForgeModel
 import ForgeNodeProtocol
 import ForgePlanning
@@ -9,6 +10,7 @@ struct StageBackupStep: Step {
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
     let restoration = context.restoration
+    if restoration.stores.contains(.zooKeeper) { try await checkQuorumScript(context) }
     let (backup, space) = (
       restoration.backup, restoration.request(.space, on: master, of: context.spec)
     )
@@ -18,5 +20,13 @@ struct StageBackupStep: Step {
     try await context.upload(backup.file, to: RestoreRequest.archivePath, mode: 0o600, on: master)
     _ = try await context.restore(.stage, on: master)
     return .changed("unpacked \(backup.unpackedSize.rounded)")
+  }
+
+  /// The run can finish only if this script works; ZooKeeper itself may be down.
+  private func checkQuorumScript(_ context: StepContext) async throws(ForgeError) {
+    let round = await context.connections.readQuorum(context.spec.nodes(.master), on: [master])
+    if let failure = round.failures.first {
+      throw failure.addingAdvice("this run has replaced no data")
+    }
   }
 }
