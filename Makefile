@@ -23,7 +23,7 @@ SHELL_SOURCES = $(shell grep -rlE --exclude='*.in' '^(\#!/.*sh$$|\# shellcheck s
 BUILD_PACKAGES = libvirt-dev libssh2-1-dev libssl-dev libxml2-dev libyaml-dev pkg-config
 TEST_PACKAGES = curl openssh-server openssh-client python3-yaml python3-jsonschema xorriso \
 	iproute2 iptables iputils-ping openssl procps xz-utils
-LINT_PACKAGES = shellcheck python3 python3-venv
+LINT_PACKAGES = shellcheck shfmt python3 python3-venv
 PACKAGE_PACKAGES = dpkg-dev g++ libicu-dev liblzma-dev lintian python3 zlib1g-dev
 LONG_PACKAGES = default-jre-headless libzookeeper-java
 REPORT_PACKAGES = chromium python3
@@ -228,6 +228,7 @@ lint: lint-python ## check the style of Swift, shell and Python, and the list of
 	$(call install,$(LINT_PACKAGES))
 	swift format lint --recursive --strict --parallel $(SWIFT_SOURCES)
 	shellcheck --external-sources $(SHELL_SOURCES)
+	Tests/node-programs
 	Tests/mutants --check
 	DCOSFORGE_PART_OF_TESTS=Tidy $(SWIFT_TEST) --scratch-path .build/lint
 
