@@ -16,6 +16,16 @@ import Testing
     #expect(try await sandbox.run(#"set -u; a=(); echo ${a[@]+"${a[@]}"} ${#a[@]}"#).succeeded)
   }
 
+  @Test(arguments: [#"\0"#, #"\377"#])
+  func aLogIsReadPastABinaryByte(_ byte: String) async throws {
+    let sandbox = try InstallSandbox()
+    let result = try await sandbox.node.run(
+      NodeScript(files: [PackageResources.capture_sh]).text
+        + "\nexceeds /log 8 && ! exceeds /log 9 && json_file /log && echo \"$REPLY\"",
+      before: "printf 'begin\(byte)end' >/log")
+    #expect(result.standardOutput.hasPrefix("\"begin?end"))
+  }
+
   // MARK: journalctl
 
   /// Before 245, `-n N -r` goes N entries back and reads backwards from there (systemd issue 1596).

@@ -22,7 +22,9 @@ import Testing
     try sandbox.node.write("var/stub/server.py", InstallSandbox.server)
   }
 
-  @Test func readsEveryServerAtOnce() async throws {
+  @Test(arguments: [false, true])
+  func readsEveryServerAtOnce(onCoreOS: Bool) async throws {
+    if onCoreOS { try sandbox.node.imitateCoreOS() }
     let status =
       #"[{"code":3,"description":"serving","hostname":"10.1.1.49","isLeader":true}]"#
     try sandbox.answer("10.1.1.49:8181", "/exhibitor/v1/cluster/status", status)
@@ -45,6 +47,30 @@ import Testing
         == .servers([
           .init(hostname: "10.1.1.49", code: 3, description: "serving", isLeader: true)
         ]))
+  }
+
+  @Test(arguments: [false, true])
+  func evidenceHasZooKeepersResponse(onCoreOS: Bool) async throws {
+    if onCoreOS { try sandbox.node.imitateCoreOS() }
+    let request = EvidenceRequest(
+      role: .master, version: DCOSVersion(1, 11, 2), address: master.address)
+    let result = try await sandbox.node.run(
+      NodeTask.collectEvidence(request).script,
+      before: sandbox.start("zookeeper", "10.1.1.49:2181", "Mode: leader\n"))
+    let part = EvidenceReport(result.standardOutput).parts.first { $0.name == "zookeeper-srvr" }
+    #expect(part?.text.hasPrefix("Mode: leader") == true)
+  }
+
+  @Test func aBrokenPythonBlamesNoServer() async throws {
+    try sandbox.node.imitateCoreOS()
+    try sandbox.node.program("opt/mesosphere/bin/python3", "echo ImportError >&2; exit 1")
+    try sandbox.node.write("etc/resolv.conf", "nameserver 10.1.1.49\n")
+    let reading = try await health()
+    #expect(reading.zooKeeper == nil && reading.knocks.isEmpty && reading.nameServers.isEmpty)
+    #expect(reading.zooKeeperFailure?.contains("ImportError") == true)
+    let result = try await sandbox.node.run(NodeTask.readQuorum(masters: [master.address]).script)
+    let error = #expect(throws: ForgeError.self) { try QuorumReport(result, on: master.name) }
+    #expect(error?.observed.contains("ImportError") == true)
   }
 
   @Test func aNodeWithoutItsAddressSaysSo() async throws {
@@ -259,7 +285,9 @@ import Testing
   }
 
   /// What takes a connection or a query, and then nothing comes; what can be read and not written.
-  @Test func aNodeOnWhichThingsHangIsReadInTime() async throws {
+  @Test(arguments: [false, true])
+  func aNodeOnWhichThingsHangIsReadInTime(onCoreOS: Bool) async throws {
+    if onCoreOS { try sandbox.node.imitateCoreOS() }
     try sandbox.node.write(
       "etc/resolv.conf", "search x\nnameserver 198.51.100.1\nnameserver 198.51.100.2\n")
     try sandbox.node.write(
@@ -292,7 +320,8 @@ import Testing
         """
     let reading = try await readHealth(request, before: before) { report in
       guard report.zooKeeper == .hanging, !report.disks.isEmpty else { return false }
-      return report.nameServers.contains(.init(server: "198.51.100.1"))
+      return report.nameServers.count == 3
+        && report.nameServers.contains(.init(server: "198.51.100.1"))
     }
     #expect(reading.zooKeeper == .hanging)
     #expect(reading.readOnly == ["/opt"] && !reading.disks.isEmpty)
@@ -348,8 +377,8 @@ import Testing
     let masters = ["10.1.1.49", "10.1.1.50", "10.1.1.51"].map(Samples.address)
     let blueprint = Blueprint(Samples.wanted())
     let costs: [(NodeTask, processes: Int, bytes: Int)] = [
-      (.readHealth(request), 46, 38_000), (.readQuorum(masters: masters), 12, 15_000),
-      (.facts(blueprint.factsRequest(master)), 30, 49_000),
+      (.readHealth(request), 47, 40_100), (.readQuorum(masters: masters), 13, 15_000),
+      (.facts(blueprint.factsRequest(master)), 30, 49_100),
     ]
     for (task, processes, bytes) in costs {
       // The last field is the number of the newest process.
@@ -417,7 +446,9 @@ import Testing
       ])
   }
 
-  @Test func aNodeThatWorksIsReadAsSuch() async throws {
+  @Test(arguments: [false, true])
+  func aNodeThatWorksIsReadAsSuch(onCoreOS: Bool) async throws {
+    if onCoreOS { try sandbox.node.imitateCoreOS() }
     try sandbox.node.makeFolder("opt/mesosphere/active")
     try want(DCOSUnit.list(for: .master, DCOSVersion(1, 11, 2)).map(\.name))
     try sandbox.node.makeFolder("opt/mesosphere/packages/dcos-config--setup_1")

@@ -193,7 +193,7 @@ import Testing
       return error
     }
     #expect(outcome.value?.category == .timeout)
-    let word = goal == .quorum ? "2 of 3 masters serving" : goal == .agents ? "lxb001" : "lxzk02"
+    let word = goal == .quorum ? "2 of 3 serving" : goal == .agents ? "lxb001" : "lxzk02"
     #expect(outcome.value?.observed.contains(word) == true, "\(outcome.value?.observed ?? "")")
   }
 

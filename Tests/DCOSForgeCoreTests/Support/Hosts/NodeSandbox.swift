@@ -12,6 +12,7 @@ import Foundation
 /// nothing runs after the script.
 final class NodeSandbox {
   let root: URL
+  private var hasSockets = true
 
   /// The options of `unshare`.
   static let namespaces =
@@ -84,9 +85,17 @@ final class NodeSandbox {
       hostname lxzk01 2>/dev/null || echo lxzk01 >/proc/sys/kernel/hostname
       exec chroot "$r" /usr/bin/bash -c '. /var/stub/before; eval "$(cat)" </dev/null'
       """
+    let script = hasSockets ? script : script.replacing(#/dev/(?:tcp|udp)/#, with: "missing")
     return try await LocalProgram.run(
       ["/usr/bin/unshare"] + Self.namespaces + ["/bin/bash", "-c", setup, "-", root.path],
       input: LocalScript.asBash42(script))
+  }
+
+  /// From now on bash has no sockets, and there is no Perl; Python also comes with DC/OS.
+  func imitateCoreOS() throws {
+    hasSockets = false
+    try remove("usr/bin/perl")
+    try program("opt/mesosphere/bin/python3", #"exec /usr/bin/python3 "$@""#)
   }
 
   /// `/proc/cgroups` with the hierarchies of four controllers.
