@@ -78,7 +78,7 @@ extension NodeScript {
       ],
       files: [
         PackageResources.dcos_sh, PackageResources.mesos_sh, PackageResources.attributes_sh,
-        PackageResources.set_attributes_sh,
+        PackageResources.settings_sh, PackageResources.set_attributes_sh,
       ])
   }
 }

@@ -6,14 +6,6 @@
 units=("$unit")
 ! has_unit "${unit%.service}.socket" || units=("${unit%.service}.socket" "$unit")
 
-# replace_file FILE TEXT: keeps owner and mode. A power cut leaves the old or the new file.
-replace_file() {
-  local file
-  file=$(readlink -f "$1") && { [[ ! -e $file ]] || cp -p "$file" "$file.dcosforge-new"; } &&
-    printf '%s\n' "$2" | dd of="$file.dcosforge-new" conv=fsync status=none &&
-    mv -f "$file.dcosforge-new" "$file"
-}
-
 write_attributes() {
   local others=''
   if [[ -e $attributes_file ]]; then
@@ -21,12 +13,12 @@ write_attributes() {
   fi
   # The empty line ends a last line that is continued.
   [[ -z $others ]] || others+=$'\n\n'
-  replace_file "$attributes_file" "${others}MESOS_ATTRIBUTES='$text'"
+  rewrite "$attributes_file" "${others}MESOS_ATTRIBUTES='$text'"$'\n'
 }
 
 write_zone() {
   local content old="\"zone\":{\"name\":\"$configured_zone\"" new="\"zone\":{\"name\":\"$zone\""
-  content=$(<"$zone_file") && replace_file "$zone_file" "${content/"$old"/$new}"
+  content=$(<"$zone_file") && rewrite "$zone_file" "${content/"$old"/$new}"$'\n'
 }
 
 start_agent() {
