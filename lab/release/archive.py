@@ -5,7 +5,7 @@ import lzma
 import tarfile
 
 
-def tar(files, links=None):
+def tar(files, links=None, link_time=0):
     """The bytes of a tar of {path: (data, mode)} and symbolic links {path: target}, sorted."""
     buffer = io.BytesIO()
     links = links or {}
@@ -20,6 +20,7 @@ def tar(files, links=None):
                 continue
             if name in links:
                 entry.type, entry.linkname, entry.mode = tarfile.SYMTYPE, links[name], 0o777
+                entry.mtime = link_time
             else:
                 entry.type, entry.mode = tarfile.DIRTYPE, 0o755
             archive.addfile(entry)
@@ -31,6 +32,6 @@ def parents(name):
     return ["/".join(parts[:count]) for count in range(1, len(parts) + 1)]
 
 
-def tar_xz(files, links=None):
+def tar_xz(files, links=None, link_time=0):
     """The same, compressed; a low preset, because emulated machines unpack it."""
-    return lzma.compress(tar(files, links), preset=1)
+    return lzma.compress(tar(files, links, link_time), preset=1)

@@ -30,7 +30,7 @@ package struct RecoverInstaller: Sendable {
   package var progress: @Sendable (String, Int64, Int64) -> Void = { _, _, _ in }
   package var warn: @Sendable (String) -> Void = { _ in }
 
-  /// How many files a message names.
+  /// How many files a message names; those that need `--accept-risk` are all listed.
   private static let shownFiles = 20
 
   package init(
@@ -102,18 +102,23 @@ package struct RecoverInstaller: Sendable {
 
   /// Names the files that differ; throws if the source node's may not be DC/OS's own.
   private func review(_ packages: [ComparedPackage], _ source: InstallerSource) throws(ForgeError) {
+    func names(_ files: (ComparedPackage) -> [String]) -> [String] {
+      packages.flatMap(files).map { $0.printable.shortened(to: 200) }
+    }
     func lines(_ files: (ComparedPackage) -> [String]) -> [String] {
-      let all = packages.flatMap(files)
+      let all = names(files)
       let rest = all.count - Self.shownFiles
-      return all.prefix(Self.shownFiles).map { $0.printable.shortened(to: 200) }
-        + (rest > 0 ? ["and \(rest) more"] : [])
+      return Array(all.prefix(Self.shownFiles)) + (rest > 0 ? ["and \(rest) more"] : [])
     }
     let (own, other) = (source.node.name, source.second?.name.description ?? "")
-    let suspect = lines(\.suspect)
+    let suspect = names(\.suspect)
     guard suspect.isEmpty || acceptsRisk else {
+      if suspect.count > Self.shownFiles {
+        warn((["may have been changed on \(own):"] + suspect).joined(separator: "\n  "))
+      }
       throw ForgeError(
         .refused, "package files differ from those on \(other), or were changed on both",
-        on: "\(own)", observed: suspect.joined(separator: "\n"),
+        on: "\(own)", observed: lines(\.suspect).joined(separator: "\n"),
         next: [
           .retry("recover from another node, such as", with: "--node \(other)"),
           .retry(

@@ -43,6 +43,7 @@ final class PackagedCluster: RemoteShell {
     for id in *; do ln -s "$PWD/$id" "../active/${id%--*}"; done
     put mesos--0/pkginfo.json '{"left": "by an upgrade"}'
     find . -exec touch -h -d 2020-01-01 {} +
+    touch -h -d 2020-03-01 mesos--1/link # as DC/OS's bootstrap archive redates it
     put ../environment PROXY=planted-secret
     put ../etc/user.config.full.yaml '"exhibitor_admin_password": planted-secret'
     put ../etc/dcos-version.json \

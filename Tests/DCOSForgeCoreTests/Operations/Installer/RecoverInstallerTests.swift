@@ -108,6 +108,20 @@ import Testing
     #expect(try await refusal().observed == "mesos/key")
   }
 
+  @Test(arguments: [(["lxb001"], "2020-03-01"), (["lxb001", "lxb002"], "tomorrow")])
+  func aLinkWithAnotherTargetIsRefusedByName(nodes: [String], date: String) async throws {
+    for node in nodes {
+      try await cluster.on(node, "ln -sfn other mesos--1/link; touch -h -d \(date) mesos--1/link")
+    }
+    #expect(try await refusal().observed == "mesos/link")
+  }
+
+  @Test func everyFileThatIsTakenAtRiskIsListed() async throws {
+    try await cluster.on("lxb001", "touch -d 2020-01-01 mesos--1/key{10..39}")
+    #expect(try await refusal().observed.hasSuffix("and 10 more"))
+    #expect(try await cluster.recover(acceptingRisk: true).contains("mesos/key39"))
+  }
+
   @Test func theOtherNodeGivesTheOriginal() async throws {
     try await cluster.on("lxb001", "write mesos--1/etc/flags b")
     #expect(try await refusal().advice.contains("--node lxb002"))

@@ -14,13 +14,14 @@ print_build() {
 
 # tar has given every file its time from the build, which began by writing pkginfo.json. So a file
 # was written on this node if it is a day later than that, or later than the inode of that file.
-# One that cannot be read has no checksum.
+# Only the latter holds for a link, which bears the release's date even in an older package
+# (make_bootstrap_tarball in pkgpanda/build). A file that cannot be read has no checksum.
 print_files() {
   local entries sums built unpacked
   if [[ -f pkginfo.json ]]; then
     built=$(($(stat -c %Y pkginfo.json) + 86400)) unpacked=$(($(stat -c %Z pkginfo.json) + 1))
     entries=$(find . -mindepth 1 \( -type f -o -type d -o -type l \) \
-      \( -newermt "@$((built < unpacked ? built : unpacked))" -printf 1 -o -printf 0 \) \
+      \( \( -newermt "@$unpacked" -o ! -type l -newermt "@$built" \) -printf 1 -o -printf 0 \) \
       -printf ' %y %m %s\0%P\0%l\0' | base64 -w 0) || die "cannot list $PWD"
     sums=$(find . -type f -print0 | xargs -0 -r sha256sum | base64 -w 0)
     json package info: "\"$(base64 -w 0 pkginfo.json)\"" entries: "\"$entries\"" sums: "\"$sums\""
