@@ -11,8 +11,10 @@ package struct RecoveredGenconf: Sendable {
   package var scripts: [String: [UInt8]]
   /// The parameters whose path had to change, because it does not lead into `genconf/`.
   package private(set) var movedPaths: Set<String> = []
-  /// The detect scripts by the paths that the node's own parameters have.
+  /// The detect scripts as they were generated, by the paths that the node's own parameters have.
   package private(set) var originalScripts: [String: [UInt8]] = [:]
+  /// The scripts in `/opt/mesosphere/bin` that were edited, and come from no file of their own.
+  package private(set) var editsWithoutFile: [String] = []
   /// The parameters that are text; DC/OS stores lists and mappings as JSON.
   package let values: [String: String]
 
@@ -43,8 +45,13 @@ package struct RecoveredGenconf: Sendable {
     var scripts: [String: [UInt8]] = [:]
     for (parameter, usual, installed) in Self.detectors {
       let path = values[parameter] ?? (usual == "ip-detect" ? "genconf/\(usual)" : "")
+      let contents = parameter.replacing("_filename", with: "_contents")
+      let original = Self.script(contents, in: files["generated"] ?? [])
+      if path.isEmpty || values[contents] != nil, let original, original != files[installed] ?? [] {
+        editsWithoutFile.append(installed)
+      }
       guard !path.isEmpty, let script = files[installed] else { continue }
-      originalScripts[path] = script
+      originalScripts[path] = original ?? script
       // The path is part of the configuration's ID, so it changes only where it has to.
       let name = path.wholeMatch(of: /genconf\/([A-Za-z0-9][A-Za-z0-9_-]*(?:\.sh)?)/)?.1
       scripts[name.map(String.init) ?? usual] = script
@@ -56,6 +63,16 @@ package struct RecoveredGenconf: Sendable {
     self.scripts = scripts
     let lines = values.sorted { $0.key < $1.key }.map { Self.entry($0, $1) }
     config = Array(lines.joined().utf8)
+  }
+
+  /// Each entry is a JSON string with `yaml.dump` of a script (`gen/calc.py`).
+  private static func script(_ parameter: String, in entries: [UInt8]) -> [UInt8]? {
+    let key = Array("\"\(parameter)\":".utf8)
+    guard let entry = entries.split(separator: 0x0A).first(where: { $0.starts(with: key) }),
+      case .string(let dump)? = DetectScripts.value(of: Array(entry.dropFirst(key.count))),
+      case .string(let script)? = DetectScripts.value(of: Array(dump.utf8))
+    else { return nil }
+    return Array(script.utf8)
   }
 
   /// The masters of a cluster with static master discovery; any other ignores `master_list`.

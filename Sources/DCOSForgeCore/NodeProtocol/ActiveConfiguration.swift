@@ -30,7 +30,8 @@ package struct ActiveConfiguration: Hashable, Sendable {
   }
 
   package var record = Record()
-  /// `config`, and the detect scripts by their names in `/opt/mesosphere/bin`.
+  /// `config`, the detect scripts by their names in `/opt/mesosphere/bin`, and their entries in
+  /// `expanded.config.json` as `generated`.
   package var files: [String: [UInt8]] = [:]
   /// The checksums of the programs that came from `genconf/check_bins`, by file name.
   package var checkPrograms: [String: SHA256Sum] = [:]

@@ -74,6 +74,26 @@ import Testing
     #expect(names(programs) == ["genconf/check_bins/disk"])
   }
 
+  @Test func aScriptThatWasEditedInPlaceIsDrift() {
+    var active = active()
+    active.files["detect_ip"] = Array("#!/bin/sh\n# edited\n".utf8)
+    #expect(names(active) == ["genconf/ip-detect"])
+    let refusals = plan(wanted, on: ["lxb001"]) { $0.active = active }.refusals
+    #expect(refusals.contains { $0.summary.hasPrefix("drift") })
+  }
+
+  @Test func anEditedScriptWithoutAFileStopsOnlyAnUpgrade() {
+    var active = active()
+    active.files["generated"] = Array(#""ip_detect_public_contents":"echo a\n...\n""#.utf8)
+    active.files["detect_ip_public"] = Array("echo a".utf8)
+    #expect(names(active) == [])
+    active.files["detect_ip_public"] = Array("echo b".utf8)
+    #expect(names(active) == ["/opt/mesosphere/bin/detect_ip_public"])
+    #expect(plan(wanted, on: ["lxb001"]) { $0.active = active }.refusals.isEmpty)
+    let upgrade = plan(wanted.adding("dns_search: a.b"), on: ["lxb001"]) { $0.active = active }
+    #expect(upgrade.refusals.contains { $0.summary.hasPrefix("drift") })
+  }
+
   @Test func theRecordOfAnEarlierReleaseShowsOnlyCertainDrift() {
     func released(_ active: ActiveConfiguration) -> ActiveConfiguration {
       var active = active

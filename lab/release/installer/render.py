@@ -83,6 +83,7 @@ def expanded(parameters, version):
         "package_ids": json.dumps(
             json.loads(artifact("complete/complete.latest.json"))["packages"]),
     }
+    scripts = {name: yaml.dump(text) for name, text in scripts.items()}
     return defaults | parameters | scripts | build
 
 
@@ -111,8 +112,8 @@ def write_config_package(serve, parameters, values, version, digest):
     public = {key: value for key, value in values.items()
               if key not in release.secret_parameters(version)}
     files = {
-        "bin/detect_ip": (values["ip_detect_contents"], 0o755),
-        "bin/detect_ip_public": (values["ip_detect_public_contents"], 0o755),
+        "bin/detect_ip": (script(values, "ip_detect"), 0o755),
+        "bin/detect_ip_public": (script(values, "ip_detect_public"), 0o755),
         "etc/standin.json": (as_json(settings), 0o644),
         "etc/gate.env": (gate_environment(settings), 0o644),
         "etc/expanded.config.json": (as_json(public), 0o644),
@@ -123,7 +124,7 @@ def write_config_package(serve, parameters, values, version, digest):
         "pkginfo.json": (as_json({"environment": environment}), 0o644),
     }
     if version[:2] >= (1, 12):
-        files["bin/detect_ip6"] = (values["ip6_detect_contents"], 0o755)
+        files["bin/detect_ip6"] = (script(values, "ip6_detect"), 0o755)
     if values["master_discovery"] == "static":
         files["etc/master_list"] = (values["master_list"] + "\n", 0o644)
     files |= {f"etc/{name}": (text, 0o644)

@@ -152,7 +152,7 @@ package struct AdoptImported: Sendable {
     guard own.dcos.isFinished else { return "" }
     let drift = NodeDrift(own.active, known: genconf.map { [$0] } ?? [])
     let wanted = genconf.map { GenerationInputs(spec.dcos.version, installer: nil, $0) }
-    let missing = wanted.map(drift.edits(missingFrom:)) ?? drift.changes
+    let missing = wanted.map(drift.edits(missingFrom:)) ?? (drift.outdatesRecord ? drift.changes : [])
     guard missing.isEmpty else {
       throw refusal(
         node, Self.drifted,
@@ -163,7 +163,7 @@ package struct AdoptImported: Sendable {
     }
     // Releases up to f3c29dd recorded JSON in clear text, secrets included.
     let hasClearText = own.active.record.inputs.contains("{") && !drift.inputs.text.contains("{")
-    return drift.changes.isEmpty && !hasClearText ? "" : drift.inputs.text
+    return !drift.outdatesRecord && !hasClearText ? "" : drift.inputs.text
   }
 
   /// Writes on the nodes; what fails on one is in the report.

@@ -11,6 +11,11 @@ package struct NodeDrift: Hashable, Sendable {
 
   /// The name of a change that no parameter or file explains, such as another build.
   static let id = "configuration ID"
+  /// Begins the name of an edited script that has no file in `genconf/`.
+  private static let bin = "/opt/mesosphere/bin/"
+
+  /// Whether ``inputs`` or the ID differ from what is recorded.
+  package var outdatesRecord: Bool { changes.contains { !$0.name.hasPrefix(Self.bin) } }
 
   /// `known` are configurations that say what the digests of an earlier format stand for.
   package init(_ active: ActiveConfiguration, known: [GenconfFiles]) {
@@ -18,9 +23,8 @@ package struct NodeDrift: Hashable, Sendable {
     inputs = GenerationInputs(text: record.inputs)
     guard !record.inputs.isEmpty, inputs.unfinishedChange == nil else { return }
     let hasOtherID = !record.recordedID.isEmpty && record.recordedID != record.id
-    if let recovered = try? RecoveredGenconf(active.files, of: ""),
-      let actual = try? GenerationInputs(active, of: "")
-    {
+    let recovered = try? RecoveredGenconf(active.files, of: "")
+    if let recovered, let actual = try? GenerationInputs(active, of: "") {
       let isAdopted = !GenerationInputs.isGenerated(record.inputs)
       let translator = RecordTranslator(actual, GenconfFiles(recovered), others: known)
       inputs = GenerationInputs(text: translator.translate(record.inputs))
@@ -28,8 +32,9 @@ package struct NodeDrift: Hashable, Sendable {
       let holds = !isAdopted && record.recordedID == record.id
       let values = Set(known.flatMap { GenerationInputs.inputs(of: $0.parameters) })
       changes = inputs.changes(to: actual).filter { change in
-        guard !holds, Self.isKept(change, by: recovered, isAdopted: isAdopted) else { return false }
-        guard !known.contains(where: { Self.hasWindowsScript($0, change.name, of: recovered) })
+        guard !holds || Self.isScriptEdit(change),
+          Self.isKept(change, by: recovered, isAdopted: isAdopted),
+          !known.contains(where: { Self.hasWindowsScript($0, change.name, of: recovered) })
         else { return false }
         // The digest of a spelling that is not known any more may stand for the same value.
         guard !isAdopted, !hasOtherID, let old = change.old, change.new != nil else { return true }
@@ -60,6 +65,14 @@ package struct NodeDrift: Hashable, Sendable {
     if changes.isEmpty, hasOtherID {
       changes = [.init(name: Self.id, old: record.recordedID, new: record.id)]
     }
+    for name in recovered?.editsWithoutFile ?? [] {
+      changes.append(.init(name: Self.bin + name, old: "generated", new: "edited"))
+    }
+  }
+
+  /// An edit in place leaves the ID as it was.
+  private static func isScriptEdit(_ change: GenerationInputs.Change) -> Bool {
+    change.old != nil && change.name.hasPrefix("genconf/") && !change.name.contains("/check_bins/")
   }
 
   /// Whether a node keeps an input in the form that is recorded.
@@ -100,9 +113,9 @@ package struct NodeDrift: Hashable, Sendable {
     changes.filter { wanted[$0.name] != $0.new }
   }
 
-  /// The same without one that no file can hold.
+  /// The same without those that no file can hold.
   package func edits(missingFrom wanted: GenerationInputs) -> [GenerationInputs.Change] {
-    changes(missingFrom: wanted).filter { $0.name != Self.id }
+    changes(missingFrom: wanted).filter { $0.name != Self.id && !$0.name.hasPrefix(Self.bin) }
   }
 }
 

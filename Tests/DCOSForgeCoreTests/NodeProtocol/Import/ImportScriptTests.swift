@@ -103,6 +103,22 @@ import Testing
     #expect(active?.files["config"] == (isPrinted ? Array(Self.config.utf8) : nil))
   }
 
+  @Test func anEditedScriptIsPrintedWithItsOriginal() async throws {
+    try node.write(
+      "opt/mesosphere/etc/expanded.config.json",
+      #"{"ip_detect_contents":"'#!/bin/sh\n\n  echo \"a\"\n\n  '\n","provider":"onprem"}"#)
+    var adoption = Adoption(claim: "a", inputs: "version 2.3.0-dev\nx 1")
+    adoption.id = "dcos-config--setup_ab"
+    _ = try await claim(adoption)
+    let request = HealthRequest(role: .agent, address: Samples.address("127.0.0.1"), seconds: 60)
+    let result = try await run(
+      .readHealth(request), before: "touch -d tomorrow /opt/mesosphere/bin/detect_ip")
+    let active = try #require(ActiveConfiguration(NodeReport(reading: result.standardOutput)))
+    let genconf = try RecoveredGenconf(active.files, of: "")
+    #expect(genconf.originalScripts["genconf/ip-detect"] == Array("#!/bin/sh\necho \"a\"\n".utf8))
+    #expect(genconf.scripts["ip-detect"] == active.files["detect_ip"])
+  }
+
   /// As `json_prettyprint` in pkgpanda/util.py writes it.
   @Test(arguments: [("", "onprem"), ("ee", "onprem"), ("", "aws")])
   func editionAndProviderComeFromTheExpandedConfiguration(variant: String, provider: String)

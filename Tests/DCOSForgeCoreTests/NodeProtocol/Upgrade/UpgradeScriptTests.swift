@@ -121,6 +121,18 @@ import Testing
     #expect(error?.observed.contains("Unable to fetch package") == true)
   }
 
+  @Test func anEditedScriptIsRevertedThoughItsPackageStays() async throws {
+    _ = try await run().get()
+    let edit = """
+      cd /opt/mesosphere; p=packages/dcos-config--1 s=/var/stub/served/packages/dcos-config
+      mkdir -p $p/bin $s; ln -s ../$p active/dcos-config; ln -s ../$p/bin/detect_ip bin
+      echo original >$p/bin/detect_ip; tar -cf $s/dcos-config--1.tar.xz -C $p .
+      touch -d yesterday etc/expanded.config.json; echo edited >bin/detect_ip; cd /
+      """
+    _ = try await run(before: edit).get()
+    #expect(sandbox.node.read("opt/mesosphere/bin/detect_ip") == "original\n")
+  }
+
   @Test func anUpgradeRunsOnce() async throws {
     let first = try await run().get()
     #expect(first.changed && first.summary.contains("1.12.5"))

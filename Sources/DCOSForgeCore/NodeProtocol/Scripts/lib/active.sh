@@ -4,6 +4,7 @@
 
 config=/opt/mesosphere/etc/user.config.full.yaml
 [[ -e $config ]] || config=/opt/mesosphere/etc/user.config.yaml
+expanded=/opt/mesosphere/etc/expanded.config.json
 installed='' recorded_id=''
 { IFS= read -r -d '' installed <"$state_folder/installed"; } 2>/dev/null
 { read -r recorded_id <"$state_folder/configuration"; } 2>/dev/null
@@ -18,7 +19,7 @@ print_file() {
 
 # print_active: fails if it leaves out a file that is larger than 512 KiB.
 print_active() {
-  local name sum
+  local name sum generated
   json active release "$release" id "$configuration" inputs "$installed" recordedID "$recorded_id"
   for name in /opt/mesosphere/active/custom-check-bins/{*,.[!.]*}; do
     [[ -f $name ]] || continue
@@ -29,13 +30,25 @@ print_active() {
   for name in detect_ip detect_ip_public detect_ip6; do
     print_file "$name" "/opt/mesosphere/bin/$name" || return
   done
+  generated=$(grep -soE '"ip6?_detect(_public)?_contents": *"([^"\\]|\\.)*"' "$expanded" |
+    head -c 524288 | base64 -w 0)
+  [[ -z $generated ]] || json file name generated base64: "\"$generated\""
+}
+
+# has_newer_script: whether a detect script may have been edited. The generator writes them first.
+has_newer_script() {
+  local file
+  for file in /opt/mesosphere/bin/detect_ip{,_public,6}; do
+    [[ $file -nt $state_folder/configuration || -e $expanded && $file -nt $expanded ]] && return
+  done
 }
 
 # print_drift: the same, unless the record is known to hold. Then it starts no process.
 print_drift() {
   [[ $dcos_state == installed && -n $installed && $installed != *$'\n'unfinished\ * ]] || return 0
   [[ $recorded_id == "$configuration" && $installed == "version $release"$'\n'* &&
-    ! $config -nt $state_folder/configuration ]] || print_active
+    ! $config -nt $state_folder/configuration ]] && ! has_newer_script && return
+  print_active
 }
 
 # look_at_origin: sets `enterprise` to true or false, and `provider` to the cloud whose template
@@ -44,7 +57,7 @@ look_at_origin() {
   local found name etc=/opt/mesosphere/etc pattern='"provider": *"([a-z]{1,32})"'
   enterprise=false provider=''
   found=$(grep -hsoE '"(dcos-variant|bootstrap_variant|provider)": *"[^"]+"' \
-    $etc/dcos-version.json $etc/expanded.config.json)
+    $etc/dcos-version.json "$expanded")
   [[ $found != *'"enterprise"'* && $found != *bootstrap_variant* ]] || enterprise=true
   [[ ! $found =~ $pattern ]] || provider=${BASH_REMATCH[1]#onprem}
   for name in aws azure; do

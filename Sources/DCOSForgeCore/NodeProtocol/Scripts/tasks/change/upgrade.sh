@@ -37,11 +37,29 @@ note_unfinished() {
   keep_file installed "$before"$'\n'"unfinished $change"
 }
 
+# revert_scripts: pkgpanda never fetches a package again, so an edited detect script would stay.
+revert_scripts() {
+  local name file expanded=$mesosphere/etc/expanded.config.json
+  find_release
+  for name in detect_ip{,_public,6}; do
+    for file in "$mesosphere"/{active/dcos-config/bin,bin}/"$name"; do
+      [[ ! -L $file && -e $expanded && $file -nt $expanded ]] || continue
+      if [[ ! -d $work/config ]]; then
+        fetch config 60 "$url/packages/dcos-config/$configuration.tar.xz" -f
+        mkdir "$work/config" && tar -xf "$work/config.body" -C "$work/config" || return
+      fi
+      [[ -e $work/config/bin/$name ]] || continue
+      cp -p "$work/config/bin/$name" "$file.new" && sync && mv -f "$file.new" "$file" || return
+    done
+  done
+}
+
 # complete STATE STATUS: starts what an exchange left down.
 complete() {
   # The target itself may be active although its units were stopped.
   { systemctl daemon-reload && systemctl enable dcos.target &&
     systemctl start --no-block dcos.target; } >>"$state_folder/$unit.log" 2>&1
+  revert_scripts || die "cannot revert the edited detect scripts to those of $configuration"
   report_upgrade "$1" "$2"
 }
 
