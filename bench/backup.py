@@ -65,6 +65,7 @@ def node_script(root: pathlib.Path) -> str:
     files = ["lib/prelude", "lib/capture", "lib/dcos", "tasks/change/back-up"]
     text = "\n".join((SCRIPTS / f"{name}.sh").read_text() for name in files)
     values = "cluster=bench address= with_data=1 is_partial=0 removes=0 peers=()\n"
+    values += "is_offline=0 with_older=0\n"
     return f"mount --bind {root}/1 /var/lib || exit\n" + values + text
 
 

@@ -173,6 +173,12 @@ save_definitions() {
   done
 }
 
+# The checksums are computed meanwhile, and take the place of the two blocks that end an archive.
+print_tar() {
+  nice find . -type f -exec sha256sum {} + >"$work/SHA256SUMS" &
+  nice tar -c -b 1 . | head -c -1024 && wait "$!" && tar -c -C "$work" ./SHA256SUMS
+}
+
 back_up() {
   local path id=''
   mkdir "$content" && cd "$content" || return
@@ -194,9 +200,9 @@ back_up() {
   { read -r id </var/lib/dcos/cluster-id; } 2>/dev/null
   json manifest format: 1 cluster "$cluster" cluster_id "$id" version "$release" node "$HOSTNAME" \
     created "$(date -u +%FT%TZ)" missing "$missing" >MANIFEST.json || return
-  # shellcheck disable=SC2094 # find skips it
-  nice find . -type f ! -name SHA256SUMS -exec sha256sum {} + >SHA256SUMS &&
-    nice tar -c . | nice gzip -1 | write_to "$work/archive" && mv "$work/archive" "$archive"
+  # The first dd buffers, so that gzip goes on while the second waits for the disk.
+  sum=$({ print_tar | nice gzip -1 | tee /dev/fd/3 | dd bs=4M iflag=fullblock status=none |
+    write_to "$work/archive"; } 3>&1 | nice sha256sum) && mv "$work/archive" "$archive"
 }
 
 # Also what an interrupted run has left, which ends it if it is still going on.
@@ -215,7 +221,7 @@ umask 077
 ((!with_data)) || check_space
 status=0 sum='' size=0
 back_up 2>"$work/log" || status=$?
-((status)) || sum=$(nice sha256sum <"$archive") size=$(stat -c %s "$archive")
+((status)) || size=$(stat -c %s "$archive")
 json_file "$work/log" 4096
 json backup status: "$status" path "$archive" sum "${sum%% *}" size: "$size" missing "$missing" \
   log: "$REPLY"
