@@ -20,8 +20,10 @@ extension BackupArchive {
   package static func read(_ path: String) async throws(ForgeError) -> BackupArchive {
     var candidates = [path]
     if let names = try? FileManager.default.contentsOfDirectory(atPath: path) {
-      candidates = names.filter { $0.hasSuffix(".tar.gz") }.map { "\(path)/\($0)" }
-      guard !names.contains(where: { $0.wholeMatch(of: /.*[0-9]T[0-9]+Z(\.tar\.gz)?/) != nil })
+      let unzipped = names.filter { $0.hasSuffix(".gz") }.map { String($0.dropLast(3)) }
+      candidates = Set(names).subtracting(unzipped).filter { $0.contains(/\.tar(\.gz)?$/) }
+        .map { "\(path)/\($0)" }
+      guard !names.contains(where: { $0.wholeMatch(of: /.*[0-9]T[0-9]+Z(\.tar(\.gz)?)?/) != nil })
       else {
         throw ForgeError(
           .configuration, "holds several backups", on: path, advice: "name one of them")
@@ -68,6 +70,11 @@ extension BackupArchive {
     let contents = try await BackupContents(of: tarball)
     let manifest = try verifyChecksums(contents, of: tarball)
     guard !contents.zooKeeper.isEmpty else { return nil }
+    guard manifest != nil || !tarball.isPlain else {
+      throw ForgeError(
+        .configuration, "is uncompressed and has no checksums", on: path,
+        advice: "use the original .tar.gz, or compress it with gzip if you know it is complete")
+    }
     if let absent = ZooKeeperData.directories.first(where: { !contents.has(directory: $0) }) {
       throw tarball.corrupt("\(absent) is missing")
     }

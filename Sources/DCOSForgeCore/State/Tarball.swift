@@ -1,9 +1,10 @@
+import Glibc
 import ForgeModel
 import ForgeNodeProtocol
 import ForgeSupport
 import Subprocess
 
-/// A gzipped tar archive that is read through GNU tar; nothing is written to disk.
+/// A tar archive, gzipped or not, that is read through GNU tar; nothing is written to disk.
 struct Tarball {
   struct Member {
     /// The first letter of its mode: `-` for a regular file, `d`, `l` and so on.
@@ -14,6 +15,15 @@ struct Tarball {
   }
 
   let path: String
+
+  /// Whether it begins with a tar header, whatever its name says.
+  var isPlain: Bool {
+    let descriptor = unsafe open(path, O_RDONLY | O_CLOEXEC)
+    guard descriptor >= 0 else { return false }
+    defer { close(descriptor) }
+    var magic = [UInt8](repeating: 0, count: 5)
+    return unsafe pread(descriptor, &magic, 5, 257) == 5 && magic.elementsEqual("ustar".utf8)
+  }
 
   /// Calls `each` as the headers come, so that throwing there ends the reading at once.
   func list(_ each: (Member) throws(ForgeError) -> Void) async throws(ForgeError) {
@@ -61,10 +71,11 @@ struct Tarball {
   private func run(
     _ options: [String], _ each: ([UInt8]) throws(ForgeError) -> Void
   ) async throws(ForgeError) {
+    let options = options + (isPlain ? [] : ["-z"])
     let complaint: String
     do {
       let result = try await Subprocess.run(
-        .name("tar"), arguments: Arguments(options + ["-z", "--force-local", "-f", path]),
+        .name("tar"), arguments: Arguments(options + ["--force-local", "-f", path]),
         // In a UTF-8 locale, tar prints names that are not ASCII as they are.
         environment: .inherit.updating(["TAR_OPTIONS": "", "LC_ALL": "C.UTF-8", "LANGUAGE": ""]),
         input: .none, output: .sequence, error: .string(limit: 1 << 20)

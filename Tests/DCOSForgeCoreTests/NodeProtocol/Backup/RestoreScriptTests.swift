@@ -62,6 +62,18 @@ import Testing
     #expect(left.map { node.read("var/lib/dcosforge/\($0)") } == ["new"], "\(left)")
   }
 
+  @Test func anUncompressedBackupIsRestored() async throws {
+    try await box.shell("a=.\(RestoreRequest.archivePath); mkdir b; zcat $a >b/m.tar; cp b/* $a")
+    #expect(try await BackupArchive.read(node.root.path + "/b").unverified.isEmpty)
+    try await box.restore(.stage, .replace)
+    #expect(node.read(Self.later) == nil)
+    try await box.shell("tar -cf b/m.tar \(BackupSandbox.zooKeeper)")
+    let error = await #expect(throws: ForgeError.self) {
+      try await BackupArchive.read(node.root.path + "/b")
+    }
+    #expect(error?.summary == "is uncompressed and has no checksums")
+  }
+
   private func rebuild(_ parts: RestoreRequest.Part...) async throws {
     for part in parts { try await box.restore(part) { $0.rebuilds = true } }
   }

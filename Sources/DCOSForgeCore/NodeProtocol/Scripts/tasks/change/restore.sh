@@ -167,7 +167,7 @@ stage_rebuild() {
 # The data go next to those in use, on the same file system, so that replacing them is a rename.
 part_stage() {
   rm -rf "$content" "$zookeeper"/*/version-2.restore "$etcd/default.etcd.restore" "$users"
-  mkdir -m 700 "$content" && tar -xzf "$archive" --no-same-owner -C "$content" || return
+  mkdir -m 700 "$content" && tar -xf "$archive" --no-same-owner -C "$content" || return
   # etcd does not run where Calico is disabled.
   ((!rebuilds)) || [[ -e $content/etcd.db ]] || with_etcd=0
   ((!with_zookeeper)) || stage_zookeeper || return
