@@ -37,14 +37,14 @@ package struct NodeBackup: Sendable {
       next: [.repair], advice: "a backup needs the quorum", disposition: .retry)
   }
 
-  /// Reads a downloaded archive back; one that is corrupt is renamed, and none is deleted.
-  package static func verify(
+  /// Reads a downloaded archive back; one that is corrupt is renamed.
+  static func verify(
     _ path: String, of master: NodeName
   ) async throws(ForgeError) -> BackupArchive {
     do throws(ForgeError) {
       return try await BackupArchive.read(path)
     } catch  where error.code == .backupCorrupt {
-      let aside = "\(path).\(master).corrupt"
+      let aside = corruptPath(path, of: master)
       let kept = unsafe rename(path, aside) == 0 ? aside : path
       throw ForgeError(
         .step, "the backup is corrupt", on: "\(master)", observed: error.observed,
@@ -55,17 +55,61 @@ package struct NodeBackup: Sendable {
     }
   }
 
-  /// Writes the node's archive to `file`, if there is one, and removes it from the node.
-  ///
-  /// With `isPartial`, a database that is down is left out.
-  package func save(
-    _ node: NodeSpec, includingData: Bool, isPartial: Bool = false, to path: String?
-  ) async throws(ForgeError) -> BackupReport {
+  private static func corruptPath(_ path: String, of master: NodeName) -> String {
+    "\(path).\(master).corrupt"
+  }
+
+  /// Saves and verifies; if that fails, once more with the snapshots that ZooKeeper falls back on.
+  static func verified(
+    _ request: BackupRequest, at path: String, of master: NodeName,
+    save: (BackupRequest) async throws(ForgeError) -> BackupReport
+  ) async throws(ForgeError) -> BackupArchive {
+    guard try await save(request).hasOlderSnapshots else {
+      return try await verify(path, of: master)
+    }
+    var superseded: String?
+    do throws(ForgeError) {
+      let archive = try await verify(path, of: master)
+      guard archive.unverified.contains(.zooKeeper) else { return archive }
+    } catch  where error.code == .backupCorrupt {
+      superseded = corruptPath(path, of: master)
+    }
+    var request = request
+    request.includesOlderSnapshots = true
+    _ = try await save(request)
+    let archive = try await verify(path, of: master)
+    if let superseded { _ = unsafe unlink(superseded) }
+    return archive
+  }
+
+  private func request(for node: NodeSpec, includingData: Bool) -> BackupRequest {
     var request = BackupRequest(
       of: spec.name, master: node.role == .master ? node.address : nil, includesData: includingData)
     request.peers = spec.nodes(.master).map(\.address).filter { $0 != node.address }
+    return request
+  }
+
+  /// Writes the node's archive to `path`, if there is one, and removes it from the node.
+  package func save(
+    _ node: NodeSpec, includingData: Bool, to path: String?
+  ) async throws(ForgeError) -> BackupReport {
+    try await save(request(for: node, includingData: includingData), on: node, to: path)
+  }
+
+  /// The same with a master's data, read back; `isPartial` leaves out a database that is down.
+  package func saveVerified(
+    _ master: NodeSpec, isPartial: Bool = false, to path: String,
+    progress: (String) -> Void = { _ in }
+  ) async throws(ForgeError) -> BackupArchive {
+    var request = request(for: master, includingData: true)
     request.isPartial = isPartial
-    return try await save(request, on: node, to: path)
+    return try await Self.verified(request, at: path, of: master.name) {
+      (request) async throws(ForgeError) in
+      if request.includesOlderSnapshots { progress("Retrying with ZooKeeper's older snapshots …") }
+      let report = try await save(request, on: master, to: path)
+      progress("Verifying \(path) …")
+      return report
+    }
   }
 
   /// The verified archive of a master whose services are stopped; in memory if there is no path.
@@ -74,9 +118,13 @@ package struct NodeBackup: Sendable {
   ) async throws(ForgeError) -> BackupArchive {
     var request = BackupRequest(of: spec.name, master: master.address, includesData: true)
     request.isOffline = true
+    if let path {
+      return try await Self.verified(request, at: path, of: master.name) {
+        (request) async throws(ForgeError) in try await save(request, on: master, to: path)
+      }
+    }
     let bytes = Locked<[UInt8]>([])
-    _ = try await save(request, on: master, to: path, copy: path == nil ? bytes : nil)
-    if let path { return try await Self.verify(path, of: master.name) }
+    _ = try await save(request, on: master, to: nil, copy: bytes)
     return BackupArchive(
       path: "", file: LocalArtifact(bytes: bytes.withLock(\.self)), clusterID: "", release: "")
   }

@@ -78,7 +78,6 @@ extension BackupArchive {
     if let absent = ZooKeeperData.directories.first(where: { !contents.has(directory: $0) }) {
       throw tarball.corrupt("\(absent) is missing")
     }
-    guard contents.members["iam.sql"]?.size != 0 else { throw tarball.corrupt("iam.sql is empty") }
     let sum = try await blocking { () throws(ForgeError) in
       try Artifacts.digest(ofFile: path, what: "the backup")
     }
@@ -94,13 +93,14 @@ extension BackupArchive {
     archive.listings = contents.documents
     let verdicts: [(BackupStore, Soundness)] = [
       (.zooKeeper, contents.zooKeeper.soundness),
-      (.etcd, archive.hasEtcd ? contents.etcd.soundness : .intact),
+      (.users, contents.soundness(of: "iam.sql")), (.etcd, contents.soundness(of: "etcd.db")),
+      (.etcd, contents.soundness(of: "etcd-v2.json")),
     ]
     for (store, soundness) in verdicts {
       switch soundness {
       case .intact: break
       case .damaged(let why): throw tarball.corrupt("\(store.name) would not load: \(why)")
-      case .unknownFormat: archive.unverified.append(store)
+      case .unknownFormat: if archive.unverified.last != store { archive.unverified.append(store) }
       }
     }
     return archive

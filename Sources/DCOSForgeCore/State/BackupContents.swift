@@ -22,7 +22,8 @@ final class BackupContents {
   private(set) var sums: [String: String] = [:]
   private(set) var documents: [String: [UInt8]] = [:]
   private(set) var zooKeeper = ZooKeeperData()
-  let etcd = EtcdSnapshot()
+  private let etcd = EtcdSnapshot()
+  private var dumps: [String: TextDump] = ["iam.sql": .sql, "etcd-v2.json": .json]
   private var hash = SHA256()
 
   init(of archive: Tarball) async throws(ForgeError) {
@@ -70,9 +71,15 @@ final class BackupContents {
     } else if Self.documentNames.contains(file.name), file.size <= Self.documentLimit {
       documents[file.name, default: []] += piece
     }
+    dumps[file.name]?.read(piece)
     guard isLast else { return }
     sums[file.name] = SHA256Sum(hash).description
     hash = SHA256()
+  }
+
+  /// Of a file of etcd or the IAM database; an archive need not have it.
+  func soundness(of name: String) -> Soundness {
+    sums[name] == nil ? .intact : dumps[name]?.soundness(as: name) ?? etcd.soundness
   }
 
   func text(of name: String) -> String { String(decoding: documents[name] ?? [], as: UTF8.self) }

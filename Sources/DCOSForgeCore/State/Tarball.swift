@@ -1,7 +1,7 @@
-import Glibc
 import ForgeModel
 import ForgeNodeProtocol
 import ForgeSupport
+import Glibc
 import Subprocess
 
 /// A tar archive, gzipped or not, that is read through GNU tar; nothing is written to disk.

@@ -37,10 +37,9 @@ package struct Backup: Sendable {
       while let (master, isPartial) = candidates.popFirst() {
         progress("Backing up on \(master.name)\(isPartial ? ", without what is down" : "") …")
         do throws(ForgeError) {
-          let report = try await backup.save(
-            master, includingData: true, isPartial: isPartial, to: path)
-          progress("Verifying \(path) …")
-          return (try await NodeBackup.verify(path, of: master.name), report.missing)
+          let archive = try await backup.saveVerified(
+            master, isPartial: isPartial, to: path, progress: progress)
+          return (archive, archive.missing)
         } catch  where [.step, .unreachable, .timeout].contains(error.category) {
           progress("\(error)")
           failures.append(error)

@@ -152,7 +152,8 @@ package struct AdoptImported: Sendable {
     guard own.dcos.isFinished else { return "" }
     let drift = NodeDrift(own.active, known: genconf.map { [$0] } ?? [])
     let wanted = genconf.map { GenerationInputs(spec.dcos.version, installer: nil, $0) }
-    let missing = wanted.map(drift.edits(missingFrom:)) ?? (drift.outdatesRecord ? drift.changes : [])
+    let missing =
+      wanted.map(drift.edits(missingFrom:)) ?? (drift.outdatesRecord ? drift.changes : [])
     guard missing.isEmpty else {
       throw refusal(
         node, Self.drifted,

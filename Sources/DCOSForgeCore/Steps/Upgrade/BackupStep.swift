@@ -20,16 +20,13 @@ struct BackupStep: Step {
     context.progress("backing up ZooKeeper on \(source.name)")
     let directory = try Self.createDirectory(context.forge)
     let results = await context.connections.onEach(members, atOnce: context.spec.parallel.transfers)
-    { (node) async throws(ForgeError) in
-      try await backup.save(
-        node, includingData: node.name == source.name,
-        to: directory.map { "\($0)/\(node.name).tar.gz" })
+    { (node) async throws(ForgeError) -> String in
+      let (path, isSource) = (directory.map { "\($0)/\(node.name).tar.gz" }, node == source)
+      if isSource, let path { return try await backup.saveVerified(node, to: path).missing }
+      return try await backup.save(node, includingData: isSource, to: path).missing
     }
     for node in members { _ = try results[node.name]?.get() }
-    if let directory {
-      _ = try await NodeBackup.verify("\(directory)/\(source.name).tar.gz", of: source.name)
-    }
-    let missing = try results[source.name]?.get().missing ?? ""
+    let missing = try results[source.name]?.get() ?? ""
     return .changed(
       members.count.of("node") + (directory.map { ", in \($0)" } ?? "")
         + (missing.isEmpty ? "" : "; without \(missing)"))

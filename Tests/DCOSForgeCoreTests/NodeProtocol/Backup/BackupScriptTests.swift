@@ -125,6 +125,15 @@ import Testing
     ("truncate -s 4096 etcd.db; pack", "hash mismatch"),
     ("flip $s/snapshot.* 999; pack", "snapshot.200000012 is truncated or"),
     ("truncate -s 999 $s/snapshot.*; pack", "snapshot.200000012 is truncated or"),
+    ("truncate -s 999 $s/snap*; seal $s/snap*; pack", "no other one loads"),
+    (
+      "sed -i s,r/quota,x/quota, $s/snap*; truncate -s -46 $s/snap*; seal $s/snap*; pack",
+      "no other one loads"
+    ),
+    ("truncate -s 16384 etcd.db; sign etcd.db; pack", "only 4 of 5 pages"),
+    ("truncate -s 8192 etcd.db; truncate -s 20480 etcd.db; sign etcd.db; pack", "is invalid"),
+    ("printf 'INSERT INTO' >>iam.sql; pack", "iam.sql is truncated"),
+    (#"echo '{"node":{"key":"}"}' >etcd-v2.json; pack"#, "etcd-v2.json is truncated"),
     ("truncate -s 0 $s/snapshot.* $l/log.*; pack", "has no header"),
     ("flip $l/log.200000014 50; pack", "log.200000014 has a checksum mismatch"),
     ("flip $l/log.200000014 27; pack", "log.200000014 has a checksum mismatch"),
@@ -152,6 +161,29 @@ import Testing
     }
     #expect(error?.category == .step)
     #expect(try box.names(in: "var/lib/dcosforge") == ["backup.tar.gz.lxzk01.corrupt"])
+  }
+
+  @Test(arguments: [30, 999])
+  func aSnapshotThatDoesNotLoadIsBackedUpWithTheOlderOnes(length: Int) async throws {
+    try await box.shell("f=$s/snapshot.200000012; truncate -s \(length) $f; seal $f")
+    let archive = try await NodeBackup.verified(
+      BackupRequest(of: "dcos", includesData: true),
+      at: node.root.path + "/var/lib/dcosforge/backup.tar.gz", of: box.master.name
+    ) { (request) async throws(ForgeError) in
+      guard let result = try? await box.backUp({ $0 = request }) else { throw .stopped }
+      return try BackupReport(result, on: box.master.name)
+    }
+    #expect(archive.unverified.isEmpty)
+    #expect(try box.names(in: "var/lib/dcosforge") == ["backup.tar.gz"])
+  }
+
+  @Test func aTransactionMustHaveTheFieldsOfItsType() {
+    func loads(_ words: UInt8...) -> Bool {
+      let fields: [UInt8] = words.flatMap { [0, 0, 0, $0] }
+      return JuteReader.isTransaction(ArraySlice(repeating: 0, count: 28) + fields)
+    }
+    #expect(loads(5, 0, 0, 1) && loads(14, 1, 2, 4, 0))
+    #expect(!loads(5, 0, 9, 1) && !loads(14, 1, 5, 4, 0) && !loads(99))
   }
 
   @Test func aDirectoryWithTwoBackupsIsRefused() async throws {

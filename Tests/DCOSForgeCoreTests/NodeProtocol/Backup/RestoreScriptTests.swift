@@ -44,7 +44,7 @@ import Testing
         "systemctl stop dcos-marathon.service dcos-exhibitor.service dcos-etcd.service"))
 
     try await box.restore(.resume, .resume, .keys, .keys, .users, .users)
-    #expect(stores == [nil, "old", #""key" old"#] && node.read(Self.fence) == nil)
+    #expect(stores == [nil, "CREATE old;", #"{"key":"old"}"#] && node.read(Self.fence) == nil)
     #expect(node.read("\(BackupSandbox.zooKeeper)/snapshot/myid") == "1")
     let directory = "\(BackupSandbox.zooKeeper)/transactions"
     let kept = try box.names(in: directory).filter { $0.contains("replaced") }
@@ -117,6 +117,7 @@ import Testing
 
   @Test(arguments: [
     "true", "rm $s/snapshot.*", "head -c 99 $s/snapshot.100000013 >$s/snapshot.10000001f",
+    "head -c 999 $s/snapshot.100000013 >$s/snapshot.10000001f; seal $s/snapshot.10000001f",
     "head -c 40 $l/log.100000015 >$l/log.100000020",
   ])
   func sessionsAreClosedAndMembersRewrittenBeforeZooKeeperStarts(change: String) async throws {
@@ -177,7 +178,7 @@ import Testing
     try await box.restore(.stage, .replace, .resume, .keys, .users, .clients) {
       $0.stores = [.etcd]
     }
-    #expect(stores == ["new", "new", #""key" old"#] && node.read(Self.fence) != nil)
+    #expect(stores == ["new", "new", #"{"key":"old"}"#] && node.read(Self.fence) != nil)
     #expect(try !node.takeCalls().contains { $0.contains("exhibitor") || $0.contains("bouncer") })
   }
 
@@ -188,7 +189,7 @@ import Testing
     #expect(node.read("var/stub/users") == nil)
     let report = try await box.restore(.users) { $0.force = true }
     #expect(report?.kept == "" && report?.note == "the previous database could not be saved")
-    #expect(node.read("var/stub/users") == "old")
+    #expect(node.read("var/stub/users") == "CREATE old;")
   }
 
   /// It has no v2 keys, and the second run finds only newer ones in the restored etcd.

@@ -69,8 +69,8 @@ struct BackupSandbox {
     try node.write("\(Self.zooKeeper)/snapshot/myid", "1")
     try node.write("var/lib/dcos/cluster-id", "c")
     try node.write("var/lib/dcos/etcd/default.etcd/db", "in use")
-    try node.write("var/stub/users", "old")
-    try node.write("var/stub/keys", #""key" old"#)
+    try node.write("var/stub/users", "CREATE old;")
+    try node.write("var/stub/keys", #"{"key":"old"}"#)
     let recorded = ProjectTree.root + "/Tests/DCOSForgeCoreTests/NodeProtocol/Recorded/backup"
     try await shell("tar -xzf '\(recorded)/databases.tar.gz' --no-same-owner")
   }
@@ -105,10 +105,15 @@ struct BackupSandbox {
   }
 
   /// `$s` and `$l` are the directories of snapshots and logs; `flip FILE OFFSET` changes a byte.
+  ///
+  /// `seal FILE` appends the checksum of a ZooKeeper snapshot, and `sign FILE` that of etcd.
   func shell(_ line: String) async throws {
     let prelude = """
       cd \(node.root.path); s=\(Self.snapshots) l=\(Self.logs)
       flip() { printf '~' | dd of="$1" bs=1 seek="$2" conv=notrunc status=none; }
+      append() { python3 -c "import hashlib, zlib; f = open('$1', 'r+b'); f.write($2)"; }
+      seal() { append $1 "zlib.adler32(f.read()).to_bytes(8, 'big') + bytes([0, 0, 0, 1, 47])"; }
+      sign() { append $1 "hashlib.sha256(f.read()).digest()"; }
       """
     let result = try await LocalProgram.run(["/bin/sh", "-ec", prelude + "\n" + line])
     try #require(result.succeeded, "\(result.standardError)")

@@ -15,6 +15,8 @@ package struct BackupRequest: Hashable, Sendable {
   package var isPartial = false
   /// Whether the services are stopped: Mesos's logs are saved, and the IAM database cannot be.
   package var isOffline = false
+  /// Whether the snapshots that ZooKeeper falls back on belong to it, with their logs.
+  package var includesOlderSnapshots = false
   /// Whether the archive of an earlier request is only removed from the node.
   package var removes = false
 
@@ -40,6 +42,7 @@ package struct BackupReport: Hashable, Sendable {
     @InRange<NodeNumbers.Size> package var size: Int64
     /// The files that a scheduler or database did not provide.
     package var missing = ""
+    package var hasOlderSnapshots = false
     /// What went wrong.
     package var log: String
 
@@ -61,6 +64,8 @@ package struct BackupReport: Hashable, Sendable {
   package var size: ByteCount
   /// The files that a scheduler or database did not provide; empty if it is complete.
   package var missing: String
+  /// Whether ZooKeeper has more than one complete snapshot on the node.
+  package var hasOlderSnapshots: Bool
 
   /// Reads the output; throws category `step` when there is no archive.
   package init(_ result: CommandResult, on node: NodeName) throws(ForgeError) {
@@ -76,6 +81,7 @@ package struct BackupReport: Hashable, Sendable {
     }
     (path, self.sum, size) = (record.path, sum, ByteCount(bytes: record.size))
     missing = record.missing.shortened(to: 200)
+    hasOlderSnapshots = record.hasOlderSnapshots
   }
 
   /// The output of a script that prints this record.
@@ -93,6 +99,7 @@ extension NodeScript {
         ("cluster", .text(request.cluster)), ("removes", .text(request.removes ? "1" : "0")),
         ("peers", .list(request.peers.map(\.description))),
         ("is_offline", .text(request.isOffline ? "1" : "0")),
+        ("with_older", .text(request.includesOlderSnapshots ? "1" : "0")),
         ("is_partial", .text(request.isPartial ? "1" : "0")),
       ],
       files: [

@@ -2,7 +2,8 @@
 # Archives the node's DC/OS settings; no service stops or pauses. Given: cluster, address (of a
 # master, else empty), with_data (1 to add ZooKeeper, the IAM database and etcd), the array peers
 # (the other masters), is_partial (1 to go on without a database that fails), is_offline (1 if
-# the services are stopped for a rebuild), and removes (1 to only remove the archive again).
+# the services are stopped for a rebuild), with_older (1 to add the snapshots that ZooKeeper falls
+# back on), and removes (1 to only remove the archive again).
 
 archive=$state_folder/backup.tar.gz
 zookeeper=/var/lib/dcos/exhibitor/zookeeper
@@ -10,7 +11,7 @@ snapshots=$zookeeper/snapshot/version-2 logs=$zookeeper/transactions/version-2
 bin=/opt/mesosphere/bin
 # ZooKeeper may share the file system, and does not survive a full one. In KiB.
 reserve=262144
-missing=''
+missing='' has_older=false
 
 # write_to FILE: leaves no dirty pages behind, for which ZooKeeper's next fsync would have to wait.
 write_to() { dd of="$1" bs=4M iflag=fullblock oflag=dsync status=none; }
@@ -47,7 +48,9 @@ copy_zookeeper() {
   mkdir -p "$content$snapshots" "$content$logs" || return
   while read -r zxid file; do
     if cmp -s <(tail -c 5 -- "$file") <(printf '\0\0\0\1/'); then
-      start=$zxid is_complete=1 needed=("$file")
+      ((!is_complete)) || has_older=true
+      ((is_complete && with_older)) || start=$zxid needed=()
+      is_complete=1 needed+=("$file")
     elif ((!is_complete)); then
       needed+=("$file")
     fi
@@ -224,5 +227,5 @@ back_up 2>"$work/log" || status=$?
 ((status)) || size=$(stat -c %s "$archive")
 json_file "$work/log" 4096
 json backup status: "$status" path "$archive" sum "${sum%% *}" size: "$size" missing "$missing" \
-  log: "$REPLY"
+  hasOlderSnapshots: $has_older log: "$REPLY"
 finish

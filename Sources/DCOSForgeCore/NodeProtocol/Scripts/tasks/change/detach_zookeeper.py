@@ -17,6 +17,7 @@ import struct
 import sys
 import zlib
 from collections.abc import Iterator
+from contextlib import suppress
 from pathlib import Path
 from typing import Any, BinaryIO
 
@@ -47,6 +48,12 @@ def by_zxid(directory: Path, kind: str) -> "dict[int, Path]":
     }
 
 
+def is_sealed(snapshot: Path) -> bool:
+    with snapshot.open("rb") as file:
+        file.seek(max(snapshot.stat().st_size - 5, 0))
+        return file.read() == buffer(b"/")
+
+
 def is_intact(snapshot: Path) -> bool:
     length, checksum = snapshot.stat().st_size - 13, 1
     with snapshot.open("rb") as file:
@@ -65,9 +72,15 @@ def sessions_in(snapshot: Path) -> "set[int]":
                 file.seek(4, os.SEEK_CUR)
                 read_buffer(file)
                 read_buffer(file)
-        while read_buffer(file) != b"/":
+        paths = {b""}
+        for path in iter(lambda: read_buffer(file), b"/"):
+            if path.rpartition(b"/")[0] not in paths:
+                raise ValueError("a node has no parent")
+            paths.add(path)
             read_buffer(file)
             sessions.add(read(file, ">52xq8x"))  # ephemeralOwner
+        if file.read(13)[8:] != buffer(b"/"):
+            raise ValueError("no checksum follows the tree")
     return sessions
 
 
@@ -93,8 +106,13 @@ def replay(snapshots: "dict[int, Path]", logs: "dict[int, Path]") -> "tuple[int,
     start, sessions = 0, set()
     for zxid in sorted(snapshots, reverse=True):
         if is_intact(snapshots[zxid]):
-            start, sessions = zxid, sessions_in(snapshots[zxid])
-            break
+            # A server also passes over a broken tree that has a right checksum.
+            with suppress(struct.error, ValueError):
+                start, sessions = zxid, sessions_in(snapshots[zxid])
+                break
+    else:
+        if any(map(is_sealed, snapshots.values())):
+            sys.exit("none of ZooKeeper's snapshots can be loaded")
     first, last = max((name for name in logs if name <= start), default=0), start
     for name in sorted(name for name in logs if name >= first):
         for session, _, zxid, _, kind in headers_in(logs[name]):

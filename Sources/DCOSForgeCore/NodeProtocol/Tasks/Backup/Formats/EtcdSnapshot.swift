@@ -10,17 +10,22 @@ package final class EtcdSnapshot {
   private var head: [UInt8] = []
   private var trailer = Trailer(length: 32)
   private var hash = SHA256()
+  private var pages = BoltPages()
 
   package init() {}
 
   package func read(_ piece: ArraySlice<UInt8>) {
     head += piece.prefix(20 - head.count)
-    hash.update(Array(trailer.push(piece)).span)
+    let body = trailer.push(piece)
+    hash.update(Array(body).span)
+    pages.read(body)
   }
 
   package var soundness: Soundness {
-    if hash.digest == trailer.bytes { return .intact }
-    return head.dropFirst(16).elementsEqual(Self.magic) || head.isBlank
-      ? .damaged("etcd.db: hash mismatch") : .unknownFormat
+    guard head.dropFirst(16).elementsEqual(Self.magic) || head.isBlank else {
+      return .unknownFormat
+    }
+    let fault = hash.digest == trailer.bytes ? pages.fault : "hash mismatch"
+    return fault.map { .damaged("etcd.db: \($0)") } ?? .intact
   }
 }

@@ -40,7 +40,8 @@ package struct ZooKeeperData {
   /// Takes the next bytes of a file; an empty file is one empty piece.
   package mutating func read(_ piece: ArraySlice<UInt8>, of file: File, isLast: Bool) {
     switch file {
-    case .snapshot(let zxid): snapshots[zxid, default: ZooKeeperSnapshot()].read(piece)
+    case .snapshot(let zxid):
+      snapshots[zxid, default: ZooKeeperSnapshot()].read(piece, isLast: isLast)
     case .log(let zxid): logs[zxid, default: ZooKeeperLog()].read(piece, isLast: isLast)
     case .epoch(let name): epochs[name] = Array((epochs[name, default: []] + piece).prefix(32))
     }
@@ -52,9 +53,10 @@ package struct ZooKeeperData {
         || logs.values.contains(where: { $0.hasMagic || $0.head.isBlank })
     else { return .unknownFormat }
     guard let fault else { return .intact }
+    if !snapshots.isEmpty, snapshots.values.allSatisfy(\.hasUnknownLayout) { return .unknownFormat }
     let torn = snapshots.filter { !$0.value.isIntact && $0.key >= start ?? 0 }.keys.max()
     return .damaged(
-      torn.map { "snapshot.\(Self.hex($0)) is truncated or has a checksum mismatch, and \(fault)" }
+      torn.map { "snapshot.\(Self.hex($0)) is truncated or corrupt, and \(fault)" }
         ?? fault)
   }
 
@@ -63,6 +65,7 @@ package struct ZooKeeperData {
 
   private var fault: String? {
     let start = start
+    if start == nil, snapshots.values.contains(where: \.isSealed) { return "no other one loads" }
     let names = logs.keys.sorted()
     let first = names.last { $0 <= start ?? 0 } ?? 0
     var last = start ?? 0
@@ -74,6 +77,7 @@ package struct ZooKeeperData {
       if log.hasChecksumMismatch || log.hasUnreadData && name == names.last {
         return "log.\(Self.hex(name)) has a checksum mismatch"
       }
+      if log.hasInvalidTransaction { return "log.\(Self.hex(name)) has an invalid transaction" }
       for run in log.runs where run.upperBound > last {
         // The upper half of a zxid is the epoch; the lower one counts from 1 in each.
         let (epoch, count) = (run.lowerBound >> 32, run.lowerBound & 0xFFFF_FFFF)

@@ -22,20 +22,33 @@ private struct Adler32 {
 ///
 /// Source: apache/zookeeper, `FileSnap.java`.
 struct ZooKeeperSnapshot {
-  private(set) var head: [UInt8] = []
-  private var trailer = Trailer(length: 13)
-  private var sum = Adler32()
+  static let sealLength = 13
 
-  mutating func read(_ piece: ArraySlice<UInt8>) {
+  private(set) var head: [UInt8] = []
+  private var trailer = Trailer(length: sealLength)
+  private var sum = Adler32()
+  private var tree = ZooKeeperTree()
+
+  static func isSeal(_ bytes: [UInt8]) -> Bool {
+    bytes.dropFirst(8).elementsEqual([0, 0, 0, 1, UInt8(ascii: "/")])
+  }
+
+  mutating func read(_ piece: ArraySlice<UInt8>, isLast: Bool) {
     head += piece.prefix(4 - head.count)
-    sum.update(trailer.push(piece))
+    let body = trailer.push(piece)
+    sum.update(body)
+    tree.read(body, isLast: isLast)
   }
 
   var hasMagic: Bool { head.elementsEqual("ZKSN".utf8) }
+  /// Whether a server tries to load it.
+  var isSealed: Bool { Self.isSeal(trailer.bytes) }
+  var isIntact: Bool { isAsWritten && tree.isComplete }
+  /// Whether it is as it was written, but not even its root is where known versions have it.
+  var hasUnknownLayout: Bool { isAsWritten && !tree.hasRoot && !tree.isComplete }
 
-  var isIntact: Bool {
-    hasMagic && trailer.bytes.dropFirst(8).elementsEqual([0, 0, 0, 1, UInt8(ascii: "/")])
-      && trailer.bytes.number(at: 0, count: 8) == sum.value
+  private var isAsWritten: Bool {
+    hasMagic && isSealed && trailer.bytes.number(at: 0, count: 8) == sum.value
   }
 }
 
@@ -56,6 +69,7 @@ struct ZooKeeperLog {
   /// The zxids of its transactions, as runs without a gap.
   private(set) var runs: [ClosedRange<UInt64>] = []
   private(set) var hasChecksumMismatch = false
+  private(set) var hasInvalidTransaction = false
   /// Whether bytes other than zeros follow the last record that can be read.
   private(set) var hasUnreadData = false
   private var pending: [UInt8] = []
@@ -94,6 +108,7 @@ struct ZooKeeperLog {
       (hasEnded, hasChecksumMismatch) = (true, true)
     } else {
       hasChecksumMismatch = false
+      if !JuteReader.isTransaction(transaction) { hasInvalidTransaction = true }
       add(transaction.number(at: Self.zxidOffset, count: 8))
     }
     return Self.prefixLength + length + 1
