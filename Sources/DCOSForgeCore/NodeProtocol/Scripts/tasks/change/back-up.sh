@@ -177,9 +177,16 @@ save_definitions() {
 }
 
 # The checksums are computed meanwhile, and take the place of the two blocks that end an archive.
+# For /dev/null, tar reads no file.
 print_tar() {
+  local length
+  length=$(tar -c -b 1 --totals -f /dev/null . 2>&1) && [[ $length =~ written:\ ([0-9]+) ]] ||
+    die "$length"
+  length=$((BASH_REMATCH[1] - 1024))
   nice find . -type f -exec sha256sum {} + >"$work/SHA256SUMS" &
-  nice tar -c -b 1 . | head -c -1024 && wait "$!" && tar -c -C "$work" ./SHA256SUMS
+  nice tar -c -b 128 . |
+    { dd bs=64K count=$length iflag=count_bytes,fullblock status=none && cat >/dev/null; } &&
+    wait "$!" && tar -c -C "$work" ./SHA256SUMS
 }
 
 back_up() {
