@@ -133,9 +133,8 @@ extension ObservedCluster {
       if let active = facts.active {
         let drift = drifts[active] ?? NodeDrift(active, known: files)
         drifts[active] = drift
-        if !drift.changes.isEmpty {
-          (observed.drifts[name], facts.installedFrom) = (drift, drift.inputs.text)
-        }
+        if !drift.changes.isEmpty { observed.drifts[name] = drift }
+        if drift.outdatesRecord { facts.installedFrom = drift.inputs.text }
       }
       if let record = facts.installedFrom, GenerationInputs.isGenerated(record) {
         observed.generatedNodes.insert(name)

@@ -13,7 +13,7 @@ package struct BackupRecord: Encodable, Sendable {
   var created: String?
   /// The files that a scheduler or database did not provide.
   var missing: [String]
-  /// Whether ZooKeeper's and etcd's files were read back by their own checksums.
+  /// Whether the databases' files have a known format, and were read back.
   var verified: Bool
 
   package init(cluster: String, _ archive: BackupArchive, missing: String) {
