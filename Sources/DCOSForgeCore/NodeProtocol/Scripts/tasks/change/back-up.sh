@@ -180,8 +180,8 @@ save_definitions() {
 # For /dev/null, tar reads no file.
 print_tar() {
   local length
-  length=$(tar -c -b 1 --totals -f /dev/null . 2>&1) && [[ $length =~ written:\ ([0-9]+) ]] ||
-    die "$length"
+  length=$(tar -c -b 1 --totals -f /dev/null . 2>&1)
+  [[ $length =~ written:\ ([0-9]+) ]] || die "$length"
   length=$((BASH_REMATCH[1] - 1024))
   nice find . -type f -exec sha256sum {} + >"$work/SHA256SUMS" &
   nice tar -c -b 128 . |
