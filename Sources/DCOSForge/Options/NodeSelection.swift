@@ -1,6 +1,7 @@
 import ArgumentParser
-import ForgeConfiguration
+import DCOSForgeCore
 import ForgeModel
+import ForgeNodeProtocol
 
 /// The options that choose nodes, the same on every command that works on some.
 struct NodeSelection: ParsableArguments {
@@ -23,10 +24,10 @@ struct NodeSelection: ParsableArguments {
   static let narrowing = "Limit to selected agents"
 
   /// The cluster without the agents that are not chosen; all of it when nothing is.
-  func narrowed(_ spec: ClusterSpec) throws(ForgeError) -> ClusterSpec {
+  func narrowed(_ session: Session) async throws(ForgeError) -> ClusterSpec {
+    var spec = session.spec
     guard !isEmpty else { return spec }
-    let chosen = Set(try nodes(of: spec).map(\.name))
-    var spec = spec
+    let chosen = Set(try await nodes(of: session).map(\.name))
     spec.nodes.removeAll { $0.role.isAgent && !chosen.contains($0.name) }
     return spec
   }
@@ -36,9 +37,9 @@ struct NodeSelection: ParsableArguments {
 
   /// The nodes in file order that the options choose, or that are named without one; throws
   /// category `configuration` for names that are not in the file.
-  func nodes(named others: [String] = [], of spec: ClusterSpec) throws(ForgeError) -> [NodeSpec] {
-    let wanted = Set(try spec.nodes(inSets: names + others).map(\.name))
-    let chosen = spec.nodes.filter { all || wanted.contains($0.name) || roles.contains($0.role) }
+  func nodes(named others: [String] = [], of session: Session, erasing: Bool = false) async throws(ForgeError) -> [NodeSpec] {
+    let wanted = Set(try await session.nodes(named: names + others, erasing: erasing).map(\.name))
+    let chosen = session.spec.nodes.filter { all || wanted.contains($0.name) || roles.contains($0.role) }
     guard !chosen.isEmpty else {
       throw ForgeError(
         .configuration, "no nodes selected", advice: "specify nodes by name, --role or --all")
@@ -48,9 +49,9 @@ struct NodeSelection: ParsableArguments {
 
   /// The only chosen node; throws category `configuration` when there are several.
   func node(
-    named other: String?, of spec: ClusterSpec, for command: String
-  ) throws(ForgeError) -> NodeSpec {
-    let nodes = try nodes(named: other.map { [$0] } ?? [], of: spec)
+    named other: String?, of session: Session, for command: String
+  ) async throws(ForgeError) -> NodeSpec {
+    let nodes = try await nodes(named: other.map { [$0] } ?? [], of: session)
     guard nodes.count == 1 else {
       throw ForgeError(
         .configuration, "\(command) takes exactly one node",
@@ -58,5 +59,13 @@ struct NodeSelection: ParsableArguments {
         advice: "use `dcosforge exec` to run a command on several nodes")
     }
     return nodes[0]
+  }
+}
+
+extension Session {
+  func nodes(named texts: [String], erasing: Bool = false) async throws(ForgeError) -> [NodeSpec] {
+    try await spec.nodes(named: texts, erasing: erasing) { () async throws(ForgeError) in
+      try await AskMasters(spec, keys: keys, context: try context()).nodes().members
+    }
   }
 }

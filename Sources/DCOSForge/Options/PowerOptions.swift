@@ -24,7 +24,7 @@ struct PowerOptions: ParsableArguments, ChangingCommand {
     drain: Bool = false, force: Bool = false
   ) async throws {
     let session = try self.session.open()
-    let nodes = try nodes(of: session.spec)
+    let nodes = try await nodes(of: session)
     try await change(session, as: action.rawValue, confirmation) { session, delegate in
       let power = Power(
         action, nodes, of: session.spec, keys: session.keys, context: delegate.view.context,
@@ -33,10 +33,11 @@ struct PowerOptions: ParsableArguments, ChangingCommand {
     }
   }
 
-  private func nodes(of spec: ClusterSpec) throws(ForgeError) -> [NodeSpec] {
+  private func nodes(of session: Session) async throws(ForgeError) -> [NodeSpec] {
     guard names.isEmpty, selection.isEmpty || selection.all else {
-      return try selection.nodes(named: names, of: spec)
+      return try await selection.nodes(named: names, of: session)
     }
+    let spec = session.spec
     let vms = spec.nodes.filter { $0.existing == nil }
     guard !vms.isEmpty else { return spec.nodes }
     if vms.count < spec.nodes.count {

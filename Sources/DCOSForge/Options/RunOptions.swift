@@ -11,9 +11,9 @@ struct ExtentOptions: ParsableArguments {
   @OptionGroup(title: NodeSelection.narrowing) var selection: NodeSelection
 
   /// The extent; throws category `configuration` for names that are not in the file.
-  func extent(of spec: ClusterSpec) throws(ForgeError) -> RunExtent {
+  func extent(of session: Session) async throws(ForgeError) -> RunExtent {
     guard !selection.isEmpty, !selection.all else { return .cluster(until: until) }
-    return .nodes(try selection.nodes(of: spec).map(\.name), until: until)
+    return .nodes(try await selection.nodes(of: session).map(\.name), until: until)
   }
 }
 

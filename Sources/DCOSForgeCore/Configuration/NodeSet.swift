@@ -68,17 +68,19 @@ package struct NodeSet: Hashable, Sendable, CustomStringConvertible {
   private let items: [[Piece]]
 
   /// The names in the order they were written; repeated names are kept.
-  package var names: [NodeName] {
+  package var names: [NodeName] { texts.compactMap { NodeName($0) } }
+
+  var texts: [String] {
     items.flatMap { pieces in
       pieces.reduce([""]) { heads, piece in
         let tails = piece.texts
         return heads.flatMap { head in tails.map { head + $0 } }
       }
-    }.compactMap { NodeName($0) }
+    }
   }
 
   /// Reads a set; what it costs depends on the text, not on how many names it stands for.
-  package init(_ text: some StringProtocol) throws(Fault) {
+  package init(_ text: some StringProtocol, onlyNames: Bool = true) throws(Fault) {
     guard text.utf8.count <= Self.maximumLength else {
       throw Fault(reason: "longer than \(Self.maximumLength) bytes")
     }
@@ -88,7 +90,7 @@ package struct NodeSet: Hashable, Sendable, CustomStringConvertible {
     for item in try Self.split(description) {
       let pieces = try Self.pieces(of: item)
       let longest = pieces.map(\.longest).joined()
-      guard NodeName(longest) != nil else {
+      guard !onlyNames || NodeName(longest) != nil else {
         throw Fault(
           reason: IPv4Address(longest) != nil
             ? "\(longest) is an IP address: put it under address, and use a host name here"
@@ -170,34 +172,5 @@ package struct NodeSet: Hashable, Sendable, CustomStringConvertible {
     let isNumber =
       (1...9).contains(text.utf8.count) && text.utf8.allSatisfy { (0x30...0x39).contains($0) }
     return isNumber ? Int(text) : nil
-  }
-}
-
-extension ClusterSpec {
-  /// The nodes of some sets in file order, with or without the nodes' domain; throws category
-  /// `configuration` for what is no set, or names a node that is not in the file.
-  package func nodes(inSets texts: [String]) throws(ForgeError) -> [NodeSpec] {
-    var wanted: Set<NodeName> = []
-    for text in texts {
-      let set: NodeSet
-      do throws(NodeSet.Fault) {
-        let suffix = "." + domain
-        set = try NodeSet(text.hasSuffix(suffix) ? text.dropLast(suffix.count) : text[...])
-      } catch {
-        throw ForgeError(
-          .configuration, "invalid node name or node set", on: text, observed: error.reason,
-          advice: "use a name, or a set such as lxb00[1-3]")
-      }
-      for name in set.names {
-        guard node(name) != nil else {
-          throw ForgeError(
-            .configuration, "not in the cluster file", on: name.description,
-            advice: "the cluster's nodes are "
-              + nodes.map(\.name.description).joined(separator: ", "))
-        }
-        wanted.insert(name)
-      }
-    }
-    return nodes.filter { wanted.contains($0.name) }
   }
 }

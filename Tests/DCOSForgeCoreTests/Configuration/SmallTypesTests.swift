@@ -21,7 +21,7 @@ import Testing
     var spec = Samples.spec
     spec.network.domain = "dc1.example.com"
     func names(_ text: String) throws -> [String] {
-      try spec.nodes(inSets: [text]).map(\.name.description)
+      try NodeLookup(spec).nodes([text]).map(\.name.description)
     }
     #expect(try names("lxzk02.dc1.example.com") == ["lxzk02"])
     #expect(try names("lxb00[1-2].dc1.example.com") == ["lxb001", "lxb002"])

@@ -30,7 +30,7 @@ struct ConsoleCommand: AsyncParsableCommand {
 
   func run() async throws {
     let session = try place.open()
-    let node = try selection.node(named: node, of: session.spec, for: "console")
+    let node = try await selection.node(named: node, of: session, for: "console")
     let attach = Attach(session.spec, on: try session.context().hypervisors)
     let console = try await attach.open(node)
     let isTerminal = isatty(STDIN_FILENO) == 1

@@ -55,7 +55,7 @@ struct CpCommand: AsyncParsableCommand {
     defer { line.clear() }
     switch (CopyPlace(source), CopyPlace(destination)) {
     case (.local(let path), .nodes(let set, let target)):
-      nodes = try chosen(set, of: session.spec)
+      nodes = try await chosen(set, of: session)
       results = try await withInterrupts { [nodes, recursive] in
         recursive
           ? try await copy.uploadAll(
@@ -63,7 +63,7 @@ struct CpCommand: AsyncParsableCommand {
           : try await copy.upload(path, to: target, on: nodes, timeout: timeout, progress: progress)
       }
     case (.nodes(let set, let path), .local(let target)):
-      nodes = try chosen(set, of: session.spec)
+      nodes = try await chosen(set, of: session)
       guard nodes.count == 1 else {
         throw ForgeError(
           .configuration, "can only copy from one node at a time", on: set,
@@ -92,8 +92,8 @@ struct CpCommand: AsyncParsableCommand {
     try report(nodes, results, in: session.spec)
   }
 
-  private func chosen(_ set: String, of spec: ClusterSpec) throws(ForgeError) -> [NodeSpec] {
-    try selection.nodes(named: set.isEmpty ? [] : [set], of: spec)
+  private func chosen(_ set: String, of session: Session) async throws(ForgeError) -> [NodeSpec] {
+    try await selection.nodes(named: set.isEmpty ? [] : [set], of: session)
   }
 
   private func report(

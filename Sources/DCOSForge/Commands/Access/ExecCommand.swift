@@ -67,7 +67,7 @@ struct ExecCommand: AsyncParsableCommand {
 
   func run() async throws {
     let session = try self.session.open()
-    let nodes = try selection.nodes(named: node.map { [$0] } ?? [], of: session.spec)
+    let nodes = try await selection.nodes(named: node.map { [$0] } ?? [], of: session)
     let (line, input) = try prepared()
     defer { withExtendedLifetime(input) {} }
     let exec = Execute(

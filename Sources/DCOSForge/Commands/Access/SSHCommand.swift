@@ -72,7 +72,7 @@ struct SSHCommand: AsyncParsableCommand {
     let isWhole = node == nil && selection.isEmpty
     let named = node.map { [$0] } ?? []
     let nodes =
-      isWhole ? session.spec.nodes : try selection.nodes(named: named, of: session.spec)
+      isWhole ? session.spec.nodes : try await selection.nodes(named: named, of: session)
     let faults = nodes.compactMap { session.keys.faults[$0.name] }
     if !config, let fault = faults.first { throw fault }
     Console.standard.printErrors(faults, in: session.spec)
@@ -85,7 +85,7 @@ struct SSHCommand: AsyncParsableCommand {
       guard sound.count == nodes.count else { throw ExitCode(ExitStatus.configuration.rawValue) }
       return
     }
-    let only = try selection.node(named: node, of: session.spec, for: "ssh")
+    let only = try await selection.node(named: node, of: session, for: "ssh")
     let line = command.isEmpty ? nil : try ShellCommand.commandLine(command)
     let words = client.arguments(for: only, command: line)
     try ExternalProgram.exec(words)

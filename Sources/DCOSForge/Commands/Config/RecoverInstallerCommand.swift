@@ -53,7 +53,7 @@ struct RecoverInstallerCommand: AsyncParsableCommand {
     defer { progress.end() }
     var recovery = RecoverInstaller(
       session.spec, keys: session.keys, shell: try session.context().shell, clock: session.clock)
-    let chosen = try session.spec.nodes(inSets: [node].compactMap(\.self))
+    let chosen = try await session.nodes(named: [node].compactMap(\.self))
     guard chosen.count <= 1 else { throw ValidationError("--node takes exactly one node.") }
     recovery.node = chosen.first
     recovery.acceptsRisk = acceptRisk

@@ -28,11 +28,11 @@ struct DiagnoseCommand: AsyncParsableCommand {
   func run() async throws {
     let session = try self.session.open()
     let diagnose = Diagnose(
-      try selection.narrowed(session.spec), keys: session.keys, context: try session.context(),
+      try await selection.narrowed(session), keys: session.keys, context: try session.context(),
       deadline: reading.nodeTimeout?.duration, redaction: session.redaction
     )
     var diagnosis = await diagnose.run()
-    let status = try session.status(of: selection, reading)
+    let status = try await session.status(of: selection, reading)
     diagnosis.health = await status.addingDrift(to: diagnosis.health)
     switch self.session.output {
     case .text:

@@ -84,7 +84,7 @@ struct LogsCommand: AsyncParsableCommand {
   func run() async throws {
     let session = try self.session.open()
     if let bundle { return try await pack(session, into: bundle) }
-    let nodes = try chosen(session.spec)
+    let nodes = try await chosen(session)
     let query = try query(session)
     let logs = Logs(
       session.spec, keys: session.keys, context: try session.context(),
@@ -100,11 +100,11 @@ struct LogsCommand: AsyncParsableCommand {
     if let failure = report.failures.first { throw ExitCode(failure.exitStatus.rawValue) }
   }
 
-  private func chosen(_ spec: ClusterSpec) throws(ForgeError) -> [NodeSpec] {
+  private func chosen(_ session: Session) async throws(ForgeError) -> [NodeSpec] {
     if names.isEmpty, selection.isEmpty {
-      return spec.members
+      return session.spec.members
     }
-    return try selection.nodes(named: names, of: spec)
+    return try await selection.nodes(named: names, of: session)
   }
 
   private func query(_ session: Session) throws(ForgeError) -> Logs.Query {

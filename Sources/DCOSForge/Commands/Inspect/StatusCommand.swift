@@ -69,7 +69,7 @@ struct StatusCommand: AsyncParsableCommand {
   func run() async throws {
     let pause = try pause()
     let session = try place.open()
-    let status = try session.status(of: selection, reading)
+    let status = try await session.status(of: selection, reading)
     try await status.watch { health in
       try show(health, of: session)
       guard let pause else {
@@ -103,9 +103,9 @@ struct StatusCommand: AsyncParsableCommand {
 }
 
 extension Session {
-  func status(of selection: NodeSelection, _ reading: HealthOptions) throws -> Status {
+  func status(of selection: NodeSelection, _ reading: HealthOptions) async throws -> Status {
     var status = Status(
-      try selection.narrowed(spec), keys: keys, context: try context(),
+      try await selection.narrowed(self), keys: keys, context: try context(),
       deadline: reading.nodeTimeout?.duration)
     status.whole = spec
     status.genconf = { [spec] in try? GenconfDirectory.filled(for: spec) }

@@ -47,7 +47,7 @@ struct WaitCommand: AsyncParsableCommand {
   func run() async throws {
     let session = try self.session.open()
     let isWhole = names.isEmpty && selection.isEmpty
-    let nodes = isWhole ? [] : try selection.nodes(named: names, of: session.spec)
+    let nodes = isWhole ? [] : try await selection.nodes(named: names, of: session)
     let wait = Wait(
       session.spec, keys: session.keys, context: try session.context(),
       deadline: reading.nodeTimeout?.duration)

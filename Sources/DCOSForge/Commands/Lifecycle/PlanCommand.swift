@@ -39,7 +39,7 @@ struct PlanCommand: AsyncParsableCommand {
   ) async throws {
     try await session.checkBuiltInCluster()
     Console.standard.printProgress("Inspecting the input files, the hypervisor and the nodes …")
-    let extent = try extent.extent(of: session.spec)
+    let extent = try await extent.extent(of: session)
     let wanted = try await session.wanted(layers, risk)
     let plan = try await Up(wanted, context: session.context()).plan(extent)
     let estimate = session.estimate(plan)

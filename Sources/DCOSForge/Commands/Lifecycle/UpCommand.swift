@@ -67,7 +67,7 @@ struct UpCommand: AsyncParsableCommand, ChangingCommand {
       session, delegate in
       Console.standard.printProgress("Inspecting the input files, the hypervisor and the nodes …")
       return try await Up(session.wanted(layers, risk), context: delegate.view.context)
-        .run(try extent.extent(of: session.spec), delegate: delegate).status
+        .run(try await extent.extent(of: session), delegate: delegate).status
     }
   }
 }

@@ -57,7 +57,7 @@ struct WipeCommand: AsyncParsableCommand, ChangingCommand {
 
   func run() async throws {
     let session = try self.session.open()
-    let nodes = try selection.nodes(named: names, of: session.spec)
+    let nodes = try await selection.nodes(named: names, of: session, erasing: true)
     if keepDataDisks {
       return try await change(session, as: "wipe", confirmation) { session, delegate in
         try await RollingReimage(

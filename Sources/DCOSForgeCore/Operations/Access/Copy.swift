@@ -25,9 +25,11 @@ package enum CopyPlace: Hashable, Sendable {
       self = .local(text)
       return
     }
-    let path = text[text.index(after: colon)...]
-    self = .nodes(
-      String(text[..<colon]), path: String(path.hasPrefix("~/") ? path.dropFirst(2) : path))
+    var path = text[text.index(after: colon)...]
+    // Mesos prints a node with its port.
+    path.trimPrefix(/505[01]:/)
+    if path == "~" || path.hasPrefix("~/") { path = path.dropFirst().drop { $0 == "/" } }
+    self = .nodes(String(text[..<colon]), path: String(path))
   }
 }
 

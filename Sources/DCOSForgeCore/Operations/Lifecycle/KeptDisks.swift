@@ -1,3 +1,4 @@
+import ForgeConfiguration
 package import ForgeEngine
 package import ForgeModel
 package import ForgePlanning
@@ -59,8 +60,11 @@ package struct KeptDisks: Sendable {
   {
     let disks = try disks(in: observed)
     guard let names else { return disks }
-    let known = Set(disks.flatMap { [$0.id.name, $0.node.description] })
-    if let name = names.first(where: { !known.contains($0) }) {
+    var lookup = NodeLookup(spec)
+    for disk in disks { lookup.add(disk.node, aliases: [disk.mark?.address.description]) }
+    let volumes = Set(disks.map(\.id.name)).intersection(names)
+    let (nodes, unknown) = try lookup.find(names.filter { !volumes.contains($0) })
+    if let name = unknown.first ?? nodes.subtracting(disks.map(\.node)).min()?.description {
       guard observed.unreachable.isEmpty else {
         throw observed.hostError("has no kept disk on a reachable hypervisor", on: [name])
       }
@@ -68,6 +72,6 @@ package struct KeptDisks: Sendable {
         .configuration, "is neither a kept disk nor a node that has one", on: name,
         next: [.run("disks", to: "list them")])
     }
-    return disks.filter { names.contains($0.id.name) || names.contains($0.node.description) }
+    return disks.filter { volumes.contains($0.id.name) || nodes.contains($0.node) }
   }
 }

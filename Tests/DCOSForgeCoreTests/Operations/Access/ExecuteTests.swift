@@ -133,6 +133,9 @@ import Testing
     #expect(CopyPlace("lxb00[1-3],lxzk01:x:y") == .nodes("lxb00[1-3],lxzk01", path: "x:y"))
     #expect(CopyPlace("lxb001:~/x") == .nodes("lxb001", path: "x"))
     #expect(CopyPlace("lxb001:") == .nodes("lxb001", path: ""))
+    #expect(CopyPlace("lxb001:~") == .nodes("lxb001", path: ""))
+    #expect(CopyPlace("lxb001:~//x") == .nodes("lxb001", path: "x"))
+    #expect(CopyPlace("10.1.1.13:5051:/x") == .nodes("10.1.1.13", path: "/x"))
     #expect(CopyPlace(":x") == .nodes("", path: "x"))
     for local in ["./a:b", "/a:b", "x", "", "./:x", "a/b:c"] {
       #expect(CopyPlace(local) == .local(local))
