@@ -22,8 +22,7 @@ extension InitCommand {
     }
     let environment = ProcessInfo.processInfo.environment
     let input = try ClusterFileInput.load(path: path, environment: environment)
-    let reading = ClusterFileReader(environment: environment)
-      .read(input.bytes, file: input.name, baseDirectory: input.baseDirectory)
+    let reading = input.reading(environment: environment)
     guard let source = reading.cluster else {
       throw InvalidConfiguration(findings: reading.findings)
     }

@@ -52,8 +52,7 @@ enum Candidates {
     guard path != "-",
       let input = try? ClusterFileInput.load(path: file(in: words), environment: environment)
     else { return nil }
-    return ClusterFileReader(environment: environment)
-      .read(input.bytes, file: input.name, baseDirectory: input.baseDirectory).cluster
+    return input.reading(environment: environment).cluster
   }
 
   /// The value of `-c`; shells hand words over as they were typed, with quotes.

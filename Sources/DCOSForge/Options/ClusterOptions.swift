@@ -43,8 +43,7 @@ struct ClusterOptions: ParsableArguments {
   func read() throws(ForgeError) -> (input: ClusterFileInput, reading: ClusterFileReader.Reading) {
     let environment = ProcessInfo.processInfo.environment
     let input = try ClusterFileInput.load(path: config, environment: environment)
-    var reading = ClusterFileReader(environment: environment)
-      .read(input.bytes, file: input.name, baseDirectory: input.baseDirectory)
+    var reading = input.reading(environment: environment)
     reading.findings += input.findings
     GivenOptions.parsed.withLock { [cluster = reading.cluster] in $0.cluster = cluster }
     if input.isBuiltIn, let name = reading.cluster?.name {

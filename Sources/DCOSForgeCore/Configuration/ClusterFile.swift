@@ -158,10 +158,10 @@ extension ClusterFile {
   }
 
   /// The file with every local path made absolute from a folder.
-  func resolvingPaths(from folder: String) -> ClusterFile {
+  func resolvingPaths(from folder: String, locate: (String) -> String) -> ClusterFile {
     func absolute(_ location: String) -> String {
       guard !location.contains("://") else { return location }
-      return FilePath(folder).pushing(FilePath(location)).lexicallyNormalized().string
+      return locate(FilePath(folder).pushing(FilePath(location)).string)
     }
     var file = self
     file.image.source.location = absolute(image.source.location)

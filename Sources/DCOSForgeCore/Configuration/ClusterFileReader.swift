@@ -29,8 +29,8 @@ package struct ClusterFileReader: Sendable {
   package init(environment: [String: String]) { self.environment = environment }
 
   /// Reads a file's bytes; `file` is the name in findings, `baseDirectory` the absolute folder
-  /// that relative paths begin at.
-  package func read(_ bytes: [UInt8], file: String, baseDirectory: String) -> Reading {
+  /// that relative paths begin at, and `locate` normalizes each local path.
+  package func read(_ bytes: [UInt8], file: String, baseDirectory: String, locate: (String) -> String = { $0.normalizedPath }) -> Reading {
     let start = SourcePosition(file: file, line: 1, column: 1)
     let yaml = YAMLReader().read(bytes, file: file)
     if let fault = yaml.fault { return finish(nil, [fault], bytes) }
@@ -55,7 +55,7 @@ package struct ClusterFileReader: Sendable {
       return finish(nil, decoder.findings, bytes)
     }
     // The nodes' logins are made from it.
-    decoded.imported = decoded.resolvingPaths(from: baseDirectory).imported
+    decoded.imported = decoded.resolvingPaths(from: baseDirectory, locate: locate).imported
     var rules = ClusterRules(file: decoded, decoder: decoder, start: start)
     let nodes = rules.check()
     let findings = rules.decoder.findings
@@ -63,7 +63,7 @@ package struct ClusterFileReader: Sendable {
       return finish(nil, findings, bytes)
     }
     let resolved = decoded.deriving { decoder.places[$0] != nil }.resolvingPaths(
-      from: baseDirectory)
+      from: baseDirectory, locate: locate)
     let settings = JSONValue.values(of: ClusterFile.keys.map { $0.describe(resolved.filledIn) })
     var reading = finish(
       (ClusterRules.cluster(of: resolved, nodes: nodes), settings), findings, bytes)

@@ -152,20 +152,21 @@ extension ScalarType where Value == String {
     @Sendable func isMisspeltVolume(_ path: String) -> Bool {
       path.hasPrefix("/dcos/volume") && path.wholeMatch(of: #//dcos/volume[0-9]+/#) == nil
     }
-    return text(
-      "a mount point such as /var/lib/mesos", pattern: "^(/[A-Za-z0-9_][A-Za-z0-9_.-]*)+$"
-    ) { path in
+    @Sendable func isUsable(_ path: String) -> Bool {
       let parts = path.split(separator: "/", omittingEmptySubsequences: false)
       let name = word("", first: "A-Za-z0-9_", rest: "A-Za-z0-9_.-", length: 1...60)
       return path.hasPrefix("/") && path.utf8.count <= 120 && !isReserved(path)
         && !isMisspeltVolume(path)
         && parts.dropFirst().allSatisfy { name.accepts($0) }
+    }
+    return ScalarType("a mount point such as /var/lib/mesos", pattern: "^/[A-Za-z0-9_./-]+$") {
+      isUsable($0.normalizedPath) ? $0.normalizedPath : nil
     }.explained {
-      isReserved($0)
+      isReserved($0.normalizedPath)
         ? "the operating system needs this directory on the system disk"
-        : isMisspeltVolume($0)
+        : isMisspeltVolume($0.normalizedPath)
           ? "a Mesos MOUNT disk is /dcos/volume0, /dcos/volume1 and so on"
-          : "an absolute path of at most 120 letters, digits and _.-/, without a trailing slash"
+          : "an absolute path of at most 120 letters, digits and _.-/"
     }
   }
 

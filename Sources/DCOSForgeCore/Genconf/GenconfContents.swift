@@ -44,11 +44,7 @@ package struct GenconfContents: Sendable {
 
   /// The one spelling of a path, such as `genconf/ip-detect` for `/genconf/./ip-detect`.
   static func normalized(_ path: String) -> String {
-    var parts: [Substring] = []
-    for part in path.split(separator: "/") where part != "." {
-      if part == ".." { _ = parts.popLast() } else { parts.append(part) }
-    }
-    return parts.joined(separator: "/")
+    String(("/" + path).normalizedPath.dropFirst())
   }
 
   /// A file as Python's text mode reads it: CR LF and CR become LF.

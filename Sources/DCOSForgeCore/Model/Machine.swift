@@ -349,6 +349,7 @@ extension PoolDefinition {
   ///
   /// One that is neither below ``root`` nor named after the pool may have existed before.
   package static func isManaged(directory: String, of pool: String) -> Bool {
-    directory.hasPrefix(root) || directory.hasSuffix("/\(pool)")
+    let directory = directory.normalizedPath
+    return directory.hasPrefix(root) || directory.hasSuffix("/\(pool)")
   }
 }

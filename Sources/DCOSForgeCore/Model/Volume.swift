@@ -36,8 +36,18 @@ extension String {
   /// The last component of a path.
   package var fileName: String { split(separator: "/").last.map(String.init) ?? self }
 
-  /// Whether two paths are equal, apart from repeated slashes.
+  /// An absolute path without `.`, `..` and extra slashes; any other text as it is.
+  package var normalizedPath: String {
+    guard hasPrefix("/") else { return self }
+    var parts: [Substring] = []
+    for part in split(separator: "/") where part != "." {
+      if part == ".." { _ = parts.popLast() } else { parts.append(part) }
+    }
+    return "/" + parts.joined(separator: "/")
+  }
+
+  /// Whether two paths are equal once normalized; libvirt cannot resolve symbolic links for us.
   package func isSamePath(as other: String) -> Bool {
-    self == other || split(separator: "/") == other.split(separator: "/")
+    self == other || normalizedPath == other.normalizedPath
   }
 }

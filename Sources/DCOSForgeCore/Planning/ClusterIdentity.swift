@@ -29,9 +29,11 @@ package final class ClusterIdentity: Sendable {
     let existing =
       pools.first { $0.uuid == poolUUID }?.path
       ?? disk.flatMap { disk in disk.lastIndex(of: "/").map { String(disk[..<$0]) } }
+    // Domains and overlays name their files as the pool was spelled when they were made.
+    let named = hypervisor.poolPath.flatMap { existing?.isSamePath(as: $0) == true ? nil : $0 }
     return PoolDefinition(
       name: poolName, uuid: poolUUID,
-      path: hypervisor.poolPath ?? existing ?? PoolDefinition.root + spec.name)
+      path: named ?? existing ?? PoolDefinition.root + spec.name)
   }
 
   /// The directories in which a pool whose definition is gone may have been, the likeliest first.
@@ -57,7 +59,7 @@ package final class ClusterIdentity: Sendable {
 
   /// The directory of the cluster's pool on a hypervisor.
   package func poolPath(on hypervisor: HypervisorSpec, _ found: ObservedHypervisor) -> String {
-    pool(on: hypervisor, pools: found.pools, domains: found.domains).path
+    pool(on: hypervisor, pools: found.pools, domains: found.domains).path.normalizedPath
   }
 
   /// libvirt's name of a node's domain.

@@ -1,7 +1,8 @@
-import ForgeConfiguration
+package import ForgeConfiguration
 package import ForgeModel
 import ForgeSupport
 internal import FoundationEssentials
+internal import Glibc
 import SystemPackage
 
 /// The cluster file's bytes and where they come from.
@@ -32,7 +33,7 @@ package struct ClusterFileInput: Sendable {
       let bytes = try read(.standardInput, name: "standard input")
       return ClusterFileInput(name: "<stdin>", bytes: bytes, baseDirectory: folder)
     }
-    let file = FilePath(folder).pushing(FilePath(name)).lexicallyNormalized()
+    let file = FilePath(locate(FilePath(folder).pushing(FilePath(name)).string))
     let near = path == nil && variable == nil ? NearFile.beside(file.string) : nil
     // A link that leads nowhere is a file that cannot be read.
     if let near, (try? FileManager.default.attributesOfItem(atPath: file.string)) == nil {
@@ -58,6 +59,21 @@ package struct ClusterFileInput: Sendable {
     } catch let error as ForgeError { throw error } catch {
       throw unreadable(name, error)
     }
+  }
+
+  package func reading(environment: [String: String]) -> ClusterFileReader.Reading {
+    ClusterFileReader(environment: environment)
+      .read(bytes, file: name, baseDirectory: baseDirectory, locate: Self.locate)
+  }
+
+  /// Resolves `..` as text, like releases up to 0.1.0, or else through symbolic links.
+  private static func locate(_ path: String) -> String {
+    let normalized = path.normalizedPath
+    guard normalized != path, !FileManager.default.fileExists(atPath: normalized),
+      let real = unsafe realpath(path, nil)
+    else { return normalized }
+    defer { unsafe free(real) }
+    return unsafe String(cString: real)
   }
 
   /// Reads at most a byte more than the reader accepts, so that it can say that this is too much.

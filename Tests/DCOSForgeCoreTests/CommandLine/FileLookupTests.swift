@@ -28,6 +28,20 @@ import Testing
     }
   }
 
+  @Test func theParentOfALinkedDirectoryIsFound() async throws {
+    try await Executable.inFolder { tool in
+      let (files, root) = (FileManager.default, tool.folder.path)
+      try files.createDirectory(atPath: root + "/site/one", withIntermediateDirectories: true)
+      try files.createSymbolicLink(atPath: root + "/link", withDestinationPath: "site/one")
+      try tool.write("version: 1\nimage: {source: ../node.img}\n", to: "site/one/c.yaml")
+      try tool.write("", to: "site/node.img")
+      for path in ["link//c.yaml", "link/../one/./c.yaml"] {
+        let result = try await tool.run("config", "show", "-c", path)
+        #expect(result.standardOutput.contains("/site/node.img"), "\(result)")
+      }
+    }
+  }
+
   @Test(.needs(.namespaces)) func aCommandThatChangesSaysThatItUsesTheBuiltInCluster() async throws
   {
     try await Executable.inFolder { tool in

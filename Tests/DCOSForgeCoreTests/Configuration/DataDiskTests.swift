@@ -37,7 +37,7 @@ import Testing
   }
 
   @Test(arguments: [
-    "/", "/etc/x", "/var", "/var/lib", "data", "/data/", "/a/../etc", "//a", "/a b", "/a,b", "/ok",
+    "/", "/etc/x", "/var", "/var/lib", "data", "/ok/", "/a/../etc", "//var", "/a b", "/a,b", "/ok",
     "/dcos/volumes0", "/dcos/volume",
   ])
   func anUnusableOrRepeatedMountPointIsAnErrorAtItsLine(mount: String) {

@@ -28,6 +28,10 @@ import Testing
     ("hypervisor: {pool_path: ~/pool}", "hypervisor: {pool_path: /home/op/pool}"),
     ("sizes: {default: {memory: 9G, disk: 9Gi}}", "sizes: {default: {memory: 9GiB, disk: 9GiB}}"),
     ("sizes: {default: {memory: 9 gb, disk: 1t}}", "sizes: {default: {memory: 9GiB, disk: 1TiB}}"),
+    (
+      "sizes: {agent: {data_disks: [{mount: /dcos//./volume0/, size: 9G}]}}",
+      "sizes: {agent: {data_disks: [{mount: /dcos/volume0, size: 9G}]}}"
+    ),
     (nodes("slave", "slave_public"), nodes("agent", "public_agent")),
     (nodes("AGENT", "Public-Agent"), nodes("agent", "public_agent")),
     (

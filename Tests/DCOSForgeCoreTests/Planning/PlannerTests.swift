@@ -393,6 +393,18 @@ import Testing
         .contains(StepID(.drain, agent)) == true)
   }
 
+  @Test(arguments: ["/mnt/vms", "/mnt//vms/", "/mnt/x/../vms/."])
+  func aPoolKeepsItsSpelling(_ path: String) {
+    let identity = ClusterIdentity(Samples.spec)
+    let pool = PoolRecord(
+      name: identity.poolName, uuid: identity.poolUUID, isActive: false, path: "/mnt/./vms")
+    var host = HypervisorSpec()
+    host.poolPath = path
+    #expect(identity.pool(on: host, pools: [pool]).path == pool.path)
+    host.poolPath = path + "/other"
+    #expect(identity.pool(on: host, pools: [pool]).path == host.poolPath)
+  }
+
   @Test func otherTimeServersAreSetOnRunningNodes() {
     let wanted = Samples.wanted()
     let observed = Samples.complete(wanted) { node in

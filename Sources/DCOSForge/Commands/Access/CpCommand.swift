@@ -53,7 +53,7 @@ struct CpCommand: AsyncParsableCommand {
     let results: [Result<Copy.Copied, ForgeError>]
     let timeout = timeout.duration
     defer { line.clear() }
-    switch (CopyPlace(source), CopyPlace(destination)) {
+    switch (CopyPlace(source.asPath), CopyPlace(destination.asPath)) {
     case (.local(let path), .nodes(let set, let target)):
       nodes = try await chosen(set, of: session)
       results = try await withInterrupts { [nodes, recursive] in

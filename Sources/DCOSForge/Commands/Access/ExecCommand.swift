@@ -97,7 +97,7 @@ struct ExecCommand: AsyncParsableCommand {
     let input = try Spool()
     var line = ""
     if let script {
-      let text = try Copy.contents(of: script)
+      let text = try Copy.contents(of: script.asPath)
       line = try ShellCommand.running(script: text, named: script, command, hasInput: stdin)
       try input.write(text)
     } else {

@@ -162,8 +162,7 @@ struct InitCommand: ParsableCommand {
         == .typeRegular,
       let input = try? ClusterFileInput.load(path: config, environment: environment)
     else { return nil }
-    return ClusterFileReader(environment: environment)
-      .read(input.bytes, file: input.name, baseDirectory: input.baseDirectory).cluster
+    return input.reading(environment: environment).cluster
   }
 
   var folder: FilePath { FilePath(config).removingLastComponent().appending("genconf") }

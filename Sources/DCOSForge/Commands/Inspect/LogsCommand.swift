@@ -83,7 +83,7 @@ struct LogsCommand: AsyncParsableCommand {
 
   func run() async throws {
     let session = try self.session.open()
-    if let bundle { return try await pack(session, into: bundle) }
+    if let bundle { return try await pack(session, into: bundle.asPath) }
     let nodes = try await chosen(session)
     let query = try query(session)
     let logs = Logs(

@@ -26,7 +26,7 @@ struct ReportCommand: AsyncParsableCommand {
 
   func run() async throws {
     let path = try await place.open().writeReport(
-      to: file, nodeTimeout: reading.nodeTimeout?.duration)
+      to: file?.asPath, nodeTimeout: reading.nodeTimeout?.duration)
     Console.standard.printResult(path)
   }
 }

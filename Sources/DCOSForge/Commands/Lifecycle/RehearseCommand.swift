@@ -145,7 +145,7 @@ struct RehearseCommand: AsyncParsableCommand {
     if let report {
       let page = ClusterPage(
         spec, diagnosis, history, at: time, without: Redaction(), isSimulated: true)
-      Console.standard.printNote("Report: \(try page.write(to: report))")
+      Console.standard.printNote("Report: \(try page.write(to: report.asPath))")
     }
     return simulationRun
   }

@@ -66,7 +66,8 @@ extension Copy {
     _ path: String, from node: NodeSpec, to target: String, timeout: Duration,
     limit: Int64? = nil, progress: @escaping Progress
   ) async throws(ForgeError) -> Copied {
-    try await connections.closing { () async throws(ForgeError) in
+    let path = path.isEmpty ? "." : path
+    return try await connections.closing { () async throws(ForgeError) in
       try await isFolder(path, on: node, timeout)
         ? downloadDirectory(path, from: node, to: target, timeout, limit, progress)
         : download(path, from: node, to: target, timeout: timeout, progress: progress)
