@@ -267,7 +267,9 @@ package struct Planner: Sendable {
     if situation.isAssumedInstalled, !situation.returns {
       return situation.rolls ? [] : steps + startSteps(situation)
     }
-    if case .replace = situation.transition, node.role.isAgent, drains(node), hasMaster {
+    if case .replace = situation.transition, node.role.isAgent, drains(node), hasMaster,
+      mayHaveRegistered(node)
+    {
       steps.append(
         step(.drain, node.name, reason: "drain tasks before removal", after: comingMasters))
     }

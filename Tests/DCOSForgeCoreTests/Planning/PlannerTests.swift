@@ -369,6 +369,26 @@ import Testing
     #expect(Blueprint(changed).generation.inputs != base)
   }
 
+  @Test(arguments: [
+    (false, true, nil, false), (true, false, nil, false), (true, true, nil, true),
+    (false, true, "S1", true),
+  ] as [(Bool, Bool, String?, Bool)])
+  func onlyAnAgentThatMayHaveRegisteredIsDrained(
+    hasAnswered: Bool, hadQuorum: Bool, id: String?, isDrained: Bool
+  ) {
+    var wanted = Samples.wanted()
+    let agent = Samples.name("lxb001")
+    var observed = Samples.complete(wanted).recordingWipe(of: [agent])
+    wanted.keys.hosts[agent]?.generation = 2
+    for master in 1...3 { observed.only.domains[master].mark?.awaitsProof = !hadQuorum }
+    observed.only.domains[4].mark?.pending.insert(.installation)
+    observed.only.domains[4].mark?.hasAnswered = hasAnswered
+    observed.only.domains[4].mark?.agentID = id
+    let steps = Planner(wanted, observed: observed, wiping: [agent]).plan().steps.map(\.id)
+    #expect(steps.contains(StepID(.remove, agent)))
+    #expect(steps.contains(StepID(.drain, agent)) == isDrained)
+  }
+
   /// A wipe that waits in another node is not forced with this one, and its guard is asked after
   /// the drains.
   @Test func forceIsForItsOwnNodesOnly() {
