@@ -116,7 +116,8 @@ package struct NodeReport: Sendable {
     }
   }
 
-  private static func sudoAdvice(_ said: String) -> String {
+  /// What to do if this error output is a refusal by sudo; else empty.
+  package static func sudoAdvice(_ said: String) -> String {
     if said.contains("must have a tty to run sudo") {
       return "add `Defaults:USER !requiretty` to the node's sudoers, or log in as root"
     }

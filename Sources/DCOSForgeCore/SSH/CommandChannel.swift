@@ -71,7 +71,7 @@ extension CommandChannel {
 
 extension NodeEndpoint {
   /// What makes a command run as root; with an operator's login only the node knows the user.
-  var sudo: String {
+  package var sudo: String {
     guard login == nil else { return #"$([ "${USER-}" = root ] || echo sudo -n) "# }
     return user == "root" ? "" : "sudo -n "
   }

@@ -42,6 +42,8 @@ import Testing
     let user = try #require((data["users"] as? [[String: Any]])?.first)
     #expect(user["name"] as? String == "centos")
     #expect(user["sudo"] as? String == "ALL=(ALL) NOPASSWD:ALL")
+    let written = data["write_files"] as? [[String: String]]
+    #expect(written?.last?["content"] == "Defaults:centos !requiretty\n")
     #expect(
       user["ssh_authorized_keys"] as? [String] == ["ssh-ed25519 user"] + spec.ssh.authorizedKeys)
   }

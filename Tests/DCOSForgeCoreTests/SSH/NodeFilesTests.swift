@@ -91,6 +91,14 @@ extension SSHServerTests {
       return folder
     }
 
+    @Test func anImportedLoginUsesSudoWhateverSSHUserIs() {
+      var node = Samples.spec.nodes[1]
+      node.existing = ExistingMachine(login: OperatorLogin().at("m1", user: "centos"))
+      let keys = ClusterKeys(userPublicLine: "", hosts: [:])
+      let copy = Copy(Samples.spec, keys: keys, context: SimulatedCluster(seed: 1).context())
+      #expect(copy.sudo(on: node).contains("sudo -n"))
+    }
+
     @Test func aFolderGoesAndComesBack() async throws {
       let cluster = try await LoopbackCluster()
       let folder = try makeFolder(cluster)

@@ -126,7 +126,7 @@ extension Copy {
     if case .exited(let code) = status, isGood.contains(code) { return said }
     throw ForgeError(
       .step, "\(path) cannot be copied", on: node.name.description,
-      observed: said.isEmpty ? "\(status)" : said)
+      observed: said.isEmpty ? "\(status)" : said, advice: NodeReport.sudoAdvice(said))
   }
 
   // MARK: this machine

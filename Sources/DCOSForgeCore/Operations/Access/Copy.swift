@@ -35,7 +35,8 @@ package enum CopyPlace: Hashable, Sendable {
 
 /// Copies files to and from nodes, checked by SHA-256 and put in place as a whole; and folders.
 package struct Copy: Sendable {
-  let ssh: SSHSpec
+  private let ssh: SSHSpec
+  private let keys: ClusterKeys
   let connections: NodeConnections
 
   /// A file that arrived.
@@ -53,6 +54,7 @@ package struct Copy: Sendable {
 
   package init(_ spec: ClusterSpec, keys: ClusterKeys, context: ForgeContext) {
     ssh = spec.ssh
+    self.keys = keys
     connections = NodeConnections(spec, keys: keys, shell: context.shell)
   }
 
@@ -107,7 +109,7 @@ package struct Copy: Sendable {
   }
 
   /// What stands before a command that root must run.
-  func sudo(on node: NodeSpec) -> String { ssh.login(of: node).user == "root" ? "" : "sudo -n " }
+  func sudo(on node: NodeSpec) -> String { keys.endpoint(node, ssh)?.sudo ?? "" }
 
   /// Copies a file from a node to a local path.
   ///

@@ -88,7 +88,7 @@ package struct CloudInit: Sendable {
     let preserveHostname = false
     // cloud-init's own template maps the name to 127.0.1.1, where ZooKeeper and Mesos would listen.
     let manageHosts = false
-    let files: [File]
+    var files: [File]
     let hostKeys: [String: String]
     let deletesHostKeys = true
     let hostKeyTypes = ["ed25519"]
@@ -126,6 +126,11 @@ package struct CloudInit: Sendable {
       hostname = node.name.description
       fqdn = "\(node.name).\(spec.domain)"
       files = [File(path: "/etc/hosts", permissions: "0644", content: names)]
+      if spec.ssh.user != "root" {
+        // Commands have no terminal, which the sudoers of early el7 and hardened images require.
+        let rule = "Defaults:\(spec.ssh.user) !requiretty\n"
+        files.append(File(path: "/etc/sudoers.d/dcosforge", permissions: "0440", content: rule))
+      }
       hostKeys = ["ed25519_private": key.privateText, "ed25519_public": key.publicLine]
       disablesRoot = spec.ssh.user != "root"
       // A second line for the cluster's key could restrict it.
