@@ -3,7 +3,7 @@
 #
 # Names, addresses and sizes are those of lab/dcosforge.yaml. The login is switched on, lxb001 has
 # the attribute rack:r1, and the machine after the last agent is a spare without DC/OS. The operator
-# is root, because the image has no sudo.
+# is root.
 # shellcheck shell=bash
 # shellcheck disable=SC2034,SC2154 # the variables of scenario.sh
 
