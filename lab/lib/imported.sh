@@ -25,8 +25,8 @@ enter_empty() {
   enter "$1"
   : >"$known_hosts"
   printf '%s\n' 'Host old-cluster' "  HostName ${masters[0]}" 'Host jump' "  HostName $bootstrap" \
-    'Host *' '  User root' "  UserKnownHostsFile $known_hosts" '  GlobalKnownHostsFile /dev/null' \
-    "${@:2}" >"$ssh_config"
+    'Host *' "  User $ssh_user" "  UserKnownHostsFile $known_hosts" \
+    '  GlobalKnownHostsFile /dev/null' "${@:2}" >"$ssh_config"
 }
 
 enter_with_key() { enter_empty "$1" "  IdentityFile $ssh_key" '  IdentitiesOnly yes'; }

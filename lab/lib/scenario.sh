@@ -17,7 +17,7 @@ scenario() { :; }
 # Of the cluster in lab/dcosforge.yaml.
 state=$LAB_STATE/dcosforge/dcos-lab
 pool='dcosforge-dcos-lab'
-ssh_key=$state/id_ed25519 host_keys=$state/known_hosts ssh_options=()
+ssh_user=root ssh_key=$state/id_ed25519 host_keys=$state/known_hosts ssh_options=()
 # How long a reading waits for a node; emulated ones beside other work need more than the default.
 patience=(--node-timeout 60s)
 # What a scenario changes is kept with the lab, so that a later run of single stages finds it.
@@ -25,14 +25,23 @@ own_file=$LAB_STATE/scenario.yaml own_genconf=$LAB_STATE/scenario-genconf
 [ ! -e "$own_file" ] || export DCOSFORGE_CONFIG=$own_file
 [ ! -e "$own_genconf" ] || export DCOSFORGE_LAB_GENCONF=$own_genconf
 
-# on NODE COMMAND...
-on() { dcosforge exec --node "$1" -- "${@:2}"; }
+# on NODE COMMAND...: as root. A single word is a line for the shell.
+on() {
+  local words=("${@:2}")
+  if [ "$ssh_user" != root ]; then
+    (($# > 2)) || words=(bash -c "$2")
+    words=(sudo -n "${words[@]}")
+  fi
+  dcosforge exec --node "$1" -- "${words[@]}"
+}
 
-# over_ssh ADDRESS SCRIPT: without dcosforge, and with our standard input.
+# over_ssh ADDRESS SCRIPT: as root, without dcosforge, and with our standard input.
 over_ssh() {
+  local line=$2
+  [ "$ssh_user" = root ] || line="sudo -n bash -c ${line@Q}"
   timeout 20m ssh -F /dev/null -i "$ssh_key" -o IdentitiesOnly=yes -o BatchMode=yes \
     -o StrictHostKeyChecking=yes -o UserKnownHostsFile="$host_keys" "${ssh_options[@]}" \
-    -o GlobalKnownHostsFile=/dev/null -o ConnectTimeout=60 "root@$1" "$2"
+    -o GlobalKnownHostsFile=/dev/null -o ConnectTimeout=60 "$ssh_user@$1" "$line"
 }
 
 ssh_to_all() {

@@ -1,17 +1,21 @@
-# One life of a cluster, from `up` to `destroy`, while an app runs.
+# One life of a cluster, from `up` to `destroy`, with a sudo login, while an app runs.
 # shellcheck shell=bash source=lab/lib/imported.sh
 source "$LAB_SOURCE/lib/imported.sh"
 scenario size=small version=2.2.1 start=empty tier=change
 
 backup=$LAB_STATE/backup.tar.gz
+ssh_user=centos
 
 stage_up() {
+  edit_cluster_file -e '/^  user:/d' -e "s/^ssh:$/&\\n  user: $ssh_user/"
   add_foreign_objects
   expect 2 "plan shows a cluster to be made" dcosforge plan
   expect 0 "up ends with a healthy cluster" dcosforge up
   tail -n 12 "$work/out"
   expect 0 "a second up" dcosforge up
   printed '^No changes'
+  expect 0 "exec runs as the login user" dcosforge exec "${agents[0]}" -- id -un
+  printed "$ssh_user$"
 }
 
 stage_app() { start_app; }
@@ -64,12 +68,38 @@ stage_restore() {
   app_runs
 }
 
+copy_private_directory() {
+  mkdir -m 700 private
+  echo text >private/file
+  expect 0 "cp -r writes where only root may" dcosforge cp -r private lxb001:/root/private
+  expect 0 "and reads there" dcosforge cp -r "${agents[0]}:/root/private/" fetched
+  diff -r private fetched
+}
+
+advised_command() {
+  dcosforge diagnose >"$work/diagnosis" || true
+  cat "$work/diagnosis"
+  grep -m 1 -oE 'dcosforge exec [a-z0-9 -]+ systemctl [a-z -]+ docker' "$work/diagnosis" \
+    >"$work/advice"
+}
+
+follow_advice() {
+  local advice
+  expect 0 "Docker stops" on lxb001 systemctl stop docker.socket docker.service
+  expect 0 "diagnose advises a command" until_true 180 advised_command
+  read -ra advice <"$work/advice"
+  expect 0 "as advised: ${advice[*]}" "${advice[@]}"
+  expect 0 "Docker runs" on lxb001 systemctl is-active docker
+}
+
 import_and_adopt() {
   import_cluster dcosforge
   expect 0 "status" until_true 180 dcosforge status
   nodes_are_unchanged
   expect 0 "adopt" dcosforge adopt --yes
   plan_is_empty
+  copy_private_directory
+  follow_advice
 }
 
 stage_import() { as_if_installed_by_hand import_and_adopt; }
