@@ -37,9 +37,13 @@ struct NodeSelection: ParsableArguments {
 
   /// The nodes in file order that the options choose, or that are named without one; throws
   /// category `configuration` for names that are not in the file.
-  func nodes(named others: [String] = [], of session: Session, erasing: Bool = false) async throws(ForgeError) -> [NodeSpec] {
+  func nodes(named others: [String] = [], of session: Session, erasing: Bool = false)
+    async throws(ForgeError) -> [NodeSpec]
+  {
     let wanted = Set(try await session.nodes(named: names + others, erasing: erasing).map(\.name))
-    let chosen = session.spec.nodes.filter { all || wanted.contains($0.name) || roles.contains($0.role) }
+    let chosen = session.spec.nodes.filter {
+      all || wanted.contains($0.name) || roles.contains($0.role)
+    }
     guard !chosen.isEmpty else {
       throw ForgeError(
         .configuration, "no nodes selected", advice: "specify nodes by name, --role or --all")

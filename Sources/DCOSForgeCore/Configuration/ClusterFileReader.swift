@@ -30,7 +30,10 @@ package struct ClusterFileReader: Sendable {
 
   /// Reads a file's bytes; `file` is the name in findings, `baseDirectory` the absolute folder
   /// that relative paths begin at, and `locate` normalizes each local path.
-  package func read(_ bytes: [UInt8], file: String, baseDirectory: String, locate: (String) -> String = { $0.normalizedPath }) -> Reading {
+  package func read(
+    _ bytes: [UInt8], file: String, baseDirectory: String,
+    locate: (String) -> String = { $0.normalizedPath }
+  ) -> Reading {
     let start = SourcePosition(file: file, line: 1, column: 1)
     let yaml = YAMLReader().read(bytes, file: file)
     if let fault = yaml.fault { return finish(nil, [fault], bytes) }

@@ -52,7 +52,7 @@ package struct NodeLookup: Sendable {
     return (found, unknown)
   }
 
-  /// The nodes in file order; also throws for a word that names none, with `observed` as the reason.
+  /// The nodes in file order; also throws for an unknown word, with `observed` as the reason.
   package func nodes(_ texts: [String], observed: String = "") throws(ForgeError) -> [NodeSpec] {
     let (found, unknown) = try find(texts)
     guard let word = unknown.first else { return spec.nodes.filter { found.contains($0.name) } }
@@ -68,7 +68,8 @@ package struct NodeLookup: Sendable {
   private static func words(in text: String) throws(ForgeError) -> [String] {
     let lower = text.lowercased()
     // A JSON or YAML list, such as master_list.
-    let list = lower.contains { $0.isLetter || $0 == "." } ? lower.wholeMatch(of: /\[([^\]]*)\]/) : nil
+    let list =
+      lower.contains { $0.isLetter || $0 == "." } ? lower.wholeMatch(of: /\[([^\]]*)\]/) : nil
     var isInside = false
     let items = (list?.1 ?? lower[...]).split { character in
       if "[]".contains(character) { isInside = character == "[" }

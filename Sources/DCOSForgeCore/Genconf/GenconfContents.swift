@@ -1,3 +1,4 @@
+import ForgeModel
 import ForgeSupport
 
 /// The files beside the configuration, as the installer finds them under its working directory.

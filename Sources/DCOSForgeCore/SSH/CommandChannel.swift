@@ -1,4 +1,4 @@
-import ForgeModel
+package import ForgeModel
 import ForgeNodeProtocol
 import ForgePorts
 

@@ -369,10 +369,11 @@ import Testing
     #expect(Blueprint(changed).generation.inputs != base)
   }
 
-  @Test(arguments: [
-    (false, true, nil, false), (true, false, nil, false), (true, true, nil, true),
-    (false, true, "S1", true),
-  ] as [(Bool, Bool, String?, Bool)])
+  @Test(
+    arguments: [
+      (false, true, nil, false), (true, false, nil, false), (true, true, nil, true),
+      (false, true, "S1", true),
+    ] as [(Bool, Bool, String?, Bool)])
   func onlyAnAgentThatMayHaveRegisteredIsDrained(
     hasAnswered: Bool, hadQuorum: Bool, id: String?, isDrained: Bool
   ) {

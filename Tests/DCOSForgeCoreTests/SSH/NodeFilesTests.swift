@@ -5,7 +5,9 @@ import Testing
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
 @testable import ForgeState
+@testable import ForgeTestBasics
 @testable import ForgeTestHosts
+@testable import ForgeTestSamples
 
 extension SSHServerTests {
   /// Scripts of this machine over a real sshd.
@@ -91,11 +93,11 @@ extension SSHServerTests {
       return folder
     }
 
-    @Test func anImportedLoginUsesSudoWhateverSSHUserIs() {
+    @Test func anImportedLoginUsesSudoWhateverSSHUserIs() async throws {
+      let cluster = try await LoopbackCluster()
       var node = Samples.spec.nodes[1]
       node.existing = ExistingMachine(login: OperatorLogin().at("m1", user: "centos"))
-      let keys = ClusterKeys(userPublicLine: "", hosts: [:])
-      let copy = Copy(Samples.spec, keys: keys, context: SimulatedCluster(seed: 1).context())
+      let copy = Copy(Samples.spec, keys: cluster.keys, context: cluster.context)
       #expect(copy.sudo(on: node).contains("sudo -n"))
     }
 

@@ -90,8 +90,10 @@ struct InitCommand: ParsableCommand {
     guard reading.cluster != nil else { throw InvalidConfiguration(findings: reading.findings) }
     guard config != "-" else { return Console.standard.printData(text) }
     var written: [String] = []
+    var directory = FilePath(config).removingLastComponent()
+    directory.components.removeAll { $0.kind == .currentDirectory }
     // If it cannot be made, writing the file says why.
-    _ = unsafe mkdir(FilePath(config).removingLastComponent().string, 0o777)
+    _ = unsafe mkdir(directory.string, 0o777)
     if force {
       let old = existingCluster
       try replaceFile(config, with: bytes, mode: 0o666)

@@ -3,7 +3,7 @@ package import ForgeModel
 package import ForgeNodeProtocol
 
 extension ClusterSpec {
-  /// The nodes that the arguments name, in file order; `listing` is called for what only Mesos knows.
+  /// The named nodes in file order; `listing` is called for what only Mesos knows.
   ///
   /// With `erasing`, a master's answer selects nothing, and the error names the nodes instead.
   package func nodes(
