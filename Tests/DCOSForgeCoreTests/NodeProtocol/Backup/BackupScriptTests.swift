@@ -184,6 +184,7 @@ import Testing
     }
     #expect(loads(5, 0, 0, 1) && loads(14, 1, 2, 4, 0))
     #expect(!loads(5, 0, 9, 1) && !loads(14, 1, 5, 4, 0) && !loads(99))
+    #expect(loads(14, 1, 13, 8, 0, 1) && !loads(13, 0, 1))
   }
 
   @Test func aDirectoryWithTwoBackupsIsRefused() async throws {

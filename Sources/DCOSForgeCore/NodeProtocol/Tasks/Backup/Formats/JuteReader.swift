@@ -42,7 +42,9 @@ struct JuteReader {
   static func isTransaction(_ record: ArraySlice<UInt8>) -> Bool {
     // Session, the client's counter, zxid and time precede the type.
     var reader = Self(record.dropFirst(28))
-    let (type, multi) = (reader.integer(), 14)
+    let (type, check, multi) = (reader.integer(), 13, 14)
+    // A server decodes a check only as part of a multi.
+    guard type != check else { return false }
     if type == multi {
       reader.skipVector { list in
         let type = list.integer()
