@@ -82,6 +82,18 @@ import Testing
     #expect(refusals.contains { $0.summary.hasPrefix("drift") })
   }
 
+  @Test func aScriptIsTestedBeforeItReplacesAnother() {
+    var active = active()
+    var file = wanted.adding("dns_search: a.b")
+    file.acceptsRisk = true
+    active.files["detect_ip"] = Array("#!/bin/sh\n# edited\n".utf8)
+    let steps = plan(file, on: ["lxb001"]) { $0.active = active }.steps
+    let check = StepID(.ipDetect, Samples.name("lxb001"))
+    let fetch = steps.first { $0.id == StepID(.fetchPackages, check.node) }
+    #expect(steps.map(\.id).filter { $0.kind == .ipDetect } == [check])
+    #expect(fetch?.requires.contains(check) == true)
+  }
+
   @Test func anEditedScriptWithoutAFileStopsOnlyAnUpgrade() {
     var active = active()
     active.files["generated"] = Array(#""ip_detect_public_contents":"echo a\n...\n""#.utf8)

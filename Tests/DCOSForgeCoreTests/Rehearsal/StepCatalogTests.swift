@@ -170,6 +170,7 @@ import Testing
 
   private func customized(_ wanted: WantedCluster) -> WantedCluster {
     var wanted = wanted
+    wanted.genconf.ipDetect += "#"
     wanted.spec.ssh.authorizedKeys = [Samples.publicLine(200)]
     for index in 4...6 { wanted.spec.nodes[index].attributes = ["rack:r2"] }
     wanted.spec.network.resolvers = [Samples.address("1.1.1.1")]

@@ -215,7 +215,8 @@ package enum StepCatalog {
     StepRow(
       .fetchPackages, .each(.members), stage: .preflight, retry: .install, usualTime: .seconds(50),
       limit: \.transfer,
-      requires: [.step(.prerequisites), .all(.serve, of: .bootstrap)], input: .upgradeScripts),
+      requires: [.step(.prerequisites), .step(.ipDetect), .all(.serve, of: .bootstrap)],
+      input: .upgradeScripts),
 
     StepRow(
       .fenceMaster, .each(.masters), stage: .masters, retry: .node, usualTime: .seconds(1),

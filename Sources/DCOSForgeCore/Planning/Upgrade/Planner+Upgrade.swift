@@ -173,6 +173,7 @@ extension Planner {
     var steps = upgrade.nodes.map {
       step(.fetchPackages, $0.name, reason: "download ahead of the upgrade")
     }
+    steps += detectChecks
     // Of a change that has begun, the nodes are no longer what a backup should hold.
     if !upgrade.isBegun {
       steps += [
@@ -188,6 +189,19 @@ extension Planner {
       steps.append(exchange)
     }
     return steps + agentUpgrades(reason)
+  }
+
+  /// A script may have been edited on a node because the one in `genconf/` fails there.
+  private var detectChecks: [PlannedStep] {
+    let wanted = GenerationInputs(text: blueprint.generation.inputs)
+    return upgrade.nodes.map(situation).compactMap { situation -> PlannedStep? in
+      guard situation.install == nil, let record = situation.facts?.installedFrom else {
+        return nil
+      }
+      let changes = GenerationInputs(text: record).changes(to: wanted)
+      guard changes.contains(where: { $0.name.contains("detect") }) else { return nil }
+      return step(.ipDetect, situation.node.name, reason: "the node must keep its address")
+    }
   }
 
   private func agentUpgrades(_ reason: String) -> [PlannedStep] {
