@@ -69,7 +69,9 @@ struct HostEvaluator {
     func reported() -> [Observation?] { [detected(reading), guest(reading), exhibitor(reading)] }
     let own = reading.cache?.value(of: planned, reported) ?? reported()
     let faults = (own + [seen.addressConflict.map { .fail($0, .addressTwice) }]).compactMap(\.self)
-    if faults.isEmpty, reading.detected == nil, reading.installation.state == "installed" {
+    if faults.allSatisfy(\.state.isGood), reading.detected == nil,
+      reading.installation.state == "installed"
+    {
       return .unknown("detect_ip timed out", .detectIPFails)
     }
     return faults.isEmpty ? .ok("\(planned)") : .worst(of: faults)
@@ -91,7 +93,7 @@ struct HostEvaluator {
   }
 
   private func guest(_ reading: HealthReport) -> Observation? {
-    if let run = reading.failures[.addresses] { return run.failure(of: "ip") }
+    if let run = reading.failures[.addresses] { return .warn(run.failure(of: "ip").seen) }
     guard let own = reading.addresses, !own.contains(node.address) else { return nil }
     return .fail("no interface has \(node.address)", .detectIPWrong)
   }
@@ -235,9 +237,8 @@ struct Firewall {
       return Observation(reading.isWhole ? .warn : .unknown, "iptables timed out")
     }
     guard filter.status == 0 else {
-      let failure = filter.failure(of: "iptables")
-      // Docker and Calico hold the lock in normal operation.
-      return filter.error.contains("xtables lock") ? .warn(failure.seen) : failure
+      // Must not close a gate: a blocked port also fails the check of its service.
+      return .warn(filter.failure(of: "iptables").seen)
     }
     let lines = ReportText.lines(filter.text)
     let ports = RequiredPort.list(for: node.role, release).map(\.number) + [22]

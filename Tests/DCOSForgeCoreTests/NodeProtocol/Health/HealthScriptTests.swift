@@ -114,11 +114,12 @@ import Testing
     ("stat", .disk), ("ip", .address), ("iptables", .firewall), ("getent", .dnsForwarder),
     ("perl python3 python2 python timedatectl", .clock),
   ])
-  func aBrokenProgramIsUnknownWithItsError(_ names: String, _ check: HealthComponent) async throws {
+  func aBrokenProgramShowsItsError(_ names: String, _ check: HealthComponent) async throws {
     try sandbox.node.program("var/stub/broken", "echo no libc >&2; exit 127")
     let before = "for name in \(names); do ln -sf /var/stub/broken /usr/local/sbin/$name; done"
     let part = try #require(try await health(before: before + "; hash -r")[check])
-    #expect(part.state == .unknown && part.evidence.hasSuffix(": no libc"), "\(part)")
+    let state: HealthState = check == .address || check == .firewall ? .warn : .unknown
+    #expect(part.state == state && part.evidence.hasSuffix(": no libc"), "\(part)")
   }
 
   @Test func aProbeThatTimesOutIsAskedAgainAlone() async throws {
