@@ -47,7 +47,7 @@ stage_two-zookeepers() {
 # shellcheck disable=SC2016 # the node's shell expands it
 stage_zookeeper-hangs() {
   on lxzk02 'kill -STOP "$(cat /var/lib/dcos/exhibitor/zk.pid)"'
-  diagnosed 'exhibitor on lxzk02' zookeeper-hangs 10
+  LAB_DIAGNOSE_SECONDS=75 diagnosed 'exhibitor on lxzk02' zookeeper-hangs 10
   advised
 }
 

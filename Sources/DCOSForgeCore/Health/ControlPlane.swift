@@ -40,8 +40,10 @@ struct ControlPlane {
 
   private mutating func add(_ reading: HealthReport, of name: NodeName) {
     let mesos = reading.probes[.mesosMaster]
-    if reading.zooKeeper != nil { zooKeeperReporters.insert(name) }
-    if reading.zooKeeper != nil, reading.inconclusive(.mesosMaster) == nil { answered.insert(name) }
+    if reading.conclusiveZooKeeper != nil {
+      zooKeeperReporters.insert(name)
+      if reading.inconclusive(.mesosMaster) == nil { answered.insert(name) }
+    }
     if let mode = reading.zooKeeper?.mode {
       serving.insert(name)
       if mode == .leader || mode == .standalone && masters.count == 1 {

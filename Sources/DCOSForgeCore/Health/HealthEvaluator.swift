@@ -89,10 +89,10 @@ struct HealthEvaluator {
 /// What a good answer of each component says.
 extension HealthEvaluator {
   private var zooKeeper: Observation {
-    guard let answer = reading.zooKeeper else {
-      let failure = reading.zooKeeperFailure.map { "could not query ZooKeeper: \($0)" }
-      return .unknown(failure ?? "ZooKeeper timed out")
+    if let failure = reading.zooKeeperFailure {
+      return .unknown("could not query ZooKeeper: \(failure)")
     }
+    guard let answer = reading.conclusiveZooKeeper else { return reading.timedOut("ZooKeeper") }
     let seen = "ZooKeeper \(answer.observation)"
     return switch answer {
     case .serving: .ok(seen)

@@ -25,6 +25,11 @@ extension HealthReport {
       ? OutcomeRecord(status: answer.status, error: answer.error).failure(of: "curl") : nil
   }
 
+  /// ZooKeeper's answer; nil if it could not be queried, or may just be busy.
+  var conclusiveZooKeeper: ZooKeeperAnswer? {
+    zooKeeper == .hanging && !timeoutsAreHangs ? nil : zooKeeper
+  }
+
   /// Why the units' states are unknown; nil if they are known.
   var unknownUnits: Observation? {
     units.isEmpty ? failures[.units]?.failure(of: "systemctl") ?? timedOut("systemctl") : nil

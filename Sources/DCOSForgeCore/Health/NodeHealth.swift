@@ -156,7 +156,8 @@ package struct NodeHealth: Hashable, Sendable {
       if let metrics = reading.masterMetrics, metrics.isLeading {
         (leadsMesos, listedAgents) = (true, metrics.agents)
       }
-      (zooKeeper, hasZooKeeperReport) = (reading.zooKeeper?.mode, reading.zooKeeper != nil)
+      zooKeeper = reading.zooKeeper?.mode
+      hasZooKeeperReport = reading.conclusiveZooKeeper != nil
       inactiveUnits = reading.units.filter { $0.value.active != "active" }
       if reading.zooKeeper == .notServing { waitsForQuorum.insert(.exhibitor) }
       if reading.masterMetrics.map({ $0.isElected == true && !$0.isLeading }) == true {

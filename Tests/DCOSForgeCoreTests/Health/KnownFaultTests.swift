@@ -262,11 +262,10 @@ enum Plant: Sendable {
     // DC/OS.
     (
       "zookeeper-hangs",
-      .faults([
-        reports(
-          Samples.name("lxzk01"), "zookeeper",
-          ZooKeeperAnswer.Record(server: "10.1.1.49", status: 142))
-      ])
+      .seen { sample in
+        sample.change("lxzk01") { $0.zooKeeper = .hanging }
+        sample.change("lxzk01") { $0.time = .init(began: 1500, ended: 31_500) }
+      }
     ),
     (
       "two-zookeeper-leaders",

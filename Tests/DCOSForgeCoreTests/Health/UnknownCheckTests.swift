@@ -28,6 +28,14 @@ import Testing
     #expect(sample.health.verdict == (kind == .mesosMaster ? .down : .degraded))
   }
 
+  @Test func aBusyZooKeeperIsNotDown() {
+    var sample = HealthSample()
+    for name in ["lxzk01", "lxzk02"] { sample.change(name) { $0.zooKeeper = .hanging } }
+    #expect(sample.health.verdict == .unknown && sample.health.firstCause == nil)
+    waitLonger(&sample)
+    #expect(sample.health.faultCode == .zooKeeperHangs)
+  }
+
   @Test func aBusyDockerIsNotStuck() {
     var sample = HealthSample()
     sample.change("lxzk01") { $0.docker = .init(status: 124) }

@@ -52,9 +52,11 @@ next_ended() {
   return 0
 }
 
-# ask_zookeeper ADDRESS: four letters, as DC/OS itself asks. Fails as python_socket does.
+# ask_zookeeper ADDRESS [SECONDS]: four letters, as DC/OS itself asks; waits at least SECONDS if the
+# limit allows. Fails as python_socket does.
 ask_zookeeper() {
   local line status=0 patience=$((limit > 15 ? limit / 3 : limit > 8 ? 5 : limit / 2 + 1))
+  ((${2:-0} > limit || ${2:-0} < patience)) || patience=$2
   if ! bash_has_sockets; then
     printf srvr | python_socket tcp "$1" 2181 "$patience"
     return

@@ -345,7 +345,7 @@ if ((member)); then
   for peer in ${peers[@]+"${peers[@]}"}; do
     ((!pings_peers)) || start "echoes.$peer" ping -n -c 50 -i 0.02 -w 2 "$peer"
   done
-  ((!zookeeper)) || start zookeeper ask_zookeeper "$address"
+  ((!zookeeper)) || start zookeeper ask_zookeeper "$address" "$hang_seconds"
 fi
 # shellcheck disable=SC2034 # read by kernel-clock.sh
 clock_brief=1 clock_strict=1
