@@ -12,7 +12,7 @@ package struct HealthReader: Sendable {
   package let context: ForgeContext
   package let connections: NodeConnections
   /// For one node, connecting and responding together.
-  private let nodeTimeout: Duration
+  private var nodeTimeout: Duration
   /// Whether DC/OS's own checks are run afresh, as gates need; gates skip host capacity.
   private let runsChecks: Bool
   /// Whether the masters ping each other, which takes one to two seconds.
@@ -54,6 +54,20 @@ package struct HealthReader: Sendable {
   package func read() async -> ClusterHealth {
     var observations: [NodeName: NodeObservation] = [:]
     return await complete(&observations)
+  }
+
+  /// As ``read()``, then waits for services that timed out until they count as hung.
+  package func readPatiently() async -> ClusterHealth {
+    var observations: [NodeName: NodeObservation] = [:]
+    let health = await complete(&observations)
+    let slow = health.nodes.filter { node in
+      node.components.contains { $0.state == .unknown && $0.codes.contains(.probeTimeout) }
+    }
+    guard !slow.isEmpty, nodeTimeout < Self.gateTimeout else { return health }
+    for node in slow { observations[node.node] = nil }
+    var reader = self
+    reader.nodeTimeout = Self.gateTimeout
+    return await reader.complete(&observations)
   }
 
   /// Queries the nodes that are not in `healthy`, and leaves in it those that are healthy now.

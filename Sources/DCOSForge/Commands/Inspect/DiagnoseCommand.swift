@@ -16,7 +16,7 @@ struct DiagnoseCommand: AsyncParsableCommand {
 
       Examples:
         dcosforge diagnose
-        dcosforge diagnose --node-timeout 30s
+        dcosforge diagnose --node-timeout 60s
       """)
 
   @OptionGroup var session: SessionOptions

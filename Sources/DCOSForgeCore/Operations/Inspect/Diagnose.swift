@@ -42,6 +42,7 @@ package struct Diagnose: Sendable {
   private let spec: ClusterSpec
   private var reader: HealthReader
   private let redaction: Redaction
+  private let hasDeadline: Bool
 
   /// How long reading the journal may take.
   private static let journalTimeout = Duration.seconds(20)
@@ -60,18 +61,24 @@ package struct Diagnose: Sendable {
     self.spec = spec
     self.redaction = redaction
     reader = HealthReader(spec, keys: keys, context: context, nodeTimeout: deadline)
+    hasDeadline = deadline != nil
     reader.pingsPeers = true
+  }
+
+  /// While a hung service is unknown, those that depend on it would be taken for the cause.
+  private func readHealth() async -> ClusterHealth {
+    if hasDeadline { await reader.read() } else { await reader.readPatiently() }
   }
 
   /// Reads everything and explains the first cause.
   package func run() async -> Diagnosis {
-    await reader.connections.closing { await diagnosis(of: await reader.read()) }
+    await reader.connections.closing { await diagnosis(of: await readHealth()) }
   }
 
   /// As ``run()``, and then for the first failure of other nodes, `limit` in all.
   func runOnFailingNodes(limit: Int) async -> [Diagnosis] {
     await reader.connections.closing {
-      var health = await reader.read()
+      var health = await readHealth()
       var all = [await diagnosis(of: health)]
       let first = health.firstCause
       for cause in health.causes.filter({ $0 != first }).prefix(limit - 1) {

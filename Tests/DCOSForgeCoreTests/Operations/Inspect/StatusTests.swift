@@ -122,6 +122,23 @@ import Testing
     #expect(!text.contains("systemctl restart") && !text.contains("start the unit"), "\(text)")
   }
 
+  @Test func diagnoseAsksAgainAfterATimeoutUnlessOneWasGiven() throws {
+    func elapsed(deadline: Duration?) throws -> Duration {
+      let cluster = try up(37)
+      cluster.plant(.reports(Samples.name("lxb002"), record: "docker", json: ""))
+      return try Simulation.run(on: cluster) { cluster in
+        let began = cluster.clock.now
+        _ = await Diagnose(
+          Samples.spec, keys: Samples.wanted().keys, context: cluster.context(),
+          deadline: deadline, redaction: Redaction()
+        ).run()
+        return cluster.clock.now.since(began)
+      }.value
+    }
+    let once = try elapsed(deadline: Samples.spec.limits.answer)
+    #expect(try elapsed(deadline: nil) > once)
+  }
+
   @Test func aBrokenHypervisorLeavesTheNodesReported() throws {
     let cluster = try up(33)
     let calls = cluster.state.hypervisorCalls
