@@ -121,13 +121,17 @@ extension Repair {
     let isKnown =
       intact.contains { $0.hasEmptyReplica == false } && intact.count + torn.count == masters.count
     let emptied = torn.prefix(isKnown ? max(0, quorum - intact.count) : 0)
+    // A master that could not be queried may have all the data.
+    let lastResort: Move =
+      masters.contains { $0[.exhibitor]?.state == .unknown }
+      ? .external(.fixNode, "fix the masters whose ZooKeeper `dcosforge status` cannot query")
+      : .run("restore BACKUP", erasing: "all changes since that backup")
     return torn.map { master in
       let seen = seen + ", and the other masters have no quorum"
       guard emptied.contains(master) else {
-        let restore = Move.run("restore BACKUP", erasing: "all changes since that backup")
         return Problem(
           .zooKeeperData, on: master, seen: seen, .byHand,
-          next: first ?? [emptied.isEmpty ? restore : .repair])
+          next: first ?? [emptied.isEmpty ? lastResort : .repair])
       }
       var problem = Problem(.zooKeeperData, on: master, seen: seen, .resync)
       problem.hasQuorum = false

@@ -89,6 +89,18 @@ import Testing
     #expect(try bench.node("lxzk01").data.content == "initial")
   }
 
+  @Test func noRestoreIsAdvisedWhileAMasterCannotBeQueried() throws {
+    let bench = Bench(seed: 44)
+    try bench.up()
+    bench.cluster.plant(.zooKeeperCorrupt(Samples.name("lxzk01")))
+    bench.cluster.reboot(Samples.name("lxzk01"))
+    _ = try Simulation.run(on: bench.cluster) { try await $0.clock.sleep(for: .seconds(300)) }
+    bench.cluster.plant(.reports(Samples.name("lxzk02"), record: "zookeeper", json: ""))
+    let found = try problems(bench)
+    #expect(found.map(\.resolution) == [.byHand])
+    #expect(found.allSatisfy { !$0.advice.contains("restore") })
+  }
+
   @Test(arguments: [["lxzk01", "lxzk02"], ["lxzk01", "lxzk03"], ["lxzk02", "lxzk03"]])
   func aLostReplicatedLogIsCopiedFromTheSurvivor(lost: [String]) throws {
     let bench = Bench(seed: 44)
