@@ -4,11 +4,13 @@ import ForgeSupport
 /// Finds nodes by what dcosforge, libvirt or DC/OS print for them, alone or in a list.
 package struct NodeLookup: Sendable {
   private let spec: ClusterSpec
+  private let isErasing: Bool
   private var names: Set<NodeName> = []
   private var aliases: [String: Set<NodeName>] = [:]
 
-  package init(_ spec: ClusterSpec) {
+  package init(_ spec: ClusterSpec, erasing: Bool) {
     self.spec = spec
+    isErasing = erasing
     for node in spec.nodes {
       add(node.name, aliases: ["\(node.address)", node.existing?.login?.host])
       if node.existing == nil { add(node.name, aliases: ["\(node.mac)"]) }
@@ -37,6 +39,11 @@ package struct NodeLookup: Sendable {
       if let name = NodeName(host), names.contains(name) {
         found.insert(name)
       } else if host == "master.mesos" {
+        // It reads like the name of one node.
+        guard !isErasing else {
+          throw ForgeError(
+            .configuration, "matches every master", on: word, advice: "name the nodes to erase")
+        }
         found.formUnion(spec.nodes(.master).map(\.name))
       } else if let matches = aliases[host] {
         guard matches.count == 1 else {

@@ -11,7 +11,7 @@ extension ClusterSpec {
     listing: () async throws(ForgeError) -> [NodesReport.Member]
   ) async throws(ForgeError) -> [NodeSpec] {
     guard !texts.isEmpty else { return [] }
-    var lookup = NodeLookup(self)
+    var lookup = NodeLookup(self, erasing: erasing)
     let unknown = try lookup.find(texts).unknown
     guard let word = unknown.first, mayBeKnownToMesos(word) else { return try lookup.nodes(texts) }
     let members: [NodesReport.Member]

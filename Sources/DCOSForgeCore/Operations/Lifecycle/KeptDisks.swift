@@ -60,7 +60,7 @@ package struct KeptDisks: Sendable {
   {
     let disks = try disks(in: observed)
     guard let names else { return disks }
-    var lookup = NodeLookup(spec)
+    var lookup = NodeLookup(spec, erasing: true)
     for disk in disks { lookup.add(disk.node, aliases: [disk.mark?.address.description]) }
     let volumes = Set(disks.map(\.id.name)).intersection(names)
     let (nodes, unknown) = try lookup.find(names.filter { !volumes.contains($0) })

@@ -47,6 +47,10 @@ import Testing
     #expect(error?.category == .configuration)
   }
 
+  @Test func oneHostNameDoesNotEraseAllMasters() async {
+    await #expect(throws: ForgeError.self) { try await names("master.mesos:5050", erasing: true) }
+  }
+
   @Test func aMasterDoesNotChooseWhatIsErased() async throws {
     #expect(try await names("10.1.1.13", erasing: true) == ["lxb001"])
     let error = await #expect(throws: ForgeError.self) { try await names("ab-S0", erasing: true) }
