@@ -53,7 +53,8 @@ extension Planner {
       case .keep, .changed, .foreign: return nil
       }
     }
-    var network = networkCheck(found, hypervisor, startsVMs: !starting.isEmpty)
+    let makes = own.contains(where: \.transition.makes)
+    var network = networkCheck(found, hypervisor, startsVMs: makes || !starting.isEmpty)
     network.refusals += hostAddressRefusals(starting)
     return [
       network,
@@ -61,7 +62,7 @@ extension Planner {
       memoryCheck(own.map(\.node), starting, hypervisor, found.host),
       processorCheck(own.map(\.node), starting, found.host),
       diskCheck(own.filter { $0.transition.makes && !$0.returns }.map(\.node), found),
-      accelerationCheck(hypervisor, found.host, makes: own.contains(where: \.transition.makes)),
+      accelerationCheck(hypervisor, found.host, makes: makes),
     ]
   }
 

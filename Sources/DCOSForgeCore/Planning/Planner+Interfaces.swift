@@ -37,7 +37,12 @@ extension Planner {
   func bridgeCheck(_ hypervisor: HypervisorSpec, startsVMs: Bool) -> HostCheck {
     let (name, cidr) = (hypervisor.bridge ?? spec.network.name, spec.network.cidr)
     var check = HostCheck(.network, seen: "nodes use host bridge \(name)")
-    guard hypervisor.isLocal, let bridge = interfaces[name] else { return check }
+    guard hypervisor.isLocal, !interfaces.isEmpty else { return check }
+    guard let bridge = interfaces[name] else {
+      // No refusal: a local socket may lead out of a container.
+      if startsVMs { check.warnings = ["this machine has no bridge \(name): VMs may not start"] }
+      return check
+    }
     let routes = blueprint.wanted.workstation?.routes.filter { $0.network.overlaps(cidr) } ?? []
     // The rest are warnings: a router, or a table other than the main one, may lead to the nodes.
     if !bridge.isUp, startsVMs {

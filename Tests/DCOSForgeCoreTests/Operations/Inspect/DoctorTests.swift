@@ -210,6 +210,10 @@ import Testing
       $0.spec.network.cidr = Samples.must(IPv4Network("10.1.0.0/16"))
       $0.plant = { $0.plantForeign(network: Samples.must(Blueprint(Samples.wanted()).network)) }
     },
+    Obstacle("network", "a bridge that only libvirt sees", .warn) {
+      $0.useBridge(at: "10.1.1.2")
+      $0.workstation.interfaces = ["lo": .init(isUp: true)]
+    },
     Obstacle("network", "no route", .warn) {
       $0.useBridge(at: "10.1.1.2")
       $0.workstation.routes = []
