@@ -58,16 +58,15 @@ package struct HealthReader: Sendable {
 
   /// As ``read()``, then waits for services that timed out until they count as hung.
   package func readPatiently() async -> ClusterHealth {
-    var observations: [NodeName: NodeObservation] = [:]
-    let health = await complete(&observations)
-    let slow = health.nodes.filter { node in
+    let health = await read()
+    let isSlow = health.nodes.contains { node in
       node.components.contains { $0.state == .unknown && $0.codes.contains(.probeTimeout) }
     }
-    guard !slow.isEmpty, nodeTimeout < Self.gateTimeout else { return health }
-    for node in slow { observations[node.node] = nil }
+    guard isSlow, nodeTimeout < Self.gateTimeout else { return health }
+    // All nodes again: the leader may have changed.
     var reader = self
     reader.nodeTimeout = Self.gateTimeout
-    return await reader.complete(&observations)
+    return await reader.read()
   }
 
   /// Queries the nodes that are not in `healthy`, and leaves in it those that are healthy now.

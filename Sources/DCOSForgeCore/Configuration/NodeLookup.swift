@@ -8,7 +8,7 @@ package struct NodeLookup: Sendable {
   private var names: Set<NodeName> = []
   private var aliases: [String: Set<NodeName>] = [:]
 
-  package init(_ spec: ClusterSpec, erasing: Bool) {
+  package init(_ spec: ClusterSpec, erasing: Bool = false) {
     self.spec = spec
     isErasing = erasing
     for node in spec.nodes {

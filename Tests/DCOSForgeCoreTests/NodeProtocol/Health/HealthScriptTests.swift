@@ -115,6 +115,7 @@ import Testing
     ("perl python3 python2 python timedatectl", .clock),
   ])
   func aBrokenProgramShowsItsError(_ names: String, _ check: HealthComponent) async throws {
+    try sandbox.node.program("opt/mesosphere/bin/detect_ip", "echo 10.1.1.49")
     try sandbox.node.program("var/stub/broken", "echo no libc >&2; exit 127")
     let before = "for name in \(names); do ln -sf /var/stub/broken /usr/local/sbin/$name; done"
     let part = try #require(try await health(before: before + "; hash -r")[check])
