@@ -1,5 +1,5 @@
 package import ForgeModel
-import ForgeNodeProtocol
+package import ForgeNodeProtocol
 package import ForgePlanning
 import ForgeSupport
 import FoundationEssentials
@@ -16,8 +16,11 @@ extension BackupArchive {
   /// Verifies an archive, or the one with ZooKeeper's data in a directory that `up` wrote before
   /// an upgrade.
   ///
-  /// Throws category `configuration` if it is corrupt, or no backup.
-  package static func read(_ path: String) async throws(ForgeError) -> BackupArchive {
+  /// Throws category `configuration` if it is corrupt, or no backup. With `only`, the other stores
+  /// need not load.
+  package static func read(_ path: String, only: [BackupStore] = []) async throws(ForgeError)
+    -> BackupArchive
+  {
     var candidates = [path]
     if let names = try? FileManager.default.contentsOfDirectory(atPath: path) {
       let unzipped = names.filter { $0.hasSuffix(".gz") }.map { String($0.dropLast(3)) }
@@ -36,7 +39,7 @@ extension BackupArchive {
       }
       let inspected: BackupArchive?
       do throws(ForgeError) {
-        inspected = try await inspect(candidate, size: size)
+        inspected = try await inspect(candidate, size: size, only: only)
       } catch  where candidates.count > 1 {
         throw error.addingAdvice("if another archive there holds the masters' data, name that one")
       }
@@ -64,7 +67,7 @@ extension BackupArchive {
 
   /// Nil for an intact archive without ZooKeeper's data.
   private static func inspect(
-    _ path: String, size: Int64
+    _ path: String, size: Int64, only: [BackupStore]
   ) async throws(ForgeError) -> BackupArchive? {
     let tarball = Tarball(path: path)
     let contents = try await BackupContents(of: tarball)
@@ -96,7 +99,7 @@ extension BackupArchive {
       (.users, contents.soundness(of: "iam.sql")), (.etcd, contents.soundness(of: "etcd.db")),
       (.etcd, contents.soundness(of: "etcd-v2.json")),
     ]
-    for (store, soundness) in verdicts {
+    for (store, soundness) in verdicts where only.isEmpty || only.contains(store) {
       switch soundness {
       case .intact: break
       case .damaged(let why): throw tarball.corrupt("\(store.name) would not load: \(why)")

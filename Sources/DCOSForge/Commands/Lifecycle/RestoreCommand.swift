@@ -56,7 +56,7 @@ struct RestoreCommand: AsyncParsableCommand, ChangingCommand {
   func run() async throws {
     let session = try self.session.open()
     Console.standard.printProgress("Verifying the backup …")
-    let restoration = try restoration(of: try await BackupArchive.read(backup.asPath))
+    let restoration = try restoration(of: try await BackupArchive.read(backup.asPath, only: only))
     try await change(session, as: "restore", confirmation) { session, delegate in
       let restore = Restore(
         restoration, onto: session.spec, keys: session.keys, context: delegate.view.context)

@@ -153,6 +153,12 @@ import Testing
     #expect(try await refusal(after: change)?.summary == "exceeds the limits of a backup")
   }
 
+  @Test func theIntactStoresOfADamagedArchiveAreUsable() async throws {
+    let path = try #require(try await refusal(after: "printf INSERT >>iam.sql; pack")).subject
+    #expect(try await BackupArchive.read(path, only: [.zooKeeper]).unverified == [])
+    await #expect(throws: ForgeError.self) { try await BackupArchive.read(path, only: [.users]) }
+  }
+
   @Test func aCorruptDownloadIsKeptUnderAnotherName() async throws {
     try await box.shell("flip $l/log.200000014 50")
     let path = try await box.archive()
