@@ -131,6 +131,7 @@ import Testing
       """
     _ = try await run(before: edit).get()
     #expect(sandbox.node.read("opt/mesosphere/bin/detect_ip") == "original\n")
+    #expect(sandbox.node.read("var/lib/dcosforge/detect_ip.edited") == "edited\n")
   }
 
   @Test func anUpgradeRunsOnce() async throws {

@@ -49,6 +49,7 @@ revert_scripts() {
         mkdir "$work/config" && tar -xf "$work/config.body" -C "$work/config" || return
       fi
       [[ -e $work/config/bin/$name ]] || continue
+      cp -p "$file" "$state_folder/$name.edited" || return
       cp -p "$work/config/bin/$name" "$file.new" && sync && mv -f "$file.new" "$file" || return
     done
   done
@@ -56,10 +57,12 @@ revert_scripts() {
 
 # complete STATE STATUS: starts what an exchange left down.
 complete() {
+  local is_reverted=1
+  revert_scripts || is_reverted=0
   # The target itself may be active although its units were stopped.
   { systemctl daemon-reload && systemctl enable dcos.target &&
     systemctl start --no-block dcos.target; } >>"$state_folder/$unit.log" 2>&1
-  revert_scripts || die "cannot revert the edited detect scripts to those of $configuration"
+  ((is_reverted)) || die "cannot revert the edited detect scripts to those of $configuration"
   report_upgrade "$1" "$2"
 }
 
