@@ -9,6 +9,8 @@ extension Doctor {
     func has(_ defect: Workstation.HostDefect) -> Bool { workstation.hostDefects.contains(defect) }
     func finding(_ id: String, _ state: HealthState = .fail, _ seen: String? = nil) -> DoctorCheck {
       let fault = KnownFaults.named(id)
+      // A socket may lead to another host, or out of a container.
+      let state = hypervisor.uri.contains("socket=") ? .warn : state
       var check = DoctorCheck("libvirt", on: hypervisor.uri, state, seen ?? fault?.title ?? id)
       (check.fix, check.knownFault) = (fault?.fix ?? "", id)
       return check

@@ -21,7 +21,7 @@ extension Doctor {
       // Running VMs outweigh the stock AppArmor policy, and data pools have no console logs.
       guard found.host.confinement == .apparmor ? !isInUse : path == own else { return [check] }
       let real = hypervisor.isLocal ? DirectoryInfo(path: path).resolved : path
-      return [check] + Self.confinement(of: real, found.host.confinement)
+      return [check] + Self.confinement(of: real, found.host.confinement, hasOverlays: path == own)
     }
   }
 
@@ -61,7 +61,9 @@ extension Doctor {
   ]
 
   /// Whether AppArmor or SELinux knows the pool's folder; nothing on a host that has neither.
-  static func confinement(of path: String, _ module: HostFacts.Confinement?) -> [DoctorCheck] {
+  static func confinement(
+    of path: String, _ module: HostFacts.Confinement?, hasOverlays: Bool = true
+  ) -> [DoctorCheck] {
     guard let module else { return [] }
     let check = { (state: HealthState, text: String) in
       DoctorCheck(module.rawValue, on: path, state, text)
@@ -69,9 +71,10 @@ extension Doctor {
     switch module {
     case .apparmor:
       // virt-aa-helper's profile denies these parts of a home, and no local rule overrides that.
+      // It then misses backing files.
       let isPrivate = path.prefixMatch(of: /(\/home\/[^\/]+|\/root)\/(\.|bin(\/|$))/) != nil
       let isSystem = systemPaths.contains { (path + "/").hasPrefix($0) }
-      guard isPrivate || isSystem || path.contains("\"") else { break }
+      guard isPrivate && hasOverlays || isSystem || path.contains("\"") else { break }
       return [check(.fail, "the libvirt policy denies disks at this path").fixed(by: relocation)]
     case .selinux where path.hasPrefix("/var/lib/libvirt/images/"):
       return [
