@@ -1,6 +1,7 @@
 # From `init` to `destroy` as a user, on libvirt as Debian sets it up.
 #
-# Without root, behind NAT, and from an image that boots through GRUB with its own cloud-init.
+# Without root, behind NAT, and from an image that boots through GRUB with its own cloud-init,
+# SELinux enforcing and firewalld running.
 # shellcheck shell=bash source=lab/lib/scenario.sh
 source "$LAB_SOURCE/lib/scenario.sh"
 scenario size=tiny version=1.11.13 start=stock
@@ -78,12 +79,25 @@ stage_unbootable() {
   expect 0 "destroy" forge destroy --yes "${with[@]}"
 }
 
-stage_up() {
-  local before
-  before=$(virsh -q list --all --name)
-  expect 0 "up ends with a healthy cluster" forge up
+# guests_have SELINUX-MODE FIREWALLD-STATE: the kernel's mode, and the unit's state.
+guests_have() {
+  expect 0 "SELinux is $1 and firewalld $2 on all nodes" forge exec --all -- \
+    "set -x; test \$(getenforce) = $1 && test \$(systemctl is-active firewalld) = $2"
+}
+
+stage_first-boot() {
+  [ -z "$(virsh -q list --all --name)" ] || expect 0 "destroy earlier VMs" forge destroy --yes
+  expect 0 "the VMs boot" forge up --until machines
   # The module fails at a machine's first boot; see image/stock/build.
-  [ -n "$before" ] || printed '([Ww]arning|WARN).*timezone'
+  printed '([Ww]arning|WARN).*timezone'
+  guests_have Enforcing active
+  expect 0 "firewalld rejects connections" until_true 120 forge exec --all -- \
+    'iptables -S INPUT | grep REJECT'
+}
+
+stage_up() {
+  expect 0 "up ends with a healthy cluster" forge up
+  guests_have Permissive inactive
   expect 0 "status" forge status
   expect 0 "a second up changes nothing" forge up
   printed '^No changes'
@@ -166,6 +180,14 @@ stage_snapshot() {
   expect 0 "snapshot restore" forge snapshot restore stock --yes
   expect 0 "the file is gone" forge exec $agent -- test ! -e /root/after-snapshot
   expect 0 "snapshot delete" forge snapshot delete stock
+}
+
+stage_reboot() {
+  expect 0 "stop" forge stop --yes
+  expect 0 "start ends with a healthy cluster" forge start
+  guests_have Permissive inactive
+  expect 0 "plan has nothing to do" forge plan
+  printed 'No changes'
 }
 
 leftovers() {
