@@ -8,13 +8,18 @@ base_folder() {
   local image=$LAB_SOURCE/image
   printf '%s/base-%s\n' "$LAB_CACHE" "$(hash_files "$image"/{base,download,jars,lib.sh,packages})"
 }
-image_folder() {
+# guest_hash [FOLDER]: of the regular guest's recipe, and of a folder that builds on it.
+guest_hash() {
   local part parts=()
-  for part in "$LAB_SOURCE"/image/*; do [ "${part##*/}" = stock ] || parts+=("$part"); done
-  printf '%s/image-%s\n' "$LAB_CACHE" "$(hash_files "${parts[@]}")"
+  for part in "$LAB_SOURCE"/image/*; do [ -e "$part/build" ] || parts+=("$part"); done
+  hash_files "${parts[@]}" "$@"
 }
+image_folder() { printf '%s/image-%s\n' "$LAB_CACHE" "$(guest_hash)"; }
 stock_image_folder() {
-  printf '%s/image-stock-%s\n' "$LAB_CACHE" "$(hash_files "$LAB_SOURCE/image")"
+  printf '%s/image-stock-%s\n' "$LAB_CACHE" "$(guest_hash "$LAB_SOURCE/image/stock")"
+}
+kvm_host_folder() {
+  printf '%s/image-kvm-host-%s\n' "$LAB_CACHE" "$(hash_files "$LAB_SOURCE"/image/{kvm-host,lib.sh})"
 }
 emulator_folder() {
   printf '%s/emulator-%s-%s\n' "$LAB_CACHE" "$(os_release VERSION_CODENAME)" \
