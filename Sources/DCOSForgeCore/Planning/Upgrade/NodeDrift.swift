@@ -38,7 +38,7 @@ package struct NodeDrift: Hashable, Sendable {
         else { return false }
         // The digest of a spelling that is not known any more may stand for the same value.
         guard !isAdopted, !hasOtherID, let old = change.old, change.new != nil else { return true }
-        return old.count != 16 || !old.allSatisfy(\.isHexDigit)
+        return Self.isScriptEdit(change) || old.count != 16 || !old.allSatisfy(\.isHexDigit)
           || values.contains(.init(name: change.name, value: old))
       }
       // Without a recorded ID, only the parameters themselves tell whether it has stayed.
