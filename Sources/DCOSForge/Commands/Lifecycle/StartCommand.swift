@@ -8,7 +8,7 @@ struct StartCommand: AsyncParsableCommand {
     abstract: "Start or resume the VMs of the cluster, a role or nodes.",
     discussion: """
       Waits until the masters and the selected nodes are healthy, unless a master stays off. \
-      Changes in the cluster file are not applied: up does that, and starts VMs too.
+      Of changes in the cluster file, it applies only SSH keys; up applies all, and starts VMs too.
       Examples:
         dcosforge start
         dcosforge start lxb001
