@@ -48,6 +48,8 @@ import Testing
       #expect(!next.text.contains("NODE"), "\(known.id)")
       #expect(next.allSatisfy { $0.text.contains("dcosforge wipe") != $0.erases.isEmpty })
       #expect(rejected(lines) == [])
+      // Looking again mends nothing, unless the fault is that the first look was too short.
+      guard known.id != "probe-timeout" else { continue }
       #expect(!lines.contains { $0.starts(with: /logs|doctor|plan|status|diagnose|console/) })
     }
   }

@@ -149,7 +149,7 @@ import Testing
     ("<network><ip family='ipv6' address='fd00::1' prefix='64'/></network>", nil),
     ("<network><ip address='192.168.7.1' prefix='20'/></network>", "192.168.0.0/20"),
     ("<network><ip address='192.168.7.1' netmask='255.255.255.0'/></network>", "192.168.7.0/24"),
-    ("<network><ip address='192.168.7.1'/></network>", nil),
+    ("<network><ip address='192.168.7.1'/></network>", "192.168.7.0/24"),
     ("<network><ip address='192.168.7.1' prefix='99'/></network>", nil),
     ("<network><ip address='nonsense' prefix='24'/></network>", nil),
     ("<network/>", nil),

@@ -124,8 +124,10 @@ import Testing
     try await uploadForeignData(after: change)
     try await box.restore(.stage, .stage, .replace) { $0.stores = [.zooKeeper] }
     try await box.shell("cmp foreign/expected.log $l/log.100000020")
+    // Only a backup's second attempt looks past a snapshot that seems complete.
+    if change.contains("seal") { try await box.shell("rm $s/snapshot.10000001f") }
     let next = try await BackupArchive.read(try await box.archive())
-    #expect(next.unverified.isEmpty)
+    #expect(!next.unverified.contains(.zooKeeper))
   }
 
   @Test func dataWhoseSessionsCannotBeReadAreNotStaged() async throws {

@@ -103,7 +103,7 @@ import Testing
     try sandbox.node.program(
       "usr/local/sbin/stat",
       """
-      [ $1 != -f ] || exec echo / 9 9 9 9 xfs
+      [ $1 != -f ] || { echo / 9 9 9 9 xfs; exit; }
       echo "stat: cannot stat '$2': \(error)" >&2; exit 1
       """)
     #expect(try await health()[.disk]?.state == state)
