@@ -56,7 +56,8 @@ package struct SiteFiles: Sendable {
     }
     let (begin, end) = ("-----BEGIN CERTIFICATE-----", "-----END CERTIFICATE-----")
     let bytes = try Self.bytes(at: path, "the CA certificate")
-    let text = Self.text(bytes) ?? ""
+    // A comment may be in any encoding.
+    let text = Self.text(bytes) ?? String(decoding: bytes, as: UTF8.self)
     let parts = text.split(separator: begin, omittingEmptySubsequences: false).dropFirst()
     guard !parts.isEmpty else {
       let cause = DERObject(bytes).map { Self.cause($0, form: " -inform der") }

@@ -95,6 +95,7 @@ import Testing
   @Test func filesAreReadAsEditorsSaveThem() throws {
     let saved = try read([0xEF, 0xBB, 0xBF] + Self.pem.replacing("\n", with: "\r\n").utf8)
     #expect(saved == (Self.pem, Self.pem))
+    #expect(try read([0x23, 0xFC, 0x0A] + Self.pem.utf8).certificate == Self.pem)
     let withKey = "subject=CN\n\(Self.pem)\n-----BEGIN PRIVATE KEY-----\nS0VZ\n"
     #expect(try read(Array(withKey.utf8)).certificate == Self.pem)
     #expect(try read(Array(Self.pem.utf8.dropLast(9))).certificate.contains("truncated"))
