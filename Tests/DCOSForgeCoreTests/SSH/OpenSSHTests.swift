@@ -68,6 +68,14 @@ import Testing
     #expect(server.log.split(separator: "Accepted publickey").count == 3)
   }
 
+  @Test func everyKeyOfAnAliasIsTriedWithItsTokensExpanded() async throws {
+    let login = try server.operatorLogin()
+    try configure("Host node\n  IdentityFile %d/.ssh/%h.pem")
+    let logins = try await LoginGuess(from: login).logins(to: [OperatorLogin().at("10.0.4.21")])
+    #expect(
+      Set(logins[0].compactMap(\.identityFile)) == [server.folder + "/id", "~/.ssh/127.0.0.1.pem"])
+  }
+
   @Test func theOperatorsOwnSettingsComeBeforeTheGuess() async throws {
     let login = try server.operatorLogin().at("node", user: "admin")
     try configure("Host 10.0.4.*\n  User core\n  ProxyJump node")

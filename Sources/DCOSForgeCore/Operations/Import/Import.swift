@@ -286,7 +286,9 @@ package struct Import: Sendable {
     if others.contains(where: { $0.login.port == nil }) { login.port = nil }
     let reached = others.filter { $0.description != nil }.map(\.login)
     guard !reached.isEmpty else { return login }
-    if reached.allSatisfy({ $0.identityFile == nil }) { login.identityFile = start.identityFile }
+    let keys = Dictionary(grouping: reached.compactMap(\.identityFile), by: \.self)
+    login.identityFile =
+      keys.max { ($0.value.count, $0.key) < ($1.value.count, $1.key) }?.key ?? start.identityFile
     let direct = reached.count { $0.jumpHost == nil && common.at($0.host).jumpHost != nil }
     if direct * 2 > reached.count { login.jumpHost = nil }
     return login

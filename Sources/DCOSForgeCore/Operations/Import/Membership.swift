@@ -98,7 +98,8 @@ struct Membership {
       }
       guard let address = candidate.address else {
         let state = candidate.description == nil ? "is unreachable" : "has no working detect_ip"
-        warnings.append("\(host) \(state), so its address is unknown")
+        warnings.append(
+          "\(host) is left out: it \(state); to add it, set ansible_host to its address")
         continue
       }
       if let other = nodes[address] {

@@ -11,6 +11,8 @@ package struct LoginGuess: Sendable {
   private var plain: OperatorLogin
   /// What the ssh_config sets for every host.
   private let general: [String: [String]]
+  /// The alias's keys after the first; a cluster file names only one.
+  private var otherKeys: [String] = []
 
   /// How many `ssh -G` run at once.
   private static let width = 8
@@ -27,12 +29,29 @@ package struct LoginGuess: Sendable {
       }
       common.user = login.user ?? particular("user")
       common.port = login.port ?? particular("port").flatMap { Int($0) }
-      common.identityFile = login.identityFile ?? particular("identityfile")
+      if login.identityFile == nil {
+        let keys = (own["identityfile"] ?? []).filter {
+          general["identityfile"]?.contains($0) != true
+        }
+        .map { Self.expand($0, for: login, own) }
+        (common.identityFile, otherKeys) = (keys.first, Array(keys.dropFirst()))
+      }
       // `ssh -G` puts every address in brackets.
       common.jumpHost =
         login.jumpHost ?? particular("proxyjump")?.replacing(/\[([0-9.]+)\]/) { $0.1 }
     }
     (self.common, self.plain, self.general) = (common, plain, general)
+  }
+
+  /// `ssh -G` prints a path with its tokens, and `ssh -i` looks for that file (ssh_config(5)).
+  private static func expand(
+    _ path: String, for login: OperatorLogin, _ settings: [String: [String]]
+  ) -> String {
+    let tokens: [Substring: String?] = [
+      "%d": "~", "%n": login.host, "%h": settings["hostname"]?.first,
+      "%r": login.user ?? settings["user"]?.first, "%p": settings["port"]?.first,
+    ]
+    return path.replacing(/%./) { tokens[$0.0].flatMap(\.self) ?? String($0.0) }
   }
 
   /// Sets a jump host that the operator has named; the first node may be that host itself.
@@ -63,11 +82,20 @@ package struct LoginGuess: Sendable {
       own.map { own in names.contains { own[$0] != general[$0] } } ?? false
     }
     guard isSet("user", "port", "identityfile", "proxyjump", "proxycommand") else {
-      return [guessed, unguessed]
+      return withEachKey(guessed) + [unguessed]
     }
     if isSet("user") { guessed.user = unguessed.user }
     if isSet("port") { guessed.port = unguessed.port }
     if isSet("proxyjump", "proxycommand") { guessed.jumpHost = unguessed.jumpHost }
-    return guessed == unguessed ? [unguessed] : [unguessed, guessed]
+    return guessed == unguessed ? [unguessed] : [unguessed] + withEachKey(guessed)
+  }
+
+  private func withEachKey(_ login: OperatorLogin) -> [OperatorLogin] {
+    [login]
+      + otherKeys.map { key in
+        var other = login
+        other.identityFile = key
+        return other
+      }
   }
 }

@@ -214,7 +214,7 @@ import Testing
     #expect(
       found.warnings == [
         "10.1.1.15 is left out: it is not a node of this cluster",
-        "far.example is unreachable, so its address is unknown",
+        "far.example is left out: it is unreachable; to add it, set ansible_host to its address",
       ])
   }
 
