@@ -86,7 +86,6 @@ END
 doctor_is_right() {
   expect 0 "doctor has no false warning" packaged doctor
   printed '^ +OK +kvm '
-  printed '^ +OK +apparmor '
   sed -i -E '/^ +WARN +(clock|processors) /d' "$work/out"
   not_printed '^ +(WARN|FAIL|UNKNOWN) '
 }
@@ -101,7 +100,10 @@ stage_init() {
   expect 0 "validate" packaged validate
 }
 
-stage_doctor() { doctor_is_right; }
+stage_doctor() {
+  doctor_is_right
+  printed '^ +OK +apparmor '
+}
 
 # Without virsh, whose connection would start libvirtd.
 qemus_are_confined() {
