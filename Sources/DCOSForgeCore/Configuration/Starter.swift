@@ -77,6 +77,7 @@ package struct Starter: Sendable {
   /// Lists the key of a `.pub` file, if that is one Ed25519 key.
   package mutating func authorize(_ text: String) {
     let lines = text.split(whereSeparator: \.isNewline).map(String.init)
+      .filter { line in !line.hasPrefix("#") && line.contains { !$0.isWhitespace } }
     guard lines.count == 1, let key = HostKey.publicKey(inLine: lines[0]) else { return }
     // The cluster file allows no control characters.
     let isPlain = lines[0].unicodeScalars.allSatisfy {

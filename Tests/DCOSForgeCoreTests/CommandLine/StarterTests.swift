@@ -51,6 +51,13 @@ import Testing
     }
   }
 
+  @Test(arguments: ["  ", "# laptop"]) func aLineWithoutAKeyIsSkipped(line: String) throws {
+    let key = Samples.publicLine(7)
+    var starter = try Starter()
+    starter.authorize("\(line)\n\(key)\n")
+    #expect(readClusterFile(starter.text).cluster?.ssh.authorizedKeys == [key])
+  }
+
   @Test func aNamedImageYieldsToTheOperatorsOwn() throws {
     func source(_ keys: String) throws -> ArtifactSource {
       let cluster = readClusterFile("version: 1\nimage: {\(keys)}").cluster
