@@ -70,9 +70,7 @@ package struct Artifacts: Sendable {
       if artifact == .nginxArchive, local.damage == nil {
         let archive = await DockerArchive(path, cache: "\(cache)/manifest-\(local.sum).json")
         local.tags = archive.tags
-        if archive.isTruncated {
-          local.damage = FileStructure.Damage.truncated.error(artifact.name, on: source.place)
-        }
+        local.damage = archive.damage?.error(artifact.name, on: source.place)
       }
       // With the right checksum, another download would bring the same.
       if source.isRemote, source.sha256 == nil, let damage = local.damage { throw damage }

@@ -55,8 +55,8 @@ extension BackupArchive {
     if let found { return found }
     throw ForgeError(
       .configuration, "holds no ZooKeeper data", on: path,
-      advice: "pass an archive of `dcosforge backup`, or the whole directory of an upgrade's backup"
-    )
+      advice: "pass an archive as `dcosforge backup` wrote it (not unpacked or repacked), or the "
+        + "whole directory of an upgrade's backup")
   }
 
   private static func size(ofFile path: String) -> Int64? {

@@ -172,6 +172,9 @@ enum FileFormat: String, CaseIterable {
       return "a transfer was interrupted or a disk was full: download or copy the file again"
     case (.disk, .image), (.dependentImage, .image):
       return "convert it with `qemu-img convert -O qcow2 FILE NEW` and set \(artifact.key) to NEW"
+    case (.script, .installer):
+      return "check which file \(artifact.key) points to; if it is truncated or has CRLF line "
+        + "endings, copy it again in binary mode"
     case (.disc, .image):
       return "an installation ISO is not an installed system: use a cloud image"
     default: return "check which file \(artifact.key) points to"

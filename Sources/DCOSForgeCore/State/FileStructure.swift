@@ -9,13 +9,14 @@ internal import SystemPackage
 struct FileStructure {
   enum Damage: String {
     case truncated
+    case malformed = "corrupt"
     case encrypted
     case corrupt = "marked as corrupt"
 
     func error(_ what: String, on place: String) -> ForgeError {
       let advice =
         switch self {
-        case .truncated: "download or copy the file again"
+        case .truncated, .malformed: "download or copy the file again"
         case .encrypted: "decrypt it with `qemu-img convert`, or use another image"
         case .corrupt: "download it again, or repair a copy with `qemu-img check -r all FILE`"
         }
@@ -33,8 +34,8 @@ struct FileStructure {
   var damage: Damage? {
     switch FileFormat(head: head) {
     case .qcow2: imageDamage
-    case .installer: isInstallerTruncated ? .truncated : nil
-    case .tar: isTarTruncated(from: 0) ? .truncated : nil
+    case .installer: installerDamage
+    case .tar: tarDamage(from: 0)
     default: isKernelTruncated ? .truncated : nil
     }
   }
@@ -112,26 +113,30 @@ struct FileStructure {
 
   // MARK: tar, by POSIX's ustar format
 
-  private var isInstallerTruncated: Bool {
-    guard let header = InstallerHeader(head) else { return false }
+  private var installerDamage: Damage? {
+    guard let header = InstallerHeader(head) else { return nil }
     let start = UInt64(header.length)
     let hasArchive = header.commit != nil || RecoveredInstaller.version(ofFile: head) != nil
-    return hasArchive && lacks(512, at: start) || isTarTruncated(from: start)
+    return hasArchive && lacks(512, at: start) ? .truncated : tarDamage(from: start)
   }
 
-  /// Whether the file ends before the block of zeros that ends an archive.
-  private func isTarTruncated(from start: UInt64) -> Bool {
-    var offset = start
+  /// Follows the headers to the block of zeros that ends an archive.
+  private func tarDamage(from start: UInt64) -> Damage? {
+    var (offset, expectsHeader) = (start, false)
     repeat {
       let header = read(512, at: offset)
-      guard header.dropFirst(257).starts(with: "ustar".utf8) else { return false }
+      guard header.dropFirst(257).starts(with: "ustar".utf8) else {
+        return expectsHeader && header.contains(where: { $0 != 0 }) ? .malformed : nil
+      }
       let digits = header[124..<136].filter { $0 > 0x20 }
       guard let length = UInt64(String(decoding: digits, as: UTF8.self), radix: 8) else {
-        return false
+        return nil
       }
+      // A sparse file, or one whose size is in a pax header, is longer than its header says.
+      expectsHeader = header[156] == UInt8(ascii: "0") && length > 0
       offset += 512 + (length + 511) / 512 * 512
     } while !lacks(512, at: offset)
-    return true
+    return .truncated
   }
 
   // MARK: bzImage, by Linux's Documentation/arch/x86/boot.rst

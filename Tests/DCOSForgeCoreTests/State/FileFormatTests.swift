@@ -63,6 +63,7 @@ import Testing
     Wrong(.image, changed(SampleFiles.qcow2, at: 7, to: 1), .disk, "qemu-img convert"),
     Wrong(.image, text(SampleFiles.installer), .installer, "check which file image.source"),
     Wrong(.installer, text("#!/bin/bash\nexit 0\n"), .script, "check which file"),
+    Wrong(.installer, text("#!/bin/bash\r\n#EOF#\r\narchive"), .script, "in binary mode"),
     Wrong(.nginxArchive, page, .markup, "download it from its direct URL"),
     Wrong(.installer, text("<html><body>404"), .markup, "download it from its direct URL"),
     Wrong(

@@ -83,6 +83,30 @@ import Testing
     #expect(try await fetch(bytes.dropLast(20).prefix(520), as: .nginxArchive).damage != nil)
   }
 
+  @Test func anInstallerAppendedToAPartialDownloadIsCorrupt() async throws {
+    let script = Array("#!/bin/bash\n#EOF#\n".utf8)
+    let installer = script + (try await archive())
+    let partial = Array(installer.prefix(script.count + 1000))
+    let found = try await fetch(partial + installer, as: .installer)
+    #expect(found.damage?.summary == "the DC/OS installer is corrupt")
+  }
+
+  @Test func anNginxArchiveWithAWrongCRCIsCorrupt() async throws {
+    var bytes = try await archive("-czf")
+    // RFC 1952: the CRC and the length are the last eight bytes.
+    bytes[bytes.count - 8] ^= 1
+    let found = try await fetch(bytes, as: .nginxArchive)
+    #expect(found.damage?.summary == "the nginx archive is corrupt")
+  }
+
+  @Test func anUnpackedBackupPointsToItsArchive() async throws {
+    try Data("{}".utf8).write(to: URL(filePath: scratch.file("MANIFEST.json")))
+    let error = await #expect(throws: ForgeError.self) {
+      _ = try await BackupArchive.read(scratch.path)
+    }
+    #expect(error?.advice.contains("not unpacked") == true)
+  }
+
   @Test func bootFilesAreReadOnlyForALocalHypervisor() throws {
     var kernel = [UInt8](repeating: 0, count: 0x202) + Array("HdrS".utf8) + [15, 2]
     kernel[0x1F5] = 1
