@@ -10,13 +10,19 @@ package struct SnapshotRecord: Hashable, Sendable {
   package var disks: [String]
 
   /// The name that the operator gave it.
-  package var label: String { String(name.prefix { $0 != "@" }) }
+  package var label: String {
+    let stem = name.dropLast(name.reversed().prefix(while: \.isNumber).count)
+    // 0.1.0 wrote `@`.
+    let isStamped = stem.hasSuffix("._.") && stem != name
+    return String(isStamped ? stem.dropLast(3) : name.prefix { $0 != "@" })
+  }
 
   /// libvirt's name for a new snapshot, at a time in milliseconds since 1970.
   ///
   /// A disk that was detached keeps its internal snapshots. qemu-img then accepts a second one of
-  /// the same name, and applies the first; so no name is used twice.
-  package static func name(for label: String, at time: Int64) -> String { "\(label)@\(time)" }
+  /// the same name, and applies the first; so no name is used twice. libvirt 11 puts the name in a
+  /// QEMU job ID, which allows only letters, digits and `-._`.
+  package static func name(for label: String, at time: Int64) -> String { "\(label)._.\(time)" }
 
   package init(domain: String, name: String, made: Int64, disks: [String]) {
     self.disks = disks

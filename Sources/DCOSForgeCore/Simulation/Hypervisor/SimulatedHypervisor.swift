@@ -295,7 +295,7 @@ package struct SimulatedHypervisor: Hypervisor {
 
   package func deleteSnapshot(_ snapshot: String, uuid: String) async throws(ForgeError) {
     try await call("delete-snapshot", uuid) { world throws(ForgeError) in
-      world.deleteSnapshot(snapshot, uuid: uuid)
+      try world.deleteSnapshot(snapshot, uuid: uuid)
     }
   }
 

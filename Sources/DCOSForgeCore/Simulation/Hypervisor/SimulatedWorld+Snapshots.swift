@@ -58,8 +58,14 @@ extension SimulatedWorld {
     change(.hypervisor(verb: "revert-domain", object: "\(domain.record.name) \(name)"))
   }
 
-  mutating func deleteSnapshot(_ name: String, uuid: String) {
+  mutating func deleteSnapshot(_ name: String, uuid: String) throws(ForgeError) {
     guard let place = snapshots[uuid]?.firstIndex(where: { $0.record.name == name }) else { return }
+    // As libvirt 11.3 with QEMU 10.
+    if domains[uuid]?.record.state.isOn == true, name.contains(/[^A-Za-z0-9._-]/) {
+      var error = Self.fault("cannot delete snapshot \(name)", on: uuid)
+      error.observed = "Invalid job ID 'internal-snapshot-delete-\(name)'"
+      throw error
+    }
     snapshots[uuid]?.remove(at: place)
     let domain = domains[uuid]?.record.name ?? uuid
     change(.hypervisor(verb: "delete-snapshot", object: "\(domain) \(name)"))

@@ -31,6 +31,10 @@ struct SnapshotStep: Step {
         error.next.append(
           error.disposition == .retry ? .resumeRestore(of: label) : .abandonRestore(of: label))
       }
+      if action == .delete, error.observed.contains("Invalid job ID") {
+        error.advice = "this libvirt deletes a snapshot of dcosforge 0.1.0 only from stopped VMs"
+        error.next = [.run("stop", to: "stop the cluster first")]
+      }
       throw error
     }
     return .changed(vms.count.of("VM"))

@@ -78,6 +78,23 @@ import Testing
     #expect(try on(bench) { try await $0.list() }.map(\.name) == ["one", "two"])
   }
 
+  @Test(arguments: ["v1.2", "v1.2@1700000000000", "v1.2._.1700000000000"])
+  func aSnapshotOfEachReleaseCanBeDeleted(name: String) throws {
+    let bench = Bench(seed: 67, spec: Samples.cluster(masters: 1, agents: 0, publicAgents: 0))
+    try bench.up()
+    try on(bench) { try await $0.create("v1.2") }
+    bench.cluster.change { (world) -> Void in
+      for uuid in world.snapshots.keys { world.snapshots[uuid]?[0].record.name = name }
+    }
+    if name.contains("@") {
+      let error = #expect(throws: ForgeError.self) { try on(bench) { try await $0.delete("v1.2") } }
+      #expect(error?.next.map(\.action) == [.run("stop")])
+      for node in bench.spec.nodes { bench.cluster.powerOff(node.name) }
+    }
+    try on(bench) { try await $0.delete("v1.2") }
+    #expect(try on(bench) { try await $0.list() }.isEmpty)
+  }
+
   @Test func aRestoreBringsBackWhatWasThere() throws {
     let bench = Bench(seed: 62)
     try bench.up(until: .preflight)
