@@ -117,7 +117,7 @@ struct InputReport {
     case .accepted where isValid: lines.append("DC/OS \(version) accepts the configuration")
     case .accepted:
       let kind = fails(isStrict: false) ? "errors" : "warnings (--strict)"
-      lines.append("not valid: see the \(kind) above; DC/OS \(version) itself would accept it")
+      lines.append("not valid: see the \(kind) above; DC/OS \(version) accepts the parameters")
     case .rejected: lines.append("DC/OS \(version) rejects the configuration")
     case nil: break
     }
