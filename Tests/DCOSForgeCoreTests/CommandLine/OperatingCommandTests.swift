@@ -11,7 +11,7 @@ import Testing
   private func program(_ tool: Executable, _ name: String, _ body: String) throws {
     let folder = tool.folder.appending(path: "bin")
     try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: true)
-    try tool.write("#!/bin/sh\n\(body)\n", to: "bin/\(name)")
+    try LocalProgram.write("#!/bin/sh\n\(body)\n", to: folder.appending(path: name).path)
     try FileManager.default.setAttributes(
       [.posixPermissions: 0o755], ofItemAtPath: folder.appending(path: name).path)
   }

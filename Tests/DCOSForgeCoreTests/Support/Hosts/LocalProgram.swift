@@ -30,6 +30,17 @@ enum LocalProgram {
       standardError: String(decoding: result.standardError, as: UTF8.self))
   }
 
+  /// Writes a file that may be executed later.
+  ///
+  /// Foundation omits `O_CLOEXEC`. An exit test's process can inherit that descriptor, and until it
+  /// ends, executing the file fails with `ETXTBSY`.
+  static func write(_ text: String, to path: String) throws {
+    let file = try unsafe FileDescriptor.open(
+      path, .writeOnly, options: [.create, .truncate, .closeOnExec],
+      permissions: FilePermissions(rawValue: 0o666))
+    _ = try file.closeAfter { try file.writeAll(text.utf8) }
+  }
+
   /// A file without a name that holds the text.
   ///
   /// Not a pipe: a program that ends before it read all of its input would end the tests by

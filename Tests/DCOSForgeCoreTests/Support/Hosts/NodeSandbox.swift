@@ -114,7 +114,7 @@ final class NodeSandbox {
 
   func write(_ path: String, _ text: String) throws {
     try makeFolder((path as NSString).deletingLastPathComponent)
-    try Data(text.utf8).write(to: root.appendingPathComponent(path))
+    try LocalProgram.write(text, to: root.appendingPathComponent(path).path)
   }
 
   func program(_ path: String, _ body: String) throws {
