@@ -27,8 +27,8 @@ killed() {
   foreign_objects_are_unchanged
 }
 
-# counted: exactly one domain, disk, seed and console log per node, one base image, one network, one
-# pool. Prepared layers come with wipes and stay.
+# counted: exactly one domain, disk, seed, console log and metadata volume per node, one base image,
+# one network, one pool. Prepared layers come with wipes and stay.
 counted() {
   local node
   [ "$(virsh -q list --all --name | sed -n "/^dcos-lab-/p;/^dcosforge-lease/p" | sort)" = \
@@ -40,9 +40,10 @@ counted() {
     [ "$(grep -cE "^$node-[0-9]+-[0-9a-f]+\.qcow2$" "$work/volumes")" = 1 ]
     [ "$(grep -cE "^$node-[0-9]+-[0-9a-f]+-seed\.iso$" "$work/volumes")" = 1 ]
     [ "$(grep -cE "^$node-[0-9]+-[0-9a-f]+-console\.log$" "$work/volumes")" = 1 ]
+    [ "$(grep -cE "^$node-[0-9]+-[0-9a-f]+\.xml$" "$work/volumes")" = 1 ]
   done
   [ "$(grep -c '^base-' "$work/volumes")" = 1 ]
-  [ "$(wc -l <"$work/volumes")" = $((3 * ${#nodes[@]} + 1)) ]
+  [ "$(wc -l <"$work/volumes")" = $((4 * ${#nodes[@]} + 1)) ]
   [ "$(virsh -q net-list --all --name | grep -c '^dcosforge')" = 1 ]
   foreign_objects_are_unchanged
 }

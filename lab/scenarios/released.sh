@@ -55,8 +55,8 @@ power_cut() {
   printed "^${#nodes[@]}$"
   expect 0 "up ends with a healthy cluster" dcosforge up
   plan_is_empty
-  expect 0 "the nodes have their old volumes, and no others" \
-    diff <(echo "$before") <(for node in "${nodes[@]}"; do volumes "$node"; done)
+  expect 0 "the nodes have their old volumes, and no others but metadata" diff <(echo "$before") \
+    <(for node in "${nodes[@]}"; do volumes "$node" | grep -vxE "$node-1-[0-9a-f]{8}\.xml"; done)
   expect 0 "and what was on them" noted released
   expect 0 "diagnose" dcosforge diagnose "${patience[@]}"
 }
@@ -80,10 +80,11 @@ snapshots() {
 
 wiped_agent() {
   volumes lxb001 >"$work/volumes"
-  expect 0 "the agent has a disk, a seed image and a console log" cat "$work/volumes"
+  expect 0 "the agent has a disk, a seed image, a console log and metadata" cat "$work/volumes"
   printed '\.qcow2$'
   printed '-seed\.iso$'
   printed '-console\.log$'
+  printed '\.xml$'
   expect 0 "it is wiped, and rejoins" dcosforge wipe lxb001 --yes --rejoin
   expect 1 "its old volumes are gone" grep -Fxf "$work/volumes" <(volumes)
   plan_is_empty
