@@ -17,12 +17,10 @@ killed() {
   local limit=$1 after status=0
   shift
   after=$((RANDOM * 32768 + RANDOM))
-  after=$((after % limit))
-  "$@" >"$work/out" 2>&1 </dev/null &
-  local pid=$!
-  sleep "$((after / 1000)).$(printf %03d $((after % 1000)))"
-  kill -KILL "$pid" 2>/dev/null || true
-  wait "$pid" 2>/dev/null || status=$?
+  after=$((after % limit + 1)) # 0 would disable the timeout
+  # With --foreground, the command's children survive it.
+  timeout --foreground -s KILL "$((after / 1000)).$(printf %03d $((after % 1000)))" "$@" \
+    >"$work/out" 2>&1 </dev/null || status=$?
   printf 'killed after %6d ms (status %3d)  %s\n' "$after" "$status" "${*:2}"
   foreign_objects_are_unchanged
 }
