@@ -113,7 +113,8 @@ stage_read-only() {
 
 # As XFS does after an I/O error.
 stage_xfs-shutdown() {
-  on "$agent" 'truncate -s 300M /var/xfs.img && mkfs.xfs -q /var/xfs.img &&
+  # The image has no static device nodes, which would load the module on demand.
+  on "$agent" 'modprobe loop && truncate -s 300M /var/xfs.img && mkfs.xfs -q /var/xfs.img &&
     mkdir -p /dcos/volume9 && mount -o loop /var/xfs.img /dcos/volume9 &&
     xfs_io -x -c shutdown /dcos/volume9'
   diagnosed "disk on $agent" io-error 10
