@@ -23,6 +23,8 @@ stage_machine() {
   cp "$own_file" "$other"
   expect 0 "a machine is there" dcosforge up --until machines
   virsh -q destroy other-other1
+  # Even a domain that is off keeps a new VM from taking its address.
+  virsh -q undefine other-other1
   key=$(awk '$1 == "10.1.1.60" { print $2, $3 }' "$DCOSFORGE_STATE_DIR/other/known_hosts")
   set_cluster dcos-mixed '{names: lxcm02, role: bootstrap, address: 10.1.1.8}' \
     '{names: lxzk01, role: master, address: 10.1.1.49}' \
