@@ -2,11 +2,14 @@
 # shellcheck shell=bash disable=SC2034,SC2154
 
 # compile DIRECTORY COMMIT: leaves the commit's debug executable in the directory, and nothing else.
+# The flags shorten a build from scratch.
 compile() {
   local sources=$1/sources
   mkdir "$sources" &&
     git -C "$LAB_PROJECT" archive "$2" | tar -x -C "$sources" &&
-    swift build --package-path "$sources" -debug-info-format none --product dcosforge &&
+    swift build --package-path "$sources" -debug-info-format none --product dcosforge \
+      -Xswiftc -whole-module-optimization -Xswiftc -no-emit-module-separately-wmo \
+      -Xswiftc -num-threads -Xswiftc 2 -Xswiftc -Onone &&
     cp "$sources/.build/debug/dcosforge" "$1/" &&
     rm -rf "$sources"
 }

@@ -1,6 +1,6 @@
 # Clusters that the released commits made, in the hands of today's executable.
 #
-# A stage is a commit. Both executables get the same cluster file. It needs the Git history;
+# A stage is a commit. Both executables get the same cluster file. It needs the Git history.
 # shellcheck shell=bash source=lab/lib/imported.sh
 source "$LAB_SOURCE/lib/imported.sh"
 # shellcheck source=lab/lib/released.sh
