@@ -367,6 +367,16 @@ import Testing
     #expect(reading.probes[.jobs]?.isGood == true && reading.probes.count == 9)
   }
 
+  @Test(arguments: ["HUP", "TERM"])
+  func aSignalDuringCleanupLeavesNoTemporaryDirectory(_ signal: String) async throws {
+    try sandbox.node.program(
+      "usr/local/sbin/rm", #"echo "$3" >/removed; kill -\#(signal) $$; exec /usr/bin/rm "$@""#)
+    let task = NodeTask.readQuorum(masters: [master.address])
+    _ = try await sandbox.node.run(task.script + "\necho left >$work/marker")
+    let directory = try #require(sandbox.node.read("removed")).dropLast()
+    #expect(directory.hasPrefix("/run/") && sandbox.node.read("\(directory)/marker") == nil)
+  }
+
   /// An emulated node needs 20 ms for each process, a real one that is busy as well; a script's
   /// text travels with each reading.
   @Test func readingCostsANodeLittle() async throws {

@@ -48,7 +48,8 @@ json_whole_file() {
 # make_work_folder [PARENT]: sets `work` to a folder that goes when the script ends.
 make_work_folder() {
   work=$(mktemp -d -p "${1:-/tmp}") || die 'cannot create a temporary directory'
-  trap 'rm -rf -- "$work"' EXIT
+  # A cancelled script gets SIGPIPE, then SIGHUP and SIGTERM, which would end rm.
+  trap 'trap "" HUP TERM; rm -rf -- "$work"' EXIT
 }
 
 # fetch NAME SECONDS URL [OPTION]...: asks a URL with curl and keeps what came under $work/NAME.*.

@@ -225,7 +225,7 @@ fi
 
 { mkdir -p "$state_folder" && work=$(mktemp -d "$state_folder/backup-scratch.XXXXXX"); } ||
   die "cannot write to $state_folder"
-trap 'rm -rf -- "$work"; rmdir "$state_folder" 2>/dev/null' EXIT
+trap 'trap "" HUP TERM; rm -rf -- "$work"; rmdir "$state_folder" 2>/dev/null' EXIT
 content=$work/content
 umask 077
 ((!with_data)) || check_space

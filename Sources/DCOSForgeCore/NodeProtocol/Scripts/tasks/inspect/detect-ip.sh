@@ -17,7 +17,7 @@ main() {
   mkdir -p "$state_folder"
   folder=$(mktemp -d "$state_folder/ip-detect.XXXXXX") || die "cannot write to $state_folder"
   # shellcheck disable=SC2064 # the folder of now
-  trap "rm -rf -- '$folder'" EXIT
+  trap "trap '' HUP TERM; rm -rf -- '$folder'" EXIT
   printf '%s' "$detect_script" >"$folder/ip-detect"
   chmod 755 "$folder/ip-detect"
   for ((run = 1; run <= detect_runs; run++)); do
