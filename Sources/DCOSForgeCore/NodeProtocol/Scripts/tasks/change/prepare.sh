@@ -175,7 +175,7 @@ run_docker() {
 }
 
 fix_docker_service() {
-  quietly systemctl enable docker.service
+  unit_starts docker.service || quietly systemctl enable docker.service
   if [[ -z $docker_fault ]]; then
     survey_units "${surveyed_units[@]}"
     return
