@@ -98,14 +98,21 @@ def cases() -> Iterator[tuple[str, dict[str, Callable[[], Cost]]]]:
         "dcosforge, on the master": ["unshare", "-m", "bash", "-c", node_script(root)],
         "dcosforge, verification": ["sh", "-c", verify],
     }
-    contenders: dict[str, Callable[[], Cost]] = {
-        name: functools.partial(beside_writer, command, root) for name, command in commands.items()
-    }
+    filled = 0
+
+    def measure(command: list[object], mebibytes: int) -> Cost:
+        """Fills ZooKeeper first, so that a case that `--only` skips costs nothing."""
+        nonlocal filled
+        if more := mebibytes - filled:
+            subprocess.run([TOOLS / "python", "-c", FILL, HOSTS, str(more)], check=True)
+            os.sync()
+            filled = mebibytes
+        return beside_writer(command, root)
+
     try:
         with server(root, 1), server(root, 2):
-            for title, more in ("512 MiB", 512), ("2 GiB", 1536):
-                subprocess.run([TOOLS / "python", "-c", FILL, HOSTS, str(more)], check=True)
-                os.sync()
-                yield title, contenders
+            for title, size in ("512 MiB", 512), ("2 GiB", 2048):
+                sized = functools.partial(measure, mebibytes=size)
+                yield title, {name: functools.partial(sized, one) for name, one in commands.items()}
     finally:
         shutil.rmtree(root)

@@ -17,7 +17,9 @@ import Testing
 
   init() async throws { box = try await BackupSandbox() }
 
-  @Test func aBackupReadsBackAndTouchesNoService() async throws {
+  @Test(.needs(.openssl), arguments: [[], ["openssl"]])
+  func aBackupReadsBackAndTouchesNoService(tools: [String]) async throws {
+    try node.link(tools)
     let report = try BackupReport(try await box.backUp(), on: box.master.name)
     #expect(report.missing == "jobs.json")
     #expect(try node.takeCalls().allSatisfy { $0.hasPrefix("etcdctl") })

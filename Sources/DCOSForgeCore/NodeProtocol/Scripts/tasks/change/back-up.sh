@@ -176,18 +176,9 @@ save_definitions() {
   done
 }
 
-# The checksums are computed meanwhile, and take the place of the two blocks that end an archive.
-# For /dev/null, tar reads no file.
-print_tar() {
-  local length
-  length=$(tar -c -b 1 --totals -f /dev/null . 2>&1)
-  [[ $length =~ written:\ ([0-9]+) ]] || die "$length"
-  length=$((BASH_REMATCH[1] - 1024))
-  nice find . -type f -exec sha256sum {} + >"$work/SHA256SUMS" &
-  nice tar -c -b 128 . |
-    { dd bs=64K count=$length iflag=count_bytes,fullblock status=none && cat >/dev/null; } &&
-    wait "$!" && tar -c -C "$work" ./SHA256SUMS
-}
+# OpenSSL uses the CPU's SHA instructions; many builds of coreutils do not.
+sha256=(openssl dgst -sha256 -r)
+"${sha256[@]}" /dev/null &>/dev/null || sha256=(sha256sum)
 
 back_up() {
   local path id=''
@@ -210,9 +201,13 @@ back_up() {
   { read -r id </var/lib/dcos/cluster-id; } 2>/dev/null
   json manifest format: 1 cluster "$cluster" cluster_id "$id" version "$release" node "$HOSTNAME" \
     created "$(date -u +%FT%TZ)" missing "$missing" >MANIFEST.json || return
+  # shellcheck disable=SC2094 # find skips it
+  nice find . -type f ! -name SHA256SUMS -exec "${sha256[@]}" {} + |
+    sed 's/ [ *]/  /' >SHA256SUMS || return
   # The first dd buffers, so that gzip goes on while the second waits for the disk.
-  sum=$({ print_tar | nice gzip -1 | tee /dev/fd/3 | dd bs=4M iflag=fullblock status=none |
-    write_to "$work/archive"; } 3>&1 | nice sha256sum) && mv "$work/archive" "$archive"
+  sum=$({ nice tar -c -b 128 . | nice gzip -1 | tee /dev/fd/3 |
+    dd bs=4M iflag=fullblock status=none | write_to "$work/archive"; } 3>&1 | nice "${sha256[@]}"
+  ) && mv "$work/archive" "$archive"
 }
 
 # Also what an interrupted run has left, which ends it if it is still going on.
