@@ -52,21 +52,24 @@ package struct SimulatedWorld: Sendable {
     }
   }
 
-  /// All domains, by UUID, by name and by system disk.
+  /// All domains, by UUID, name, system disk and interfaces.
   struct Domains: Sendable {
     private var byUUID: [String: Domain] = [:]
     private var names: [String: String] = [:]
     private var disks: [String: String] = [:]
+    private var interfaces: [[DomainRecord.Interface]: Set<String>] = [:]
 
     subscript(uuid: String) -> Domain? {
       get { byUUID[uuid] }
       set {
         if let old = byUUID[uuid] {
           names[old.record.name] = nil
+          interfaces[old.record.interfaces]?.remove(uuid)
           if let disk = old.disk, disks[disk] == uuid { disks[disk] = nil }
         }
         if let newValue {
           names[newValue.record.name] = uuid
+          interfaces[newValue.record.interfaces, default: []].insert(uuid)
           if let disk = newValue.disk { disks[disk] = uuid }
         }
         byUUID[uuid] = newValue
@@ -76,6 +79,10 @@ package struct SimulatedWorld: Sendable {
     func named(_ name: String) -> Domain? { names[name].flatMap { byUUID[$0] } }
 
     func on(disk: String) -> Domain? { disks[disk].flatMap { byUUID[$0] } }
+
+    func withInterfaces(of vm: DomainRecord) -> [DomainRecord] {
+      interfaces[vm.interfaces, default: []].sorted().compactMap { byUUID[$0]?.record }
+    }
 
     var values: some Collection<Domain> { byUUID.values }
   }

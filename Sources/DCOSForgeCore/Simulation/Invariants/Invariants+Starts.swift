@@ -11,10 +11,8 @@ extension InvariantState {
     if let copy = world.leftBehind.first(where: \.state.isOn) {
       return "twin: \(copy.location), which a migration left behind, is started"
     }
-    let twin = world.domains.values.first {
-      $0.record.state.isOn && $0.record.uuid != vm.uuid && $0.record.interfaces == vm.interfaces
-    }
-    if let twin { return "twin: \(object) starts beside \(twin.record.location)" }
+    let twin = world.domains.withInterfaces(of: vm).first { $0.state.isOn && $0.uuid != vm.uuid }
+    if let twin { return "twin: \(object) starts beside \(twin.location)" }
     let volumes = world.pools.values.filter { $0.hypervisor == vm.hypervisor }.map(\.volumes)
     let outdated = vm.disks.map(\.path.fileName).first { name in
       volumes.contains {
