@@ -20,6 +20,7 @@ import Testing
   @Test(.needs(.openssl), arguments: [[], ["openssl"]])
   func aBackupReadsBackAndTouchesNoService(tools: [String]) async throws {
     try node.link(tools)
+    try node.write(#"etc/mesosphere/a\b *c"#, "escaped by sha256sum")
     let report = try BackupReport(try await box.backUp(), on: box.master.name)
     #expect(report.missing == "jobs.json")
     #expect(try node.takeCalls().allSatisfy { $0.hasPrefix("etcdctl") })

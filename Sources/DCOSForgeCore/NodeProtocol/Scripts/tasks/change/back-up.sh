@@ -201,8 +201,10 @@ back_up() {
   { read -r id </var/lib/dcos/cluster-id; } 2>/dev/null
   json manifest format: 1 cluster "$cluster" cluster_id "$id" version "$release" node "$HOSTNAME" \
     created "$(date -u +%FT%TZ)" missing "$missing" >MANIFEST.json || return
+  # OpenSSL escapes names differently, and marks them with an asterisk.
   # shellcheck disable=SC2094 # find skips it
-  nice find . -type f ! -name SHA256SUMS -exec "${sha256[@]}" {} + |
+  nice find . -type f ! -name SHA256SUMS \
+    \( -path '*[!-./_[:alnum:]]*' -exec sha256sum {} + -o -exec "${sha256[@]}" {} + \) |
     sed 's/ [ *]/  /' >SHA256SUMS || return
   # The first dd buffers, so that gzip goes on while the second waits for the disk.
   sum=$({ nice tar -c -b 128 . | nice gzip -1 | tee /dev/fd/3 |
