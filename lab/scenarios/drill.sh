@@ -208,8 +208,8 @@ stage_back() {
   app_runs
   expect 0 "Marathon destroys the newer volume" until_true 300 volume_is_gone new
   expect 0 "the older one has its data" volume_says old
-  expect 8 "one master reboots, and restore still knows the cluster" sh -c \
-    "dcosforge restart lxzk02 --yes && dcosforge restore '$backup'"
+  expect 0 "one master reboots" dcosforge restart lxzk02 --yes
+  expect 8 "restore still knows the cluster" dcosforge restore "$backup"
   not_printed 'another cluster'
   expect 0 "the login still works" until_true 60 login_works
   kill "$(<"$writer")"

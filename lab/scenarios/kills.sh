@@ -57,6 +57,9 @@ stage_destroy() {
     killed 20000 dcosforge up --yes
     killed 1000 dcosforge destroy --yes
   done
+  # The disk of only one master is also what a lost majority leaves, so up refuses it.
+  dcosforge plan -o json >"$work/plan" || true
+  ! grep -q '"majority-lost"' "$work/plan" || expect 0 "destroy is repeated" dcosforge destroy --yes
 }
 
 stage_up() {

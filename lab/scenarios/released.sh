@@ -61,6 +61,15 @@ power_cut() {
   expect 0 "diagnose" dcosforge diagnose "${patience[@]}"
 }
 
+# libvirt 11 deletes a snapshot of 0.1.0 only from VMs that are off.
+delete_snapshot() {
+  if [[ $commit:$1 == 93d7862:released ]] && (($(virsh --version | cut -d . -f 1) >= 11)); then
+    dcosforge stop --yes && dcosforge snapshot delete "$1" && dcosforge start
+  else
+    dcosforge snapshot delete "$1"
+  fi
+}
+
 snapshots() {
   local name names=(today)
   ! has_snapshots || names+=(released)
@@ -72,7 +81,7 @@ snapshots() {
     printed "^$name .* all ${#nodes[@]}"
     expect 0 "snapshot restore" dcosforge snapshot restore "$name" --yes
     expect 0 "the nodes have the note of that time" noted "$name"
-    expect 0 "snapshot delete" dcosforge snapshot delete "$name"
+    expect 0 "snapshot delete" delete_snapshot "$name"
   done
   printed 'no snapshot'
   plan_is_empty
