@@ -13,6 +13,8 @@ package struct FaultWatch {
   private let clock: any ForgeClock
   private var lastCheck: Moment
   private var lastCode: FaultCode?
+  /// Those that have logged a fatal line. The first may come from a start before a repair.
+  private var failedOnce: Set<HealthCause> = []
 
   private static let interval = Duration.seconds(30)
   /// Bounds the cost of a check while many agents are starting.
@@ -50,9 +52,13 @@ package struct FaultWatch {
     }
     let suspects = failing.filter { [.exhibitor, .mesosAgent].contains($0.component) }
     for suspect in suspects.prefix(Self.journalsPerCheck) {
-      guard let fault = await fatalFault(of: suspect, since: since) else { continue }
+      guard let fault = await fatalFault(of: suspect, since: since),
+        !failedOnce.insert(suspect).inserted
+      else { continue }
       return .failed(Self.error(fault, on: suspect.node.description, observed: timeout.observed))
     }
+    // A line that was logged while the journals were read must not count twice.
+    lastCheck = clock.now
     return .pending(status, timeout)
   }
 

@@ -214,6 +214,26 @@ import Testing
     #expect(outcome.value?.observed.contains(word) == true, "\(outcome.value?.observed ?? "")")
   }
 
+  /// A process that started before a repair can still log the fault once.
+  @Test(arguments: [1, 2]) func onlyARepeatedFatalLineEndsAWait(lines: Int) throws {
+    let (cluster, agent) = (try up(34), Samples.name("lxb001"))
+    cluster.plant(.componentFails(agent, .mesosAgent))
+    let error = try Simulation.run(on: cluster) { cluster in
+      let wait = Wait(Samples.spec, keys: Samples.wanted().keys, context: cluster.context())
+      async let error = #expect(throws: ForgeError.self) {
+        try await wait.until(.healthy, within: .seconds(120)) { _ in }
+      }
+      for _ in 0..<lines {
+        try await cluster.clock.sleep(for: .seconds(25))
+        cluster.log(
+          agent, unit: "dcos-mesos-slave.service",
+          "Failed to perform recovery: Failed to read agent info")
+      }
+      return await error
+    }.value
+    #expect(error?.summary.hasPrefix(lines == 1 ? "timed out" : "stopped waiting") == true)
+  }
+
   /// Nodes are awaited whatever ails the others.
   @Test func aWaitForNodesLooksAtTheseOnly() throws {
     let cluster = try up(34)
