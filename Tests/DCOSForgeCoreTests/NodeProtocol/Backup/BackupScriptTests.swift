@@ -21,6 +21,7 @@ import Testing
   func aBackupReadsBackAndTouchesNoService(tools: [String]) async throws {
     try node.link(tools)
     try node.write(#"etc/mesosphere/a\b *c"#, "escaped by sha256sum")
+    try node.write("etc/mesosphere/SHA256SUMS", "not the archive's own list")
     let report = try BackupReport(try await box.backUp(), on: box.master.name)
     #expect(report.missing == "jobs.json")
     #expect(try node.takeCalls().allSatisfy { $0.hasPrefix("etcdctl") })

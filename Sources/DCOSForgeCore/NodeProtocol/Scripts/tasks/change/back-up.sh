@@ -203,7 +203,7 @@ back_up() {
     created "$(date -u +%FT%TZ)" missing "$missing" >MANIFEST.json || return
   # OpenSSL escapes names differently, and marks them with an asterisk.
   # shellcheck disable=SC2094 # find skips it
-  nice find . -type f ! -name SHA256SUMS \
+  nice find . -type f ! -path ./SHA256SUMS \
     \( -path '*[!-./_[:alnum:]]*' -exec sha256sum {} + -o -exec "${sha256[@]}" {} + \) |
     sed 's/ [ *]/  /' >SHA256SUMS || return
   # The first dd buffers, so that gzip goes on while the second waits for the disk.
