@@ -317,7 +317,7 @@ extension OwnershipMark {
   fileprivate func outdates(_ old: OwnershipMark) -> Bool {
     hasAnswered != old.hasAnswered || awaitsProof != old.awaitsProof || agentID != old.agentID
       || !pending.symmetricDifference(old.pending).isDisjoint(with: [.reimage, .recovery])
-      || parts != old.parts
+      || parts != old.parts || old.isCondemned && !isCondemned
       || !old.pending.subtracting(pending).isDisjoint(with: [.disks, .verification])
   }
 }

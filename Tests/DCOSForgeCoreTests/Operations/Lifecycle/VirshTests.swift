@@ -234,6 +234,15 @@ import Testing
     #expect(try bench.up().status == .success && !bench.plan().hasChanges)
   }
 
+  /// No copy is stored while a wipe is recorded on the VM.
+  @Test func metadataIsStoredAfterAnUncommittedWipe() throws {
+    let bench = try running()
+    delete([Self.volumes.metadata], bench)
+    bench.cluster.recordWipe(of: [Self.agent])
+    #expect(try bench.up().status == .success && !bench.mark("a1").isCondemned)
+    #expect(bench.volumes.contains(Self.volumes.metadata))
+  }
+
   @Test func aReturningNodeKeepsItsHostKey() throws {
     let bench = try running()
     let key = try bench.mark("a1").parts[.hostKey]
