@@ -160,7 +160,9 @@ extension ClusterHealth {
   /// The first check that is unknown; nil when all are known.
   private var firstUnknown: HealthCause? {
     nodes.lazy.compactMap { node in
-      node.components.first { $0.state == .unknown }.map {
+      let unknown = node.components.filter { $0.state == .unknown }
+      // Without a report, the address check does not say why.
+      return (unknown.first { $0.component != .address } ?? unknown.first).map {
         HealthCause(node: node.node, component: $0.component)
       }
     }.first

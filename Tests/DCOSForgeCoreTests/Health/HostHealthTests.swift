@@ -55,6 +55,13 @@ import Testing
     #expect(sample.health.verdict == .degraded && sample.health.firstCause == nil)
   }
 
+  @Test func theSummaryShowsWhyAProbeFailed() {
+    var sample = HealthSample()
+    sample.seen[Samples.name("lxb001")]?.reading = .failure(
+      ForgeError(.step, "checking health failed", observed: "sudo: a password is required"))
+    #expect(sample.health.summary.hasSuffix("sudo: a password is required"))
+  }
+
   @Test func aHostThatIsCutOffIsTheCauseAndItsMachinesWait() {
     var sample = HealthSample()
     for name in ["lxzk02", "lxb001"] {
