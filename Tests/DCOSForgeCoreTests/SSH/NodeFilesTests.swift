@@ -128,6 +128,10 @@ extension SSHServerTests {
       #expect(try await download().path == back + "/there")
       let error = await #expect(throws: ForgeError.self) { try await download() }
       #expect(error?.summary == "already exists")
+      let new = try await cluster.copy.downloadAll(
+        target, from: node[0], to: cluster.scratch.file("copy") + "//", timeout: .seconds(60)
+      ) { _, _, _ in }
+      #expect(try new.path == cluster.scratch.file("copy") && content(new.path) == wanted)
       let excess = await #expect(throws: ForgeError.self) {
         try await cluster.copy.downloadAll(
           target, from: node[0], to: cluster.scratch.file("much"), timeout: .seconds(60),

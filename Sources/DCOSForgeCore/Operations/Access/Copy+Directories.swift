@@ -78,7 +78,8 @@ extension Copy {
     _ path: String, from node: NodeSpec, to target: String, _ timeout: Duration, _ limit: Int64?,
     _ progress: @escaping Progress
   ) async throws(ForgeError) -> Copied {
-    let target = Self.place(of: path, at: target)
+    // As with `cp -r`, a new directory may be written with a trailing slash.
+    let target = Self.isFolder(target) ? Self.place(of: path, at: target) : FilePath(target).string
     var status = stat()
     guard unsafe lstat(target, &status) != 0 else {
       throw ForgeError(
