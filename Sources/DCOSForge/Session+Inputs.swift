@@ -46,7 +46,7 @@ extension Session {
     for fault in faults {
       Console.standard.printNote("warning: \(fault); continuing with what the cluster has")
     }
-    wanted.bootFaults = BootFiles.faults(of: spec)
+    wanted.bootFaults = await BootFiles.faults(of: spec)
     wanted.isFromFile = !file.isBuiltIn
     wanted.usesPreparedLayer = !layers.noLayer
     wanted.acceptsRisk = risk?.acceptRisk ?? false

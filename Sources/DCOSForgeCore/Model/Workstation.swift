@@ -64,6 +64,10 @@ package struct Workstation: Hashable, Sendable {
   package var routes: [Route]
   /// Whether something keeps the kernel's clock in time; nil when the kernel does not say.
   package var isClockSynchronised: Bool?
+  /// Why that is not known.
+  package var clockError = ""
+  /// Whether dcosforge runs as root.
+  package var isRoot = true
   /// Where the KVM device would be; nil if it is not to be looked at.
   package var kvmDevice: String?
   /// By name; empty if they were not read.

@@ -21,19 +21,22 @@ package final class ClusterIdentity: Sendable {
 
   /// The cluster's storage pool on a hypervisor that has these pools and domains.
   ///
-  /// Unless the file names a path, the pool stays where it is, or where its machines' disks are.
+  /// An active pool stays where it is. Otherwise the file's path comes first, then that of the
+  /// inactive pool, then that of the VMs' disks.
   package func pool(
     on hypervisor: HypervisorSpec, pools: [PoolRecord] = [], domains: [DomainRecord] = []
   ) -> PoolDefinition {
     let disk = owned(among: domains).lazy.compactMap(\.record.diskPath).first
+    let defined = pools.first { $0.uuid == poolUUID }
     let existing =
-      pools.first { $0.uuid == poolUUID }?.path
+      defined?.path
       ?? disk.flatMap { disk in disk.lastIndex(of: "/").map { String(disk[..<$0]) } }
     // Domains and overlays name their files as the pool was spelled when they were made.
     let named = hypervisor.poolPath.flatMap { existing?.isSamePath(as: $0) == true ? nil : $0 }
     return PoolDefinition(
       name: poolName, uuid: poolUUID,
-      path: named ?? existing ?? PoolDefinition.root + spec.name)
+      path: defined.flatMap { $0.isActive ? $0.path : nil } ?? named ?? existing
+        ?? PoolDefinition.root + spec.name)
   }
 
   /// The directories in which a pool whose definition is gone may have been, the likeliest first.

@@ -144,6 +144,7 @@ extension Planner {
       : pool(on: hypervisor.name) == nil ? "will be created" : "exists"
     var check = HostCheck(.pool, seen: "\(identity.poolName) \(state)")
     check.refusals = [poolConflict(on: hypervisor)].compactMap(\.self)
+    if !found.isPoolUndefined { comparePoolPath(on: hypervisor, found.host, &check) }
     if let contents = found.poolContents,
       let refusal = blueprint.emptyPoolRefusal(contents, found.domains)
     {
@@ -170,6 +171,28 @@ extension Planner {
             ? [rename] : [activation(of: name, pool, on: hypervisor), rename]))
     }
     return check
+  }
+
+  /// Disks name their backing files by path, so a pool keeps its directory.
+  private func comparePoolPath(
+    on host: HypervisorSpec, _ facts: HostFacts, _ check: inout HostCheck
+  ) {
+    guard let pool = pool(on: host.name), let path = pool.path, let wanted = host.poolPath,
+      !path.isSamePath(as: wanted)
+    else { return }
+    let seen = "it is in \(path) on \(facts.name), not in \(wanted)"
+    guard !pool.isActive, spec.nodes.contains(where: { placement[$0.name] == host.name }) else {
+      check.warnings.append("hypervisor.pool_path is ignored for the existing pool: \(seen)")
+      return
+    }
+    // libvirt keeps the definition of a pool whose directory it could not create.
+    let undefine = Move.external(
+      .configureHost, "for a new cluster, undefine the pool, which keeps its files",
+      command: host.virsh(["pool-undefine", pool.name]))
+    check.refusals.append(
+      ForgeError(
+        .hypervisor, "uses a different directory", on: "pool \(pool.name)", observed: seen,
+        next: [.revert("set hypervisor.pool_path to \(path)")] + (owned.isEmpty ? [undefine] : [])))
   }
 
   /// A data pool is the operator's, and nothing records its directory.
@@ -269,7 +292,7 @@ extension Planner {
               "reduce node sizes, or set "
                 + (spec.hypervisors.count > 1
                   ? "the hypervisor's capacity" : "hypervisor.allow_overcommit")),
-            .revert("remove the nodes that you added"),
+            .revert("use fewer nodes"),
           ],
           code: .hostMemory)
       ]

@@ -156,7 +156,7 @@ extension Planner {
   private func sharedProblems(on name: String) -> [Problem] {
     var problems = sharedRefusals(on: name).map {
       Problem(
-        emptyPools.contains(name) ? .pool : .foreignObject,
+        emptyPools.contains(name) || $0.category == .hypervisor ? .pool : .foreignObject,
         seen: "\($0.subject): \($0.summary), \($0.observed)", .byHand,
         next: $0.next)
     }

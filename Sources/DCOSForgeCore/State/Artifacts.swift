@@ -68,9 +68,9 @@ package struct Artifacts: Sendable {
         try prove(source, at: path, artifact)
       }
       if artifact == .nginxArchive, local.damage == nil {
-        let archive = await DockerArchive(path, cache: "\(cache)/manifest-\(local.sum).json")
+        let archive = await DockerArchive(path, cache: "\(cache)/images-\(local.sum).json")
         local.tags = archive.tags
-        local.damage = archive.damage?.error(artifact.name, on: source.place)
+        local.damage = archive.fault(artifact.name, on: source.place)
       }
       // With the right checksum, another download would bring the same.
       if source.isRemote, source.sha256 == nil, let damage = local.damage { throw damage }

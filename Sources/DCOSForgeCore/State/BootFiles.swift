@@ -1,18 +1,35 @@
 package import ForgeModel
+internal import Glibc
+internal import Subprocess
 internal import SystemPackage
 
 /// The kernel and initrd of a direct boot, which can be read only for a local hypervisor.
 package enum BootFiles {
-  package static func faults(of spec: ClusterSpec) -> [ForgeError] {
+  private enum Role: String {
+    case kernel = "image.kernel"
+    case initrd = "image.initrd"
+  }
+
+  private static let decompressors: [FileFormat: String] = [
+    .gzip: "gzip", .xz: "xz", .bzip2: "bzip2", .zstd: "zstd",
+  ]
+
+  package static func faults(of spec: ClusterSpec) async -> [ForgeError] {
     let local = spec.hypervisors.filter(\.isLocal)
     guard !local.isEmpty else { return [] }
     // A socket may lead to a container or another host.
     let mustExist = local.contains { !$0.uri.contains("socket=") }
-    return [("image.kernel", spec.image.kernel), ("image.initrd", spec.image.initrd)]
-      .compactMap { key, path in path.flatMap { fault(key, at: $0, mustExist: mustExist) } }
+    var faults: [ForgeError] = []
+    for case (let role, let path?) in [
+      (Role.kernel, spec.image.kernel), (.initrd, spec.image.initrd),
+    ] {
+      if let fault = await fault(role, at: path, mustExist: mustExist) { faults.append(fault) }
+    }
+    return faults
   }
 
-  private static func fault(_ key: String, at path: String, mustExist: Bool) -> ForgeError? {
+  private static func fault(_ role: Role, at path: String, mustExist: Bool) async -> ForgeError? {
+    let key = role.rawValue
     func fault(_ text: String) -> ForgeError {
       ForgeError(
         .configuration, "\(key) \(text)", on: path,
@@ -25,18 +42,49 @@ package enum BootFiles {
       let file = try FileDescriptor.open(
         FilePath(path), .readOnly, options: [.nonBlocking, .closeOnExec])
       defer { try? file.close() }
-      let head = try Artifacts.head(of: file, path, what: key)
-      let form = FileFormat(head: head)
-      if [.empty, .zeros, .markup, .pointer, .qcow2].contains(form) {
-        return fault("is \(form.rawValue)")
+      var status = stat()
+      guard unsafe fstat(file.rawValue, &status) == 0, status.st_mode & S_IFMT == S_IFREG else {
+        return fault("is not a regular file")
       }
-      let size = UInt64(try file.seek(offset: 0, from: .end))
-      return FileStructure(file: file, size: size, head: head).damage?.error(key, on: path)
+      let head = try Artifacts.head(of: file, path, what: key)
+      let structure = FileStructure(file: file, size: UInt64(status.st_size), head: head)
+      if let other = mismatch(of: structure, with: role) { return fault("is \(other)") }
+      let damage = role == .kernel ? structure.damage : try await damage(ofInitrd: structure)
+      return damage?.error(key, on: path)
     } catch Errno.noSuchFileOrDirectory where mustExist {
       return fault("was not found")
     } catch {
       // libvirt may read what this user may not.
       return nil
     }
+  }
+
+  /// What the file is instead; nil if it may be right.
+  private static func mismatch(of file: FileStructure, with role: Role) -> String? {
+    let form = FileFormat(head: file.head)
+    if [.empty, .zeros, .markup, .pointer, .qcow2].contains(form) { return form.rawValue }
+    guard role == .kernel else { return file.isKernel ? "a kernel" : nil }
+    if decompressors[form] != nil || file.isCPIO {
+      return "an initrd, or compressed"
+    }
+    // Linux's Documentation/arch/arm64/booting.rst.
+    return file.head.dropFirst(0x38).starts(with: "ARMd".utf8) ? "an arm64 kernel" : nil
+  }
+
+  /// An initrd is any number of cpio archives, such as microcode, and then a compressed one.
+  private static func damage(ofInitrd initrd: FileStructure) async throws -> FileStructure.Damage? {
+    guard let offset = initrd.endOfCPIOArchives else { return .truncated }
+    guard let program = decompressors[FileFormat(head: initrd.read(8, at: offset))] else {
+      return nil
+    }
+    try initrd.file.seek(offset: Int64(offset), from: .start)
+    // The others ignore what follows their stream, such as a boot configuration.
+    let options = program == "xz" ? ["-t", "--single-stream"] : ["-t"]
+    let result = try await Subprocess.run(
+      .name(program), arguments: Arguments(options),
+      environment: .inherit.updating(["LC_ALL": "C"]),
+      input: .fileDescriptor(initrd.file, closeAfterSpawningProcess: false), output: .discarded,
+      error: .string(limit: 1 << 16))
+    return FileStructure.Damage(reportedIn: result.standardError)
   }
 }

@@ -1,46 +1,96 @@
 import ForgeKeys
+import ForgeModel
+import ForgeSupport
 internal import FoundationEssentials
 internal import Subprocess
 
 /// What GNU tar finds in the output of `docker save`, compressed or not.
-struct DockerArchive {
+struct DockerArchive: Codable {
   private struct Image: Decodable {
-    enum CodingKeys: String, CodingKey { case tags = "RepoTags" }
+    enum CodingKeys: String, CodingKey {
+      case tags = "RepoTags"
+      case config = "Config"
+    }
 
     var tags: [String]?
+    var config: String?
   }
 
-  private(set) var damage: FileStructure.Damage?
+  private struct Config: Decodable {
+    var architecture: String
+  }
+
+  private enum Member {
+    case content(Data)
+    case absent
+    /// Without damage if tar could not tell.
+    case unreadable(FileStructure.Damage?)
+  }
+
+  private var damage: FileStructure.Damage?
+  private var hasImages = true
+  /// Nil unless the archive has exactly one image.
+  private var architecture: String?
   /// Nil without a manifest, which Docker writes from 1.10 on.
   private(set) var tags: [String]?
 
-  /// `cache` keeps the manifest of a complete archive, because decompressing takes seconds.
+  /// `cache` keeps the result for a complete archive, because decompressing takes seconds.
   init(_ path: String, cache: String) async {
-    var manifest = try? PrivateFile.read(cache)
-    if manifest == nil,
-      let result = try? await Subprocess.run(
-        .name("tar"),
-        arguments: ["-xO", "--force-local", "--no-anchored", "-f", path, "manifest.json"],
-        environment: .inherit.updating(["TAR_OPTIONS": "", "LC_ALL": "C"]),
-        output: .bytes(limit: 1 << 20), error: .string(limit: 1 << 20))
-    {
-      damage = Self.diagnose(result.standardError.lowercased())
-      guard result.terminationStatus.isSuccess else { return }
-      manifest = result.standardOutput
-      try? PrivateFile.write(Data(result.standardOutput), to: cache)
+    if let bytes = try? PrivateFile.read(cache), let known: Self = Self.decode(Data(bytes)) {
+      self = known
+      return
     }
-    let images = (try? JSONDecoder().decode([Image].self, from: Data(manifest ?? []))) ?? []
-    tags = images.isEmpty ? nil : images.flatMap { $0.tags ?? [] }
+    switch await Self.member("manifest.json", of: path) {
+    case .unreadable(let found): damage = found
+    case .absent:
+      // In a root file system, the name also matches Alpine's etc/apk/repositories.
+      switch await Self.member("repositories", of: path) {
+      case .content(let list): hasImages = list.first == UInt8(ascii: "{")
+      case .absent, .unreadable: hasImages = false
+      }
+    case .content(let manifest):
+      let images: [Image] = Self.decode(manifest) ?? []
+      tags = images.isEmpty ? nil : images.flatMap { $0.tags ?? [] }
+      if images.count == 1, let name = images[0].config,
+        case .content(let config) = await Self.member(name, of: path)
+      {
+        architecture = (Self.decode(config) as Config?)?.architecture
+      }
+      try? PrivateFile.write(JSONEncoder().encode(self), to: cache)
+    }
   }
 
-  /// Reads the messages of gzip, xz, bzip2 and then tar, which only sees their output end.
-  private static func diagnose(_ errors: String) -> FileStructure.Damage? {
-    let signs: [(text: String, damage: FileStructure.Damage)] = [
-      ("unexpected end of", .truncated), ("ends unexpectedly", .truncated),
-      ("invalid compressed data", .malformed), ("data is corrupt", .malformed),
-      ("data integrity error", .malformed), ("unexpected eof", .truncated),
-      ("not look like a tar archive", .malformed), ("skipping to next header", .malformed),
-    ]
-    return signs.first { errors.contains($0.text) }?.damage
+  /// Why the bootstrap node could not load or run it.
+  func fault(_ what: String, on place: String) -> ForgeError? {
+    if let damage { return damage.error(what, on: place) }
+    let seen: String
+    if !hasImages {
+      seen = "has no manifest.json, so it is not the output of `docker save`"
+    } else if let architecture, !["amd64", "386", ""].contains(architecture) {
+      seen = "has an image for \(architecture.excerpt), not amd64"
+    } else {
+      return nil
+    }
+    let advice =
+      "create it with `docker pull --platform linux/amd64 IMAGE` and `docker save -o FILE IMAGE`"
+    return ForgeError(
+      .configuration, "\(what) \(seen)", on: place, next: [.external(.provideFile, advice)])
+  }
+
+  private static func decode<Value: Decodable>(_ json: Data) -> Value? {
+    try? JSONDecoder().decode(Value.self, from: json)
+  }
+
+  private static func member(_ name: String, of path: String) async -> Member {
+    guard !name.contains("\0"),
+      let result = try? await Subprocess.run(
+        .name("tar"), arguments: ["-xO", "--force-local", "--no-anchored", "-f", path, "--", name],
+        environment: .inherit.updating(["TAR_OPTIONS": "", "LC_ALL": "C"]),
+        output: .bytes(limit: 1 << 20), error: .string(limit: 1 << 20))
+    else { return .unreadable(nil) }
+    if result.terminationStatus.isSuccess { return .content(Data(result.standardOutput)) }
+    let errors: String = result.standardError
+    let damage = FileStructure.Damage(reportedIn: errors)
+    return damage == nil && errors.contains("Not found in archive") ? .absent : .unreadable(damage)
   }
 }

@@ -7,11 +7,25 @@ internal import SystemPackage
 ///
 /// Only evidence counts: a structure that is unknown or unreadable is not damaged.
 struct FileStructure {
-  enum Damage: String {
+  enum Damage: String, Codable {
     case truncated
     case malformed = "corrupt"
     case encrypted
     case corrupt = "marked as corrupt"
+
+    /// Reads the messages of a decompressor, and then those of tar, which only sees its input end.
+    init?(reportedIn errors: String) {
+      let signs: [(text: String, damage: Damage)] = [
+        ("unexpected end of", .truncated), ("ends unexpectedly", .truncated),
+        ("premature end", .truncated), ("invalid compressed data", .malformed),
+        ("data is corrupt", .malformed), ("data integrity error", .malformed),
+        ("unexpected eof", .truncated), ("not look like a tar archive", .malformed),
+        ("skipping to next header", .malformed),
+      ]
+      let errors = errors.lowercased()
+      guard let sign = signs.first(where: { errors.contains($0.text) }) else { return nil }
+      self = sign.damage
+    }
 
     func error(_ what: String, on place: String) -> ForgeError {
       let advice =
@@ -40,7 +54,7 @@ struct FileStructure {
     }
   }
 
-  private func read(_ count: UInt64, at offset: UInt64) -> [UInt8] {
+  func read(_ count: UInt64, at offset: UInt64) -> [UInt8] {
     var bytes = [UInt8](repeating: 0, count: Int(count))
     let found = try? unsafe bytes.withUnsafeMutableBytes {
       try unsafe file.read(fromAbsoluteOffset: Int64(clamping: offset), into: $0)
@@ -139,12 +153,40 @@ struct FileStructure {
     return .truncated
   }
 
+  // MARK: cpio, by Linux's Documentation/driver-api/early-userspace/buffer-format.rst
+
+  private static let cpioMagic = "070701".utf8
+
+  var isCPIO: Bool { head.starts(with: Self.cpioMagic) }
+
+  /// The offset after the leading archives and their padding; nil if one of them is truncated.
+  var endOfCPIOArchives: UInt64? {
+    var offset: UInt64 = 0
+    while offset < size {
+      let header = read(512, at: offset)
+      func field(_ start: Int) -> UInt64? {
+        UInt64(String(decoding: header.dropFirst(start).prefix(8), as: UTF8.self), radix: 16)
+      }
+      if header.first == 0 {
+        offset += UInt64(header.prefix { $0 == 0 }.count)
+        continue
+      }
+      guard header.starts(with: Self.cpioMagic) else { return offset }
+      guard header.count >= 110 else { return nil }
+      guard let length = field(54), let name = field(94) else { return offset }
+      let data = (offset + 110 + name + 3) / 4 * 4
+      offset = data + length
+      if offset > size { return nil }
+    }
+    return offset
+  }
+
   // MARK: bzImage, by Linux's Documentation/arch/x86/boot.rst
 
+  var isKernel: Bool { head.count > 0x207 && head[0x202...].starts(with: "HdrS".utf8) }
+
   private var isKernelTruncated: Bool {
-    guard head.count > 0x207, head[0x202...].starts(with: "HdrS".utf8), head[0x206] >= 4 else {
-      return false
-    }
+    guard isKernel, head[0x206] >= 4 else { return false }
     let setup = (UInt64(head[0x1F1]) + 1) * 512
     // In units of 16 bytes, rounded up.
     return setup + bigEndian(head[0x1F4..<0x1F8].reversed()) * 16 > size + 15

@@ -22,13 +22,14 @@ extension Workstation {
   package static func examined() async -> Workstation {
     var workstation = await current()
     workstation.hostDefects = hostDefects()
+    workstation.isRoot = geteuid() == 0
     let answer = try? await Subprocess.run(
       .name("timedatectl"), arguments: ["show", "--property=NTPSynchronized", "--value"],
-      output: .string(limit: 4096), error: .discarded)
+      output: .string(limit: 4096), error: .string(limit: 4096))
     switch answer?.standardOutput.prefix(while: \.isLetter) {
     case "yes": workstation.isClockSynchronised = true
     case "no": workstation.isClockSynchronised = false
-    default: break
+    default: workstation.clockError = answer?.standardError ?? "it could not be run"
     }
     return workstation
   }

@@ -31,11 +31,16 @@ import Testing
     return bytes
   }
 
-  private func archive(_ options: String = "-cf") async throws -> [UInt8] {
-    try Data(#"[{"RepoTags": ["docker.io/library/nginx:latest"]}]"#.utf8)
-      .write(to: URL(filePath: scratch.file("manifest.json")))
+  private static let manifest = [
+    "manifest.json": #"[{"Config": "c.json", "RepoTags": ["docker.io/library/nginx:latest"]}]"#
+  ]
+
+  private func archive(_ options: String = "-cf", of files: [String: String] = manifest)
+    async throws -> [UInt8]
+  {
+    for (name, text) in files { try Data(text.utf8).write(to: URL(filePath: scratch.file(name))) }
     _ = try await LocalProgram.run(
-      ["/bin/tar", options, "archive", "manifest.json"], folder: scratch.path)
+      ["/bin/tar", options, "archive"] + files.keys.sorted(), folder: scratch.path)
     return Array(try Data(contentsOf: URL(filePath: scratch.file("archive"))))
   }
 
@@ -83,6 +88,30 @@ import Testing
     #expect(try await fetch(bytes.dropLast(20).prefix(520), as: .nginxArchive).damage != nil)
   }
 
+  @Test(arguments: ["amd64", "arm64"]) func anNginxArchiveNamesItsArchitecture(name: String)
+    async throws
+  {
+    var files = Self.manifest
+    files["c.json"] = #"{"architecture": "\#(name)"}"#
+    let bytes = try await archive(of: files)
+    // The second time from the cache.
+    for _ in 1...2 {
+      let summary = try await fetch(bytes, as: .nginxArchive).damage?.summary
+      #expect(
+        summary == (name == "amd64" ? nil : "the nginx archive has an image for arm64, not amd64"))
+    }
+  }
+
+  /// `docker export` writes a root file system; `docker save` before 1.10 wrote no manifest.
+  @Test(arguments: [
+    (["nginx.conf": "{}"], false), (["repositories": "https://"], false),
+    (["repositories": "{}"], true),
+  ])
+  func anNginxArchiveHasImages(files: [String: String], isValid: Bool) async throws {
+    let found = try await fetch(archive(of: files), as: .nginxArchive)
+    #expect((found.damage == nil) == isValid)
+  }
+
   @Test func anInstallerAppendedToAPartialDownloadIsCorrupt() async throws {
     let script = Array("#!/bin/bash\n#EOF#\n".utf8)
     let installer = script + (try await archive())
@@ -107,17 +136,63 @@ import Testing
     #expect(error?.advice.contains("not unpacked") == true)
   }
 
-  @Test func bootFilesAreReadOnlyForALocalHypervisor() throws {
-    var kernel = [UInt8](repeating: 0, count: 0x202) + Array("HdrS".utf8) + [15, 2]
+  private static let kernel = [UInt8](repeating: 0, count: 0x202) + Array("HdrS".utf8) + [15, 2]
+
+  /// A header of the format `newc`, a name and content.
+  private static func cpioEntry(_ name: String, size: Int = 0) -> [UInt8] {
+    let fields = [0, 0, 0, 0, 0, 0, size, 0, 0, 0, 0, name.count + 1, 0]
+    let text = "070701" + fields.map { String(format: "%08X", $0) }.joined() + name
+    return Array(text.utf8) + repeatElement(0, count: 4 - text.count % 4)
+      + repeatElement(1, count: size)
+  }
+
+  private static let cpio =
+    cpioEntry("init", size: 400) + cpioEntry("TRAILER!!!") + repeatElement(0, count: 1000)
+
+  private func bootFaults(kernel: [UInt8] = kernel + repeatElement(0, count: 512), initrd: [UInt8])
+    async throws -> [String]
+  {
+    var spec = Samples.spec
+    (spec.image.kernel, spec.image.initrd) = (scratch.file("kernel"), scratch.file("initrd"))
+    spec.hypervisors[0].uri = "qemu:///system"
+    try Data(kernel).write(to: URL(filePath: scratch.file("kernel")))
+    try Data(initrd).write(to: URL(filePath: scratch.file("initrd")))
+    return await BootFiles.faults(of: spec).map(\.summary)
+  }
+
+  @Test func aTruncatedInitrdIsFound() async throws {
+    let compressed = try await archive("-czf")
+    for initrd in [Self.cpio, compressed, Self.cpio + compressed] {
+      #expect(try await bootFaults(initrd: initrd) == [])
+    }
+    let cut = [300, 560, 630].map { Array(Self.cpio.prefix($0)) }
+    for initrd in cut + [compressed.dropLast(20), Self.cpio + compressed.dropLast(20)] {
+      #expect(try await bootFaults(initrd: initrd) == ["image.initrd is truncated"])
+    }
+  }
+
+  @Test func swappedAndForeignBootFilesAreFound() async throws {
+    let swapped = try await bootFaults(kernel: Self.cpio, initrd: Self.kernel)
+    #expect(swapped.first?.hasPrefix("image.kernel is an initrd") == true)
+    #expect(swapped.last == "image.initrd is a kernel")
+    let arm = Array(repeatElement(1, count: 0x38)) + "ARM".utf8 + [0x64]
+    #expect(
+      try await bootFaults(kernel: arm, initrd: Self.cpio) == ["image.kernel is an arm64 kernel"])
+  }
+
+  @Test func bootFilesAreReadOnlyForALocalHypervisor() async throws {
+    var kernel = Self.kernel
     kernel[0x1F5] = 1
     try Data(kernel).write(to: URL(filePath: scratch.file("kernel")))
     var spec = Samples.spec
     (spec.image.kernel, spec.image.initrd) = (scratch.file("kernel"), scratch.file("initrd"))
     spec.hypervisors[0].uri = "qemu:///system"
-    let summaries = BootFiles.faults(of: spec).map(\.summary)
+    let summaries = await BootFiles.faults(of: spec).map(\.summary)
     #expect(summaries == ["image.kernel is truncated", "image.initrd was not found"])
+    spec.image.initrd = scratch.path
+    #expect(await BootFiles.faults(of: spec).last?.summary == "image.initrd is not a regular file")
     spec.hypervisors[0].uri = "qemu+ssh://host/system"
-    #expect(BootFiles.faults(of: spec).isEmpty)
+    #expect(await BootFiles.faults(of: spec).isEmpty)
   }
 
   @Test(arguments: ["node.box", "node.ova"]) func aPackagedVMIsUnpacked(name: String) {

@@ -22,10 +22,10 @@ extension Doctor {
       case .success(let found):
         checks.append(Self.libvirt(hypervisor, found.host))
         checks += localFaults(hypervisor, found) + kvmDevice(hypervisor, found.host)
-        checks += pools(hypervisor, found)
+        checks += pools(hypervisor, found) + bootFiles(hypervisor, found.host)
         checks += await bridge(hypervisor) + lease(hypervisor)
         observed.hypervisors[hypervisor.name] = withRoom(found, hypervisor)
-      case .failure(let error): checks.append(Self.silent(hypervisor, error))
+      case .failure(let error): checks.append(silent(hypervisor, error))
       case nil: break
       }
     }
@@ -58,11 +58,11 @@ extension Doctor {
       .fixed(by: "install libvirt \(oldestLibvirt).0 or newer on \(host.name)")
   }
 
-  private static func silent(_ hypervisor: HypervisorSpec, _ error: ForgeError) -> DoctorCheck {
+  private func silent(_ hypervisor: HypervisorSpec, _ error: ForgeError) -> DoctorCheck {
     let commands = [
-      "libvirt-denied": ["usermod -aG libvirt \"$USER\"  # then log in again"],
+      "libvirt-denied": ["\(sudo)usermod -aG libvirt \"$USER\"  # then log in again"],
       "libvirt-down": [
-        "systemctl enable --now libvirtd.socket || "
+        "\(sudo)systemctl enable --now libvirtd.socket || \(sudo)"
           + "systemctl enable --now virtqemud.socket virtnetworkd.socket virtstoraged.socket"
       ],
     ]
@@ -117,7 +117,7 @@ extension Doctor {
     } catch {
       return [bridge(name, on: hypervisor, unread: error)]
     }
-    return [Self.bridge(name, on: hypervisor.uri, answer)]
+    return [Self.bridge(name, on: hypervisor.uri, answer, sudo: sudo)]
   }
 
   private func bridge(_ name: String, on host: HypervisorSpec, unread error: ForgeError)
@@ -136,7 +136,9 @@ extension Doctor {
   /// The MTU that machines take for granted: they begin with that of Ethernet.
   private static let usualMTU = 1500
 
-  static func bridge(_ name: String, on uri: String, _ found: BridgeRecord?) -> DoctorCheck {
+  static func bridge(_ name: String, on uri: String, _ found: BridgeRecord?, sudo: String = "")
+    -> DoctorCheck
+  {
     guard let found else {
       return DoctorCheck("bridge", on: name, .fail, "\(uri) has no interface of that name")
         .fixed(by: "create the bridge on that host, or set the correct one in network.name")
@@ -149,7 +151,7 @@ extension Doctor {
       return DoctorCheck("bridge", on: name, .unknown, "exists; libvirt does not report its MTU")
     }
     guard mtu < usualMTU else { return DoctorCheck("bridge", on: name, .ok, "MTU \(mtu)") }
-    let link = (try? ShellCommand.quoted(name)).map { "ip link set \($0) mtu \(usualMTU)" }
+    let link = (try? ShellCommand.quoted(name)).map { "\(sudo)ip link set \($0) mtu \(usualMTU)" }
     return DoctorCheck(
       "bridge", on: name, .fail, "MTU \(mtu): too small for full-size packets (\(usualMTU) bytes)"
     ).fixed(by: "raise the MTU of the bridge and its ports on \(uri)", [link].compactMap(\.self))

@@ -21,7 +21,8 @@ extension Doctor {
       // Running VMs outweigh the stock AppArmor policy, and data pools have no console logs.
       guard found.host.confinement == .apparmor ? !isInUse : path == own else { return [check] }
       let real = hypervisor.isLocal ? DirectoryInfo(path: path).resolved : path
-      return [check] + Self.confinement(of: real, found.host.confinement, hasOverlays: path == own)
+      return [check]
+        + Self.confinement(of: real, found.host.confinement, hasOverlays: path == own, sudo: sudo)
     }
   }
 
@@ -41,14 +42,35 @@ extension Doctor {
     guard let account = host.emulator else {
       return check(.unknown, "libvirt does not report which user runs the VMs")
     }
+    return barrier("pool-path", on: path, for: account, or: Self.relocation)
+      ?? check(.ok, "accessible to user \(account.user), which runs the VMs")
+  }
+
+  /// libvirt gives the kernel and initrd to QEMU's user, but not the directories above them.
+  func bootFiles(_ hypervisor: HypervisorSpec, _ host: HostFacts) -> [DoctorCheck] {
+    guard hypervisor.isLocal, let account = host.emulator else { return [] }
+    let files = [spec.image.kernel, spec.image.initrd].compactMap(\.self)
+    return Set(files.map { "\($0)/..".normalizedPath }).sorted().compactMap {
+      barrier("image", on: $0, for: account, or: "move the kernel and initrd")
+    }
+  }
+
+  /// Nil if QEMU's user can enter the directory.
+  private func barrier(
+    _ name: String, on path: String, for account: HostFacts.Account, or alternative: String
+  ) -> DoctorCheck? {
     guard let (folder, hasList) = DirectoryInfo(path: path).barrier(for: account) else {
-      return check(.ok, "accessible to user \(account.user), which runs the VMs")
+      return nil
     }
     let text = "\(folder) is not accessible to user \(account.user), which runs the VMs"
-    if hasList { return check(.unknown, text + ", unless its ACL grants access") }
-    let command = (try? ShellCommand.quoted(folder)).map { "setfacl -m u:\(account.user):x \($0)" }
-    return check(.fail, text).fixed(
-      by: "grant access, or " + Self.relocation, [command].compactMap(\.self))
+    if hasList {
+      return DoctorCheck(name, on: path, .unknown, text + ", unless its ACL grants access")
+    }
+    let command = (try? ShellCommand.quoted(folder)).map {
+      "\(sudo)setfacl -m u:\(account.user):x \($0)"
+    }
+    return DoctorCheck(name, on: path, .fail, text).fixed(
+      by: "grant access, or \(alternative)", [command].compactMap(\.self))
   }
 
   private static let relocation = "choose another hypervisor.pool_path or data pool"
@@ -62,7 +84,7 @@ extension Doctor {
 
   /// Whether AppArmor or SELinux knows the pool's folder; nothing on a host that has neither.
   static func confinement(
-    of path: String, _ module: HostFacts.Confinement?, hasOverlays: Bool = true
+    of path: String, _ module: HostFacts.Confinement?, hasOverlays: Bool = true, sudo: String = ""
   ) -> [DoctorCheck] {
     guard let module else { return [] }
     let check = { (state: HealthState, text: String) in
@@ -84,7 +106,7 @@ extension Doctor {
     case .selinux:
       guard !path.hasPrefix(PoolDefinition.root) else { break }
       let command = (try? ShellCommand.quoted(path)).map {
-        "semanage fcontext -a -t virt_image_t \($0)'(/.*)?' && restorecon -Ri \($0)"
+        "\(sudo)semanage fcontext -a -t virt_image_t \($0)'(/.*)?' && \(sudo)restorecon -Ri \($0)"
       }
       return [
         check(.warn, "may deny disks at this path; no console log is kept").fixed(

@@ -66,6 +66,9 @@ package struct Doctor: Sendable {
   /// What `doctor` calls the machine on which it runs.
   static let here = "this machine"
 
+  /// The prefix of a command that needs root.
+  var sudo: String { workstation.isRoot ? "" : "sudo " }
+
   /// Makes a look at a cluster's surroundings; `root` holds the state folders of all clusters.
   package init(
     _ spec: ClusterSpec, root: String, hypervisors: Hypervisors, clock: any ForgeClock,
@@ -101,7 +104,7 @@ package struct Doctor: Sendable {
       // Without it only the evidence of a failure is lost.
       let state: HealthState = program == .tar ? .warn : .fail
       return DoctorCheck(program.rawValue, on: Self.here, state, "not installed: it \(purpose)")
-        .fixed(by: "install it", ["apt-get install \(program.debianPackage)"])
+        .fixed(by: "install it", ["\(sudo)apt-get install \(program.debianPackage)"])
     }
   }
 
@@ -111,10 +114,12 @@ package struct Doctor: Sendable {
     case false?:
       DoctorCheck(
         "clock", on: Self.here, .warn, "not synchronized: log and lease timestamps may be wrong"
-      ).fixed(by: "enable NTP", ["timedatectl set-ntp true"])
+      ).fixed(by: "enable NTP", ["\(sudo)timedatectl set-ntp true"])
     case nil:
       DoctorCheck(
-        "clock", on: Self.here, .unknown, "timedatectl does not report the synchronization status")
+        "clock", on: Self.here, .unknown,
+        (["timedatectl does not report the synchronization status"]
+          + workstation.clockError.split(separator: "\n").prefix(1)).joined(separator: ": "))
     }
   }
 
@@ -172,7 +177,7 @@ package struct Doctor: Sendable {
         checks.append(DoctorCheck(name, on: source.place, error))
       }
     }
-    checks += BootFiles.faults(of: spec).map { DoctorCheck("image", on: $0.subject, $0) }
+    checks += await BootFiles.faults(of: spec).map { DoctorCheck("image", on: $0.subject, $0) }
     checks += SiteFiles(spec.site).errors.map { DoctorCheck("site-file", on: $0.subject, $0) }
     return (image, checks)
   }

@@ -394,6 +394,38 @@ import Testing
     #expect(Doctor.confinement(of: "/data/a", nil).isEmpty)
   }
 
+  @Test(arguments: [true, false]) func aChangedPoolPathIsAFinding(isActive: Bool) throws {
+    var surroundings = try Surroundings()
+    let pool = ClusterIdentity(surroundings.spec).pool(on: surroundings.spec.hypervisors[0])
+    surroundings.plant = { $0.plantForeign(pool: pool, isActive: isActive) }
+    surroundings.spec.hypervisors[0].poolPath = surroundings.scratch.file("other")
+    let checks = try surroundings.examine()
+    let found = checks.filter { $0.state != .ok }
+    #expect(found.map(\.name) == ["pool"] && found.map(\.state) == [isActive ? .warn : .fail])
+    #expect(found.allSatisfy { $0.evidence.contains(pool.path) })
+    #expect(found.first?.fix.contains("pool-undefine") == !isActive)
+    if isActive { #expect(checks.first { $0.name == "pool-path" }?.subject == pool.path) }
+  }
+
+  @Test(arguments: [true, false]) func qemuMustReachTheKernel(isRoot: Bool) throws {
+    var surroundings = try Surroundings()
+    try surroundings.write(Data("kernel".utf8), to: "closed/kernel")
+    surroundings.spec.image.kernel = surroundings.scratch.file("closed/kernel")
+    surroundings.host.emulator = .init(user: 64055, group: 1)
+    surroundings.workstation.isRoot = isRoot
+    let check = try #require(surroundings.examine().first { $0.name == "image" && $0.state != .ok })
+    #expect(check.state == .fail && check.subject == surroundings.scratch.file("closed"))
+    #expect(check.commands.map { $0.hasPrefix(isRoot ? "setfacl" : "sudo setfacl") } == [true])
+  }
+
+  @Test func aFailedClockProbeShowsItsError() throws {
+    var surroundings = try Surroundings()
+    surroundings.workstation.isClockSynchronised = nil
+    surroundings.workstation.clockError = "Failed to connect to bus\n"
+    let check = try surroundings.examine().first { $0.name == "clock" }
+    #expect(check?.evidence.hasSuffix(": Failed to connect to bus") == true)
+  }
+
   @Test func theDisksOfAnInactivePoolAreNotCalledMissing() throws {
     var surroundings = try Surroundings()
     let (spec, path) = (surroundings.spec, surroundings.scratch.file("closed/pool"))
