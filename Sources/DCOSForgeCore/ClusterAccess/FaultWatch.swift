@@ -13,7 +13,7 @@ package struct FaultWatch {
   private let clock: any ForgeClock
   private var lastCheck: Moment
   private var lastCode: FaultCode?
-  /// Those that have logged a fatal line. The first may come from a start before a repair.
+  /// Those that have logged a fatal line; the first may come from a start before a repair.
   private var failedOnce: Set<HealthCause> = []
 
   private static let interval = Duration.seconds(30)
