@@ -58,8 +58,8 @@ stage_destroy() {
     killed 1000 dcosforge destroy --yes
   done
   # The disk of only one master is also what a lost majority leaves, so up refuses it.
-  dcosforge plan -o json >"$work/plan" || true
-  ! grep -q '"majority-lost"' "$work/plan" || expect 0 "destroy is repeated" dcosforge destroy --yes
+  expect '2|5|8' "plan reads what the kills left" dcosforge plan -o json
+  ! grep -q '"majority-lost"' "$work/out" || expect 0 "destroy is repeated" dcosforge destroy --yes
 }
 
 stage_up() {
