@@ -1,7 +1,7 @@
 # Mesos's files are damaged: `diagnose` names the crash loop, and `repair` ends it.
 # shellcheck shell=bash source=lab/lib/scenario.sh
 source "$LAB_SOURCE/lib/scenario.sh"
-scenario size=small version=2.2.1 start=healthy
+scenario size=small version=2.2.1 start=healthy leaves=healthy
 
 agent=lxb001 address=10.1.1.13 unit=dcos-mesos-slave.service meta=/var/lib/mesos/slave/meta
 LAB_DIAGNOSE_SECONDS=90

@@ -1,7 +1,7 @@
 # A disaster drill: a backup comes back on a second cluster, and after all masters are lost.
 # shellcheck shell=bash source=lab/lib/scenario.sh
 source "$LAB_SOURCE/lib/scenario.sh"
-scenario size=small version=2.2.1 start=healthy
+scenario size=small version=2.2.1 start=healthy leaves=healthy
 
 backup=$LAB_STATE/drill.tar.gz writes=$LAB_STATE/writes writer=$LAB_STATE/writer.pid
 key=/v2/keys/docker/network/a%20b
@@ -213,4 +213,6 @@ stage_back() {
   not_printed 'another cluster'
   expect 0 "the login still works" until_true 60 login_works
   kill "$(<"$writer")"
+  remove_app
+  expect 0 "its volume is destroyed" until_true 300 volume_is_gone old
 }
