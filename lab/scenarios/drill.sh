@@ -29,6 +29,8 @@ login_works() {
   done
 }
 
+has_zookeeper_leader() { [ -n "$(zookeeper_leader)" ]; }
+
 calico_pid() { on lxb001 systemctl show -p MainPID dcos-calico-felix.service; }
 
 # On the original's bridge, so that nothing separates them. The MACs follow from the addresses.
@@ -137,7 +139,9 @@ stage_data() {
 stage_backup() {
   rm -f "$backup"
   expect 0 "one master is stopped" dcosforge stop lxzk03 --yes
-  expect 0 "Mesos and Marathon have a leader" until_true 300 marathon apps
+  # Marathon answers during ZooKeeper's election, which can take a minute.
+  expect 0 "ZooKeeper has a leader" until_true 300 has_zookeeper_leader
+  expect 0 "so have Mesos and Marathon" until_true 300 marathon apps
   expect 0 "another has no IAM database" on lxzk01 systemctl stop dcos-cockroach.service
   expect 0 "backup" dcosforge backup "$backup"
   cat "$work/out"
