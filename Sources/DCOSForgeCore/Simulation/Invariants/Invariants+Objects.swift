@@ -37,10 +37,12 @@ extension InvariantState {
     return "lock: \(event.kind.line), and the run does not hold the cluster's lease"
   }
 
-  /// A run that has come to its end leaves no lease.
+  /// A finished run leaves no lease, except a killed run's while a hypervisor is unreachable.
   mutating func leaseLeft(in world: SimulatedWorld) -> String? {
     checks += 1
-    return leases.isEmpty || held(in: world).isEmpty
+    let isPartial = spec.hypervisors.contains { world.faults.contains(.hypervisorSilent($0.name)) }
+    let left = isPartial ? held(in: world).intersection(leases) : held(in: world)
+    return leases.isEmpty || left.isEmpty
       ? nil : "lock: the run finished without releasing its lease"
   }
 

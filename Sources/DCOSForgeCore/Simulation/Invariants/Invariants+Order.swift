@@ -125,8 +125,12 @@ extension InvariantState {
         nodes.contains($0.name) || world.node($0.name)?.isUp != true
       })
     {
+      // `stop` skips an unreachable hypervisor.
       let agent = spec.nodes.first {
-        $0.role.isAgent && $0.existing == nil && world.node($0.name)?.isUp == true
+        guard $0.role.isAgent, let host = self.domain($0.name, world)?.record.hypervisor else {
+          return false
+        }
+        return world.node($0.name)?.isUp == true && !world.faults.contains(.hypervisorSilent(host))
       }
       return agent.map { "quorum: the masters are stopped while \($0.name) runs" }
     }
