@@ -46,6 +46,16 @@ import Testing
     print("rehearsed \(last) simulation runs of \(last / Self.shared + 1) drawn clusters")
   }
 
+  /// Seeds beyond the default sample.
+  @Test(arguments: [
+    (554, "a killed run's lease is on a hypervisor after an unreachable one"),
+    (730, "stop skips the agents of an unreachable hypervisor"),
+    (959, "a master's first installation breaks beside an existing master"),
+  ])
+  func regressionSeedKeepsEveryInvariant(seed: UInt64, situation: String) {
+    #expect(Rehearsal(Self.spec(of: seed)).simulate(seed: seed).violation == nil, "\(situation)")
+  }
+
   private func show(_ seed: UInt64) {
     let spec = Self.spec(of: seed)
     let simulationRun = Rehearsal(spec).simulate(seed: seed)

@@ -24,8 +24,9 @@ struct QuorumGuardStep: Step {
       let standings = QuorumGuard.standings(masters, wiping: going, round)
       let isEnsemble = await mayBeEnsemble(context)
       // The other stores first form with all masters, so a broken one would block its own wipe.
+      let hasStores = isEnsemble && !context.blueprint.awaitsFirstQuorum(among: domains)
       var replicas =
-        isEnsemble ? await context.healthReader().replicas(after: round, removing: going) : [:]
+        hasStores ? await context.healthReader().replicas(after: round, removing: going) : [:]
       replicas[master.name] = .wiped
       let survivors = QuorumGuard(
         masters, standings, isEnsemble: isEnsemble || QuorumGuard.mayBeServing(round),
