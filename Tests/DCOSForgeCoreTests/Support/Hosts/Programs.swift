@@ -12,7 +12,8 @@ enum Programs {
 
 /// A folder of a test, removed with the value.
 final class Scratch: Sendable {
-  let path = NSTemporaryDirectory() + "dcosforge-ssh-\(UUID().uuidString)"
+  // Short: it holds sockets, whose paths are limited to 107 bytes.
+  let path = NSTemporaryDirectory() + "ssh-\(UUID().uuidString.suffix(12))"
 
   init() throws {
     try FileManager.default.createDirectory(atPath: path, withIntermediateDirectories: true)

@@ -48,7 +48,8 @@ final class SSHServer: Sendable {
     let reservation = try Listener(onlyReserves: true)
     defer { reservation.close() }
     port = chosen ?? reservation.port
-    folder = chosenFolder ?? NSTemporaryDirectory() + "dcosforge-sshd-\(UUID().uuidString)"
+    // Short: it holds sockets, whose paths are limited to 107 bytes.
+    folder = chosenFolder ?? NSTemporaryDirectory() + "sshd-\(UUID().uuidString.suffix(12))"
     try FileManager.default.createDirectory(
       atPath: folder, withIntermediateDirectories: true, attributes: [.posixPermissions: 0o700])
     try PrivateFile.write(host.privateKeyFile.utf8, to: folder + "/host")
