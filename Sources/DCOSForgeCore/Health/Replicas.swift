@@ -26,6 +26,8 @@ package struct Replicas: Hashable, Sendable {
   /// Its log may have been empty at the commit point, and must not block the wipe halfway.
   package static let wiped = Replicas(isLogEmpty: true)
 
+  package var isLogRecovered: Bool { problems[.mesosLog] == nil }
+
   var databaseProblem: String? { problems[.cockroachDB] ?? problems[.etcd] }
 }
 

@@ -161,10 +161,9 @@ package struct Wipe: Sendable {
     }
     let isEnsemble = blueprint.mayBeEnsemble(
       among: observed.domains, volumes: observed.volumes(inPool: blueprint.identity.poolUUID))
-    let hasStores = isEnsemble && !blueprint.awaitsFirstQuorum(among: observed.domains)
     let reader = HealthReader(gating: wanted.spec, context: context, connections: connections)
     return QuorumGuard(
       masters, standings, isEnsemble: isEnsemble || QuorumGuard.mayBeServing(round),
-      replicas: hasStores ? await reader.replicas(after: round, removing: nodes) : [:])
+      replicas: isEnsemble ? await reader.replicas(after: round, removing: nodes) : [:])
   }
 }

@@ -23,10 +23,11 @@ struct QuorumGuardStep: Step {
       let round = await context.connections.readQuorum(masters, on: staying)
       let standings = QuorumGuard.standings(masters, wiping: going, round)
       let isEnsemble = await mayBeEnsemble(context)
-      // The other stores first form with all masters, so a broken one would block its own wipe.
-      let hasStores = isEnsemble && !context.blueprint.awaitsFirstQuorum(among: domains)
       var replicas =
-        hasStores ? await context.healthReader().replicas(after: round, removing: going) : [:]
+        isEnsemble ? await context.healthReader().replicas(after: round, removing: going) : [:]
+      // Mesos's log first forms with all masters, so a broken one would block its own wipe.
+      let hasLog = replicas.values.contains(where: \.isLogRecovered)
+      if !hasLog, context.blueprint.awaitsFirstQuorum(among: domains) { replicas = [:] }
       replicas[master.name] = .wiped
       let survivors = QuorumGuard(
         masters, standings, isEnsemble: isEnsemble || QuorumGuard.mayBeServing(round),

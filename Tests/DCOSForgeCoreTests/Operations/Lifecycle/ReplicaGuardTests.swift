@@ -70,6 +70,31 @@ import Testing
     #expect(try bench.mark("lxzk01").generation == 1)
   }
 
+  /// Existing machines have no metadata, so that of the only VM resembles a first installation.
+  @Test(arguments: [false, true])
+  func anUnverifiedMasterIsGuardedAmongExistingMachines(isCommitted: Bool) throws {
+    var spec = Self.spec
+    spec.network.mode = .bridge
+    for index in 2...6 {
+      let host = try #require(Samples.wanted().keys.hosts[spec.nodes[index].name])
+      spec.nodes[index].existing = ExistingMachine(hostKey: host.key.publicBytes)
+    }
+    let bench = Bench(seed: 1, spec: spec)
+    bench.cluster.startExistingMachines(of: spec, areAdopted: true)
+    try #require(bench.up().status == .success)
+    bench.changeDomain("lxzk01") { $0.mark?.awaitsProof = true }
+    bench.cluster.plant(.componentFails(Samples.name("lxzk02"), .mesosMaster))
+    let refusal: ForgeError?
+    if isCommitted {
+      bench.commitWipe(Samples.name("lxzk01"))
+      refusal = try bench.up().records.first { $0.step.id.kind == .quorumGuard }?.failure
+    } else {
+      refusal = #expect(throws: ForgeError.self) { try bench.wipe(["lxzk01"]) }
+    }
+    #expect(refusal?.summary.contains("replicated log") == true)
+    #expect(try bench.mark("lxzk01").generation == 1)
+  }
+
   @Test(arguments: ["mesos", "etcd", "cockroach"])
   func onlyTheBrokenMasterMayGo(service: String) throws {
     stop(service, on: "lxzk02")
