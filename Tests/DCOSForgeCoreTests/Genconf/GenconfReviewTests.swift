@@ -261,4 +261,10 @@ import Testing
     #expect(evaluated.verdict == .accepted)
     #expect(evaluated.findings.contains { $0.id == "ip-detect" && $0.severity == .error })
   }
+
+  @Test func aPlaceholderInTheScriptIsAWarning() {
+    let contents = Genconf.contents(script: "#!/bin/sh\nip address show <interface>\n")
+    let findings = Genconf.evaluate(Genconf.file([]), contents: contents).findings
+    #expect(findings.filter { $0.id == "ip-detect" }.map(\.severity) == [.warning])
+  }
 }

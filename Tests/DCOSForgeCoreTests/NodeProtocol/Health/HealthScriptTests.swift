@@ -133,6 +133,21 @@ import Testing
     #expect(node[.marathon]?.state == .ok)
   }
 
+  /// The shared curl gives each URL a third of the limit, here 20 s.
+  @Test func aBusyMesosLeaderGetsALongerTimeout() async throws {
+    try sandbox.answer(
+      "10.1.1.49:5050", "/metrics/snapshot",
+      #"{"master/elected":1.0,"registrar/log/recovered":1.0,"registrar/state_fetch_ms":12.2}"#)
+    try sandbox.node.program(
+      "usr/local/sbin/curl",
+      """
+      [[ $* =~ -m.([0-9]+).*:5050/metrics ]] && ((BASH_REMATCH[1] <= 20)) && exit 28
+      exec /usr/bin/curl "$@"
+      """)
+    let part = try await health(before: sandbox.start("http", "10.1.1.49:5050"))[.mesosMaster]
+    #expect(part?.evidence == "leader, replicated log recovered")
+  }
+
   /// The unit has no `Type=`, so it is active while the checks run.
   @Test func checksThatAreRunningAreNoFault() async throws {
     try systemd(wants: ["dcos-checks-poststart.service": "active running"])

@@ -243,6 +243,8 @@ import Testing
       [.posixPermissions: 0o755], ofItemAtPath: host.scratch.file("usr/sbin/dnsmasq"))
     let found = Workstation.hostDefects(below: host.scratch.file("."))
     #expect(found == [.noQEMUImg, .noIptables, .noNft, .noTun, .noVirtlogd, .dhcpPortBound])
+    try host.write(Data("   0: 00000000:0035 00000000:0000 0A\n".utf8), to: "proc/net/tcp")
+    #expect(Workstation.hostDefects(below: host.scratch.file(".")) == found.union([.dnsPortTaken]))
   }
 
   @Test func qemuHasThePrimaryGroupOfItsUser() {
