@@ -141,7 +141,10 @@ stage_backup() {
   expect 0 "one master is stopped" dcosforge stop lxzk03 --yes
   # Marathon answers during ZooKeeper's election, which can take a minute.
   expect 0 "ZooKeeper has a leader" until_true 300 has_zookeeper_leader
+  # A leader that has not reconnected keeps answering until its session times out, then aborts.
+  sleep 35
   expect 0 "so have Mesos and Marathon" until_true 300 marathon apps
+  expect 0 "and Metronome" until_true 300 http "http://${masters[0]}:9000/v1/jobs"
   expect 0 "another has no IAM database" on lxzk01 systemctl stop dcos-cockroach.service
   expect 0 "backup" dcosforge backup "$backup"
   cat "$work/out"
