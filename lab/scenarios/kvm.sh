@@ -90,11 +90,21 @@ doctor_is_right() {
   not_printed '^ +(WARN|FAIL|UNKNOWN) '
 }
 
+# On the emulated KVM, SeaBIOS can hang in its timer interrupt, and the spinning VM nearly stops the
+# host's clock. So the boot sector masks all interrupts, then reports a failed boot to the firmware:
+# mov al, 0xff; out 0x21, al; int 0x18
+upload_blank_image() {
+  printf '\xb0\xff\xe6\x21\xcd\x18%504s\x55\xaa' '' >"$work/blank.raw"
+  truncate -s 1G "$work/blank.raw"
+  qemu-img convert -f raw -O qcow2 "$work/blank.raw" "$work/blank.qcow2"
+  kvm_put forge "$work/blank.qcow2" blank.qcow2
+}
+
 stage_init() {
   kvm_put forge "$DCOSFORGE_LAB_INSTALLER" dcos_generate_config.sh
   kvm_put forge "$DCOSFORGE_LAB_NGINX" nginx.tar
   kvm_put forge <(kvm_cluster_file 'source: blank.qcow2' 256MiB 5m) dcosforge.yaml
-  kvm_user qemu-img create -q -f qcow2 blank.qcow2 1G
+  upload_blank_image
   kvm_user rm -rf genconf
   expect 0 "init adds the DC/OS configuration" packaged init
   expect 0 "validate" packaged validate
