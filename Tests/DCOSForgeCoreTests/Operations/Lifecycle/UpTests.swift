@@ -244,23 +244,25 @@ import Testing
   @Test func aPowerCutIsRepairedWhenever() throws {
     let reference = SimulatedCluster(seed: 11)
     _ = try Simulated.up(on: reference)
-    var torn = 0
-    let points = TestSize.sample(stride(from: 1, to: reference.state.changes, by: 7))
-    for point in points {
+    func cutPower(at point: Int) -> (cluster: SimulatedCluster, torn: [NodeSpec]) {
       let cluster = SimulatedCluster(seed: 11)
       #expect(throws: Simulation.Failure.self) {
         try Simulated.up(on: cluster, killAtChanges: point)
       }
       for node in Samples.spec.nodes { cluster.powerOff(node.name) }
-      let cut = Samples.spec.nodes.filter { cluster.state.node($0.name)?.isTorn == true }
+      return (cluster, Samples.spec.nodes.filter { cluster.state.node($0.name)?.isTorn == true })
+    }
+    let points = stride(from: 1, to: reference.state.changes, by: 7)
+    // A small sample may miss the first boots.
+    let whileBooting = points.first { cutPower(at: $0).torn.count > 1 }
+    for point in [try #require(whileBooting)] + TestSize.sample(points) {
+      let (cluster, torn) = cutPower(at: point)
       let (report, _) = try Simulated.up(on: cluster)
       #expect(
         report.status == .success,
         "cut at \(point): \(report.records.compactMap(\.failure)) \(report.plan.refusals)")
-      for node in cut { #expect(cluster.state.node(node.name)?.boots == 1) }
-      torn += cut.count
+      for node in torn { #expect(cluster.state.node(node.name)?.boots == 1) }
     }
-    #expect(torn > min(10, points.count))
   }
 
   /// Ctrl-C at the open gate, before any agent: what runs ends, nothing more begins.
