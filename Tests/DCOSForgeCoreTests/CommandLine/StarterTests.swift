@@ -51,6 +51,25 @@ import Testing
     }
   }
 
+  @Test(arguments: [("up", 0, true), ("up", 6, true), ("destroy", 4, true), ("destroy", 0, false)])
+  func aClusterNameInUseIsAWarning(lastRun: String, exit: Int, warns: Bool) async throws {
+    let common = #""schema":1,"elapsed_ms":0,"time":"2024-01-01T00:00:00.000Z""#
+    try await Executable.inFolder { tool in
+      let result = try await tool.runNamed(
+        in: """
+          export DCOSFORGE_STATE_DIR=$PWD/state; umask 077; mkdir -p state/dcos_gsi
+          dcosforge init -c first/dcosforge.yaml
+          cat >state/dcos_gsi/journal.ndjson <<END
+          {\(common),"event":"run-started","cluster":"dcos_gsi","command":"\(lastRun)","steps":1}
+          {\(common),"event":"run-finished","exit":\(exit)}
+          END
+          dcosforge init -c second/dcosforge.yaml
+          """)
+      let warnings = result.standardOutput.ranges(of: "already have a cluster named dcos_gsi")
+      #expect(result.succeeded && warnings.count == (warns ? 1 : 0), "\(result)")
+    }
+  }
+
   @Test(arguments: ["  ", "# laptop"]) func aLineWithoutAKeyIsSkipped(line: String) throws {
     let key = Samples.publicLine(7)
     var starter = try Starter()

@@ -1,6 +1,7 @@
 import ArgumentParser
 import ForgeConfiguration
 import ForgeDCOS
+import ForgeEvents
 import ForgeGenconf
 import ForgeModel
 import ForgeState
@@ -145,6 +146,22 @@ struct InitCommand: ParsableCommand {
         "Put your copy of dcos_generate_config.sh next to \(config). Without one, up tries\n"
           + "\(url),\nwhich may no longer be available.")
     }
+    if let name = cluster?.name, Self.isInUse(name) {
+      Console.standard.printNote(
+        "warning: you already have a cluster named \(name). On the same hypervisor, up and\n"
+          + "destroy with this file act on that cluster. For a separate one, change cluster,\n"
+          + "network.name and the addresses in \(config).")
+    }
+  }
+
+  /// Judges by the journal, since `init` contacts no hypervisor.
+  private static func isInUse(_ name: String) -> Bool {
+    let environment = ProcessInfo.processInfo.environment
+    guard let root = try? StateDirectory.defaultRoot(environment: environment),
+      let history = try? StateDirectory(root: root, cluster: name).history(),
+      let last = history.runs.last(where: { $0.planned > 0 })
+    else { return false }
+    return last.command != "destroy" || last.status != .success
   }
 
   /// `--image` as the file needs it: its relative paths begin at its own directory.
