@@ -28,7 +28,9 @@ import Testing
     ProcessInfo.processInfo.environment["DCOSFORGE_RECORD_RELEASE"]?
     .split(separator: "=", maxSplits: 1).map(String.init) ?? []
 
-  @Test(.enabled(if: !request.isEmpty, "needs DCOSFORGE_RECORD_RELEASE"))
+  @Test(
+    .enabled(if: !request.isEmpty, "needs DCOSFORGE_RECORD_RELEASE"),
+    .needs(.isolatedState, .curl, .ssh, .xorriso))
   func record() async throws {
     let release = Release(description: Self.request[0])
     let executable = Self.request.dropFirst().first
