@@ -179,3 +179,4 @@ stage_96dbb5d() { early_release 96dbb5d; }
 stage_52b4c04() { early_release 52b4c04; }
 stage_f3c29dd() { format3_release f3c29dd; }
 stage_93d7862() { format3_release 93d7862; }
+stage_69881a3() { format3_release 69881a3; }

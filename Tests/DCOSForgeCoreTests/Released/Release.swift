@@ -10,7 +10,7 @@ import Testing
 
 /// A released commit, with what was recorded of it under `Recorded/`.
 struct Release: CustomStringConvertible, Sendable {
-  static let all = ["96dbb5d", "52b4c04", "f3c29dd", "93d7862"].map(Release.init)
+  static let all = ["96dbb5d", "52b4c04", "f3c29dd", "93d7862", "69881a3"].map(Release.init)
   /// Those with data disks, `backup` and `import`.
   static let sinceFormat3 = Array(all.dropFirst(2))
   /// The first with `import`; the lab's scenario `released` covers the imports of later ones.
@@ -33,6 +33,8 @@ struct Release: CustomStringConvertible, Sendable {
     var base: String
     /// The agent comes first.
     var domains: [Domain]
+    /// The lines of the metadata copies and pool records, by volume name; absent up to 0.1.0.
+    var metadata: [String: [String]]?
     /// `/var/lib/dcosforge/installed` of a node.
     var installed: [String]
   }

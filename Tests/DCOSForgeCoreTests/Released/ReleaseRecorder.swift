@@ -88,6 +88,8 @@ import Testing
       dataPools: [stored(ssd)], network: try #require(world.networks.values.first).definition.uuid,
       base: try #require(pool.volumes.keys.first { $0.hasPrefix("base-") }),
       domains: try world.domains.values.map(stored).sorted { $0.name < $1.name },
+      metadata: pool.volumes.filter { [".xml", ".ref"].contains(where: $0.key.hasSuffix) }
+        .mapValues { lines(String(decoding: $0.content, as: UTF8.self)) },
       installed: lines(try #require(world.machines.values.compactMap(\.installedFrom).first)))
   }
 

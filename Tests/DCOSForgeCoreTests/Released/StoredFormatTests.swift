@@ -88,6 +88,11 @@ private struct StoredCluster: Sendable {
       try await hypervisor.ensurePool(
         PoolDefinition(name: pool, uuid: record.pool.uuid, path: record.pool.path))
       try await hypervisor.createVolume(Self.volume(record.base), in: pool)
+      for (name, lines) in record.metadata ?? [:] {
+        try await hypervisor.uploadVolume(
+          Self.volume(name), in: pool, from: .bytes(Array(lines.joined(separator: "\n").utf8))
+        ) { _ in }
+      }
       for stored in record.domains {
         let mark = try #require(DomainXML.mark(in: stored.mark.joined(separator: "\n")))
         let node = try #require(wanted.spec.node(mark.node))
