@@ -45,7 +45,7 @@ looked_at() {
 }
 
 power_cut() {
-  local node before
+  local node before after
   before=$(for node in "${nodes[@]}"; do volumes "$node"; done)
   for node in "${nodes[@]}"; do virsh -q destroy "dcos-lab-$node"; done
   expect 2 "after a power cut plan starts the machines" dcosforge plan
@@ -55,8 +55,10 @@ power_cut() {
   printed "^${#nodes[@]}$"
   expect 0 "up ends with a healthy cluster" dcosforge up
   plan_is_empty
-  expect 0 "the nodes have their old volumes, and no others but metadata" diff <(echo "$before") \
-    <(for node in "${nodes[@]}"; do volumes "$node" | grep -vxE "$node-1-[0-9a-f]{8}\.xml"; done)
+  after=$(for node in "${nodes[@]}"; do volumes "$node"; done)
+  expect 1 "the nodes have their old volumes" grep -vxF "$after" <(echo "$before")
+  expect 1 "and no others but metadata" \
+    grep -vxE '\w+-1-[0-9a-f]{8}\.xml' <(grep -vxF "$before" <<<"$after" || true)
   expect 0 "and what was on them" noted released
   expect 0 "diagnose" dcosforge diagnose "${patience[@]}"
 }
