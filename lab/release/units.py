@@ -75,6 +75,7 @@ def mesos_settings(name, version):
         return ["SyslogIdentifier=mesos-master", f"EnvironmentFile={ETC}/mesos-master",
                 f"EnvironmentFile=-{ETC}/mesos-master-extras"]
     if name.startswith("dcos-mesos-slave"):
+        agent = name.replace("dcos-mesos-slave", "agent")
         # DC/OS kills the control group, out of which its Mesos has moved the executors.
         return ["KillMode=process", "SyslogIdentifier=mesos-agent",
                 f"EnvironmentFile={ETC}/mesos-slave-common",
@@ -82,7 +83,7 @@ def mesos_settings(name, version):
                 f"EnvironmentFile=-{ETC}/mesos-slave-common-extras",
                 "EnvironmentFile=-/var/lib/dcos/mesos-slave-common",
                 "EnvironmentFile=-/var/lib/dcos/mesos-resources",
-                *(["EnvironmentFile=-/etc/mesosphere/mesos/agent.env"]
+                *([f"EnvironmentFile=-/etc/mesosphere/mesos/{agent}.env"]
                   if version >= (1, 12, 5) else [])]
     return []
 

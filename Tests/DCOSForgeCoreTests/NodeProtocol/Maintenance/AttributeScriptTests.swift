@@ -68,6 +68,18 @@ import Testing
     #expect(node.read(latest) == "S0" && node.read(file) == old)
   }
 
+  @Test func aPublicAgentHasItsOwnEnvironmentFile() async throws {
+    let own = "etc/mesosphere/mesos/agent-public.env"
+    try node.write("etc/mesosphere/roles/slave_public", "")
+    try node.write("etc/mesosphere/mesos/agent.env", old)
+    try node.write(own, "MESOS_WORK_DIR=/public\nMESOS_ATTRIBUTES=x:1\n")
+    try node.write("public/meta/slaves/latest", "S1")
+    let request = AttributeRequest(.replace, "x:2", role: .publicAgent)
+    #expect(try await node.run(NodeTask.setAttributes(request).script).succeeded)
+    #expect(node.read(own) == "MESOS_WORK_DIR=/public\n\nMESOS_ATTRIBUTES='x:2'\n")
+    #expect(node.read("public/meta/slaves/latest") == nil && node.read(latest) == "S0")
+  }
+
   @Test func noExecutorStartsTheAgentThroughItsSocket() async throws {
     try node.write("etc/systemd/system/dcos-mesos-slave.socket", "")
     try node.program("usr/local/sbin/systemctl", "[ $1 = show ] || echo $* >>/var/stub/calls")

@@ -76,10 +76,12 @@ import Testing
     #expect(try node.takeCalls() == ["dcos-mesos-slave.socket", "dcos-mesos-slave.service"])
   }
 
-  @Test func theAgentFindsAWorkDirectoryThatWasMoved() async throws {
-    let file = "etc/mesosphere/mesos/agent.env"
+  @Test(arguments: [(NodeRole.agent, "agent.env"), (.publicAgent, "agent-public.env")])
+  func theAgentFindsAWorkDirectoryThatWasMoved(role: NodeRole, name: String) async throws {
+    let file = "etc/mesosphere/mesos/\(name)"
+    if role == .publicAgent { try node.write("etc/mesosphere/roles/slave_public", "") }
     try node.write(file, "MESOS_WORK_DIR=/data\n MESOS_ATTRIBUTES=rack:a\n")
-    #expect(try await run(.saveAgent(.agent), after: "mv /\(Self.work) /data").succeeded)
+    #expect(try await run(.saveAgent(role), after: "mv /\(Self.work) /data").succeeded)
     for path in ["data", "etc/mesosphere"] { try node.remove(path) }
     #expect(try await run(Self.restore).succeeded)
     #expect(node.read(file) == "MESOS_WORK_DIR=/data\n")

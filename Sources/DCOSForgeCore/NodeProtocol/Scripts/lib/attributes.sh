@@ -4,13 +4,14 @@
 # find_attributes UNIT: sets `configured` to MESOS_ATTRIBUTES and `configured_zone` to the zone, and
 # `attributes_file` and `zone_file` to where they are changed. Starts no process.
 #
-# The files are in the order of packages/mesos/extra/dcos-mesos-slave.service in dcos/dcos.
+# The files are in the order of packages/mesos/extra/dcos-mesos-slave*.service in dcos/dcos.
 find_attributes() {
   local file line name=${1%.service} pattern='^MESOS_ATTRIBUTES[[:blank:]]*=[[:blank:]]*(.*)'
   configured='' configured_zone='' attributes_file=/var/lib/dcos/mesos-slave-common
   zone_file=/etc/systemd/system/$1.d/fault-domain.conf
   for file in /opt/mesosphere/etc/{mesos-slave-common,"${name#dcos-}",mesos-slave-common-extras} \
-    /var/lib/dcos/mesos-{slave-common,resources} /etc/mesosphere/mesos/agent.env; do
+    /var/lib/dcos/mesos-{slave-common,resources} \
+    /etc/mesosphere/mesos/"agent${name#*-slave}.env"; do
     [[ -r $file ]] || continue
     while IFS=$' \t\r' read -r line || [[ -n $line ]]; do
       [[ $line =~ $pattern ]] || continue

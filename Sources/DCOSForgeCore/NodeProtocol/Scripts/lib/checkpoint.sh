@@ -2,8 +2,9 @@
 # The parts of repair-mesos.sh that carry an agent's ID and reservations to a new system disk.
 # Given: checkpoint (the archive), mounts (of the data disks), unit.
 
-# Any of them may set the work directory or the resources.
-agent_settings=(/var/lib/dcos/mesos-{resources,slave-common} /etc/mesosphere/mesos/agent.env)
+# Any of them may set the work directory or the resources. A new system has no role yet.
+agent_settings=(/var/lib/dcos/mesos-{resources,slave-common}
+  /etc/mesosphere/mesos/agent{,-public}.env)
 
 # Sets work_dir.
 find_checkpoint() {

@@ -16,8 +16,10 @@ find_work_dir() {
 }
 
 find_agent_work_dir() {
+  local name=agent
+  [[ ! -e /etc/mesosphere/roles/slave_public ]] || name=agent-public
   find_work_dir /var/lib/mesos/slave /opt/mesosphere/etc/mesos-slave-common{,-extras} \
-    /var/lib/dcos/mesos-slave-common /etc/mesosphere/mesos/agent.env
+    /var/lib/dcos/mesos-slave-common "/etc/mesosphere/mesos/$name.env"
 }
 
 find_master_work_dir() {
