@@ -87,6 +87,14 @@ import Testing
     #expect(try !box.names(in: "var/lib").contains("dcosforge"))
   }
 
+  @Test func aSkippedEtcdIsLeftOut() async throws {
+    try node.write("var/stub/down", "10.1.1.49:2379")
+    await #expect(throws: ForgeError.self) { try await box.archive() }
+    try box.skipEtcd()
+    let path = try await box.archive()
+    #expect(try await BackupArchive.read(path).stores == [.zooKeeper, .users])
+  }
+
   @Test func aDatabaseThatIsDownIsTakenElsewhereOrNamed() async throws {
     func report(down: String, isPartial: Bool = false) async throws -> BackupReport {
       try node.write("var/stub/down", down)

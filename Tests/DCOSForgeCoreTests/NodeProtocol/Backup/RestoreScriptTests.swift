@@ -159,6 +159,13 @@ import Testing
     #expect(try box.names(in: "var/lib/dcos/etcd") == ["default.etcd"])
   }
 
+  @Test func aSkippedEtcdIsNotRestored() async throws {
+    try box.skipEtcd()
+    let error = await #expect(throws: ForgeError.self) { try await box.restore(.space) }
+    #expect(error?.description.contains("etcd is disabled") == true)
+    try await box.restore(.space) { $0.stores = [.zooKeeper] }
+  }
+
   @Test func thereMustBeRoomForASecondRun() async throws {
     try node.program("usr/local/sbin/df", "printf 'head\\nfs 9 9 1800000 9%% /\\n'")
     await #expect(throws: ForgeError.self) {

@@ -32,11 +32,11 @@ import Testing
       "usr/local/sbin/systemctl",
       """
       \(NodeStubs.systemd219)
-      while read -r unit load active sub status; do
+      while read -r unit load active sub status properties; do
         [[ " $* " == *" $unit "* ]] || continue
         [ $1 = show ] || { echo "$unit $load $active $sub What it is"; continue; }
         printf '%s\\n' Id=$unit LoadState=$load ActiveState=$active SubState=$sub \\
-          ExecMainStatus=$status ''
+          ExecMainStatus=$status $properties ''
         check_properties $unit
       done </var/stub/states
       """)
@@ -66,6 +66,20 @@ import Testing
     try sandbox.answer("10.1.1.49:2379", "/health", "unavailable \(failures)")
     let servers = try cosmos() + sandbox.start("http", "10.1.1.49:2379")
     #expect(try await health(before: servers)[.otherUnits]?.state == state)
+  }
+
+  /// Skipped, stopped, and never started.
+  @Test(arguments: [("no", 9, HealthState.ok), ("yes", 9, .fail), ("no", 0, .fail)])
+  func onlyAFalseConditionMakesAUnitAbsent(result: String, time: Int, state: HealthState)
+    async throws
+  {
+    let etcd = "inactive dead 0 ConditionResult=\(result) ConditionTimestampMonotonic=\(time)"
+    try systemd(
+      wants: ["dcos-net.service": "active running", "dcos-etcd.service": etcd], release: "2.1.3")
+    let node = try await health(before: try cosmos())
+    #expect(node[.otherUnits]?.state == state)
+    let problem: String? = state == .ok ? nil : "dcos-etcd.service is not active"
+    #expect(node.replicas?.databaseProblem == problem)
   }
 
   /// 1.12.4 has no dcos-diagnostics-mesos-state, and a site may add units of its own.

@@ -58,6 +58,7 @@ struct BackupSandbox {
       "usr/local/sbin/systemctl",
       """
       [ "$1" != is-active ] || { grep -sq cockroach /var/stub/down || echo active; exit; }
+      [ "$1" != show ] || { cat "/var/stub/${!#}" 2>/dev/null; exit; }
       echo "systemctl $*" >>/var/stub/calls
       """)
     for unit in "exhibitor cockroach etcd marathon bouncer adminrouter calico-felix".split(
@@ -73,6 +74,13 @@ struct BackupSandbox {
     try node.write("var/stub/keys", #"{"key":"old"}"#)
     let recorded = ProjectTree.root + "/Tests/DCOSForgeCoreTests/NodeProtocol/Recorded/backup"
     try await shell("tar -xzf '\(recorded)/databases.tar.gz' --no-same-owner")
+  }
+
+  /// As DC/OS 2.1.3 does without Calico.
+  func skipEtcd() throws {
+    try node.write(
+      "var/stub/dcos-etcd.service",
+      "ActiveState=inactive\nConditionResult=no\nConditionTimestampMonotonic=9000000\n")
   }
 
   func backUp(_ change: (inout BackupRequest) -> Void = { _ in }) async throws -> CommandResult {

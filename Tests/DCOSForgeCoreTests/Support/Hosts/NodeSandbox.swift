@@ -190,6 +190,7 @@ enum NodeStubs {
       for property in $requested; do
         case $property in
           Id | LoadState | ActiveState | SubState | UnitFileState | *EnterTimestamp) ;;
+          ConditionResult | ConditionTimestampMonotonic) ;;
           MainPID | ExecMain*) [[ $1 == *.service || $1 != *.* ]] || exit 1 ;;
           *) exit 1 ;;
         esac

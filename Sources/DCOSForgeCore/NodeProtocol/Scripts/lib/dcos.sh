@@ -9,6 +9,15 @@ unit_runs() {
   esac
 }
 
+# is_skipped UNIT: whether a false condition kept it from starting, as DC/OS 2.1.3 does to etcd
+# without Calico. ConditionResult is also "no" before the first start, but then has no timestamp.
+is_skipped() {
+  local shown
+  shown=$(systemctl show -p ActiveState -p ConditionResult -p ConditionTimestampMonotonic "$1")
+  [[ $shown == *ActiveState=inactive* && $shown == *ConditionResult=no* &&
+    $shown == *ConditionTimestampMonotonic=[1-9]* ]]
+}
+
 # keep_file NAME TEXT: writes a file of the state folder. A power cut leaves the old or the new one.
 keep_file() {
   { printf '%s\n' "$2" | dd of="$state_folder/$1.new" conv=fsync status=none &&

@@ -121,12 +121,13 @@ copy_stopped_stores() {
   for log in "${replicated_logs[@]}"; do
     is_empty_replica "$log" || cp -R "$log" "$content" || return
   done
-  [[ ! -d /var/lib/dcos/etcd/default.etcd/member ]] || dump_stopped_etcd
+  [[ ! -d /var/lib/dcos/etcd/default.etcd/member ]] || is_skipped dcos-etcd.service ||
+    dump_stopped_etcd
 }
 
-# dump UNIT FUNCTION FILE...: a database, if this release has it.
+# dump UNIT FUNCTION FILE...: a database, if this release has it and it is enabled.
 dump() {
-  has_unit "$1" || return 0
+  has_unit "$1" && ! is_skipped "$1" || return 0
   "$2" && return
   ((is_partial)) || return 69 # EX_UNAVAILABLE
   missing+="${missing:+, }$3"

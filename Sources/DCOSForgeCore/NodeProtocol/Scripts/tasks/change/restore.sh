@@ -67,6 +67,8 @@ make_zookeeper_directories() {
 # A run that is repeated after the data were replaced must find room for them once more.
 part_space() {
   local copies=2
+  ((rebuilds || !with_etcd)) || ! is_skipped dcos-etcd.service ||
+    die 'etcd is disabled on this master; leave it out with --only'
   ((!rebuilds)) || make_zookeeper_directories || return
   rm -rf "$content" "$archive" "$zookeeper"/*/version-2.restore "$etcd/default.etcd.restore"
   ! compgen -G '/etc/systemd/system/dcos-*.d/dcosforge-restore.conf' >/dev/null || copies=1

@@ -158,6 +158,7 @@ wall_time() {
 # show_units: prints the units, and those that dcos.target wants, as `systemctl show` does. systemd
 # answers that with everything it knows of each unit, which costs ten times what the list of loaded
 # units does. So it is asked only about those that neither run nor have ended well.
+# A DC/OS unit that is skipped is left out, as if it were not installed.
 show_units() {
   local words unit services=() others=()
   local show=(systemctl show -p Id -p LoadState -p ActiveState -p SubState)
@@ -176,6 +177,9 @@ show_units() {
     if [[ ${listed[$unit]-} == 'loaded active '* ]]; then
       printf 'Id=%s\nLoadState=loaded\nActiveState=active\n\n' "$unit"
     elif [[ ${listed[$unit]-} == 'loaded inactive dead' ]]; then
+      # A timer's service may be inactive anyway, which saves the question.
+      [[ $unit == dcos-* && -z ${listed[${unit%.service}.timer]-} ]] && is_skipped "$unit" &&
+        continue
       printf 'Id=%s\nLoadState=loaded\nActiveState=inactive\nSubState=dead\nExecMainStatus=0\n\n' \
         "$unit"
     elif [[ -n ${listed[$unit]-} ]] || has_unit "$unit"; then
