@@ -225,11 +225,11 @@ extension ClusterFile {
       "id", \.id, .repositoryID, "Repository id, also used as the file name", example: "base"),
     .required(
       "baseurl", \.baseURL, .repositoryURL, "Repository URL",
-      example: "http://vault.centos.org/7.9.2009/os/x86_64/"),
+      example: "https://archive.kernel.org/centos-vault/7.9.2009/os/x86_64/"),
     .value("gpgcheck", \.checksSignatures, .boolean, "Check package signatures"),
     .optional(
       "gpgkey", \.key, .repositoryURL, "URL of the signing key",
-      example: "http://vault.centos.org/RPM-GPG-KEY-CentOS-7"),
+      example: "file:///etc/pki/rpm-gpg/RPM-GPG-KEY-CentOS-7"),
   ]
 
   private static let dockerKeys: [Key<PackageSpec>] = [

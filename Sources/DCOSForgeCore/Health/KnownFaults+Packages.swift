@@ -80,9 +80,12 @@ extension KnownFaults {
           "[Errno 14] HTTP Error 403", "[Errno 14] HTTPS Error 403", "Status code: 401 for",
           "Status code: 403 for")
       ],
-      cause: "a proxy's policy forbids the URL, or the repository requires credentials",
+      cause:
+        "a public archive refuses the client, a proxy's policy forbids the URL, or the repository "
+        + "requires credentials",
       fix:
-        "allow the repository on the proxy or add it to `proxy.no_proxy`, or correct its "
+        "use the `packages` block that the error shows for CentOS 7's default repositories, "
+        + "allow the repository on the proxy or add it to `proxy.no_proxy`, or correct its "
         + "`baseurl` in `packages.repositories`",
       command: "dcosforge exec --node NODE -- yum repolist -v",
       source: "urlgrabber grabber.py; librepo downloader.c"),
@@ -95,10 +98,13 @@ extension KnownFaults {
           "curl#6 - ", "curl#7 - ", "Curl error (6)", "Curl error (7)", "Curl error (28)",
           "[Errno 12] Timeout on", "[Errno 14] HTTP")
       ],
-      cause: "a baseurl is wrong, or the network has no outbound access or requires a proxy",
+      cause:
+        "a baseurl is wrong, its hosts are down, or the network has no outbound access or "
+        + "requires a proxy",
       fix:
         "set `proxy.url`, or list other repositories in `packages.repositories` and disable the "
-        + "image's own with `packages.replace`",
+        + "image's own with `packages.replace`; for CentOS 7's defaults, the error shows a "
+        + "complete block",
       command: "dcosforge exec --node NODE -- yum repolist",
       source: "yum/yumRepo.py; CentOS 7 end of life"),
     KnownFault(

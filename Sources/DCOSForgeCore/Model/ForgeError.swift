@@ -99,10 +99,12 @@ package struct ForgeError: Error, Hashable, Sendable, CustomStringConvertible {
     return observed.isEmpty ? head : "\(head): \(observed)"
   }
 
-  /// The same error with one more clause of advice.
+  /// The same error with one more clause of advice, before any lines that are to be pasted.
   package func addingAdvice(_ more: String) -> ForgeError {
     var error = self
-    error.note = [note, more].filter { !$0.isEmpty }.joined(separator: "; ")
+    let clauses = String(note.prefix { $0 != "\n" })
+    error.note = [clauses, more].filter { !$0.isEmpty }.joined(separator: "; ")
+    error.note.append(contentsOf: note.dropFirst(clauses.count))
     return error
   }
 }

@@ -4,6 +4,7 @@ import Testing
 @testable import ForgeConfiguration
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
+@testable import ForgeReporting
 @testable import ForgeTestBasics
 @testable import ForgeTestHosts
 @testable import ForgeTestSamples
@@ -129,7 +130,26 @@ import Testing
 
     """
 
-  @Test func centOS7GetsTheVault() async throws {
+  private static let vault = "baseurl=http://vault.centos.org/centos/$releasever/os/$basearch/"
+  private static let mirror = "https://archive.kernel.org/centos-vault/7.9.2009/os/$basearch/"
+  private static let dockerKey = "etc/pki/rpm-gpg/RPM-GPG-KEY-dcosforge-docker"
+
+  /// As dcosforge 0.2.0 leaves them.
+  private static let singleSources = [
+    "CentOS-Base.repo.before-dcosforge": base,
+    "CentOS-Base.repo": "[base]\n\(vault)\ngpgcheck=1\n",
+    "docker-ce.repo": """
+    [docker-ce-stable]
+    name=Docker CE Stable - $basearch
+    baseurl=https://download.docker.com/linux/centos/7/$basearch/stable
+    enabled=1
+    gpgcheck=1
+    gpgkey=https://download.docker.com/linux/centos/gpg
+
+    """,
+  ]
+
+  @Test func centOS7GetsTheVaultAndAMirror() async throws {
     let sandbox = try Self.sandbox("centos", "7")
     let own = "[site]\nbaseurl=http://mirror.example.com/centos/7/\n"
     try sandbox.write("etc/yum.repos.d/CentOS-Base.repo", Self.base)
@@ -138,11 +158,80 @@ import Testing
     let lines = sandbox.read("etc/yum.repos.d/CentOS-Base.repo")?.split(separator: "\n")
     #expect(
       lines?.filter { !$0.hasPrefix("#") } == [
-        "[base]", "baseurl=http://vault.centos.org/centos/$releasever/os/$basearch/", "gpgcheck=1",
+        "[base]", "failovermethod=priority", "mddownloadpolicy=xml",
+        "\(Self.vault) \(Self.mirror)", "gpgcheck=1",
       ])
     #expect(sandbox.read("etc/yum.repos.d/CentOS-Base.repo.before-dcosforge") == Self.base)
     #expect(sandbox.read("etc/yum.repos.d/site.repo") == own)
     #expect(sandbox.read("etc/yum.repos.d/docker-ce.repo")?.contains("/centos/7/") == true)
+  }
+
+  @Test(arguments: [false, true])
+  func singleSourcesGetMirrorsOnlyIfAPackageIsMissing(isPrepared: Bool) async throws {
+    let sandbox = try Self.sandbox("centos", "7")
+    let preparation = try Self.preparation("")
+    if isPrepared { _ = try await Preparing.prepare(sandbox, preparation) }
+    for (name, text) in Self.singleSources { try sandbox.write("etc/yum.repos.d/\(name)", text) }
+    let state = try await Preparing.prepare(sandbox, preparation)["repositories"]?.state
+    let expected: PrerequisiteRecord.State = isPrepared ? .satisfied : .fixed
+    #expect(state == expected)
+    let base = try #require(sandbox.read("etc/yum.repos.d/CentOS-Base.repo"))
+    let docker = try #require(sandbox.read("etc/yum.repos.d/docker-ce.repo"))
+    #expect(base.contains(Self.mirror) != isPrepared)
+    #expect(docker.contains("mirrors.aliyun.com") != isPrepared)
+    #expect(sandbox.read("etc/yum.repos.d/CentOS-Base.repo.before-dcosforge") == Self.base)
+  }
+
+  @Test func aRepositoryWithoutSignatureChecksGetsNoMirror() async throws {
+    let sandbox = try Self.sandbox("centos", "7")
+    try sandbox.write("etc/yum.repos.d/CentOS-Base.repo", "[base]\n\(Self.vault)\ngpgcheck=0\n")
+    _ = try await Preparing.prepare(sandbox)
+    let base = try #require(sandbox.read("etc/yum.repos.d/CentOS-Base.repo"))
+    #expect(base.contains("mddownloadpolicy=xml") && !base.contains(Self.mirror))
+  }
+
+  /// gpg reports Docker's published fingerprint for the file with this checksum.
+  @Test func dockersSigningKeyIsBuiltIn() async throws {
+    let sandbox = try Self.sandbox("centos", "7")
+    try sandbox.link(["sha256sum"])
+    _ = try await Preparing.prepare(sandbox, Self.preparation(""))
+    let docker = try #require(sandbox.read("etc/yum.repos.d/docker-ce.repo"))
+    #expect(docker.contains("gpgcheck=1\ngpgkey=file:///\(Self.dockerKey)\n"))
+    let sum = try await sandbox.run("sha256sum /\(Self.dockerKey)").standardOutput
+    #expect(sum.hasPrefix("e6c650e0700b1bf4868b693b30761b926844befc8a0acb7ac0dd9b1faf1b7423"))
+  }
+
+  @Test func yumIsRetriedWithXMLMetadata() async throws {
+    let sandbox = try Self.sandbox("centos", "7")
+    try sandbox.write("var/stub/yum-faults", "mirror\n")
+    _ = try await Preparing.prepare(sandbox)
+    let installs = try sandbox.takeCalls().filter { $0.contains(" install ") }
+    #expect(installs.map { $0.contains("mddownloadpolicy=xml") } == [false, true])
+  }
+
+  @Test func theAdvisedPackagesBlockWorksWhenPasted() async throws {
+    let sandbox = try Self.sandbox("centos", "7")
+    try sandbox.write("etc/yum.repos.d/CentOS-Base.repo", Self.base)
+    let detail = "yum failed: [Errno 14] HTTPS Error 403 - Forbidden"
+    let report = PrepareReport(items: [
+      PrerequisiteRecord(item: "docker", state: .failed, detail: detail, cause: "yum")
+    ])
+    let own = report.failure(on: Preparing.node, packages: Preparing.preparation().packages)
+    #expect(own?.advice.contains("packages:") == false)
+
+    let pinned = try Self.preparation("packages: {docker: {version: 18.09.1}}").packages
+    let error = try #require(report.failure(on: Preparing.node, packages: pinned))
+    let details = error.addingAdvice("check the firewall").detailLines
+    let advice = try #require(details.first(where: { $0.contains("\npackages:\n") }))
+    let preparation = try Self.preparation(String(advice.drop(while: { $0 != "\n" })))
+    #expect(try await Preparing.prepare(sandbox, preparation)["docker"]?.state == .fixed)
+    #expect(sandbox.read("var/stub/rpm/docker-ce") == "18.09.1-3.el7\n")
+    let enabled = try await sandbox.run("cat /etc/yum.repos.d/*.repo").standardOutput
+    for path in ["/os/", "/updates/", "/extras/", "/stable/", "file:///\(Self.dockerKey)"] {
+      #expect(enabled.contains(path))
+    }
+    for text in ["centos.org", "gpgcheck=0", "gpgkey=http"] { #expect(!enabled.contains(text)) }
+    #expect(sandbox.read(Self.dockerKey) != nil)
   }
 
   @Test func aNodeThatNeedsNoPackageKeepsItsRepositories() async throws {

@@ -7,11 +7,11 @@ struct PrerequisitesStep: Step {
   let node: NodeSpec
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
+    let preparation = context.blueprint.preparation(node)
     let result = try await context.runWithProgress(
-      .prepare(context.blueprint.preparation(node)), on: node,
-      timeout: context.limits.prerequisites)
+      .prepare(preparation), on: node, timeout: context.limits.prerequisites)
     let report = try result.reading(on: node.name, PrepareReport.init(_:on:))
-    if let failure = report.failure(on: node.name) { throw failure }
+    if let failure = report.failure(on: node.name, packages: preparation.packages) { throw failure }
     let fixed = report.items.filter { $0.state == .fixed }
     return fixed.isEmpty
       ? .unchanged("all \(report.items.count) prerequisites met")

@@ -10,6 +10,8 @@ repository_folder=/etc/yum.repos.d
 disabled_ending=.disabled-by-dcosforge replaced_mark=$repository_folder/dcosforge-replaced
 # CentOS switched these hosts off in July 2024.
 retired_mirror='(mirrorlist|baseurl)=https?://mirror(list)?\.centos\.org/'
+# CentOS 7's last release in the vault; the fourth group is the path below it.
+vault_entry='baseurl=(https?://vault\.centos\.org/(centos/)?([$]releasever|7|7\.9\.2009)/([^ ,]*))'
 
 # choose_docker: from Enterprise Linux 8 on its own Docker is wanted, unless the other is installed.
 choose_docker() {
@@ -33,15 +35,23 @@ needs_yum() {
   ! check_docker
 }
 
-# find_retired: sets `retired` to the repository files that would make yum fail.
+# find_retired: sets `retired` to the repository files that would make yum fail, or leave it only
+# the vault.
 find_retired() {
   local file
   retired=()
   ((!replaces_repositories)) && needs_yum || return 0
   for file in "$repository_folder"/*.repo; do
     [[ -r $file && ${file##*/} != dcosforge-* ]] || continue
-    [[ ! $'\n'$(<"$file") =~ $'\n'$retired_mirror ]] || retired+=("$file")
+    [[ ! $'\n'$(<"$file") =~ $'\n'$retired_mirror ]] && ! depends_on_vault "$file" ||
+      retired+=("$file")
   done
+}
+
+# depends_on_vault FILE: a file that the operator has added does not count.
+depends_on_vault() {
+  [[ $1 == */CentOS-Base.repo || -e $1.before-dcosforge ]] &&
+    [[ $'\n'$(<"$1") =~ $'\n'$vault_entry && $(<"$1") != *mddownloadpolicy* ]]
 }
 
 # lacks_replacement: whether the image's repositories are still to be disabled.
@@ -59,9 +69,21 @@ keeps_replacement() {
   [[ -e $replaced_mark ]]
 }
 
+# has_single_docker_source: whether docker-ce.repo is exactly what dcosforge up to 0.2.0 writes.
+has_single_docker_source() {
+  local file=$repository_folder/docker-ce.repo pattern='^\[docker-ce-stable]
+name=Docker CE Stable - [$]basearch
+baseurl=https://download.docker.com/linux/centos/[789]/[$]basearch/stable
+enabled=1
+gpgcheck=1
+gpgkey=https://download.docker.com/linux/centos/gpg(.module_hotfixes=1)?$'
+  [[ -r $file && $(<"$file") =~ $pattern ]]
+}
+
 # lacks_docker_repository: it is needed only as long as Docker is, and the file names none.
 lacks_docker_repository() {
   local file seen
+  needs_yum && has_single_docker_source && return
   ((${#repository_files[@]} == 0)) && ! check_docker || return 1
   for file in "$repository_folder"/*.repo; do
     [[ -r $file ]] || continue
@@ -89,11 +111,11 @@ check_repositories() {
   fi
   find_retired
   if ((${#retired[@]})); then
-    seen="${retired[0]##*/} points to the retired CentOS mirrors"
+    seen="${retired[0]##*/} points to the retired CentOS mirrors, or only to the vault"
     return 1
   fi
   if lacks_docker_repository; then
-    seen="no repository for ${docker_packages[0]}"
+    seen="no repository for ${docker_packages[0]}, or one without a mirror"
     return 1
   fi
   seen=${repository_files[*]-"image defaults"}

@@ -3,15 +3,53 @@
 
 log_folder=$state_folder/log
 yum_log=$log_folder/yum.log
-transaction_done='' transaction_problem='' transaction_cause=''
+transaction_done='' transaction_problem='' transaction_cause='' is_retry=0
 # What each item was that the one transaction of packages was to put right.
 declare -A installed_now
 # How long another yum may hold the lock, and the pauses between tries of our own, in seconds.
 lock_patience=300
 yum_pauses=(5 15)
+# By default, yum 3 shuffles the URLs and wants SQLite metadata, for which the vault may answer 403
+# (yum/yumRepo.py). dnf does neither.
+yum3_options=(failovermethod=priority mddownloadpolicy=xml)
+
+# https://download.docker.com/linux/centos/gpg, whose fingerprint is
+# 060A 61C5 1B55 8A7F 742B 77AA C52F EB6B 621E 9F35. yum gives up at the first gpgkey URL that fails
+# (getKeyForPackage), and a mirror must not supply the key that vouches for it.
+docker_key_file=/etc/pki/rpm-gpg/RPM-GPG-KEY-dcosforge-docker
+docker_key='-----BEGIN PGP PUBLIC KEY BLOCK-----
+
+mQINBFit5IEBEADDt86QpYKz5flnCsOyZ/fk3WwBKxfDjwHf/GIflo+4GWAXS7wJ
+1PSzPsvSDATV10J44i5WQzh99q+lZvFCVRFiNhRmlmcXG+rk1QmDh3fsCCj9Q/yP
+w8jn3Hx0zDtz8PIB/18ReftYJzUo34COLiHn8WiY20uGCF2pjdPgfxE+K454c4G7
+gKFqVUFYgPug2CS0quaBB5b0rpFUdzTeI5RCStd27nHCpuSDCvRYAfdv+4Y1yiVh
+KKdoe3Smj+RnXeVMgDxtH9FJibZ3DK7WnMN2yeob6VqXox+FvKYJCCLkbQgQmE50
+uVK0uN71A1mQDcTRKQ2q3fFGlMTqJbbzr3LwnCBE6hV0a36t+DABtZTmz5O69xdJ
+WGdBeePCnWVqtDb/BdEYz7hPKskcZBarygCCe2Xi7sZieoFZuq6ltPoCsdfEdfbO
++VBVKJnExqNZCcFUTEnbH4CldWROOzMS8BGUlkGpa59Sl1t0QcmWlw1EbkeMQNrN
+spdR8lobcdNS9bpAJQqSHRZh3cAM9mA3Yq/bssUS/P2quRXLjJ9mIv3dky9C3udM
++q2unvnbNpPtIUly76FJ3s8g8sHeOnmYcKqNGqHq2Q3kMdA2eIbI0MqfOIo2+Xk0
+rNt3ctq3g+cQiorcN3rdHPsTRSAcp+NCz1QF9TwXYtH1XV24A6QMO0+CZwARAQAB
+tCtEb2NrZXIgUmVsZWFzZSAoQ0UgcnBtKSA8ZG9ja2VyQGRvY2tlci5jb20+iQI3
+BBMBCgAhBQJYrep4AhsvBQsJCAcDBRUKCQgLBRYCAwEAAh4BAheAAAoJEMUv62ti
+Hp816C0P/iP+1uhSa6Qq3TIc5sIFE5JHxOO6y0R97cUdAmCbEqBiJHUPNQDQaaRG
+VYBm0K013Q1gcJeUJvS32gthmIvhkstw7KTodwOM8Kl11CCqZ07NPFef1b2SaJ7l
+TYpyUsT9+e343ph+O4C1oUQw6flaAJe+8ATCmI/4KxfhIjD2a/Q1voR5tUIxfexC
+/LZTx05gyf2mAgEWlRm/cGTStNfqDN1uoKMlV+WFuB1j2oTUuO1/dr8mL+FgZAM3
+ntWFo9gQCllNV9ahYOON2gkoZoNuPUnHsf4Bj6BQJnIXbAhMk9H2sZzwUi9bgObZ
+XO8+OrP4D4B9kCAKqqaQqA+O46LzO2vhN74lm/Fy6PumHuviqDBdN+HgtRPMUuao
+xnuVJSvBu9sPdgT/pR1N9u/KnfAnnLtR6g+fx4mWz+ts/riB/KRHzXd+44jGKZra
+IhTMfniguMJNsyEOO0AN8Tqcl0eRBxcOArcri7xu8HFvvl+e+ILymu4buusbYEVL
+GBkYP5YMmScfKn+jnDVN4mWoN1Bq2yMhMGx6PA3hOvzPNsUoYy2BwDxNZyflzuAi
+g59mgJm2NXtzNbSRJbMamKpQ69mzLWGdFNsRd4aH7PT7uPAURaf7B5BVp3UyjERW
+5alSGnBqsZmvlRnVH5BDUhYsWZMPRQS9rRr4iGW0l+TH+O2VJ8aQ
+=0Zqq
+-----END PGP PUBLIC KEY BLOCK-----'
 
 fix_repositories() {
   local index file retired
+  [[ ${repository_texts[*]-} != *"$docker_key_file"* ]] ||
+    replace_file "$docker_key_file" "$docker_key" || return
   for file in "$repository_folder"/dcosforge-*.repo; do
     [[ -e $file && " ${repository_files[*]-} " != *" ${file##*/} "* ]] && quietly rm -f "$file"
   done
@@ -22,11 +60,23 @@ fix_repositories() {
   switch_repositories || return
   find_retired
   for file in ${retired[@]+"${retired[@]}"}; do
-    quietly sed -E -i.before-dcosforge -e 's|^mirrorlist=https?://mirrorlist\.centos\.org/|#&|' \
-      -e 's|^#? *(baseurl=https?://)mirror(\.centos\.org/)|\1vault\2|' "$file" || return
+    use_archives "$file" || return
   done
-  ! lacks_docker_repository ||
+  lacks_docker_repository || return 0
+  replace_file "$docker_key_file" "$docker_key" &&
     replace_file "$repository_folder/docker-ce.repo" "$(docker_repository)"
+}
+
+# use_archives FILE: the vault, and kernel.org's copy of it unless signatures go unchecked. The
+# options precede baseurl, whose value may continue on the next line.
+use_archives() {
+  local mirror=' https://archive.kernel.org/centos-vault/7.9.2009/\4' options
+  ! grep -Eiq '^gpgcheck *= *(0|no|false|off)' "$1" || mirror=''
+  printf -v options '%s\\n' "${yum3_options[@]}"
+  [[ -e $1.before-dcosforge ]] || quietly cp -p "$1" "$1.before-dcosforge" || return
+  quietly sed -E -i -e 's|^mirrorlist=https?://mirrorlist\.centos\.org/|#&|' \
+    -e 's|^#? *(baseurl=https?://)mirror(\.centos\.org/)|\1vault\2|' \
+    -e "s#^$vault_entry#${options}baseurl=\1$mirror#" "$1"
 }
 
 # switch_repositories: disables the image's own or enables them again, and overwrites no file.
@@ -49,18 +99,20 @@ switch_repositories() {
 
 # docker_repository: prints Docker's own. That of el8 begins at 19.03.13; an older version comes
 # from el7's, whose containerd.io dnf's module filter would hide (docker/for-linux issue 873).
+# The mirror is one that install.sh of docker/docker-install offers.
 docker_repository() {
-  local release=$el_release
+  local release=$el_release path
   printf '%s\n' 19.03.13 "$docker_version" | sort -C -V || release=7
+  path=linux/centos/$release/\$basearch/stable
   cat <<END
 [docker-ce-stable]
 name=Docker CE Stable - \$basearch
-baseurl=https://download.docker.com/linux/centos/$release/\$basearch/stable
+baseurl=https://download.docker.com/$path https://mirrors.aliyun.com/docker-ce/$path
 enabled=1
 gpgcheck=1
-gpgkey=https://download.docker.com/linux/centos/gpg
+gpgkey=file://$docker_key_file
 END
-  ((el_release == 7)) || echo module_hotfixes=1
+  if ((el_release == 7)); then printf '%s\n' "${yum3_options[@]}"; else echo module_hotfixes=1; fi
 }
 
 # run_yum ARGUMENT...: runs yum once nobody else does; REPLY gets the end of its output. It is cut
@@ -71,6 +123,8 @@ run_yum() {
   if ((replaces_repositories)); then
     options+=('--disablerepo=*' '--enablerepo=dcosforge-*')
   fi
+  # The operator's own repositories may be in the vault too.
+  ((!is_retry || el_release > 7)) || options+=(--setopt=mddownloadpolicy=xml)
   printf '+ yum %s %s\n' "${options[*]}" "$*" >&2
   while :; do
     (
@@ -97,6 +151,7 @@ fix_packages() {
       if ((try > 0)); then
         sleep "${yum_pauses[try - 1]}"
         run_yum clean expire-cache
+        is_retry=1
       fi
       transaction
       plan_transaction

@@ -12,7 +12,7 @@ package struct PrepareReport: Hashable, Sendable {
   /// Reads the output.
   ///
   /// Throws category `step` when the script failed or was torn. Items that could not be put right
-  /// are in ``items``; ``failure(on:)`` makes an error of them.
+  /// are in ``items``; ``failure(on:packages:)`` makes an error of them.
   package init(_ result: CommandResult, on node: NodeName) throws(ForgeError) {
     items = try NodeReport(result, of: "preparing the node", on: node.description)
       .records(PrerequisiteRecord.kind)
@@ -26,7 +26,7 @@ package struct PrepareReport: Hashable, Sendable {
   /// The error for the items that are not right after they were to be put right; nil when all are.
   ///
   /// What yum could not do may be a mirror's fault: then the step may be tried again.
-  package func failure(on node: NodeName) -> ForgeError? {
+  package func failure(on node: NodeName, packages: PackageSpec? = nil) -> ForgeError? {
     let bad = items.filter(\.isToDo)
     guard let first = bad.first else { return nil }
     if let leftovers = bad.first(where: { $0.item == "leftovers" }) {
@@ -38,12 +38,14 @@ package struct PrepareReport: Hashable, Sendable {
         code: .leftovers)
     }
     let names = bad.map(\.item).joined(separator: ", ")
+    let output = bad.first { $0.cause == "yum" }?.detail ?? ""
     return ForgeError(
       .step, "prerequisites not met: \(names)", on: node.description,
       observed: bad.map { "\($0.item): \($0.detail)" }.joined(separator: "\n"),
       advice: Self.advice(for: first.item, on: node),
       disposition: bad.contains { $0.cause == "yum" } ? .retry : .afterFix,
-      code: first.cause == "yum" ? .yumFailed : Self.codes[first.item])
+      code: first.cause == "yum" ? .yumFailed : Self.codes[first.item]
+    ).addingAdvice(packages?.mirrorAdvice(forYumOutput: output) ?? "")
   }
 
   private static let codes: [String: FaultCode] = [
