@@ -10,6 +10,9 @@ struct ClusterRules {
   /// The numbers of masters that DC/OS accepts.
   static let masterCounts = [1, 3, 5, 7, 9]
 
+  /// Of one kind, so that a long list's warnings do not add up to the error `too-many-findings`.
+  static let maximumItemWarnings = 20
+
   /// The file as decoded.
   let file: ClusterFile
   /// Findings and places.
@@ -48,7 +51,9 @@ struct ClusterRules {
     checkUnique(entries)
     if decoder.isSound("nodes") { checkRoles(entries) }
     if decoder.isSound("sizes") { checkSizes(entries) }
-    return entries.map(\.node)
+    let nodes = entries.map(\.node)
+    checkSeed(of: nodes)
+    return nodes
   }
 
   // MARK: reporting
@@ -71,6 +76,11 @@ struct ClusterRules {
     _ id: String, _ message: String, hint: String, at position: SourcePosition
   ) {
     decoder.report(Finding(id: id, severity: .warning, message, hint: hint, at: position))
+  }
+
+  mutating func warn(_ id: String, ofItem path: String, _ message: String, hint: String) {
+    guard decoder.findings.count(where: { $0.id == id }) < Self.maximumItemWarnings else { return }
+    warn(id, "\(path) \(message)", hint: hint, at: place(path))
   }
 
   // MARK: sections
@@ -174,6 +184,7 @@ struct ClusterRules {
           "idle-attributes", "only agents have attributes", hint: "remove the key",
           at: place("\(path).attributes"))
       }
+      checkAttributes(set.attributes, at: "\(path).attributes")
       checkHypervisor(of: set, at: path)
       checkExisting(set, count: names.count, at: path)
       for (name, address) in zip(names.names, addresses) {

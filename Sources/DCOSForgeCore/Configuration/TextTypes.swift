@@ -135,6 +135,8 @@ extension ScalarType where Value == String {
       else { return false }
       return parts[1].utf8.allSatisfy { within($0, value) }
         || parts[1].wholeMatch(of: /\[[0-9]+-[0-9]+(?:, ?[0-9]+-[0-9]+)*\]/) != nil
+    }.explained {
+      $0.contains(";") ? "split it at the semicolons: one list item per attribute" : ""
     }
   }
 
@@ -318,32 +320,25 @@ extension ScalarType where Value == String {
     text("a public key in authorized_keys format", pattern: "(ssh|ecdsa|sk)-[^ ]+ [A-Za-z0-9+/]+=*")
     {
       let fields = $0.split(separator: " ")
-      return zip(fields, fields.dropFirst()).contains(where: isKey)
-    }.explained { text in
-      text.contains("PRIVATE KEY")
-        ? "this is a private key; use the contents of its .pub file"
-        : "OpenSSH cannot read it: copy the whole line of the .pub file, without wrapping it"
-    }
+      return zip(fields, fields.dropFirst()).contains { type, blob in
+        KeyBlob(String(blob))?.type == String(type)
+      }
+    }.explained(by: keyHint)
   }
 
-  /// Whether a blob is a whole key of that type: RFC 4253 section 6.6, RFC 5656 section 3.1,
-  /// RFC 8709 section 4, OpenSSH's PROTOCOL.u2f.
-  private static func isKey(_ type: Substring, _ blob: Substring) -> Bool {
-    guard var rest = Data(base64Encoded: String(blob)).map({ [UInt8]($0)[...] }) else {
-      return false
+  private static func keyHint(_ text: String) -> String {
+    if text.contains("PRIVATE KEY") {
+      return "this is a private key; use the contents of its .pub file"
     }
-    var fields: [ArraySlice<UInt8>] = []
-    while rest.count >= 4 {
-      let length = rest.prefix(4).reduce(0) { $0 << 8 | Int($1) }
-      guard length <= rest.count - 4 else { return false }
-      fields.append(rest.dropFirst(4).prefix(length))
-      rest = rest.dropFirst(4 + length)
+    if text.contains("-cert-v01@") {
+      return "this is a certificate; list its CA's key with the option cert-authority"
     }
-    let counts = [
-      "ssh-ed25519": 2, "ssh-rsa": 3, "ssh-dss": 5, "ecdsa-": 3, "sk-ssh-": 3, "sk-ecdsa-": 4,
-    ]
-    return rest.isEmpty && fields.first?.elementsEqual(type.utf8) == true
-      && counts.contains { type.hasPrefix($0.key) && fields.count == $0.value }
+    if let blob = text.split(separator: " ").compactMap({ KeyBlob(String($0)) }).first,
+      blob.isReadable
+    {
+      return "the word before the key must be its type, \(blob.type)"
+    }
+    return "OpenSSH cannot read it: copy the whole line of the .pub file, without wrapping it"
   }
 
   private static func isPath(_ text: String) -> Bool { !text.isEmpty && !text.hasPrefix("~") }

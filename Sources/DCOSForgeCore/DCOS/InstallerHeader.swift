@@ -24,6 +24,10 @@ package struct InstallerHeader {
 
   /// The tags of `dcos/dcos`; 1.13.10, 2.1.1 and 2.1.3 have only a branch.
   private static let releases: [String: String] = [
+    "14509fe1e7": "1.7.0", "586c049686": "1.8.0", "c1915a9f9f": "1.8.1",
+    "4cfc235259": "1.8.2", "636f8b7228": "1.8.3", "e64024af95": "1.8.4",
+    "e665123df0": "1.8.5", "cfccfbf84b": "1.8.6", "1b43ff7a0b": "1.8.7",
+    "602edc1b4d": "1.8.8", "65d66d7f39": "1.8.9", "fc709fb3ad": "1.8.10",
     "0ce0338788": "1.9.0", "008d3bfe4a": "1.9.1", "af6ddc2f5e": "1.9.2",
     "744f5ea28f": "1.9.3", "ff2481b1d2": "1.9.4", "4308d88bfc": "1.9.5",
     "f25e9dcfd0": "1.9.6", "888d171dbd": "1.9.7", "d1e4db6b23": "1.9.8",

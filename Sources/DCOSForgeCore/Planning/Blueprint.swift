@@ -17,6 +17,7 @@ package final class Blueprint: Sendable {
   /// `ssh.authorized_keys`.
   let listedKeys: [AuthorizedKey]
   let keyLabels: [String]
+  let unseededKeys: [AuthorizedKey]
 
   package init(_ wanted: WantedCluster) {
     self.wanted = wanted
@@ -24,6 +25,7 @@ package final class Blueprint: Sendable {
     commonParts = Self.commonParts(of: wanted)
     listedKeys = wanted.spec.ssh.authorizedKeys.compactMap(AuthorizedKey.init)
     keyLabels = listedKeys.map(\.label)
+    unseededKeys = listedKeys.filter { $0.seedLine == nil }
     generation = GenerateRequest(
       folder: Self.bootstrapFolder, installer: wanted.installer.sum,
       inputs: GenerationInputs(wanted).text)

@@ -43,7 +43,6 @@ struct DockerArchive: Codable {
     switch await Self.member("manifest.json", of: path) {
     case .unreadable(let found): damage = found
     case .absent:
-      // In a root file system, the name also matches Alpine's etc/apk/repositories.
       switch await Self.member("repositories", of: path) {
       case .content(let list): hasImages = list.first == UInt8(ascii: "{")
       case .absent, .unreadable: hasImages = false
@@ -65,7 +64,7 @@ struct DockerArchive: Codable {
     if let damage { return damage.error(what, on: place) }
     let seen: String
     if !hasImages {
-      seen = "has no manifest.json, so it is not the output of `docker save`"
+      seen = "has no manifest.json at its top level, so it is not the output of `docker save`"
     } else if let architecture, !["amd64", "386", ""].contains(architecture) {
       seen = "has an image for \(architecture.excerpt), not amd64"
     } else {
@@ -84,13 +83,16 @@ struct DockerArchive: Codable {
   private static func member(_ name: String, of path: String) async -> Member {
     guard !name.contains("\0"),
       let result = try? await Subprocess.run(
-        .name("tar"), arguments: ["-xO", "--force-local", "--no-anchored", "-f", path, "--", name],
+        .name("tar"), arguments: ["-xO", "--force-local", "-f", path, "--", name],
         environment: .inherit.updating(["TAR_OPTIONS": "", "LC_ALL": "C"]),
         output: .bytes(limit: 1 << 20), error: .string(limit: 1 << 20))
     else { return .unreadable(nil) }
     if result.terminationStatus.isSuccess { return .content(Data(result.standardOutput)) }
     let errors: String = result.standardError
     let damage = FileStructure.Damage(reportedIn: errors)
-    return damage == nil && errors.contains("Not found in archive") ? .absent : .unreadable(damage)
+    guard damage == nil, errors.contains("Not found in archive") else { return .unreadable(damage) }
+    // `tar -C DIR -c .` writes names that Docker loads too.
+    if name.hasPrefix("./") { return .absent }
+    return await member("./" + name, of: path)
   }
 }

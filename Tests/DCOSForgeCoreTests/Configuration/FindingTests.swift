@@ -339,6 +339,33 @@ struct FaultyFile: Sendable, CustomTestStringConvertible {
     #expect(reading.findings.allSatisfy { $0.hint.hasPrefix("18.09.9 ") })
   }
 
+  @Test(arguments: [
+    ("network: {resolvers: [127.0.0.53]}", "23 resolver-loop"),
+    ("network: {resolvers: [8.8.8.8, 10.1.1.49]}", "32 resolver-is-node"),
+    ("network: {resolvers: [8.8.8.8, 8.8.8.8]}", "32 repeated-resolver"),
+    ("network: {resolvers: [1.0.0.1, 1.0.0.2, 1.0.0.3, 1.0.0.4]}", "22 too-many-resolvers"),
+    ("network: {domain: \(String(repeating: "a", count: 60))}", "19 long-hostname"),
+    ("ssh: {user: default}", "13 reserved-user"),
+  ])
+  func aValueThatFailsOnTheNodeIsAWarning(_ text: String, _ expected: String) {
+    let reading = readClusterFile("version: 1\n" + text)
+    #expect(reading.cluster != nil)
+    #expect(reading.findings.map { "\($0.position?.column ?? 0) \($0.id)" } == [expected])
+  }
+
+  @Test(arguments: [
+    ("pool:batch", "name of its own"), ("hostname:a", "another name"), ("rack:01", "rack:v01"),
+    ("os:7.10", "os:v7.10"), ("rack:r1,disk:ssd", "one list item"), ("a:b;c:d", "split it"),
+  ])
+  func anAttributeThatConstraintsMissIsFound(_ attribute: String, _ hint: String) {
+    let list = "['pool:web', 'cores:16', 'ratio:0.5', '\(attribute)']"
+    let agent = "- {names: a, role: agent, address: 10.1.1.6, attributes: \(list)}"
+    let reading = readClusterFile(FaultyFile.nodes("", Self.master + agent, 0).text)
+    #expect(reading.findings.map { $0.hint.contains(hint) } == [true])
+    #expect(
+      reading.findings.first?.id == (hint == "split it" ? "bad-value" : "unmatched-attribute"))
+  }
+
   @Test func findingsAreLimited() {
     let text = "version: 1\n" + (0..<5000).map { "zzz\($0): 1\n" }.joined()
     let findings = readClusterFile(text).findings

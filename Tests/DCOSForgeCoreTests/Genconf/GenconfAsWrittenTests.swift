@@ -70,6 +70,23 @@ import Testing
     #expect(evaluation.verdict == nil && evaluation.findings.map(\.source) == [.dcosforge])
   }
 
+  @Test(arguments: ["127.0.0.53", "127.0.0.1", "10.1.1.49", "9.9.9.9"])
+  func aFaultyResolverIsNotRecommended(_ address: String) {
+    let found = findings([]) { $0.network.resolvers = [Samples.address(address)] }
+    #expect(found.last?.hint == "correct network.resolvers first")
+    #expect(found.allSatisfy { $0.severity == .warning })
+  }
+
+  @Test func addressesFromTheClusterFileAreNamedByTheirKeys() {
+    let found = findings([("resolvers", nil)]) { spec in
+      spec.network.resolvers = [Samples.address("127.0.0.1")]
+      spec.site.proxy = ProxySpec(url: "http://172.17.0.1:3128")
+    }
+    #expect(
+      found.map { $0.message.split(separator: ":")[0] } == ["network.resolvers", "proxy.url"])
+    #expect(found.map(\.severity) == [.error, .warning])
+  }
+
   @Test func valuesThatWentStaleAreCompared() {
     let found = findings([], script: "#!/bin/sh\npeer=10.9.9.49\n") { spec in
       spec.name = "north"

@@ -48,6 +48,14 @@ import Testing
       user["ssh_authorized_keys"] as? [String] == ["ssh-ed25519 user"] + spec.ssh.authorizedKeys)
   }
 
+  @Test func theSeedIsASCIIAndNeverAltersOptions() throws {
+    var spec = Samples.spec
+    spec.ssh.authorizedKeys = ["ssh-rsa AAAAone büro 🔑", "command=\"ü\" ssh-rsa AAAAtwo"]
+    let text = try #require(try files(spec)["user-data"])
+    #expect(text.utf8.allSatisfy { $0 < 0x80 })
+    #expect(text.contains("AAAAone b<U+FC>ro <U+1F511>") && !text.contains("AAAAtwo"))
+  }
+
   @Test func aWipedNodeIsAnotherInstance() throws {
     var keys = keys
     let name = Samples.name("lxzk01")

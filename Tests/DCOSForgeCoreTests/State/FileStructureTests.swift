@@ -112,6 +112,23 @@ import Testing
     #expect((found.damage == nil) == isValid)
   }
 
+  @Test(arguments: [".", "nginx"]) func anNginxArchiveHasItsManifestAtTheTop(parent: String)
+    async throws
+  {
+    _ = try await archive()
+    _ = try await LocalProgram.run(
+      ["/bin/tar", "-cf", "repacked", "--transform=s,^,\(parent)/,", "manifest.json"],
+      folder: scratch.path)
+    let bytes = try Data(contentsOf: URL(filePath: scratch.file("repacked")))
+    let found = try await fetch(bytes, as: .nginxArchive)
+    #expect((found.damage == nil) == (parent == "."))
+  }
+
+  @Test func anInstallerOfAnUnsupportedReleaseIsNamed() async throws {
+    let script = "#!/bin/bash\n: dcos-genconf.14509fe1e7899f4395-0.tar\n#EOF#\n"
+    #expect(try await fetch(script.utf8, as: .installer).publishedVersion == DCOSVersion(1, 7, 0))
+  }
+
   @Test func anInstallerAppendedToAPartialDownloadIsCorrupt() async throws {
     let script = Array("#!/bin/bash\n#EOF#\n".utf8)
     let installer = script + (try await archive())

@@ -1,3 +1,4 @@
+import ForgeConfiguration
 import ForgeModel
 import ForgeSupport
 
@@ -36,12 +37,18 @@ extension GenconfReview {
         "list your network's name servers here and in network.resolvers")
     }
     let key = cluster.network.resolvers.isEmpty ? "the gateway" : "network.resolvers"
+    let isShadowed = ranges().contains { range in
+      cluster.network.nameServers.contains { (range.first...range.last).contains($0.rawValue) }
+    }
+    let faults = ResolverFault.all(in: planned, nodes: cluster.nodes.map(\.address.description))
     let wanted = planned.joined(separator: ", ")
     return finding(
       "resolvers-not-planned", "resolvers",
       "\(written.joined(separator: ", ").excerpt) differs from \(key) "
         + "in the cluster file, \(wanted)",
-      "use [\(wanted)]: DC/OS replaces the nodes' resolvers with these")
+      isShadowed || !faults.isEmpty
+        ? "correct \(key) first" : "use [\(wanted)]: DC/OS replaces the nodes' resolvers with these"
+    )
   }
 
   /// The shipped ip-detect takes the source address of the route to a peer.

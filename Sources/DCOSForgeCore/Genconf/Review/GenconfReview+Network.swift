@@ -1,3 +1,4 @@
+import ForgeConfiguration
 import ForgeModel
 import ForgeSupport
 
@@ -96,6 +97,12 @@ extension GenconfReview {
 
   // MARK: Resolvers
 
+  /// The key that DC/OS's resolvers come from.
+  var resolversKey: String {
+    document.keys["resolvers"] == nil && cluster?.network.resolvers.isEmpty == false
+      ? "network.resolvers" : "resolvers"
+  }
+
   func resolvers() -> [GenconfFinding] {
     guard given["resolvers"] != nil, !reported.contains("resolvers"), values["resolvers"] != nil
     else { return [] }
@@ -108,41 +115,24 @@ extension GenconfReview {
           "list at least one DNS server")
       ]
     }
-    var findings: [GenconfFinding] = []
-    if items.count > 3 {
-      findings.append(
-        finding(
-          "too-many-resolvers", name,
-          "\(items.count) resolvers, but resolv.conf supports only three",
-          "list at most three"))
+    let nodes = list("master_list") + (cluster?.nodes.map(\.address.description) ?? [])
+    // The cluster file's own rules warn of its resolvers.
+    let faults = ResolverFault.all(in: items, nodes: nodes).filter {
+      $0.isFatal || resolversKey == name
     }
-    let nodes = Set(list("master_list") + (cluster?.nodes.map(\.address.description) ?? []))
+    var findings = faults.map { fault in
+      finding(
+        fault.id, resolversKey, item: fault.index.map { items[$0] }, error: fault.isFatal,
+        fault.message, fault.fix)
+    }
     for item in items {
       let parts = item.split(separator: ":")
-      let host = String(parts.first ?? "")
       if parts.count == 2, PythonText.integer(String(parts[1])) != 53 {
         findings.append(
           finding(
             "resolver-port", name, item: item,
             "\(item) is used by DC/OS only: resolv.conf supports only port 53",
             "use a DNS server that listens on port 53"))
-      }
-      // dcos-net listens on port 53 of these; on other local addresses a cache may.
-      let own = ["198.51.100.1", "198.51.100.2", "198.51.100.3", "127.0.0.1", "0.0.0.0"]
-      let loops = own.contains(host) && (parts.count == 1 || parts[1] == "53")
-      if own.contains(host) || host.hasPrefix("127.") {
-        findings.append(
-          finding(
-            "resolver-loop", name, item: item, error: loops,
-            "\(host) is an address of the node itself: "
-              + (loops ? "DNS queries would loop" : "a resolver must run on every node"),
-            "use a DNS server outside the cluster"))
-      } else if nodes.contains(host) {
-        findings.append(
-          finding(
-            "resolver-is-node", name, item: item,
-            "\(host) is a node of the cluster, where DC/OS's own DNS listens",
-            "use a DNS server outside the cluster"))
       }
     }
     return findings

@@ -16,7 +16,7 @@ extension GenconfReview {
 
     /// Whether the address is out of reach for certain.
     fileprivate func shadows(_ outer: OuterAddress) -> Bool {
-      isRouted || outer.parameter == "master_list"
+      outer.isUsedByDCOS && (isRouted || outer.parameter == "master_list")
     }
   }
 
@@ -26,6 +26,7 @@ extension GenconfReview {
     var parameter: String
     var item: String
     var address: IPv4Address
+    var isUsedByDCOS = true
   }
 
   private func outerAddresses() -> [OuterAddress] {
@@ -37,13 +38,20 @@ extension GenconfReview {
     var found = list("master_list").map { outer("the master", "master_list", $0) }
     // Those of DC/OS's own DNS have a finding of their own.
     found += list("resolvers").filter { !$0.hasPrefix("198.51.100.") }
-      .map { outer("the resolver", "resolvers", $0) }
+      .map { outer("the resolver", resolversKey, $0) }
     for name in ["bootstrap_url", "http_proxy", "https_proxy", "exhibitor_address"]
     where !reported.contains(name) {
       found.append(values[name].flatMap { outer("the address", name, $0) })
     }
     found += zooKeeperHosts.map { outer("the ZooKeeper", "exhibitor_zk_hosts", $0.host) }
-    return found.compactMap(\.self)
+    let resolvers: [String] = cluster?.network.resolvers.map(\.description) ?? []
+    var planned = resolvers.filter { !$0.hasPrefix("198.51.100.") }
+      .map { outer("the resolver", "network.resolvers", $0) }
+    if let proxy = cluster?.site.proxy {
+      planned.append(outer("the address", "proxy.url", proxy.url))
+    }
+    for index in planned.indices { planned[index]?.isUsedByDCOS = false }
+    return (found + planned).compactMap(\.self)
   }
 
   /// What nodes must reach is outside every range, and with a plan so is their whole network.
@@ -139,7 +147,7 @@ extension GenconfReview {
     }
   }
 
-  private func ranges() -> [AddressRange] {
+  func ranges() -> [AddressRange] {
     let docker = dockerBridge.flatMap {
       Self.range("Docker's bridge \($0)", "", .string("\($0)"), isRouted: true)
     }

@@ -29,7 +29,8 @@ package struct KeyChange: Sendable {
         continue
       }
       edit.after += keys.map(\.line)
-      if let key = keys.first, keys == applied[blob] || keys == present {
+      if let key = keys.first, keys == applied[blob] || present.elementsEqual(keys, by: Self.isCopy)
+      {
         edit.during += keys.map(\.line)
         if present.isEmpty { withdrawn.append(key) }
         continue
@@ -43,12 +44,16 @@ package struct KeyChange: Sendable {
     }
   }
 
+  private static func isCopy(_ present: AuthorizedKey, of listed: AuthorizedKey) -> Bool {
+    present == listed || present.line == listed.seedLine
+  }
+
   package var summary: String? { actions.isEmpty ? nil : actions.joined(separator: "; ") }
 
   package func warnings(namingForeignKeys: Bool) -> [String] {
-    withdrawn.map {
-      "key \($0.label) was removed by hand; to restore it, run `dcosforge up` without it, then "
-        + "with it"
+    withdrawn.map { key -> String in
+      let cause = key.seedLine == nil ? "is not installed" : "was removed by hand"
+      return "key \(key.label) \(cause); to restore it, run `dcosforge up` without it, then with it"
     }
       + (namingForeignKeys ? foreign : []).map {
         "key \($0.label) stays authorized: dcosforge has no record of adding it"
@@ -58,11 +63,21 @@ package struct KeyChange: Sendable {
 
 extension Blueprint {
   package func keyChange(_ found: KeysReport, mark: OwnershipMark) -> KeyChange {
-    let seed = Array(found.seed.dropFirst())
+    let installed = [found.seed, found.seed.map(AuthorizedKey.listedLine)].first { seed in
+      seed.count > 1
+        && mark.parts[.login] == Self.loginPart(wanted.spec.ssh, keys: Array(seed.dropFirst()))
+    }
+    var report = found
+    report.seed = installed ?? found.seed
     return KeyChange(
-      listed: listedKeys, own: AuthorizedKey(wanted.keys.userPublicLine)?.blob ?? "", found: found,
-      isSeedInstalled: !seed.isEmpty
-        && mark.parts[.login] == Self.loginPart(wanted.spec.ssh, keys: seed))
+      listed: listedKeys, own: AuthorizedKey(wanted.keys.userPublicLine)?.blob ?? "",
+      found: report,
+      isSeedInstalled: installed != nil)
+  }
+
+  /// What a new disk needs beyond its seed.
+  var unseededKeySummary: String? {
+    unseededKeys.isEmpty ? nil : unseededKeys.map { "add \($0.label)" }.joined(separator: "; ")
   }
 
   /// The change as far as a VM's metadata tells it.

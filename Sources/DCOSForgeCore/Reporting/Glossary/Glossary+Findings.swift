@@ -57,6 +57,13 @@ extension Glossary {
     network-manager: DC/OS 2.1.2, 2.2.0 or 2.2.1 on `rocky-8`; `up` refuses to install them, or \
     upgrade to them, on any node with NetworkManager
     ssh-port: `ssh.port` is not 22, and dcosforge does not move sshd on new VMs
+    key-syntax: sshd skips an entry of `ssh.authorized_keys`, or reads it differently than it looks
+    key-unsupported: the image's OpenSSH does not accept a key's type, size or option
+    too-many-keys: `ssh.authorized_keys` exceeds 250 kB
+    reserved-user: `ssh.user` is `default`, a system account or a system group
+    long-hostname: a VM's name and domain together exceed 64 characters
+    repeated-resolver: `network.resolvers` lists an address twice
+    unmatched-attribute: placement constraints will not match an attribute as it is written
     no-gpgkey: a repository checks signatures but has no key
     upgrade-warning: with `--from`: a known problem or silent change in this upgrade
     """)
@@ -85,7 +92,7 @@ extension Glossary {
     bootstrap-is-master, agent-is-master, agent-is-public, zookeeper-is-master: an address has two \
     roles
     no-resolvers, too-many-resolvers, resolver-port, resolver-loop, resolver-is-node: dcos-net may \
-    be unable to forward DNS queries to `resolvers`
+    be unable to forward DNS queries to `resolvers` or `network.resolvers`
     network-overlap, vxlan-clash: two networks share addresses or VXLAN settings
     """)
 }

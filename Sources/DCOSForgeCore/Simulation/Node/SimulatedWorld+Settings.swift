@@ -35,10 +35,13 @@ extension SimulatedWorld {
 
   /// The violation if a VM has other keys or resolvers than the cluster file.
   package func staleSetting(of spec: ClusterSpec, userKey: String) -> String? {
-    let keys = Set([userKey] + spec.ssh.authorizedKeys)
+    func accepted(_ lines: [String]) -> Set<String> {
+      Set(lines.filter { !$0.hasPrefix("#") }.map(AuthorizedKey.listedLine))
+    }
+    let keys = accepted([userKey] + spec.ssh.authorizedKeys)
     for wanted in spec.nodes where wanted.existing == nil {
       guard let node = node(wanted.name) else { continue }
-      if Set(node.keys.file) != keys {
+      if accepted(node.keys.file) != keys {
         return "truth: the run succeeds although \(node.name) accepts other keys"
       }
       if node.resolvers.servers != spec.network.guestResolvers {

@@ -40,6 +40,14 @@ import Testing
     #expect(status.standardOutput == "/etc/keys\n640\n")
   }
 
+  @Test func threeHundredRSA4096KeysAreReadBack() async throws {
+    let sandbox = try sandbox()
+    let line = "ssh-rsa \(String(repeating: "A", count: 716)) jo@example.org\n"
+    try sandbox.write(file, String(repeating: line, count: 300))
+    let result = try await sandbox.run(NodeTask.setKeys(account: "root", nil).script)
+    #expect(try KeysReport(result, on: node).file.count == 300)
+  }
+
   @Test func aFullDiskStillRevokes() async throws {
     let sandbox = try sandbox()
     try sandbox.program("usr/local/sbin/cp", "echo 'No space left on device' >&2; exit 1\n")

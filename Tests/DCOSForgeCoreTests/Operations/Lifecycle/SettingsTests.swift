@@ -93,6 +93,27 @@ import Testing
     #expect(try bench.node("lxb001").keys.file.dropFirst() == [bob])
   }
 
+  @Test(arguments: ["", "command=\"echo ü\" ", "no-pty, no-user-rc "])
+  func keysThatCloudInitCannotTakeNeedNoSecondRun(options: String) throws {
+    var bench = Bench(seed: 71)
+    bench.spec.ssh.authorizedKeys = [alice + "@büro", options + bob]
+    #expect(try bench.up().status == .success && stale(bench) == nil)
+    #expect(try bench.wipe(["lxb001"], rejoins: true).status == .success && stale(bench) == nil)
+    let plan = try bench.plan()
+    #expect(!plan.hasChanges)
+    #expect(!plan.warnings.joined().contains("SHA256:"))
+  }
+
+  @Test func aKeyWithAnEscapedCommentStaysRemovedByHand() throws {
+    var bench = Bench(seed: 71)
+    bench.spec.ssh.authorizedKeys = [alice + "@büro"]
+    try bench.up()
+    let disk = try bench.node("lxb001").disk
+    bench.cluster.change { $0.machines[disk]?.keys.file.removeAll { $0.contains("alice") } }
+    bench.spec.ssh.authorizedKeys.append(bob)
+    #expect(try reason(bench) == "add \(label(bob))")
+  }
+
   @Test func theSeedNamesTheKeysOfAnOlderVMThatIsOff() throws {
     let bench = try bench()
     bench.changeDomain("lxb001") { $0.mark?.keyLabels = [] }

@@ -27,7 +27,8 @@ json_lines() {
   while IFS= read -r -n 16384 line || [[ -n $line ]]; do
     json_string "$line"
     list+=,$REPLY
-    ((${#list} < 200000)) || break
+    # Three lists of keys must fit in the 1 MiB that a script may print.
+    ((${#list} < 300000)) || break
   done <"$1"
   REPLY=[${list#,}]
 }

@@ -13,6 +13,8 @@ package struct CloudInit: Sendable {
   private let names: String
   /// Whether that names the agents; where it does not, each has its own name only.
   private let namesAgents: Bool
+  /// The authorized keys, the cluster's first.
+  private let logins: [String]
 
   /// The most nodes that all know each other by name: the seeds grow with the square of their
   /// number, and DC/OS needs addresses only.
@@ -22,6 +24,10 @@ package struct CloudInit: Sendable {
   package init(_ spec: ClusterSpec, keys: ClusterKeys) {
     self.spec = spec
     self.keys = keys
+    // A second line for the cluster's key could restrict it.
+    let own = AuthorizedKey(keys.userPublicLine)?.blob
+    let listed = spec.ssh.authorizedKeys.compactMap(AuthorizedKey.init).filter { $0.blob != own }
+    logins = [keys.userPublicLine] + listed.compactMap(\.seedLine)
     namesAgents = spec.nodes.count <= Self.nameLimit
     let named = namesAgents ? spec.nodes : spec.nodes.filter { !$0.role.isAgent }
     names =
@@ -43,7 +49,7 @@ package struct CloudInit: Sendable {
       "user-data": "#cloud-config\n"
         + (try Self.json(
           UserData(
-            spec: spec, node: node, names: names + own, key: host.key, user: keys.userPublicLine))),
+            spec: spec, node: node, names: names + own, key: host.key, logins: logins))),
       "network-config": try Self.json(NetworkConfig(spec: spec, node: node)),
     ]
   }
@@ -121,7 +127,7 @@ package struct CloudInit: Sendable {
     }
 
     init(
-      spec: ClusterSpec, node: NodeSpec, names: String, key: ClusterKeys.HostKey, user: String
+      spec: ClusterSpec, node: NodeSpec, names: String, key: ClusterKeys.HostKey, logins: [String]
     ) {
       hostname = node.name.description
       fqdn = "\(node.name).\(spec.domain)"
@@ -133,10 +139,7 @@ package struct CloudInit: Sendable {
       }
       hostKeys = ["ed25519_private": key.privateText, "ed25519_public": key.publicLine]
       disablesRoot = spec.ssh.user != "root"
-      // A second line for the cluster's key could restrict it.
-      let own = AuthorizedKey(user)?.blob ?? ""
-      let listed = spec.ssh.authorizedKeys.filter { AuthorizedKey($0)?.blob != own }
-      users = [User(name: spec.ssh.user, authorizedKeys: [user] + listed)]
+      users = [User(name: spec.ssh.user, authorizedKeys: logins)]
     }
   }
 

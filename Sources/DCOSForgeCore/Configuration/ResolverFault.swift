@@ -1,0 +1,49 @@
+/// What is wrong with a list of DNS servers, in the cluster file or in DC/OS's configuration.
+package struct ResolverFault: Sendable {
+  package var id: String
+  /// Nil for the whole list.
+  package var index: Int?
+  package var message: String
+  package var fix = "use a DNS server outside the cluster"
+  /// Whether DC/OS's DNS cannot work with it.
+  package var isFatal = false
+
+  /// dcos-net listens on port 53 of these; on other local addresses a cache may.
+  private static let own = ["198.51.100.1", "198.51.100.2", "198.51.100.3", "127.0.0.1", "0.0.0.0"]
+
+  /// Each item is an address with an optional port; `nodes` are the cluster's addresses.
+  package static func all(in items: [String], nodes: [String]) -> [ResolverFault] {
+    var faults: [ResolverFault] = []
+    if items.count > 3 {
+      faults.append(
+        ResolverFault(
+          id: "too-many-resolvers",
+          message: "\(items.count) resolvers, but resolv.conf supports only three",
+          fix: "list at most three"))
+    }
+    let nodes = Set(nodes)
+    var seen: Set<String> = []
+    for (index, item) in items.enumerated() {
+      let host = String(item.prefix { $0 != ":" })
+      let loops = own.contains(host) && [host, "\(host):53"].contains(item)
+      if !seen.insert(item).inserted {
+        faults.append(
+          ResolverFault(
+            id: "repeated-resolver", index: index, message: "contains \(item) twice",
+            fix: "keep only one"))
+      } else if own.contains(host) || host.hasPrefix("127.") {
+        let effect = loops ? "DNS queries would loop" : "a resolver must run on every node"
+        faults.append(
+          ResolverFault(
+            id: "resolver-loop", index: index,
+            message: "\(host) is an address of the node itself: \(effect)", isFatal: loops))
+      } else if nodes.contains(host) {
+        faults.append(
+          ResolverFault(
+            id: "resolver-is-node", index: index,
+            message: "\(host) is a node of the cluster, where DC/OS's own DNS listens"))
+      }
+    }
+    return faults
+  }
+}
