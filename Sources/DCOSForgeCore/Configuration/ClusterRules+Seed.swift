@@ -6,7 +6,7 @@ extension ClusterRules {
   private static let keyListLimit = 250_000
   /// Linux's `HOST_NAME_MAX`.
   private static let hostnameLimit = 64
-  /// cloud-init takes `default` for the image's own account. The others are el7's accounts without
+  /// cloud-init takes `default` for the image's own account; the others are el7's accounts without
   /// a shell, and its groups, whose names useradd refuses.
   private static let reservedUsers: Set<String> = [
     "default", "adm", "bin", "daemon", "ftp", "games", "halt", "lp", "mail", "nobody", "operator",
