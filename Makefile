@@ -96,9 +96,9 @@ test-release: lab-check build ## all tests that .ci/run leaves out; resumes wher
 	DCOSFORGE=.build/$(CONFIG)/dcosforge .ci/release
 
 .PHONY: test-seeds
-test-seeds: ## 100 simulation seeds, and as many points of each sweep
+test-seeds: ## 20 seeds of each random simulation; test-simulation goes deeper
 	$(call install,$(BUILD_PACKAGES) $(TEST_PACKAGES))
-	DCOSFORGE_SEEDS=100 $(SWIFT_TEST) --filter '$(SWEEPS)'
+	DCOSFORGE_SEEDS=20 $(SWIFT_TEST) --filter 'KeepEveryInvariant|DeadEndTests/randomIncidents'
 
 .PHONY: test-runner
 test-runner: ## the lab's runner, on a lab without VMs (root)

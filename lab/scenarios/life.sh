@@ -1,7 +1,7 @@
 # One life of a cluster, from `up` to `destroy`, with a sudo login, while an app runs.
 # shellcheck shell=bash source=lab/lib/imported.sh
 source "$LAB_SOURCE/lib/imported.sh"
-scenario size=small version=2.2.1 start=empty tier=change
+scenario size=small version=2.2.1 start=empty
 
 backup=$LAB_STATE/backup.tar.gz
 ssh_user=centos

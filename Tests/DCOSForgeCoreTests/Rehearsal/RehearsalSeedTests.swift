@@ -65,7 +65,7 @@ import Testing
     spec.dcos.version = Samples.must(DCOSVersion(version))
     let rehearsal = Rehearsal(spec)
     // The later changes are mostly prerequisites.
-    for change in Array(1...24) + TestSize.sample(25...70 as ClosedRange<UInt64>).map({ Int($0) }) {
+    for change in TestSize.sample(1...24) + TestSize.sample(25...70) {
       let run = rehearsal.simulate(
         Scenario(
           seed: 4, .reimage([Samples.name("lxb002")]), of: .healthy,
