@@ -52,7 +52,7 @@ struct ImportedFiles {
       .refused, "already exists", on: taken,
       next: [
         .external(.changeArguments, "import into an empty directory"),
-        .retry("replace it", with: "--force", erasing: "the file"),
+        .retry("replace it, keeping a copy,", with: "--force"),
       ])
   }
 

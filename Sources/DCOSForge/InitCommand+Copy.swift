@@ -26,12 +26,18 @@ extension InitCommand {
     guard let source = reading.cluster else {
       throw InvalidConfiguration(findings: reading.findings)
     }
-    let genconf = try GenconfDirectory(path: source.dcos.genconf).contents()
+    let genconf = try GenconfDirectory(of: source).contents()
     let practice = try PracticeCopy(of: source, config: genconf.config, file: genconf.configPath)
     let network = try cidr ?? practice.freeNetwork().description
     var starter = try Starter(
       copying: source, masters: masters, agents: agents, memory: memory,
       version: dcosVersion?.version, cidr: network, image: imageForFile)
+    if let name {
+      guard name != source.name else {
+        throw ForgeError(.configuration, "--name must differ from the original's name")
+      }
+      try starter.rename(name)
+    }
     // The original's installer, unless the copy has its own.
     let own = FilePath(config).removingLastComponent().appending("dcos_generate_config.sh").string
     if dcosVersion?.version ?? source.dcos.version == source.dcos.version,
@@ -47,7 +53,7 @@ extension InitCommand {
       throw InvalidConfiguration(findings: result.findings)
     }
     try practice.check(cluster.network.cidr)
-    var outputs = try genconfFiles(practice.config(for: cluster), for: cluster, from: genconf)
+    var outputs = try genconfFiles(practice.config(for: cluster), from: genconf)
     // Last, so that an interrupted run leaves no cluster file next to another configuration.
     outputs.append(Output(path: config, bytes: bytes, mode: 0o666))
     var originals = [input.name, source.dcos.genconf, genconf.configPath]
@@ -65,7 +71,7 @@ extension InitCommand {
     "write the copy to its own directory, such as with -c practice/dcosforge.yaml"
 
   private func genconfFiles(
-    _ configuration: [UInt8], for cluster: ClusterSpec, from original: GenconfDirectory.Contents
+    _ configuration: [UInt8], from original: GenconfDirectory.Contents
   ) -> [Output] {
     func output(_ name: String, _ bytes: [UInt8], _ mode: UInt16) -> Output {
       Output(path: folder.appending(name).string, bytes: bytes, mode: mode)
@@ -73,7 +79,7 @@ extension InitCommand {
     // The directory may have only one of the two names.
     let hasOther = FileManager.default.fileExists(atPath: folder.appending("config.yaml").string)
     var outputs = [output(hasOther ? "config.yaml" : "cluster.yaml", configuration, 0o600)]
-    for file in ShippedGenconf.files(for: cluster) where file.name == "ip-detect" {
+    for file in ShippedGenconf.starter where file.name == "ip-detect" {
       outputs.append(output(file.name, file.bytes, 0o777))
     }
     for name in original.files.keys.sorted() where name.hasPrefix("check_bins/") {
@@ -97,7 +103,7 @@ extension InitCommand {
       guard force || Self.identity(of: output.path) == nil else {
         throw ForgeError(
           .refused, "file already exists", on: output.path,
-          next: [.retry("replace it", with: "--force", erasing: "the file")])
+          next: [.retry("replace it, keeping a copy,", with: "--force")])
       }
     }
     // Parents sort first. If one cannot be made, writing the file says why.

@@ -23,9 +23,18 @@ struct InputReport {
   init(
     genconf: String, _ version: DCOSVersion, from installed: DCOSVersion?, _ silenced: Set<String>
   ) throws(ForgeError) {
-    let contents = try GenconfDirectory(path: genconf).contents()
+    var contents = try GenconfDirectory(path: genconf).contents()
     self.version = version
     addUpgrade(from: installed, silenced)
+    let builtIn = ClusterFileReader(environment: [:])
+      .read(ClusterFileReader.emptyFile, file: "", baseDirectory: "/").cluster
+    // What `init` leaves to the cluster file is not missing.
+    if var builtIn, ShippedGenconf.followsClusterFile(contents.config) {
+      builtIn.dcos.version = version
+      contents = try GenconfDirectory(of: builtIn, path: genconf).contents()
+      contents.config +=
+        FilledGenconf(config: contents.config, file: "", cluster: builtIn).additions
+    }
     let review = EvaluatedGenconf(
       config: contents.config, file: contents.configPath, contents: contents.asInstallerSees,
       version: version, installed: installed, silenced: silenced)
@@ -49,7 +58,7 @@ struct InputReport {
       from: installed, silenced, at: version == nil ? reading.releasePlace : nil, in: input.bytes)
     addSiteFiles(SiteFiles(spec.site), silenced)
     do throws(ForgeError) {
-      let contents = try GenconfDirectory(path: genconf ?? spec.dcos.genconf).contents()
+      let contents = try GenconfDirectory(of: spec, path: genconf).contents()
       let review = EvaluatedGenconf(
         config: contents.config, file: contents.configPath, contents: contents.asInstallerSees,
         for: spec, installed: installed, silenced: silenced)
@@ -57,7 +66,7 @@ struct InputReport {
     } catch {
       guard genconf == nil else { throw error }
       // A cluster file may be checked before there is a configuration.
-      let isAbsent = GenconfDirectory(path: spec.dcos.genconf).isAbsent
+      let isAbsent = GenconfDirectory(of: spec).isAbsent
       let finding = Finding(
         id: "genconf-missing", severity: isAbsent ? .warning : .error,
         "the DC/OS configuration was not checked: \(error.description)", hint: error.advice)

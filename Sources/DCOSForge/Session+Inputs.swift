@@ -107,7 +107,7 @@ extension Session {
     do {
       // Without a bootstrap node nothing is generated.
       let evaluated = spec.bootstrap == nil ? nil : try evaluatedConfig()
-      let genconf = try GenconfDirectory(path: spec.dcos.genconf).read()
+      let genconf = try GenconfDirectory(of: spec).read()
       wanted.genconf = evaluated.map(genconf.with(config:)) ?? genconf
     } catch let error as ForgeError {
       wanted.setMissing(.genconf, MissingFile(error))
@@ -129,7 +129,7 @@ extension Session {
   /// Nil when the folder cannot be read. Prints warnings; throws ``InvalidConfiguration`` when
   /// DC/OS would refuse it or nodes would break.
   private func evaluatedConfig() throws -> [UInt8]? {
-    guard let contents = try? GenconfDirectory(path: spec.dcos.genconf).contents() else {
+    guard let contents = try? GenconfDirectory(of: spec).contents() else {
       return nil
     }
     let review = contents.evaluated(for: spec)

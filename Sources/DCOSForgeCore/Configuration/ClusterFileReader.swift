@@ -36,13 +36,13 @@ package struct ClusterFileReader: Sendable {
   ) -> Reading {
     let start = SourcePosition(file: file, line: 1, column: 1)
     let yaml = YAMLReader().read(bytes, file: file)
-    if let fault = yaml.fault { return finish(nil, [fault], bytes) }
+    if let fault = yaml.fault { return finish(nil, [fault], bytes, file) }
     var decoder = ClusterFileDecoder(environment: environment)
     guard !yaml.documents.isEmpty else {
       let empty = Finding(
         id: "missing-key", "the cluster file is empty; it requires the key \"version\"",
         hint: "`dcosforge init --force` writes one", at: start)
-      return finish(nil, [empty], bytes)
+      return finish(nil, [empty], bytes, file)
     }
     if let second = yaml.documents.dropFirst().first {
       decoder.report(
@@ -55,7 +55,7 @@ package struct ClusterFileReader: Sendable {
     var decoded = ClusterFile()
     decoder.section(document, ClusterFile.keys, at: "", into: &decoded)
     guard document.isUsable else {
-      return finish(nil, decoder.findings, bytes)
+      return finish(nil, decoder.findings, bytes, file)
     }
     // The nodes' logins are made from it.
     decoded.imported = decoded.resolvingPaths(from: baseDirectory, locate: locate).imported
@@ -63,13 +63,13 @@ package struct ClusterFileReader: Sendable {
     let nodes = rules.check()
     let findings = rules.decoder.findings
     guard !findings.contains(where: { $0.severity == .error }) else {
-      return finish(nil, findings, bytes)
+      return finish(nil, findings, bytes, file)
     }
     let resolved = decoded.deriving { decoder.places[$0] != nil }.resolvingPaths(
       from: baseDirectory, locate: locate)
     let settings = JSONValue.values(of: ClusterFile.keys.map { $0.describe(resolved.filledIn) })
     var reading = finish(
-      (ClusterRules.cluster(of: resolved, nodes: nodes), settings), findings, bytes)
+      (ClusterRules.cluster(of: resolved, nodes: nodes), settings), findings, bytes, file)
     reading.releasePlace = rules.decoder.places["dcos.version"]
     return reading
   }
@@ -77,10 +77,12 @@ package struct ClusterFileReader: Sendable {
   /// Sorts the findings and shows the lines they point to.
   private func finish(
     _ result: (cluster: ClusterSpec, settings: JSONValue)?, _ findings: [Finding],
-    _ bytes: [UInt8]
+    _ bytes: [UInt8], _ file: String
   ) -> Reading {
     var reading = Reading(
       cluster: result?.cluster, findings: [], settings: result?.settings)
+    let source = SourceText(bytes)
+    let findings = CommentedParents.explaining(findings, in: source, file: file)
     guard !findings.isEmpty else { return reading }
     // The sort is made stable by the order of discovery.
     let sorted = findings.enumerated().sorted { one, other in
@@ -89,7 +91,6 @@ package struct ClusterFileReader: Sendable {
       default: one.offset < other.offset
       }
     }.map(\.element)
-    let source = SourceText(bytes)
     reading.findings = source.quote(in: sorted).map { finding in
       var finding = finding
       guard finding.severity == .error, let place = finding.position,

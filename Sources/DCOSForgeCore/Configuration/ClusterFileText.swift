@@ -15,7 +15,8 @@ package enum ClusterFileText {
     let head = """
       # A DC/OS cluster on libvirt. Every key except version is optional.
       # A commented-out key shows its default or an example: remove the leading "#" to \
-      set it.
+      set it,
+      # and that of its section.
       # "dcosforge validate" checks this file, "dcosforge config show" prints it with all defaults.
 
       """

@@ -72,6 +72,15 @@ package struct Starter: Sendable {
     }
   }
 
+  /// Takes the value of `--name`, also for the network: two clusters cannot share one.
+  package mutating func rename(_ name: String) throws(ForgeError) {
+    file.cluster = try Self.read(name, .clusterName, "--name")
+    guard name != ClusterFile().cluster else { return }
+    file.network.name = String("dcosforge-\(name)".suffix(63).drop { $0 == "-" })
+    // Linux limits a host name, which may include the domain, to 64 characters.
+    if name.count > 32 { file.network.domain = "dcos.internal" }
+  }
+
   package mutating func useInstaller(_ source: ArtifactSource) { file.dcos.installer = source }
 
   /// Lists the key of a `.pub` file, if that is one Ed25519 key.
@@ -139,14 +148,18 @@ package struct Starter: Sendable {
   package var text: String {
     ClusterFileText.commented(
       zip(ClusterFile.keys.map { $0.describe(file) }, ClusterFile.description)
-        .map(Self.settingChanges).filter { $0.name != "imported" })
+        .map(settingChanges).filter { $0.name != "imported" })
   }
 
-  /// A key that differs from its default is no comment.
-  private static func settingChanges(
+  /// A key that differs from its default is no comment, and an example fits this cluster.
+  private func settingChanges(
     _ key: KeyDescription, _ standard: KeyDescription
   ) -> KeyDescription {
     var key = key
+    if key.name == "pool_path" { key.example = .string(PoolDefinition.root + file.cluster) }
+    if key.name == "gateway", let first = file.network.cidr.address.advanced(by: 1) {
+      key.example = .string(first.description)
+    }
     key.isMinor = key.isMinor && key.value == standard.value
     key.children = zip(key.children, standard.children).map(settingChanges)
     return key

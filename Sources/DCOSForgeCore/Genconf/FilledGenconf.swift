@@ -57,6 +57,12 @@ package struct FilledGenconf: Sendable {
     Self.text(entries) { "# \($0.origin)\n" } ?? String(decoding: config, as: UTF8.self)
   }
 
+  /// What was put in, as lines to append to the file.
+  package var additions: [UInt8] {
+    let implied = entries.filter { $0.value.position.line == 0 }
+    return Array(("\n" + (Self.text(implied) { _ in nil } ?? "")).utf8)
+  }
+
   /// Nil when a value cannot be written.
   static func text(_ entries: [Entry], _ comment: (Entry) -> String?) -> String? {
     var text = ""

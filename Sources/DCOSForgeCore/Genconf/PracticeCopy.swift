@@ -105,7 +105,7 @@ package struct PracticeCopy: Sendable {
     }
     let head = """
       # The DC/OS configuration of a practice copy; it may contain the original's secrets.
-      # bootstrap_url, cluster_name and the masters come from the cluster file.
+      \(ShippedGenconf.derivedNote).
 
       """
     return Array((head + text).utf8)

@@ -36,3 +36,53 @@ package enum ShippedGenconf {
     ]
   }
 }
+
+/// The files that `init` writes, which repeat nothing of the cluster file.
+extension ShippedGenconf {
+  static let derivedNote =
+    "# bootstrap_url, cluster_name and the masters come from the cluster file"
+  /// It cannot be left out: that means DC/OS's own default, Google's servers.
+  private static let resolvers = "${network.resolvers}"
+  /// Where the script runs as it is, an address of RFC 5737 selects the default route.
+  private static let peer = "${FIRST_MASTER:-192.0.2.1}"
+  private static let peerNote = (
+    starter: "dcosforge fills in that master's address from the cluster file.",
+    shipped: "Change `peer` together with master_list in cluster.yaml."
+  )
+
+  package static var starter: [File] {
+    var files = files()
+    var config = String(decoding: files[0].bytes, as: UTF8.self)
+    config.replace(/\sAddresses must agree.*/, with: "\n\(derivedNote).")
+    config.replace(
+      /(?s)# Where nodes fetch.*\nresolvers:\n  - \S+/,
+      with: """
+        # Name servers for everything outside the cluster. This value stands for those of the
+        # cluster file, by default its gateway; or write a list of at most three.
+        resolvers: \(resolvers)
+        """)
+    let detect = String(decoding: files[1].bytes, as: UTF8.self)
+      .replacing(peerNote.shipped, with: peerNote.starter)
+      .replacing(/\npeer=\S+/, with: "\npeer=\(peer)")
+    (files[0].bytes, files[1].bytes) = (Array(config.utf8), Array(detect.utf8))
+    return files
+  }
+
+  /// Whether a file is one of ``starter``, edited or not.
+  package static func followsClusterFile(_ bytes: [UInt8]) -> Bool {
+    [derivedNote, resolvers, peer].contains { bytes.contains($0.utf8) }
+  }
+
+  /// A configuration with the cluster's resolvers; its lines keep their numbers.
+  package static func expanding(config: [UInt8], for cluster: ClusterSpec) -> [UInt8] {
+    let servers = cluster.network.guestResolvers.map(\.description).joined(separator: ", ")
+    return config.replacing(Array(resolvers.utf8), with: "[\(servers)]".utf8)
+  }
+
+  /// `ip-detect` exactly as releases up to 0.2.0 wrote it, since nodes record its digest.
+  package static func expanding(ipDetect: [UInt8], for cluster: ClusterSpec) -> [UInt8] {
+    guard let master = cluster.nodes(.master).first else { return ipDetect }
+    return ipDetect.replacing(Array(peer.utf8), with: master.address.description.utf8)
+      .replacing(Array(peerNote.starter.utf8), with: peerNote.shipped.utf8)
+  }
+}

@@ -48,9 +48,10 @@ package struct KeyEntryReview {
         "has text before \(key.type.excerpt) that is not a list of options, so sshd skips the key",
         "remove it, or join the options with commas and no spaces, and close every quote")
     }
-    let restrictions: [String] = Self.negations + Self.valued.map { $0 + "=\"" }
-    if words.contains(where: { word in restrictions.contains { word.lowercased().hasPrefix($0) } })
-    {
+    let restrictions: [String] = Self.negations.map { $0 + "," } + Self.valued.map { $0 + "=\"" }
+    if words.contains(where: { word in
+      restrictions.contains { "\(word.lowercased()),".hasPrefix($0) }
+    }) {
       return syntax("has options after the key, which sshd reads as a comment", "put them first")
     }
     return fault(ofKey: key) ?? fault(ofOptions: options)
@@ -74,6 +75,10 @@ package struct KeyEntryReview {
     let (id, hint) = ("key-unsupported", "use a key from `ssh-keygen -t ed25519`")
     guard let blob = KeyBlob(key.blob), blob.isReadable else {
       return (id, "is a key that OpenSSH cannot read", hint)
+    }
+    // A point of low order: anyone can forge a signature for it.
+    if key.blob.hasSuffix(String(repeating: "A", count: 43)), key.type == "ssh-ed25519" {
+      return (id, "is the example key of all zeros, which is insecure", hint)
     }
     let least = image == .centOS7 ? 768 : 1024
     if let bits = blob.rsaBits, !(least...16384).contains(bits) {

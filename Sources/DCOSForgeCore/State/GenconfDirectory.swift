@@ -9,9 +9,16 @@ internal import SystemPackage
 package struct GenconfDirectory: Sendable {
   /// The folder's path.
   package let path: String
+  private var cluster: ClusterSpec?
 
   /// Names a folder; nothing is read yet.
   package init(path: String) { self.path = path }
+
+  /// The directory of a cluster, whose values replace the placeholders that `init` writes.
+  package init(of cluster: ClusterSpec, path: String? = nil) {
+    self.path = path ?? cluster.dcos.genconf
+    self.cluster = cluster
+  }
 
   /// The names the configuration may have here; DC/OS itself reads only the second.
   static let configNames = ["cluster.yaml", "config.yaml"]
@@ -67,7 +74,7 @@ package struct GenconfDirectory: Sendable {
 
   /// A cluster's files with the parameters that follow from its nodes, not validated.
   package static func filled(for cluster: ClusterSpec) throws(ForgeError) -> GenconfFiles {
-    let files = try GenconfDirectory(path: cluster.dcos.genconf).read()
+    let files = try GenconfDirectory(of: cluster).read()
     return files.with(
       config: FilledGenconf(config: files.config, file: "", cluster: cluster).config)
   }
@@ -86,10 +93,16 @@ package struct GenconfDirectory: Sendable {
       throw incomplete(
         faults + (isAbsent && !exists("ip-detect") ? ["ip-detect is missing"] : []))
     }
-    let config = try bytes(name)
+    var config = try bytes(name)
     var files: [String: [UInt8]] = [:]
     for name in ["ip-detect"] + Self.optionalNames + named(in: config) where exists(name) {
       files[name] = try bytes(name)
+    }
+    if let cluster {
+      config = ShippedGenconf.expanding(config: config, for: cluster)
+      files["ip-detect"] = files["ip-detect"].map {
+        ShippedGenconf.expanding(ipDetect: $0, for: cluster)
+      }
     }
     var hasFolder = false
     for name in try names(under: "check_bins") where !NumberedCopy.isCopy(name) {
@@ -121,8 +134,8 @@ package struct GenconfDirectory: Sendable {
   }
 
   /// The shipped files that the folder lacks: one configuration, whatever its name, is enough.
-  package func missing(for cluster: ClusterSpec?) -> [ShippedGenconf.File] {
-    ShippedGenconf.files(for: cluster).filter { file in
+  package var missing: [ShippedGenconf.File] {
+    ShippedGenconf.starter.filter { file in
       let names = Self.configNames.contains(file.name) ? Self.configNames : [file.name]
       return !names.contains(where: exists)
     }

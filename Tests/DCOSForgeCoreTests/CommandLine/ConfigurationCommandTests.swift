@@ -31,10 +31,6 @@ import Testing
   @Test(.needs(.isolatedState, .curl)) func initLeavesAFolderThatWorks() async throws {
     try await Executable.inFolder { tool in
       #expect(try await tool.run("init", "-c", "dcosforge.yaml").succeeded)
-      for name in ["cluster.yaml", "ip-detect"] {
-        let shipped = URL(filePath: ProjectTree.root + "/genconf").appending(path: name)
-        #expect(try tool.read("genconf/\(name)") == String(contentsOf: shipped, encoding: .utf8))
-      }
       let program = tool.folder.appending(path: "genconf/ip-detect").path(percentEncoded: false)
       #expect(FileManager.default.isExecutableFile(atPath: program))
       #expect(try await tool.run("validate", "--strict").succeeded)

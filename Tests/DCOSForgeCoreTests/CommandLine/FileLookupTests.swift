@@ -67,7 +67,7 @@ import Testing
       try FileManager.default.createDirectory(
         at: tool.folder.appending(path: "a 1#,b"), withIntermediateDirectories: false)
       #expect(try await tool.run("init", "-c", "a 1#,b/f.yaml").succeeded)
-      try tool.write("version: 1\ncluster: north\n", to: "a 1#,b/f.yaml")
+      try tool.write("cluster_name: north\n", to: "a 1#,b/genconf/cluster.yaml")
       let sarif = try await tool.run("validate", "-c", "a 1#,b/f.yaml", "-o", "sarif")
       #expect(sarif.standardOutput.contains("\"a%201%23%2Cb/genconf/cluster.yaml\""))
       let github = try await tool.run("validate", "-c", "a 1#,b/f.yaml", "-o", "github")

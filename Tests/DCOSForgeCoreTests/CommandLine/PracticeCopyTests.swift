@@ -101,7 +101,7 @@ import Testing
       let values = config.split(separator: "\n").filter { !$0.hasPrefix("#") }.joined()
       for part in ["kept-password", "5days", "10.202.1.53"] { #expect(values.contains(part)) }
       for part in ["original", "10.201.", "aws_s3", "master"] { #expect(!values.contains(part)) }
-      #expect(try tool.read("practice/genconf/ip-detect").contains("peer=10.204.1.49"))
+      #expect(try tool.read("practice/genconf/ip-detect").contains("peer=${FIRST_MASTER"))
       let cluster = try spec(tool.read("practice/dcosforge.yaml"))
       #expect(cluster.name == "prod_eu-practice" && cluster.network.name == cluster.name)
       #expect(cluster.dcos.version == DCOSVersion(1, 13, 9))

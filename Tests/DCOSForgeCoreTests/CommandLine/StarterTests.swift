@@ -1,3 +1,5 @@
+import ForgeGenconf
+import Foundation
 import Testing
 
 @testable import ForgeConfiguration
@@ -16,6 +18,8 @@ import Testing
     ("--masters 5 --agents 120 --cidr 192.168.40.0/24 --memory 16G", "5 master, 120 agent"),
     ("--agents 9 --cidr 10.9.0.16/28 --image rocky-8", "3 master, 9 agent"),
     ("; dcosforge init --force --masters 1 --cidr 10.9.0.0/24", "1 master, 3 agent"),
+    ("--name north --cidr 10.2.0.0/24", "north"), ("; dcosforge validate --genconf genconf", "3 m"),
+    ("; sed -i 's/dcos_gsi/south/; s/10.1.1/10.3.0/; s/zk0.1-3./zk01/' dcosforge.yaml", "1 master"),
   ])
   func bothFilesAgree(_ options: String, _ summary: String) async throws {
     try await Executable.inFolder { tool in
@@ -27,7 +31,7 @@ import Testing
 
   @Test(arguments: [
     "--masters 2", "--agents 9000", "--memory 8", "--cidr 10.1.1.0/29", "--cidr 10.1.1.5/24",
-    "--image centos7",
+    "--image centos7", "--name North",
   ])
   func aWrongOptionIsNamedAndNothingIsWritten(_ option: String) async throws {
     try await Executable.inFolder { tool in
@@ -35,6 +39,23 @@ import Testing
       let result = try await tool.run(["init"] + words)
       #expect(result.status == .exited(3) && result.standardError.contains(words[0]), "\(result)")
       #expect((try? tool.read("dcosforge.yaml")) == nil)
+    }
+  }
+
+  /// A script may run `init` anew before each `up`.
+  @Test func nodesGetTheSameInputsAsFromEarlierStarters() async throws {
+    try await Executable.inFolder { tool in
+      _ = try await tool.run("init", "--name", "north", "--cidr", "10.2.0.0/24")
+      let written = try tool.read("genconf/cluster.yaml") + tool.read("genconf/ip-detect")
+      #expect(!written.contains(/north|dcos_gsi|10\.\d/))
+      var spec = try #require(readClusterFile(try tool.read("dcosforge.yaml")).cluster)
+      spec.dcos.genconf = tool.folder.appending(path: "genconf").path
+      let old = ShippedGenconf.files(for: spec).map(\.bytes)
+      let inputs = [
+        try GenconfDirectory.filled(for: spec),
+        GenconfFiles(config: old[0], ipDetect: String(decoding: old[1], as: UTF8.self)),
+      ].map { GenerationInputs(spec.dcos.version, installer: nil, $0) }
+      #expect(inputs[0] == inputs[1] && spec.network.name == "dcosforge-north")
     }
   }
 

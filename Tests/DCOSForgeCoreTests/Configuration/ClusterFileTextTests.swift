@@ -31,6 +31,7 @@ import Testing
     }.joined(separator: "\n")
       // The example of a checksum is refused.
       .replacing(String(repeating: "0", count: 64), with: String(repeating: "a", count: 64))
+      .replacing("AAAA you@host", with: "AAAB you@host")
     let reading = readClusterFile(all)
     #expect(reading.findings.map(\.id) == ["fault-domains"], "\(all)")
     // The settings of a file with every key set hold every key.
@@ -46,6 +47,34 @@ import Testing
     // Only `import` writes that section.
     let keys = ClusterFile.description.filter { $0.name != "imported" }
     #expect(paths(try #require(reading.settings), "") == paths(keys, ""))
+  }
+
+  @Test func uncommentingOneSettingWorksOrNamesItsParent() {
+    // The example of a checksum is refused.
+    let lines = Samples.starter
+      .replacing(String(repeating: "0", count: 64), with: String(repeating: "a", count: 64))
+      .replacing("AAAA you@host", with: "AAAB you@host")
+      .split(separator: "\n", omittingEmptySubsequences: false)
+    let settings = lines.indices.filter { lines[$0].contains(/^#(  )*(\w+:|-) \S/) }
+    #expect(settings.count > 50)
+    for index in settings {
+      var edited = lines
+      edited[index].removeFirst()
+      let indent = edited[index].prefix { $0 == " " }.dropFirst(2)
+      let parent = lines[..<index].last {
+        edited[index].hasPrefix(" ") && $0.wholeMatch(of: /#?( *)\w+:/)?.1 == indent
+      }
+      let findings = readClusterFile(edited.joined(separator: "\n")).findings
+      if let parent, parent.hasPrefix("#") {
+        let name = parent.drop { !$0.isLetter }
+        #expect(findings.map { $0.hint.contains("\"\(name)\"") } == [true], "\(lines[index])")
+      } else {
+        // These two name the key that they need.
+        let needsKernel = lines[index].contains(/initrd:|kernel_arguments:/)
+        let errors = findings.filter { $0.severity == .error }
+        #expect(errors.allSatisfy { needsKernel && $0.message.contains("kernel") }, "\(errors)")
+      }
+    }
   }
 
   @Test func theStarterFitsTheScreen() {

@@ -67,6 +67,9 @@ import Testing
         "ssh-port", "no-gpgkey", "installer-release",
         "docker-misread", "network-manager", "oci-image",
         "hidden-character", "hypervisor-uri", "unknown-docker", "unknown-release",
+        // FindingTests' warnings, KeyEntryTests
+        "long-hostname", "repeated-resolver", "reserved-user", "resolver-is-node", "resolver-loop",
+        "too-many-keys", "too-many-resolvers", "unmatched-attribute",
         // ValidateUpgradeTests
         "refused-upgrade", "undocumented-upgrade", "upgrade-warning",
       ]

@@ -44,6 +44,9 @@ struct FaultyFile: Sendable, CustomTestStringConvertible {
     FaultyFile("yaml-encoding", "version: 1\n\u{7}", 2, 1),
     .below("several-documents", "---\nversion: 1", 1).at(3, 1),
     // Keys.
+    FaultyFile(
+      "commented-parent", "version: 1\ndcos:\n#ssh:\n  user: a", 4, 3,
+      hint: "also uncomment \"ssh:\" in line 3"),
     FaultyFile("missing-key", "", 1, 1), FaultyFile("missing-key", "cluster: x", 1, 1),
     FaultyFile("wrong-type", "- 1", 1, 1), FaultyFile("unexpected-tag", "!x {version: 1}", 1, 1),
     .below("bad-value", "health: {ignore: [job]}", 19, hint: "did you mean jobs?"),

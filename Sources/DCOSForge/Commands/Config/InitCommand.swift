@@ -27,7 +27,7 @@ struct InitCommand: ParsableCommand {
       Examples:
         dcosforge init
         dcosforge init --masters 1 --agents 2 --memory 4GiB --dcos-version 2.2.1
-        dcosforge init -c north/dcosforge.yaml
+        dcosforge init --name north --cidr 10.2.0.0/24 -c north/dcosforge.yaml
         dcosforge init -c -
         dcosforge init --from dcosforge.yaml -c practice/dcosforge.yaml
       """)
@@ -47,6 +47,11 @@ struct InitCommand: ParsableCommand {
       "Write a practice copy of this cluster file; other options override its values.",
       valueName: "file"), completion: Candidates.clusterFile)
   var from: String?
+
+  @Option(
+    help: ArgumentHelp(
+      "The cluster's name, unique on the hypervisor. (default: dcos_gsi)", valueName: "name"))
+  var name: String?
 
   @Option(
     help: ArgumentHelp("The number of masters: 1, 3, 5, 7 or 9. (default: 3)", valueName: "count"))
@@ -83,6 +88,7 @@ struct InitCommand: ParsableCommand {
     var starter = try Starter(
       masters: masters ?? 3, agents: agents ?? 3, memory: memory, version: dcosVersion?.version,
       cidr: cidr, image: imageForFile)
+    if let name { try starter.rename(name) }
     let hasOptions = try starter.text != Starter().text
     authorizeOwnKey(in: &starter)
     let text = starter.text
@@ -105,12 +111,12 @@ struct InitCommand: ParsableCommand {
     }
     let wroteFile = !written.isEmpty
     if wroteFile || !hasOptions {
-      written += try makeGenconf(for: wroteFile ? reading.cluster : existingCluster)
+      written += try makeGenconf()
     }
     guard !written.isEmpty else {
       throw ForgeError(
         .refused, "file already exists", on: config,
-        next: [.retry("replace it", with: "--force", erasing: "the file")])
+        next: [.retry("replace it, keeping a copy,", with: "--force")])
     }
     printNext(after: written, for: wroteFile ? reading.cluster : nil)
   }
@@ -149,8 +155,8 @@ struct InitCommand: ParsableCommand {
     if let name = cluster?.name, Self.isInUse(name) {
       Console.standard.printNote(
         "warning: you already have a cluster named \(name). On the same hypervisor, up and\n"
-          + "destroy with this file act on that cluster. For a separate one, change cluster,\n"
-          + "network.name and the addresses in \(config).")
+          + "destroy with this file act on that cluster. For a separate one, run\n"
+          + "init again with --force, --name and --cidr.")
     }
   }
 
@@ -186,7 +192,7 @@ struct InitCommand: ParsableCommand {
 
   var folder: FilePath { FilePath(config).removingLastComponent().appending("genconf") }
 
-  /// Removes what `init` wrote for the cluster that was replaced, unless somebody has edited it.
+  /// Removes what `init` up to 0.2.0 wrote for the cluster that was replaced, unless somebody has edited it.
   private func removeUneditedGenconf(of old: ClusterSpec?, unlessOf new: ClusterSpec?) {
     for (file, next) in zip(ShippedGenconf.files(for: old), ShippedGenconf.files(for: new))
     where file.bytes != next.bytes {
@@ -194,15 +200,15 @@ struct InitCommand: ParsableCommand {
       guard let text = FileManager.default.contents(atPath: path) else { continue }
       if text.elementsEqual(file.bytes) {
         try? FileManager.default.removeItem(atPath: path)
-      } else {
+      } else if !ShippedGenconf.followsClusterFile(Array(text)) {
         Console.standard.printNote("kept your \(path); it may still contain the old addresses")
       }
     }
   }
 
   /// Writes what is missing of the DC/OS configuration; gives the paths.
-  private func makeGenconf(for cluster: ClusterSpec?) throws -> [String] {
-    let missing = GenconfDirectory(path: folder.string).missing(for: cluster)
+  private func makeGenconf() throws -> [String] {
+    let missing = GenconfDirectory(path: folder.string).missing
     if !missing.isEmpty, unsafe mkdir(folder.string, 0o777) != 0, errno != EEXIST {
       throw cannotWrite(folder.string, Errno(rawValue: errno))
     }

@@ -18,7 +18,7 @@ struct RenderConfigCommand: ParsableCommand {
 
   func run() throws {
     let spec = try cluster.specWithWarnings()
-    let contents = try GenconfDirectory(path: spec.dcos.genconf).contents()
+    let contents = try GenconfDirectory(of: spec).contents()
     let filled = FilledGenconf(
       config: contents.config, file: contents.configPath, cluster: spec)
     Console.standard.printData(filled.annotated)

@@ -124,7 +124,7 @@ struct RehearseCommand: AsyncParsableCommand {
   }
 
   private func warnOfGenconf(_ spec: ClusterSpec) {
-    guard let contents = try? GenconfDirectory(path: spec.dcos.genconf).contents(),
+    guard let contents = try? GenconfDirectory(of: spec).contents(),
       contents.evaluated(for: spec).evaluation.findings.contains(where: { $0.severity == .error })
     else { return }
     Console.standard.printNote(

@@ -127,7 +127,7 @@ package struct Doctor: Sendable {
   private func stateFolder() -> (ClusterKeys?, DoctorCheck) {
     let path = "\(root)/\(spec.name)"
     do throws(ForgeError) {
-      let folder = try StateDirectory(root: root, cluster: spec.name)
+      let folder = try StateDirectory(root: root, cluster: spec.name).selecting(spec)
       let keys = try folder.readKeys(for: spec).all
       if let fault = keys.faults.values.first { throw fault }
       guard DirectoryInfo(path: path).isWritable else {
@@ -191,7 +191,7 @@ package struct Doctor: Sendable {
   private var genconf: DoctorCheck {
     let path = spec.dcos.genconf
     do throws(ForgeError) {
-      let folder = GenconfDirectory(path: path)
+      let folder = GenconfDirectory(of: spec)
       _ = try folder.read()
       let contents = try folder.contents()
       let errors = contents.evaluated(for: spec).evaluation.findings.filter {

@@ -7,6 +7,7 @@ extension Glossary {
     values or 4 MiB after expanding aliases
     undefined-alias, recursive-alias: an alias without an anchor, or inside its own anchor
     several-documents: more than one YAML document
+    commented-parent: a setting whose section is commented out
     unknown-key, bad-key, duplicate-key: an unknown, malformed or repeated key
     missing-key, missing-value: a required key or a value is missing
     wrong-type, bad-value, unexpected-tag: a value has the wrong type, is invalid, or has a YAML \
