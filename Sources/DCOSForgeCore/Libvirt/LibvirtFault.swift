@@ -55,13 +55,27 @@ struct LibvirtFault: Error {
 
   /// Whether a definition was refused because its name is another object's.
   ///
-  /// libvirt uses the general code for networks, pools and domains, and for other refusals too.
+  /// libvirt uses the general code for networks, pools and domains, and for other refusals too. Its
+  /// text is in the daemon's language, and names the other object's UUID.
   private var isNameTaken: Bool {
     guard concernsDefinition else { return false }
     return [VIR_ERR_DOM_EXIST, VIR_ERR_NETWORK_EXIST, VIR_ERR_STORAGE_VOL_EXIST].contains(code)
       || code == VIR_ERR_OPERATION_FAILED
-        && ["already exists with uuid", "already defined with uuid"].contains(
-          where: message.contains)
+        && message.contains(/\s[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}/)
+  }
+
+  /// libvirt first asks for the bridge's MTU (virNetDevTapCreateInBridgePort).
+  private var isBridgeMissing: Bool {
+    code == VIR_ERR_SYSTEM_ERROR && number == ENODEV && message.contains("MTU")
+  }
+
+  /// A guess: libvirt does not report the daemon's locale.
+  private var isTranslated: Bool {
+    let english: Set<Substring> = [
+      "cannot", "denied", "failed", "for", "invalid", "is", "not", "of", "the", "timed", "to",
+      "unable", "unsupported", "while", "with",
+    ]
+    return english.isDisjoint(with: message.lowercased().split { !$0.isLetter })
   }
 
   /// The fault as the rest of the program sees it.
@@ -88,9 +102,12 @@ struct LibvirtFault: Error {
         advice: "choose another name, or remove the other object yourself", disposition: .final,
         code: .machineForeign)
     }
-    return ForgeError(
+    let error = ForgeError(
       .hypervisor, "cannot \(action)", on: subject, observed: message, advice: advice,
-      disposition: disposition)
+      disposition: disposition, code: isBridgeMissing ? .bridgeMissing : nil)
+    guard error.code == nil, isTranslated else { return error }
+    return error.addingAdvice(
+      "if libvirt's message is translated, run libvirtd with LC_ALL=C.UTF-8 for specific advice")
   }
 
   private var disposition: ForgeError.Disposition {

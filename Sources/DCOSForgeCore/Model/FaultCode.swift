@@ -4,12 +4,15 @@
 /// its id, so a raw value never changes.
 package enum FaultCode: String, CaseIterable, Sendable {
   // Machines and the way in.
+  case otherCluster = "other-cluster"
+  case keysMissing = "keys-missing"
   case machineGone = "machine-gone"
   case machinePaused = "machine-paused"
   case machineCrashed = "machine-crashed"
   case machineOff = "machine-off"
   case machineForeign = "machine-foreign"
   case bootFailed = "boot-failed"
+  case bridgeMissing = "bridge-missing"
   case linkDown = "link-down"
   case addressElsewhere = "address-elsewhere"
   case addressTwice = "address-twice"
@@ -18,6 +21,7 @@ package enum FaultCode: String, CaseIterable, Sendable {
   case exhibitorOtherAddress = "exhibitor-other-address"
   case hostKeyChanged = "host-key-changed"
   case loginRefused = "login-refused"
+  case firstLoginFailed = "first-login-failed"
   case sshThrottled = "ssh-throttled"
   case sshdStopped = "sshd-stopped"
   case notSSH = "not-ssh"

@@ -67,19 +67,22 @@ package struct StepRunner: Sendable {
         error.next = error.next.filter { $0.command.isEmpty } + [.reimageMachine]
       }
       if id.kind == .installAgent { error.next = error.next.keepingDataDisks(of: node) }
-      throw Self.addingHostFirewall(to: error, of: node, spec.network.mode)
+      throw Self.addingHostFirewall(to: error, of: node, spec.network.mode, in: id.kind)
     }
   }
 
   /// Docker sets the host's forwarding policy to drop, which libvirt's nftables rules cannot
   /// override (moby/moby issue 52612).
   static func addingHostFirewall(
-    to error: ForgeError, of node: NodeSpec, _ mode: NetworkSpec.Mode
+    to error: ForgeError, of node: NodeSpec, _ mode: NetworkSpec.Mode, in step: StepKind? = nil
   ) -> ForgeError {
     let outbound = [
       "clock-unsynchronised", "repositories", "yum-failed", "proxy-unreachable", "pull-unreachable",
     ]
-    guard mode == .nat, node.existing == nil, outbound.contains(KnownFaults.of(error)?.id ?? "")
+    // On a bridge, br_netfilter subjects the traffic between VMs to that policy too.
+    let isBetweenVMs = mode == .bridge && [.reachPeers, .fetch].contains(step)
+    guard mode != .isolated, node.existing == nil,
+      isBetweenVMs || outbound.contains(KnownFaults.of(error)?.id ?? "")
     else { return error }
     return error.addingAdvice(
       "if no VM gets out, check the hypervisor host's firewall: Docker there makes it drop "

@@ -9,7 +9,7 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
 
-/// The advice for nodes that cannot get out of a NAT network.
+/// The advice for nodes that cannot get through their host.
 @Suite(.limited(.cpu)) struct HostFirewallTests {
   @Test func aRunNamesTheHostsFirewall() throws {
     let fault = Fault.clockNeverSyncs(Samples.name("lxcm02"))
@@ -20,10 +20,11 @@ import Testing
 
   @Test(arguments: [
     ("Cannot find a valid baseurl for repo: base", NetworkSpec.Mode.nat, true),
-    ("Cannot find a valid baseurl for repo: base", .bridge, false),
+    ("Cannot find a valid baseurl for repo: base", .bridge, true),
+    ("Cannot find a valid baseurl for repo: base", .isolated, false),
     ("GPG check FAILED", .nat, false),
   ])
-  func onlyWhatNATCanCauseNamesIt(_ output: String, _ mode: NetworkSpec.Mode, _ isNamed: Bool) {
+  func onlyForwardedTrafficNamesIt(_ output: String, _ mode: NetworkSpec.Mode, _ isNamed: Bool) {
     let error = ForgeError(.step, "prerequisites not met", observed: output, code: .yumFailed)
     let advice = StepRunner.addingHostFirewall(to: error, of: Samples.spec.nodes[0], mode).advice
     #expect(advice.contains("firewall") == isNamed)

@@ -12,6 +12,8 @@ unit_runs() {
 # is_skipped UNIT: whether a false condition kept it from starting, as DC/OS 2.1.3 does to etcd
 # without Calico. ConditionResult is also "no" before the first start, but then has no timestamp.
 is_skipped() {
+  # A reimage holds the agent back with a condition of our own.
+  [[ $1 != dcos-mesos-slave* ]] || return 1
   local shown
   shown=$(systemctl show -p ActiveState -p ConditionResult -p ConditionTimestampMonotonic "$1")
   [[ $shown == *ActiveState=inactive* && $shown == *ConditionResult=no* &&

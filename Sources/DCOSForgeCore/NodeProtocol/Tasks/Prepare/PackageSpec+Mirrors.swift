@@ -10,8 +10,8 @@ extension PackageSpec {
     guard repositories.isEmpty || output.contains("vault.centos.org"),
       signs.contains(where: { output.contains($0) })
     else { return nil }
-    return "for other mirrors of CentOS 7 and Docker, put the block below in the cluster file\n"
-      + mirrorBlock
+    return "for other mirrors of CentOS 7 and Docker, put the block below in the cluster file"
+      + (repositories.isEmpty ? "\n" : ", and add your own repositories to it\n") + mirrorBlock
   }
 
   /// CentOS's key comes with the image, and `yum.sh` writes Docker's.
@@ -32,7 +32,7 @@ extension PackageSpec {
         key: "CentOS-7")
     }
     lines += entry(
-      "docker", ["download.docker.com", "mirror.azure.cn/docker-ce"],
+      "docker", ["download.docker.com", "mirrors.cloud.tencent.com/docker-ce"],
       "linux/centos/7/x86_64/stable/", key: "dcosforge-docker")
     lines.append("  docker: {package: \(dockerPackage), version: '\(dockerVersion)'}")
     return lines.joined(separator: "\n")
