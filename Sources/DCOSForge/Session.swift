@@ -1,4 +1,5 @@
 import ArgumentParser
+import DCOSForgeCore
 import ForgeClusterAccess
 import ForgeEngine
 import ForgeEvents
@@ -42,6 +43,14 @@ struct Session {
     if let refusal = ClusterIdentity(spec).builtInRefusal(among: domains) { throw refusal }
   }
 
+  /// Throws category `refused` if the VMs of this name are another cluster's.
+  @discardableResult
+  func checkOwnership() async throws(ForgeError) -> ClusterOwnership {
+    let ownership = try await ClusterOwnership.read(spec, keys: keys, context: try context())
+    if let refusal = ownership.refusal { throw refusal }
+    return ownership
+  }
+
   /// Lets the state directory know which cluster of its name this is.
   private func recordHypervisors() async throws(ForgeError) {
     var names: [String: String] = [:]
@@ -52,8 +61,39 @@ struct Session {
     try folder.record(names, of: spec)
   }
 
+  /// Makes the keys of the VMs that do not exist yet, and none in place of a key that a node has.
+  private func preparingKeys(
+    for command: String, _ policy: LeasePolicy
+  ) async throws(ForgeError) -> Session {
+    let ownership = try await checkOwnership()
+    if ["backup", "restore"].contains(command), let error = ownership.obstacle {
+      throw error.asRefusal
+    }
+    // The others are refused for it.
+    if !["up", "repair", "adopt"].contains(command), let error = ownership.missingKeys {
+      Console.standard.printNote(
+        "warning: \(spec.name) may be another user's cluster: \(error.summary)\n"
+          + "  \(error.observed)")
+    }
+    do throws(ForgeError) {
+      try await recordHypervisors()
+      let session = try current
+      // Only `adopt` gives a key to an existing machine.
+      let spared = Set(ownership.with(session.keys).inaccessibleNodes.keys)
+        .union(spec.existingNodes.filter { $0.existing?.login == nil }.map(\.name))
+      _ = try session.folder.keys(for: spec, sparing: spared)
+    } catch {
+      // These commands give no key to a node, so none has to be saved.
+      guard policy.freesSpace, error.needs(.freeSpace) else { throw error }
+    }
+    var session = try current
+    session.keys.missing = ownership.with(session.keys).inaccessibleNodes
+      .merging(session.keys.missing.filter { spec.node($0.key)?.existing != nil }) { $1 }
+    return session
+  }
+
   /// Runs the body while no other run works on the cluster, neither on this machine nor on another,
-  /// with a session of which the state folder keeps all keys.
+  /// with a session of which the state folder keeps the keys of all VMs that are yet to be made.
   func locked<Value: Sendable>(
     _ command: String, _ options: LockOptions, policy: LeasePolicy? = nil,
     _ body: @escaping @Sendable (Session) async throws -> Value
@@ -75,14 +115,8 @@ struct Session {
       var session = self
       session.unreachable = unreachable
       try await session.checkBuiltInCluster()
-      do throws(ForgeError) {
-        try await session.recordHypervisors()
-        _ = try folder.selecting(spec).keys(for: spec)
-      } catch {
-        // These commands give no key to a node, so none has to be saved.
-        guard policy.freesSpace, error.needs(.freeSpace) else { throw error }
-      }
-      return try await body(session.current)
+      // A run that held the lock meanwhile may have made keys.
+      return try await body(session.current.preparingKeys(for: command, policy))
     }
     lock.release()
     return value
@@ -103,7 +137,11 @@ struct Session {
       hypervisors: Hypervisors(
         spec.hypervisors.map { ($0.name, LibvirtHypervisor(uri: $0.uri)) }
       ).excluding(unreachable),
-      shell: shell, clock: clock, buildSeed: SeedImage.build,
+      shell: shell, clock: clock,
+      buildSeed: { (files) async throws(ForgeError) in
+        try folder.save(userKey: user)
+        return try await SeedImage.build(files)
+      },
       sink: sink, jitterSeed: UInt64(bitPattern: clock.wallMilliseconds),
       backups: folder.backupsPath)
     context.download = { (file) async throws(ForgeError) in try await fetch(file) }

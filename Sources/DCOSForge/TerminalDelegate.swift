@@ -32,8 +32,9 @@ struct TerminalDelegate: RunDelegate {
   }
 
   func renewKeys(past generations: [NodeName: Int]) throws(ForgeError) -> ClusterKeys {
+    try session.folder.save(userKey: session.user)
     try session.folder.retire(generations)
-    return try session.folder.keys(for: session.spec).all
+    return try session.folder.keys(for: session.spec, sparing: Set(session.keys.missing.keys)).all
   }
 
   func supervise(_ run: @escaping Run) async throws -> RunReport { try await view.run(run) }

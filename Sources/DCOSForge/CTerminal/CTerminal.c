@@ -1,11 +1,15 @@
 #include "CTerminal.h"
 
+#include <stdlib.h>
+#include <string.h>
 #include <sys/ioctl.h>
 #include <unistd.h>
 
 int ct_columns(int descriptor) {
   struct winsize size;
-  if (!isatty(descriptor)) return 0;
+  const char *type = getenv("TERM");
+  // Callers take a width as permission to move the cursor.
+  if (!isatty(descriptor) || (type && strcmp(type, "dumb") == 0)) return 0;
   if (ioctl(descriptor, TIOCGWINSZ, &size) != 0 || size.ws_col == 0) return 80;
   return size.ws_col;
 }

@@ -54,17 +54,22 @@ struct ClusterOptions: ParsableArguments {
   }
 
   /// The cluster, its file and the file's warnings; throws ``InvalidConfiguration`` on errors.
-  func cluster() throws -> (spec: ClusterSpec, file: ClusterFileInput, warnings: [Finding]) {
+  ///
+  /// Those about sizes are left to the plan that creates or resizes such a VM.
+  func cluster(checkingSizes: Bool = false) throws -> (
+    spec: ClusterSpec, file: ClusterFileInput, warnings: [Finding]
+  ) {
     let (input, reading) = try read()
     guard let cluster = reading.cluster else {
       throw InvalidConfiguration(findings: reading.findings)
     }
-    return (cluster, input, reading.findings)
+    let omitted = checkingSizes ? [] : ["small-memory", "single-vcpu"]
+    return (cluster, input, reading.findings.filter { !omitted.contains($0.id) })
   }
 
   /// The cluster; prints the file's warnings.
-  func specWithWarnings() throws -> ClusterSpec {
-    let (spec, _, warnings) = try cluster()
+  func specWithWarnings(checkingSizes: Bool = false) throws -> ClusterSpec {
+    let (spec, _, warnings) = try cluster(checkingSizes: checkingSizes)
     Console.standard.print(warnings)
     return spec
   }

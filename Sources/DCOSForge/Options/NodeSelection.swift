@@ -20,9 +20,6 @@ struct NodeSelection: ParsableArguments {
   @Flag(help: "Select all nodes.")
   var all = false
 
-  /// The heading of these options where a command is about the whole cluster without them.
-  static let narrowing = "Limit to selected agents"
-
   /// The cluster without the agents that are not chosen; all of it when nothing is.
   func narrowed(_ session: Session) async throws(ForgeError) -> ClusterSpec {
     var spec = session.spec
@@ -63,6 +60,22 @@ struct NodeSelection: ParsableArguments {
         advice: "use `dcosforge exec` to run a command on several nodes")
     }
     return nodes[0]
+  }
+}
+
+/// The selection of commands that are about the whole cluster without one.
+struct AgentSelection: ParsableArguments {
+  @Argument(
+    help: ArgumentHelp("Nodes or node sets, as for --node.", valueName: "node"),
+    completion: Candidates.nodes)
+  var nodes: [String] = []
+
+  @OptionGroup(title: "Limit to selected agents") var options: NodeSelection
+
+  var selection: NodeSelection {
+    var selection = options
+    selection.names += nodes
+    return selection
   }
 }
 

@@ -8,10 +8,11 @@ struct ExtentOptions: ParsableArguments {
   @Option(help: ArgumentHelp("Stop after this stage.", valueName: "stage"))
   var until = Stage.health
 
-  @OptionGroup(title: NodeSelection.narrowing) var selection: NodeSelection
+  @OptionGroup var agents: AgentSelection
 
   /// The extent; throws category `configuration` for names that are not in the file.
   func extent(of session: Session) async throws(ForgeError) -> RunExtent {
+    let selection = agents.selection
     guard !selection.isEmpty, !selection.all else { return .cluster(until: until) }
     return .nodes(try await selection.nodes(of: session).map(\.name), until: until)
   }

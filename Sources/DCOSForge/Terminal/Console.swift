@@ -21,9 +21,12 @@ struct Console {
 
   /// Whether a terminal may be given colours.
   static var allowsColor: Bool {
-    variable("TERM") != "dumb" && variable("NO_COLOR")?.isEmpty != false
+    !isDumb && variable("NO_COLOR")?.isEmpty != false
       && !CommandLine.arguments.contains("--no-color")
   }
+
+  /// Whether the terminal understands no escape sequences.
+  static var isDumb: Bool { variable("TERM") == "dumb" }
 
   /// A variable of the environment.
   private static func variable(_ name: String) -> String? {
@@ -58,12 +61,12 @@ struct Console {
 
   /// Empties the terminal's screen; does nothing where there is none.
   func clearScreen() {
-    if isatty(STDOUT_FILENO) == 1 { put(.clearScreen, to: STDOUT_FILENO) }
+    if isatty(STDOUT_FILENO) == 1, !Self.isDumb { put(.clearScreen, to: STDOUT_FILENO) }
   }
 
   /// Takes back what a machine's console did to the terminal; does nothing where there is none.
   func resetTerminal() {
-    if isatty(STDOUT_FILENO) == 1 { put(.softReset, to: STDOUT_FILENO) }
+    if isatty(STDOUT_FILENO) == 1, !Self.isDumb { put(.softReset, to: STDOUT_FILENO) }
   }
 
   /// Prints a message of our own; the commands in it get the options that select the cluster.
@@ -86,6 +89,12 @@ struct Console {
     let error = error.redacted
     let head = error.subject.isEmpty ? error.summary : "\(error.subject): \(error.summary)"
     printError(head, details: error.detailLines)
+  }
+
+  /// Prints an error that does not end the command.
+  func printWarning(_ error: ForgeError) {
+    let lines = ["warning: \(error.subject): \(error.summary)"] + error.detailLines
+    printNote(TerminalText(lines.joined(separator: "\n  ")))
   }
 
   /// Prints the errors of nodes; what several have in common, once.

@@ -17,6 +17,10 @@ package struct HealthReader: Sendable {
   private let runsChecks: Bool
   /// Whether the masters ping each other, which takes one to two seconds.
   package var pingsPeers = false
+  /// Whether there is no cluster file.
+  package var isBuiltIn = false
+  /// Nil for gates: a run has compared the keys already.
+  private var keys: ClusterKeys?
   /// The last domain listing and the lookups derived from it: it seldom changes.
   private let lastListing =
     Locked<(domains: [DomainRecord], errors: String, [NodeName: VMLookup])?>(nil)
@@ -39,6 +43,7 @@ package struct HealthReader: Sendable {
     connections = NodeConnections(spec, keys: keys, shell: context.shell)
     self.nodeTimeout = nodeTimeout ?? spec.limits.answer
     runsChecks = false
+    self.keys = keys
   }
 
   /// A reader for the gates of a run, which also runs DC/OS's own checks.
@@ -102,7 +107,11 @@ package struct HealthReader: Sendable {
     let vms = lookUpVMs(among: domains, errors: errors)
     let tolerance = errors.isEmpty && !runsChecks ? await hostFailureTolerance(domains) : nil
     for name in observations.keys { observations[name]?.machine = vms[name]?.machine ?? .absent }
-    let outcomes = await reported
+    var outcomes = await reported
+    let ownership = keys.map { ClusterOwnership(spec, keys: $0, domains: domains) }
+    for (name, error) in ownership?.inaccessibleNodes ?? [:] {
+      if case .failure? = outcomes[name] { outcomes[name] = .failure(error) }
+    }
     for name in outcomes.keys.sorted() {
       guard let outcome = outcomes[name] else { continue }
       var observation = NodeObservation(
@@ -116,6 +125,19 @@ package struct HealthReader: Sendable {
     var health = ClusterHealth(
       observations, nodes: spec.nodes, version: spec.dcos.version, ignoring: spec.ignoredChecks)
     health.survival = tolerance
+    guard let ownership, !health.isHealthy else { return health }
+    health.obstacle = ownership.obstacle
+    if errors.isEmpty {
+      await addLifecycle(to: &health, domains)
+    } else if health.obstacle == nil, let keys,
+      spec.nodes.allSatisfy({ keys.missing[$0.name] != nil })
+    {
+      // A user without the keys often has no access to libvirt either.
+      health.obstacle = ForgeError(
+        .hypervisor, "libvirt is unreachable, and the state directory has no SSH keys",
+        observed: errors + "\n" + keys.missingUserKey(on: spec.name).observed,
+        next: [.startHypervisor] + Move.findingKeys.prefix(2), code: .libvirtOutOfReach)
+    }
     return health
   }
 

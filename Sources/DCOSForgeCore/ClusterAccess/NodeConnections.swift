@@ -185,7 +185,15 @@ package actor NodeConnections {
           .internalFault, "has no host key in this run", on: node.name.description,
           disposition: .final)
     }
-    let connection = try await shell.connect(to: endpoint, timeout: timeout ?? connectTimeout)
+    let missing = keys.missing[node.name]
+    // An existing machine's host key is in the cluster file, so all but the login can be checked.
+    if let missing, node.existing == nil { throw missing }
+    let connection: any NodeConnection
+    do throws(ForgeError) {
+      connection = try await shell.connect(to: endpoint, timeout: timeout ?? connectTimeout)
+    } catch {
+      throw error.code == .loginRefused ? missing ?? error : error
+    }
     // Another task may have connected meanwhile: the first one is kept, so that a node has one.
     if let first = open[node.name] {
       await connection.close()

@@ -109,15 +109,24 @@ package struct Observer: Sendable {
 
   /// The nodes without a VM that answer all the same, as after a migration to another host.
   ///
-  /// Not before the first quorum, when most VMs have yet to be made.
+  /// Not before the first quorum, when most VMs have yet to be made, except on a bridge: there
+  /// the whole cluster may run on a host that the file no longer names.
   package func strays(among missing: [NodeSpec], _ observed: ObservedCluster) async -> Set<NodeName>
   {
     let marks = missing.isEmpty ? [] : blueprint.identity.owned(among: observed.domains).map(\.mark)
-    guard marks.contains(where: { $0.hasAnswered && !$0.pending.contains(.installation) }) else {
-      return []
-    }
+    guard
+      blueprint.wanted.spec.network.mode == .bridge
+        || marks.contains(where: { $0.hasAnswered && !$0.pending.contains(.installation) })
+    else { return [] }
     let answers = await connections.onEach(missing) { (node) async throws(ForgeError) in
-      _ = try await connections.connection(to: node, timeout: Self.strayTimeout)
+      do throws(ForgeError) {
+        _ = try await connections.connection(to: node, timeout: Self.strayTimeout)
+      } catch {
+        // The host key is checked before the login.
+        let hasKey = error.code == .loginRefused || error.code == .loginSlow
+        // Without any VM, nothing says that these are the cluster's keys.
+        guard hasKey || marks.isEmpty && error.code == .hostKeyChanged else { throw error }
+      }
     }
     return Set(answers.filter { (try? $0.value.get()) != nil }.keys)
   }

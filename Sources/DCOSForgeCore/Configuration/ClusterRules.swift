@@ -336,13 +336,13 @@ struct ClusterRules {
       let (node, role) = (entry.node, entry.node.role.rawValue)
       let memory = place(
         "\(entry.path).memory", "sizes.\(role).memory", "sizes.default.memory")
-      if node.role == .master, node.size.memory < .gibibytes(8), seen.insert(memory).inserted {
+      if node.hasLittleMemory, seen.insert(memory).inserted {
         warn(
           "small-memory", "the master \(node.name) has \(node.size.memory) of memory",
           hint: "less than 8GiB is too little for ZooKeeper and Marathon", at: memory)
       }
       let vcpus = place("\(entry.path).vcpus", "sizes.\(role).vcpus", "sizes.default.vcpus")
-      if node.size.vcpus < 2, seen.insert(vcpus).inserted {
+      if node.hasSingleVCPU, seen.insert(vcpus).inserted {
         warn(
           "single-vcpu", "\(node.name) has only one vCPU",
           hint: "dcos-net is known to fail with fewer than two", at: vcpus)

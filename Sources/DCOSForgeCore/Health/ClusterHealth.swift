@@ -37,6 +37,12 @@ package struct ClusterHealth: Hashable, Sendable {
   package var drift: [Drift] = []
   /// The addresses of agents that Mesos has and the cluster file lacks; only `status` looks.
   package var unlistedAgents: [String] = []
+  /// Why the nodes' checks say nothing about this cluster: it has no VMs, or not these keys.
+  package var obstacle: ForgeError?
+  /// The run that holds the lease; read only if the cluster is unhealthy.
+  package var run: LockHolder?
+  /// Whether the VMs' metadata shows that no `up` has finished yet.
+  package var isNew = false
 }
 
 extension ClusterHealth {
@@ -143,6 +149,7 @@ extension ClusterHealth {
 
   /// One line: the verdict and where to look first.
   package var summary: String {
+    if let obstacle { return "\(verdict.rawValue): \(obstacle.summary)" }
     guard let firstCause, let component = self[firstCause] else {
       let unread = nodes.filter { $0.state == .unknown }.map(\.node.description)
       let names = unread.joined(separator: ", ")

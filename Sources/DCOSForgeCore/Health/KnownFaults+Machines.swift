@@ -5,10 +5,22 @@ import ForgeModel
 extension KnownFaults {
   static let machines: [KnownFault] = [
     KnownFault(
+      "other-cluster", "another cluster has the same name",
+      cause: "the VMs of this name have neither your SSH keys nor the addresses in your file",
+      fix: Move.renameCluster.text,
+      next: [.renameCluster], source: "dcosforge: ownership metadata"),
+    KnownFault(
+      "keys-missing", "the state directory does not have the cluster's SSH keys",
+      cause:
+        "the cluster was created by another user, as with or without sudo, or with another "
+        + "--state-dir; or the directory was lost",
+      fix: Move.findingKeys.text, command: "dcosforge doctor", next: Move.findingKeys,
+      source: "dcosforge: ownership metadata"),
+    KnownFault(
       "machine-gone", "the node's VM does not exist",
       cause: "the libvirt domain was undefined or never created",
       fix: "`dcosforge repair --auto` recreates the VM: with its old disk if that is "
-        + "still in the pool, otherwise with an empty one",
+        + "still in the pool, otherwise with an empty one; a new cluster needs `dcosforge up`",
       command: "dcosforge plan", next: [.repair],
       source: "libvirt: virDomainUndefine"),
     KnownFault(
@@ -125,6 +137,16 @@ extension KnownFaults {
       cause: "cloud-init has not installed the key, or authorized_keys was changed on the node",
       fix: "restore the cluster's public key from the console",
       command: "dcosforge console NODE", source: "cloud-init: ssh_authorized_keys"),
+    KnownFault(
+      "first-login-failed", "the VM has never accepted a login",
+      cause:
+        "it is still booting, or cloud-init did not install its keys, which it tries only at the "
+        + "first boot; cloud images have no console password",
+      fix: "if it is still booting, `dcosforge up` waits for it; or "
+        + Move.discardFirstBoot("NODE").text,
+      command: "dcosforge console NODE",
+      next: [.run("up", to: "if it is still booting, wait for it"), .discardFirstBoot("NODE")],
+      source: "cloud-init: per-instance modules"),
     KnownFault(
       "ssh-throttled", "sshd temporarily drops connections from this address",
       cause:

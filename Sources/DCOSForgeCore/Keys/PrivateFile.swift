@@ -1,5 +1,6 @@
 import CKeys
 package import ForgeModel
+internal import FoundationEssentials
 import Glibc
 package import SystemPackage
 
@@ -112,9 +113,15 @@ package enum PrivateFile {
     let (observed, advice): (String, String) =
       switch code {
       case Int32(CKEYS_OTHER_KIND):
-        ("symlink or wrong file type", "remove it, or choose another path")
+        ("symlink or wrong file type", "move it aside, or choose another path")
       case Int32(CKEYS_OTHER_OWNER):
-        ("owned by another user", "remove it, or take ownership with chown")
+        ("owned by another user: \(owner(of: path))", "run dcosforge as that user")
+      case EACCES:
+        (
+          Errno(rawValue: code).description,
+          "run dcosforge as the user who owns it; or check its permissions; or choose another "
+            + "directory with --state-dir"
+        )
       case Int32(CKEYS_OPEN_TO_OTHERS): ("\(others) by other users", "chmod \(mode) \(path)")
       default:
         (
@@ -125,6 +132,12 @@ package enum PrivateFile {
     return ForgeError(
       .configuration, "\(what) cannot be used", on: path, observed: observed, advice: advice,
       code: code == Int32(CKEYS_OPEN_TO_OTHERS) ? .openPermissions : nil)
+  }
+
+  private static func owner(of path: String) -> String {
+    let attributes = try? FileManager.default.attributesOfItem(atPath: path)
+    return attributes?[.ownerAccountName] as? String
+      ?? attributes?[.ownerAccountID].map { "UID \($0)" } ?? "unknown"
   }
 
   /// Reads a whole file; nil when there is none.

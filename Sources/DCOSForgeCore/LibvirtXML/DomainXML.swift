@@ -199,6 +199,9 @@ package enum DomainXML {
     if !mark.keptSerials.isEmpty {
       element.add("kept-disks", mark.keptSerials.joined(separator: " "))
     }
+    if !mark.revokedKeys.isEmpty {
+      element.add("revoked-keys", mark.revokedKeys.sorted().joined(separator: " "))
+    }
     if mark.isFromFile { element.add("source", "file") }
     if mark.awaitsProof { element.add("proved", "no") }
     if let snapshot = mark.awaitedSnapshot { element.add("awaits-snapshot", snapshot) }
@@ -231,6 +234,7 @@ package enum DomainXML {
     mark.agentID = root["agent-id"].flatMap { OwnershipMark.isAgentID($0) ? $0 : nil }
     let keys = root.first(localName: "authorized-keys")?.text ?? ""
     mark.keyLabels = keys.split(separator: "\n").map(String.init)
+    mark.revokedKeys = Set(root["revoked-keys"]?.split(separator: " ").map(String.init) ?? [])
     let pending = root["pending"]?.split(separator: " ") ?? []
     mark.pending = Set(pending.compactMap { OwnershipMark.PendingWork(rawValue: String($0)) })
     return mark

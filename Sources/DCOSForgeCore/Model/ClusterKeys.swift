@@ -34,6 +34,10 @@ package struct ClusterKeys: Hashable, Sendable {
   package var hosts: [NodeName: Host]
   /// Why a node has no key here: what keeps it cannot be used.
   package var faults: [NodeName: ForgeError] = [:]
+  /// The nodes that these keys cannot open, and why; what stands in `hosts` is only for planning.
+  package var missing: [NodeName: ForgeError] = [:]
+  /// The path of the state directory, for messages.
+  package var directory = ""
 
   package init(userPublicLine: String, hosts: [NodeName: Host]) {
     self.userPublicLine = userPublicLine
@@ -50,5 +54,24 @@ package struct ClusterKeys: Hashable, Sendable {
       NodeEndpoint(
         node: node.name, address: node.address, port: login.port, user: login.user, hostKey: $0)
     }
+  }
+}
+
+extension ClusterKeys {
+  /// The error for a state directory that has nothing of the cluster.
+  package func missingUserKey(on subject: String) -> ForgeError {
+    ForgeError(
+      .unreachable, "the state directory does not have the cluster's SSH keys", on: subject,
+      observed: "looked in \(directory); each user has their own, and sudo changes the user",
+      next: Move.findingKeys, disposition: .final, code: .keysMissing)
+  }
+
+  /// The error for a state directory that has the cluster's user key.
+  package func missingHostKey(of node: NodeName) -> ForgeError {
+    ForgeError(
+      .unreachable, "the state directory does not have the node's host key", on: "\(node)",
+      observed: "looked in \(directory); the VM may have been created from another copy of it",
+      next: [.selectStateDirectory, .run("adopt", to: "recover the key from the VM")],
+      disposition: .final, code: .keysMissing)
   }
 }

@@ -48,9 +48,11 @@ package struct ForgeError: Error, Hashable, Sendable, CustomStringConvertible {
   /// What was seen last: an error text, a value, the tail of an output.
   package var observed: String
   /// What to do next; every refusal has a move.
-  package var next: [Move]
+  package var next: [Move] {
+    didSet { next = next.harmlessFirst }
+  }
   /// Advice beyond the moves.
-  private var note: String
+  package private(set) var note: String
   /// Which fault it is, where logic or a known fault depends on that.
   package var code: FaultCode?
   /// The single faults, when a check found several at once; `observed` names them too.
@@ -82,7 +84,7 @@ package struct ForgeError: Error, Hashable, Sendable, CustomStringConvertible {
     self.summary = summary
     self.subject = subject
     self.observed = observed
-    self.next = next
+    self.next = next.harmlessFirst
     note = advice
     self.code = code
   }
@@ -156,6 +158,13 @@ extension ForgeError {
   /// The error of work that the operator stopped.
   package static let stopped = ForgeError(
     .interrupted, "stopped by the operator", advice: "run the command again", disposition: .final)
+
+  /// The same error, found before anything was tried.
+  package var asRefusal: ForgeError {
+    var refusal = self
+    refusal.category = .refused
+    return refusal
+  }
 
   /// The exit code that a command ends with when this error is its cause.
   package var exitStatus: ExitStatus {

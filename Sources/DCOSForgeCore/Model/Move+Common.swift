@@ -1,6 +1,26 @@
 extension Move {
   package static let repair = Move.run("repair --auto")
 
+  package static let selectStateDirectory = Move.retry(
+    "select the cluster's state directory", with: "--state-dir")
+
+  package static let renameCluster = Move.edit(
+    "for a cluster of your own, choose another name and subnet, as with init --name and --cidr")
+
+  /// None erases: the cluster may be someone else's.
+  package static let findingKeys: [Move] = [
+    .external(.changeArguments, "run as the user who created the cluster"), selectStateDirectory,
+    renameCluster,
+    .run("adopt --identity FILE", to: "if it is yours and its state directory is lost"),
+  ]
+
+  /// For a VM that has never accepted a login: cloud-init does not run twice.
+  package static func discardFirstBoot(_ node: String) -> Move {
+    .run(
+      "stop \(node) --force",
+      to: "correct `image` or `ssh`, then stop the VM so that the next up creates it again")
+  }
+
   /// For a partial installation, since DC/OS has no uninstaller.
   package static let replaceVM = Move.run("repair --auto", to: "replace the VM")
 

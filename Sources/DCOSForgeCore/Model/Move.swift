@@ -70,6 +70,9 @@ package struct Move: Hashable, Sendable {
 
 extension [Move] {
   package var text: String { map(\.text).joined(separator: "; or ") }
+
+  /// The moves that erase nothing, then the others, each in their order.
+  var harmlessFirst: [Move] { filter(\.erases.isEmpty) + filter { !$0.erases.isEmpty } }
 }
 
 /// What only the operator can do; the raw values are stable IDs.

@@ -144,3 +144,8 @@ package struct NodeSpec: Hashable, Sendable {
     self.existing = existing
   }
 }
+
+extension NodeSpec {
+  package var hasLittleMemory: Bool { role == .master && size.memory < .gibibytes(8) }
+  package var hasSingleVCPU: Bool { role != .bootstrap && size.vcpus < 2 }
+}

@@ -52,6 +52,8 @@ package struct OwnershipMark: Hashable, Sendable {
   package var keptSerials: [String] = []
   /// The ``AuthorizedKey/label`` of each key in ``MachinePart/login``; none up to 0.1.0.
   package var keyLabels: [String] = []
+  /// The fingerprints of keys that have left `ssh.authorized_keys`; none up to 0.2.0.
+  package var revokedKeys: Set<String> = []
 
   /// Takes over the parts that only a step inside the node changes, for a new definition of its VM.
   package mutating func keepLiveParts(of former: OwnershipMark) {

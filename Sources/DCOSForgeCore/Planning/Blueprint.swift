@@ -115,6 +115,7 @@ package final class Blueprint: Sendable {
       generation: generation(node), parts: parts(node))
     mark.awaitsProof = node.role == .master
     mark.keyLabels = keyLabels
+    mark.revokedKeys = wanted.revocations.revoked
     mark.isFromFile = wanted.isFromFile
     mark.pending = node.size.dataDisks.isEmpty ? [.installation] : [.installation, .disks]
     return mark

@@ -118,8 +118,14 @@ extension Planner {
 
   private func networkRefusals(_ found: ObservedHypervisor) -> [ForgeError] {
     guard let network = blueprint.network else { return [] }
+    let clusters =
+      found.domains.compactMap(\.mark?.cluster)
+      + found.pools.map { String($0.name.trimmingPrefix("dcosforge-")) }
+    let owners = Dictionary(
+      uniqueKeysWithValues: Set(clusters).map { (ClusterIdentity.uuid("network", $0), $0) })
     return found.networks.filter { $0.uuid != network.uuid }.compactMap { other in
-      if other.name == network.name { return nameConflict(with: other) }
+      let owner = owners[other.uuid]
+      if other.name == network.name { return nameConflict(with: other, of: owner) }
       let ranges = [other.cidr].compactMap(\.self) + other.otherRanges
       guard other.isActive, let range = ranges.first(where: network.cidr.overlaps) else {
         return nil
@@ -127,7 +133,8 @@ extension Planner {
       return ForgeError(
         .refused, "subnet overlaps an active network", on: "network \(network.name)",
         observed: "\(network.cidr) overlaps \(range) of network \(other.name)",
-        next: [.edit("choose another subnet"), .external(.moveForeignObject, "stop that network")],
+        next: [.edit("choose another subnet")]
+          + (owner == nil ? [.external(.moveForeignObject, "stop that network")] : []),
         code: .networkInUse)
     }
   }
@@ -234,11 +241,14 @@ extension Planner {
       "for a new cluster, set hypervisor.pool_path to a dedicated directory, such as "
         + "\(path)/\(identity.poolName)")
     // libvirt's default pool, and that of another cluster, are not there for this one.
+    let isOfCluster =
+      other.uuid == ClusterIdentity.uuid("pool", String(other.name.trimmingPrefix("dcosforge-")))
     let isInUse = ["default", "dcosforge-"].contains { other.name.hasPrefix($0) }
     return ForgeError(
       .refused, "directory is already used by storage pool \(other.name)",
       on: "pool \(identity.poolName)", observed: path,
-      next: isInUse ? [relocate, undefine] : [undefine, relocate], code: .poolPathInUse)
+      next: isOfCluster ? [relocate] : isInUse ? [relocate, undefine] : [undefine, relocate],
+      code: .poolPathInUse)
   }
 
   private func diskCheck(_ making: [NodeSpec], _ found: ObservedHypervisor) -> HostCheck {
@@ -358,13 +368,17 @@ extension Planner {
     return check
   }
 
-  private func nameConflict(with network: NetworkRecord) -> ForgeError {
+  private func nameConflict(with network: NetworkRecord, of cluster: String?) -> ForgeError {
     ForgeError(
       .refused, "name is in use by a network not managed by this cluster",
-      on: "network \(network.name)", observed: "UUID \(network.uuid)",
+      on: "network \(network.name)",
+      observed: cluster.map { "it belongs to cluster \($0)" } ?? "UUID \(network.uuid)",
       next: [
-        .external(.moveForeignObject, "if it was defined for this cluster, stop and undefine it"),
-        .edit("for a new cluster, choose another name in the cluster file"),
+        .edit("for a new cluster, choose another name in network.name"),
+        cluster == nil
+          ? .external(
+            .moveForeignObject, "if it was defined for this cluster, stop and undefine it")
+          : .revert("if you changed `cluster`, revert that: a cluster cannot be renamed"),
       ], code: .machineForeign)
   }
 }

@@ -54,6 +54,8 @@ package struct Plan: Hashable, Sendable {
   package var placement: Placement?
   /// Whether machines are emulated, which takes many times as long as KVM.
   package var isEmulated = false
+  /// Whether the hypervisors have no VM and no disk of the cluster yet.
+  package var createsCluster = false
   /// Whether it runs only with `--yes` or a confirmation, also where nobody can be asked.
   package var needsConfirmation = false
   /// Whether it replaces a lost majority of the masters: there is no quorum left to guard.

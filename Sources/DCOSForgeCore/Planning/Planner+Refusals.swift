@@ -90,8 +90,14 @@ extension Planner {
         code: .machineForeign)
     case .changed(let changes) where waits(changes): return nil
     case .changed(let changes):
-      if let refusal = unrecordedWipeRefusal(situation) ?? addressRefusal(situation.node) {
+      if ownership.missingKeys == nil,
+        let refusal = unrecordedWipeRefusal(situation) ?? addressRefusal(situation.node)
+      {
         return refusal
+      }
+      // Without the keys, any other difference may only mean that the VM is someone else's.
+      if changes.contains(where: { $0.need == .keys }), let mark = situation.vm?.mark {
+        return ownership.error(for: mark).asRefusal
       }
       let need = changes.map(\.need).max() ?? .restart
       return ForgeError(
@@ -193,12 +199,7 @@ extension Planner {
 
   private static func moves(_ need: ChangeNeed, _ name: NodeName) -> [Move] {
     switch need {
-    case .keys:
-      [
-        .retry("select the correct state directory", with: "--state-dir"),
-        .run("adopt --identity FILE", to: "rebuild it from the VMs"), .wipe(name.description),
-      ]
-    case .live, .restart, .reimage: [.revert(), .wipe(name.description)]
+    case .live, .restart, .keys, .reimage: [.revert(), .wipe(name.description)]
     case .scratch: [.revert(), recreate]
     }
   }
@@ -280,7 +281,7 @@ extension Planner {
     }
     let ofNodes = [
       cloneWarnings, resizeWarnings, imageWarnings, returnWarnings, attributeWarnings,
-      settingsWarnings, pinWarnings,
+      settingsWarnings, pinWarnings, sizeWarnings,
     ].flatMap { $0(situations) }
     return upgradeWarnings + driftWarnings + ofNodes + staying + retirementWarnings
       + spec.hypervisors.flatMap { hostChecks(situations, on: $0.name).flatMap(\.warnings) }

@@ -30,7 +30,10 @@ extension Planner {
       switch inside {
       case .facts: nil
       case .unreachable(let error): "unreachable: \(error.summary)"
-      case .notRunning: transition.makes && !returns ? "new VM" : "VM is not running"
+      case .notRunning where transition.makes && !returns: "new VM"
+      case .notRunning where vm?.record.state == .running && !transition.appliedChanges.isEmpty:
+        "VM will restart"
+      case .notRunning: vm?.record.state == .running ? "VM is not inspected" : "VM is not running"
       }
     }
 

@@ -28,6 +28,7 @@ package struct Planner: Sendable {
   /// By hypervisor.
   let diskUsage: [String: DiskUsage]
   let networkUsage: NetworkUsage
+  package let ownership: ClusterOwnership
   /// Whether a master or agent that stays was installed behind a verified quorum.
   let hasInstalledMember: Bool
   let command: Command
@@ -56,7 +57,8 @@ package struct Planner: Sendable {
     _ wanted: WantedCluster, observed: ObservedCluster, for command: Command = .up,
     drains: Bool = true, wiping: [NodeName] = [], rebooting: Set<NodeName> = []
   ) {
-    let blueprint = Blueprint(wanted.completed(from: observed))
+    let blueprint = Blueprint(
+      wanted.completed(from: observed).honoringRevocations(in: observed, for: command))
     self.blueprint = blueprint
     self.observed = observed.translated(for: blueprint)
     found = observed.domains
@@ -80,6 +82,8 @@ package struct Planner: Sendable {
       DiskUsage(blueprint.identity, domains: $0.domains, pools: $0.pools, files: $0.files)
     }
     networkUsage = NetworkUsage(blueprint.identity, domains: found)
+    ownership = ClusterOwnership(
+      wanted.spec, keys: wanted.keys, domains: found, keptDisks: keptDisks)
     hasInstalledMember = owned.contains { _, mark in
       mark.role != .bootstrap && mark.hasAnswered && !mark.awaitsProof && !mark.isCondemned
         && !mark.pending.contains(.installation)
@@ -114,7 +118,9 @@ package struct Planner: Sendable {
 
   /// The plan of `up`.
   package func plan() -> Plan {
-    if let refusal = unsupportedRefusal(situations) { return Plan(steps: [], refusals: [refusal]) }
+    if let refusal = ownership.refusal ?? unsupportedRefusal(situations) {
+      return Plan(steps: [], refusals: [refusal])
+    }
     let situations = withLayers(situations)
     var steps = sharedSteps(situations) + migrationSteps(situations)
     for situation in situations { steps += nodeSteps(situation) + settingsSteps(situation) }
@@ -135,6 +141,10 @@ package struct Planner: Sendable {
     refusals += erasureRefusals(steps) + files.refusals
     refusals += steps.filter { $0.id.kind == .retire }.compactMap {
       $0.id.node.flatMap(vm).flatMap(retirementRefusal)
+    }
+    // Advice on anything else would be about VMs that may be someone else's.
+    if let error = ownership.missingKeys, refusals.contains(where: { $0.code == .keysMissing }) {
+      return Plan(steps: [], refusals: [error.asRefusal])
     }
     // Other refusals may explain it, such as a master that was renamed or added.
     if refusals.count == reimages.count, let refusal = lostMajorityRefusal {
@@ -157,6 +167,8 @@ package struct Planner: Sendable {
       observed.hosts[hypervisor.name].map { !hypervisor.usesKVM(on: $0) } ?? false
     }
     plan.unasked = observed.unasked
+    plan.createsCluster =
+      owned.isEmpty && keptDisks.isEmpty && steps.contains { $0.id.kind == .installMaster }
     let returning = Set(situations.filter(\.returns).map(\.node))
     plan.keptDisks = keptDisks.filter { disk in
       !erasesLeftovers(of: disk.node)

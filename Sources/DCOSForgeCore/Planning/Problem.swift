@@ -230,7 +230,8 @@ extension Planner {
       let isForeign = if case .foreign = situation.transition { true } else { false }
       return [
         Problem(
-          isForeign ? .foreignObject : .machineChanged, on: node.name, seen: error.observed,
+          isForeign ? .foreignObject : .machineChanged, on: node.name,
+          seen: (error.code == .keysMissing ? "\(error.summary): " : "") + error.observed,
           .byHand, next: error.next)
       ]
     case .keep:

@@ -39,6 +39,7 @@ package struct WantedCluster: Hashable, Sendable {
   package var bootFaults: [ForgeError] = []
   /// What the bootstrap node has recorded of a missing installer.
   var recordedInstaller: String?
+  package var revocations = Revocations()
 
   package init(
     spec: ClusterSpec, keys: ClusterKeys, image: LocalArtifact, installer: LocalArtifact,

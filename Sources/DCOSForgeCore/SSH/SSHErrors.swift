@@ -54,8 +54,8 @@ package enum SSHErrors {
       observed: "got \(HostKey.fingerprint(of: shown)), "
         + "expected \(HostKey.fingerprint(of: endpoint.hostKey))",
       advice:
-        "another machine may have this address, or the node's host key was changed; find out "
-        + "which before you continue",
+        "this may be the wrong state directory, which `dcosforge diagnose` checks; if not, "
+        + "another machine has this address, or the node's host key was changed",
       disposition: .final, code: .hostKeyChanged)
   }
 

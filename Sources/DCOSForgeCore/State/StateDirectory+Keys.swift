@@ -5,12 +5,15 @@ internal import FoundationEssentials
 
 extension StateDirectory {
   /// The cluster's keys; missing ones are made and kept.
-  package func keys(for spec: ClusterSpec) throws(ForgeError) -> (user: KeyPair, all: ClusterKeys) {
+  ///
+  /// No key is made in place of one that the nodes in `sparing` may already have.
+  package func keys(
+    for spec: ClusterSpec, sparing: Set<NodeName> = []
+  ) throws(ForgeError) -> (user: KeyPair, all: ClusterKeys) {
     try make()
-    let keys = try keys(for: spec) { (path, comment) throws(ForgeError) in
-      try KeyPair.stored(at: path, comment: comment)
-    }
-    let known = spec.nodes.filter { $0.existing?.login == nil }.flatMap { node in
+    let keys = try keys(for: spec) { node in node.map { !sparing.contains($0) } ?? sparing.isEmpty }
+    let usable = spec.nodes.filter { $0.existing?.login == nil && keys.all.missing[$0.name] == nil }
+    let known = usable.flatMap { node in
       let key = node.existing?.hostKey ?? keys.all.hosts[node.name]?.key.publicBytes
       let port = spec.ssh.login(of: node).port
       return [node.name.description, node.address.description].compactMap { host in
@@ -25,25 +28,38 @@ extension StateDirectory {
 
   /// The cluster's keys as they are, for commands that change nothing.
   ///
-  /// Missing ones are made and not kept: they open nothing.
+  /// Missing ones get a placeholder, and their nodes are listed in ``ClusterKeys/missing``.
   package func readKeys(
     for spec: ClusterSpec
   ) throws(ForgeError) -> (user: KeyPair, all: ClusterKeys) {
-    try keys(for: spec) { (_, comment) throws(ForgeError) in
-      try KeyPair.generate(comment: comment)
-    }
+    try keys(for: spec) { _ in false }
+  }
+
+  /// Keeps a user key that is about to be given to a VM, unless there is one.
+  package func save(userKey: KeyPair) throws(ForgeError) {
+    guard try text(of: userKeyPath) == nil else { return }
+    try PrivateFile.write(userKey.privateKeyFile.utf8, to: userKeyPath, replacing: false)
   }
 
   /// A node's file that cannot be used costs that node its key.
+  ///
+  /// `saves` says whether a node's missing host key is kept; for nil, the user key.
   private func keys(
-    for spec: ClusterSpec, missing: (String, String) throws(ForgeError) -> KeyPair
+    for spec: ClusterSpec, saves: (NodeName?) -> Bool
   ) throws(ForgeError) -> (user: KeyPair, all: ClusterKeys) {
+    var unsaved: Set<NodeName?> = []
+    func missing(_ path: String, of node: NodeName?) throws(ForgeError) -> KeyPair {
+      let comment = node?.description ?? "dcosforge-\(spec.name)"
+      if saves(node) { return try KeyPair.stored(at: path, comment: comment) }
+      unsaved.insert(node)
+      return try KeyPair.generate(comment: comment)
+    }
     let keptUser = try key(
       at: userKeyPath,
-      advice: "remove it, then give the nodes a new key: dcosforge adopt --identity FILE")
-    let user =
-      if let keptUser { keptUser } else { try missing(userKeyPath, "dcosforge-\(spec.name)") }
+      advice: "move it aside, then give the nodes a new key: dcosforge adopt --identity FILE")
+    let user = if let keptUser { keptUser } else { try missing(userKeyPath, of: nil) }
     var all = ClusterKeys(userPublicLine: user.publicLine, hosts: [:])
+    all.directory = path
     for node in spec.nodes where node.existing == nil {
       let (generation, kept): (Int, KeyPair?)
       do throws(ForgeError) {
@@ -55,13 +71,24 @@ extension StateDirectory {
       }
       let pair =
         if let kept { kept } else {
-          try missing(hostKeyPath(node.name, generation), node.name.description)
+          try missing(hostKeyPath(node.name, generation), of: node.name)
         }
       all.hosts[node.name] = ClusterKeys.Host(
         key: .init(
           privateText: pair.privateKeyFile, publicLine: pair.publicLine,
           publicBytes: pair.publicKey),
         generation: generation)
+    }
+    for node in spec.nodes
+    where node.existing?.login == nil && !unsaved.isDisjoint(with: [nil, node.name]) {
+      var error =
+        unsaved.contains(nil)
+        ? all.missingUserKey(on: "\(node.name)") : all.missingHostKey(of: node.name)
+      error.next.append(
+        node.existing == nil
+          ? .run("up", to: "if the VM does not exist yet")
+          : .run("adopt --identity FILE", to: "if the machine has not been adopted yet"))
+      all.missing[node.name] = error
     }
     return (user, all)
   }
@@ -104,10 +131,7 @@ extension StateDirectory {
         throw ForgeError(
           .refused, "has reached the maximum number of reimages", on: node.description,
           observed: "generation \(next - 1)",
-          next: [
-            .edit("give the node another name"),
-            .run("destroy", to: "recreate the cluster", erasing: "all of its data"),
-          ], advice: "after a destroy, remove \(path)",
+          next: [.edit("give the node another name")],
           disposition: .final)
       }
       try removeGarbledKey(at: hostKeyPath(node, next))

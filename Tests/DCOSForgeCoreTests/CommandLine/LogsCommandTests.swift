@@ -51,6 +51,10 @@ import Testing
   @Test(.needs(.namespaces))
   func nodesThatCannotBeReadAreReported() async throws {
     try await inFolder { tool in
+      // This makes the keys.
+      _ = try await tool.run(
+        "destroy", "--state-dir", "s", "-c", "-",
+        input: "{version: 1, cluster: north, hypervisor: {uri: 'test:///default'}}")
       let result = try await tool.runAlone("logs", "--state-dir", "s", "lxzk0[1-2]")
       #expect(result.status == .exited(5))
       #expect(result.standardError.hasPrefix("error: lxzk0[1-2]: cannot connect to ADDRESS:22\n"))

@@ -1,4 +1,5 @@
 import ArgumentParser
+import ForgeReporting
 import Testing
 
 @testable import DCOSForge
@@ -52,6 +53,18 @@ import Testing
       guard known.id != "probe-timeout" else { continue }
       #expect(!lines.contains { $0.starts(with: /logs|doctor|plan|status|diagnose|console/) })
     }
+  }
+
+  @Test func nodesNeedNoOption() throws {
+    #expect(rejected(["plan", "up", "diagnose"].map { "\($0) lxb001 lxb002" }) == [])
+    let status = try StatusCommand.parse(["lxb001", "--node", "lxb002", "--watch", "5s"])
+    #expect(status.agents.selection.names == ["lxb002", "lxb001"] && status.watch == "5s")
+  }
+
+  @Test func alternativesHaveALineEachTheHarmlessFirst() {
+    let error = ForgeError(.refused, "no", next: [.wipe("a1"), .revert()], advice: "a note")
+    #expect(
+      error.detailLines == ["→ revert the change", "  or \(Move.wipe("a1").text)", "  a note"])
   }
 
   @Test func aMoveFitsTheNode() throws {

@@ -60,11 +60,15 @@ import Testing
 
   @Test(.needs(.namespaces)) func onlyWhatPlansRepeatsTheWarningsOfTheFile() async throws {
     try await Executable.inFolder { tool in
-      try tool.write("version: 1\nsizes: {default: {vcpus: 1}}\n", to: "dcosforge.yaml")
+      try tool.write(
+        "version: 1\nsizes: {default: {vcpus: 1}}\nssh: {user: default}\n", to: "dcosforge.yaml")
       let ssh = try await tool.run("ssh", "--config", "--state-dir", "state")
-      #expect(ssh.succeeded && ssh.standardError.isEmpty)
+      #expect(ssh.succeeded && !ssh.standardError.contains("[reserved-user]"))
       let plan = try await tool.runAlone("plan", "--state-dir", "state")
-      #expect(plan.standardError.contains("[single-vcpu]"))
+      #expect(plan.standardError.contains("[reserved-user]"))
+      #expect(!plan.standardError.contains("[single-vcpu]"))
+      let doctor = try await tool.runAlone("doctor", "--state-dir", "state")
+      #expect(doctor.standardError.contains("[single-vcpu]"))
     }
   }
 

@@ -129,10 +129,12 @@ import Testing
     ip address add 10.1.1.1/24 dev dcf0
     ip link set dcf0 up && ip link set dcf1 up
     ip neighbor add 10.1.1.13 lladdr 02:00:00:00:00:01 dev dcf0 || exit 99
+    # This makes the keys.
+    "$0" destroy --state-dir s -c - <<<'{version: 1, hypervisor: {uri: "test:///default"}}' >&2
     # SIGTERM is caught from the moment that the process waits for signals.
     begun() {
       for i in {1..3000}; do
-        mask=$(awk '/^SigCgt/ { print $2 }' /proc/$pid/status)
+        mask=$(awk '/^SigCgt/ { print $2 }' /proc/$pid/status) || return
         if [ $((0x$mask & 0x4000)) -ne 0 ]; then return; fi
         sleep 0.1
       done

@@ -25,6 +25,14 @@ import Testing
     }
   }
 
+  @Test func aDumbTerminalGetsNoBoard() async throws {
+    try await Executable.inFolder { program in
+      let shown = try await program.runOnTerminal(
+        "--version; TERM=dumb '\(Executable.path)' rehearse --watch")
+      #expect(shown.contains("quorum") && !shown.contains("\u{1B}"), "\(shown.prefix(2000))")
+    }
+  }
+
   /// JSON has escapes of its own, which say the same.
   @Test func recordsAreEscapedOnATerminalOnly() async throws {
     try await Executable.inFolder { program in

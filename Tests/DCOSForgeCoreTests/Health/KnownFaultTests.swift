@@ -107,6 +107,9 @@ enum Plant: Sendable {
     ("machine-foreign", machine(.foreign)),
     ("majority-lost", .error(ForgeError(.refused, "lost", code: .majorityLost))),
     ("masters-lost", .error(ForgeError(.refused, "lost", code: .mastersLost))),
+    ("other-cluster", .error(ForgeError(.refused, "taken", code: .otherCluster))),
+    ("keys-missing", .error(Samples.wanted().keys.missingHostKey(of: agent))),
+    ("first-login-failed", .error(ForgeError(.timeout, "refused", code: .firstLoginFailed))),
     ("boot-failed", .error(ForgeError(.unreachable, "cannot boot", code: .bootFailed))),
     ("link-down", .seen { $0.seen[agent]?.isLinkDown = true }),
     (

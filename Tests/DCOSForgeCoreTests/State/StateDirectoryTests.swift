@@ -47,6 +47,15 @@ import Testing
     #expect(try alias.keys(for: spec).all.hosts[node]?.generation == 2)
   }
 
+  @Test(.needs(.root)) func anotherUsersDirectoryNamesItsOwner() throws {
+    let scratch = try Scratch()
+    let own = try folder(scratch)
+    _ = try own.keys(for: spec)
+    #expect(unsafe chown(own.path, 65534, 65534) == 0)
+    let error = try #require(throws: ForgeError.self) { try folder(scratch) }
+    #expect(error.observed.hasSuffix("nobody") && error.advice == "run dcosforge as that user")
+  }
+
   @Test func eachReplacedVersionOfAFileLeavesACopy() throws {
     let scratch = try Scratch()
     let path = scratch.file("a.yaml")

@@ -31,6 +31,12 @@ struct ConsoleCommand: AsyncParsableCommand {
   func run() async throws {
     let session = try place.open()
     let node = try await selection.node(named: node, of: session, for: "console")
+    do throws(ForgeError) {
+      try await session.checkOwnership()
+    } catch {
+      // Another hypervisor may be down.
+      if error.code == .otherCluster { throw error }
+    }
     let attach = Attach(session.spec, on: try session.context().hypervisors)
     let console = try await attach.open(node)
     let isTerminal = isatty(STDIN_FILENO) == 1

@@ -76,6 +76,10 @@ struct SSHCommand: AsyncParsableCommand {
     let faults = nodes.compactMap { session.keys.faults[$0.name] }
     if !config, let fault = faults.first { throw fault }
     Console.standard.printErrors(faults, in: session.spec)
+    // The exit code stays that of ssh, and an ssh_config may be printed before the first `up`.
+    for error in nodes.compactMap({ session.keys.missing[$0.name] }).prefix(1) {
+      Console.standard.printWarning(error)
+    }
     let client = try SSHClientConfig(
       session.spec, userKeyPath: Self.absolute(session.folder.userKeyPath),
       knownHostsPath: Self.absolute(session.folder.knownHostsPath))

@@ -4,6 +4,7 @@ import ForgeEngine
 import ForgeHealth
 import ForgeModel
 import ForgeReporting
+import ForgeState
 import ForgeSupport
 
 /// Walks through the checks and explains the first cause.
@@ -21,16 +22,17 @@ struct DiagnoseCommand: AsyncParsableCommand {
 
   @OptionGroup var session: SessionOptions
   @OptionGroup var reading: HealthOptions
-  @OptionGroup(title: NodeSelection.narrowing) var selection: NodeSelection
+  @OptionGroup var agents: AgentSelection
   @OptionGroup var obsoleteVerbose: Obsolete.Verbose
   @OptionGroup var obsoleteLock: Obsolete.LockTimeout
 
   func run() async throws {
     let session = try self.session.open()
+    let selection = agents.selection
     let diagnose = Diagnose(
       try await selection.narrowed(session), keys: session.keys, context: try session.context(),
-      deadline: reading.nodeTimeout?.duration, redaction: session.redaction
-    )
+      deadline: reading.nodeTimeout?.duration, redaction: session.redaction,
+      isBuiltIn: session.file.isBuiltIn)
     var diagnosis = await diagnose.run()
     let status = try await session.status(of: selection, reading)
     diagnosis.health = await status.addingDrift(to: diagnosis.health)

@@ -31,7 +31,7 @@ struct DoctorCommand: AsyncParsableCommand {
 
   func run() async throws {
     let place = session.place
-    let spec = try place.cluster.specWithWarnings()
+    let spec = try place.cluster.specWithWarnings(checkingSizes: true)
     Console.standard.printProgress("Checking the input files and the hypervisor …")
     let doctor = Doctor(
       spec, root: try place.folder.root,

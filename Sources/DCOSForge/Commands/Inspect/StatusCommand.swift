@@ -34,7 +34,7 @@ struct StatusCommand: AsyncParsableCommand {
 
   @OptionGroup var place: ClusterLocationOptions
   @OptionGroup var reading: HealthOptions
-  @OptionGroup(title: NodeSelection.narrowing) var selection: NodeSelection
+  @OptionGroup var agents: AgentSelection
 
   @Option(
     name: [.customShort("o"), .long],
@@ -68,9 +68,14 @@ struct StatusCommand: AsyncParsableCommand {
 
   func run() async throws {
     let pause = try pause()
-    let session = try place.open()
-    let status = try await session.status(of: selection, reading)
-    try await status.watch { health in
+    var session = try place.open()
+    while try await report(on: session, every: pause) { session = try session.current }
+  }
+
+  /// Returns true if the watch must go on with the keys that a run has made meanwhile.
+  private func report(on session: Session, every pause: Duration?) async throws -> Bool {
+    var needsKeys = false
+    try await session.status(of: agents.selection, reading).watch { health in
       try show(health, of: session)
       guard let pause else {
         let exit = health.verdict.exitStatus
@@ -80,8 +85,15 @@ struct StatusCommand: AsyncParsableCommand {
       try await session.clock.sleep(for: pause)
       await OutputQueue.standard.room()
       // Nobody would see the next one.
-      return !OutputQueue.standard.hasFault(STDOUT_FILENO)
+      guard !OutputQueue.standard.hasFault(STDOUT_FILENO) else { return false }
+      guard !health.isHealthy else { return true }
+      let keys = try session.current.keys
+      needsKeys = keys.hosts.contains {
+        keys.missing[$0] == nil && session.keys.hosts[$0]?.key.publicBytes != $1.key.publicBytes
+      }
+      return !needsKeys
     }
+    return needsKeys
   }
 
   private func show(_ health: ClusterHealth, of session: Session) throws {
@@ -106,7 +118,7 @@ extension Session {
   func status(of selection: NodeSelection, _ reading: HealthOptions) async throws -> Status {
     var status = Status(
       try await selection.narrowed(self), keys: keys, context: try context(),
-      deadline: reading.nodeTimeout?.duration)
+      deadline: reading.nodeTimeout?.duration, isBuiltIn: file.isBuiltIn)
     status.whole = spec
     status.genconf = { [spec] in try? GenconfDirectory.filled(for: spec) }
     return status

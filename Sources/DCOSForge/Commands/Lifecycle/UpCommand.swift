@@ -25,7 +25,7 @@ struct UpCommand: AsyncParsableCommand, ChangingCommand {
       Examples:
         dcosforge up
         dcosforge up --until quorum
-        dcosforge up --node lxb004
+        dcosforge up lxb004
         dcosforge up --dry-run
       """,
     aliases: ["apply"])

@@ -25,6 +25,7 @@ package struct Diagnosis: Sendable {
   /// What leads on; empty only for a healthy cluster.
   package var next: [Move] {
     guard !health.isHealthy else { return [] }
+    if let obstacle = health.obstacle { return obstacle.next }
     if let fault { return fault.next }
     if let cause = health.firstCause { return [.external(.fixNode, "fix \(cause)")] }
     let slow = health.nodes.flatMap(\.components).first {
@@ -56,13 +57,14 @@ package struct Diagnose: Sendable {
   /// `deadline` as for ``Status``.
   package init(
     _ spec: ClusterSpec, keys: ClusterKeys, context: ForgeContext,
-    deadline: Duration? = nil, redaction: Redaction
+    deadline: Duration? = nil, redaction: Redaction, isBuiltIn: Bool = false
   ) {
     self.spec = spec
     self.redaction = redaction
     reader = HealthReader(spec, keys: keys, context: context, nodeTimeout: deadline)
     hasDeadline = deadline != nil
     reader.pingsPeers = true
+    reader.isBuiltIn = isBuiltIn
   }
 
   /// While a hung service is unknown, those that depend on it would be taken for the cause.
@@ -91,7 +93,9 @@ package struct Diagnose: Sendable {
 
   private func diagnosis(of health: ClusterHealth) async -> Diagnosis {
     var diagnosis = Diagnosis(health: health, fault: nil, journal: [], console: [])
-    if let cause = health.firstCause, let node = spec.node(cause.node) {
+    if let code = health.obstacle?.code {
+      diagnosis.fault = KnownFaults.named(code.rawValue)
+    } else if let cause = health.firstCause, let node = spec.node(cause.node) {
       await explain(cause, on: node, &diagnosis)
       if let fault = diagnosis.fault { diagnosis.fault = await addressed(fault, to: node) }
     }
@@ -119,6 +123,11 @@ package struct Diagnose: Sendable {
     guard cause.component > .ssh else {
       let domains = try? await reader.context.hypervisors.domains()
       let own = ClusterIdentity(spec).domain(of: node.name, among: domains ?? [])
+      if cause.component == .ssh, own?.mark.hasAnswered == false,
+        [.loginRefused, .hostKeyChanged, .sshdStopped, .nodeSilent].contains(diagnosis.fault?.code)
+      {
+        diagnosis.fault = KnownFaults.named(FaultCode.firstLoginFailed.rawValue)
+      }
       let text = await reader.context.hypervisors.consoleTail(
         of: own?.record, lines: Self.shownLines)
       diagnosis.console = redaction.text(text).split(whereSeparator: \.isNewline).map(String.init)

@@ -43,6 +43,9 @@ extension Doctor {
       checks.append(
         DoctorCheck("kept-disks", on: spec.name, .ok, "\(space); `dcosforge disks` lists them"))
     }
+    if !wanted.keys.hosts.isEmpty, let error = planner.ownership.obstacle {
+      return checks + [DoctorCheck("machines", on: spec.name, error)]
+    }
     return checks + machines(planner, observed, isComplete: isComplete)
   }
 
@@ -190,23 +193,11 @@ extension Doctor {
       return others.sorted().map { cluster in
         let machines = marks.count { $0 == cluster }
         return DoctorCheck(
-          "leftover", on: hypervisor.uri, .warn,
-          "cluster \(cluster) has \(machines.of("VM")) but no local state directory"
-        ).fixed(
-          by: "remove it if it is no longer needed; destroy asks for confirmation",
-          Self.removal(of: cluster, hypervisor))
+          "leftover", on: hypervisor.uri, .ok,
+          "cluster \(cluster) has \(machines.of("VM")) but no local state directory; "
+            + "it may be another user's")
       }
     }
-  }
-
-  /// Names come from the hypervisor: one that could not be a cluster's gets no command.
-  private static func removal(of cluster: String, _ hypervisor: HypervisorSpec) -> [String] {
-    let isName = cluster.utf8.allSatisfy { byte in
-      (0x61...0x7A).contains(byte) || (0x30...0x39).contains(byte) || [0x2D, 0x5F].contains(byte)
-    }
-    let file = "{version: 1, cluster: \(cluster), hypervisor: {uri: \"\(hypervisor.uri)\"}}"
-    guard isName, let text = try? ShellCommand.quoted(file) else { return [] }
-    return ["echo \(text) >\(cluster).yaml", "dcosforge destroy -c \(cluster).yaml"]
   }
 
   // MARK: what plan compares, too

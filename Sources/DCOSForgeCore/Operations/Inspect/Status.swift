@@ -8,7 +8,7 @@ package import ForgePlanning
 
 /// The state of a cluster: its VMs, every component on every node, and its drift.
 package struct Status: Sendable {
-  private let reader: HealthReader
+  private var reader: HealthReader
   /// The cluster with the agents that are not selected.
   package var whole: ClusterSpec
   /// Reads `genconf/`; called only where a node's record may not hold.
@@ -16,9 +16,11 @@ package struct Status: Sendable {
 
   /// `deadline` is for each node, connecting and responding together; default: `limits.answer`.
   package init(
-    _ spec: ClusterSpec, keys: ClusterKeys, context: ForgeContext, deadline: Duration? = nil
+    _ spec: ClusterSpec, keys: ClusterKeys, context: ForgeContext, deadline: Duration? = nil,
+    isBuiltIn: Bool = false
   ) {
     reader = HealthReader(spec, keys: keys, context: context, nodeTimeout: deadline)
+    reader.isBuiltIn = isBuiltIn
     whole = spec
   }
 

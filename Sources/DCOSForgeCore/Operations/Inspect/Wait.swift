@@ -55,7 +55,7 @@ package struct Wait: Sendable {
             status,
             ForgeError(
               .timeout, "timed out after \(timeout.brief) waiting for condition \(goal.rawValue)",
-              observed: status,
+              observed: status, next: health.obstacle?.next ?? [],
               advice: "`dcosforge diagnose` explains the root cause"
                 + (goal == .quorum ? "" : health.ignoreAdvice()), disposition: .final),
             failing: failing)
@@ -67,6 +67,7 @@ package struct Wait: Sendable {
   private static func unmet(
     _ goal: Goal, of selected: [NodeSpec], in health: ClusterHealth
   ) -> String? {
+    if health.obstacle != nil, selected.isEmpty, goal == .quorum { return health.summary }
     func unhealthy(_ nodes: [NodeHealth]) -> String? {
       let names = nodes.filter { !$0.state.isGood }.map(\.node.description)
       return names.isEmpty ? nil : "\(names.joined(separator: ", ")) unhealthy; \(health.summary)"

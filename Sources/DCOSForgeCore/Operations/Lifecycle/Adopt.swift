@@ -100,9 +100,9 @@ package struct Adopt: Sendable {
         next: [.edit("check cluster and hypervisor.uri in the cluster file"), .run("up")],
         disposition: .final)
     }
-    let keys = try folder.keys(for: spec).all
-    if let fault = keys.faults.min(by: { $0.key < $1.key })?.value { throw fault }
-    let machines = spec.nodes.compactMap { machine(of: $0, identity, domains, keys) }
+    let stored = try folder.readKeys(for: spec).all
+    if let fault = stored.faults.min(by: { $0.key < $1.key })?.value { throw fault }
+    let machines = spec.nodes.compactMap { machine(of: $0, identity, domains, stored) }
     let lacking = machines.filter { $0.lack != nil }
     guard
       hasIdentity || machines.contains(where: \.knowsUser) || lacking.allSatisfy(\.isTorn)
@@ -111,11 +111,13 @@ package struct Adopt: Sendable {
         .configuration, "no SSH key is available that the nodes accept", on: spec.name,
         observed: "the VMs' metadata records a different user key than the one in \(folder.path)",
         next: [
+          .selectStateDirectory,
           .external(
             .provideFile,
-            "pass the private key for one of ssh.authorized_keys: dcosforge adopt --identity FILE")
+            "pass the private key for one of ssh.authorized_keys: dcosforge adopt --identity FILE"),
         ])
     }
+    let keys = try folder.keys(for: spec).all
     let existing = hasIdentity ? spec.existingNodes : []
     let kept = keptGenerations(observed, identity, keys)
     var reasons =

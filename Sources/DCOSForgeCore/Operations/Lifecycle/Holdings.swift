@@ -41,8 +41,9 @@ struct Holdings: Sendable {
         NodeSpec(name: $0.mark.node, role: $0.mark.role, address: $0.mark.address)
       }
     }
+    let planner = Planner(wanted, observed: observed, for: command)
     return Prepared(
-      plan: plan(Planner(wanted, observed: observed, for: command)), blueprint: Blueprint(wanted),
+      plan: plan(planner), blueprint: planner.blueprint,
       connections: connections, hosts: observed.hosts)
   }
 }

@@ -76,6 +76,13 @@ package struct Power: Sendable {
         next: [.external(.fixNode, "use its own hypervisor, or `dcosforge exec`")],
         disposition: .final)
     }
+    // A restart ends with a login, and the quorum guard begins with one.
+    let isGuarded = action == .stop && !isEverything && nodes.contains { $0.role == .master }
+    if !force, action == .restart || isGuarded,
+      let error = nodes.compactMap({ wanted.keys.missing[$0.name] }).first
+    {
+      throw error.asRefusal
+    }
     let blueprint = Blueprint(wanted)
     let connections = NodeConnections(spec, keys: wanted.keys, shell: context.shell)
     let observer = Observer(blueprint: blueprint, context: context, connections: connections)
@@ -111,10 +118,10 @@ package struct Power: Sendable {
       let on = on.union(unlocated)
       if !force, let refusal = refusal(quorum, order: order, on: on) { throw refusal }
     }
-    let plan = Planner(wanted, observed: observed, for: action.command).plan(
-      action, of: nodes, mode: force ? .forced : .graceful)
+    let planner = Planner(wanted, observed: observed, for: action.command)
+    let plan = planner.plan(action, of: nodes, mode: force ? .forced : .graceful)
     let prepared = Prepared(
-      plan: plan, blueprint: blueprint, connections: connections, hosts: observed.hosts)
+      plan: plan, blueprint: planner.blueprint, connections: connections, hosts: observed.hosts)
     return (prepared, skipped.isEmpty ? nil : error)
   }
 

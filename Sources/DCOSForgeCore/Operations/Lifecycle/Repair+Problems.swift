@@ -28,6 +28,10 @@ extension Repair {
       addresses[mark.node] = try await context.hypervisors.addresses(of: record)
     }
     let planner = Planner(wanted, observed: observed, for: .repair)
+    if let error = planner.ownership.obstacle {
+      let kind: Problem.Kind = error.code == .otherCluster ? .foreignObject : .machineChanged
+      return [Problem(kind, seen: "\(error.summary): \(error.observed)", .byHand, next: error.next)]
+    }
     let isInstalled = observed.nodes.values.contains {
       if case .facts(let facts) = $0 { facts.dcos.isFinished } else { false }
     }

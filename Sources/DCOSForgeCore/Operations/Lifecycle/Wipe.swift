@@ -95,6 +95,8 @@ package struct Wipe: Sendable {
       let planner = Planner(
         next, observed: remaining, for: command, drains: !force, wiping: names, rebooting: rebooting
       )
+      // No agent could be drained, and the nodes that stay would have other keys.
+      if !force, let error = planner.ownership.obstacle { throw error.asRefusal }
       var plan = planner.plan(extent)
       if let missing = wanted.missingFile(for: plan) {
         let complete = try await wanted.obtaining(missing, planner, context)

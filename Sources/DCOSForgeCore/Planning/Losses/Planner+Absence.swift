@@ -112,6 +112,15 @@ extension Planner {
   /// The node runs where no hypervisor of the file shows it.
   func strayRefusal(_ node: NodeSpec) -> ForgeError? {
     guard observed.strays.contains(node.name) else { return nil }
+    guard !owned.isEmpty else {
+      return ForgeError(
+        .refused, "is running on another hypervisor, or its address is in use",
+        on: node.name.description, observed: "an SSH server answers at \(node.address)",
+        next: [
+          .revert("if you changed hypervisor.uri, revert that, or list both hosts in hypervisors"),
+          .edit("for a new cluster, choose other addresses"),
+        ])
+    }
     return ForgeError(
       .refused, "is running, but not on a hypervisor of the cluster file",
       on: node.name.description, observed: "\(node.address) answers with the node's host key",

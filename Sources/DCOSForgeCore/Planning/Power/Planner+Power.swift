@@ -94,6 +94,7 @@ extension Planner {
     warnings: [String] = []
   ) -> Plan {
     var plan = Plan(ordering: steps, refusals: refusals, warnings: warnings)
+    if command != .stop { plan.warnings += keyWarnings(on: selected) }
     plan.needsConfirmation = !plan.losses.isEmpty
     plan.placement = placement
     plan.unasked = unselectedAgents(selected)

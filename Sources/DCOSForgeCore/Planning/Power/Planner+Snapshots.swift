@@ -106,7 +106,9 @@ extension Planner {
     let pools = observed.hypervisors.sorted { $0.key < $1.key }.compactMap { _, found in
       found.poolContents.flatMap { blueprint.emptyPoolRefusal($0, found.domains) }
     }
-    var plan = Plan(ordering: steps, refusals: pools + refusals, warnings: [])
+    var plan = Plan(
+      ordering: steps, refusals: pools + refusals,
+      warnings: keyWarnings(on: Set(owned.map(\.mark.node))))
     (plan.placement, plan.needsConfirmation) = (placement, true)
     return plan
   }

@@ -8,8 +8,10 @@ extension Planner {
   func settingsSteps(_ situation: Situation) -> [PlannedStep] {
     // The restart of a node that does not answer applies them itself.
     guard !situation.rolls || situation.facts != nil else { return [] }
+    let isSeeded = situation.transition.makes && !situation.returns && command.may(.machine)
+    let keys = isSeeded ? blueprint.unseededKeySummary : keysReason(situation)
     let reasons = [
-      (StepKind.authorizedKeys, keysReason(situation)), (.resolvers, resolversReason(situation)),
+      (StepKind.authorizedKeys, keys), (.resolvers, resolversReason(situation)),
     ]
     return reasons.compactMap { kind, reason in
       guard let reason, command.may(kind) else { return nil }
@@ -38,6 +40,7 @@ extension Planner {
 
   func keysReason(_ situation: Situation) -> String? {
     guard var mark = lastingMark(situation) else { return nil }
+    if blueprint.wanted.revocations.spares(mark) { return nil }
     let isDue = blueprint.isDue(.login, in: mark)
     guard let found = situation.facts?.keys else {
       if let keys = observed.seedKeys[mark.parts[.login] ?? ""] {
@@ -85,9 +88,19 @@ extension Planner {
       let text = "pending until `dcosforge up` on all nodes: \(blueprint.keySummary(from: mark))"
       nodes[text, default: []].append("\(mark.node)")
     }
-    return nodes.map { text, names in
-      "\(names.brief): \(text)"
-    }.sorted()
+    return blueprint.wanted.revocations.warnings
+      + nodes.map { text, names in "\(names.brief): \(text)" }.sorted()
+  }
+
+  /// For commands that apply `ssh.authorized_keys` in passing, and print no steps before they ask.
+  func keyWarnings(on nodes: Set<NodeName>) -> [String] {
+    let due = owned.map(\.mark).filter {
+      nodes.contains($0.node) && blueprint.isDue(.login, in: $0)
+    }
+    return blueprint.wanted.revocations.warnings
+      + Dictionary(grouping: due, by: blueprint.keySummary).map { summary, marks in
+        "\(marks.map(\.node.description).brief): also applies ssh.authorized_keys: \(summary)"
+      }.sorted()
   }
 }
 
@@ -102,6 +115,10 @@ extension Plan {
 extension Blueprint {
   /// Whether a live change of a part that all VMs share has yet to be recorded.
   package func isDue(_ part: MachinePart, in mark: OwnershipMark) -> Bool {
+    if part == .login, self.wanted.revocations.spares(mark) { return false }
+    if part == .login, !mark.revokedKeys.isDisjoint(with: self.wanted.revocations.lifted) {
+      return true
+    }
     let (made, wanted) = (mark.parts[part] ?? "nothing", commonParts[part] ?? "nothing")
     return made != wanted
       && MachineChange(part, made: made, wanted: wanted, role: mark.role).need == .live
@@ -111,7 +128,9 @@ extension Blueprint {
   package func record(_ part: MachinePart, in mark: inout OwnershipMark) {
     guard isDue(part, in: mark) else { return }
     mark.parts[part] = commonParts[part]
-    if part == .login { mark.keyLabels = keyLabels }
+    guard part == .login else { return }
+    mark.keyLabels = keyLabels
+    wanted.revocations.record(in: &mark)
   }
 
   package var resolverList: String {
@@ -132,6 +151,7 @@ extension Blueprint {
     {
       return "to apply: network.resolvers"
     }
-    return isDue(.login, in: mark) ? nil : facts.keys.flatMap { keyChange($0, mark: mark).summary }
+    if isDue(.login, in: mark) || wanted.revocations.spares(mark) { return nil }
+    return facts.keys.flatMap { keyChange($0, mark: mark).summary }
   }
 }

@@ -69,7 +69,7 @@ package struct StatusRecord: Codable, Sendable {
     cause = health.firstCause.map { cause in
       Cause(
         node: cause.node.description, component: cause.component.rawValue,
-        evidence: health[cause]?.evidence ?? "")
+        evidence: health.obstacle?.summary ?? health[cause]?.evidence ?? "")
     }
     nodes = health.nodes.map { node in
       Node(

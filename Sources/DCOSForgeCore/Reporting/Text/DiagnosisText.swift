@@ -19,13 +19,15 @@ package struct DiagnosisText: Sendable {
 
   package var lines: [String] {
     let health = diagnosis.health
+    let status = StatusText(spec, health)
+    if let lines = status.obstacleLines { return lines }
     let groups: [(String, [NodeHealth])] = [
       ("masters", health.nodes.filter { $0.role == .master }),
       ("agents", health.nodes.filter(\.role.isAgent)),
       ("bootstrap", health.nodes.filter { $0.role == .bootstrap }),
     ]
     return groups.filter { !$0.1.isEmpty }.flatMap { walk($0.0, $0.1) } + explanation
-      + StatusText(spec, health).drift + ["\(spec.name) is \(health.summary)"]
+      + status.drift + status.closingLines
   }
 
   /// One line for each check: how many are well, and what the others show.
@@ -62,13 +64,15 @@ package struct DiagnosisText: Sendable {
 
   private var explanation: [String] {
     guard let cause = diagnosis.health.firstCause else {
-      return diagnosis.next.isEmpty ? [] : ["next: \(diagnosis.next.text.advised)", ""]
+      return diagnosis.next.isEmpty
+        ? [] : diagnosis.next.text.advised.alternatives(after: "next: ") + [""]
     }
     var lines = ["cause: \(cause): \(diagnosis.health[cause]?.evidence ?? "")"]
     if let fault = diagnosis.fault {
       lines += [
-        "known fault \(fault.id): \(fault.title)", "  why: \(fault.cause)", "  fix: \(fault.fix)",
+        "known fault \(fault.id): \(fault.title)", "  why: \(fault.cause)",
       ]
+      lines += fault.fix.alternatives(after: "  fix: ")
     }
     lines += ["  next: \(next(cause))"]
     if !diagnosis.journal.isEmpty {
@@ -104,13 +108,10 @@ package struct KnownFaultText: Sendable {
   package init(_ fault: KnownFault) { self.fault = fault }
 
   package var lines: [String] {
-    [
-      "\(fault.id): \(fault.title)", "",
-      "symptoms:",
-    ] + fault.recognition.map { "  " + $0 } + [
-      "why: \(fault.cause)", "fix: \(fault.fix)",
-    ] + (fault.command.isEmpty ? [] : ["command: \(fault.command.advised)"]) + [
-      "source: \(fault.source)"
-    ]
+    var lines = ["\(fault.id): \(fault.title)", "", "symptoms:"]
+    lines += fault.recognition.map { "  " + $0 }
+    lines += ["why: \(fault.cause)"] + fault.fix.alternatives(after: "fix: ")
+    if !fault.command.isEmpty { lines.append("command: \(fault.command.advised)") }
+    return lines + ["source: \(fault.source)"]
   }
 }

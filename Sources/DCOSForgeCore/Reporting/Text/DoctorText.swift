@@ -20,7 +20,7 @@ package struct DoctorText: Sendable {
     for check in checks {
       if check.subject != subject { lines.append(check.subject.printable) }
       subject = check.subject
-      let fixes = ([check.fix].filter { !$0.isEmpty } + check.commands).map { "→ " + $0 }
+      let fixes = check.fix.alternatives(after: "→ ") + check.commands.map { "→ " + $0 }
       let known = check.knownFault.map { ["known fault: dcosforge explain \($0)"] } ?? []
       let seen = ([check.evidence] + fixes + known).flatMap {
         $0.split(omittingEmptySubsequences: false, whereSeparator: \.isNewline)
@@ -49,7 +49,7 @@ package struct DoctorText: Sendable {
   package var script: [String] {
     checks.filter { !$0.fix.isEmpty || !$0.commands.isEmpty }.flatMap { check in
       let text = "\(check.name) on \(check.subject): \(check.evidence)"
-      let comments = [text] + (check.commands.isEmpty ? ["→ " + check.fix] : [])
+      let comments = [text] + (check.commands.isEmpty ? check.fix.alternatives(after: "→ ") : [])
       return comments.flatMap { $0.split(whereSeparator: \.isNewline) }.map {
         "# \(String($0).printable)"
       }

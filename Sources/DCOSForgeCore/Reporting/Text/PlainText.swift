@@ -140,7 +140,20 @@ extension ForgeError {
 
   /// What to do, and the known fault.
   var adviceLines: [String] {
-    (advice.isEmpty ? [] : ["→ " + advice.advised])
+    let (choices, rest) = next.isEmpty ? (note, "") : (next.text, note)
+    return choices.advised.alternatives(after: "→ ", note: rest.advised)
       + (KnownFaults.of(self).map { ["known fault: dcosforge explain \($0.id)"] } ?? [])
+  }
+}
+
+extension String {
+  /// Advice with each alternative on a line of its own, aligned after the label.
+  ///
+  /// Further lines are for pasting, and stay as they are.
+  func alternatives(after label: String, note: String = "") -> [String] {
+    let choices = split(separator: "; or ").enumerated().map { ($0 == 0 ? "" : "or ") + $1 }
+    return (choices + (note.isEmpty ? [] : [note])).enumerated().map { index, line in
+      (index == 0 ? label : String(repeating: " ", count: label.count)) + line
+    }
   }
 }

@@ -15,9 +15,11 @@ package struct PlanText: Sendable {
 
   /// The lines: refusals first, then the steps by node, warnings, and the count.
   package var lines: [String] {
-    var lines = refusalLines
+    var lines = overview + refusalLines
     let steps = Dictionary(grouping: plan.steps, by: \.id.node)
-    lines += group("cluster", steps[nil, default: []].filter { $0.id.hypervisor == nil })
+    let shared = steps[nil, default: []].filter { $0.id.hypervisor == nil }
+    let gates: [StepKind] = [.quorum, .health]
+    lines += group("cluster", shared.filter { !gates.contains($0.id.kind) })
     for name in spec.hypervisors.map(\.name) {
       lines += group(
         "hypervisor \(name)", steps[nil, default: []].filter { $0.id.hypervisor == name })
@@ -42,6 +44,7 @@ package struct PlanText: Sendable {
     for step in departed {
       lines += group("\(step.id.node?.description ?? "")  not in the cluster file", [step])
     }
+    lines += group("cluster", shared.filter { gates.contains($0.id.kind) })
     if case let losses = LossText(plan.losses).planned, !losses.isEmpty, plan.refusals.isEmpty {
       lines += losses + [""]
     }
@@ -56,6 +59,32 @@ package struct PlanText: Sendable {
     }
     lines.append(summary)
     return lines
+  }
+
+  /// What a new cluster consists of; nothing for one that exists.
+  private var overview: [String] {
+    guard plan.createsCluster else { return [] }
+    let nodes = spec.nodes.filter { !plan.unasked.contains($0.name) }
+    var table = Table(header: ["  NODES", "ROLE", "MEMORY", "VCPUS", "DISKS"])
+    func cells(_ node: NodeSpec) -> [String] {
+      guard node.existing == nil else { return [node.role.rawValue, "-", "-", "existing machine"] }
+      let disks = ["\(node.size.disk)"] + node.size.dataDisks.map { "\($0.size) at \($0.mount)" }
+      return [
+        node.role.rawValue, "\(node.size.memory)", "\(node.size.vcpus)",
+        disks.joined(separator: ", "),
+      ]
+    }
+    for same in nodes.gathered(by: cells) {
+      table.add(["  " + same.map(\.name).nodeSet] + cells(same[0]))
+    }
+    let sizes = nodes.filter { $0.existing == nil }.map(\.size)
+    let memory = sizes.map(\.memory).reduce(ByteCount(bytes: 0), +)
+    let disks = sizes.flatMap { [$0.disk] + $0.dataDisks.map(\.size) }.reduce(
+      ByteCount(bytes: 0), +)
+    let head =
+      "New cluster \(spec.name): DC/OS \(spec.dcos.version) on \(nodes.count.of("node"))"
+      + (sizes.isEmpty ? "" : ", \(memory.rounded) of memory, up to \(disks.rounded) of disk")
+    return [head] + table.lines + [""]
   }
 
   /// What stands in the way, each with its advice.

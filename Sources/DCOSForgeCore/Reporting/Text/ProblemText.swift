@@ -41,6 +41,6 @@ package struct ProblemText: Sendable {
       let others = same.filter { $0.advice != first.advice }.compactMap(\.node)
       advice.append(first.advice + (others.isEmpty ? "" : "; likewise for \(others.nodeSet)"))
     }
-    return table.lines + advice.filter { !$0.isEmpty }.map { "→ \($0.advised)" }
+    return table.lines + advice.flatMap { $0.advised.alternatives(after: "→ ") }
   }
 }

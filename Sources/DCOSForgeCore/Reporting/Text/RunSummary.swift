@@ -119,7 +119,7 @@ package struct RunSummary: Sendable {
       let nodes = same.count > 1 ? same.compactMap { NodeName($0.on) }.nodeSet : subject
       table.add([nodes, finding.check, finding.detail, finding.fix.advised])
     }
-    return table.lines + Set(errors.flatMap(\.adviceLines)).sorted(by: >) + [""]
+    return table.lines + errors.map(\.adviceLines).gathered(by: \.self).flatMap { $0[0] } + [""]
   }
 
   private var endpointLines: [String] {

@@ -4,6 +4,8 @@ package import ForgeHealth
 package import ForgeModel
 import ForgeNodeProtocol
 import ForgePlanning
+import ForgeRedaction
+import ForgeState
 import ForgeSupport
 
 /// A cluster's state in words: the nodes, the matrix of checks, the ensemble, and where to look
@@ -20,16 +22,43 @@ package struct StatusText: Sendable {
   /// So many nodes are shown side by side; of more, only those that are not well.
   static let matrixLimit = 10
 
-  package var lines: [String] {
-    let whole = [ensemble, health.survival].compactMap(\.self)
-    return nodeTable + [""] + matrix + whole + mixture + drift + causes + [
-      "\(spec.name) is \(health.summary)"
+  /// The progress of the first `up`; nil at any other time.
+  private var creationLines: [String]? {
+    guard let run = health.run, health.isNew, run.command == "up" else { return nil }
+    let vms = health.nodes.filter { $0.machine != .existing }
+    return [
+      "\(spec.name) is being created: up is running (\(run))",
+      "  \(vms.count { $0.machine == .domain(.running) }) of \(vms.count) VMs are running, "
+        + "\(health.nodes.count(where: \.state.isGood).of("node")) healthy; \(ensemble)",
+      "  → follow it: dcosforge events --follow".advised,
     ]
+  }
+
+  package var lines: [String] {
+    if let brief = creationLines ?? obstacleLines { return brief }
+    let whole = [ensemble, health.survival].compactMap(\.self)
+    return nodeTable + [""] + matrix + whole + mixture + drift + causes + closingLines
+  }
+
+  /// What stands in place of the checks, if they say nothing about the cluster.
+  var obstacleLines: [String]? {
+    health.obstacle.map(\.redacted).map { error in
+      creationLines ?? ["\(spec.name): \(error.summary)"] + error.detailLines.map { "  " + $0 }
+    }
+  }
+
+  /// The verdict, after what may explain it.
+  var closingLines: [String] {
+    let note =
+      health.run.map { "note: \($0.command.printable) is running (\($0))" }
+      ?? (health.isNew ? "note: the installation is unfinished; `dcosforge up` resumes it" : nil)
+    return [note?.advised, "\(spec.name) is \(health.summary)"].compactMap(\.self)
   }
 
   /// The verdict and where to look first, for a shell's prompt.
   package var short: String {
-    "\(spec.name) \(health.verdict.rawValue)" + (health.firstCause.map { ": \($0)" } ?? "")
+    let cause = health.obstacle?.summary ?? health.firstCause?.description
+    return "\(spec.name) \(health.verdict.rawValue)" + (cause.map { ": \($0)" } ?? "")
   }
 
   private var nodeTable: [String] {

@@ -11,6 +11,13 @@ struct AuthorizedKeysStep: Step {
     let change = context.blueprint.keyChange(try await keys(after: nil, context), mark: mark)
     _ = try await keys(after: change.edit, context)
     try await context.machines.updateMarks(of: [node]) { context.blueprint.record(.login, in: &$0) }
+    // Or a node that is not reached would have the next command revoke the key everywhere.
+    if case let lifted = context.blueprint.wanted.revocations.lifted, !lifted.isEmpty,
+      node.role == .master
+    {
+      let vms = context.spec.nodes.filter { $0.existing == nil }
+      try await context.machines.updateMarks(of: vms) { $0.revokedKeys.subtract(lifted) }
+    }
     return .changed(
       change.summary ?? "recorded the list", warnings: change.warnings(namingForeignKeys: true))
   }

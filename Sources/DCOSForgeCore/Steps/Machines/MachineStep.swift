@@ -57,11 +57,25 @@ struct MachineStep: Step {
       let former = try await machines.storedMetadata(of: node)
       domain.mark.keptSerials = (former?.dataDisks ?? node.size.dataDisks).map(\.serial)
     }
+    try await eraseOrphanedSeed(among: pool.volumes, context)
     let disk = blueprint.diskVolume(node, among: pool.layers)
     try await machines.create(domain, disk: disk, for: node, progress: context.progress)
     return .changed(
       (domain.usesKVM ? "created, KVM" : "created, emulated")
         + (disk.backing == blueprint.baseVolume.name ? "" : ", from the prepared layer"))
+  }
+
+  /// A run that is killed before it defines the domain leaves a seed image, and nothing else.
+  private func eraseOrphanedSeed(
+    among names: Set<String>, _ context: StepContext
+  ) async throws(ForgeError) {
+    let identity = context.blueprint.identity
+    let last = identity.volumes(of: node.name, generation: context.blueprint.generation(node) - 1)
+    guard names.contains(last.seed), names.isDisjoint(with: [last.disk, last.metadata]) else {
+      return
+    }
+    try await context.gate.erase(
+      VolumeID(last.seed, in: identity.poolName, on: context.machines.placement[node.name]))
   }
 
   /// Gives a VM a new system disk; it stays defined, so its metadata always guards the others.

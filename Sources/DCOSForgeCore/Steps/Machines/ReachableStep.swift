@@ -130,7 +130,14 @@ struct ReachableStep: Step {
         }
       }
     } catch {
-      throw error.disposition == .retry ? await timeout(after: error, context) : error
+      var error = error.disposition == .retry ? await timeout(after: error, context) : error
+      if [.timeout, .unreachable, .step].contains(error.category), error.code != .bootFailed,
+        (try? await context.machines.findVM(of: node.name))?.mark.hasAnswered == false
+      {
+        error.next.append(.discardFirstBoot("\(node.name)"))
+        if error.code == .loginRefused { error.code = .firstLoginFailed }
+      }
+      throw error
     }
   }
 

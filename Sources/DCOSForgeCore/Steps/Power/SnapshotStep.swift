@@ -51,6 +51,11 @@ struct SnapshotStep: Step {
       // It detaches the data disks that were added since.
       try await context.machines.recordDataPools(of: vm)
       try await context.gate.revert(vm.record, to: name)
+      // The snapshot's metadata does not know of later revocations.
+      let revocations = context.blueprint.wanted.revocations
+      guard !revocations.revoked.isEmpty, let node = context.spec.node(vm.mark.node) else { return }
+      context.machines.inventory.invalidate(node.name)
+      try await context.machines.updateMarks(of: [node]) { revocations.record(in: &$0) }
     case .delete: try await context.gate.delete(snapshot: name, of: vm.record)
     }
   }

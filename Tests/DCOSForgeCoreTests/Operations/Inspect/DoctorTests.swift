@@ -324,9 +324,8 @@ import Testing
     #expect(found.allSatisfy { $0.state == .unknown })
   }
 
-  /// Marks are foreign text: none becomes a command that was not meant.
-  @Test func leftoversAreNamedWithTheirRemoval() throws {
-    for (name, commands) in [("old", 2), ("$(reboot)", 0)] {
+  @Test func anotherUsersClusterIsNamedWithoutAdvice() throws {
+    for name in ["old", "$(reboot)"] {
       var surroundings = try Surroundings()
       surroundings.plant = { cluster in
         var mark = Blueprint(Samples.wanted()).mark(Samples.spec.nodes[0])
@@ -335,11 +334,8 @@ import Testing
           domain: DomainRecord(name: "left", uuid: "x", state: .shutoff, mark: mark))
       }
       let checks = try surroundings.examine()
-      let found = try #require(checks.first { $0.state != .ok })
-      #expect(found.name == "leftover" && found.state == .warn)
-      #expect(found.commands.count == commands)
-      let script = DoctorText(cluster: "x", checks).script
-      #expect(script.allSatisfy { $0.hasPrefix("#") } == (commands == 0))
+      #expect(checks.contains { $0.name == "leftover" && $0.evidence.contains(name) })
+      #expect(DoctorText(cluster: "x", checks).script == [])
     }
   }
 

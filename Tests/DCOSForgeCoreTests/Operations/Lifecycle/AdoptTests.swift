@@ -140,7 +140,7 @@ struct Adopting {
     try bench.up(old, until: .health)
 
     let lost = try bench.plan(new)
-    #expect(lost.refusals.count == 7)
+    #expect(lost.refusals.map(\.code) == [.keysMissing])
     #expect(lost.refusals.allSatisfy { $0.advice.contains("dcosforge adopt --identity") })
     #expect(lost.refusals.allSatisfy { !$0.advice.contains("revert the change") })
 

@@ -178,6 +178,40 @@ import Testing
     #expect(stale(bench) == nil)
   }
 
+  @Test(arguments: ["start", "restart", "repair", "wipe", "wipe --all", "create", "restore"])
+  func aRevokedKeyReturnsOnlyThroughUp(after command: String) throws {
+    var bench = try bench { try snapshots($0) { try await $0.create("one") } }
+    try bench.up()
+    bench.spec.ssh.authorizedKeys = [alice, bob]
+    let wanted = bench.wanted
+    switch command {
+    case "start": try bench.power(.start)
+    case "restart": try bench.power(.restart, ["lxb001"])
+    case "wipe": _ = try bench.wipe(["lxb001"], rejoins: true)
+    case "wipe --all": _ = try bench.wipe([], rejoins: true)
+    case "create": try snapshots(bench) { try await $0.create("two") }
+    case "restore": try snapshots(bench) { try await $0.restore("one") }
+    default:
+      _ = try Simulation.run(on: bench.cluster) {
+        try await Repair(wanted, context: $0.context()).run(delegate: Unattended())
+      }
+    }
+    #expect(bench.cluster.state.nodes.count { $0.keys.file.dropFirst() == [bob] } == 7)
+    let mark = try bench.mark("lxb001")
+    #expect(DomainXML.mark(in: DomainXML.metadata(mark))?.revokedKeys.count == 1)
+    #expect(try bench.up().plan.warnings.contains { $0.contains("alice had been revoked") })
+    try bench.power(.start)
+    #expect(try stale(bench) == nil && !bench.plan().warnings.joined().contains("revoked"))
+  }
+
+  @Test func anOutdatedFileDoesNotRevokeTheReplacementKey() throws {
+    var bench = try bench()
+    try bench.up()
+    bench.spec.ssh.authorizedKeys = [alice]
+    #expect(try bench.power(.start).plan.warnings.contains { $0.contains(label(alice)) })
+    #expect(bench.cluster.state.nodes.count { $0.keys.file.dropFirst() == [bob] } == 7)
+  }
+
   @Test func repairRevokesAKeyThatIsBack() throws {
     let bench = try bench()
     try bench.up()

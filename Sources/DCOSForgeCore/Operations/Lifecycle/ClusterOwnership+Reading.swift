@@ -1,0 +1,20 @@
+package import ForgeEngine
+package import ForgeModel
+package import ForgePlanning
+import ForgePorts
+
+extension ClusterOwnership {
+  /// Reads the cluster's VMs or, without any, the disks in its pools.
+  package static func read(
+    _ spec: ClusterSpec, keys: ClusterKeys, context: ForgeContext
+  ) async throws(ForgeError) -> ClusterOwnership {
+    let domains = try await context.hypervisors.domains()
+    var disks: [KeptDisk] = []
+    if ClusterIdentity(spec).owned(among: domains).isEmpty,
+      context.hypervisors.excluded.count < context.hypervisors.names.count
+    {
+      disks = try await Holdings(of: spec, context: context, reachableOnly: true).observed.keptDisks
+    }
+    return ClusterOwnership(spec, keys: keys, domains: domains, keptDisks: disks)
+  }
+}

@@ -1,0 +1,190 @@
+import ForgeHealth
+import ForgePorts
+import ForgeRedaction
+import Testing
+
+@testable import DCOSForgeCore
+@testable import ForgeEngine
+@testable import ForgeModel
+@testable import ForgePlanning
+@testable import ForgeReporting
+@testable import ForgeSimulation
+@testable import ForgeTestBasics
+@testable import ForgeTestSamples
+@testable import ForgeTestSimulated
+
+/// A cluster seen with other keys, another file, or before it is installed.
+@Suite(.limited(.cpu)) struct OwnershipTests {
+  private func bench(until stage: Stage = .machines) throws -> Bench {
+    let bench = Bench(seed: 74)
+    try bench.up(until: stage)
+    return bench
+  }
+
+  private func stranger(of bench: Bench, keys: Bool = true, addresses: Bool) -> WantedCluster {
+    var wanted = bench.wanted
+    if keys { wanted.keys.userPublicLine = Samples.publicLine(250) }
+    for (index, node) in wanted.spec.nodes.enumerated() {
+      if keys { wanted.keys.hosts[node.name]?.key.publicBytes = Array(repeating: 251, count: 32) }
+      if addresses { wanted.spec.nodes[index].address = Samples.address("10.1.1.\(200 + index)") }
+    }
+    return wanted
+  }
+
+  private func diagnose(_ wanted: WantedCluster, on bench: Bench, isBuiltIn: Bool = false) throws
+    -> Diagnosis
+  {
+    try Simulation.run(on: bench.cluster) {
+      await Diagnose(
+        wanted.spec, keys: wanted.keys, context: $0.context(), redaction: Redaction(),
+        isBuiltIn: isBuiltIn
+      ).run()
+    }.value
+  }
+
+  private func ownership(_ wanted: WantedCluster, on bench: Bench) throws -> ClusterOwnership {
+    try Simulation.run(on: bench.cluster) {
+      try await ClusterOwnership.read(wanted.spec, keys: wanted.keys, context: $0.context())
+    }.value
+  }
+
+  @Test(arguments: [false, true], [false, true])
+  func itIsAnotherClusterOnlyIfNeitherKeysNorAddressesMatch(keys: Bool, addresses: Bool) throws {
+    let bench = try bench()
+    let wanted = stranger(of: bench, keys: keys, addresses: addresses)
+    let expected: FaultCode? = keys && addresses ? .otherCluster : nil
+    #expect(try ownership(wanted, on: bench).refusal?.code == expected)
+    _ = try Simulation.run(on: bench.cluster) {
+      let hypervisor = try $0.context().hypervisors.named(nil)
+      for domain in try await hypervisor.domains() {
+        try await hypervisor.destroyDomain(uuid: domain.uuid)
+        try await hypervisor.undefineDomain(uuid: domain.uuid)
+      }
+    }
+    #expect(try ownership(wanted, on: bench).refusal?.code == expected)
+  }
+
+  @Test(arguments: [FaultCode.keysMissing, .otherCluster])
+  func adviceWithoutTheKeysErasesNothing(_ code: FaultCode) throws {
+    let bench = try bench()
+    let wanted = stranger(of: bench, addresses: code == .otherCluster)
+    let (plan, problems) = try Simulation.run(on: bench.cluster) {
+      (
+        try await Up(wanted, context: $0.context()).plan(),
+        try await Repair(wanted, context: $0.context()).problems() ?? []
+      )
+    }.value
+    let diagnosis = try diagnose(wanted, on: bench)
+    #expect(Set(plan.refusals.map(\.code)) == [code] && diagnosis.fault?.code == code)
+    for moves in [plan.refusals.flatMap(\.next), problems.flatMap(\.next), diagnosis.next] {
+      #expect(moves.contains(.renameCluster) && moves.allSatisfy { $0.erases.isEmpty })
+    }
+    let lines = StatusText(wanted.spec, diagnosis.health).lines
+    #expect(lines.count < 9 && !lines.joined().contains("host key"), "\(lines)")
+  }
+
+  @Test func ownVMsDoNotVouchForThoseOfAnotherCluster() throws {
+    let bench = try bench()
+    bench.changeDomain("lxcm02") { domain in
+      domain.mark?.parts.merge([.userKey: "other", .hostKey: "other"]) { $1 }
+      domain.mark?.address = Samples.address("10.2.0.8")
+    }
+    #expect(try ownership(bench.wanted, on: bench).refusal?.code == .otherCluster)
+  }
+
+  @Test func oneWrongHostKeyCostsOnlyThatNode() throws {
+    let bench = try bench(until: .health)
+    var wanted = bench.wanted
+    wanted.keys.hosts[Samples.name("lxb001")]?.key.publicBytes = Array(repeating: 251, count: 32)
+    let diagnosis = try diagnose(wanted, on: bench)
+    #expect(diagnosis.health.verdict == .degraded && diagnosis.health.obstacle == nil)
+    #expect(diagnosis.fault?.code == .keysMissing)
+  }
+
+  @Test func beforeTheFirstUpTheAdviceIsUp() throws {
+    let bench = Bench(seed: 74)
+    let diagnosis = try diagnose(bench.wanted, on: bench)
+    #expect(diagnosis.health.verdict == .down && diagnosis.next.map(\.command) == ["dcosforge up"])
+    #expect(StatusText(bench.spec, diagnosis.health).lines.count == 2)
+  }
+
+  @Test(arguments: [(0, "is being created"), (60_000, "installation is unfinished")])
+  func statusTellsARunningUpFromAKilledOne(age: Int, text: String) throws {
+    let bench = try bench()
+    let name = bench.spec.name
+    _ = try Simulation.run(on: bench.cluster) {
+      let context = $0.context()
+      let time = context.clock.wallMilliseconds - Int64(age)
+      let holder = LockHolder(user: "ops", host: "desk", pid: 1, command: "up", since: time)
+      try await context.hypervisors.named(nil).createLease(
+        Lease(
+          cluster: name, uuid: ClusterIdentity.uuid("lease"), holder: holder, origin: "", beat: 1,
+          renewed: time))
+    }
+    let lines = StatusText(bench.spec, try diagnose(bench.wanted, on: bench).health).lines
+    #expect(lines.joined().contains(text) && (lines.count == 3) == (age == 0), "\(lines)")
+  }
+
+  @Test func withoutItsFileAClusterIsNotDown() throws {
+    var bench = Bench(seed: 74)
+    let builtIn = bench.wanted
+    bench.spec.nodes.removeSubrange(2...3)
+    try bench.up(until: .machines)
+    bench.changeDomain("lxzk01") { $0.mark?.isFromFile = true }
+    let diagnosis = try diagnose(builtIn, on: bench, isBuiltIn: true)
+    #expect(diagnosis.health.verdict == .unknown && diagnosis.next.text.contains("-c"))
+  }
+
+  @Test func aVMThatNeverAcceptedALoginIsCreatedAgain() throws {
+    let bench = try bench()
+    let disk = try bench.node("lxzk01").disk
+    bench.changeDomain("lxzk01") { $0.mark?.hasAnswered = false }
+    bench.cluster.change { $0.machines[disk]?.isListening = false }
+    let move = Move.discardFirstBoot("lxzk01")
+    #expect(try bench.up().records.contains { $0.failure?.next.contains(move) == true })
+    #expect(try diagnose(bench.wanted, on: bench).next.contains(move))
+    try bench.power(.stop, ["lxzk01"], force: true)
+    #expect(try bench.up().status == .success)
+  }
+
+  @Test(arguments: [false, true]) func aNewURIOnABridgeMakesNoTwins(withOtherKeys: Bool) throws {
+    var bench = Bench(seed: 74)
+    bench.spec.network.mode = .bridge
+    try bench.up(until: .machines)
+    let wanted = stranger(of: bench, keys: withOtherKeys, addresses: false)
+    let plan = try Simulation.run(on: bench.cluster) {
+      var context = $0.context()
+      var moved = wanted.spec
+      moved.hypervisors[0].name = "new"
+      context.hypervisors = Hypervisors(try $0.context(of: moved).hypervisors.named("new"))
+      return try await Up(wanted, context: context).plan()
+    }.value
+    #expect(plan.refusals.count { $0.summary.contains("is running on another") } == 7)
+  }
+
+  @Test func onlyTheFirstPlanHasAnOverviewAndSizeWarnings() throws {
+    var bench = Bench(seed: 74)
+    bench.spec.nodes[4].size.vcpus = 1
+    func text() throws -> String { PlanText(bench.spec, try bench.plan()).lines.joined() }
+    #expect(try text().hasPrefix("New cluster \(bench.spec.name): DC/OS "))
+    #expect(try text().contains("56.0 GiB of memory") && text().contains("lxb001: dcos-net"))
+    try bench.up(until: .machines)
+    #expect(try !text().contains("New cluster") && !text().contains("dcos-net"))
+    bench.spec.nodes[5].size.vcpus = 1
+    #expect(try text().contains("warning: lxb002: dcos-net") && !text().contains("not running"))
+  }
+
+  @Test func aWipeDeletesTheSeedOfAKilledRun() throws {
+    var bench = Bench(seed: 74)
+    let (wanted, seed) = (bench.wanted, Blueprint(bench.wanted).volumes(bench.spec.nodes[4]).seed)
+    bench.spec.nodes.remove(at: 4)
+    try bench.up(until: .machines)
+    bench.spec = wanted.spec
+    _ = try Simulation.run(on: bench.cluster) {
+      try await $0.context().hypervisors.named(nil).createVolume(
+        VolumeDefinition(name: seed, capacity: ByteCount(bytes: 1), format: .raw),
+        in: ClusterIdentity(wanted.spec).poolName)
+    }
+    #expect(try bench.wipe(["lxb001"]).status == .success && !bench.volumes.contains(seed))
+  }
+}
