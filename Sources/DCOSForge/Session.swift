@@ -51,6 +51,13 @@ struct Session {
     return ownership
   }
 
+  /// The nodes whose VM has other keys than the state directory; none if libvirt cannot be asked.
+  private func inaccessibleNodes() async -> [NodeName: ForgeError] {
+    guard let keys = try? current.keys, let domains = try? await context().hypervisors.domains()
+    else { return [:] }
+    return ClusterOwnership(spec, keys: keys, domains: domains).inaccessibleNodes
+  }
+
   /// Lets the state directory know which cluster of its name this is.
   private func recordHypervisors() async throws(ForgeError) {
     var names: [String: String] = [:]
@@ -137,7 +144,8 @@ struct Session {
       hypervisors: Hypervisors(
         spec.hypervisors.map { ($0.name, LibvirtHypervisor(uri: $0.uri)) }
       ).excluding(unreachable),
-      shell: shell, clock: clock,
+      shell: identity == nil ? KeyCheckingShell(shell) { await inaccessibleNodes() } : shell,
+      clock: clock,
       buildSeed: { (files) async throws(ForgeError) in
         try folder.save(userKey: user)
         return try await SeedImage.build(files)

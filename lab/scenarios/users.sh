@@ -85,6 +85,11 @@ stage_sudo() {
     no_harmful_advice
   done
   expect 1 "no key was made" grep -rl 'PRIVATE KEY' "$homes/root/.local"
+  echo '{version: 1, hypervisor: {uri: "test:///default"}}' >"$homes/root/other.yaml"
+  expect 0 "root gets keys of its own" as root dcosforge destroy -c other.yaml
+  expect 5 "exec with those" as root dcosforge exec -c "$file" --all -- true
+  printed 'state directory does not have'
+  not_printed 'expected key'
 }
 
 stage_same-name() {

@@ -192,7 +192,7 @@ struct InitCommand: ParsableCommand {
 
   var folder: FilePath { FilePath(config).removingLastComponent().appending("genconf") }
 
-  /// Removes what `init` up to 0.2.0 wrote for the cluster that was replaced, unless somebody has edited it.
+  /// Removes what `init` up to 0.2.0 wrote for the replaced cluster, unless it has been edited.
   private func removeUneditedGenconf(of old: ClusterSpec?, unlessOf new: ClusterSpec?) {
     for (file, next) in zip(ShippedGenconf.files(for: old), ShippedGenconf.files(for: new))
     where file.bytes != next.bytes {
