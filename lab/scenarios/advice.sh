@@ -9,7 +9,7 @@ directory=/var/lib/libvirt/dcosforge/dcos-lab
 follow() {
   local advice
   tail -n 8 "$work/out"
-  read -ra advice < <(grep -E '→|next:' "$work/out" | grep -oE 'dcosforge [^;`(]+')
+  read -ra advice < <(grep -E '→|next:|^ +or ' "$work/out" | grep -oE 'dcosforge [^;`(]+')
   expect "$1" "as advised: ${advice[*]} ${*:2}" "${advice[@]}" "${@:2}"
 }
 
