@@ -25,12 +25,6 @@ package struct Rehearsal: Sendable {
   /// Makes a rehearsal of a cluster file; every content that the file names is stood in for.
   package init(_ spec: ClusterSpec) {
     var spec = spec
-    // The simulated hypervisor has no pools of its own.
-    spec.nodes = spec.nodes.map { node in
-      var node = node
-      for index in node.size.dataDisks.indices { node.size.dataDisks[index].pool = nil }
-      return node
-    }
     if spec.ssh.authorizedKeys.isEmpty { spec.ssh.authorizedKeys = [Self.key(1)] }
     self.spec = spec
     let masters = spec.nodes(.master).map(\.address.description).joined(separator: ", ")

@@ -66,6 +66,10 @@ struct SimulationDriver {
       invariants = Invariants(rehearsal.spec, secret: SimulatedKeys.secret)
       ForeignObjects.plant(beside: rehearsal.spec, on: cluster)
       invariants.watch(cluster)
+      for name in ClusterIdentity(rehearsal.spec).dataPools(among: [], volumes: []) {
+        let pool = PoolDefinition(name: name, uuid: "data-\(name)", path: "/srv/data/\(name)")
+        for host in rehearsal.spec.hypervisors { cluster.plantForeign(pool: pool, on: host.name) }
+      }
       cluster.startExistingMachines(of: rehearsal.spec, areAdopted: true)
     }
     began = cluster.virtualClock.now
@@ -125,18 +129,9 @@ struct SimulationDriver {
 
   var isUp: Bool { simulationRun.timeToHealthy != nil }
 
-  /// Once faults stop, one `up` ends well; where it is refused, everything begins again.
-  ///
-  /// A run that was only cut short gives no reason to refuse the next.
+  /// Once faults stop, one `up` ends well.
   mutating func upWithoutFaults() {
     up()
-    if !simulationRun.scenario.faults.faults.isEmpty,
-      case .threw(let error)? = simulationRun.commandRuns.last?.ending, error.category == .refused
-    {
-      let made = rehearsal.spec.nodes.filter { $0.existing == nil }
-      wipe(made.map(\.name), .cluster(until: .health), nil)
-      mustHaveEndedWell()
-    }
     guard simulationRun.violation == nil else { return }
     let last = simulationRun.commandRuns.last
     if !isUp {

@@ -135,6 +135,7 @@ extension SimulatedWorld {
 
   private mutating func stopGuest(_ disk: String) {
     guard var node = machines[disk] else { return }
+    flushDataDisks(of: node)
     node.isUp = false
     node.isListening = false
     node.stopDCOS()

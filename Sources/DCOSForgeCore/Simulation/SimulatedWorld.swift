@@ -22,6 +22,8 @@ package struct SimulatedWorld: Sendable {
       /// Whether the node has since written to a copy of it on another hypervisor.
       var isOutdated = false
       var modified: Int64?
+      /// Of a data disk; nil while it is blank.
+      var fileSystem: SimulatedFileSystem?
 
       var record: VolumeRecord {
         VolumeRecord(

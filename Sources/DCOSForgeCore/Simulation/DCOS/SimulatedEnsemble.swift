@@ -236,12 +236,15 @@ extension SimulatedWorld {
     guard let node = machines[disk], let address = node.address, node.isUp,
       node.installedRole?.isAgent == true, let leader = ensemble.mesosLeader,
       !ensemble.registered.contains(address), !node.isGone, !node.isFenced,
-      !node.attributes.isIncompatible,
+      !node.attributes.isIncompatible, node.failedMounts.isEmpty,
       !faults.contains(.neverRegisters(node.name))
     else { return }
     guard isOpen(address, leader, 5050), isOpen(leader, address, 5051) else {
       // `REGISTER_RETRY_INTERVAL_MAX` in Mesos's `src/slave/constants.hpp`.
       return schedule(.registers, after: .seconds(60), disk: disk)
+    }
+    if let mount = node.unreservedDisks.first {
+      violation = violation ?? "volumes: \(node.name) offers \(mount) with another app's files"
     }
     ensemble.registered = (ensemble.registered + [address]).sorted()
     ensemble.disconnected.remove(address)

@@ -8,6 +8,8 @@ package struct SimulatedData: Hashable, Sendable {
   var epoch = 0
   /// The masters that a restore has written into the member lists.
   var members: [IPv4Address] = []
+  /// Whether `currentEpoch` is empty.
+  var hasTornEpoch = false
 
   var isEmpty: Bool { epoch == 0 && members.isEmpty }
 }

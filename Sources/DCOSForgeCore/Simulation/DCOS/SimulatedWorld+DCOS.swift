@@ -164,7 +164,8 @@ extension SimulatedWorld {
 
   /// Starts the services of an installed node.
   mutating func startDCOS(_ disk: String) {
-    guard let node = machines[disk], let role = node.installedRole, !node.isHalfUpgraded
+    guard let node = machines[disk], let role = node.installedRole, !node.isHalfUpgraded,
+      node.failedMounts.isEmpty
     else { return }
     if role != .master || !node.isFenced { machines[disk]?.dcosStarted = now }
     if role == .master {
@@ -194,7 +195,7 @@ extension SimulatedWorld {
     }
     let view = exhibitorView
     machines[disk]?.exhibitorView = view
-    guard !faults.contains(.zooKeeperCorrupt(node.name)) else {
+    guard !faults.contains(.zooKeeperCorrupt(node.name)), !node.data.hasTornEpoch else {
       journal.append(
         JournalLine(
           moment: now, node: node.name, unit: "dcos-exhibitor.service",

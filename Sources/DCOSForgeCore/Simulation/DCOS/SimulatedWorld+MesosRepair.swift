@@ -21,6 +21,7 @@ extension SimulatedWorld {
     case .inspectAgent, .listVolumes: return
     case .saveAgent: saveAgent(node)
     case .restoreAgent:
+      machines[disk]?.isReimaged = true
       guard node.dcos == .absent, case .bytes(let saved)? = node.files[MesosRepair.checkpointPath],
         let number = Int(String(decoding: saved, as: UTF8.self))
       else { return }

@@ -344,6 +344,7 @@ extension SimulatedWorld {
     node.exists = true
     node.address = seed.address ?? hosts.first { $0.mac == definition.mac }?.address
     add(node)
+    checkMounts(on: disk)
   }
 
   mutating func destroyDomain(uuid: String) throws(ForgeError) {

@@ -16,7 +16,8 @@ extension InvariantState {
       isOurs = object == poolName && (there.map { $0.definition.uuid == poolUUID } ?? true)
     case "create-lease", "remove-lease": isOurs = object == Lease.domainName(of: spec.name)
     case "create-volume", "delete-volume", "resize-volume":
-      isOurs = object.hasPrefix(poolName + "/")
+      isOurs =
+        object.hasPrefix(poolName + "/") || object.contains(".data-") && node(of: object) != nil
     default:
       // A snapshot's name follows that of its domain.
       let object = String(object.prefix { $0 != " " })

@@ -1,5 +1,6 @@
 import ForgeDCOS
 import ForgeModel
+import ForgeNodeProtocol
 
 /// The prerequisites of a simulated node, under the names of ``Prerequisites``.
 extension SimulatedNode {
@@ -13,7 +14,10 @@ extension SimulatedNode {
 
   /// Whether an item is right now.
   func isRight(_ item: String) -> Bool {
-    if item == "leftovers" { return scriptState != "broken" }
+    if item == "leftovers" {
+      return scriptState != "broken"
+        && (dcos != .absent || isReimaged || data.isEmpty && !hasRegistered)
+    }
     return !Self.lacking.contains(item) || satisfied.contains(item)
   }
 

@@ -82,6 +82,10 @@ package struct SimulatedNode: Sendable {
   var dockerStarted = Moment(sinceStart: .zero)
   /// The data disks that are mounted.
   package internal(set) var mounted: [DataDisk] = []
+  /// The mount points among them whose disks have no file system.
+  var failedMounts: [String] = []
+  /// Whether DC/OS may be installed over the state that its data disks hold.
+  var isReimaged = false
   /// How far DC/OS is installed.
   package internal(set) var dcos = DCOSState.absent
   var booted = Moment(sinceStart: .zero)

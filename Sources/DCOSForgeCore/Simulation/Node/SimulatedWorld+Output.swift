@@ -52,9 +52,9 @@ extension SimulatedWorld {
     case .backUp(let request): return backedUp(request, node)
     case .restore(let request): return restored(request, node)
     case .setUpDisks(let setup):
-      return node.mounted == setup.disks
+      return node.mounted == setup.disks && node.failedMounts.isEmpty
         ? Self.printed(MaintenanceReport(detail: "all disks are set up").text)
-        : Self.failed("a data disk is not attached")
+        : Self.failed("a data disk is not attached, or must not be formatted")
     case .stepClock:
       return Self.printed(MaintenanceReport(detail: "restarted chronyd.service").text)
     case .resetZooKeeper: return Self.printed(MaintenanceReport(detail: "previous data kept").text)

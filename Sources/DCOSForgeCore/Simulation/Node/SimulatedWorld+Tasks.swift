@@ -31,7 +31,7 @@ extension SimulatedWorld {
     case callMesos(OperatorCall)
     case trial(TrialRequest)
     case seal
-    case mount([DataDisk])
+    case mount(DiskSetup)
     case stepClock
     case resetZooKeeper
     case authorize([UInt8])
@@ -109,7 +109,7 @@ extension SimulatedWorld {
     case .restore(let request): course.steps = [.work(.seconds(5), .restore(request))]
     case .repairMesos(let repair): course.steps = [.work(.seconds(3), .repairMesos(repair))]
     case .setAttributes(let request): course.steps = [.work(.seconds(3), .setAttributes(request))]
-    case .setUpDisks(let setup): course.steps = [.work(.seconds(3), .mount(setup.disks))]
+    case .setUpDisks(let setup): course.steps = [.work(.seconds(3), .mount(setup))]
     case .stepClock: course.steps = [.work(.seconds(1), .stepClock)]
     case .resetZooKeeper: course.steps = [.work(.seconds(3), .resetZooKeeper)]
     case .claim(let adoption): course.steps = [.work(.zero, .claim(adoption))]
@@ -285,10 +285,7 @@ extension SimulatedWorld {
     case .trial(let request): course.trialOutput = runTrial(request, on: node)
     case .seal: seal(disk)
     case .setting(let setting): write(setting, on: node)
-    case .mount(let disks):
-      let attached = domains.on(disk: disk)?.definition?.dataVolumes.map(\.serial) ?? []
-      machines[disk]?.mounted = disks.filter { attached.contains($0.serial) }
-      change(.changed(node.name, "disks"))
+    case .mount(let setup): mount(setup, on: disk)
     case .stepClock:
       faults.removeAll { $0 == .clockJumps(node.name) }
       change(.changed(node.name, "clock"))

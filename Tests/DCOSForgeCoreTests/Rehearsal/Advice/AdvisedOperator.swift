@@ -15,15 +15,19 @@ struct AdvisedOperator {
   private let incidents: [Incident]
   private var open: [(incident: Incident, undo: @Sendable () -> Void)] = []
   private(set) var log: [String] = []
+  /// Whether it runs advice that erases something; otherwise that ends the test.
+  var acceptsErasures = false
+  var cluster: SimulatedCluster { driver.cluster }
 
   /// Each incident may take a command, a diagnosis, a move outside and a repair.
-  private var moveLimit: Int { 2 + 4 * incidents.count }
+  private var moveLimit: Int { 2 + 4 * max(1, incidents.count) }
 
   init(_ rehearsal: Rehearsal, seed: UInt64, _ incidents: [Incident]) {
     var scenario = Scenario(seed: seed)
     scenario.beginning = .healthy
     driver = SimulationDriver(rehearsal, scenario, rehearsal.healthyCluster())
     self.incidents = incidents
+    PlantedContent.plant(on: driver.cluster)
   }
 
   /// Begins with this command; returns the dead end or the loss, if any.
@@ -43,11 +47,12 @@ struct AdvisedOperator {
     return driver.rehearsal.spec.nodes.first { node in
       let (old, new) = (before.node(node.name), after.node(node.name))
       return !lost.contains(node) && old?.disk != new?.disk
-        || old?.data.content != new?.data.content
+        || (node.role == .master || !lost.contains(node))
+          && PlantedContent.on(old) != PlantedContent.on(new)
     }.map { "loss: \($0.name) no longer has its data" }
   }
 
-  private mutating func follow(_ goal: String) throws -> String? {
+  mutating func follow(_ goal: String) throws -> String? {
     var (command, seen) = (goal, Set<String>())
     for _ in 0...moveLimit {
       var moves = try run(command)
@@ -58,7 +63,7 @@ struct AdvisedOperator {
       }
       guard let moves else { return nil }
       guard let move = moves.first(where: isPossible) else { return "dead end: \(moves.text)" }
-      guard move.erases.isEmpty || move == .abandonRestore(of: "old") else {
+      guard acceptsErasures || move.erases.isEmpty || move == .abandonRestore(of: "old") else {
         return "advises an erasure: \(move.text)"
       }
       let progress = "\(open.count) \(driver.cluster.read(\.changes))"
@@ -85,7 +90,7 @@ struct AdvisedOperator {
   }
 
   /// Runs a command after some minutes; returns its moves, or nil if it succeeded.
-  private mutating func run(_ line: String) throws -> [Move]? {
+  mutating func run(_ line: String) throws -> [Move]? {
     var edited = driver.wanted
     for (incident, _) in open { incident.edit(&edited) }
     let (wanted, delegate) = (edited, driver.delegate)
@@ -98,42 +103,12 @@ struct AdvisedOperator {
       log.append("diagnose: \(diagnosis.health.summary)")
       return diagnosis.health.isHealthy ? nil : diagnosis.next
     }
-    let words = line.split(separator: " ").map(String.init)
-    let named = wanted.spec.nodes.filter { words.contains("\($0.name)") }
-    let nodes = named.isEmpty ? wanted.spec.nodes : named
-    // A snapshot restore may cut the power of all masters, as `destroy` may.
-    let act: Invariants.Act = words.contains("restore") ? .destroy : .up(changing: nil)
-    let action = words.contains("create") ? .stop : PowerAction(rawValue: words[0])
-    driver.run(line, action.map { .power($0, Set(nodes.map(\.name))) } ?? act, nil) {
-      try await Self.execute(words, on: nodes, wanted, $0, delegate)
-    }
+    let command = AdvisedCommand(line, wanted)
+    driver.run(line, command.act, nil) { try await command.run($0, delegate) }
     guard let last = driver.simulationRun.commandRuns.last else { return [] }
     log.append("\(line) \(last.outcome)")
     var error = last.report?.records.compactMap(\.failure).first
     if case .threw(let thrown) = last.ending { error = thrown }
     return error.map { $0.next.isEmpty ? KnownFaults.of($0)?.nextWithoutNode ?? [] : $0.next }
-  }
-
-  private static func execute(
-    _ words: [String], on nodes: [NodeSpec], _ wanted: WantedCluster, _ context: ForgeContext,
-    _ delegate: SimulatedOperator
-  ) async throws -> RunReport? {
-    if let action = PowerAction(rawValue: words[0]) {
-      return try await Workflow(
-        Request(.power(action, nodes.map(\.name))), wanted, context: context
-      )
-      .run(delegate: delegate)
-    }
-    let snapshots = Snapshots(wanted.spec, keys: wanted.keys, context: context)
-    switch words.joined(separator: " ") {
-    case "up":
-      return try await Workflow(Request(), wanted, context: context).run(delegate: delegate)
-    case "repair --auto": return try await Repair(wanted, context: context).run(delegate: delegate)
-    case "snapshot create old": try await snapshots.create("old", delegate: delegate)
-    case "snapshot restore old": try await snapshots.restore("old", delegate: delegate)
-    case "snapshot delete old": try await snapshots.delete("old", delegate: delegate)
-    default: throw ForgeError(.internalFault, "is not simulated")
-    }
-    return nil
   }
 }

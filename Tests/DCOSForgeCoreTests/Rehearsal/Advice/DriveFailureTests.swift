@@ -1,0 +1,112 @@
+import Testing
+
+@testable import ForgeModel
+@testable import ForgePlanning
+@testable import ForgeRehearsal
+@testable import ForgeSimulation
+@testable import ForgeTestBasics
+@testable import ForgeTestSamples
+
+/// Every combination of lost parts; `DCOSFORGE_EXHAUSTIVE` runs them all.
+@Suite(.limited(.cpu)) struct DriveFailureTests {
+  enum Layout: CaseIterable { case noDataDisks, samePool, secondPool }
+
+  /// a1 has its checkpoint on a data disk, a2 on its system disk.
+  private static let rehearsals = Dictionary(
+    uniqueKeysWithValues: Layout.allCases.map { layout in
+      var spec = Samples.cluster(masters: 3, agents: 2, publicAgents: 0)
+      let agents = ["a1": ["/dcos/volume0", "/var/lib/mesos"], "a2": ["/dcos/volume0"]]
+      for (index, node) in spec.nodes.enumerated() where layout != .noDataDisks {
+        let mounts = node.role == .master ? ["/var/lib/dcos"] : agents["\(node.name)", default: []]
+        spec.nodes[index].size.dataDisks = mounts.map {
+          DataDisk(mount: $0, size: .gibibytes(40), pool: layout == .secondPool ? "ssd" : nil)
+        }
+      }
+      return (layout, Rehearsal(spec))
+    })
+
+  private static let everyNode = Samples.cluster(masters: 3, agents: 2, publicAgents: 0).nodes.map(
+    \.name)
+
+  private static let cases: [(Layout, DriveFailure)] = {
+    let victims =
+      [["a1"], ["a2"], ["m1"], ["m1", "m2"]].map { $0.map(Samples.name) } + [everyNode]
+    let all = Layout.allCases.flatMap { layout in
+      victims.flatMap(DriveFailure.all).filter {
+        // Without data disks, none can be missing, and a2 is like a1.
+        layout != .noDataDisks || $0.data == .present && $0.nodes != victims[1]
+      }.map { (layout, $0) }
+    }
+    // The stride shares no factor with the three fates.
+    return TestSize.isExhaustive ? all : stride(from: 0, to: all.count, by: 47).map { all[$0] }
+  }()
+
+  @Test(arguments: cases) func onlyWhatIsGoneIsLost(layout: Layout, failure: DriveFailure) throws {
+    let rehearsal = try #require(Self.rehearsals[layout])
+    var user = AdvisedOperator(rehearsal, seed: 1, [])
+    user.acceptsErasures = true
+    if let fault = try recover(&user, from: failure, rehearsal.spec) {
+      Issue.record("\(fault)\n\(user.log.joined(separator: "\n"))")
+    }
+  }
+
+  @Test(arguments: [
+    DriveFailure(nodes: [Samples.name("a2")], domain: .gone, system: .gone, metadata: .gone),
+    DriveFailure(nodes: everyNode, system: .gone, metadata: .gone),
+    DriveFailure(nodes: everyNode, system: .away), DriveFailure(nodes: everyNode, data: .gone),
+  ])
+  func oneDriveFails(_ failure: DriveFailure) throws {
+    try onlyWhatIsGoneIsLost(layout: .secondPool, failure: failure)
+  }
+
+  @Test(arguments: [1, 3]) func tornEpochFilesCostNoData(masters: Int) throws {
+    let spec = Samples.cluster(masters: masters, agents: 1, publicAgents: 0)
+    var user = AdvisedOperator(Rehearsal(spec), seed: 1, [])
+    spec.nodes.map(\.name).forEach(user.cluster.powerOff)
+    user.cluster.change { world in
+      for disk in world.machines.keys { world.machines[disk]?.data.hasTornEpoch = true }
+    }
+    let fault = try user.recover(with: "repair --auto")
+    #expect(fault == nil, "\(user.log.joined(separator: "\n"))")
+    #expect(user.cluster.state.nodes.allSatisfy { $0.replacedData.isEmpty })
+  }
+
+  /// Cron repairs while parts are away; then they return, and the operator follows the advice.
+  private func recover(
+    _ user: inout AdvisedOperator, from failure: DriveFailure, _ spec: ClusterSpec
+  ) throws -> String? {
+    let before = failure.strike(user.cluster, spec)
+    if failure.hasAbsence {
+      _ = try user.run("repair --auto")
+      failure.end(user.cluster, spec, from: before)
+    }
+    if let fault = try user.follow("up") { return fault }
+    let after = user.cluster.state
+    let existing = PlantedContent.anywhere(in: after)
+    for node in before.nodes {
+      for mount in [nil] + node.mounted.map(\.mount) {
+        let fate =
+          failure.nodes.contains(node.name)
+          ? mount == nil ? failure.system : failure.data : .present
+        for content in PlantedContent.on(node[mount: mount]) where fate != .gone {
+          guard existing.contains(content) else { return "erased: \(content)" }
+          let isStore = content == PlantedContent.zooKeeper
+          // With --yes, cron may replace an agent whose disk is away. And without their VMs,
+          // nothing tells masters that are away from masters that are gone.
+          guard fate == .present || isStore && failure.domain == .present else { continue }
+          let readers = isStore ? spec.nodes(.master).map(\.name) : [node.name]
+          guard readers.allSatisfy({ PlantedContent.on(after.node($0)).contains(content) }) else {
+            return "unused: \(content)"
+          }
+        }
+        let checkpoint = node[mount: mount].checkpoint
+        if fate == .present, checkpoint.hasRegistered,
+          after.node(node.name)?.agentNumber != checkpoint.agentNumber
+        {
+          return "unused: the checkpoint of \(node.name)"
+        }
+      }
+    }
+    return nil
+  }
+}

@@ -1,0 +1,46 @@
+@testable import ForgeModel
+@testable import ForgeSimulation
+
+/// Content that exists nowhere else, so that a blank node cannot pass for a recovered one.
+enum PlantedContent {
+  static let zooKeeper = "the apps"
+
+  static func plant(on cluster: SimulatedCluster) {
+    cluster.change { world in
+      for var node in world.nodes {
+        if node.installedRole == .master { node.data.content = zooKeeper }
+        if node.installedRole?.isAgent == true {
+          let disks = node.mounted.map(\.mount).filter { $0.hasPrefix("/dcos/volume") }
+          for volume in disks + ["/var/lib/mesos/slave/volumes/roles/db/1"] {
+            node.files[volume + "/planted"] = .bytes(Array("\(node.name):\(volume)".utf8))
+          }
+          node.files[SimulatedNode.reservationsPath] = .bytes(
+            Array(disks.joined(separator: "\n").utf8))
+        }
+        world.machines[node.disk] = node
+      }
+    }
+  }
+
+  static func on(_ disk: SimulatedFileSystem) -> Set<String> {
+    var found: Set = disk.zooKeeper.content == zooKeeper ? [zooKeeper] : []
+    for case (let path, .bytes(let bytes)) in disk.files where path.hasSuffix("/planted") {
+      found.insert(String(decoding: bytes, as: UTF8.self))
+    }
+    return found
+  }
+
+  /// What a node can read.
+  static func on(_ node: SimulatedNode?) -> Set<String> {
+    guard let node else { return [] }
+    return Set(([nil] + node.mounted.map(\.mount)).flatMap { on(node[mount: $0]) })
+  }
+
+  /// On any disk, also a kept one.
+  static func anywhere(in world: SimulatedWorld) -> Set<String> {
+    var world = world
+    for node in world.nodes where node.isUp { world.flushDataDisks(of: node) }
+    let data = world.pools.values.flatMap(\.volumes.values).compactMap(\.fileSystem)
+    return Set((data + world.machines.values.map { $0[mount: nil] }).flatMap(on))
+  }
+}
