@@ -15,7 +15,7 @@ OPTIMIZED_TEST = DCOSFORGE_OPTIMIZE=1 $(SWIFT_TEST) --scratch-path .build/optimi
 # The suites that try more with more DCOSFORGE_SEEDS.
 SWEEPS = [.](Up|Rehearsal|AnyCluster|Exhaustive|RunEstimate|ClusterLease|StepCatalog)Tests
 SWEEPS := $(SWEEPS)|[.](AdoptResume|Loss|Power|RehearsalSeed|Resize|Restore|Upgrade|Wipe)Tests
-SWEEPS := $(SWEEPS)|[.](DeadEnd|Rebuild|SimulatedReport|Snapshot)Tests
+SWEEPS := $(SWEEPS)|[.](DeadEnd|DriveFailure|Rebuild|SimulatedReport|Snapshot)Tests
 SWIFT_SOURCES = Plugins Sources Tests Package.swift
 SHELL_SOURCES = $(shell grep -rlE --exclude='*.in' '^(\#!/.*sh$$|\# shellcheck shell)' \
 	bench lab packaging .ci genconf Tests/package Tests/monitoring Tests/run Tests/lab-runner \

@@ -15,6 +15,8 @@ struct TerminalDelegate: RunDelegate {
 
   var isAttended: Bool { !confirmation.yes && !view.isJSON && Console.standard.isInteractive }
 
+  var canConfirm: Bool { confirmation.yes || Console.standard.isInteractive }
+
   func showRefusals(of plan: Plan) {
     let lines = PlanText(session.spec, plan).refusalLines
     Console.standard.printNote(TerminalText(lines.joined(separator: "\n")))

@@ -208,3 +208,11 @@ lose_state_directory() {
   expect 0 "the host keys are the old ones" cmp "$state/known_hosts" "$state.lost/known_hosts"
   plan_is_empty
 }
+
+# follow STATUS [OPTION...]: runs the first command that the last one advised.
+follow() {
+  local advice
+  tail -n 8 "$work/out"
+  read -ra advice < <(grep -E '→|next:|^ +or ' "$work/out" | grep -oE 'dcosforge [^;`(]+')
+  expect "$1" "as advised: ${advice[*]} ${*:2}" "${advice[@]}" "${@:2}"
+}

@@ -5,14 +5,6 @@ scenario size=small version=2.2.1 start=healthy
 
 directory=/var/lib/libvirt/dcosforge/dcos-lab
 
-# follow STATUS [OPTION...]: runs the first command that the last one advised.
-follow() {
-  local advice
-  tail -n 8 "$work/out"
-  read -ra advice < <(grep -E '→|next:|^ +or ' "$work/out" | grep -oE 'dcosforge [^;`(]+')
-  expect "$1" "as advised: ${advice[*]} ${*:2}" "${advice[@]}" "${@:2}"
-}
-
 remove_domain() { virsh -q destroy "$1" && virsh -q undefine "$1"; }
 
 # A volume that was created anew would lack the marker.
@@ -44,6 +36,17 @@ stage_torn() {
   printed 'stopped waiting: ZooKeeper cannot load its data'
 }
 
+stage_epochs() {
+  expect 0 "currentEpoch is empty on every master" dcosforge exec --role master -- sh -c \
+    'systemctl stop dcos-exhibitor &&
+      : >/var/lib/dcos/exhibitor/zookeeper/snapshot/version-2/currentEpoch'
+  dcosforge exec --role master -- systemctl start --no-block dcos-exhibitor
+  expect 0 "repair finds the cause" until_true 300 sh -c 'dcosforge repair | grep repair-epoch'
+  expect 0 "and mends it" dcosforge repair --auto
+  cat "$work/out"
+  not_printed 'resync-zookeeper'
+}
+
 stage_majority() {
   local name slow=/etc/systemd/system/dcos-exhibitor.service.d/slow.conf
   expect 0 "a key in etcd" etcdctl_on lxzk03 put /lab/key kept
@@ -57,6 +60,7 @@ stage_majority() {
   expect 8 "up installs no empty majority" dcosforge up --yes
   follow 0 --yes
   cat "$work/out"
+  not_printed 'persistent volume db'
   expect 0 "Mesos's log is the old one" mesos_api GET_WEIGHTS
   printed old
   expect 0 "so is etcd" etcdctl_on lxzk01 get /lab/key

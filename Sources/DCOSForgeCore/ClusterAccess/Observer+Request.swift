@@ -1,9 +1,10 @@
 package import ForgeEngine
 import ForgeHealth
 package import ForgeModel
-import ForgeNodeProtocol
+package import ForgeNodeProtocol
 package import ForgePlanning
 import ForgePorts
+import ForgeSupport
 
 /// What each kind of request needs to know.
 extension Observer {
@@ -117,6 +118,21 @@ extension Observer {
       replicas: isEnsemble ? await reader.replicas(after: round, removing: going) : [:])
   }
 
+  /// The agents' persistent volumes that the ZooKeeper of one of these masters does not mention.
+  package func volumes(unknownTo masters: [NodeName]) async -> Set<PersistentVolume> {
+    let volumes = await survey().volumes
+    guard !volumes.isEmpty else { return [] }
+    let task = NodeTask.repairZooKeeper(.listUnknown(volumes: volumes.map(\.id).sorted()))
+    let answers = await connections.onEach(masters.compactMap(spec.node)) {
+      (master) async throws(ForgeError) in
+      try SystemVolumes(
+        try await connections.run(task, on: master, timeout: spec.limits.transfer), on: master.name
+      ).ids
+    }
+    let unknown = Set(answers.values.flatMap { (try? $0.get()) ?? [] })
+    return volumes.filter { unknown.contains($0.id.shortened(to: 255).escaped) }
+  }
+
   /// The agents answer without a leading master, and the master for agents that are cut off or not
   /// in the cluster file.
   private func survey() async -> AgentSurvey {
@@ -135,6 +151,7 @@ extension Observer {
     for (agent, state) in zip(agents, states) {
       if let state = try? state.get() {
         survey.volumes.formUnion(state.volumes)
+        survey.ids.insert(state.id)
         survey.tasks[agent.name] = state.running
       } else if !addresses.contains(agent.address.description) {
         survey.unknown.insert(agent.name)

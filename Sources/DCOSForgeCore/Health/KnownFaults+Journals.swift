@@ -42,8 +42,8 @@ extension KnownFaults {
         "a snapshot, a transaction log or an epoch file is truncated, usually after a full disk "
         + "or a power loss",
       fix:
-        "if the other masters have a quorum, `dcosforge repair --auto` moves the files aside and "
-        + "synchronizes this server from them; otherwise restore a backup",
+        "`dcosforge repair --auto` repairs an epoch file, or moves the data aside and synchronizes "
+        + "this server from the other masters; if none is intact, restore a backup",
       command: "dcosforge exec --node NODE -- ls -lR /var/lib/dcos/exhibitor/zookeeper",
       next: [.repair],
       source:

@@ -53,8 +53,8 @@ package enum NodeTask: Hashable, Sendable {
   case setUpDisks(DiskSetup)
   /// Steps the clock to its time source; one without a source to this time, in seconds since 1970.
   case stepClock(to: Int64?)
-  /// Moves a master's ZooKeeper data aside, so that it synchronizes from the leader.
-  case resetZooKeeper
+  /// Inspects or repairs a master's ZooKeeper files.
+  case repairZooKeeper(ZooKeeperRepair)
   /// Repairs what Mesos keeps on the node's disk.
   case repairMesos(MesosRepair)
   /// Changes an agent's attributes; prints a ``MaintenanceReport``.
@@ -113,7 +113,7 @@ extension NodeTask {
     case .listAgents(_, only: nil): 80 << 20
     case .shell, .awaitCloudInit, .facts, .configureTime, .clock, .detectIP, .reachPeers, .checksum,
       .serve, .fetchServed, .backUp, .readQuorum, .callMesos, .seal, .authorize, .restore, .claim,
-      .inspectServed, .setUpDisks, .stepClock, .resetZooKeeper, .repairMesos, .setAttributes:
+      .inspectServed, .setUpDisks, .stepClock, .repairZooKeeper, .repairMesos, .setAttributes:
       Self.briefLimit
     case .prepare, .runScript, .generate, .preflight, .install, .fetchPackages, .upgrade,
       .listAgents,
@@ -159,7 +159,7 @@ extension NodeTask {
     case .restore(let request): NodeScript.restore(request)
     case .setUpDisks(let setup): NodeScript.setUpDisks(setup)
     case .stepClock(let time): NodeScript.stepClock(to: time)
-    case .resetZooKeeper: NodeScript.resetZooKeeper
+    case .repairZooKeeper(let repair): NodeScript.repairZooKeeper(repair)
     case .repairMesos(let repair): NodeScript.repairMesos(repair)
     case .setAttributes(let request): NodeScript.setAttributes(request)
     case .describe: NodeScript.describe

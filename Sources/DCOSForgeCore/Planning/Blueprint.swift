@@ -310,6 +310,12 @@ package enum MachineTransition: Hashable, Sendable {
     }
   }
 
+  /// Whether a VM that is made again stays defined: data disks without a domain count as used.
+  package var redefines: Bool {
+    guard case .remake(let record, _) = self, let mark = record.mark else { return false }
+    return mark.isReimaging || !mark.dataDisks.isEmpty
+  }
+
   /// What a start or restart changes.
   package var appliedChanges: [MachineChange] {
     switch self {

@@ -48,12 +48,17 @@ package struct WipeCommit: Hashable, Sendable {
     generations.merge(found.filter { request.wiping.contains($0.0) }, uniquingKeysWith: max)
     erases = request.command == .wipe
     let empty = wanted.spec.nodes(.master).filter { master in
-      switch (inventory.transition(master), observed.nodes[master.name]) {
-      case (.create, _): !inventory.mayHaveSystemDisk(master)
+      let remains = inventory.remains(of: master)
+      let isLost = remains.domain != .on && remains.lacksStores
+      return switch (inventory.transition(master), observed.nodes[master.name]) {
+      case _ where remains.keepsStores && remains.mark?.isReimaging == true: false
+      case (.create, _):
+        (isLost || !inventory.hasObjects)
+          && !found.contains { $0 == master.name && $1 > inventory.blueprint.generation(master) }
       case (.remake, _): true
       case (.replace(let vm), _) where vm.mark?.pending.contains(.uninstalled) == true: true
       case (_, .facts(let facts)): !facts.dcos.isFinished
-      default: inventory.hasLostDisk(master)
+      default: isLost
       }
     }
     emptyMasters = Set(empty.map(\.name))

@@ -44,7 +44,8 @@ struct ConvergencePlanner {
     installation = InstallPlanner(
       blueprint: blueprint, placement: inventory.placement, situations: situations,
       upgrade: upgrade, defersUpgrade: defers,
-      isUnproved: rebuilds || inventory.owned.contains(where: \.mark.awaitsProof), step: step)
+      isUnproved: rebuilds || inventory.owned.contains(where: \.mark.awaitsProof)
+        || found.masters.contains(where: \.keepsDataDisks), step: step)
     restarts = RestartPlanner(blueprint: blueprint, masterOrder: observed.masterOrder, step: step)
     hosts = HypervisorPlanner(inventory: inventory, step: step)
   }
@@ -92,7 +93,8 @@ struct ConvergencePlanner {
     plan.createsCluster =
       inventory.owned.isEmpty && inventory.keptDisks.isEmpty
       && steps.contains { $0.id.kind == .installMaster }
-    let returning = Set(situations.filter(\.returns).map(\.node))
+    let returning = Set(
+      situations.filter { $0.returns || $0.outcome == .newSystemDisk }.map(\.node))
     plan.keptDisks = inventory.keptDisks.filter { disk in
       !request.erasesLeftovers(of: disk.node)
         && !returning.contains {
@@ -134,6 +136,8 @@ struct ConvergencePlanner {
     // A rebuild has no quorum to rejoin.
     if recovery.rebuild == nil {
       steps = RejoinGates(request: request, situations: situations).applied(to: steps)
+    } else {
+      steps = recovery.installingSurvivorsFirst(steps)
     }
     var health = step.health(after: everything, excluding: observed.unasked)
     if !observed.unasked.isEmpty { health.reason += " on the selected nodes" }
@@ -163,6 +167,10 @@ struct ConvergencePlanner {
 
   private func warnings(_ nodes: [Situation]) -> [String] {
     let warnings: [[String]] = [
+      nodes.filter(\.replacesDisks).flatMap { MissingDiskReview($0, inventory).warnings },
+      nodes.filter { !$0.transition.makes }.compactMap {
+        MissingDiskReview($0, inventory).lastCopyError
+      }.map { "\($0.subject): \($0.summary); see `dcosforge repair`" },
       upgrades.warnings, upgrades.drift.warnings, existing(nodes).cloneWarnings,
       restarts.resizeWarnings(nodes), images(nodes).warnings,
       KeptDiskReview(inventory: inventory).returnWarnings(nodes), attributes(nodes).warnings,

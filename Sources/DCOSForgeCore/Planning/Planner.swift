@@ -41,7 +41,8 @@ package struct Planner: Sendable {
     let census = MasterCensus(
       inventory: inventory, masters: situations.masters, nodes: observed.nodes)
     recovery = RebuildPlanner(
-      spec: spec, request: request, lostMajority: census.lostMajority, step: step)
+      spec: spec, request: request, lostMajority: census.lostMajority,
+      doomed: observed.doomedVolumes, step: step)
     settings = SettingsPlanner(
       blueprint: blueprint, owned: inventory.owned, seedKeys: observed.seedKeys, step: step)
   }
@@ -110,7 +111,11 @@ package struct Planner: Sendable {
       let retiresAllAgents =
         !file.nodes.contains(where: \.role.isAgent)
         && plan.steps.count { $0.id.kind == .retire } > 1
-      return plan.commit != nil || plan.rebuildsMasters || undoesDrift || retiresAllAgents
+      let replacesDisks = situations.contains {
+        $0.replacesDisks && ($0.vm != nil || blueprint.request.replacesMissingDisks)
+      }
+      return plan.commit != nil || replacesDisks || plan.rebuildsMasters || undoesDrift
+        || retiresAllAgents
     }
   }
 
@@ -132,7 +137,9 @@ package struct Planner: Sendable {
   /// What `doctor` lists of the machines: names, addresses and the values that they were made from.
   package var placeRefusals: [ForgeError] {
     let machines = MachineRefusals(inventory: inventory)
-    return situations.compactMap(machines.machineRefusal)
+    return situations.compactMap {
+      MissingDiskReview($0, inventory).lastCopyError ?? machines.machineRefusal($0)
+    }
       + ImageReview(inventory: inventory, situations: situations, isUpgrading: false).refusals
       + machines.majorityRefusals(situations) + machines.departureRefusals
   }

@@ -43,6 +43,8 @@ package struct Request: Hashable, Sendable {
   package var acceptsRisk: Bool
   /// Whether VMs may start from a prepared layer, and a wipe builds one.
   package var usesPreparedLayer: Bool
+  /// Whether the operator says that missing disks will not come back.
+  package var replacesMissingDisks = false
   /// The nodes that get new VMs: those of `wipe`, or the broken ones of `up` and `repair`.
   package var wiping: Set<NodeName> = []
   /// Whether their wipe is past its commit point.

@@ -92,6 +92,7 @@ extension BackupArchive {
     (archive.unpackedSize, archive.created) = (ByteCount(bytes: contents.size), manifest?.created)
     archive.hasUsers = contents.sums["iam.sql"] != nil
     archive.hasEtcd = contents.sums["etcd.db"] != nil
+    archive.hasOverlay = contents.sums.keys.contains { $0.hasPrefix("overlay_replicated_log/") }
     archive.missing = (manifest?.missing ?? "").shortened(to: 200).printable
     archive.listings = contents.documents
     let verdicts: [(BackupStore, Soundness)] = [

@@ -140,7 +140,8 @@ extension NodeTask {
   fileprivate func losses(on node: NodeName) -> [Loss.Key] {
     let interruption = Loss.Key(.interrupt, .services, of: node)
     return switch self {
-    case .upgrade, .resetZooKeeper, .repairMesos(.packLog), .repairMesos(.installLog):
+    case .upgrade, .repairZooKeeper(.reset), .repairZooKeeper(.repairEpochs),
+      .repairMesos(.packLog), .repairMesos(.installLog):
       [interruption]
     case .setAttributes(let request) where request.part == .extend: [interruption]
     case .setAttributes(let request) where request.part == .replace:

@@ -75,12 +75,13 @@ package struct StepRunner: Sendable {
 
   /// A gate that fails leaves a node running whose wipe is already committed.
   private func addingRecordedWipes(to error: ForgeError, of id: StepID) -> ForgeError {
-    guard let gate: StepKind = [.generate: .serve, .serve: .serve, .quorum: .quorum][id.kind] else {
-      return error
+    let erasures = plan.steps.filter { $0.id.kind == .remove && !$0.erasedDisks.isEmpty }
+    guard !erasures.isEmpty, ![.drain, .quorumGuard].contains(id.kind) else { return error }
+    var blocked: Set = [id]
+    for step in plan.steps where step.requires.contains(where: blocked.contains) {
+      blocked.insert(step.id)
     }
-    let nodes = plan.steps.filter {
-      $0.id.kind == .remove && !$0.erasedDisks.isEmpty && $0.requires.contains { $0.kind == gate }
-    }.compactMap(\.id.node)
+    let nodes = erasures.map(\.id).filter { $0 != id && blocked.contains($0) }.compactMap(\.node)
     guard !nodes.isEmpty else { return error }
     return error.addingAdvice(
       "the wipe of \(nodes.nodeSet) is recorded, and the next up or repair finishes it")
@@ -145,7 +146,7 @@ package struct StepRunner: Sendable {
     case .installMaster, .installAgent: InstallStep(node: try node(), installer: installer.input)
     case .stageBackup, .replaceData, .resumeServices, .restoreEtcdKeys, .restoreUsers,
       .restoreMesos, .restartClients, .copyReplicatedLog, .resetAgent,
-      .fenceMaster, .finishRebuild:
+      .fenceMaster, .finishRebuild, .repairEpoch:
       try recoveryStep(for: planned, on: node)
     case .quorum: QuorumStep()
     case .upgradeAgent:
@@ -167,6 +168,8 @@ package struct StepRunner: Sendable {
     switch try planned.id.require(planned.arguments, "a command that gives it arguments") {
     case .machine(let returning): MachineStep(node: try node(), returning: returning)
     case .resync(let awaits): ResyncZooKeeperStep(master: try node(), awaitsQuorum: awaits)
+    case .newSystemDisk(let mark): MachineStep(node: try node(), reinstalling: mark)
+    case .stageOverlay: try recoveryStep(for: planned, on: node)
     case .replan: ReplanStep(master: try node())
     case .saveSurvivor(let names): SaveSurvivorStep(survivors: names.compactMap(spec.node))
     case .drain(let kept): DrainStep(agent: try node().name, kept: kept)
@@ -207,7 +210,9 @@ package struct StepRunner: Sendable {
     switch planned.id.kind {
     case .fenceMaster: RebuildStateStep(master: try node(), part: .fenceTarget)
     case .finishRebuild: RebuildStateStep(master: try node(), part: .finish)
-    case .stageBackup: StageBackupStep(master: try node())
+    case .stageBackup:
+      StageBackupStep(master: try node(), replacesOverlay: planned.arguments == .stageOverlay)
+    case .repairEpoch: RepairEpochStep(master: try node())
     case .replaceData: ReplaceDataStep(master: try node())
     case .resumeServices: ResumeServicesStep(master: try node(), losses: planned.losses)
     case .restoreEtcdKeys: LoadDatabaseStep(part: .keys)

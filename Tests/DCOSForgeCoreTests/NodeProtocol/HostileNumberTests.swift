@@ -128,7 +128,7 @@ import Testing
       .fetchPackages(upgrade), .upgrade(upgrade),
       .backUp(BackupRequest(of: "x", master: master.address)),
       .restore(RestoreRequest(.space, on: master, of: Samples.spec)),
-      .setUpDisks(DiskSetup([], role: .master)), .stepClock(to: nil), .resetZooKeeper,
+      .setUpDisks(DiskSetup([], role: .master)), .stepClock(to: nil), .repairZooKeeper(.reset),
       .repairMesos(.inspectAgent), .setAttributes(AttributeRequest(.end, "", role: .agent)),
     ]
 
@@ -250,7 +250,7 @@ import Testing
     case .backUp: return clean([try BackupReport(result, on: name).path])
     case .seal: try SealReport.check(result, on: name)
     case .restore: return clean([try RestoreReport(result, on: name).kept])
-    case .setUpDisks, .stepClock, .resetZooKeeper, .repairMesos, .setAttributes:
+    case .setUpDisks, .stepClock, .repairZooKeeper, .repairMesos, .setAttributes:
       return clean([try MaintenanceReport(result, of: "maintenance", on: name).detail])
     case .describe:
       let own = try NodeDescription(result, on: "\(name)")

@@ -3,7 +3,9 @@ import FoundationEssentials
 import Testing
 
 @testable import ForgeConfiguration
+@testable import ForgeEngine
 @testable import ForgeModel
+@testable import ForgePlanning
 @testable import ForgeRehearsal
 @testable import ForgeReporting
 @testable import ForgeSimulation
@@ -46,14 +48,35 @@ import Testing
     print("rehearsed \(last) simulation runs of \(last / Self.shared + 1) drawn clusters")
   }
 
-  /// Seeds beyond the default sample.
-  @Test(arguments: [
-    (554, "a killed run's lease is on a hypervisor after an unreachable one"),
-    (730, "stop skips the agents of an unreachable hypervisor"),
-    (959, "a master's first installation breaks beside an existing master"),
-  ])
-  func regressionSeedKeepsEveryInvariant(seed: UInt64, situation: String) {
-    #expect(Rehearsal(Self.spec(of: seed)).simulate(seed: seed).violation == nil, "\(situation)")
+  @Test func aKilledRunLeavesItsLeaseBehindAnUnreachableHypervisor() {
+    let run = stop(cutShort: .killAtChange(1))
+    #expect(run.violation == nil && run.commandRuns[0].outcome == "was killed")
+  }
+
+  @Test func stopSkipsTheAgentsOfAnUnreachableHypervisor() {
+    let run = stop(cutShort: nil)
+    #expect(run.violation == nil && run.commandRuns[0].changes > 0)
+    #expect(run.commandRuns[0].outcome.contains("no reachable hypervisor has the VM"))
+  }
+
+  private func stop(cutShort: Scenario.Interruption?) -> SimulationRun {
+    var spec = Samples.cluster(masters: 3, agents: 2, publicAgents: 0)
+    spec.spread(over: 3)
+    spec.nodes[spec.nodes.count - 1].hypervisor = "hv1"
+    return Rehearsal(spec).simulate(
+      Scenario(
+        seed: 1, .power(.stop, spec.nodes.map(\.name)), of: .healthy,
+        faults: FaultPlan([.hypervisorSilent("hv1")]), interruption: cutShort))
+  }
+
+  @Test func aFirstInstallationBreaksBesideAnExistingMaster() {
+    var spec = Samples.cluster(masters: 3, agents: 1, publicAgents: 0)
+    spec.nodes[1].existing = ExistingMachine(
+      hostKey: SimulatedKeys(spec).current.hosts[spec.nodes[1].name]?.key.publicBytes ?? [])
+    let run = Rehearsal(spec).simulate(
+      Scenario(seed: 1, faults: FaultPlan([.installBreaks(spec.nodes[2].name)])))
+    let steps = run.commandRuns.compactMap(\.report).flatMap(\.plan.steps).map(\.id)
+    #expect(run.violation == nil && steps.contains(StepID(.remove, spec.nodes[2].name)))
   }
 
   private func show(_ seed: UInt64) {

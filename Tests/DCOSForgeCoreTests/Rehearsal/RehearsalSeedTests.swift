@@ -1,7 +1,10 @@
 import Testing
 
+@testable import ForgeEngine
+@testable import ForgeEvents
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
+@testable import ForgePlanning
 @testable import ForgePorts
 @testable import ForgeRehearsal
 @testable import ForgeSimulation
@@ -87,11 +90,19 @@ import Testing
   /// an ensemble, from every later `up`.
   @Test func anEnsembleThatNeverWasIsNotProtected() {
     let wide = Rehearsal(Samples.cluster(masters: 3, agents: 3, publicAgents: 2))
-    #expect(wide.simulate(seed: 619).violation == nil)
+
     var spec = Samples.spec
     (spec.parallel.steps, spec.parallel.machines) = (1, 1)
     (spec.parallel.transfers, spec.parallel.installs) = (1, 1)
-    #expect(Rehearsal(spec).simulate(seed: 181).violation == nil)
+    for rehearsal in [wide, Rehearsal(spec)] {
+      let broken = rehearsal.spec.nodes(.master).prefix(2).map(\.name)
+      let run = rehearsal.simulate(
+        Scenario(seed: 1, faults: FaultPlan(broken.map { .installBreaks($0) })))
+      let removed = run.commandRuns.compactMap(\.report).flatMap(\.plan.steps).filter {
+        $0.id.kind == .remove
+      }
+      #expect(run.violation == nil && Set(removed.compactMap(\.id.node)) == Set(broken))
+    }
   }
 
   /// An agent is off when an upgrade begins; with one slot the gate must not run before its start.
@@ -100,7 +111,19 @@ import Testing
     spec.name = "mm"
     (spec.parallel.steps, spec.parallel.machines) = (1, 1)
     (spec.parallel.transfers, spec.parallel.installs) = (1, 1)
-    #expect(Rehearsal(spec).simulate(seed: 30126).violation == nil)
+    let rehearsal = Rehearsal(spec)
+    var driver = SimulationDriver(
+      rehearsal, Scenario(seed: 1, .upgrade(isRelease: false), of: .healthy),
+      rehearsal.healthyCluster())
+    driver.cluster.powerOff(Samples.name("a3"))
+    driver.keepsEvents = true
+    driver.oneRun()
+    var started: [StepKind] = []
+    for case .stepStarted(let id, _, _, _) in driver.simulationRun.events.map(\.kind) {
+      started.append(id.kind)
+    }
+    #expect(driver.isUp)
+    #expect(started.filter { $0 == .machine || $0 == .upgradeGate } == [.machine, .upgradeGate])
   }
 
   /// A wipe that was killed after its last change, but before it had counted the generation up, was

@@ -286,7 +286,7 @@ import Testing
     paused.only.domains[4].mark?.pending.insert(.recovery)
     var drained = complete
     drained.only.domains[4].mark?.pending = [.reactivation]
-    let problems = [Problem.Resolution.stepClock, .resync].map {
+    let problems = [Problem.Resolution.stepClock, .resync, .repairEpoch].map {
       Problem(.unhealthy, on: Samples.name("lxzk01"), seen: "", $0)
     }
     let plans =

@@ -189,6 +189,11 @@ private struct StoredCluster: Sendable {
       try await $0.deleteVolume(stored.agent.disk, in: stored.record.pool.name)
     }
     let plan = try stored.plan()
+    guard stored.spec.nodes(.agent).allSatisfy(\.size.dataDisks.isEmpty) else {
+      #expect(
+        plan.needsConfirmation && plan.steps.contains { $0.reason.contains(stored.agent.disk) })
+      return
+    }
     #expect(plan.refusals.map { $0.observed.contains(stored.agent.disk) } == [true])
     #expect(PlanText(stored.spec, plan).summary.hasPrefix("Refused: 1 problem"))
   }

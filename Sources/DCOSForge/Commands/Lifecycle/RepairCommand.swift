@@ -13,7 +13,7 @@ struct RepairCommand: AsyncParsableCommand, ChangingCommand {
     commandName: "repair",
     abstract: "List problems, each with its resolution; --auto repairs them.",
     discussion: """
-      --auto starts, resumes or reconnects VMs, steps clocks, resynchronizes one master's \
+      --auto starts, resumes or reconnects VMs, steps clocks, repairs or resynchronizes \
       ZooKeeper, copies Mesos's replicated log to masters that lost it, gives an agent without \
       tasks a new ID if it cannot use its own, rebuilds a lost majority of masters, \
       creates whatever is missing, and replaces VMs that \
@@ -51,30 +51,33 @@ struct RepairCommand: AsyncParsableCommand, ChangingCommand {
   @Flag(exclusivity: .exclusive)
   var mode = Mode.report
 
+  @Flag(help: "Treat missing disks as lost for good: replace them, and keep all other disks.")
+  var replaceMissingDisks = false
+
+  private func repair(_ session: Session, _ context: ForgeContext) async throws -> Repair {
+    try await Repair(
+      session.wanted(for: .repair), context: context, usesPreparedLayer: !layers.noLayer,
+      replacesMissingDisks: replaceMissingDisks)
+  }
+
   func run() async throws {
     let session = try self.session.open()
     if dryRun.isOn {
       return try await session.dryRun("repair", as: self.session.output) { session in
-        try await Repair(
-          session.wanted(for: .repair), context: session.context(),
-          usesPreparedLayer: !layers.noLayer
-        ).plan()
+        try await repair(session, session.context()).plan()
       }
     }
     switch mode {
     case .report:
-      let wanted = try await session.wanted(for: .repair)
-      let problems = try await Repair(wanted, context: session.context()).problems()
+      let problems = try await repair(session, session.context()).problems()
       try list(problems, of: session.spec)
       if problems?.isEmpty == false { throw ExitCode(ExitStatus.changes.rawValue) }
     case .auto:
       try await change(session, as: "repair", confirmation) { session, delegate in
-        let wanted = try await session.wanted(for: .repair)
-        let report = try await Repair(
-          wanted, context: delegate.view.context, usesPreparedLayer: !layers.noLayer
-        )
-        .run(delegate: delegate) { try list($0, of: session.spec) }
-        if let report, report.status == .success, report.plan.rebuildsMasters {
+        let report = try await repair(session, delegate.view.context)
+          .run(delegate: delegate) { try list($0, of: session.spec) }
+        if let report, report.status == .success, report.plan.rebuildsMasters || replaceMissingDisks
+        {
           for warning in report.plan.warnings {
             Console.standard.printNote("warning: \(warning.advised)")
           }

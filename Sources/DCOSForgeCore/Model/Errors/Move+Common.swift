@@ -1,6 +1,13 @@
 extension Move {
   package static let repair = Move.run("repair --auto")
 
+  package static let restoreVolume = Move.external(
+    .restoreVolume, "mount the pool's file system, or put the volume back")
+
+  package static let replaceMissingDisks = Move.run(
+    "repair --auto --replace-missing-disks",
+    to: "if the missing disks are lost for good, replace them and keep all others")
+
   package static let selectStateDirectory = Move.retry(
     "select the cluster's state directory", with: "--state-dir")
 

@@ -23,5 +23,5 @@ extension OwnershipMark {
 }
 
 extension DataDisk {
-  fileprivate func holds(_ path: String) -> Bool { (path + "/").hasPrefix(mount + "/") }
+  package func holds(_ path: String) -> Bool { (path + "/").hasPrefix(mount + "/") }
 }

@@ -48,7 +48,7 @@ package struct OwnershipMark: Hashable, Sendable {
   /// The ID under which the Mesos leader last listed the agent: its registry keeps no address for
   /// an unreachable one.
   package var agentID: String?
-  /// The serial numbers of the data disks that an unfinished reimage must not create or format.
+  /// The serial numbers of the data disks that unfinished work must not create or format.
   package var keptSerials: [String] = []
   /// The ``AuthorizedKey/label`` of each key in ``MachinePart/login``; none up to 0.1.0.
   package var keyLabels: [String] = []
@@ -74,6 +74,8 @@ package struct OwnershipMark: Hashable, Sendable {
     case installation
     /// Disks were attached or grown; their file systems have yet to follow.
     case disks
+    /// Beside `disks`: those that are not kept replace lost ones, and may be formatted.
+    case newDisks = "new-disks"
     /// The agent was drained for a restart.
     case reactivation
     /// The VM was resized, and the node has yet to be seen back in the cluster.
@@ -91,7 +93,7 @@ package struct OwnershipMark: Hashable, Sendable {
     case uninstalled
     /// The operator has agreed to erase the system disk, and no other.
     case reimage
-    /// The agent's checkpoint is saved or given up, and the agent has yet to be seen back.
+    /// The node gets a new system disk beside used data disks, and has yet to be seen back.
     case recovery
     /// The agent is installed, and its trial task has failed or not run yet.
     case trial

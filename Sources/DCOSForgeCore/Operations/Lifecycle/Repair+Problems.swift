@@ -108,8 +108,30 @@ extension Repair {
       default: break
       }
     }
-    return problems + zooKeeperProblems(on: torn, health, first: onMasters)
+    let epochs = await epochProblems(on: torn)
+    return problems + (epochs ?? zooKeeperProblems(on: torn, health, first: onMasters))
       + (LostReplicas(health.nodes).map { [logProblem($0, first: onMasters)] } ?? [])
+  }
+
+  /// The smallest cure comes first, and may give the others a quorum; nil if it applies to none.
+  private func epochProblems(on torn: [NodeName]) async -> [Problem]? {
+    var problems: [Problem] = []
+    for master in torn.compactMap(wanted.spec.node) {
+      let files = await inspect(master, with: .repairZooKeeper(.inspectEpochs)) ?? ""
+      let seen = "ZooKeeper cannot load its data" + (files.isEmpty ? "" : "; torn: \(files)")
+      problems.append(
+        Problem(.zooKeeperData, on: master.name, seen: seen, files.isEmpty ? .byHand : .repairEpoch)
+      )
+    }
+    return problems.contains { $0.resolution == .repairEpoch } ? problems : nil
+  }
+
+  private func inspect(_ node: NodeSpec, with task: NodeTask) async -> String? {
+    let connections = NodeConnections(wanted.spec, keys: wanted.keys, shell: context.shell)
+    return try? await connections.closing { () async throws(ForgeError) in
+      let result = try await connections.run(task, on: node, timeout: connections.queryTimeout)
+      return try MaintenanceReport(result, of: "inspecting the node", on: node.name).detail
+    }
   }
 
   /// `first` is what other masters need before this can be repaired.
@@ -174,12 +196,7 @@ extension Repair {
     func byHand(_ reason: String, _ move: Move) -> Problem {
       Problem(kind, on: agent.name, seen: "\(fault.title); \(reason)", .byHand, next: [move])
     }
-    let connections = NodeConnections(wanted.spec, keys: wanted.keys, shell: context.shell)
-    let findings = try? await connections.closing { () async throws(ForgeError) in
-      let result = try await connections.run(
-        .repairMesos(.inspectAgent), on: agent, timeout: connections.queryTimeout)
-      return try MaintenanceReport(result, of: "inspecting the agent", on: agent.name).detail
-    }
+    let findings = await inspect(agent, with: .repairMesos(.inspectAgent))
     guard let findings else { return byHand("its tasks cannot be listed", .retry()) }
     if findings.contains("tasks") {
       return byHand(

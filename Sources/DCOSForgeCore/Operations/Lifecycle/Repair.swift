@@ -12,9 +12,13 @@ package struct Repair: Sendable {
   /// What the last problems were found in.
   var observed: ObservedCluster?
 
-  package init(_ wanted: WantedCluster, context: ForgeContext, usesPreparedLayer: Bool = true) {
-    workflow = Workflow(
-      Request(.repair(), usesPreparedLayer: usesPreparedLayer), wanted, context: context)
+  package init(
+    _ wanted: WantedCluster, context: ForgeContext, usesPreparedLayer: Bool = true,
+    replacesMissingDisks: Bool = false
+  ) {
+    var request = Request(.repair(), usesPreparedLayer: usesPreparedLayer)
+    request.replacesMissingDisks = replacesMissingDisks
+    workflow = Workflow(request, wanted, context: context)
   }
 
   var wanted: WantedCluster { workflow.wanted }

@@ -10,6 +10,9 @@ package protocol RunDelegate: Sendable {
   /// Whether an operator is there to be asked, and has not said `--yes`.
   var isAttended: Bool { get }
 
+  /// False if ``confirm(_:)`` is certain to throw.
+  var canConfirm: Bool { get }
+
   func showRefusals(of plan: Plan)
 
   /// Shows what a run is about to take away.
@@ -24,4 +27,8 @@ package protocol RunDelegate: Sendable {
 
   /// Executes a run, which calls `show` with its plan before the first step starts.
   func supervise(_ run: @escaping Run) async throws -> RunReport
+}
+
+extension RunDelegate {
+  package var canConfirm: Bool { true }
 }

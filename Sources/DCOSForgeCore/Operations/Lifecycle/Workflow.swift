@@ -24,11 +24,15 @@ package struct Workflow: Sendable {
 
   /// Throws the plan's first refusal; failures of steps are in the report.
   package func run(delegate: some RunDelegate) async throws -> RunReport {
-    try await PlanRunner(context, delegate).run(try await prepare().replacingBrokenVMs(delegate))
+    let prepared = try await prepare(canConfirm: delegate.canConfirm)
+    return try await PlanRunner(context, delegate).run(
+      try await prepared.replacingBrokenVMs(delegate))
   }
 
   /// Observes and plans, and leaves the connections open for the run.
-  func prepare(reusing earlier: ObservedCluster? = nil, awaitingShutdowns: Bool = true)
+  func prepare(
+    reusing earlier: ObservedCluster? = nil, awaitingShutdowns: Bool = true, canConfirm: Bool = true
+  )
     async throws(ForgeError) -> Prepared
   {
     let (found, connections) = try await observe(
@@ -36,7 +40,15 @@ package struct Workflow: Sendable {
     var observed = found
     let planner = Planner(wanted, observed: observed, request)
     var plan = planner.plan()
-    if observed.masterHealth == nil,
+    for case .saveSurvivor(let masters)? in plan.steps.map(\.arguments) where plan.refusals.isEmpty
+    {
+      observed.doomedVolumes = await Observer(
+        blueprint: planner.blueprint, context: context, connections: connections
+      ).volumes(unknownTo: masters)
+      plan = Planner(wanted, observed: observed, request).plan()
+    }
+    // A command that will end at its question prints its losses without waiting for the masters.
+    if observed.masterHealth == nil, canConfirm || !plan.needsConfirmation,
       AvailabilityGuards(plan, planner.blueprint, observed).needsMasterHealth
     {
       var masters = wanted.spec
@@ -98,7 +110,7 @@ struct Prepared: Sendable {
   func replacingBrokenVMs(_ delegate: (any RunDelegate)?) async throws(ForgeError) -> Prepared {
     guard !plan.reimages.isEmpty, workflow.request.command != .wipe else { return self }
     await abandon()
-    delegate?.showRefusals(of: plan)
+    if !workflow.request.replacesMissingDisks { delegate?.showRefusals(of: plan) }
     var workflow = workflow
     workflow.request.wiping = Set(plan.reimages)
     return try await workflow.prepare(reusing: observed)

@@ -16,6 +16,8 @@ package struct BackupArchive: Hashable, Sendable {
   /// Whether it holds the IAM database.
   package var hasUsers = false
   package var hasEtcd = false
+  /// Whether it holds the overlay network's replicated log, as none up to 0.2.0 does.
+  package var hasOverlay = false
   /// The stores whose files are in a format that cannot be read back here.
   package var unverified: [BackupStore] = []
   /// The files that could not be saved, as its manifest names them.

@@ -52,6 +52,7 @@ package struct Restoration: Hashable, Sendable {
 /// What is on the agents now.
 package struct AgentSurvey: Hashable, Sendable {
   package var volumes: Set<PersistentVolume> = []
+  package var ids: Set<String> = []
   /// The IDs of the running tasks of each agent that answered.
   package var tasks: [NodeName: Set<String>] = [:]
   /// The agents whose volumes neither they nor the leading master have listed.

@@ -24,13 +24,44 @@ struct RestorePlanner {
       let resume = steps.firstIndex(where: { $0.id.kind == .resumeServices })
     {
       let saved = restoration.backup.state
-      let volumes = volumeLosses(agents, saved)
+      let volumes = Loss.erasures(of: agents.volumes.subtracting(saved.volumes ?? []), in: spec)
       steps[resume].losses = volumes + agentLosses(agents, saved)
       if !volumes.isEmpty, !restoration.destroysVolumes {
         refusals = [Self.refusal(destroying: volumes, saved)]
       }
     }
-    return Plan(ordering: steps + [step.health(after: steps)], refusals: refusals)
+    let warnings = planOverlay(&steps, masters, agents)
+    return Plan(
+      ordering: steps + [step.health(after: steps)], refusals: refusals, warnings: warnings)
+  }
+
+  /// New masters assign the overlay's subnets again, in order of arrival, while old agents keep
+  /// theirs (dcos-mesos-modules, `overlay/master.cpp`); returns the warnings.
+  private func planOverlay(
+    _ steps: inout [PlannedStep], _ masters: [NodeName: NodeDescription], _ agents: AgentSurvey
+  ) -> [String] {
+    let (backup, masters) = (restoration.backup, masters.values.map(\.about))
+    let areNew = !masters.contains { $0.clusterID == backup.clusterID }
+    // On all masters or none: old replicas could outvote one that knows later agents.
+    let areEmpty = masters.allSatisfy { $0.lacksOverlay == true }
+    guard restoration.stores.contains(.zooKeeper), areNew || areEmpty && backup.hasOverlay else {
+      return []
+    }
+    let cure = "stop its containers, run `docker network rm dcos dcos6`, and reboot"
+    guard backup.hasOverlay, !areNew || !agents.ids.isDisjoint(with: backup.state.agentIDs) else {
+      let cause = backup.hasOverlay ? "no agent of the backup responds" : "the backup lacks them"
+      return [
+        "the overlay network's subnets are not restored, because \(cause): on each agent "
+          + "that is older than the masters, \(cure)"
+      ]
+    }
+    for index in steps.indices where steps[index].id.kind == .stageBackup {
+      steps[index].arguments = .stageOverlay
+    }
+    return [
+      "the overlay network's subnets are restored: afterwards, run `dcosforge restart` to renew "
+        + "its routes; on each agent that was installed since the backup, \(cure)"
+    ]
   }
 
   private var restoreSteps: [PlannedStep] {
@@ -75,19 +106,6 @@ struct RestorePlanner {
         restart.losses = [Loss(.interrupt, .services, of: node.name, "\(services), for a restart")]
         return restart
       }
-  }
-
-  /// Marathon, and schedulers built on dcos-commons, destroy every volume that they do not know
-  /// (`OfferMatcherReconciler.scala`, `OfferProcessor.java`).
-  private func volumeLosses(_ agents: AgentSurvey, _ saved: SavedState) -> [Loss] {
-    let names = Dictionary(spec.members.map { ("\($0.address)", $0.name) }) { first, _ in first }
-    return agents.volumes.subtracting(saved.volumes ?? []).sorted {
-      ($0.agent, $0.id) < ($1.agent, $1.id)
-    }.map { volume in
-      let node = names[volume.agent]
-      let name = (volume.id + (node == nil ? " on \(volume.agent)" : "")).printable
-      return Loss(.erase, .volume(name), of: node, "persistent volume \(name)")
-    }
   }
 
   /// The tasks that their restored schedulers will kill, and what cannot be known.
@@ -160,5 +178,20 @@ struct RestorePlanner {
       .retry(
         "if this cluster replaces or copies that one, its apps will start here: repeat",
         with: "--force"))
+  }
+}
+
+extension Loss {
+  /// Marathon, and schedulers built on dcos-commons, destroy every volume that they do not know
+  /// (`OfferMatcherReconciler.scala`, `OfferProcessor.java`).
+  static func erasures(of volumes: Set<PersistentVolume>, in spec: ClusterSpec) -> [Loss] {
+    let names = Dictionary(spec.members.map { ("\($0.address)", $0.name) }) { first, _ in first }
+    return volumes.sorted {
+      ($0.agent, $0.id) < ($1.agent, $1.id)
+    }.map { volume in
+      let node = names[volume.agent]
+      let name = (volume.id + (node == nil ? " on \(volume.agent)" : "")).printable
+      return Loss(.erase, .volume(name), of: node, "persistent volume \(name)")
+    }
   }
 }

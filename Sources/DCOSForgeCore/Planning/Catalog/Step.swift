@@ -119,6 +119,8 @@ package enum StepKind: String, CaseIterable, Sendable {
   case replaceData = "replace-data"
   /// The master's services are started again.
   case resumeServices = "resume-services"
+  /// ZooKeeper loads its data again after an epoch file was torn. Only `repair` runs it.
+  case repairEpoch = "repair-epoch"
   /// A master's corrupt ZooKeeper data are replaced by those of the others. Only `repair` runs it.
   case resyncZooKeeper = "resync-zookeeper"
   /// A quorum of masters has Mesos's replicated log again, from one that kept it.

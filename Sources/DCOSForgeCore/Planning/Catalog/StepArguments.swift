@@ -4,6 +4,10 @@ package import ForgeModel
 package enum StepArguments: Hashable, Sendable {
   /// `returning` is the metadata of a VM over kept disks.
   case machine(returning: OwnershipMark?)
+  /// The metadata of a VM that is reinstalled over used data disks.
+  case newSystemDisk(OwnershipMark)
+  /// `stage-backup`, with the overlay network's log.
+  case stageOverlay
   /// In place of `machine`: the plan is made again once the pool can be listed.
   case replan
   case saveSurvivor(among: [NodeName])

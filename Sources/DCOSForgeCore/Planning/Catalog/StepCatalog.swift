@@ -50,7 +50,7 @@ package enum StepCatalog {
         .some(.drain, of: .agents, "its drain (for a master: all drains)"), .rejoinGates,
       ]),
     StepRow(
-      .reimage, .each(.agents), stage: .machines, retry: .node, usualTime: .seconds(30),
+      .reimage, .each(.nodes), stage: .machines, retry: .node, usualTime: .seconds(30),
       limit: { $0.quorum + $0.boot + $0.join + $0.transfer + LimitSpec.powerOff },
       losses: powerOff.union([.erase]),
       requires: [
@@ -253,6 +253,9 @@ package enum StepCatalog {
       limit: \.install,
       losses: [.erase, .interrupt], requires: [.all(.replaceData, of: .masters)]),
     StepRow(
+      .repairEpoch, .each(.masters), stage: .masters, retry: .node, usualTime: .seconds(10),
+      limit: \.quorum, losses: [.interrupt], requires: [.step(.stepClock)]),
+    StepRow(
       .resyncZooKeeper, .each(.masters), stage: .masters, retry: .node, usualTime: .seconds(10),
       limit: \.quorum,
       losses: [.detach, .interrupt], requires: [.step(.stepClock)]),
@@ -265,7 +268,8 @@ package enum StepCatalog {
       changes: false,
       requires: [
         .all(.installMaster, of: .masters), .step(.upgradeMasters),
-        .all(.resumeServices, of: .masters), .all(.resyncZooKeeper, of: .masters),
+        .all(.resumeServices, of: .masters), .all(.repairEpoch, of: .masters),
+        .all(.resyncZooKeeper, of: .masters),
         .all(.reachable, of: .masters), .all(.reachable, of: .bootstrap),
       ]),
     StepRow(

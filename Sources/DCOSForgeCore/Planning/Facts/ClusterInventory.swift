@@ -70,7 +70,7 @@ struct ClusterInventory {
 
   /// Whether a hypervisor has anything of the cluster.
   var hasObjects: Bool {
-    !owned.isEmpty || spec.hypervisors.contains { pool(on: $0.name) != nil }
+    !owned.isEmpty || !keptDisks.isEmpty || spec.hypervisors.contains { pool(on: $0.name) != nil }
   }
 
   func vm(of node: NodeName) -> VM? {
@@ -84,30 +84,6 @@ struct ClusterInventory {
   /// The cluster's pool on a hypervisor, when there is one.
   func pool(on name: String) -> PoolRecord? {
     hypervisors[name]?.pools.first { $0.uuid == blueprint.identity.poolUUID }
-  }
-
-  /// The volume that a node's domain uses as its disk, when the pool certainly lacks it.
-  func missingDisk(of node: NodeSpec) -> String? {
-    let hypervisor = placement[node.name]
-    guard let volumes = volumes[hypervisor], !emptyPools.contains(hypervisor),
-      let pool = hypervisors[hypervisor]?.poolContents?.path, let own = vm(of: node.name),
-      let disk = own.record.diskName, own.record.diskPath == "\(pool)/\(disk)"
-    else { return nil }
-    return volumes.contains(disk) ? nil : disk
-  }
-
-  /// Whether a node without a VM has left its system disk, or an inactive pool may hide it.
-  func mayHaveSystemDisk(_ node: NodeSpec) -> Bool {
-    hypervisors.keys.contains { pool(on: $0)?.isActive == false && volumes[$0] == nil }
-      || volumes.values.contains { blueprint.keptVolumes(of: node, among: $0) != nil }
-      || keptDisksByNode[node.name, default: []].contains {
-        $0.generation > blueprint.generation(node)
-      }
-  }
-
-  /// Whether the node's VM is off, and its system disk is gone.
-  func hasLostDisk(_ node: NodeSpec) -> Bool {
-    vm(of: node.name)?.record.state.hasMemory == false && missingDisk(of: node) != nil
   }
 
   func divergedDisks(of vm: VM) -> [DivergedDisk] {

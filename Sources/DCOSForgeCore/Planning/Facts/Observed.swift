@@ -33,6 +33,8 @@ package struct ObservedCluster: Sendable {
   /// What the masters run; read only for `restore`, like ``survey``.
   package var descriptions: [NodeName: NodeDescription] = [:]
   package var survey = AgentSurvey()
+  /// The volumes that a surviving master has no record of; read only for a rebuild.
+  package var doomedVolumes: Set<PersistentVolume> = []
   /// The configuration on the bootstrap node; read only if a record differs from the file.
   package var generatedConfig: GenconfFiles?
   /// The leader's list of agents; read only for `up`.

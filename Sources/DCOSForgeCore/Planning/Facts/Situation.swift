@@ -14,13 +14,15 @@ struct Situation {
   var isAssumedInstalled = false
   /// Whether its VM changes in the rolling restart, not before it is prepared.
   var rolls = false
-  /// Whether it has no VM, and gets one over its kept disks.
+  /// Whether it gets a new domain over its system disk.
   var returns: Bool { returningMark != nil }
   /// The metadata of that VM.
   var returningMark: OwnershipMark?
-  /// The system disk that its pool certainly lacks.
-  let missingDisk: VolumeID?
-  /// Whether a reimage of the node is planned or unfinished.
+  let remains: Remains
+  /// What the plan does about missing disks; `intact` where something else decides first.
+  private(set) var outcome = Remains.Outcome.intact
+  private var replacementError: ForgeError?
+  /// Whether a new system disk beside its data disks is planned or unfinished.
   var keepsDataDisks = false
   /// Whether it answers although no hypervisor runs its VM.
   let isStray: Bool
@@ -30,33 +32,26 @@ struct Situation {
 
   init(_ node: NodeSpec, _ inventory: ClusterInventory, _ observed: ObservedCluster) {
     let (name, blueprint, request) = (node.name, inventory.blueprint, inventory.request)
-    let host = inventory.placement[name]
-    let volumes = inventory.volumes[host, default: []]
     self.node = node
     (vm, transition) = (inventory.vm(of: name), inventory.transition(node))
     inside = observed.nodes[name] ?? .notRunning
-    missingDisk = inventory.missingDisk(of: node).map {
-      VolumeID($0, in: blueprint.identity.poolName, on: host)
-    }
+    remains = inventory.remains(of: node)
     (isStray, isImported) = (observed.strays.contains(name), blueprint.spec.imported != nil)
     (agent, systemVolumes) = (observed.agents[name], observed.systemVolumes[name])
     if case .replace = transition { return }
-    if transition == .create, !volumes.isEmpty,
-      blueprint.keptVolumes(of: node, among: volumes) != nil
-    {
-      returningMark = KeptDiskReview(inventory: inventory).returningMark(of: node)
-    }
+    applyOutcome(inventory)
     if request.rebooting.contains(name), transition == .keep {
       (transition, inside) = (.start(.running, []), .notRunning)
     }
-    guard let vm else {
-      keepsDataDisks = node.role.isAgent && volumes.contains(blueprint.volumes(node).checkpoint)
-      return
-    }
+    guard let vm, !keepsDataDisks else { return }
     let isSelected = request.reimaging.contains(name)
-    keepsDataDisks = node.role.isAgent && (isSelected || vm.mark.isReimaging)
+    keepsDataDisks = isSelected || vm.mark.isReimaging
     // A reimage that broke begins again, because a replacement would mark the agent gone.
-    if isSelected || vm.mark.isReimaging && brokenRefusal != nil {
+    if isSelected
+      || vm.mark.isReimaging && brokenRefusal != nil
+        && remains.missing.allSatisfy({ $0.data == nil })
+    {
+      (outcome, replacementError) = (.intact, nil)
       (transition, inside) = (.remake(vm.record, "new system disk"), .notRunning)
     }
     guard case .restart = transition, request.resizes else { return }
@@ -67,6 +62,37 @@ struct Situation {
       : facts?.dcos.isFinished ?? !vm.mark.pending.contains(.installation)
     if !rolls { inside = .notRunning }
   }
+
+  private mutating func applyOutcome(_ inventory: ClusterInventory) {
+    switch transition {
+    case .create, .start: outcome = remains.outcome
+    case .keep, .restart, .remake, .replace, .changed, .foreign: return
+    }
+    switch outcome {
+    case .intact, .lastCopy:
+      if transition == .create {
+        returningMark = KeptDiskReview(inventory: inventory).returningMark(of: node)
+      }
+    case .newDataDisks:
+      var mark = KeptDiskReview(inventory: inventory).returningMark(of: node, from: vm?.mark)
+      mark.pending.formUnion([.disks, .newDisks])
+      mark.keptSerials = remains.kept.map(\.serial)
+      (transition, returningMark) = (.create, mark)
+    case .newSystemDisk: (transition, keepsDataDisks) = (.create, true)
+    case .replacement:
+      let review = MissingDiskReview(self, inventory)
+      if review.refusal == nil { replacementError = review.error }
+    case .empty: break
+    }
+  }
+
+  /// Whether blank disks take the place of missing ones, in the same generation.
+  var replacesDisks: Bool {
+    outcome == .newDataDisks || outcome == .newSystemDisk && !remains.hasCheckpoint
+  }
+
+  /// Whether a master that is being reinstalled has the cluster's data all the same.
+  var keepsStores: Bool { keepsDataDisks && remains.keepsStores }
 
   var awaitsRejoin: Bool { vm?.mark.pending.contains(.rejoin) == true }
 
@@ -122,31 +148,26 @@ struct Situation {
   /// Why only a reimage repairs the node; nil for all others.
   var brokenRefusal: (ForgeError, Problem.Kind)? {
     func refused(
-      _ kind: Problem.Kind, _ summary: String, _ observed: String
+      _ summary: String, _ observed: String
     ) -> (ForgeError, Problem.Kind) {
       (
         ForgeError(
           .refused, summary, on: node.name.description, observed: observed,
           next: node.existing == nil
-            ? (kind == .volumeMissing ? [.external(.restoreVolume, "put the volume back")] : []) + [
+            ? [
               .run("repair --auto", to: "replace the VM, which keeps its old disks")
             ]
             : [.reimageMachine],
-          code: kind == .halfInstalled ? .leftovers : nil), kind
+          code: .leftovers), .halfInstalled
       )
     }
-    if case .start = transition, let disk = missingDisk {
-      return refused(
-        .volumeMissing, "disk volume is missing",
-        "no volume \(disk.name) in pool \(disk.pool)")
-    }
+    if let replacementError { return (replacementError, .volumeMissing) }
     switch facts?.dcos {
     case .broken(let why):
-      return refused(
-        .halfInstalled, "has a partial DC/OS installation, which cannot be uninstalled", why)
+      return refused("has a partial DC/OS installation, which cannot be uninstalled", why)
     case .installed(let role) where role != node.role:
       return refused(
-        .halfInstalled, "DC/OS is installed for another role",
+        "DC/OS is installed for another role",
         "installed as \(role.rawValue), configured as \(node.role.rawValue)")
     case .absent, .installing, .installed, nil:
       return nil
@@ -169,7 +190,8 @@ extension [Situation] {
         switch situation.transition {
         case .keep, .start: true
         case .restart: situation.rolls
-        case .create, .remake, .replace, .changed, .foreign: false
+        case .create: situation.outcome == .newDataDisks
+        case .remake, .replace, .changed, .foreign: false
         }
       return situation
     }

@@ -4,12 +4,12 @@ package import ForgeModel
 
 /// What protects a running cluster from a request, in the order in which it is asked.
 enum Guard: CaseIterable {
-  case selection, keys, hypervisors, recoveredInstaller, masterQuorum, agentQuorum, rejoin
+  case selection, keys, hypervisors, lastCopy, recoveredInstaller, masterQuorum, agentQuorum, rejoin
 
   var yieldsToForce: Bool {
     switch self {
     case .selection, .hypervisors: false
-    case .keys, .recoveredInstaller, .masterQuorum, .agentQuorum, .rejoin: true
+    case .keys, .lastCopy, .recoveredInstaller, .masterQuorum, .agentQuorum, .rejoin: true
     }
   }
 }
@@ -36,6 +36,7 @@ struct Guards {
     case .hypervisors: hypervisorRefusal
     // In a wipe no agent could be drained, and the nodes that stay would have other keys.
     case .keys: (commitsWipe ? inventory.ownership.obstacle : missingKey)?.asRefusal
+    case .lastCopy: lastCopyRefusal
     case .recoveredInstaller:
       commitsWipe ? blueprint.unprovedRefusal(wiping: request.wiping, observed) : nil
     case .masterQuorum: masterRefusal ?? availability.resizeRefusal
@@ -55,6 +56,17 @@ struct Guards {
 
   private func masters(among nodes: some Sequence<NodeName>) -> [NodeName] {
     spec.nodes(.master).map(\.name).filter(nodes.contains)
+  }
+
+  private var lastCopyRefusal: ForgeError? {
+    let losses = plan.losses
+    let erased = Set(losses.compactMap(\.erasedDisk))
+    let stopping = losses.filter { $0.key.kind == .powerOff }.compactMap {
+      $0.key.node.flatMap(inventory.vm)
+    }
+    return stopping.map { MissingDiskReview($0, inventory) }
+      .filter { !erased.isSuperset(of: $0.remains.missing.map(\.id)) }.compactMap(\.lastCopyError)
+      .first
   }
 
   /// A restart and a snapshot end with a login, and the quorum guard begins with one.

@@ -28,7 +28,10 @@ package enum Command: String, CaseIterable, Sendable {
       ])
     // A node that an upgrade broke is wiped in its middle, and the upgrade goes on.
     case .wipe: Self.rebuilding.union(Self.upgrading).union([.trial])
-    case .repair: Self.rebuilding.union([.stop, .resyncZooKeeper, .copyReplicatedLog, .resetAgent])
+    case .repair:
+      Self.rebuilding.union([
+        .stop, .repairEpoch, .resyncZooKeeper, .copyReplicatedLog, .resetAgent,
+      ])
     case .stop: [.stop]
     case .start: Self.starting
     case .restart: [.network, .pool, .restart, .health]

@@ -50,6 +50,7 @@ struct LossAssessor {
       return interruption("DC/OS's services, for the upgrade")
         + (request.drains ? [tasks(on: node)] : [])
     case .resyncZooKeeper: return interruption("ZooKeeper; its files are moved aside")
+    case .repairEpoch: return interruption("Exhibitor, for a restart")
     case .resetAgent: return [.agentID(of: node)]
     default: return []
     }
@@ -58,7 +59,11 @@ struct LossAssessor {
   func powerOff(_ vm: VM) -> [Loss] {
     let node = vm.mark.node
     let hasTasks = vm.mark.role.isAgent && !vm.mark.pending.contains(.installation)
-    return [Loss(.powerOff, .vm, of: node, "the VM")] + (hasTasks ? [tasks(on: node)] : [])
+    let deleted = inventory.remains(of: vm).missing.map {
+      ", with the last copy of its \($0.purpose)"
+    }
+    return [Loss(.powerOff, .vm, of: node, "the VM" + deleted.joined())]
+      + (hasTasks ? [tasks(on: node)] : [])
       + vm.record.transientDevices.map { Loss(.detach, .device($0), of: node, $0) }
   }
 

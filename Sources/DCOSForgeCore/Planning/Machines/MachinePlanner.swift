@@ -34,6 +34,14 @@ struct MachinePlanner {
           .machine, node.name, reason: reason, requires: masterListChecks(before: situation),
           after: situation.layerMaker.map { [StepID(.preparedLayer, $0)] } ?? []
         ).with(machineArguments(situation)))
+      if situation.replacesDisks {
+        steps[steps.count - 1].losses =
+          [MissingDiskReview(situation, inventory).loss]
+          + (situation.vm.map { step.assessor.removal(of: $0, erases: false) } ?? []).map { loss in
+            loss.key == Loss.Key(.detach, .vm, of: node.name)
+              ? Loss(.detach, .vm, of: node.name, "the VM from its old definition") : loss
+          }
+      }
     }
     let isUnconfirmed =
       situation.vm.map { !$0.mark.hasAnswered || $0.mark.pending.contains(.verification) } ?? false
@@ -61,13 +69,25 @@ struct MachinePlanner {
 
   private func machineArguments(_ situation: Situation) -> StepArguments {
     if unlistedMasters.contains(situation.node.name) { return .replan }
-    return .machine(returning: situation.returningMark)
+    guard situation.outcome == .newSystemDisk else {
+      return .machine(returning: situation.returningMark)
+    }
+    var mark = blueprint.mark(situation.node)
+    mark.pending.formUnion([.recovery, .disks])
+    if situation.replacesDisks { mark.pending.insert(.newDisks) }
+    mark.keptSerials = situation.remains.kept.map(\.serial)
+    mark.agentID = situation.remains.mark?.agentID
+    if situation.keepsStores { mark.awaitsProof = false }
+    return .newSystemDisk(mark)
   }
 
   /// Why a machine has to be made or started; nil where none has to be.
   private func machineReason(_ situation: Situation) -> String? {
     switch situation.transition {
+    case .create where situation.outcome == .newDataDisks: "blank disks replace the missing ones"
     case .create where situation.returns: "VM does not exist; returns with its kept disks"
+    case .create where situation.keepsDataDisks:
+      "no volume \(situation.remains.system.id.name); keeps its data disks"
     case .create, .replace: "VM does not exist" + layerNote(situation.node)
     case .remake(_, let why): why + layerNote(situation.node)
     case .start: starts.reason(situation)
@@ -124,7 +144,7 @@ struct MachinePlanner {
   /// About VMs that get a size at which DC/OS is known to fail.
   func sizeWarnings(_ situations: [Situation]) -> [String] {
     let nodes = situations.filter { situation in
-      situation.transition == .create && !situation.returns
+      situation.transition == .create && !situation.returns && !situation.keepsDataDisks
         && !request.wiping.contains(situation.node.name)
         || (request.resizes || situation.transition.needsImage)
           && situation.vm.map { hasOtherSize(situation.node, than: $0.mark) } == true

@@ -1,7 +1,7 @@
 import ForgeModel
 import ForgeNodeProtocol
 
-/// An agent gets a new system disk, and keeps its data disks and its generation.
+/// A node gets a new system disk, and keeps its data disks and its generation.
 struct ReimagePlanner {
   let request: Request
   let assessor: LossAssessor
@@ -10,9 +10,10 @@ struct ReimagePlanner {
   func steps(_ situation: Situation) -> [PlannedStep] {
     guard situation.keepsDataDisks else { return [] }
     let name = situation.node.name
+    let isAgent = situation.node.role.isAgent
     let recovery = step(.recoverAgent, name, reason: "must return with its persistent volumes")
       .with(.recoverAgent(volumes: Set(situation.agent?.volumes.map(\.id) ?? [])))
-    guard let vm = situation.reimagedVM else { return [recovery] }
+    guard let vm = situation.reimagedVM else { return isAgent ? [recovery] : [] }
     let isForced = request.reimaging.contains(name) && request.force
     let listed = try? situation.systemVolumes?.get()
     let hasCopy = vm.mark.pending.contains(.recovery)
@@ -27,7 +28,12 @@ struct ReimagePlanner {
       let detail = "any reservations and persistent volumes on its system disk, which is unreadable"
       reimage.losses.append(Loss(.erase, .data, of: name, detail))
     }
-    return [reimage.with(.reimage(savesCheckpoint: saves, isForced: isForced)), recovery]
+    reimage.arguments = .reimage(savesCheckpoint: saves, isForced: isForced)
+    guard !isAgent else { return [reimage, recovery] }
+    // It is itself one of the nodes that an agent's reimage waits for.
+    reimage.requires.removeAll { $0.kind == .reachable }
+    reimage.after = []
+    return [reimage]
   }
 }
 

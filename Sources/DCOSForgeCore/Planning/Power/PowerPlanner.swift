@@ -126,7 +126,7 @@ struct PowerPlanner {
 
   private func startRefusal(_ situation: Situation) -> ForgeError? {
     let node = situation.node
-    if node.role == .master, situation.vm == nil || situation.missingDisk != nil,
+    if node.role == .master, situation.vm == nil || !situation.remains.missing.isEmpty,
       let refusal = lostMajorityRefusal
     {
       return refusal
@@ -144,7 +144,8 @@ struct PowerPlanner {
         vm.mark.generation < blueprint.generation(node) || vm.mark.pending.contains(.reimage)
       guard let reason = isWiped ? "a wipe was interrupted" : vm.record.whyUnusable else {
         let starts = request.command == .restart || situation.transition != .keep
-        return situation.brokenRefusal?.0 ?? absence.missingDataRefusal(situation)
+        // The guard `lastCopy` covers a VM that runs.
+        return (vm.record.state.isOn ? nil : MissingDiskReview(situation, inventory).error)
           ?? (starts
             ? UsageRefusals(inventory: inventory).usageRefusal(starting: vm)
             : inventory.networkUsage.duplicateRefusal(node.name))

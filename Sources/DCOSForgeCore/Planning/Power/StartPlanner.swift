@@ -55,7 +55,8 @@ struct StartPlanner {
           ? [step(.reactivate, node.name, reason: "it may have been drained")] : [])
     }
     if transition.makes, situation.keepsDataDisks {
-      return [step(.disks, node.name, reason: "mount the kept disks, and restore the checkpoint")]
+      let more = node.role.isAgent ? ", and restore the checkpoint" : ""
+      return [step(.disks, node.name, reason: "mount the kept disks" + more)]
     }
     guard !transition.makes else {
       let disks = DataDisk.text(node.size.dataDisks)

@@ -13,6 +13,8 @@ struct LostMajority: Sendable {
   var isAbandoned = false
   /// What must come first, if the data may not be lost at all.
   var doubt: Move?
+  /// Whether a lost master still has its VM or another disk, so that its files may only be away.
+  var mayBeAway = false
 
   var summary: String {
     if isCommitted || lost.isEmpty { return "a rebuild of the masters was interrupted" }
@@ -43,12 +45,13 @@ struct MasterCensus {
 
   private func holding(_ master: Situation, isCommitted: Bool) -> Holding {
     let name = master.node.name
+    if master.keepsStores { return .data }
     switch master.transition {
     case .create:
       let mayExist = master.isStray || inventory.emptyPools.contains(inventory.placement[name])
       return master.returns || mayExist && !request.wiping.contains(name) ? .data : .nothing
     case .remake, .replace: return .nothing
-    default: if inventory.hasLostDisk(master.node) { return .nothing }
+    default: if master.remains.outcome == .replacement { return .nothing }
     }
     let isProved = master.vm?.mark.awaitsProof != true
     guard let facts = master.facts else { return isProved || isCommitted ? .data : .unknown }
@@ -76,7 +79,13 @@ struct MasterCensus {
       lost: lost.map(\.node.name), survivors: survivors.map(\.node.name),
       isCommitted: hasQuorum && states.contains(.committed), unlisted: Set(unlisted))
     loss.isAbandoned = hasQuorum && states.allSatisfy { $0 == .source }
-    guard states.isEmpty, request.wiping.isEmpty else { return loss }
+    guard states.isEmpty, request.wiping.isDisjoint(with: loss.lost) else { return loss }
+    loss.mayBeAway =
+      !request.replacesMissingDisks
+      && lost.contains {
+        $0.remains.outcome == .replacement || $0.outcome == .newSystemDisk && $0.vm != nil
+      }
+    guard request.wiping.isEmpty else { return loss }
     let silent = zip(masters, holdings).count { $1 == .unknown && $0.vm?.mark.hasAnswered == true }
     let marks = inventory.owned.map(\.mark) + inventory.keptDisks.compactMap(\.mark)
     if let other = marks.first(where: {
@@ -94,7 +103,8 @@ struct MasterCensus {
   /// Existing machines have no metadata, but agents are installed only behind a quorum.
   private func hadQuorum(_ survivors: [Situation], with lost: [Situation]) -> Bool {
     let hasKeptDisk = survivors.contains { $0.returns || $0.vm?.mark.awaitsProof == false }
-    return inventory.hasInstalledMember || hasKeptDisk && lost.contains { $0.vm == nil }
+    return inventory.hasInstalledMember || survivors.contains(where: \.keepsStores)
+      || hasKeptDisk && lost.contains { $0.vm == nil }
       || nodes.values.contains { node in
         guard case .facts(let facts) = node, case .installed(let role) = facts.dcos else {
           return false
@@ -112,8 +122,9 @@ struct MasterCensus {
       guard node.existing == nil, !request.erasesLeftovers(of: node.name) else { return false }
       if let mark = master.vm?.mark {
         return !mark.awaitsProof && !mark.pending.contains(.wipe)
-          && inventory.missingDisk(of: node) != nil
+          && !master.remains.missing.isEmpty
       }
+      if master.outcome != .empty || request.wiping.contains(node.name) { return true }
       let hasBooted = inventory.volumes[inventory.placement[node.name]]?.contains(
         inventory.blueprint.volumes(node).metadata)
       return hasBooted == true && !inventory.owned.isEmpty

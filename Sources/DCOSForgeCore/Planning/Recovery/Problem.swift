@@ -52,6 +52,8 @@ package struct Problem: Hashable, Sendable {
     case stepClock = "step-clock"
     /// Moves ZooKeeper's data aside, so that it synchronizes from the other masters.
     case resync
+    /// Lets ZooKeeper derive a torn epoch file from its data.
+    case repairEpoch = "repair-epoch"
     /// Copies a surviving replica of Mesos's log to other masters.
     case copyLog = "copy-log"
     /// Lets an agent that runs no task register with a new ID.
@@ -62,13 +64,17 @@ package struct Problem: Hashable, Sendable {
     case restart
     /// Makes the machine again, unless that would cost the quorum.
     case reimage
+    /// Replaces the missing disks, and uses the others.
+    case replaceDisk = "replace-disk"
     /// Replaces the lost masters, with the data of a survivor if there is one.
     case rebuild
     /// Nothing that dcosforge does by itself; the advice says what.
     case byHand = "by-hand"
 
     /// Whether it works inside a running node, not on VMs.
-    package var isInsideNode: Bool { [.stepClock, .resync, .copyLog, .reregister].contains(self) }
+    package var isInsideNode: Bool {
+      [.stepClock, .resync, .repairEpoch, .copyLog, .reregister].contains(self)
+    }
   }
 
   package var kind: Kind

@@ -41,6 +41,21 @@ struct ProblemFinder {
     _ situation: Situation, _ addresses: [NodeName: [IPv4Address]]
   ) -> [Problem] {
     let node = situation.node
+    if let error = MissingDiskReview(situation, inventory).error,
+      situation.outcome != .intact || situation.remains.domain == .on && !situation.transition.makes
+    {
+      let refusal =
+        situation.remains.domain == .on
+        ? error
+        : MachineRefusals(inventory: inventory).machineRefusal(situation) ?? recovery.refusal
+      let shown = refusal?.subject == error.subject ? refusal ?? error : error
+      return [
+        Problem(
+          .volumeMissing, on: node.name, seen: "\(shown.summary): \(shown.observed)",
+          refusal != nil ? .byHand : situation.outcome == .replacement ? .reimage : .replaceDisk,
+          next: refusal?.next ?? [.repair])
+      ]
+    }
     if let (error, kind) = situation.brokenRefusal {
       let seen = "\(error.summary): \(error.observed)"
       return [
@@ -50,13 +65,9 @@ struct ProblemFinder {
       ]
     }
     let boots = if case .start = situation.transition { true } else { situation.returns }
-    if let error = (boots ? absence.missingDataRefusal(situation) : nil)
-      ?? absence.strayRefusal(situation)
-    {
-      let kind: Problem.Kind =
-        situation.isStray ? .machineMissing : .volumeMissing
+    if let error = absence.strayRefusal(situation) {
       let seen = "\(error.summary): \(error.observed)"
-      return [Problem(kind, on: node.name, seen: seen, .byHand, next: error.next)]
+      return [Problem(.machineMissing, on: node.name, seen: seen, .byHand, next: error.next)]
     }
     if let error = boots ? MachineRefusals(inventory: inventory).machineRefusal(situation) : nil {
       let kind: Problem.Kind = situation.returns ? .machineMissing : .machineStopped

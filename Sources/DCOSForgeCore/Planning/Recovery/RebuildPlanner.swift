@@ -8,11 +8,15 @@ struct RebuildPlanner {
   let spec: ClusterSpec
   let request: Request
   let lostMajority: LostMajority?
+  /// The persistent volumes that a survivor has no record of.
+  let doomed: Set<PersistentVolume>
   let step: StepFactory
 
   /// The loss that this command repairs; a wipe of masters goes on to install them.
   var rebuild: LostMajority? {
-    guard let loss = lostMajority, loss.unlisted.isEmpty, loss.doubt == nil else { return nil }
+    guard let loss = lostMajority, loss.unlisted.isEmpty, loss.doubt == nil, !loss.mayBeAway else {
+      return nil
+    }
     return request.command == .repair || loss.lost.contains(where: request.erasesLeftovers)
       ? loss : nil
   }
@@ -23,20 +27,29 @@ struct RebuildPlanner {
       loss.survivors.isEmpty
       ? "create new masters for a restore, and keep the agents"
       : "rebuild the masters from the surviving data"
+    var rebuild = loss.mayBeAway ? Move.replaceMissingDisks : .repair
+    rebuild.purpose = (loss.mayBeAway ? "if their disks are lost for good, " : "") + purpose
     return ForgeError(
       .refused, loss.summary, on: spec.name, observed: loss.details,
       next: loss.doubt.map { [$0] } ?? [
-        .revert("if you added masters or removed a hypervisor by mistake, revert that"),
-        .run("repair --auto", to: purpose),
+        loss.mayBeAway
+          ? .restoreVolume
+          : .revert("if you added masters or removed a hypervisor by mistake, revert that"),
+        rebuild,
       ],
-      advice: loss.isCommitted ? "" : "if their disks still exist, bring those back instead",
+      advice: loss.isCommitted || loss.mayBeAway
+        ? "" : "if their disks still exist, bring those back instead",
       code: loss.survivors.isEmpty ? .mastersLost : .majorityLost)
   }
 
   var problems: [Problem] {
-    guard let loss = rebuild else { return [] }
+    guard let loss = lostMajority else { return [] }
     let seen = ([loss.summary, loss.details] + warnings).joined(separator: "\n")
-    return [Problem(loss.survivors.isEmpty ? .mastersLost : .majorityLost, seen: seen, .rebuild)]
+    let kind: Problem.Kind = loss.survivors.isEmpty ? .mastersLost : .majorityLost
+    if loss.mayBeAway, let refusal {
+      return [Problem(kind, seen: seen, .byHand, next: refusal.next)]
+    }
+    return rebuild == nil ? [] : [Problem(kind, seen: seen, .rebuild)]
   }
 
   /// A new Marathon has a new framework ID, and leaves the volumes of any other alone
@@ -51,7 +64,8 @@ struct RebuildPlanner {
     }
     let stale =
       "changes that the survivor missed are lost, and schedulers destroy the persistent volumes "
-      + "that were created while it was down"
+      + "that were created while it was down; those are listed only as far as it and the "
+      + "agents respond"
     let users =
       "the IAM database starts empty, and the first login becomes administrator: afterwards, run "
       + "`dcosforge restore BACKUP --only users`, or add the users again"
@@ -70,12 +84,28 @@ struct RebuildPlanner {
       steps = (loss.isCommitted ? [] : stagingSteps(loss)) + replacementSteps(on: names, situations)
     }
     return steps
-      + names.flatMap {
-        [
-          step(.resumeServices, $0, reason: "start the services"),
-          step(.finishRebuild, $0, reason: "until then, repair resumes the rebuild"),
+      + names.flatMap { name in
+        var resume = step(.resumeServices, name, reason: "start the services")
+        if name == names.first { resume.losses = Loss.erasures(of: doomed, in: spec) }
+        return [
+          resume, step(.finishRebuild, name, reason: "until then, repair resumes the rebuild"),
         ]
       }
+  }
+
+  /// A survivor on a new system disk needs DC/OS's programs before its data can be saved.
+  ///
+  /// It forms no quorum meanwhile: the others are fenced before they are installed.
+  func installingSurvivorsFirst(_ steps: [PlannedStep]) -> [PlannedStep] {
+    let survivors = rebuild?.survivors.map { StepID(.installMaster, $0) } ?? []
+    let installs = steps.map(\.id).filter(survivors.contains)
+    guard !installs.isEmpty else { return steps }
+    return steps.map { step in
+      var step = step
+      if step.id.kind == .saveSurvivor { step.requires += installs }
+      if step.id.kind == .remove { step.requires.removeAll { $0.kind == .saveSurvivor } }
+      return step
+    }
   }
 
   private func stagingSteps(_ loss: LostMajority) -> [PlannedStep] {

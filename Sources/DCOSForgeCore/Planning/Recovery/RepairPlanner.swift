@@ -17,6 +17,7 @@ struct RepairPlanner {
             Loss(.detach, .data, of: node.name, "changes that the intact masters missed"))
         }
         return step.with(.resync(awaitsQuorum: problem.hasQuorum))
+      case .repairEpoch: return step(.repairEpoch, node.name, reason: problem.seen)
       case .reregister: return step(.resetAgent, node.name, reason: problem.seen)
       case .copyLog:
         var step = step(.copyReplicatedLog, reason: problem.seen)
@@ -24,11 +25,11 @@ struct RepairPlanner {
           Loss(.interrupt, .services, of: $0, "the Mesos master, for the copy")
         }
         return step
-      case .start, .make, .restart, .reimage, .rebuild, .byHand: return nil
+      case .start, .make, .restart, .reimage, .replaceDisk, .rebuild, .byHand: return nil
       }
     }
     if awaitsHealth {
-      if steps.contains(where: { $0.id.kind == .resyncZooKeeper }) {
+      if steps.contains(where: { [.resyncZooKeeper, .repairEpoch].contains($0.id.kind) }) {
         steps.append(step(.quorum, reason: "every master must serve again"))
       }
       steps.append(step.health(after: steps))

@@ -11,21 +11,23 @@ extension Blueprint {
         && record.diskPath != nil
     }
     let names = Set(expected.compactMap(\.record.diskName))
-    guard !names.isEmpty, names.isDisjoint(with: contents.volumes) else { return nil }
-    // The copy of a VM's metadata shows that the file system is mounted.
+    guard !request.replacesMissingDisks, !names.isEmpty, names.isDisjoint(with: contents.volumes)
+    else { return nil }
+    // One VM has simply lost its disk if the copy of its metadata is still there.
     let copies = expected.map { identity.volumes(of: $1.node, generation: $1.generation).metadata }
-    guard Set(copies).isDisjoint(with: contents.volumes) else { return nil }
+    guard names.count > 1 || Set(copies).isDisjoint(with: contents.volumes) else { return nil }
     let nodes = expected.map(\.mark.node.description).sorted()
     return ForgeError(
       .refused, "has none of its VMs' disks; is its file system mounted?",
       on: "pool \(identity.poolName)",
       observed: "\(contents.path) lacks the disks of \(expected.count.of("VM"))",
       next: [
-        .external(.mountPool, "mount it and run the command again"),
+        .external(.mountPool, "mount it, or put the disks back"),
+        .replaceMissingDisks,
         .run(
           "wipe "
             + (nodes.count < wanted.spec.nodes.count ? nodes.joined(separator: " ") : "--all"),
-          to: "if the disks are lost for good, reimage the nodes", erasing: "their data disks too"),
+          to: "reimage the nodes", erasing: "their data disks too"),
       ],
       disposition: .final)
   }
@@ -43,41 +45,6 @@ extension Blueprint {
 struct AbsenceRefusals {
   let inventory: ClusterInventory
   private var blueprint: Blueprint { inventory.blueprint }
-
-  /// A data disk that the VM had, or that the file gives a returning node, is not in its pool.
-  func missingDataRefusal(_ situation: Situation) -> ForgeError? {
-    let node = situation.node
-    let disks = situation.returns ? node.size.dataDisks : situation.vm?.mark.dataDisks ?? []
-    guard !disks.isEmpty, situation.missingDisk == nil,
-      !inventory.emptyPools.contains(inventory.placement[node.name])
-    else { return nil }
-    let (host, identity) = (inventory.placement[node.name], blueprint.identity)
-    let generation = situation.vm?.mark.generation ?? blueprint.generation(node)
-    // A disk is where its domain says, also after it was moved.
-    let moved =
-      situation.vm.map(inventory.divergedDisks)?.filter { inventory.overlayVolumes(of: $0).isEmpty }
-      ?? []
-    for disk in disks where !moved.contains(where: { $0.data == disk }) {
-      let pool = disk.pool ?? identity.poolName
-      let name = identity.volumes(of: node.name, generation: generation).name(of: disk)
-      let names =
-        pool == identity.poolName
-        ? inventory.volumes[host] : inventory.hypervisors[host]?.dataPools[pool]
-      guard names?.contains(name) == false else { continue }
-      return ForgeError(
-        .refused, "data disk \(disk.mount) is missing", on: node.name.description,
-        observed: "no volume \(name) in pool \(pool)",
-        next: [.external(.restoreVolume, "mount the pool's file system, or put the volume back")]
-          + (situation.returns
-            ? [.revert("if the disk is new, add it after the node has returned")] : [])
-          + [
-            .run(
-              "wipe \(node.name) --rejoin", to: "if it is lost for good, reimage the node",
-              erasing: "its other disks")
-          ])
-    }
-    return nil
-  }
 
   /// The state directory counts a wipe that the VM does not record.
   func unrecordedWipeRefusal(_ situation: Situation) -> ForgeError? {

@@ -187,7 +187,7 @@ struct HostChecks {
           }
             ?? "\(found.host.name) has no such pool",
           next: pool?.isActive == true
-            ? [rename] : [activation(of: name, pool, on: hypervisor), rename]))
+            ? [rename] : activation(of: name, pool, on: hypervisor) + [rename]))
     }
     return check
   }
@@ -218,15 +218,22 @@ struct HostChecks {
   }
 
   /// A data pool is the operator's, and nothing records its directory.
-  private func activation(of name: String, _ pool: PoolRecord?, on host: HypervisorSpec) -> Move {
+  private func activation(of name: String, _ pool: PoolRecord?, on host: HypervisorSpec) -> [Move] {
     guard pool == nil else {
-      return .external(.startPool, "start it", command: host.virsh(["pool-start", name]))
+      return [
+        .external(.startPool, "start it", command: host.virsh(["pool-start", name])),
+        .external(
+          .startPool, "if its directory is lost for good, create it",
+          command: host.virsh(["pool-start", name, "--build"])),
+      ]
     }
-    return .external(
-      .startPool, "define it over the DIRECTORY of its disks",
-      command: host.virsh(
-        ["pool-define-as", name, "dir", "--target", "DIRECTORY"], ["pool-start", name],
-        ["pool-autostart", name]))
+    return [
+      .external(
+        .startPool, "define it over the DIRECTORY of its disks",
+        command: host.virsh(
+          ["pool-define-as", name, "dir", "--target", "DIRECTORY"], ["pool-start", name],
+          ["pool-autostart", name]))
+    ]
   }
 
   /// Another pool keeps the cluster's from being defined, and may hide its disks.

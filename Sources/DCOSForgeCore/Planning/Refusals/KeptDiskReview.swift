@@ -30,11 +30,11 @@ struct KeptDiskReview {
   }
 
   /// The metadata of a returning node's VM, which names only keys that its disk is known to have.
-  func returningMark(of node: NodeSpec) -> OwnershipMark {
+  func returningMark(of node: NodeSpec, from current: OwnershipMark? = nil) -> OwnershipMark {
     var mark = blueprint.mark(node)
     // The disk is past its first boot, and its master may belong to the ensemble.
-    (mark.hasAnswered, mark.awaitsProof) = (true, false)
-    let former = formerMark(of: node)
+    (mark.hasAnswered, mark.awaitsProof) = (true, current?.awaitsProof ?? false)
+    let former = current ?? formerMark(of: node)
     mark.parts[.hostKey] = former?.parts[.hostKey]
     mark.parts[.userKey] = former?.parts[.userKey] ?? mark.parts[.userKey]
     mark.agentID = former?.agentID
@@ -44,7 +44,7 @@ struct KeptDiskReview {
       mark.keptSerials = former.keptSerials
     }
     if let former { mark.keepLiveParts(of: former) }
-    if disks(of: node).allSatisfy({ $0.mark == nil }) {
+    if current == nil, disks(of: node).allSatisfy({ $0.mark == nil }) {
       // Unknown until their steps have run.
       mark.parts[.login] = "\(spec.ssh.user):\(spec.ssh.port)"
       (mark.parts[.resolvers], mark.keyLabels) = (nil, [])
@@ -60,7 +60,8 @@ struct KeptDiskReview {
     let pools = inventory.hypervisors[inventory.placement[node.name]]?.dataPools ?? [:]
     former.parts[.dataDisks] = DataDisk.text(
       former.dataDisks.filter { disk in
-        disks(of: node).contains { $0.id.name == blueprint.volumes(node).name(of: disk) }
+        node.size.dataDisks.contains(disk)
+          || disks(of: node).contains { $0.id.name == blueprint.volumes(node).name(of: disk) }
           || disk.pool.map { $0 != blueprint.identity.poolName && pools[$0] == nil } ?? false
       })
     return MachineChange.changes(from: former, to: blueprint.mark(node)).filter { $0.need > .keys }
@@ -94,10 +95,15 @@ struct KeptDiskReview {
     if let refusal = copyRefusal(node) ?? supersededRefusal(disks(of: node)) ?? overlaid.first {
       return refusal
     }
-    let resumesReimage = situation.vm == nil && situation.keepsDataDisks && !situation.returns
-    guard situation.returns || resumesReimage else { return hiddenDiskRefusal(situation) }
+    let isReinstalled = situation.vm == nil && situation.keepsDataDisks && !situation.returns
+    if situation.remains.system.presence != .present, !situation.remains.hasCheckpoint,
+      let refusal = hiddenDiskRefusal(situation)
+    {
+      return refusal
+    }
+    guard situation.returns || isReinstalled else { return nil }
     let lasting =
-      resumesReimage
+      isReinstalled
       ? formerMark(of: node)?.changes(preventingReimageTo: blueprint.mark(node)) ?? []
       : lastingChanges(of: node).filter { !isTolerated($0) }
     var changes = lasting.filter { $0.need != .keys }.map(\.description)
@@ -118,16 +124,25 @@ struct KeptDiskReview {
   /// An unmounted pool on a reinstalled host, or an inactive one on another, may hide the disks.
   private func hiddenDiskRefusal(_ situation: Situation) -> ForgeError? {
     let name = situation.node.name
-    if inventory.owned.isEmpty, request.wiping.isEmpty,
-      !inventory.keptDisks.contains(where: { $0.id.pool == blueprint.identity.poolName }),
-      inventory.pool(on: inventory.placement[name])?.isActive != false,
-      let disk = disks(of: situation.node).first
+    let host = inventory.placement[name]
+    if let disk = disks(of: situation.node).first, request.wiping.isEmpty,
+      !request.replacesMissingDisks,
+      inventory.owned.allSatisfy({
+        $0.record.hypervisor != host || $0.mark.pending.contains(.installation)
+          || $0.mark.role == .bootstrap
+      }),
+      !inventory.keptDisks.contains(where: {
+        $0.id.pool == blueprint.identity.poolName && $0.id.hypervisor == host
+      }),
+      inventory.pool(on: host)?.isActive != false
     {
       return ForgeError(
-        .refused, "has a data disk, but no node has a system disk", on: name.description,
+        .refused, "has a data disk, but no node on its host has a system disk",
+        on: name.description,
         observed: "\(disk.id.name) in pool \(disk.id.pool)",
         next: [
           .external(.mountPool, "mount the file system of pool \(blueprint.identity.poolName)"),
+          .replaceMissingDisks,
           .external(.removeCopy, "for a new cluster, move the data disks out of their pool"),
         ])
     }

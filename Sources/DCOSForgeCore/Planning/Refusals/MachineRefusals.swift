@@ -34,7 +34,9 @@ struct MachineRefusals {
   func majorityRefusals(_ situations: [Situation]) -> [ForgeError] {
     let masters = spec.nodes(.master).count
     guard spec.hypervisors.count(where: { !$0.isClosed }) > 2, masters > 1 else { return [] }
-    let making = situations.filter { $0.node.role == .master && $0.transition.makes && !$0.returns }
+    let making = situations.filter {
+      $0.node.role == .master && $0.transition.makes && !$0.returns && !$0.keepsDataDisks
+    }
     return Set(making.map { inventory.placement[$0.node.name] }).sorted().compactMap { name in
       let count = inventory.placement.masters(on: name)
       guard count * 2 > masters else { return nil }
@@ -62,6 +64,9 @@ struct MachineRefusals {
     }
     let reimages = ReimageRefusals(inventory: inventory)
     if let refusal = reimages.reimageRefusal(situation) { return refusal }
+    if situation.outcome != .intact, let refusal = MissingDiskReview(situation, inventory).refusal {
+      return absence.strayRefusal(situation) ?? refusal
+    }
     switch situation.transition {
     case .foreign(let record):
       return ForgeError(
@@ -93,12 +98,12 @@ struct MachineRefusals {
         }
         .joined(separator: "\n"),
         next: reimages.offeringReimage(in: Self.moves(need, situation.node.name), situation))
-    case .create, .remake, .replace: return creationRefusal(situation)
-    case .restart where !request.resizes: return absence.missingDataRefusal(situation)
+    case .remake:
+      return MissingDiskReview(situation, inventory).tornBootRefusal ?? creationRefusal(situation)
+    case .create, .replace: return creationRefusal(situation)
+    case .restart where !request.resizes: return nil
     case .start, .restart:
-      if let refusal = absence.missingDataRefusal(situation)
-        ?? absence.transientDeviceRefusal(situation)
-      {
+      if let refusal = absence.transientDeviceRefusal(situation) {
         return refusal
       }
       return situation.vm.flatMap {
@@ -116,7 +121,7 @@ struct MachineRefusals {
     let refusals = [
       addressRefusal(node), twin, absence.strayRefusal(situation),
       absence.laterDiskRefusal(situation),
-      situation.returns ? absence.missingDataRefusal(situation) : diskRefusal(node),
+      situation.returns ? nil : diskRefusal(node),
       KeptDiskReview(inventory: inventory).keptDiskRefusal(situation),
     ]
     return refusals.compactMap(\.self).first

@@ -11,6 +11,7 @@ struct ReimageRefusals {
 
   func reimageRefusal(_ situation: Situation) -> ForgeError? {
     let (node, name) = (situation.node, "\(situation.node.name)")
+    if situation.replacesDisks { return situation.vm.flatMap(divergenceRefusal) }
     guard request.reimaging.contains(node.name) || situation.reimagedVM != nil else { return nil }
     func refused(_ observed: String, _ next: [Move]) -> ForgeError {
       ForgeError(
@@ -31,11 +32,13 @@ struct ReimageRefusals {
         changes.map(\.description).joined(separator: "\n"),
         [lacksKeys ? .run("adopt --identity FILE") : .revert(), .wipe(name)])
     }
-    // The new definition names the volumes themselves.
-    if let disk = inventory.divergedDisks(of: vm).first {
-      return UsageRefusals(inventory: inventory).refusal("cannot reimage a disk", disk, of: vm)
+    if let refusal = divergenceRefusal(vm) { return refusal }
+    if situation.remains.missing.contains(where: { $0.data != nil }) {
+      var refusal = MissingDiskReview(situation, inventory).error
+      // `repair` would only resume this reimage.
+      if vm.mark.pending.contains(.reimage) { refusal?.next = [.restoreVolume, .wipe(name)] }
+      return refusal
     }
-    if vm.mark.hasAnswered, let refusal = absence.missingDataRefusal(situation) { return refusal }
     if !vm.mark.isCheckpointFinal, let change = unusableLogin(situation) {
       let user = "give every node that login, with the cluster's key and passwordless sudo"
       return refused(
@@ -54,6 +57,13 @@ struct ReimageRefusals {
         "cannot read its checkpoint: \(error.summary)\n\(error.observed)",
         [vm.mark.isReimaging ? .run("up") : .run("diagnose", to: "find the cause"), force])
     case nil: refused("its VM is not running", [.run("start \(name)"), force])
+    }
+  }
+
+  /// The new definition names the volumes themselves.
+  private func divergenceRefusal(_ vm: VM) -> ForgeError? {
+    inventory.divergedDisks(of: vm).first.map {
+      UsageRefusals(inventory: inventory).refusal("cannot reimage a disk", $0, of: vm)
     }
   }
 

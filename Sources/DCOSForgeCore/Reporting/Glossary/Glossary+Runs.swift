@@ -46,6 +46,7 @@ extension Glossary {
     stage-backup: a backup is unpacked on a master
     replace-data: the master's services are stopped, and its data are those of the backup
     resume-services: the master's services are started again
+    repair-epoch: ZooKeeper loads its data again after an epoch file was torn
     resync-zookeeper: a master's corrupt ZooKeeper data are replaced by those of the others
     save-survivor: the surviving masters are stopped, and the newest one's data are saved locally
     fence-master: a new master cannot start its services before it has the survivor's data
@@ -132,6 +133,8 @@ extension Glossary {
     """
     start: starts what is stopped, paused or disconnected
     step-clock: steps the clock to its time source
+    repair-epoch: lets ZooKeeper derive a torn epoch file from its data
+    replace-disk: replaces a node's missing disks, and uses its other ones
     resync: moves ZooKeeper's data aside, so that it synchronizes from the other masters
     rebuild: replaces lost masters, with the data of a survivor if there is one
     copy-log: copies a surviving replica of Mesos's log to other masters

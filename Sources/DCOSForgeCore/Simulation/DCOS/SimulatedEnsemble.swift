@@ -243,7 +243,7 @@ extension SimulatedWorld {
       // `REGISTER_RETRY_INTERVAL_MAX` in Mesos's `src/slave/constants.hpp`.
       return schedule(.registers, after: .seconds(60), disk: disk)
     }
-    if let mount = node.unreservedDisks.first {
+    if !node.withholdsDisks, let mount = node.unreservedDisks.first {
       violation = violation ?? "volumes: \(node.name) offers \(mount) with another app's files"
     }
     ensemble.registered = (ensemble.registered + [address]).sorted()

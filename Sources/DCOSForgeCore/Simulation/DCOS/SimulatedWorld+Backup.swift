@@ -19,7 +19,10 @@ extension SimulatedWorld {
   private static let backupPath = "/var/lib/dcosforge/backup.tar.gz"
 
   func backedUp(_ request: BackupRequest, _ node: SimulatedNode) -> CommandResult {
-    if request.isOffline, node.data.isEmpty || faults.contains(.zooKeeperCorrupt(node.name)) {
+    if request.isOffline,
+      node.data.isEmpty || node.installedRole == nil
+        || faults.contains(.zooKeeperCorrupt(node.name))
+    {
       return Self.printed(
         BackupReport.text(.init(status: 69, path: "", sum: "", size: 0, log: "no data")))
     }
@@ -72,13 +75,30 @@ extension SimulatedWorld {
     return Self.printed(report.text)
   }
 
-  mutating func resetZooKeeper(on disk: String) {
+  func repairedZooKeeper(_ repair: ZooKeeperRepair, _ node: SimulatedNode) -> CommandResult {
+    let text =
+      switch repair {
+      case .listUnknown(let ids):
+        SystemVolumes(ids: ids.filter { !node.data.content.contains($0) }).text
+      case .inspectEpochs:
+        MaintenanceReport(detail: node.data.hasTornEpoch ? "currentEpoch" : "").text
+      case .repairEpochs, .reset: MaintenanceReport(detail: "previous data kept").text
+      }
+    return Self.printed(text)
+  }
+
+  mutating func repairZooKeeper(_ repair: ZooKeeperRepair, on disk: String) {
     guard var node = machines[disk] else { return }
-    node.replacedData.append(node.data.content)
-    node.data = SimulatedData(content: "")
+    switch repair {
+    case .inspectEpochs, .listUnknown: return
+    case .repairEpochs: node.data.hasTornEpoch = false
+    case .reset:
+      node.replacedData.append(node.data.content)
+      node.data = SimulatedData(content: "")
+      faults.removeAll { [name = node.name] in $0 == .zooKeeperCorrupt(name) }
+    }
     node.stopExhibitor()
     machines[disk] = node
-    faults.removeAll { $0 == .zooKeeperCorrupt(node.name) }
     change(.changed(node.name, "ZooKeeper's data"))
     membershipChanged()
     startExhibitor(disk)

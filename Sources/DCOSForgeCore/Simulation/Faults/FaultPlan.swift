@@ -158,7 +158,7 @@ package enum TaskKind: String, CaseIterable, Sendable {
   case readPackages = "read-packages"
   case setUpDisks = "set-up-disks"
   case stepClock = "step-clock"
-  case resetZooKeeper = "reset-zookeeper"
+  case repairZooKeeper = "repair-zookeeper"
   case repairMesos = "repair-mesos"
   case setAttributes = "set-attributes"
   /// Reading the ensemble.
@@ -209,7 +209,7 @@ extension NodeTask {
     case .readPackages: .readPackages
     case .setUpDisks: .setUpDisks
     case .stepClock: .stepClock
-    case .resetZooKeeper: .resetZooKeeper
+    case .repairZooKeeper: .repairZooKeeper
     case .repairMesos: .repairMesos
     case .setAttributes: .setAttributes
     case .claim: .claim

@@ -27,6 +27,16 @@ extension InvariantState {
     }
   }
 
+  /// A blank disk takes the place of one that a VM has lost only as a listed loss.
+  mutating func replacement(of volume: String) -> String? {
+    guard lostVolumes.remove(volume) != nil else { return nil }
+    answered.remove(volume)
+    guard let id = dataVolumes.removeValue(forKey: volume), let node = identity.owner(of: id.name),
+      !agreed.contains(Loss.Key(.erase, .disk(id), of: node))
+    else { return nil }
+    return unagreed(.detach, .data, of: node)
+  }
+
   mutating func loss(_ verb: String, _ object: String, _ world: SimulatedWorld) -> String? {
     let volume = SimulatedWorld.key(object, on: hypervisor)
     switch verb {

@@ -71,8 +71,9 @@ extension InvariantState {
         defined[mark.node]?.remove(mark)
       }
     }
+    // After a torn first boot, a VM with data disks is redefined in place.
     guard verb == "define-domain",
-      let mark = world.domains.named(object)?.record.mark, !mark.hasAnswered
+      let mark = world.domains.named(object)?.record.mark, !mark.hasAnswered, mark.dataDisks.isEmpty
     else { return nil }
     guard defined[mark.node, default: []].insert(mark).inserted else {
       return "once: generation \(mark.generation) of \(object) is defined again"

@@ -171,6 +171,8 @@ package struct InvariantState: Sendable {
   var agreed: Set<Loss.Key> = []
   /// The volumes that hold a node's data, by their keys in the world.
   var dataVolumes: [String: VolumeID] = [:]
+  /// Those that an accident has taken.
+  var lostVolumes: Set<String> = []
   /// The devices that were attached by hand, by the name of their domain.
   var devices: [String: [String]] = [:]
   /// What has happened to the world, and is not put right yet.
@@ -245,6 +247,7 @@ package struct InvariantState: Sendable {
     switch event.kind {
     case .hypervisor(let verb, let whole):
       let object = parted(whole)
+      if verb == "create-volume", let violation = replacement(of: whole) { return violation }
       if let violation = layer(verb, object, world) ?? start(verb, object, world) {
         return violation
       }
@@ -297,6 +300,7 @@ package struct InvariantState: Sendable {
       proof = nil
     case .volumesLost(let node, let volumes):
       defined[node] = nil
+      lostVolumes.formUnion(volumes)
       answered.subtract(volumes)
       installing.subtract(volumes)
       proved.subtract(volumes)

@@ -86,6 +86,8 @@ package struct SimulatedNode: Sendable {
   var failedMounts: [String] = []
   /// Whether DC/OS may be installed over the state that its data disks hold.
   var isReimaged = false
+  /// Whether the agent leaves ``unreservedDisks`` out of its resources.
+  var withholdsDisks = false
   /// How far DC/OS is installed.
   package internal(set) var dcos = DCOSState.absent
   var booted = Moment(sinceStart: .zero)

@@ -81,7 +81,10 @@ extension SimulatedWorld {
 
   mutating func mount(_ setup: DiskSetup, on disk: String) {
     guard var node = machines[disk] else { return }
-    let before = node.mounted.map(\.mount)
+    let replaced = setup.replacesLost ? node.failedMounts : []
+    let before = node.mounted.map(\.mount).filter { !replaced.contains($0) }
+    node.failedMounts.removeAll(where: replaced.contains)
+    if !setup.kept.isEmpty { node.withholdsDisks = true }
     node.mounted = setup.disks.filter { volume(of: $0, on: disk) != nil }
     for data in node.mounted where !before.contains(data.mount) {
       guard let (pool, name) = volume(of: data, on: disk) else { continue }
@@ -95,5 +98,6 @@ extension SimulatedWorld {
     machines[disk] = node
     flushDataDisks(of: node)
     change(.changed(node.name, "disks"))
+    if !replaced.isEmpty { startDCOS(disk) }
   }
 }

@@ -57,7 +57,7 @@ extension SimulatedWorld {
         : Self.failed("a data disk is not attached, or must not be formatted")
     case .stepClock:
       return Self.printed(MaintenanceReport(detail: "restarted chronyd.service").text)
-    case .resetZooKeeper: return Self.printed(MaintenanceReport(detail: "previous data kept").text)
+    case .repairZooKeeper(let repair): return repairedZooKeeper(repair, node)
     case .repairMesos(let repair): return repairedMesos(repair, node)
     case .setAttributes: return Self.printed(MaintenanceReport(detail: "").text)
     case .describe: return description(of: node)

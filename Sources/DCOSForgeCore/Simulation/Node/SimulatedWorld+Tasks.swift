@@ -33,7 +33,7 @@ extension SimulatedWorld {
     case seal
     case mount(DiskSetup)
     case stepClock
-    case resetZooKeeper
+    case repairZooKeeper(ZooKeeperRepair)
     case authorize([UInt8])
     case setting(Setting)
     case claim(Adoption)
@@ -111,7 +111,7 @@ extension SimulatedWorld {
     case .setAttributes(let request): course.steps = [.work(.seconds(3), .setAttributes(request))]
     case .setUpDisks(let setup): course.steps = [.work(.seconds(3), .mount(setup))]
     case .stepClock: course.steps = [.work(.seconds(1), .stepClock)]
-    case .resetZooKeeper: course.steps = [.work(.seconds(3), .resetZooKeeper)]
+    case .repairZooKeeper(let part): course.steps = [.work(.seconds(3), .repairZooKeeper(part))]
     case .claim(let adoption): course.steps = [.work(.zero, .claim(adoption))]
     case .trial(let request): course.steps = [.work(.milliseconds(200), .trial(request))]
     case .callMesos(let call, _):
@@ -289,7 +289,7 @@ extension SimulatedWorld {
     case .stepClock:
       faults.removeAll { $0 == .clockJumps(node.name) }
       change(.changed(node.name, "clock"))
-    case .resetZooKeeper: resetZooKeeper(on: disk)
+    case .repairZooKeeper(let repair): repairZooKeeper(repair, on: disk)
     case .authorize(let key):
       machines[disk]?.keys.file.append(HostKey.line(of: key))
       change(.changed(node.name, "authorized keys"))

@@ -16,7 +16,10 @@ struct QuorumStep: Step {
     try await context.machines.updateMarks(of: masters) { $0.awaitsProof = false }
     // A second pass: after a power cut, one installed master beside unproved ones would look like
     // the survivor of a lost majority.
-    try await context.machines.updateMarks(of: masters) { $0.pending.remove(.installation) }
+    try await context.machines.updateMarks(of: masters) {
+      $0.pending.subtract([.installation, .recovery])
+      if !$0.pending.contains(.disks) { $0.keptSerials = [] }
+    }
     let rule = QuorumEvaluation.rule(for: context.spec.dcos.version)
     context.forge.emit(.gateOpened(context.id, evidence: evidence + [rule]))
     return .unchanged("leader \(leader), \(masters.count) of \(masters.count) serving")

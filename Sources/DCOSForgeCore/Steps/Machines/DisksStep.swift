@@ -11,8 +11,15 @@ struct DisksStep: Step {
     guard mark.pending.contains(.disks) else { return .unchanged("already set up") }
     let isReimaged = mark.pending.contains(.recovery)
     var detail = try await setUp(mark, updatingAgent: !isReimaged, context)
-    if isReimaged { detail += "; " + (try await AgentCheckpoint(node, context).restore(mark)) }
-    try await context.machines.updateMarks(of: [node]) { $0.pending.remove(.disks) }
+    if isReimaged {
+      let checkpoint = try await AgentCheckpoint(node, context).restore(mark)
+      if node.role.isAgent { detail += "; " + checkpoint }
+    }
+    try await context.machines.updateMarks(of: [node]) { mark in
+      mark.pending.subtract([.disks, .newDisks])
+      if node.role == .bootstrap { mark.pending.remove(.recovery) }
+      mark.keptSerials = mark.isReimaging ? mark.keptSerials : []
+    }
     return .changed(detail)
   }
 
@@ -22,6 +29,7 @@ struct DisksStep: Step {
   ) async throws(ForgeError) -> String {
     var setup = DiskSetup(mark.dataDisks, role: mark.role)
     (setup.kept, setup.updatesAgent) = (mark.keptSerials, updatingAgent)
+    setup.replacesLost = mark.pending.contains(.newDisks)
     let result = try await context.run(
       .setUpDisks(setup), on: node, timeout: context.limits.prerequisites)
     return try MaintenanceReport(result, of: "setting up the disks", on: node.name).detail

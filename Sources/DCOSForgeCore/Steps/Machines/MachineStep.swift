@@ -8,29 +8,70 @@ import ForgePorts
 struct MachineStep: Step {
   let node: NodeSpec
   /// The metadata of a node that returns with its kept disks.
-  let returning: OwnershipMark?
+  var returning: OwnershipMark?
+  /// That of a node that gets a new system disk beside its data disks.
+  var reinstalling: OwnershipMark?
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
     let machines = context.machines
-    let domain = try await machines.definition(of: node)
+    var domain = try await machines.definition(of: node)
+    domain.mark = reinstalling ?? domain.mark
     let domains = try await machines.inventory.domains(of: node.name)
-    switch context.blueprint.transition(node, among: domains) {
+    let transition = context.blueprint.transition(node, among: domains)
+    switch transition {
     case .keep:
       return .unchanged("running")
+    case .start where (reinstalling ?? returning)?.pending.contains(.newDisks) == true:
+      try await undefine(try await machines.vm(of: node), context)
+      return try await create(domain, context)
     case .start, .restart:
       return try await StartStep(node: node, appliesChanges: true).run(context)
     case .replace, .changed, .foreign:
       throw .stalePlan(on: node.name)
     case .remake(let record, _):
-      if let mark = record.mark, mark.isReimaging {
+      let isInPlace =
+        record.uuid == domain.uuid && record.hypervisor == machines.placement[node.name]
+      if let mark = record.mark, mark.isReimaging || transition.redefines && isInPlace {
         return try await redefine((record, mark), as: domain, context)
       }
       try await machines.deleteUnfinished(record, of: node)
       machines.inventory.invalidate(node.name)
       return try await create(domain, context)
     case .create:
+      if returning == nil, reinstalling == nil {
+        try await refuseUnplannedDisks(of: domain, context)
+      }
       return try await create(domain, context)
     }
+  }
+
+  /// Its snapshots cannot be reverted without the missing disks, and go with the domain.
+  private func undefine(_ vm: Provisioner.VM, _ context: StepContext) async throws(ForgeError) {
+    let machines = context.machines
+    guard !vm.record.state.isOn else { throw .stalePlan(on: node.name) }
+    // An earlier attempt has defined this one.
+    guard !vm.mark.pending.contains(.newDisks) else { return }
+    try await context.gate.powerOff(vm.record)
+    try await machines.undefineKeepingDisks(vm)
+    machines.inventory.invalidate(node.name)
+  }
+
+  /// A used data disk must not pass for a new one.
+  private func refuseUnplannedDisks(of domain: DomainDefinition, _ context: StepContext)
+    async throws(ForgeError)
+  {
+    let hypervisor = try context.machines.hypervisor(of: node)
+    for data in domain.dataVolumes
+    where try await !hypervisor.volumes([data.volume.name], in: data.pool).isEmpty {
+      throw otherDisks
+    }
+  }
+
+  /// Planning cannot list an inactive pool.
+  private var otherDisks: ForgeError {
+    var error = ForgeError.stalePlan("its kept disks differ from the plan", on: node.name)
+    error.disposition = .replan
+    return error
   }
 
   private func create(
@@ -44,18 +85,9 @@ struct MachineStep: Step {
       domain.mark = returning
       return try await define(domain, context)
     }
-    // Planning cannot list an inactive pool.
-    guard kept == nil, returning == nil else {
-      var error = ForgeError.stalePlan("its kept disks differ from the plan", on: node.name)
-      error.disposition = .replan
-      throw error
-    }
-    var domain = domain
-    // The domain was lost in the middle of a reimage.
-    if pool.volumes.contains(blueprint.volumes(node).checkpoint) {
-      domain.mark.pending.formUnion([.recovery, .disks])
-      let former = try await machines.storedMetadata(of: node)
-      domain.mark.keptSerials = (former?.dataDisks ?? node.size.dataDisks).map(\.serial)
+    let hasCheckpoint = pool.volumes.contains(blueprint.volumes(node).checkpoint)
+    guard kept == nil, returning == nil, !hasCheckpoint || reinstalling != nil else {
+      throw otherDisks
     }
     try await eraseOrphanedSeed(among: pool.volumes, context)
     let disk = blueprint.diskVolume(node, among: pool.layers)
@@ -82,7 +114,8 @@ struct MachineStep: Step {
   private func redefine(
     _ old: Provisioner.VM, as domain: DomainDefinition, _ context: StepContext
   ) async throws(ForgeError) -> StepOutcome {
-    guard old.mark.pending.contains(.recovery), !old.record.state.hasMemory else {
+    guard old.mark.pending.contains(.recovery) || !old.mark.isReimaging, !old.record.state.hasMemory
+    else {
       throw .stalePlan(on: node.name)
     }
     // The host must not resume a torn first boot; the step `autostart` enables it again.
@@ -96,9 +129,14 @@ struct MachineStep: Step {
     if !old.mark.hasAnswered { try await context.gate.discardDisk(of: old.record) }
     var domain = domain
     (domain.mark.agentID, domain.mark.keptSerials) = (old.mark.agentID, old.mark.keptSerials)
-    domain.mark.pending.formUnion([.recovery, .disks])
-    if old.mark.pending.contains(.rejoin)
-      || MachineChange.changes(from: old.mark, to: domain.mark).contains(where: \.concernsDisks)
+    if old.mark.isReimaging {
+      domain.mark.pending.formUnion([.recovery, .disks])
+      domain.mark.pending.formUnion(old.mark.pending.intersection([.newDisks]))
+      domain.mark.awaitsProof = old.mark.awaitsProof
+    }
+    if old.mark.isReimaging,
+      old.mark.pending.contains(.rejoin)
+        || MachineChange.changes(from: old.mark, to: domain.mark).contains(where: \.concernsDisks)
     {
       domain.mark.pending.insert(.rejoin)
     }
@@ -131,6 +169,11 @@ struct MachineStep: Step {
     }
     if there.contains(where: { $0.name == domain.diskVolume && $0.capacity < node.size.disk }) {
       domain.mark.pending.insert(.disks)
+    }
+    if domain.mark.pending.contains(.newDisks) {
+      // First, because only the metadata says which disks are blank.
+      try await context.gate.define(domain, on: machines.placement[node.name])
+      try await machines.createDataDisks(of: domain)
     }
     try await machines.growDisks(of: domain, for: node, from: nil)
     if node.role.isAgent, context.spec.dcos.version.drainsAgents {

@@ -17,8 +17,9 @@ struct PoolStep: Step {
     try await host.ensurePool(pool)
     // Planning cannot look into an inactive pool.
     if let contents = try await host.poolContents(uuid: pool.uuid),
-      let refusal = context.blueprint.emptyPoolRefusal(contents, domains)
+      var refusal = Blueprint(context.blueprint.wanted).emptyPoolRefusal(contents, domains)
     {
+      if context.blueprint.request.replacesMissingDisks { refusal.disposition = .replan }
       throw refusal
     }
     return .changed("\(pool.name) at \(pool.path)")

@@ -111,9 +111,13 @@ struct Provisioner: Sendable {
     }
     try await gate.define(domain, on: placement[node.name])
     try await hypervisor.createVolume(disk, in: domain.pool)
-    for data in domain.dataVolumes { try await ensure(data, of: domain) }
+    try await createDataDisks(of: domain)
     progress("starting VM")
     try await gate.start(domain, on: placement[node.name])
+  }
+
+  func createDataDisks(of domain: DomainDefinition) async throws(ForgeError) {
+    for data in domain.dataVolumes { try await ensure(data, of: domain) }
   }
 
   private func ensure(_ data: DomainDefinition.DataVolume, of domain: DomainDefinition)
@@ -213,15 +217,6 @@ struct Provisioner: Sendable {
       // A full pool must not block a retirement; without the copy, the seed image is compared.
       guard error.category == .hypervisor, error.disposition != .retry else { throw error }
     }
-  }
-
-  /// The copy that ``storeMetadata(of:)`` has made, if there is one.
-  func storedMetadata(of node: NodeSpec) async throws(ForgeError) -> OwnershipMark? {
-    let (hypervisor, name) = (try hypervisor(of: node), blueprint.volumes(node).metadata)
-    guard try await volumes(on: hypervisor).contains(name) else { return nil }
-    let bytes = try await hypervisor.downloadVolume(
-      name, in: identity.poolName, limit: PoolDirectory.downloadLimit)
-    return DomainXML.mark(in: String(decoding: bytes, as: UTF8.self))
   }
 
   // MARK: deleting
@@ -328,7 +323,7 @@ extension ForgeError {
       .refused, "a disk is missing", on: node.description,
       observed: "no volume \(name) in pool \(pool)",
       next: [
-        .external(.restoreVolume, "mount the pool's file system, or put the volume back"),
+        .restoreVolume,
         .wipe(node.description),
       ],
       disposition: .final)

@@ -48,15 +48,6 @@ struct ResyncZooKeeperStep: Step {
         next: KnownFaults.named("ports-silent")?.next ?? error.next, disposition: .final)
     }
     guard !hasRecovered else { return .unchanged("ZooKeeper has loaded its data") }
-    let result = try await context.run(.resetZooKeeper, on: master, timeout: context.limits.quorum)
-    let report = try MaintenanceReport(result, of: "resetting ZooKeeper", on: master.name)
-    // The next round of `repair` must not take it for broken.
-    try await context.waitForMasters(
-      failure: "ZooKeeper did not start", on: master.name.description, advice: report.detail
-    ) { health in
-      health.nodes.contains { $0.node == master.name && $0.runsZooKeeper }
-        ? nil : "ZooKeeper is starting"
-    }
-    return .changed(report.detail)
+    return .changed(try await context.repairZooKeeper(.reset, on: master))
   }
 }

@@ -93,11 +93,13 @@ extension StepContext {
       + (report.kept.isEmpty ? "" : "; previous data in \(report.kept)")
   }
 
-  func report(of part: RestoreRequest.Part, on node: NodeSpec) async throws(ForgeError)
+  func report(of part: RestoreRequest.Part, on node: NodeSpec, replacingOverlay: Bool = false)
+    async throws(ForgeError)
     -> RestoreReport
   {
     do throws(ForgeError) {
-      let request = restoration.request(part, on: node, of: spec)
+      var request = restoration.request(part, on: node, of: spec)
+      request.replacesOverlay = replacingOverlay
       let result = try await run(.restore(request), on: node, timeout: deadline.since(now))
       return try RestoreReport(result, on: node.name)
     } catch {

@@ -7,6 +7,7 @@ import ForgePlanning
 /// Uploads the backup to a master and unpacks it next to the data in use; nothing stops yet.
 struct StageBackupStep: Step {
   let master: NodeSpec
+  var replacesOverlay = false
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
     let restoration = context.restoration
@@ -18,7 +19,7 @@ struct StageBackupStep: Step {
       .restore(space), on: master, timeout: context.connections.queryTimeout)
     _ = try RestoreReport(result, on: master.name)
     try await context.upload(backup.file, to: RestoreRequest.archivePath, mode: 0o600, on: master)
-    _ = try await context.restore(.stage, on: master)
+    _ = try await context.report(of: .stage, on: master, replacingOverlay: replacesOverlay)
     return .changed("unpacked \(backup.unpackedSize.rounded)")
   }
 

@@ -7,6 +7,7 @@ import Testing
 @testable import ForgeState
 @testable import ForgeTestBasics
 @testable import ForgeTestHosts
+@testable import ForgeTestSamples
 
 /// The script of `restore`; `lab/run drill` runs it beside real ZooKeeper and etcd.
 @Suite(.limited(.io), .needs(.sandbox)) struct RestoreScriptTests {
@@ -245,5 +246,37 @@ import Testing
     try node.write(Self.later, "new")
     try await box.restore(.stage, .replace, .resume) { $0.stores = archive.stores }
     #expect(stores == [nil, "new", #""key" new"#])
+  }
+
+  @Test(arguments: [
+    ("", true, "saved"), ("newer", false, "newer"), ("of new masters", true, "saved"),
+  ])
+  func theOverlayLogReturnsWhereItIsLost(current: String, isLost: Bool, expected: String)
+    async throws
+  {
+    let log = "var/lib/dcos/mesos/master/overlay_replicated_log/1.log"
+    try node.write(log, "saved")
+    try node.remove(Self.later)
+    let path = try await box.archive()
+    #expect(try await BackupArchive.read(path).hasOverlay)
+    try await box.shell("mv \(path) .\(RestoreRequest.archivePath)")
+    try node.write(log, current)
+    try await box.restore(.stage, .replace) { $0.replacesOverlay = isLost }
+    #expect(node.read(log) == expected)
+  }
+
+  @Test func aStoreOnItsOwnMountIsRebuilt() async throws {
+    try node.link(["mountpoint"])
+    try node.write("var/lib/dcos/cockroach/store", "no quorum")
+    try await rebuild(.fenceSource, .stage)
+    var request = RestoreRequest(.replace, on: box.master, of: Samples.spec)
+    request.rebuilds = true
+    for _ in 1...2 {
+      let result = try await node.run(
+        "mount --bind /var/lib/dcos/cockroach{,} || exit\n" + NodeTask.restore(request).script)
+      #expect(result.succeeded, "\(result.standardError)")
+    }
+    let kept = try box.names(in: "var/lib/dcos/cockroach")
+    #expect(kept.map { node.read("var/lib/dcos/cockroach/\($0)/store") } == ["no quorum"])
   }
 }

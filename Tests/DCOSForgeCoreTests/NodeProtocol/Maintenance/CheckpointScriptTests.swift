@@ -87,11 +87,4 @@ import Testing
     #expect(node.read(file) == "MESOS_WORK_DIR=/data\n")
     #expect(node.read("data/meta/resources/resources.info") != nil)
   }
-
-  @Test func dataWithoutAReservationAreNotOffered() async throws {
-    try node.remove("var/lib/mesos")
-    #expect(try await run(Self.restore).standardError.contains("/dcos/volume0 has files"))
-    try node.remove("dcos/volume0/data")
-    #expect(try await run(Self.restore).succeeded)
-  }
 }

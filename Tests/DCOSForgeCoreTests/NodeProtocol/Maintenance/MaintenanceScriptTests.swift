@@ -125,7 +125,7 @@ import Testing
     for file in ["snapshot/myid", "snapshot/version-2/snapshot.0", "transactions/version-2/log.1"] {
       try node.write("\(data)/\(file)", "x")
     }
-    let result = try await node.run(NodeTask.resetZooKeeper.script)
+    let result = try await node.run(NodeTask.repairZooKeeper(.reset).script)
     let report = try MaintenanceReport(result, of: "resetting", on: Samples.name("lxzk01"))
     let kept = try #require(report.detail.split(separator: "/").last)
     #expect(node.read("\(data)/transactions/\(kept)/log.1") == "x")
@@ -133,5 +133,64 @@ import Testing
     #expect(node.read("\(data)/snapshot/myid") == "x")
     #expect(node.read("\(data)/snapshot/version-2/snapshot.0") == nil)
     #expect(calls.hasSuffix("systemctl start --no-block dcos-exhibitor.service\n"))
+  }
+
+  @Test(arguments: [false, true]) func onlyALostDiskIsFormattedAgain(isLost: Bool) async throws {
+    _ = try await setUp(blkid: "exit 2")
+    try node.write("var/calls", "")
+    var setup = DiskSetup([Self.disk], role: .agent)
+    setup.replacesLost = isLost
+    #expect(try await node.run(NodeTask.setUpDisks(setup).script).succeeded == isLost)
+    #expect(calls.contains("mkfs") == isLost)
+  }
+
+  /// `lab/run drives` has the checkpoints of real Mesos.
+  @Test func aUsedDiskIsOfferedOnlyWithItsReservation() async throws {
+    try node.write("dcos/volume0/data", "an app's")
+    _ = try await offer(root: 1, volume: nil, isReserved: false)
+    func startAgent(after command: String = "") async throws -> String {
+      let result = try await node.run(
+        command + """
+
+          export MESOS_WORK_DIR=/var/lib/mesos/slave
+          $(sed -n s/^ExecStartPre=//p /etc/systemd/system/dcos-mesos-slave.service.d/*.conf)
+          """)
+      #expect(result.succeeded, "\(result.standardError)")
+      return node.read("var/lib/dcos/mesos-resources") ?? ""
+    }
+    #expect(try await !startAgent().contains("/dcos/volume0"))
+    #expect(try await startAgent(after: "rm /dcos/volume0/data").contains("/dcos/volume0"))
+    // A Resource of 2 MiB on that MOUNT disk.
+    let reserve = #"""
+      printf '\46\0\0\0\n\4disk\32\t\t\0\0\0\0\0\0\0@:\23\32\21\32\17\n\r/dcos/volume0' \
+        >/var/lib/mesos/slave/meta/resources/resources.info; echo >/dcos/volume0/data
+      """#
+    #expect(try await startAgent(after: reserve).contains(#""value": 2.0}"#))
+  }
+
+  @Test(
+    arguments: [
+      (["", "7"], "\0\0\0\u{1}/", [nil, "7"]), (["7", "\0"], "\0\0\0\u{1}/", ["7", "7"]),
+      (["", ""], "\0\0\0\u{1}/", [nil, nil]), (["", "7"], "torn", ["", "7"]),
+    ] as [([String], String, [String?])])
+  func epochsAreRepairedOnlyBesideIntactData(
+    epochs: [String], snapshot: String, expected: [String?]
+  ) async throws {
+    let data = "var/lib/dcos/exhibitor/zookeeper/snapshot/version-2"
+    let files = ["current", "accepted"].map { "\(data)/\($0)Epoch" }
+    try node.link(["cmp"])
+    try node.write("\(data)/snapshot.1", snapshot)
+    for (file, epoch) in zip(files, epochs) { try node.write(file, epoch) }
+    #expect(try await node.run(NodeTask.repairZooKeeper(.repairEpochs).script).succeeded)
+    #expect(files.map(node.read) == expected && node.read("\(data)/snapshot.1") == snapshot)
+  }
+
+  @Test func volumesAreLookedUpInZooKeepersFiles() async throws {
+    try node.makeFolder("var/lib/dcos/exhibitor/zookeeper/snapshot/version-2")
+    try node.write(
+      "var/lib/dcos/exhibitor/zookeeper/transactions/version-2/log.1", "\0{\"uuid\":\"u-1\"}")
+    let result = try await node.run(
+      NodeTask.repairZooKeeper(.listUnknown(volumes: ["a#b#u-1", "a#b#u-2"])).script)
+    #expect(try SystemVolumes(result, on: Samples.name("m1")).ids == ["a#b#u-2"])
   }
 }

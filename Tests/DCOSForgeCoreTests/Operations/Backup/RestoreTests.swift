@@ -198,4 +198,19 @@ import Testing
     #expect(error?.category == .unreachable)
     #expect(cluster.state.ensemble.serving.count == 2)
   }
+
+  @Test(arguments: [
+    ("simulated", true, "S-10.1.1.13", false), ("lost", true, "S-10.1.1.13", true),
+    ("lost", true, "of another cluster", false), ("lost", false, "S-10.1.1.13", false),
+  ])
+  mutating func theOverlayLogGoesToNewMastersOfOldAgents(
+    id: String, hasOverlay: Bool, agent: String, isRestored: Bool
+  ) throws {
+    (backup.clusterID, backup.hasOverlay) = (id, hasOverlay)
+    backup.listings["slaves.json"] = Array(
+      #"{"slaves":[{"id":"\#(agent)","hostname":"10.1.1.13","active":true}]}"#.utf8)
+    let plan = try restore(on: cluster(), force: true).plan
+    #expect(plan.steps.contains { $0.arguments == .stageOverlay } == isRestored)
+    #expect(plan.warnings.contains { $0.contains("docker network rm") } == (id == "lost"))
+  }
 }

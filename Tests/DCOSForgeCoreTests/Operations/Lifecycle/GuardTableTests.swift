@@ -19,18 +19,20 @@ import Testing
   /// The table: a new kind of request does not compile without its row.
   private func guards(of action: Request.Action) -> Set<Guard> {
     switch action {
-    case .up: [.keys, .masterQuorum, .agentQuorum]
+    case .up: [.keys, .lastCopy, .masterQuorum, .agentQuorum]
     case .wipe(_, .machines): [.selection, .keys, .recoveredInstaller, .masterQuorum]
     case .wipe: [.selection, .keys, .recoveredInstaller, .masterQuorum, .agentQuorum, .rejoin]
     case .reimage: [.selection, .keys, .agentQuorum, .rejoin]
-    case .power(.stop, _): [.selection, .hypervisors, .masterQuorum]
+    case .power(.stop, _): [.selection, .hypervisors, .lastCopy, .masterQuorum]
     case .power(.start, _): [.selection]
-    case .power(.restart, _): [.selection, .keys, .hypervisors, .masterQuorum, .agentQuorum]
-    case .repair(.machines): [.keys, .masterQuorum]
+    case .power(.restart, _):
+      [.selection, .keys, .hypervisors, .lastCopy, .masterQuorum, .agentQuorum]
+    case .repair(.machines): [.keys, .lastCopy, .masterQuorum]
     case .repair(.start), .repair(.insideNodes): []
     case .restore: [.keys, .hypervisors]
     case .deleteDisks: [.hypervisors]
-    case .snapshot(.create, _), .snapshot(.restore, _): [.keys]
+    case .snapshot(.create, _): [.keys, .lastCopy]
+    case .snapshot(.restore, _): [.keys]
     case .snapshot(.delete, _), .snapshot(.discard, _), .snapshot(.start, _),
       .snapshot(.updateKeys, _), .destroy:
       []
@@ -72,6 +74,13 @@ import Testing
       return ([names[4]], ["SSH keys"])
     case .hypervisors:
       return ([names[3]], ["unreachable hypervisor", "hypervisor of every master"])
+    case .lastCopy:
+      let disk = Blueprint(wanted).volumes(wanted.spec.nodes[4]).disk
+      cluster.change { world in
+        for key in world.pools.keys { world.pools[key]?.volumes[disk] = nil }
+      }
+      wanted.spec.nodes[4].size.memory = .gibibytes(9)
+      return ([names[4]], ["only the running VM"])
     case .recoveredInstaller:
       wanted.installer = LocalArtifact(bytes: [1])
       wanted.installer.recoveredVersion = wanted.spec.dcos.version
@@ -118,7 +127,7 @@ import Testing
     }
     for action in actions(on: nodes) {
       #expect(try isRefused(Request(action)) == guards(of: action).contains(kind), "\(action)")
-      if [.recoveredInstaller, .masterQuorum, .agentQuorum, .rejoin].contains(kind),
+      if [.lastCopy, .recoveredInstaller, .masterQuorum, .agentQuorum, .rejoin].contains(kind),
         guards(of: action).contains(kind)
       {
         #expect(try !isRefused(Request(action, force: true)), "\(action)")

@@ -171,7 +171,8 @@ import Testing
       try await Up($0, context: $1).run(delegate: Unattended { ring.renew($0) })
     }
     #expect(report.status == .success && !report.losses.contains { $0.key.kind == .erase })
-    #expect(try kept(bench).map(\.purpose) == ["data disk /dcos/volume0"])
+    #expect(try kept(bench).isEmpty && bench.mark("\(Self.agent)").generation == 1)
+    #expect(report.plan.needsConfirmation)
   }
 
   @Test func aFailedResizeKeepsItsCanary() throws {

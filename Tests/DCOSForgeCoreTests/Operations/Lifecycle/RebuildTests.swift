@@ -30,10 +30,15 @@ import Testing
     return bench
   }
 
-  private func repair(_ bench: Bench, killAtChanges: Int? = nil) throws -> RunReport {
+  private func repair(_ bench: Bench, killAtChanges: Int? = nil, replacing: Bool = false) throws
+    -> RunReport
+  {
+    var request = Request(.repair())
+    request.replacesMissingDisks = replacing
     let (wanted, ring) = (bench.wanted, bench.ring)
-    return try Simulation.run(on: bench.cluster, killAtChanges: killAtChanges) { cluster in
-      try await Up(wanted, context: cluster.context(of: wanted.spec), Request(.repair()))
+    return try Simulation.run(on: bench.cluster, killAtChanges: killAtChanges) {
+      [request] cluster in
+      try await Up(wanted, context: cluster.context(of: wanted.spec), request)
         .run(delegate: Unattended { ring.renew($0) })
     }.value
   }
@@ -55,8 +60,10 @@ import Testing
       #expect(throws: ForgeError.self) { try bench.power(.start) },
       #expect(throws: ForgeError.self) { try bench.wipe(["a1"]) },
     ]
-    for refusal in refusals { #expect(refusal?.next.last?.action == .run("repair --auto")) }
-    let report = try repair(bench)
+    let move = keepingDomain ? Move.replaceMissingDisks : .repair
+    for refusal in refusals { #expect(refusal?.next.last?.action == move.action) }
+    if keepingDomain { #expect(throws: ForgeError.self) { try repair(bench) } }
+    let report = try repair(bench, replacing: keepingDomain)
     try report.check()
     #expect(report.plan.needsConfirmation)
     try expectData("apps", bench)
@@ -128,7 +135,13 @@ import Testing
       _ = try Simulation.run(on: cluster) { try await $0.clock.sleep(for: .seconds(600)) }
       if !cuttingPower { #expect(try bench.plan().refusals.map(\.code) == [.majorityLost]) }
       // If only the master that is off records the rebuild, its losses come too late for one run.
-      let report = try (try? repair(bench)) ?? repair(bench)
+      let report: RunReport
+      do {
+        report = try repair(bench)
+      } catch let error as ForgeError where cuttingPower && error.summary.contains("not confirmed")
+      {
+        report = try repair(bench)
+      }
       try report.check()
       #expect(report.plan.steps.contains { $0.id.kind == .saveSurvivor } == !isCommitted)
       try expectData("apps", bench)
@@ -157,7 +170,7 @@ import Testing
   func withoutASurvivorNewMastersTakeABackup(count: Int, keepingDomain: Bool) throws {
     let bench = try bench(losing: count, of: count, keepingDomain: keepingDomain)
     #expect(try bench.plan().refusals.map(\.code) == [.mastersLost])
-    let report = try repair(bench)
+    let report = try repair(bench, replacing: keepingDomain)
     try report.check()
     #expect(report.plan.needsConfirmation)
     #expect(report.plan.warnings.contains { $0.contains("dcosforge restore") })
@@ -181,5 +194,14 @@ import Testing
     }
     bench.cluster.change { $0.ensemble.leader = nil }
     #expect(bench.cluster.state.emptyQuorum == "quorum: empty masters can outvote m3")
+  }
+
+  @Test func aRebuildListsTheVolumesThatTheSurvivorLacks() throws {
+    let bench = try bench(losing: 2, of: 3)
+    for id in ["apps", "newer"] { bench.cluster.plant(.hasVolume(Samples.name("a1"), id)) }
+    let losses = try bench.plan(Request(.repair())).losses.filter {
+      $0.key.kind == .erase && $0.key.object != .data
+    }
+    #expect(losses.map(\.key) == [Loss.Key(.erase, .volume("newer"), of: Samples.name("a1"))])
   }
 }

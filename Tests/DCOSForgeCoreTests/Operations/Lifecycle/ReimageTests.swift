@@ -173,7 +173,8 @@ import Testing
     let name = try #require(bench.volumes.first { $0.hasPrefix("lxb001") && $0.contains(".data-") })
     let pool = ClusterIdentity(bench.spec).poolUUID
     bench.cluster.change { $0.pools[pool]?.volumes[name] = nil }
-    #expect(try bench.up().status != .success && !bench.volumes.contains(name))
+    let refusal = #expect(throws: ForgeError.self) { try bench.up() }
+    #expect(refusal?.observed.contains(name) == true && !bench.volumes.contains(name))
   }
 
   @Test(arguments: ["lxcm02", "lxzk03"])

@@ -40,7 +40,9 @@ struct AdvisedCommand: Sendable {
     switch (words[0], words.dropFirst().first) {
     case ("up", _): return try await workflow(.up()).run(delegate: delegate)
     case ("repair", "--auto"):
-      return try await Repair(wanted, context: context).run(delegate: delegate)
+      return try await Repair(
+        wanted, context: context, replacesMissingDisks: words.contains("--replace-missing-disks")
+      ).run(delegate: delegate)
     case ("wipe", _) where words.contains("--keep-data-disks"):
       return try await workflow(.reimage(nodes)).runAgentByAgent(delegate: delegate)
     case ("wipe", _):

@@ -90,7 +90,7 @@ struct AdvisedOperator {
   }
 
   /// Runs a command after some minutes; returns its moves, or nil if it succeeded.
-  mutating func run(_ line: String) throws -> [Move]? {
+  mutating func run(_ line: String, cutShort: Scenario.Interruption? = nil) throws -> [Move]? {
     var edited = driver.wanted
     for (incident, _) in open { incident.edit(&edited) }
     let (wanted, delegate) = (edited, driver.delegate)
@@ -104,7 +104,7 @@ struct AdvisedOperator {
       return diagnosis.health.isHealthy ? nil : diagnosis.next
     }
     let command = AdvisedCommand(line, wanted)
-    driver.run(line, command.act, nil) { try await command.run($0, delegate) }
+    driver.run(line, command.act, cutShort) { try await command.run($0, delegate) }
     guard let last = driver.simulationRun.commandRuns.last else { return [] }
     log.append("\(line) \(last.outcome)")
     var error = last.report?.records.compactMap(\.failure).first

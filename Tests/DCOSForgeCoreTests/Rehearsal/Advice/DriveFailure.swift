@@ -58,8 +58,8 @@ struct DriveFailure: Sendable, CustomStringConvertible {
           world.takeAway(node.disk)
           world.domains[uuid] = nil
         }
-        world.emit(.volumesLost(node.name, lost.sorted()))
       }
+      for node in nodes { world.emit(.volumesLost(node, lost.sorted())) }
     }
     return before
   }

@@ -37,8 +37,15 @@ import Testing
         layout != .noDataDisks || $0.data == .present && $0.nodes != victims[1]
       }.map { (layout, $0) }
     }
+    let usual = [
+      DriveFailure(nodes: victims[1], domain: .gone, system: .gone, metadata: .gone),
+      DriveFailure(nodes: everyNode, system: .gone, metadata: .gone),
+      DriveFailure(nodes: everyNode, system: .away), DriveFailure(nodes: everyNode, data: .gone),
+      DriveFailure(nodes: everyNode, domain: .gone, data: .gone),
+    ].map { (Layout.secondPool, $0) }
     // The stride shares no factor with the three fates.
-    return TestSize.isExhaustive ? all : stride(from: 0, to: all.count, by: 47).map { all[$0] }
+    return TestSize.isExhaustive
+      ? all : usual + stride(from: 0, to: all.count, by: 47).map { all[$0] }
   }()
 
   @Test(arguments: cases) func onlyWhatIsGoneIsLost(layout: Layout, failure: DriveFailure) throws {
@@ -50,13 +57,49 @@ import Testing
     }
   }
 
-  @Test(arguments: [
-    DriveFailure(nodes: [Samples.name("a2")], domain: .gone, system: .gone, metadata: .gone),
-    DriveFailure(nodes: everyNode, system: .gone, metadata: .gone),
-    DriveFailure(nodes: everyNode, system: .away), DriveFailure(nodes: everyNode, data: .gone),
-  ])
-  func oneDriveFails(_ failure: DriveFailure) throws {
-    try onlyWhatIsGoneIsLost(layout: .secondPool, failure: failure)
+  /// One master's stores survive in the first failure, and all in the second.
+  @Test(
+    arguments: [
+      (DriveFailure(nodes: everyNode, system: .gone, metadata: .gone), ["m1", "m2"]),
+      (DriveFailure(nodes: everyNode, system: .gone, metadata: .gone), []),
+      (DriveFailure(nodes: [Samples.name("a2")], data: .gone), []),
+    ], [false, true])
+  func aKilledRecoveryIsResumed(_ loss: (DriveFailure, [String]), cuttingPower: Bool) throws {
+    let rehearsal = try #require(Self.rehearsals[.secondPool])
+    func changes(killedAt point: Int?) throws -> Int {
+      var user = AdvisedOperator(rehearsal, seed: 2, [])
+      _ = loss.0.strike(user.cluster, rehearsal.spec)
+      _ = DriveFailure(nodes: loss.1.map(Samples.name), data: .gone).strike(
+        user.cluster, rehearsal.spec)
+      let start = user.cluster.state
+      _ = try user.run(
+        "repair --auto --replace-missing-disks", cutShort: point.map { .killAtChange($0) })
+      let changes = user.cluster.state.changes - start.changes
+      if cuttingPower { Self.everyNode.forEach(user.cluster.powerOff) }
+      let fault = try user.follow("up")
+      #expect(fault == nil, "killed at \(point ?? 0): \(user.log.joined(separator: "\n"))")
+      let inUse = Set(user.cluster.state.nodes.flatMap { PlantedContent.on($0) })
+      #expect(
+        fault != nil || inUse == PlantedContent.anywhere(in: start), "killed at \(point ?? 0)")
+      return changes
+    }
+    for point in TestSize.sample(1..<max(1, try changes(killedAt: nil))) {
+      _ = try changes(killedAt: point)
+    }
+  }
+
+  @Test func cronDiscardsNoDiskThatMayHaveComeBack() throws {
+    let (rehearsal, agent) = (try #require(Self.rehearsals[.secondPool]), Samples.name("a2"))
+    var user = AdvisedOperator(rehearsal, seed: 1, [])
+    _ = DriveFailure(nodes: [agent], system: .away).strike(user.cluster, rehearsal.spec)
+    user.cluster.plant(.neverBoots(agent))
+    _ = try user.run("repair --auto")
+    user.cluster.powerOff(agent)
+    let changes = user.cluster.state.changes
+    for command in ["up", "repair --auto"] {
+      #expect(try user.run(command)?.last?.action == Move.replaceMissingDisks.action)
+    }
+    #expect(user.cluster.state.changes == changes)
   }
 
   @Test(arguments: [1, 3]) func tornEpochFilesCostNoData(masters: Int) throws {
@@ -107,6 +150,6 @@ import Testing
         }
       }
     }
-    return nil
+    return user.log.first { $0.contains("→") && $0.contains("(erases") }
   }
 }

@@ -68,13 +68,13 @@ part_save_agent() {
     (umask 077 && tar -cf "$checkpoint" -C / --null --no-recursion -T -) && sync
 }
 
-# Mesos would offer such a disk as free, and erase it with the next volume there.
-refuse_unreserved_data() {
-  local mount
-  for mount in ${mounts[@]+"${mounts[@]}"}; do
-    [[ $mount != /dcos/volume* || -z $(ls -A -I lost+found "$mount") ]] ||
-      die "$mount has files, but the agent's checkpoint is lost: move them off that disk"
-  done
+# For a master: zkServer.sh does not start if any process has the old ID, and ZooKeeper 3.4 would
+# load its logs without their snapshots as the whole tree.
+tidy_zookeeper() {
+  local data both=(/var/lib/dcos/exhibitor/zookeeper/{transactions,snapshot}/version-2)
+  rm -f /var/lib/dcos/exhibitor/zk.pid
+  [[ ! -d ${both[0]} || ! -d ${both[1]} ]] || return 0
+  for data in "${both[@]}"; do [[ ! -d $data ]] || mv -T "$data" "$data.$suffix" || return; done
 }
 
 part_restore_agent() {
@@ -84,14 +84,14 @@ part_restore_agent() {
   find_agent_work_dir
   if [[ -e $checkpoint ]]; then
     tar -xpf "$checkpoint" -C / --numeric-owner || die "cannot unpack the agent's checkpoint"
-  elif [[ ! -d $REPLY/meta || ! -e /var/lib/dcos/mesos-resources ]]; then
-    refuse_unreserved_data
-    detail='no checkpoint was saved'
+  elif [[ ! -d $REPLY/meta ]]; then
+    detail='no checkpoint is left, so a /dcos/volumeN is offered only once it is empty'
   fi
   # The installation writes those of the cluster file.
   for file in "${agent_settings[@]}"; do
     [[ ! -e $file ]] || sed -i '/^[[:blank:]]*MESOS_ATTRIBUTES[[:blank:]]*=/d' "$file" || return
   done
+  tidy_zookeeper || return
   # dcos_install.sh refuses to run over the old packages, which a data disk may hold.
   find /opt/mesosphere -xdev -mindepth 1 -delete 2>/dev/null
   mkdir -p "$state_folder" && sync && : >"$state_folder/reimaged" && sync

@@ -99,7 +99,7 @@ exec_detect_ip() {
 # belong there before an installation, and what scripts have put into an empty /var/lib/dcos.
 holds_leftovers() {
   local entry mounts=''
-  # A reimaged agent has brought its own state.
+  # A reimaged node has brought its own state.
   [[ $1 != /var/lib/* || ! -e $state_folder/reimaged ]] || return 1
   if [[ $1 == /var/lib/dcos && -e $state_folder/was-empty ]]; then
     # A script may have mounted a disk with what only DC/OS writes.

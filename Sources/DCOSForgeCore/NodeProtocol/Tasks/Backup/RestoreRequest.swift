@@ -39,6 +39,8 @@ package struct RestoreRequest: Hashable, Sendable {
   package var force = false
   /// Whether the archive is that of a surviving master; the IAM database is then emptied.
   package var rebuilds = false
+  /// Whether the overlay network's log is restored too.
+  package var replacesOverlay = false
   /// The archive's size, and that of its content.
   package var size = ByteCount(bytes: 0)
   package var unpacked = ByteCount(bytes: 0)
@@ -98,9 +100,13 @@ extension NodeScript {
         ("with_zookeeper", flag(request.stores.contains(.zooKeeper))),
         ("with_etcd", flag(request.stores.contains(.etcd))),
         ("with_users", flag(request.stores.contains(.users) && !request.rebuilds)),
-        ("rebuilds", flag(request.rebuilds)),
+        ("rebuilds", flag(request.rebuilds)), ("with_overlay", flag(request.replacesOverlay)),
         ("epoch", .text("\(request.epoch)")), ("force", flag(request.force)),
         ("program", .text(String(decoding: program, as: UTF8.self))),
-      ], files: [PackageResources.dcos_sh, PackageResources.mesos_sh, PackageResources.restore_sh])
+      ],
+      files: [
+        PackageResources.dcos_sh, PackageResources.mesos_sh, PackageResources.stores_sh,
+        PackageResources.restore_sh,
+      ])
   }
 }

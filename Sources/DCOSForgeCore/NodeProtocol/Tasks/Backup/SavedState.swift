@@ -5,6 +5,8 @@ package struct SavedState: Hashable, Sendable {
   /// Nil if the backup does not say, as none of 52b4c04 or f3c29dd does.
   package var volumes: Set<PersistentVolume>?
 
+  package var agentIDs: Set<String>
+
   private struct State: Decodable {
     struct Framework: Decodable {
       enum CodingKeys: String, CodingKey { case tasks, unreachable = "unreachable_tasks" }
@@ -20,8 +22,8 @@ package struct SavedState: Hashable, Sendable {
     tasks = ReportText.decodeLarge(State.self, from: state).map { state in
       Set(state.frameworks.flatMap { ($0.tasks ?? []) + ($0.unreachable ?? []) }.map(\.id))
     }
-    volumes = ReportText.decodeLarge(AgentsReport.Answer.self, from: slaves).map { answer in
-      Set(answer.slaves.flatMap(\.volumes))
-    }
+    let agents = ReportText.decodeLarge(AgentsReport.Answer.self, from: slaves)?.slaves
+    volumes = agents.map { Set($0.flatMap(\.volumes)) }
+    agentIDs = Set(agents?.map(\.id) ?? [])
   }
 }

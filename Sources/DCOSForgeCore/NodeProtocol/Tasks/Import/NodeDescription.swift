@@ -4,7 +4,10 @@ extension NodeScript {
   static var describe: NodeScript {
     NodeScript(
       [("claim_file", .text(AuthorizeReport.claimPath))],
-      files: [PackageResources.dcos_sh, PackageResources.active_sh, PackageResources.describe_sh])
+      files: [
+        PackageResources.dcos_sh, PackageResources.active_sh, PackageResources.mesos_sh,
+        PackageResources.describe_sh,
+      ])
   }
 }
 
@@ -30,6 +33,8 @@ package struct NodeDescription: Hashable, Sendable {
     package var provider = ""
     /// Whether dcosforge has recorded what DC/OS was installed or generated from.
     package var hasRecord = false
+    /// Whether its replica of the overlay network's log is empty.
+    package var lacksOverlay: Bool?
 
     package init(hostname: String, address: String) {
       self.hostname = hostname

@@ -50,7 +50,8 @@ extension NodeScript {
         ("checkpoint", .text(MesosRepair.checkpointPath)), ("mounts", .list(mounts)),
       ],
       files: [
-        PackageResources.mesos_sh, PackageResources.checkpoint_sh, PackageResources.repair_mesos_sh,
+        PackageResources.mesos_sh, PackageResources.checkpoint_sh, PackageResources.stores_sh,
+        PackageResources.repair_mesos_sh,
       ])
   }
 }

@@ -113,6 +113,20 @@ dump_stopped_etcd() (
   rm -rf etcd && return "$status"
 )
 
+# The log is written only when a node first registers, or a master is elected.
+copy_overlay_log() {
+  local log before
+  find_replicated_logs
+  log=${replicated_logs[0]}
+  ! is_empty_replica "$log" || return 0
+  for _ in 1 2 3; do
+    before=$(stat -c '%n %s %y' "$log"/*) && cp -R "$log/" "$content" &&
+      [[ $(stat -c '%n %s %y' "$log"/*) == "$before" ]] && return
+    rm -rf "${content:?}/${log##*/}"
+  done
+  missing+="${missing:+, }${log##*/}"
+}
+
 copy_stopped_stores() {
   local log
   [[ -n $(by_zxid "$logs/log")$(by_zxid "$snapshots/snapshot") ]] ||
@@ -207,6 +221,7 @@ back_up() {
   elif ((with_data)); then
     dump dcos-cockroach.service dump_users iam.sql &&
       dump dcos-etcd.service dump_etcd etcd.db etcd.db.part etcd-v2.json || return
+    copy_overlay_log
   fi
   ((is_offline)) || [[ -z $address ]] || save_definitions || return
   ((!with_data)) || copy_zookeeper || return

@@ -63,8 +63,7 @@ part_install_log() {
   stop_for_now
   for log in "${replicated_logs[@]}"; do
     if [[ -d $log.dcosforge-new ]] && is_empty_replica "$log"; then
-      [[ ! -e $log ]] || mv -T "$log" "$log.$suffix" || return
-      mv -T "$log.dcosforge-new/${log##*/}" "$log" || return
+      replace_store "$log" "$log.dcosforge-new/${log##*/}" "$suffix" || return
       detail="previous files in ${log%/*}/*.$suffix"
     fi
   done

@@ -3,11 +3,14 @@
 # here), size and unpacked (KiB), address, the array masters, with_zookeeper, with_etcd and
 # with_users (1 to restore it), epoch, force, program (the part's Python program), and rebuilds (1
 # if the archive is that of a surviving master, and the others may never have run).
+# with_overlay is 1 to restore the overlay network's log too.
 
 content=$state_folder/restore
 zookeeper=/var/lib/dcos/exhibitor/zookeeper
 etcd=/var/lib/dcos/etcd
 cockroach=/var/lib/dcos/cockroach
+find_replicated_logs
+overlay=${replicated_logs[0]}
 shell=/opt/mesosphere/bin/dcos-shell
 calico_nodes=/calico/resources/v3/projectcalico.org/nodes/
 # The first master loads these once the databases run.
@@ -22,6 +25,7 @@ kept='' note=''
 servers=() clients=() directories=()
 if ((with_zookeeper)); then
   servers+=(dcos-exhibitor.service) directories+=("$zookeeper"/{snapshot,transactions}/version-2)
+  directories+=("$overlay")
   # They cache ZooKeeper's data.
   for unit in dcos-{marathon,metronome,cosmos,oauth,mesos-master,mesos-dns}.service; do
     ! has_unit "$unit" || clients+=("$unit")
@@ -35,8 +39,7 @@ fenced=(${servers[@]+"${servers[@]}"}) state=''
 reason='a restore is in progress: repeat that command'
 { read -r state <"$state_folder/rebuild"; } 2>/dev/null
 if ((rebuilds)); then
-  find_replicated_logs
-  directories+=("${replicated_logs[@]}" "$cockroach")
+  directories+=("${replicated_logs[1]}" "$cockroach")
   fenced+=(dcos-{mesos-master,cockroach}.service) servers=()
   reason='a rebuild of the masters is in progress'
   for unit in dcos-{exhibitor,etcd,cockroach,bouncer}.service; do
@@ -166,6 +169,13 @@ stage_rebuild() {
   raise_epoch
 }
 
+# An interrupted restore may have replaced the log on the other masters, so what it staged stays.
+stage_overlay() {
+  ((with_overlay)) || return 0
+  rm -rf "$overlay.restore" || return
+  mkdir -p "${overlay%/*}" && mv -T "$content/${overlay##*/}" "$overlay.restore"
+}
+
 # The data go next to those in use, on the same file system, so that replacing them is a rename.
 part_stage() {
   rm -rf "$content" "$zookeeper"/*/version-2.restore "$etcd/default.etcd.restore" "$users"
@@ -174,6 +184,7 @@ part_stage() {
   ((!rebuilds)) || [[ -e $content/etcd.db ]] || with_etcd=0
   ((!with_zookeeper)) || stage_zookeeper || return
   ((!rebuilds)) || stage_rebuild || return
+  ((rebuilds || !with_zookeeper)) || stage_overlay || return
   ((!with_etcd)) || stage_etcd || return
   if [[ $address == "${masters[0]}" ]]; then
     ((!with_etcd)) || stage_keys || return
@@ -239,11 +250,8 @@ part_replace() {
   fi
   for data in "${directories[@]}"; do
     [[ -e $data.restore ]] || continue
-    if [[ -e $data ]]; then
-      mv -T "$data" "$data.replaced-$stamp" || return
-      kept+="${kept:+, }$data.replaced-*"
-    fi
-    mv -T "$data.restore" "$data" || return
+    replace_store "$data" "$data.restore" "replaced-$stamp" || return
+    [[ -z $REPLY ]] || kept+="${kept:+, }${REPLY%-*}-*"
   done
   sync
 }

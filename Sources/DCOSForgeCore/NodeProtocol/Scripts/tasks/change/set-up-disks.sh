@@ -1,9 +1,15 @@
 # shellcheck shell=bash disable=SC2154
 # Formats, mounts and grows the disks of a VM. Given: the arrays serials, mounts and types, alike in
-# length, kept (the mount points whose disks have been in use) and agent_unit (empty except on
-# installed agents).
+# length, kept (the mount points whose disks have been in use), replaces (1 if the others may be
+# blank although they were set up before), agent_unit (empty except on agents), updates_agent (0
+# before its installation) and program (offer_disks.py).
 
-notes=()
+notes=() volumes=()
+users=({docker,dcos-{exhibitor,cockroach,etcd,net,mesos-{master,slave{,-public}}}}.service)
+resources=/var/lib/dcos/mesos-resources
+for mount in ${mounts[@]+"${mounts[@]}"}; do
+  [[ ! $mount =~ ^/dcos/volume[0-9]+$ ]] || volumes+=("$mount")
+done
 
 is_kept() { [[ " ${kept[*]-} " == *" $1 "* ]]; }
 
@@ -21,11 +27,13 @@ find_device() {
 
 # format DEVICE TYPE MOUNT: formats a disk without any signature; sets REPLY to its file system.
 format() {
-  local found status=0
+  local found unit status=0
   found=$(blkid -p -o export "$1") || status=$?
   # blkid also finds nothing on a disk that it cannot read.
   if ((status == 2)) && head -c 1048576 "$1" >/dev/null; then
-    [[ ! -s /etc/systemd/system/$(systemd-escape --path --suffix=mount "$3") ]] ||
+    unit=/etc/systemd/system/$(systemd-escape --path --suffix=mount "$3")
+    ((!replaces)) || is_kept "$3" || : >"$unit"
+    [[ ! -s $unit ]] ||
       die "refusing to format $1: $3 was set up before, and this blank disk is not its disk"
     ! is_kept "$3" || die "refusing to format $1: $3 was kept, but has no file system; repair it"
     have "mkfs.$2" || die "cannot format the disk for $3: mkfs.$2 is not installed in the image"
@@ -66,7 +74,6 @@ copy_contents() {
 # RequiredBy= implies no order, and systemd 219 does not order the unit before local-fs.target.
 mount_disk() {
   local unit file
-  local users=({docker,dcos-{exhibitor,cockroach,etcd,net,mesos-{master,slave{,-public}}}}.service)
   unit=$(systemd-escape --path --suffix=mount "$4") || return
   file=/etc/systemd/system/$unit
   if [[ ! -s $file ]]; then
@@ -126,6 +133,7 @@ def offer(disk, directory, used=0):
     size = (shutil.disk_usage(directory).free >> 20) + used - 100  # MiB; DC/OS's own tolerance
     disk["scalar"]["value"] = max(disk["scalar"]["value"], size)
 
+os.makedirs(work, exist_ok=True)  # Its disk may be new.
 # What volumes and sandboxes occupy is part of the offer.
 du = subprocess.run(["du", "-scmx", "volumes", "slaves"], cwd=work, stdout=subprocess.PIPE)
 offer(root, work, int(du.stdout.split()[-2]))
@@ -146,19 +154,42 @@ os.rename(path + ".new", path)
 END
 }
 
+# A drop-in's ExecStartPre follows the unit's own, which writes the file.
+guard_offers() {
+  local folder=/etc/systemd/system/$agent_unit.d
+  local command="/opt/mesosphere/bin/python3 $state_folder/offer_disks.py"
+  [[ -n $agent_unit ]] || return 0
+  keep_file offer_disks.py "$program"
+  { mkdir -p "$folder" &&
+    printf '%s\n' '[Service]' "ExecStartPre=$command $resources ${volumes[*]-}" \
+      >"$folder/offer-disks.conf" && sync && systemctl daemon-reload; } ||
+    die "cannot write to $folder"
+}
+
 offer_disks() {
-  local file=/var/lib/dcos/mesos-resources work mount volumes=()
+  local file=$resources work
   [[ -e $file ]] || return 0
   work=$(sed -n 's/^MESOS_WORK_DIR=//p' /opt/mesosphere/etc/mesos-slave-common)
-  for mount in ${mounts[@]+"${mounts[@]}"}; do
-    [[ ! $mount =~ ^/dcos/volume[0-9]+$ ]] || volumes+=("$mount")
-  done
   update_resources "$file" "${work:-/var/lib/mesos/slave}" ${volumes[@]+"${volumes[@]}"} >&2 ||
     die "cannot update the disk resources in $file: repair it, then run the command again"
   systemctl restart --no-block "$agent_unit" >&2 || die "cannot restart $agent_unit"
   notes+=("updated the agent's disk resources")
 }
 
+# They failed at boot, with the mount that they require. pkgpanda creates their directories only
+# when it activates packages.
+resume_services() {
+  local package folder unit pattern='"username": *"([^"]+)"'
+  for package in /opt/mesosphere/active/*; do
+    folder=/var/lib/dcos/${package##*/}
+    grep -qs '"state_directory": *true' "$package/pkginfo.json" && mkdir -p "$folder" &&
+      [[ $(<"$package/pkginfo.json") =~ $pattern ]] && chown "${BASH_REMATCH[1]}" "$folder"
+  done
+  for unit in "${users[@]}"; do ! has_unit "$unit" || systemctl start --no-block "$unit"; done
+}
+
+mkdir -p "$state_folder"
+[[ -z ${kept[*]-} && ! -e $state_folder/offer_disks.py ]] || guard_offers
 grow_root
 for index in "${!mounts[@]}"; do
   mount=${mounts[index]}
@@ -169,9 +200,13 @@ for index in "${!mounts[@]}"; do
   mount_disk "${serials[index]}" "$device" "$type" "$mount" >&2 || die "cannot mount $mount"
   grow "$device" "$type" "$mount"
 done
-mkdir -p "$state_folder"
 keep_file mounts "${mounts[*]-}"
-[[ -z $agent_unit ]] || offer_disks
+# A disk that a snapshot restore has detached comes back with its files.
+for mount in ${volumes[@]+"${volumes[@]}"}; do
+  [[ -z $(ls -A -I lost+found "$mount") ]] || grep -qsF "$mount\"" $resources || guard_offers
+done
+[[ -z $agent_unit ]] || ((!updates_agent)) || offer_disks
+((!replaces)) || resume_services >&2
 sync
 printf -v detail '%s, ' "${notes[@]-all disks are set up}"
 json 'done' detail "${detail%, }"

@@ -17,7 +17,9 @@ look_at_origin
 [[ ! -e $state_folder/installed && ! -e $state_folder/generated ]] || record=true
 docker=$(rpm -q --qf '%{VERSION}' docker-ce 2>/dev/null) || docker=''
 packages=$(find /opt/mesosphere/active/ -maxdepth 1 -type l -printf '%l\n' 2>/dev/null)
-json description packages "${packages:0:65536}" \
+find_replicated_logs
+is_empty_replica "${replicated_logs[0]}" && lacks_overlay=true || lacks_overlay=false
+json description packages "${packages:0:65536}" lacksOverlay: "$lacks_overlay" \
   hostname "$HOSTNAME" address "${address:0:64}" masters "${masters:0:4096}" \
   clusterID "${id:0:64}" claim "${claim:0:512}" docker "${docker:0:64}" \
   isEnterprise: "$enterprise" provider "$provider" hasRecord: $record

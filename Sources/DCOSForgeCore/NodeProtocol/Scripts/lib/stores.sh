@@ -1,0 +1,18 @@
+# shellcheck shell=bash
+# Replacing a store's directory.
+
+# replace_store DIRECTORY NEW SUFFIX: may be repeated while NEW exists; sets REPLY to where the old
+# files are kept, if there were any.
+replace_store() {
+  REPLY=''
+  if ! mountpoint -q "$1" 2>/dev/null; then
+    [[ ! -e $1 ]] || { REPLY=$1.$3 && mv -T "$1" "$REPLY"; } || return
+    mv -T "$2" "$1"
+    return
+  fi
+  # A mount point cannot be renamed.
+  REPLY=$(mktemp -d "$1/.$3.XXXXXX") &&
+    find "$1" -mindepth 1 -maxdepth 1 ! -name '.replaced-*' ! -name lost+found \
+      -exec mv -t "$REPLY" {} + &&
+    cp -a "$2/." "$1/" && sync && rm -rf "$2.done" && mv -T "$2" "$2.done" && rm -rf "$2.done"
+}

@@ -1,0 +1,71 @@
+# shellcheck shell=bash disable=SC2154,SC2317
+# Inspects or repairs this master's ZooKeeper files. Given: part, the array volumes.
+
+zookeeper=/var/lib/dcos/exhibitor/zookeeper
+snapshots=$zookeeper/snapshot/version-2
+suffix=corrupt-$(date -u +%Y%m%dT%H%M%SZ)
+detail=''
+
+# A lost connection must not leave the unit stopped.
+stop_for_now() {
+  trap '' HUP PIPE
+  trap 'systemctl start --no-block dcos-exhibitor.service' EXIT
+  systemctl stop dcos-exhibitor.service || die 'cannot stop dcos-exhibitor.service'
+}
+
+is_torn() { [[ -e $snapshots/$1 ]] && ! grep -aqxE '[0-9]+' "$snapshots/$1"; }
+
+# Without a complete snapshot, ZooKeeper 3.4 would load the logs as the whole tree.
+has_lost_snapshots() {
+  local file
+  for file in "$snapshots"/snapshot.*; do
+    [[ -e $file ]] && ! cmp -s <(tail -c 5 -- "$file") <(printf '\0\0\0\1/') || return
+  done
+}
+
+part_inspect_epochs() {
+  local name
+  ! has_lost_snapshots || return 0
+  for name in {current,accepted}Epoch; do ! is_torn "$name" || detail+="${detail:+, }$name"; done
+}
+
+# ZooKeeper derives a missing epoch from its last zxid, but refuses an accepted epoch below the
+# current one (QuorumPeer.loadDataBase).
+part_repair_epochs() {
+  part_inspect_epochs
+  [[ -n $detail ]] || { detail='no epoch file is torn' && return; }
+  stop_for_now
+  ! is_torn currentEpoch || rm "$snapshots/currentEpoch" || return
+  if is_torn acceptedEpoch; then
+    if [[ -e $snapshots/currentEpoch ]]; then
+      cp "$snapshots"/{current,accepted}Epoch
+    else
+      rm "$snapshots/acceptedEpoch"
+    fi || return
+  fi
+  detail="repaired $detail"
+  sync
+}
+
+# An empty server gets a snapshot from the leader. The logs go first, see has_lost_snapshots.
+part_reset() {
+  local data
+  stop_for_now
+  for data in "$zookeeper"/{transactions,snapshot}/version-2; do
+    [[ ! -e $data ]] || mv -T "$data" "$data.$suffix" || die "cannot move $data"
+    sync
+  done
+  detail="previous data in $zookeeper/*/version-2.$suffix"
+}
+
+# Marathon's IDs are APP#PATH#UUID, and dcos-commons's a UUID; both store it as plain text.
+part_list_unknown() {
+  local id found
+  found=$(grep -rahoF -f <(printf '%s\n' "${volumes[@]##*#}") \
+    "$zookeeper"/{transactions,snapshot}/version-2 | sort -u) || (($? == 1)) || return
+  for id in "${volumes[@]}"; do [[ $found == *"${id##*#}"* ]] || json volume id "$id"; done
+}
+
+"part_$part" || exit
+json 'done' detail "$detail"
+finish

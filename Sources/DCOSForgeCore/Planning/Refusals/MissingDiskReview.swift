@@ -1,0 +1,132 @@
+import ForgeModel
+
+/// A missing disk may only be away, so most are replaced only once the operator calls them lost.
+struct MissingDiskReview {
+  let inventory: ClusterInventory
+  let node: NodeName
+  let remains: Remains
+
+  init(_ situation: Situation, _ inventory: ClusterInventory) {
+    (self.inventory, node, remains) = (inventory, situation.node.name, situation.remains)
+  }
+
+  init(_ vm: VM, _ inventory: ClusterInventory) {
+    (self.inventory, node, remains) = (inventory, vm.mark.node, inventory.remains(of: vm))
+  }
+
+  /// Why the plan may not go on without the missing disks.
+  var refusal: ForgeError? { needsOption && !inventory.request.replacesMissingDisks ? error : nil }
+
+  private var needsOption: Bool {
+    switch remains.outcome {
+    case .intact, .lastCopy, .empty: false
+    case .newDataDisks: true
+    case .replacement: remains.system.presence != .missing
+    case .newSystemDisk: remains.missing.count > 1 || affectsMostMasters
+    }
+  }
+
+  private var affectsMostMasters: Bool {
+    guard remains.domain == .off, remains.mark?.role == .master else { return false }
+    let masters = inventory.spec.nodes(.master).map(inventory.remains)
+    return masters.count { $0.missing.isEmpty } <= masters.count / 2
+  }
+
+  /// What is missing, and the ways on; nil if nothing is.
+  var error: ForgeError? {
+    let kept = remains.kept.map(\.mount).joined(separator: ", ")
+    let cure: String
+    switch remains.outcome {
+    case .intact, .empty: return nil
+    case .lastCopy: return lastCopyError
+    case .newSystemDisk: cure = "reinstall the node over its surviving data disks"
+    case .newDataDisks: cure = "replace it with a blank one, and keep the other disks"
+    case .replacement: cure = "replace the VM, which keeps its old disks"
+    }
+    let mayBeNew = remains.domain == .undefined && remains.system.presence == .present
+    var move = needsOption ? Move.replaceMissingDisks : .repair
+    move.purpose = "if it is lost for good, \(cure)"
+    return ForgeError(
+      .refused, "\(remains.missing[0].purpose) is missing", on: node.description,
+      observed: absences + (kept.isEmpty ? "" : "\nsurviving data disks: \(kept)"),
+      next: [.restoreVolume]
+        + (mayBeNew ? [.revert("if the disk is new, add it after the node has returned")] : []) + [
+          move
+        ])
+  }
+
+  private var absences: String {
+    remains.missing.map { "no volume \($0.id.name) in pool \($0.id.pool)" }.joined(separator: "\n")
+  }
+
+  private var host: HypervisorSpec {
+    inventory.spec.hypervisors.first { $0.name == remains.system.id.hypervisor } ?? HypervisorSpec()
+  }
+
+  /// A torn system disk is discarded, but the missing one may have come back under its name.
+  var tornBootRefusal: ForgeError? {
+    guard let vm = inventory.vm(of: node), !vm.mark.hasAnswered,
+      vm.mark.pending.contains(.newDisks),
+      !inventory.request.replacesMissingDisks
+    else { return nil }
+    var repeated = Move.replaceMissingDisks
+    repeated.purpose = "if that is still the blank one, discard it and go on"
+    return ForgeError(
+      .refused, "the replacement of its system disk was interrupted", on: node.description,
+      observed: "\(remains.system.id.name) may be the blank disk, or the original",
+      next: [
+        .external(
+          .undefineDomain, "if you have put the original back",
+          command: host.virsh(["undefine", vm.record.name])), repeated,
+      ])
+  }
+
+  var lastCopyError: ForgeError? {
+    guard remains.outcome == .lastCopy, let vm = inventory.vm(of: node)?.record,
+      let lost = remains.missing.first
+    else { return nil }
+    let copy = (lost.data.map { vm.dataDisk($0.serial) } ?? vm.systemDisk).map {
+      host.virsh(["blockcopy", vm.name, $0.target, $0.path, "--wait", "--pivot", "--transient-job"])
+    }
+    return ForgeError(
+      .refused, "only the running VM still has its \(lost.purpose); a power-off destroys it",
+      on: node.description,
+      observed: absences,
+      next: [
+        .external(.restoreVolume, "if the file was renamed, rename it back"),
+        .external(.restoreVolume, "copy the disk out of the VM", command: copy ?? ""),
+        .run("stop \(node) --force", to: "give it up", erasing: "that disk"),
+      ], disposition: .final)
+  }
+
+  /// Of a plan that replaces the missing disks.
+  var loss: Loss {
+    let (lost, kept) = (remains.missing.map(\.purpose), remains.kept.map(\.mount))
+    return Loss(
+      .detach, .data, of: node,
+      "the node from its missing \(lost.joined(separator: ", "))"
+        + (kept.isEmpty ? "" : "; it keeps the data on \(kept.joined(separator: ", "))"))
+  }
+
+  var warnings: [String] {
+    guard remains.role != .master else {
+      let lost = ["cockroach", "etcd", "mesos/master"].map { "/var/lib/dcos/" + $0 }.filter(
+        remains.lacks)
+      let warning =
+        "\(node) has lost \(lost.joined(separator: ", ")): if most masters have, rebuild them "
+        + "with `dcosforge wipe --force --rejoin` of all but one, then restore those stores"
+      return lost.isEmpty || remains.lacksStores ? [] : [warning]
+    }
+    guard remains.lacksCheckpoint else { return [] }
+    let id = remains.mark?.agentID ?? "OLD-AGENT-ID"
+    let loss =
+      "\(node) has lost its reservations, unless mesos_agent_work_dir is on a surviving disk; "
+      + "their apps wait until you run `dcos node decommission \(id)`"
+    return [loss]
+      + remains.unreservedDisks.map {
+        "without a reservation, \($0.mount) is not offered while it has files: save them with "
+          + "`dcosforge cp -r \(node):\($0.mount) DIRECTORY`, delete them, "
+          + "and run `dcosforge restart \(node)`"
+      }
+  }
+}

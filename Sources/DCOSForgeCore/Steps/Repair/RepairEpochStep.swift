@@ -1,0 +1,30 @@
+import ForgeHealth
+import ForgeModel
+import ForgeNodeProtocol
+import ForgePlanning
+
+/// Replaces ZooKeeper's torn epoch files; its snapshots and logs stay in use.
+struct RepairEpochStep: Step {
+  let master: NodeSpec
+
+  func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
+    .changed(try await context.repairZooKeeper(.repairEpochs, on: master))
+  }
+}
+
+extension StepContext {
+  /// Returns what was done, once the next round of `repair` cannot take the server for broken.
+  func repairZooKeeper(_ repair: ZooKeeperRepair, on master: NodeSpec) async throws(ForgeError)
+    -> String
+  {
+    let result = try await run(.repairZooKeeper(repair), on: master, timeout: limits.quorum)
+    let report = try MaintenanceReport(result, of: "repairing ZooKeeper", on: master.name)
+    try await waitForMasters(
+      failure: "ZooKeeper did not start", on: master.name.description, advice: report.detail
+    ) { health in
+      health.nodes.contains { $0.node == master.name && $0.runsZooKeeper }
+        ? nil : "ZooKeeper is starting"
+    }
+    return report.detail
+  }
+}

@@ -1,0 +1,78 @@
+# Whole pools are lost; what dcosforge prints brings the cluster back, with all that survived.
+# shellcheck shell=bash source=lab/lib/scenario.sh
+source "$LAB_SOURCE/lib/scenario.sh"
+scenario size=tiny version=2.2.1 start=empty
+
+agent=lxb001 address=10.1.1.13
+directory=/var/lib/libvirt/dcosforge/dcos-lab pools=/var/lib/libvirt
+
+lose_power() {
+  local name
+  dcosforge exec --all -- sync >/dev/null
+  for name in "$@"; do virsh -q destroy "dcos-lab-$name"; done
+}
+
+# app_has_read COUNT: each task copies the line that the first one wrote.
+app_has_read() { on $agent "grep -c '^first' /dcos/volume0/log | grep -x $1"; }
+
+offers_disk() { on $agent grep -q /dcos/volume0 /var/lib/dcos/mesos-resources; }
+
+stage_up() {
+  local name disks
+  for name in second third; do
+    virsh -q pool-define-as $name dir --target $pools/$name
+    virsh -q pool-start $name --build
+  done
+  disks='{mount: /var/lib/mesos, size: 2GiB, pool: third}'
+  disks+=', {mount: /dcos/volume0, size: 1GiB, pool: second}'
+  edit_cluster_file "s|^sizes:$|&\n  agent: {data_disks: [$disks]}|"
+  edit_cluster_file \
+    's|^  master: \{|&data_disks: [{mount: /var/lib/dcos, size: 4GiB, pool: second}], |'
+  expect 0 "up" dcosforge up
+  # The filler makes the disk smaller than its reservation, if it is measured again.
+  expect 0 "an app with a MOUNT volume" marathon apps -H 'Content-Type: application/json' -d '{
+    "id": "/db", "cpus": 0.1, "mem": 64, "container": {"type": "MESOS", "volumes": [
+      {"containerPath": "data", "mode": "RW", "persistent": {"type": "mount", "size": 10}}]},
+    "cmd": "cd data; seq 999999 >filler; (head -1 log | grep . || echo first) >>log; sleep 86400"}'
+  expect 0 "it writes" until_true 300 app_has_read 1
+}
+
+stage_last-copy() {
+  local rescue
+  rm $pools/second/$agent-*
+  expect 2 "repair reports the deleted disk" dcosforge repair
+  printed 'only the running VM'
+  expect 8 "stop is refused" dcosforge stop --yes
+  cat "$work/out"
+  rescue=$(grep -o 'virsh .*' "$work/out")
+  expect 0 "as advised: $rescue" sh -c "$rescue"
+  plan_is_empty
+}
+
+stage_system-pool() {
+  local id
+  id=$(resources $address "agent['id']")
+  lose_power $agent lxzk01 lxcm02
+  rm -r $directory
+  expect 8 "cron replaces nothing" dcosforge repair --auto --yes
+  follow 0 --yes
+  cat "$work/out"
+  expect 0 "the app reads what it wrote" until_true 300 app_has_read 2
+  expect 0 "the agent has its ID" test "$(resources $address "agent['id']")" = "$id"
+  plan_is_empty
+}
+
+stage_checkpoint() {
+  lose_power $agent
+  rm $pools/third/*
+  expect 8 "up is refused" dcosforge up --yes
+  follow 0 --yes
+  cat "$work/out"
+  printed '/dcos/volume0 is not offered while it has files'
+  expect 6 "the disk without a reservation is not offered" offers_disk
+  expect 0 "its files can be saved" dcosforge cp -r $agent:/dcos/volume0 "$work/saved"
+  grep -q first "$work/saved/log"
+  on $agent 'rm /dcos/volume0/*'
+  expect 0 "once it is empty, a restart" dcosforge restart $agent --yes
+  expect 0 "offers it" offers_disk
+}
