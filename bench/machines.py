@@ -46,15 +46,16 @@ WITH_VIRT_INSTALL = f"""{DISK} && virt-install --name $0 --memory 256 --vcpus 1 
   --network network=bench --graphics none --noautoconsole"""
 
 
-def enter_lab():
-    """Runs this again in the lab's network, unless it is there already."""
+def enter_lab(*releases):
+    """Runs this again in the lab's network, unless it is there already; builds these releases."""
     if "DCOSFORGE_LAB_URI" in os.environ:
         return
     os.environ.setdefault("DCOSFORGE_LAB", str(HERE.parent / ".lab-bench"))
     os.environ["DCOSFORGE"] = str(DCOSFORGE)  # The lab would take a newer debug build.
     lab = HERE.parent / "lab/lab"
     subprocess.run([lab, "deps"], check=True)
-    subprocess.run([lab, "build"], check=True)
+    for choice in [{"DCOSFORGE_LAB_RELEASE": release} for release in releases] or [{}]:
+        subprocess.run([lab, "build"], check=True, env=os.environ | choice)
     status = subprocess.run([lab, "run", *sys.argv]).returncode
     subprocess.run([lab, "down"], check=True)
     sys.exit(status)

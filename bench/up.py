@@ -1,15 +1,20 @@
-"""`up` from nothing to healthy, beside the installation by hand as a shell script (up.sh).
+"""`up` and `wipe --rejoin`, beside the same work by hand as a shell script (up.sh).
 
-Both start on an empty hypervisor of the lab's. The output of each run, and dcosforge's journal,
-stay in .lab-bench-logs.
+In a round, each side starts on an empty hypervisor of the lab's. The output of each side,
+dcosforge's journal and all measurements stay in .lab-bench-logs.
 """
 
+import argparse
+import hashlib
+import json
 import os
 import pathlib
 import shutil
+import sys
 import tempfile
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
+from types import SimpleNamespace
 
 from machines import enter_lab
 from measuring import DCOSFORGE, HERE, Cost, said
@@ -17,6 +22,14 @@ from measuring import DCOSFORGE, HERE, Cost, said
 FIGURES = ["wall"]
 SCRIPT = HERE / "up.sh"
 LOGS = HERE.parent / ".lab-bench-logs"
+MEASUREMENTS = LOGS / "measurements.ndjson"
+FIRST, AGAIN, WIPE = "first up", "up after destroy --keep-image (warm)", "wipe --rejoin (warm)"
+CASES = {"small": [FIRST], "realistic": [FIRST, AGAIN, WIPE]}  # by release
+# Makes the warm `up` generate DC/OS anew, and changes nothing that takes time.
+CHANGED_PARAMETER = "mesos_max_completed_tasks_per_framework: '500'"
+
+Timings = Iterator[tuple[str, float]]  # a case and its seconds
+Round = dict[tuple[str, str], float]  # seconds by side and case
 
 
 def new_log(name: str) -> pathlib.Path:
@@ -24,8 +37,10 @@ def new_log(name: str) -> pathlib.Path:
     return LOGS / f"{time.strftime('%Y%m%d-%H%M%S')}-{name}.log"
 
 
-def logged(log: pathlib.Path, *command: object) -> Cost:
-    return Cost(["bash", "-o", "pipefail", "-c", '"$@" 2>&1 | tee -a "$0"', log, *command])
+def logged(log: pathlib.Path, *command: object) -> float:
+    """Runs the command, and returns its seconds."""
+    cost = Cost(["bash", "-o", "pipefail", "-c", '"$@" 2>&1 | tee -a "$0"', log, *command])
+    return float(cost.wall)
 
 
 def settle() -> None:
@@ -37,26 +52,99 @@ def settle() -> None:
     os.sync()
 
 
-def by_hand() -> Cost:
-    log = new_log("shell")
+def by_hand(release: str) -> Timings:
+    log = new_log(f"{release}-shell")
     settle()
     logged(log, SCRIPT, "keys")
-    cost = logged(log, SCRIPT, "install")
+    seconds = logged(log, SCRIPT, "install")
+    yield FIRST, seconds
+    if AGAIN in CASES[release]:
+        yield AGAIN, seconds  # by hand, one starts over
+    if WIPE in CASES[release]:
+        os.sync()
+        yield WIPE, logged(log, SCRIPT, "wipe")
     logged(log, SCRIPT, "remove")
-    return cost
 
 
-def with_dcosforge() -> Cost:
-    """Without keys, checksums, an uploaded image or a prepared layer of an earlier run."""
-    log = new_log("dcosforge")
+def with_dcosforge(release: str) -> Timings:
+    """Starts without keys, checksums, an uploaded image or a prepared layer of an earlier round."""
+    log = new_log(f"{release}-dcosforge")
     settle()
-    with tempfile.TemporaryDirectory(dir=os.environ["DCOSFORGE_LAB"]) as state:
-        os.environ["DCOSFORGE_STATE_DIR"] = state
-        cost = logged(log, DCOSFORGE, "up")
-        shutil.copy(f"{state}/dcos-lab/journal.ndjson", log.with_suffix(".ndjson"))
-        logged(log, SCRIPT, "check")
-        logged(log, DCOSFORGE, "destroy", "--yes")
-    return cost
+    with tempfile.TemporaryDirectory(dir=os.environ["DCOSFORGE_LAB"]) as folder:
+        state, genconf = pathlib.Path(folder, "state"), pathlib.Path(folder, "genconf")
+        shutil.copytree(os.environ["DCOSFORGE_LAB_GENCONF"], genconf)
+        env = ["env", f"DCOSFORGE_STATE_DIR={state}", f"DCOSFORGE_LAB_GENCONF={genconf}"]
+        journal = state / "dcos-lab/journal.ndjson"
+
+        def timed(*arguments: str) -> tuple[float, str]:
+            """The seconds of a command that leaves the cluster healthy, and its events."""
+            earlier = set(journal.read_text().splitlines(True)) if journal.exists() else set()
+            seconds = logged(log, *env, DCOSFORGE, *arguments)
+            lines = journal.read_text().splitlines(True)
+            events = "".join(line for line in lines if line not in earlier)
+            with log.with_suffix(".ndjson").open("a") as file:
+                file.write(events)
+            logged(log, *env, SCRIPT, "check")
+            return seconds, events
+
+        def warm_wipe() -> float:
+            for _ in range(2):
+                os.sync()
+                seconds, events = timed("wipe", "lxb001", "--rejoin", "--yes")
+                if '"step":"' not in events:
+                    raise SystemExit(f"the journal has no step of the wipe; see {log}")
+                if '"step":"prepared-layer"' not in events:
+                    return seconds
+            raise SystemExit(f"the second wipe built a prepared layer, too; see {log}")
+
+        yield FIRST, timed("up")[0]
+        if WIPE in CASES[release]:
+            yield WIPE, warm_wipe()
+        if AGAIN in CASES[release]:
+            logged(log, *env, DCOSFORGE, "destroy", "--keep-image", "--yes")
+            with (genconf / "cluster.yaml").open("a") as file:
+                file.write(f"{CHANGED_PARAMETER}\n")
+            settle()
+            yield AGAIN, timed("up")[0]
+        logged(log, *env, DCOSFORGE, "destroy", "--yes")
+
+
+SIDES = {"shell script": by_hand, "dcosforge": with_dcosforge}
+
+
+def use_release(release: str) -> None:
+    os.environ["DCOSFORGE_LAB_RELEASE"] = release
+    installer, cluster_file = said(SCRIPT, "paths").splitlines()[-2:]
+    os.environ.update(DCOSFORGE_LAB_INSTALLER=installer, DCOSFORGE_CONFIG=cluster_file)
+
+
+def checksum(path: str | pathlib.Path) -> str:
+    with open(path, "rb") as file:
+        return hashlib.file_digest(file, "sha256").hexdigest()
+
+
+def complete_rounds(release: str, setup: dict[str, object]) -> list[Round]:
+    """The rounds of MEASUREMENTS in which both sides finished every case, oldest first."""
+    rounds: dict[float, Round] = {}
+    for line in MEASUREMENTS.read_text().splitlines() if MEASUREMENTS.exists() else []:
+        entry = json.loads(line)
+        if entry["setup"] == setup:
+            rounds.setdefault(entry["round"], {})[entry["side"], entry["case"]] = entry["seconds"]
+    wanted = {(side, case) for side in SIDES for case in CASES[release]}
+    return [one for one in rounds.values() if wanted <= one.keys()]
+
+
+def run_round(release: str, setup: dict[str, object], sides: list[str]) -> Round:
+    began = time.time()
+    result: Round = {}
+    for side in sides:
+        for case, seconds in SIDES[side](release):
+            result[side, case] = seconds
+            entry = {"round": began, "side": side, "case": case, "seconds": seconds, "setup": setup}
+            with MEASUREMENTS.open("a") as file:
+                file.write(json.dumps(entry) + "\n")
+            print(f"  {release}, {case}, {side}: {seconds:.1f} s", file=sys.stderr)
+    return result
 
 
 def versions() -> list[str]:
@@ -67,7 +155,33 @@ def versions() -> list[str]:
     ]
 
 
-def cases() -> Iterator[tuple[str, dict[str, Callable[[], Cost]]]]:
-    enter_lab()
+def measure(options: argparse.Namespace) -> dict[str, dict[str, list[SimpleNamespace]]]:
+    """The costs of all rounds, by title and side. A release's cases share their cluster."""
+    enter_lab(*CASES)
     nodes = 1 + sum(int(os.environ[f"DCOSFORGE_LAB_{role}"]) for role in ("MASTERS", "AGENTS"))
-    yield f"{nodes} nodes", {"shell script": by_hand, "dcosforge": with_dcosforge}
+    sides = [side for side in SIDES if (options.side or "") in side]
+    count = 1 if options.side else options.rounds
+    costs = {}
+    for release, cases in CASES.items():
+        titles = {case: f"{nodes} nodes, {release} release: {case}" for case in cases}
+        titles = {case: title for case, title in titles.items() if options.only in title}
+        if not titles:
+            continue
+        use_release(release)
+        setup = {
+            "release": release,
+            "nodes": nodes,
+            "executable": checksum(DCOSFORGE),
+            "installer": checksum(os.environ["DCOSFORGE_LAB_INSTALLER"]),
+        }
+        rounds = complete_rounds(release, setup)[-count:] if options.resume else []
+        for number in range(len(rounds), count):
+            print(f"{release} release, round {number + 1} of {count}", file=sys.stderr)
+            rounds.append(run_round(release, setup, sides[::-1] if number % 2 else sides))
+        for case, title in titles.items():
+            costs[title] = {
+                side: [SimpleNamespace(wall=one[side, case]) for one in rounds] for side in sides
+            }
+    if not costs:
+        raise SystemExit(f"no case has '{options.only}' in its title")
+    return costs

@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # The shell's side of up.py; runs inside the lab.
-# Usage: up.sh keys|install|remove   the installation by hand; only `install` is timed
-#        up.sh check                 its end condition, on the cluster of dcosforge
+# Usage: up.sh keys|install|wipe|remove   the work by hand; `install` and `wipe` are timed
+#        up.sh check                      its health checks, on the cluster of dcosforge
+#        up.sh paths                      the installer and cluster file of DCOSFORGE_LAB_RELEASE
 set -Eeuo pipefail
 shopt -s inherit_errexit
 LAB_SOURCE=$(dirname "$(readlink -f "$0")")/../lab
@@ -35,11 +36,51 @@ is_healthy() {
 
 await_node() { until_true "$limit" is_healthy "$1"; }
 
-# await_health SECONDS
+# await_health SECONDS ADDRESS...
 await_health() {
   local limit=$1
-  on_each "the nodes pass their checks" await_node "${masters[@]}" "${agents[@]}"
+  on_each "the nodes pass their checks" await_node "${@:2}"
   expect 0 "the agents are active, and Marathon responds" until_true "$limit" all_serve
+}
+
+# As `marathon`, without the search for Mesos's leader.
+ask_marathon() { http "${@:2}" "http://${masters[0]}:8080/v2/$1"; }
+
+# create_trial ADDRESS: the app of dcosforge's trial. A lost response may have hidden a success.
+create_trial() {
+  ask_marathon apps -H 'Content-Type: application/json' -d '{"id": "/trial-'"$1"'",
+    "cmd": "sleep 3600", "cpus": 0.01, "mem": 32, "portDefinitions": [],
+    "constraints": [["hostname", "CLUSTER", "'"$1"'"]]}' || ask_marathon "apps/trial-$1"
+}
+
+# trials_run COUNT
+trials_run() {
+  [ "$(ask_marathon 'apps?id=/trial-' |
+    json "[sum(app['tasksRunning'] > 0 for app in doc['apps'])]")" = "$1" ]
+}
+
+nothing_deploys() { [ "$(ask_marathon deployments | json '[len(doc)]')" = 0 ]; }
+
+# run_trial ADDRESS...: a Marathon task on each of these agents, polled as often as dcosforge does.
+run_trial() {
+  local address poll_seconds=1
+  for address; do
+    expect 0 "Marathon accepts an app for $address" until_true 60 create_trial "$address"
+  done
+  expect 0 "a trial task runs on $# agent(s)" until_true 180 trials_run $#
+  for address; do
+    expect 0 "the app for $address is deleted" \
+      ask_marathon "apps/trial-$address?force=true" -X DELETE --retry 3
+  done
+  expect 0 "the trial tasks have ended" until_true 60 nothing_deploys
+}
+
+# retire_agent ADDRESS: Mesos keeps offering an agent that vanishes with its connection open.
+retire_agent() {
+  local ssh_options=() # a shared connection would outlive the VM
+  as_root "$1" 'systemctl kill -s SIGUSR1 dcos-mesos-slave; systemctl stop dcos-mesos-slave'
+  virsh -q destroy "$network-$(node_name "$1")"
+  rm "$by_hand/$(node_name "$1")".{qcow2,iso}
 }
 
 mkdir -p "$by_hand"
@@ -50,13 +91,26 @@ case $1 in
     # The bootstrap machine has the most to do, so nothing waits longer than it must.
     on_each "Docker runs, and the bootstrap machine serves DC/OS" bring_up "${created[@]}"
     install_nodes
-    await_health 600
+    await_health 600 "${masters[@]}" "${agents[@]}"
+    run_trial "${agents[@]}"
+    ;;
+  wipe)
+    on_each "the agent's VM is removed" retire_agent "${agents[0]}"
+    on_each "Docker runs on a new one" bring_up "${agents[0]}"
+    on_each "dcos_install.sh slave" install_agent "${agents[0]}"
+    await_health 600 "${agents[0]}"
+    run_trial "${agents[0]}"
     ;;
   check)
     ssh_key=$DCOSFORGE_STATE_DIR/dcos-lab/id_ed25519
     host_keys=$DCOSFORGE_STATE_DIR/dcos-lab/known_hosts
-    await_health 30
+    await_health 30 "${masters[@]}" "${agents[@]}"
     ;;
   remove) remove_machines ;;
+  paths)
+    artifacts_export
+    echo "$DCOSFORGE_LAB_INSTALLER"
+    release_cluster_file
+    ;;
   *) die "unknown command '$1'" ;;
 esac

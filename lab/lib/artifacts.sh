@@ -30,9 +30,25 @@ release_version() {
   [ ! -e "$LAB_STATE/version" ] || kept=$(<"$LAB_STATE/version")
   printf '%s\n' "${DCOSFORGE_LAB_VERSION:-$kept}"
 }
+release_variant() {
+  local kept=small
+  [ ! -e "$LAB_STATE/release" ] || kept=$(<"$LAB_STATE/release")
+  printf '%s\n' "${DCOSFORGE_LAB_RELEASE:-$kept}"
+}
 release_folder() {
-  printf '%s/release-%s-%s\n' "$LAB_CACHE" "$(release_version)" \
+  printf '%s/release-%s-%s-%s\n' "$LAB_CACHE" "$(release_variant)" "$(release_version)" \
     "$(hash_files "$LAB_SOURCE/release")"
+}
+# The path of the lab's cluster file; for the realistic release, of a copy with Exhibitor's timing.
+release_cluster_file() {
+  local file=$LAB_SOURCE/dcosforge.yaml copy=$LAB_STATE/realistic.yaml partial
+  if [ "$(release_variant)" = realistic ]; then
+    partial=$copy.$BASHPID
+    sed '/^ *kernel_arguments:/s/"$/ standin.real-timing"/' "$file" >"$partial"
+    mv -f "$partial" "$copy"
+    file=$copy
+  fi
+  printf '%s\n' "$file"
 }
 
 artifacts_export() {
@@ -68,7 +84,10 @@ artifact_build() {
 }
 
 # The guests are Debian 12, whatever the host is.
-artifact_release() { "$LAB_SOURCE/lib/with-apt" bookworm "$LAB_SOURCE/release/build" "$@"; }
+artifact_release() {
+  [ "$(release_variant)" != realistic ] || set -- "$@" --realistic
+  "$LAB_SOURCE/lib/with-apt" bookworm "$LAB_SOURCE/release/build" "$@"
+}
 
 # The lock is the cache's, which several labs may share; who holds it may clear what died half-way.
 artifacts_build() {

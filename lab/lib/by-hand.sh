@@ -125,7 +125,7 @@ END
 # domain_xml ADDRESS NAME
 domain_xml() {
   local type=kvm cpu="<cpu mode='host-passthrough'/>" memory=768 arguments
-  arguments=$(sed -n 's/^ *kernel_arguments: "\(.*\)"$/\1/p' "$LAB_SOURCE/dcosforge.yaml")
+  arguments=$(sed -n 's/^ *kernel_arguments: "\(.*\)"$/\1/p' "$(release_cluster_file)")
   [[ $2 != lxzk* ]] || memory=1024
   if [ "$DCOSFORGE_LAB_ACCELERATOR" != kvm ]; then
     # QEMU emulates fast string instructions byte by byte.

@@ -52,11 +52,11 @@ with_rule() {
   return $status
 }
 
-# until_true SECONDS COMMAND...: repeats the command until it succeeds.
+# until_true SECONDS COMMAND...: repeats the command until it succeeds, `poll_seconds` apart.
 until_true() {
   local limit=$((SECONDS + $1))
   until "${@:2}"; do
     [ $SECONDS -lt $limit ] || return 1
-    sleep 3
+    sleep "${poll_seconds:-3}"
   done
 }
