@@ -106,7 +106,7 @@ let modules: [Target] = [
     "SSH", uses: "Support Model NodeProtocol Ports Keys", ["CSSH2", subprocess, systemPackage]),
   module(
     "Simulation", uses: "Support Model DCOS NodeProtocol LibvirtXML Planning Ports Keys Events"),
-  module("Engine", uses: "Support Model Redaction Planning Ports Events"),
+  module("Engine", uses: "Support Model Redaction Health Planning Ports Events"),
   module(
     "State",
     uses: """

@@ -1,5 +1,7 @@
 import ArgumentParser
+import ForgeHealth
 import ForgeModel
+import ForgeSupport
 
 /// A command that runs plans on the cluster: under the lock, with a live view, and with evidence if
 /// it fails.
@@ -19,8 +21,8 @@ extension ChangingCommand {
     let status = try await opened.keepingEvidence(command) {
       try await opened.locked(command, lock) { session in
         let view = try RunView(session, output: output, isVerbose: isVerbose, expected: expected)
-        return try await body(
-          session, TerminalDelegate(session: session, view: view, confirmation: confirmation))
+        let delegate = TerminalDelegate(session: session, view: view, confirmation: confirmation)
+        return (try await body(session, delegate), delegate.health.withLock(\.self))
       }
     }
     if status != .success { throw ExitCode(status.rawValue) }

@@ -1,5 +1,6 @@
 import DCOSForgeCore
 import ForgeEvents
+import ForgeHealth
 import ForgeModel
 import ForgeRedaction
 import ForgeState
@@ -31,21 +32,22 @@ extension Session {
   ///
   /// The outcome stays what it is, whatever becomes of them.
   func keepingEvidence(
-    _ command: String, _ body: () async throws -> ExitStatus
+    _ command: String, _ body: () async throws -> (ExitStatus, ClusterHealth?)
   ) async throws -> ExitStatus {
     do {
-      let status = try await body()
-      await keepRecords(of: command, status)
+      let (status, health) = try await body()
+      await keepRecords(of: command, status, health)
       return status
     } catch let error as ForgeError {
-      await keepRecords(of: command, error.exitStatus)
+      await keepRecords(of: command, error.exitStatus, nil)
       throw error
     }
   }
 
   /// Both at once: each waits for the nodes that do not answer.
-  private func keepRecords(of command: String, _ status: ExitStatus) async {
-    async let report = keepReport(of: command, status)
+  private func keepRecords(of command: String, _ status: ExitStatus, _ health: ClusterHealth?) async
+  {
+    async let report = keepReport(of: command, status, health)
     await keepEvidence(of: command, status)
     if let note = await report { Console.standard.printNote(note) }
   }

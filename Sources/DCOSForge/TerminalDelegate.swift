@@ -1,5 +1,6 @@
 import DCOSForgeCore
 import ForgeEngine
+import ForgeHealth
 import ForgeModel
 import ForgePlanning
 import ForgeReporting
@@ -12,6 +13,8 @@ struct TerminalDelegate: RunDelegate {
   let session: Session
   let view: RunView
   let confirmation: Confirmation
+  /// What the last run's verdict rests on.
+  let health = Locked<ClusterHealth?>(nil)
 
   var isAttended: Bool { !confirmation.yes && !view.isJSON && Console.standard.isInteractive }
 
@@ -39,7 +42,11 @@ struct TerminalDelegate: RunDelegate {
     return try session.folder.keys(for: session.spec, sparing: Set(session.keys.missing.keys)).all
   }
 
-  func supervise(_ run: @escaping Run) async throws -> RunReport { try await view.run(run) }
+  func supervise(_ run: @escaping Run) async throws -> RunReport {
+    let report = try await view.run(run)
+    health.withLock { $0 = report.health }
+    return report
+  }
 }
 
 extension Session {

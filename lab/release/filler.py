@@ -5,8 +5,8 @@ import random
 import archive
 
 # Of all these packages together. Emulated, unpacking is then about two thirds of a node's
-# installation: 0.4 s per package for starting curl, tar and xz, and 0.2 s per MiB.
-UNPACKED_MIB = 208
+# installation, from the start of dcos_install.sh until the node's services run.
+UNPACKED_MIB = 160
 # (packages, relative size of each). With the stand-in's own five there are 70, as in DC/OS.
 SIZE_CLASSES = ((2, 160), (5, 48), (14, 10), (44, 1))
 FILE_BYTES, FEWEST_FILES = 256 << 10, 4

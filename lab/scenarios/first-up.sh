@@ -39,6 +39,8 @@ stage_blocked() {
   expect 1 "and nothing was made by looking" virsh domstate dcos-lab-lxcm02
   expect 0 "up until the preflight" dcosforge up --until preflight
   expect 0 "the agent is prepared, nothing of DC/OS is on it" nothing_of_dcos lxb001
+  expect 0 "but for the staged packages" on lxb001 test -s /opt/.dcosforge-stage/.dcosforge-stage
+  expect 1 "which have no configuration" on lxb001 'ls /opt/.dcosforge-stage/packages | grep setup'
   expect 0 "ZooKeeper's ports are blocked on $blocked" ports -I
   DCOSFORGE_LAB_QUORUM=90s expect 7 "up does not open the gate" dcosforge up
   grep -E 'quorum' "$work/out" | tail -n 4 | cut -c 1-400
@@ -54,6 +56,8 @@ stage_healthy() {
   tail -n 14 "$work/out"
   expect 0 "the journal has the gate before the first agent's installation" \
     in_journal 'at(event="gate-opened")[0] < at(event="step-started", step="install-agent")[0]'
+  expect 0 "the agent was installed from its stage" on lxb001 'test ! -e /opt/.dcosforge-stage &&
+    systemctl show -p ConditionResult dcos-download | grep -x ConditionResult=no'
   expect 0 "a second up" dcosforge up
   printed '^No changes'
   plan_is_empty

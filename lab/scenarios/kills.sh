@@ -73,6 +73,23 @@ stage_wipe-agent() {
   converges
 }
 
+# Without --yes, up would refuse to replace a VM that the power cut has broken.
+stage_staging() {
+  local up
+  expect 0 "the agent is wiped" dcosforge wipe lxb001 --yes --force
+  : >"$work/staging"
+  dcosforge up -v >"$work/staging" 2>&1 </dev/null &
+  up=$!
+  until grep -q 'stage-packages .*unpacking' "$work/staging" || ! kill -0 "$up" 2>/dev/null; do
+    sleep 0.1
+  done
+  virsh -q destroy dcos-lab-lxb001
+  kill -KILL "$up"
+  expect 137 "up is killed, and the agent loses power while it stages" wait "$up"
+  expect 0 "up installs it on the same disk" dcosforge up
+  counted
+}
+
 # The other two keep the quorum.
 stage_wipe-master() {
   for _ in {1..4}; do killed 15000 dcosforge wipe lxzk02 --yes; done

@@ -66,6 +66,7 @@ extension ClusterFile {
     var genconf = "genconf"
     var port = 8080
     var region: String?
+    var stagesPackages = true
     var nginx = Nginx()
   }
 

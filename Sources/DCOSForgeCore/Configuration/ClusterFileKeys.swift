@@ -170,6 +170,9 @@ extension ClusterFile {
     .optional(
       "region", \.region, .hypervisorName, "Mesos region; each node's zone is then its host",
       example: "dc1"),
+    .value(
+      "stage_packages", \.stagesPackages, .boolean,
+      "Unpack the packages on each node ahead of dcos_install.sh", minor: true),
     .section("nginx", \.nginx, nginxKeys, "The container that serves the installation files"),
   ]
 
@@ -286,10 +289,14 @@ extension ClusterFile {
   }
 
   private static let parallelKeys: [Key<ParallelSpec>] = [
-    .value("steps", \.steps, .integer(1...1000), "Steps of any kind", minor: true),
+    .value(
+      "steps", \.steps, .integer(1...1000),
+      "Steps of any kind; if unset, grows to three times installs", minor: true),
     .value("machines", \.machines, .integer(1...1000), "VMs being created or started", minor: true),
     .value("transfers", \.transfers, .integer(1...1000), "Large uploads", minor: true),
-    .value("installs", \.installs, .integer(1...1000), "Nodes installing DC/OS", minor: true),
+    .value(
+      "installs", \.installs, .integer(1...1000),
+      "Nodes installing DC/OS; if unset, grows to half the host CPU count", minor: true),
     .value(
       "upgrade_percent", \.upgradePercent, .integer(1...100),
       "Percentage of agents per upgrade batch",

@@ -359,6 +359,7 @@ struct ClusterRules {
       version: source.version, installer: source.installer, genconf: source.genconf)
     dcos.port = source.port
     dcos.region = source.region
+    dcos.stagesPackages = source.stagesPackages
     dcos.nginxImage = source.nginx.image
     dcos.nginxArchive = source.nginx.archive.map {
       ArtifactSource($0, sha256: source.nginx.archiveSHA256)

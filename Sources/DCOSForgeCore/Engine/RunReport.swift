@@ -1,3 +1,4 @@
+package import ForgeHealth
 package import ForgeModel
 package import ForgePlanning
 
@@ -11,6 +12,8 @@ package struct RunReport: Sendable {
   package var elapsed: Duration
   /// The losses that have happened.
   package var losses: [Loss] = []
+  /// The reading that found all nodes healthy, if there was one.
+  package var health: ClusterHealth?
 
   /// Throws what ended the run, for commands that report no more than that.
   package func check() throws(ForgeError) {

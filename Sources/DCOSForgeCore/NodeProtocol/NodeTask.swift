@@ -37,6 +37,9 @@ package enum NodeTask: Hashable, Sendable {
   case fetchServed(url: String)
   /// Runs DC/OS's own preflight for the role and our own checks of ports and paths.
   case preflight(Installation)
+  /// Unpacks what the URL serves beside `/opt/mesosphere`, except the configuration; prints
+  /// ``StageReport``.
+  case stagePackages(url: String)
   /// Runs `dcos_install.sh`, detached so that a lost connection does not tear it, and waits for its
   /// end.
   case install(Installation)
@@ -121,7 +124,7 @@ extension NodeTask {
       .ask, .describe, .trial:
       Self.fullLimit
     case .readPackages(let request): request.outputLimit
-    case .setKeys, .setResolvers: Self.briefLimit
+    case .setKeys, .setResolvers, .stagePackages: Self.briefLimit
     case .readLogs: 2 * LogRequest.byteLimit + Self.briefLimit
     }
   }
@@ -152,6 +155,7 @@ extension NodeTask {
     case .serve(let serving): NodeScript.serve(serving)
     case .fetchServed(let url): NodeScript.fetchServed(url)
     case .preflight(let installation): NodeScript.preflight(installation)
+    case .stagePackages(let url): NodeScript.stagePackages(url)
     case .install(let installation): NodeScript.install(installation)
     case .fetchPackages(let upgrade): NodeScript.fetchPackages(upgrade)
     case .upgrade(let upgrade): NodeScript.upgrade(upgrade)

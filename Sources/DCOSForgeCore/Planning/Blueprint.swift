@@ -28,9 +28,12 @@ package final class Blueprint: Sendable {
     listedKeys = wanted.spec.ssh.authorizedKeys.compactMap(AuthorizedKey.init)
     keyLabels = listedKeys.map(\.label)
     unseededKeys = listedKeys.filter { $0.seedLine == nil }
-    generation = GenerateRequest(
+    var generation = GenerateRequest(
       folder: Self.bootstrapFolder, installer: wanted.installer.sum,
       inputs: GenerationInputs(wanted).text)
+    // The node may have the last copy of the vendor's file.
+    if wanted.installer.isRecovered { generation.fileName = "dcos_generate_config.recovered.sh" }
+    self.generation = generation
   }
 
   var spec: ClusterSpec { wanted.spec }
@@ -205,9 +208,11 @@ package final class Blueprint: Sendable {
 
   /// The installation of DC/OS on a node by the installer with that checksum.
   package func installation(_ node: NodeSpec, installer: SHA256Sum) -> Installation {
-    Installation(
+    var installation = Installation(
       role: node.role, version: spec.dcos.version, bootstrapURL: wanted.bootstrapURL,
       installer: installer, inputs: generation.inputs, attributes: node.attributes)
+    installation.usesStage = spec.dcos.stagesPackages
+    return installation
   }
 
   /// What a node is asked for its facts.
@@ -332,7 +337,7 @@ extension DomainRecord {
   /// Why nothing on the system disk of a machine of ours is of worth; nil when something may be.
   package var whyUnusable: String? {
     guard let mark else { return nil }
-    if mark.preparesLayer { return "prepared layer build was interrupted" }
+    if mark.preparesLayer { return "prepared layer build was not finished" }
     if mark.pending.isSuperset(of: [.reimage, .recovery]) { return "reimage was interrupted" }
     let isTorn = !mark.hasAnswered && (state == .shutoff || state == .crashed)
     return isTorn ? "first boot was interrupted" : nil

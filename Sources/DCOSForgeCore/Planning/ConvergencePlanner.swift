@@ -90,6 +90,7 @@ struct ConvergencePlanner {
       observed.hosts[hypervisor.name].map { !hypervisor.usesKVM(on: $0) } ?? false
     }
     plan.unasked = observed.unasked
+    plan.parallel = spec.parallel(on: observed.hosts)
     plan.createsCluster =
       inventory.owned.isEmpty && inventory.keptDisks.isEmpty
       && steps.contains { $0.id.kind == .installMaster }
@@ -106,7 +107,8 @@ struct ConvergencePlanner {
 
   /// Brings some nodes to a fresh machine that answers, and touches no other node.
   private func machinesPlan(of nodes: Set<NodeName>) -> Plan {
-    let selected = machines.withLayers(situations.filter { nodes.contains($0.node.name) })
+    let selected = machines.withLayers(
+      situations.filter { nodes.contains($0.node.name) }, installation.packagesForLayers)
     let steps = hosts.sharedSteps(selected) + selected.flatMap(nodeSteps)
     let (files, vms) = (files.checks(steps, selected), MachineRefusals(inventory: inventory))
     var plan = Plan(
@@ -126,8 +128,12 @@ struct ConvergencePlanner {
     let reimages = ReimagePlanner(request: request, assessor: step.assessor, step: step)
     var steps = hosts.sharedSteps(situations) + hosts.migrationSteps(situations)
     // Without a layer nothing is amiss with the cluster.
-    var everything: [PlannedStep] { steps.filter { $0.id.kind != .preparedLayer } }
-    steps += machines.withLayers(situations).flatMap { nodeSteps($0) + settings.steps($0) }
+    var everything: [PlannedStep] {
+      steps.filter { $0.id.kind != .layerBuilder && $0.id.kind != .preparedLayer }
+    }
+    steps += machines.withLayers(situations, installation.packagesForLayers).flatMap {
+      nodeSteps($0) + settings.steps($0)
+    }
     steps += installation.installSteps + upgrades.steps + installation.scriptSteps
     steps += recovery.steps(situations) + situations.flatMap(reimages.steps)
     steps += attributes(situations).steps + restarts.rejoinSteps(situations)

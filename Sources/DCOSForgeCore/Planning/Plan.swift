@@ -54,6 +54,8 @@ package struct Plan: Hashable, Sendable {
   package var placement: Placement?
   /// Whether machines are emulated, which takes many times as long as KVM.
   package var isEmulated = false
+  /// The limits on these hypervisors; nil where the plan installs nothing.
+  package var parallel: ParallelSpec?
   /// Whether the hypervisors have no VM and no disk of the cluster yet.
   package var createsCluster = false
   /// Whether it runs only with `--yes` or a confirmation, also where nobody can be asked.

@@ -1,6 +1,7 @@
 import ForgeClusterAccess
 import ForgeEngine
 import ForgeEvents
+import ForgeHealth
 import ForgeModel
 import ForgeNodeProtocol
 import ForgePlanning
@@ -22,6 +23,8 @@ struct StepContext: Sendable {
   /// What a run without a backup restores: ``SaveSurvivorStep`` adds the archive.
   let rebuild: Locked<Restoration>
   let agentGuard: Locked<SharedPoll>
+  /// The reading of all nodes that the run's verdict rests on.
+  let verdict: Locked<ClusterHealth?>
 
   private static let pollInterval = Duration.seconds(5)
 
@@ -73,12 +76,13 @@ struct StepContext: Sendable {
     }
   }
 
-  /// Uploads a file with progress, unless the node already has it.
+  /// Uploads a file with progress, unless the node already has it; true if it was sent.
+  @discardableResult
   func upload(
     _ file: LocalArtifact, to path: String, mode: UInt16, on node: NodeSpec
-  ) async throws(ForgeError) {
+  ) async throws(ForgeError) -> Bool {
     let name = path.split(separator: "/").last.map(String.init) ?? path
-    _ = try await connections.upload(
+    return try await connections.upload(
       file, to: path, mode: mode, on: node, timeout: limits.transfer,
       progress: transferProgress(of: file.content.count, name: name))
   }

@@ -1,6 +1,6 @@
 package import ForgeClusterAccess
 package import ForgeEngine
-import ForgeHealth
+package import ForgeHealth
 package import ForgeModel
 import ForgeNodeProtocol
 package import ForgePlanning
@@ -19,6 +19,8 @@ package struct StepRunner: Sendable {
   private let gate: LossGate
   private let rebuild: Locked<Restoration>
   private let agentGuard = Locked(SharedPoll())
+  private let readyBuilders = Locked<Set<NodeName>>([])
+  private let verdict = Locked<ClusterHealth?>(nil)
   private let installer: StepOutput<SHA256Sum>
   private let upgradeScripts = StepOutput<[UpgradeScript]>(.upgradeScripts)
 
@@ -48,6 +50,9 @@ package struct StepRunner: Sendable {
   /// The plan's losses that have happened so far.
   package var incurredLosses: [Loss] { gate.incurred }
 
+  /// Nil unless a `health` step has found all nodes healthy.
+  package var health: ClusterHealth? { verdict.withLock(\.self) }
+
   /// Runs one attempt of a step.
   package func run(
     _ planned: PlannedStep, until deadline: Moment
@@ -57,7 +62,8 @@ package struct StepRunner: Sendable {
     defer { machines.inventory.invalidate(id.kind == .preparedLayer ? nil : id.node) }
     let context = StepContext(
       id: id, deadline: deadline, blueprint: blueprint, forge: forge, connections: connections,
-      mesos: mesos, machines: machines, gate: gate, rebuild: rebuild, agentGuard: agentGuard)
+      mesos: mesos, machines: machines, gate: gate, rebuild: rebuild, agentGuard: agentGuard,
+      verdict: verdict)
     do throws(ForgeError) {
       return try await step(for: planned).run(context)
     } catch {
@@ -121,10 +127,10 @@ package struct StepRunner: Sendable {
     case .baseImage: BaseImageStep(hypervisor: try hypervisor())
     case .quorumGuard: QuorumGuardStep(master: try node())
     case .remove: RemoveStep(node: try node(), disks: planned.erasedDisks)
-    case .preparedLayer: PreparedLayerStep(node: try node())
     case .drain, .deleteDisks, .machine, .stop, .createSnapshot, .revertSnapshot, .deleteSnapshot,
       .destroy, .start, .saveSurvivor, .resyncZooKeeper, .reimage, .recoverAgent, .recordMigration,
-      .reachable, .upgradeGate, .generate, .upgradeMasters, .restart, .health, .trial:
+      .reachable, .upgradeGate, .generate, .upgradeMasters, .restart, .health, .trial,
+      .layerBuilder, .preparedLayer:
       try stepWithArguments(planned, node: node, hypervisor: hypervisor)
     case .authorizedKeys: AuthorizedKeysStep(node: try node())
     case .resolvers: ResolversStep(node: try node())
@@ -138,10 +144,12 @@ package struct StepRunner: Sendable {
     case .ipDetect: IPDetectStep(node: try node())
     case .reachPeers: ReachPeersStep(node: try node())
     case .backup: BackupStep()
+    case .uploadInstaller: UploadInstallerStep(node: try node())
     case .serve: ServeStep(node: try node(), installer: installer)
     case .verifyServed: VerifyServedStep(installer: installer)
     case .fetch: FetchStep(node: try node())
     case .preflight: PreflightStep(node: try node(), installer: installer.input)
+    case .stagePackages: StagePackagesStep(node: try node())
     case .fetchPackages: FetchPackagesStep(node: try node(), upgrade: upgrade)
     case .installMaster, .installAgent: InstallStep(node: try node(), installer: installer.input)
     case .stageBackup, .replaceData, .resumeServices, .restoreEtcdKeys, .restoreUsers,
@@ -167,6 +175,8 @@ package struct StepRunner: Sendable {
   ) throws(ForgeError) -> any Step {
     switch try planned.id.require(planned.arguments, "a command that gives it arguments") {
     case .machine(let returning): MachineStep(node: try node(), returning: returning)
+    case .layer(let isStaged):
+      PreparedLayerStep(node: try node(), isStaged: isStaged, readyBuilders: readyBuilders)
     case .resync(let awaits): ResyncZooKeeperStep(master: try node(), awaitsQuorum: awaits)
     case .newSystemDisk(let mark): MachineStep(node: try node(), reinstalling: mark)
     case .stageOverlay: try recoveryStep(for: planned, on: node)

@@ -37,12 +37,12 @@ import Testing
 
   @Test func aFailureOfSeveralNodesIsToldOnceByTheBoardAndOnceAtTheEnd() async throws {
     try await Executable.inFolder { tool in
-      let faults = (1...3).map { "--fault cloud-init-fails=lxb00\($0)" }.joined(separator: " ")
+      let faults = (1...3).map { "--fault cloud-init-fails=lxzk0\($0)" }.joined(separator: " ")
       let script = "stty cols 100 rows 40; dcosforge rehearse --watch \(faults)"
       let shown = try await tool.runNamed(in: "script -qec '\(script)' /dev/null").standardOutput
       #expect(shown.ranges(of: "known fault: ").count == 2, "\(shown)")
-      #expect(shown.ranges(of: "] FAILED: same as on lxb00").count == 1)
-      #expect(shown.contains("reachable lxb00[1-3]: "))
+      #expect(shown.ranges(of: "] FAILED: same as on lxzk0").count == 1)
+      #expect(shown.contains("reachable lxzk0[1-3]: "))
     }
   }
 

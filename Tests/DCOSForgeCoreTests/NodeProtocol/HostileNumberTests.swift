@@ -164,6 +164,9 @@ import Testing
       Sample(
         task: .trial(TrialRequest(.check, run: "up-1", at: node.address)), node: node,
         output: TrialReport.text(HTTPReading(http: 403, url: services.url, text: "no"))),
+      Sample(
+        task: .stagePackages(url: Cluster.url), node: node,
+        output: StageReport(.failed, detail: "no").text),
       Sample(task: .seal, node: node, output: SealReport.text),
       Sample(
         task: .runScript(Samples.script("false")), node: node,
@@ -248,6 +251,7 @@ import Testing
     case .ask(let question, _): return try shown(result, question, node)
     case .fetchPackages, .upgrade: return clean([try UpgradeReport(result, on: name).summary])
     case .backUp: return clean([try BackupReport(result, on: name).path])
+    case .stagePackages: return clean([try StageReport(result, on: name).detail])
     case .seal: try SealReport.check(result, on: name)
     case .restore: return clean([try RestoreReport(result, on: name).kept])
     case .setUpDisks, .stepClock, .repairZooKeeper, .repairMesos, .setAttributes:

@@ -56,6 +56,7 @@ import Testing
           GenerateRequest(folder: "/root/dcos", installer: Samples.sum, inputs: "abc"))
       ),
       ("fetch", .fetchServed(url: "http://10.1.1.8:8080")),
+      ("stage-packages", .stagePackages(url: "http://10.1.1.8:8080")),
       ("fetch-packages", .fetchPackages(upgrade)), ("upgrade", .upgrade(upgrade)),
       ("back-up", .backUp(BackupRequest(of: "it's", includesData: true))),
       ("restore", .restore(RestoreRequest(.stage, on: Samples.spec.nodes[1], of: Samples.spec))),

@@ -43,8 +43,8 @@ import Testing
     #expect(plan.refusals.isEmpty)
     #expect(plan.hasChanges)
     // 3 shared, 7 machines and logins, 7 x time and prerequisites, 6 x (ip-detect, fetch,
-    // preflight, install), 2 on the bootstrap node, the quorum, 3 joins, the verdict, the trial.
-    #expect(plan.steps.count == 63)
+    // preflight, stage, install), 3 on the bootstrap node, the quorum, 3 joins, verdict and trial.
+    #expect(plan.steps.count == 70)
   }
 
   @Test func nothingIsPlannedButTheVerdictWhenAllIsWell() {
@@ -75,11 +75,29 @@ import Testing
     }
   }
 
-  @Test func theFirstAgentIsTheCanaryOfTheOthers() throws {
-    let plan = self.plan(Samples.empty)
-    let canary = StepID(.join, Samples.name("lxb001"))
-    #expect(try #require(step(plan, .installAgent, "lxb001")).requires.contains(canary) == false)
-    #expect(try #require(step(plan, .installAgent, "lxb002")).requires.contains(canary))
+  @Test func onlyAFewBlankVMsAreInstalledWithoutACanary() {
+    func followers(_ plan: Plan) -> Int {
+      plan.steps.count {
+        $0.id.kind == .installAgent && $0.requires.contains(StepID(.join, Samples.name("lxb001")))
+      }
+    }
+    var spec = Samples.spec
+    for number in 4...6 {
+      #expect(followers(plan(Samples.empty, wanted: Samples.wanted(spec))) == 0)
+      spec.nodes.append(
+        NodeSpec(
+          name: Samples.name("lxb00\(number)"), role: .agent,
+          address: Samples.address("10.1.1.10\(number)")))
+    }
+    #expect(followers(plan(Samples.empty, wanted: Samples.wanted(spec))) == 5)
+    spec = Samples.spec
+    spec.nodes[6].existing = ExistingMachine(hostKey: [])
+    #expect(followers(plan(Samples.empty, wanted: Samples.wanted(spec))) == 2)
+    var kept = Samples.complete { $0.role.isAgent ? .notRunning : nil }
+    for index in 4...6 { kept.only.domains[index].mark?.pending = [.installation] }
+    #expect(followers(plan(kept)) == 0)
+    kept.only.domains[6].mark?.keptSerials = ["data"]
+    #expect(followers(plan(kept)) == 2)
   }
 
   @Test func publicAgentsComeAfterThePrivateOnes() throws {

@@ -23,6 +23,8 @@ import Testing
   private static let rehearsal: Rehearsal = {
     var spec = Samples.spec
     spec.nodes.removeAll { $0.name.description > "lxb001" && $0.role == .agent }
+    // The layer that `up` builds for the agent then does not fit a master, whose wipe builds one.
+    spec.nodes[4].size.disk = .gibibytes(99)
     return Rehearsal(spec)
   }()
 
@@ -141,16 +143,16 @@ import Testing
       (1...volumes).map { subject.scenario(faults: [.diskFull(atVolume: $0)]) })
   }
 
-  /// The first of the wiped nodes makes a prepared layer on the way.
-  @Test(arguments: ["lxzk01", "lxzk02", "lxb001"])
-  func aNodeMayLoseItsPowerAtAnyTimeOfAWipe(node: String) throws {
-    let wipe = try #require(Subject.wipe.reference.simulationRun.commandRuns.first)
-    let whole = wipe.elapsed
-    #expect(wipe.report?.records.contains { $0.step.id.kind == .preparedLayer } == true)
+  /// Both build a prepared layer and stage packages on the way.
+  @Test(arguments: Subject.making, ["lxzk01", "lxzk02", "lxb001"])
+  func aNodeMayLoseItsPowerAtAnyTime(subject: Subject, node: String) throws {
+    let run = try #require(subject.reference.simulationRun.commandRuns.first)
+    let kinds = Set(run.report?.records.map(\.step.id.kind) ?? [])
+    #expect(kinds.isSuperset(of: [.preparedLayer, .stagePackages]))
     tryAll(
-      "wipe: \(node) loses its power",
+      "\(subject): \(node) loses its power",
       (0..<100).map {
-        Subject.wipe.scenario(faults: [.powersOff(Samples.name(node), at: whole * $0 / 100)])
+        subject.scenario(faults: [.powersOff(Samples.name(node), at: run.elapsed * $0 / 100)])
       })
   }
 

@@ -112,7 +112,7 @@ import Testing
     #expect(simulationRun.commandRuns.last?.isWell == true)
   }
 
-  @Test(arguments: ["lxzk02@9m", "lxb001@100s", "lxb001@20s"])
+  @Test(arguments: ["lxzk02@9m", "lxb002@100s", "lxb002@20s"])
   func aStepThatLosesItsNodeSaysThatTheVMIsOff(_ when: String) throws {
     let fault = try FaultSyntax.fault("powers-off=\(when)", of: Samples.spec)
     let run = Simulated.rehearsal.trial(Scenario(seed: 1, faults: [fault])).commandRuns.first

@@ -142,6 +142,13 @@ import Testing
     imported.spec.nodes.removeAll { $0.role == .bootstrap }
     var recovered = Samples.wanted(spec)
     recovered.installer.recoveredVersion = spec.dcos.version
+    let large = Samples.wanted(spec).withInstaller(size: 900_000_000)
+    var largeWiped = wiped
+    largeWiped.installer.content = large.installer.content
+    var resumed = complete.recordingWipe(of: going)
+    for name in going { resumed.nodes[name] = nil }
+    var crowded = Samples.spec(on: 2)
+    crowded.parallel.preparations = 1
     var unknown = stopped
     for index in spec.nodes.indices { unknown.only.domains[index].mark?.pending = [.installation] }
     return scripted + dayTwoPlans + removalPlans + [
@@ -156,6 +163,9 @@ import Testing
         Samples.spec(on: 2),
         Planner(Samples.wanted(Samples.spec(on: 2)), observed: Samples.empty(on: 2)).plan()
       ),
+      (spec, Planner(large, observed: Samples.empty).plan()),
+      (spec, Planner(largeWiped, observed: resumed, Request(wiped: going, force: true)).plan()),
+      (crowded, Planner(Samples.wanted(crowded), observed: Samples.empty(on: 2)).plan()),
       (spec, wipe(complete).plan()),
       (spec, wipe(oneDown).plan()),
       (spec, wipe(complete, rejoins: false).plan()),

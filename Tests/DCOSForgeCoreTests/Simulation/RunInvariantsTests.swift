@@ -69,7 +69,7 @@ import Testing
         == "limits: 2 installs at once, 1 are allowed")
     spec.parallel.transfers = 0
     #expect(
-      try violation(spec, [starts(.generate, "lxcm02")])
+      try violation(spec, [starts(.uploadInstaller, "lxcm02")])
         == "limits: 1 transfers at once, 0 are allowed")
     spec = Samples.spec
     spec.parallel.preparations = 1

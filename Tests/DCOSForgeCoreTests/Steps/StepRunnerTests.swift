@@ -28,6 +28,7 @@ import Testing
       case .createSnapshot, .revertSnapshot, .deleteSnapshot: .snapshot(.create, name: "a")
       case .reimage: .reimage(savesCheckpoint: true, isForced: false)
       case .recoverAgent: .recoverAgent(volumes: [])
+      case .layerBuilder, .preparedLayer: .layer(isStaged: true)
       case .saveSurvivor: .saveSurvivor(among: [])
       case .trial: .trial(agents: [], excluded: [])
       case .destroy: .destroy(keepsImage: false)

@@ -23,7 +23,7 @@ struct DestroyCommand: AsyncParsableCommand {
   @OptionGroup var confirmation: Confirmation
   @OptionGroup var obsoleteVerbose: Obsolete.Verbose
 
-  @Flag(help: "Keep the pool and the base image, so the next up skips the upload.")
+  @Flag(help: "Keep the pool, the base image and the prepared layers, to speed up the next up.")
   var keepImage = false
 
   func run() async throws {
@@ -45,7 +45,8 @@ struct DestroyCommand: AsyncParsableCommand {
       return Console.standard.printData(try record.prettyJSON())
     }
     Console.standard.printResult(
-      "\(session.spec.name): 0 owned objects left" + (keepImage ? " except the base image" : ""))
+      "\(session.spec.name): 0 owned objects left"
+        + (keepImage ? " except the base image and prepared layers" : ""))
     let existing = session.spec.existingNodes.map(\.name.description)
     if !existing.isEmpty {
       Console.standard.printNote(

@@ -117,9 +117,8 @@ package struct ClusterSpec: Hashable, Sendable {
     let emulates = hypervisors.contains { hypervisor in
       hosts[hypervisor.name].map { !hypervisor.usesKVM(on: $0) } ?? false
     }
-    if parallel.preparations == nil, emulates {
-      parallel.preparations = hosts.values.reduce(0) { $0 + $1.processors }
-    }
+    parallel.fillDefaults(
+      processors: hosts.values.reduce(0) { $0 + $1.processors }, emulates: emulates)
     return parallel
   }
 }
@@ -301,6 +300,8 @@ package struct DCOSSpec: Hashable, Sendable {
   package var nginxArchive: ArtifactSource?
   /// The region of Mesos's fault domains; nil for none.
   package var region: String?
+  /// Whether nodes unpack the packages ahead of `dcos_install.sh`.
+  package var stagesPackages = true
 
   /// Makes a release with the standard way of serving.
   package init(version: DCOSVersion, installer: ArtifactSource, genconf: String) {
@@ -417,25 +418,6 @@ package struct LimitSpec: Hashable, Sendable {
   package var answer: Duration = .seconds(10)
   /// Until a guest is off: systemd gives each unit 90 s, and emulated guests are slow.
   package static let powerOff = Duration.seconds(300)
-
-  package init() {}
-}
-
-/// How many steps may run at once.
-package struct ParallelSpec: Hashable, Sendable {
-  /// Steps of any kind, over the whole run.
-  package var steps = 32
-  /// Calls that create or start machines on one hypervisor.
-  package var machines = 8
-  /// Large uploads from this machine.
-  package var transfers = 4
-  /// Nodes that fetch and install DC/OS from the bootstrap node at once.
-  package var installs = 10
-  /// The agents of one batch of an upgrade, in per cent of all; a batch has at least one.
-  package var upgradePercent = 10
-  /// Nodes that boot, get their prerequisites or generate DC/OS at once; nil limits them only where
-  /// machines are emulated, to the processors of the hypervisor's host.
-  package var preparations: Int?
 
   package init() {}
 }

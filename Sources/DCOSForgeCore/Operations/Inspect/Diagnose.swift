@@ -76,9 +76,11 @@ package struct Diagnose: Sendable {
     if hasDeadline { await reader.read() } else { await reader.readPatiently() }
   }
 
-  /// Reads everything and explains the first cause.
-  package func run() async -> Diagnosis {
-    await reader.connections.closing { await diagnosis(of: await readHealth()) }
+  /// Reads everything, unless a run has just done so, and explains the first cause.
+  package func run(reusing health: ClusterHealth? = nil) async -> Diagnosis {
+    await reader.connections.closing {
+      if let health { await diagnosis(of: health) } else { await diagnosis(of: await readHealth()) }
+    }
   }
 
   /// As ``run()``, and then for the first failure of other nodes, `limit` in all.

@@ -10,7 +10,7 @@ package struct Destroy: Sendable {
   private let context: ForgeContext
   private let keepsImage: Bool
 
-  /// With `keepingImage` the pools stay, with the base images.
+  /// With `keepingImage` the pools stay, with the base images and the prepared layers.
   package init(_ spec: ClusterSpec, context: ForgeContext, keepingImage: Bool = false) {
     self.identity = ClusterIdentity(spec)
     self.context = context

@@ -113,7 +113,7 @@ struct PlanRunner: Sendable {
         (step, deadline) async throws(ForgeError) in try await steps.run(step, until: deadline)
       }
     }
-    report.losses = steps.incurredLosses
+    (report.losses, report.health) = (steps.incurredLosses, steps.health)
     return report
   }
 

@@ -48,7 +48,9 @@ package enum StepKind: String, CaseIterable, Sendable {
   case remove
   /// An agent's checkpoint is saved and its system disk erased; its data disks stay.
   case reimage
-  /// A disk with the prerequisites, which backs the disks of later VMs.
+  /// The VM that builds a layer has the prerequisites, before the packages are served.
+  case layerBuilder = "layer-builder"
+  /// A disk with the prerequisites and the staged packages, which backs the disks of later VMs.
   case preparedLayer = "prepared-layer"
   /// A VM is shut down.
   case stop
@@ -95,7 +97,9 @@ package enum StepKind: String, CaseIterable, Sendable {
   case upgradeGate = "upgrade-gate"
   /// What an upgrade could lose is in the state directory.
   case backup
-  /// genconf and installer on the bootstrap node, `dcos_generate_config.sh` run.
+  /// `dcos_generate_config.sh` is on the bootstrap node.
+  case uploadInstaller = "upload-installer"
+  /// genconf on the bootstrap node, `dcos_generate_config.sh` run.
   case generate
   /// The nginx container.
   case serve
@@ -105,6 +109,8 @@ package enum StepKind: String, CaseIterable, Sendable {
   case fetch
   /// DC/OS's own preflight and ours.
   case preflight
+  /// The packages of an installation are unpacked beside `/opt/mesosphere`.
+  case stagePackages = "stage-packages"
   /// The packages of an upgrade are on the node.
   case fetchPackages = "fetch-packages"
   /// The databases of a new master cannot start before it has the survivor's data.

@@ -10,6 +10,8 @@ package enum StepArguments: Hashable, Sendable {
   case stageOverlay
   /// In place of `machine`: the plan is made again once the pool can be listed.
   case replan
+  /// `isStaged` if the layer holds DC/OS's packages.
+  case layer(isStaged: Bool)
   case saveSurvivor(among: [NodeName])
   /// `keptAgents` have no VM, and are marked gone because their disks are erased.
   case drain(keptAgents: [OwnershipMark])
@@ -25,7 +27,7 @@ package enum StepArguments: Hashable, Sendable {
   case restart(StopMode, appliesChanges: Bool)
   /// `name` is libvirt's.
   case snapshot(SnapshotAction, name: String)
-  /// `keepsImage` leaves the pool with the base images.
+  /// `keepsImage` leaves the pool with the base images and the prepared layers.
   case destroy(keepsImage: Bool)
   /// A node that is installed only according to its VM's metadata is checked once it answers.
   case reachable(isAssumedInstalled: Bool)

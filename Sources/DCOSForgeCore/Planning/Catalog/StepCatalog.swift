@@ -58,10 +58,18 @@ package enum StepCatalog {
         .rejoinGates,
       ], after: [.all(.reachable, of: .masters)]),
     StepRow(
-      .preparedLayer, .each(.nodes), stage: .machines, prepares: true, retry: .layer,
-      usualTime: .seconds(150),
-      limit: { $0.boot * 2 + $0.prerequisites },
+      .layerBuilder, .each(.nodes), stage: .machines, prepares: true, retry: .layer,
+      usualTime: .seconds(130), limit: { $0.boot + $0.prerequisites },
       requires: [.step(.network), .step(.pool), .step(.baseImage), .step(.remove)]),
+    StepRow(
+      .preparedLayer, .each(.nodes), stage: .machines, prepares: true, retry: .layer,
+      usualTime: .seconds(100),
+      limit: { $0.boot * 2 + $0.prerequisites + $0.install },
+      requires: [
+        .step(.network), .step(.pool), .step(.baseImage), .step(.remove), .step(.layerBuilder),
+        .some(.serve, of: .bootstrap, "serve (if it stages packages)"),
+      ],
+      after: [.some(.preparedLayer, of: .nodes, "the same layer on the previous hypervisor")]),
     StepRow(
       .stop, .each(.nodes), stage: .machines, retry: .hypervisor, usualTime: .seconds(10),
       limit: { _ in LimitSpec.powerOff + .seconds(60) }, losses: powerOff,
@@ -93,6 +101,7 @@ package enum StepCatalog {
         .step(.network), .step(.pool), .step(.baseImage), .step(.remove), .step(.stop),
         .step(.reimage),
         .some(.reachable, of: .masters, "for a new master, reachable of the stopped ones"),
+        .some(.serve, of: .bootstrap, "serve (if its layer waits for that)"),
       ],
       after: [.some(.preparedLayer, of: .nodes, "prepared-layer that it starts from")]),
     StepRow(
@@ -179,10 +188,17 @@ package enum StepCatalog {
       limit: { $0.transfer + $0.quorum },
       requires: [.step(.upgradeGate)]),
     StepRow(
-      .generate, .each(.bootstrap), stage: .bootstrap, lane: .transfers, prepares: true,
+      .uploadInstaller, .each(.bootstrap), stage: .bootstrap, lane: .transfers, retry: .node,
+      usualTime: .seconds(5), limit: \.transfer,
+      // A data disk or a script may mount its directory; a refused upgrade keeps the old installer.
+      requires: [.step(.reachable), .step(.disks), .step(.preScripts), .step(.backup)]),
+    StepRow(
+      .generate, .each(.bootstrap), stage: .bootstrap, prepares: true,
       retry: .node, usualTime: .seconds(150), limit: { $0.generate + $0.transfer },
       // What is generated is a sign for later runs that the backup was made.
-      requires: [.step(.reachable), .step(.prerequisites), .step(.backup)],
+      requires: [
+        .step(.reachable), .step(.prerequisites), .step(.backup), .step(.uploadInstaller),
+      ],
       after: [
         .some(.reachable, of: .members, "reachable of the nodes that verify a recovered installer")
       ],
@@ -212,6 +228,12 @@ package enum StepCatalog {
         .step(.fetch), .step(.prerequisites), .step(.time), .step(.ipDetect), .step(.reachPeers),
       ], input: .installerChecksum),
 
+    // Its command times out first, and then the node is installed without a stage.
+    StepRow(
+      .stagePackages, .each(.members), stage: .preflight, lane: .installs, retry: .never,
+      usualTime: .seconds(70), limit: { $0.install + $0.answer + .seconds(60) },
+      requires: [.step(.preflight)],
+      after: [.some(.stagePackages, of: .masters, "stage-packages of the masters (for agents)")]),
     StepRow(
       .fetchPackages, .each(.members), stage: .preflight, retry: .install, usualTime: .seconds(50),
       limit: \.transfer,
@@ -223,11 +245,11 @@ package enum StepCatalog {
       limit: \.install, requires: [.step(.saveSurvivor), .step(.preflight)]),
     StepRow(
       .installMaster, .each(.masters), stage: .masters, lane: .installs, retry: .install,
-      usualTime: .seconds(220),
+      usualTime: .seconds(80),
       limit: \.install,
 
       // A fault that all nodes share fails the masters too, so they need not wait for the agents.
-      requires: [.all(.preflight, of: .masters), .step(.fenceMaster)],
+      requires: [.all(.preflight, of: .masters), .step(.stagePackages), .step(.fenceMaster)],
       input: .installerChecksum),
 
     StepRow(
@@ -310,11 +332,11 @@ package enum StepCatalog {
       ], input: .upgradeScripts),
     StepRow(
       .installAgent, .each(.agents), stage: .agents, lane: .installs, retry: .install,
-      usualTime: .seconds(220),
+      usualTime: .seconds(80),
       limit: \.install,
       requires: [
-        .step(.preflight), .step(.quorum), .all(.upgradeAgent, of: .agents),
-        .some(.join, of: .agents, "join of the first agent (for all others)"),
+        .step(.preflight), .step(.stagePackages), .step(.quorum), .all(.upgradeAgent, of: .agents),
+        .some(.join, of: .agents, "join of the canary (if there is one)"),
       ],
       after: [
         .some(.join, of: .privateAgents, "join of the private agents (for public ones)")
@@ -360,19 +382,19 @@ package enum StepCatalog {
       .restart, .each(.nodes), stage: .agents, retry: .hypervisor, usualTime: .seconds(80),
       limit: { LimitSpec.powerOff + $0.boot + $0.quorum * 2 + $0.join * 2 }, losses: powerOff,
       requires: [
-        .everything(but: [.preparedLayer, .retire, .health, .trial]),
+        .everything(but: [.layerBuilder, .preparedLayer, .retire, .health, .trial]),
         .some(.restart, of: .nodes, "restart of the previous master or batch of agents"),
       ]),
     StepRow(
       .retire, .each(.departed), stage: .agents, retry: .never, usualTime: .seconds(15),
       limit: { $0.quorum + LimitSpec.powerOff + $0.join * 2 },
       losses: powerOff,
-      requires: [.everything(but: [.preparedLayer, .health, .trial])]),
+      requires: [.everything(but: [.layerBuilder, .preparedLayer, .health, .trial])]),
 
     StepRow(
       .health, .once, stage: .health, retry: .never, usualTime: .seconds(15), limit: \.health,
       changes: false,
-      requires: [.everything(but: [.preparedLayer, .trial])]),
+      requires: [.everything(but: [.layerBuilder, .preparedLayer, .trial])]),
     StepRow(
       .trial, .once, stage: .health, retry: .hypervisor, usualTime: .seconds(6),
       limit: { LimitSpec.trialLimit + $0.health }, changes: false, requires: [.step(.health)]),

@@ -6,8 +6,7 @@ struct Situation {
   var node: NodeSpec
   var transition: MachineTransition
   var inside: ObservedCluster.Node
-  /// The node in whose place the prepared layer is made that this one waits for; nil for none.
-  var layerMaker: NodeName?
+  var layerBuild: LayerBuild?
   /// The node's own VM.
   let vm: VM?
   /// Whether it cannot be asked, and its VM's metadata is trusted that it is installed.
@@ -93,6 +92,12 @@ struct Situation {
 
   /// Whether a master that is being reinstalled has the cluster's data all the same.
   var keepsStores: Bool { keepsDataDisks && remains.keepsStores }
+
+  /// Whether it is a VM that has brought no disk from an earlier installation.
+  var isBlank: Bool {
+    node.existing == nil && !returns && !keepsDataDisks
+      && lastingMark?.keptSerials.isEmpty != false
+  }
 
   var awaitsRejoin: Bool { vm?.mark.pending.contains(.rejoin) == true }
 

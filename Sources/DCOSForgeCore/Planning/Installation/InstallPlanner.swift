@@ -12,6 +12,24 @@ struct InstallPlanner {
   let step: StepFactory
   private var spec: ClusterSpec { blueprint.spec }
 
+  /// So many agents on blank VMs are installed without a canary, which would cost more time than
+  /// reimaging them.
+  private static let fewAgents = 5
+
+  var packagesForLayers: LayerPlanner.Packages {
+    // An upgrade generates only after its gate, which waits for every new VM.
+    guard upgrade.nodes.isEmpty, !defersUpgrade,
+      let bootstrap = situations.first(where: { $0.node.role == .bootstrap }),
+      !bootstrap.isAssumedInstalled
+    else { return .unavailable }
+    guard let serve = bootstrapSteps(bootstrap).last else { return .served }
+    // Masters would wait in `reach-peers` for the agent that waits for its layer.
+    return blueprint.request.extent.lastStage < .bootstrap || spansHosts
+      ? .unavailable : .servedBy(serve.id)
+  }
+
+  private var spansHosts: Bool { spec.hypervisors.count > 1 || !spec.existingNodes.isEmpty }
+
   func preparationSteps(_ situation: Situation) -> [PlannedStep] {
     guard !situation.isAssumedInstalled else { return [] }
     let node = situation.node
@@ -32,7 +50,7 @@ struct InstallPlanner {
     }
     if let reason = situation.install {
       steps.append(step(.ipDetect, node.name, reason: reason))
-      if spec.hypervisors.count > 1 || !spec.existingNodes.isEmpty {
+      if spansHosts {
         steps.append(
           step(
             .reachPeers, node.name, reason: "must reach nodes on other hosts",
@@ -70,6 +88,9 @@ struct InstallPlanner {
           ? "DC/OS has not been generated"
           : "configuration or installer changed since the last run")
       let asked = witnesses.map { StepID(.reachable, $0) }
+      // An existing machine's free space is checked first.
+      let look = situation.node.existing == nil ? [] : [StepID(.prerequisites, node)]
+      steps.append(step(.uploadInstaller, node, reason: reason, requires: look))
       steps.append(
         step(.generate, node, reason: reason, after: asked)
           .with(.generate(witnesses: witnesses, upgradesFrom: upgrade.releases.sorted())))
@@ -92,6 +113,7 @@ struct InstallPlanner {
         step($0, situation.node.name, reason: situation.install ?? "")
       }
     }
+    steps += stagingSteps(due)
     if !due.isEmpty, spec.bootstrap == nil {
       steps.append(step(.verifyServed, reason: "new nodes install from \(spec.bootstrapURL)"))
     }
@@ -108,20 +130,33 @@ struct InstallPlanner {
     return steps + agentSteps(agents)
   }
 
-  /// The first agent is the canary: the others begin once the leader lists it.
+  /// Agents let the masters have the bootstrap node first, and stage while the quorum forms.
+  private func stagingSteps(_ due: [Situation]) -> [PlannedStep] {
+    guard spec.dcos.stagesPackages else { return [] }
+    let masters = due.masters.map { StepID(.stagePackages, $0.node.name) }
+    return due.filter { $0.facts?.dcos != .installing }.map {
+      step(
+        .stagePackages, $0.node.name, reason: $0.install ?? "",
+        after: $0.node.role.isAgent ? masters : [])
+    }
+  }
+
+  /// Where a failure would cost more than a few blank VMs, the first agent is the canary: the
+  /// others begin once the leader lists it.
   ///
   /// Public agents come last.
   private func agentSteps(_ agents: [Situation]) -> [PlannedStep] {
-    guard let canary = agents.first else { return [] }
+    let needsCanary = agents.count > Self.fewAgents || !agents.allSatisfy(\.isBlank)
+    let canary = needsCanary && agents.count > 1 ? agents[0].node.name : nil
     let privateJoins = agents.filter { $0.node.role == .agent }.map { StepID(.join, $0.node.name) }
     return agents.flatMap { situation -> [PlannedStep] in
       let node = situation.node
-      let isCanary = node.name == canary.node.name
+      let isCanary = node.name == canary
       return [
         step(
           .installAgent, node.name, reason: situation.install ?? "",
-          requires: isCanary ? [] : [StepID(.join, canary.node.name)],
-          after: node.role == .publicAgent ? privateJoins.filter { $0.node != node.name } : []),
+          requires: isCanary ? [] : canary.map { [StepID(.join, $0)] } ?? [],
+          after: node.role == .publicAgent ? privateJoins : []),
         step(
           .join, node.name,
           reason: isCanary

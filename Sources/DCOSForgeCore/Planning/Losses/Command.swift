@@ -10,7 +10,7 @@ package enum Command: String, CaseIterable, Sendable {
     .baseImage, .drain, .quorumGuard, .remove, .preparedLayer, .machine, .autostart, .preScripts,
     .time, .prerequisites, .ipDetect, .reachPeers, .generate, .serve, .verifyServed, .fetch,
     .preflight, .installMaster, .installAgent, .join, .postScripts, .reimage, .recoverAgent,
-    .resolvers,
+    .resolvers, .layerBuilder, .uploadInstaller, .stagePackages,
   ])
   private static let rebuilding = installing.union([
     .saveSurvivor, .fenceMaster, .stageBackup, .replaceData, .resumeServices, .restoreEtcdKeys,

@@ -128,7 +128,12 @@ extension ClusterIdentity {
   func volumesToDestroy(_ found: ObservedHypervisor, keepingImage: Bool) -> [String] {
     let all = found.poolContents?.all ?? []
     return plainVolumes(among: all, domains: found.domains)
-      + all.filter { isOursByName($0) && !(keepingImage && Blueprint.isBase($0)) }
+      + all.filter { isOursByName($0) && !(keepingImage && Self.isImage($0, among: all)) }
+  }
+
+  /// Whether `destroy --keep-image` keeps the volume: a base image, or a sealed layer over one.
+  package static func isImage(_ volume: String, among volumes: [String]) -> Bool {
+    Blueprint.isBase(volume) || PreparedLayer.isSealed(volume, among: volumes)
   }
 
   /// What `destroy` takes of the cluster's pool, in words; nil for nothing.

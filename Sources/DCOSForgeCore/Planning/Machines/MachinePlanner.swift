@@ -23,16 +23,15 @@ struct MachinePlanner {
       return situation.rolls ? [] : steps + starts.steps(situation)
     }
     steps += removals.steps(situation)
-    if situation.layerMaker == node.name {
-      steps.append(
-        step(
-          .preparedLayer, node.name, reason: "not built yet; later VMs start from it"))
-    }
+    let build = situation.layerBuild
+    if let build, build.builder == node.name { steps += layerSteps(build) }
     if let reason = machineReason(situation), !situation.rolls {
       steps.append(
         step(
-          .machine, node.name, reason: reason, requires: masterListChecks(before: situation),
-          after: situation.layerMaker.map { [StepID(.preparedLayer, $0)] } ?? []
+          .machine, node.name, reason: reason,
+          // After a rejected configuration, the next run is sooner done with a layer than without.
+          requires: masterListChecks(before: situation) + [build?.serve].compactMap(\.self),
+          after: build.map { [StepID(.preparedLayer, $0.builder)] } ?? []
         ).with(machineArguments(situation)))
       if situation.replacesDisks {
         steps[steps.count - 1].losses =
@@ -51,6 +50,17 @@ struct MachinePlanner {
           .reachable(isAssumedInstalled: situation.isAssumedInstalled)))
     }
     return steps + starts.stepsAfterBoot(situation)
+  }
+
+  private func layerSteps(_ build: LayerBuild) -> [PlannedStep] {
+    let layer = step(
+      .preparedLayer, build.builder, reason: "not built yet; later VMs start from it",
+      requires: [build.serve].compactMap(\.self),
+      after: build.previous.map { [StepID(.preparedLayer, $0)] } ?? [])
+    let builder = step(.layerBuilder, build.builder, reason: "while DC/OS is generated")
+    return (build.serve == nil ? [layer] : [builder, layer]).map {
+      $0.with(.layer(isStaged: build.isStaged))
+    }
   }
 
   /// What a master without VM and disks waits for while no installed master has answered.
@@ -104,41 +114,12 @@ struct MachinePlanner {
     return disk.backing == blueprint.baseVolume.name ? "" : "; starts from a prepared layer"
   }
 
-  /// Chooses the nodes in whose place missing layers are made, and those that wait for them.
-  ///
-  /// A wipe makes one for later machines. Where few nodes are prepared at once, and at least twice
-  /// as many need the same, all of them start from one: a machine boots in a third of the time that
-  /// its preparation takes. None is made while a machine that was cut off in making one stands in
-  /// another node's place: it may run on that very disk.
-  func withLayers(_ situations: [Situation]) -> [Situation] {
-    let crowd = inventory.spec.parallel(on: inventory.hypervisors.mapValues(\.host)).preparations
-      .map { 2 * $0 }
-    guard blueprint.usesLayers, crowd != nil || !request.wiping.isEmpty else {
-      return situations
+  /// With the prepared layers that these nodes build, and wait for.
+  func withLayers(_ situations: [Situation], _ packages: LayerPlanner.Packages) -> [Situation] {
+    LayerPlanner(inventory: inventory, packages: packages).assigning(to: situations) {
+      $0.transition.makes && !$0.returns && $0.node.fitsLayer && !$0.keepsDataDisks
+        && masterListChecks(before: $0).isEmpty
     }
-    let unfinished = inventory.owned.filter(\.mark.preparesLayer)
-    let places = Dictionary(
-      grouping: situations.indices.filter {
-        situations[$0].transition.makes && !situations[$0].returns && situations[$0].node.fitsLayer
-          && masterListChecks(before: situations[$0]).isEmpty && !situations[$0].keepsDataDisks
-      }
-    ) { place in
-      let node = situations[place].node
-      return LayerPlace(layer: blueprint.layer(node), hypervisor: inventory.placement[node.name])
-    }
-    var situations = situations
-    for (wanted, places) in places
-    where !wanted.layer.isSealed(among: inventory.volumes[wanted.hypervisor, default: []]) {
-      let isShared = crowd.map { places.count >= $0 } ?? false
-      let maker = places.map { situations[$0].node.name }.first { node in
-        (isShared || request.wiping.contains(node))
-          && unfinished.allSatisfy { $0.mark.node == node }
-      }
-      for place in places where isShared || situations[place].node.name == maker {
-        situations[place].layerMaker = maker
-      }
-    }
-    return situations
   }
 
   /// About VMs that get a size at which DC/OS is known to fail.
@@ -162,10 +143,4 @@ struct MachinePlanner {
   private func hasOtherSize(_ node: NodeSpec, than mark: OwnershipMark) -> Bool {
     mark.parts[.memory] != "\(node.size.memory)" || mark.parts[.vcpus] != "\(node.size.vcpus)"
   }
-}
-
-/// A layer in the pool of one hypervisor.
-private struct LayerPlace: Hashable {
-  let layer: PreparedLayer
-  let hypervisor: String
 }

@@ -1,8 +1,8 @@
 package import ForgeModel
 import ForgeNodeProtocol
 
-/// A prepared layer: the disk of a machine that got the prerequisites and was then sealed, on which
-/// disks of later machines stand in place of the base image.
+/// A prepared layer: the disk of a machine that got the prerequisites, perhaps DC/OS's staged
+/// packages, and was then sealed. It backs the disks of later machines in place of the base image.
 ///
 /// It is two volumes of the cluster's pool: the disk itself, and an empty one that is made last,
 /// once the disk is sealed and its machine gone. A disk alone is what a run that was cut off left,
@@ -36,6 +36,16 @@ package struct PreparedLayer: Hashable, Sendable {
     return domain
   }
 
+  /// The names of the disk and the marker of the layer that a volume belongs to.
+  package static func volumes(of volume: String) -> [String] {
+    endings.map { String(volume.prefix { $0 != "." }) + $0 }
+  }
+
+  /// Whether a volume belongs to a layer that is among the volumes of the pool, sealed.
+  package static func isSealed(_ volume: String, among volumes: some Collection<String>) -> Bool {
+    owns(volume) && Self.volumes(of: volume).allSatisfy(volumes.contains)
+  }
+
   /// Whether a volume of our pool belongs to a layer, this cluster file's or an earlier one's.
   package static func owns(_ volume: String) -> Bool {
     endings.contains { ending in
@@ -58,15 +68,34 @@ extension Blueprint {
   ///
   /// All nodes but the bootstrap node get the same prerequisites, so they share one. The size of
   /// the disk counts because cloud-init grows the file system to it; login, resolvers and domain
-  /// because they stay on the disk.
-  package func layer(_ node: NodeSpec) -> PreparedLayer {
+  /// because they stay on the disk. DC/OS's configuration does not: a stage has none of it.
+  package func layer(_ node: NodeSpec, staged: Bool = false) -> PreparedLayer {
     let made = mark(node).parts
     let parts = [.image, .boot, .disk, .range, .resolvers, .domain, .login].map { made[$0] ?? "" }
     var preparation = preparation(node)
     if preparation.role != .bootstrap { preparation.role = .agent }
-    let scripts = [NodeTask.prepare(preparation), .seal].map(\.script)
+    let scripts =
+      [NodeTask.prepare(preparation), .seal].map(\.script) + (staged ? ["staged"] : [])
     let key = Self.digest(parts + [wanted.keys.userPublicLine, baseVolume.name] + scripts)
     return PreparedLayer(key: Self.short(key), capacity: node.size.disk, over: baseVolume)
+  }
+
+  /// The layers that a node can start from, the best first.
+  ///
+  /// The other nodes' prerequisites include those of the bootstrap node.
+  func layers(_ node: NodeSpec) -> [PreparedLayer] {
+    var agent = node
+    agent.role = .agent
+    return (node.role == .bootstrap ? [layer(node)] : [])
+      + (spec.dcos.stagesPackages ? [layer(agent, staged: true)] : []) + [layer(agent)]
+  }
+
+  /// The disks of the layers among these volumes that no node of the cluster file would start from.
+  package func outdatedLayers(among volumes: Set<String>) -> [String] {
+    let kinds = Dictionary(grouping: spec.nodes) { [$0.role.rawValue, "\($0.size.disk)"] }
+    let current = kinds.values.flatMap { layers($0[0]) }.map(\.disk.name)
+    return Set(volumes.filter(PreparedLayer.owns).map { PreparedLayer.volumes(of: $0)[0] })
+      .subtracting(current).sorted()
   }
 
   /// The system disk of a node: over its layer where that is among the volumes of the pool, else
@@ -78,8 +107,9 @@ extension Blueprint {
     guard usesLayers, node.fitsLayer, volumes.contains(where: PreparedLayer.owns) else {
       return disk
     }
-    let layer = layer(node)
-    if layer.isSealed(among: volumes) { disk.backing = layer.disk.name }
+    if let layer = layers(node).first(where: { $0.isSealed(among: volumes) }) {
+      disk.backing = layer.disk.name
+    }
     return disk
   }
 }

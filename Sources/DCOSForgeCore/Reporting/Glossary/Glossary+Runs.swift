@@ -11,7 +11,9 @@ extension Glossary {
     quorum-guard: the remaining masters keep the quorum without the node
     remove: a node's VM of an earlier generation is gone; after `wipe`, its disks too
     reimage: an agent's checkpoint is saved and its system disk erased; its data disks stay
-    prepared-layer: a disk with the prerequisites, which backs the disks of later VMs
+    layer-builder: the VM that builds a layer has the prerequisites, before the packages are served
+    prepared-layer: a disk with the prerequisites and the staged packages, which backs the disks \
+    of later VMs
     stop: a VM is shut down
     create-snapshot: every VM has a part of the snapshot
     revert-snapshot: every VM has the disks and the definition of the snapshot
@@ -35,11 +37,13 @@ extension Glossary {
     reach-peers: the node reaches the others across hypervisors
     upgrade-gate: the cluster is healthy enough to be upgraded
     backup: what an upgrade could lose is in the state directory
-    generate: genconf and installer on the bootstrap node, `dcos_generate_config.sh` run
+    upload-installer: `dcos_generate_config.sh` is on the bootstrap node
+    generate: genconf on the bootstrap node, `dcos_generate_config.sh` run
     serve: the nginx container
     verify-served: the original bootstrap node of an imported cluster serves what the masters run
     fetch: the served files arrive on the node
     preflight: DC/OS's own preflight and ours
+    stage-packages: the packages of an installation are unpacked beside /opt/mesosphere
     fetch-packages: the packages of an upgrade are on the node
     install-master: `dcos_install.sh` on a master
     upgrade-masters: DC/OS on the masters is upgraded, one at a time

@@ -91,6 +91,13 @@ extension SimulatedWorld {
 
   // MARK: installing
 
+  func servedRelease(at url: String) -> String? {
+    served(at: url).map { Self.release(in: $0.inputs) }
+  }
+
+  /// The part of an installation that downloads and unpacks packages; an assumption.
+  static func unpacking(in installation: Duration) -> Duration { installation * 2 / 3 }
+
   /// Starts `dcos_install.sh`; it runs on without a connection.
   mutating func startInstallation(_ wanted: Installation, on disk: String) {
     guard var node = machines[disk] else { return }
@@ -100,7 +107,11 @@ extension SimulatedWorld {
       machines[disk]?.installationFailure = "curl: (7) Failed to connect to \(wanted.bootstrapURL)"
       return
     }
-    let delay = node.draw.duration(in: timings.install)
+    var delay = node.draw.duration(in: timings.install)
+    if wanted.usesStage, node.stage == Self.release(in: wanted.inputs) {
+      delay -= Self.unpacking(in: delay)
+    }
+    node.stage = nil
     node.installation = (wanted, now, now.advanced(by: delay))
     node.installationFailure = nil
     if node.dcos == .absent {

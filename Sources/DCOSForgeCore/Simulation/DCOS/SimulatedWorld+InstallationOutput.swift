@@ -93,6 +93,17 @@ extension SimulatedWorld {
         sockets: .init(text: "")))
   }
 
+  func staged(_ url: String, _ course: TaskSchedule, _ node: SimulatedNode) -> CommandResult {
+    guard node.dcos == .absent else {
+      return Self.printed(StageReport(.skipped, detail: "DC/OS is \(node.scriptState)").text)
+    }
+    guard servedRelease(at: url) != nil else {
+      return Self.failed("could not fetch dcos_install.sh: Connection refused")
+    }
+    return Self.printed(
+      StageReport(course.steps.isEmpty ? .present : .staged, detail: "70 packages").text)
+  }
+
   /// What comes when a node asks for `dcos_install.sh`.
   private func installer(_ wanted: Installation) -> FetchedInstaller {
     let url = wanted.bootstrapURL + "/dcos_install.sh"
@@ -126,11 +137,6 @@ extension SimulatedWorld {
     } else if case .broken = node.dcos {
       record.state = "broken"
       record.status = nil
-    } else if course.failures > 0 {
-      record.status = course.failures
-      record.log =
-        course.preflight.joined(separator: "\n")
-        + "\nPreflight checks failed. Exiting installation. Please consult product documentation\n"
     } else if course.steps.isEmpty {
       return Self.printed(InstallReport.text(installer: installer(wanted)))
     } else {

@@ -145,6 +145,7 @@ package enum TaskKind: String, CaseIterable, Sendable {
   case fetchServed = "fetch-served"
   /// DC/OS's preflight.
   case preflight
+  case stagePackages = "stage-packages"
   /// Installing DC/OS.
   case install
   /// Fetching an upgrade's packages.
@@ -200,6 +201,7 @@ extension NodeTask {
     case .serve: .serve
     case .fetchServed: .fetchServed
     case .preflight: .preflight
+    case .stagePackages: .stagePackages
     case .install: .install
     case .fetchPackages: .fetchPackages
     case .upgrade: .upgrade

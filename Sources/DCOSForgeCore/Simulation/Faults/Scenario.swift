@@ -250,6 +250,6 @@ extension TaskKind {
   /// The tasks in whose middle a drawn reboot strikes.
   fileprivate static let rebooting: [TaskKind] = [
     .awaitCloudInit, .facts, .configureTime, .prepare, .detectIP, .checksum, .generate, .serve,
-    .preflight, .install, .readQuorum, .readHealth, .upgrade,
+    .preflight, .stagePackages, .install, .readQuorum, .readHealth, .upgrade,
   ]
 }

@@ -336,7 +336,7 @@ extension SimulatedWorld {
     if node.boots == 0, let backing = volumes[definition.diskVolume]?.definition.backing,
       let layer = machines[Self.volume(backing, in: definition.pool, on: hypervisor)]
     {
-      node.satisfied = layer.satisfied
+      (node.satisfied, node.stage) = (layer.satisfied, layer.stage)
       node.keys.file += layer.keys.file.filter { !seed.authorizedKeys.contains($0) }
     }
     // cloud-init stores the user data at every boot, and applies them only at the first.

@@ -88,6 +88,8 @@ package struct SimulatedNode: Sendable {
   var isReimaged = false
   /// Whether the agent leaves ``unreservedDisks`` out of its resources.
   var withholdsDisks = false
+  /// The release whose packages are staged.
+  package internal(set) var stage: String?
   /// How far DC/OS is installed.
   package internal(set) var dcos = DCOSState.absent
   var booted = Moment(sinceStart: .zero)

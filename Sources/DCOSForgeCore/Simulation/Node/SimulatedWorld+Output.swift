@@ -46,6 +46,7 @@ extension SimulatedWorld {
     case .fetchServed(let url):
       return cache.value(of: [url: served(at: url) != nil]) { fetched(url) }
     case .preflight(let wanted): return preflighted(wanted, course, node)
+    case .stagePackages(let url): return staged(url, course, node)
     case .install(let wanted): return installed(wanted, course, node)
     case .fetchPackages(let wanted): return fetchedPackages(wanted, course, node)
     case .upgrade(let wanted): return upgraded(wanted, course, node)

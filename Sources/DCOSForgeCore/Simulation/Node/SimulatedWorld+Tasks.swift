@@ -21,6 +21,7 @@ extension SimulatedWorld {
     case runScript(OperatorScript)
     case startGeneration(GenerateRequest)
     case serve(Serving)
+    case stage(url: String)
     case startInstallation(Installation)
     case fetchPackages(Upgrade)
     case startUpgrade(Upgrade)
@@ -99,6 +100,12 @@ extension SimulatedWorld {
     case .preflight(let installation):
       course.steps = [.work(drawn(timings.preflight, disk), .nothing)]
       course.preflight = preflight(for: installation, node)
+    case .stagePackages(let url):
+      guard node.dcos == .absent, let release = servedRelease(at: url), node.stage != release
+      else { break }
+      machines[disk]?.stage = nil
+      // Two CPUs unpack at once.
+      course.steps = [.work(Self.unpacking(in: drawn(timings.install, disk)) / 2, .stage(url: url))]
     case .install(let installation): install(installation, &course, node)
     case .fetchPackages(let wanted):
       planFetch(wanted, &course, node, in: drawn(timings.fetch, disk))
@@ -222,13 +229,7 @@ extension SimulatedWorld {
     case .installing where node.installation != nil:
       course.hasJoined = true
       course.steps = [.wait(.installation)]
-    case .installing where installs(wanted):
-      // dcos_install.sh failed after dcos-setup was enabled: the next run goes on, without
-      // preflight.
-      course.steps = [.work(.seconds(1), .startInstallation(wanted)), .wait(.installation)]
-    case .absent where installs(wanted):
-      course.preflight = preflight(for: wanted, node)
-      guard course.failures == 0 else { return }
+    case .installing where installs(wanted), .absent where installs(wanted):
       course.steps = [.work(.seconds(1), .startInstallation(wanted)), .wait(.installation)]
     case .installing, .absent: return
     }
@@ -268,6 +269,10 @@ extension SimulatedWorld {
     case .serve(let wanted):
       machines[disk]?.serving = wanted
       change(.changed(node.name, "serving"))
+    case .stage(let url):
+      let release = servedRelease(at: url)
+      machines[disk]?.stage = release
+      change(.changed(node.name, "stage"))
     case .startInstallation(let wanted):
       if node.installation == nil, node.installedRole == nil {
         startInstallation(wanted, on: disk)

@@ -21,7 +21,7 @@ package struct SimulationTimings: Hashable, Sendable {
   package var generate = Duration.seconds(60)...(.seconds(240))
   /// DC/OS's own preflight.
   package var preflight = Duration.seconds(1)...(.seconds(6))
-  /// `dcos_install.sh`.
+  /// `dcos_install.sh`, without staged packages.
   package var install = Duration.seconds(90)...(.seconds(300))
   /// Fetching the packages of an upgrade.
   package var fetch = Duration.seconds(5)...(.seconds(60))

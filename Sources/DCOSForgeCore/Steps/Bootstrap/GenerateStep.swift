@@ -4,7 +4,7 @@ import ForgeNodeProtocol
 import ForgePlanning
 import ForgePorts
 
-/// Uploads the installer and `genconf/` to the bootstrap node and runs `dcos_generate_config.sh`.
+/// Uploads `genconf/` to the bootstrap node and runs `dcos_generate_config.sh`.
 struct GenerateStep: Step {
   let node: NodeSpec
   /// The nodes to ask what a recovered installer must reproduce.
@@ -20,9 +20,6 @@ struct GenerateStep: Step {
     func upload(_ file: LocalArtifact, as name: String, mode: UInt16) async throws(ForgeError) {
       try await context.upload(file, to: "\(request.folder)/\(name)", mode: mode, on: node)
     }
-    // The node may have the last copy of the vendor's file.
-    if wanted.installer.isRecovered { request.fileName = "dcos_generate_config.recovered.sh" }
-    try await upload(wanted.installer, as: request.fileName, mode: 0o755)
     let running = try await proof(context)
     if let (proof, witness) = running {
       request.proof = proof.request

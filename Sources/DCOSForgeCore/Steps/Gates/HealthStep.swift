@@ -66,6 +66,7 @@ struct HealthStep: Step {
         failure = error
       }
       if let failure { return .pending(failure.summary, failure) }
+      if excluded.isEmpty { context.verdict.withLock { [health] in $0 = health } }
       let lines = [health.summary] + health.ignoredFindings.prefix(Self.shownFindings)
       return .done(.unchanged(lines.joined(separator: "; ")))
     }

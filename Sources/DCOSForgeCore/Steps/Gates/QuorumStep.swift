@@ -37,7 +37,7 @@ extension StepContext {
   ) async throws(ForgeError) -> (leader: NodeName, evidence: [String]) {
     var (gate, watch) = (gate, faultWatch)
     let masters = spec.nodes(.master)
-    return try await wait(timeout: quorumTimeout([])) {
+    return try await wait(timeout: quorumTimeout([]), maxInterval: .seconds(5)) {
       switch gate.feed(await connections.readQuorum(masters)) {
       case .open(let leader, let evidence):
         return .done((leader, evidence))

@@ -44,7 +44,8 @@ struct DestroyStep: Step {
     let shared = losses.map(\.key).filter { if case .shared = $0.object { true } else { false } }
     try await gate.incur(shared) { () async throws(ForgeError) in
       if keepsImage {
-        for name in all where identity.isOursByName(name) && !Blueprint.isBase(name) {
+        for name in all
+        where identity.isOursByName(name) && !ClusterIdentity.isImage(name, among: all) {
           try await gate.erase(inPool(name), besides: own)
         }
       } else {

@@ -4,18 +4,28 @@ import ForgeModel
 import ForgeNodeProtocol
 import ForgePlanning
 import ForgePorts
+import ForgeSupport
 
-/// Builds a prepared layer: a temporary VM with the node's name and address gets the prerequisites,
-/// is sealed, powers off and is undefined; its disk stays.
+/// Builds a prepared layer: a temporary VM with the node's name and address gets the prerequisites
+/// and the staged packages, is sealed, powers off and is undefined; its disk stays.
 ///
 /// The VM is marked as temporary from its definition on, so after any interruption the next step or
 /// run replaces it with the node's own.
 struct PreparedLayerStep: Step {
   let node: NodeSpec
+  let isStaged: Bool
+  /// The nodes whose temporary VM `layer-builder` has prepared in this run.
+  let readyBuilders: Locked<Set<NodeName>>
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
     do throws(ForgeError) {
-      return try await build(context)
+      let layer = context.blueprint.layer(node, staged: isStaged)
+      // Only one attempt may use it: a later one cannot know how far sealing came.
+      let isReady = readyBuilders.withLock { $0.remove(node.name) != nil }
+      if !isReady, let outcome = try await prepareBuilder(of: layer, context) { return outcome }
+      guard context.id.kind == .layerBuilder else { return try await seal(layer, context) }
+      readyBuilders.withLock { _ = $0.insert(node.name) }
+      return .changed("has the prerequisites")
     } catch {
       guard error.category != .interrupted else { throw error }
       throw error.addingAdvice(
@@ -23,12 +33,13 @@ struct PreparedLayerStep: Step {
     }
   }
 
-  private func build(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
+  /// Returns an outcome if the layer is not to be built.
+  private func prepareBuilder(
+    of layer: PreparedLayer, _ context: StepContext
+  ) async throws(ForgeError) -> StepOutcome? {
     let machines = context.machines
-    let layer = context.blueprint.layer(node)
-    let hypervisor = try machines.hypervisor(of: node)
     // An earlier attempt may have succeeded unnoticed, and disks may be backed by its layer.
-    if try await machines.isSealed(layer, on: hypervisor) {
+    if layer.isSealed(among: try await machines.volumes(on: try machines.hypervisor(of: node))) {
       return .unchanged("\(layer.disk.name) already exists")
     }
     switch context.blueprint.transition(node, among: try await context.forge.hypervisors.domains())
@@ -37,12 +48,13 @@ struct PreparedLayerStep: Step {
     case .remake(let record, _): try await machines.deleteUnfinished(record, of: node)
     case .keep, .start, .restart, .replace, .changed, .foreign: throw .stalePlan(on: node.name)
     }
-    let builder = layer.builder(inPlaceOf: try await machines.definition(of: node))
-    let host = machines.placement[node.name]
+    var builder = layer.builder(inPlaceOf: try await machines.definition(of: node))
+    if isStaged {
+      // Unpacking is CPU-bound, and other nodes may be waiting for it.
+      builder.size.vcpus = max(node.size.vcpus, min(machines.processors(for: node), 4))
+    }
     // Its marker, or the layer itself, was deleted: a new one would have other blocks.
-    if let disk = try await context.gate.overlays(
-      of: VolumeID(layer.disk.name, in: builder.pool, on: host)
-    ).first {
+    if let disk = try await context.gate.overlays(of: volume(layer.disk.name, context)).first {
       return .unchanged(
         "VMs use the base image",
         warnings: [
@@ -50,30 +62,81 @@ struct PreparedLayerStep: Step {
             + "so it is not rebuilt"
         ])
     }
-    for name in [layer.seal.name, layer.disk.name] {
-      try await context.gate.erase(VolumeID(name, in: builder.pool, on: host))
-    }
+    try await delete(layer.disk.name, context)
     try await machines.create(builder, disk: layer.disk, for: node, progress: context.progress)
     context.progress("booting")
     _ = try await ReachableStep(node: node).waitForBoot(context.limited(to: context.limits.boot))
     _ = try await PrerequisitesStep(node: node).run(context)
+    return nil
+  }
+
+  private func seal(
+    _ layer: PreparedLayer, _ context: StepContext
+  ) async throws(ForgeError) -> StepOutcome {
+    let machines = context.machines
+    let hypervisor = try machines.hypervisor(of: node)
+    let warnings = isStaged ? try await stage(context) : []
     context.progress("sealing")
     let result = try await context.run(.seal, on: node, timeout: context.limits.boot)
     try SealReport.check(result, on: node.name)
     await context.connections.close(node.name)
-    try await waitForPowerOff(builder, on: hypervisor, context.limited(to: context.limits.boot))
+    try await waitForPowerOff(on: hypervisor, context.limited(to: context.limits.boot))
     machines.inventory.invalidate(node.name)
     try await context.gate.undefine(try await machines.vm(of: node).record)
-    try await hypervisor.createVolume(layer.seal, in: builder.pool)
-    return .changed(layer.disk.name)
+    try await hypervisor.createVolume(layer.seal, in: context.blueprint.identity.poolName)
+    // The next build tries again.
+    let deleted = (try? await deleteUnusedLayers(context)) ?? 0
+    return .changed(
+      layer.disk.name + (deleted == 0 ? "" : "; deleted \(deleted.of("unused layer"))"),
+      warnings: warnings)
+  }
+
+  /// Returns warnings. A layer is never rebuilt for its stage, so a failure gets a second attempt.
+  private func stage(_ context: StepContext) async throws(ForgeError) -> [String] {
+    var report = try await context.stagePackages(on: node)
+    if report.state == .failed { report = try await context.stagePackages(on: node) }
+    return [.staged, .present].contains(report.state)
+      ? [] : ["the layer has no staged packages, so each node unpacks its own: \(report.detail)"]
+  }
+
+  /// Deletes the layers that back no disk, and that no node of the cluster file would start from.
+  private func deleteUnusedLayers(_ context: StepContext) async throws(ForgeError) -> Int {
+    let hypervisor = try context.machines.hypervisor(of: node)
+    let volumes = Set(try await context.machines.volumes(on: hypervisor))
+    let outdated = context.blueprint.outdatedLayers(among: volumes)
+    guard !outdated.isEmpty else { return 0 }
+    // A system disk that is away may come back, and need its layer.
+    let vms = context.blueprint.identity.owned(among: try await hypervisor.domains())
+    guard vms.allSatisfy({ !$0.mark.hasAnswered || volumes.contains($0.record.diskName ?? "") })
+    else { return 0 }
+    var count = 0
+    for disk in outdated where try await context.gate.overlays(of: volume(disk, context)).isEmpty {
+      try await delete(disk, context)
+      count += 1
+    }
+    return count
+  }
+
+  /// The marker goes first, so that no disk is created over what is left.
+  private func delete(_ disk: String, _ context: StepContext) async throws(ForgeError) {
+    for name in PreparedLayer.volumes(of: disk).reversed() {
+      try await context.gate.erase(volume(name, context))
+    }
+  }
+
+  private func volume(_ name: String, _ context: StepContext) -> VolumeID {
+    VolumeID(
+      name, in: context.blueprint.identity.poolName, on: context.machines.placement[node.name])
   }
 
   private func waitForPowerOff(
-    _ domain: DomainDefinition, on hypervisor: any Hypervisor, _ context: StepContext
+    on hypervisor: any Hypervisor, _ context: StepContext
   ) async throws(ForgeError) {
-    try await context.forge.poll(until: context.deadline, every: .fixed(.seconds(2))) {
+    let uuid = context.blueprint.identity.domainUUID(
+      node.name, generation: context.blueprint.generation(node))
+    try await context.forge.poll(until: context.deadline, every: .fixed(.seconds(1))) {
       () async throws(ForgeError) -> PollResult<Void> in
-      let state = try await hypervisor.domains().first { $0.uuid == domain.uuid }?.state
+      let state = try await hypervisor.domains().first { $0.uuid == uuid }?.state
       if state == .shutoff { return .done(()) }
       let status = "the domain is \(state?.rawValue ?? "gone")"
       return .pending(

@@ -45,15 +45,12 @@ struct Provisioner: Sendable {
     try context.hypervisors.named(placement[node.name])
   }
 
+  /// The CPUs of the node's host; 0 if unknown.
+  func processors(for node: NodeSpec) -> Int { hosts[placement[node.name]]?.processors ?? 0 }
+
   /// The volumes in the cluster's pool, uncached; none while the pool is inactive.
   func volumes(on hypervisor: any Hypervisor) async throws(ForgeError) -> [String] {
     try await hypervisor.poolContents(uuid: identity.poolUUID)?.volumes ?? []
-  }
-
-  func isSealed(
-    _ layer: PreparedLayer, on hypervisor: any Hypervisor
-  ) async throws(ForgeError) -> Bool {
-    layer.isSealed(among: try await volumes(on: hypervisor))
   }
 
   func findVM(of node: NodeName) async throws(ForgeError) -> VM? {
@@ -286,17 +283,16 @@ struct Provisioner: Sendable {
     let hypervisor = try context.hypervisors.named(record.hypervisor)
     await connections.close(node.name)
     try await gate.powerOff(record)
-    let layer = blueprint.layer(node)
     var leftovers = [
       identity.volumes(of: (record, mark)).seed,
       identity.volumes(of: mark.node, generation: mark.generation).metadata,
     ]
-    if mark.preparesLayer, try await !isSealed(layer, on: hypervisor),
-      try await gate.overlays(
-        of: VolumeID(layer.disk.name, in: identity.poolName, on: record.hypervisor)
-      ).isEmpty
+    if mark.preparesLayer, let layer = record.diskName, PreparedLayer.owns(layer),
+      !PreparedLayer.isSealed(layer, among: try await volumes(on: hypervisor)),
+      try await gate.overlays(of: VolumeID(layer, in: identity.poolName, on: record.hypervisor))
+        .isEmpty
     {
-      leftovers.append(layer.disk.name)
+      leftovers.append(layer)
     }
     try await gate.discardDisk(of: record)
     for name in leftovers {

@@ -29,11 +29,13 @@ import Testing
 
   @Test func swappingEitherWayTouchesOnlyTheBootstrapNode() throws {
     try bench.up()
-    #expect(try steps(of: recovered) == [.generate, .serve, .health])
+    #expect(try steps(of: recovered) == [.uploadInstaller, .generate, .serve, .health])
     #expect(try steps(of: recovered) == [.health])
     #expect(try steps(of: recovered.adding("dns_search: a.example")).contains(.upgradeMasters))
     #expect(
-      try steps(of: bench.wanted.adding("dns_search: a.example")) == [.generate, .serve, .health])
+      try steps(of: bench.wanted.adding("dns_search: a.example")) == [
+        .uploadInstaller, .generate, .serve, .health,
+      ])
     let files = try bench.node("lxcm02").files.keys
     #expect(files.contains("/root/dcos/dcos_generate_config.recovered.sh"))
     #expect(files.contains { $0.hasPrefix("/root/dcos/proof/dcos-config--setup_") })

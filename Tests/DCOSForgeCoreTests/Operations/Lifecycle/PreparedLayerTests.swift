@@ -114,7 +114,7 @@ import Testing
     }
   }
 
-  @Test func upMakesNone() {
+  @Test func upMakesNoneForASmallInstaller() {
     let planner = Planner(Samples.wanted(), observed: Samples.empty)
     #expect(!planner.plan().steps.contains { $0.id.kind == .preparedLayer })
   }
@@ -237,8 +237,7 @@ import Testing
     #expect(try bench.wipe([], rejoins: true).status == .success)
     #expect(layers(bench).count == 4)
     try bench.destroy(keepingImage: true)
-    #expect(layers(bench) == [])
-    #expect(bench.volumes.count == 1)
+    #expect(layers(bench).count == 4 && bench.volumes.count == 5)
   }
 
   /// Without a layer nothing is amiss: its failure is reported, and the node comes back from the

@@ -43,6 +43,10 @@ struct Bench {
   var spec: ClusterSpec
   var usesLayer = true
   var image: SHA256Sum?
+  /// In bytes.
+  var installerSize: Int64?
+  /// A further line of DC/OS's configuration.
+  var parameter: String?
   var siteFiles: [String: String] = [:]
   var missing: [InputFile: MissingFile] = [:]
 
@@ -63,6 +67,8 @@ struct Bench {
     var wanted = Samples.wanted(spec)
     for (name, host) in ring.all.hosts { wanted.keys.hosts[name] = host }
     if let image { wanted.image.sum = image }
+    if let installerSize { wanted = wanted.withInstaller(size: installerSize) }
+    if let parameter { wanted = wanted.adding(parameter) }
     wanted.siteFiles = siteFiles
     for (file, reason) in missing { wanted.setMissing(file, reason) }
     return wanted
@@ -161,6 +167,16 @@ struct Bench {
   func mark(_ name: String) throws -> OwnershipMark {
     let domains = cluster.state.domainRecords(on: "")
     return try #require(ClusterIdentity(spec).domain(of: Samples.name(name), among: domains)).mark
+  }
+}
+
+extension WantedCluster {
+  /// `size` is in bytes.
+  func withInstaller(size: Int64) -> WantedCluster {
+    var wanted = self
+    let content = ByteSource.file(path: "/dcos_generate_config.sh", size: size)
+    wanted.installer = LocalArtifact(content: content, sum: SimulatedCluster.checksum(of: content))
+    return wanted
   }
 }
 

@@ -32,7 +32,8 @@ keep_file() {
 # The bootstrap archive holds active/ and the marker /opt/mesosphere/bootstrap, in any order. Set-up
 # adds active/dcos-config and removes the marker last. Once dcos-setup is enabled, an installation
 # that was torn or failed can go on; before that, and with nothing of DC/OS on the disk, it can
-# begin again.
+# begin again. A stage brings its manifest to /opt/mesosphere in the same rename, so that an
+# installation can go on from then on.
 look_at_dcos() {
   local file
   dcos_roles='' dcos_detail='' dcos_state=absent
@@ -47,7 +48,8 @@ look_at_dcos() {
     dcos_state=installed dcos_detail='an upgrade was interrupted and can be resumed'
   elif unit_runs dcosforge-install.service || unit_runs dcos-setup.service; then
     dcos_state=installing dcos_detail='the installation is running'
-  elif [[ -e /etc/systemd/system/multi-user.target.wants/dcos-setup.service ]]; then
+  elif [[ -e /etc/systemd/system/multi-user.target.wants/dcos-setup.service ||
+    -e /opt/mesosphere/.dcosforge-stage ]]; then
     dcos_state=installing dcos_detail='the installation was interrupted and can be resumed'
   else
     for file in /opt/mesosphere /etc/systemd/system/dcos.target.wants \

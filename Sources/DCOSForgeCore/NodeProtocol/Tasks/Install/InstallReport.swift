@@ -121,9 +121,6 @@ package struct InstallReport: Hashable, Sendable {
 
   private static func advice(_ record: Record) -> String {
     let text = record.log + record.journal
-    if text.contains("Preflight checks failed") {
-      return "`dcosforge up` shows the failed checks and how to fix each"
-    }
     if text.contains("curl:") {
       return "check that the dcosforge-serve container is running on the bootstrap node"
     }

@@ -17,6 +17,8 @@ package struct Installation: Hashable, Sendable {
   /// Its fault domain; both are empty without one, else letters, digits and hyphens.
   package var region = ""
   package var zone = ""
+  /// False discards a stage that the node has.
+  package var usesStage = true
 
   package init(
     role: NodeRole, version: DCOSVersion, bootstrapURL: String, installer: SHA256Sum,

@@ -28,6 +28,8 @@ prove() {
 # In the unit. The record of success is written last, and only together with what it speaks of.
 generate() {
   cd "$folder" || return 1
+  # A prepared layer brings the stage, which this node does not need.
+  rm -rf --one-file-system /opt/.dcosforge-stage
   prove || return
   retire_checks || return
   rm -f "$state_folder/generated" "$state_folder/upgrade-scripts"

@@ -1,23 +1,33 @@
 # shellcheck shell=bash disable=SC2154,SC2317
 # Installs DC/OS on this node, or goes on with it. Given: role, url, installer, inputs, attributes,
-# region, zone.
+# region, zone, stages (1 or 0).
 
 make_work_folder
 unit=dcosforge-install
 
-# In the unit. An installation that was interrupted is full of what the preflight forbids.
+# In the unit. The preflight has passed in a step of its own; here it would refuse a stage, and what
+# an interrupted installation has left.
 install_dcos() {
-  local options=()
-  if ((resumes)); then
-    options=(--disable-preflight)
+  if ((uses_stage)); then
+    mv -T "$stage_folder" /opt/mesosphere || return 1
+  elif ((resumes)) && [[ ! -e /opt/mesosphere/active/dcos-config ]]; then
     # dcos-download is skipped once active/ exists, however little of the archive was unpacked.
-    if [[ ! -e /opt/mesosphere/active/dcos-config ]]; then
-      systemctl stop dcos-setup.service dcos-download.service 2>/dev/null
-      rm -rf --one-file-system /opt/mesosphere/* || return 1
-    fi
+    systemctl stop dcos-setup.service dcos-download.service 2>/dev/null
+    rm -rf --one-file-system /opt/mesosphere/* || return 1
   fi
   cd "$installer_folder" || return 1
-  bash dcos_install.sh ${options[@]+"${options[@]}"} "$role"
+  bash dcos_install.sh --disable-preflight "$role" && rm -f /opt/mesosphere/.dcosforge-stage
+}
+
+# choose_stage: sets uses_stage. A stage that is incomplete or of another release is discarded.
+choose_stage() {
+  uses_stage=0
+  [[ -e $stage_folder ]] && lock_stage || return 0
+  if ((stages && !resumes)) && plan_stage "$installer_folder/dcos_install.sh" && is_staged; then
+    uses_stage=1
+  else
+    discard_stage
+  fi
 }
 
 # The units of agents read the file in all releases; the last line for a variable counts.
@@ -41,6 +51,8 @@ report() {
   look_at_dcos
   # From here on /var/lib/dcos holds more than the scripts put there.
   [[ $dcos_state == absent ]] || rm -f "$state_folder/was-empty"
+  # Set-up may have finished by itself, after a reboot.
+  [[ $dcos_state != installed ]] || rm -f /opt/mesosphere/.dcosforge-stage
   [[ $1 != installed && $1 != joined ]] || record_configuration
   json_file "$state_folder/$unit.log" 16384
   log=$REPLY
@@ -90,6 +102,7 @@ if ((!joined)); then
     finish
     exit 0
   fi
+  choose_stage
   # What is begun is kept before it begins: a later run compares it with what it wants.
   if ((!resumes)); then
     keep_file installed "$inputs"
@@ -97,7 +110,8 @@ if ((!joined)); then
     [[ -z $attributes ]] || set_attributes || die 'could not write the Mesos attributes'
     [[ -z $region ]] || set_fault_domain || die 'could not write the Mesos fault domain'
   fi
-  run_detached "$role $url" install_dcos role resumes installer_folder install_dcos
+  run_detached "$role $url" install_dcos role resumes uses_stage stage_folder installer_folder \
+    install_dcos
   status=$REPLY
   look_at_dcos
   [[ $status == 0 && $dcos_state == installed ]] && report installed 0

@@ -1,0 +1,98 @@
+# shellcheck shell=bash disable=SC2154
+# Downloads and unpacks DC/OS into the stage. It runs nothing of DC/OS, so dcos_install.sh needs no
+# checksum here: install.sh compares the stage with the verified one. Given: url.
+
+# In memory: dcos_install.sh holds configuration, which must not stay in a layer's free blocks.
+make_work_folder /run
+# The space that unpacking needs, as a multiple of the archives' size.
+expansion=4
+
+report() {
+  [[ $1 == staged || $1 == present ]] || discard_stage
+  json stage state "$1" detail "${2//$'\n'/; }"
+  finish
+  exit 0
+}
+
+# list_archives: sets `archives` to lines of "BYTES PATH DIRECTORY", the largest first, and `bytes`
+# to their sum. The bootstrap archive brings some packages itself.
+list_archives() {
+  local id ids name size index=0 lines=''
+  local paths=("bootstrap/$bootstrap_id.bootstrap.tar.xz") folders=(.)
+  read_ids "bootstrap/$bootstrap_id.active.json" || return
+  for id in "${packages[@]}"; do
+    [[ " ${ids[*]} " != *" $id "* ]] || continue
+    paths+=("packages/${id%%--*}/$id.tar.xz") folders+=("packages/$id")
+  done
+  curl_options=-I download "${paths[@]}" >"$work/headers" || return
+  bytes=0
+  while IFS=$' \r' read -r name size _; do
+    [[ ${name,,} == content-length: && $size =~ ^[1-9][0-9]{0,11}$ ]] || continue
+    lines+="$size ${paths[index]-} ${folders[index]-}"$'\n'
+    bytes=$((bytes + size)) index=$((index + 1))
+  done <"$work/headers"
+  ((index == ${#paths[@]})) && archives=$(sort -rn <<<"${lines%$'\n'}")
+}
+
+# unpack_archives FILE: one of several workers. noclobber lets only one of them claim an archive.
+# As in pkgpanda, tar reads a file, whose compression it detects.
+unpack_archives() {
+  local path folder claim=0
+  set -C
+  while read -r _ path folder && [[ ! -e $work/failed ]]; do
+    claim=$((claim + 1))
+    { : >"$work/claim.$claim"; } 2>/dev/null || continue
+    curl_options="--retry 3 -o $1" download "$path" && tar -xf "$1" -C "$stage_folder/$folder" &&
+      continue
+    echo "could not unpack $path" >>"$work/failed"
+    return 1
+  done <<<"$archives"
+  rm -f "$1"
+}
+
+lock_stage || die 'another run is still staging packages on this node'
+look_at_dcos
+[[ $dcos_state == absent ]] || report skipped "DC/OS is $dcos_state"
+if ! download dcos_install.sh >"$work/installer" 2>"$work/errors"; then
+  # A stage from a prepared layer may still be the right one.
+  tail_of "$work/errors" 300
+  die "could not fetch dcos_install.sh: $REPLY"
+fi
+plan_stage "$work/installer" || report skipped "$REPLY"
+! is_staged || report present "${#packages[@]} packages"
+discard_stage || die "cannot remove $stage_folder"
+
+list_archives || report skipped 'the sizes of the archives are unknown'
+free=$(stat -f -c '%a * %S' /opt) || report skipped '/opt does not exist'
+((free > bytes * expansion)) ||
+  report skipped "it needs $((bytes * expansion >> 20)) MiB, and /opt has $((free >> 20)) MiB free"
+
+# With one CPU, the second worker downloads while the first unpacks.
+count=$(grep -c '^processor' /proc/cpuinfo)
+count=$((count < 2 ? 2 : count > 8 ? 8 : count))
+echo "unpacking ${#packages[@]} packages, $count at a time" >&2
+mkdir -p "${packages[@]/#/$stage_folder/packages/}" || report failed "cannot create $stage_folder"
+workers=()
+for ((index = 0; index < count; index++)); do
+  unpack_archives "$stage_folder/.download.$index" 2>>"$work/errors" &
+  workers+=($!)
+done
+status=0
+for worker in "${workers[@]}"; do wait "$worker" || status=1; done
+if ((status)); then
+  tail_of "$work/errors" 300
+  report failed "$(head -n 1 "$work/failed" 2>/dev/null || echo 'a worker was killed'): $REPLY"
+fi
+for id in "${packages[@]}"; do
+  [[ -f $stage_folder/packages/$id/pkginfo.json ]] || report failed "$id has no pkginfo.json"
+done
+[[ -d $stage_folder/active && -f $stage_folder/bootstrap ]] ||
+  report skipped 'the bootstrap archive has an unknown format'
+
+# Files that are not on the disk yet are empty after a power cut. So is a torn manifest, which then
+# matches no release.
+sync 9>&-
+look_at_dcos
+[[ $dcos_state == absent ]] || report skipped "DC/OS is $dcos_state"
+printf '%s\n' "$manifest" >"$stage_manifest" || report failed "cannot write $stage_manifest"
+report staged "${#packages[@]} packages"

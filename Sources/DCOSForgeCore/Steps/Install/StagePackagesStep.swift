@@ -1,0 +1,35 @@
+import ForgeModel
+import ForgeNodeProtocol
+import ForgePlanning
+
+/// Unpacks DC/OS beside `/opt/mesosphere`, so that `dcos_install.sh` only has to activate it.
+///
+/// It never fails a run: without a stage, `dcos_install.sh` downloads the packages itself.
+struct StagePackagesStep: Step {
+  let node: NodeSpec
+
+  func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
+    let report: StageReport
+    do throws(ForgeError) {
+      report = try await context.stagePackages(on: node)
+    } catch {
+      guard error.category != .interrupted else { throw error }
+      report = StageReport(.failed, detail: error.summary + "\n" + error.observed)
+    }
+    return switch report.state {
+    case .staged: .changed(report.detail)
+    case .present: .unchanged("\(report.detail) already staged")
+    case .skipped: .unchanged("not staged: \(report.detail)")
+    case .failed:
+      .unchanged("not staged", warnings: ["installing without staged packages: \(report.detail)"])
+    }
+  }
+}
+
+extension StepContext {
+  func stagePackages(on node: NodeSpec) async throws(ForgeError) -> StageReport {
+    let task = NodeTask.stagePackages(url: blueprint.wanted.bootstrapURL)
+    return try StageReport(
+      try await runWithProgress(task, on: node, timeout: limits.install), on: node.name)
+  }
+}
