@@ -29,8 +29,8 @@ struct LayerPlanner {
 
   /// `eligible` are the nodes whose new system disk may wait for a layer.
   ///
-  /// - Where few nodes are prepared at once, and at least twice as many need the same layer, all of
-  ///   them wait for it: a VM boots in a third of the time that its preparation takes.
+  /// - Where few nodes are prepared at once, and at least twice as many need the same layer, they
+  ///   wait for it: a VM boots in a third of the time that its preparation takes.
   /// - Otherwise only the builder's node waits, and later VMs gain: in a wipe, and in a run that
   ///   generates DC/OS, where an agent has nothing else to do until the quorum is verified.
   ///
@@ -38,9 +38,8 @@ struct LayerPlanner {
   /// very disk.
   func assigning(to situations: [Situation], eligible: (Situation) -> Bool) -> [Situation] {
     let (spec, wiping) = (inventory.spec, inventory.request.wiping)
-    let crowd = spec.parallel(on: inventory.hypervisors.mapValues(\.host)).preparations
-      .map { 2 * $0 }
-    guard blueprint.usesLayers, crowd != nil || !wiping.isEmpty || serve != nil else {
+    let slots = spec.parallel(on: inventory.hypervisors.mapValues(\.host)).preparations
+    guard blueprint.usesLayers, slots != nil || !wiping.isEmpty || serve != nil else {
       return situations
     }
     let unfinished = inventory.owned.filter(\.mark.preparesLayer).map(\.mark.node)
@@ -55,7 +54,7 @@ struct LayerPlanner {
       let usable = isStaged ? [blueprint.layer(nodes[0], staged: true)] : blueprint.layers(nodes[0])
       let volumes = inventory.layers[group.hypervisor, default: []]
       guard !usable.contains(where: { $0.isSealed(among: volumes) }) else { continue }
-      let isShared = crowd.map { places.count >= $0 } ?? false
+      let isShared = slots.map { places.count >= 2 * $0 } ?? false
       let serve = isStaged ? serve : nil
       let candidates = nodes.filter { node in
         (isShared || (serve == nil ? wiping.contains(node.name) : node.role.isAgent))
@@ -63,7 +62,11 @@ struct LayerPlanner {
       }
       guard let builder = candidates.first?.name else { continue }
       let previous = lastBuilders.updateValue(builder, forKey: usable[0])
-      for place in places where isShared || situations[place].node.name == builder {
+      // While the builder waits for the packages and unpacks them, the other slots would be idle.
+      let idle = serve == nil ? 0 : (slots ?? 1) - 1
+      let others = places.filter { situations[$0].node.name != builder }
+      let independent = Set(isShared ? others.prefix(idle) : others[...])
+      for place in places where !independent.contains(place) {
         situations[place].layerBuild = LayerBuild(
           builder: builder, isStaged: isStaged, serve: serve, previous: previous)
       }

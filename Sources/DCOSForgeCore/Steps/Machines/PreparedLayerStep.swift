@@ -48,11 +48,7 @@ struct PreparedLayerStep: Step {
     case .remake(let record, _): try await machines.deleteUnfinished(record, of: node)
     case .keep, .start, .restart, .replace, .changed, .foreign: throw .stalePlan(on: node.name)
     }
-    var builder = layer.builder(inPlaceOf: try await machines.definition(of: node))
-    if isStaged {
-      // Unpacking is CPU-bound, and other nodes may be waiting for it.
-      builder.size.vcpus = max(node.size.vcpus, min(machines.processors(for: node), 4))
-    }
+    let builder = layer.builder(inPlaceOf: try await machines.definition(of: node))
     // Its marker, or the layer itself, was deleted: a new one would have other blocks.
     if let disk = try await context.gate.overlays(of: volume(layer.disk.name, context)).first {
       return .unchanged(

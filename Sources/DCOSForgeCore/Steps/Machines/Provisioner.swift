@@ -45,9 +45,6 @@ struct Provisioner: Sendable {
     try context.hypervisors.named(placement[node.name])
   }
 
-  /// The CPUs of the node's host; 0 if unknown.
-  func processors(for node: NodeSpec) -> Int { hosts[placement[node.name]]?.processors ?? 0 }
-
   /// The volumes in the cluster's pool, uncached; none while the pool is inactive.
   func volumes(on hypervisor: any Hypervisor) async throws(ForgeError) -> [String] {
     try await hypervisor.poolContents(uuid: identity.poolUUID)?.volumes ?? []

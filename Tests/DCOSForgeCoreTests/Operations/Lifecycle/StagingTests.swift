@@ -78,10 +78,10 @@ import Testing
 
   // MARK: layers
 
-  @Test func aCrowdUnpacksOnce() throws {
+  @Test func aCrowdUnpacksOncePerSlot() throws {
     let report = try bench(seed: 306, preparations: 2).up()
     #expect(report.status == .success && changed(report, .preparedLayer).count == 1)
-    #expect(records(report, .stagePackages).count == 6 && changed(report, .stagePackages) == [])
+    #expect(changed(report, .stagePackages) == ["lxzk02"])
   }
 
   @Test func anAgentBuildsTheLayerThatNoMasterWaitsFor() throws {
@@ -109,7 +109,7 @@ import Testing
   }
 
   @Test func aRejectedConfigurationLeavesNoLayerWithoutPackages() throws {
-    let bench = bench(seed: 309, preparations: 2)
+    let bench = bench(seed: 309, preparations: 1)
     bench.cluster.plant(.generationRejected(parameter: "resolvers", message: "wrong"))
     let failed = try bench.up()
     #expect(failed.status == .step && changed(failed, .machine) == ["lxcm02"])
