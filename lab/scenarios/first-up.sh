@@ -40,7 +40,7 @@ stage_blocked() {
   expect 0 "up until the preflight" dcosforge up --until preflight
   expect 0 "the agent is prepared, nothing of DC/OS is on it" nothing_of_dcos lxb001
   expect 0 "but for the staged packages" on lxb001 test -s /opt/.dcosforge-stage/.dcosforge-stage
-  expect 1 "which have no configuration" on lxb001 'ls /opt/.dcosforge-stage/packages | grep setup'
+  expect 0 "which have no configuration" on lxb001 '! ls /opt/.dcosforge-stage/*/ | grep setup'
   expect 0 "ZooKeeper's ports are blocked on $blocked" ports -I
   DCOSFORGE_LAB_QUORUM=90s expect 7 "up does not open the gate" dcosforge up
   grep -E 'quorum' "$work/out" | tail -n 4 | cut -c 1-400

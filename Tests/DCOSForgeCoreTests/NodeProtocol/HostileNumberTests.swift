@@ -219,8 +219,7 @@ import Testing
       let report = try DetectIPReport(result, on: name)
       return shown(report.failure(of: script, on: node, genconf: "g"))
         + clean([report.slowness ?? ""])
-    case .reachPeers:
-      return shown(try ReachReport(result, on: name).failure(on: name, to: [node]))
+    case .reachPeers: return shown(try ReachReport(result, on: name).failure(on: name, to: [node]))
     case .checksum: _ = ChecksumReport(result)
     case .generate: return shown(try GenerateReport(result, on: name).failure(on: name))
     case .serve(let serving):

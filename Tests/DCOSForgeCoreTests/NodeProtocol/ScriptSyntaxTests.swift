@@ -50,11 +50,7 @@ import Testing
         "time-server",
         .configureTime(TimeSettings(servers: [], servesTo: IPv4Network("10.1.1.0/24")))
       ),
-      (
-        "generate",
-        .generate(
-          GenerateRequest(folder: "/root/dcos", installer: Samples.sum, inputs: "abc"))
-      ),
+      ("generate", .generate(.init(folder: "/root/dcos", installer: Samples.sum, inputs: "abc"))),
       ("fetch", .fetchServed(url: "http://10.1.1.8:8080")),
       ("stage-packages", .stagePackages(url: "http://10.1.1.8:8080")),
       ("fetch-packages", .fetchPackages(upgrade)), ("upgrade", .upgrade(upgrade)),

@@ -142,16 +142,9 @@ import Testing
     imported.spec.nodes.removeAll { $0.role == .bootstrap }
     var recovered = Samples.wanted(spec)
     recovered.installer.recoveredVersion = spec.dcos.version
-    let large = Samples.wanted(spec).withInstaller(size: 900_000_000)
-    var largeWiped = wiped
-    largeWiped.installer.content = large.installer.content
-    var resumed = complete.recordingWipe(of: going)
-    for name in going { resumed.nodes[name] = nil }
-    var crowded = Samples.spec(on: 2)
-    crowded.parallel.preparations = 1
     var unknown = stopped
     for index in spec.nodes.indices { unknown.only.domains[index].mark?.pending = [.installation] }
-    return scripted + dayTwoPlans + removalPlans + [
+    return scripted + dayTwoPlans + removalPlans + layerPlans + [
       rebuildPlan, reimagePlan,
       (spec, Planner(recovered, observed: unknown).plan()),
       (imported.spec, Planner(imported, observed: Samples.empty).plan()),
@@ -163,9 +156,6 @@ import Testing
         Samples.spec(on: 2),
         Planner(Samples.wanted(Samples.spec(on: 2)), observed: Samples.empty(on: 2)).plan()
       ),
-      (spec, Planner(large, observed: Samples.empty).plan()),
-      (spec, Planner(largeWiped, observed: resumed, Request(wiped: going, force: true)).plan()),
-      (crowded, Planner(Samples.wanted(crowded), observed: Samples.empty(on: 2)).plan()),
       (spec, wipe(complete).plan()),
       (spec, wipe(oneDown).plan()),
       (spec, wipe(complete, rejoins: false).plan()),
@@ -174,6 +164,24 @@ import Testing
       (smaller.spec, Planner(smaller, observed: complete).plan()),
       (spec, Planner(changed, observed: complete).plan()),
       (spec, Planner(changed, observed: begun).plan()),
+    ]
+  }
+
+  /// Layers that wait for the packages, in a first `up` and in a wipe, and one on two hypervisors.
+  private var layerPlans: [(spec: ClusterSpec, plan: Plan)] {
+    let large = Samples.wanted().withInstaller(size: 900_000_000)
+    let going = ["lxcm02", "lxb001"].map(Samples.name)
+    var (wiped, observed) = (large, Samples.complete(large).recordingWipe(of: going))
+    for name in going {
+      wiped.keys.hosts[name]?.generation = 2
+      observed.nodes[name] = nil
+    }
+    var crowded = Samples.spec(on: 2)
+    crowded.parallel.preparations = 1
+    return [
+      (large.spec, Planner(large, observed: Samples.empty).plan()),
+      (large.spec, Planner(wiped, observed: observed, Request(wiped: going, force: true)).plan()),
+      (crowded, Planner(Samples.wanted(crowded), observed: Samples.empty(on: 2)).plan()),
     ]
   }
 

@@ -24,7 +24,7 @@ struct LayerPlanner {
   private var blueprint: Blueprint { inventory.blueprint }
 
   /// Below this size of the installer, in bytes, unpacking on each node costs less than waiting
-  /// for a layer to be staged. DC/OS's own installers have about 1 GB.
+  /// for a layer to be staged; DC/OS's own installers have about 1 GB.
   private static let largeInstaller: Int64 = 64 << 20
 
   /// `eligible` are the nodes whose new system disk may wait for a layer.

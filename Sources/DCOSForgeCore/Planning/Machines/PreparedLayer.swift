@@ -1,8 +1,8 @@
 package import ForgeModel
 import ForgeNodeProtocol
 
-/// A prepared layer: the disk of a machine that got the prerequisites, perhaps DC/OS's staged
-/// packages, and was then sealed. It backs the disks of later machines in place of the base image.
+/// A prepared layer: the sealed disk of a machine with the prerequisites, and perhaps DC/OS's
+/// staged packages, which backs the disks of later machines in place of the base image.
 ///
 /// It is two volumes of the cluster's pool: the disk itself, and an empty one that is made last,
 /// once the disk is sealed and its machine gone. A disk alone is what a run that was cut off left,

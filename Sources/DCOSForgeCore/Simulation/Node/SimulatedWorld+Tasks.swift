@@ -100,12 +100,7 @@ extension SimulatedWorld {
     case .preflight(let installation):
       course.steps = [.work(drawn(timings.preflight, disk), .nothing)]
       course.preflight = preflight(for: installation, node)
-    case .stagePackages(let url):
-      guard node.dcos == .absent, let release = servedRelease(at: url), node.stage != release
-      else { break }
-      machines[disk]?.stage = nil
-      // Two CPUs unpack at once.
-      course.steps = [.work(Self.unpacking(in: drawn(timings.install, disk)) / 2, .stage(url: url))]
+    case .stagePackages(let url): course.steps = stagingSteps(from: url, node)
     case .install(let installation): install(installation, &course, node)
     case .fetchPackages(let wanted):
       planFetch(wanted, &course, node, in: drawn(timings.fetch, disk))
@@ -219,6 +214,14 @@ extension SimulatedWorld {
         .work(.milliseconds(200), .startGeneration(wanted)), .wait(.generation),
       ]
     }
+  }
+
+  private mutating func stagingSteps(from url: String, _ node: SimulatedNode) -> [TaskStep] {
+    guard node.dcos == .absent, let release = servedRelease(at: url), node.stage != release
+    else { return [] }
+    machines[node.disk]?.stage = nil
+    // Two CPUs unpack at once.
+    return [.work(Self.unpacking(in: drawn(timings.install, node.disk)) / 2, .stage(url: url))]
   }
 
   private func install(

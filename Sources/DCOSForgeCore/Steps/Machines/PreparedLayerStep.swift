@@ -87,7 +87,7 @@ struct PreparedLayerStep: Step {
       warnings: warnings)
   }
 
-  /// Returns warnings. A layer is never rebuilt for its stage, so a failure gets a second attempt.
+  /// Returns warnings; a failure gets a second attempt, since no layer is rebuilt for its stage.
   private func stage(_ context: StepContext) async throws(ForgeError) -> [String] {
     var report = try await context.stagePackages(on: node)
     if report.state == .failed { report = try await context.stagePackages(on: node) }
