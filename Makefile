@@ -92,8 +92,8 @@ test-mutants: ## mutation tests (MUTANTS="a b": only those)
 	Tests/mutants $(MUTANTS)
 
 .PHONY: test-release
-test-release: lab-check build ## all tests that .ci/run leaves out; resumes where it ended (root)
-	DCOSFORGE=.build/$(CONFIG)/dcosforge .ci/release
+test-release: lab-check ## the release jobs that have not passed yet (JOBS="a b": only those; root)
+	.ci/release $(JOBS)
 
 .PHONY: test-seeds
 test-seeds: ## 20 seeds of each random simulation; test-simulation goes deeper
@@ -113,19 +113,13 @@ test-simulation: ## many simulation seeds, step orders and malformed responses
 		--filter 'HostileNumber|RunOrderTests'
 
 .PHONY: test-long
-test-long: ## fuzzing, a thousand nodes, 100 MiB redacted, a real ZooKeeper ensemble (root)
+test-long: ## fuzzing, huge inputs and responses, a thousand nodes, a real ZooKeeper ensemble (root)
 	$(call install,$(BUILD_PACKAGES) $(TEST_PACKAGES) $(LONG_PACKAGES))
 	# These measure time, so they run one by one.
 	DCOSFORGE_FUZZ=50000 DCOSFORGE_TEST_LARGE=1 $(OPTIMIZED_TEST) --no-parallel \
 		$(addprefix --filter ,RealQuorumTests RedactionTimeTests SickNodesTests ScaleTests \
 		StatusTests GenconfReviewTests GenconfFuzz HostileInputTests RedactionTests \
-		ReadScriptTests)
-
-.PHONY: test-hostile
-test-hostile: ## the largest malformed responses of nodes
-	$(call install,$(BUILD_PACKAGES) $(TEST_PACKAGES))
-	DCOSFORGE_FUZZ=50000 DCOSFORGE_TEST_LARGE=1 $(OPTIMIZED_TEST) --no-parallel \
-		--filter 'Hostile(Answer|NodeCommand|Text)Tests'
+		ReadScriptTests HostileAnswerTests HostileNodeCommandTests HostileTextTests)
 
 .PHONY: test-el7
 test-el7: ## the node scripts with a real curl older than 7.66, from conda-forge; needs micromamba
@@ -202,7 +196,7 @@ lab-clean: ## lab-down, and remove the image cache
 
 .PHONY: lab-test
 lab-test: lab-check build ## end to end: clusters, failures and repairs in the lab (root)
-	$(LAB_RUN) first-up inspect remote maintenance upgrade life
+	$(LAB_RUN) first-up upgrade day-two
 
 .PHONY: lab-release
 lab-release: lab-check ## the stand-in for DC/OS on its own, without machines (root)
@@ -210,10 +204,8 @@ lab-release: lab-check ## the stand-in for DC/OS on its own, without machines (r
 	lab/release/test
 
 # These run on the cluster of `make up`, if there is one.
-lab-faults lab-drains lab-day-two lab-pages: \
-	export DCOSFORGE_LAB ?= $(if $(wildcard .lab/size),.lab)
+lab-faults lab-drains lab-pages: export DCOSFORGE_LAB ?= $(if $(wildcard .lab/size),.lab)
 lab-faults: STAGES = $(subst _,-,$(FAULTS))
-lab-released: STAGES = $(FROM)
 
 .PHONY: $(SCENARIOS:%=lab-%)
 $(SCENARIOS:%=lab-%): lab-%: lab-check build

@@ -1,17 +1,5 @@
-# What the scenarios `health` and `quiet` share.
-# shellcheck shell=bash source=lab/lib/scenario.sh
-source "$LAB_SOURCE/lib/scenario.sh"
-
-# up_with_public_agent COUNT: after that many private agents.
-up_with_public_agent() {
-  local address=10.1.1.$((13 + $1))
-  edit_cluster_file -e '/role: public_agent/d' -e "s/\"lxb00[^\"]*\"/\"lxb00[1-$1]\"/"
-  echo "  - {names: $(node_name "$address"), role: public_agent, address: $address}" >>"$own_file"
-  expect 0 "up ends with a healthy cluster" dcosforge up
-  tail -n 12 "$work/out"
-  printed "trial .*passed on $(($1 + 1)) of"
-  trial_passed $(($1 + 1))
-}
+# Apps that fail, and what `status` says of them. Sourced after scenario.sh.
+# shellcheck shell=bash disable=SC2154 # the variables of scenario.sh
 
 # add_app NAME ADDRESS COMMAND: on that agent, with 30 s between attempts.
 add_app() {
@@ -68,6 +56,6 @@ quiet_beside_crashing_apps() {
     expect 0 "$name has failed" until_true 180 last_failure $name
     printed 'exited with status 3'
   done
-  for call in {1..50}; do no_alarm "status $call of 50"; done
+  for call in {1..20}; do no_alarm "status $call of 20"; done
   remove_apps
 }

@@ -1,8 +1,6 @@
 # An operator who imports a running cluster, and what the nodes look like before and after. Sourced
-# instead of scenario.sh.
-# shellcheck shell=bash
-# shellcheck source=lab/lib/scenario.sh
-source "$LAB_SOURCE/lib/scenario.sh"
+# after scenario.sh.
+# shellcheck shell=bash disable=SC2154 # the variables of scenario.sh
 
 desk=$LAB_STATE/import
 members=("${masters[@]}" "${agents[@]}")

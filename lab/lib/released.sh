@@ -1,5 +1,8 @@
-# The executables of released commits, built from the Git history. Sourced after scenario.sh.
+# Released executables, built from the Git history, and their clusters. Sourced after scenario.sh.
 # shellcheck shell=bash disable=SC2034,SC2154
+
+# The scenario sets `commit` first.
+old=$LAB_CACHE/executable-$commit/dcosforge
 
 # compile DIRECTORY COMMIT: leaves the commit's debug executable in the directory, and nothing else.
 # The flags shorten a build from scratch.
@@ -14,16 +17,13 @@ compile() {
     rm -rf "$sources"
 }
 
-# build_commits COMMIT...: for `prepare`.
-build_commits() {
-  local commit
-  for commit; do
-    git -C "$LAB_PROJECT" cat-file -e "$commit^{commit}" || die "this clone has no commit $commit"
-    {
-      flock 8
-      artifact_build "$LAB_CACHE/executable-$commit" compile "$commit"
-    } 8>"$LAB_CACHE/lock"
-  done
+# For `prepare`.
+build_commit() {
+  git -C "$LAB_PROJECT" cat-file -e "$commit^{commit}" || die "this clone has no commit $commit"
+  {
+    flock 8
+    artifact_build "$LAB_CACHE/executable-$commit" compile "$commit"
+  } 8>"$LAB_CACHE/lock"
 }
 
 # The commit's own cluster file of the lab, which has only keys that it knows, with the values that
@@ -37,11 +37,40 @@ for key in "accelerator", "kernel_arguments", "version", "genconf":
 print(text.replace("[1-3]", "1"), end="")' "$LAB_SOURCE/dcosforge.yaml"
 }
 
-# use_commit COMMIT: sets `old`, its executable, and the cluster file.
 use_commit() {
-  commit=$1 old=$LAB_CACHE/executable-$1/dcosforge
   cluster_file >"$own_file"
   export DCOSFORGE_CONFIG=$own_file
   # destroy keeps the history, and the commit must make the state directory itself.
   rm -rf "$state"
+}
+
+# note EXECUTABLE TEXT: leaves the text on the disk of every node.
+note() { "$1" exec --all -- "echo $2 >/root/note && sync"; }
+noted() { dcosforge exec --all -- grep -x "$1" /root/note; }
+
+nothing_lost() { not_printed '^refused|wipe|reimage|is gone|volume is missing'; }
+
+looked_at() {
+  expect 0 "the cluster of $commit is healthy" dcosforge wait "${patience[@]}"
+  expect 0 "status" dcosforge status "${patience[@]}"
+  expect '0|2' "plan accepts it" dcosforge plan
+  nothing_lost
+  expect 0 "history lists the run of $commit" dcosforge history
+  printed '^ *1 .* up'
+  not_printed 'could not be read'
+  expect 0 "events shows it" dcosforge events --run 1
+  printed 'lxb001 .*install-agent'
+  not_printed 'could not be read'
+}
+
+# restore_snapshot NAME: one that has the release's note.
+restore_snapshot() {
+  expect 0 "a note that the snapshot lacks" note dcosforge later
+  expect 0 "snapshot list has '$1'" dcosforge snapshot list
+  printed "^$1 .* all 3"
+  expect 0 "snapshot restore" dcosforge snapshot restore "$1" --yes
+  expect 0 "the nodes have the note of that time" noted released
+  expect 0 "snapshot delete" dcosforge snapshot delete "$1"
+  printed 'no snapshot'
+  plan_is_empty
 }

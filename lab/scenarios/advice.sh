@@ -1,9 +1,110 @@
-# Outages that end by running only what dcosforge prints; an app keeps its persistent volume.
+# Crash loops and outages that end by running only what dcosforge prints.
+#
+# Mesos's files are damaged first. In the outages that follow, an app keeps its persistent volume.
 # shellcheck shell=bash source=lab/lib/scenario.sh
 source "$LAB_SOURCE/lib/scenario.sh"
 scenario size=small version=2.2.1 start=healthy
 
 directory=/var/lib/libvirt/dcosforge/dcos-lab
+agent=lxb001 address=10.1.1.13 unit=dcos-mesos-slave.service meta=/var/lib/mesos/slave/meta
+LAB_DIAGNOSE_SECONDS=90
+
+agent_id() { resources $address "agent['id']"; }
+
+# fatal_line PATTERN: in the journal of the last diagnosis, whose advice is no restart.
+fatal_line() {
+  expect 0 "with its fatal line" cat "$work/diagnosis"
+  printed "$1"
+  not_printed 'systemctl restart|start the unit|remains running'
+}
+
+auto_repaired() {
+  expect 0 "repair --auto" dcosforge repair --auto
+  cat "$work/out"
+  printed "$1"
+}
+
+# reserve reserve|unreserve: 64 MiB of the agent's memory.
+reserve() {
+  http "http://$(mesos_leader):5050/master/$1" -d "slaveId=$(agent_id)" \
+    -d 'resources=[{"name": "mem", "type": "SCALAR", "scalar": {"value": 64},
+      "reservations": [{"type": "DYNAMIC", "role": "kafka"}]}]'
+}
+
+stage_lost-log() {
+  local id
+  id=$(agent_id)
+  expect 0 "a weight" mesos_api UPDATE_WEIGHTS '{"weight_infos": [{"role": "kept", "weight": 3}]}'
+  expect 0 "two masters lose the replicated log" dcosforge exec --node 'lxzk0[1-2]' -- \
+    'systemctl stop dcos-mesos-master.service && rm -r /var/lib/dcos/mesos/master/replicated_log &&
+      systemctl start --no-block dcos-mesos-master.service'
+  diagnosed 'mesos-master on lxzk01' replicated-log-lost 11
+  expect 8 "the last replica is not wiped" dcosforge wipe lxzk03 --yes
+  printed 'replicated log without a majority'
+  printed 'repair --auto'
+  auto_repaired 'lost on lxzk01, lxzk02, and survives only on lxzk03'
+  printed 'may lack the last changes'
+  [ "$(agent_id)" = "$id" ]
+  expect 0 "the registry is the old one" mesos_api GET_WEIGHTS
+  printed kept
+  expect 0 "etcd stops on one master" on lxzk02 systemctl stop dcos-etcd.service
+  expect 8 "another is not wiped" dcosforge wipe lxzk03 --yes
+  printed 'lxzk02: dcos-etcd.service is not active'
+  expect 0 "etcd starts again" on lxzk02 systemctl start --no-block dcos-etcd.service
+  wait_until_healthy
+}
+
+stage_reservation() {
+  local settings=/var/lib/dcos/mesos-resources
+  expect 0 "a framework reserves memory" reserve reserve
+  expect 0 "the agent gets less" on $agent "sleep 5; cp $settings /root/resources &&
+    echo MESOS_RESOURCES=mem:32 >>$settings && systemctl restart --no-block $unit"
+  diagnosed "mesos-agent on $agent" agent-reservations 10
+  fatal_line 'are incompatible with agent resources'
+  expect 8 "repair gives up no reservation" dcosforge repair --auto
+  expect 0 "the agent gets its memory back" on $agent cp /root/resources $settings
+  wait_until_healthy
+}
+
+stage_checkpoint() {
+  local task_process='MESOS_EXECUTOR_ID=x setsid sleep 86400'
+  expect 0 "the agent's checkpoint is torn, while a task runs" on $agent \
+    "$task_process >/dev/null 2>&1 </dev/null &
+    truncate -s 20 $meta/slaves/latest/slave.info && systemctl restart --no-block $unit"
+  diagnosed "mesos-agent on $agent" agent-checkpoint 10
+  fatal_line 'Failed to read agent info'
+  expect 8 "repair kills no task" dcosforge repair --auto
+  printed 'reboot the node'
+  on $agent 'systemctl --no-block reboot' || true
+  sleep 30
+  diagnosed "mesos-agent on $agent" agent-checkpoint 10
+  auto_repaired 'agent-checkpoint +reregister'
+  expect 0 "its reservation is kept" resources $address "agent['reserved_resources']"
+  printed kafka
+  expect 0 "the framework gives it up" reserve unreserve
+  expect 0 "the agent forgets it" until_true 60 on $agent test ! -s $meta/resources/resources.info
+}
+
+stage_gone() {
+  expect 0 "the agent is marked gone" \
+    mesos_api MARK_AGENT_GONE "{\"agent_id\": {\"value\": \"$(agent_id)\"}}"
+  diagnosed "mesos-agent on $agent" agent-gone 10
+  fatal_line 'Agent has been marked gone'
+  auto_repaired 'agent-gone +reregister'
+}
+
+stage_other-unit() {
+  local override=/etc/systemd/system/dcos-cosmos.service.d
+  expect 0 "Cosmos fails at every start" on lxzk02 "mkdir -p $override &&
+    printf '%s\n' [Service] ExecStart= 'ExecStart=/bin/sh -c \"echo Error: no space; exit 1\"' \
+      >$override/lab.conf && systemctl daemon-reload && systemctl restart dcos-cosmos.service"
+  sleep 20
+  expect 10 "diagnose" dcosforge diagnose "${patience[@]}"
+  cat "$work/out"
+  printed 'cosmos.*Error: no space'
+  on lxzk02 "rm -r $override && systemctl daemon-reload"
+  wait_until_healthy
+}
 
 remove_domain() { virsh -q destroy "$1" && virsh -q undefine "$1"; }
 
@@ -15,11 +116,14 @@ app_sees_marker() {
 }
 
 after_stage() {
+  [ -e "$LAB_STATE/has-app" ] || return 0
   expect 0 "the app runs, and its volume has the marker" until_true 300 app_sees_marker
   dcosforge exec --all -- sync
 }
 
+# After the crashes: `repair` leaves a gone agent alone if it has a persistent volume.
 stage_app() {
+  touch "$LAB_STATE/has-app"
   start_database db
   expect 0 "a marker" on_agents "cd $volumes/db#* && echo kept >marker"
 }

@@ -1,25 +1,16 @@
-# A power cut, repairs, resizing, data disks, `stop` and `start` while an app runs.
+# A power cut, repairs, resizing, data disks, `stop` and `import`, with a sudo login and an app.
 # shellcheck shell=bash source=lab/lib/scenario.sh
 source "$LAB_SOURCE/lib/scenario.sh"
-scenario size=seven version=1.11.13 start=healthy
+# shellcheck source=lab/lib/imported.sh
+source "$LAB_SOURCE/lib/imported.sh"
+scenario size=small version=2.2.1 start=empty
 
-# Each agent gets a line of its own.
-before_stage() {
-  local agent
-  if [ ! -e "$own_file" ]; then
-    edit_cluster_file '/names: "lxb00/d; s/^hypervisor:/&\n  autostart: true/'
-    for agent in "${agents[@]}"; do
-      echo "  - {names: $(node_name "$agent"), role: agent, address: $agent," \
-        'attributes: ["rack:r1"]}' >>"$own_file"
-    done
-  fi
-  start_app
-}
+ssh_user=centos agent=lxb001
 
 after_stage() { app_runs; }
 
-# set_node NODE KEYS: replaces what follows the attributes of an agent.
-set_node() { edit_cluster_file "/names: $1,/s|(\"rack:r1\"\]).*|\1, $2}|"; }
+# set_agent KEYS: replaces what follows the agent's attributes.
+set_agent() { edit_cluster_file "s|(\"rack:r1\"\]).*|\1, $1}|"; }
 
 # diagnose_prints PATTERN: whether `diagnose` prints it.
 diagnose_prints() {
@@ -43,16 +34,25 @@ reservation() {
       "reservations": [{"type": "DYNAMIC", "role": "kafka"}]}]'
 }
 
+stage_up() {
+  edit_cluster_file -e '/^  user:/d' -e "s/^ssh:$/&\\n  user: $ssh_user/"
+  expect 0 "up ends with a healthy cluster" dcosforge up
+  expect 0 "exec runs as the login user" dcosforge exec "${agents[0]}" -- id -un
+  printed "$ssh_user$"
+  start_app
+}
+
 # Autostart is set; all VMs lose their power, and `up` only starts them.
 stage_power-cut() {
   local name
+  edit_cluster_file -e '/^  autostart:/d' -e 's/^hypervisor:/&\n  autostart: true/'
   expect 0 "up sets autostart" dcosforge up
-  [ "$(virsh -q list --autostart --name | wc -w)" = 7 ]
+  [ "$(virsh -q list --autostart --name | wc -w)" = 5 ]
   expect 0 "what the nodes wrote is on their disks" dcosforge exec --all -- sync
   for name in $(virsh -q list --name); do virsh -q destroy "$name"; done
   expect 2 "plan after a power cut" dcosforge plan
   cat "$work/out"
-  printed '^7 changes on 7 nodes'
+  printed '^5 changes on 5 nodes'
   not_printed 'install-|prerequisites|generate'
   expect 0 "up starts the cluster" dcosforge up
   tail -n 3 "$work/out"
@@ -62,10 +62,10 @@ stage_power-cut() {
 # An agent's link goes down in libvirt.
 stage_link() {
   local mac
-  mac=$(virsh -q domiflist dcos-lab-lxb002 | awk '{ print $5 }')
-  virsh -q domif-setlink dcos-lab-lxb002 "$mac" down
+  mac=$(virsh -q domiflist dcos-lab-$agent | awk '{ print $5 }')
+  virsh -q domif-setlink dcos-lab-$agent "$mac" down
   expect 0 "diagnose names the link" diagnose_prints 'network link is down'
-  repaired 'lxb002 +link-down'
+  repaired "$agent +link-down"
 }
 
 # A master is paused, and its clock falls behind.
@@ -80,33 +80,22 @@ stage_pause() {
 
 # An agent's clock jumps.
 stage_clock() {
-  expect 0 "a clock jumps" on lxb003 "date -s '+2 minutes'"
+  expect 0 "a clock jumps" on $agent "date -s '+2 minutes'"
   expect 0 "diagnose names the clock" diagnose_prints 'ahead of the other nodes'
-  repaired 'lxb003 +clock-apart +step-clock'
-}
-
-# One master's ZooKeeper files are corrupt.
-stage_zookeeper() {
-  local data=/var/lib/dcos/exhibitor/zookeeper
-  expect 0 "ZooKeeper's files are torn on lxzk02" on lxzk02 "systemctl stop dcos-exhibitor &&
-    truncate -s 0 $data/snapshot/version-2/* && systemctl start --no-block dcos-exhibitor"
-  expect 0 "diagnose names the cause" until_true 180 diagnose_prints 'cannot load its data'
-  tail -n 16 "$work/out"
-  repaired 'lxzk02 +zookeeper-data +resync'
-  expect 0 "the torn files are kept" \
-    on lxzk02 "test -e $data/snapshot/version-2.corrupt-*/currentEpoch"
+  repaired "$agent +clock-apart +step-clock"
 }
 
 # More memory for the masters; less memory, a larger disk and a MOUNT volume for an agent.
 stage_resize() {
-  local name leader address=$task_host memory disk
-  name=$(node_name "$address") leader=$(zookeeper_leader)
+  local leader address=${agents[0]} memory disk
+  app_runs
+  leader=$(zookeeper_leader)
   memory=$(resources "$address" "int(agent['resources']['mem'])")
   disk=$(resources "$address" "int(agent['resources']['disk'])")
-  set_node "$name" 'disk: 7GiB'
+  set_agent 'disk: 7GiB'
   expect 8 "a smaller disk is refused" dcosforge plan
   printed 'cannot shrink'
-  set_node "$name" 'memory: 704MiB, disk: 12GiB, data_disks: [{mount: /dcos/volume0, size: 1GiB}]'
+  set_agent 'memory: 704MiB, disk: 12GiB, data_disks: [{mount: /dcos/volume0, size: 1GiB}]'
   expect 0 "a framework reserves memory" reservation reserve "$address" $((memory - 16))
   expect 8 "the agent must keep that" dcosforge plan
   printed 'too small for the resources that frameworks have reserved'
@@ -129,34 +118,37 @@ stage_resize() {
   plan_is_empty
 }
 
-# An agent is reimaged with data disks, one of them in another pool.
+# The agent is wiped, and gets more data disks, one of them in another pool.
 stage_disks() {
-  local name=lxb003 address id docker='{mount: /var/lib/docker, size: 1GiB, pool: second}'
-  ! grep -q "names: $name,.*data_disks" "$own_file" || name=lxb002
+  local address=${agents[0]} id disks='{mount: /var/lib/mesos, size: 2GiB, filesystem: xfs}'
+  disks+=', {mount: /var/lib/docker, size: 1GiB, pool: second}'
+  expect 0 "the MOUNT volume takes a file" on $agent touch /dcos/volume0/erased
   virsh -q pool-define-as second dir --target /var/lib/libvirt/second
   virsh -q pool-start second --build
-  set_node $name 'data_disks: [{mount: /var/lib/mesos, size: 2GiB, filesystem: xfs}, '"$docker]"
+  edit_cluster_file "s|volume0, size: 1GiB\\}|&, $disks|"
   expect 8 "a disk over the data of a running node is refused" dcosforge plan
-  expect 0 "wipe brings the disks" dcosforge wipe $name --rejoin --yes
+  expect 0 "wipe brings the disks" dcosforge wipe $agent --rejoin --yes
   grep -E 'disks|remove' "$work/out"
-  expect 0 "Docker's and Mesos's files are on them" on $name \
+  expect 0 "Docker's and Mesos's files are on them" on $agent \
     'mountpoint /var/lib/docker && mountpoint /var/lib/mesos &&
       ls /var/lib/docker/overlay2 /var/lib/mesos/slave'
+  expect 0 "the MOUNT volume is blank" \
+    on $agent 'mountpoint /dcos/volume0 && test ! -e /dcos/volume0/erased'
   [ "$(virsh -q vol-list second | wc -l)" = 1 ]
-  expect 8 "wipe says what it erases" dcosforge wipe $name
+  expect 8 "wipe says what it erases" dcosforge wipe $agent
   printed 'data disk /var/lib/docker \(1GiB\)'
   expect 8 "and so does destroy" dcosforge destroy
   printed 'data disk .* in pool second'
-  address=10.1.1.$((12 + ${name: -1})) id=$(resources "$address" "agent['id']")
+  id=$(resources "$address" "agent['id']")
   expect 0 "a file takes more than the disk will gain" \
-    on $name 'fallocate -l 1500M /var/lib/mesos/kept'
-  expect 0 "a disk is unmounted" on $name 'systemctl stop docker.socket var-lib-docker.mount ||
+    on $agent 'fallocate -l 1500M /var/lib/mesos/kept'
+  expect 0 "a disk is unmounted" on $agent 'systemctl stop docker.socket var-lib-docker.mount ||
     systemctl stop var-lib-docker.mount'
   expect 0 "diagnose names it" diagnose_prints 'data disk at /var/lib/docker is not mounted'
-  sed -i "/names: $name,/s/size: 2GiB/size: 3GiB/" "$own_file"
+  edit_cluster_file 's/size: 2GiB/size: 3GiB/'
   expect 0 "up grows the other" dcosforge up
   printed 'grew /var/lib/mesos'
-  expect 0 "the file is still there" on $name 'test -e /var/lib/mesos/kept'
+  expect 0 "the file is still there" on $agent 'test -e /var/lib/mesos/kept'
   expect 0 "the agent has kept its ID" test "$(resources "$address" "agent['id']")" = "$id"
 }
 
@@ -167,12 +159,47 @@ stage_stop() {
   expect 8 "stop asks" dcosforge stop
   leader=$(zookeeper_leader)
   expect 0 "stop" dcosforge stop --yes -o json
-  expect 0 "agents, followers, the leader, the bootstrap node" \
-    echo "$(finished stop)"
-  printed "^(lxb00. ){3}(lxzk0. ){2}$leader lxcm02$"
+  expect 0 "the agent, the followers, the leader, the bootstrap node" echo "$(finished stop)"
+  printed "^$agent (lxzk0. ){2}$leader lxcm02$"
   [ -z "$(virsh -q list --name)" ]
   expect 0 "start" dcosforge start
   tail -n 3 "$work/out"
   app_runs
-  expect 0 "restart of the app's agent" dcosforge restart "$(node_name "$task_host")" --yes
+  expect 0 "restart of the app's agent" dcosforge restart $agent --yes
 }
+
+copy_private_directory() {
+  mkdir -m 700 private
+  echo text >private/file
+  expect 0 "cp -r writes where only root may" dcosforge cp -r private lxb001:/root/private
+  expect 0 "and reads there" dcosforge cp -r "${agents[0]}:/root/private/" fetched
+  diff -r private fetched
+}
+
+advised_command() {
+  dcosforge diagnose >"$work/diagnosis" || true
+  cat "$work/diagnosis"
+  grep -m 1 -oE 'dcosforge exec [a-z0-9 -]+ systemctl [a-z -]+ docker' "$work/diagnosis" \
+    >"$work/advice"
+}
+
+follow_advice() {
+  local advice
+  expect 0 "Docker stops" on lxb001 systemctl stop docker.socket docker.service
+  expect 0 "diagnose advises a command" until_true 180 advised_command
+  read -ra advice <"$work/advice"
+  expect 0 "as advised: ${advice[*]}" "${advice[@]}"
+  expect 0 "Docker runs" on lxb001 systemctl is-active docker
+}
+
+import_and_adopt() {
+  import_cluster dcosforge
+  expect 0 "status" until_true 180 dcosforge status
+  nodes_are_unchanged
+  expect 0 "adopt" dcosforge adopt --yes
+  plan_is_empty
+  copy_private_directory
+  follow_advice
+}
+
+stage_import() { as_if_installed_by_hand import_and_adopt; }

@@ -1,7 +1,7 @@
 # A disaster drill: a backup comes back on a second cluster, and after all masters are lost.
 # shellcheck shell=bash source=lab/lib/scenario.sh
 source "$LAB_SOURCE/lib/scenario.sh"
-scenario size=small version=2.2.1 start=healthy leaves=healthy
+scenario size=small version=2.2.1 start=healthy
 
 backup=$LAB_STATE/drill.tar.gz writes=$LAB_STATE/writes writer=$LAB_STATE/writer.pid
 key=/v2/keys/docker/network/a%20b

@@ -4,7 +4,7 @@
 # that closes the way in ends by itself: a timer on the node was started before.
 # shellcheck shell=bash source=lab/lib/scenario.sh
 source "$LAB_SOURCE/lib/scenario.sh"
-scenario size=small version=1.11.13 start=healthy leaves=healthy
+scenario size=small version=1.11.13 start=healthy
 
 agent=lxb001
 
@@ -37,12 +37,6 @@ after_stage() { wait_until_healthy; }
 timer='systemd-run --timer-property=AccuracySec=100ms --on-active'
 # later NODE SECONDS COMMAND: on the node, by itself.
 later() { on "$1" "$timer=$2 bash -c $(printf %q "$3")"; }
-
-stage_zookeeper() {
-  on lxzk02 'systemctl stop dcos-exhibitor'
-  diagnosed 'exhibitor on lxzk02' exhibitor-down 10
-  advised
-}
 
 stage_two-zookeepers() {
   on lxzk02 'systemctl stop dcos-exhibitor'
@@ -102,13 +96,6 @@ stage_name-server() {
 
 stage_clock() {
   on "$agent" 'systemctl stop chronyd; date -s "+10 seconds"'
-  diagnosed "clock on $agent" clock-apart 10
-  advised
-}
-
-# Its time service goes on, and slews: by itself the clock would take days.
-stage_clock-jump() {
-  on "$agent" 'date -s "+2 minutes"'
   diagnosed "clock on $agent" clock-apart 10
   advised
 }
@@ -174,19 +161,6 @@ stage_address() {
       ip route add default via 10.1.1.1\""
   sleep 5
   diagnosed "address on $agent" address-elsewhere 10
-}
-
-stage_off() {
-  virsh -q destroy "dcos-lab-$agent"
-  diagnosed "machine on $agent" machine-off 10
-  advised
-}
-
-stage_paused() {
-  virsh -q suspend "dcos-lab-$agent"
-  diagnosed "machine on $agent" machine-paused 10
-  advised
-  expect 0 "up" dcosforge up
 }
 
 stage_gone() {

@@ -1,7 +1,9 @@
 # Blocked paths and broken executors are named; a healthy or starting cluster raises no alarm.
 #
 # Routing rules drop the packets: as with a switch or a security group, iptables shows nothing.
-# shellcheck shell=bash source=lab/lib/health.sh
+# shellcheck shell=bash source=lab/lib/scenario.sh
+source "$LAB_SOURCE/lib/scenario.sh"
+# shellcheck source=lab/lib/health.sh
 source "$LAB_SOURCE/lib/health.sh"
 scenario size=seven version=2.2.1 start=empty
 
@@ -172,7 +174,14 @@ for doc in map(json.loads, sys.stdin):
         cause.get("component"), (doc.get("fault") or {}).get("id"), "→", move["text"])' <"$answers"
 }
 
-stage_up() { up_with_public_agent 2; }
+stage_up() {
+  edit_cluster_file -e '/role: public_agent/d' -e 's/"lxb00[^"]*"/"lxb00[1-2]"/'
+  echo "  - {names: lxb003, role: public_agent, address: ${agents[2]}}" >>"$own_file"
+  expect 0 "up ends with a healthy cluster" dcosforge up
+  tail -n 12 "$work/out"
+  printed 'trial .*passed on 3 of'
+  trial_passed 3
+}
 
 stage_quiet() { quiet_beside_crashing_apps; }
 

@@ -4,7 +4,7 @@
 # link joins their bridges.
 # shellcheck shell=bash source=lab/lib/scenario.sh
 source "$LAB_SOURCE/lib/scenario.sh"
-scenario size=seven version=1.11.13 start=empty
+scenario size=seven version=1.11.13 start=empty reads=docs/hosts.md
 
 second=$LAB_STATE/hv2
 

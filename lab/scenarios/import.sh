@@ -1,7 +1,9 @@
 # Takes over a cluster that was installed by hand, and operates it.
 #
 # It has DC/OS's login enabled, and a spare machine. The operator's files are in the lab's import/.
-# shellcheck shell=bash source=lab/lib/imported.sh
+# shellcheck shell=bash source=lab/lib/scenario.sh
+source "$LAB_SOURCE/lib/scenario.sh"
+# shellcheck source=lab/lib/imported.sh
 source "$LAB_SOURCE/lib/imported.sh"
 # shellcheck source=lab/lib/by-hand.sh
 source "$LAB_SOURCE/lib/by-hand.sh"
@@ -29,15 +31,6 @@ names_all_masters() {
     cut -d ' ' -f 1 | sort -u | xargs)
   echo "$found"
   [ "$found" = "${masters[*]}" ]
-}
-
-# The agent's process hangs for as long as the command runs.
-with_hanging_agent() {
-  local status=0
-  over_ssh "${agents[0]}" 'systemctl kill -s STOP dcos-mesos-slave' || return
-  "$@" || status=$?
-  over_ssh "${agents[0]}" 'systemctl kill -s CONT dcos-mesos-slave' || return
-  return $status
 }
 
 # An installation by hand, and an app.
@@ -111,12 +104,6 @@ stage_read() {
   expect 8 "plan is refused before adopt" dcosforge plan
   expect 8 "adopt asks" dcosforge adopt
   printed /var/lib/dcosforge/
-}
-
-stage_fault() {
-  LAB_DIAGNOSE_SECONDS=75 expect 0 "diagnose names an agent that hangs" \
-    with_hanging_agent diagnosed 'mesos-agent on lxb001' agent-down 10
-  wait_until_healthy
 }
 
 stage_unchanged() { nodes_are_unchanged; }

@@ -1,15 +1,21 @@
-# Ordinary accidents; after each, the agent's disks must still have their marker files.
+# Ordinary accidents, and virsh beside dcosforge; the agent's disks must keep their latest marker.
 # shellcheck shell=bash source=lab/lib/scenario.sh
 source "$LAB_SOURCE/lib/scenario.sh"
-scenario size=tiny version=2.2.1 start=empty
+scenario size=tiny version=1.11.13 start=empty
 
 agent=lxb001 domain=dcos-lab-lxb001 address=10.1.1.13
 directory=/var/lib/libvirt/dcosforge/dcos-lab second=/var/lib/libvirt/second
 volume=/var/lib/mesos/slave/volumes/roles/kafka/log-1
+markers="/root/marker /dcos/volume0/marker $volume/marker"
+
+write_marker() {
+  echo "$1" >"$LAB_STATE/marker"
+  expect 0 "the marker is $1" on $agent "echo $1 | tee $markers && sync"
+}
 
 after_stage() {
-  expect 0 "the marker files are there" \
-    on $agent "grep -x kept /root/marker /dcos/volume0/marker $volume/marker"
+  expect 0 "both disks and the persistent volume have the latest marker" \
+    on $agent "[ \$(cat $markers | grep -cx $(<"$LAB_STATE/marker")) = 3 ]"
 }
 
 # mesos_call reserve|create-volumes FIELD [MORE]: 16 MiB of the agent's disk, for a role of its own.
@@ -32,17 +38,18 @@ cut_power() {
 }
 
 stage_up() {
+  local disks='data_disks: [{mount: /dcos/volume0, size: 1GiB, pool: second}]'
+  add_bridge 10.1.1.1
+  use_bridge
   virsh -q pool-define-as second dir --target $second
   virsh -q pool-start second --build
-  edit_cluster_file \
-    's|^sizes:$|&\n  agent: {data_disks: [{mount: /dcos/volume0, size: 1GiB, pool: second}]}|'
+  edit_cluster_file "s|^sizes:$|&\\n  agent: {memory: 768MiB, $disks}|"
   expect 0 "up" dcosforge up
   expect 0 "a framework reserves disk" mesos_call reserve resources
   expect 0 "and creates a persistent volume" mesos_call create-volumes volumes \
     ', "disk": {"persistence": {"id": "log-1"}, "volume": {"mode": "RW", "container_path": "v"}}'
   expect 0 "the agent has it" until_true 60 on $agent test -d $volume
-  expect 0 "marker files are written" \
-    on $agent "echo kept | tee /root/marker /dcos/volume0/marker $volume/marker && sync"
+  write_marker first
 }
 
 # The state directory counts the wipe of another cluster with this name.
@@ -82,12 +89,47 @@ stage_missing-line() {
   expect 0 "Mesos has its persistent volume" until_true 60 has_volume
 }
 
-stage_undefine() {
-  local log
-  cut_power $domain
+stage_rename() {
+  edit_cluster_file 's/^cluster: dcos-lab$/cluster: prod/'
+  expect 8 "up creates no twins" dcosforge up --yes
+  tail -n 4 "$work/out"
+  printed 'cluster: dcos-lab'
+  edit_cluster_file 's/^cluster: prod$/cluster: dcos-lab/'
+  plan_is_empty
+}
+
+stage_overlay() {
+  expect 0 "an external snapshot" virsh snapshot-create-as $domain pre --disk-only --no-metadata
+  write_marker overlay
+  edit_cluster_file 's/size: 1GiB/size: 2GiB/'
+  expect 8 "its backing file does not grow" dcosforge up --yes
+  printed 'virsh blockcommit'
+  expect 0 "the VM is saved" virsh managedsave $domain
+  edit_cluster_file 's/size: 2GiB/size: 1GiB/; s/agent: \{memory: 768MiB/agent: {memory: 1GiB/'
+  expect 0 "up resumes and resizes it" dcosforge up
+  expect 0 "the guest has the new size" \
+    on $agent grep -E '^MemTotal: +(9|10)[0-9]{5} ' /proc/meminfo
+}
+
+stage_return() {
+  local overlay log
+  virsh -q destroy $domain
   virsh -q undefine $domain
+  expect 8 "it does not return on the backing files" dcosforge up --yes
+  tail -n 4 "$work/out"
+  printed 'qemu-img commit'
+  for overlay in {"$directory","$second"}/*.pre; do
+    qemu-img commit -q "$overlay" && rm "$overlay"
+  done
   for log in "$directory/$agent"-*-console.log; do mv "$log" "$log.1"; done
-  expect 0 "up defines it over its disks" dcosforge up
+  edit_cluster_file 's/address: 10.1.1.13/address: 10.1.1.20/'
+  expect 8 "nor at another address" dcosforge up --yes
+  printed '10.1.1.13 → 10.1.1.20'
+  rm "$directory/$agent"-*.xml
+  expect 8 "which the seed image tells too" dcosforge up --yes
+  printed '10.1.1.13 → 10.1.1.20'
+  edit_cluster_file 's/address: 10.1.1.20/address: 10.1.1.13/'
+  expect 0 "it returns with the merged overlays" dcosforge up
 }
 
 stage_missing-volume() {
@@ -106,7 +148,7 @@ stage_missing-volume() {
 
 # With less memory the agent also gets a new ID.
 stage_attached-disk() {
-  edit_cluster_file 's|^  agent: \{|&memory: 704MiB, |'
+  edit_cluster_file 's/agent: \{memory: 1GiB/agent: {memory: 704MiB/'
   expect 0 "up resizes it" dcosforge up
   expect 0 "the disk is still attached" virsh -q domblklist $domain
   printed 'by-hand.img'
@@ -123,4 +165,17 @@ stage_unmounted-pool() {
   [ -z "$(ls $directory)" ]
   umount $directory
   expect 0 "once it is mounted, up starts the cluster" dcosforge up
+}
+
+stage_layer() {
+  echo '  - {names: "lxb00[2-3]", role: public_agent, address: 10.1.1.14}' >>"$own_file"
+  expect 0 "a wipe builds a layer" dcosforge wipe lxb002 --yes --force
+  expect 0 "a node on it takes a file" on lxb002 'touch /root/marker && sync'
+  sha256sum "$directory"/prepared-*.qcow2 >"$work/layer"
+  rm "$directory"/prepared-*.sealed
+  expect 0 "without the layer's marker, another wipe" dcosforge wipe lxb003 --yes --force
+  printed 'not rebuilt'
+  expect 0 "leaves the layer alone" sha256sum -c "$work/layer"
+  expect 0 "the node on it boots again" dcosforge restart lxb002 --yes
+  expect 0 "with its file" on lxb002 test -e /root/marker
 }

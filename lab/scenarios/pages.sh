@@ -4,7 +4,7 @@
 # behind one is all that it prints, with … for any text.
 # shellcheck shell=bash source=lab/lib/scenario.sh
 source "$LAB_SOURCE/lib/scenario.sh"
-scenario size=tiny version=1.11.13 start=healthy
+scenario size=tiny version=1.11.13 start=healthy reads=docs/lifecycle.md,docs/tutorial.md
 
 prepare() { "$LAB_SOURCE/clients" --install; }
 

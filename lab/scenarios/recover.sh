@@ -2,7 +2,9 @@
 #
 # The cluster is installed by hand and has a spare machine. The last stage removes its machines. The
 # operator's files are in the lab's import/.
-# shellcheck shell=bash source=lab/lib/imported.sh
+# shellcheck shell=bash source=lab/lib/scenario.sh
+source "$LAB_SOURCE/lib/scenario.sh"
+# shellcheck source=lab/lib/imported.sh
 source "$LAB_SOURCE/lib/imported.sh"
 # shellcheck source=lab/lib/by-hand.sh
 source "$LAB_SOURCE/lib/by-hand.sh"

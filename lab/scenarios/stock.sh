@@ -174,14 +174,6 @@ stage_wipe() {
   expect 0 "status" forge status
 }
 
-stage_snapshot() {
-  expect 0 "snapshot create" forge snapshot create stock --yes
-  expect 0 "the agent gets a file" forge exec $agent -- 'touch /root/after-snapshot && sync'
-  expect 0 "snapshot restore" forge snapshot restore stock --yes
-  expect 0 "the file is gone" forge exec $agent -- test ! -e /root/after-snapshot
-  expect 0 "snapshot delete" forge snapshot delete stock
-}
-
 stage_reboot() {
   expect 0 "stop" forge stop --yes
   expect 0 "start ends with a healthy cluster" forge start

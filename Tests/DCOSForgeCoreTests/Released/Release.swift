@@ -13,7 +13,7 @@ struct Release: CustomStringConvertible, Sendable {
   static let all = ["96dbb5d", "52b4c04", "f3c29dd", "93d7862", "69881a3"].map(Release.init)
   /// Those with data disks, `backup` and `import`.
   static let sinceFormat3 = Array(all.dropFirst(2))
-  /// The first with `import`; the lab's scenario `released` covers the imports of later ones.
+  /// The first with `import`; the lab's scenario `previous-release` covers the newest.
   static let importing = [all[2]]
 
   /// `stored.json`: what `up` left in the state directory, on the hypervisor and on a node.

@@ -6,7 +6,7 @@ import Testing
 @testable import ForgeTestHosts
 @testable import ForgeTestSamples
 
-/// `lab/run changes` runs these scripts beside real Mesos.
+/// `lab/run previous-release` runs these scripts beside real Mesos.
 @Suite(.limited(.io), .needs(.sandbox)) struct CheckpointScriptTests {
   private static let work = "var/lib/mesos/slave"
   private static let carried = [

@@ -7,7 +7,7 @@ import Testing
 @testable import ForgeTestHosts
 @testable import ForgeTestSamples
 
-/// The scripts that set up disks and reset ZooKeeper; `lab/run day-two` runs them on real disks.
+/// The scripts that set up disks and reset ZooKeeper; `lab/run day-two advice` has real disks.
 @Suite(.limited(.io), .needs(.sandbox)) struct MaintenanceScriptTests {
   private static let disk = DataDisk(mount: "/dcos/volume0", size: .gibibytes(1), fileSystem: .xfs)
   private let node: NodeSandbox

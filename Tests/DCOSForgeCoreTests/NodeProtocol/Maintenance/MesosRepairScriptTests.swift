@@ -5,7 +5,7 @@ import Testing
 @testable import ForgeTestBasics
 @testable import ForgeTestHosts
 
-/// `lab/run crashes` runs this script beside real Mesos.
+/// `lab/run advice` runs this script beside real Mesos.
 @Suite(.limited(.io), .needs(.sandbox)) struct MesosRepairScriptTests {
   private let node: NodeSandbox
 

@@ -1,15 +1,19 @@
-# Keys, resolvers, attributes and the image change on a cluster of 0.1.0, and an app keeps its data.
+# A cluster that the previous release made: what it stored opens, and an app keeps its data.
 #
-# It needs the Git history.
+# Then keys, resolvers, attributes and the image change. It needs the Git history.
 # shellcheck shell=bash source=lab/lib/scenario.sh
 source "$LAB_SOURCE/lib/scenario.sh"
+commit=69881a3
 # shellcheck source=lab/lib/released.sh
 source "$LAB_SOURCE/lib/released.sh"
+# shellcheck source=lab/lib/imported.sh
+source "$LAB_SOURCE/lib/imported.sh"
 scenario size=tiny version=2.2.1 start=empty
 
-release=93d7862 app=database volume=/dcos/volume0 resolver=10.1.1.2
+app=database volume=/dcos/volume0 resolver=10.1.1.2
+backup=$LAB_STATE/backup.tar.gz
 
-prepare() { build_commits "$release"; }
+prepare() { build_commit; }
 
 # logins STATUS KEY: OpenSSH's exit code on every node.
 logins() {
@@ -43,11 +47,10 @@ task_has_read() {
 
 app_has_data() { expect 0 "the app's task has read its data" until_true 420 task_has_read; }
 
-stage_released() {
-  use_commit "$release"
-  edit_cluster_file -e 's/rack:r1/rack:a/' \
-    -e "s|^sizes:$|&\n  agent: {data_disks: [{mount: $volume, size: 1GiB}]}|"
-  expect 0 "0.1.0 makes a cluster with a data disk" "$old" up
+stage_created() {
+  use_commit
+  edit_cluster_file "s|^sizes:$|&\n  agent: {data_disks: [{mount: $volume, size: 1GiB}]}|"
+  expect 0 "$commit makes a cluster with a data disk" "$old" up
   # shellcheck disable=SC2016 # for the task's shell
   local id='$MESOS_TASK_ID' marker='$(cat data/marker)' command
   command="test -e data/marker || echo $id >data/marker; echo $id $marker >>data/log"
@@ -60,8 +63,42 @@ stage_released() {
   app_has_data
   expect 0 "the disk has less free space than Mesos has reserved" \
     on lxb001 "fallocate -l 200M $volume/ballast"
-  in_rack a
+  in_rack r1
   logins 0 operator
+  expect 0 "$commit leaves a note on each node" note "$old" released
+  expect 0 "and makes a snapshot" "$old" snapshot create released --yes
+  app_has_data
+  app=removed start_app
+  expect 0 "and a backup" "$old" backup "$backup"
+}
+
+stage_read() {
+  looked_at
+  plan_is_empty
+}
+
+stage_backup() {
+  local app=removed
+  remove_app
+  expect 0 "the backup of $commit is restored" dcosforge restore "$backup" --yes
+  printed "app /$app: restored"
+  app_runs
+}
+
+adopted_by_old() {
+  import_cluster "$old"
+  expect 0 "$commit adopts it" "$old" adopt --yes
+  expect 0 "status of the imported cluster" dcosforge status
+  plan_is_empty
+  expect 0 "adopt has nothing to do" dcosforge adopt
+  printed '^Nothing to adopt'
+}
+
+stage_import() { as_if_installed_by_hand adopted_by_old; }
+
+stage_snapshot() {
+  restore_snapshot released
+  app_has_data
 }
 
 stage_keys() {
@@ -89,12 +126,12 @@ stage_resolvers() {
 }
 
 stage_attributes() {
-  edit_cluster_file 's/rack:a/rack:b/'
+  edit_cluster_file 's/rack:r1/rack:r2/'
   expect 2 "plan shows the new rack" dcosforge plan
   cat "$work/out"
-  printed 'rack: a → b'
+  printed 'rack: r1 → r2'
   expect 0 "up applies it" dcosforge up --yes
-  in_rack b
+  in_rack r2
   app_has_data
 }
 
@@ -130,8 +167,14 @@ stage_reboot() {
   wait_until_healthy
   has_keys
   has_resolver
-  in_rack b
+  in_rack r2
   app_has_data
   plan_is_empty
   not_printed 'lxb001.*image'
+}
+
+stage_destroy() {
+  expect 0 "destroy" dcosforge destroy --yes
+  expect 0 "no domain, pool or network is left" hypervisor_objects
+  not_printed .
 }
