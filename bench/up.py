@@ -10,6 +10,7 @@ import json
 import os
 import pathlib
 import shutil
+import statistics
 import sys
 import tempfile
 import time
@@ -19,7 +20,6 @@ from types import SimpleNamespace
 from machines import enter_lab
 from measuring import DCOSFORGE, HERE, Cost, said
 
-FIGURES = ["wall"]
 SCRIPT = HERE / "up.sh"
 LOGS = HERE.parent / ".lab-bench-logs"
 MEASUREMENTS = LOGS / "measurements.ndjson"
@@ -30,6 +30,7 @@ CHANGED_PARAMETER = "mesos_max_completed_tasks_per_framework: '500'"
 
 Timings = Iterator[tuple[str, float]]  # a case and its seconds
 Round = dict[tuple[str, str], float]  # seconds by side and case
+Costs = dict[str, dict[str, list[SimpleNamespace]]]  # of all rounds, by case and side
 
 
 def new_log(name: str) -> pathlib.Path:
@@ -155,18 +156,29 @@ def versions() -> list[str]:
     ]
 
 
-def measure(options: argparse.Namespace) -> dict[str, dict[str, list[SimpleNamespace]]]:
-    """The costs of all rounds, by title and side. A release's cases share their cluster."""
-    enter_lab(*CASES)
+def table(title: str, cases: list[str], sides: list[str], rounds: list[Round]) -> str:
+    """Markdown: the median seconds of each case, and the ratios of its pairs."""
+    columns = [*sides, "ratio", "of each pair"] if len(sides) > 1 else sides
+    lines = [f"| {title} | {' | '.join(columns)} |", "|---" + "|---:" * len(columns) + "|"]
+    for case in cases:
+        cells = [f"{statistics.median(one[side, case] for one in rounds):.0f} s" for side in sides]
+        if len(sides) > 1:
+            ratios = [one[sides[1], case] / one[sides[0], case] for one in rounds]
+            cells += [f"{statistics.median(ratios):.2f}", ", ".join(f"{r:.2f}" for r in ratios)]
+        lines.append(f"| {case} | {' | '.join(cells)} |")
+    return "\n".join(lines)
+
+
+def measure(options: argparse.Namespace) -> Iterator[tuple[str, str, Costs]]:
+    """The name, table and costs of each release. A release's cases share their cluster."""
+    releases = [release for release in CASES if options.only in release]
+    if not releases:
+        raise SystemExit(f"--only takes {' or '.join(CASES)}")
+    enter_lab(*releases)
     nodes = 1 + sum(int(os.environ[f"DCOSFORGE_LAB_{role}"]) for role in ("MASTERS", "AGENTS"))
     sides = [side for side in SIDES if (options.side or "") in side]
     count = 1 if options.side else options.rounds
-    costs = {}
-    for release, cases in CASES.items():
-        titles = {case: f"{nodes} nodes, {release} release: {case}" for case in cases}
-        titles = {case: title for case, title in titles.items() if options.only in title}
-        if not titles:
-            continue
+    for release in releases:
         use_release(release)
         setup = {
             "release": release,
@@ -178,10 +190,9 @@ def measure(options: argparse.Namespace) -> dict[str, dict[str, list[SimpleNames
         for number in range(len(rounds), count):
             print(f"{release} release, round {number + 1} of {count}", file=sys.stderr)
             rounds.append(run_round(release, setup, sides[::-1] if number % 2 else sides))
-        for case, title in titles.items():
-            costs[title] = {
-                side: [SimpleNamespace(wall=one[side, case]) for one in rounds] for side in sides
-            }
-    if not costs:
-        raise SystemExit(f"no case has '{options.only}' in its title")
-    return costs
+        costs = {
+            case: {side: [SimpleNamespace(wall=r[side, case]) for r in rounds] for side in sides}
+            for case in CASES[release]
+        }
+        title = f"{nodes} nodes, {release} release"
+        yield f"up-{release}", table(title, CASES[release], sides, rounds), costs
