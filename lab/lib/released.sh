@@ -48,7 +48,7 @@ use_commit() {
 note() { "$1" exec --all -- "echo $2 >/root/note && sync"; }
 noted() { dcosforge exec --all -- grep -x "$1" /root/note; }
 
-nothing_lost() { not_printed '^refused|wipe|reimage|is gone|volume is missing'; }
+nothing_lost() { not_printed '^refused|wipe|reimage|is gone|is missing'; }
 
 looked_at() {
   expect 0 "the cluster of $commit is healthy" dcosforge wait "${patience[@]}"

@@ -138,6 +138,8 @@ stage_torn() {
   follow 0
   cat "$work/out"
   printed 'stopped waiting: ZooKeeper cannot load its data'
+  expect 0 "the torn files are kept" \
+    on lxzk02 'test -e /var/lib/dcos/exhibitor/zookeeper/snapshot/version-2.corrupt-*/currentEpoch'
 }
 
 stage_epochs() {

@@ -1,9 +1,9 @@
-# A power cut, repairs, resizing, data disks, `stop` and `import`, with a sudo login and an app.
+# A power cut, repairs, resizing, data disks, `stop`, `backup` and `import`, with a sudo login.
 # shellcheck shell=bash source=lab/lib/scenario.sh
 source "$LAB_SOURCE/lib/scenario.sh"
 # shellcheck source=lab/lib/imported.sh
 source "$LAB_SOURCE/lib/imported.sh"
-scenario size=small version=2.2.1 start=empty
+scenario size=small version=1.11.13 start=empty
 
 ssh_user=centos agent=lxb001
 
@@ -166,6 +166,13 @@ stage_stop() {
   tail -n 3 "$work/out"
   app_runs
   expect 0 "restart of the app's agent" dcosforge restart $agent --yes
+}
+
+stage_backup() {
+  expect 0 "backup" dcosforge backup "$work/backup.tar.gz"
+  remove_app
+  expect 0 "restore ends with a healthy cluster" dcosforge restore "$work/backup.tar.gz" --yes
+  printed "app /$app: restored"
 }
 
 copy_private_directory() {

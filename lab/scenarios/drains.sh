@@ -1,8 +1,11 @@
-# Drains while an app runs, also without a quorum, a scheduler or the agent.
+# Drains and lost masters while an app runs.
 # shellcheck shell=bash source=lab/lib/scenario.sh
 source "$LAB_SOURCE/lib/scenario.sh"
-scenario size=seven version=2.0.6 start=healthy
+scenario size=seven version=1.13.7 start=healthy
 
+release=2.0.6
+
+prepare() { build_release "$release"; }
 before_stage() { start_app; }
 
 is_new_task() {
@@ -34,6 +37,17 @@ is_elected() { http "http://$1:5050/metrics/snapshot" | grep -E '/elected": *1';
 # Wipes the app's agent, with a limit that ends a stuck drain soon.
 wipe_briefly() { DCOSFORGE_LAB_JOIN=60s dcosforge wipe "$(node_name "$task_host")" --yes; }
 
+# 1.13 to 2.0: --drain is refused, and a plain upgrade keeps the task.
+stage_release() {
+  expect 0 "every node runs Mesos 1.8.1" runs_mesos 1.8.1
+  use_release "$release"
+  expect 8 "up --drain is refused: these agents cannot be drained" dcosforge up --drain
+  expect 0 "no agent was deactivated" all_agents_active
+  expect 0 "upgrade to DC/OS $release" dcosforge up
+  expect 0 "every node runs Mesos 1.9.0" runs_mesos 1.9.0
+  expect 0 "the same task runs" until_true 120 is_same_task
+}
+
 # `up --drain` of a parameter change reactivates every agent.
 stage_configuration() {
   # A repeated run needs a change, too.
@@ -45,6 +59,19 @@ stage_configuration() {
   expect 0 "up --drain changes a parameter" dcosforge up --drain
   expect 0 "no agent is left deactivated" all_agents_active
   expect 0 "the drain replaced the task" until_true 120 is_new_task
+}
+
+# The leading master is powered off: degraded.
+stage_master-off() {
+  local domain
+  domain=dcos-lab-$(node_name "$(mesos_leader)")
+  expect 0 "the leading master is powered off" virsh -q destroy "$domain"
+  expect 0 "a new leader has all agents" until_true 300 all_agents_active
+  expect 0 "and the same task" until_true 180 is_same_task
+  expect 10 "status says degraded" dcosforge status
+  expect 0 "the master is powered on" virsh -q start "$domain"
+  expect 0 "the cluster is healthy again" dcosforge wait --for healthy --timeout 15m
+  expect 0 "the same task runs" until_true 120 is_same_task
 }
 
 # Mesos is stopped on two masters: down, and `wipe` leaves the agent running. The leader is among
@@ -70,7 +97,8 @@ stage_no-quorum() {
   expect 0 "the same task runs" until_true 120 is_same_task
 }
 
-# Mesos ends a drain only when the scheduler has acknowledged the end of every task.
+# Mesos ends a drain only when the scheduler has acknowledged the end of every task. This finishes
+# the wipe that `no-quorum` began.
 stage_no-scheduler() {
   expect 0 "Marathon stops" dcosforge exec --role master -- systemctl stop dcos-marathon
   expect 7 "the drain times out" wipe_briefly

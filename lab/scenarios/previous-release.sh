@@ -85,6 +85,8 @@ stage_backup() {
   app_runs
 }
 
+imported_today() { import_cluster dcosforge; }
+
 adopted_by_old() {
   import_cluster "$old"
   expect 0 "$commit adopts it" "$old" adopt --yes
@@ -94,12 +96,17 @@ adopted_by_old() {
   printed '^Nothing to adopt'
 }
 
-stage_import() { as_if_installed_by_hand adopted_by_old; }
+stage_import() {
+  as_if_installed_by_hand adopted_by_old
+  as_if_installed_by_hand imported_today
+}
 
 stage_snapshot() {
   restore_snapshot released
   app_has_data
 }
+
+stage_lost-state() { lose_state_directory; }
 
 stage_keys() {
   local key=$LAB_STATE/colleague

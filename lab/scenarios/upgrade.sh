@@ -56,7 +56,6 @@ change() {
 stage_release() {
   use_release "$release"
   expect 0 "every node runs Mesos 1.5.3" runs_mesos 1.5.3
-  expect 8 "up --drain is refused: these agents cannot be drained" dcosforge up --drain
   expect 2 "plan shows the upgrade" dcosforge plan
   printed "1\.11\.13 → $release"
   change "DC/OS $release, master by master"
