@@ -80,7 +80,9 @@ struct DirectoryOptions: ParsableArguments {
   @Option(
     help: ArgumentHelp(
       "The parent directory of all clusters' state directories.",
-      discussion: "Default: $DCOSFORGE_STATE_DIR, then ~/.local/state/dcosforge.",
+      discussion:
+        "Default: $DCOSFORGE_STATE_DIR, then $XDG_STATE_HOME/dcosforge, then "
+        + "~/.local/state/dcosforge.",
       valueName: "dir"), completion: .directory)
   var stateDir: String?
 

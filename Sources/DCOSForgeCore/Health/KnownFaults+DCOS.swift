@@ -298,7 +298,7 @@ extension KnownFaults {
     KnownFault(
       "installation-failed", "dcos_install.sh failed",
       cause: "the error shows the last lines of the script's output and of the dcos-setup journal",
-      fix: "fix the reported problem and run `dcosforge up`; if it fails again, reimage the node",
+      fix: "fix the reported problem and run `dcosforge up`; if it fails again, wipe the node",
       command: "dcosforge logs NODE --component install",
       source: "dcos/dcos gen/build_deploy/bash.py"),
     KnownFault(

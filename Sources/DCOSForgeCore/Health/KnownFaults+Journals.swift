@@ -22,13 +22,16 @@ extension KnownFaults {
       cause:
         "their disks are gone, or their rebuild was interrupted; empty masters could outvote the "
         + "survivors",
-      fix: "`dcosforge repair --auto` rebuilds them from a survivor; do not wipe that one",
+      fix:
+        "`dcosforge repair --auto` rebuilds them from a survivor; do not wipe that one. Add "
+        + "--replace-missing-disks if their VMs still exist",
       command: "dcosforge repair", source: "the troubleshooting guide (`man dcosforge`)"),
     KnownFault(
       "masters-lost", "no master has the cluster's data",
       cause: "the disks of all masters are gone",
       fix:
-        "`dcosforge repair --auto` creates empty masters and keeps the agents; then run "
+        "`dcosforge repair --auto` creates empty masters and keeps the agents (add "
+        + "--replace-missing-disks if their VMs still exist); then run "
         + "`dcosforge restore BACKUP --force`",
       command: "dcosforge repair", source: "the troubleshooting guide (`man dcosforge`)"),
     KnownFault(

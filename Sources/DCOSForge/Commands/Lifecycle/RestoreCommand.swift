@@ -49,8 +49,8 @@ struct RestoreCommand: AsyncParsableCommand, ChangingCommand {
 
   @Flag(
     help: """
-      Accept a backup with another cluster ID, as after reimaging all masters. Go on if the IAM \
-      database or etcd's v2 keys cannot be saved first.
+      Accept a backup with another cluster ID, as after all masters were wiped or lost. Go on if \
+      the IAM database or etcd's v2 keys cannot be saved first.
       """)
   var force = false
 

@@ -19,8 +19,9 @@ struct UpCommand: AsyncParsableCommand, ChangingCommand {
       changed VM sizes as a rolling restart, which kills the tasks on the restarted agents; plan \
       lists them.
 
-      up prints such losses first, and at a terminal asks. It erases no disk: an agent that is \
-      missing from the cluster file is retired, and its disks are kept.
+      up prints such losses first, and at a terminal asks. An agent that is missing from the \
+      cluster file is retired, and its disks are kept. up erases a node's data only to finish an \
+      interrupted wipe.
 
       Examples:
         dcosforge up

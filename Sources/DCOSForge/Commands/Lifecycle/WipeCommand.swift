@@ -12,8 +12,8 @@ struct WipeCommand: AsyncParsableCommand, ChangingCommand {
     discussion: """
       DC/OS has no uninstaller, so only a new disk makes a clean node. The VM gets a new host key \
       and has no DC/OS on it. The next up reinstalls DC/OS; --rejoin does so right away. Agents \
-      are drained first. Masters are reimaged one at a time, and only while the others keep the \
-      quorum. The first wipe also builds a prepared layer, which speeds up later VMs.
+      are drained first. Name one master at a time; it is wiped only while the others keep the \
+      quorum. If the node has no prepared layer, wipe builds one, which speeds up later VMs.
 
       A wipe erases the data disks too, unless you pass --keep-data-disks.
 

@@ -94,8 +94,8 @@ package struct ExistingMachine: Hashable, Sendable {
 
   /// How such a machine is made clean, as advice.
   package static let reimaging =
-    "reimage this existing machine yourself and put its new host key in the cluster file; then "
-    + "run `dcosforge adopt --identity FILE` and `dcosforge up`"
+    "reinstall this existing machine's operating system and put its new host key in the cluster "
+    + "file; then run `dcosforge adopt --identity FILE` and `dcosforge up`"
 
   package init(hostKey: [UInt8], user: String? = nil, port: Int? = nil) {
     self.hostKey = hostKey

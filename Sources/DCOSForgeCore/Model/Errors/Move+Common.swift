@@ -39,7 +39,7 @@ extension Move {
   }
 
   package static func reimage(
-    _ agents: String, to purpose: String = "reimage it with its data disks"
+    _ agents: String, to purpose: String = "reimage it and keep its data disks"
   ) -> Move {
     .run("wipe \(agents) --keep-data-disks", to: purpose, erasing: "the system disk")
   }

@@ -129,7 +129,7 @@ package struct AdoptImported: Sendable {
       throw refusal(
         node, "has no complete DC/OS installation as \(node.role.rawValue)", "",
         .edit("correct its role in the cluster file"),
-        .external(.reimageMachine, "reimage the machine", erasing: "its system disk"))
+        .external(.reimageMachine, "reinstall its operating system", erasing: "its system disk"))
     }
     let genconf = try RecoveredGenconf(own.active.files, of: "\(node.name)")
     let ids = Set([own.about.clusterID, spec.imported?.clusterID ?? ""])

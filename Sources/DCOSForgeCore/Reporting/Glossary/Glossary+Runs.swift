@@ -145,7 +145,7 @@ extension Glossary {
     reregister: lets an agent that runs no task register with a new ID
     make: creates what is missing, and installs it
     restart: stops the machine and starts it again, so that it takes its planned address
-    reimage: recreates the VM, unless that would cost the quorum
+    reimage: gives the node a new VM and keeps the old disks, unless that would cost the quorum
     by-hand: nothing that dcosforge does by itself; the advice says what
     """)
 
