@@ -50,6 +50,16 @@ import Testing
   }
 
   @Test(arguments: [false, true])
+  func aConnectionResetIsTheReason(onCoreOS: Bool) async throws {
+    if onCoreOS { try sandbox.node.imitateCoreOS() }
+    let result = try await sandbox.node.run(
+      NodeTask.readQuorum(masters: [master.address]).script,
+      before: sandbox.start("reset", "10.1.1.49:2181"))
+    let reading = try QuorumReport(result, on: master.name)
+    #expect(reading.servers[master.address] == .unreachable("Connection reset by peer"))
+  }
+
+  @Test(arguments: [false, true])
   func evidenceHasZooKeepersResponse(onCoreOS: Bool) async throws {
     if onCoreOS { try sandbox.node.imitateCoreOS() }
     let request = EvidenceRequest(

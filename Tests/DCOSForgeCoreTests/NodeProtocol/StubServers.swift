@@ -9,7 +9,7 @@ extension InstallSandbox {
   /// `/var/stub/answers`; `redirect HOST:PORT` in it sends on to there, and what is none is a 404.
   /// Like Cosmos, it serves `/capabilities` only for the exact media type.
   /// `zookeeper ADDRESS:PORT TEXT` sends the text to whoever says `srvr`; without a text it stays
-  /// silent.
+  /// silent. `reset ADDRESS:PORT` resets the connection instead.
   static let server = #"""
     import http.server, os, socket, socketserver, sys, time
     kind, at = sys.argv[1], sys.argv[2]
@@ -43,7 +43,10 @@ extension InstallSandbox {
             pass
     class Words(socketserver.BaseRequestHandler):
         def handle(self):
-            if self.request.recv(4) == b"srvr":
+            if kind == "reset":
+                self.request.recv(1)  # closing with unread bytes sends RST
+                self.request.close()
+            elif self.request.recv(4) == b"srvr":
                 if len(sys.argv) > 3:
                     self.request.sendall(sys.argv[3].encode())
                 else:

@@ -17,7 +17,7 @@ import Testing
 
   private func sandbox() throws -> NodeSandbox {
     let sandbox = try NodeSandbox()
-    try sandbox.link(["dd", "sync", "stat"])
+    try sandbox.link(["sync", "stat"])
     try sandbox.write("etc/passwd", "root:x:0:0:root:/root:/bin/bash\n")
     try sandbox.write(file, lines.joined(separator: "\n"))
     return sandbox

@@ -14,7 +14,7 @@ import Testing
 
   init() throws {
     sandbox = try NodeSandbox()
-    try sandbox.link(["dd", "ps", "yes", "sha256sum", "find"])
+    try sandbox.link(["ps", "yes", "sha256sum", "find"])
   }
 
   /// Prints its arguments to `/var/stub/calls`, then what `/var/stub/journal` does.

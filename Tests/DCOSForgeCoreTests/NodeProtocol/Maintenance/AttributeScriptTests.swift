@@ -13,7 +13,6 @@ import Testing
 
   init() throws {
     node = try NodeSandbox()
-    try node.link(["dd"])
     try node.program("usr/local/sbin/sync", "true")
     try node.program(
       "usr/local/sbin/systemctl",

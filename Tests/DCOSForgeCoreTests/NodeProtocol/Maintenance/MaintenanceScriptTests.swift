@@ -14,7 +14,7 @@ import Testing
 
   init() throws {
     node = try NodeSandbox()
-    try node.link(["dd", "du", "find", "readlink", "rmdir", "sync"])
+    try node.link(["du", "find", "readlink", "rmdir", "sync"])
     for name in [
       "mkfs.xfs", "mkfs.ext4", "xfs_growfs", "resize2fs", "mount", "umount", "systemctl",
     ] {

@@ -49,7 +49,7 @@ import Testing
   init() throws {
     sandbox = try InstallSandbox()
     let node = sandbox.node
-    try node.link(["dd", "du", "stat", "sync"])
+    try node.link(["du", "stat", "sync"])
     try node.write("var/stub/served/upgrade/7/dcos_node_upgrade.sh", Self.script)
     try sandbox.behave("")
     for folder in ["active", "packages/dcos-metadata--1", "packages/mesos--1", "bin", "etc"] {

@@ -21,7 +21,7 @@ struct BackupSandbox {
   init() async throws {
     sandbox = try InstallSandbox()
     try node.link([
-      "chown", "cmp", "dd", "du", "find", "gzip", "ln", "nice", "rmdir", "sort", "sync", "truncate",
+      "chown", "cmp", "du", "find", "gzip", "ln", "nice", "rmdir", "sort", "sync", "truncate",
     ])
     try node.program(
       "usr/local/sbin/curl",

@@ -13,7 +13,7 @@ struct InstallSandbox {
 
   init() throws {
     node = try NodeSandbox()
-    try node.link(["base64", "curl", "dd", "findmnt", "sha256sum", "stat", "unshare"])
+    try node.link(["base64", "curl", "findmnt", "sha256sum", "stat", "unshare"])
     try node.program("usr/local/sbin/systemctl", Self.systemctl)
     try node.program("usr/local/sbin/systemd-run", Self.systemdRun)
     try node.program("usr/local/sbin/docker", Self.docker)

@@ -21,9 +21,9 @@ final class NodeSandbox {
 
   /// The real commands that the sandbox has.
   private static let tools = [
-    "awk", "bash", "cat", "chmod", "cmp", "cp", "cut", "date", "df", "env", "flock", "getent",
-    "grep", "head", "id", "ip", "kill", "ln", "ls", "mkdir", "mktemp", "mount", "mv", "od",
-    "perl", "ping", "python3", "readlink", "rm", "sed", "setsid", "sh", "sleep", "sort", "ss",
+    "awk", "bash", "cat", "chmod", "cmp", "cp", "cut", "date", "dd", "df", "env", "flock",
+    "getent", "grep", "head", "id", "ip", "kill", "ln", "ls", "mkdir", "mktemp", "mount", "mv",
+    "od", "perl", "ping", "python3", "readlink", "rm", "sed", "setsid", "sh", "sleep", "sort", "ss",
     "stdbuf", "tail", "tar", "tee", "timeout", "touch", "tr", "true", "uname",
   ]
 

@@ -63,7 +63,7 @@ ask_zookeeper() {
   fi
   exec 3<>"/dev/tcp/$1/2181" || return 1
   printf srvr >&3
-  while IFS= read -r -t "$patience" line <&3 || { status=$?; false; }; do
+  while line='' && IFS= read -r -t "$patience" line <&3 || { status=$?; false; }; do
     printf '%s\n' "$line" || return 69
   done
   # What has no line end.

@@ -24,7 +24,7 @@ replace_file() {
   else
     chmod 644 "$new"
   fi
-  if printf '%s\n' "$2" >"$new" && mv -f "$new" "$file"; then
+  if printf '%s\n' "$2" | dd of="$new" conv=fsync status=none && mv -f "$new" "$file"; then
     return 0
   fi
   problem="cannot write $file"
