@@ -39,7 +39,10 @@ stage_up() {
 
 stage_last-copy() {
   local rescue
-  rm $pools/second/$agent-*
+  rm -r $pools/third
+  expect 8 "stop is refused while the pool cannot be read" dcosforge stop --yes
+  rescue=$(grep -o 'virsh .*--build' "$work/out")
+  expect 0 "as advised: $rescue" sh -c "$rescue"
   expect 2 "repair reports the deleted disk" dcosforge repair
   printed 'only the running VM'
   expect 8 "stop is refused" dcosforge stop --yes

@@ -69,8 +69,12 @@ extension Hypervisor {
     if contents == nil { try await addUndefinedPool(to: &found, as: name, of: identity) }
     var scanned = contents.map { [$0] } ?? []
     let named = identity.dataPools(among: found.domains, volumes: found.contents?.all ?? [])
-    for pool in found.pools where named.contains(pool.name) {
-      guard let contents = try await poolContents(uuid: pool.uuid) else { continue }
+    for (index, pool) in found.pools.enumerated() where named.contains(pool.name) {
+      guard let contents = try await poolContents(uuid: pool.uuid) else {
+        // This scan may be the one that stopped it.
+        found.pools[index].isActive = false
+        continue
+      }
       found.dataPools[pool.name] = Set(contents.volumes)
       scanned.append(contents)
     }

@@ -82,7 +82,7 @@ package struct StepRunner: Sendable {
   /// A gate that fails leaves a node running whose wipe is already committed.
   private func addingRecordedWipes(to error: ForgeError, of id: StepID) -> ForgeError {
     let erasures = plan.steps.filter { $0.id.kind == .remove && !$0.erasedDisks.isEmpty }
-    guard !erasures.isEmpty, ![.drain, .quorumGuard].contains(id.kind) else { return error }
+    guard !erasures.isEmpty else { return error }
     var blocked: Set = [id]
     for step in plan.steps where step.requires.contains(where: blocked.contains) {
       blocked.insert(step.id)

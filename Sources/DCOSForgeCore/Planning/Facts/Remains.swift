@@ -148,7 +148,7 @@ extension ClusterInventory {
       mark: mark)
   }
 
-  private func presence(of id: VolumeID) -> Remains.Presence {
+  func presence(of id: VolumeID) -> Remains.Presence {
     let names =
       id.pool == blueprint.identity.poolName
       ? volumes[id.hypervisor] : hypervisors[id.hypervisor]?.dataPools[id.pool]

@@ -64,9 +64,11 @@ struct Guards {
     let stopping = losses.filter { $0.key.kind == .powerOff }.compactMap {
       $0.key.node.flatMap(inventory.vm)
     }
-    return stopping.map { MissingDiskReview($0, inventory) }
-      .filter { !erased.isSuperset(of: $0.remains.missing.map(\.id)) }.compactMap(\.lastCopyError)
-      .first
+    let reviews = stopping.map { MissingDiskReview($0, inventory) }
+    let known = reviews.filter { !erased.isSuperset(of: $0.remains.missing.map(\.id)) }
+      .compactMap(\.lastCopyError).first
+    guard known == nil, plan.refusals.isEmpty else { return known }
+    return reviews.lazy.compactMap { $0.inactivePoolError(ignoring: erased) }.first
   }
 
   /// A restart and a snapshot end with a login, and the quorum guard begins with one.

@@ -65,6 +65,8 @@ extension ClusterIdentity {
   }
 
   private func rollback(from vm: (record: DomainRecord, mark: OwnershipMark)) -> [Move] {
+    // The other masters would overwrite its data, which after a rebuild may be the only copy.
+    guard vm.mark.role != .master || spec.nodes(.master).count == 1 else { return [] }
     let host = spec.hypervisors.first { $0.name == vm.record.hypervisor } ?? HypervisorSpec()
     return [
       .run("stop \(vm.mark.node)"),

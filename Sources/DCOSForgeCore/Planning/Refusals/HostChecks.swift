@@ -219,14 +219,7 @@ struct HostChecks {
 
   /// A data pool is the operator's, and nothing records its directory.
   private func activation(of name: String, _ pool: PoolRecord?, on host: HypervisorSpec) -> [Move] {
-    guard pool == nil else {
-      return [
-        .external(.startPool, "start it", command: host.virsh(["pool-start", name])),
-        .external(
-          .startPool, "if its directory is lost for good, create it",
-          command: host.virsh(["pool-start", name, "--build"])),
-      ]
-    }
+    guard pool == nil else { return host.moves(startingPool: name) }
     return [
       .external(
         .startPool, "define it over the DIRECTORY of its disks",
@@ -414,5 +407,16 @@ extension HypervisorSpec {
     }
     return commands.map { (["virsh", "-c", uri] + $0).map(quoted).joined(separator: " ") }
       .joined(separator: " && ")
+  }
+}
+
+extension HypervisorSpec {
+  func moves(startingPool name: String) -> [Move] {
+    [
+      .external(.startPool, "start it", command: virsh(["pool-start", name])),
+      .external(
+        .startPool, "if its directory is lost for good, create it",
+        command: virsh(["pool-start", name, "--build"])),
+    ]
   }
 }

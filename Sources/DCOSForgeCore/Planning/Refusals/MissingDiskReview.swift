@@ -99,6 +99,26 @@ struct MissingDiskReview {
       ], disposition: .final)
   }
 
+  /// libvirt deactivates a pool whose directory is gone, and lists none of its volumes.
+  func inactivePoolError(ignoring erased: Set<VolumeID>) -> ForgeError? {
+    guard let vm = inventory.vm(of: node), vm.record.state.isOn, vm.mark.hasAnswered else {
+      return nil
+    }
+    let unlisted = inventory.blueprint.identity.disks(of: vm).map(\.id).filter {
+      !erased.contains($0) && inventory.presence(of: $0) == .unlisted
+    }
+    let pool = inventory.hypervisors[vm.record.hypervisor]?.pools.first {
+      !$0.isActive && unlisted.map(\.pool).contains($0.name)
+    }
+    guard let pool else { return nil }
+    let restore = Move.external(.restoreVolume, "if its directory was moved, move it back first")
+    let force = Move.run("stop \(node) --force", to: "skip this check", erasing: "any deleted disk")
+    return ForgeError(
+      .refused, "is inactive, so the disks of \(node) cannot be verified", on: "pool \(pool.name)",
+      observed: "if they were deleted, a power-off destroys their last copy",
+      next: [restore] + host.moves(startingPool: pool.name) + [force], disposition: .final)
+  }
+
   /// Of a plan that replaces the missing disks.
   var loss: Loss {
     let (lost, kept) = (remains.missing.map(\.purpose), remains.kept.map(\.mount))

@@ -83,6 +83,14 @@ import Testing
     #expect(moves.filter { !$0.erases.isEmpty }.map(\.action) == [.run("disks delete \(new)")])
   }
 
+  @Test func aMasterIsNotRolledBackBesideOthers() throws {
+    var wanted = Samples.wanted()
+    wanted.keys.hosts[Samples.name("lxzk01")]?.generation = 2
+    var found = Samples.complete(wanted).only
+    found.poolContents?.volumes += Samples.volumes("lxzk01")
+    #expect(ClusterIdentity(Samples.spec).keptDisks(on: "", found).map(\.rollback) == [[]])
+  }
+
   /// The replacement has been undefined, and its disks deleted.
   @Test func adoptGoesBackToTheLatestKeptDisks() throws {
     let (bench, agent) = (try Adopting(seed: 3), Samples.name("lxb001"))

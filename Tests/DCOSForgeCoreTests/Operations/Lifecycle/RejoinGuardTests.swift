@@ -54,6 +54,31 @@ import Testing
     #expect(advice.contains("is recorded") == (report.plan.commit != nil))
   }
 
+  @Test(arguments: [("lxb001", StepKind.drain), ("lxzk01", .quorumGuard)])
+  func aBlockedWipeSaysThatItIsStillPending(_ name: String, _ gate: StepKind) throws {
+    let (bench, node) = (try healthy(), Samples.name(name))
+    let report = try run(
+      .wipe([node], .machines(of: [node])), on: bench,
+      then: masters.map { .componentFails($0, .mesosMaster) })
+    let failure = try #require(report.records.first { $0.step.id.kind == gate }?.failure)
+    #expect(failure.advice.contains("the wipe of \(name) is recorded"))
+  }
+
+  /// libvirt deactivates a pool whose directory was deleted.
+  @Test(arguments: [PowerAction.stop, .restart])
+  func anInactivePoolMayHideADeletedDisk(_ action: PowerAction) throws {
+    let (bench, power) = (try healthy(), Request.Action.power(action, [Self.agent]))
+    let pool = ClusterIdentity(bench.spec).poolUUID
+    bench.cluster.change { $0.pools[pool]?.isActive = false }
+    let refusal = try #require(try bench.plan(Request(power)).refusals.first)
+    #expect(refusal.category == .refused && refusal.advice.contains("--build"))
+    #expect(try bench.plan(Request(power, force: true)).refusals.isEmpty)
+    let wipe = Request(.wipe([Self.agent], .machines(of: [Self.agent])))
+    #expect(try bench.plan(wipe).refusals.isEmpty)
+    bench.cluster.change { $0.pools[pool]?.isActive = true }
+    try bench.power(action, ["lxb001"]).check()
+  }
+
   @Test(arguments: erasures + [.wipe([Samples.name("lxzk01")], .cluster(until: .health))])
   func aNodeIsErasedOnlyOnceTheInstallerIsServed(_ action: Request.Action) throws {
     let bench = try healthy()
