@@ -133,16 +133,17 @@ stage_disk() {
   on "$agent" 'rm -f /var/filled /var/filled2'
 }
 
-stage_docker() {
-  on "$agent" 'systemctl stop docker.socket docker.service'
-  diagnosed "docker on $agent" docker-stopped 10
-  advised
-}
-
+# Before `docker`: for 4 minutes after Docker's start, the advice for a hung agent is to wait.
 stage_agent() {
   on "$agent" 'systemctl kill -s STOP dcos-mesos-slave'
   # For 30 s it may just be busy.
   LAB_DIAGNOSE_SECONDS=75 diagnosed "mesos-agent on $agent" agent-down 10
+  advised
+}
+
+stage_docker() {
+  on "$agent" 'systemctl stop docker.socket docker.service'
+  diagnosed "docker on $agent" docker-stopped 10
   advised
 }
 
