@@ -113,7 +113,7 @@ stage_overlay() {
 
 stage_return() {
   local overlay log
-  virsh -q destroy $domain
+  cut_power $domain
   virsh -q undefine $domain
   expect 8 "it does not return on the backing files" dcosforge up --yes
   tail -n 4 "$work/out"
