@@ -196,7 +196,7 @@ lab-clean: ## lab-down, and remove the image cache
 
 .PHONY: lab-test
 lab-test: lab-check build ## end to end: clusters, failures and repairs in the lab (root)
-	$(LAB_RUN) first-up upgrade day-two
+	$(LAB_RUN) first-up kills day-two
 
 .PHONY: lab-release
 lab-release: lab-check ## the stand-in for DC/OS on its own, without machines (root)
