@@ -30,6 +30,7 @@ import Testing
     #expect(kinds(plan).isSuperset(of: [.upgradeGate, .backup, .upgradeMasters, .upgradeAgent]))
     let masters = try #require(plan.steps.first { $0.id.kind == .upgradeMasters })
     #expect(masters.reason == #"resolvers: nothing → ["1.1.1.1"]"#)
+    #expect(plan.steps.first { $0.id.kind == .serve }?.reason.contains("not being served") == false)
     #expect(plan.releases == [Samples.spec.dcos.version])
   }
 

@@ -11,6 +11,7 @@ struct WaitCommand: AsyncParsableCommand {
     commandName: "wait",
     abstract: "Wait until the cluster or the given nodes are healthy, or for another goal.",
     discussion: """
+      The goal quorum needs ZooKeeper to serve on all masters, not only on a majority.
       Exit codes: 0 the goal was reached; 7 timed out.
       Examples:
         dcosforge wait

@@ -23,7 +23,11 @@ struct RestartCommand: AsyncParsableCommand {
   @Flag(help: "Drain each agent before its restart; requires DC/OS 2.0 or later.")
   var drain = false
 
-  @Flag(help: "Skip the quorum guards, and power off VMs that do not shut down within 5 minutes.")
+  @Flag(
+    help: """
+      Skip the quorum guards, stop VMs that may hold the last copy of a disk, and power off VMs \
+      that do not shut down within 5 minutes.
+      """)
   var force = false
 
   func run() async throws {

@@ -20,7 +20,11 @@ struct StopCommand: AsyncParsableCommand {
   @OptionGroup var options: PowerOptions
   @OptionGroup var confirmation: Confirmation
 
-  @Flag(help: "Skip the quorum guard, and power off VMs that do not shut down within 5 minutes.")
+  @Flag(
+    help: """
+      Skip the quorum guard, stop VMs that may hold the last copy of a disk, and power off VMs \
+      that do not shut down within 5 minutes.
+      """)
   var force = false
 
   func run() async throws { try await options.run(.stop, confirmation, force: force) }

@@ -96,8 +96,10 @@ struct InstallPlanner {
           .with(.generate(witnesses: witnesses, upgradesFrom: upgrade.releases.sorted())))
     }
     if !current || situation.facts?.served == nil || !upgrade.nodes.isEmpty {
-      steps.append(
-        step(.serve, node, reason: situation.unknown ?? "install files are not being served"))
+      let reason =
+        situation.facts?.served == nil
+        ? "install files are not being served" : "nodes fetch the newly generated files"
+      steps.append(step(.serve, node, reason: situation.unknown ?? reason))
     }
     return steps
   }
@@ -126,7 +128,7 @@ struct InstallPlanner {
       step(
         .quorum,
         reason: due.isEmpty
-          ? "quorum of all masters not verified yet" : "agents need a verified quorum"))
+          ? "all masters must be in the quorum" : "agents need a verified quorum"))
     return steps + agentSteps(agents)
   }
 

@@ -408,9 +408,7 @@ extension HypervisorSpec {
     return commands.map { (["virsh", "-c", uri] + $0).map(quoted).joined(separator: " ") }
       .joined(separator: " && ")
   }
-}
 
-extension HypervisorSpec {
   func moves(startingPool name: String) -> [Move] {
     [
       .external(.startPool, "start it", command: virsh(["pool-start", name])),
