@@ -49,6 +49,13 @@ stage_two-zookeepers() {
 # ZooKeeper's process is there, and the kernel takes connections for it.
 # shellcheck disable=SC2016 # the node's shell expands it
 stage_zookeeper-hangs() {
+  # An election can outlast the listen backlog; once that is full, the fault reads exhibitor-down.
+  if [ "$(zookeeper_leader)" = lxzk02 ]; then
+    expect 0 "lxzk02 becomes a follower" on lxzk02 systemctl stop dcos-exhibitor
+    expect 0 "another master leads" until_true 300 has_zookeeper_leader
+    on lxzk02 systemctl start dcos-exhibitor
+    wait_until_healthy
+  fi
   on lxzk02 'kill -STOP "$(cat /var/lib/dcos/exhibitor/zk.pid)"'
   LAB_DIAGNOSE_SECONDS=75 diagnosed 'exhibitor on lxzk02' zookeeper-hangs 10
   advised
