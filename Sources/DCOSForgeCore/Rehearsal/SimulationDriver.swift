@@ -131,7 +131,17 @@ struct SimulationDriver {
 
   /// Once faults stop, one `up` ends well.
   mutating func upWithoutFaults() {
+    let isElecting = cluster.read { $0.ensemble.mesosLeader == nil }
     up()
+    // The guards refuse until an election that the last fault began is over.
+    if isElecting, case .threw(let error)? = simulationRun.commandRuns.last?.ending,
+      error.category == .refused
+    {
+      _ = try? Simulation.run(on: cluster, limits: limits) { cluster in
+        try await cluster.clock.sleep(for: .seconds(120))
+      }
+      up()
+    }
     guard simulationRun.violation == nil else { return }
     let last = simulationRun.commandRuns.last
     if !isUp {

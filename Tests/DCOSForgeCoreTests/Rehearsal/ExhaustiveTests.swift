@@ -156,6 +156,14 @@ import Testing
       })
   }
 
+  @Test func aMasterMayLoseItsPowerAroundTheQuorumGuard() {
+    tryAll(
+      "wipe: a master loses its power around the guard",
+      stride(from: 8000, to: 16_000, by: 250).map {
+        Subject.wipe.scenario(faults: [.powersOff(Samples.name("lxzk02"), at: .milliseconds($0))])
+      })
+  }
+
   @Test(arguments: Subject.allCases) func aRunMayBeKilledAfterAnyChange(subject: Subject) throws {
     let changes = try #require(subject.reference.simulationRun.commandRuns.first?.changes)
     #expect(changes >= subject.least.changes)

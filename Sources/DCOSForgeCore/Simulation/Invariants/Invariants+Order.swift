@@ -168,6 +168,8 @@ extension InvariantState {
     guard running.contains(node.address), running.count == world.ensemble.quorum, !allMastersGo,
       !proved.isDisjoint(with: masterDisks(world).compactMap(\.self))
     else { return nil }
+    // No guard can see a master fail between its last response and the removal.
+    if let lastMasterPowerCut, world.now.since(lastMasterPowerCut) <= Self.proofAge { return nil }
     return "quorum: \(node.name) is removed from an ensemble of \(running.count) running masters"
   }
 

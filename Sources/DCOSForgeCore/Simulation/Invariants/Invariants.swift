@@ -162,6 +162,7 @@ package struct InvariantState: Sendable {
   var lastDisturbance = Moment(sinceStart: .zero)
   /// When a planned fault last struck.
   var lastFault = Moment(sinceStart: .zero)
+  var lastMasterPowerCut: Moment?
   /// The domains that were asked to shut down and have not been started since.
   var shuttingDown: Set<String> = []
   var runBegan = Moment(sinceStart: .zero)
@@ -312,6 +313,9 @@ package struct InvariantState: Sendable {
       if !world.ensemble.drained.contains(address) { losses.insert(node.disk) }
     case .fault(let fault):
       (lastDisturbance, lastFault) = (event.moment, event.moment)
+      if case .powersOff(let node, _) = fault, spec.node(node)?.role == .master {
+        lastMasterPowerCut = event.moment
+      }
       if case .installFails(let node) = fault, let disk = world.node(node)?.disk {
         installing.remove(disk)
       }
