@@ -64,7 +64,8 @@ struct RestoreMesosStep: Step {
       try await context.mesos.send(call, via: context.spec.nodes(.master)[0])
     }
     let done = changes.map(\.description).joined(separator: "; ")
-    return changes.isEmpty ? .unchanged("Mesos has them") : .changed(done.shortened(to: 600))
+    return changes.isEmpty
+      ? .unchanged("Mesos's settings match the backup") : .changed(done.shortened(to: 600))
   }
 }
 
