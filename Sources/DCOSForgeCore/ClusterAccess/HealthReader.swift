@@ -1,3 +1,4 @@
+import ForgeDCOS
 package import ForgeEngine
 package import ForgeHealth
 package import ForgeModel
@@ -81,7 +82,11 @@ package struct HealthReader: Sendable {
       observation.exchange.map { Self.reusableAges.contains(now - $0.received) } ?? false
     }
     let health = await complete(&observations)
-    for node in health.nodes where !node.state.isGood { observations[node.node] = nil }
+    // Only the leader's report shows that an agent has registered.
+    let awaitsAgent = health.nodes.contains { $0[.mesosAgent]?.state.isGood == false }
+    for node in health.nodes where !node.state.isGood || node.leadsMesos && awaitsAgent {
+      observations[node.node] = nil
+    }
     healthy = observations
     return health
   }

@@ -3,7 +3,7 @@ import ForgeModel
 import ForgeNodeProtocol
 import ForgeSupport
 
-/// What the leading Mesos master knows of frameworks, and of tasks on the agents.
+/// What the leading Mesos master knows of frameworks, agents and their tasks.
 struct LeaderView {
   private struct Summary: Decodable {
     struct Framework: Decodable {
@@ -15,6 +15,17 @@ struct LeaderView {
     struct Agent: Decodable {
       var id: String?
       var pid: String?
+      var hostname: String?
+      var active: Bool?
+      var deactivated: Bool?
+
+      /// A drained agent is inactive too.
+      var isDisconnected: Bool { active == false && deactivated != true }
+
+      /// From `slave(1)@10.1.1.61:5051`.
+      var address: String? {
+        pid?.split(whereSeparator: { "@:".contains($0) }).dropFirst().first.map(String.init)
+      }
     }
     var frameworks: [Framework]
     var slaves: [Agent]?
@@ -80,7 +91,16 @@ struct LeaderView {
     }
     let failures = view.launchFailures(now: Double(report.time?.began ?? 0) / 1000)
     let address = specs[leader].address.description
+    let listed = view.summary?.slaves.map { agents in
+      Set(agents.filter { !$0.isDisconnected }.flatMap { [$0.address, $0.hostname] })
+    }
     for index in nodes.indices {
+      if nodes[index][.mesosAgent]?.state == .ok,
+        listed?.contains(specs[index].address.description) == false
+      {
+        let seen = "not registered with the leader, \(nodes[leader].node)"
+        nodes[index].add(.fail(seen, .agentNotRegistered), to: .mesosAgent)
+      }
       if nodes[index].role == .master, let named = reports[index]?.leaderAddresses, !named.isEmpty,
         !named.contains(address)
       {
@@ -128,12 +148,9 @@ struct LeaderView {
     let byAgent = Dictionary(grouping: tasks, by: \.agent)
     var failures: [String: [Task]] = [:]
     for agent in summary?.slaves ?? [] {
-      // slave(1)@10.1.1.61:5051
-      guard let own = byAgent[agent.id ?? ""],
-        let address = agent.pid?.split(whereSeparator: { "@:".contains($0) }).dropFirst().first
-      else { continue }
+      guard let own = byAgent[agent.id ?? ""], let address = agent.address else { continue }
       let since = own.compactMap(\.started).reduce(now - Self.recentSeconds, max)
-      failures[String(address)] = own.filter {
+      failures[address] = own.filter {
         $0.state == "TASK_FAILED" && $0.started == nil && $0.statuses.last?.timestamp ?? 0 > since
       }
     }

@@ -18,6 +18,25 @@ import Testing
     #expect(sample.health.summary.hasPrefix("degraded: frameworks on lxzk01: Marathon is not"))
   }
 
+  @Test(arguments: [(false, HealthState.fail), (true, .ok)])
+  func anInactiveAgentIsHealthyOnlyIfDeactivated(isDeactivated: Bool, state: HealthState) {
+    var sample = HealthSample()
+    sample.answer("lxzk01", .mesosSummary) {
+      $0.text.replace(#""S0","#, with: #""S0","active":false,"deactivated":\#(isDeactivated),"#)
+    }
+    #expect(sample.check(.mesosAgent, on: "lxb001")?.state == state)
+  }
+
+  @Test func anAgentThatTheLeaderDoesNotListIsNotRegistered() {
+    var sample = HealthSample()
+    let address = Samples.spec.nodes(.agent)[1].address
+    sample.answer("lxzk01", .mesosSummary) { $0.text.replace("@\(address):", with: "@10.1.1.99:") }
+    #expect(sample.health.summary.hasPrefix("degraded: mesos-agent on lxb002: not registered"))
+    #expect(sample.check(.mesosAgent, on: "lxb001")?.state == .ok)
+    sample.answer("lxzk01", .mesosSummary) { $0.text = "" }
+    #expect(sample.check(.mesosAgent, on: "lxb002")?.state == .ok)
+  }
+
   @Test(arguments: [
     (["a FAILED", "b FAILED"], HealthState.warn), (["a FAILED", "a FAILED", "a FAILED"], .ok),
     (["a STARTING RUNNING FAILED", "b RUNNING FAILED"], .ok), (["a KILLED", "b KILLED"], .ok),

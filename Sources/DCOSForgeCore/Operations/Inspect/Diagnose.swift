@@ -176,7 +176,8 @@ package struct Diagnose: Sendable {
         }
         let isRunning = cause.component == .exhibitor && state?.runsZooKeeper == true
         if fault.id == Self.tornData { return !isRunning && !journal.predatesStart(line) }
-        return !(isRunning || check.isStarting) || !journal.predatesStart(line)
+        let isRegistering = check.codes.contains(.agentNotRegistered)
+        return !(isRunning || isRegistering || check.isStarting) || !journal.predatesStart(line)
       }
       // What a program says of itself is more particular than what is seen of it from outside,
       // unless it takes several masters to see it.

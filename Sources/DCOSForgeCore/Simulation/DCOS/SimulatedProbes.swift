@@ -9,6 +9,7 @@ struct SimulatedProbes: Hashable {
   private var knocks: [HealthReport.KnockRecord] = []
   private var listeners: [Int] = []
   private var ages = ""
+  private var listed: [IPv4Address] = []
   /// The agents on which this Mesos leader has seen tasks fail, and in which minute.
   private var failing: [IPv4Address] = []
   private var minute: Int64 = 0
@@ -17,6 +18,7 @@ struct SimulatedProbes: Hashable {
 
   init(of node: SimulatedNode, asked request: HealthRequest, in world: SimulatedWorld) {
     leadsMesos = node.address == world.ensemble.mesosLeader
+    if leadsMesos { listed = world.ensemble.registered }
     for case .executorsFail(let name) in world.faults where leadsMesos {
       failing += [world.node(name)?.address].compactMap(\.self)
       minute = (VirtualClock.calendarStart + world.now.sinceStart.wholeMilliseconds) / 60_000
@@ -65,7 +67,7 @@ struct SimulatedProbes: Hashable {
   }
 
   var summary: String {
-    let agents = failing.map { #"{"id":"S-\#($0)","pid":"slave(1)@\#($0):5051"}"# }
+    let agents = listed.map { #"{"id":"S-\#($0)","pid":"slave(1)@\#($0):5051"}"# }
     let frameworks = ["marathon", "metronome"].map {
       #"{"id":"F-\#($0)","name":"\#($0)","active":true,"connected":true}"#
     }

@@ -105,9 +105,14 @@ import Testing
     #expect(took <= .seconds(12))
     let counts = asked.withLock(\.self)
     #expect(counts[ill, default: 0] >= seconds / 12)
+    // Only the leader knows when the agent has registered.
+    let address = cluster.state.ensemble.mesosLeader
+    let leader = try #require(Samples.spec.nodes.first { $0.address == address }).name
+    #expect(counts[leader, default: 0] >= seconds / 12)
     // The others once at first, once at the end, and every two minutes.
     #expect(counts.count == 7)
-    #expect(counts.filter { $0.key != ill }.allSatisfy { $0.value <= 2 + seconds / 120 })
+    let others = counts.filter { $0.key != ill && $0.key != leader }
+    #expect(others.values.allSatisfy { $0 <= 2 + seconds / 120 })
   }
 
   /// Nodes of which each exchange takes more than a minute.

@@ -98,9 +98,11 @@ struct HealthSample {
   }
 
   static func summary(marathon: String = #""id":"F-0","active":true,"connected":true"#) -> String {
-    let agent = Samples.spec.nodes(.agent)[0].address
+    let agents = Samples.spec.nodes(.agent).enumerated().map {
+      #"{"id":"S\#($0)","pid":"slave(1)@\#($1.address):5051"}"#
+    }
     return """
-      {"slaves":[{"id":"S0","pid":"slave(1)@\(agent):5051"}],"frameworks":[
+      {"slaves":[\(agents.joined(separator: ","))],"frameworks":[
       {"name":"marathon",\(marathon)},{"name":"spark","id":"F-2","active":false,"connected":false},
       {"name":"metronome","id":"F-1","active":true,"connected":true}]}
       """

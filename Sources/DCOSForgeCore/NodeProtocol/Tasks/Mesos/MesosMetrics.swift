@@ -58,6 +58,8 @@ package struct MesosMetrics {
   /// How many tasks have failed under this leader because their executor exited.
   package var executorExits: Double { self[.executorExits] ?? 0 }
 
-  /// Whether the agent is registered with a master.
+  /// Whether the agent has detected a leader (`Slave::_registered` of Apache Mesos).
+  ///
+  /// Only the leader's list shows that it was admitted.
   package var isRegistered: Bool { self[.registered] == 1 }
 }
