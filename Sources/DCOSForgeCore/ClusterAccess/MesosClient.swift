@@ -140,12 +140,6 @@ package struct MesosClient: Sendable {
     }
   }
 
-  /// Whether the agent itself reports that it is registered with the leader.
-  package func isRegistered(_ agent: NodeSpec) async -> Bool {
-    let result = try? await query(.agentRegistration, on: agent)
-    return result.flatMap { try? AgentRegistrationReport($0, on: agent) }?.isRegistered ?? false
-  }
-
   private func query(
     _ question: ClusterQuestion, on node: NodeSpec, timeout: Duration? = nil
   ) async throws(ForgeError) -> CommandResult {

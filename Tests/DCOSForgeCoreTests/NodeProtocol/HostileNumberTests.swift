@@ -132,7 +132,7 @@ import Testing
       .repairMesos(.inspectAgent), .setAttributes(AttributeRequest(.end, "", role: .agent)),
     ]
 
-  private static let ofAgents: [ClusterQuestion] = [.agentState, .agentRegistration]
+  private static let ofAgents: [ClusterQuestion] = [.agentState]
 
   private static let handmade: [Sample] = {
     let node = Samples.spec.nodes(.master)[0]
@@ -327,7 +327,6 @@ import Testing
       let settings = try MesosSettings(result, on: node)
       return clean(settings.changes(to: settings).map(\.description))
     case .agentState: return clean(try AgentStateReport(result, on: node).running.sorted())
-    case .agentRegistration: return ["\(try AgentRegistrationReport(result, on: node))"]
     case .marathon:
       let record = MarathonRecord(Samples.spec, try MarathonReport(result, on: node))
       return [try record.prettyJSON().escaped]

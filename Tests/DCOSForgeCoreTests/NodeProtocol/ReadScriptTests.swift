@@ -212,7 +212,7 @@ import Testing
     #expect(!ExportText(workloads, directory: "").lines.contains { $0.hasPrefix("No exported") })
   }
 
-  @Test(arguments: ClusterQuestion.allCases.filter { $0 != .agentRegistration })
+  @Test(arguments: ClusterQuestion.allCases)
   func aMasterWithoutDCOSGivesNoAnswer(_ question: ClusterQuestion) async throws {
     let result = try await ask(question)
     let error = #expect(throws: ForgeError.self) {
@@ -223,7 +223,7 @@ import Testing
       case .deployments: _ = try DeploymentsReport(result, on: master)
       case .workloads: _ = try Workloads(result, on: master)
       case .settings: _ = try MesosSettings(result, on: master)
-      case .agentState, .agentRegistration: _ = try AgentStateReport(result, on: master)
+      case .agentState: _ = try AgentStateReport(result, on: master)
       }
     }
     #expect(error?.observed == "connection refused")

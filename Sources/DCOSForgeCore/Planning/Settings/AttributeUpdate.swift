@@ -13,6 +13,8 @@ package struct AttributeUpdate: Sendable {
   package let names: Set<String>
   /// The new zone, if the VM has left its zone.
   package let zone: String?
+  /// Whether an unfinished change got as far as writing its attributes.
+  package let isPartlyApplied: Bool
 
   /// `vm` is nil for an existing machine.
   package init(
@@ -36,6 +38,8 @@ package struct AttributeUpdate: Sendable {
     // A change that was interrupted and then reverted must be undone.
     let pending = (record.pending ?? "").split(separator: ";").map(String.init)
     let names = wanted.names(differingFrom: applied ?? wanted).union(pending)
+    isPartlyApplied = !AgentAttributes(record.configured).names(differingFrom: applied ?? wanted)
+      .isDisjoint(with: pending)
     let hasMoved =
       vm != nil && !host.isEmpty && !["", host].contains(record.zone)
       && (names.contains("host") || isHost(record.zone))

@@ -21,7 +21,7 @@ extension SimulatedWorld {
   private func answer(
     to kind: ClusterQuestion.Request.Kind, _ url: String, _ node: SimulatedNode
   ) -> HTTPReading {
-    if kind == .agent || kind == .metrics { return agent(kind, url, node) }
+    if kind == .agent { return agent(url, node) }
     guard node.installedRole == .master, node.runsZooKeeper, ensemble.firstComplete != nil else {
       return HTTPReading(status: 7, http: 0, url: url, error: "Connection refused")
     }
@@ -39,7 +39,7 @@ extension SimulatedWorld {
       return api(through: node) { _ in (200, #"{"get_weights":{}}"#) }
     case .deployments: return deployments(url, node)
     case .apps, .pods, .groups, .jobs: return definitions(kind, url, node)
-    case .agent, .metrics: return agent(kind, url, node)
+    case .agent: return agent(url, node)
     case .marathon:
       return HTTPReading(
         url: url,
@@ -70,20 +70,14 @@ extension SimulatedWorld {
     return HTTPReading(url: url, text: Data(body.utf8).base64EncodedString())
   }
 
-  private func agent(
-    _ kind: ClusterQuestion.Request.Kind, _ url: String, _ node: SimulatedNode
-  ) -> HTTPReading {
+  private func agent(_ url: String, _ node: SimulatedNode) -> HTTPReading {
     // It answers whether or not a master knows it.
     guard let address = node.address, node.installedRole?.isAgent == true, !node.isHalfUpgraded,
       !faults.contains(.componentFails(node.name, .mesosAgent)), !node.attributes.isIncompatible
     else {
       return HTTPReading(status: 7, http: 0, url: url, error: "Connection refused")
     }
-    if kind == .metrics {
-      let isRegistered = ensemble.registered.contains(address)
-      return HTTPReading(url: url, text: #"{"slave/registered":\#(isRegistered ? 1 : 0)}"#)
-    }
-    let id = agentID(address)
+    let id = node.hasRegistered ? agentID(address) : ""
     let task =
       ensemble.drained.contains(address)
       ? "" : #"{"id":"task-\#(node.taskNumber)-of-\#(node.name)","state":"TASK_RUNNING"}"#
@@ -94,6 +88,7 @@ extension SimulatedWorld {
     return HTTPReading(
       url: url,
       text: #"{"id":"\#(id)","frameworks":[{"executors":[{"tasks":[\#(task)]}]}],"#
+        + #""start_time":\#(Self.agentStartTime),"#
         + #""flags":{"attributes":"\#(node.attributes.running.configured)","#
         + #""reconfiguration_policy":"additive"},"#
         + #""reserved_resources_full":{"db":[\#(volumes.joined(separator: ","))]}}"#)

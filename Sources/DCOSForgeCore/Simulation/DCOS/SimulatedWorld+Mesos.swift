@@ -14,6 +14,8 @@ extension SimulatedWorld {
   private static let registryRecovery = Duration.seconds(2)
   /// How long a new leader waits for the agents of its registry: `agent_reregister_timeout`.
   private static let reregistration = Duration.seconds(600)
+  /// In Unix time; only whether an agent registered before or after it is simulated.
+  static let agentStartTime = 1_800_000_000
 
   // MARK: masters
 
@@ -114,8 +116,9 @@ extension SimulatedWorld {
     let entries = listed.filter(isAskedFor).map { agent in
       let isDeactivated = ensemble.drained.contains(agent)
       let state = ensemble.draining[agent] == nil ? "DRAINED" : "DRAINING"
+      let registered = Self.agentStartTime + (ensemble.disconnected.contains(agent) ? -60 : 1)
       return """
-        {"id":"\(agentID(agent))","hostname":"\(agent)",\
+        {"id":"\(agentID(agent))","hostname":"\(agent)","registered_time":\(registered),\
         "active":\(isActive(agent)),"deactivated":\(isDeactivated),\
         \(isDeactivated ? #""drain_info":{"state":"\#(state)"},"# : "")\
         "capabilities":[\(canDrain(agent) ? #""AGENT_DRAINING""# : "")],\

@@ -17,8 +17,12 @@ struct AgentMaintenance {
     try await transition(failure: "reactivation did not complete", context) { listed in
       guard listed.isDeactivated else { return .finish }
       // Reactivating a disconnected agent crashes the leader of DC/OS 2.0.0 to 2.0.4 (MESOS-10116).
-      return await context.mesos.isRegistered(agent)
-        ? .send(.reactivate(agent: listed.id)) : .wait(.unregistered(agent.name))
+      if let state = try? await context.mesos.state(of: agent), listed.isRegistration(of: state) {
+        return .send(.reactivate(agent: listed.id))
+      }
+      var blocker = AgentTransition.Blocker.unregistered(agent.name)
+      blocker.advice += " (if it has registered, synchronize the clocks and restart that unit)"
+      return .wait(blocker)
     }
   }
 

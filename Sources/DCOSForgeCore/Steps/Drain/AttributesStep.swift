@@ -42,9 +42,9 @@ struct AttributesStep: Step {
       state = try await registeredState(context)
     } catch {
       // Only what an earlier change broke is overwritten: any other agent may be marked gone.
-      guard error.category == .timeout, resumes, update.target(nil) != update.configured else {
-        throw error
-      }
+      guard error.category == .timeout, update.isPartlyApplied,
+        update.target(nil) != update.configured
+      else { throw error }
       try await context.guardAgent(agent, before: "change its attributes")
     }
     if !resumes { try await send(.begin, names, context) }
@@ -75,13 +75,8 @@ struct AttributesStep: Step {
 
   private func registeredState(_ context: StepContext) async throws(ForgeError) -> AgentStateReport
   {
-    let timeout = JoinStep(agent: agent).timeout(context).addingAdvice(Self.advice)
-    return try await context.limited(to: context.limits.join).wait(timeout: timeout) {
-      guard await context.mesos.isRegistered(agent),
-        let state = try? await context.mesos.state(of: agent)
-      else { return .pending("the Mesos agent has not registered yet", timeout) }
-      return .done(state)
-    }
+    try await JoinStep(agent: agent)
+      .registeredState(context.limited(to: context.limits.join), advice: Self.advice)
   }
 
   private func send(

@@ -25,6 +25,34 @@ struct JoinStep: Step {
     }
   }
 
+  /// The agent's state, once the leader lists its ID as active or deactivated.
+  ///
+  /// An agent that was marked gone also serves its state, between its restarts.
+  func registeredState(
+    _ context: StepContext, advice: String = ""
+  ) async throws(ForgeError) -> AgentStateReport {
+    var (round, status) = (0, "")
+    func failure() -> ForgeError { timeout(context, observed: status).addingAdvice(advice) }
+    return try await context.wait(timeout: failure()) { () -> PollResult<AgentStateReport> in
+      let master = context.mesos.master(inRound: round)
+      round += 1
+      status = "the Mesos agent has not registered yet"
+      do throws(ForgeError) {
+        let state = try await context.mesos.state(of: agent)
+        guard !state.id.isEmpty else { return .pending(status, failure()) }
+        let list = try await context.mesos.agents(via: master, id: state.id)
+        let isListed = list.readable.contains {
+          $0.id == state.id && ($0.isActive || $0.isDeactivated)
+        }
+        if isListed { return .done(state) }
+        if list.agents == nil { status = list.source }
+      } catch {
+        status = error.description
+      }
+      return .pending(status, failure())
+    }
+  }
+
   func timeout(_ context: StepContext, observed: String = "") -> ForgeError {
     ForgeError(
       .timeout, "did not register with Mesos within \(context.limits.join.brief)",

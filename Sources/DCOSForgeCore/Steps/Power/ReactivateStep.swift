@@ -1,5 +1,4 @@
 import ForgeClusterAccess
-import ForgeEngine
 import ForgeModel
 import ForgePlanning
 
@@ -19,11 +18,7 @@ struct ReactivateStep: Step {
   /// Waits for the agent to register first.
   func reactivate(_ context: StepContext) async throws(ForgeError) {
     // Until then its ID may still change.
-    let timeout = JoinStep(agent: agent).timeout(context)
-    try await context.wait(timeout: timeout) { () -> PollResult<Void> in
-      await context.mesos.isRegistered(agent)
-        ? .done(()) : .pending("the Mesos agent has not registered yet", timeout)
-    }
+    _ = try await JoinStep(agent: agent).registeredState(context)
     try await AgentMaintenance(agent: agent).reactivate(context)
   }
 }

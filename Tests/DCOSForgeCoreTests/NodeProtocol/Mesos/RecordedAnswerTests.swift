@@ -63,13 +63,18 @@ import Testing
   }
 
   @Test(arguments: versions) func anAgentSaysWhatItRuns(_ version: String) throws {
-    let output = ClusterQuestion.text([
-      (.agent, try answer(version, "agent-state")),
-      (.metrics, try answer(version, "metrics-agent")),
-    ])
+    let output = ClusterQuestion.text([(.agent, try answer(version, "agent-state"))])
     let state = try AgentStateReport(result(output), on: node)
     #expect(state.id.hasSuffix("-S0") && state.running.count == 1)
-    #expect(try AgentRegistrationReport(result(output), on: node).isRegistered)
+    #expect(MesosMetrics(try answer(version, "metrics-agent"))?.isRegistered == true)
+  }
+
+  @Test(arguments: [(0.0, true), (3, true), (10, false)])
+  func aRegistrationBeforeTheAgentsStartIsStale(startsLater: Double, isCurrent: Bool) throws {
+    let output = ClusterQuestion.text([(.agent, try answer("1.9.0", "agent-state"))])
+    var state = try AgentStateReport(result(output), on: node)
+    state.startTime? += startsLater
+    #expect(try agents("1.9.0", "drained").agents?.first?.isRegistration(of: state) == isCurrent)
   }
 
   @Test(arguments: versions) func theSummaryHasTheServices(_ version: String) throws {

@@ -162,6 +162,21 @@ import Testing
     #expect(try bench.node("lxb001").attributes.running.zone == here)
   }
 
+  /// Before DC/OS 2.0, no drain would notice that the leader does not list it.
+  @Test(arguments: [nil, "rack"]) func aGoneAgentKeepsItsID(pending: String?) throws {
+    var bench = try bench("1.11.13")
+    let agent = try bench.node("lxb001")
+    bench.cluster.change {
+      $0.machines[agent.disk]?.isGone = true
+      $0.machines[agent.disk]?.attributes.files.pending = pending
+      $0.ensemble.registered.removeAll { $0 == agent.address }
+    }
+    bench.spec.nodes[4].attributes = ["rack:r2"]
+    #expect(try bench.up().status != .success)
+    #expect(try bench.node("lxb001").hasRegistered)
+    #expect(try bench.node("lxb001").attributes.files.configured == "rack:r1")
+  }
+
   @Test func everyRunStopsAtTheAgentThatDoesNotComeBack() throws {
     var bench = try bench()
     bench.cluster.change { $0.faults.append(.neverRegisters(Samples.name("lxb002"))) }

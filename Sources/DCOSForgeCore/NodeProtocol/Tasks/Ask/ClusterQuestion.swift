@@ -18,8 +18,6 @@ package enum ClusterQuestion: String, CaseIterable, Sendable {
   case settings
   /// The identity and the tasks of an agent, which is asked itself.
   case agentState = "agent-state"
-  /// Whether an agent, which is asked itself, is registered with a master.
-  case agentRegistration = "agent-registration"
 
   /// One HTTP request of a question.
   package struct Request: Hashable {
@@ -41,8 +39,6 @@ package enum ClusterQuestion: String, CaseIterable, Sendable {
       case quota, weights, maintenance
       /// An agent's account of itself.
       case agent
-      /// An agent's metrics.
-      case metrics
     }
 
     /// What is asked.
@@ -85,7 +81,6 @@ package enum ClusterQuestion: String, CaseIterable, Sendable {
         call(.maintenance, "GET_MAINTENANCE_SCHEDULE"),
       ]
     case .agentState: [Request(kind: .agent, port: 5051, path: "/state")]
-    case .agentRegistration: [Request(kind: .metrics, port: 5051, path: "/metrics/snapshot")]
     }
   }
 

@@ -25,20 +25,6 @@ package struct DeploymentsReport: Hashable, Sendable {
   }
 }
 
-/// Whether an agent is registered with a master, as it says itself.
-package struct AgentRegistrationReport: Hashable, Sendable {
-  package var isRegistered: Bool
-
-  /// Reads the answer to ``ClusterQuestion/agentRegistration``; throws category `step` when it is
-  /// torn.
-  package init(_ result: CommandResult, on node: NodeSpec) throws(ForgeError) {
-    let action = "querying the Mesos agent"
-    let report = try NodeReport(result, of: action, on: node.name.description)
-    let reading = try report.answer(to: .metrics, of: action, on: node)
-    isRegistered = MesosMetrics(reading)?.isRegistered ?? false
-  }
-}
-
 /// An agent as it sees itself.
 package struct AgentStateReport: Hashable, Sendable {
   private struct Answer: Decodable {
@@ -71,9 +57,11 @@ package struct AgentStateReport: Hashable, Sendable {
     }
     enum CodingKeys: String, CodingKey {
       case id, frameworks, resources, flags
+      case startTime = "start_time"
       case ended = "completed_frameworks"
       case reserved = "reserved_resources_full"
     }
+    var startTime: Double?
     var resources: Totals?
     var flags: Flags?
     var reserved: [String: [ReservedResource]]?
@@ -83,8 +71,10 @@ package struct AgentStateReport: Hashable, Sendable {
     var ended: [Framework]?
   }
 
-  /// The id that the master gave it.
+  /// The id that the master gave it; empty until it first registers.
   package var id: String
+  /// When its process started, in Unix time.
+  var startTime: Double?
   /// The ids of the tasks that run.
   package var running: Set<String> = []
   /// Those of tasks that came to their own good end, or that their framework ended.
@@ -105,6 +95,7 @@ package struct AgentStateReport: Hashable, Sendable {
     let reading = try report.answer(to: .agent, of: action, on: node)
     let answer = try reading.answer(Answer.self, from: "the Mesos agent", on: node)
     id = answer.id
+    startTime = answer.startTime
     attributes = AgentAttributes(answer.flags?.attributes ?? "")
     isAdditive = answer.flags?.policy == "additive"
     volumes = answer.reserved?.volumes(on: node.address.description) ?? []

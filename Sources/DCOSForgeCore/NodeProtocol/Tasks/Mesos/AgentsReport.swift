@@ -41,6 +41,8 @@ package struct AgentsReport: Hashable, Sendable {
     package var cpus: Double
     /// How much memory it offers, in MiB.
     package var memory: Double
+    /// When it last registered, in Unix time.
+    var registrationTime: Double?
 
     package init(hostname: String, id: String, isActive: Bool, cpus: Double, memory: Double) {
       self.hostname = hostname
@@ -48,6 +50,18 @@ package struct AgentsReport: Hashable, Sendable {
       self.isActive = isActive
       self.cpus = cpus
       self.memory = memory
+    }
+
+    /// Whether that process has registered, not only an earlier one with the same ID.
+    ///
+    /// Mesos has no field for this: a deactivated agent is inactive even while connected, and the
+    /// agent's `slave/registered` only means that it has detected a leader.
+    package func isRegistration(of process: AgentStateReport) -> Bool {
+      guard id == process.id, let registrationTime, let start = process.startTime else {
+        return false
+      }
+      let toleratedSkewInSeconds = 5.0
+      return registrationTime > start - toleratedSkewInSeconds
     }
   }
 
@@ -83,6 +97,8 @@ package struct AgentsReport: Hashable, Sendable {
       struct Drain: Decodable { var state: String? }
       enum CodingKeys: String, CodingKey {
         case id, pid, hostname, attributes, active, deactivated, resources, capabilities
+        case registered = "registered_time"
+        case reregistered = "reregistered_time"
         case drain = "drain_info"
         case used = "used_resources"
         case reserved = "reserved_resources_full"
@@ -93,6 +109,8 @@ package struct AgentsReport: Hashable, Sendable {
       var hostname: String
       var attributes: [String: JSONValue]?
       var active: Bool
+      var registered: Double?
+      var reregistered: Double?
       /// Mesos 1.9 and later has both.
       var deactivated: Bool?
       var drain: Drain?
@@ -164,6 +182,7 @@ package struct AgentsReport: Hashable, Sendable {
         }
       }.sorted()
       agent.volumes = slave.volumes
+      agent.registrationTime = slave.reregistered ?? slave.registered
       if slave.hostname != slave.address { agent.customHostname = slave.hostname }
       if let cpus = slave.used?.cpus, let memory = slave.used?.memory {
         // Mesos rounds to three decimals.
