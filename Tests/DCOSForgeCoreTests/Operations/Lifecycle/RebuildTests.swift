@@ -94,6 +94,21 @@ import Testing
     try expectData("apps", bench)
   }
 
+  @Test func aMasterThatLostItsDataDiskIsReplacedWithoutErasingItsSystemDisk() throws {
+    var spec = Samples.cluster(masters: 3, agents: 1, publicAgents: 0)
+    for index in spec.nodes.indices where spec.nodes[index].role == .master {
+      spec.nodes[index].size.dataDisks = [DataDisk(mount: "/var/lib/dcos", size: .gibibytes(20))]
+    }
+    let (bench, identity) = (Bench(seed: 91, spec: spec), ClusterIdentity(spec))
+    try bench.up().check()
+    let master = Samples.name("m1")
+    _ = bench.cluster.suffer(.missingVolume(master))
+    try repair(bench, replacing: true).check()
+    #expect(try bench.mark("m1").generation == 2)
+    let systemDisk = identity.volumes(of: master, generation: 1).disk
+    #expect(bench.cluster.state.pools[identity.poolUUID]?.volumes.keys.contains(systemDisk) == true)
+  }
+
   @Test(arguments: [false, true]) func theNewestIntactSurvivorIsTheSource(isCorrupt: Bool) throws {
     let bench = try bench(losing: 3, of: 5)
     let newest = try bench.node("m5")
