@@ -104,4 +104,15 @@ import Testing
     try bench.up(folder)
     #expect(try bench.record("lxb001").diskPath == disk)
   }
+
+  @Test func aMasterWithoutADomainCannotLeaveTheFile() throws {
+    var bench = Bench(seed: 1, spec: Samples.cluster(masters: 3, agents: 1, publicAgents: 0))
+    try bench.up().check()
+    for name in ["m2", "m3"].map(Samples.name) {
+      _ = bench.cluster.suffer(.undefined(name))
+      bench.spec.nodes.removeAll { $0.name == name }
+    }
+    let refusals = try bench.plan().refusals.filter { $0.summary.contains("cannot be removed") }
+    #expect(refusals.map(\.subject) == ["m2", "m3"])
+  }
 }
