@@ -179,10 +179,11 @@ import Testing
     #expect(try bench.up().status == .success)
   }
 
-  @Test func aMissingDiskIsFoundBeforeAnyVMStops() throws {
+  @Test(arguments: [false, true]) func aMissingDiskIsFoundBeforeAnyVMStops(isOff: Bool) throws {
     let bench = Bench(seed: 71)
     try bench.up()
     try on(bench) { try await $0.create("old") }
+    if isOff { bench.cluster.powerOff(Samples.name("lxb001")) }
     let identity = ClusterIdentity(bench.spec)
     let disk = identity.volumes(of: Samples.name("lxb001"), generation: 1).disk
     bench.cluster.change { $0.pools[identity.poolUUID]?.volumes[disk] = nil }
