@@ -51,6 +51,8 @@ stage_power-cut() {
 }
 
 stage_snapshot() {
+  # Emulated nodes are slower than the default allows, and `snapshot` has no --node-timeout.
+  grep -q ^limits: "$own_file" || echo 'limits: {answer: 60s}' >>"$own_file"
   expect 0 "snapshot create" dcosforge snapshot create today --yes
   restore_snapshot today
 }
