@@ -202,6 +202,17 @@ import Testing
     #expect(try bench.node("lxb001").attributes.files == before)
   }
 
+  @Test func aChangeThatBrokeTheAgentCanBeReverted() throws {
+    let bench = try bench()
+    let disk = try bench.node("lxb001").disk
+    bench.cluster.change {
+      $0.setAttributes(.init(.begin, "rack", role: .agent), on: disk)
+      $0.setAttributes(.init(.extend, "rack:r2", role: .agent), on: disk)
+    }
+    #expect(try converges(bench))
+    #expect(try bench.node("lxb001").attributes.files.configured == "rack:r1")
+  }
+
   @Test func anAgentWithAnIncompatibleCheckpointNeverRegisters() throws {
     let bench = try bench()
     let disk = try bench.node("lxb001").disk

@@ -177,6 +177,20 @@ import Testing
     #expect(refusal?.observed.contains(name) == true && !bench.volumes.contains(name))
   }
 
+  @Test func aDataDiskDeletedAfterPlanningIsNotCreated() throws {
+    try interrupt()
+    let name = try #require(bench.volumes.first { $0.hasPrefix("lxb001") && $0.contains(".data-") })
+    let (wanted, pool) = (bench.wanted, ClusterIdentity(bench.spec).poolUUID)
+    let report = try Simulation.run(on: bench.cluster) { cluster in
+      let up = Up(wanted, context: cluster.context(of: wanted.spec), Request())
+      let prepared = try await up.prepare()
+      cluster.change { $0.pools[pool]?.volumes[name] = nil }
+      return try await up.run(prepared)
+    }.value
+    #expect(report.records.compactMap(\.failure).first?.observed.contains(name) == true)
+    #expect(!bench.volumes.contains(name))
+  }
+
   @Test(arguments: ["lxcm02", "lxzk03"])
   func nothingIsErasedThatCannotBeReinstalled(silent: String) throws {
     let disk = try bench.node(silent).disk
