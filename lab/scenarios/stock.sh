@@ -141,10 +141,14 @@ stage_logs() {
   not_printed 'line-280$'
 }
 
+# Prints the packet count of the rule that `with_rule` has put first.
+login_and_count() { forge exec lxcm02 -- true && iptables -nvxL INPUT 1; }
+
 # The bootstrap node has no DC/OS, so it asks that server itself. Each lookup would take 10 s.
 stage_resolver() {
-  expect 0 "a login while the name server is silent" \
-    with_rule 'INPUT -p udp --dport 53 -j DROP' as_user timeout 10 dcosforge exec lxcm02 -- true
+  expect 0 "a login sends no query to the silent name server" \
+    with_rule 'INPUT -s 10.1.1.8 -p udp --dport 53 -j DROP' login_and_count
+  printed '^ *0 +0 +DROP '
   expect 0 "sshd looks no client up" forge exec lxcm02 -- sshd -T
   printed 'usedns no'
 }
