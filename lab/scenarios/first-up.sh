@@ -101,7 +101,7 @@ watched() {
 seen_healthy_twice() { [ "$(grep -c '"verdict":"healthy"' "$work/watched")" -ge 2 ]; }
 
 stage_status() {
-  # Emulated nodes on a busy host can need more than the default minute.
+  # Emulated nodes on a busy host can need more than the lab's `limits.answer`.
   expect 0 "status three times, beside a busy loop on each processor" \
     busily thrice dcosforge status --node-timeout 3m
   expect 0 "status is watched" watched
