@@ -7,6 +7,7 @@ nodes; `rehearse` simulates two runs of `up`.
 import functools
 import math
 import pathlib
+import shutil
 import tempfile
 
 from measuring import DCOSFORGE, Cost, said
@@ -46,6 +47,16 @@ def cluster(folder, size, hosts):
         f"address: 10.0.{1 + number // 250}.{2 + number % 250}}}\n"
         for number, role in enumerate(roles)))
     return file
+
+
+def write_keys(state: pathlib.Path) -> None:
+    """dcosforge does not connect to a node whose SSH keys are missing."""
+    for directory in (state, state / "scale", state / "scale/hosts"):
+        directory.mkdir(mode=0o700)
+    key = state / "scale/id_ed25519"
+    said("ssh-keygen", "-t", "ed25519", "-N", "", "-f", key)
+    for number in range(max(SIZES)):
+        shutil.copy(key, state / f"scale/hosts/n{number}-1")
 
 
 def run(file, command, *words):
@@ -93,11 +104,12 @@ def cases():
         (folder / "genconf").mkdir()
         (folder / "genconf/cluster.yaml").write_text(CONFIG)
         (folder / "genconf/ip-detect").write_text("#!/bin/sh\n")
-        # The keys of the nodes are made once, by the first command that wants them.
+        write_keys(folder / "state")
         state = ["--state-dir", folder / "state"]
         for title, hosts, words in [
                 ("plan", 1, ["plan", *state]), ("plan, 50 hosts", 50, ["plan", *state]),
-                ("status", 1, ["status", *state]), ("rehearse", 1, ["rehearse"])]:
+                # As text, a cluster without VMs has no row for each node.
+                ("status", 1, ["status", "-o", "json", *state]), ("rehearse", 1, ["rehearse"])]:
             yield title, {
                 f"{size} nodes": functools.partial(run, cluster(folder, size, hosts), *words)
                 for size in SIZES}
