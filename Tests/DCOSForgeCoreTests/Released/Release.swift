@@ -10,9 +10,12 @@ import Testing
 
 /// A released commit, with what was recorded of it under `Recorded/`.
 struct Release: CustomStringConvertible, Sendable {
-  static let all = ["96dbb5d", "52b4c04", "f3c29dd", "93d7862", "69881a3"].map(Release.init)
+  static let all = ["96dbb5d", "52b4c04", "f3c29dd", "93d7862", "69881a3", "94a7516"]
+    .map(Release.init)
   /// Those with data disks, `backup` and `import`.
   static let sinceFormat3 = Array(all.dropFirst(2))
+  /// Those whose backups have the overlay network's log.
+  static let withOverlayLog = Array(all.dropFirst(5))
   /// The first with `import`; the lab's scenario `previous-release` covers the newest.
   static let importing = [all[2]]
 

@@ -51,6 +51,7 @@ import Testing
     }
     try write(try up(release), to: release.url("stored.json"))
     let (master, backup) = (try await BackupSandbox(), release.url("backup.tar.gz").path)
+    try master.node.write("var/lib/dcos/mesos/master/overlay_replicated_log/1.log", "subnets")
     try files.copyItem(atPath: try await master.archive(), toPath: backup)
     var archive = try await BackupArchive.read(backup)
     archive.path = "backup.tar.gz"

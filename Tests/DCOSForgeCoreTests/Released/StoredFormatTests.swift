@@ -289,6 +289,11 @@ private struct StoredCluster: Sendable {
     #expect(stored.volumes == [] && stored.cluster.state.domainRecords(on: "") == [])
   }
 
+  @Test(arguments: Release.withOverlayLog)
+  func theOverlayLogOfABackupIsFound(_ release: Release) async throws {
+    #expect(try await BackupArchive.read(release.url("backup.tar.gz").path).hasOverlay)
+  }
+
   /// Each pair is a configuration and the lines that 96dbb5d recorded of it.
   @Test(arguments: [
     ("rexray_config: {a: b}\n", "rexray_config {a: b}"),
