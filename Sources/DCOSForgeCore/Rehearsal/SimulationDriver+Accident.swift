@@ -38,7 +38,7 @@ extension SimulationDriver {
     invariants.note(nil, on: cluster)
     // The new size is meant.
     if !accident.resizes { mistake = nil }
-    up()
+    upAwaitingElection()
     mustHaveEndedWell()
     let after = cluster.state
     let moved = nodes.first {

@@ -86,7 +86,7 @@ struct SimulationDriver {
   /// `up` as the scenario has it, and once more.
   mutating func twoRuns() {
     up(cutShort: simulationRun.scenario.interruption)
-    up(changing: simulationRun.commandRuns.last?.isWell == true ? [] : nil)
+    up(changing: isUp ? [] : nil)
     close()
   }
 
@@ -129,19 +129,22 @@ struct SimulationDriver {
 
   var isUp: Bool { simulationRun.timeToHealthy != nil }
 
-  /// Once faults stop, one `up` ends well.
-  mutating func upWithoutFaults() {
+  /// One `up`, and another if the guards refuse it during a leader election.
+  mutating func upAwaitingElection() {
     let isElecting = cluster.read { $0.ensemble.mesosLeader == nil }
     up()
-    // The guards refuse until an election that the last fault began is over.
-    if isElecting, case .threw(let error)? = simulationRun.commandRuns.last?.ending,
+    guard isElecting, case .threw(let error)? = simulationRun.commandRuns.last?.ending,
       error.category == .refused
-    {
-      _ = try? Simulation.run(on: cluster, limits: limits) { cluster in
-        try await cluster.clock.sleep(for: .seconds(120))
-      }
-      up()
+    else { return }
+    _ = try? Simulation.run(on: cluster, limits: limits) { cluster in
+      try await cluster.clock.sleep(for: .seconds(120))
     }
+    up()
+  }
+
+  /// Once faults stop, one `up` ends well.
+  mutating func upWithoutFaults() {
+    upAwaitingElection()
     guard simulationRun.violation == nil else { return }
     let last = simulationRun.commandRuns.last
     if !isUp {
@@ -207,7 +210,7 @@ struct SimulationDriver {
   }
 
   private mutating func noteHealth() {
-    if simulationRun.commandRuns.last?.isWell == true, simulationRun.timeToHealthy == nil {
+    if !isUp, simulationRun.commandRuns.last?.isWell == true, !invariants.hasLatePowerCut {
       simulationRun.timeToHealthy = cluster.virtualClock.now.since(began)
     }
   }

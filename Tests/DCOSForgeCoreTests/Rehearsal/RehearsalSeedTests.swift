@@ -62,6 +62,37 @@ import Testing
     }
   }
 
+  /// The quorum guard refuses to resize a saved master while the others elect a leader.
+  @Test func anElectionAfterAnAccidentIsAwaited() {
+    let runs = Samples.spec.nodes(.master).map { master in
+      var scenario = Scenario(seed: 5157, of: .healthy)
+      scenario.accident = .virsh(.save, master.name)
+      return Simulated.rehearsal.simulate(scenario)
+    }
+    #expect(runs.compactMap(\.violation) == [])
+    #expect(runs.flatMap(\.commandRuns).contains { $0.outcome.contains("without a quorum") })
+  }
+
+  /// A run cannot notice a power cut after its health check, so the next `up` has a VM to start.
+  @Test func aPowerCutAfterTheHealthCheckIsRepairedByTheNextUp() throws {
+    let rehearsal = Simulated.rehearsal
+    let end = try #require(rehearsal.trial(Scenario(seed: 1)).commandRuns.first).elapsed
+    let scenario = Scenario(
+      seed: 1, faults: [.powersOff(Samples.name("lxcm02"), at: end - .seconds(1))])
+    for run in [rehearsal.trial(scenario), rehearsal.simulate(scenario)] {
+      #expect(run.violation == nil)
+      #expect(run.commandRuns.prefix(2).map(\.isWell) == [true, true])
+      #expect(run.commandRuns[1].changes > 0)
+    }
+  }
+
+  /// Only a late power cut excuses the next `up` from being idle.
+  @Test func aPowerCutBeforeTheHealthCheckLeavesTheClusterHealthy() {
+    let run = Simulated.rehearsal.trial(
+      Scenario(seed: 1, faults: [.powersOff(Samples.name("lxcm02"), at: .zero)]))
+    #expect(run.violation == nil && run.timeToHealthy == run.commandRuns[0].elapsed)
+  }
+
   @Test(arguments: ["1.11.13", "2.2.1"])
   func aReimageMayBeKilledAfterAnyChange(version: String) {
     var spec = Samples.spec

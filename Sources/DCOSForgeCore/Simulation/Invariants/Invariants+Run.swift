@@ -18,6 +18,7 @@ extension InvariantState {
       reportedHealthy = false
       return secrets([cluster])
     case .stepStarted(let id, let limit, _, _):
+      if id.kind == .health { hasLatePowerCut = false }
       if id.kind == .trial { reportedHealthy = false }
       guard running[id] == nil else { return nil }
       running[id] = StepUnderWay(began: event.elapsed, limit: limit)

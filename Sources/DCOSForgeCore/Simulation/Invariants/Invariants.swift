@@ -114,6 +114,9 @@ package final class Invariants: Sendable {
     cluster.read { world in state.withLock { $0.leftovers(world) } }
   }
 
+  /// Whether a planned power cut followed the start of the last health check, which may miss it.
+  package var hasLatePowerCut: Bool { state.withLock { $0.hasLatePowerCut } }
+
   /// How many checks were made.
   package var checks: Int { state.withLock { $0.checks } }
 }
@@ -163,6 +166,7 @@ package struct InvariantState: Sendable {
   /// When a planned fault last struck.
   var lastFault = Moment(sinceStart: .zero)
   var lastMasterPowerCut: Moment?
+  var hasLatePowerCut = false
   /// The domains that were asked to shut down and have not been started since.
   var shuttingDown: Set<String> = []
   var runBegan = Moment(sinceStart: .zero)
@@ -313,8 +317,9 @@ package struct InvariantState: Sendable {
       if !world.ensemble.drained.contains(address) { losses.insert(node.disk) }
     case .fault(let fault):
       (lastDisturbance, lastFault) = (event.moment, event.moment)
-      if case .powersOff(let node, _) = fault, spec.node(node)?.role == .master {
-        lastMasterPowerCut = event.moment
+      if case .powersOff(let node, _) = fault {
+        hasLatePowerCut = true
+        if spec.node(node)?.role == .master { lastMasterPowerCut = event.moment }
       }
       if case .installFails(let node) = fault, let disk = world.node(node)?.disk {
         installing.remove(disk)
