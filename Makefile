@@ -49,8 +49,15 @@ help: ## list these commands
 		column -t -s '|'
 
 .PHONY: up
-up: lab-check build ## bring a cluster up in the lab: seven nodes, or three with LAB=tiny
+up: lab-check ## bring a cluster up in the lab: seven nodes, or three with LAB=tiny
+	@[ "$$(id -u)" = 0 ] || sudo true # asks for the password before the builds print anything
+	$(call install,$(BUILD_PACKAGES))
+	@$(MAKE) --no-print-directory --jobs=2 build lab-image
 	DCOSFORGE=.build/$(CONFIG)/dcosforge DCOSFORGE_LAB_SIZE=$(LAB) lab/lab up
+
+.PHONY: lab-image
+lab-image:
+	@lab/lab build
 
 # Before the build, which takes minutes.
 .PHONY: lab-check

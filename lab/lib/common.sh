@@ -49,10 +49,13 @@ missing_packages() {
 # Installs what is missing of the given package lists; silent and quick when nothing is.
 install_packages() (
   sudo=()
+  # The lists may be pipes, which can be read only once.
+  missing=$(missing_packages "$@")
+  [ -n "$missing" ] || return 0
   # Two at a time would end at apt-get's own lock.
   exec 7<"$LAB_SOURCE/packages"
   flock 7
-  missing=$(missing_packages "$@")
+  missing=$(missing_packages - <<<"$missing")
   [ -n "$missing" ] || return 0
   if ! command -v apt-get >/dev/null; then
     say "apt-get not found; continuing as if these Debian packages were installed:" \

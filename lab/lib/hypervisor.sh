@@ -45,8 +45,10 @@ CONF
   # libvirt refuses a migration between hosts with one UUID.
   echo "host_uuid = \"$(sha256sum <<<"$LAB_STATE" | cut -c -32)\"" >>"$LAB_STATE/etc/libvirtd.conf"
   : >"$LAB_STATE/etc/libvirt.conf"
+  touch "$LAB_STATE/etc/emulated"
 }
 
+# hypervisor_start KIND-OF-NODES
 hypervisor_start() {
   local emulator
   if hypervisor_pid >/dev/null; then
@@ -54,11 +56,13 @@ hypervisor_start() {
   fi
   emulator=$(emulator_folder)
   [ -d "$emulator" ] || die "the emulator is missing; run 'lab/lab build'"
+  # It may have been killed.
+  hypervisor_stop
   hypervisor_configure
   rm -f "$LAB_STATE"/run/{init.pid,ready}
   say "starting the private libvirtd (state in $LAB_STATE)"
-  setsid unshare --net --mount --pid --ipc --fork --kill-child --propagation slave \
-    "$LAB_SOURCE/lib/namespace-init" "$LAB_STATE" "$emulator" \
+  setsid unshare --net --mount --pid --ipc --cgroup --fork --kill-child --propagation slave \
+    "$LAB_SOURCE/lib/namespace-init" "$LAB_STATE" "$emulator" "$1" \
     </dev/null >"$LAB_STATE/log/init.log" 2>&1 8>&- 9>&- &
   local tries=0
   until [ -e "$LAB_STATE/run/ready" ]; do
@@ -75,45 +79,13 @@ hypervisor_start() {
 # last one the namespaces, their interfaces and their mounts go.
 hypervisor_stop() {
   local pid tries=0
-  pid=$(hypervisor_pid) || return 0
-  kill -KILL "$pid"
+  if pid=$(hypervisor_pid); then kill -KILL "$pid" || true; fi
   while hypervisor_pid >/dev/null; do
     tries=$((tries + 1))
     [ "$tries" -le 300 ] || die "process $pid did not exit"
     sleep 0.1
   done
-}
-
-# guest_runs ACCELERATOR SECONDS: whether a guest comes as far as a program of its own by then.
-guest_runs() {
-  local output
-  output=$(timeout -k 1 "$2" qemu-system-x86_64 -accel "$1" -cpu max -m 256 -nodefaults \
-    -display none -no-reboot -serial stdio \
-    -kernel "$DCOSFORGE_LAB_KERNEL" -initrd "$DCOSFORGE_LAB_INITRD" \
-    -append \
-    'console=ttyS0 quiet no_timer_check panic=-1 rdinit=/bin/busybox -- echo the guest runs' \
-    </dev/null 2>/dev/null) || true
-  [[ $output == *'the guest runs'* ]]
-}
-
-# Decides once for each boot of the host how machines run. A /dev/kvm proves nothing: behind some,
-# ordinary guests stop for ever.
-choose_accelerator() {
-  local kept
-  kept=$LAB_CACHE/emulator-choice-$(</proc/sys/kernel/random/boot_id)
-  if [ ! -e "$kept" ] && [ -e "$DCOSFORGE_LAB_KERNEL" ]; then
-    if [ ! -c /dev/kvm ]; then
-      echo emulation >"$kept"
-    elif guest_runs kvm 20; then
-      say 'KVM works: a test guest booted'
-      echo kvm >"$kept"
-    else
-      say 'a KVM test guest did not boot within 20 s: the VMs will be emulated'
-      echo emulation >"$kept"
-    fi
-  fi
-  [ ! -e "$kept" ] || DCOSFORGE_LAB_ACCELERATOR=$(<"$kept")
-  export DCOSFORGE_LAB_ACCELERATOR=${DCOSFORGE_LAB_ACCELERATOR:-auto}
+  control_group_remove
 }
 
 # Runs a command inside the namespaces, in the caller's folder, with the product's variables.
@@ -121,6 +93,7 @@ choose_accelerator() {
 hypervisor_run() {
   local pid
   pid=$(hypervisor_pid) || die "the hypervisor is not running; run 'lab/lab start'"
+  control_group_enter
   # shellcheck disable=SC2016
   exec env LIBVIRT_DEFAULT_URI="$LAB_URI" DCOSFORGE_LAB_URI="$LAB_URI" \
     nsenter --target "$pid" --net --mount --pid --ipc \

@@ -1,0 +1,44 @@
+# The control group of a lab with native nodes. It is a child of the group in which the lab was
+# started, so that group's limits apply to the nodes too. Sourced by `lab` and namespace-init.
+# shellcheck shell=bash
+
+# control_group_name STATE
+control_group_name() { echo "dcosforge-lab-$(sha256sum <<<"$1" | cut -c -12)"; }
+
+# control_group_create STATE: moves this shell into it. The caller must have its own cgroup
+# namespace; a mount from the host's would reset the options of the host's hierarchy.
+control_group_create() {
+  local parent=$1/run/cgroup group
+  group=$parent/$(control_group_name "$1")
+  mkdir -p "$parent"
+  mount -t cgroup2 cgroup2 "$parent"
+  mkdir -p "$group"
+  echo 0 >"$group/cgroup.procs"
+  umount "$parent"
+}
+
+# Searching by name also finds the group of a lab that was killed before it could record anything.
+control_group_paths() {
+  local hierarchy
+  hierarchy=$(findmnt --noheadings --first-only --types cgroup2 --output TARGET) || return 0
+  find "$hierarchy" -type d -name "$(control_group_name "$LAB_STATE")" -prune 2>/dev/null || true
+}
+
+# Moves this shell into the group, if there is one, so that what it starts ends with the lab.
+control_group_enter() {
+  local group
+  group=$(control_group_paths | head -n 1)
+  [ -z "$group" ] || echo 0 >"$group/cgroup.procs"
+}
+
+control_group_remove() {
+  local group tries
+  control_group_paths | while read -r group; do
+    echo 1 >"$group/cgroup.kill"
+    for ((tries = 0; tries < 600; tries++)); do
+      grep -q 'populated 1' "$group/cgroup.events" || break
+      sleep 0.1
+    done
+    find "$group" -depth -type d -exec rmdir {} + || die "cannot remove the control group $group"
+  done
+}

@@ -1,0 +1,87 @@
+# Chooses how the lab runs its nodes: on KVM, as native nodes, or emulated. Sourced by `lab`.
+# shellcheck shell=bash
+
+# The choice holds until `down`. It is unknown before the first start.
+node_kind() { cat "$LAB_STATE/nodes" 2>/dev/null || true; }
+
+# guest_runs ACCELERATOR SECONDS: whether a guest comes as far as a program of its own by then.
+guest_runs() {
+  local output
+  output=$(timeout -k 1 "$2" qemu-system-x86_64 -accel "$1" -cpu max -m 256 -nodefaults \
+    -display none -no-reboot -serial stdio \
+    -kernel "$DCOSFORGE_LAB_KERNEL" -initrd "$DCOSFORGE_LAB_INITRD" \
+    -append \
+    'console=ttyS0 quiet no_timer_check panic=-1 rdinit=/bin/busybox -- echo the guest runs' \
+    </dev/null 2>/dev/null) || true
+  [[ $output == *'the guest runs'* ]]
+}
+
+# The probes set `obstacle` when they fail.
+
+# A /dev/kvm proves nothing: behind some, ordinary guests stop for ever.
+probe_kvm() {
+  obstacle='there is no /dev/kvm'
+  [ -c /dev/kvm ] || return 1
+  obstacle='a test guest did not boot within 20 s'
+  guest_runs kvm 20
+}
+
+# It leaves the hypervisor running if it succeeds.
+probe_native() {
+  local log=$LAB_STATE/native-probe.log
+  (hypervisor_start native && hypervisor_run "$LAB_SOURCE/native/probe") >"$log" 2>&1 && return
+  hypervisor_stop
+  obstacle="$(tr -d '\r' <"$log" | grep . | tail -n 1) (log: $log)"
+  return 1
+}
+
+describe_kind() {
+  case $1 in
+    kvm) echo 'nodes run on KVM' ;;
+    native) echo "nodes are native: containers that share this host's kernel" ;;
+    emulated) echo 'nodes are emulated, which is slow' ;;
+  esac
+}
+
+# Takes the first kind that works, and the last without a probe.
+choose_node_kind() {
+  local kinds kind kept obstacle reason='a test node booted'
+  read -ra kinds <<<"${DCOSFORGE_LAB_NODES:-kvm native emulated}"
+  for kind in "${kinds[@]}"; do
+    [ -n "$(describe_kind "$kind")" ] ||
+      die "DCOSFORGE_LAB_NODES has '$kind': use kvm, native or emulated"
+  done
+  kept=$(node_kind)
+  if [ -n "$kept" ]; then
+    [[ " ${kinds[*]} " == *" $kept "* ]] ||
+      die "the lab already has $kept nodes; run 'make lab-down' to change them to ${kinds[0]}"
+    return
+  fi
+  : >"$LAB_MARKER"
+  for kind in "${kinds[@]}"; do
+    if [ "$kind" = "${kinds[-1]}" ] || [ "$kind" = emulated ]; then
+      reason='nothing faster works here'
+      [ "$kind" != "${kinds[0]}" ] || reason='DCOSFORGE_LAB_NODES says so'
+      break
+    fi
+    ! "probe_$kind" || break
+    say "cannot use $kind nodes: $obstacle"
+  done
+  say "$(describe_kind "$kind") ($reason)"
+  echo "$kind" >"$LAB_STATE/nodes"
+}
+
+# Starts the hypervisor for the lab's kind of nodes, unless it runs.
+nodes_start() {
+  artifacts_export
+  [ -e "$DCOSFORGE_LAB_KERNEL" ] || die "the guest image is missing; run 'lab/lab build'"
+  choose_node_kind
+  hypervisor_start "$(node_kind)"
+}
+
+# To dcosforge and libvirt, a native node is an emulated one.
+nodes_export() {
+  DCOSFORGE_LAB_NODES=$(node_kind) DCOSFORGE_LAB_ACCELERATOR=emulation
+  [ "$DCOSFORGE_LAB_NODES" != kvm ] || DCOSFORGE_LAB_ACCELERATOR=kvm
+  export DCOSFORGE_LAB_NODES DCOSFORGE_LAB_ACCELERATOR
+}
