@@ -19,7 +19,7 @@ SWEEPS := $(SWEEPS)|[.](DeadEnd|DriveFailure|Rebuild|SimulatedReport|Snapshot)Te
 SWIFT_SOURCES = Plugins Sources Tests Package.swift
 SHELL_SOURCES = $(shell grep -rlE --exclude='*.in' '^(\#!/.*sh$$|\# shellcheck shell)' \
 	bench lab packaging .ci genconf Tests/package Tests/monitoring Tests/run Tests/lab-runner \
-	Sources/DCOSForgeCore/NodeProtocol/Scripts 2>/dev/null)
+	Tests/native-nodes Sources/DCOSForgeCore/NodeProtocol/Scripts 2>/dev/null)
 BUILD_PACKAGES = libvirt-dev libssh2-1-dev libssl-dev libxml2-dev libyaml-dev pkg-config
 TEST_PACKAGES = curl openssh-server openssh-client python3-yaml python3-jsonschema xorriso \
 	iproute2 iptables iputils-ping openssl procps xz-utils
@@ -98,10 +98,6 @@ build-tests:
 test-mutants: ## mutation tests (MUTANTS="a b": only those)
 	Tests/mutants $(MUTANTS)
 
-.PHONY: test-release
-test-release: lab-check ## the release jobs that have not passed yet (JOBS="a b": only those; root)
-	.ci/release $(JOBS)
-
 .PHONY: test-seeds
 test-seeds: ## 20 seeds of each random simulation; test-simulation goes deeper
 	$(call install,$(BUILD_PACKAGES) $(TEST_PACKAGES))
@@ -110,6 +106,10 @@ test-seeds: ## 20 seeds of each random simulation; test-simulation goes deeper
 .PHONY: test-runner
 test-runner: ## the lab's runner, on a lab without VMs (root)
 	Tests/lab-runner
+
+.PHONY: test-native
+test-native: build ## the lab's native nodes, and that they leave the host clean (root)
+	DCOSFORGE=.build/$(CONFIG)/dcosforge Tests/native-nodes
 
 .PHONY: test-simulation
 test-simulation: ## many simulation seeds, step orders and malformed responses
@@ -202,8 +202,8 @@ lab-clean: ## lab-down, and remove the image cache
 	@lab/lab clean
 
 .PHONY: lab-test
-lab-test: lab-check build ## end to end: clusters, failures and repairs in the lab (root)
-	$(LAB_RUN) first-up kills day-two
+lab-test: lab-check build ## the lab's scenarios that have not passed yet, side by side (root)
+	DCOSFORGE=.build/$(CONFIG)/dcosforge lab/run-all
 
 .PHONY: lab-release
 lab-release: lab-check ## the stand-in for DC/OS on its own, without machines (root)

@@ -92,6 +92,9 @@ artifact_release() {
 # The lock is the cache's, which several labs may share; who holds it may clear what died half-way.
 artifacts_build() {
   local base image
+  # Another lab may hold the lock for minutes.
+  [[ -n ${DCOSFORGE_LAB_STOCK:-} || ! -d $(image_folder) || ! -d $(emulator_folder) ||
+    ! -d $(release_folder) ]] || return 0
   mkdir -p "$LAB_CACHE"
   exec 8>"$LAB_CACHE/lock"
   flock 8

@@ -57,6 +57,6 @@ until_true() {
   local limit=$((SECONDS + $1))
   until "${@:2}"; do
     [ $SECONDS -lt $limit ] || return 1
-    sleep "${poll_seconds:-3}"
+    sleep "${poll_seconds:-2}"
   done
 }

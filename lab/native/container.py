@@ -9,10 +9,11 @@ import time
 from pathlib import Path
 from typing import NamedTuple
 
-from . import guest, linux, network
+from . import guest, linux
 from .control_group import ControlGroup
 from .domain import Domain
 from .linux import Mount, Namespace
+from .network import Link
 
 # Each node has IDs of its own, because the kernel's quotas of keys and inotify instances are per
 # user. They lie above the default range of /etc/subuid, and within systemd's for containers.
@@ -27,11 +28,12 @@ REBOOTED = 1
 POWER_BUTTON = signal.SIGRTMIN + 4
 
 
-class Process(NamedTuple):
-    """The parent of a node's init."""
+class Boot(NamedTuple):
+    """What a node has from its start until its shutdown."""
 
-    pid: int
-    descriptor: int  # readable once the process has exited
+    pid: int  # the parent of its init
+    exited: int  # a file descriptor that is readable once that process has exited
+    link: Link
 
 
 class Container:
@@ -48,7 +50,7 @@ class Container:
         self.seed = disk.with_name("seed")
         self.root_id = random.choice(FIRST_IDS)
         self.device = linux.attach_loop_device(str(disk))
-        self.process: Process | None = None
+        self.current: Boot | None = None
         os.mkdir(self.root)
         os.chown(console, self.root_id, self.root_id)
         self.unpack_seed()
@@ -61,13 +63,14 @@ class Container:
     def boot(self) -> None:
         linux.mount(self.device, self.root, "ext4", Mount.NOATIME, "errors=remount-ro")
         self.group.create(self.root_id)
-        user, net = self.create_namespaces()
+        user, net, link = self.create_namespaces()
+        link.connect()
         pid = linux.fork(lambda: self.run(user, net))
-        self.process = Process(pid, os.pidfd_open(pid))
+        self.current = Boot(pid, os.pidfd_open(pid), link)
         os.close(user)
         os.close(net)
 
-    def create_namespaces(self) -> tuple[int, int]:
+    def create_namespaces(self) -> tuple[int, int, Link]:
         """A short-lived child makes them, since IDs can only be mapped from outside."""
 
         def hold() -> int:
@@ -82,12 +85,12 @@ class Container:
             raise OSError("cannot create a user namespace and a network namespace")
         for name in "uid_map", "gid_map":
             Path(f"/proc/{holder}/{name}").write_text(f"0 {self.root_id} {IDS_PER_NODE}")
-        network.connect(self.tap, self.domain.mac, holder)
+        link = Link(self.tap, self.domain.mac, holder)
         user = os.open(f"/proc/{holder}/ns/user", os.O_RDONLY)
         net = os.open(f"/proc/{holder}/ns/net", os.O_RDONLY)
         os.kill(holder, signal.SIGKILL)
         os.waitpid(holder, 0)
-        return user, net
+        return user, net, link
 
     def run(self, user: int, net: int) -> int:
         """Starts init as the first process of a new PID namespace, and waits for it."""
@@ -120,29 +123,39 @@ class Container:
             raise OSError(f"init ended with status {status}")
         return endings[status]
 
+    def set_paused(self, is_paused: bool) -> None:
+        """The host's kernel would go on answering pings and accepting connections for the node."""
+        assert self.current
+        if is_paused:
+            self.current.link.disconnect()
+        else:
+            self.current.link.connect()
+        self.group.set_frozen(is_paused)
+
     def press_power_button(self) -> None:
         """Like a real one, it does nothing before systemd has begun to listen."""
-        if not self.process:
+        if not self.current:
             return
-        children = Path(f"/proc/{self.process.pid}/task/{self.process.pid}/children")
+        children = Path(f"/proc/{self.current.pid}/task/{self.current.pid}/children")
         for init in children.read_text().split():
             with contextlib.suppress(ProcessLookupError):
                 os.kill(int(init), POWER_BUTTON)
 
     def cut_power(self) -> None:
         """What the node has not synced is lost."""
-        if not self.process:
+        if not self.current:
             return
         linux.shut_down_ext4(self.root)
-        os.kill(self.process.pid, signal.SIGKILL)
+        os.kill(self.current.pid, signal.SIGKILL)
         self.wait()
 
     def wait(self) -> int:
         """Waits for the node's end, unmounts its disk, and returns its exit status."""
-        assert self.process
-        status = os.waitstatus_to_exitcode(os.waitpid(self.process.pid, 0)[1])
-        os.close(self.process.descriptor)
-        self.process = None
+        assert self.current
+        status = os.waitstatus_to_exitcode(os.waitpid(self.current.pid, 0)[1])
+        os.close(self.current.exited)
+        self.current.link.disconnect()
+        self.current = None
         self.group.kill_and_remove()
         linux.unmount(self.root)
         return status

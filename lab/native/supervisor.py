@@ -76,8 +76,8 @@ class Supervisor:
 
     def wait(self) -> None:
         sources = [*self.console.descriptors, self.monitor.fileno()]
-        if self.node.process:
-            sources.append(self.node.process.descriptor)
+        if self.node.current:
+            sources.append(self.node.current.exited)
         for ready in select.select(sources, [], [])[0]:
             if ready in self.console.descriptors:
                 self.console.forward(ready)
@@ -98,8 +98,8 @@ class Supervisor:
     def follow_run_state(self) -> None:
         """Asks QEMU, because an event can be outdated by the time that it is read."""
         is_running = self.monitor.execute("query-status")["running"]
-        if self.node.process:
-            self.node.group.set_frozen(not is_running)
+        if self.node.current:
+            self.node.set_paused(not is_running)
         elif is_running and not self.awaits_reset:
             self.node.boot()
 

@@ -187,6 +187,8 @@ stage_reinstall() {
 stage_full() {
   local small=$LAB_STATE/small
   expect 0 "stop" dcosforge stop --yes
+  # QEMU pauses only for the writes of a guest of its own.
+  emulate lxcm02 lxzk01 lxzk02 lxzk03 lxb001
   mkdir "$small"
   mount -t tmpfs -o "size=$(($(du -sm $directory | cut -f 1) + 1024))m" small "$small"
   cp -a $directory "$small/pool"

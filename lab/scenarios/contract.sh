@@ -1,7 +1,7 @@
 # The hypervisor's contract on a real libvirtd; nothing may be left there.
 # shellcheck shell=bash source=lab/lib/scenario.sh
 source "$LAB_SOURCE/lib/scenario.sh"
-scenario size=tiny version=1.11.13 start=empty tier=change
+scenario size=tiny version=1.11.13 start=empty tier=change emulated=all
 
 stage_contract() {
   DCOSFORGE_TEST_LIBVIRT_URI=$DCOSFORGE_LAB_URI \

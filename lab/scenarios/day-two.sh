@@ -59,99 +59,6 @@ stage_power-cut() {
   not_printed 'differs from the cluster file'
 }
 
-# An agent's link goes down in libvirt.
-stage_link() {
-  local mac
-  mac=$(virsh -q domiflist dcos-lab-$agent | awk '{ print $5 }')
-  virsh -q domif-setlink dcos-lab-$agent "$mac" down
-  expect 0 "diagnose names the link" diagnose_prints 'network link is down'
-  repaired "$agent +link-down"
-}
-
-# A master is paused, and its clock falls behind.
-stage_pause() {
-  virsh -q suspend dcos-lab-lxzk01
-  expect 0 "diagnose names the pause" diagnose_prints 'VM is paused'
-  expect 2 "plan only resumes it" dcosforge plan
-  printed 'start +VM is paused'
-  not_printed 'install-'
-  repaired 'lxzk01 +machine-stopped'
-}
-
-# An agent's clock jumps.
-stage_clock() {
-  expect 0 "a clock jumps" on $agent "date -s '+2 minutes'"
-  expect 0 "diagnose names the clock" diagnose_prints 'ahead of the other nodes'
-  repaired "$agent +clock-apart +step-clock"
-}
-
-# More memory for the masters; less memory, a larger disk and a MOUNT volume for an agent.
-stage_resize() {
-  local leader address=${agents[0]} memory disk
-  app_runs
-  leader=$(zookeeper_leader)
-  memory=$(resources "$address" "int(agent['resources']['mem'])")
-  disk=$(resources "$address" "int(agent['resources']['disk'])")
-  set_agent 'disk: 7GiB'
-  expect 8 "a smaller disk is refused" dcosforge plan
-  printed 'cannot shrink'
-  set_agent 'memory: 704MiB, disk: 12GiB, data_disks: [{mount: /dcos/volume0, size: 1GiB}]'
-  expect 0 "a framework reserves memory" reservation reserve "$address" $((memory - 16))
-  expect 8 "the agent must keep that" dcosforge plan
-  printed 'too small for the resources that frameworks have reserved'
-  expect 0 "it is released" reservation unreserve "$address" $((memory - 16))
-  sed -i 's/master: {memory: 1GiB/master: {memory: 1152MiB/' "$own_file"
-  expect 2 "plan shows the restarts" dcosforge plan
-  cat "$work/out"
-  printed "kills 1 task: $task"
-  expect 0 "up resizes" dcosforge up -o json
-  grep '"step-finished"' "$work/out" | cut -c 1-260
-  expect 0 "the leader was the last master" test "$(finished restart | cut -d ' ' -f 3)" = "$leader"
-  expect 0 "a master has its memory" \
-    on lxzk01 "awk '/MemTotal/ { exit \$2 < 1048576 }' /proc/meminfo"
-  expect 0 "Mesos has less memory" \
-    test "$(resources "$address" "int(agent['resources']['mem'])")" -lt "$memory"
-  expect 0 "and 4 GiB more of disk" \
-    test "$(resources "$address" "int(agent['resources']['disk'])")" -gt $((disk + 4096))
-  expect 0 "and the MOUNT volume" http "http://$address:5051/state"
-  printed '"root":"[^"]*volume0"'
-  plan_is_empty
-}
-
-# The agent is wiped, and gets more data disks, one of them in another pool.
-stage_disks() {
-  local address=${agents[0]} id disks='{mount: /var/lib/mesos, size: 2GiB, filesystem: xfs}'
-  disks+=', {mount: /var/lib/docker, size: 1GiB, pool: second}'
-  expect 0 "the MOUNT volume takes a file" on $agent touch /dcos/volume0/erased
-  virsh -q pool-define-as second dir --target /var/lib/libvirt/second
-  virsh -q pool-start second --build
-  edit_cluster_file "s|volume0, size: 1GiB\\}|&, $disks|"
-  expect 8 "a disk over the data of a running node is refused" dcosforge plan
-  expect 0 "wipe brings the disks" dcosforge wipe $agent --rejoin --yes
-  grep -E 'disks|remove' "$work/out"
-  expect 0 "Docker's and Mesos's files are on them" on $agent \
-    'mountpoint /var/lib/docker && mountpoint /var/lib/mesos &&
-      ls /var/lib/docker/overlay2 /var/lib/mesos/slave'
-  expect 0 "the MOUNT volume is blank" \
-    on $agent 'mountpoint /dcos/volume0 && test ! -e /dcos/volume0/erased'
-  [ "$(virsh -q vol-list second | wc -l)" = 1 ]
-  expect 8 "wipe says what it erases" dcosforge wipe $agent
-  printed 'data disk /var/lib/docker \(1GiB\)'
-  expect 8 "and so does destroy" dcosforge destroy
-  printed 'data disk .* in pool second'
-  id=$(resources "$address" "agent['id']")
-  expect 0 "a file takes more than the disk will gain" \
-    on $agent 'fallocate -l 1500M /var/lib/mesos/kept'
-  expect 0 "a disk is unmounted" on $agent 'systemctl stop docker.socket var-lib-docker.mount ||
-    systemctl stop var-lib-docker.mount'
-  expect 0 "diagnose names it" diagnose_prints 'data disk at /var/lib/docker is not mounted'
-  edit_cluster_file 's/size: 2GiB/size: 3GiB/'
-  expect 0 "up grows the other" dcosforge up
-  printed 'grew /var/lib/mesos'
-  expect 0 "the file is still there" on $agent 'test -e /var/lib/mesos/kept'
-  expect 0 "the agent has kept its ID" test "$(resources "$address" "agent['id']")" = "$id"
-}
-
 # The quorum guard; stop, start and restart.
 stage_stop() {
   local leader
@@ -210,3 +117,101 @@ import_and_adopt() {
 }
 
 stage_import() { as_if_installed_by_hand import_and_adopt; }
+
+# An agent's link goes down in libvirt. From here on, the stages need emulated nodes.
+stage_link() {
+  local mac
+  emulate lxb001
+  mac=$(virsh -q domiflist dcos-lab-$agent | awk '{ print $5 }')
+  virsh -q domif-setlink dcos-lab-$agent "$mac" down
+  expect 0 "diagnose names the link" diagnose_prints 'network link is down'
+  repaired "$agent +link-down"
+}
+
+# A master is paused, and its clock falls behind.
+stage_pause() {
+  emulate lxzk01
+  virsh -q suspend dcos-lab-lxzk01
+  expect 0 "diagnose names the pause" diagnose_prints 'VM is paused'
+  expect 2 "plan only resumes it" dcosforge plan
+  printed 'start +VM is paused'
+  not_printed 'install-'
+  repaired 'lxzk01 +machine-stopped'
+}
+
+# An agent's clock jumps.
+stage_clock() {
+  emulate lxb001
+  expect 0 "a clock jumps" on $agent "date -s '+2 minutes'"
+  expect 0 "diagnose names the clock" diagnose_prints 'ahead of the other nodes'
+  repaired "$agent +clock-apart +step-clock"
+}
+
+# More memory for the masters; less memory, a larger disk and a MOUNT volume for an agent.
+stage_resize() {
+  local leader address=${agents[0]} memory disk
+  emulate lxzk01 lxb001
+  app_runs
+  leader=$(zookeeper_leader)
+  memory=$(resources "$address" "int(agent['resources']['mem'])")
+  disk=$(resources "$address" "int(agent['resources']['disk'])")
+  set_agent 'disk: 7GiB'
+  expect 8 "a smaller disk is refused" dcosforge plan
+  printed 'cannot shrink'
+  set_agent 'memory: 704MiB, disk: 12GiB, data_disks: [{mount: /dcos/volume0, size: 1GiB}]'
+  expect 0 "a framework reserves memory" reservation reserve "$address" $((memory - 16))
+  expect 8 "the agent must keep that" dcosforge plan
+  printed 'too small for the resources that frameworks have reserved'
+  expect 0 "it is released" reservation unreserve "$address" $((memory - 16))
+  sed -i 's/master: {memory: 1GiB/master: {memory: 1152MiB/' "$own_file"
+  expect 2 "plan shows the restarts" dcosforge plan
+  cat "$work/out"
+  printed "kills 1 task: $task"
+  expect 0 "up resizes" dcosforge up -o json
+  grep '"step-finished"' "$work/out" | cut -c 1-260
+  expect 0 "the leader was the last master" test "$(finished restart | cut -d ' ' -f 3)" = "$leader"
+  expect 0 "a master has its memory" \
+    on lxzk01 "awk '/MemTotal/ { exit \$2 < 1048576 }' /proc/meminfo"
+  expect 0 "Mesos has less memory" \
+    test "$(resources "$address" "int(agent['resources']['mem'])")" -lt "$memory"
+  expect 0 "and 4 GiB more of disk" \
+    test "$(resources "$address" "int(agent['resources']['disk'])")" -gt $((disk + 4096))
+  expect 0 "and the MOUNT volume" http "http://$address:5051/state"
+  printed '"root":"[^"]*volume0"'
+  plan_is_empty
+}
+
+# The agent is wiped, and gets more data disks, one of them in another pool.
+stage_disks() {
+  local address=${agents[0]} id disks='{mount: /var/lib/mesos, size: 2GiB, filesystem: xfs}'
+  disks+=', {mount: /var/lib/docker, size: 1GiB, pool: second}'
+  emulate lxb001
+  expect 0 "the MOUNT volume takes a file" on $agent touch /dcos/volume0/erased
+  virsh -q pool-define-as second dir --target /var/lib/libvirt/second
+  virsh -q pool-start second --build
+  edit_cluster_file "s|volume0, size: 1GiB\\}|&, $disks|"
+  expect 8 "a disk over the data of a running node is refused" dcosforge plan
+  expect 0 "wipe brings the disks" dcosforge wipe $agent --rejoin --yes
+  grep -E 'disks|remove' "$work/out"
+  expect 0 "Docker's and Mesos's files are on them" on $agent \
+    'mountpoint /var/lib/docker && mountpoint /var/lib/mesos &&
+      ls /var/lib/docker/overlay2 /var/lib/mesos/slave'
+  expect 0 "the MOUNT volume is blank" \
+    on $agent 'mountpoint /dcos/volume0 && test ! -e /dcos/volume0/erased'
+  [ "$(virsh -q vol-list second | wc -l)" = 1 ]
+  expect 8 "wipe says what it erases" dcosforge wipe $agent
+  printed 'data disk /var/lib/docker \(1GiB\)'
+  expect 8 "and so does destroy" dcosforge destroy
+  printed 'data disk .* in pool second'
+  id=$(resources "$address" "agent['id']")
+  expect 0 "a file takes more than the disk will gain" \
+    on $agent 'fallocate -l 1500M /var/lib/mesos/kept'
+  expect 0 "a disk is unmounted" on $agent 'systemctl stop docker.socket var-lib-docker.mount ||
+    systemctl stop var-lib-docker.mount'
+  expect 0 "diagnose names it" diagnose_prints 'data disk at /var/lib/docker is not mounted'
+  edit_cluster_file 's/size: 2GiB/size: 3GiB/'
+  expect 0 "up grows the other" dcosforge up
+  printed 'grew /var/lib/mesos'
+  expect 0 "the file is still there" on $agent 'test -e /var/lib/mesos/kept'
+  expect 0 "the agent has kept its ID" test "$(resources "$address" "agent['id']")" = "$id"
+}

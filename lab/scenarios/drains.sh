@@ -35,7 +35,7 @@ drain_state_is() {
 is_elected() { http "http://$1:5050/metrics/snapshot" | grep -E '/elected": *1'; }
 
 # Wipes the app's agent, with a limit that ends a stuck drain soon.
-wipe_briefly() { DCOSFORGE_LAB_JOIN=60s dcosforge wipe "$(node_name "$task_host")" --yes; }
+wipe_briefly() { DCOSFORGE_LAB_JOIN=30s dcosforge wipe "$(node_name "$task_host")" --yes; }
 
 # 1.13 to 2.0: --drain is refused, and a plain upgrade keeps the task.
 stage_release() {

@@ -1,7 +1,7 @@
 # Whole pools are lost; what dcosforge prints brings the cluster back, with all that survived.
 # shellcheck shell=bash source=lab/lib/scenario.sh
 source "$LAB_SOURCE/lib/scenario.sh"
-scenario size=tiny version=2.2.1 start=empty
+scenario size=tiny version=2.2.1 start=empty emulated=lxzk01,lxb001
 
 agent=lxb001 address=10.1.1.13
 directory=/var/lib/libvirt/dcosforge/dcos-lab pools=/var/lib/libvirt

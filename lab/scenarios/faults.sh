@@ -101,29 +101,6 @@ stage_name-server() {
   kill -CONT "$server"
 }
 
-stage_clock() {
-  on "$agent" 'systemctl stop chronyd; date -s "+10 seconds"'
-  diagnosed "clock on $agent" clock-apart 10
-  advised
-}
-
-# As the kernel does when it finds an error: an orderly remount is refused while files are open.
-stage_read-only() {
-  on "$agent" 'echo u >/proc/sysrq-trigger'
-  diagnosed "disk on $agent" read-only 10
-  on "$agent" 'mount -o remount,rw /'
-}
-
-# As XFS does after an I/O error.
-stage_xfs-shutdown() {
-  # The image has no static device nodes, which would load the module on demand.
-  on "$agent" 'modprobe loop && truncate -s 300M /var/xfs.img && mkfs.xfs -q /var/xfs.img &&
-    mkdir -p /dcos/volume9 && mount -o loop /var/xfs.img /dcos/volume9 &&
-    xfs_io -x -c shutdown /dcos/volume9'
-  diagnosed "disk on $agent" io-error 10
-  on "$agent" 'umount /dcos/volume9 && rmdir /dcos/volume9 && rm /var/xfs.img'
-}
-
 # A file system of nine inodes: filling that of the disk takes an emulated machine an hour.
 stage_inodes() {
   on "$agent" 'mount -t tmpfs -o size=1m,nr_inodes=9 few-inodes /var/log
@@ -164,7 +141,7 @@ stage_address() {
   local address=${agents[0]}
   on "$agent" "d=\$(ip -o -4 address show to $address | awk '{ print \$2 }')
     $timer=2 bash -c \"ip address add 10.1.1.99/24 dev \$d; ip address del $address/24 dev \$d
-      for i in {1..90}; do ping -c 1 -W 1 10.1.1.49; sleep 1; done
+      for i in {1..45}; do ping -c 1 -W 1 10.1.1.49; sleep 1; done
       ip address add $address/24 dev \$d; ip address del 10.1.1.99/24 dev \$d
       ip route add default via 10.1.1.1\""
   sleep 5
@@ -181,15 +158,42 @@ stage_gone() {
 }
 
 stage_sshd() {
-  later "$agent" 90 'systemctl start ssh'
+  later "$agent" 45 'systemctl start ssh'
   on "$agent" "$timer=1 systemctl stop ssh.socket ssh.service"
   sleep 4
   diagnosed "ssh on $agent" sshd-stopped 10
 }
 
 stage_host-key() {
-  later "$agent" 90 'cd /etc/ssh; mv -f kept ssh_host_ed25519_key; systemctl restart ssh'
+  later "$agent" 45 'cd /etc/ssh; mv -f kept ssh_host_ed25519_key; systemctl restart ssh'
   on "$agent" 'cd /etc/ssh; cp -p ssh_host_ed25519_key kept; rm ssh_host_ed25519_key
     ssh-keygen -q -t ed25519 -N "" -f ssh_host_ed25519_key </dev/null; systemctl restart ssh'
   diagnosed "ssh on $agent" host-key-changed 10
+}
+
+# The remaining faults are in the kernel. They come last, since emulation slows every stage down.
+stage_clock() {
+  emulate lxb001
+  on "$agent" 'systemctl stop chronyd; date -s "+10 seconds"'
+  diagnosed "clock on $agent" clock-apart 10
+  advised
+}
+
+# As the kernel does when it finds an error: an orderly remount is refused while files are open.
+stage_read-only() {
+  emulate lxb001
+  on "$agent" 'echo u >/proc/sysrq-trigger'
+  diagnosed "disk on $agent" read-only 10
+  on "$agent" 'mount -o remount,rw /'
+}
+
+# As XFS does after an I/O error.
+stage_xfs-shutdown() {
+  emulate lxb001
+  # The image has no static device nodes, which would load the module on demand.
+  on "$agent" 'modprobe loop && truncate -s 300M /var/xfs.img && mkfs.xfs -q /var/xfs.img &&
+    mkdir -p /dcos/volume9 && mount -o loop /var/xfs.img /dcos/volume9 &&
+    xfs_io -x -c shutdown /dcos/volume9'
+  diagnosed "disk on $agent" io-error 10
+  on "$agent" 'umount /dcos/volume9 && rmdir /dcos/volume9 && rm /var/xfs.img'
 }

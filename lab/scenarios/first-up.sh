@@ -46,7 +46,7 @@ stage_blocked() {
   expect 0 "but for the staged packages" on lxb001 test -s /opt/.dcosforge-stage/.dcosforge-stage
   expect 0 "which have no configuration" on lxb001 '! ls /opt/.dcosforge-stage/*/ | grep setup'
   expect 0 "ZooKeeper's ports are blocked on $blocked" ports -I
-  DCOSFORGE_LAB_QUORUM=90s expect 7 "up does not open the gate" dcosforge up
+  DCOSFORGE_LAB_QUORUM=45s expect 7 "up does not open the gate" dcosforge up
   grep -E 'quorum' "$work/out" | tail -n 4 | cut -c 1-400
   printed "^quorum failed on $blocked: "
   expect 0 "the agent is still untouched" nothing_of_dcos lxb001
@@ -101,9 +101,8 @@ watched() {
 seen_healthy_twice() { [ "$(grep -c '"verdict":"healthy"' "$work/watched")" -ge 2 ]; }
 
 stage_status() {
-  # Emulated nodes on a busy host can need more than the lab's `limits.answer`.
   expect 0 "status three times, beside a busy loop on each processor" \
-    busily thrice dcosforge status --node-timeout 3m
+    busily thrice dcosforge status
   expect 0 "status is watched" watched
 }
 

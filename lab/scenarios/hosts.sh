@@ -122,6 +122,9 @@ has_tasks() { [ "$(tasks | grep -o "$1=" | wc -l)" = "$2" ]; }
 stage_migrate() {
   local node before
   read -r node _ < <(nodes_on hv1 lxb)
+  emulate "$node"
+  DCOSFORGE_LAB=$second "$LAB_SOURCE/lab" emulate "$node"
+  expect 0 "a task runs on each host" until_true 300 tasks_run_on_both
   before=$(tasks)
   sed -n '/^# migrate-vm /,/^```/p' "$LAB_PROJECT/docs/hosts.md" | sed '$d' >"$work/migrate-vm"
   expect 0 "$node writes a marker" on "$node" 'echo moved >/root/marker && sync'

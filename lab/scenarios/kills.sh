@@ -13,21 +13,30 @@ RANDOM=${LAB_SEED:-1}
 nodes=(lxcm02 lxzk01 lxzk02 lxzk03 lxb001)
 release=1.13.7
 kills=${LAB_KILLS:-1}
+hits=0 attempts=0
 
 prepare() { build_release "$release"; }
 before_stage() { [ -e "$LAB_STATE/foreign" ] || add_foreign_objects; }
 
+# A kill that comes after the command's end proves nothing.
+after_stage() {
+  ((2 * hits >= attempts)) || die "only $hits of $attempts kills hit a running command"
+  hits=0 attempts=0
+}
+
 # killed LIMIT COMMAND...: runs the command and kills it after up to LIMIT milliseconds; it may end
-# before.
-killed() {
+# before. The limits suit native nodes; emulated ones take eight times as long.
   local limit=$1 after status=0
   shift
+  [ "$DCOSFORGE_LAB_NODES" != emulated ] || limit=$((limit * 8))
   after=$((RANDOM * 32768 + RANDOM))
   after=$((after % limit + 1)) # 0 would disable the timeout
   # With --foreground, the command's children survive it.
   timeout --foreground -s KILL "$((after / 1000)).$(printf %03d $((after % 1000)))" "$@" \
     >"$work/out" 2>&1 </dev/null || status=$?
   printf 'killed after %6d ms (status %3d)  %s\n' "$after" "$status" "${*:2}"
+  attempts=$((attempts + 1))
+  [ "$status" != 137 ] || hits=$((hits + 1))
   foreign_objects_are_unchanged
 }
 
@@ -60,7 +69,7 @@ converges() {
 
 stage_destroy() {
   for _ in {1..4}; do
-    killed 20000 dcosforge up --yes
+    killed 15000 dcosforge up --yes
     killed 1000 dcosforge destroy --yes
   done
   # The disk of only one master is also what a lost majority leaves, so up refuses it.
@@ -69,13 +78,13 @@ stage_destroy() {
 }
 
 stage_up() {
-  for _ in {1..14}; do killed 60000 dcosforge up --yes; done
+  for _ in {1..14}; do killed 12000 dcosforge up --yes; done
   converges
 }
 
 # Until one comes through, these wipes make a layer.
 stage_wipe-agent() {
-  for _ in {1..4}; do killed 120000 dcosforge wipe lxb001 --yes; done
+  for _ in {1..4}; do killed 15000 dcosforge wipe lxb001 --yes; done
   converges
 }
 
@@ -98,7 +107,7 @@ stage_staging() {
 
 # The other two keep the quorum.
 stage_wipe-master() {
-  for _ in {1..4}; do killed 15000 dcosforge wipe lxzk02 --yes; done
+  for _ in {1..4}; do killed 5000 dcosforge wipe lxzk02 --yes; done
   converges
 }
 
@@ -118,8 +127,8 @@ has_come() {
   local stopped
   [[ $1 == [0-9] ]] || { grep -qE "$1" "$work/killed.$kill"; return; }
   stopped=$(cat "$work"/killed.* | sed -n 's/.* \([^ ]*\): upgrading; .*/\1/p' | sort -u | wc -l)
-  # Some seconds later the upgrade is in progress.
-  ((stopped >= $1 || stopped == DCOSFORGE_LAB_MASTERS)) && sleep $((2 + RANDOM % 5))
+  # A moment later the upgrade is in progress.
+  ((stopped >= $1 || stopped == DCOSFORGE_LAB_MASTERS)) && sleep $((1 + RANDOM % 2))
 }
 
 # change TEXT: brings the cluster to what the file says now; the kills are spread over its moments.
@@ -132,7 +141,7 @@ change() {
     : >"$work/killed.$kill"
     dcosforge up -v >"$work/killed.$kill" 2>&1 </dev/null &
     up=$!
-    until has_come "$moment" || ! kill -0 "$up" 2>/dev/null; do sleep 0.5; done
+    until has_come "$moment" || ! kill -0 "$up" 2>/dev/null; do sleep 0.1; done
     kill -KILL "$up" || tail -n 40 "$work/killed.$kill"
     last=$(tail -n 1 "$work/killed.$kill")
     expect 137 "killed at ${last:0:75}" wait "$up"

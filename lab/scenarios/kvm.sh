@@ -7,7 +7,7 @@
 source "$LAB_SOURCE/lib/scenario.sh"
 # shellcheck source=lab/lib/kvm-host.sh
 source "$LAB_SOURCE/lib/kvm-host.sh"
-scenario size=tiny version=1.11.13 start=empty reads=packaging
+scenario size=tiny version=1.11.13 start=empty reads=packaging emulated=all tier=deep
 
 domains=(kvm-lxcm02 kvm-lxzk01 kvm-lxb001) agent=lxb001 data_pool=/srv/data
 # How a run ends that waits for a blank VM: at the firmware's message, or else at its timeout.

@@ -1,7 +1,7 @@
 # Ordinary accidents, and virsh beside dcosforge; the agent's disks must keep their latest marker.
 # shellcheck shell=bash source=lab/lib/scenario.sh
 source "$LAB_SOURCE/lib/scenario.sh"
-scenario size=tiny version=2.2.1 start=empty
+scenario size=tiny version=2.2.1 start=empty emulated=lxb001
 
 agent=lxb001 domain=dcos-lab-lxb001 address=10.1.1.13
 directory=/var/lib/libvirt/dcosforge/dcos-lab second=/var/lib/libvirt/second

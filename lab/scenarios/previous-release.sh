@@ -8,7 +8,7 @@ commit=94a7516
 source "$LAB_SOURCE/lib/released.sh"
 # shellcheck source=lab/lib/imported.sh
 source "$LAB_SOURCE/lib/imported.sh"
-scenario size=tiny version=2.2.1 start=empty
+scenario size=tiny version=2.2.1 start=empty emulated=lxb001
 
 app=database volume=/dcos/volume0 resolver=10.1.1.2
 backup=$LAB_STATE/backup.tar.gz

@@ -1,7 +1,7 @@
 # `up`, `status`, `wipe` and `destroy` with a sudo login, while an app runs.
 # shellcheck shell=bash source=lab/lib/scenario.sh
 source "$LAB_SOURCE/lib/scenario.sh"
-scenario size=small version=2.2.1 start=empty tier=change
+scenario size=small version=2.2.1 start=empty tier=change emulated=lxb001
 
 ssh_user=centos
 

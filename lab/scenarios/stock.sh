@@ -4,7 +4,7 @@
 # SELinux enforcing and firewalld running.
 # shellcheck shell=bash source=lab/lib/scenario.sh
 source "$LAB_SOURCE/lib/scenario.sh"
-scenario size=tiny version=1.11.13 start=stock
+scenario size=tiny version=1.11.13 start=stock emulated=all tier=deep
 
 home=/var/local/forge # see lab/lib/stock-host
 cluster=$home/dcos
