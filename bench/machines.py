@@ -51,6 +51,7 @@ def enter_lab(*releases):
     if "DCOSFORGE_LAB_URI" in os.environ:
         return
     os.environ.setdefault("DCOSFORGE_LAB", str(HERE.parent / ".lab-bench"))
+    os.environ.setdefault("DCOSFORGE_LAB_NODES", "kvm emulated")
     os.environ["DCOSFORGE"] = str(DCOSFORGE)  # The lab would take a newer debug build.
     lab = HERE.parent / "lab/lab"
     subprocess.run([lab, "deps"], check=True)

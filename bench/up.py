@@ -152,7 +152,7 @@ def versions() -> list[str]:
     return [
         f"virsh {said('virsh', '--version')}",
         f"the stand-in for DC/OS {os.environ['DCOSFORGE_LAB_VERSION']}",
-        os.environ["DCOSFORGE_LAB_ACCELERATOR"],
+        f"{os.environ['DCOSFORGE_LAB_NODES']} nodes",
     ]
 
 
@@ -183,6 +183,7 @@ def measure(options: argparse.Namespace) -> Iterator[tuple[str, str, Costs]]:
         setup = {
             "release": release,
             "nodes": nodes,
+            "kind": os.environ["DCOSFORGE_LAB_NODES"],
             "executable": checksum(DCOSFORGE),
             "installer": checksum(os.environ["DCOSFORGE_LAB_INSTALLER"]),
         }

@@ -1,5 +1,5 @@
 # The seed's seven nodes in the lab, or fewer. `lab/lab run` sets the variables; the sizes suit
-# emulation, not DC/OS: a real node needs 8 GiB and more.
+# the lab, not DC/OS: a real node needs 8 GiB and more.
 version: 1
 cluster: dcos-lab
 hypervisor:
