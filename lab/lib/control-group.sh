@@ -17,10 +17,12 @@ control_group_create() {
   umount "$parent"
 }
 
+control_group_hierarchy() { findmnt --noheadings --first-only --types cgroup2 --output TARGET; }
+
 # Searching by name also finds the group of a lab that was killed before it could record anything.
 control_group_paths() {
   local hierarchy
-  hierarchy=$(findmnt --noheadings --first-only --types cgroup2 --output TARGET) || return 0
+  hierarchy=$(control_group_hierarchy) || return 0
   find "$hierarchy" -type d -name "$(control_group_name "$LAB_STATE")" -prune 2>/dev/null || true
 }
 
@@ -31,14 +33,16 @@ control_group_enter() {
   [ -z "$group" ] || echo 0 >"$group/cgroup.procs"
 }
 
+# systemd may remove the group meanwhile, with the scope of a login that has ended.
 control_group_remove() {
   local group tries
   control_group_paths | while read -r group; do
-    echo 1 >"$group/cgroup.kill"
+    { echo 1 >"$group/cgroup.kill"; } 2>/dev/null || true
     for ((tries = 0; tries < 600; tries++)); do
-      grep -q 'populated 1' "$group/cgroup.events" || break
+      grep -qs 'populated 1' "$group/cgroup.events" || break
       sleep 0.1
     done
-    find "$group" -depth -type d -exec rmdir {} + || die "cannot remove the control group $group"
+    find "$group" -depth -type d -exec rmdir {} + 2>/dev/null || [ ! -e "$group" ] ||
+      die "cannot remove the control group $group: its processes have not exited"
   done
 }

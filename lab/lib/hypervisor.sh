@@ -56,7 +56,9 @@ hypervisor_start() {
   fi
   emulator=$(emulator_folder)
   [ -d "$emulator" ] || die "the emulator is missing; run 'lab/lab build'"
-  # It may have been killed.
+  [ "$1" != native ] || control_group_hierarchy >/dev/null ||
+    die 'this host has not mounted control groups of version 2'
+  # A hypervisor that was killed has left its control group.
   hypervisor_stop
   hypervisor_configure
   rm -f "$LAB_STATE"/run/{init.pid,ready}

@@ -26,7 +26,7 @@ probe_kvm() {
   guest_runs kvm 20
 }
 
-# It leaves the hypervisor running if it succeeds.
+# After a successful probe, the hypervisor stays running.
 probe_native() {
   local log=$LAB_STATE/native-probe.log
   (hypervisor_start native && hypervisor_run "$LAB_SOURCE/native/probe") >"$log" 2>&1 && return
@@ -57,7 +57,11 @@ choose_node_kind() {
       die "the lab already has $kept nodes; run 'make lab-down' to change them to ${kinds[0]}"
     return
   fi
+  [ ! -e "$LAB_STATE/version" ] ||
+    die "the lab in $LAB_STATE is from an older checkout; use that one, or run 'make lab-down'"
   : >"$LAB_MARKER"
+  # An interrupted probe may have left one running.
+  hypervisor_stop
   for kind in "${kinds[@]}"; do
     if [ "$kind" = "${kinds[-1]}" ] || [ "$kind" = emulated ]; then
       reason='nothing faster works here'

@@ -72,8 +72,8 @@ wait_until_healthy() {
   expect 0 "the cluster is healthy" dcosforge wait --for healthy --timeout 15m "${patience[@]}"
 }
 
-is_native() { compgen -G "/run/libvirt/native/dcos-lab-$1.*" >/dev/null; }
 is_shut_off() { [ "$(virsh -q domstate "dcos-lab-$1")" = 'shut off' ]; }
+has_own_kernel() { on "$1" '! systemd-detect-virt --quiet --container' >/dev/null 2>&1; }
 
 # emulate NODE...: the stage needs these nodes to have a kernel of their own. One that runs as a
 # native node is restarted. `lab/run --list` shows these lines.
@@ -81,12 +81,12 @@ emulate() {
   local node
   "$LAB_SOURCE/lab" emulate "$@"
   for node; do
-    is_native "$node" || continue
+    if is_shut_off "$node" || has_own_kernel "$node"; then continue; fi
     virsh -q shutdown "dcos-lab-$node"
     expect 0 "$node shuts down" until_true 300 is_shut_off "$node"
     virsh -q start "dcos-lab-$node"
     expect 0 "it boots as an emulated node" until_true 600 on "$node" true
-    expect 0 "with a kernel of its own" on "$node" '! systemd-detect-virt --container'
+    expect 0 "with a kernel of its own" has_own_kernel "$node"
     wait_until_healthy
   done
 }

@@ -29,7 +29,7 @@ def run_qemu(arguments: list[str]) -> NoReturn:
 
 
 def is_native(command: domain.CommandLine) -> bool:
-    """libvirt's probes, leases and VMs that boot through their firmware have no -kernel."""
+    """Only a domain that boots a kernel directly can be native, unlike libvirt's own probes."""
     if not command.values("-kernel"):
         return False
     name = f"-{command.domain_name}"
@@ -43,7 +43,7 @@ def start_native(command: domain.CommandLine) -> NoReturn:
     qemu = os.getpid()
     supervisor_end, qemu_end = socket.socketpair()
     lifeline_read, lifeline_write = os.pipe()
-    # The lab's long time slices suit emulators, but would delay each disk request of a node.
+    # The long time slices that lab/lib/namespace-init sets would delay each disk request.
     linux.use_default_scheduling()
 
     def run_supervisor() -> int:

@@ -14,8 +14,9 @@ from .control_group import ControlGroup
 from .domain import Domain
 from .linux import Mount, Namespace
 from .network import Link
+from .waiting import wait_until
 
-# Each node has IDs of its own, because the kernel's quotas of keys and inotify instances are per
+# A node takes its IDs at random, because the kernel's quotas of keys and inotify instances are per
 # user. They lie above the default range of /etc/subuid, and within systemd's for containers.
 IDS_PER_NODE = 65536
 FIRST_IDS = range(0x40000000, 0x6FFF0000, IDS_PER_NODE)
@@ -74,6 +75,7 @@ class Container:
         """A short-lived child makes them, since IDs can only be mapped from outside."""
 
         def hold() -> int:
+            linux.close_all_except()
             linux.change_user_keeping_capabilities(self.root_id)
             linux.unshare(Namespace.USER | Namespace.NETWORK)
             linux.die_with_parent()
@@ -127,10 +129,11 @@ class Container:
         """The host's kernel would go on answering pings and accepting connections for the node."""
         assert self.current
         if is_paused:
+            self.group.set_frozen(True)
             self.current.link.disconnect()
         else:
             self.current.link.connect()
-        self.group.set_frozen(is_paused)
+            self.group.set_frozen(False)
 
     def press_power_button(self) -> None:
         """Like a real one, it does nothing before systemd has begun to listen."""
@@ -158,4 +161,6 @@ class Container:
         self.current = None
         self.group.kill_and_remove()
         linux.unmount(self.root)
+        # The kernel releases some files late, and the next boot must not get this superblock.
+        wait_until(lambda: not linux.is_in_use(self.device), "the node's disk is still in use")
         return status

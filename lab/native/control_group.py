@@ -1,10 +1,9 @@
 """A node's control group (version 2), through which it is paused and killed as a whole."""
 
 import os
-import time
 from pathlib import Path
 
-EXIT_SECONDS = 60
+from .waiting import wait_until
 
 
 class ControlGroup:
@@ -25,10 +24,7 @@ class ControlGroup:
 
     def kill_and_remove(self) -> None:
         (self.path / "cgroup.kill").write_text("1")
-        deadline = time.monotonic() + EXIT_SECONDS
-        while "populated 1" in (self.path / "cgroup.events").read_text():
-            if time.monotonic() > deadline:
-                raise TimeoutError(f"processes are left {EXIT_SECONDS} s after SIGKILL")
-            time.sleep(0.01)
+        events = self.path / "cgroup.events"
+        wait_until(lambda: "populated 0" in events.read_text(), "processes have survived SIGKILL")
         for directory, _, _ in os.walk(self.path, topdown=False):
             os.rmdir(directory)

@@ -6,6 +6,15 @@ from typing import Any
 
 Properties = dict[str, Any]
 
+# A node has its own counterpart of these, or does not miss them. It would not see any other device.
+KNOWN_DEVICES = {
+    "isa-serial",
+    "pcie-root-port",
+    "virtio-blk-pci",
+    "virtio-net-pci",
+    "virtio-rng-pci",
+}
+
 
 class UnsupportedError(Exception):
     """The domain has something that a native node cannot have."""
@@ -58,6 +67,8 @@ def parse(command: CommandLine) -> Domain:
         raise UnsupportedError("has exactly a system disk and a seed image, and no data disk")
     if len(interfaces) != 1 or "fd" not in command.objects("-netdev")[0]:
         raise UnsupportedError("has exactly one network interface, on a tap device")
+    if unknown := {device["driver"] for device in command.objects("-device")} - KNOWN_DEVICES:
+        raise UnsupportedError(f"cannot use the device {', '.join(sorted(unknown))}")
     if command.values("-incoming"):
         raise UnsupportedError("cannot take over the memory of a saved or migrating VM")
     blocks = {block["node-name"]: block for block in command.objects("-blockdev")}

@@ -87,12 +87,14 @@ def fake_kernel(domain: Domain) -> None:
     cover("proc/sys/kernel/random/boot_id", f"{uuid.uuid4()}\n")
     cover("proc/cmdline", f"{domain.kernel_arguments}\n")
     cover("proc/cgroups", CGROUPS)
+    # A node cannot load the image's modules, even if they fit the host's kernel.
+    linux.mount("tmpfs", "usr/lib/modules", "tmpfs", Mount.RDONLY)
     bind(Path("usr/bin/sync"), FILES / "coreutils/sync")
     cover("usr/bin/sync", SYNC, mode=0o755)
     write(Path("run/modprobe.d/native.conf"), MODPROBE_RULES.encode())
     for name, text in SYSTEMD_FILES.items():
         write(Path("run/systemd/system", name), text.encode())
-    # Callers then read their own zeros back, which mean a synchronized clock without an error.
+    # They succeed without filling the caller's struct timex, whose zeros mean "synchronized".
     linux.skip_system_calls(SystemCall.ADJTIMEX, SystemCall.CLOCK_ADJTIME)
 
 

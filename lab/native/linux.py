@@ -229,10 +229,11 @@ def tap_name(descriptor: int) -> str:
 def attach_loop_device(path: str) -> str:
     """Returns the device's path. The kernel detaches it once this process and its mounts are gone.
 
-    It must not use direct I/O. QEMU's FUSE export has one buffer for all requests, so concurrent
-    writes overwrite each other's data (block/export/fuse.c). Buffered writes come one at a time.
+    It must not use direct I/O. The FUSE export of QEMU 10.0 has one buffer for all requests, so
+    concurrent writes overwrite each other's data (block/export/fuse.c). Buffered writes come one
+    at a time, and the request for a read is no longer than the header of a write.
     """
-    layout = struct.Struct("II52xI248x")  # struct loop_config: fd, block_size, info.lo_flags
+    layout = struct.Struct("II52xI240x")  # struct loop_config: fd, block_size, info.lo_flags
     with open(path, "r+b") as file, open("/dev/loop-control", "rb") as control:
         config = layout.pack(file.fileno(), 0, LO_FLAGS_AUTOCLEAR)
         while True:
@@ -246,6 +247,17 @@ def attach_loop_device(path: str) -> str:
                 # Another node can take the same free device first.
                 if error.errno != errno.EBUSY:
                     raise
+
+
+def is_in_use(device: str) -> bool:
+    """Whether a file system has the block device open; see O_EXCL in open(2)."""
+    try:
+        os.close(os.open(device, os.O_RDONLY | os.O_EXCL))
+    except OSError as error:
+        if error.errno != errno.EBUSY:
+            raise
+        return True
+    return False
 
 
 def shut_down_ext4(directory: str) -> None:

@@ -26,6 +26,7 @@ after_stage() {
 
 # killed LIMIT COMMAND...: runs the command and kills it after up to LIMIT milliseconds; it may end
 # before. The limits suit native nodes; emulated ones take eight times as long.
+killed() {
   local limit=$1 after status=0
   shift
   [ "$DCOSFORGE_LAB_NODES" != emulated ] || limit=$((limit * 8))
