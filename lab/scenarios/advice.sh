@@ -182,28 +182,3 @@ stage_reinstall() {
   expect 0 "up brings the cluster back" dcosforge up
   not_printed '^Losses:|install-agent'
 }
-
-# Last, because the mounts end only with the lab.
-stage_full() {
-  local small=$LAB_STATE/small
-  expect 0 "stop" dcosforge stop --yes
-  # QEMU pauses only for the writes of a guest of its own.
-  emulate lxcm02 lxzk01 lxzk02 lxzk03 lxb001
-  mkdir "$small"
-  mount -t tmpfs -o "size=$(($(du -sm $directory | cut -f 1) + 1024))m" small "$small"
-  cp -a $directory "$small/pool"
-  cp -a /etc/libvirt/qemu "$small/qemu"
-  mount --bind "$small/pool" $directory
-  mount --bind "$small/qemu" /etc/libvirt/qemu
-  expect 0 "start on a small file system" dcosforge start
-  cat /dev/zero >"$small/filler" 2>/dev/null || true
-  dcosforge exec --node lxb001 --timeout 15s -- \
-    dd if=/dev/urandom of=/root/fill bs=1M count=128 conv=fsync || true
-  expect 0 "it fills up, and a VM pauses" \
-    until_true 120 sh -c 'virsh -q list --state-paused --name | grep .'
-  expect 4 "repair names the cause" dcosforge repair --auto
-  tail -n 6 "$work/out"
-  printed 'free .*space'
-  rm "$small/filler"
-  expect 0 "with space, the same command" dcosforge repair --auto
-}

@@ -1,4 +1,4 @@
-# Whole pools are lost; what dcosforge prints brings the cluster back, with all that survived.
+# Pools are lost or full; what dcosforge prints brings the cluster back, with all that survived.
 # shellcheck shell=bash source=lab/lib/scenario.sh
 source "$LAB_SOURCE/lib/scenario.sh"
 scenario size=tiny version=2.2.1 start=empty emulated=lxzk01,lxb001
@@ -63,6 +63,32 @@ stage_system-pool() {
   expect 0 "the app reads what it wrote" until_true 300 app_has_read 2
   expect 0 "the agent has its ID" test "$(resources $address "agent['id']")" = "$id"
   plan_is_empty
+}
+
+# Its mounts stay until the end of the lab.
+stage_full() {
+  local small=$LAB_STATE/small
+  expect 0 "stop" dcosforge stop --yes
+  # A native node would get I/O errors instead of being paused.
+  emulate lxcm02
+  mkdir "$small"
+  mount -t tmpfs -o "size=$(($(du -sm $directory | cut -f 1) + 1024))m" small "$small"
+  cp -a $directory "$small/pool"
+  cp -a /etc/libvirt/qemu "$small/qemu"
+  mount --bind "$small/pool" $directory
+  mount --bind "$small/qemu" /etc/libvirt/qemu
+  expect 0 "start on a small file system" dcosforge start
+  cat /dev/zero >"$small/filler" 2>/dev/null || true
+  dcosforge exec --node $agent --timeout 15s -- \
+    dd if=/dev/urandom of=/root/fill bs=1M count=128 conv=fsync || true
+  expect 0 "it fills up, and a VM pauses" \
+    until_true 120 sh -c 'virsh -q list --state-paused --name | grep .'
+  expect 4 "repair names the cause" dcosforge repair --auto
+  tail -n 6 "$work/out"
+  printed 'free .*space'
+  rm "$small/filler"
+  expect 0 "with space, the same command" dcosforge repair --auto
+  expect 0 "the app reads what it wrote" until_true 300 app_has_read 3
 }
 
 stage_checkpoint() {
