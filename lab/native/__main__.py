@@ -15,6 +15,10 @@ from .supervisor import supervise
 RUNTIME = Path("/run/libvirt/native")
 EMULATED_NODES = Path("/etc/libvirt/emulated")
 
+# An emulated node is one thread, and competes with every service of every native node. This gives
+# it the weight of six.
+EMULATOR_NICE = -8
+
 # QEMU refuses to save or migrate a VM that has a VDI image open, and quotes this name.
 MIGRATION_BLOCKER = {
     "driver": "vdi",
@@ -74,6 +78,8 @@ def main() -> None:
     os.chdir("/")
     command = domain.CommandLine(sys.argv[1:])
     if not is_native(command):
+        if command.domain_name:
+            linux.raise_priority(EMULATOR_NICE)
         run_qemu(command.words)
     try:
         start_native(command)

@@ -156,6 +156,14 @@ def use_default_scheduling() -> None:
     _call(SystemCall.SCHED_SETATTR, 0, attributes, 0)
 
 
+def raise_priority(nice: int) -> None:
+    """A kernel with autogroups weighs sessions instead of threads; see sched(7)."""
+    with contextlib.suppress(OSError):
+        os.setpriority(os.PRIO_PROCESS, 0, nice)
+        with open("/proc/self/autogroup", "w", encoding="ascii") as file:
+            file.write(str(nice))
+
+
 def change_user_keeping_capabilities(user: int) -> None:
     _call(SystemCall.PRCTL, PR_SET_SECUREBITS, SECBIT_NO_SETUID_FIXUP)
     os.setresuid(user, user, user)
