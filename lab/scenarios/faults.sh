@@ -137,11 +137,12 @@ stage_address-twice() {
   on "$agent" 'ip address del 10.1.1.8/24 dev eth0'
 }
 
+# The hypervisor needs about a minute to forget the old address.
 stage_address() {
   local address=${agents[0]}
   on "$agent" "d=\$(ip -o -4 address show to $address | awk '{ print \$2 }')
     $timer=2 bash -c \"ip address add 10.1.1.99/24 dev \$d; ip address del $address/24 dev \$d
-      for i in {1..45}; do ping -c 1 -W 1 10.1.1.49; sleep 1; done
+      for i in {1..90}; do ping -c 1 -W 1 10.1.1.49; sleep 1; done
       ip address add $address/24 dev \$d; ip address del 10.1.1.99/24 dev \$d
       ip route add default via 10.1.1.1\""
   sleep 5
