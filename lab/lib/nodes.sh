@@ -43,14 +43,22 @@ describe_kind() {
   esac
 }
 
-# Takes the first kind that works, and the last without a probe.
-choose_node_kind() {
-  local kinds kind kept obstacle reason='a test node booted'
+# Sets `kinds` to those that the lab may choose from.
+read_allowed_kinds() {
+  local kind
   read -ra kinds <<<"${DCOSFORGE_LAB_NODES:-kvm native emulated}"
   for kind in "${kinds[@]}"; do
     [ -n "$(describe_kind "$kind")" ] ||
       die "DCOSFORGE_LAB_NODES has '$kind': use kvm, native or emulated"
   done
+  [[ ${kinds[-1]} != kvm || -c /dev/kvm ]] ||
+    die 'DCOSFORGE_LAB_NODES asks for kvm, but there is no /dev/kvm: use native or emulated'
+}
+
+# Takes the first kind that works, and the last without a probe.
+choose_node_kind() {
+  local kinds kind kept obstacle reason='a test node booted'
+  read_allowed_kinds
   kept=$(node_kind)
   if [ -n "$kept" ]; then
     [[ " ${kinds[*]} " == *" $kept "* ]] ||

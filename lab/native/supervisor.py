@@ -22,6 +22,7 @@ def supervise(domain: Domain, tap: str, qemu: int, monitor: Monitor, directory: 
     try:
         monitor.execute("qmp_capabilities")
         console.connect(monitor, qemu)
+        wait_for_power(monitor)
         export_disk(monitor, domain, disk)
         group = ControlGroup(mount_control_groups(directory) / directory.name)
         node = container.Container(domain, tap, disk, console.device, group)
@@ -38,6 +39,14 @@ def supervise(domain: Domain, tap: str, qemu: int, monitor: Monitor, directory: 
             linux.unmount(str(disk), linux.MNT_DETACH)
         shutil.rmtree(directory)
     return 0
+
+
+def wait_for_power(monitor: Monitor) -> None:
+    """libvirt merges the overlay of a VM that is off in a paused QEMU, which must not export it."""
+    while not monitor.execute("query-status")["running"]:
+        while not monitor.events:
+            monitor.receive()
+        monitor.events.clear()
 
 
 def export_disk(monitor: Monitor, domain: Domain, disk: Path) -> None:
