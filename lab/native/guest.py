@@ -39,8 +39,16 @@ MODPROBE_RULES = (
     "install overlay mount -t overlay none /mnt 2>/dev/null; grep -qw overlay /proc/filesystems\n"
 )
 
-# Without arguments, sync(1) would flush the host and every other node.
-SYNC = f'#!/bin/sh\n[ $# -gt 0 ] || set -- --file-system /\nexec /{FILES}/coreutils/sync "$@"\n'
+# Without arguments, sync(1) would flush the host and every other node. The replacement needs
+# nothing outside /usr, which a recovered installer mounts into its chroot.
+SYNC = f"""#!/usr/bin/perl
+my @files = grep {{ $_ ne "--" }} @ARGV;
+my $call = @files ? {SystemCall.FSYNC} : {SystemCall.SYNCFS};
+for my $path (@files ? @files : "/") {{
+    my $file;
+    open($file, "<", $path) && syscall($call, fileno $file) == 0 or die "sync: $path: $!\\n";
+}}
+"""
 
 # DC/OS demands control groups of version 1, which a node lacks and the lab's Mesos does not use.
 # Java fails unless cpuset and blkio are listed too.
@@ -89,7 +97,6 @@ def fake_kernel(domain: Domain) -> None:
     cover("proc/cgroups", CGROUPS)
     # A node cannot load the image's modules, even if they fit the host's kernel.
     linux.mount("tmpfs", "usr/lib/modules", "tmpfs", Mount.RDONLY)
-    bind(Path("usr/bin/sync"), FILES / "coreutils/sync")
     cover("usr/bin/sync", SYNC, mode=0o755)
     write(Path("run/modprobe.d/native.conf"), MODPROBE_RULES.encode())
     for name, text in SYSTEMD_FILES.items():

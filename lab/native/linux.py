@@ -15,6 +15,7 @@ from enum import IntEnum, IntFlag
 class SystemCall(IntEnum):
     """From arch/x86/entry/syscalls/syscall_64.tbl."""
 
+    FSYNC = 74
     PIVOT_ROOT = 155
     PRCTL = 157
     ADJTIMEX = 159
@@ -22,6 +23,7 @@ class SystemCall(IntEnum):
     UMOUNT2 = 166
     UNSHARE = 272
     CLOCK_ADJTIME = 305
+    SYNCFS = 306
     SETNS = 308
     SCHED_SETATTR = 314
     SECCOMP = 317
