@@ -15,6 +15,11 @@ die() {
   exit 1
 }
 
+# `down` deletes the state directory, so it must be empty or have the lab's marker.
+state_is_ours() {
+  [ -e "$LAB_MARKER" ] || [ -z "$(find "$LAB_STATE" -mindepth 1 ! -name lock -print -quit)" ]
+}
+
 # Everything that makes namespaces, mounts or device files needs root; the folders are
 # settled before sudo, so that they stay the caller's.
 require_root() {

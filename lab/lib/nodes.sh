@@ -59,6 +59,7 @@ read_allowed_kinds() {
 choose_node_kind() {
   local kinds kind kept obstacle reason='a test node booted'
   read_allowed_kinds
+  state_is_ours || die "$LAB_STATE has other files; set DCOSFORGE_LAB to a new directory"
   kept=$(node_kind)
   if [ -n "$kept" ]; then
     [[ " ${kinds[*]} " == *" $kept "* ]] ||

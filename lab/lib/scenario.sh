@@ -73,7 +73,7 @@ wait_until_healthy() {
 }
 
 is_shut_off() { [ "$(virsh -q domstate "dcos-lab-$1")" = 'shut off' ]; }
-has_own_kernel() { on "$1" '! systemd-detect-virt --quiet --container' >/dev/null 2>&1; }
+has_own_kernel() { on "$1" 'systemd-detect-virt --container | grep -x none' >/dev/null 2>&1; }
 
 # emulate NODE...: the stage needs these nodes to have a kernel of their own. One that runs as a
 # native node is restarted. `lab/run --list` shows these lines.
