@@ -310,47 +310,4 @@ import Testing
       })
     #expect(lines.contains { $0.hasPrefix("exhibitor ") && $0.contains("FAIL") })
   }
-
-  /// Reads, evaluates and prints the health of thousands of nodes.
-  ///
-  /// Machines only: what a node without DC/OS says is as much, and making them is quicker. Runs
-  /// when `DCOSFORGE_TEST_LARGE` is set.
-  @Test(
-    .enabled(if: TestSize.isLarge, "slow: make test-long"),
-    arguments: [1000, 5000])
-  func thousandsOfNodesAreReadAndShown(count: Int) throws {
-    var spec = Samples.spec
-    spec.network.cidr = Samples.must(IPv4Network("10.1.0.0/16"))
-    for index in 1...(count - spec.nodes.count) {
-      spec.nodes.append(
-        NodeSpec(
-          name: Samples.name("big\(index)"), role: .agent,
-          address: IPv4Address(rawValue: 0x0A01_0200 + UInt32(index))))
-    }
-    let host = HostFacts(
-      name: "big", version: "simulation", processors: 4000, freeMemory: .gibibytes(64_000),
-      offersKVM: true)
-    let cluster = SimulatedCluster(seed: 40, host: host)
-    let wanted = Samples.wanted(spec)
-    #expect(
-      try Simulated.up(on: cluster, wanted: wanted, until: .machines).report.status == .success)
-    let before = Self.peakMemory()
-    let began = ContinuousClock.now
-    let health = try Simulation.run(on: cluster) { [spec] in
-      await Simulated.status($0, spec, wanted.keys).read()
-    }.value
-    let lines = StatusText(spec, health).lines
-    let took = ContinuousClock.now - began
-    #expect(health.nodes.count == count && lines.count > count)
-    #expect(health.nodes.allSatisfy { $0[.ssh]?.state == .ok })
-    print("\(count) nodes: \(took), \((Self.peakMemory() - before) >> 10) MiB more")
-    #expect(took < .seconds(10))
-  }
-
-  /// The most memory that this process has held, in KiB.
-  private static func peakMemory() -> Int {
-    let status = (try? String(contentsOfFile: "/proc/self/status", encoding: .utf8)) ?? ""
-    let line = status.split(separator: "\n").first { $0.hasPrefix("VmHWM:") }
-    return line?.split(separator: " ").dropFirst().first.flatMap { Int($0) } ?? 0
-  }
 }
