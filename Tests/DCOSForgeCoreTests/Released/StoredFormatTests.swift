@@ -44,7 +44,7 @@ private struct StoredCluster: Sendable {
     folder = try StateDirectory(root: scratch.file("state"), cluster: spec.name)
     try release.fill(folder, keys: record.keys, journal: "journal.ndjson")
     try makeMachines()
-    try #require(try run { try await Up($0, context: $1).run() }.status == .success)
+    try #require(try up() == .success)
     let installer = "installer \(Blueprint.short(try wanted().installer.sum.description))"
     let installed = record.installed.map { $0.hasPrefix("installer ") ? installer : $0 }
     cluster.change { world in
@@ -132,9 +132,12 @@ private struct StoredCluster: Sendable {
     }
   }
 
-  func plan() throws -> Plan { try run { try await Up($0, context: $1).plan() } }
+  func plan() throws -> Plan {
+    try run { try await Workflow(Request(), $0, context: $1).plan() }
+  }
+
   func up() throws -> ForgeModel.ExitStatus {
-    try run { try await Up($0, context: $1).run() }.status
+    try run { try await Workflow(Request(), $0, context: $1).run(delegate: Unattended()) }.status
   }
 
   func destroy(killAtChanges: Int? = nil) throws {
@@ -248,10 +251,10 @@ private struct StoredCluster: Sendable {
     }
     let before = stored.volumes
     let report = try stored.run { wanted, context in
-      let delegate = Unattended { (generations) throws(ForgeError) in
+      let delegate = Unattended(renewKeys: { (generations) throws(ForgeError) in
         try stored.folder.retire(generations)
         return try stored.folder.keys(for: wanted.spec).all
-      }
+      })
       let request = Request(.wipe([wanted.spec.nodes[2].name], .cluster(until: .health)))
       return try await Workflow(request, wanted, context: context).run(delegate: delegate)
     }

@@ -17,12 +17,13 @@ import Testing
 @testable import ForgeTestHosts
 @testable import ForgeTestPlans
 @testable import ForgeTestSamples
+@testable import ForgeTestSandboxes
 @testable import ForgeTestSimulated
 
-/// Writes `Recorded/COMMIT`, against which later versions are tested.
+/// Writes the files in `Released/Recorded/`, against which later versions are tested.
 ///
 /// `DCOSFORGE_RECORD_RELEASE=COMMIT` records this checkout as a new release. `COMMIT=EXECUTABLE`
-/// only rewrites the interface of an earlier one, for a call that was added to the list.
+/// only adds the interface of an earlier one, for a call that was added to the list.
 @Suite(.limited(.io)) struct ReleaseRecorder {
   private static let request =
     ProcessInfo.processInfo.environment["DCOSFORGE_RECORD_RELEASE"]?
@@ -37,8 +38,8 @@ import Testing
     if executable == nil { try await recordFormats(release) }
     let facts = try await ReleasedInterfaceTests.facts(of: executable ?? Executable.path)
     try #require(facts.contains("command up"))
-    try Data((facts.sorted().joined(separator: "\n") + "\n").utf8)
-      .write(to: release.url("interface.txt"))
+    let all = try Release.interface().union(facts).sorted()
+    try Data((all.joined(separator: "\n") + "\n").utf8).write(to: Release.interfaceFile)
   }
 
   private func recordFormats(_ release: Release) async throws {
@@ -55,7 +56,7 @@ import Testing
     try files.copyItem(atPath: try await master.archive(), toPath: backup)
     var archive = try await BackupArchive.read(backup)
     archive.path = "backup.tar.gz"
-    for (command, record) in try ReleasedInterfaceTests.records(archive) {
+    for (command, record) in try ReleasedOutput.records(archive) {
       try write(record, to: release.url("output/\(command).json"))
     }
   }
@@ -72,7 +73,8 @@ import Testing
       name: "ssd", uuid: "f0f0f0f0-0000-4000-8000-000000000009", path: "/srv/ssd")
     cluster.plantForeign(pool: ssd)
     let report = try Simulation.run(on: cluster) { [wanted] in
-      try await Up(wanted, context: $0.context(events, of: spec)).run()
+      try await Workflow(Request(), wanted, context: $0.context(events, of: spec))
+        .run(delegate: Unattended())
     }.value
     try #require(report.status == .success)
     let journal = try Journal(path: release.url("journal.ndjson").path)

@@ -7,8 +7,9 @@ import Testing
 @testable import ForgeModel
 @testable import ForgePlanning
 @testable import ForgeState
+@testable import ForgeTestBasics
 
-/// A released commit, with what was recorded of it under `Recorded/`.
+/// A released commit, with what was recorded of it under `Released/Recorded/`.
 struct Release: CustomStringConvertible, Sendable {
   static let all = ["96dbb5d", "52b4c04", "f3c29dd", "93d7862", "69881a3", "94a7516"]
     .map(Release.init)
@@ -18,6 +19,10 @@ struct Release: CustomStringConvertible, Sendable {
   static let withOverlayLog = Array(all.dropFirst(5))
   /// The first with `import`; the lab's scenario `previous-release` covers the newest.
   static let importing = [all[2]]
+
+  /// Every fact of every release's interface, one to a line; the file only grows.
+  static let interfaceFile = recorded.appending(path: "interface.txt")
+  private static let recorded = URL(filePath: ProjectTree.tests + "/Released/Recorded")
 
   /// `stored.json`: what `up` left in the state directory, on the hypervisor and on a node.
   struct Stored: Codable, Sendable {
@@ -44,10 +49,12 @@ struct Release: CustomStringConvertible, Sendable {
 
   let description: String
 
-  func url(_ name: String) -> URL {
-    URL(filePath: #filePath).deletingLastPathComponent()
-      .appending(path: "Recorded/\(description)/\(name)")
+  static func interface() throws -> Set<String> {
+    let text = try String(contentsOf: interfaceFile, encoding: .utf8)
+    return Set(text.split(separator: "\n").map(String.init))
   }
+
+  func url(_ name: String) -> URL { Self.recorded.appending(path: "\(description)/\(name)") }
 
   func bytes(_ name: String) throws -> [UInt8] { Array(try Data(contentsOf: url(name))) }
 
@@ -60,6 +67,14 @@ struct Release: CustomStringConvertible, Sendable {
       try #require(reading.cluster),
       GenconfFiles(config: try bytes("config.yaml"), ipDetect: script)
     )
+  }
+
+  /// The cluster of the file that the release's `import` wrote.
+  func importedSpec() throws -> ClusterSpec {
+    let reading = ClusterFileReader(environment: [:]).read(
+      try bytes("imported/dcosforge.yaml"), file: "", baseDirectory: url("imported").path)
+    #expect(reading.findings.isEmpty)
+    return try #require(reading.cluster)
   }
 
   /// Fills a state directory.

@@ -1,0 +1,48 @@
+import Foundation
+
+@testable import DCOSForgeCore
+@testable import ForgeModel
+@testable import ForgeNodeProtocol
+@testable import ForgePlanning
+@testable import ForgePorts
+@testable import ForgeReporting
+@testable import ForgeSimulation
+@testable import ForgeState
+@testable import ForgeTestPlans
+@testable import ForgeTestSamples
+
+/// The JSON output that is recorded of a release and compared with today's.
+enum ReleasedOutput {
+  /// What `import`, `export` and `backup` print, by command.
+  static func records(_ archive: BackupArchive) throws -> [String: any Encodable] {
+    let cluster = SimulatedCluster(seed: 5)
+    _ = try Simulated.up(
+      on: cluster, wanted: Samples.wanted().adding("bootstrap_url: http://10.1.1.8:8080"))
+    cluster.change { world in
+      for disk in world.machines.keys { world.machines[disk]?.hasRecord = false }
+    }
+    let found = try Simulation.run(on: cluster) { cluster in
+      try await Import(shell: cluster.shell, login: OperatorLogin()) { _ in }
+        .run(from: OperatorLogin().at("10.1.1.50"), listed: [])
+    }.value
+    return [
+      "import": ImportRecord(Samples.spec, found, files: []),
+      "export": ExportRecord(Samples.spec, archive.workloads, directory: ""),
+      "backup": BackupRecord(cluster: "", archive, missing: ""),
+    ]
+  }
+
+  /// The paths of the fields in a JSON value, with the values of those named `id`.
+  static func fields(of json: Any, _ path: String = "") -> Set<String> {
+    if let items = json as? [Any] { return Set(items.flatMap { fields(of: $0, path + "[]") }) }
+    let members = json as? [String: Any] ?? [:]
+    return Set(
+      members.flatMap { name, value -> [String] in
+        // In the schema only the keys of the cluster file count.
+        let isKeyword = path.hasPrefix(".properties") && !path.hasSuffix(".properties")
+        if isKeyword, ["anyOf", "default", "description"].contains(name) { return [] }
+        let id = name == "id" ? (value as? String).map { ["\(path).id=\($0)"] } ?? [] : []
+        return ["\(path).\(name)"] + id + fields(of: value, "\(path).\(name)")
+      })
+  }
+}

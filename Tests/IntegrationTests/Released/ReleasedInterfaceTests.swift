@@ -1,0 +1,103 @@
+import Foundation
+import Testing
+
+@testable import ForgeModel
+@testable import ForgeTestBasics
+@testable import ForgeTestHosts
+@testable import ForgeTestSamples
+@testable import ForgeTestSandboxes
+@testable import ForgeTestSimulated
+
+/// What a script written against a release relies on is still there.
+///
+/// ``ReleaseRecorder`` adds the facts of each release to `Released/Recorded/interface.txt`.
+@Suite(.limited(.io)) struct ReleasedInterfaceTests {
+  private static let calls = [
+    "validate -o json", "validate --genconf genconf -o json", "validate -o sarif",
+    "rehearse --seed 7 -o json", "rehearse --seeds 1..3 -o json", "render config",
+    "explain resolvers -o json", "explain -o json", "config show -o json", "config schema",
+    "plan -o json", "status -o json", "status -o prometheus", "diagnose -o json",
+    "repair -o json", "doctor -o json", "history -o json", "endpoints -o json",
+    "exec --all -o json -- true", "cp --all -o json image :/tmp/", "snapshot list -o json",
+    "destroy --yes -o json", "explain resolvers",
+  ]
+
+  @Test(.needs(.isolatedState, .curl, .ssh, .xorriso))
+  func nothingIsRemoved() async throws {
+    let recorded = try Release.interface()
+    let today = try await Self.facts(of: Executable.path)
+    #expect(recorded.count > 1900)
+    #expect(recorded.subtracting(today).sorted() == [])
+  }
+
+  static func facts(of executable: String) async throws -> Set<String> {
+    var facts: Set<String> = []
+    try await Executable.inFolder { tool in
+      let folder = tool.folder.path(percentEncoded: false)
+      func run(_ call: String) async throws -> CommandResult {
+        try await LocalProgram.run(
+          ["/usr/bin/unshare", "--net", executable]
+            + call.split(separator: " ").map(String.init),
+          environment: ["DCOSFORGE_STATE_DIR": folder + "/state"], folder: folder)
+      }
+      try prepare(tool)
+      let help = Data(try await run("--experimental-dump-help").standardOutput.utf8)
+      let root = try JSONSerialization.jsonObject(with: help) as? [String: Any]
+      facts = options(of: try #require(root?["command"] as? [String: Any]), "")
+      for call in calls where facts.contains("command " + call.prefix { $0 != " " }) {
+        let result = try await run(call)
+        // The release does not have that option.
+        guard !result.standardError.contains("Usage:") else { continue }
+        facts.formUnion(
+          (["\(result.status)"] + fields(in: result.standardOutput)).map { "\(call): \($0)" })
+      }
+    }
+    return facts
+  }
+
+  private static func prepare(_ tool: Executable) throws {
+    try tool.writeArtifacts()
+    try tool.write(
+      """
+      version: 1
+      hypervisor: {uri: "test:///default", allow_overcommit: true}
+      image: {source: image}
+      dcos: {installer: {source: installer}}
+      """, to: "dcosforge.yaml")
+    try FileManager.default.createDirectory(
+      at: tool.folder.appending(path: "genconf"), withIntermediateDirectories: false)
+    try tool.write(Genconf.file([("unknown_key", "x")]), to: "genconf/config.yaml")
+    try tool.write("#!/bin/sh\necho 10.1.1.49\n", to: "genconf/ip-detect")
+  }
+
+  /// Commands, aliases, options and the values that they list.
+  private static func options(of command: [String: Any], _ words: String) -> Set<String> {
+    var facts: Set<String> = []
+    for argument in command["arguments"] as? [[String: Any]] ?? [] {
+      for name in argument["names"] as? [[String: String]] ?? [] {
+        let option = "option\(words) \(name["kind"] == "long" ? "--" : "-")\(name["name"] ?? "")"
+        let values = argument["allValues"] as? [String] ?? []
+        facts.formUnion([option] + values.map { "\(option)=\($0)" })
+      }
+    }
+    for child in command["subcommands"] as? [[String: Any]] ?? [] {
+      let names = [child["commandName"] as? String ?? ""] + (child["aliases"] as? [String] ?? [])
+      for name in names {
+        facts.formUnion(options(of: child, "\(words) \(name)") + ["command\(words) \(name)"])
+      }
+    }
+    return facts
+  }
+
+  /// The fields of JSON, or the metrics with their labels.
+  private static func fields(in output: String) -> [String] {
+    if let json = try? JSONSerialization.jsonObject(with: Data(output.utf8)) {
+      return ReleasedOutput.fields(of: json).sorted()
+    }
+    return output.split(separator: "\n").filter { $0.hasPrefix("dcosforge_") }.map { line in
+      let name = line.prefix { $0 != " " }
+      return name.split(separator: "\"").enumerated().filter { $0.offset % 2 == 0 }.map(\.element)
+        .joined()
+    }
+  }
+}
