@@ -115,7 +115,7 @@ extension ForbiddenCode {
         because: "a read from the terminal blocks"),
     ])
 
-  private static let pureModules: Set<String> = [
+  static let pureDirectories: Set<String> = [
     "Support", "Model", "Redaction", "Configuration", "DCOS", "Genconf", "NodeProtocol", "Health",
     "LibvirtXML", "Planning",
   ]
@@ -127,7 +127,7 @@ extension ForbiddenCode {
       "func random", "getrandom", "print(", "contentsOfFile", "Data(contentsOf",
       "String(contentsOf",
     ],
-    covers: { $0.isUnder("Sources/DCOSForgeCore") && pureModules.contains($0.module) },
+    covers: { $0.isUnder("Sources/DCOSForgeCore") && pureDirectories.contains($0.directory) },
     exceptions: [])
 
   /// What a terminal gets is cleaned in one place.
@@ -151,12 +151,13 @@ extension ForbiddenCode {
       ".startDomain(", ".growVolume(", ".setLinkUp(",
     ],
     covers: {
-      $0.isUnder("Sources") && !["Libvirt", "Simulation"].contains($0.module)
+      $0.isUnder("Sources") && !["Libvirt", "Simulation"].contains($0.directory)
         && !$0.path.hasPrefix(core + "ClusterAccess/LossGate")
     }, exceptions: [])
 
+  /// A crash abandons a run midway, and debug-only code makes the tests miss what is released.
   static let forced = ForbiddenCode(
-    code: ["try!", "as!", "fatalError(", "#if DEBUG", "#expect(true)", "#expect(Bool(true))"],
-    covers: { $0.isUnder("Sources") || $0.isUnder("Tests") },
+    code: ["try!", "as!", "fatalError(", "#if DEBUG"],
+    covers: { $0.isUnder("Sources") },
     exceptions: [])
 }

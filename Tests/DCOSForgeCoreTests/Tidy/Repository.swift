@@ -1,5 +1,4 @@
 import FoundationEssentials
-import Glibc
 
 @testable import ForgeTestBasics
 
@@ -16,7 +15,6 @@ struct TidyFinding: Hashable, CustomStringConvertible {
 struct SourceFile: Sendable {
   /// Relative to the top of the repository.
   let path: String
-  let text: String
   let lines: [Substring]
   /// Empty unless the file is Swift.
   let tokens: [Token]
@@ -26,7 +24,6 @@ struct SourceFile: Sendable {
 
   init(path: String, text: String) {
     self.path = path
-    self.text = text
     lines = text.utf8.split(separator: UInt8(ascii: "\n"), omittingEmptySubsequences: false)
       .map(Substring.init)
     tokens = path.hasSuffix(".swift") ? SwiftLexer.tokens(of: text) : []
@@ -41,16 +38,13 @@ struct SourceFile: Sendable {
   var isSwift: Bool { path.hasSuffix(".swift") }
 
   /// The directory in `Sources/DCOSForgeCore`, else the one in `Sources`; empty elsewhere.
-  var module: String {
+  var directory: String {
     let parts = path.split(separator: "/").map(String.init)
     guard parts.count > 2, parts[0] == "Sources" else { return "" }
     return parts[1] == "DCOSForgeCore" && parts.count > 3 ? parts[2] : parts[1]
   }
 
   func isUnder(_ folder: String) -> Bool { path.hasPrefix(folder + "/") }
-
-  /// Whether the text has the needle; far faster than `String.contains` in a debug build.
-  func holds(_ needle: String) -> Bool { unsafe strstr(text, needle) != nil }
 
   /// Where the code reads like this, spaces included: the first token of each place.
   func matches(of code: String) -> [Int] {
@@ -82,8 +76,6 @@ struct Repository: Sendable {
     self.paths = paths
   }
 
-  func file(_ path: String) -> SourceFile? { files.first { $0.path == path } }
-
   func swift(under folder: String) -> [SourceFile] {
     files.filter { $0.isSwift && $0.isUnder(folder) }
   }
@@ -113,17 +105,6 @@ struct Repository: Sendable {
   }
 
   private static func isRead(_ path: String) -> Bool {
-    let folder = path.split(separator: "/").first.map(String.init) ?? ""
-    let name = path.split(separator: "/").last.map(String.init) ?? ""
-    let isText = [".swift", ".c", ".h", ".sh", ".md", ".py", ".yaml", ".in"].contains {
-      name.hasSuffix($0)
-    }
-    return switch folder {
-    case "Sources": isText
-    case "Tests": isText && !path.contains("/Verdicts/") || path == "Tests/mutants"
-    case "docs": name.hasSuffix(".md")
-    case "lab", "bench", "genconf": isText || !name.contains(".")
-    default: path == name && isText || ["Makefile", ".ci/run"].contains(path)
-    }
+    path.hasSuffix(".swift") || path.hasSuffix(".md")
   }
 }

@@ -21,8 +21,6 @@ struct Declaration {
   var line: Int
   var token: Int
   var owner: Owner
-  /// The line of the closing brace; nil without a body.
-  var lastLine: Int?
   /// The tokens of the body with its braces; empty without a body.
   var body: Range<Int> = 0..<0
 
@@ -63,7 +61,6 @@ struct DeclarationFinder {
       if token.kind == .symbol {
         if token.text == "{" { around.append(bodies[index]) }
         if token.text == "}", let ended = around.popLast() ?? nil {
-          found[ended].lastLine = token.line
           found[ended].body = found[ended].body.lowerBound..<(index + 1)
         }
       } else if token.kind == .word, let keyword = Declaration.Keyword(rawValue: token.text) {

@@ -59,7 +59,10 @@ import Testing
       extension A { subscript(a: Int) -> Int { a } }
       """
     let file = SourceFile(path: "A.swift", text: code)
-    let found = file.declarations.map { "\($0.keyword.rawValue) \($0.name) \($0.lastLine ?? 0)" }
+    let found = file.declarations.map { declaration -> String in
+      let lastLine: Int = declaration.body.last.map { file.tokens[$0].line } ?? 0
+      return "\(declaration.keyword.rawValue) \(declaration.name) \(lastLine)"
+    }
     #expect(
       found == [
         "struct A 17", "let table 0", "var stored 0", "var computed 7", "let local 0",

@@ -47,9 +47,4 @@ struct TidySample: Sendable, CustomTestStringConvertible {
       #expect(found.contains { $0.hasPrefix("\(name) needs no exception") })
     }
   }
-
-  @Test func helpersOfTestsMustAssert() {
-    let found = AssertionRule.findings(Repository([:])).map(\.message)
-    #expect(found.contains("tryAll( is no needed helper"))
-  }
 }

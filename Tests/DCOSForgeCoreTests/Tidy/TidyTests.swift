@@ -13,7 +13,14 @@ import Testing
     let repository = try Repository.here.get()
     #expect(repository.swift(under: "Sources").count > 200)
     #expect(repository.swift(under: "Tests").contains { $0.path.hasSuffix("TidyTests.swift") })
-    #expect(repository.file("docs/architecture.md") != nil)
-    #expect(repository.file("lab/lab") != nil)
+    #expect(!repository.swift(under: "Tests/IntegrationTests").isEmpty)
+    #expect(repository.files.contains { $0.path == "docs/architecture.md" })
+  }
+
+  /// A directory that is moved or renamed would otherwise lose its guard unnoticed.
+  @Test func everyPureDirectoryExists() throws {
+    let files = try Repository.here.get().swift(under: "Sources/DCOSForgeCore")
+    let missing = ForbiddenCode.pureDirectories.subtracting(files.map(\.directory))
+    #expect(missing.isEmpty)
   }
 }

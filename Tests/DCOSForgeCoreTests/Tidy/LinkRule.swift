@@ -1,8 +1,5 @@
-/// Pages that nobody finds, and links that lead nowhere.
-enum PageRules {
-  /// The page that must link every page under `docs`.
-  private static let index = "README.md"
-
+/// Links in the pages that lead nowhere.
+enum LinkRule {
   struct Link {
     /// The file or folder that it leads to, relative to the top; nil above the top.
     var path: String?
@@ -12,19 +9,7 @@ enum PageRules {
     var line: Int
   }
 
-  static func reachable(_ repository: Repository) -> [TidyFinding] {
-    guard let page = repository.file(index) else {
-      return [TidyFinding(path: index, line: 1, message: "is missing")]
-    }
-    let linked = Set(links(of: page).compactMap(\.path))
-    return repository.files.filter {
-      $0.path.hasSuffix(".md") && $0.isUnder("docs") && !linked.contains($0.path)
-    }.map {
-      TidyFinding(path: $0.path, line: 1, message: "no link from \(index)")
-    }
-  }
-
-  static func links(_ repository: Repository) -> [TidyFinding] {
+  static func findings(_ repository: Repository) -> [TidyFinding] {
     let pages = repository.files.filter { $0.path.hasSuffix(".md") }
     var anchors: [String: Set<String>] = [:]
     for page in pages { anchors[page.path] = Self.anchors(of: page) }

@@ -1,0 +1,23 @@
+/// Only one directory imports each C library.
+///
+/// A direct call from elsewhere would escape the rules on purity and on the loss gate.
+enum LibraryRule {
+  private static let importers = [
+    "CLibvirt": "Libvirt", "CSSH2": "SSH", "CYAML": "Configuration", "CKeys": "Keys",
+    "CCrypto": "Support", "CTerminal": "DCOSForge",
+  ]
+
+  static func findings(_ repository: Repository) -> [TidyFinding] {
+    var findings: [TidyFinding] = []
+    for file in repository.swift(under: "Sources") {
+      for (library, importer) in importers where importer != file.directory {
+        for start in file.matches(of: "import " + library) {
+          findings.append(
+            TidyFinding(
+              path: file.path, line: file.tokens[start].line, message: "imports \(library)"))
+        }
+      }
+    }
+    return findings
+  }
+}
