@@ -42,14 +42,6 @@ import Testing
     }
   }
 
-  @Test(.needs(.namespaces)) func aCommandThatChangesSaysThatItUsesTheBuiltInCluster() async throws
-  {
-    try await Executable.inFolder { tool in
-      let result = try await tool.runAlone("exec", "--state-dir", "state", "--all", "--", "true")
-      #expect(result.standardError.contains("using the built-in cluster dcos_gsi"))
-    }
-  }
-
   @Test(arguments: [
     ["config", "show"], ["endpoints", "--no-check"], ["validate", "-o", "github"],
   ])
@@ -87,25 +79,6 @@ import Testing
       let files = try GenconfDirectory(path: tool.folder.path(percentEncoded: false)).read()
       #expect(files.installedDetect == "#!/bin/sh\necho x\n")
       #expect(Array(files.others.keys) == ["scripts/detect"])
-    }
-  }
-
-  @Test(.needs(.namespaces, .xorriso)) func aPoolPathOfAnotherPoolIsRefusedBeforehand() async throws
-  {
-    try await Executable.inFolder { tool in
-      #expect(try await tool.run("init").succeeded)
-      try tool.writeArtifacts()
-      try tool.write(
-        """
-        version: 1
-        hypervisor: {uri: "test:///default", pool_path: /default-pool/, allow_overcommit: true}
-        image: {source: image}
-        dcos: {installer: {source: installer}}
-        """, to: "dcosforge.yaml")
-      let plan = try await tool.runAlone("plan", "--state-dir", "state")
-      #expect(plan.status == .exited(8))
-      #expect(plan.standardOutput.contains("is already used by storage pool default-pool"))
-      #expect(plan.standardOutput.split(separator: "\n").last?.hasPrefix("Refused") == true)
     }
   }
 }

@@ -45,58 +45,6 @@ import Testing
     }
   }
 
-  @Test(.needs(.namespaces)) func whatOnlyReadsMakesNoStateDirectory() async throws {
-    try await Executable.inFolder { tool in
-      try tool.write("version: 1\nhypervisor: {uri: \"test:///default\"}\n", to: "dcosforge.yaml")
-      let status = try await tool.runAlone("status", "--node-timeout", "1s", "--state-dir", "state")
-      #expect(status.status == .exited(11), "\(status)")
-      #expect(try await tool.run("ssh", "--config", "--state-dir", "state").succeeded)
-      let nameless = try await tool.run("status", "--state-dir", "")
-      #expect(nameless.status == .exited(3) && nameless.standardError.contains("--state-dir"))
-      #expect(
-        try FileManager.default.contentsOfDirectory(atPath: tool.folder.path) == ["dcosforge.yaml"])
-    }
-  }
-
-  @Test(.needs(.namespaces)) func onlyWhatPlansRepeatsTheWarningsOfTheFile() async throws {
-    try await Executable.inFolder { tool in
-      try tool.write(
-        "version: 1\nsizes: {default: {vcpus: 1}}\nssh: {user: default}\n", to: "dcosforge.yaml")
-      let ssh = try await tool.run("ssh", "--config", "--state-dir", "state")
-      #expect(ssh.succeeded && !ssh.standardError.contains("[reserved-user]"))
-      let plan = try await tool.runAlone("plan", "--state-dir", "state")
-      #expect(plan.standardError.contains("[reserved-user]"))
-      #expect(!plan.standardError.contains("[single-vcpu]"))
-      let doctor = try await tool.runAlone("doctor", "--state-dir", "state")
-      #expect(doctor.standardError.contains("[single-vcpu]"))
-    }
-  }
-
-  @Test(.needs(.namespaces)) func repairOnlyWarnsOfMissingFiles() async throws {
-    try await Executable.inFolder { tool in
-      try tool.write("version: 1\nhypervisor: {uri: \"test:///default\"}\n", to: "dcosforge.yaml")
-      let result = try await tool.runAlone("repair", "--state-dir", "state")
-      #expect(result.succeeded && result.standardError.contains("image was not found"), "\(result)")
-    }
-  }
-
-  @Test(.needs(.root, .namespaces))
-  func aFullStateDirectoryDoesNotBlockFreeingSpace() async throws {
-    try await Executable.inFolder { tool in
-      try tool.write("version: 1\nhypervisor: {uri: \"test:///default\"}\n", to: "dcosforge.yaml")
-      let script = """
-        mkdir s && mount -t tmpfs -o size=1m,mode=700 none s && mkdir -m 700 s/dcos_gsi
-        (umask 077; head -c 65536 /dev/zero >s/dcos_gsi/journal.ndjson)
-        cat /dev/zero >s/filler || true
-        "$1" disks delete --all --yes --state-dir s
-        "$1" destroy --yes --state-dir s
-        ! "$1" up --state-dir s
-        """
-      let result = try await tool.runScriptAlone(script, [])
-      #expect(result.succeeded && result.standardError.contains("dcosforge disks"), "\(result)")
-    }
-  }
-
   @Test func tooFewOpenFilesAreAnError() async throws {
     let script = "ulimit -n 10; exec \"$0\" up"
     let result = try await LocalProgram.run(["/bin/sh", "-c", script, Executable.path])

@@ -74,17 +74,6 @@ import Testing
     }
   }
 
-  @Test(.needs(.root, .namespaces)) func withoutArgumentsOfTheProcessNothingRuns() async throws {
-    try await Executable.inFolder { program in
-      // A worker thread that starts before the check crashes about one run in twenty.
-      for _ in 0..<40 {
-        let result = try await program.runWithoutProc("status")
-        try #require(result.status == .exited(1))
-        try #require(result.standardError.contains("mount /proc"))
-      }
-    }
-  }
-
   @Test func aReaderThatStopsHoldsUpNobody() async throws {
     let pipe = try Pipe()
     let queue = OutputQueue()
@@ -118,45 +107,6 @@ import Testing
     queue.write([UInt8](repeating: 7, count: 1_000_000), to: pipe.input)
     #expect(queue.finish(within: 1) == ETIMEDOUT)
     #expect(pipe.read(count: 1_000_000).count == 1_000_000)
-  }
-}
-
-/// What the operator ends.
-@Suite(.limited(.io)) struct InterruptsTests {
-  /// A copy to a node that never answers; the last one is started as by `nohup`.
-  private static let line = """
-    ip link add dcf0 type veth peer name dcf1
-    ip address add 10.1.1.1/24 dev dcf0
-    ip link set dcf0 up && ip link set dcf1 up
-    ip neighbor add 10.1.1.13 lladdr 02:00:00:00:00:01 dev dcf0 || exit 99
-    # This makes the keys.
-    "$0" destroy --state-dir s -c - <<<'{version: 1, hypervisor: {uri: "test:///default"}}' >&2
-    # SIGTERM is caught from the moment that the process waits for signals.
-    begun() {
-      for i in {1..3000}; do
-        mask=$(awk '/^SigCgt/ { print $2 }' /proc/$pid/status) || return
-        if [ $((0x$mask & 0x4000)) -ne 0 ]; then return; fi
-        sleep 0.1
-      done
-    }
-    for name in INT TERM HUP; do
-      "$0" cp --state-dir s file lxb001:/x & pid=$!
-      begun; kill -$name $pid; wait $pid; echo $?
-    done
-    trap '' HUP
-    "$0" cp --state-dir s file lxb001:/x & pid=$!
-    begun; kill -HUP $pid; sleep 1; kill -0 $pid && echo on
-    kill -TERM $pid; wait $pid; echo $?
-    """
-
-  @Test(.needs(.virtualNetwork)) func signalsEndWhatRuns() async throws {
-    try await Executable.inFolder { tool in
-      try tool.write("x", to: "file")
-      let run = try await LocalProgram.run(
-        ["/usr/bin/unshare", "--net", "/bin/bash", "-c", Self.line, Executable.path],
-        folder: tool.folder.path)
-      #expect(run.standardOutput == "130\n130\n130\non\n130\n", "\(run)")
-    }
   }
 }
 

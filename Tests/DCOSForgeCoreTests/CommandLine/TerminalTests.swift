@@ -1,12 +1,9 @@
 import Foundation
 import Testing
 
-@testable import ForgeKeys
 @testable import ForgeModel
-@testable import ForgeState
 @testable import ForgeTestBasics
 @testable import ForgeTestHosts
-@testable import ForgeTestSamples
 
 /// What a terminal gets, and what a file gets: nothing that steers a terminal reaches one unless it
 /// is ours.
@@ -50,53 +47,5 @@ import Testing
   private struct Report: Decodable {
     struct Finding: Decodable { var file: String }
     var findings: [Finding]
-  }
-}
-
-@Suite(.limited(.io), .needs(.sshd), .timeLimit(.minutes(5))) struct SSHServerTests {
-  /// `exec` of the executable over a real sshd.
-  @Suite struct ExecCommandTests {
-    /// A cluster whose master is the server.
-    private func file(_ network: NetworkNamespace, _ server: SSHServer) -> String {
-      let net = network.address.description.split(separator: ".").dropLast().joined(separator: ".")
-      return """
-        version: 1
-        cluster: north
-        network: {cidr: \(net).0/24, gateway: \(net).1}
-        ssh: {port: \(server.port), user: \(SSHServer.account)}
-        nodes:
-        - {names: boot, role: bootstrap, address: \(net).9}
-        - {names: m1, role: master, address: \(network.address)}
-
-        """
-    }
-
-    @Test(.needs(.virtualNetwork))
-    func bytesOfANodeBecomeTextOnATerminalOnly() async throws {
-      let network = try await NetworkNamespace()
-      let server = try await SSHServer(
-        prefix: network.prefix, address: network.address.description, port: 22_023)
-      try await Executable.inFolder { program in
-        try program.write(file(network, server), to: "dcosforge.yaml")
-        let root = program.folder.appending(path: "s").path
-        let folder = try StateDirectory(root: root, cluster: "north")
-        try folder.adopt(server.host, of: Samples.name("m1"), generation: 1)
-        try PrivateFile.write(server.user.privateKeyFile.utf8, to: folder.userKeyPath)
-        let command =
-          #"printf "a\033[5mb\2335m\tc\303\251\342\200\256d\303\n"; printf "e\033[5m\n" >&2"#
-        let line = "exec --state-dir s --node m1 -- '\(command)'"
-        let shown = try await program.runOnTerminal(line)
-        #expect(shown.contains("m1: a\u{FFFD}[5mb\u{FFFD}5m\tcé\u{FFFD}d\u{FFFD}\n"), "\(shown)")
-        #expect(shown.contains("m1: e\u{FFFD}[5m\n"), "\(shown)")
-        let kept = try await program.runInShell(line + " >raw 2>errors")
-        #expect(kept.succeeded, "\(kept)")
-        let raw = try Data(contentsOf: program.folder.appending(path: "raw"))
-        let expected =
-          Array("m1: a\u{1B}[5mb".utf8) + [0x9B] + Array("5m\tcé\u{202E}d".utf8) + [0xC3, 0x0A]
-        #expect(Array(raw) == expected)
-        #expect(try program.read("errors").contains("m1: e\u{1B}[5m\n"))
-      }
-      try await network.remove()
-    }
   }
 }

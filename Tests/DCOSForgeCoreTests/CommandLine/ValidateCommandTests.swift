@@ -5,6 +5,7 @@ import Testing
 @testable import ForgeModel
 @testable import ForgeTestBasics
 @testable import ForgeTestHosts
+@testable import ForgeTestSamples
 
 /// `validate`, `render` and `explain` on DC/OS's own configuration.
 @Suite(.limited(.io)) struct ValidateCommandTests {
@@ -19,20 +20,9 @@ import Testing
     telemetry_enabled: 'false'
 
     """
-  private static let detect = "#!/bin/sh\necho 10.1.1.49\n"
 
   /// Two masters, which DC/OS refuses, and a misspelt key, which it skips.
   private static let bad = good.replacing(", 10.1.1.51", with: "") + "clustr_name: x\n"
-
-  private func inFolder(_ config: String, _ body: (Executable) async throws -> Void) async throws {
-    try await Executable.inFolder { tool in
-      try FileManager.default.createDirectory(
-        at: tool.folder.appending(path: "g"), withIntermediateDirectories: true)
-      try tool.write(config, to: "g/config.yaml")
-      try tool.write(Self.detect, to: "g/ip-detect")
-      try await body(tool)
-    }
-  }
 
   private struct Report: Decodable {
     struct Finding: Decodable {
@@ -49,7 +39,7 @@ import Testing
   }
 
   @Test func aFolderIsEvaluatedByItself() async throws {
-    try await inFolder(Self.bad) { tool in
+    try await Executable.withGenconf(Self.bad) { tool in
       let result = try await tool.run("validate", "--genconf", "g", "-o", "json")
       #expect(result.status == .exited(3))
       let report = try report(result)
@@ -65,7 +55,7 @@ import Testing
   }
 
   @Test func warningsFailOnlyWhenStrictAndCanBeSilenced() async throws {
-    try await inFolder(Self.good + "clustr_name: x\n") { tool in
+    try await Executable.withGenconf(Self.good + "clustr_name: x\n") { tool in
       let words = ["validate", "--genconf", "g"]
       let usual = try await tool.run(words)
       #expect(usual.succeeded)
@@ -78,7 +68,7 @@ import Testing
   }
 
   @Test func theReleaseDecides() async throws {
-    try await inFolder(Self.good + "enable_ipv6: 'false'\n") { tool in
+    try await Executable.withGenconf(Self.good + "enable_ipv6: 'false'\n") { tool in
       let words = ["validate", "--genconf", "g", "-o", "json", "--dcos-version"]
       for (release, verdict) in [("1.11.13", "accepted"), ("1.13.9", "rejected")] {
         let result = try await tool.run(words + [release])
@@ -99,7 +89,7 @@ import Testing
   }
 
   @Test func programsOfCodeHostsAreServed() async throws {
-    try await inFolder(Self.bad) { tool in
+    try await Executable.withGenconf(Self.bad) { tool in
       let github = try await tool.run("validate", "--genconf", "g", "--format", "github")
       #expect(
         github.standardOutput.contains(
@@ -112,13 +102,9 @@ import Testing
     }
   }
 
-  /// What does not follow from the cluster file.
-  private static let short =
-    "resolvers: [10.1.1.1]\noauth_enabled: 'false'\ntelemetry_enabled: 'false'\n"
-
   /// With a cluster file, what follows from the nodes is filled in before DC/OS is asked.
   @Test func theNodesFillInWhatTheFileLeavesOut() async throws {
-    try await inFolder(Self.short) { tool in
+    try await Executable.withGenconf(SampleFiles.shortConfig) { tool in
       try tool.write("version: 1\ncluster: north\ndcos: {genconf: g}\n", to: "dcosforge.yaml")
       #expect(try await tool.run("validate", "--genconf", "g").status == .exited(3))
       let whole = try await tool.run("validate")
@@ -132,7 +118,7 @@ import Testing
   }
 
   @Test func anotherMasterThanThePlannedOnesIsAnError() async throws {
-    try await inFolder(Self.good.replacing("10.1.1.51", with: "10.1.1.52")) { tool in
+    try await Executable.withGenconf(Self.good.replacing("10.1.1.51", with: "10.1.1.52")) { tool in
       try tool.write("version: 1\ndcos: {genconf: g}\n", to: "dcosforge.yaml")
       let result = try await tool.run("validate", "-o", "json")
       #expect(result.status == .exited(3))
@@ -144,7 +130,7 @@ import Testing
 
   /// `plan` says the same before it asks anybody.
   @Test func planRefusesWhatDCOSWouldRefuse() async throws {
-    try await inFolder(Self.bad) { tool in
+    try await Executable.withGenconf(Self.bad) { tool in
       try tool.writeArtifacts()
       let file = """
         version: 1
@@ -161,7 +147,7 @@ import Testing
 
   /// All at once, before the hypervisor is asked: the answer would be exit 4.
   @Test func planNamesEveryWrongContent() async throws {
-    try await inFolder(Self.good) { tool in
+    try await Executable.withGenconf(Self.good) { tool in
       try tool.write("<html>", to: "image")
       try tool.write("", to: "installer")
       try tool.write(
@@ -175,31 +161,6 @@ import Testing
       #expect(result.status == .exited(3))
       #expect(result.standardError.contains("the node image is a web page"))
       #expect(result.standardError.contains("the DC/OS installer is empty"))
-    }
-  }
-
-  /// What it needs is not known and not counted; the exit code says so.
-  @Test(.needs(.namespaces)) func planNamesTheNodesThatDidNotAnswer() async throws {
-    try await inFolder(Self.short) { tool in
-      try tool.writeArtifacts()
-      let key = HostKey.line(of: try KeyPair.generate(comment: "").publicKey)
-      let nodes = [("boot", "bootstrap", 8), ("one", "master", 49), ("two", "agent", 13)].map {
-        "  - {names: \($0), role: \($1), address: 10.1.1.\($2), existing: {host_key: \(key)}}\n"
-      }
-      try tool.write(
-        """
-        version: 1
-        cluster: north
-        hypervisor: {uri: "test:///default"}
-        network: {name: br0, mode: bridge, cidr: 10.1.1.0/24}
-        image: {source: image}
-        dcos: {genconf: g, installer: {source: installer}}
-        nodes:
-
-        """ + nodes.joined(), to: "dcosforge.yaml")
-      let result = try await tool.runAlone("plan", "--state-dir", "state")
-      #expect(result.status == .exited(ExitStatus.unreachable.rawValue), "\(result)")
-      #expect(result.standardOutput.contains("Unreachable: boot, one, two."), "\(result)")
     }
   }
 

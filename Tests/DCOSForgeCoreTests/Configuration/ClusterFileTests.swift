@@ -34,42 +34,6 @@ import Testing
     #expect(cluster.limits == LimitSpec())
   }
 
-  static let everything = """
-    version: 1
-    cluster: my_own-1
-    hypervisor: {uri: "qemu+ssh://root@kvm1/system", accelerator: kvm, \
-    pool_path: /pool, allow_overcommit: true}
-    network: {name: br0, mode: bridge, cidr: 192.168.8.0/22, \
-    gateway: 192.168.11.254, resolvers: [9.9.9.9], domain: dc1.example.com}
-    image:
-      source: https://example.org/node.qcow2
-      sha256: ABCDEF0000000000000000000000000000000000000000000000000000000000
-      kernel: /boot/vmlinuz
-      initrd: /boot/initrd
-      kernel_arguments: console=ttyS0 root=/dev/vda1
-    dcos:
-      version: 1.13.9
-      installer: {source: ../release/./installer.sh}
-      genconf: /etc/genconf
-      port: 9000
-      nginx: {image: "r.example.org:5000/nginx:1", archive: nginx.tar}
-    ssh: {user: centos, port: 2222, authorized_keys: [\(Samples.publicLine(1))]}
-    packages:
-      repositories: [{id: base, baseurl: "http://mirror/os/", \
-    gpgcheck: false, gpgkey: "file:///etc/k"}]
-      replace: true
-      docker: {package: docker, version: 1.13.1-7.el7}
-    time: {servers: [bootstrap, ntp.example.org, 10.0.0.1]}
-    limits: {boot: 1h30m, health: 90s, answer: 25s}
-    parallel: {steps: 1}
-    health: {ignore: [jobs, node-checks]}
-    sizes: {default: {memory: 9GiB}, master: {vcpus: 4}, public_agent: {disk: 100GiB}}
-    nodes:
-      - {names: boot, role: bootstrap, address: 192.168.8.1, mac: "52:54:00:AA:bb:cc", disk: 70GiB}
-      - {names: "m[08-10]", role: master, address: [192.168.8.9, 192.168.9.9, 192.168.10.9]}
-      - {names: "a,p[1-2]x", role: public_agent, address: 192.168.8.254}
-    """
-
   @Test func theKeysOfSeveralHostsReachTheirPlaces() throws {
     let text = """
       version: 1
@@ -85,7 +49,7 @@ import Testing
   }
 
   @Test func everyKeyReachesItsPlace() throws {
-    let cluster = try cluster(Self.everything)
+    let cluster = try cluster(SampleFiles.fullCluster)
     #expect(cluster.name == "my_own-1")
     #expect(cluster.hypervisors[0].uri == "qemu+ssh://root@kvm1/system")
     #expect(cluster.hypervisors[0].accelerator == .kvm)
@@ -123,7 +87,7 @@ import Testing
   }
 
   @Test func nodesAreExpandedWithTheirSizes() throws {
-    let nodes = try cluster(Self.everything).nodes
+    let nodes = try cluster(SampleFiles.fullCluster).nodes
     #expect(
       nodes.map { "\($0.name) \($0.address) \($0.size.memory) \($0.size.vcpus) \($0.size.disk)" }
         == [
@@ -175,7 +139,7 @@ import Testing
   }
 
   @Test func settingsReadBackToTheSameCluster() throws {
-    for text in ["version: 1", Self.everything] {
+    for text in ["version: 1", SampleFiles.fullCluster] {
       let reading = readClusterFile(text)
       let printed = ClusterFileText.yaml(try #require(reading.settings))
       #expect(try cluster(printed) == reading.cluster, "\(printed)")

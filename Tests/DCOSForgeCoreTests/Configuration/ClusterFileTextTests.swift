@@ -5,7 +5,6 @@ import Testing
 @testable import ForgeConfiguration
 @testable import ForgeSupport
 @testable import ForgeTestBasics
-@testable import ForgeTestHosts
 @testable import ForgeTestSamples
 
 @Suite(.limited(.cpu)) struct ClusterFileTextTests {
@@ -95,44 +94,10 @@ import Testing
 }
 
 @Suite(.limited(.cpu)) struct ClusterFileSchemaTests {
-  /// Files, as JSON so that every validator reads them, and whether one key alone is at fault.
-  static let files: [(text: String, isGood: Bool)] = [
-    (#"{"version": 1}"#, true), (#"{}"#, false), (#"{"version": "1"}"#, false),
-    (#"{"version": "${env:V:-1}"}"#, true), (#"{"version": 1, "x": 1}"#, false),
-    (#"{"version": 1, "cluster": "Abc"}"#, false), (#"{"version": 1, "cluster": "a_b"}"#, true),
-    (#"{"version": 1, "network": {"cidr": "10.1.1.0/24", "mode": "nat"}}"#, true),
-    (#"{"version": 1, "network": {"mode": "nta"}}"#, false),
-    (#"{"version": 1, "network": []}"#, false),
-    (#"{"version": 1, "dcos": {"port": 65536}}"#, false),
-    (#"{"version": 1, "dcos": {"port": 65535}}"#, true),
-    (#"{"version": 1, "limits": {"boot": "1h30m"}}"#, true),
-    (#"{"version": 1, "limits": {"boot": "90"}}"#, false),
-    (#"{"version": 1, "sizes": {"default": {"memory": "8"}}}"#, false),
-    (#"{"version": 1, "hypervisor": {"allow_overcommit": "true"}}"#, false),
-    (#"{"version": 1, "packages": {"repositories": [{"id": "x", "baseurl": "http://h/"}]}}"#, true),
-    (#"{"version": 1, "packages": {"repositories": [{"id": "x"}]}}"#, false),
-    (
-      #"{"version": 1, "nodes": [{"names": "b", "role": "bootstrap", "address": "10.1.1.2"}, "#
-        + #"{"names": "m", "role": "master", "address": ["10.1.1.3"]}]}"#, true
-    ),
-    (#"{"version": 1, "nodes": [{"names": "b", "role": "boss", "address": "10.1.1.2"}]}"#, false),
-    (#"{"version": 1, "nodes": [{"names": "b", "role": "bootstrap"}]}"#, false),
-  ]
-
   @Test func theReaderEvaluatesTheSameFilesAsTheSchemaShould() {
-    for file in Self.files {
+    for file in SampleFiles.schemaCases {
       #expect(readClusterFile(file.text).hasErrors == !file.isGood, "\(file.text)")
     }
-  }
-
-  @Test(.needs(.pythonJSONSchema))
-  func aValidatorAgrees() async throws {
-    let schema = try ClusterFileSchema.value.prettyJSON()
-    let everything = try #require(readClusterFile(ClusterFileTests.everything).settings)
-      .prettyJSON()
-    let verdicts = try await PythonValidator.evaluate(
-      Self.files.map(\.text) + [everything], by: schema)
-    #expect(verdicts == Self.files.map(\.isGood) + [true])
   }
 
   /// Every default and example obeys the pattern that the schema gives for its key.

@@ -208,9 +208,8 @@ import Testing
     }
   }
 
-  @Test(arguments: HypervisorBackEnd.all)
+  @Test(arguments: HypervisorBackEnd.all.filter { !$0.lacks.contains(.uploads) })
   func aFileThatChangedMakesNoVolume(_ backEnd: HypervisorBackEnd) async throws {
-    if backEnd.lacks.contains(.uploads) { try Test.cancel("this back end has no uploads") }
     try await backEnd.inWorld { world in
       let scratch = try Scratch()
       let (path, size) = (scratch.file("image"), 3_000_000)

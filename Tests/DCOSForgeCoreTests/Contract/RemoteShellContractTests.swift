@@ -1,85 +1,15 @@
-import Foundation
 import Testing
 
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
 @testable import ForgePorts
-@testable import ForgeSSH
 @testable import ForgeSimulation
 @testable import ForgeSupport
 @testable import ForgeTestBasics
 @testable import ForgeTestHosts
 @testable import ForgeTestSimulated
 
-/// A node and the way onto it, for one test.
-struct RemoteShellWorld: Sendable {
-  var shell: any RemoteShell
-  /// A node that answers.
-  var endpoint: NodeEndpoint
-  /// A place where nobody listens.
-  var nowhere: NodeEndpoint
-  /// Waits until `sleep` runs on the node.
-  var waitForSleep: @Sendable () async throws -> Void
-  /// Breaks all connections to the node.
-  var cutOff: @Sendable () async throws -> Void
-
-  func connect() async throws -> any NodeConnection {
-    try await shell.connect(to: endpoint, timeout: .seconds(60))
-  }
-}
-
-/// Something that implements ``RemoteShell``.
-struct RemoteShellBackEnd: Sendable, CustomTestStringConvertible {
-  typealias Body = @Sendable (RemoteShellWorld) async throws -> Void
-
-  let testDescription: String
-  let inWorld: @Sendable (@escaping Body) async throws -> Void
-
-  var isSimulated: Bool { testDescription == Self.simulated.testDescription }
-
-  static let all = [simulated, real, openSSH]
-  /// A real sshd on the loopback.
-  static let real = RemoteShellBackEnd(testDescription: "sshd") { body in
-    try await Requirement.sshd.check()
-    let server = try await SSHServer()
-    let endpoint = try server.endpoint()
-    var nowhere = endpoint
-    nowhere.port = try SSHServer.closedPort()
-    try await body(
-      RemoteShellWorld(
-        shell: try server.shell(), endpoint: endpoint, nowhere: nowhere,
-        waitForSleep: { await waitForSleep(on: server) },
-        cutOff: { killSessions(of: server) }))
-  }
-
-  /// The same server through the operator's own `ssh`.
-  static let openSSH = RemoteShellBackEnd(testDescription: "OpenSSH") { body in
-    try await Requirement.sshd.check()
-    let server = try await SSHServer()
-    var endpoint = try server.endpoint()
-    endpoint.login = try server.operatorLogin()
-    var nowhere = endpoint
-    nowhere.login?.port = try SSHServer.closedPort()
-    try await body(
-      RemoteShellWorld(
-        shell: OpenSSHShell(directory: server.folder), endpoint: endpoint, nowhere: nowhere,
-        waitForSleep: { await waitForSleep(on: server) },
-        cutOff: { killSessions(of: server) }))
-  }
-
-  /// OpenSSH logs in with its first command, which takes seconds on a busy host.
-  private static func waitForSleep(on server: SSHServer) async {
-    _ = await eventually {
-      server.sessionProcesses.contains {
-        (try? String(contentsOfFile: "/proc/\($0)/comm", encoding: .utf8)) == "sleep\n"
-      }
-    }
-  }
-
-  private static func killSessions(of server: SSHServer) {
-    for pid in server.sessionProcesses { kill(pid, SIGKILL) }
-  }
-
+extension RemoteShellBackEnd {
   /// The simulated world.
   static let simulated = RemoteShellBackEnd(testDescription: "simulation") { body in
     _ = try Simulation.run(seed: 1) { cluster in
@@ -97,240 +27,45 @@ struct RemoteShellBackEnd: Sendable, CustomTestStringConvertible {
   }
 }
 
-@Suite(.limited(.io), .timeLimit(.minutes(5))) struct SSHServerTests {
-  /// What every implementation of ``RemoteShell`` promises.
-  @Suite(.serialized) struct RemoteShellContractTests {
-    private func expectLost(
-      _ error: ForgeError?, sourceLocation: SourceLocation = #_sourceLocation
-    ) {
-      #expect(error?.category == .unreachable, sourceLocation: sourceLocation)
-      #expect(error?.disposition == .retry, sourceLocation: sourceLocation)
-    }
+/// The contract of ``RemoteShell`` on the simulation.
+@Suite(.limited(.io), .timeLimit(.minutes(5)), .serialized) struct RemoteShellContractTests {
+  @Test func statusAndOutputComeBack() async throws {
+    try await RemoteShellContract.statusAndOutputComeBack(on: .simulated)
+  }
 
-    @Test(arguments: RemoteShellBackEnd.all)
-    func statusAndOutputComeBack(_ backEnd: RemoteShellBackEnd) async throws {
-      try await backEnd.inWorld { world in
-        let connection = try await world.connect()
-        let chunks = Locked<[UInt8]>([])
-        let echoed = try await connection.run(
-          .shell("echo hello there"), timeout: .seconds(60)
-        ) { chunk in
-          if case .standardOutput(let bytes) = chunk { chunks.withLock { $0 += bytes } }
-        }
-        #expect(
-          echoed == CommandResult(status: .exited(0), standardOutput: "hello there\n"))
-        #expect(chunks.withLock { $0 } == Array("hello there\n".utf8))
-        let streamed = Locked<[UInt8]>([])
-        let status = try await connection.stream(
-          .shell("echo hello there"), timeout: .seconds(60)
-        ) { chunk in
-          if case .standardOutput(let bytes) = chunk { streamed.withLock { $0 += bytes } }
-        }
-        #expect(status == .exited(0))
-        #expect(streamed.withLock { $0 } == Array("hello there\n".utf8))
-        let failed = try await connection.run(.shell("exit 7"), timeout: .seconds(60))
-        #expect(failed.status == .exited(7))
-        #expect(!failed.succeeded)
-        let unknown = try await connection.run(.shell("no-such-program"), timeout: .seconds(60))
-        #expect(unknown.status == .exited(127))
-        await connection.close()
-      }
-    }
+  @Test func aCommandReadsItsInputOrNone() async throws {
+    try await RemoteShellContract.aCommandReadsItsInputOrNone(on: .simulated)
+  }
 
-    @Test(arguments: RemoteShellBackEnd.all)
-    func aCommandReadsItsInputOrNone(_ backEnd: RemoteShellBackEnd) async throws {
-      try await backEnd.inWorld { world in
-        let connection = try await world.connect()
-        let bytes = (0..<600_000).map { UInt8(truncatingIfNeeded: $0 &* 7) }
-        for content in [[], bytes] {
-          let (came, sent) = (Locked<[UInt8]>([]), Locked<Int64>(0))
-          let input = CommandInput(.bytes(content)) { count in sent.withLock { $0 = count } }
-          let status = try await connection.stream(
-            .shell("cat"), input: input, timeout: .seconds(60)
-          ) { chunk in
-            if case .standardOutput(let piece) = chunk { came.withLock { $0 += piece } }
-          }
-          #expect(status == .exited(0))
-          #expect(came.withLock { $0 } == content)
-          #expect(sent.withLock { $0 } == Int64(content.count))
-        }
-        let unread = try await connection.stream(
-          .shell("true"), input: CommandInput(.bytes(bytes)), timeout: .seconds(60)
-        ) { _ in }
-        #expect(unread == .exited(0))
-        let none = try await connection.run(.shell("cat"), timeout: .seconds(60))
-        #expect(none == CommandResult(status: .exited(0)))
-        await connection.close()
-      }
-    }
+  @Test func aSilentAddressIsUnreachable() async throws {
+    try await RemoteShellContract.aSilentAddressIsUnreachable(on: .simulated)
+  }
 
-    @Test(arguments: RemoteShellBackEnd.all)
-    func aSilentAddressIsUnreachable(_ backEnd: RemoteShellBackEnd) async throws {
-      try await backEnd.inWorld { world in
-        let error = await #expect(throws: ForgeError.self) {
-          _ = try await world.shell.connect(to: world.nowhere, timeout: .seconds(2))
-            .run(.shell("true"), timeout: .seconds(60))
-        }
-        expectLost(error)
-        #expect(error?.subject == world.nowhere.node.description)
-      }
-    }
+  @Test func anotherHostKeyIsFinal() async throws {
+    try await RemoteShellContract.anotherHostKeyIsFinal(on: .simulated)
+  }
 
-    /// OpenSSH has its own known_hosts: `OpenSSHTests`.
-    @Test(arguments: [RemoteShellBackEnd.simulated, .real])
-    func anotherHostKeyIsFinal(_ backEnd: RemoteShellBackEnd) async throws {
-      try await backEnd.inWorld { world in
-        var endpoint = world.endpoint
-        endpoint.hostKey[7] ^= 1
-        let (shell, other) = (world.shell, endpoint)
-        let error = await #expect(throws: ForgeError.self) {
-          _ = try await shell.connect(to: other, timeout: .seconds(60))
-        }
-        #expect(error?.category == .unreachable)
-        #expect(error?.disposition == .final)
-      }
-    }
+  @Test func filesGoAndComeBack() async throws {
+    try await RemoteShellContract.filesGoAndComeBack(on: .simulated)
+  }
 
-    @Test(arguments: RemoteShellBackEnd.all)
-    func filesGoAndComeBack(_ backEnd: RemoteShellBackEnd) async throws {
-      if !backEnd.isSimulated { try await Requirement.sudo.check() }
-      try await backEnd.inWorld { world in
-        let connection = try await world.connect()
-        let path = "/tmp/dcosforge-contract-\(UUID().uuidString)/file"
-        let bytes = (0..<100_000).map { UInt8(truncatingIfNeeded: $0 &* 7) }
-        let sent = Locked<[Int64]>([])
-        for _ in 1...2 {
-          try await connection.upload(
-            .bytes(bytes), to: path, mode: 0o600, timeout: .seconds(60)
-          ) { count in sent.withLock { $0.append(count) } }
-        }
-        let pieces = Locked<[UInt8]>([])
-        let file = try await connection.download(path, timeout: .seconds(60)) { file, piece in
-          #expect(file == RemoteFile(size: 100_000, mode: 0o600))
-          pieces.withLock { $0 += piece }
-        }
-        #expect(file == RemoteFile(size: 100_000, mode: 0o600))
-        #expect(pieces.withLock { $0 } == bytes)
-        let full = await #expect(throws: ForgeError.self) {
-          try await connection.download(path, timeout: .seconds(60)) {
-            (_, _) throws(ForgeError) in throw ForgeError(.configuration, "the disk is full")
-          }
-        }
-        #expect(full?.summary == "the disk is full")
-        #expect(sent.withLock { $0.last } == 100_000)
-        #expect(
-          try await connection.download(path, limit: 100_000, timeout: .seconds(60)) == bytes)
-        let sum = try await connection.run(.checksum(path: path), timeout: .seconds(60))
-        #expect(sum.standardOutput.count == 65)
-        for (target, limit) in [(path, 99_999), (path + ".no", 100_000)] {
-          let error = await #expect(throws: ForgeError.self) {
-            try await connection.download(target, limit: limit, timeout: .seconds(60))
-          }
-          #expect(error?.category == .step)
-        }
-        await connection.close()
-        try? FileManager.default.removeItem(
-          atPath: String(path.dropLast("/file".count)))
-      }
-    }
+  @Test func commandsRunSideBySide() async throws {
+    try await RemoteShellContract.commandsRunSideBySide(on: .simulated)
+  }
 
-    @Test(arguments: RemoteShellBackEnd.all)
-    func commandsRunSideBySide(_ backEnd: RemoteShellBackEnd) async throws {
-      try await backEnd.inWorld { world in
-        let connection = try await world.connect()
-        let error = await withTaskGroup(of: ForgeError?.self) { group in
-          group.addTask {
-            do throws(ForgeError) {
-              _ = try await connection.run(.shell("sleep 300"), timeout: .seconds(600))
-              return nil
-            } catch {
-              return error
-            }
-          }
-          try? await world.waitForSleep()
-          let second = try? await connection.run(.shell("true"), timeout: .seconds(60))
-          #expect(second?.succeeded == true)
-          group.cancelAll()
-          return await group.next() ?? nil
-        }
-        #expect(error?.category == .interrupted, "the first command was still running")
-      }
-    }
+  @Test func aDeadlineIsATimeout() async throws {
+    try await RemoteShellContract.aDeadlineIsATimeout(on: .simulated)
+  }
 
-    @Test(arguments: RemoteShellBackEnd.all)
-    func aDeadlineIsATimeout(_ backEnd: RemoteShellBackEnd) async throws {
-      try await backEnd.inWorld { world in
-        let connection = try await world.connect()
-        let error = await #expect(throws: ForgeError.self) {
-          try await connection.run(.shell("sleep 300"), timeout: .seconds(1))
-        }
-        #expect(error?.category == .timeout)
-        #expect(error?.disposition == .retry)
-        #expect(try await connection.run(.shell("true"), timeout: .seconds(60)).succeeded)
-      }
-    }
+  @Test func aCancelledCallEndsAtOnce() async throws {
+    try await RemoteShellContract.aCancelledCallEndsAtOnce(on: .simulated)
+  }
 
-    @Test(arguments: RemoteShellBackEnd.all)
-    func aCancelledCallEndsAtOnce(_ backEnd: RemoteShellBackEnd) async throws {
-      try await backEnd.inWorld { world in
-        let connection = try await world.connect()
-        let error = await withTaskGroup(of: ForgeError?.self) { group in
-          group.addTask {
-            do throws(ForgeError) {
-              _ = try await connection.run(.shell("sleep 300"), timeout: .seconds(600))
-              return nil
-            } catch {
-              return error
-            }
-          }
-          try? await world.waitForSleep()
-          group.cancelAll()
-          return await group.next() ?? nil
-        }
-        #expect(error?.category == .interrupted)
-      }
-    }
+  @Test func aBrokenConnectionStaysBroken() async throws {
+    try await RemoteShellContract.aBrokenConnectionStaysBroken(on: .simulated)
+  }
 
-    @Test(arguments: RemoteShellBackEnd.all)
-    func aBrokenConnectionStaysBroken(_ backEnd: RemoteShellBackEnd) async throws {
-      try await backEnd.inWorld { world in
-        let connection = try await world.connect()
-        let error = await withTaskGroup(of: ForgeError?.self) { group in
-          group.addTask {
-            do throws(ForgeError) {
-              _ = try await connection.run(.shell("sleep 300"), timeout: .seconds(600))
-              return nil
-            } catch {
-              return error
-            }
-          }
-          try? await world.waitForSleep()
-          try? await world.cutOff()
-          return await group.next() ?? nil
-        }
-        expectLost(error)
-        for _ in 1...2 {
-          let again = await #expect(throws: ForgeError.self) {
-            try await connection.run(.shell("true"), timeout: .seconds(60))
-          }
-          #expect(again == error)
-        }
-      }
-    }
-
-    @Test(arguments: RemoteShellBackEnd.all)
-    func aClosedConnectionIsBroken(_ backEnd: RemoteShellBackEnd) async throws {
-      try await backEnd.inWorld { world in
-        let connection = try await world.connect()
-        await connection.close()
-        await connection.close()
-        let error = await #expect(throws: ForgeError.self) {
-          try await connection.run(.shell("true"), timeout: .seconds(60))
-        }
-        expectLost(error)
-        let second = try await world.connect()
-        #expect(try await second.run(.shell("true"), timeout: .seconds(60)).succeeded)
-      }
-    }
+  @Test func aClosedConnectionIsBroken() async throws {
+    try await RemoteShellContract.aClosedConnectionIsBroken(on: .simulated)
   }
 }

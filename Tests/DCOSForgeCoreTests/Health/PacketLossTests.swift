@@ -4,7 +4,6 @@ import Testing
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
 @testable import ForgeTestBasics
-@testable import ForgeTestHosts
 @testable import ForgeTestSamples
 
 /// What the masters' pings of each other mean.
@@ -55,17 +54,5 @@ import Testing
       $0.filter = .init(text: "-A INPUT -p icmp -m limit --limit 1/sec -j ACCEPT\n")
     }
     #expect(sample.health.isHealthy)
-  }
-
-  @Test(.needs(.sandbox), arguments: [true, false])
-  func aMasterPingsItsPeersWhenAsked(_ pings: Bool) async throws {
-    let (master, peer) = (Samples.spec.nodes(.master)[0], Samples.address("10.1.1.50"))
-    let request = HealthRequest(
-      role: .master, address: master.address, peers: [peer], pingsPeers: pings, seconds: 60)
-    let sandbox = try InstallSandbox()
-    let result = try await sandbox.node.run(
-      NodeTask.readHealth(request).script, before: "ip address add \(peer)/32 dev lo")
-    let echoes = try HealthReport(result, on: master.name).echoes
-    #expect(Set(echoes.map(\.peer)) == (pings ? [peer] : []))
   }
 }

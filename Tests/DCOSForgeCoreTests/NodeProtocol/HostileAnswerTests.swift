@@ -44,7 +44,7 @@ import Testing
   /// Unreadable objects, records, complaints, a container's lines and empty lines all count.
   @Test(arguments: ["{}", #"{"record":"journal","now":1}"#, "oops", "0 x", ""])
   func aJournalIsParsedUpToTheLineLimit(_ filler: String) throws {
-    let entry = Array(LogReportTests.line(1, #""x""#).utf8)
+    let entry = Array(SampleOutput.entry(1, #""x""#).utf8)
     var reading = LogReport(SmallWorld.node(1).name)
     _ = reading.feed(Array(String(repeating: filler + "\n", count: ReportText.lineLimit - 1).utf8))
     #expect(reading.feed(entry).count == 1)

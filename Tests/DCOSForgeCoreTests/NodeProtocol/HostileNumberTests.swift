@@ -142,7 +142,7 @@ import Testing
     let rules = HealthReport.OutcomeRecord(text: "-A INPUT -p tcp --dport 2888:3888 -j DROP\n")
     let logs =
       #"{"record":"journal","now":1704067200}"# + "\n"
-      + LogReportTests.line(1_704_067_200_123_457, #""x""#, more: #","_PID":"7","PRIORITY":"3""#)
+      + SampleOutput.entry(1_704_067_200_123_457, #""x""#, more: #","_PID":"7","PRIORITY":"3""#)
       + #"{"record":"source","name":"journal","status":0}"# + "\n"
       + "2024-01-01T00:00:00.123456789Z GET\n"
       + #"{"record":"source","name":"container","status":0}"# + "\n" + NodeReport.end

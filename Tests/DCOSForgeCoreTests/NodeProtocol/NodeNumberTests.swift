@@ -74,9 +74,9 @@ import Testing
     "-9223372036854775808", "9223372036854775807", "253402300800000000", "-1", "1e300", "",
   ])
   func anEntryWithoutAUsableTimeIsCounted(_ wild: String) {
-    let odd = LogReportTests.line(7, #""odd""#).replacing(#""7""#, with: #""\#(wild)""#)
+    let odd = SampleOutput.entry(7, #""odd""#).replacing(#""7""#, with: #""\#(wild)""#)
     let (entries, reading) = LogReport.entries(
-      in: odd + LogReportTests.line(8, #""whole""#), of: Self.node.name)
+      in: odd + SampleOutput.entry(8, #""whole""#), of: Self.node.name)
     #expect(entries.map(\.message) == ["whole"] && reading.unreadable == 1)
   }
 
@@ -84,7 +84,7 @@ import Testing
     ("253402300799999999", "9999-12-31T23:59:59.999999Z"), ("0", "1970-01-01T00:00:00.000000Z"),
   ])
   func theOutermostTimesArePrinted(_ stamp: String, _ text: String) throws {
-    let line = LogReportTests.line(7, #""x""#).replacing(#""7""#, with: #""\#(stamp)""#)
+    let line = SampleOutput.entry(7, #""x""#).replacing(#""7""#, with: #""\#(stamp)""#)
     let entry = LogReport.entries(in: line, of: Self.node.name).entries.first
     #expect(LogRecord(try #require(entry)).time == text)
   }
@@ -104,7 +104,7 @@ import Testing
       LogReport.entries(in: text, of: Self.node.name).reading.unreadable
     }
     let source = "\n{\"record\":\"source\",\"name\":\"journal\",\"status\":"
-    let (whole, torn) = (LogReportTests.line(2, #""x""#), "{\"MESSAGE\":\n")
+    let (whole, torn) = (SampleOutput.entry(2, #""x""#), "{\"MESSAGE\":\n")
     #expect(unreadable(whole + torn + whole + torn + source + "0}\n" + NodeReport.end) == 2)
     #expect(unreadable(torn + whole + torn + source + "141}\n" + NodeReport.end) == 1)
     #expect(unreadable(whole + source + "141}\n" + NodeReport.end) == 0)

@@ -14,47 +14,12 @@ import Testing
 
 /// What a run costs grows with its nodes, not with their square.
 @Suite(.limited(.cpu), .serialized) struct ScaleTests {
-  /// The work to measure: a plan and its text, on an empty host or on one where everything runs.
-  ///
-  /// The closure returns the number of steps.
-  private func planning(_ count: Int, isThere: Bool, on hosts: Int) -> () -> Int {
-    var spec = Samples.cluster(of: count)
-    spec.spread(over: hosts)
-    let wanted = Samples.wanted(spec)
-    let observed =
-      isThere ? Samples.complete(wanted) : hosts == 1 ? Samples.empty : Samples.empty(on: hosts)
-    return {
-      let plan = Planner(wanted, observed: observed).plan()
-      #expect(!PlanText(wanted.spec, plan).lines.isEmpty)
-      _ = LiveBoard(wanted.spec, plan: plan)
-      return plan.steps.count
-    }
-  }
-
   @Test(arguments: [(false, 1), (true, 1), (false, 50)])
   func thousandsOfNodesArePlanned(isThere: Bool, hosts: Int) {
     let count = TestSize.isLarge ? 5000 : 1000
-    let steps = planning(count, isThere: isThere, on: hosts)()
+    let steps = planningWork(count, isThere: isThere, on: hosts)()
     let minimum = isThere ? 1 : 8 * count
     #expect(steps >= minimum)
-  }
-
-  /// The CPU seconds of the fastest of three runs.
-  private func seconds(of work: () -> Int) -> Double {
-    var best = Double.infinity
-    for _ in 0..<3 { best = min(best, processorSeconds { _ = work() }) }
-    return best
-  }
-
-  /// Ten times as many nodes cost ten times as much, with a margin for noise.
-  @Test(
-    .enabled(if: TestSize.isLarge, "slow: make test-long"),
-    arguments: [(false, 1), (true, 1), (false, 50)])
-  func aPlanCostsTheSameForEachNode(isThere: Bool, hosts: Int) {
-    let few = seconds(of: planning(500, isThere: isThere, on: hosts))
-    let many = seconds(of: planning(5000, isThere: isThere, on: hosts))
-    print("a plan of 500 nodes on \(hosts) hosts: \(few) s, of 5000: \(many) s")
-    #expect(many < 20 * few, "\(few) s, \(many) s")
   }
 
   /// Steps share what the hypervisor says: a list is as long as the cluster.

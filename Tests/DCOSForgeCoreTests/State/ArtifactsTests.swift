@@ -54,19 +54,6 @@ import Testing
     #expect(ArtifactSource(location).place == place)
   }
 
-  /// The port refuses; the real curl says so.
-  @Test(.needs(.curl)) func aFailedDownloadShowsNoPassword() async throws {
-    let port = try SSHServer.closedPort()
-    let scratch = try Scratch()
-    let error = await #expect(throws: ForgeError.self) {
-      _ = try await Artifacts(cache: scratch.file("cache")).fetch(
-        ArtifactSource("http://user:secret@127.0.0.1:\(port)/[1-3]"), as: .image)
-    }
-    #expect(error?.description.contains("127.0.0.1") == true)
-    #expect(error?.description.contains("secret") == false)
-    #expect(error?.observed.contains("connect") == true)
-  }
-
   @Test func aGarbledChecksumIsComputedAgain() async throws {
     let scratch = try Scratch()
     let artifacts = Artifacts(cache: scratch.file("cache"))

@@ -47,15 +47,6 @@ import Testing
     #expect(try alias.keys(for: spec).all.hosts[node]?.generation == 2)
   }
 
-  @Test(.needs(.root)) func anotherUsersDirectoryNamesItsOwner() throws {
-    let scratch = try Scratch()
-    let own = try folder(scratch)
-    _ = try own.keys(for: spec)
-    #expect(unsafe chown(own.path, 65534, 65534) == 0)
-    let error = try #require(throws: ForgeError.self) { try folder(scratch) }
-    #expect(error.observed.hasSuffix("nobody") && error.advice == "run dcosforge as that user")
-  }
-
   @Test func eachReplacedVersionOfAFileLeavesACopy() throws {
     let scratch = try Scratch()
     let path = scratch.file("a.yaml")
@@ -125,44 +116,9 @@ import Testing
     return stamps
   }
 
-  /// What somebody may have planted where a private file belongs.
-  enum Plant: String, CaseIterable { case link, fifo, folder, foreign, open }
-
-  @Test(arguments: Plant.allCases, ["id_ed25519", "lock", "journal.ndjson", "hosts/lxcm02-1"])
-  func aPlantedFileIsRefused(_ plant: Plant, _ name: String) async throws {
-    if plant == .foreign { try await Requirement.root.check() }
-    let scratch = try Scratch()
-    let folder = try folder(scratch)
-    _ = try folder.keys(for: spec)
-    let (path, other) = ("\(folder.path)/\(name)", scratch.file("other"))
-    if !FileManager.default.fileExists(atPath: path) {
-      _ = FileManager.default.createFile(atPath: path, contents: Data())
-    }
-    #expect(unsafe chmod(path, 0o600) == 0)
-    switch plant {
-    case .link:
-      #expect(unsafe rename(path, other) == 0 && symlink(other, path) == 0)
-    case .fifo: #expect(unsafe unlink(path) == 0 && mkfifo(path, 0o600) == 0)
-    case .folder: #expect(unsafe unlink(path) == 0 && mkdir(path, 0o700) == 0)
-    case .foreign: #expect(unsafe chown(path, 1234, 1234) == 0)
-    case .open: #expect(unsafe chmod(path, 0o666) == 0)
-    }
-    let error = await #expect(throws: ForgeError.self) { try await open(name, in: folder) }
-    #expect(error?.category == .configuration && error?.subject == path)
-    #expect(error?.advice.isEmpty == false)
-  }
-
-  private func open(_ name: String, in folder: StateDirectory) async throws {
-    switch name {
-    case "lock":
-      let clock = SystemClock()
-      let lock = try await ClusterLock(
-        folder, holder: .current("up", clock: clock), until: clock.now, clock: clock)
-      lock.release()
-    case "journal.ndjson": _ = try Journal(path: folder.journalPath)
-    default:
-      if let fault = try folder.keys(for: spec).all.faults[node] { throw fault }
-    }
+  @Test(arguments: PlantedFile.allCases.filter { $0 != .foreign }, PlantedFile.names)
+  func aPlantedFileIsRefused(_ plant: PlantedFile, _ name: String) async throws {
+    try await plant.expectRefusal(as: name)
   }
 
   @Test func aFolderThatOthersMayChangeIsRefused() throws {

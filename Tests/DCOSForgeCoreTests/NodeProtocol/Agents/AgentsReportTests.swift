@@ -10,13 +10,6 @@ import Testing
   private let follower = Samples.address("10.1.1.49")
   private let agent = Samples.address("10.1.1.13")
 
-  static let slaves =
-    #"{"slaves":[{"id":"d2-S0","hostname":"10.1.1.13","port":5051,"pid":"slave(1)@10.1.1.13:5051","#
-    + #""active":true,"attributes":{},"#
-    + #""resources":{"cpus":2.0,"mem":6144.0,"gpus":0,"ports":"[1-2]"}},"#
-    + #"{"id":"d2-S1","hostname":"10.1.1.14","active":false,"resources":{"cpus":1.0,"mem":1.0}},"#
-    + #"{"id":"d2-S2","hostname":"10.1.1.15","active":true,"resources":{"cpus":0.0,"mem":0.0}}]}"#
-
   /// `master` is the answer to `GET_MASTER`; a good one from where the list came by default.
   private func read(
     at address: IPv4Address, master: HTTPReading? = nil, slaves: HTTPReading
@@ -27,7 +20,9 @@ import Testing
       on: Samples.name("lxzk01"))
   }
 
-  private func answer(from address: IPv4Address, _ text: String = slaves) -> HTTPReading {
+  private func answer(from address: IPv4Address, _ text: String = SampleOutput.slaves)
+    -> HTTPReading
+  {
     HTTPReading(url: "http://\(address):5050/master/slaves", text: text)
   }
 

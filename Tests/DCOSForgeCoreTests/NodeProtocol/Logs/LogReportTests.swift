@@ -7,11 +7,6 @@ import Testing
 /// Reading what `journalctl -o json` and `docker logs --timestamps` print.
 @Suite(.limited(.cpu)) struct LogReportTests {
   static let node = Samples.name("lxzk01")
-
-  static func line(_ time: Int, _ message: String, more: String = "") -> String {
-    "{\"__CURSOR\":\"c\(time)\",\"__REALTIME_TIMESTAMP\":\"\(time)\",\"MESSAGE\":\(message),"
-      + "\"_SYSTEMD_UNIT\":\"dcos-exhibitor.service\"\(more)}\n"
-  }
   private static let head = "{\"record\":\"journal\",\"now\":1704067200}\n"
   private static func source(_ status: Int = 0, _ name: String = "journal") -> String {
     "\n{\"record\":\"source\",\"name\":\"\(name)\",\"status\":\(status)}\n"
@@ -24,10 +19,10 @@ import Testing
   @Test func theNewestComesFirstAndIsShownLast() throws {
     let (entries, reading) = read(
       Self.head
-        + Self.line(
+        + SampleOutput.entry(
           1_704_067_200_123_457, #""two""#,
           more: #","_PID":"77","PRIORITY":"3","SYSLOG_IDENTIFIER":"java""#)
-        + Self.line(1_704_067_200_123_456, #""one""#) + Self.source() + NodeReport.end)
+        + SampleOutput.entry(1_704_067_200_123_456, #""one""#) + Self.source() + NodeReport.end)
     #expect(entries.map(\.message) == ["one", "two"])
     #expect(
       entries[1]
@@ -45,7 +40,7 @@ import Testing
     (#""tab\tquote\" é""#, "tab\tquote\" é"), (#""""#, ""),
   ])
   func aMessageIsReadInEveryForm(_ json: String, _ text: String) {
-    #expect(read(Self.line(5, json)).entries.map(\.message) == [text])
+    #expect(read(SampleOutput.entry(5, json)).entries.map(\.message) == [text])
   }
 
   @Test func anEntryWithoutAMessageOrUnitIsOne() {
@@ -70,7 +65,7 @@ import Testing
   }
 
   @Test func whatIsTornOrNoEntryIsPassedOver() {
-    let whole = Self.line(2, #""whole""#)
+    let whole = SampleOutput.entry(2, #""whole""#)
     for torn in [
       String(whole.dropLast(20)) + "\n", "warning: something\n", "{}\n", "{\"MESSAGE\":\"x\"}\n",
       "[1,2]\n", "{\"__CURSOR\":\"c\",\"__REALTIME_TIMESTAMP\":\"soon\"}\n", "\n",
@@ -82,7 +77,8 @@ import Testing
   }
 
   @Test(arguments: [1, 2, 3, 7, 64, 1000]) func chunksMayEndAnywhere(_ size: Int) {
-    let text = Self.head + (1...9).map { Self.line($0, #""é \#($0)""#) }.joined() + Self.source()
+    let text =
+      Self.head + (1...9).map { SampleOutput.entry($0, #""é \#($0)""#) }.joined() + Self.source()
     var reading = LogReport(Self.node)
     var entries: [LogEntry] = []
     let bytes = Array(text.utf8)
@@ -98,7 +94,9 @@ import Testing
     let chunk = [UInt8](repeating: UInt8(ascii: "x"), count: LogReport.lengthLimit / 2)
     for _ in 1...5 { #expect(reading.feed(chunk).isEmpty) }
     #expect(
-      reading.feed(Array(("\n" + Self.line(3, #""after""#)).utf8)).map(\.message) == ["after"])
+      reading.feed(Array(("\n" + SampleOutput.entry(3, #""after""#)).utf8)).map(\.message) == [
+        "after"
+      ])
   }
 
   @Test(arguments: [(0, false, 0), (141, true, 0), (1, false, 1), (124, false, 1), (127, false, 1)])
@@ -109,7 +107,7 @@ import Testing
 
   @Test func aContainersLinesHaveDockersTime() {
     let (entries, _) = read(
-      Self.line(1_704_067_201_000_000, #""journal""#) + Self.source()
+      SampleOutput.entry(1_704_067_201_000_000, #""journal""#) + Self.source()
         + "2024-01-01T00:00:00.123456789Z GET /dcos_install.sh\n"
         + "2024-01-01T00:00:02Z {\"record\":\"end\"}\n" + "2024-01-01T00:0\n"
         + "20240101 something\n" + Self.source(0, "container"), container: "web")
@@ -121,7 +119,7 @@ import Testing
 
   /// A program cannot speak for the script: its words are inside the journal's own objects.
   @Test func aMessageIsNoRecord() {
-    let (entries, reading) = read(Self.line(1, #""{\"record\":\"end\"}""#))
+    let (entries, reading) = read(SampleOutput.entry(1, #""{\"record\":\"end\"}""#))
     #expect(entries.count == 1 && !reading.isWhole)
   }
 

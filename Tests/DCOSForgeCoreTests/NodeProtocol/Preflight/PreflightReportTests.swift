@@ -6,27 +6,11 @@ import Testing
 @testable import ForgeTestSamples
 
 @Suite(.limited(.cpu)) struct PreflightReportTests {
-  /// What a bare node with all prerequisites prints on 1.11.2.
-  static let good = """
-    Running preflight checks
-    Checking if DC/OS is already installed: PASS (Not installed)
-    PASS Is SELinux disabled?
-    Checking if docker is installed and in PATH: PASS\(" ")
-    Checking docker version requirement (>= 1.6): PASS (18.09.9)
-    Checking if curl is installed and in PATH: PASS\(" ")
-    Checking if systemd is installed and in PATH: PASS\(" ")
-    Checking systemd version requirement (>= 200): PASS (219)
-    Checking if group 'nogroup' exists: PASS\(" ")
-    Checking if port 53 (required by dcos-net) is in use: PASS\(" ")
-    Checking if port 5050 (required by mesos-master) is in use: PASS\(" ")
-    Checking Docker is configured with a production storage driver: PASS (overlay2)
-
-    """
-
   private static let url = "http://10.1.1.8:8080/dcos_install.sh"
 
   private func output(
-    text: String = good, status: Int = 0, error: String = "", sockets: String = "",
+    text: String = SampleOutput.preflight, status: Int = 0, error: String = "",
+    sockets: String = "",
     traces: InstallationRecord = InstallationRecord(state: "absent"),
     installer: FetchedInstaller = FetchedInstaller(url: url, sum: Samples.sum.description),
     paths: [PreflightReport.PathRecord] = []
@@ -66,7 +50,7 @@ import Testing
   }
 
   @Test func coloursAreNoPartOfALine() throws {
-    let text = Self.good.replacing("PASS", with: "\u{1b}[1mPASS") + "\u{1b}[0m\r\n"
+    let text = SampleOutput.preflight.replacing("PASS", with: "\u{1b}[1mPASS") + "\u{1b}[0m\r\n"
     #expect(try read(output(text: text)).findings.map(\.check).count == 11)
     #expect(try read(output(text: text)).failures.isEmpty)
   }
@@ -85,14 +69,15 @@ import Testing
     (#"Checking if /var/lib is mounted with "ftype=1": FAIL (ftype=0)"#, "mkfs.xfs -n ftype=1"),
   ])
   func aFailedCheckComesWithItsFix(_ line: String, _ fix: String) throws {
-    let found = try failures(of: Self.good + line + "\n", status: 1)
+    let found = try failures(of: SampleOutput.preflight + line + "\n", status: 1)
     #expect(found.count == 1)
     #expect(found.first?.fix.contains(fix) == true, "\(found)")
   }
 
   @Test func theStorageDriverEndsTheRun() throws {
     let line = "production storage driver: FAIL (devicemapper, /dev/loop0)"
-    let text = Self.good.replacing("production storage driver: PASS (overlay2)", with: line)
+    let text = SampleOutput.preflight.replacing(
+      "production storage driver: PASS (overlay2)", with: line)
     let found = try failures(of: text + "Docker is configured to use\n[0] http://x\n", status: 1)
     #expect(found.map(\.detail) == ["devicemapper, /dev/loop0"])
     #expect(found.first?.fix.contains("overlay2") == true)
@@ -101,7 +86,7 @@ import Testing
   @Test func dockersVersionIsRightlyRefusedElsewhere() throws {
     let line = "Checking docker version requirement (>= 1.6): FAIL (0.19.0)\n"
     let found = try failures(
-      of: Self.good + line, status: 1, version: DCOSVersion(1, 11, 12))
+      of: SampleOutput.preflight + line, status: 1, version: DCOSVersion(1, 11, 12))
     #expect(found.first?.fix == "install Docker 18.09")
   }
 
@@ -109,7 +94,8 @@ import Testing
     let line =
       "FAIL Is SELinux in disabled mode, permissive mode or "
       + "in enforcing mode with the targeted policy loaded?\n"
-    let found = try failures(of: Self.good + line, status: 1, version: DCOSVersion(1, 12, 0))
+    let found = try failures(
+      of: SampleOutput.preflight + line, status: 1, version: DCOSVersion(1, 12, 0))
     #expect(found.first?.fix.contains("targeted") == true)
   }
 
@@ -117,7 +103,7 @@ import Testing
     let line =
       "Checking if kernel module raid1 is loaded: "
       + "WARNING Kernel module raid1 is not loaded. DSS needs it.\n"
-    let report = try read(output(text: Self.good + line))
+    let report = try read(output(text: SampleOutput.preflight + line))
     #expect(report.failures.isEmpty)
     #expect(report.findings.last?.state == .warning)
     #expect(report.findings.last?.check == "kernel module raid1 is loaded")
@@ -125,7 +111,7 @@ import Testing
 
   @Test func anInvalidRoleIsAFailure() throws {
     let found = try failures(
-      of: Self.good + "FAIL Invalid role slave master. Role must\n", status: 1)
+      of: SampleOutput.preflight + "FAIL Invalid role slave master. Role must\n", status: 1)
     #expect(found.map(\.check) == ["Invalid role slave master. Role must"])
   }
 
@@ -146,8 +132,8 @@ import Testing
     let short = "Running preflight checks\nPASS Is SELinux disabled?\n"
     #expect(try failures(of: short, status: 0).map(\.check) == ["preflight"])
     #expect(try failures(of: "", status: 0).map(\.check) == ["preflight"])
-    #expect(try failures(of: Self.good, status: 3).map(\.check) == ["preflight"])
-    #expect(try failures(of: Self.good, status: 124).first?.detail == "timed out")
+    #expect(try failures(of: SampleOutput.preflight, status: 3).map(\.check) == ["preflight"])
+    #expect(try failures(of: SampleOutput.preflight, status: 124).first?.detail == "timed out")
   }
 
   @Test func ourOwnLookAtPortsSeesWhatTheInstallerMisses() throws {

@@ -36,13 +36,6 @@ struct Executable {
     try await run(arguments, input: input, environment: environment)
   }
 
-  /// Runs it where no network is.
-  func runAlone(_ arguments: String...) async throws -> CommandResult {
-    try await LocalProgram.run(
-      LocalScript.root + ["/usr/bin/unshare", "--net", Self.path] + arguments,
-      folder: folder.path(percentEncoded: false))
-  }
-
   /// Runs it as part of a line of the shell.
   func runInShell(_ line: String) async throws -> CommandResult {
     try await LocalProgram.run(
@@ -66,24 +59,6 @@ struct Executable {
       ["/usr/bin/script", "--quiet", "--command", command, "/dev/null"],
       folder: folder.path(percentEncoded: false))
     return result.standardOutput.replacing("\r\n", with: "\n")
-  }
-
-  /// Runs it where `/proc` is not mounted.
-  func runWithoutProc(_ argument: String) async throws -> CommandResult {
-    try await LocalProgram.run(
-      LocalScript.root + [
-        "/usr/bin/unshare", "--mount", "/bin/sh", "-c", "umount -l /proc && exec \"$0\" \"$1\"",
-        Self.path, argument,
-      ], folder: folder.path(percentEncoded: false))
-  }
-
-  /// Runs a script of bash, as root, where no network is; its first argument is the executable.
-  func runScriptAlone(_ script: String, _ arguments: [String]) async throws -> CommandResult {
-    try await LocalProgram.run(
-      [
-        "/usr/bin/unshare", "--net", "--pid", "--mount-proc", "--fork", "--kill-child", "/bin/bash",
-        "-euc", script, "bash", Self.path,
-      ] + arguments, folder: folder.path(percentEncoded: false))
   }
 
   /// The test runner lies beside the executable.

@@ -1,0 +1,58 @@
+import Foundation
+
+/// A listening TCP socket on the loopback.
+struct Listener {
+  struct Unavailable: Error, CustomStringConvertible {
+    var description: String
+  }
+
+  let descriptor: Int32
+  let port: Int
+
+  /// With `onlyReserves` it holds a port on all addresses without listening: only a server that
+  /// asks for that number gets it.
+  init(onlyReserves: Bool = false) throws {
+    descriptor = socket(AF_INET, Int32(SOCK_STREAM.rawValue) | Int32(SOCK_CLOEXEC.rawValue), 0)
+    var address = sockaddr_in()
+    address.sin_family = sa_family_t(AF_INET)
+    address.sin_addr.s_addr = onlyReserves ? 0 : UInt32(0x7F00_0001).bigEndian
+    var size = socklen_t(MemoryLayout<sockaddr_in>.size)
+    let socket = descriptor
+    var reuses: Int32 = onlyReserves ? 1 : 0
+    _ = unsafe setsockopt(
+      socket, SOL_SOCKET, SO_REUSEADDR, &reuses, socklen_t(MemoryLayout<Int32>.size))
+    let bound = unsafe withUnsafeMutablePointer(to: &address) {
+      unsafe $0.withMemoryRebound(to: sockaddr.self, capacity: 1) {
+        unsafe bind(socket, $0, size) == 0 && (onlyReserves || listen(socket, 64) == 0)
+          && getsockname(socket, $0, &size) == 0
+      }
+    }
+    port = Int(UInt16(bigEndian: address.sin_port))
+    guard bound else { throw Unavailable(description: "no loopback socket: \(errno)") }
+  }
+
+  /// Takes connections on a thread of its own, until the socket is closed.
+  func serve(_ body: @escaping @Sendable (Int32) -> Void) {
+    // After `close` the original's number may be that of another test's listener.
+    let descriptor = fcntl(self.descriptor, F_DUPFD_CLOEXEC, 0)
+    Thread.detachNewThread {
+      defer { Glibc.close(descriptor) }
+      while true {
+        let peer = accept(descriptor, nil, nil)
+        if peer < 0 { return }
+        body(peer)
+      }
+    }
+  }
+
+  /// Blocks until the client has sent something, which stays unread.
+  static func awaitBanner(from peer: Int32) {
+    var byte: UInt8 = 0
+    _ = unsafe recv(peer, &byte, 1, Int32(MSG_PEEK))
+  }
+
+  func close() {
+    shutdown(descriptor, Int32(SHUT_RDWR))
+    Glibc.close(descriptor)
+  }
+}

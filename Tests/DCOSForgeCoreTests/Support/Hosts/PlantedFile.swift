@@ -1,0 +1,56 @@
+import Foundation
+import Testing
+
+@testable import ForgeEngine
+@testable import ForgeEvents
+@testable import ForgeKeys
+@testable import ForgeModel
+@testable import ForgeState
+@testable import ForgeTestSamples
+
+/// What somebody may have planted where a private file belongs.
+enum PlantedFile: String, CaseIterable {
+  case link, fifo, folder, open
+  /// Only root can give a file to another user.
+  case foreign
+
+  /// The private files of a state directory.
+  static let names = ["id_ed25519", "lock", "journal.ndjson", "hosts/lxcm02-1"]
+
+  /// Plants it under the name in a new state directory, and expects that it is not used.
+  func expectRefusal(as name: String) async throws {
+    let scratch = try Scratch()
+    let folder = try StateDirectory(root: scratch.path, cluster: Samples.spec.name)
+    _ = try folder.keys(for: Samples.spec)
+    let (path, other) = ("\(folder.path)/\(name)", scratch.file("other"))
+    if !FileManager.default.fileExists(atPath: path) {
+      _ = FileManager.default.createFile(atPath: path, contents: Data())
+    }
+    #expect(unsafe chmod(path, 0o600) == 0)
+    switch self {
+    case .link:
+      #expect(unsafe rename(path, other) == 0 && symlink(other, path) == 0)
+    case .fifo: #expect(unsafe unlink(path) == 0 && mkfifo(path, 0o600) == 0)
+    case .folder: #expect(unsafe unlink(path) == 0 && mkdir(path, 0o700) == 0)
+    case .foreign: #expect(unsafe chown(path, 1234, 1234) == 0)
+    case .open: #expect(unsafe chmod(path, 0o666) == 0)
+    }
+    let error = await #expect(throws: ForgeError.self) { try await use(name, in: folder) }
+    #expect(error?.category == .configuration && error?.subject == path)
+    #expect(error?.advice.isEmpty == false)
+  }
+
+  private func use(_ name: String, in folder: StateDirectory) async throws {
+    switch name {
+    case "lock":
+      let clock = SystemClock()
+      let lock = try await ClusterLock(
+        folder, holder: .current("up", clock: clock), until: clock.now, clock: clock)
+      lock.release()
+    case "journal.ndjson": _ = try Journal(path: folder.journalPath)
+    default:
+      let spec = Samples.spec
+      if let fault = try folder.keys(for: spec).all.faults[spec.nodes[0].name] { throw fault }
+    }
+  }
+}

@@ -1,0 +1,27 @@
+import Testing
+
+@testable import ForgeEngine
+@testable import ForgeModel
+@testable import ForgeNodeProtocol
+@testable import ForgePlanning
+@testable import ForgeReporting
+@testable import ForgeSimulation
+@testable import ForgeTestPlans
+@testable import ForgeTestSamples
+
+/// The work to measure: a plan and its text, on an empty host or on one where everything runs.
+///
+/// The closure returns the number of steps.
+func planningWork(_ count: Int, isThere: Bool, on hosts: Int) -> () -> Int {
+  var spec = Samples.cluster(of: count)
+  spec.spread(over: hosts)
+  let wanted = Samples.wanted(spec)
+  let observed =
+    isThere ? Samples.complete(wanted) : hosts == 1 ? Samples.empty : Samples.empty(on: hosts)
+  return {
+    let plan = Planner(wanted, observed: observed).plan()
+    #expect(!PlanText(wanted.spec, plan).lines.isEmpty)
+    _ = LiveBoard(wanted.spec, plan: plan)
+    return plan.steps.count
+  }
+}

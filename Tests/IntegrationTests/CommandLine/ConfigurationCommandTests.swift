@@ -1,0 +1,30 @@
+import Foundation
+import Testing
+
+@testable import DCOSForge
+@testable import ForgeConfiguration
+@testable import ForgeModel
+@testable import ForgeTestBasics
+@testable import ForgeTestHosts
+@testable import ForgeTestSamples
+@testable import ForgeTestSandboxes
+
+/// What `init` writes, in a run without a network.
+@Suite(.limited(.io)) struct ConfigurationCommandTests {
+  /// What is left to say is what only a person can bring.
+  @Test(.needs(.isolatedState, .curl)) func initLeavesAFolderThatWorks() async throws {
+    try await Executable.inFolder { tool in
+      #expect(try await tool.run("init", "-c", "dcosforge.yaml").succeeded)
+      let program = tool.folder.appending(path: "genconf/ip-detect").path(percentEncoded: false)
+      #expect(FileManager.default.isExecutableFile(atPath: program))
+      #expect(try await tool.run("validate", "--strict").succeeded)
+      let plan = try await tool.runAlone("plan", "--state-dir", "state")
+      #expect(plan.status == .exited(3))
+      #expect(plan.standardError.contains("CentOS-7-x86_64-GenericCloud"))
+      #expect(plan.standardError.contains("down downloads.dcos.io; put a copy at /"))
+      #expect(plan.standardError.contains("images/node.qcow2"), "\(plan.standardError)")
+      #expect(plan.standardError.contains("dcos_generate_config.sh"))
+      #expect(!plan.standardError.contains("genconf"))
+    }
+  }
+}

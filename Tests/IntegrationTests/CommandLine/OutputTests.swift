@@ -1,0 +1,26 @@
+import Foundation
+import Glibc
+import Testing
+
+@testable import DCOSForge
+@testable import ForgeConfiguration
+@testable import ForgeModel
+@testable import ForgeSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestHosts
+@testable import ForgeTestSamples
+@testable import ForgeTestSandboxes
+
+/// The executable where `/proc` is missing.
+@Suite(.limited(.io)) struct OutputTests {
+  @Test(.needs(.root, .namespaces)) func withoutArgumentsOfTheProcessNothingRuns() async throws {
+    try await Executable.inFolder { program in
+      // A worker thread that starts before the check crashes about one run in twenty.
+      for _ in 0..<40 {
+        let result = try await program.runWithoutProc("status")
+        try #require(result.status == .exited(1))
+        try #require(result.standardError.contains("mount /proc"))
+      }
+    }
+  }
+}

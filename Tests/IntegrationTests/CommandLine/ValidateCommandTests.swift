@@ -1,0 +1,37 @@
+import Foundation
+import Testing
+
+@testable import ForgeKeys
+@testable import ForgeModel
+@testable import ForgeTestBasics
+@testable import ForgeTestHosts
+@testable import ForgeTestSamples
+@testable import ForgeTestSandboxes
+
+/// `plan` on a valid configuration, in a run without a network.
+@Suite(.limited(.io)) struct ValidateCommandTests {
+  /// What it needs is not known and not counted; the exit code says so.
+  @Test(.needs(.namespaces)) func planNamesTheNodesThatDidNotAnswer() async throws {
+    try await Executable.withGenconf(SampleFiles.shortConfig) { tool in
+      try tool.writeArtifacts()
+      let key = HostKey.line(of: try KeyPair.generate(comment: "").publicKey)
+      let nodes = [("boot", "bootstrap", 8), ("one", "master", 49), ("two", "agent", 13)].map {
+        "  - {names: \($0), role: \($1), address: 10.1.1.\($2), existing: {host_key: \(key)}}\n"
+      }
+      try tool.write(
+        """
+        version: 1
+        cluster: north
+        hypervisor: {uri: "test:///default"}
+        network: {name: br0, mode: bridge, cidr: 10.1.1.0/24}
+        image: {source: image}
+        dcos: {genconf: g, installer: {source: installer}}
+        nodes:
+
+        """ + nodes.joined(), to: "dcosforge.yaml")
+      let result = try await tool.runAlone("plan", "--state-dir", "state")
+      #expect(result.status == .exited(ExitStatus.unreachable.rawValue), "\(result)")
+      #expect(result.standardOutput.contains("Unreachable: boot, one, two."), "\(result)")
+    }
+  }
+}

@@ -1,0 +1,38 @@
+import Testing
+
+@testable import ForgeDCOS
+@testable import ForgeHealth
+@testable import ForgeModel
+@testable import ForgeNodeProtocol
+@testable import ForgePlanning
+@testable import ForgeReporting
+@testable import ForgeSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestHosts
+@testable import ForgeTestPlans
+@testable import ForgeTestSamples
+@testable import ForgeTestSandboxes
+
+/// The scripts that read a master, against answers past their limit.
+@Suite(.limited(.io), .needs(.sandbox)) struct ReadScriptTests {
+  private let sandbox: InstallSandbox
+  private let master = Samples.spec.nodes(.master)[0]
+
+  init() throws {
+    sandbox = try InstallSandbox()
+    try sandbox.node.write("var/stub/server.py", InstallSandbox.server)
+  }
+
+  @Test(.enabled(if: TestSize.isLarge, "64 MB of input: make test-long"))
+  func definitionsPastTheLimitCostOnlyTheirKind() async throws {
+    let result = try await sandbox.readWorkloads(
+      apps: WorkloadSamples.apps + String(repeating: " ", count: Workloads.byteLimit - 10_000),
+      jobs: WorkloadSamples.jobs + String(repeating: " ", count: 10_000))
+    let size = result.standardOutput.utf8.count
+    #expect(size < NodeTask.ask(.workloads, at: master.address).outputLimit)
+    let workloads = try Workloads(result, on: master)
+    #expect(workloads.definitions == WorkloadSamples.workloads(jobs: nil).definitions)
+    #expect(workloads.failures[.job]?.contains("exceed the limit of 64 MB") == true)
+    #expect(!ExportText(workloads, directory: "").lines.contains { $0.hasPrefix("No exported") })
+  }
+}

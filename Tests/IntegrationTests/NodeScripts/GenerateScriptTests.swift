@@ -1,0 +1,194 @@
+import Testing
+
+@testable import ForgeModel
+@testable import ForgeNodeProtocol
+@testable import ForgeTestBasics
+@testable import ForgeTestSamples
+@testable import ForgeTestSandboxes
+
+/// `dcos_generate_config.sh` as a detached unit.
+@Suite(.limited(.io), .needs(.sandbox)) struct GenerateScriptTests {
+  /// Stands for DC/OS's script: notes the run, then does what the test says.
+  private static let installer = """
+    #!/bin/bash
+    echo "run $*" >>/var/stub/runs
+    echo "Generating configuration files..."
+    . /var/stub/behaviour
+    """
+  private static let good = """
+    mkdir -p genconf/serve
+    echo 'echo install' >genconf/serve/dcos_install.sh
+    echo 7120a >genconf/serve/bootstrap.latest
+    """
+
+  private let sandbox: InstallSandbox
+  private let sum: SHA256Sum
+
+  init() throws {
+    sandbox = try InstallSandbox()
+    try sandbox.node.write("root/dcos/dcos_generate_config.sh", Self.installer)
+    try sandbox.behave(Self.good)
+    sum = SHA256Sum(hashing: Array(Self.installer.utf8))
+  }
+
+  private func script(_ inputs: String = "one", sum other: SHA256Sum? = nil) -> String {
+    let generation = GenerateRequest(
+      folder: "/root/dcos", installer: other ?? sum, inputs: inputs)
+    return NodeTask.generate(generation).script
+  }
+
+  private func run(
+    _ inputs: String = "one", before: String = ""
+  ) async throws -> (record: GenerateReport.Record, result: CommandResult) {
+    let result = try await sandbox.node.run(script(inputs), before: before)
+    let report = try NodeReport(result, of: "generating")
+    return (try report.record("generation", of: "generating"), result)
+  }
+
+  private var recorded: String? { sandbox.node.read("var/lib/dcosforge/generated") }
+
+  @Test func generatesOnceForTheSameInputs() async throws {
+    let first = try await run()
+    #expect(first.record.state == "generated" && first.record.status == 0)
+    #expect(first.result.standardError.contains("Generating configuration files..."))
+    #expect(recorded == "one\n")
+    #expect(try await run().record.state == "current")
+    #expect(sandbox.runs.count == 1)
+  }
+
+  @Test func anInstallerGeneratesOnlyAfterItsProof() async throws {
+    _ = try await run()
+    try sandbox.behave(
+      Self.good + "\ngrep -h setup_ genconf/config.yaml >genconf/cluster_packages.json || true")
+    func prove(_ id: String, giving result: String) async throws -> GenerateReport {
+      var request = GenerateRequest(folder: "/root/dcos", installer: sum, inputs: id)
+      let proof = GenerateRequest.Proof(
+        id: try #require(PackageID(id)), directory: "genconf/checks")
+      request.proof = proof
+      try sandbox.node.write("root/dcos/\(proof.root)/genconf/config.yaml", result)
+      let output = try await sandbox.node.run(NodeTask.generate(request).script)
+      return try GenerateReport(output, on: Samples.name("lxcm02"))
+    }
+    let (one, two) = ("dcos-config--setup_1", "dcos-config--setup_2")
+    #expect(try await prove(one, giving: two).failedProof == "generated: \(two)")
+    #expect(recorded == "one\n" && sandbox.runs.count == 2)
+    #expect(try await prove(one, giving: one).failedProof == nil)
+    #expect(recorded == one + "\n" && sandbox.runs.count == 4)
+    #expect(sandbox.node.read("root/dcos/proof/\(one)/genconf/config.yaml") == nil)
+    // Once is enough.
+    #expect(try await prove(two, giving: one).failedProof == nil && sandbox.runs.count == 5)
+  }
+
+  @Test func aCheckProgramThatLeftTheFilesIsMovedAside() async throws {
+    for name in ["a b", "a"] {
+      try sandbox.node.write("root/dcos/genconf/check_bins/\(name)", name)
+    }
+    #expect(try await run("genconf/check_bins/a b 0123456789abcdef").record.state == "generated")
+    #expect(sandbox.node.read("root/dcos/genconf/check_bins/a b") == "a b")
+    #expect(sandbox.node.read("root/dcos/genconf/check_bins.a") == "a")
+  }
+
+  @Test func otherInputsBeginFromScratch() async throws {
+    _ = try await run()
+    try sandbox.node.write("root/dcos/genconf/serve/stale", "of the first run")
+    #expect(try await run("two").record.state == "generated")
+    #expect(sandbox.node.read("root/dcos/genconf/serve/stale") == nil)
+    #expect(recorded == "two\n" && sandbox.runs.count == 2)
+  }
+
+  /// What nodes run stays served beside what they will run; the script's place is read from the
+  /// output, and its checksum from the file.
+  @Test func upgradesAreMadeBesideWhatIsServed() async throws {
+    _ = try await run()
+    try sandbox.node.write("root/dcos/genconf/serve/packages/old", "of the first run")
+    try sandbox.behave(
+      Self.good + """
+
+        mkdir -p genconf/serve/upgrade/$2
+        echo "for $2" >genconf/serve/upgrade/$2/dcos_node_upgrade.sh
+        printf '\\033[1mNode upgrade script URL: %s\\033[0m\\n' \
+          http://10.1.1.8:8080/upgrade/$2/dcos_node_upgrade.sh; echo done
+        """)
+    var wanted = GenerateRequest(folder: "/root/dcos", installer: sum, inputs: "two")
+    wanted.releases = [DCOSVersion(1, 11, 2), DCOSVersion(1, 11, 4)]
+    for state in ["generated", "current"] {
+      let result = try await sandbox.node.run(NodeTask.generate(wanted).script)
+      let report = try GenerateReport(result, on: Samples.name("lxcm02"))
+      #expect(report.changed == (state == "generated"))
+      #expect(report.scripts.map(\.release) == ["1.11.2", "1.11.4"])
+      #expect(report.scripts.first?.path == "/upgrade/1.11.2/dcos_node_upgrade.sh")
+      #expect(
+        report.scripts.first?.sum == SHA256Sum(hashing: Array("for 1.11.2\n".utf8)).description)
+    }
+    #expect(sandbox.node.read("root/dcos/genconf/serve/packages/old") != nil)
+    #expect(sandbox.runs.dropFirst().count == 2)
+  }
+
+  /// The record alone is not believed: what it speaks of must be there.
+  @Test func aServeFolderThatIsGoneIsMadeAgain() async throws {
+    _ = try await run()
+    try sandbox.node.remove("root/dcos/genconf/serve/dcos_install.sh")
+    #expect(try await run().record.state == "generated")
+    #expect(sandbox.runs.count == 2)
+  }
+
+  @Test func aRefusalLeavesNoRecord() async throws {
+    _ = try await run()
+    try sandbox.behave("printf '\\033[31mmaster_list: Must be IPv4\\033[0m\\n' >&2; exit 1")
+    let (record, result) = try await run("two")
+    #expect(record.state == "failed" && record.status == 1 && !record.installer)
+    #expect(recorded == nil)
+    let report = try GenerateReport(result, on: Samples.name("lxcm02"))
+    #expect(report.findings == [GenerationFinding(parameter: "master_list", "Must be IPv4")])
+    // And nothing is taken for current afterwards.
+    try sandbox.behave(Self.good)
+    #expect(try await run("two").record.state == "generated")
+  }
+
+  @Test func aGoodStatusWithoutFilesIsAFailure() async throws {
+    try sandbox.behave("exit 0")
+    let (record, result) = try await run()
+    #expect(record.state == "failed" && record.status == 0)
+    #expect(recorded == nil)
+    #expect(try !GenerateReport(result, on: Samples.name("lxcm02")).findings.isEmpty)
+  }
+
+  @Test func anInstallerThatIsNotThePlannedOneIsNotRun() async throws {
+    let result = try await sandbox.node.run(script(sum: Samples.sum))
+    let error = try #require(throws: ForgeError.self) {
+      try GenerateReport(result, on: Samples.name("lxcm02"))
+    }
+    #expect(error.summary.contains("failed verification") && sandbox.runs.isEmpty)
+  }
+
+  @Test func aLostConnectionDoesNotTearIt() async throws {
+    try sandbox.behave(InstallSandbox.untilFollowed + Self.good)
+    let before = try sandbox.lostConnection(script(), unit: "dcosforge-generate")
+    let (record, result) = try await run(before: before)
+    #expect(record.state == "joined" && record.status == 0)
+    #expect(result.standardError.contains("Generating configuration files..."))
+    #expect(sandbox.runs.count == 1 && recorded == "one\n")
+  }
+
+  @Test func aRunForOtherInputsIsAwaitedNotJoined() async throws {
+    try sandbox.behave(InstallSandbox.untilFollowed + Self.good)
+    let before = try sandbox.lostConnection(script("old"), unit: "dcosforge-generate")
+    #expect(try await run(before: before).record.state == "generated")
+    #expect(sandbox.runs.count == 2 && recorded == "one\n")
+  }
+
+  @Test func aUnitThatIsKilledIsTorn() async throws {
+    try sandbox.behave("kill -9 $PPID; sleep 0.5; exit 0")
+    let (record, result) = try await run()
+    #expect(record.state == "torn" && record.status == nil)
+    #expect(throws: ForgeError.self) { try GenerateReport(result, on: Samples.name("lxcm02")) }
+    #expect(recorded == nil)
+  }
+
+  @Test func withoutItsFolderItSaysSo() async throws {
+    try sandbox.node.remove("root/dcos")
+    let result = try await sandbox.node.run(script())
+    #expect(result.status == .exited(1))
+    #expect(result.standardError.contains("directory /root/dcos does not exist"))
+  }
+}

@@ -1,0 +1,54 @@
+import Testing
+
+@testable import ForgeModel
+@testable import ForgeNodeProtocol
+@testable import ForgeTestBasics
+@testable import ForgeTestSandboxes
+
+/// `lab/run advice` runs this script beside real Mesos.
+@Suite(.limited(.io), .needs(.sandbox)) struct MesosRepairScriptTests {
+  private let node: NodeSandbox
+
+  init() throws {
+    node = try NodeSandbox()
+    try node.link(["gzip", "readlink", "sync", "tar", "wc"])
+    try node.program("usr/local/sbin/systemctl", "echo \"$*\" >>/var/calls")
+    try node.write("opt/mesosphere/etc/mesos-master", "MESOS_WORK_DIR=/data")
+  }
+
+  private func run(_ repair: MesosRepair) async throws -> CommandResult {
+    try await node.run(NodeTask.repairMesos(repair).script)
+  }
+
+  @Test(arguments: ["", "its own entries"])
+  func onlyAnEmptyReplicaIsReplaced(content: String) async throws {
+    let log = "data/replicated_log/000003.log"
+    try node.write(log, "entries")
+    #expect(try await run(.packLog).succeeded)
+    try node.write(log, content)
+    #expect(try await run(.installLog).succeeded)
+    #expect(node.read(log) == (content.isEmpty ? "entries" : content))
+    let calls = "stop dcos-mesos-master.service\nstart --no-block dcos-mesos-master.service\n"
+    #expect(node.read("var/calls") == calls + calls)
+  }
+
+  @Test func theOverlayLogIsCopiedOutsideTheWorkDirectory() async throws {
+    let logs = ["data/", "var/lib/dcos/mesos/master/overlay_"].map { $0 + "replicated_log/3.log" }
+    for log in logs { try node.write(log, log) }
+    #expect(try await run(.packLog).succeeded)
+    for log in logs { try node.write(log, "") }
+    #expect(try await run(.installLog).succeeded)
+    for log in logs { #expect(node.read(log) == log) }
+  }
+
+  @Test func anEmptyReplicaIsNotHandedOn() async throws {
+    try node.write("data/replicated_log/000003.log", "")
+    #expect(try await run(.packLog).standardError.contains("no replica on disk"))
+    #expect(node.read("var/calls") == nil)
+  }
+
+  @Test func anAgentWithAContainerKeepsItsID() async throws {
+    try node.program("usr/local/sbin/docker", "echo 0123abcd")
+    #expect(try await run(.resetAgent(.agent)).standardError.contains("tasks are running"))
+  }
+}

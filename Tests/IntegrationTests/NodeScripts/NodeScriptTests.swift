@@ -1,0 +1,49 @@
+import Foundation
+import Testing
+
+@testable import ForgeModel
+@testable import ForgeNodeProtocol
+@testable import ForgeTestBasics
+@testable import ForgeTestHosts
+@testable import ForgeTestSandboxes
+
+/// The common base of the scripts, run by a real bash.
+@Suite(.limited(.io)) struct NodeScriptTests {
+  private struct Value: Codable, Hashable { var value: String }
+
+  static let hostile = [
+    "", "plain", "it's", "'; rm -rf /; '", "$(id) `id` ${x} \\ \" !", "line\nline\r\n\ttab",
+    "-n", "*?[a]{b,c}~", "\u{1}\u{1f}\u{7f}", "é ü 日本 😀 \u{fffd}", "a\\'b", "\\", "]^[",
+    String(repeating: "x'\"\\\n", count: 500),
+  ]
+
+  @Test(.needs(.namespaces), arguments: hostile)
+  func anyValueSurvivesQuotingAndJSON(_ text: String) async throws {
+    let script = NodeScript(
+      [("value", .text(text)), ("all", .list(["a b", text, ""]))],
+      files: [
+        Array(#"json v value "$value""#.utf8),
+        Array(#"for each in "${all[@]}"; do json l value "$each"; done; finish"#.utf8),
+      ])
+    let report = try NodeReport(await LocalScript.run(script.text), of: "echo")
+    #expect(report.records("v") == [Value(value: text)])
+    #expect(report.records("l") == ["a b", text, ""].map(Value.init))
+  }
+
+  @Test(.needs(.namespaces)) func bytesThatAreNoUTF8BecomeReplacements() async throws {
+    let hostile = #"$'a\xff\xc3z\xed\xa0\x80\xe2\x82\xac\xf5\xc0\xaf'"#
+    let script = NodeScript(files: [Array("json v value \(hostile); finish".utf8)])
+    let report = try NodeReport(await LocalScript.run(script.text), of: "echo")
+    let bad = "\u{fffd}"
+    #expect(
+      report.records("v")
+        == [Value(value: "a\(bad)\(bad)z\(bad)\(bad)\(bad)€\(bad)\(bad)\(bad)")])
+  }
+
+  @Test(.needs(.root)) func aScriptThatIsNotRunByRootSaysSo() async throws {
+    let script = NodeScript(files: [Array("finish\n".utf8)]).text
+    let result = try await LocalScript.run(script, prefix: ["/usr/bin/setpriv", "--reuid=65534"])
+    #expect(result.status == .exited(1))
+    #expect(result.standardError.contains("must run as root"))
+  }
+}

@@ -1,0 +1,282 @@
+import FoundationEssentials
+import Testing
+
+@testable import ForgeModel
+@testable import ForgeNodeProtocol
+@testable import ForgePlanning
+@testable import ForgeState
+@testable import ForgeTestBasics
+@testable import ForgeTestSamples
+@testable import ForgeTestSandboxes
+
+/// The script of `restore`; `lab/run drill` runs it beside real ZooKeeper and etcd.
+@Suite(.limited(.io), .needs(.sandbox)) struct RestoreScriptTests {
+  private static let fence = "etc/systemd/system/dcos-exhibitor.service.d/dcosforge-restore.conf"
+  private static let later = BackupSandbox.logs + "/log.900000001"
+  private static let accepted = BackupSandbox.snapshots + "/acceptedEpoch"
+
+  private let box: BackupSandbox
+  private var node: NodeSandbox { box.node }
+
+  /// A backup is uploaded, and every store has changed since.
+  init() async throws {
+    box = try await BackupSandbox()
+    try await box.shell("mv \(try await box.archive()) .\(RestoreRequest.archivePath)")
+    try node.write(Self.later, "new")
+    try node.write(Self.accepted, "9")
+    try node.write("var/stub/users", "new")
+    try node.write("var/stub/keys", #""key" new"#)
+    _ = try node.takeCalls()
+  }
+
+  private var stores: [String?] { [Self.later, "var/stub/users", "var/stub/keys"].map(node.read) }
+
+  @Test func aRestoreKeepsWhatItReplacesAndEachPartCanBeRepeated() async throws {
+    try await box.restore(.stage, .stage)
+    #expect(stores == ["new", "new", #""key" new"#])
+    let calls = try node.takeCalls()
+    #expect(calls.allSatisfy { $0.hasPrefix("etcdctl snapshot restore") })
+    #expect(calls.last?.contains(",etcd-10.1.1.51=https://10.1.1.51:2380 ") == true)
+
+    try await box.restore(.replace, .replace)
+    #expect(node.read(Self.fence)?.contains("exit 1") == true)
+    #expect(
+      try node.takeCalls().contains(
+        "systemctl stop dcos-marathon.service dcos-exhibitor.service dcos-etcd.service"))
+
+    try await box.restore(.resume, .resume, .keys, .keys, .users, .users)
+    #expect(stores == [nil, "CREATE old;", #"{"key":"old"}"#] && node.read(Self.fence) == nil)
+    #expect(node.read("\(BackupSandbox.zooKeeper)/snapshot/myid") == "1")
+    let directory = "\(BackupSandbox.zooKeeper)/transactions"
+    let kept = try box.names(in: directory).filter { $0.contains("replaced") }
+    #expect(kept.map { node.read("\(directory)/\($0)/log.900000001") } == ["new"])
+
+    try node.write("run/dcos/dcos-bouncer/bouncer_private.key", "of the replaced database")
+    _ = try node.takeCalls()
+    try await box.restore(.clients)
+    #expect(node.read("run/dcos/dcos-bouncer/bouncer_private.key") == nil)
+    #expect(
+      try node.takeCalls().map { $0.split(separator: " ").last } == [
+        "dcos-bouncer.service", "dcos-adminrouter.service", "dcos-calico-felix.service",
+      ])
+    let left = try box.names(in: "var/lib/dcosforge")
+    #expect(left.map { node.read("var/lib/dcosforge/\($0)") } == ["new"], "\(left)")
+  }
+
+  @Test func anUncompressedBackupIsRestored() async throws {
+    try await box.shell("a=.\(RestoreRequest.archivePath); mkdir b; zcat $a >b/m.tar; cp b/* $a")
+    #expect(try await BackupArchive.read(node.root.path + "/b").unverified.isEmpty)
+    try await box.restore(.stage, .replace)
+    #expect(node.read(Self.later) == nil)
+    try await box.shell("tar -cf b/m.tar \(BackupSandbox.zooKeeper)")
+    let error = await #expect(throws: ForgeError.self) {
+      try await BackupArchive.read(node.root.path + "/b")
+    }
+    #expect(error?.summary == "is uncompressed and has no checksums")
+  }
+
+  private func rebuild(_ parts: RestoreRequest.Part...) async throws {
+    for part in parts { try await box.restore(part) { $0.rebuilds = true } }
+  }
+
+  @Test func aNewMasterIsFencedUntilItHasTheSurvivorsData() async throws {
+    let logs = ["", "overlay_"].map { "var/lib/dcos/mesos/master/\($0)replicated_log/1.log" }
+    for log in logs { try node.write(log, "replica") }
+    try await box.shell("rm \(Self.later)")
+    let position = try await box.restore(.fenceSource) { $0.rebuilds = true }
+    #expect(Int64(position?.note ?? "") ?? 0 > 1 << 32)
+    let saved = try BackupReport(try await box.backUp { $0.isOffline = true }, on: box.master.name)
+    _ = try await BackupArchive.read(node.root.path + saved.path)
+
+    try await box.shell("rm -r var/lib/dcos/mesos \(BackupSandbox.zooKeeper) \(Self.fence)")
+    try node.write("var/lib/dcos/cockroach/store", "no quorum")
+    try await rebuild(.fenceTarget, .space)
+    #expect(node.read(Self.fence)?.contains("exit 1") == true)
+    await #expect(throws: ForgeError.self) { try await rebuild(.replace) }
+    await #expect(throws: ForgeError.self) { try await box.restore(.resume) }
+    try await box.shell("mv .\(saved.path) .\(RestoreRequest.archivePath)")
+    try await rebuild(.stage, .replace, .resume, .replace, .resume, .finish, .replace)
+    #expect(logs.map(node.read) == ["replica", "replica"] && node.read(Self.accepted) == "9")
+    #expect(try box.names(in: "var/lib/dcos/cockroach").isEmpty && node.read(Self.fence) == nil)
+    try await box.shell(#"grep -aq 'cockroach/nodes.*"nodes": ..}' $l/log.*"#)
+  }
+
+  /// Data of ZooKeeper 3.4.14 from other masters, without a manifest: three open sessions, and an
+  /// ephemeral node each in the snapshot and the log.
+  ///
+  /// With `expected.log`, 3.4.14 and 3.8.0 served neither, and listed the sample's masters in
+  /// `/etcd/nodes`.
+  private func uploadForeignData(after change: String) async throws {
+    let recorded = ProjectTree.root + "/Tests/DCOSForgeCoreTests/NodeProtocol/Recorded/backup"
+    try await box.shell(
+      """
+      mkdir foreign; cd foreign; tar -xzf '\(recorded)/sessions.tar.gz' --no-same-owner
+      \(change)
+      tar -czf ..\(RestoreRequest.archivePath) var
+      """)
+  }
+
+  @Test(arguments: [
+    "true", "rm $s/snapshot.*", "head -c 99 $s/snapshot.100000013 >$s/snapshot.10000001f",
+    "head -c 999 $s/snapshot.100000013 >$s/snapshot.10000001f; seal $s/snapshot.10000001f",
+    "head -c 40 $l/log.100000015 >$l/log.100000020",
+  ])
+  func sessionsAreClosedAndMembersRewrittenBeforeZooKeeperStarts(change: String) async throws {
+    try await uploadForeignData(after: change)
+    try await box.restore(.stage, .stage, .replace) { $0.stores = [.zooKeeper] }
+    try await box.shell("cmp foreign/expected.log $l/log.100000020")
+    // Only a backup's second attempt looks past a snapshot that seems complete.
+    if change.contains("seal") { try await box.shell("rm $s/snapshot.10000001f") }
+    let next = try await BackupArchive.read(try await box.archive())
+    #expect(!next.unverified.contains(.zooKeeper))
+  }
+
+  @Test func dataWhoseSessionsCannotBeReadAreNotStaged() async throws {
+    try await uploadForeignData(after: "flip $l/log.100000015 40")
+    await #expect(throws: ForgeError.self) {
+      try await box.restore(.stage) { $0.stores = [.zooKeeper] }
+    }
+    #expect(try box.names(in: "\(BackupSandbox.zooKeeper)/transactions") == ["version-2"])
+  }
+
+  private func stageCalicoNodes(ofMastersIn subnet: String) async throws {
+    let members = (49...51).map { #"{"name":"etcd-\#(subnet).\#($0)"}"# }.joined()
+    try node.write("etcd.db", members + "/calico/resources/v3/projectcalico.org/nodes/a")
+    try node.program("opt/mesosphere/bin/etcd", "true")
+    try await box.shell("tar -czf .\(RestoreRequest.archivePath) etcd.db")
+    try await box.restore(.stage) { $0.stores = [.etcd] }
+  }
+
+  @Test(arguments: [("10.1.1", false), ("10.2.2", true)])
+  func calicoNodesAreDeletedOnlyOnOtherMasters(subnet: String, isEdited: Bool) async throws {
+    try await stageCalicoNodes(ofMastersIn: subnet)
+    let staged = node.read("var/lib/dcos/etcd/default.etcd.restore/db")
+    #expect(staged == (isEdited ? "edited\n" : node.read("etcd.db")))
+  }
+
+  @Test func calicoNodesThatCannotBeDeletedAreNotStaged() async throws {
+    try node.write("var/stub/down", "the temporary etcd")
+    await #expect(throws: ForgeError.self) { try await stageCalicoNodes(ofMastersIn: "10.2.2") }
+    #expect(try box.names(in: "var/lib/dcos/etcd") == ["default.etcd"])
+  }
+
+  @Test func aSkippedEtcdIsNotRestored() async throws {
+    try box.skipEtcd()
+    let error = await #expect(throws: ForgeError.self) { try await box.restore(.space) }
+    #expect(error?.description.contains("etcd is disabled") == true)
+    try await box.restore(.space) { $0.stores = [.zooKeeper] }
+  }
+
+  @Test func thereMustBeRoomForASecondRun() async throws {
+    try node.program("usr/local/sbin/df", "printf 'head\\nfs 9 9 1800000 9%% /\\n'")
+    await #expect(throws: ForgeError.self) {
+      try await box.restore(.space) { $0.unpacked = .gibibytes(1) }
+    }
+    try node.write(Self.fence, "of an interrupted restore")
+    try await box.restore(.space) { $0.unpacked = .gibibytes(1) }
+  }
+
+  @Test(arguments: [(Int64(5), "9"), (30_000_000, "30000000")])
+  func theEpochNeverGoesBack(least: Int64, expected: String) async throws {
+    try await box.restore(.stage, .replace) { $0.epoch = least }
+    #expect(node.read(Self.accepted) == expected)
+  }
+
+  /// The other masters may not have their ZooKeeper data yet.
+  @Test func onePartLeavesTheOthersAndTheirFenceAlone() async throws {
+    try node.write(Self.fence, "of an interrupted restore")
+    try await box.restore(.stage, .replace, .resume, .keys, .users, .clients) {
+      $0.stores = [.etcd]
+    }
+    #expect(stores == ["new", "new", #"{"key":"old"}"#] && node.read(Self.fence) != nil)
+    #expect(try !node.takeCalls().contains { $0.contains("exhibitor") || $0.contains("bouncer") })
+  }
+
+  @Test func usersThatCannotBeSavedAreReplacedOnlyByForce() async throws {
+    try await box.restore(.stage)
+    try node.remove("var/stub/users")
+    await #expect(throws: ForgeError.self) { try await box.restore(.users) }
+    #expect(node.read("var/stub/users") == nil)
+    let report = try await box.restore(.users) { $0.force = true }
+    #expect(report?.kept == "" && report?.note == "the previous database could not be saved")
+    #expect(node.read("var/stub/users") == "CREATE old;")
+  }
+
+  /// It has no v2 keys, and the second run finds only newer ones in the restored etcd.
+  @Test func aRecordedBackupOfFormat3IsRestoredWithTheCurrentKeys() async throws {
+    let recorded = ProjectTree.root + "/Tests/DCOSForgeCoreTests/Released/Recorded/f3c29dd"
+    try await box.shell("cp '\(recorded)/backup.tar.gz' .\(RestoreRequest.archivePath)")
+    try node.write("var/stub/down", "10.1.1.49:2379 10.1.1.50:2379 10.1.1.51:2379")
+    await #expect(throws: ForgeError.self) { try await box.restore(.stage) }
+    try node.write("var/stub/down", "10.1.1.49:2379")
+    try await box.restore(.stage, .replace, .resume)
+    try node.write("var/stub/keys", #""key" of a client"#)
+    try await box.restore(.stage, .replace, .resume, .keys, .users)
+    #expect(stores == [nil, "-- users\n", #""key" new"#])
+    #expect(node.read(BackupSandbox.logs + "/log.1") == "live\n")
+    #expect(node.read("var/lib/dcos/etcd/default.etcd/db") == "etcd\n")
+  }
+
+  /// As 52b4c04 wrote it: a directory with an archive for each node, without a manifest, and with
+  /// a link in the place of dcos-version.json.
+  @Test func aBackupOfAReleasedVersionIsRestored() async throws {
+    try node.write(
+      "answers/packages", "/opt/mesosphere/packages/mesos--1\n/p/dcos-config--setup_1\n")
+    try node.remove(Self.later)
+    try await box.shell(
+      """
+      v=opt/mesosphere/etc/dcos-version.json; ln -sf /opt/mesosphere/packages/x/v.json $v; mkdir b
+      tar -czf b/lxzk01.tar.gz -C answers . -C .. var/lib/dcos/cluster-id $v
+      tar -czf b/lxzk02.tar.gz --exclude='myid*' -C answers . -C .. var/lib/dcos/cluster-id $v \\
+        \(BackupSandbox.zooKeeper)
+      cp b/lxzk02.tar.gz .\(RestoreRequest.archivePath)
+      """)
+    let archive = try await BackupArchive.read(node.root.path + "/b")
+    #expect(archive.path.hasSuffix("/lxzk02.tar.gz") && archive.stores == [.zooKeeper])
+    #expect(archive.unverified.isEmpty)
+    var about = NodeDescription.Record(hostname: "", address: "")
+    for (packages, fits) in [("mesos--1\ndcos-config--setup_2", true), ("mesos--2", false)] {
+      about.packages = packages
+      let text = NodeDescription.text(
+        about, InstallationRecord(state: "absent"), ActiveConfiguration())
+      let own = try NodeDescription(CommandResult(status: .exited(0), standardOutput: text), on: "")
+      #expect(archive.hasVersion(of: own) == fits)
+    }
+
+    try node.write(Self.later, "new")
+    try await box.restore(.stage, .replace, .resume) { $0.stores = archive.stores }
+    #expect(stores == [nil, "new", #""key" new"#])
+  }
+
+  @Test(arguments: [
+    ("", true, "saved"), ("newer", false, "newer"), ("of new masters", true, "saved"),
+  ])
+  func theOverlayLogReturnsWhereItIsLost(current: String, isLost: Bool, expected: String)
+    async throws
+  {
+    let log = "var/lib/dcos/mesos/master/overlay_replicated_log/1.log"
+    try node.write(log, "saved")
+    try node.remove(Self.later)
+    let path = try await box.archive()
+    #expect(try await BackupArchive.read(path).hasOverlay)
+    try await box.shell("mv \(path) .\(RestoreRequest.archivePath)")
+    try node.write(log, current)
+    try await box.restore(.stage, .replace) { $0.replacesOverlay = isLost }
+    #expect(node.read(log) == expected)
+  }
+
+  @Test func aStoreOnItsOwnMountIsRebuilt() async throws {
+    try node.link(["mountpoint"])
+    try node.write("var/lib/dcos/cockroach/store", "no quorum")
+    try await rebuild(.fenceSource, .stage)
+    var request = RestoreRequest(.replace, on: box.master, of: Samples.spec)
+    request.rebuilds = true
+    for _ in 1...2 {
+      let result = try await node.run(
+        "mount --bind /var/lib/dcos/cockroach{,} || exit\n" + NodeTask.restore(request).script)
+      #expect(result.succeeded, "\(result.standardError)")
+    }
+    let kept = try box.names(in: "var/lib/dcos/cockroach")
+    #expect(kept.map { node.read("var/lib/dcos/cockroach/\($0)/store") } == ["no quorum"])
+  }
+}

@@ -1,0 +1,109 @@
+import Foundation
+import Testing
+
+@testable import ForgeModel
+@testable import ForgeNodeProtocol
+@testable import ForgeTestBasics
+@testable import ForgeTestSamples
+@testable import ForgeTestSandboxes
+
+/// The scripts that change authorized keys and resolvers.
+@Suite(.limited(.io), .needs(.sandbox)) struct SettingsScriptTests {
+  private let node = Samples.name("lxb001")
+  private let file = "root/.ssh/authorized_keys"
+  private let lines = ["ssh-rsa AAAAown", "no-pty ssh-rsa AAAAold a", "ssh-rsa AAAAolder b"]
+  private let new = "ssh-rsa AAAAnew it's $(me) %s \\"
+  private let servers = ["9.9.9.9", "1.1.1.1"].map(Samples.address)
+
+  private func sandbox() throws -> NodeSandbox {
+    let sandbox = try NodeSandbox()
+    try sandbox.link(["sync", "stat"])
+    try sandbox.write("etc/passwd", "root:x:0:0:root:/root:/bin/bash\n")
+    try sandbox.write(file, lines.joined(separator: "\n"))
+    return sandbox
+  }
+
+  private func edit(_ sandbox: NodeSandbox, before: String = "") async throws -> KeysReport {
+    var edit = KeyEdit(own: "AAAAown")
+    (edit.remove, edit.append, edit.after) = (["AAAAown", "AAAAold", "AAAAnew"], [new], [new])
+    let script = NodeTask.setKeys(account: "root", edit).script
+    return try KeysReport(try await sandbox.run(script, before: before), on: node)
+  }
+
+  @Test func anEditKeepsOtherKeysTheLinkAndTheMode() async throws {
+    let sandbox = try sandbox()
+    for before in ["mv /\(file) /etc/keys; chmod 640 /etc/keys; ln -s /etc/keys /\(file)", ""] {
+      let report = try await edit(sandbox, before: before)
+      #expect(report.file == [lines[0], lines[2], new] && report.added == [new])
+    }
+    let status = try await sandbox.run("readlink /\(file); stat -c %a /etc/keys")
+    #expect(status.standardOutput == "/etc/keys\n640\n")
+  }
+
+  @Test func threeHundredRSA4096KeysAreReadBack() async throws {
+    let sandbox = try sandbox()
+    let line = "ssh-rsa \(String(repeating: "A", count: 716)) jo@example.org\n"
+    try sandbox.write(file, String(repeating: line, count: 300))
+    let result = try await sandbox.run(NodeTask.setKeys(account: "root", nil).script)
+    #expect(try KeysReport(result, on: node).file.count == 300)
+  }
+
+  @Test func aFullDiskStillRevokes() async throws {
+    let sandbox = try sandbox()
+    try sandbox.program("usr/local/sbin/cp", "echo 'No space left on device' >&2; exit 1\n")
+    await #expect(throws: ForgeError.self) { _ = try await edit(sandbox) }
+    #expect(sandbox.read(file) == lines.joined(separator: "\n").replacing("no-pty", with: "#o-pty"))
+  }
+
+  @Test func aFileThatSSHDoesNotReadIsAnError() async throws {
+    let sandbox = try sandbox()
+    try sandbox.write(file, lines[1])
+    await #expect(throws: ForgeError.self) { _ = try await edit(sandbox) }
+    #expect(sandbox.read(file) == lines[1])
+  }
+
+  @Test func onlyPublicKeysAreReadFromTheUserData() async throws {
+    let sandbox = try sandbox()
+    var spec = Samples.spec
+    spec.ssh.authorizedKeys = ["from=\"a\" " + new]
+    let host = ClusterKeys.Host(
+      key: .init(privateText: "SECRET", publicLine: "", publicBytes: []), generation: 1)
+    let keys = ClusterKeys(userPublicLine: lines[0], hosts: [spec.nodes[0].name: host])
+    let files = try CloudInit(spec, keys: keys).files(for: spec.nodes[0])
+    try sandbox.write("var/lib/cloud/instance/user-data.txt", files["user-data"] ?? "")
+    let result = try await sandbox.run(NodeTask.setKeys(account: "root", nil).script)
+    let expected = KeysReport(file: lines, seed: [lines[0]] + spec.ssh.authorizedKeys)
+    #expect(try KeysReport(result, on: node) == expected)
+    #expect(!result.standardOutput.contains("SECRET"))
+  }
+
+  @Test(arguments: [
+    (
+      "sysconfig/network-scripts/ifcfg-eth0", "DNS1=a\nDNS2=b\nDNS3=c", "DNS1=9.9.9.9\nDNS2=1.1.1.1"
+    ),
+    ("systemd/network/10-cloud-init-eth0.network", "DNS=a b", "DNS=9.9.9.9\nDNS=1.1.1.1"),
+    (
+      "network/interfaces.d/50-cloud-init", " dns-nameservers a", " dns-nameservers 9.9.9.9 1.1.1.1"
+    ),
+    ("NetworkManager/system-connections/cloud-init-eth0", "dns=a;", "dns=9.9.9.9;1.1.1.1;"),
+  ])
+  func resolversAreSetForLaterBoots(_ path: String, _ old: String, _ new: String) async throws {
+    let sandbox = try sandbox()
+    try sandbox.write("etc/\(path)", "first\n\(old)\nlast\n")
+    try sandbox.write("etc/resolv.conf", "nameserver 10.1.1.1\nsearch x\n")
+    for _ in 1...2 {
+      let result = try await sandbox.run(NodeTask.setResolvers(servers).script)
+      #expect(try ResolversReport(result, on: node).servers == servers)
+      #expect(sandbox.read("etc/\(path)") == "first\n\(new)\nlast\n")
+      #expect(
+        sandbox.read("etc/resolv.conf") == "search x\nnameserver 9.9.9.9\nnameserver 1.1.1.1\n")
+    }
+  }
+
+  @Test func theResolvConfOfDCOSStays() async throws {
+    let sandbox = try sandbox()
+    try sandbox.write("etc/resolv.conf", "nameserver 198.51.100.1\n")
+    #expect(try await sandbox.run(NodeTask.setResolvers(servers).script).succeeded)
+    #expect(sandbox.read("etc/resolv.conf") == "nameserver 198.51.100.1\n")
+  }
+}

@@ -1,0 +1,198 @@
+import Foundation
+import Testing
+
+@testable import ForgeModel
+@testable import ForgeNodeProtocol
+@testable import ForgeTestBasics
+@testable import ForgeTestSamples
+@testable import ForgeTestSandboxes
+
+/// Proxy, certificates and the operator's scripts on a sandboxed node.
+@Suite(.limited(.io), .needs(.sandbox, .openssl)) struct SiteScriptTests {
+  private static let proxy = "http://jo:p%40ss@proxy:3128"
+  private static let dropIn = "etc/systemd/system/docker.service.d/dcosforge-proxy.conf"
+  private static let anchor = "etc/pki/ca-trust/source/anchors/dcosforge.crt"
+
+  /// Makes a self-signed certificate, as `/root/NAME.pem`.
+  private func certificate(_ name: String, subject: String = "ca", in sandbox: NodeSandbox)
+    async throws -> String
+  {
+    _ = try await sandbox.run(
+      "openssl req -config /host/etc/ssl/openssl.cnf -x509 -newkey ed25519 -nodes "
+        + "-keyout /dev/null -subj /CN=\(subject) -out /root/\(name).pem")
+    return try #require(sandbox.read("root/\(name).pem"))
+  }
+
+  private func prepared() async throws -> (NodeSandbox, Preparation) {
+    let sandbox = try Preparing.sandbox()
+    try sandbox.link(["openssl"])
+    try sandbox.program("usr/local/sbin/update-ca-trust", "echo update-ca-trust >>/var/stub/calls")
+    var preparation = Preparing.preparation()
+    preparation.proxy = ProxySpec(url: Self.proxy, exceptions: ["a", ".b"])
+    preparation.certificates = String(try await certificate("a", in: sandbox).dropLast())
+    return (sandbox, preparation)
+  }
+
+  @Test func proxyAndCertificatesComeBeforeYumAndGoWithTheirKeys() async throws {
+    let (sandbox, preparation) = try await prepared()
+    let items = try await Preparing.prepare(sandbox, preparation)
+    #expect(items["proxy"]?.state == .fixed && items["certificates"]?.state == .fixed)
+    #expect(!"\(items)".contains("p%40ss"))
+    let calls = try sandbox.takeCalls().filter { $0.hasPrefix("yum") || $0.hasPrefix("update-ca") }
+    #expect(calls.first == "update-ca-trust" && !calls.joined().contains("p%40ss"))
+    #expect(sandbox.read("var/stub/yum-proxy") == "\(Self.proxy) a,.b\n")
+    #expect(sandbox.read(Self.dropIn)?.contains("HTTPS_PROXY=http://jo:p%%40ss@proxy:3128") == true)
+    let mode = try FileManager.default.attributesOfItem(
+      atPath: sandbox.root.appending(path: Self.dropIn).path)[.posixPermissions]
+    #expect((mode as? NSNumber)?.intValue == 0o600)
+    #expect(sandbox.read(Self.anchor) == preparation.certificates + "\n")
+    #expect(try await Preparing.facts(sandbox, preparation).prerequisites.filter(\.isToDo) == [])
+
+    _ = try await Preparing.prepare(sandbox)
+    #expect(sandbox.read(Self.dropIn) == nil && sandbox.read(Self.anchor) == nil)
+    #expect(try sandbox.takeCalls().contains("systemctl restart docker.service"))
+  }
+
+  /// `a`, `b` and the operator's `own` share a subject, and so a hash.
+  @Test func mesosTrustsEachCertificateAndKeepsTheOperators() async throws {
+    let (sandbox, first) = try await prepared()
+    var preparation = first
+    let folder = "/var/lib/dcos/pki/tls/certs"
+    func trusted() async throws -> String {
+      try await sandbox.run(
+        "for name in a b c own; do openssl verify -no-CAfile -CApath \(folder) /root/$name.pem "
+          + ">/dev/null && printf '%s ' $name; done"
+      ).standardOutput
+    }
+    preparation.certificates +=
+      try await "\n" + certificate("b", in: sandbox)
+      + certificate("c", subject: "other", in: sandbox).dropLast()
+    #expect(
+      try await Preparing.prepare(sandbox, preparation)["certificates:mesos"]?.state == .fixed)
+    #expect(try await trusted() == "a b c ")
+    _ = try await certificate("own", in: sandbox)
+    _ = try await sandbox.run(
+      "cp /root/own.pem \(folder)/$(openssl x509 -noout -hash </root/a.pem).2")
+    #expect(try await trusted() == "a b c own ")
+    _ = try await Preparing.prepare(sandbox)
+    #expect(try await trusted() == "own ")
+
+    preparation.certificates = "-----BEGIN CERTIFICATE-----\nAA\n-----END CERTIFICATE-----"
+    let item = try await Preparing.prepare(sandbox, preparation)["certificates:mesos"]
+    #expect(item?.state == .failed && item?.detail.contains("openssl failed") == true)
+  }
+
+  @Test func dockerIsNotRestartedUnderDCOS() async throws {
+    let (sandbox, preparation) = try await prepared()
+    _ = try await Preparing.prepare(sandbox)
+    try sandbox.write("opt/mesosphere/active/dcos-config", "")
+    try sandbox.write("etc/mesosphere/roles/master", "")
+    _ = try sandbox.takeCalls()
+    #expect(try await Preparing.prepare(sandbox, preparation)["proxy"]?.state == .fixed)
+    #expect(try !sandbox.takeCalls().contains("systemctl restart docker.service"))
+  }
+
+  private func run(_ script: OperatorScript, in sandbox: InstallSandbox, before: String = "")
+    async throws -> ScriptReport
+  {
+    try ScriptReport(
+      await sandbox.node.run(NodeTask.runScript(script).script, before: before), on: Preparing.node)
+  }
+
+  private static let retired = "[base]\nbaseurl=http://mirror.centos.org/centos/7/\n"
+
+  @Test func aScriptFindsRepositoriesAndCertificates() async throws {
+    let sandbox = try InstallSandbox()
+    try sandbox.node.program("usr/local/sbin/update-ca-trust", "")
+    try sandbox.node.write("etc/yum.repos.d/base.repo", Self.retired)
+    var spec = Samples.spec
+    spec.packages = Preparing.preparation().packages
+    let text = "grep -h -e baseurl -e PEM /etc/yum.repos.d/*.repo /\(Self.anchor) >/var/stub/runs"
+    let script = Samples.script(text, of: spec, certificates: "PEM")
+    #expect(try await run(script, in: sandbox).state == .succeeded)
+    #expect(
+      sandbox.runs == [
+        "baseurl=http://vault.centos.org/centos/7/ "
+          + "https://archive.kernel.org/centos-vault/7.9.2009/",
+        "baseurl=file:///srv/rpm", "PEM",
+      ])
+  }
+
+  @Test func aScriptDoesNotRunWithoutItsCertificates() async throws {
+    let sandbox = try InstallSandbox()
+    try sandbox.node.program("usr/local/sbin/update-ca-trust", "echo no room; exit 1")
+    let error = await #expect(throws: ForgeError.self) {
+      try await run(Samples.script("echo ran >/var/stub/runs", certificates: "PEM"), in: sandbox)
+    }
+    #expect(error?.observed.contains("no room") == true && sandbox.runs.isEmpty)
+  }
+
+  @Test func aRepositoryThatAScriptAddsIsNotReplaced() async throws {
+    let sandbox = try InstallSandbox()
+    try sandbox.node.write("etc/yum.repos.d/base.repo", Self.retired)
+    var spec = Samples.spec
+    spec.packages = Preparing.preparation().packages
+    spec.packages.replacesRepositories = true
+    for text in [": >epel.repo", "ls *.repo >/var/stub/runs"] {
+      _ = try await run(Samples.script("cd /etc/yum.repos.d; " + text, of: spec), in: sandbox)
+    }
+    #expect(sandbox.runs == ["dcosforge-lab.repo", "epel.repo"])
+  }
+
+  @Test(arguments: [false, true])
+  func anImportedNodeKeepsItsRepositories(isImported: Bool) async throws {
+    let sandbox = try InstallSandbox()
+    try sandbox.node.write("etc/yum.repos.d/base.repo", Self.retired)
+    try sandbox.node.write("opt/mesosphere/active/dcos-config", "")
+    var spec = Samples.spec
+    if isImported { spec.imported = ImportedSpec(clusterID: "c") }
+    #expect(try await run(Samples.script("true", of: spec), in: sandbox).state == .succeeded)
+    #expect((sandbox.node.read("etc/yum.repos.d/base.repo") == Self.retired) == isImported)
+  }
+
+  @Test(arguments: [false, true])
+  func aScriptDisablesNoRepositoryOfARunningNode(isRunning: Bool) async throws {
+    let sandbox = try InstallSandbox()
+    try sandbox.node.write("etc/yum.repos.d/own.repo", "[own]\n")
+    if isRunning { try sandbox.node.write("opt/mesosphere/active/dcos-config", "") }
+    var spec = Samples.spec
+    spec.packages.replacesRepositories = true
+    #expect(try await run(Samples.script("true", of: spec), in: sandbox).state == .succeeded)
+    #expect((sandbox.node.read("etc/yum.repos.d/own.repo") != nil) == isRunning)
+  }
+
+  @Test func aScriptRunsOnceForEachContent() async throws {
+    let sandbox = try InstallSandbox()
+    var spec = Samples.spec
+    spec.site.proxy = ProxySpec(url: Self.proxy)
+    let line = "echo \"$DCOSFORGE_NODE $DCOSFORGE_ROLE $https_proxy it's\" >>/var/stub/runs\n"
+    let (first, second) = (Samples.script(line, of: spec), Samples.script("#!/bin/sh\n" + line))
+    #expect(try await run(first, in: sandbox).state == .succeeded)
+    #expect(try await run(first, in: sandbox).state == .current)
+    #expect(try await run(second, in: sandbox).state == .succeeded)
+    #expect(sandbox.runs == ["lxzk01 master \(Self.proxy) it's", "lxzk01 master  it's"])
+    #expect(sandbox.node.read("var/lib/dcosforge/scripts/current") == nil)
+    #expect(try await Preparing.facts(sandbox.node).scripts == [first.digest, second.digest])
+  }
+
+  @Test func aScriptThatFailsShowsItsOutputAndRunsAgain() async throws {
+    let sandbox = try InstallSandbox()
+    let script = Samples.script("echo ran >>/var/stub/runs; echo no licence >&2; exit 3\n")
+    for _ in 1...2 {
+      let error = try await run(script, in: sandbox).failure(of: script, on: Preparing.node)
+      #expect(
+        error?.summary == "script a.sh exited with status 3"
+          && error?.observed.hasPrefix("no licence") == true)
+    }
+    #expect(sandbox.runs.count == 2)
+  }
+
+  @Test func aLostConnectionDoesNotRunItTwice() async throws {
+    let sandbox = try InstallSandbox()
+    let script = Samples.script("echo ran >>/var/stub/runs\n" + InstallSandbox.untilFollowed)
+    let lost = try sandbox.lostConnection(
+      NodeTask.runScript(script).script, unit: "dcosforge-script")
+    #expect(try await run(script, in: sandbox, before: lost).state == .succeeded)
+    #expect(sandbox.runs == ["ran"])
+  }
+}

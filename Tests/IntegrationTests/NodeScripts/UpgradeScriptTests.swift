@@ -1,0 +1,239 @@
+import FoundationEssentials
+import Testing
+
+@testable import ForgeModel
+@testable import ForgeNodeProtocol
+@testable import ForgeTestBasics
+@testable import ForgeTestSamples
+@testable import ForgeTestSandboxes
+
+/// DC/OS that is exchanged on a node, with a small package manager in the place of DC/OS's own.
+@Suite(.limited(.io), .needs(.sandbox)) struct UpgradeScriptTests {
+  private static let script = """
+    #!/bin/bash
+    set -e
+    . /opt/mesosphere/environment.export
+    echo "run $*" >>/var/stub/runs
+
+    . /var/stub/behaviour
+    pkgpanda fetch --repository-url=\(InstallSandbox.url) dcos-metadata--2 mesos--2 >/dev/null
+    pkgpanda activate --no-block dcos-metadata--2 mesos--2 >/dev/null
+    """
+  /// Keeps the packages as folders and what is active as links, and exchanges the links at once.
+  private static let packageManager = """
+    cd /opt/mesosphere
+    echo "pkgpanda $*" >>/var/stub/calls
+    command=$1; shift
+    for id; do
+      [[ $id != -* ]] || continue
+      if [ $command = fetch ]; then
+        [ ! -e /var/stub/no-packages ] || { echo "ERROR: Unable to fetch package $id" >&2; exit 1; }
+        mkdir -p packages/$id
+      else
+        ln -sfn ../packages/$id active/${id%%--*}
+      fi
+    done
+    [ $command = fetch ] || { echo '{"version": "1.12.5"}' >etc/dcos-version.json
+      rm -f install_progress; }
+    """
+
+  private let sandbox: InstallSandbox
+  private let upgrade = Upgrade(
+    bootstrapURL: InstallSandbox.url, inputs: "version 1.12.5\nx y",
+    scripts: [
+      UpgradeScript(
+        release: "1.11.13", target: "1.13.7", path: "/upgrade/7/dcos_node_upgrade.sh",
+        sum: SHA256Sum(hashing: Array(script.utf8)).description)
+    ])
+
+  init() throws {
+    sandbox = try InstallSandbox()
+    let node = sandbox.node
+    try node.link(["du", "stat", "sync"])
+    try node.write("var/stub/served/upgrade/7/dcos_node_upgrade.sh", Self.script)
+    try sandbox.behave("")
+    for folder in ["active", "packages/dcos-metadata--1", "packages/mesos--1", "bin", "etc"] {
+      try node.makeFolder("opt/mesosphere/\(folder)")
+    }
+    try node.program("opt/mesosphere/bin/pkgpanda", Self.packageManager)
+    try node.write(
+      "opt/mesosphere/environment.export", "export PATH=/opt/mesosphere/bin:$PATH\n")
+    try node.write("opt/mesosphere/etc/dcos-version.json", #"{"version": "1.11.13"}"#)
+    try node.write("etc/mesosphere/roles/master", "")
+    try node.write("var/lib/dcosforge/installed", "version 1.11.13\nx y\n")
+    try node.write("var/stub/start", "")
+  }
+
+  private static let activeOld =
+    "cd /opt/mesosphere/active; ln -s ../packages/mesos--1 mesos; "
+    + "ln -s ../packages/dcos-metadata--1 dcos-metadata; cd /\n"
+
+  private func run(
+    _ task: NodeTask? = nil, before: String = activeOld
+  ) async throws -> Result<UpgradeReport, ForgeError> {
+    let result = try await sandbox.node.run(
+      (task ?? .upgrade(upgrade)).script,
+      before: InstallSandbox.serve("/var/stub/served") + "\n" + before)
+    return Result { () throws(ForgeError) in
+      try UpgradeReport(result, on: Samples.name("lxzk01"))
+    }
+  }
+
+  private var noted: String? { sandbox.node.read("var/lib/dcosforge/installed") }
+  private var unfinished: String {
+    "version 1.11.13\nx y\nunfinished \(Upgrade.note(for: upgrade.inputs))\n"
+  }
+
+  @Test(arguments: [("2.1.3", "2.2.1", true), ("2.1.1", "2.1.3", false), ("2.2.1", "2.2.1", false)])
+  func networkManagerStopsAnUpgradeToAReleaseThatFailsWithIt(
+    _ release: String, _ target: String, _ isRefused: Bool
+  ) async throws {
+    var upgrade = upgrade
+    upgrade.scripts[0].target = target
+    try sandbox.node.write("opt/mesosphere/etc/dcos-version.json", #"{"version": "\#(release)"}"#)
+    try sandbox.node.program("usr/local/sbin/uname", "echo 3.10.0-1160.el7.x86_64")
+    try sandbox.node.write("etc/systemd/system/NetworkManager.service", "")
+    switch try await run(.fetchPackages(upgrade)) {
+    case .success(let report): #expect(!isRefused && report.changed)
+    case .failure(let error): #expect(isRefused && error.code == .netNetworkManager, "\(error)")
+    }
+  }
+
+  private func end() async throws {
+    var end = upgrade
+    end.part = .end
+    #expect(try await !run(.upgrade(end), before: "").get().changed)
+  }
+
+  @Test func packagesComeWhileTheOldOnesRun() async throws {
+    #expect(try await run(.fetchPackages(upgrade)).get().changed)
+    #expect(try sandbox.node.takeCalls().contains { $0.hasPrefix("pkgpanda fetch") })
+    #expect(sandbox.node.read("opt/mesosphere/etc/dcos-version.json")?.contains("1.11.13") == true)
+    #expect(try await !run(.fetchPackages(upgrade), before: "").get().changed)
+    #expect(sandbox.runs.isEmpty)
+  }
+
+  @Test func packagesThatDoNotComeChangeNothing() async throws {
+    try sandbox.node.write("var/stub/no-packages", "")
+    let error = await #expect(throws: ForgeError.self) {
+      try await run(.fetchPackages(upgrade)).get()
+    }
+    #expect(error?.observed.contains("Unable to fetch package") == true)
+  }
+
+  @Test func anEditedScriptIsRevertedThoughItsPackageStays() async throws {
+    _ = try await run().get()
+    let edit = """
+      cd /opt/mesosphere; p=packages/dcos-config--1 s=/var/stub/served/packages/dcos-config
+      mkdir -p $p/bin $s; ln -s ../$p active/dcos-config; ln -s ../$p/bin/detect_ip bin
+      echo original >$p/bin/detect_ip; tar -cf $s/dcos-config--1.tar.xz -C $p .
+      touch -d yesterday etc/expanded.config.json; echo edited >bin/detect_ip; cd /
+      """
+    _ = try await run(before: edit).get()
+    #expect(sandbox.node.read("opt/mesosphere/bin/detect_ip") == "original\n")
+    #expect(sandbox.node.read("var/lib/dcosforge/detect_ip.edited") == "edited\n")
+  }
+
+  @Test func anUpgradeRunsOnce() async throws {
+    let first = try await run().get()
+    #expect(first.changed && first.summary.contains("1.12.5"))
+    #expect(sandbox.runs == ["run --skip-checks --verbose"])
+    #expect(try await !run(before: "").get().changed)
+    #expect(sandbox.runs.count == 1)
+  }
+
+  /// Until a node has proved itself, it is like none that the file describes.
+  @Test func aNodeIsUnfinishedUntilItHasProvedItself() async throws {
+    var begin = upgrade
+    begin.part = .begin
+    #expect(try await !run(.upgrade(begin)).get().changed)
+    #expect(noted == unfinished && sandbox.runs.isEmpty)
+    #expect(try await run(before: "").get().changed)
+    #expect(noted == unfinished)
+    try await end()
+    #expect(noted == upgrade.inputs + "\n")
+  }
+
+  /// What an agent ran before its first exchange counts until it is done, or reported.
+  @Test func anAgentKeepsWhatItRanAtFirst() async throws {
+    var begin = upgrade
+    (begin.part, begin.tasks) = (.begin, "S1\nweb.1\nweb.2")
+    #expect(try await run(.upgrade(begin)).get().noted == "S1\nweb.1\nweb.2\n")
+    begin.tasks = ""
+    #expect(try await run(.upgrade(begin), before: "").get().noted == "S1\nweb.1\nweb.2\n")
+    begin.part = .reported
+    #expect(try await run(.upgrade(begin), before: "").get().noted == "")
+    (begin.part, begin.tasks) = (.begin, "S2")
+    #expect(try await run(.upgrade(begin), before: "").get().noted == "S2\n")
+    try await end()
+    let file = "var/lib/dcosforge/tasks"
+    #expect(sandbox.node.read(file) == nil)
+  }
+
+  @Test func aFailedUpgradeIsRememberedAndGoesOn() async throws {
+    try sandbox.behave("echo 'no space left' >&2; exit 1")
+    let error = await #expect(throws: ForgeError.self) { try await run().get() }
+    #expect(error?.observed.contains("no space left") == true)
+    #expect(noted == unfinished)
+    try sandbox.behave("")
+    #expect(try await run(before: "").get().changed)
+  }
+
+  /// The power went between two renames: `bin` and `environment.export` are gone, half of the
+  /// packages are the new ones.
+  @Test func anExchangeThatWasCutOffIsEnded() async throws {
+    let cut = """
+      cd /opt/mesosphere; mv bin bin.old; mv environment.export environment.export.old
+      mv etc etc.old; mkdir packages/mesos--2; ln -sfn ../packages/mesos--2 active/mesos
+      echo '{"stage": "archive"}' >install_progress; mkdir packages/dcos-metadata--2; cd /
+      """
+    #expect(try await run(before: Self.activeOld + cut).get().changed)
+    #expect(sandbox.runs.isEmpty)
+  }
+
+  private static let exchanged = """
+    cd /opt/mesosphere; mkdir packages/{mesos,dcos-metadata}--2
+    ln -sfn ../packages/mesos--2 active/mesos
+    ln -sfn ../packages/dcos-metadata--2 active/dcos-metadata
+    echo '{"version": "1.12.5"}' >etc/dcos-version.json; cd /
+
+    """
+
+  /// The power went after the exchange: DC/OS's own script would refuse the new release.
+  @Test func whatWasExchangedIsOnlyStarted() async throws {
+    #expect(try await !run(before: Self.activeOld + Self.exchanged).get().changed)
+    #expect(sandbox.runs.isEmpty)
+    #expect(try sandbox.node.takeCalls().contains("systemctl start --no-block"))
+  }
+
+  /// The power went before what was exchanged, or fetched, was on the disk.
+  @Test func whatAPowerCutMayHaveEmptiedIsDoneAgain() async throws {
+    let torn = "rm -f /var/lib/dcosforge/*.status; touch /var/lib/dcosforge/dcosforge-"
+    let before = Self.activeOld + Self.exchanged + torn + "upgrade.key\n"
+    #expect(try await run(before: before).get().changed)
+    #expect(try sandbox.node.takeCalls().contains { $0.hasPrefix("pkgpanda activate") })
+
+    let other = Upgrade(
+      bootstrapURL: upgrade.bootstrapURL, inputs: upgrade.inputs,
+      scripts: upgrade.scripts.map {
+        UpgradeScript(release: "1.12.5", target: "1.13.7", path: $0.path, sum: $0.sum)
+      })
+    let fetched = "ln -sfn ../packages/mesos--1 /opt/mesosphere/active/mesos\n"
+    #expect(try await !run(.fetchPackages(other), before: fetched).get().changed)
+    #expect(
+      try await run(.fetchPackages(other), before: torn + "fetch.key\n").get().changed)
+  }
+
+  @Test func aScriptThatIsNotTheBootstrapNodesDoesNotRun() async throws {
+    try sandbox.node.write("var/stub/served/upgrade/7/dcos_node_upgrade.sh", "echo other")
+    let error = await #expect(throws: ForgeError.self) { try await run().get() }
+    #expect(error?.summary.contains("checksum mismatch") == true)
+    #expect(sandbox.runs.isEmpty)
+  }
+
+  @Test func aThirdReleaseIsLeftAlone() async throws {
+    try sandbox.node.write("opt/mesosphere/etc/dcos-version.json", #"{"version": "1.10.0"}"#)
+    let error = await #expect(throws: ForgeError.self) { try await run().get() }
+    #expect(error?.observed == "1.10.0" && sandbox.runs.isEmpty)
+  }
+}

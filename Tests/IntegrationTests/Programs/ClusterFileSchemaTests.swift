@@ -1,0 +1,23 @@
+import ForgeModel
+import FoundationEssentials
+import Testing
+
+@testable import ForgeConfiguration
+@testable import ForgeSupport
+@testable import ForgeTestBasics
+@testable import ForgeTestHosts
+@testable import ForgeTestSamples
+@testable import ForgeTestSandboxes
+
+/// The schema of the cluster file, as somebody else's validator reads it.
+@Suite(.limited(.cpu)) struct ClusterFileSchemaTests {
+  @Test(.needs(.pythonJSONSchema))
+  func aValidatorAgrees() async throws {
+    let schema = try ClusterFileSchema.value.prettyJSON()
+    let everything = try #require(readClusterFile(SampleFiles.fullCluster).settings)
+      .prettyJSON()
+    let verdicts = try await PythonValidator.evaluate(
+      SampleFiles.schemaCases.map(\.text) + [everything], by: schema)
+    #expect(verdicts == SampleFiles.schemaCases.map(\.isGood) + [true])
+  }
+}

@@ -1,0 +1,58 @@
+import Foundation
+import Subprocess
+import Testing
+
+@testable import ForgeLibvirt
+@testable import ForgeModel
+@testable import ForgeTestBasics
+@testable import ForgeTestHosts
+@testable import ForgeTestSandboxes
+
+@Suite(.limited(.io), .serialized, .needs(.xorriso)) struct SeedImageTests {
+  private let files = [
+    "meta-data": "{}\n", "user-data": "#cloud-config\n{}\n",
+    "network-config": String(repeating: "long ", count: 5000),
+  ]
+
+  @Test func theSameFilesGiveTheSameBytes() async throws {
+    let one = try await SeedImage.build(files)
+    try await Task.sleep(for: .milliseconds(1100))  // the resolution of dates in the image is 1 s
+    let two = try await SeedImage.build(files)
+    let isSame = one == two
+    #expect(isSame)
+    var others = files
+    others["meta-data"] = "{ }\n"
+    let differs = try await SeedImage.build(others) != one
+    #expect(differs)
+  }
+
+  @Test func theImageIsLabelledAndHoldsTheFiles() async throws {
+    let image = try await SeedImage.build(files)
+    // The primary volume descriptor is sector 16; its label stands at byte 40.
+    let descriptor = image[(16 * 2048)...]
+    #expect(Array(descriptor.dropFirst(1).prefix(5)) == Array("CD001".utf8))
+    #expect(String(decoding: descriptor.dropFirst(40).prefix(8), as: UTF8.self) == "cidata  ")
+
+    let path = FileManager.default.temporaryDirectory.path + "/dcosforge-test-\(UUID()).iso"
+    defer { try? FileManager.default.removeItem(atPath: path) }
+    try Data(image).write(to: URL(fileURLWithPath: path))
+    for (name, text) in files {
+      let result = try await run(
+        .name("xorriso"),
+        arguments: [
+          "-no_rc", "-osirrox", "on", "-indev", path, "-concat", "append", "-", "/" + name, "--",
+        ], output: .string(limit: 1 << 20), error: .discarded)
+      #expect(result.standardOutput == text)
+    }
+  }
+
+  @Test func nothingStaysBehind() async throws {
+    let scratch = try Scratch()
+    defer { withExtendedLifetime(scratch) {} }
+    _ = try await SeedImage.build(files, in: scratch.path)
+    await #expect(throws: ForgeError.self) {
+      try await SeedImage.build(["no/such/folder": ""], in: scratch.path)
+    }
+    #expect(try FileManager.default.contentsOfDirectory(atPath: scratch.path).isEmpty)
+  }
+}

@@ -1,0 +1,31 @@
+import Foundation
+import Testing
+
+@testable import ForgeEngine
+@testable import ForgeEvents
+@testable import ForgeKeys
+@testable import ForgeModel
+@testable import ForgeState
+@testable import ForgeTestBasics
+@testable import ForgeTestHosts
+@testable import ForgeTestSamples
+@testable import ForgeTestSandboxes
+
+/// Files of other users in the state folder.
+@Suite(.limited(.cpu)) struct StateDirectoryTests {
+  @Test(.needs(.root)) func anotherUsersDirectoryNamesItsOwner() throws {
+    let scratch = try Scratch()
+    let own = try StateDirectory(root: scratch.path, cluster: Samples.spec.name)
+    _ = try own.keys(for: Samples.spec)
+    #expect(unsafe chown(own.path, 65534, 65534) == 0)
+    let error = try #require(throws: ForgeError.self) {
+      try StateDirectory(root: scratch.path, cluster: Samples.spec.name)
+    }
+    #expect(error.observed.hasSuffix("nobody") && error.advice == "run dcosforge as that user")
+  }
+
+  @Test(.needs(.root), arguments: PlantedFile.names)
+  func aPlantedFileIsRefused(_ name: String) async throws {
+    try await PlantedFile.foreign.expectRefusal(as: name)
+  }
+}

@@ -1,0 +1,91 @@
+import Foundation
+import Testing
+
+@testable import ForgeKeys
+@testable import ForgeLibvirt
+@testable import ForgeModel
+@testable import ForgeNodeProtocol
+@testable import ForgePorts
+@testable import ForgeSSH
+@testable import ForgeTestHosts
+@testable import ForgeTestSamples
+@testable import ForgeTestSandboxes
+
+extension SSHServerTests {
+  /// A node behind the machine that its hypervisor runs on; both are sshd's of our own.
+  @Suite(.serialized) struct HostLinkTests {
+    private let scratch: Scratch
+    private let host: SSHServer
+
+    init() async throws {
+      scratch = try Scratch()
+      host = try await SSHServer()
+      try PrivateFile.write(host.user.privateKeyFile.utf8, to: scratch.file("key"))
+      let line = "[127.0.0.1]:\(host.port) \(host.host.publicLine)\n"
+      try line.write(toFile: scratch.file("known"), atomically: true, encoding: .utf8)
+    }
+
+    private func link(known: String = "known") throws -> HostLink {
+      let uri =
+        "qemu+ssh://\(SSHServer.account)@127.0.0.1:\(host.port)/system"
+        + "?keyfile=\(scratch.file("key"))&known_hosts=\(scratch.file(known))"
+      return HostLink(
+        to: try #require(HypervisorHost(uri: uri)), folder: scratch.file("links"),
+        refusalPause: .seconds(3600))
+    }
+
+    @Test func aNodeIsReachedThroughTheHostAlsoAfterItsConnectionBroke() async throws {
+      let node = try await SSHServer(address: "127.0.0.2")
+      var endpoint = try node.endpoint()
+      endpoint.address = try #require(IPv4Address("127.0.0.2"))
+      let shell = try SSHShell(identity: node.user, tunnel: try link().tunnel)
+      for _ in 1...2 {
+        let connection = try await shell.open(endpoint, timeout: .seconds(60))
+        let result = try await connection.run(
+          .shell("echo $SSH_CONNECTION"), timeout: .seconds(60))
+        #expect(result.standardOutput.contains("127.0.0.2 \(node.port)"))
+        for process in host.sessionProcesses { kill(process, SIGKILL) }
+        await #expect(throws: ForgeError.self) {
+          _ = try await connection.run(.shell("sleep 30"), timeout: .seconds(60))
+        }
+      }
+    }
+
+    @Test func aHostThatRefusesTheKeyIsNotTriedForEveryNode() async throws {
+      try PrivateFile.write("".utf8, to: host.folder + "/authorized")
+      let link = try link()
+      for number in 1...4 {
+        let error = await #expect(throws: ForgeError.self) {
+          _ = try await link.socket(to: Samples.address("127.0.0.\(number)"), port: host.port)
+        }
+        #expect(error?.observed.contains("Permission denied") == true)
+        #expect(error?.advice.contains("PerSourcePenalties") == false)
+        try PrivateFile.write((host.user.publicLine + "\n").utf8, to: host.folder + "/authorized")
+      }
+    }
+
+    @Test func aHostThatDropsTheConnectionIsWorthWaitingFor() async throws {
+      let listener = try Listener()
+      defer { listener.close() }
+      listener.serve { peer in
+        Listener.awaitBanner(from: peer)
+        close(peer)
+      }
+      let uri = "qemu+ssh://127.0.0.1:\(listener.port)/system"
+      let link = HostLink(to: try #require(HypervisorHost(uri: uri)), folder: scratch.file("links"))
+      let error = await #expect(throws: ForgeError.self) {
+        _ = try await link.socket(to: host.endpoint())
+      }
+      #expect(error?.advice.contains("wait a minute") == true)
+    }
+
+    @Test func aHostWithoutAKnownKeyIsNotTrusted() async throws {
+      let error = await #expect(throws: ForgeError.self) {
+        _ = try await link(known: "none").socket(to: host.endpoint())
+      }
+      #expect(error?.category == .unreachable)
+      #expect(error?.observed.contains("Host key verification failed") == true)
+      #expect(error?.advice.contains("ssh -p \(host.port)") == true)
+    }
+  }
+}

@@ -1,0 +1,164 @@
+import Foundation
+import Testing
+
+@testable import DCOSForgeCore
+@testable import ForgeModel
+@testable import ForgeNodeProtocol
+@testable import ForgeState
+@testable import ForgeTestBasics
+@testable import ForgeTestHosts
+@testable import ForgeTestSamples
+@testable import ForgeTestSandboxes
+
+extension SSHServerTests {
+  /// Scripts of this machine over a real sshd.
+  @Suite(.serialized) struct ScriptOverSSHTests {
+    private func run(
+      _ script: String, _ arguments: [String] = [], input: String? = nil
+    ) async throws -> [CommandResult] {
+      let cluster = try await LoopbackCluster()
+      let text = Array(script.utf8)
+      let spool = try Spool()
+      try spool.write(text + Array((input ?? "").utf8))
+      let line = try ShellCommand.running(
+        script: text, named: "x.sh", arguments, hasInput: input != nil)
+      defer { withExtendedLifetime(spool) {} }
+      return try await Execute(
+        cluster.spec, keys: cluster.keys, context: cluster.context, input: spool.content()
+      ).run(line, on: cluster.spec.nodes, timeout: .seconds(60)).map { try $0.get() }
+    }
+
+    @Test func eachNodeRunsItWithItsInterpreterArgumentsAndInput() async throws {
+      let script = """
+        #! /usr/bin/env  -S bash -e
+        printf '<%s>' "$@"; cat
+        [ -n "$BASH_VERSION" ] || exit 9
+        false
+        echo never
+        """
+      let results = try await run(script, hostileWords, input: "a\nb")
+      #expect(results.count == 2)
+      for result in results {
+        #expect(result.status == .exited(1))
+        #expect(result.standardOutput == hostileWords.map { "<\($0)>" }.joined() + "a\nb")
+      }
+    }
+
+    @Test func withoutAFirstLineItIsOneOfSh() async throws {
+      // The script's file is gone by the time it runs.
+      let results = try await run("cat; readlink $0 | grep -c '(deleted)$'; exit 3")
+      #expect(results.map(\.status) == [.exited(3), .exited(3)])
+      #expect(results.map(\.standardOutput) == ["1\n", "1\n"])
+    }
+
+    @Test(arguments: [
+      ("#!/bin/sh\r\necho", "Windows"), ("\u{7F}ELF\0", "is not a script"),
+      ("#!  \n", "interpreter"),
+    ])
+    func whatNobodyCanRunIsRefused(_ script: String, _ word: String) {
+      let error = #expect(throws: ForgeError.self) {
+        try ShellCommand.running(
+          script: Array(script.utf8), named: "x", [], hasInput: false)
+      }
+      #expect(error?.category == .configuration && error?.summary.contains(word) == true)
+    }
+  }
+
+  /// `cp -r` over a real sshd.
+  @Suite(.needs(.sudo)) struct CopyFoldersTests {
+    /// Every path below a folder, with its mode and its text or link.
+    private func content(_ folder: String) throws -> [String] {
+      let files = FileManager.default
+      return try files.subpathsOfDirectory(atPath: folder).sorted().map { path in
+        let place = "\(folder)/\(path)"
+        let facts = try files.attributesOfItem(atPath: place)
+        let mode = String((facts[.posixPermissions] as? Int ?? 0), radix: 8)
+        let text =
+          switch facts[.type] as? FileAttributeType {
+          case .typeSymbolicLink?: try files.destinationOfSymbolicLink(atPath: place)
+          case .typeRegular?: try String(contentsOfFile: place, encoding: .utf8)
+          default: ""
+          }
+        return "\(path) \(mode) \(text)"
+      }
+    }
+
+    private func makeFolder(_ cluster: LoopbackCluster) throws -> String {
+      let folder = cluster.scratch.file("fol der")
+      let files = FileManager.default
+      try files.createDirectory(atPath: folder + "/-a/b", withIntermediateDirectories: true)
+      try "x".write(toFile: folder + "/-a/b/☃", atomically: false, encoding: .utf8)
+      try files.setAttributes([.posixPermissions: 0o4750], ofItemAtPath: folder + "/-a/b/☃")
+      try files.createSymbolicLink(atPath: folder + "/link", withDestinationPath: "-a")
+      try files.setAttributes([.posixPermissions: 0o750], ofItemAtPath: folder)
+      return folder
+    }
+
+    @Test func anImportedLoginUsesSudoWhateverSSHUserIs() async throws {
+      let cluster = try await LoopbackCluster()
+      var node = Samples.spec.nodes[1]
+      node.existing = ExistingMachine(login: OperatorLogin().at("m1", user: "centos"))
+      let copy = Copy(Samples.spec, keys: cluster.keys, context: cluster.context)
+      #expect(copy.sudo(on: node).contains("sudo -n"))
+    }
+
+    @Test func aFolderGoesAndComesBack() async throws {
+      let cluster = try await LoopbackCluster()
+      let folder = try makeFolder(cluster)
+      let wanted = try content(folder).map { $0.replacing(" 4750 ", with: " 750 ") }
+      let target = cluster.scratch.file("new/there")
+      let node = Array(cluster.spec.nodes.prefix(1))
+      for round in 1...2 {
+        let copied = try await cluster.copy.uploadAll(
+          folder, to: round == 1 ? target : cluster.scratch.file("new/"), on: node,
+          timeout: .seconds(60)
+        ) { _, _, _ in }
+        let place = round == 1 ? target : cluster.scratch.file("new/fol der")
+        #expect(try copied.map { try $0.get().path } == [place])
+        #expect(try content(place) == wanted)
+      }
+      let back = cluster.scratch.file("back")
+      let download = { () async throws(ForgeError) in
+        try await cluster.copy.downloadAll(
+          target, from: node[0], to: back, timeout: .seconds(60)
+        ) { _, _, _ in }
+      }
+      #expect(try await download().path == back)
+      #expect(try content(back) == wanted)
+      // As with cp, a folder that is there takes it under its own name.
+      #expect(try await download().path == back + "/there")
+      let error = await #expect(throws: ForgeError.self) { try await download() }
+      #expect(error?.summary == "already exists")
+      let new = try await cluster.copy.downloadAll(
+        target, from: node[0], to: cluster.scratch.file("copy") + "//", timeout: .seconds(60)
+      ) { _, _, _ in }
+      #expect(try new.path == cluster.scratch.file("copy") && content(new.path) == wanted)
+      let excess = await #expect(throws: ForgeError.self) {
+        try await cluster.copy.downloadAll(
+          target, from: node[0], to: cluster.scratch.file("much"), timeout: .seconds(60),
+          limit: 1000
+        ) { _, _, _ in }
+      }
+      #expect(excess?.summary == "not enough local free space for the directory")
+      #expect(!FileManager.default.fileExists(atPath: cluster.scratch.file("much")))
+    }
+
+    /// A node's answer is only data: nothing of it lands elsewhere, and no device is made.
+    @Test func whatANodeSendsStaysInItsFolder() async throws {
+      let cluster = try await LoopbackCluster()
+      let folder = cluster.scratch.file("evil")
+      try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
+      let made = unsafe mkfifo(folder + "/pipe", 0o600)
+      #expect(made == 0)
+      let error = await #expect(throws: ForgeError.self) {
+        try await cluster.copy.downloadAll(
+          folder, from: cluster.spec.nodes[0], to: cluster.scratch.file("back"),
+          timeout: .seconds(60)
+        ) { _, _, _ in }
+      }
+      #expect(error?.subject == "pipe" && error?.summary.contains("is a device") == true)
+      let left = try FileManager.default.contentsOfDirectory(atPath: cluster.scratch.path)
+      #expect(left == ["evil"])
+    }
+  }
+}

@@ -1,0 +1,150 @@
+import Foundation
+import Testing
+
+@testable import ForgeKeys
+@testable import ForgeModel
+@testable import ForgeNodeProtocol
+@testable import ForgePorts
+@testable import ForgeSSH
+@testable import ForgeTestBasics
+@testable import ForgeTestHosts
+@testable import ForgeTestSandboxes
+
+/// Logins with the operator's own `ssh`; `RemoteShellContractTests` has the rest.
+@Suite(.limited(.io), .needs(.sshd), .timeLimit(.minutes(5))) struct OpenSSHTests {
+  private let server: SSHServer
+
+  init() async throws { server = try await SSHServer() }
+
+  private func connect(_ login: OperatorLogin) async throws -> any NodeConnection {
+    var endpoint = try server.endpoint()
+    endpoint.login = login
+    return try await OpenSSHShell(directory: server.folder)
+      .connect(to: endpoint, timeout: .seconds(60))
+  }
+
+  private func error(_ login: OperatorLogin) async -> ForgeError? {
+    await #expect(throws: ForgeError.self) {
+      try await connect(login).run(.shell("true"), timeout: .seconds(60))
+    }
+  }
+
+  private func refusal(_ login: OperatorLogin) async -> FaultCode? { await error(login)?.code }
+
+  /// Puts lines before the others of the ssh_config.
+  private func configure(_ lines: String) throws {
+    let path = server.folder + "/ssh_config"
+    let rest = try String(contentsOfFile: path, encoding: .utf8)
+    try PrivateFile.write((lines + "\n" + rest).utf8, to: path)
+  }
+
+  @Test func anUnknownHostKeyIsShownBeforeAnyLogin() async throws {
+    let login = try server.operatorLogin()
+    try PrivateFile.write("# no newline".utf8, to: server.folder + "/known_hosts")
+    #expect(await refusal(login) == .hostKeyUnknown)
+    let key = try #require(try await OpenSSH.offeredKey(of: login))
+    #expect(key.fingerprint == "ssh-ed25519 \(HostKey.fingerprint(of: server.host.publicKey))")
+    #expect(await refusal(login) == .hostKeyUnknown)
+    #expect(!server.log.contains("Accepted"))
+    try OpenSSH.trust(key)
+    #expect(try await connect(login).run(.shell("true"), timeout: .seconds(60)).succeeded)
+  }
+
+  @Test func aChangedHostKeyAndARefusedLoginAreToldApart() async throws {
+    let other = try KeyPair.generate(comment: "other")
+    #expect(await refusal(try server.operatorLogin(knowing: other)) == .hostKeyChanged)
+    #expect(await refusal(try server.operatorLogin().at("node", user: "nobody")) == .loginRefused)
+  }
+
+  @Test func theSettingsOfAnAliasApplyToTheOtherNodes() async throws {
+    let common = try await LoginGuess(from: try server.operatorLogin()).common
+    #expect(common.port == server.port && common.identityFile == server.folder + "/id")
+    #expect(common.user == nil && common.jumpHost == nil)
+    var through = common
+    through.jumpHost = "node"
+    #expect(through.at("node").jumpHost == nil)
+    let result = try await connect(through.at("127.0.0.1")).run(
+      .shell("echo é"), timeout: .seconds(60))
+    #expect(result.standardOutput == "é\n")
+    #expect(server.log.split(separator: "Accepted publickey").count == 3)
+  }
+
+  @Test func everyKeyOfAnAliasIsTriedWithItsTokensExpanded() async throws {
+    let login = try server.operatorLogin()
+    try configure("Host node\n  IdentityFile %d/.ssh/%h.pem")
+    let logins = try await LoginGuess(from: login).logins(to: [OperatorLogin().at("10.0.4.21")])
+    #expect(
+      Set(logins[0].compactMap(\.identityFile)) == [server.folder + "/id", "~/.ssh/127.0.0.1.pem"])
+  }
+
+  @Test func theOperatorsOwnSettingsComeBeforeTheGuess() async throws {
+    let login = try server.operatorLogin().at("node", user: "admin")
+    try configure("Host 10.0.4.*\n  User core\n  ProxyJump node")
+    let hosts = ["10.0.4.21", "10.0.5.21"].map { OperatorLogin().at($0) }
+    let logins = try await LoginGuess(from: login).logins(to: hosts)
+    #expect(logins.map { $0.map(\.user) } == [[nil, nil], ["admin", nil]])
+    #expect(logins.map { $0.map(\.port) } == [[nil, server.port], [server.port, nil]])
+  }
+
+  @Test func aCommandTakesOneSession() async throws {
+    let verbose = try await SSHServer(["LogLevel VERBOSE"])
+    let result = try await connect(try verbose.operatorLogin())
+      .run(.shell("true"), timeout: .seconds(60))
+    #expect(result.succeeded && result.delay.login > .zero)
+    #expect(verbose.log.split(separator: "Starting session").count == 2)
+  }
+
+  @Test func aSlowLoginIsNoPartOfTheCommandsTime() async throws {
+    let succeeded = try await withGrowingTimeout(from: 1) { (seconds: Int) async throws -> Bool in
+      let slow = try await SSHServer([
+        #"ForceCommand sleep \#(seconds + 1); eval "$SSH_ORIGINAL_COMMAND""#
+      ])
+      defer { withExtendedLifetime(slow) {} }
+      let connection = try await connect(try slow.operatorLogin())
+      let result = try? await connection.run(.shell("true"), timeout: .seconds(seconds))
+      return result?.succeeded == true
+    } until: {
+      $0
+    }
+    #expect(succeeded)
+  }
+
+  @Test func whatTheJumpHostSaysIsShown() async throws {
+    var login = try server.operatorLogin().at("127.0.0.1", port: server.port)
+    login.jumpHost = "nobody@node"
+    let error = await error(login)
+    #expect(error?.summary == "login at the jump host of 127.0.0.1 was refused")
+    #expect(error?.observed.contains("Permission denied") == true)
+  }
+
+  @Test func aDroppedLoginIsRepeated() async throws {
+    let login = try server.operatorLogin()
+    let count = server.folder + "/count"
+    try configure(
+      "Host node\n  ProxyCommand sh -c 'echo >>\(count); [ $(wc -l <\(count)) -gt 4 ] && "
+        + "exec /usr/sbin/sshd -i -f \(server.folder)/config'")
+    let result = try await connect(login).run(.shell("echo once"), timeout: .seconds(60))
+    #expect(result.standardOutput == "once\n")
+  }
+
+  @Test func aLoginShellThatRunsNoCommandIsNamed() async throws {
+    let other = try await SSHServer(["ForceCommand echo 'Illegal variable name.'; exit 1"])
+    let error = await error(try other.operatorLogin())
+    #expect(error?.observed.contains("Illegal variable name.") == true)
+    #expect(error?.advice.contains("POSIX shell") == true)
+  }
+
+  @Test func aCommandThatIsGivenUpIsHungUp() async throws {
+    let connection = try await connect(try server.operatorLogin())
+    let mark = server.folder + "/hung-up"
+    await #expect(throws: ForgeError.stopped) {
+      try await connection.stream(
+        .shell("trap 'touch \(mark); exit' HUP; echo started; sleep 300 & wait"),
+        timeout: .seconds(120)
+      ) { (_) throws(ForgeError) in throw .stopped }
+    }
+    while !FileManager.default.fileExists(atPath: mark) {
+      try await Task.sleep(for: .milliseconds(20))
+    }
+  }
+}

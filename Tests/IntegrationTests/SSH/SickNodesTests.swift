@@ -1,0 +1,168 @@
+import ForgeSupport
+import Foundation
+import Testing
+
+@testable import DCOSForgeCore
+@testable import ForgeEngine
+@testable import ForgeKeys
+@testable import ForgeModel
+@testable import ForgePorts
+@testable import ForgeSSH
+@testable import ForgeSimulation
+@testable import ForgeTestBasics
+@testable import ForgeTestHosts
+@testable import ForgeTestSamples
+@testable import ForgeTestSandboxes
+@testable import ForgeTestSimulated
+
+/// What can be wrong with a node.
+private enum Sickness: Int, CaseIterable {
+  case refusing = 1
+  case silent, closing, babbling, foreign, hanging, endless
+
+  /// What `exec` says of such a node.
+  func words(timeout: Duration) -> String {
+    switch self {
+    case .refusing: "Connection refused"
+    case .silent: "timed out after 15s: still waiting for the SSH banner"
+    case .closing: "the SSH key exchange with 127.0.0.1"
+    case .babbling: "is not an SSH server: received: AAAA"
+    case .foreign: "does not match the expected key: got SHA256:"
+    case .hanging: "a command timed out after \(timeout.brief): no output"
+    case .endless: "a command timed out after \(timeout.brief): last output: y"
+    }
+  }
+
+  /// Whether it is an sshd that answers there.
+  var hasServer: Bool {
+    switch self {
+    case .foreign, .hanging, .endless: true
+    case .refusing, .silent, .closing, .babbling: false
+    }
+  }
+
+  /// What listens there in place of an sshd; nil for one, or for nothing.
+  var peer: (@Sendable (Int32) -> Void)? {
+    switch self {
+    case .silent: return { _ in }
+    case .closing:
+      return { descriptor in
+        let banner = Array("SSH-2.0-OpenSSH_9.2\r\n".utf8)
+        _ = unsafe send(descriptor, banner, banner.count, 0x4000)
+        close(descriptor)
+      }
+    case .babbling:
+      return { descriptor in
+        let line = [UInt8](repeating: UInt8(ascii: "A"), count: 1000) + [0x0A]
+        while unsafe send(descriptor, line, line.count, 0x4000) > 0 {}
+        close(descriptor)
+      }
+    case .refusing, .foreign, .hanging, .endless: return nil
+    }
+  }
+}
+
+extension SSHServerTests {
+  /// Nodes of which some are sick, all asked at once.
+  @Suite(.serialized) struct SickNodesTests {
+    /// `DCOSFORGE_TEST_LARGE` makes it a thousand nodes.
+    private static let count = TestSize.isLarge ? 1000 : 70
+    private static let sick = TestSize.isLarge ? 100 : 14
+
+    /// On such a node the command does what its sickness is.
+    private static let command = """
+      case $SSH_CONNECTION in
+        *' 127.\(Sickness.hanging.rawValue).'*) exec sleep 600;;
+        *' 127.\(Sickness.endless.rawValue).'*) exec yes;;
+      esac
+      echo fine
+      """
+
+    /// Some real sshds are all nodes that have one, each with an address of its own.
+    ///
+    /// An sshd takes one connection after the other, and its kernel queues 128.
+    private func mixed(
+      _ servers: [SSHServer], _ peers: [Sickness: Listener]
+    ) throws -> [(node: NodeSpec, sickness: Sickness?)] {
+      let closed = try SSHServer.closedPort()
+      let stranger = try KeyPair.generate(comment: "").publicKey
+      return (0..<Self.count).map { index in
+        let server = servers[index % servers.count]
+        let every = Self.count / Self.sick
+        let sickness =
+          index % every == 0 ? Sickness.allCases[index / every % Sickness.allCases.count] : nil
+        let hasServer = sickness?.hasServer ?? true
+        let port = hasServer ? server.port : sickness.flatMap { peers[$0]?.port } ?? closed
+        let own = "127.\(sickness?.rawValue ?? 0).\(index / 250).\(index % 250 + 1)"
+        let node = NodeSpec(
+          name: Samples.name("n\(index)"), role: .agent,
+          address: Samples.address(hasServer ? own : "127.0.0.1"),
+          existing: ExistingMachine(
+            hostKey: sickness == .foreign ? stranger : server.host.publicKey,
+            user: SSHServer.account, port: port))
+        return (node, sickness)
+      }
+    }
+
+    private typealias Round = (timeout: Duration, results: [Result<CommandResult, ForgeError>])
+
+    /// Runs the command everywhere, with a timeout that is long enough for the healthy nodes.
+    private func run(
+      on nodes: [(node: NodeSpec, sickness: Sickness?)], keys: ClusterKeys, context: ForgeContext
+    ) async throws -> Round {
+      try await withGrowingTimeout(from: 10) { (seconds: Int) async -> Round in
+        let timeout = Duration.seconds(seconds)
+        let start = ContinuousClock.now
+        let results = await Execute(Samples.spec, keys: keys, context: context)
+          .run(Self.command, on: nodes.map(\.node), timeout: timeout)
+        if TestSize.isLarge {
+          // The time for a silent node, and what healthy ones cost an sshd.
+          let limit = Duration.seconds(40) + Duration.milliseconds(100) * Self.count
+          #expect(ContinuousClock.now - start < limit)
+        }
+        return (timeout, results)
+      } until: { (round: Round) -> Bool in
+        for (entry, result) in zip(nodes, round.results) where entry.sickness == nil {
+          if case .failure = result { return false }
+        }
+        return true
+      }
+    }
+
+    @Test func eachIsNamedAndTheOthersAreServed() async throws {
+      let server = try await SSHServer(address: "0.0.0.0")
+      var servers = [server]
+      while servers.count * 100 < Self.count {
+        servers.append(
+          try await SSHServer(address: "0.0.0.0", user: server.user, host: server.host))
+      }
+      var peers: [Sickness: Listener] = [:]
+      defer { for peer in peers.values { peer.close() } }
+      for sickness in Sickness.allCases {
+        guard let play = sickness.peer else { continue }
+        let listener = try Listener()
+        listener.serve { descriptor in Thread.detachNewThread { play(descriptor) } }
+        peers[sickness] = listener
+      }
+      let nodes = try mixed(servers, peers)
+      var context = SimulatedCluster(seed: 1).context()
+      context.shell = try server.shell()
+      context.clock = SystemClock()
+      let keys = ClusterKeys(userPublicLine: server.user.publicLine, hosts: [:])
+      let (timeout, results) = try await run(on: nodes, keys: keys, context: context)
+      for ((node, sickness), result) in zip(nodes, results) {
+        switch (sickness, result) {
+        case (nil, .success(let result)): #expect(result.standardOutput == "fine\n")
+        case (let sickness?, .failure(let error)):
+          #expect(error.subject == node.name.description)
+          #expect(error.description.contains(sickness.words(timeout: timeout)), "\(sickness)")
+          let isSlow = sickness == .hanging || sickness == .endless
+          let category: ForgeError.Category = isSlow ? .timeout : .unreachable
+          #expect(error.category == category, "\(sickness)")
+        default: Issue.record("\(node.name), \(sickness as Any): \(result)")
+        }
+      }
+      #expect(nodes.count { $0.sickness != nil } == Self.sick)
+    }
+  }
+}

@@ -1,0 +1,101 @@
+import Foundation
+import Testing
+
+@testable import ForgeModel
+@testable import ForgeTestHosts
+
+/// What a test needs beyond the build's libraries and Debian's essential packages.
+///
+/// Without it the test is skipped. `DCOSFORGE_TEST_NO_SKIP=1` makes a missing program a failure;
+/// a privilege cannot be installed, so it remains a reason to skip.
+struct Requirement: SuiteTrait, TestTrait {
+  private struct Probe {
+    let name: String
+    let isProgram: Bool
+    let succeeds: Task<Bool, Never>
+  }
+
+  private struct Missing: Error, CustomStringConvertible {
+    let description: String
+  }
+
+  static let curl = program("curl")
+  static let ip = program("ip", from: "iproute2")
+  static let openssl = program("openssl")
+  static let ps = program("ps", from: "procps")
+  static let python = program("python3", probe: "python3 -c 'import http.server'")
+  static let pythonJSONSchema = program(
+    "python3-jsonschema", probe: "python3 -c 'import jsonschema'")
+  static let pythonYAML = program("python3-yaml", probe: "python3 -c 'import yaml'")
+  static let ssh = program("ssh", from: "openssh-client", probe: "test -x /usr/bin/ssh")
+  /// With the client, on which its package depends.
+  static let sshd = all([
+    program("sshd", from: "openssh-server", probe: "test -x /usr/sbin/sshd"), ssh,
+  ])
+  static let xorriso = program("xorriso")
+  static let xz = program("xz", from: "xz-utils")
+
+  static let root = privilege("root", probe: "[ $(id -u) = 0 ]")
+  static let sudo = privilege(
+    "root or passwordless sudo", probe: "[ $(id -u) = 0 ] || sudo -n true")
+  /// Root has them outside containers, and so have the users of most desktops.
+  static let namespaces = privilege(
+    "permission to create namespaces",
+    probe: "unshare \(NodeSandbox.namespaces.joined(separator: " ")) --mount-proc true")
+
+  /// For a run without a network that writes state: in an ordinary user's namespace, `/` belongs to
+  /// nobody, so no directory below it is private.
+  static let isolatedState = all([root, namespaces])
+
+  /// For a ``NodeSandbox`` and the node scripts in it.
+  static let sandbox = all([namespaces, ip, curl, python, program("ping", from: "iputils-ping")])
+  /// For a ``NetworkNamespace``.
+  static let virtualNetwork = all([
+    root, ip, program("iptables"),
+    privilege("veth interfaces", probe: "unshare --net ip link add dcf0 type veth peer name dcf1"),
+  ])
+
+  private let probes: [Probe]
+
+  var isRecursive: Bool { true }
+
+  func prepare(for test: Test) async throws {
+    guard let reason = try await reasonToSkip() else { return }
+    try await ConditionTrait.disabled("skipped: \(reason)").prepare(for: test)
+  }
+
+  private func reasonToSkip() async throws -> Comment? {
+    var failed: [Probe] = []
+    for probe in probes where await !probe.succeeds.value { failed.append(probe) }
+    guard !failed.isEmpty else { return nil }
+    let reason = "needs " + failed.map(\.name).joined(separator: ", ")
+    let isStrict = ProcessInfo.processInfo.environment["DCOSFORGE_TEST_NO_SKIP"] == "1"
+    if isStrict, failed.contains(where: \.isProgram) { throw Missing(description: reason) }
+    return Comment(rawValue: reason)
+  }
+
+  fileprivate static func all(_ parts: [Self]) -> Self { Self(probes: parts.flatMap(\.probes)) }
+
+  private static func program(_ name: String, from package: String? = nil, probe: String? = nil)
+    -> Self
+  {
+    let text = "\(name) (apt-get install \(package ?? name))"
+    return Self(probes: [
+      Probe(name: text, isProgram: true, succeeds: run(probe ?? "command -v \(name)"))
+    ])
+  }
+
+  private static func privilege(_ name: String, probe: String) -> Self {
+    Self(probes: [Probe(name: name, isProgram: false, succeeds: run(probe))])
+  }
+
+  private static func run(_ line: String) -> Task<Bool, Never> {
+    let words = ["/bin/sh", "-c", "PATH=$PATH:/usr/sbin:/sbin; " + line]
+    return Task.detached { (try? await LocalProgram.run(words))?.succeeded == true }
+  }
+}
+
+extension Trait where Self == Requirement {
+  /// Skips the tests, with the reason, on a host that lacks one of these.
+  static func needs(_ requirements: Requirement...) -> Self { Requirement.all(requirements) }
+}

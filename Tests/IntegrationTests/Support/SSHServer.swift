@@ -1,0 +1,157 @@
+import Foundation
+import Testing
+
+@testable import ForgeKeys
+@testable import ForgeModel
+@testable import ForgeSSH
+@testable import ForgeTestHosts
+
+/// A real sshd of our own on the loopback, ended with the value that stands for it.
+final class SSHServer: Sendable {
+  struct Unavailable: Error, CustomStringConvertible {
+    var description: String
+  }
+
+  let user: KeyPair
+  let host: KeyPair
+  let port: Int
+  let folder: String
+  let pid: Int32
+  /// The account that the tests run as, and log in as.
+  static let account = NSUserName()
+
+  /// Whether sshd would block the loopback after refused logins; before 9.8 it rejects the option.
+  private static let hasPenalties = Task {
+    let check = "/usr/sbin/sshd -t -f /dev/null -o PerSourcePenalties=no 2>&1"
+    let result = try await LocalProgram.run(["/bin/sh", "-c", check])
+    return !result.standardOutput.contains("Bad configuration option")
+  }
+
+  /// Starts a server with our keys; `extra` are further lines of its configuration.
+  init(
+    _ extra: [String] = [], hostKeyFile: String? = nil, prefix: [String] = [],
+    address: String = "127.0.0.1", port chosen: Int? = nil, folder chosenFolder: String? = nil,
+    user chosenUser: KeyPair? = nil, host chosenHost: KeyPair? = nil
+  ) async throws {
+    // As the executable does: `ssh` may exit before it has read its input.
+    signal(SIGPIPE, SIG_IGN)
+    let program = "/usr/sbin/sshd"
+    guard FileManager.default.isExecutableFile(atPath: program) else {
+      throw Self.missing(program)
+    }
+    if geteuid() == 0 {
+      try FileManager.default.createDirectory(
+        atPath: "/run/sshd", withIntermediateDirectories: true)
+    }
+    user = try chosenUser ?? .generate(comment: "user")
+    host = try chosenHost ?? .generate(comment: "host")
+    // sshd does not take port 0.
+    let reservation = try Listener(onlyReserves: true)
+    defer { reservation.close() }
+    port = chosen ?? reservation.port
+    // Short: it holds sockets, whose paths are limited to 107 bytes.
+    folder = chosenFolder ?? NSTemporaryDirectory() + "sshd-\(UUID().uuidString.suffix(12))"
+    try FileManager.default.createDirectory(
+      atPath: folder, withIntermediateDirectories: true, attributes: [.posixPermissions: 0o700])
+    try PrivateFile.write(host.privateKeyFile.utf8, to: folder + "/host")
+    try PrivateFile.write((user.publicLine + "\n").utf8, to: folder + "/authorized")
+    let penalties = try await Self.hasPenalties.value ? ["PerSourcePenalties no"] : []
+    let lines =
+      [
+        "Port \(port)", "ListenAddress \(address)", "HostKey \(hostKeyFile ?? folder + "/host")",
+        "AuthorizedKeysFile \(folder)/authorized", "StrictModes no", "UsePAM no", "PidFile none",
+        "PasswordAuthentication no", "PermitRootLogin yes", "MaxStartups 2000",
+        "PubkeyAuthentication yes",
+        // bash reads no start-up file then: those of a developer may take long.
+        "SetEnv SHLVL=2",
+      ] + penalties + extra
+    try lines.joined(separator: "\n").write(
+      toFile: folder + "/config", atomically: true, encoding: .utf8)
+    let words = prefix + [program, "-D", "-e", "-f", folder + "/config"]
+    pid = try await LocalProgram.start(words, log: folder + "/log")
+    let deadline = Date(timeIntervalSinceNow: 300)
+    while !self.log.contains("Server listening") {
+      guard LocalProgram.isRunning(pid), Date() < deadline else {
+        throw Unavailable(description: "sshd did not start: \(self.log)")
+      }
+      try await Task.sleep(for: .milliseconds(5))
+    }
+  }
+
+  static func missing(_ program: String) -> Unavailable {
+    Unavailable(description: "\(program) is missing: apt-get install openssh-server")
+  }
+
+  var log: String { (try? String(contentsOfFile: folder + "/log", encoding: .utf8)) ?? "" }
+
+  deinit {
+    for child in Self.descendants(of: pid) + [pid] { kill(child, SIGKILL) }
+    try? FileManager.default.removeItem(atPath: folder)
+  }
+
+  func endpoint(user name: String = SSHServer.account) throws -> NodeEndpoint {
+    NodeEndpoint(
+      node: try #require(NodeName("lxzk01")), address: try #require(IPv4Address("127.0.0.1")),
+      port: port, user: name, hostKey: host.publicKey)
+  }
+
+  /// A login by the alias `node` of an ssh_config in the server's directory.
+  func operatorLogin(knowing key: KeyPair? = nil) throws -> OperatorLogin {
+    let line = HostKey.knownHostsLine(
+      address: "127.0.0.1", port: port, publicKey: (key ?? host).publicKey)
+    try PrivateFile.write("\(line)\n".utf8, to: folder + "/known_hosts")
+    try PrivateFile.write(user.privateKeyFile.utf8, to: folder + "/id")
+    try PrivateFile.write(
+      """
+      Host node
+        HostName 127.0.0.1
+        Port \(port)
+        IdentityFile \(folder)/id
+      Host *
+        UserKnownHostsFile \(folder)/known_hosts
+        IdentityAgent none
+
+      """.utf8, to: folder + "/ssh_config")
+    var login = OperatorLogin()
+    login.configFile = folder + "/ssh_config"
+    return login.at("node")
+  }
+
+  func shell(_ settings: SSHSettings = SSHSettings()) throws -> SSHShell {
+    try SSHShell(identity: user, settings: settings)
+  }
+
+  func open(_ settings: SSHSettings = SSHSettings()) async throws -> SSHConnection {
+    try await shell(settings).open(endpoint(), timeout: .seconds(60))
+  }
+
+  /// The processes of the server that serve connections.
+  var sessionProcesses: [Int32] { Self.descendants(of: pid) }
+
+  /// All processes below one, the youngest last.
+  static func descendants(of pid: Int32) -> [Int32] {
+    let all = (try? FileManager.default.contentsOfDirectory(atPath: "/proc")) ?? []
+    var parents: [Int32: Int32] = [:]
+    for name in all {
+      guard let child = Int32(name),
+        let stat = try? String(contentsOfFile: "/proc/\(name)/stat", encoding: .utf8),
+        let end = stat.lastIndex(of: ")")
+      else { continue }
+      let fields = stat[stat.index(end, offsetBy: 2)...].split(separator: " ")
+      if fields.count > 1, let parent = Int32(fields[1]) { parents[child] = parent }
+    }
+    var found: [Int32] = []
+    var open = [pid]
+    while let next = open.popLast() {
+      let children = parents.filter { $0.value == next }.keys.sorted()
+      found += children
+      open += children
+    }
+    return found
+  }
+
+  private static let closed = Result { try Listener(onlyReserves: true) }
+
+  /// A port that refuses connections, and that the kernel gives to nobody else.
+  static func closedPort() throws -> Int { try closed.get().port }
+}

@@ -1,0 +1,87 @@
+@testable import ForgeModel
+@testable import ForgeNodeProtocol
+@testable import ForgeTestSamples
+
+/// Servers for the scripts that read a node.
+extension InstallSandbox {
+  /// Two servers in one program.
+  ///
+  /// `http ADDRESS:PORT` answers a path by the file of that name (slashes as underscores) under
+  /// `/var/stub/answers`; `redirect HOST:PORT` in it sends on to there, and what is none is a 404.
+  /// Like Cosmos, it serves `/capabilities` only for the exact media type.
+  /// `zookeeper ADDRESS:PORT TEXT` sends the text to whoever says `srvr`; without a text it stays
+  /// silent. `reset ADDRESS:PORT` resets the connection instead.
+  static let server = #"""
+    import http.server, os, socket, socketserver, sys, time
+    kind, at = sys.argv[1], sys.argv[2]
+    host, port = at.split(":")
+    CAPABILITIES = "application/vnd.dcos.capabilities+json;charset=utf-8;version=v1"
+    class Handler(http.server.BaseHTTPRequestHandler):
+        def do_POST(self):
+            posted = self.rfile.read(int(self.headers["Content-Length"])).decode()
+            self.path += "?" + posted.replace("/", "_")
+            self.do_GET()
+        def do_GET(self):
+            name = "/var/stub/answers/" + at + self.path.replace("/", "_")
+            body = open(name, "rb").read() if os.path.exists(name) else None
+            if body is None:
+                self.send_error(404)
+            elif self.path == "/capabilities" and self.headers["Accept"] != CAPABILITIES:
+                self.send_error(400)
+            elif body.startswith(b"unavailable ") and (left := int(body.split()[1])):
+                open(name, "w").write(f"unavailable {left - 1}")
+                self.send_error(503)
+            elif body.startswith(b"redirect "):
+                self.send_response(307)
+                self.send_header("Location", "//" + body.split()[1].decode() + \#
+    self.path.split("?")[0])
+                self.end_headers()
+            else:
+                self.send_response(200)
+                self.end_headers()
+                self.wfile.write(body)
+        def log_message(self, *rest):
+            pass
+    class Words(socketserver.BaseRequestHandler):
+        def handle(self):
+            if kind == "reset":
+                self.request.recv(1)  # closing with unread bytes sends RST
+                self.request.close()
+            elif self.request.recv(4) == b"srvr":
+                if len(sys.argv) > 3:
+                    self.request.sendall(sys.argv[3].encode())
+                else:
+                    time.sleep(60)
+    class Server(socketserver.ThreadingTCPServer):
+        allow_reuse_address, daemon_threads = True, True
+    Server((host, int(port)), Handler if kind == "http" else Words).serve_forever()
+    """#
+
+  func start(_ kind: String, _ at: String, _ text: String? = nil) -> String {
+    let (host, port) = (at.split(separator: ":")[0], at.split(separator: ":")[1])
+    let word = text.map { NodeScript.quote($0) } ?? ""
+    return """
+      ip address add \(host)/32 dev lo 2>/dev/null
+      python3 /var/stub/server.py \(kind) \(at) \(word) >/dev/null 2>&1 &
+      for i in {1..3000}; do : 2>/dev/null </dev/tcp/\(host)/\(port) && break; sleep 0.1; done
+      SECONDS=0
+
+      """
+  }
+
+  func answer(_ at: String, _ path: String, _ text: String) throws {
+    let name = path.replacing("/", with: "_")
+    try node.write("var/stub/answers/\(at)\(name)", text)
+  }
+
+  /// Asks the first master for its workloads; the sandbox must hold the program of ``server``.
+  func readWorkloads(apps: String, jobs: String) async throws -> CommandResult {
+    try answer("10.1.1.49:8080", "/v2/apps", apps)
+    try answer("10.1.1.49:8080", "/v2/pods", WorkloadSamples.pods)
+    try answer("10.1.1.49:8080", "/v2/groups?embed=group.groups", WorkloadSamples.groups)
+    try answer("10.1.1.49:9000", "/v1/jobs?embed=schedules", jobs)
+    return try await node.run(
+      NodeTask.ask(.workloads, at: Samples.spec.nodes(.master)[0].address).script,
+      before: start("http", "10.1.1.49:8080") + start("http", "10.1.1.49:9000"))
+  }
+}
