@@ -6,15 +6,20 @@ import ForgeSupport
 import FoundationEssentials
 
 /// The options of commands that work on a cluster and report in both forms.
+///
+/// Its groups hold no further groups, because each level of nesting makes ArgumentParser's checks
+/// in a debug build take four times as long.
 struct SessionOptions: ParsableArguments {
-  @OptionGroup var place: ClusterLocationOptions
-  @OptionGroup var printing: OutputOptions
+  @OptionGroup var cluster: ClusterOptions
+  @OptionGroup var folder: DirectoryOptions
+  @OptionGroup var format: FormatOption
+  @OptionGroup var color: ColorOptions
 
   /// How results are printed.
-  var output: OutputFormat { printing.output }
+  var output: OutputFormat { format.output }
 
   /// Reads the cluster file and opens the cluster's state folder.
-  func open() throws -> Session { try place.open() }
+  func open() throws -> Session { try folder.open(cluster) }
 }
 
 /// The options that say which cluster it is, and where its state folder is.

@@ -8,12 +8,18 @@ enum OutputFormat: String, CaseIterable, ExpressibleByArgument {
 
 /// The options that say how a command prints.
 struct OutputOptions: ParsableArguments {
+  @OptionGroup var format: FormatOption
+  @OptionGroup var color: ColorOptions
+
+  var output: OutputFormat { format.output }
+}
+
+/// The option that chooses between text and JSON.
+struct FormatOption: ParsableArguments {
   @Option(
     name: [.customShort("o"), .long],
     help: ArgumentHelp("Output format.", valueName: "format"))
   var output = OutputFormat.text
-
-  @OptionGroup var color: ColorOptions
 }
 
 /// The option against colours.

@@ -8,7 +8,7 @@ import ForgeSupport
 ///
 /// Exempt are seeds, logs, images and unused layers, which can be made again, and VMs that have
 /// never completed their first boot.
-package struct LossGate: Sendable {
+package final class LossGate: Sendable {
   private let declared: [Loss]
   private let keys: Set<Loss.Key>
   private let disks: [VolumeID: Loss.Key]

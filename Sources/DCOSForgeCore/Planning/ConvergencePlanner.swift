@@ -12,20 +12,20 @@ struct ConvergencePlanner {
   private let installation: InstallPlanner
   private let restarts: RestartPlanner
   private let hosts: HypervisorPlanner
-  private var step: StepFactory
+  private let step: StepFactory
 
   init(
     _ inventory: ClusterInventory, _ observed: ObservedCluster, _ found: [Situation],
     _ recovery: RebuildPlanner, _ settings: SettingsPlanner, _ step: StepFactory
   ) {
-    (self.inventory, self.observed, self.step) = (inventory, observed, step)
+    (self.inventory, self.observed) = (inventory, observed)
     (self.recovery, self.settings) = (recovery, settings)
     let (blueprint, rebuilds) = (inventory.blueprint, recovery.rebuild != nil)
     let due = UpgradeDecision(found, blueprint, observed)
     let defers = !due.nodes.isEmpty && (!blueprint.request.command.may(.upgradeMasters) || rebuilds)
     let upgrade = defers ? UpgradeDecision([], wanted: "") : due
-    self.step.upgradingAgents = upgrade.nodes.filter(\.role.isAgent)
-    let step = self.step
+    let step = step.upgrading(upgrade.nodes.filter(\.role.isAgent))
+    self.step = step
     // An upgrade must know what each node runs.
     situations = upgrade.nodes.isEmpty ? found.assumingInstalled : found
     let drift = DriftReview(

@@ -30,11 +30,10 @@ struct DoctorCommand: AsyncParsableCommand {
   var fix = false
 
   func run() async throws {
-    let place = session.place
-    let spec = try place.cluster.specWithWarnings(checkingSizes: true)
+    let spec = try session.cluster.specWithWarnings(checkingSizes: true)
     Console.standard.printProgress("Checking the input files and the hypervisor …")
     let doctor = Doctor(
-      spec, root: try place.folder.root,
+      spec, root: try session.folder.root,
       hypervisors: Hypervisors(
         spec.hypervisors.map { ($0.name, LibvirtHypervisor(uri: $0.uri)) }),
       clock: SystemClock(), workstation: await Workstation.examined())

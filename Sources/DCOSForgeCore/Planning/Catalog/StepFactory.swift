@@ -1,12 +1,32 @@
 import ForgeModel
 
 /// Creates the steps of one plan.
-struct StepFactory {
+///
+/// It is a class for the same reason as ``ClusterInventory``.
+final class StepFactory: Sendable {
   let spec: ClusterSpec
   let request: Request
   let placement: Placement
   let assessor: LossAssessor
-  var upgradingAgents: [NodeSpec] = []
+  let upgradingAgents: [NodeSpec]
+
+  init(
+    spec: ClusterSpec, request: Request, placement: Placement, assessor: LossAssessor,
+    upgradingAgents: [NodeSpec] = []
+  ) {
+    self.spec = spec
+    self.request = request
+    self.placement = placement
+    self.assessor = assessor
+    self.upgradingAgents = upgradingAgents
+  }
+
+  /// The factory for a plan that also upgrades these agents.
+  func upgrading(_ agents: [NodeSpec]) -> StepFactory {
+    StepFactory(
+      spec: spec, request: request, placement: placement, assessor: assessor,
+      upgradingAgents: agents)
+  }
 
   /// A step with what its row in ``StepCatalog`` says; `requires` and `after` are what the row
   /// leaves to the planner.

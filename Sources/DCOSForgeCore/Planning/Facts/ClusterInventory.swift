@@ -3,7 +3,9 @@ import ForgeModel
 typealias VM = (record: DomainRecord, mark: OwnershipMark)
 
 /// What the hypervisors have of a cluster, indexed for planning.
-struct ClusterInventory {
+///
+/// It is a class because every planner holds it: copying it as a struct takes much code and time.
+final class ClusterInventory: Sendable {
   let blueprint: Blueprint
   let hypervisors: [String: ObservedHypervisor]
   /// The cluster's VMs.

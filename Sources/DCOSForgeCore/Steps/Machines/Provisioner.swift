@@ -8,7 +8,7 @@ import ForgePorts
 import ForgeSupport
 
 /// The operations on VMs and their volumes that several steps share.
-struct Provisioner: Sendable {
+final class Provisioner: Sendable {
   typealias VM = (record: DomainRecord, mark: OwnershipMark)
 
   /// The hypervisor of each VM, existing or to be created.
