@@ -8,7 +8,7 @@ DCOSFORGE ?= .build/release/dcosforge
 PREFIX ?= /usr/local
 # The lab's cluster: seven, small or tiny. Without it the one that stands, else seven.
 LAB ?=
-# `swift test` that shows only failures, skipped tests and the summary.
+# `swift test` with the integration tests, which shows only failures, skips and the summary.
 SWIFT_TEST = Tests/run
 # For long runs and assertions on time: all modules optimized, in a build directory of its own.
 OPTIMIZED_TEST = DCOSFORGE_OPTIMIZE=1 $(SWIFT_TEST) --scratch-path .build/optimized
@@ -16,6 +16,9 @@ OPTIMIZED_TEST = DCOSFORGE_OPTIMIZE=1 $(SWIFT_TEST) --scratch-path .build/optimi
 SWEEPS = [.](Up|Rehearsal|AnyCluster|Exhaustive|RunEstimate|ClusterLease|StepCatalog)Tests
 SWEEPS := $(SWEEPS)|[.](AdoptResume|Loss|Power|RehearsalSeed|Resize|Restore|Upgrade|Wipe)Tests
 SWEEPS := $(SWEEPS)|[.](DeadEnd|DriveFailure|Rebuild|SimulatedReport|Snapshot)Tests
+SWEEPS := $(SWEEPS)|[.](PreparedLayer|Settings|SimulatedMachine|Staging|Verdict.*)Tests
+# The tests of long tables that every change must pass in full, and that `swift test` samples.
+TABLES = [.](AdvisedOptions|GenconfSample|Move)Tests|DeadEndTests/regression
 SWIFT_SOURCES = Plugins Sources Tests Package.swift
 SHELL_SOURCES = $(shell grep -rlE --exclude='*.in' '^(\#!/.*sh$$|\# shellcheck shell)' \
 	bench lab packaging .ci genconf Tests/package Tests/monitoring Tests/run Tests/lab-runner \
@@ -29,8 +32,10 @@ LONG_PACKAGES = default-jre-headless libzookeeper-java
 REPORT_PACKAGES = chromium python3
 # What a sanitizer is for: the shims and their callers, and everything that runs concurrently.
 # Folders and files of the tests; the build holds nothing else.
-THREAD_TESTS = Contract Engine Libvirt Operations/Lifecycle/UpTests.swift SSH
-ADDRESS_TESTS = Configuration Contract Genconf/GenconfYAMLTests.swift Libvirt SSH
+THREAD_TESTS = Contract Engine Libvirt Operations/Lifecycle/UpTests.swift SSH \
+	Programs/SeedImageTests.swift
+ADDRESS_TESTS = Configuration Contract Genconf/GenconfYAMLTests.swift Libvirt SSH \
+	Programs/SeedImageTests.swift
 
 SCENARIOS = $(basename $(notdir $(wildcard lab/scenarios/*.sh)))
 LAB_RUN = DCOSFORGE=.build/$(CONFIG)/dcosforge lab/run
@@ -85,23 +90,24 @@ package: .build/release/dcosforge ## a .deb and an archive of the release build,
 	@echo "$@ is missing: make build CONFIG=release" >&2; exit 1
 
 .PHONY: test
-test: ## run the tests; needs no hypervisor (FILTER=PlannerTests, ONLY=Planning)
+test: ## `swift test` and the integration tests (FILTER=PlannerTests, ONLY=Planning)
 	$(call install,$(BUILD_PACKAGES) $(TEST_PACKAGES))
 	$(if $(ONLY),DCOSFORGE_PART_OF_TESTS='$(ONLY)') $(SWIFT_TEST) $(if $(FILTER),--filter '$(FILTER)')
 
 .PHONY: build-tests
 build-tests:
 	$(call install,$(BUILD_PACKAGES) $(TEST_PACKAGES))
-	swift build --build-tests
+	DCOSFORGE_INTEGRATION=1 swift build --build-tests
 
 .PHONY: test-mutants
 test-mutants: ## mutation tests (MUTANTS="a b": only those)
 	Tests/mutants $(MUTANTS)
 
 .PHONY: test-seeds
-test-seeds: ## 20 seeds of each random simulation; test-simulation goes deeper
+test-seeds: ## 20 seeds of each random simulation, and whole tables; see also test-simulation
 	$(call install,$(BUILD_PACKAGES) $(TEST_PACKAGES))
-	DCOSFORGE_SEEDS=20 $(SWIFT_TEST) --filter 'KeepEveryInvariant|DeadEndTests/randomIncidents'
+	DCOSFORGE_SEEDS=20 $(SWIFT_TEST) \
+		--filter 'KeepEveryInvariant|DeadEndTests/randomIncidents|$(TABLES)'
 
 .PHONY: test-runner
 test-runner: ## the lab's runner, on a lab without VMs (root)
@@ -152,11 +158,11 @@ test-package: ## a package of the debug build, used in a clean Debian; after `ma
 	Tests/package
 
 # $(call present,TESTS): a renamed folder must not take its tests out silently.
-present = @ls -d $(addprefix Tests/DCOSForgeCoreTests/,$(1)) >/dev/null
+present = @for tests in $(1); do ls -d Tests/*Tests/$$tests >/dev/null || exit; done
 
 # $(call sanitized,NAME,TESTS,COMMAND): a build of its own.
-sanitized = DCOSFORGE_DEBUGGER=1 DCOSFORGE_TEST_NO_SKIP=1 DCOSFORGE_PART_OF_TESTS="$(2)" \
-	swift $(3) --scratch-path .build/$(1) --sanitize $(1)
+sanitized = DCOSFORGE_DEBUGGER=1 DCOSFORGE_INTEGRATION=1 DCOSFORGE_TEST_NO_SKIP=1 \
+	DCOSFORGE_PART_OF_TESTS="$(2)" swift $(3) --scratch-path .build/$(1) --sanitize $(1)
 
 # libvirt is loaded late, and with it libtirpc. The sanitizers wrap its functions, and call nothing
 # when it was not there from the start.

@@ -4,6 +4,9 @@ import PackageDescription
 // In CI warnings are errors; those of a newer compiler must not stop a user's build.
 let refusesWarnings = Context.environment["DCOSFORGE_CI"] != nil
 
+// The tests that need root or other programs; `make test` sets it, and `swift test` leaves them out.
+let buildsIntegrationTests = Context.environment["DCOSFORGE_INTEGRATION"] != nil
+
 // The directories and files of tests to build, with only the modules that they need. `make test
 // ONLY=`, `make lint` and the sanitizers set it.
 let partOfTests = Context.environment["DCOSFORGE_PART_OF_TESTS"]?.split(separator: " ")
@@ -22,9 +25,10 @@ let strict: [SwiftSetting] =
   ]
 
 // Debug information slows the compiler down, most of all on macros; DCOSFORGE_DEBUGGER=1 keeps it.
+// LLVM's verifier only looks for faults of the compiler, and takes a twentieth of its time.
 let quick: [SwiftSetting] = [
   .unsafeFlags(
-    ["-index-ignore-system-modules"]
+    ["-index-ignore-system-modules", "-Xfrontend", "-disable-llvm-verify"]
       + (Context.environment["DCOSFORGE_DEBUGGER"] == nil
         ? ["-Xfrontend", "-gnone"] : []),
     .when(configuration: .debug))
@@ -71,8 +75,7 @@ func module(
   exclude: [String] = [], resources: [Resource] = [], plugins: [Target.PluginUsage] = []
 ) -> Target {
   let optimization = SwiftSetting.unsafeFlags(
-    ["-O"] + (optimizesAll ? ["-whole-module-optimization", "-num-threads", "2"] : []),
-    .when(configuration: .debug))
+    ["-O", "-whole-module-optimization", "-num-threads", "2"], .when(configuration: .debug))
   return .target(
     name: target ?? "Forge" + name, dependencies: targets(uses) + others,
     path: "Sources/DCOSForgeCore/" + name, exclude: exclude, resources: resources,
@@ -164,38 +167,43 @@ func support(_ directory: String, uses: String = "", _ others: [Target.Dependenc
 }
 
 /// The target of a directory of tests, if it is to be built; it may import what `uses` depends on.
-func tests(_ directory: String, uses: String, exclude: [String] = []) -> Target? {
+func tests(
+  _ directory: String, isIntegration: Bool = false, uses: String, exclude: [String] = []
+) -> Target? {
   let parts = partOfTests?.filter { $0.split(separator: "/")[0] == directory }
   guard parts.map({ !$0.isEmpty }) ?? (directory != "Tidy") else { return nil }
   let files = parts?.map { String($0.dropFirst(directory.count + 1)) }.filter { !$0.isEmpty } ?? []
+  let name = "Forge\(directory)\(isIntegration ? "Integration" : "")Tests"
   return .testTarget(
-    name: directory == "Operations" ? "DCOSForgeCoreTests" : "Forge\(directory)Tests",
-    dependencies: targets(uses), path: "Tests/DCOSForgeCoreTests/" + directory, exclude: exclude,
-    sources: files.isEmpty ? nil : files, swiftSettings: strict + quick,
+    name: directory == "Operations" ? "DCOSForgeCoreTests" : name, dependencies: targets(uses),
+    path: "Tests/\(isIntegration ? "IntegrationTests" : "DCOSForgeCoreTests")/\(directory)",
+    exclude: exclude, sources: files.isEmpty ? nil : files, swiftSettings: strict + quick,
     linkerSettings: quickLinker)
 }
 
 let testSupport = [
   support("Basics"),
   support("Samples", uses: "Genconf Health"),
-  support("Hosts", uses: "SSH TestBasics TestSamples", [subprocess, systemPackage]),
+  support("Hosts", uses: "State TestBasics TestSamples", [subprocess, systemPackage]),
   support("Plans", uses: "Planning TestSamples"),
   support("Hypervisors", uses: "Libvirt Simulation TestSamples"),
   support("Simulated", uses: "Reporting TestBasics TestPlans"),
+  .testTarget(
+    name: "ForgeTestSandboxes", dependencies: targets("SSH TestHosts"),
+    path: "Tests/IntegrationTests/Support", swiftSettings: strict + quick),
 ]
 
 // A target for each: the compiler's time for `#expect` grows with the square of a module's size.
 // Only `make lint` builds Tidy.
-let testTargets = [
+let unitTests = [
   tests("ClusterAccess", uses: "TestSimulated"),
   tests("CommandLine", uses: "CLI TestHosts TestPlans"),
-  tests("Configuration", uses: "TestHosts"),
+  tests("Configuration", uses: "TestBasics TestSamples"),
   tests("Contract", uses: "TestHosts TestHypervisors TestSimulated"),
   tests("DCOS", uses: "Genconf NodeProtocol TestBasics"),
   tests("Engine", uses: "TestSimulated"),
-  tests("Genconf", uses: "TestHosts", exclude: ["Verdicts", "Reports"]),
+  tests("Genconf", uses: "TestBasics TestSamples", exclude: ["Verdicts", "Reports"]),
   tests("Health", uses: "TestHosts TestSimulated", exclude: ["messages.tsv"]),
-  tests("Integration", uses: "TestHosts TestHypervisors"),
   tests("Libvirt", uses: "TestHosts TestHypervisors TestSimulated"),
   tests("LibvirtXML", uses: "LibvirtXML TestBasics TestPlans"),
   tests("Model", uses: "Keys"),
@@ -205,12 +213,23 @@ let testTargets = [
   tests("Rehearsal", uses: "TestSimulated"),
   tests("Released", uses: "CLI TestHosts TestSimulated", exclude: ["Recorded"]),
   tests("Reporting", uses: "TestHosts TestSimulated"),
-  tests("SSH", uses: "Libvirt TestHosts TestSimulated"),
+  tests("SSH", uses: "SSH TestHosts"),
   tests("Simulation", uses: "TestSimulated"),
-  tests("State", uses: "CLI TestHosts"),
+  tests("State", uses: "TestHosts"),
   tests("Steps", uses: "TestSimulated"),
   tests("Tidy", uses: "TestBasics"),
-].compactMap(\.self)
+]
+
+let integrationTests = [
+  tests("CommandLine", isIntegration: true, uses: "CLI TestSandboxes TestPlans"),
+  tests("Large", isIntegration: true, uses: "TestSandboxes TestSimulated"),
+  tests("NodeScripts", isIntegration: true, uses: "TestSandboxes TestSimulated"),
+  tests("Programs", isIntegration: true, uses: "CLI TestSandboxes TestHypervisors TestSimulated"),
+  tests("Released", isIntegration: true, uses: "CLI TestSandboxes TestSimulated"),
+  tests("SSH", isIntegration: true, uses: "Libvirt TestSandboxes TestSimulated"),
+]
+
+let testTargets = (unitTests + (buildsIntegrationTests ? integrationTests : [])).compactMap(\.self)
 
 let shims =
   shim("CLibvirt", pkgConfig: nil, apt: "libvirt-dev", yum: "libvirt-devel")

@@ -535,9 +535,7 @@ private enum Run {
   {
     let status = Locked(ForgeModel.ExitStatus.internalFault)
     try await hold(cluster, uuid: name, origin: name) {
-      let report = try await Up(
-        Samples.wanted(), context: cluster.context()
-      ).run()
+      let report = try await Workflow(Request(), Samples.wanted(), context: cluster.context()).run()
       status.withLock { $0 = report.status }
     }
     return status.withLock { $0 }

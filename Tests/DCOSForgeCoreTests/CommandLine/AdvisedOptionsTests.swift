@@ -67,7 +67,7 @@ import Testing
     }.filter { $0.hasPrefix("dcosforge ") && !$0.hasPrefix("dcosforge explain") }
     #expect(Set(commands).count > 60)
     try await Executable.inFolder { tool in
-      for command in Set(commands) {
+      for command in TestSize.every(12, of: Set(commands).sorted()) {
         let line = with(config: "it's $absent.yaml") { command.advised }
         let output = try await tool.runNamed(in: line).standardOutput
         #expect(

@@ -77,11 +77,11 @@ import Testing
 
   // MARK: the help
 
-  /// The parser checks a command's declaration only when that command is called.
+  /// A sample is enough, because the dump has made the parser check every declaration.
   @Test func everyHelpSucceeds() async throws {
     let commands = try await HelpDump.commands()
     try await Executable.inFolder { tool in
-      for (words, _) in commands {
+      for (words, _) in TestSize.every(8, of: commands) {
         let help = try await tool.run(words + ["--help"])
         #expect(help.succeeded, "\(words): \(help.standardError)")
       }

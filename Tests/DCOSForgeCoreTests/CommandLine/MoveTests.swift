@@ -37,22 +37,24 @@ import Testing
     let quoted = try SourceText.matches(of: #"`dcosforge ([^`"]+)`"#)
       .subtracting(names(DCOSForge.self))
     #expect(moves.count > 10 && quoted.count > 10)
-    #expect(rejected(moves.union(quoted)) == [])
+    #expect(rejected(TestSize.every(5, of: moves.union(quoted).sorted())) == [])
     #expect(rejected(["repair --automatic", "snapshot delete"]).count == 2)
   }
 
   @Test func aKnownFaultHasAMoveThatErasesNothing() {
+    var commands: Set<String> = []
     for known in KnownFaults.all {
       let next = known.addressed(to: Self.node, domain: "d", uri: "u").next
       let lines = next.compactMap { if case .run(let line) = $0.action { line } else { nil } }
       #expect(next.first?.erases == "" || known.id == "activation-torn", "\(known.id)")
       #expect(!next.text.contains("NODE"), "\(known.id)")
       #expect(next.allSatisfy { $0.text.contains("dcosforge wipe") != $0.erases.isEmpty })
-      #expect(rejected(lines) == [])
+      commands.formUnion(lines)
       // Looking again mends nothing, unless the fault is that the first look was too short.
       guard known.id != "probe-timeout" else { continue }
       #expect(!lines.contains { $0.starts(with: /logs|doctor|plan|status|diagnose|console/) })
     }
+    #expect(rejected(TestSize.every(5, of: commands.sorted())) == [])
   }
 
   @Test func nodesNeedNoOption() throws {

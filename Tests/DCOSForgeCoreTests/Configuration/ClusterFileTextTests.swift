@@ -76,11 +76,6 @@ import Testing
     }
   }
 
-  @Test func theStarterFitsTheScreen() {
-    let wide = Samples.starter.split(separator: "\n").filter { $0.count > 100 }
-    #expect(wide.allSatisfy { $0.contains("ssh-ed25519") }, "\(wide)")
-  }
-
   @Test(arguments: [
     ("abc", "abc"), ("/a/b.c", "/a/b.c"), ("10.1.1.0/24", "10.1.1.0/24"), ("1.11.2", "1.11.2"),
     ("02:dc:0a:01:01:31", "02:dc:0a:01:01:31"), ("qemu:///system", "qemu:///system"),

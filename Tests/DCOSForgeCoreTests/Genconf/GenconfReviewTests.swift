@@ -167,7 +167,7 @@ import Testing
   /// Half of the keys in twice the half of the time, or there is a loop in a loop.
   @Test func manyUnknownKeysAreCounted() {
     var times: [Double] = []
-    for count in [10_000, 40_000] {
+    for count in TestSize.isLarge ? [10_000, 40_000] : [1000] {
       let more = (0..<count).map { ("zz\($0)", Optional("x")) }
       let config = Genconf.file(more)
       var findings: [GenconfFinding] = []

@@ -68,7 +68,7 @@ import Testing
     let cases = try Self.cases("config_verdicts.json")
     #expect(cases.count == 122)
     #expect(cases.allSatisfy { $0.verdicts.flatMap(\.versions).count == 7 })
-    #expect(Self.differences(cases) == [])
+    #expect(Self.differences(TestSize.every(8, of: cases)) == [])
   }
 
   /// The file holds the answers of all 41 releases; the rules change at the edges of the groups.
@@ -76,7 +76,7 @@ import Testing
     let cases = try Self.cases("own_verdicts.json")
     #expect(cases.count > 200)
     #expect(cases.allSatisfy { $0.verdicts.flatMap(\.versions).count == 41 })
-    #expect(Self.differences(cases, edges: true) == [])
+    #expect(Self.differences(TestSize.every(8, of: cases), edges: true) == [])
   }
 
   @Test func aWrongAnswerIsNoticed() throws {

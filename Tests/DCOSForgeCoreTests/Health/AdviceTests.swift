@@ -65,8 +65,7 @@ import Testing
 
   /// What a program wrote before it failed may hold secrets.
   @Test func whatIsShownHoldsNoSecrets() throws {
-    let cluster = SimulatedCluster(seed: 23)
-    _ = try Simulated.up(on: cluster)
+    let cluster = try SimulatedCluster.installed()
     let diagnosis = try Simulation.run(on: cluster) { cluster in
       cluster.plant(.componentFails(KnownFaultTests.master, .marathon))
       cluster.log(KnownFaultTests.master, unit: "dcos-marathon.service", "password=hunter2 refused")

@@ -76,8 +76,7 @@ import Testing
   }
 
   private func diagnosis(masters: Int, _ message: String, serves: Bool) throws -> Diagnosis {
-    let bench = Bench(seed: 1, spec: Samples.cluster(masters: masters, agents: 1, publicAgents: 0))
-    try bench.up()
+    let bench = try Bench.installed(Samples.cluster(masters: masters, agents: 1, publicAgents: 0))
     let (spec, keys, master) = (bench.spec, bench.wanted.keys, Samples.name("m1"))
     bench.cluster.plant(.componentFails(master, .exhibitor))
     if !serves { bench.cluster.plant(.zooKeeperRefuses(on: master)) }

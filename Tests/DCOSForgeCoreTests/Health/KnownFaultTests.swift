@@ -484,8 +484,7 @@ enum Plant: Sendable {
   func diagnose(
     _ plant: @escaping @Sendable (SimulatedCluster) async throws -> Void
   ) throws -> KnownFault? {
-    let cluster = SimulatedCluster(seed: 21)
-    #expect(try Simulated.up(on: cluster).report.status == .success)
+    let cluster = try SimulatedCluster.installed()
     return try Simulation.run(on: cluster) { cluster in
       try await plant(cluster)
       let diagnosis = await Self.diagnosis(of: cluster)
@@ -516,8 +515,7 @@ enum Plant: Sendable {
   }
 
   private func diagnoseWell() throws -> String? {
-    let cluster = SimulatedCluster(seed: 22)
-    _ = try Simulated.up(on: cluster)
+    let cluster = try SimulatedCluster.installed()
     return try Simulation.run(on: cluster) { cluster in
       let diagnosis = await Self.diagnosis(of: cluster)
       #expect(diagnosis.health.verdict == .healthy)

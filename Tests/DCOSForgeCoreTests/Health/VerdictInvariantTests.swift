@@ -62,6 +62,7 @@ import Testing
     if release == "2.2" {
       faults += blocks(masters, masters, [2380, 26257]) + blocks(masters + agents, masters, [2379])
     }
+    faults = TestSize.every(7, of: faults)
     #expect(try faults.compactMap { try miss($0, on: site) } == [], "of \(faults.count) faults")
   }
 
@@ -114,7 +115,7 @@ import Testing
     // With all paths of another port blocked, there is no quorum to keep.
     if port == 3888 { cases.append(all) }
     var failures: [String] = []
-    for faults in cases {
+    for faults in TestSize.every(4, of: cases) {
       for master in masters where try survivesRestart(of: master, site.copy(faults)) == false {
         failures.append("restart \(master) with \(faults)")
       }
@@ -146,7 +147,7 @@ import Testing
       ).run()
       #expect(report.status == .success)
     }
-    let failures: [String] = try worlds.compactMap { world in
+    let failures: [String] = try TestSize.every(4, of: worlds).compactMap { world in
       let copy = SimulatedCluster(beginningWith: world, seed: 1, faults: .none)
       let diagnosis = try Simulation.run(on: copy) {
         await Diagnose(spec, keys: keys, context: $0.context(of: spec), redaction: Redaction())
@@ -240,8 +241,7 @@ private struct SettledCluster {
   private init(_ version: DCOSVersion) throws {
     var spec = Samples.cluster(masters: 3, agents: 2, publicAgents: 1)
     spec.dcos.version = version
-    let bench = Bench(seed: 1, spec: spec)
-    try bench.up()
+    let bench = try Bench.installed(spec)
     try bench.idle(seconds: 900)
     (self.spec, world) = (spec, bench.cluster.state)
   }

@@ -20,7 +20,7 @@ import Testing
     #expect(Set(samples.map(\.task.kind)) == Set(TaskKind.allCases))
     for sample in samples {
       // The definitions' own limit is ten times that, and `ReadScriptTests` reaches it.
-      let limit = TestSize.isLarge ? min(sample.task.outputLimit, 9 << 20) : 20_000
+      let limit = TestSize.isLarge ? min(sample.task.outputLimit, 9 << 20) : 5000
       for answer in HostileAnswer.allCases {
         let (output, errors) = answer.output(like: sample.output, limit: limit)
         var result = CommandResult(

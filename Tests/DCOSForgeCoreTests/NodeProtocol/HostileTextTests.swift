@@ -153,22 +153,26 @@ import Testing
   // MARK: tests
 
   @Test func noStringOfAnyTaskSteersTheTerminal() throws {
+    let quoting: Set<TaskKind> = [
+      .shell, .facts, .detectIP, .generate, .serve, .fetchServed, .preflight, .install, .readQuorum,
+      .listAgents, .readHealth, .readLogs, .ask,
+    ]
     var reached: Set<TaskKind> = []
     for sample in try HostileNumberTests.samples() {
       let output = Array(sample.output.utf8)
       let places = Self.places(in: output)
       let step = max(1, places.count * 20 / max(700, HostileNumberTests.count))
-      for number in stride(from: 0, to: places.count, by: step) {
+      let numbers = stride(from: 0, to: places.count, by: step)
+      let sampled = TestSize.every(6, of: numbers)
+      // The sample may miss the strings that a task quotes, so the search goes on for those.
+      for number in numbers
+      where sampled.contains(number) || quoting.subtracting(reached).contains(sample.task.kind) {
         for chosen in [places[number...number], places[number...]] {
           let texts = try shown(sample, Self.planted(output, chosen))
           if check(texts, "\(sample.task.kind)") { reached.insert(sample.task.kind) }
         }
       }
     }
-    let quoting: Set<TaskKind> = [
-      .shell, .facts, .detectIP, .generate, .serve, .fetchServed, .preflight, .install, .readQuorum,
-      .listAgents, .readHealth, .readLogs, .ask,
-    ]
     #expect(reached.isSuperset(of: quoting))
   }
 

@@ -3,6 +3,7 @@ import Testing
 
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
+@testable import ForgeSimulation
 @testable import ForgeTestBasics
 @testable import ForgeTestHosts
 @testable import ForgeTestSamples
@@ -90,6 +91,12 @@ import Testing
       tasks.append(("install-\(role.rawValue)", .install(installation)))
     }
     return tasks
+  }
+
+  /// `shell` and `checksum` are command lines, not scripts.
+  @Test func everyKindOfTaskIsListed() {
+    let kinds = Set(TaskKind.allCases).subtracting([.shell, .checksum])
+    #expect(Set(Self.tasks.map(\.task.kind)) == kinds)
   }
 
   @Test(arguments: tasks.map(\.name))

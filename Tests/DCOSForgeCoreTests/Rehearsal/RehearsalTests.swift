@@ -166,11 +166,7 @@ import Testing
       }
       #expect(error?.category == .configuration)
     }
-    let page = try String(contentsOfFile: Self.page, encoding: .utf8)
-    for pattern in FaultSyntax.patterns { #expect(page.contains("`\(pattern)`"), "\(pattern)") }
   }
-
-  private static let page = ProjectTree.root + "/docs/testing.md"
 
   @Test func everythingFitsOnATerminal() throws {
     let fault = try FaultSyntax.fault("powers-off=lxzk02@9m", of: Samples.spec)

@@ -25,7 +25,7 @@ import Testing
     return report
   }
 
-  @Test(arguments: TestSize.isLarge ? [7, 50, 200] : [7, 50])
+  @Test(arguments: TestSize.isLarge ? [7, 50, 200] : [7, 20])
   func aRunWithoutLimitsTakesAsLongAsItsCriticalPath(nodes: Int) throws {
     var spec = Samples.cluster(of: nodes)
     let parallel = spec.parallel
@@ -53,11 +53,10 @@ import Testing
 
   /// Emulated machines are prepared a few at a time; the rest has the limits of a new file.
   ///
-  /// `DCOSFORGE_TEST_LARGE` tries 200 orders of the largest cluster, too.
-  @Test(arguments: [
-    (7, 2, 200), (50, 4, TestSize.isLarge ? 200 : 40),
-    (TestSize.isLarge ? 200 : 80, 16, TestSize.isLarge ? 200 : 5),
-  ])
+  /// `DCOSFORGE_TEST_LARGE` tries 200 orders each, of up to 200 nodes.
+  @Test(
+    arguments: TestSize.isLarge
+      ? [(7, 2, 200), (50, 4, 200), (200, 16, 200)] : [(7, 2, 50), (20, 4, 10)])
   func aRunWithLimitsIsNotMuchLongerThanInTheBestOrder(
     nodes: Int, preparations: Int, orders: Int
   ) throws {

@@ -16,7 +16,7 @@ import Testing
 @Suite(.limited(.cpu), .serialized) struct ScaleTests {
   @Test(arguments: [(false, 1), (true, 1), (false, 50)])
   func thousandsOfNodesArePlanned(isThere: Bool, hosts: Int) {
-    let count = TestSize.isLarge ? 5000 : 1000
+    let count = TestSize.isLarge ? 5000 : 300
     let steps = planningWork(count, isThere: isThere, on: hosts)()
     let minimum = isThere ? 1 : 8 * count
     #expect(steps >= minimum)

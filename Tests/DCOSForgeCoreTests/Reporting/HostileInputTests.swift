@@ -91,7 +91,7 @@ import Testing
   ])
   func repetitionsAreReadWithinLimits(_ unit: String) {
     for head in ["", "version: 1\nnodes:\n", "cluster: "] {
-      let count = (60_000 - head.utf8.count) / unit.utf8.count
+      let count = ((TestSize.isLarge ? 60_000 : 10_000) - head.utf8.count) / unit.utf8.count
       #expect(survive(Array((head + String(repeating: unit, count: count)).utf8)))
     }
   }

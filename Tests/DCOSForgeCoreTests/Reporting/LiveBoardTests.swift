@@ -18,7 +18,7 @@ import Testing
   /// on the last agent.
   private static func board(expected: Duration? = nil) throws -> LiveBoard {
     let plan = try Simulation.run(on: SimulatedCluster(seed: 1)) { cluster in
-      try await Up(Samples.wanted(), context: cluster.context()).plan()
+      try await Workflow(Request(), Samples.wanted(), context: cluster.context()).plan()
     }.value
     var board = LiveBoard(Samples.spec, plan: plan, expected: expected)
     func first(_ name: String) throws -> StepID {

@@ -21,8 +21,7 @@ import Testing
 
   /// What `status -o prometheus` prints of a healthy cluster.
   private static func printed() throws -> String {
-    let cluster = SimulatedCluster(seed: 35)
-    _ = try Simulated.up(on: cluster)
+    let cluster = try SimulatedCluster.installed()
     let health = try Simulation.run(on: cluster) { await Simulated.status($0).read() }.value
     return StatusMetrics(Samples.spec, health, at: 0).text
   }

@@ -14,7 +14,8 @@ import Testing
   {
     let shape = RedactionShapes.all[index]
     let key = try KeyPair.generate(comment: "c").privateKeyFile
-    let body = String(repeating: shape.part, count: (1 << 17) / shape.part.utf8.count)
+    let body = String(
+      repeating: shape.part, count: (TestSize.isLarge ? 1 << 17 : 1 << 14) / shape.part.utf8.count)
     let shown = Redaction(privateKeys: [key]).text("password=hunter3\n\(shape.head)\(body)")
     let leaks = shown.contains("hunter3")
     #expect(!leaks, "\(shape.name)")

@@ -15,7 +15,7 @@ import Testing
 @Suite(.limited(.cpu)) struct RunTextTests {
   @Test func aPlanIsShownAsKept() throws {
     let plan = try Simulation.run(on: SimulatedCluster(seed: 1)) { cluster in
-      try await Up(Samples.wanted(), context: cluster.context()).plan()
+      try await Workflow(Request(), Samples.wanted(), context: cluster.context()).plan()
     }.value
     let text = PlanText(Samples.spec, plan).lines.joined(separator: "\n") + "\n"
     try Goldens.expect(text, is: "run/plan.txt")

@@ -61,7 +61,7 @@ import Testing
 
   @Test func planAndRepairTellItOnce() throws {
     var plan = try Simulation.run(on: SimulatedCluster(seed: 1)) { cluster in
-      try await Up(Samples.wanted(), context: cluster.context()).plan()
+      try await Workflow(Request(), Samples.wanted(), context: cluster.context()).plan()
     }.value
     plan.refusals = Self.agents.map { ForgeError(.refused, "too small", on: "\($0)") }
     for agent in Self.agents { plan.unseen[agent] = "\(agent) is silent" }

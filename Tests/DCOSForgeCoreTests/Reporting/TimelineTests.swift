@@ -22,7 +22,7 @@ import Testing
   private static func up() throws -> (report: RunReport, events: [Event]) {
     let log = EventLog()
     let report = try Simulation.run(on: SimulatedCluster(seed: 1)) { cluster in
-      try await Up(Samples.wanted(), context: cluster.context(log)).run()
+      try await Workflow(Request(), Samples.wanted(), context: cluster.context(log)).run()
     }.value
     return (report, log.all)
   }

@@ -32,11 +32,20 @@ import Testing
     return Stage(cluster: cluster, invariants: invariants)
   }
 
-  /// The sample cluster, up and under the invariants.
+  private static let installed = Result {
+    let tests = InvariantsTests()
+    let stage = tests.empty()
+    try #require(try tests.violation(on: stage) { try await tests.up(stage) } == nil)
+    return (world: stage.cluster.state, knowledge: stage.invariants.knowledge)
+  }
+
+  /// A copy of the sample cluster, up and under the invariants.
   private func complete() throws -> Stage {
-    let stage = empty()
-    #expect(try violation(on: stage) { try await up(stage) } == nil)
-    return stage
+    let (world, knowledge) = try Self.installed.get()
+    let cluster = SimulatedCluster(beginningWith: world, seed: 1, faults: .none)
+    let invariants = Invariants(knowing: knowledge)
+    invariants.evaluate(cluster)
+    return Stage(cluster: cluster, invariants: invariants)
   }
 
   private func up(
@@ -48,7 +57,7 @@ import Testing
       hypervisors: Hypervisors(cluster.hypervisor), shell: cluster.shell, clock: cluster.clock,
       buildSeed: SimulatedCluster.buildSeed,
       sink: { if receiving($0) { invariants.receive($0, on: cluster) } }, jitterSeed: 1)
-    let report = try await Up(wanted, context: context).run()
+    let report = try await Workflow(Request(), wanted, context: context).run()
     #expect(report.status == .success || Task.isCancelled)
   }
 

@@ -155,8 +155,7 @@ import Testing
 
   @Test func aKeyInAFileOrACommandIsAViolation() throws {
     func watched() throws -> SimulatedCluster {
-      let cluster = SimulatedCluster(seed: 4)
-      _ = try Simulated.up(on: cluster, until: .machines)
+      let cluster = try SimulatedCluster.installed(until: .machines)
       Invariants(Samples.spec, secret: Self.secret).watch(cluster)
       return cluster
     }
@@ -199,7 +198,7 @@ import Testing
     let body: @Sendable (SimulatedCluster, Invariants) async throws -> Void = {
       cluster, invariants in
       let context = cluster.context()
-      _ = try await Up(Samples.wanted(), context: context).run()
+      _ = try await Workflow(Request(), Samples.wanted(), context: context).run()
     }
     #expect(
       try violation(Samples.spec, .up(changing: []), [], body)?.contains(

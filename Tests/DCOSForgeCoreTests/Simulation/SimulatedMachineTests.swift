@@ -102,7 +102,7 @@ import Testing
   }
 
   @Test func everySeedGivesAnotherDigest() throws {
-    let digests = try (1...100).map { try SmallWorld.digest(seed: $0) }
-    #expect(Set(digests).count == 100)
+    let digests = try TestSize.every(10, of: 1...100).map { try SmallWorld.digest(seed: $0) }
+    #expect(Set(digests).count == digests.count)
   }
 }

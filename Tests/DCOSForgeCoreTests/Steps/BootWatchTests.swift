@@ -73,8 +73,7 @@ import Testing
 
   /// A directly booted kernel has no firmware that prints before it.
   @Test func onlyTheCurrentBootCounts() throws {
-    let bench = Bench(seed: 3)
-    try bench.up(until: .machines)
+    let bench = try Bench.installed(until: .machines)
     bench.cluster.plant(.neverBoots(Self.agent), .prints(Self.agent, Self.panic))
     for _ in 1...2 {
       bench.cluster.powerOff(Self.agent)

@@ -10,7 +10,7 @@ import Testing
 
 /// `logs` and its archive, in a run without a network.
 @Suite(.limited(.io)) struct LogsCommandTests {
-  @Test(.needs(.namespaces))
+  @Test(.needs(.isolatedState))
   func nodesThatCannotBeReadAreReported() async throws {
     try await Executable.withUnreachableCluster { tool in
       // This makes the keys.

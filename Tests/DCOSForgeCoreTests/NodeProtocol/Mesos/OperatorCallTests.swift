@@ -53,8 +53,7 @@ import Testing
     var spec = Samples.spec
     for (version, call) in [(DCOSVersion(1, 13, 9), "markGone"), (DCOSVersion(2, 0, 0), "drain")] {
       spec.dcos.version = version
-      let bench = Bench(seed: 51, spec: spec)
-      try bench.up()
+      let bench = try Bench.installed(spec)
       let calls = Locked<[String]>([])
       bench.cluster.observe { event, _ in
         if case .taskStarted(_, .callMesos(let made, _)) = event.kind {

@@ -26,9 +26,7 @@ import Testing
     up: Bool = true, _ after: (SimulatedCluster) -> Void = { _ in },
     _ body: @escaping @Sendable (AskMasters) async throws -> Answer
   ) throws -> (answer: Answer, took: Duration) {
-    let cluster = SimulatedCluster(seed: 7)
-    let report = try Simulated.up(on: cluster, until: up ? .health : .machines).report
-    #expect(report.status == .success)
+    let cluster = try SimulatedCluster.installed(until: up ? .health : .machines)
     after(cluster)
     let outcome = try Simulation.run(on: cluster) { cluster in
       try await body(Self.masters(cluster))
@@ -58,8 +56,7 @@ import Testing
   }
 
   @Test func aDeadFollowerCostsNothing() throws {
-    let cluster = SimulatedCluster(seed: 7)
-    _ = try Simulated.up(on: cluster)
+    let cluster = try SimulatedCluster.installed()
     let leaders = [cluster.state.ensemble.leader, cluster.state.ensemble.mesosLeader]
     let follower = try #require(
       Samples.spec.nodes(.master).first { !leaders.contains($0.address) })

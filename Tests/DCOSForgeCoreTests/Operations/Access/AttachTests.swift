@@ -18,8 +18,7 @@ import Testing
     _ name: String, typing keys: [String],
     meanwhile: @escaping @Sendable (SimulatedCluster) async throws -> Void = { _ in }
   ) throws -> (end: Attach.End, text: String) {
-    let cluster = SimulatedCluster(seed: 7)
-    _ = try Simulated.up(on: cluster, until: .machines)
+    let cluster = try SimulatedCluster.installed(until: .machines)
     let node = try #require(Samples.spec.nodes.first { $0.name == Samples.name(name) })
     return try Simulation.run(on: cluster) { cluster in
       let attach = Attach(Samples.spec, on: cluster.context().hypervisors)

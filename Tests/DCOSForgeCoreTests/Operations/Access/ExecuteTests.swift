@@ -41,8 +41,7 @@ import Testing
   private func run(
     _ command: String, atOnce: Int = .max, off: String? = nil
   ) throws -> (lines: [String], results: [Outcome], took: Duration) {
-    let cluster = SimulatedCluster(seed: 7)
-    _ = try Simulated.up(on: cluster, until: .machines)
+    let cluster = try SimulatedCluster.installed(until: .machines)
     if let off { cluster.powerOff(Samples.name(off)) }
     let lines = Locked<[String]>([])
     let outcome = try Simulation.run(on: cluster) { cluster in

@@ -66,9 +66,9 @@ import Testing
     func close() async { await base.close() }
   }
 
-  private let cluster = SimulatedCluster(seed: 3)
+  private let cluster: SimulatedCluster
 
-  init() throws { _ = try Simulated.up(on: cluster) }
+  init() throws { cluster = try .installed() }
 
   private func run<Value: Sendable>(
     _ body: @escaping @Sendable (ForgeContext, NodeConnections) async throws -> Value

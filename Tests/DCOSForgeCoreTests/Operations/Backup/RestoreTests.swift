@@ -19,18 +19,13 @@ import Testing
   private static let masters = Samples.spec.nodes(.master).map(\.name)
 
   /// A healthy cluster whose ZooKeeper has changed since the backup.
-  private static let world: SimulatedWorld = {
-    let cluster = SimulatedCluster(seed: 3)
-    _ = try? Simulated.up(on: cluster)
-    cluster.change { world in
-      for disk in world.machines.keys { world.machines[disk]?.data.content = "newer" }
-    }
-    return cluster.state
-  }()
-
+  private let world: SimulatedWorld
   private var backup: BackupArchive
 
-  init() {
+  init() throws {
+    var world = try InstalledWorlds.world()
+    for disk in world.machines.keys { world.machines[disk]?.data.content = "newer" }
+    self.world = world
     backup = BackupArchive(
       path: "backup.tar.gz", file: LocalArtifact(bytes: Array("saved".utf8)),
       clusterID: "simulated", release: "1.11.2")
@@ -39,7 +34,7 @@ import Testing
 
   /// It ends the run if servers with and without the backup's data ever run together.
   private func cluster(seed: UInt64 = 1, faults: FaultPlan = .none) -> SimulatedCluster {
-    let cluster = SimulatedCluster(beginningWith: Self.world, seed: seed, faults: faults)
+    let cluster = SimulatedCluster(beginningWith: world, seed: seed, faults: faults)
     cluster.observe { _, world in
       let running = Self.masters.compactMap(world.node).filter(\.runsZooKeeper)
       return Set(running.map(\.data.content)).count > 1 ? "old and restored data run together" : nil
@@ -89,12 +84,12 @@ import Testing
     let whole = cluster()
     #expect(try restore(on: whole).status == .success)
     expectRestored(whole)
-    let count = whole.state.changes - Self.world.changes
+    let count = whole.state.changes - world.changes
     #expect(count == 16)
     for change in TestSize.sample(1...count) {
       let cluster = cluster(seed: UInt64(change))
       #expect(throws: Simulation.Failure.self) {
-        try restore(on: cluster, killAtChanges: Self.world.changes + change)
+        try restore(on: cluster, killAtChanges: world.changes + change)
       }
       if rebooting {
         for master in Self.masters { cluster.reboot(master) }
@@ -128,7 +123,7 @@ import Testing
     #expect(
       errors.map { $0?.summary }
         == ["the backup is from another DC/OS version", "the backup is from another cluster"])
-    #expect(cluster.state.changes == Self.world.changes)
+    #expect(cluster.state.changes == world.changes)
     #expect(try foreign.restore(on: cluster, force: true).status == .success)
   }
 
@@ -156,7 +151,7 @@ import Testing
     let test = self
     let error = #expect(throws: ForgeError.self) { try test.restore(on: cluster, force: true) }
     #expect(error?.category == .refused && error?.observed == "persistent volume new on lxb001")
-    #expect(cluster.state.changes == Self.world.changes)
+    #expect(cluster.state.changes == world.changes)
 
     cluster.change { $0.faults.removeAll(where: outage.contains) }
     #expect(try restore(on: cluster, only: [.users]).status == .success)

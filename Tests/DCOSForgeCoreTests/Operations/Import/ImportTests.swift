@@ -21,21 +21,30 @@ import Testing
 
 /// A simulated cluster from whose nodes all traces of dcosforge are gone.
 @Suite(.limited(.cpu)) struct ImportTests {
-  private let cluster = SimulatedCluster(seed: 5)
+  private let cluster: SimulatedCluster
   private let keys = ClusterKeys(userPublicLine: "", hosts: [:])
 
   /// lxb003 is a spare machine without DC/OS.
-  init() throws {
+  private static let world = Result {
+    let cluster = SimulatedCluster(seed: 5)
     var wanted = Samples.wanted().adding("bootstrap_url: http://10.1.1.8:8080")
     _ = try Simulated.up(on: cluster, wanted: wanted, until: .machines)
     wanted = wanted.adding("dns_search: old.example")
     _ = try Simulation.run(on: cluster) { [wanted] cluster in
-      try await Up(wanted, context: cluster.context())
-        .run(.nodes(["lxb001", "lxb002"].map(Samples.name), until: .health))
+      try await Workflow(
+        Request(.up(.nodes(["lxb001", "lxb002"].map(Samples.name), until: .health))), wanted,
+        context: cluster.context()
+      )
+      .run()
     }
     cluster.change { world in
       for disk in world.machines.keys { world.machines[disk]?.hasRecord = false }
     }
+    return cluster.state
+  }
+
+  init() throws {
+    cluster = SimulatedCluster(beginningWith: try Self.world.get(), seed: 5, faults: .none)
   }
 
   private func imported(_ inventory: String? = nil) throws -> ImportedCluster {
@@ -68,13 +77,13 @@ import Testing
 
   private func plan(_ wanted: WantedCluster, _ request: Request = Request()) throws -> Plan {
     try Simulation.run(on: cluster) {
-      try await Up(wanted, context: $0.context(of: wanted.spec), request).plan()
+      try await Workflow(request, wanted, context: $0.context(of: wanted.spec)).plan()
     }.value
   }
 
   private func up(_ wanted: WantedCluster) throws -> RunReport {
     try Simulation.run(on: cluster) {
-      try await Up(wanted, context: $0.context(of: wanted.spec)).run()
+      try await Workflow(Request(), wanted, context: $0.context(of: wanted.spec)).run()
     }.value
   }
 

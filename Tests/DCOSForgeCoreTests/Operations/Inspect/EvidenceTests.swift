@@ -4,6 +4,7 @@ import Testing
 @testable import DCOSForgeCore
 @testable import ForgeClusterAccess
 @testable import ForgeDCOS
+@testable import ForgeEngine
 @testable import ForgeEvents
 @testable import ForgeHealth
 @testable import ForgeKeys
@@ -47,12 +48,16 @@ import Testing
   private static let redaction = Redaction(
     privateKeys: [user.privateKeyFile] + pairs.map(\.privateKeyFile))
 
-  private static func up(_ seed: UInt64) throws -> SimulatedCluster {
-    let cluster = SimulatedCluster(seed: seed)
+  private static let world = Result {
+    let cluster = SimulatedCluster(seed: 1)
     var wanted = Samples.wanted()
     wanted.keys = keys
-    _ = try Simulated.up(on: cluster, wanted: wanted)
-    return cluster
+    try Simulated.up(on: cluster, wanted: wanted).report.check()
+    return cluster.state
+  }
+
+  private static func up(_ seed: UInt64) throws -> SimulatedCluster {
+    SimulatedCluster(beginningWith: try world.get(), seed: seed, faults: .none)
   }
 
   private static func collect(

@@ -23,9 +23,7 @@ import Testing
   private static let exhibitor = "dcos-exhibitor.service"
 
   static func cluster(_ seed: UInt64) throws -> SimulatedCluster {
-    let cluster = SimulatedCluster(seed: seed)
-    _ = try Simulated.up(on: cluster)
-    return cluster
+    try SimulatedCluster.installed(seed: seed)
   }
 
   private static func logs(_ cluster: SimulatedCluster) -> Logs {

@@ -22,9 +22,7 @@ import Testing
 /// Reading a whole cluster's health, on the simulation.
 @Suite(.limited(.cpu)) struct StatusTests {
   private func up(_ seed: UInt64) throws -> SimulatedCluster {
-    let cluster = SimulatedCluster(seed: seed)
-    #expect(try Simulated.up(on: cluster).report.status == .success)
-    return cluster
+    try SimulatedCluster.installed(seed: seed)
   }
 
   private func read(_ cluster: SimulatedCluster) throws -> ClusterHealth {

@@ -20,8 +20,7 @@ import Testing
 @Suite(.limited(.cpu)) struct StockHostTests {
   /// The policy labels it virt_var_lib_t, where virtlogd may create files.
   @Test func theDefaultPoolIsWhereSELinuxAllowsConsoleLogs() throws {
-    let bench = Bench(seed: 1)
-    try bench.up(until: .machines)
+    let bench = try Bench.installed(until: .machines)
     #expect(
       bench.cluster.state.pools.values.map(\.definition.path)
         == ["/var/lib/libvirt/dcosforge/dcos_gsi"])

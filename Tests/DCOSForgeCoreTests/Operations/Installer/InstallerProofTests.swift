@@ -12,7 +12,9 @@ import Testing
 
 /// A recovered installer in `up`, on the simulated cluster.
 @Suite(.limited(.cpu)) struct InstallerProofTests {
-  private let bench = Bench(seed: 47)
+  private var bench: Bench
+
+  init() throws { bench = try .installed() }
 
   private var recovered: WantedCluster {
     var wanted = bench.wanted
@@ -28,7 +30,6 @@ import Testing
   }
 
   @Test func swappingEitherWayTouchesOnlyTheBootstrapNode() throws {
-    try bench.up()
     #expect(try steps(of: recovered) == [.uploadInstaller, .generate, .serve, .health])
     #expect(try steps(of: recovered) == [.health])
     #expect(try steps(of: recovered.adding("dns_search: a.example")).contains(.upgradeMasters))
@@ -42,7 +43,6 @@ import Testing
   }
 
   @Test func anInstallerThatFailsTheProofReachesNoNode() throws {
-    try bench.up()
     let before = try ["lxcm02", "lxzk01"].map(bench.node)
     bench.cluster.plant(.wrongInstaller)
     let report = try Simulated.up(on: bench.cluster, wanted: recovered.adding("dns_search: a.b"))
@@ -61,7 +61,6 @@ import Testing
   }
 
   @Test func aClusterKeepsTheMismatchedInstallerThatItRuns() throws {
-    try bench.up()
     var wanted = bench.wanted.adding("dns_search: a.example")
     wanted.installer.publishedVersion = DCOSVersion(2, 2, 1)
     #expect(try steps(of: wanted).contains(.generate))
@@ -76,7 +75,8 @@ import Testing
     #expect(Blueprint(bench.wanted).unprovedRefusal(wiping: Set(all), before) == nil)
   }
 
-  @Test func aNewClusterHasNothingToReproduce() throws {
+  @Test mutating func aNewClusterHasNothingToReproduce() throws {
+    bench = Bench(seed: 47)
     bench.cluster.plant(.wrongInstaller)
     #expect(try steps(of: recovered).contains(.installMaster))
   }
@@ -92,7 +92,6 @@ import Testing
     active.files = ["config": Array(config.utf8), "detect_ip": [1], "detect_ip6": [2]]
     active.checkPrograms = ["a b": Samples.sum]
     active.record.id = "dcos-config--setup_1"
-    try bench.up(until: .machines)
     let installation = bench.cluster.state.installation(of: try bench.node("lxzk01"))
     let text = NodeDescription.text(about, installation, active)
     let node = try NodeDescription(CommandResult(status: .exited(0), standardOutput: text), on: "")

@@ -70,15 +70,19 @@ struct Adopting {
     let (wanted, user) = (try wanted(folder), try folder.keys(for: spec).user)
     return try Simulation.run(on: cluster) { _ in
       // The end of a run that stops early is not the truth that the invariants ask for.
-      try await Up(wanted, context: context(user, isPartial: stage != .health))
-        .run(.cluster(until: stage))
+      try await Workflow(
+        Request(.up(.cluster(until: stage))), wanted,
+        context: context(user, isPartial: stage != .health)
+      )
+      .run()
     }.value
   }
 
   func plan(_ folder: StateDirectory, until stage: Stage = .machines) throws -> Plan {
     let (wanted, user) = (try wanted(folder), try folder.keys(for: spec).user)
     return try Simulation.run(on: cluster) { _ in
-      try await Up(wanted, context: context(user)).plan(.cluster(until: stage))
+      try await Workflow(Request(.up(.cluster(until: stage))), wanted, context: context(user))
+        .plan()
     }.value
   }
 

@@ -22,10 +22,7 @@ import Testing
     var spec = spec
     spec.dcos.version = Samples.must(DCOSVersion(version))
     for index in 4...6 { spec.nodes[index].attributes = ["rack:r1"] }
-    let bench = Bench(seed: 1, spec: spec)
-    bench.cluster.startExistingMachines(of: spec, areAdopted: true)
-    #expect(try bench.up().status == .success)
-    return bench
+    return try .installed(spec)
   }
 
   private func reasons(_ bench: Bench) throws -> [String] {

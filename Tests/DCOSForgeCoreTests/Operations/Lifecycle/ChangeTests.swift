@@ -16,8 +16,7 @@ import Testing
 /// Changes of the file, and the end of a cluster.
 @Suite(.limited(.cpu)) struct ChangeTests {
   @Test func anAgentThatLeftTheFileIsDrainedAndGoesLast() throws {
-    var bench = Bench(seed: 31)
-    try bench.up()
+    var bench = try Bench.installed()
     bench.spec.nodes.removeAll { $0.name == Samples.name("lxb003") }
     let report = try bench.up()
     #expect(report.status == .success)
@@ -30,8 +29,7 @@ import Testing
   @Test func aNewAgentTouchesOnlyItself() throws {
     var spec = Samples.spec
     spec.nodes.removeLast()
-    var bench = Bench(seed: 32, spec: spec)
-    try bench.up()
+    var bench = try Bench.installed(spec)
     bench.spec = Samples.spec
     let report = try bench.up()
     #expect(report.status == .success)
@@ -40,8 +38,7 @@ import Testing
   }
 
   @Test func aMasterThatLeftTheFileIsRefused() throws {
-    var bench = Bench(seed: 33)
-    try bench.up()
+    var bench = try Bench.installed()
     let before = bench.cluster.state.changes
     bench.spec.nodes.removeAll { $0.name == Samples.name("lxzk03") }
     #expect(throws: ForgeError.self) { try bench.up() }
@@ -59,8 +56,7 @@ import Testing
     ),
   ])
   func aChangedSizeIsRefusedWithWhatItNeeds(_ size: MachineSize, _ text: String) throws {
-    var bench = Bench(seed: 34)
-    try bench.up()
+    var bench = try Bench.installed()
     bench.spec.nodes[4].size = size
     do {
       try bench.up()
@@ -75,8 +71,7 @@ import Testing
   }
 
   @Test func aMasterGetsAnotherMACByAReimage() throws {
-    var bench = Bench(seed: 34)
-    try bench.up()
+    var bench = try Bench.installed()
     bench.spec.nodes[1].mac = MACAddress(for: Samples.address("10.1.1.200"))
     #expect(try bench.plan().refusals.first?.observed.contains("needs a reimage") == true)
     #expect(try bench.wipe(["lxzk01"], rejoins: true).status == .success)
@@ -84,8 +79,7 @@ import Testing
   }
 
   @Test func aStoppedMachineStartsWithItsNewSize() throws {
-    var bench = Bench(seed: 35)
-    try bench.up()
+    var bench = try Bench.installed()
     bench.cluster.powerOff(Samples.name("lxb001"))
     bench.spec.nodes[4].size.memory = .gibibytes(12)
     #expect(try bench.up().status == .success)
@@ -112,8 +106,7 @@ import Testing
 
   @Test(arguments: [true, false])
   func volumesOfOthersInOurPoolStopADestroy(poolRuns: Bool) throws {
-    let bench = Bench(seed: 53)
-    try bench.up()
+    let bench = try Bench.installed()
     let pool = Blueprint(bench.wanted).identity.pool(on: HypervisorSpec())
     _ = try Simulation.run(on: bench.cluster) { cluster in
       try await cluster.hypervisor.createVolume(
@@ -132,8 +125,7 @@ import Testing
 
   /// Its mark is that of a newer dcosforge, or somebody else's machine has a disk in our pool.
   @Test func aDomainThatIsNotOursKeepsItsDisk() throws {
-    let bench = Bench(seed: 56)
-    try bench.up()
+    let bench = try Bench.installed()
     let uuid = ClusterIdentity(bench.spec).domainUUID(Samples.name("lxb001"))
     bench.cluster.change { $0.domains[uuid]?.record.mark = nil }
     let before = bench.cluster.state.changes
@@ -170,8 +162,7 @@ import Testing
   }
 
   @Test func aDomainThatSomebodyUndefinedComesBackOverItsDisk() throws {
-    let bench = Bench(seed: 54)
-    try bench.up()
+    let bench = try Bench.installed()
     let node = Samples.name("lxzk02")
     for generation in 1...2 {
       let uuid = ClusterIdentity(bench.spec).domainUUID(node, generation: generation)
@@ -196,8 +187,7 @@ import Testing
   }
 
   @Test func aRenamedAgentIsRefusedBeforeTwoMachinesHaveOneAddress() throws {
-    var bench = Bench(seed: 55)
-    try bench.up()
+    var bench = try Bench.installed()
     bench.spec.nodes[6] = NodeSpec(
       name: Samples.name("lxb009"), role: .agent, address: bench.spec.nodes[6].address)
     let before = bench.cluster.state.changes
@@ -211,7 +201,7 @@ import Testing
     #expect(try bench.up().status == .step)
     let wanted = bench.wanted
     let plan = try Simulation.run(on: bench.cluster) { cluster in
-      try await Up(wanted, context: cluster.context()).plan()
+      try await Workflow(Request(), wanted, context: cluster.context()).plan()
     }.value
     #expect(plan.reimages == [agent])
     #expect(try bench.wipe(["lxb002"], rejoins: true).status == .success)
@@ -219,8 +209,7 @@ import Testing
 
   /// Every master wants a reimage: they come to it one after the other, as the plan advises.
   @Test func mastersAreRolledOneByOne() throws {
-    var bench = Bench(seed: 38)
-    try bench.up()
+    var bench = try Bench.installed()
     bench.spec.ssh.user = "centos"
     #expect(throws: ForgeError.self) { try bench.up() }
     for node in bench.spec.nodes {
@@ -234,8 +223,7 @@ import Testing
 
   /// What would be refused afterwards is refused before the generation is counted.
   @Test func aRefusedWipeDecidesNothing() throws {
-    var bench = Bench(seed: 39)
-    try bench.up()
+    var bench = try Bench.installed()
     bench.spec.nodes[6].role = .publicAgent
     bench.spec.nodes.removeAll { $0.name == Samples.name("lxzk03") }
     #expect(throws: ForgeError.self) { try bench.wipe(["lxb001"], rejoins: true) }
@@ -243,8 +231,7 @@ import Testing
   }
 
   @Test func aStateDirectoryThatLagsBehindTheMarksCatchesUp() throws {
-    let bench = Bench(seed: 40)
-    try bench.up()
+    let bench = try Bench.installed()
     #expect(try bench.wipe(["lxb001"]).status == .success)
     #expect(try bench.wipe(["lxb001"]).status == .success)
     let late = Bench(bench.cluster, spec: bench.spec)

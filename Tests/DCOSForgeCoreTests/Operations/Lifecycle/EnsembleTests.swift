@@ -21,8 +21,7 @@ import Testing
   }
 
   @Test func theGateIsNotedOnTheMasters() throws {
-    let bench = Bench(seed: 81)
-    try bench.up(until: .masters)
+    let bench = try Bench.installed(until: .masters)
     #expect(try unproved(bench) == Self.masters)
     #expect(try !bench.mark("lxb001").awaitsProof)
     #expect(try bench.up().status == .success)
@@ -66,8 +65,7 @@ import Testing
 
   /// Two masters are silent: nobody serves, and the third may hold what the others have lost.
   @Test func anEnsembleThatIsDownStaysProtected() throws {
-    let bench = Bench(seed: 84)
-    try bench.up()
+    let bench = try Bench.installed()
     for name in ["lxzk02", "lxzk03"] { bench.cluster.powerOff(Samples.name(name)) }
     let error = #expect(throws: ForgeError.self) { try bench.wipe(["lxzk01"]) }
     #expect(error?.category == .refused)
@@ -76,8 +74,7 @@ import Testing
 
   /// Of itself it says that it was never installed; the others are too few without it.
   @Test func aMasterThatLiesAboutItselfIsNotTaken() throws {
-    let bench = Bench(seed: 85)
-    try bench.up()
+    let bench = try Bench.installed()
     let disk = try bench.node("lxzk01").disk
     bench.cluster.plant(.neverBoots(Samples.name("lxzk02")))
     bench.cluster.powerOff(Samples.name("lxzk02"))
@@ -97,8 +94,7 @@ import Testing
     var spec = Samples.cluster(masters: masters, agents: 1, publicAgents: 0)
     spec.nodes.reverse()
     spec.parallel.steps = 1
-    let bench = Bench(seed: 87, spec: spec)
-    try bench.up()
+    let bench = try Bench.installed(spec)
     bench.commitWipe(Samples.name(name))
     let uuid = ClusterIdentity(spec).domainUUID(Samples.name(off))
     _ = try Simulation.run(on: bench.cluster) { cluster in
@@ -111,8 +107,7 @@ import Testing
 
   /// A master that goes and comes back is a member before the gate has opened over it again.
   @Test func whatWasProvedIsProtectedWhileOneMasterIsNew() throws {
-    let bench = Bench(seed: 86)
-    try bench.up()
+    let bench = try Bench.installed()
     #expect(try bench.wipe(["lxzk01"]).status == .success)
     #expect(try unproved(bench) == ["lxzk01"])
     bench.cluster.powerOff(Samples.name("lxzk03"))

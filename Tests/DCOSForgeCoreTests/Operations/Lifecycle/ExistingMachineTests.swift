@@ -71,7 +71,7 @@ import Testing
     short.spec.limits.boot = .seconds(seconds)
     let (wanted, user) = (short, try folder.keys(for: spec).user)
     let report = try Simulation.run(on: cluster) { cluster in
-      try await Up(wanted, context: context(cluster, as: user)).run()
+      try await Workflow(Request(), wanted, context: context(cluster, as: user)).run()
     }.value
     let record = try #require(report.records.first { $0.step.id == StepID(.reachable, name) })
     #expect(record.failure?.code == .sshdStopped)
@@ -86,7 +86,7 @@ import Testing
     let wanted = try wanted(folder)
     let user = try folder.keys(for: spec).user
     let health = try Simulation.run(on: cluster) { cluster in
-      let report = try await Up(wanted, context: context(cluster, as: user)).run()
+      let report = try await Workflow(Request(), wanted, context: context(cluster, as: user)).run()
       #expect(report.status == .success, "\(report.records.compactMap(\.failure))")
       return await Status(spec, keys: wanted.keys, context: context(cluster, as: user)).read()
     }.value
@@ -128,7 +128,9 @@ import Testing
     let folder = try folder("one")
     let (wanted, user) = (try wanted(folder), try folder.keys(for: spec).user)
     let report = try Simulation.run(on: cluster) { cluster in
-      try await Up(wanted, context: context(cluster, as: user)).run(.cluster(until: .machines))
+      try await Workflow(
+        Request(.up(.cluster(until: .machines))), wanted, context: context(cluster, as: user)
+      ).run()
     }.value
     let failures = report.records.compactMap(\.failure)
     #expect(failures.count == 2)
@@ -145,7 +147,7 @@ import Testing
     for node in spec.existingNodes { cluster.plant(.connectionRefused(node.name, times: 3)) }
     let refusal = #expect(throws: ForgeError.self) {
       try Simulation.run(on: cluster) { cluster in
-        try await Up(wanted, context: context(cluster, as: user)).run()
+        try await Workflow(Request(), wanted, context: context(cluster, as: user)).run()
       }
     }
     #expect(refusal?.summary == "was not adopted as this node")

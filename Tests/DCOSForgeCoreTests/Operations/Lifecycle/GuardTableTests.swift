@@ -104,8 +104,7 @@ import Testing
   @Test(arguments: Guard.allCases) func everyRequestMeetsItsGuards(_ kind: Guard) throws {
     var spec = Samples.spec(on: 3)
     for index in 1...3 { spec.nodes[index].hypervisor = "hv\(index)" }
-    let bench = Bench(seed: 76, spec: spec)
-    try bench.up().check()
+    let bench = try Bench.installed(spec)
     var wanted = bench.wanted
     let (nodes, words) = endanger(kind, bench.cluster, &wanted)
     try bench.outwaitStartup()

@@ -29,6 +29,12 @@ import Testing
     return Bench(seed: 72, spec: spec, faults: faults)
   }
 
+  private func installed(ignoring checks: [HealthComponent]) throws -> Bench {
+    var bench = try Bench.installed()
+    bench.spec.ignoredChecks = checks.map(\.rawValue)
+    return bench
+  }
+
   private func diagnose(_ bench: Bench) throws -> Diagnosis {
     let wanted = bench.wanted
     return try Simulation.run(on: bench.cluster) {
@@ -70,8 +76,7 @@ import Testing
   }
 
   @Test func otherChecksStillCount() throws {
-    let bench = bench(ignoring: [.marathon])
-    try bench.up()
+    let bench = try installed(ignoring: [.marathon])
     bench.cluster.plant(
       .componentFails(Self.master, .marathon), .componentFails(Self.master, .jobs))
     let health = try diagnose(bench).health
@@ -86,8 +91,7 @@ import Testing
   }
 
   @Test func theQuorumGuardCannotBeIgnored() throws {
-    let bench = bench(ignoring: HealthComponent.allCases)
-    try bench.up()
+    let bench = try installed(ignoring: HealthComponent.allCases)
     bench.cluster.plant(.portsBlocked(Self.master))
     let refusal = #expect(throws: ForgeError.self) { try bench.wipe(["lxzk01"]) }
     #expect(refusal?.category == .refused)
@@ -99,8 +103,7 @@ import Testing
   }
 
   @Test func nobodyIsAdvisedToIgnoreAMesosMaster() throws {
-    let bench = bench(ignoring: [])
-    try bench.up()
+    let bench = try installed(ignoring: [])
     bench.cluster.plant(.componentFails(Self.master, .mesosMaster))
     let health = try diagnose(bench).health
     #expect(health.verdict == .degraded && health.firstCause?.component == .mesosMaster)
@@ -133,8 +136,7 @@ import Testing
 
   @Test func anUpgradeStopsNoSecondMasterWhateverIsIgnored() throws {
     let masters = Samples.spec.nodes(.master).map(\.name)
-    let bench = bench(ignoring: HealthComponent.allCases)
-    try bench.up()
+    let bench = try installed(ignoring: HealthComponent.allCases)
     for name in masters { bench.cluster.plant(.upgradeFails(name, .start)) }
     let wanted = bench.wanted.adding("resolvers: [1.1.1.1]")
     let failures = try Simulated.up(on: bench.cluster, wanted: wanted).report.records

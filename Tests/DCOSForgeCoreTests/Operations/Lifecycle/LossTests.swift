@@ -30,9 +30,7 @@ import Testing
   }
 
   private func running(_ seed: UInt64) throws -> Bench {
-    let bench = Bench(seed: seed, spec: Self.spec)
-    try #require(try bench.up().status == .success)
-    return bench
+    try Bench.installed(Self.spec, seed: seed)
   }
 
   private func run<Value: Sendable>(
@@ -84,7 +82,9 @@ import Testing
     let disk = try bench.node("lxb001").disk
     bench.spec.nodes.removeAll { $0.name == Self.agent }
     let delegate = Unattended()
-    let report = try run(bench) { try await Up($0, context: $1).run(delegate: delegate) }
+    let report = try run(bench) {
+      try await Workflow(Request(), $0, context: $1).run(delegate: delegate)
+    }
     #expect(report.status == .success && delegate.shown.withLock(\.self) == report.plan.losses)
     #expect(Set(report.plan.losses.map(\.key.kind)) == [.detach, .powerOff, .interrupt])
     #expect(RunSummary(bench.spec, report).lines.contains("Gone:"))
@@ -168,7 +168,7 @@ import Testing
     let disk = identity.volumes(of: Self.agent, generation: 1).disk
     bench.cluster.change { $0.pools[identity.poolUUID]?.volumes[disk] = nil }
     let report = try run(bench) {
-      try await Up($0, context: $1).run(delegate: Unattended { ring.renew($0) })
+      try await Workflow(Request(), $0, context: $1).run(delegate: Unattended(ring: ring))
     }
     #expect(report.status == .success && !report.losses.contains { $0.key.kind == .erase })
     #expect(try kept(bench).isEmpty && bench.mark("\(Self.agent)").generation == 1)
@@ -226,7 +226,9 @@ import Testing
     let delegate = Operator { [cluster = bench.cluster] in
       cluster.change { $0.domains[uuid]?.record.extraDevices = ["/srv/new.qcow2"] }
     }
-    let up = { _ = try run(bench) { try await Up($0, context: $1).run(delegate: delegate) } }
+    let up = {
+      _ = try run(bench) { try await Workflow(Request(), $0, context: $1).run(delegate: delegate) }
+    }
     try up()
     #expect(delegate.questions.withLock(\.self) == 0)
     bench.spec.nodes.removeAll { $0.name == Self.agent }

@@ -26,8 +26,7 @@ import Testing
     for index in spec.nodes.indices where spec.nodes[index].name == agent {
       spec.nodes[index].size.dataDisks = [DataDisk(mount: "/dcos/volume0", size: .gibibytes(1))]
     }
-    let bench = Bench(seed: 5, spec: spec)
-    try #require(try bench.up().status == .success)
+    let bench = try Bench.installed(spec)
     bench.cluster.observe { [gone] event, _ in
       if case .deregistered(let node) = event.kind { gone.withLock { $0.append(node) } }
       return nil

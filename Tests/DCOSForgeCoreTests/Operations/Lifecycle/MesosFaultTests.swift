@@ -20,9 +20,7 @@ import Testing
   private func cluster(_ version: DCOSVersion = DCOSVersion(2, 0, 6)) throws -> Bench {
     var spec = Samples.spec
     spec.dcos.version = version
-    let bench = Bench(seed: 71, spec: spec)
-    #expect(try bench.up().status == .success)
-    return bench
+    return try Bench.installed(spec)
   }
 
   private func status(_ bench: Bench, after time: Duration = .zero) throws -> ClusterHealth {

@@ -25,10 +25,10 @@ import Testing
     spec.nodes[2].size.dataDisks[0].pool = "ssd"
     spec.spread(over: 2)
     (spec.hypervisors[1].isClosed, spec.hypervisors[1].autostart) = (true, true)
-    var bench = Bench(seed: 1, spec: spec)
-    bench.cluster.plantForeign(
-      pool: PoolDefinition(name: "ssd", uuid: "ssd", path: "/ssd"), on: "hv1", volumes: [])
-    try #require(try bench.up().status == .success)
+    let foreignPool = InstalledWorlds.Setup(name: "pool on hv1") {
+      $0.plantForeign(pool: PoolDefinition(name: "ssd", uuid: "ssd", path: "/ssd"), on: "hv1")
+    }
+    var bench = try Bench.installed(spec, after: foreignPool)
     bench.spec.hypervisors[1].isClosed = false
     return bench
   }

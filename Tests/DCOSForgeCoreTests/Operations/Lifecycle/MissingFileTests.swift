@@ -14,18 +14,12 @@ import Testing
 
 /// A running cluster whose local image and installer are gone.
 @Suite(.limited(.cpu)) struct MissingFileTests {
-  private static let healthy: SimulatedWorld = {
-    let bench = Bench(seed: 5)
-    _ = try? bench.up()
-    return bench.cluster.state
-  }()
   private static let gone = MissingFile(ForgeError(.configuration, "was not found"))
 
   private let bench: Bench
 
-  init() {
-    var bench = Bench(
-      SimulatedCluster(beginningWith: Self.healthy, seed: 1, faults: .none), spec: Samples.spec)
+  init() throws {
+    var bench = try Bench.installed()
     bench.missing = [.image: Self.gone, .installer: Self.gone]
     self.bench = bench
   }
@@ -86,7 +80,7 @@ import Testing
       }
       let request = Request(.wipe([Samples.name("lxcm02")], .cluster(until: .health)))
       return try await Workflow(request, wanted, context: context).run(
-        delegate: Unattended { ring.renew($0) })
+        delegate: Unattended(ring: ring))
     }.value
     #expect(report.status == .success)
   }
@@ -97,7 +91,8 @@ import Testing
     wanted.setMissing(.genconf, Self.gone)
     try bench.power(.stop)
     let report = try Simulation.run(on: bench.cluster) { [wanted] in
-      try await Up(wanted, context: $0.context(), Request(.repair())).run(delegate: Unattended())
+      try await Workflow(Request(.repair()), wanted, context: $0.context()).run(
+        delegate: Unattended())
     }.value
     #expect(report.status == .success && report.plan.steps.contains { $0.id.kind == .start })
   }

@@ -24,8 +24,7 @@ import Testing
   }
 
   @Test(arguments: [true, false]) func addedMastersGetNoVM(isStopped: Bool) throws {
-    var bench = Bench(seed: 1)
-    try bench.up()
+    var bench = try Bench.installed()
     if isStopped { try bench.power(.stop) }
     bench.spec = Self.fiveMasters
     let error = try #require(throws: ForgeError.self) { try bench.up() }
@@ -36,8 +35,7 @@ import Testing
   }
 
   @Test func aMasterThatNeverJoinedRetires() throws {
-    var bench = Bench(seed: 2, spec: Self.fiveMasters)
-    try bench.up(until: .machines)
+    var bench = try Bench.installed(Self.fiveMasters, until: .machines)
     bench.spec = Samples.spec
     let error = #expect(throws: ForgeError.self) { try bench.wipe(["lxzk01"]) }
     #expect(error?.next.first?.action == .run("up"))
@@ -46,8 +44,7 @@ import Testing
   }
 
   @Test func aMasterOfTheEnsembleDoesNotRetire() throws {
-    var bench = Bench(seed: 2, spec: Self.fiveMasters)
-    try bench.up()
+    var bench = try Bench.installed(Self.fiveMasters)
     bench.spec = Samples.spec
     let error = #expect(throws: ForgeError.self) { try bench.up() }
     #expect(error?.summary == "a master node cannot be removed from a live cluster")
@@ -106,8 +103,7 @@ import Testing
   }
 
   @Test func aMasterWithoutADomainCannotLeaveTheFile() throws {
-    var bench = Bench(seed: 1, spec: Samples.cluster(masters: 3, agents: 1, publicAgents: 0))
-    try bench.up().check()
+    var bench = try Bench.installed(Samples.cluster(masters: 3, agents: 1, publicAgents: 0))
     for name in ["m2", "m3"].map(Samples.name) {
       _ = bench.cluster.suffer(.undefined(name))
       bench.spec.nodes.removeAll { $0.name == name }

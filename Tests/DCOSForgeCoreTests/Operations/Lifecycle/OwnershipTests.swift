@@ -16,9 +16,7 @@ import Testing
 /// A cluster seen with other keys, another file, or before it is installed.
 @Suite(.limited(.cpu)) struct OwnershipTests {
   private func bench(until stage: Stage = .machines) throws -> Bench {
-    let bench = Bench(seed: 74)
-    try bench.up(until: stage)
-    return bench
+    try Bench.installed(until: stage)
   }
 
   private func stranger(of bench: Bench, keys: Bool = true, addresses: Bool) -> WantedCluster {
@@ -70,7 +68,7 @@ import Testing
     let wanted = stranger(of: bench, addresses: code == .otherCluster)
     let (plan, problems) = try Simulation.run(on: bench.cluster) {
       (
-        try await Up(wanted, context: $0.context()).plan(),
+        try await Workflow(Request(), wanted, context: $0.context()).plan(),
         try await Repair(wanted, context: $0.context()).problems() ?? []
       )
     }.value
@@ -157,7 +155,7 @@ import Testing
       var moved = wanted.spec
       moved.hypervisors[0].name = "new"
       context.hypervisors = Hypervisors(try $0.context(of: moved).hypervisors.named("new"))
-      return try await Up(wanted, context: context).plan()
+      return try await Workflow(Request(), wanted, context: context).plan()
     }.value
     #expect(plan.refusals.count { $0.summary.contains("is running on another") } == 7)
   }

@@ -122,8 +122,7 @@ import Testing
   // MARK: on the simulation
 
   @Test func theSecondWipeStartsFromTheLayerOfTheFirst() throws {
-    let bench = Bench(seed: 201)
-    try bench.up()
+    let bench = try Bench.installed()
     #expect(layers(bench) == [])
     #expect(try bench.wipe(["lxb001"]).status == .success)
     #expect(layers(bench).count == 2)
@@ -144,8 +143,7 @@ import Testing
 
   /// In virtual time: a wipe without a layer, the one that makes it, and those that start from it.
   @Test func laterWipesAreShorter() throws {
-    var bench = Bench(seed: 202)
-    try bench.up()
+    var bench = try Bench.installed()
     bench.usesLayer = false
     func prepared(_ report: RunReport) throws -> Duration {
       let record = try #require(report.records.first { $0.step.id.kind == .prerequisites })
@@ -170,7 +168,8 @@ import Testing
     var times: [Bool: Duration] = [:]
     // How long a simulated machine takes is drawn by the name of its disk, and that of a layer
     // follows from what prepares it.
-    for (seed, usesLayer) in (211...230).flatMap({ [($0, false), ($0, true)] }) {
+    for (seed, usesLayer) in TestSize.every(5, of: 211...230).flatMap({ [($0, false), ($0, true)] })
+    {
       var bench = Bench(seed: UInt64(seed), spec: spec)
       bench.usesLayer = usesLayer
       let report = try bench.up()
@@ -188,8 +187,7 @@ import Testing
   }
 
   @Test func withoutTheLayerAMachineStartsFromTheImage() throws {
-    var bench = Bench(seed: 203)
-    try bench.up()
+    var bench = try Bench.installed()
     try #require(try bench.wipe(["lxb001"]).status == .success)
     bench.usesLayer = false
     #expect(try bench.wipe(["lxb002"]).status == .success)
@@ -198,20 +196,19 @@ import Testing
 
   /// Disks may stand on it: a step that finds the layer there leaves it alone.
   @Test func aLayerThatIsThereMeanwhileStays() throws {
-    let bench = Bench(seed: 210)
-    let other = Samples.name("lxb002")
-    try bench.up()
-    bench.commitWipe(Self.agent)
-    let late = bench.wanted
-    bench.commitWipe(other)
-    let soon = bench.wanted
+    let bench = try Bench.installed()
+    let wanted = bench.wanted
+    let ring = bench.ring
     let report = try Simulation.run(on: bench.cluster) { cluster in
-      let context = cluster.context()
-      let slow = Up(late, context: context, Request(wiped: [Self.agent]))
-      let prepared = try await slow.prepare(.machines(of: [Self.agent]))
-      let fast = Up(soon, context: context, Request(wiped: [other]))
-      #expect(try await fast.run(.machines(of: [other])).status == .success)
-      return try await slow.run(prepared)
+      @Sendable func wipe(_ node: NodeName) -> Workflow {
+        Workflow(Request(.wipe([node], .machines(of: [node]))), wanted, context: cluster.context())
+      }
+      let slow = Unattended(
+        ring: ring,
+        beforeRun: {
+          try await wipe(Samples.name("lxb002")).run(delegate: Unattended(ring: ring)).check()
+        })
+      return try await wipe(Self.agent).run(delegate: slow)
     }.value
     #expect(report.status == .success)
     let there = try #require(layers(bench).first)
@@ -223,8 +220,7 @@ import Testing
   @Test func upUsesALayer() throws {
     var spec = Samples.spec
     let last = spec.nodes.removeLast()
-    var bench = Bench(seed: 204, spec: spec)
-    try bench.up()
+    var bench = try Bench.installed(spec)
     #expect(try bench.wipe(["lxb001"], rejoins: true).status == .success)
     bench.spec.nodes.append(last)
     #expect(try bench.up().status == .success)
@@ -232,8 +228,7 @@ import Testing
   }
 
   @Test func everyNodeFromScratchMakesOnePerKind() throws {
-    let bench = Bench(seed: 205)
-    try bench.up()
+    let bench = try Bench.installed()
     #expect(try bench.wipe([], rejoins: true).status == .success)
     #expect(layers(bench).count == 4)
     try bench.destroy(keepingImage: true)
@@ -243,8 +238,7 @@ import Testing
   /// Without a layer nothing is amiss: its failure is reported, and the node comes back from the
   /// image.
   @Test func aLayerThatCannotBeMadeIsReported() throws {
-    let bench = Bench(seed: 206)
-    try bench.up()
+    let bench = try Bench.installed()
     bench.cluster.plant(.prerequisiteFails(Self.agent, times: nil))
     let report = try bench.wipe(["lxb001"])
     #expect(report.status == .step)
@@ -258,8 +252,7 @@ import Testing
   }
 
   @Test func aMachineThatNeverPowersOffIsReported() throws {
-    let bench = Bench(seed: 209)
-    try bench.up()
+    let bench = try Bench.installed()
     bench.cluster.plant(.neverPowersOff(Self.agent))
     let report = try bench.wipe(["lxb001"])
     #expect(report.status == .timeout)
@@ -269,8 +262,7 @@ import Testing
   }
 
   @Test func aFullDiskLeavesNoHalfLayer() throws {
-    let bench = Bench(seed: 207)
-    try bench.up()
+    let bench = try Bench.installed()
     bench.cluster.plant(.diskFull(atVolume: bench.cluster.state.volumesMade + 1))
     #expect(try bench.wipe(["lxb001"]).status == .hypervisor)
     #expect(layers(bench) == [])
@@ -281,8 +273,7 @@ import Testing
 
   /// A machine that only makes a layer is never taken for the node's own.
   @Test func anUnfinishedLayerIsAProblemThatUpRepairs() throws {
-    let bench = Bench(seed: 208)
-    try bench.up()
+    let bench = try Bench.installed()
     var mark = try bench.mark("lxb001")
     mark.preparesLayer = true
     let (changed, uuid) = (mark, ClusterIdentity(bench.spec).domainUUID(Self.agent))

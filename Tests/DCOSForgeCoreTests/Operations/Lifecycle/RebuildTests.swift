@@ -19,8 +19,7 @@ import Testing
   private let survivor = Samples.name("m3")
 
   private func bench(losing lost: Int, of count: Int, keepingDomain: Bool = false) throws -> Bench {
-    let bench = Bench(seed: 91, spec: Samples.cluster(masters: count, agents: 1, publicAgents: 0))
-    try bench.up()
+    let bench = try Bench.installed(Samples.cluster(masters: count, agents: 1, publicAgents: 0))
     bench.cluster.change { world in
       for disk in world.machines.keys { world.machines[disk]?.data.content = "apps" }
     }
@@ -38,8 +37,8 @@ import Testing
     let (wanted, ring) = (bench.wanted, bench.ring)
     return try Simulation.run(on: bench.cluster, killAtChanges: killAtChanges) {
       [request] cluster in
-      try await Up(wanted, context: cluster.context(of: wanted.spec), request)
-        .run(delegate: Unattended { ring.renew($0) })
+      try await Workflow(request, wanted, context: cluster.context(of: wanted.spec))
+        .run(delegate: Unattended(ring: ring))
     }.value
   }
 
@@ -99,8 +98,8 @@ import Testing
     for index in spec.nodes.indices where spec.nodes[index].role == .master {
       spec.nodes[index].size.dataDisks = [DataDisk(mount: "/var/lib/dcos", size: .gibibytes(20))]
     }
-    let (bench, identity) = (Bench(seed: 91, spec: spec), ClusterIdentity(spec))
-    try bench.up().check()
+    let bench = try Bench.installed(spec)
+    let identity = ClusterIdentity(spec)
     let master = Samples.name("m1")
     _ = bench.cluster.suffer(.missingVolume(master))
     try repair(bench, replacing: true).check()

@@ -2,6 +2,7 @@ import Testing
 
 @testable import DCOSForgeCore
 @testable import ForgeEngine
+@testable import ForgeEvents
 @testable import ForgeLibvirtXML
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
@@ -27,8 +28,7 @@ import Testing
     for index in 4...5 {
       spec.nodes[index].size.dataDisks = [DataDisk(mount: "/dcos/volume0", size: .gibibytes(2))]
     }
-    var bench = Bench(seed: 61, spec: spec)
-    try bench.up()
+    var bench = try Bench.installed(spec)
     bench.image = SHA256Sum(hashing: [61])
     self.bench = bench
   }
@@ -44,14 +44,17 @@ import Testing
     }.value?.status
   }
 
-  /// Ends the reimage of lxb001 once its system disk is gone.
+  /// Kills the reimage of lxb001 once its system disk is gone.
   private func interrupt() throws {
     let (wanted, request) = (bench.wanted, Request(.reimage([first])))
-    _ = try Simulation.run(on: bench.cluster) { cluster in
-      let up = Up(wanted, context: cluster.context(of: wanted.spec), request)
-      var prepared = try await up.prepare()
-      prepared.plan.steps.removeAll { ![.baseImage, .quorum, .reimage].contains($0.id.kind) }
-      return try await up.run(prepared)
+    let cluster = bench.cluster
+    let events = EventLog { event in
+      if case .stepFinished(let step, _) = event.kind, step.kind == .reimage { cluster.killRun() }
+    }
+    #expect(throws: Simulation.Failure.self) {
+      try Simulation.run(on: cluster) { cluster in
+        try await Workflow(request, wanted, context: cluster.context(events, of: wanted.spec)).run()
+      }
     }
     try #require(erased.count == 1)
   }
@@ -106,10 +109,8 @@ import Testing
     let volume = Fault.hasVolume(first, "db")
     bench.cluster.plant(volume)
     let report = try Simulation.run(on: bench.cluster) { cluster in
-      let up = Up(wanted, context: cluster.context(of: wanted.spec), request)
-      let prepared = try await up.prepare()
-      cluster.remove(volume)
-      return try await up.run(prepared)
+      try await Workflow(request, wanted, context: cluster.context(of: wanted.spec))
+        .run(delegate: Unattended(beforeRun: { cluster.remove(volume) }))
     }.value
     #expect(report.records.compactMap(\.failure).first?.observed == "db")
   }
@@ -182,10 +183,11 @@ import Testing
     let name = try #require(bench.volumes.first { $0.hasPrefix("lxb001") && $0.contains(".data-") })
     let (wanted, pool) = (bench.wanted, ClusterIdentity(bench.spec).poolUUID)
     let report = try Simulation.run(on: bench.cluster) { cluster in
-      let up = Up(wanted, context: cluster.context(of: wanted.spec), Request())
-      let prepared = try await up.prepare()
-      cluster.change { $0.pools[pool]?.volumes[name] = nil }
-      return try await up.run(prepared)
+      let delegate = Unattended(beforeRun: {
+        cluster.change { $0.pools[pool]?.volumes[name] = nil }
+      })
+      return try await Workflow(Request(), wanted, context: cluster.context(of: wanted.spec))
+        .run(delegate: delegate)
     }.value
     #expect(report.records.compactMap(\.failure).first?.observed.contains(name) == true)
     #expect(!bench.volumes.contains(name))

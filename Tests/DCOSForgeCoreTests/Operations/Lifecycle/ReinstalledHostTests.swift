@@ -15,8 +15,7 @@ import Testing
   private static let oldDefault = "/var/lib/libvirt/images/dcosforge-dcos_gsi"
 
   private func reinstalled(_ spec: ClusterSpec = Samples.spec) throws -> Bench {
-    let bench = Bench(seed: 1, spec: spec)
-    try #require(try bench.up().status == .success)
+    let bench = try Bench.installed(spec)
     bench.cluster.reinstallHypervisor(spec.hypervisors[0].name)
     return bench
   }

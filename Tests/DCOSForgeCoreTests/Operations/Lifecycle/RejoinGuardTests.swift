@@ -23,9 +23,7 @@ import Testing
   private let masters = Samples.spec.nodes(.master).map(\.name)
 
   private func healthy() throws -> Bench {
-    let bench = Bench(seed: 76)
-    try bench.up().check()
-    return bench
+    try Bench.installed()
   }
 
   /// The faults begin after the plan has passed its guards.
@@ -34,13 +32,16 @@ import Testing
   {
     let (wanted, ring) = (bench.wanted, bench.ring)
     return try Simulation.run(on: bench.cluster) { cluster in
-      let context = cluster.context(of: wanted.spec)
-      let prepared = try await Workflow(Request(action), wanted, context: context).prepare()
-      for fault in faults {
-        cluster.plant(fault)
-        if case .zooKeeperCorrupt(let master) = fault { cluster.reboot(master) }
-      }
-      return try await PlanRunner(context, Unattended { ring.renew($0) }).run(prepared)
+      let delegate = Unattended(
+        ring: ring,
+        beforeRun: {
+          for fault in faults {
+            cluster.plant(fault)
+            if case .zooKeeperCorrupt(let master) = fault { cluster.reboot(master) }
+          }
+        })
+      return try await Workflow(Request(action), wanted, context: cluster.context(of: wanted.spec))
+        .run(delegate: delegate)
     }.value
   }
 

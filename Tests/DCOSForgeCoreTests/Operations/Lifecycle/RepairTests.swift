@@ -27,7 +27,7 @@ import Testing
     return try Simulation.run(on: bench.cluster) { cluster in
       let repair = Repair(wanted, context: cluster.context())
       return try await repair.run(
-        try await repair.problems() ?? [], delegate: Unattended { ring.renew($0) })
+        try await repair.problems() ?? [], delegate: Unattended(ring: ring))
     }.value
   }
 
@@ -43,8 +43,7 @@ import Testing
   }
 
   @Test func aClusterThatIsNotHealthyHasAProblem() throws {
-    let bench = Bench(seed: 40)
-    try bench.up(until: .machines)
+    let bench = try Bench.installed(until: .machines)
     #expect(try problems(bench).map(\.resolution) == [.make])
     #expect(try repair(bench).status == .success)
     bench.cluster.plant(.componentFails(Samples.name("lxzk02"), .marathon))
@@ -54,8 +53,7 @@ import Testing
   }
 
   @Test func aPausedVMALinkAndAClockAreRepaired() throws {
-    let bench = Bench(seed: 43)
-    try bench.up()
+    let bench = try Bench.installed()
     bench.changeDomain("lxzk02") { $0.state = .paused }
     bench.changeDomain("lxb001") { $0.isLinkDown = true }
     #expect(try problems(bench).map(\.kind) == [.machineStopped, .linkDown])
@@ -69,8 +67,7 @@ import Testing
 
   @Test(arguments: [1, 2, 3])
   func corruptZooKeeperDataAreReplacedOnlyFromAnIntactMaster(count: Int) throws {
-    let bench = Bench(seed: 44)
-    try bench.up()
+    let bench = try Bench.installed()
     let masters = bench.spec.nodes(.master).prefix(count).map(\.name)
     for master in masters {
       bench.cluster.plant(.zooKeeperCorrupt(master))
@@ -90,8 +87,7 @@ import Testing
   }
 
   @Test func aZooKeeperThatRecoveredAfterPlanningKeepsItsData() throws {
-    let bench = Bench(seed: 44)
-    try bench.up()
+    let bench = try Bench.installed()
     let (wanted, master) = (bench.wanted, Samples.name("lxzk01"))
     let report = try Simulation.run(on: bench.cluster) {
       try await Repair(wanted, context: $0.context())
@@ -101,8 +97,7 @@ import Testing
   }
 
   @Test func noRestoreIsAdvisedWhileAMasterCannotBeQueried() throws {
-    let bench = Bench(seed: 44)
-    try bench.up()
+    let bench = try Bench.installed()
     bench.cluster.plant(.zooKeeperCorrupt(Samples.name("lxzk01")))
     bench.cluster.reboot(Samples.name("lxzk01"))
     _ = try Simulation.run(on: bench.cluster) { try await $0.clock.sleep(for: .seconds(300)) }
@@ -114,8 +109,7 @@ import Testing
 
   @Test(arguments: [["lxzk01", "lxzk02"], ["lxzk01", "lxzk03"], ["lxzk02", "lxzk03"]])
   func aLostReplicatedLogIsCopiedFromTheSurvivor(lost: [String]) throws {
-    let bench = Bench(seed: 44)
-    try bench.up()
+    let bench = try Bench.installed()
     bench.cluster.plant(.replicaLost(Samples.name(lost[0])))
     #expect(try problems(bench).isEmpty)
     bench.cluster.plant(.replicaLost(Samples.name(lost[1])))
@@ -132,8 +126,8 @@ import Testing
       "Agent asked to shut down by master@10.1.1.49:5050 because 'Agent has been marked gone'",
     ], [false, true])
   func anAgentGetsANewIDOnlyWithoutTasks(line: String, hasTasks: Bool) throws {
-    let (bench, agent) = (Bench(seed: 44), Samples.name("lxb002"))
-    try bench.up()
+    let bench = try Bench.installed()
+    let agent = Samples.name("lxb002")
     bench.cluster.plant(.componentFails(agent, .mesosAgent))
     if hasTasks { bench.cluster.plant(.executorsRemain(agent)) }
     bench.cluster.log(agent, unit: "dcos-mesos-slave.service", line)
@@ -147,8 +141,8 @@ import Testing
   }
 
   @Test func anAgentThatIsGoneKeepsItsVolumesFromTheSchedulers() throws {
-    let (bench, agent) = (Bench(seed: 44), Samples.name("lxb002"))
-    try bench.up()
+    let bench = try Bench.installed()
+    let agent = Samples.name("lxb002")
     bench.cluster.plant(.componentFails(agent, .mesosAgent))
     bench.cluster.plant(.hasVolume(agent, "db"))
     bench.cluster.log(agent, unit: "dcos-mesos-slave.service", "Agent has been marked gone")
@@ -157,8 +151,7 @@ import Testing
   }
 
   @Test func aResizeThatIsDueDoesNotHideWhatCanBeRepaired() throws {
-    var bench = Bench(seed: 45)
-    try bench.up()
+    var bench = try Bench.installed()
     bench.spec.nodes[2].size.memory = .gibibytes(9)
     bench.cluster.plant(.clockJumps(Samples.name("lxb002")))
     #expect(try problems(bench).map(\.resolution) == [.stepClock])
@@ -167,8 +160,7 @@ import Testing
   }
 
   @Test func stoppedMissingAndHalfMadeThingsAreNamedAndRepaired() throws {
-    let bench = Bench(seed: 42)
-    try bench.up()
+    let bench = try Bench.installed()
     let identity = ClusterIdentity(bench.spec)
     let spec = bench.spec
     _ = try Simulation.run(on: bench.cluster) { cluster in
@@ -193,8 +185,7 @@ import Testing
   /// A master whose set-up never finished serves nobody: its reimage takes nothing from the
   /// ensemble.
   @Test func aHalfInstalledMasterAndAStoppedOneAreRepairedTogether() throws {
-    let bench = Bench(seed: 43)
-    try bench.up()
+    let bench = try Bench.installed()
     bench.cluster.plant(.installBreaks(Samples.name("lxzk02")))
     #expect(try bench.wipe(["lxzk02"], rejoins: true).status == .step)
     #expect(try problems(bench).map(\.kind) == [.halfInstalled])
@@ -208,8 +199,7 @@ import Testing
   }
 
   @Test func whatIsNotOursIsLeftToTheOperator() throws {
-    let bench = Bench(seed: 44)
-    try bench.up()
+    let bench = try Bench.installed()
     let uuid = ClusterIdentity(bench.spec).domainUUID(Samples.name("lxb001"))
     bench.cluster.plantForeign(
       domain: DomainRecord(name: "dcos_gsi-lxb001", uuid: uuid, state: .running, mark: nil))
@@ -220,8 +210,7 @@ import Testing
   }
 
   @Test func anAddressElsewhereIsReportedByTheHypervisor() throws {
-    let bench = Bench(seed: 45)
-    try bench.up()
+    let bench = try Bench.installed()
     var observed = Samples.complete(bench.wanted)
     let name = Samples.name("lxb001")
     observed.nodes[name] = .unreachable(ForgeError(.unreachable, "no answer"))
@@ -233,8 +222,7 @@ import Testing
     #expect(found.first?.resolution == .restart)
   }
   @Test func nothingIsPoweredOffWhereTheRestIsRefused() throws {
-    var bench = Bench(seed: 46)
-    try bench.up()
+    var bench = try Bench.installed()
     bench.spec.nodes.removeAll { $0.name.description == "lxzk03" }
     let name = Samples.name("lxb001")
     let (wanted, ring) = (bench.wanted, bench.ring)
@@ -242,7 +230,7 @@ import Testing
       try Simulation.run(on: bench.cluster) { cluster in
         let repair = Repair(wanted, context: cluster.context())
         let problem = Problem(.addressElsewhere, on: name, seen: "10.1.1.99", .restart)
-        return try await repair.run([problem], delegate: Unattended { ring.renew($0) })
+        return try await repair.run([problem], delegate: Unattended(ring: ring))
       }
     }
     #expect(error?.category == .refused)
@@ -252,8 +240,7 @@ import Testing
 
   /// Disks stand on the image: it must not be uploaded again under them.
   @Test func thePoolOfAHostThatWasOffKeepsItsImage() throws {
-    let bench = Bench(seed: 47)
-    try bench.up()
+    let bench = try Bench.installed()
     let (pool, uuid) = (
       Blueprint(bench.wanted).identity.pool(on: HypervisorSpec()),
       ClusterIdentity(bench.spec).domainUUID(Samples.name("lxb003"))
@@ -265,12 +252,11 @@ import Testing
     bench.cluster.change { $0.pools[pool.uuid]?.isActive = false }
     let report = try bench.up()
     #expect(report.status == .success)
-    #expect(bench.objects(of: "create-volume").count { $0.contains("/base-") } == 1)
+    #expect(!bench.objects(of: "create-volume").contains { $0.contains("/base-") })
   }
 
   @Test func whatAMachineStartsWithIsMadeAgain() throws {
-    let bench = Bench(seed: 48)
-    try bench.up()
+    let bench = try Bench.installed()
     let (pool, before) = (
       Blueprint(bench.wanted).identity.pool(on: HypervisorSpec()), bench.volumes
     )
@@ -285,17 +271,17 @@ import Testing
   }
 
   @Test func aDepartedAgentIsRetiredAlsoWithoutItsMachine() throws {
-    var bench = Bench(seed: 49)
-    try bench.up()
+    var bench = try Bench.installed()
     let uuid = ClusterIdentity(bench.spec).domainUUID(Samples.name("lxb003"))
     bench.spec.nodes.removeAll { $0.name.description == "lxb003" }
     let wanted = bench.wanted
     let report = try Simulation.run(on: bench.cluster) { cluster in
-      let up = Up(wanted, context: cluster.context())
-      let prepared = try await up.prepare()
-      try await cluster.hypervisor.destroyDomain(uuid: uuid)
-      try await cluster.hypervisor.undefineDomain(uuid: uuid)
-      return try await up.run(prepared)
+      let delegate = Unattended(beforeRun: {
+        try await cluster.hypervisor.destroyDomain(uuid: uuid)
+        try await cluster.hypervisor.undefineDomain(uuid: uuid)
+      })
+      return try await Workflow(Request(), wanted, context: cluster.context()).run(
+        delegate: delegate)
     }.value
     #expect(report.records.contains { $0.step.id.kind == .retire && $0.failure == nil })
     #expect(bench.volumes.contains(Samples.volumes("lxb003")[0]))

@@ -24,16 +24,12 @@ import Testing
     return spec
   }()
 
-  private static let healthy: SimulatedWorld = {
-    let bench = Bench(seed: 5, spec: spec)
-    _ = try? bench.up()
-    return bench.cluster.state
-  }()
+  private var bench: Bench
 
-  private var bench = Bench(
-    SimulatedCluster(beginningWith: Self.healthy, seed: 1, faults: .none), spec: Self.spec)
-
-  init() { bench.spec.ignoredChecks = ["mesos-master", "other-units", "node-checks"] }
+  init() throws {
+    bench = try .installed(Self.spec)
+    bench.spec.ignoredChecks = ["mesos-master", "other-units", "node-checks"]
+  }
 
   private func report(_ record: String, _ text: String, on master: String) {
     let json = NodeReport.line(record, HealthReport.OutcomeRecord(text: text))
@@ -55,10 +51,11 @@ import Testing
 
   @Test func theLastReplicaOfTheLogIsNotWipedButAnEmptyOneIs() throws {
     loseLog()
+    let changes = bench.cluster.state.changes
     let error = try #require(throws: ForgeError.self) { try bench.wipe(["lxzk01"]) }
     #expect(error.category == .refused && error.summary.contains("replicated log"))
     #expect(error.advice.contains("repair --auto") && !error.advice.contains("wipe --all"))
-    #expect(bench.cluster.state.changes == Self.healthy.changes)
+    #expect(bench.cluster.state.changes == changes)
     #expect(try bench.wipe(["lxzk02"]).status == .success)
   }
 
@@ -79,9 +76,7 @@ import Testing
       let host = try #require(Samples.wanted().keys.hosts[spec.nodes[index].name])
       spec.nodes[index].existing = ExistingMachine(hostKey: host.key.publicBytes)
     }
-    let bench = Bench(seed: 1, spec: spec)
-    bench.cluster.startExistingMachines(of: spec, areAdopted: true)
-    try #require(bench.up().status == .success)
+    let bench = try Bench.installed(spec)
     bench.changeDomain("lxzk01") { $0.mark?.awaitsProof = true }
     bench.cluster.plant(.componentFails(Samples.name("lxzk02"), .mesosMaster))
     let refusal: ForgeError?

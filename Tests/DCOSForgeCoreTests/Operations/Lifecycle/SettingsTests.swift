@@ -30,9 +30,9 @@ import Testing
 
   /// A cluster that accepts Alice, with a file that lists Bob.
   private func bench(then: (inout Bench) throws -> Void = { _ in }) throws -> Bench {
-    var bench = Bench(seed: 71)
-    bench.spec.ssh.authorizedKeys = [alice]
-    try bench.up()
+    var spec = Samples.spec
+    spec.ssh.authorizedKeys = [alice]
+    var bench = try Bench.installed(spec)
     try then(&bench)
     bench.spec.ssh.authorizedKeys = [bob]
     return bench
@@ -68,14 +68,14 @@ import Testing
     #expect(DomainXML.mark(in: DomainXML.metadata(mark))?.keyLabels == [label(bob)])
   }
 
-  @Test(arguments: [1, 8, 15, 22], [false, true])
+  @Test(arguments: TestSize.sample([1, 8, 15, 22]), [false, true])
   func aKilledChangeIsFinishedOrUndone(after changes: Int, isUndone: Bool) throws {
     var bench = try bench()
     bench.spec.network.resolvers = [Samples.address("9.9.9.9")]
     let (wanted, kill) = (bench.wanted, bench.cluster.state.changes + changes)
     #expect(throws: Simulation.Failure.self) {
       _ = try Simulation.run(on: bench.cluster, killAtChanges: kill) {
-        try await Up(wanted, context: $0.context()).run()
+        try await Workflow(Request(), wanted, context: $0.context()).run()
       }
     }
     if isUndone { (bench.spec.ssh.authorizedKeys, bench.spec.network.resolvers) = ([alice], []) }
@@ -125,7 +125,7 @@ import Testing
     let bench = try bench()
     let (wanted, extent) = (bench.wanted, RunExtent.nodes([agent], until: .health))
     let plan = try Simulation.run(on: bench.cluster) {
-      try await Up(wanted, context: $0.context()).plan(extent)
+      try await Workflow(Request(.up(extent)), wanted, context: $0.context()).plan()
     }.value
     #expect(plan.warnings.contains { $0.contains("lxb002") && $0.contains(label(alice)) })
   }

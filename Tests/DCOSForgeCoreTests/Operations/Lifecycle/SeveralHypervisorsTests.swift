@@ -18,7 +18,7 @@ import Testing
 /// A cluster on three hypervisors, from nothing to the loss of one.
 @Suite(.limited(.cpu)) struct SeveralHypervisorsTests {
   private func up(_ wanted: WantedCluster, on cluster: SimulatedCluster) async throws -> RunReport {
-    try await Up(wanted, context: cluster.context(of: wanted.spec)).run()
+    try await Workflow(Request(), wanted, context: cluster.context(of: wanted.spec)).run()
   }
 
   /// The hypervisors of the cluster's machines.
@@ -47,8 +47,7 @@ import Testing
 
   @Test func aClosedHypervisorIsEmptied() throws {
     var wanted = Samples.wanted(Samples.spec(on: 3))
-    let cluster = SimulatedCluster(seed: 4)
-    _ = try Simulation.run(on: cluster) { [wanted] in try await up(wanted, on: $0) }
+    let cluster = try SimulatedCluster.installed(wanted.spec)
     let before = places(cluster)
     let agent = try #require(wanted.spec.nodes(.agent).first).name
     let index = try #require(
@@ -68,8 +67,7 @@ import Testing
   @Test func afterMaintenanceAMasterAndAPinnedAgentGoBack() throws {
     var wanted = Samples.wanted(Samples.spec(on: 3))
     wanted.spec.hypervisors[1].isClosed = true
-    let cluster = SimulatedCluster(seed: 4)
-    _ = try Simulation.run(on: cluster) { [wanted] in try await up(wanted, on: $0) }
+    let cluster = try SimulatedCluster.installed(wanted.spec)
     wanted.spec.hypervisors[1].isClosed = false
     wanted.spec.nodes[6].hypervisor = "hv2"
     let wiped = ["lxzk03", "lxb003"].map(Samples.name)
@@ -102,8 +100,7 @@ import Testing
 
   @Test func nothingIsMadeWhileAHypervisorIsSilent() throws {
     let wanted = Samples.wanted(Samples.spec(on: 3))
-    let cluster = SimulatedCluster(seed: 5)
-    _ = try Simulation.run(on: cluster) { try await up(wanted, on: $0) }
+    let cluster = try SimulatedCluster.installed(wanted.spec)
     let changes = cluster.state.changes
     cluster.plant(.hypervisorSilent("hv2"))
     let health = try Simulation.run(on: cluster) { cluster in
@@ -125,8 +122,7 @@ import Testing
 
   @Test func statusSaysWhatALossWouldDoAndNamesEverySilentHost() throws {
     let wanted = Samples.wanted(Samples.spec(on: 3))
-    let cluster = SimulatedCluster(seed: 6)
-    _ = try Simulation.run(on: cluster) { try await up(wanted, on: $0) }
+    let cluster = try SimulatedCluster.installed(wanted.spec)
     func status() throws -> String {
       let health = try Simulation.run(on: cluster) {
         await Status(wanted.spec, keys: wanted.keys, context: $0.context(of: wanted.spec)).read()

@@ -38,8 +38,7 @@ import Testing
   }
 
   @Test func theClusterIsShutDownInOrderAndComesBackHealthy() throws {
-    let bench = Bench(seed: 61)
-    try bench.up()
+    let bench = try Bench.installed()
     let seen = Locked<[String]>([])
     let roles = Dictionary(uniqueKeysWithValues: bench.spec.nodes.map { ($0.name, $0.role) })
     bench.cluster.observe { event, world in
@@ -69,8 +68,7 @@ import Testing
   }
 
   @Test func aVMThatIsStillBootingIsShutDownToo() throws {
-    let bench = Bench(seed: 66)
-    try bench.up()
+    let bench = try Bench.installed()
     try on(bench) { snapshots in
       try await snapshots.create("one")
       try await snapshots.create("two")
@@ -80,8 +78,7 @@ import Testing
 
   @Test(arguments: ["v1.2", "v1.2@1700000000000", "v1.2._.1700000000000"])
   func aSnapshotOfEachReleaseCanBeDeleted(name: String) throws {
-    let bench = Bench(seed: 67, spec: Samples.cluster(masters: 1, agents: 0, publicAgents: 0))
-    try bench.up()
+    let bench = try Bench.installed(Samples.cluster(masters: 1, agents: 0, publicAgents: 0))
     try on(bench) { try await $0.create("v1.2") }
     bench.cluster.change { (world) -> Void in
       for uuid in world.snapshots.keys { world.snapshots[uuid]?[0].record.name = name }
@@ -96,8 +93,7 @@ import Testing
   }
 
   @Test func aRestoreBringsBackWhatWasThere() throws {
-    let bench = Bench(seed: 62)
-    try bench.up(until: .preflight)
+    let bench = try Bench.installed(until: .preflight)
     try on(bench) { try await $0.create("empty") }
     try bench.up()
     #expect(try isHealthy(bench))
@@ -111,8 +107,7 @@ import Testing
 
   /// A machine that was made later has another disk.
   @Test func aWipedNodeHasNoPartInIt() throws {
-    let bench = Bench(seed: 63)
-    try bench.up()
+    let bench = try Bench.installed()
     try on(bench) { try await $0.create("old") }
     #expect(try isHealthy(bench))
     #expect(try bench.wipe(["lxb001"], rejoins: true).status == .success)
@@ -127,8 +122,7 @@ import Testing
   /// Killed after any change: `up` never starts a mixture of old and new machines.
   @Test(arguments: TestSize.sample([1, 5, 9, 14, 17, 20, 23]))
   func aKilledRestoreGoesOn(_ changes: Int) throws {
-    let bench = Bench(seed: 64)
-    try bench.up()
+    let bench = try Bench.installed()
     try on(bench) { try await $0.create("old") }
     #expect(try isHealthy(bench))
     let (spec, keys) = (bench.spec, bench.wanted.keys)
@@ -164,8 +158,7 @@ import Testing
   }
 
   @Test(arguments: [true, false]) func aFailedRestoreIsAbandoned(isDeletedByHand: Bool) throws {
-    let bench = Bench(seed: 70)
-    try bench.up()
+    let bench = try Bench.installed()
     try on(bench) { try await $0.create("old") }
     #expect(try isHealthy(bench))
     bench.cluster.plant(.revertFails(Samples.name("lxzk01")))
@@ -180,8 +173,7 @@ import Testing
   }
 
   @Test(arguments: [false, true]) func aMissingDiskIsFoundBeforeAnyVMStops(isOff: Bool) throws {
-    let bench = Bench(seed: 71)
-    try bench.up()
+    let bench = try Bench.installed()
     try on(bench) { try await $0.create("old") }
     if isOff { bench.cluster.powerOff(Samples.name("lxb001")) }
     let identity = ClusterIdentity(bench.spec)
@@ -212,8 +204,7 @@ import Testing
 
   /// The snapshot would come back without it.
   @Test func aNodeWithoutAMachineHasNoPartInIt() throws {
-    var bench = Bench(seed: 66)
-    try bench.up()
+    var bench = try Bench.installed()
     try on(bench) { try await $0.create("old") }
     var node = try #require(bench.spec.nodes.last)
     node.name = Samples.name("lxb009")
@@ -224,8 +215,7 @@ import Testing
   }
 
   @Test func aClusterThatWouldNotComeBackIsLeftAlone() throws {
-    var bench = Bench(seed: 68)
-    try bench.up()
+    var bench = try Bench.installed()
     try on(bench) { try await $0.create("old") }
     bench.commitWipe(Samples.name("lxb001"))
     let changes = bench.cluster.state.changes
@@ -237,8 +227,7 @@ import Testing
   }
 
   @Test func aSnapshotWithAnotherUserKeyAdvisesAdopt() throws {
-    let bench = Bench(seed: 69)
-    try bench.up()
+    let bench = try Bench.installed()
     try on(bench) { try await $0.create("old") }
     var wanted = bench.wanted
     wanted.keys.userPublicLine = Samples.publicLine(77)
@@ -252,8 +241,7 @@ import Testing
 
   @Test(arguments: ["stop lxb001", "stop lxzk01", "create-snapshot"])
   func anInterruptedOneStartsTheMachinesAgain(at step: String) throws {
-    let bench = Bench(seed: 67)
-    try bench.up()
+    let bench = try Bench.installed()
     let (spec, keys) = (bench.spec, bench.wanted.keys)
     let error = #expect(throws: ForgeError.self) {
       try Simulation.run(on: bench.cluster) { cluster in
@@ -272,8 +260,7 @@ import Testing
   }
 
   @Test func aMachineThatDoesNotPowerOffIsNamedAndTheOthersStartAgain() throws {
-    let bench = Bench(seed: 65)
-    try bench.up()
+    let bench = try Bench.installed()
     bench.cluster.plant(.neverPowersOff(Samples.name("lxb002")))
     let error = #expect(throws: ForgeError.self) { try on(bench) { try await $0.create("one") } }
     #expect(error?.category == .timeout)

@@ -128,7 +128,8 @@ import Testing
     #expect(layers(bench) == [])
   }
 
-  @Test(arguments: Stage.allCases) func aRunCanEndAfterAnyStage(_ stage: Stage) throws {
+  @Test(arguments: TestSize.every(3, of: Stage.allCases))
+  func aRunCanEndAfterAnyStage(_ stage: Stage) throws {
     let bench = bench(seed: 311, preparations: 2)
     #expect(try bench.up(until: stage).status == .success)
     #expect(try bench.up().status == .success)

@@ -16,7 +16,7 @@ import Testing
 @testable import ForgeTestSimulated
 
 @Suite(.limited(.cpu)) struct TrialTests {
-  private let bench = Bench(seed: 75)
+  private var bench = Bench(seed: 75)
   private let agents = Samples.spec.nodes(.agent)
 
   private var apps: [String] { bench.cluster.state.marathonApps.keys.sorted() }
@@ -104,8 +104,8 @@ import Testing
     #expect(tested.count == (status == 503 ? 3 : 0))
   }
 
-  @Test func onlyLeftoversAreSwept() throws {
-    try bench.up()
+  @Test mutating func onlyLeftoversAreSwept() throws {
+    bench = try .installed()
     let now = VirtualClock.calendarStart + bench.cluster.state.now.sinceStart.wholeMilliseconds
     let planted: [String: SimulatedMarathon.App] = [
       "/dcosforge-trial-live": .init(run: "up-\(now)"), "/dcosforge-trial-mine": .init(run: nil),
@@ -117,8 +117,8 @@ import Testing
   }
 
   @Test(arguments: ["rebuild", "volumes", "snapshot", "reimage"])
-  func nothingIsLaunchedWhileARestoreIsPending(kind: String) throws {
-    try bench.up()
+  mutating func nothingIsLaunchedWhileARestoreIsPending(kind: String) throws {
+    bench = try .installed()
     let disk = try bench.node("lxzk03").disk
     switch kind {
     case "rebuild": bench.cluster.change { $0.machines[disk]?.rebuild = .committed }
@@ -127,7 +127,7 @@ import Testing
     default: bench.changeDomain("lxb001") { $0.mark?.pending = [.recovery] }
     }
     #expect(try diagnose().1.map(\.outcome) == [.notTested, .notTested, .notTested])
-    #expect(tested.count == 3)
+    #expect(tested.isEmpty)
   }
 
   @Test(arguments: ["task-launch", "marathon"]) func ignoredChecksAndRepairPlanNone(check: String) {
@@ -137,8 +137,8 @@ import Testing
     #expect(Planner(wanted, observed: Samples.empty).plan().trialAgents.isEmpty)
   }
 
-  @Test func diagnoseReportsEachOutcome() throws {
-    try bench.up()
+  @Test mutating func diagnoseReportsEachOutcome() throws {
+    bench = try .installed()
     let address = agents[0].address
     bench.cluster.change { $0.ensemble.drained = [address] }
     for master in bench.spec.nodes(.master) {

@@ -15,16 +15,19 @@ import Testing
 /// `up --node`: the masters, the bootstrap node and the named nodes, and no other agent.
 @Suite(.limited(.cpu)) struct UpOfNodesTests {
   private static let new = Samples.name("a10")
-  private static let spec = Samples.cluster(masters: 3, agents: 10, publicAgents: 1)
+  /// The new agent comes last, because the sample keys follow the order of the nodes.
+  private static let spec: ClusterSpec = {
+    var spec = Samples.cluster(masters: 3, agents: 10, publicAgents: 1)
+    spec.nodes = spec.nodes.filter { $0.name != new } + spec.nodes.filter { $0.name == new }
+    return spec
+  }()
   private static let extent = RunExtent.nodes([new], until: .health)
 
   /// A healthy cluster, before the agent ``new`` came into the file.
   private func cluster() throws -> SimulatedCluster {
-    let cluster = SimulatedCluster(seed: 1)
-    var wanted = Samples.wanted(Self.spec)
-    wanted.spec.nodes.removeAll { $0.name == Self.new }
-    #expect(try Simulated.up(on: cluster, wanted: wanted).report.status == .success)
-    return cluster
+    var spec = Self.spec
+    spec.nodes.removeAll { $0.name == Self.new }
+    return try .installed(spec)
   }
 
   private func up(
@@ -32,7 +35,7 @@ import Testing
     _ wanted: WantedCluster = Samples.wanted(spec)
   ) throws -> RunReport {
     try Simulation.run(on: cluster) { cluster in
-      try await Up(wanted, context: cluster.context()).run(extent)
+      try await Workflow(Request(.up(extent)), wanted, context: cluster.context()).run()
     }.value
   }
 
@@ -83,7 +86,9 @@ import Testing
     let cluster = try cluster()
     _ = try up(on: cluster)
     let plan = try Simulation.run(on: cluster) { cluster in
-      try await Up(Samples.wanted(Self.spec), context: cluster.context()).plan(Self.extent)
+      try await Workflow(
+        Request(.up(Self.extent)), Samples.wanted(Self.spec), context: cluster.context()
+      ).plan()
     }.value
     #expect(!plan.hasChanges)
     #expect(

@@ -36,8 +36,7 @@ import Testing
   }
 
   @Test func aSecondRunChangesNothing() throws {
-    let cluster = SimulatedCluster(seed: 2)
-    _ = try Simulated.up(on: cluster)
+    let cluster = try SimulatedCluster.installed()
     let before = cluster.state.changes
     let (report, _) = try Simulated.up(on: cluster)
     #expect(report.status == .success)
@@ -55,9 +54,9 @@ import Testing
         seed: seed, faults: .transient(seed: seed, nodes: nodes))
       let invariant = AgentInvariant()
       cluster.observe { event, _ in invariant.violation(event) }
-      let events = EventLog(onGate: { invariant.open() })
+      let events = EventLog { if case .gateOpened = $0.kind { invariant.open() } }
       let outcome = try Simulation.run(on: cluster) { cluster in
-        try await Up(Samples.wanted(), context: cluster.context(events)).run()
+        try await Workflow(Request(), Samples.wanted(), context: cluster.context(events)).run()
       }
       #expect(
         outcome.value.status == .success,
@@ -73,17 +72,16 @@ import Testing
     #expect(throws: Simulation.Failure.self) {
       // The gate's evidence never reaches this invariant, as if no gate had been asked.
       try Simulation.run(on: cluster) { cluster in
-        try await Up(Samples.wanted(), context: cluster.context()).run()
+        try await Workflow(Request(), Samples.wanted(), context: cluster.context()).run()
       }
     }
   }
 
   /// Only what is not well is asked again and again, and soon after its repair the run ends,
   /// however long it waited.
-  @Test(arguments: [100, 600, 607, 614, 621, 628])
+  @Test(arguments: TestSize.every(4, of: [100, 600, 607, 614, 621, 628]))
   func theVerdictComesSoonAfterTheLastRepair(_ seconds: Int) throws {
-    let cluster = SimulatedCluster(seed: 4)
-    _ = try Simulated.up(on: cluster)
+    let cluster = try SimulatedCluster.installed()
     let ill = Samples.name("lxb002")
     let fault = Fault.componentFails(ill, .mesosAgent)
     cluster.plant(fault)
@@ -95,7 +93,7 @@ import Testing
       return nil
     }
     let took = try Simulation.run(on: cluster) { cluster in
-      async let report = Up(Samples.wanted(), context: cluster.context()).run()
+      async let report = Workflow(Request(), Samples.wanted(), context: cluster.context()).run()
       try await cluster.clock.sleep(for: .seconds(seconds))
       cluster.remove(fault)
       let repaired = cluster.clock.now
@@ -125,7 +123,7 @@ import Testing
     var wanted = Samples.wanted()
     wanted.spec.limits.answer = .seconds(seconds)
     let plan = try Simulation.run(on: cluster) { [wanted] cluster in
-      try await Up(wanted, context: cluster.context()).plan()
+      try await Workflow(Request(), wanted, context: cluster.context()).plan()
     }.value
     #expect(plan.unseen.count == (seconds == 10 ? 7 : 0), "\(plan.unseen)")
     guard seconds > 10 else { return }
@@ -219,7 +217,8 @@ import Testing
     #expect(failed.ended - failed.started < .seconds(300))
   }
 
-  @Test(arguments: Stage.allCases) func stagesContinueEachOther(_ stage: Stage) throws {
+  @Test(arguments: TestSize.every(3, of: Stage.allCases))
+  func stagesContinueEachOther(_ stage: Stage) throws {
     let cluster = SimulatedCluster(seed: 8)
     let (report, _) = try Simulated.up(on: cluster, until: stage)
     #expect(report.status == .success)
@@ -232,7 +231,7 @@ import Testing
     _ = try Simulated.up(on: reference)
     let total = reference.state.changes
     #expect(total > 50)
-    for point in stride(from: 1, to: total, by: max(1, total / Simulated.seeds)) {
+    for point in TestSize.sample(1..<total) {
       let cluster = SimulatedCluster(seed: 9)
       #expect(throws: Simulation.Failure.self) {
         try Simulated.up(on: cluster, killAtChanges: point)
@@ -273,11 +272,11 @@ import Testing
   /// Ctrl-C at the open gate, before any agent: what runs ends, nothing more begins.
   @Test func afterAStopNothingBegins() throws {
     let stop = StopSignal()
-    let events = EventLog(onGate: { stop.raise() })
+    let events = EventLog { if case .gateOpened = $0.kind { stop.raise() } }
     let report = try Simulation.run(on: SimulatedCluster(seed: 12)) { cluster in
       var context = cluster.context(events)
       context.stop = stop
-      return try await Up(Samples.wanted(), context: context).run()
+      return try await Workflow(Request(), Samples.wanted(), context: context).run()
     }.value
     #expect(report.status == .interrupted)
     let gate = try #require(

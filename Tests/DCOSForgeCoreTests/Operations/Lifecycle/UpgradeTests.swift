@@ -118,7 +118,7 @@ import Testing
   /// A machine that was off meanwhile comes back with the old DC/OS; the same run changes it.
   @Test func aMachineThatWasOffIsChangedToo() {
     for node in TestSize.sample(Samples.spec.members) {
-      for seconds in [5, 100, 300, 500] {
+      for seconds in TestSize.sample([5, 100, 300, 500]) {
         let run = simulate(faults: [.powersOff(node.name, at: .seconds(seconds))])
         let elapsed = run.commandRuns.first?.elapsed ?? .zero
         #expect(elapsed > .seconds(seconds), "the upgrade ended before the power cut")
@@ -130,8 +130,7 @@ import Testing
   /// Killed after each of its changes, the step to a later release is taken back as long as one
   /// master at most has that; after that `up` names the backup.
   @Test func aReleaseGoesBackUntilALaterOneMayHaveLed() throws {
-    let bench = Bench(seed: 53)
-    try bench.up()
+    let bench = try Bench.installed()
     let (old, new) = (Samples.spec.dcos.version, DCOSVersion(1, 11, 3))
     var newer = bench.wanted
     newer.spec.dcos.version = new
@@ -174,8 +173,7 @@ import Testing
   @Test func withDrainAgentsAreEmptyMeanwhile() throws {
     var spec = Samples.spec
     spec.dcos.version = DCOSVersion(2, 0, 6)
-    let bench = Bench(seed: 52, spec: spec)
-    try bench.up()
+    let bench = try Bench.installed(spec)
     let exchanged = Locked<[Bool]>([])
     bench.cluster.observe { event, world in
       guard case .upgrade(let name) = event.kind, let node = world.node(name),
@@ -202,8 +200,7 @@ import Testing
 
   /// A healthy cluster, the next release for it, and the nodes that are exchanged from now on.
   private func beginning() throws -> (Bench, WantedCluster, Locked<[NodeName]>) {
-    let bench = Bench(seed: 54)
-    try bench.up()
+    let bench = try Bench.installed()
     var wanted = bench.wanted
     wanted.spec.dcos.version = DCOSVersion(1, 11, 3)
     let exchanged = Locked<[NodeName]>([])

@@ -23,9 +23,7 @@ import Testing
     var spec = Samples.cluster(masters: 1, agents: agents, publicAgents: 0)
     spec.nodes[2].size.dataDisks = [DataDisk(mount: "/dcos/volume0", size: .gibibytes(1))]
     spec.spread(over: hosts)
-    let bench = Bench(seed: 1, spec: spec)
-    try #require(try bench.up().status == .success)
-    return bench
+    return try Bench.installed(spec)
   }
 
   @discardableResult

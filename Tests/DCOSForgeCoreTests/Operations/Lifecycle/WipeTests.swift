@@ -16,8 +16,7 @@ import Testing
 /// Reimaging on the simulated cluster.
 @Suite(.limited(.cpu)) struct WipeTests {
   @Test func forceTakesTwoMastersAtOnce() throws {
-    let bench = Bench(seed: 71)
-    try bench.up()
+    let bench = try Bench.installed()
     #expect(throws: ForgeError.self) { try bench.wipe(["lxzk01", "lxzk02"]) }
     #expect(try bench.wipe(["lxzk01", "lxzk02"], force: true).status == .success)
     #expect(try bench.mark("lxzk01").generation == 2 && bench.mark("lxzk02").generation == 2)
@@ -26,8 +25,7 @@ import Testing
 
   /// `virt-clone` copies the mark with everything else.
   @Test func aCopyOfAMachineIsNotOurs() throws {
-    let bench = Bench(seed: 72)
-    try bench.up(until: .machines)
+    let bench = try Bench.installed(until: .machines)
     let copy = DomainRecord(
       name: "copy", uuid: "f0f0f0f0-0000-4000-8000-0000000000aa", state: .running,
       mark: try bench.mark("lxb001"))
@@ -38,8 +36,7 @@ import Testing
   }
 
   @Test(arguments: 1...3) func aKilledDepartureIsFinishedAndKeepsTheDisk(_ point: Int) throws {
-    var bench = Bench(seed: 74)
-    try bench.up()
+    var bench = try Bench.installed()
     bench.spec.nodes.removeAll { $0.name == Samples.name("lxb003") }
     let (cluster, wanted) = (bench.cluster, bench.wanted)
     let end = cluster.state.changes + point
@@ -55,8 +52,7 @@ import Testing
 
   /// What left the file goes only when everything else is well.
   @Test func aDepartureWaitsForTheRest() throws {
-    var bench = Bench(seed: 75)
-    try bench.up()
+    var bench = try Bench.installed()
     bench.spec.nodes.removeAll { $0.name == Samples.name("lxb003") }
     bench.cluster.plant(.neverBoots(Samples.name("lxb001")))
     bench.commitWipe(Samples.name("lxb001"))
@@ -66,8 +62,7 @@ import Testing
 
   /// A domain that another run defines while we remove is reported.
   @Test func destroyLooksAgain() throws {
-    let bench = Bench(seed: 76)
-    try bench.up(until: .machines)
+    let bench = try Bench.installed(until: .machines)
     let (spec, own) = (bench.spec, bench.cluster.state.domainRecords(on: "")[0])
     _ = try Simulation.run(on: bench.cluster) { cluster in
       async let intruder: Void = {
@@ -86,8 +81,7 @@ import Testing
 
   /// Between plan and run somebody else made the machine again: that one is not removed.
   @Test func aMachineThatWasMadeAgainMeanwhileStays() throws {
-    let bench = Bench(seed: 73)
-    try bench.up()
+    let bench = try Bench.installed()
     let node = Samples.name("lxb001")
     bench.commitWipe(node)
     let second = bench.wanted
@@ -95,11 +89,10 @@ import Testing
     let third = bench.wanted
     let report = try Simulation.run(on: bench.cluster) { cluster in
       let context = cluster.context()
-      let slow = Up(second, context: context)
-      let prepared = try await slow.prepare(.machines(of: [node]))
-      #expect(
-        try await Up(third, context: context).run(.machines(of: [node])).status == .success)
-      return try await slow.run(prepared)
+      let request = Request(.up(.machines(of: [node])))
+      let fast = Workflow(request, third, context: context)
+      return try await Workflow(request, second, context: context)
+        .run(delegate: Unattended(beforeRun: { try await fast.run().check() }))
     }.value
     #expect(report.status == .refused)
     let failures = report.records.compactMap(\.failure)
@@ -131,8 +124,7 @@ import Testing
   }
 
   @Test func withoutAPromptNodesAreReadOnce() throws {
-    let bench = Bench(seed: 74)
-    try bench.up()
+    let bench = try Bench.installed()
     let before = bench.cluster.state.trace.count
     try bench.wipe(["lxb001"]).check()
     let logins = bench.cluster.state.trace.dropFirst(before).count {
@@ -142,8 +134,7 @@ import Testing
   }
 
   @Test func theQuorumIsCheckedAgainAfterThePrompt() throws {
-    let bench = Bench(seed: 74)
-    try bench.up()
+    let bench = try Bench.installed()
     let (wanted, master) = (bench.wanted, bench.spec.nodes(.master)[0])
     let other = ClusterIdentity(bench.spec).domainUUID(Samples.name("lxzk02"))
     let error = try #require(throws: ForgeError.self) {
@@ -159,9 +150,8 @@ import Testing
   }
 
   @Test func anAgentComesBackFreshAndNoOtherNodeIsTouched() throws {
-    var bench = Bench(seed: 21)
+    var bench = try Bench.installed()
     bench.usesLayer = false
-    try bench.up()
     let old = try bench.node("lxb002")
     let touched = Locked<Set<String>>([])
     bench.cluster.observe { event, _ in
@@ -191,8 +181,7 @@ import Testing
 
   /// The master may be the one that leads: its agents could not be drained while the others elect.
   @Test func agentsLeaveMesosBeforeAMasterGoes() throws {
-    let bench = Bench(seed: 23)
-    try bench.up()
+    let bench = try Bench.installed()
     let order = Locked<[String]>([])
     bench.cluster.observe { event, _ in
       switch event.kind {
@@ -214,8 +203,7 @@ import Testing
 
   /// A call that the leader did not take is made again.
   @Test func aDrainThatTheLeaderRefusesIsAskedForAgain() throws {
-    let bench = Bench(seed: 24)
-    try bench.up()
+    let bench = try Bench.installed()
     bench.cluster.plant(.callRefused, .callRefused)
     let order = Locked<[String]>([])
     bench.cluster.observe { event, _ in
@@ -234,8 +222,7 @@ import Testing
   /// A leader that is new lists an agent only once it has come back to it.
   @Test(arguments: TestSize.sample(31...36 as ClosedRange<UInt64>))
   func anAgentLeavesMesosAlsoAfterAnElection(seed: UInt64) throws {
-    let bench = Bench(seed: seed)
-    try bench.up()
+    let bench = try Bench.installed(seed: seed)
     let order = Locked<[String]>([])
     bench.cluster.observe { event, _ in
       switch event.kind {
@@ -251,8 +238,7 @@ import Testing
   }
 
   @Test func anAgentLeavesMesosBeforeItsMachineGoes() throws {
-    let bench = Bench(seed: 22)
-    try bench.up()
+    let bench = try Bench.installed()
     let order = Locked<[String]>([])
     bench.cluster.observe { event, _ in
       switch event.kind {
@@ -271,8 +257,7 @@ import Testing
   }
 
   @Test func aMasterComesBackIntoTheEnsemble() throws {
-    let bench = Bench(seed: 23)
-    try bench.up()
+    let bench = try Bench.installed()
     let report = try bench.wipe(["lxzk03"], rejoins: true)
     #expect(report.status == .success)
     #expect(try bench.node("lxzk03").dcos == .installed(.master))
@@ -293,8 +278,7 @@ import Testing
   }
 
   @Test func twoMastersAreRefusedWithTheSafeOrder() throws {
-    let bench = Bench(seed: 24)
-    try bench.up()
+    let bench = try Bench.installed()
     let leader = try #require(bench.cluster.state.ensemble.leader)
     let names = bench.spec.nodes(.master).map(\.name.description)
     let last = try #require(bench.spec.nodes(.master).first { $0.address == leader }).name
@@ -305,8 +289,7 @@ import Testing
   }
 
   @Test func noMasterGoesBeforeTheFirstIsBackAndProved() throws {
-    let bench = Bench(seed: 25)
-    try bench.up()
+    let bench = try Bench.installed()
     #expect(try bench.wipe(["lxzk01"]).status == .success)
     let error = try #require(try refusal(bench, ["lxzk02"]))
     #expect(error.observed.contains("1 of 3 masters are verified"))
@@ -317,8 +300,7 @@ import Testing
   }
 
   @Test func anUnreachableMasterCountsAsNotServing() throws {
-    let bench = Bench(seed: 26)
-    try bench.up()
+    let bench = try Bench.installed()
     bench.cluster.powerOff(Samples.name("lxzk02"))
     // It may have been the leader.
     _ = try Simulation.run(on: bench.cluster) { try await $0.clock.sleep(for: .seconds(120)) }
@@ -327,8 +309,7 @@ import Testing
   }
 
   @Test func withoutAnEnsembleMastersGoFreely() throws {
-    let bench = Bench(seed: 27)
-    try bench.up(until: .prerequisites)
+    let bench = try Bench.installed(until: .prerequisites)
     #expect(try bench.wipe(["lxzk01", "lxzk02"]).status == .success)
     #expect(try bench.up().status == .success)
   }
@@ -336,8 +317,7 @@ import Testing
   /// What was decided while all was well waits when it no longer is: a wipe that was killed in its
   /// first moment, a master that died since, and the next `up`.
   @Test func aPendingWipeWaitsForTheOtherMasters() throws {
-    let bench = Bench(seed: 52)
-    try bench.up()
+    let bench = try Bench.installed()
     bench.commitWipe(Samples.name("lxzk01"))
     let going = bench.spec.nodes[1].address
     let down = ClusterIdentity(bench.spec).domainUUID(Samples.name("lxzk02"))
@@ -356,8 +336,7 @@ import Testing
   }
 
   @Test func allNodesMayBeMadeFromScratch() throws {
-    let bench = Bench(seed: 28)
-    try bench.up()
+    let bench = try Bench.installed()
     #expect(try bench.wipe([], rejoins: true).status == .success)
     for node in bench.spec.nodes { #expect(try bench.mark(node.name.description).generation == 2) }
     #expect(try !bench.up().plan.hasChanges)
@@ -366,15 +345,13 @@ import Testing
   /// Killed at any change of the world, the next `up` finishes the wipe: one machine, of the new
   /// generation.
   @Test(arguments: ["lxb001", "lxzk02"]) func aKilledWipeIsFinishedByUp(_ name: String) throws {
-    let reference = Bench(seed: 29)
-    try reference.up()
+    let reference = try Bench.installed()
     let start = reference.cluster.state.changes
     _ = try reference.wipe([name])
     let end = reference.cluster.state.changes
     #expect(end - start > 5)
     for point in TestSize.sample(start..<end) {
-      let bench = Bench(seed: 29)
-      try bench.up()
+      let bench = try Bench.installed()
       #expect(throws: Simulation.Failure.self) {
         _ = try bench.wipe([name], killAtChanges: point + 1)
       }

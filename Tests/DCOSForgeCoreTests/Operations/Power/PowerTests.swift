@@ -17,17 +17,16 @@ import Testing
 
 /// `stop`, `start`, `restart` and cold starts on the simulated cluster.
 @Suite(.limited(.cpu)) struct PowerTests {
-  private static let healthy: SimulatedWorld = {
-    let bench = Bench(seed: 5)
-    _ = try? bench.up()
-    return bench.cluster.state
-  }()
+  private let healthy: SimulatedWorld
+  private let bench: Bench
 
-  private let bench = Bench(
-    SimulatedCluster(beginningWith: Self.healthy, seed: 1, faults: .none), spec: Samples.spec)
+  init() throws {
+    bench = try .installed()
+    healthy = bench.cluster.state
+  }
 
   private var leader: String {
-    Self.healthy.ensemble.leader.flatMap(Self.healthy.name)?.description ?? ""
+    healthy.ensemble.leader.flatMap(healthy.name)?.description ?? ""
   }
 
   private func cutPower(_ bench: Bench) {
@@ -52,7 +51,7 @@ import Testing
   func theQuorumIsNotStoppedUnderRunningAgents(masters: [String]) throws {
     let error = #expect(throws: ForgeError.self) { try bench.power(.stop, masters) }
     #expect(error?.category == .refused)
-    #expect(bench.cluster.state.changes == Self.healthy.changes)
+    #expect(bench.cluster.state.changes == healthy.changes)
     #expect(try bench.power(.stop, masters, force: true).status == .success)
   }
 
@@ -155,8 +154,7 @@ import Testing
     #expect(throws: ForgeError.self) { try bench.power(.restart, ["lxb001"], drain: true) }
     var spec = Samples.spec
     spec.dcos.version = DCOSVersion(2, 1, 0)
-    let first = Bench(seed: 2, spec: spec)
-    try first.up()
+    let first = try Bench.installed(spec)
     let world = first.cluster.state
     let report = try first.power(.restart, ["lxb001"], drain: true)
     #expect(report.status == .success)
@@ -184,7 +182,7 @@ import Testing
     #expect(kinds == [.start: 7, .reachable: 7, .quorum: 1, .health: 1])
     #expect(
       report.records.filter { $0.step.id.kind == .start }.allSatisfy { $0.ended < .seconds(5) })
-    #expect(bench.cluster.state.changes == Self.healthy.changes + 7)
+    #expect(bench.cluster.state.changes == healthy.changes + 7)
   }
 
   @Test func whatChangedInTheFileWhileTheClusterWasOffIsApplied() throws {
@@ -198,7 +196,7 @@ import Testing
 
   @Test(arguments: [true, false])
   func aColdStartWaitsForDockerAndReplacesOnlyAContainerThatDoesNotServe(serves: Bool) throws {
-    var world = Self.healthy
+    var world = healthy
     let started = world.now.advanced(by: .seconds(100))
     for disk in world.machines.keys {
       world.machines[disk]?.dockerStarted = started

@@ -23,12 +23,14 @@ import Testing
   private func bench(_ disks: [DataDisk] = [], seed: UInt64 = 1) throws -> Bench {
     var spec = Samples.spec
     spec.nodes[4].size.dataDisks = disks
-    let bench = Bench(seed: seed, spec: spec)
-    bench.cluster.plantForeign(
-      pool: PoolDefinition(name: "ssd", uuid: "f0f0f0f0-0000-4000-8000-000000000009", path: "/ssd"),
-      volumes: [VolumeDefinition(name: "lxb001-1.qcow2", capacity: .gibibytes(1), format: .qcow2)])
-    #expect(try bench.up().status == .success)
-    return bench
+    let foreignPool = InstalledWorlds.Setup(name: "pool with a volume of the same name") {
+      $0.plantForeign(
+        pool: PoolDefinition(
+          name: "ssd", uuid: "f0f0f0f0-0000-4000-8000-000000000009", path: "/ssd"),
+        volumes: [VolumeDefinition(name: "lxb001-1.qcow2", capacity: .gibibytes(1), format: .qcow2)]
+      )
+    }
+    return try .installed(spec, seed: seed, after: foreignPool)
   }
 
   private func volumes(_ bench: Bench, _ text: String) -> [VolumeDefinition] {
@@ -129,8 +131,7 @@ import Testing
   }
 
   @Test func aNodeWithoutDCOSIsResizedBeforeItIsPrepared() throws {
-    var bench = Bench(seed: 3)
-    try bench.up(until: .machines)
+    var bench = try Bench.installed(until: .machines)
     bench.spec.nodes[1].size.disk = .gibibytes(70)
     let report = try bench.up()
     #expect(report.status == .success)

@@ -23,16 +23,10 @@ import Testing
     }
     return spec
   }()
-  private static let healthy: SimulatedWorld = {
-    let cluster = SimulatedCluster(seed: 5)
-    _ = try? Simulation.run(on: cluster) {
-      try await Up(Samples.wanted(spec), context: $0.context(of: spec)).run()
-    }
-    return cluster.state
-  }()
 
-  private let bench = Bench(
-    SimulatedCluster(beginningWith: Self.healthy, seed: 1, faults: .none), spec: Self.spec)
+  private let bench: Bench
+
+  init() throws { bench = try .installed(Self.spec) }
 
   private var running: Int { bench.cluster.state.domains.values.count { $0.record.state.isOn } }
 
@@ -89,7 +83,7 @@ import Testing
     var shrunk = bench.wanted
     shrunk.spec.nodes.removeAll { $0.name == Samples.name("lxb003") }
     let (wanted, delegate) = (shrunk, Unattended())
-    _ = try run { try await Up(wanted, context: $0).run() }
+    _ = try run { try await Workflow(Request(), wanted, context: $0).run() }
     bench.cluster.plant(.hypervisorSilent("hv1"))
     func delete(from spec: ClusterSpec) throws {
       try run {
@@ -114,9 +108,9 @@ import Testing
     wanted.spec.nodes[6].size.dataDisks = [
       DataDisk(mount: "/dcos/volume0", size: .gibibytes(10), fileSystem: .xfs, pool: "ssd")
     ]
-    _ = try run { [wanted] in try await Up(wanted, context: $0).run() }
+    _ = try run { [wanted] in try await Workflow(Request(), wanted, context: $0).run() }
     wanted.spec.nodes.removeLast()
-    _ = try run { [wanted] in try await Up(wanted, context: $0).run() }
+    _ = try run { [wanted] in try await Workflow(Request(), wanted, context: $0).run() }
     bench.cluster.plant(.hypervisorSilent("hv1"))
     let error = #expect(throws: ForgeError.self) {
       try run { [wanted] in
@@ -156,7 +150,9 @@ import Testing
         try run { context in
           var context = context
           context.hypervisors = context.hypervisors.excluding(skipped)
-          guard restores else { return try await Up(wanted, context: context).plan().warnings }
+          guard restores else {
+            return try await Workflow(Request(), wanted, context: context).plan().warnings
+          }
           return try await Restore(
             Restoration(backup), onto: Self.spec, keys: wanted.keys, context: context
           ).run().plan.warnings

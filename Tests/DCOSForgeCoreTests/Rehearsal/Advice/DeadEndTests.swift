@@ -40,17 +40,20 @@ import Testing
   }
 
   @Test(arguments: 0..<4) func randomIncidents(topology: Int) throws {
-    for round in 0..<TestSize.seeds(default: 3) { try expectRecovery(seed: 4 * round + topology) }
+    for round in 0..<TestSize.seeds(default: 1) { try expectRecovery(seed: 4 * round + topology) }
   }
 
-  @Test(arguments: [
-    (28, Incident.Kind.missingMaster), (219, .otherAddress), (447, .addedMasters),
+  /// Seeds that have led to a dead end, each with the incident that it must draw.
+  private static let regressions: [(Int, Incident.Kind)] = [
+    (28, .missingMaster), (219, .otherAddress), (447, .addedMasters),
     (464, .reinstalledHost),
     (764, .missingMaster), (825, .systemDiskLost), (1948, .serviceDown), (2118, .serviceDown),
     (2225, .failedRevert), (3616, .portsBlocked), (4573, .portsBlocked), (7300, .systemDiskLost),
     (4701, .portsBlocked), (6653, .portsBlocked), (8988, .missingMaster), (9560, .portsBlocked),
     (7650, .paused),
-  ])
+  ]
+
+  @Test(arguments: TestSize.every(6, of: regressions))
   func regression(seed: Int, kind: Incident.Kind) throws {
     #expect(try expectRecovery(seed: seed).contains { $0.kind == kind })
   }

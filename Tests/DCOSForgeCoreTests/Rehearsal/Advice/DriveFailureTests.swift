@@ -45,7 +45,7 @@ import Testing
     ].map { (Layout.secondPool, $0) }
     // The stride shares no factor with the three fates.
     return TestSize.isExhaustive
-      ? all : usual + stride(from: 0, to: all.count, by: 47).map { all[$0] }
+      ? all : usual + TestSize.every(4, of: stride(from: 0, to: all.count, by: 47)).map { all[$0] }
   }()
 
   @Test(arguments: cases) func onlyWhatIsGoneIsLost(layout: Layout, failure: DriveFailure) throws {

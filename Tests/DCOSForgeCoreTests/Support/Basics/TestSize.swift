@@ -18,8 +18,14 @@ enum TestSize {
   /// Evenly spaced points of a sweep, as many as there are seeds.
   static func sample<Point>(_ points: some Sequence<Point>) -> [Point] {
     let all = Array(points)
-    let count = min(all.count, seeds(default: 3))
+    let count = min(all.count, seeds(default: 1))
     return (0..<count).map { all[(2 * $0 + 1) * all.count / (2 * count)] }
+  }
+
+  /// Every nth row of a long table; with `DCOSFORGE_SEEDS` or `DCOSFORGE_TEST_LARGE`, all rows.
+  static func every<Row>(_ nth: Int, of rows: some Sequence<Row>) -> [Row] {
+    guard !isLarge, environment["DCOSFORGE_SEEDS"] == nil else { return Array(rows) }
+    return rows.enumerated().filter { $0.offset.isMultiple(of: nth) }.map(\.element)
   }
 
   /// `DCOSFORGE_FUZZ`: the number of generated inputs.

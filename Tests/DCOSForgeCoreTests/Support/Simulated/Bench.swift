@@ -51,7 +51,7 @@ struct Bench {
   var missing: [InputFile: MissingFile] = [:]
 
   init(seed: UInt64, spec: ClusterSpec = Samples.spec, faults: FaultPlan = .none) {
-    cluster = SimulatedCluster(seed: seed, faults: faults)
+    cluster = SimulatedCluster(seed: seed, faults: faults, cache: Simulated.outputs)
     self.spec = spec
     ring = KeyRing(Samples.wanted(spec).keys)
   }
@@ -78,9 +78,10 @@ struct Bench {
   var volumes: [String] { cluster.state.pools.values.flatMap { $0.volumes.keys }.sorted() }
 
   @discardableResult
-  func up(until stage: Stage = .health) throws -> RunReport {
+  func up(until stage: Stage = .health, yes: Bool = false) throws -> RunReport {
     try Simulated.up(
-      on: cluster, wanted: wanted, Request(usesPreparedLayer: usesLayer), until: stage
+      on: cluster, wanted: wanted, Request(usesPreparedLayer: usesLayer), until: stage,
+      delegate: Unattended(yes: yes, ring: ring)
     ).report
   }
 
@@ -88,7 +89,7 @@ struct Bench {
   func plan(_ request: Request = Request()) throws -> Plan {
     let wanted = wanted
     return try Simulation.run(on: cluster) { cluster in
-      try await Up(wanted, context: cluster.context(of: wanted.spec), request).plan()
+      try await Workflow(request, wanted, context: cluster.context(of: wanted.spec)).plan()
     }.value
   }
 
@@ -103,7 +104,7 @@ struct Bench {
       .wipe(nodes.map(\.name), extent), force: force, usesPreparedLayer: usesLayer)
     return try Simulation.run(on: cluster, killAtChanges: killAtChanges) { cluster in
       try await Workflow(request, wanted, context: cluster.context(of: spec)).run(
-        delegate: Unattended { ring.renew($0) })
+        delegate: Unattended(ring: ring))
     }.value
   }
 

@@ -9,12 +9,12 @@
 /// Collects the events of a run.
 final class EventLog: Sendable {
   private let events = Locked<[Event]>([])
-  private let onGate: @Sendable () -> Void
+  private let onEvent: @Sendable (Event) -> Void
 
-  init(onGate: @escaping @Sendable () -> Void = {}) { self.onGate = onGate }
+  init(onEvent: @escaping @Sendable (Event) -> Void = { _ in }) { self.onEvent = onEvent }
 
   func append(_ event: Event) {
-    if case .gateOpened = event.kind { onGate() }
+    onEvent(event)
     events.withLock { $0.append(event) }
   }
 

@@ -22,18 +22,26 @@ import Testing
 enum Simulated {
   static let rehearsal = Rehearsal(Samples.spec)
 
-  /// How many seeds a test over seeds tries, and how many kill points one over points.
-  static let seeds = TestSize.seeds(default: 4)
+  /// What nodes print and what is read of it, shared because most tests see the same lines.
+  static let outputs = OutputCache()
 
-  /// Runs `up` and returns its report with all events.
+  /// How many seeds a test over seeds tries, and how many kill points one over points.
+  static let seeds = TestSize.seeds(default: 2)
+
+  /// Runs `up` without a terminal, and returns its report with all events.
+  @discardableResult
   static func up(
     on cluster: SimulatedCluster, wanted: WantedCluster = Samples.wanted(),
-    _ request: Request = Request(), until stage: Stage = .health, killAtChanges: Int? = nil
+    _ request: Request = Request(), until stage: Stage = .health, killAtChanges: Int? = nil,
+    delegate: Unattended = Unattended(yes: false)
   ) throws -> (report: RunReport, events: [Event]) {
     let events = EventLog()
-    let outcome = try Simulation.run(on: cluster, killAtChanges: killAtChanges) { cluster in
-      try await Up(wanted, context: cluster.context(events, of: wanted.spec), request).run(
-        .cluster(until: stage))
+    var request = request
+    request.action = .up(.cluster(until: stage))
+    let outcome = try Simulation.run(on: cluster, killAtChanges: killAtChanges) {
+      [request] cluster in
+      try await Workflow(request, wanted, context: cluster.context(events, of: wanted.spec))
+        .run(delegate: delegate)
     }
     return (outcome.value, events.all)
   }

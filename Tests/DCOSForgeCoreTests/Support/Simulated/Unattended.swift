@@ -5,18 +5,34 @@
 @testable import ForgeSimulation
 @testable import ForgeSupport
 
-/// Says `--yes`, and keeps the losses that it was shown.
+/// An operator without a terminal, as in a script; keeps the losses that it was shown.
 final class Unattended: RunDelegate {
   let shown = Locked<[Loss]>([])
+  let canConfirm: Bool
+  private let beforeRun: @Sendable () async throws -> Void
   private let renew: @Sendable ([NodeName: Int]) throws(ForgeError) -> ClusterKeys
 
-  init(renew: @escaping @Sendable ([NodeName: Int]) throws(ForgeError) -> ClusterKeys) {
-    self.renew = renew
+  /// - Parameters:
+  ///   - yes: Whether the command has `--yes`.
+  ///   - ring: The keys that a wipe renews; a command that gives no node a new VM needs none.
+  ///   - beforeRun: What happens to the cluster between the confirmed plan and its first step.
+  convenience init(
+    yes: Bool = true, ring: KeyRing? = nil,
+    beforeRun: @escaping @Sendable () async throws -> Void = {}
+  ) {
+    self.init(yes: yes, beforeRun: beforeRun) { (generations) throws(ForgeError) in
+      guard let ring else { throw ForgeError(.internalFault, "no keys to renew") }
+      return ring.renew(generations)
+    }
   }
 
-  /// For a command that gives no node a new VM.
-  convenience init() {
-    self.init { (_) throws(ForgeError) in throw ForgeError(.internalFault, "no keys to renew") }
+  init(
+    yes: Bool = true, beforeRun: @escaping @Sendable () async throws -> Void = {},
+    renewKeys: @escaping @Sendable ([NodeName: Int]) throws(ForgeError) -> ClusterKeys
+  ) {
+    canConfirm = yes
+    self.beforeRun = beforeRun
+    renew = renewKeys
   }
 
   var isAttended: Bool { false }
@@ -25,46 +41,18 @@ final class Unattended: RunDelegate {
 
   func show(_ losses: [Loss]) { shown.withLock { $0 += losses } }
 
-  func confirm(_ plan: Plan) -> Bool { false }
+  func confirm(_ plan: Plan) throws(ForgeError) -> Bool {
+    guard canConfirm else { throw ForgeError(.refused, "not confirmed, nothing was changed") }
+    return false
+  }
 
   func renewKeys(past generations: [NodeName: Int]) throws(ForgeError) -> ClusterKeys {
     try renew(generations)
   }
 
-  func supervise(_ run: @escaping Run) async throws -> RunReport { try await run { _ in } }
-}
-
-/// `up`, or another request, with its planning and its run within a test's reach.
-struct Up {
-  private let workflow: Workflow
-
-  init(_ wanted: WantedCluster, context: ForgeContext, _ request: Request = Request()) {
-    workflow = Workflow(request, wanted, context: context)
-  }
-
-  private func workflow(_ extent: RunExtent?) -> Workflow {
-    var workflow = workflow
-    if let extent { workflow.request.action = .up(extent) }
-    return workflow
-  }
-
-  func plan(_ extent: RunExtent? = nil) async throws -> Plan { try await workflow(extent).plan() }
-
-  func prepare(_ extent: RunExtent? = nil) async throws -> Prepared {
-    try await workflow(extent).prepare()
-  }
-
-  /// Without `--yes`: a plan that needs a reimage is refused.
-  func run(_ extent: RunExtent? = nil) async throws -> RunReport {
-    try await run(try await prepare(extent))
-  }
-
-  func run(_ prepared: Prepared) async throws -> RunReport {
-    try await PlanRunner(workflow.context, Unattended()).run(prepared)
-  }
-
-  func run(delegate: some RunDelegate) async throws -> RunReport {
-    try await workflow.run(delegate: delegate)
+  func supervise(_ run: @escaping Run) async throws -> RunReport {
+    try await beforeRun()
+    return try await run { _ in }
   }
 }
 
