@@ -18,7 +18,7 @@ SWEEPS := $(SWEEPS)|[.](AdoptResume|Loss|Power|RehearsalSeed|Resize|Restore|Upgr
 SWEEPS := $(SWEEPS)|[.](DeadEnd|DriveFailure|Rebuild|SimulatedReport|Snapshot)Tests
 SWEEPS := $(SWEEPS)|[.](PreparedLayer|Settings|SimulatedMachine|Staging|Verdict.*)Tests
 # The tests of long tables that every change must pass in full, and that `swift test` samples.
-TABLES = [.](AdvisedOptions|GenconfSample|Move)Tests|DeadEndTests/regression
+TABLES = [.](AdvisedOptions|CommandPage|GenconfSample|Move|VerdictInvariant)Tests
 SWIFT_SOURCES = Plugins Sources Tests Package.swift
 SHELL_SOURCES = $(shell grep -rlE --exclude='*.in' '^(\#!/.*sh$$|\# shellcheck shell)' \
 	bench lab packaging .ci genconf Tests/package Tests/monitoring Tests/run Tests/lab-runner \
@@ -107,7 +107,7 @@ test-mutants: ## mutation tests (MUTANTS="a b": only those)
 test-seeds: ## 20 seeds of each random simulation, and whole tables; see also test-simulation
 	$(call install,$(BUILD_PACKAGES) $(TEST_PACKAGES))
 	DCOSFORGE_SEEDS=20 $(SWIFT_TEST) \
-		--filter 'KeepEveryInvariant|DeadEndTests/randomIncidents|$(TABLES)'
+		--filter 'KeepEveryInvariant|DeadEndTests/(random|regression)|$(TABLES)'
 
 .PHONY: test-runner
 test-runner: ## the lab's runner, on a lab without VMs (root)

@@ -1,4 +1,5 @@
 // swift-tools-version: 6.3
+import Glibc
 import PackageDescription
 
 // In CI warnings are errors; those of a newer compiler must not stop a user's build.
@@ -170,13 +171,17 @@ func support(_ directory: String, uses: String = "", _ others: [Target.Dependenc
 func tests(
   _ directory: String, isIntegration: Bool = false, uses: String, exclude: [String] = []
 ) -> Target? {
-  let parts = partOfTests?.filter { $0.split(separator: "/")[0] == directory }
+  let path = "Tests/\(isIntegration ? "IntegrationTests" : "DCOSForgeCoreTests")/"
+  let parts = partOfTests?.filter {
+    $0.split(separator: "/")[0] == directory
+      && access("\(Context.packageDirectory)/\(path)\($0)", F_OK) == 0
+  }
   guard parts.map({ !$0.isEmpty }) ?? (directory != "Tidy") else { return nil }
   let files = parts?.map { String($0.dropFirst(directory.count + 1)) }.filter { !$0.isEmpty } ?? []
   let name = "Forge\(directory)\(isIntegration ? "Integration" : "")Tests"
   return .testTarget(
     name: directory == "Operations" ? "DCOSForgeCoreTests" : name, dependencies: targets(uses),
-    path: "Tests/\(isIntegration ? "IntegrationTests" : "DCOSForgeCoreTests")/\(directory)",
+    path: path + directory,
     exclude: exclude, sources: files.isEmpty ? nil : files, swiftSettings: strict + quick,
     linkerSettings: quickLinker)
 }

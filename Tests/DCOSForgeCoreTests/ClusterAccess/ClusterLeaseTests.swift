@@ -461,10 +461,9 @@ import Testing
     }
   }
 
-  /// A whole `up` under a lease, killed at every so many changes; somebody else continues it.
+  /// A whole `up` under a lease, killed after any change; somebody else continues it.
   @Test func anotherMachineContinuesAKilledUp() throws {
-    let total = 120
-    for point in stride(from: 1, to: total, by: max(1, total / Simulated.seeds * 4)) {
+    for point in TestSize.sample(1..<120) {
       let cluster = SimulatedCluster(seed: 17)
       #expect(throws: Simulation.Failure.self) {
         try Simulation.run(on: cluster, killAtChanges: point) { try await Run.up($0, "one") }

@@ -62,7 +62,8 @@ import Testing
     if release == "2.2" {
       faults += blocks(masters, masters, [2380, 26257]) + blocks(masters + agents, masters, [2379])
     }
-    faults = TestSize.every(7, of: faults)
+    // The stride shares no factor with the lengths of the lists of ports.
+    faults = TestSize.every(5, of: faults)
     #expect(try faults.compactMap { try miss($0, on: site) } == [], "of \(faults.count) faults")
   }
 
@@ -112,10 +113,11 @@ import Testing
       let others = masters.filter { $0 != master }
       return blocks(others, others, [port])
     }
+    cases = TestSize.every(4, of: cases)
     // With all paths of another port blocked, there is no quorum to keep.
     if port == 3888 { cases.append(all) }
     var failures: [String] = []
-    for faults in TestSize.every(4, of: cases) {
+    for faults in cases {
       for master in masters where try survivesRestart(of: master, site.copy(faults)) == false {
         failures.append("restart \(master) with \(faults)")
       }

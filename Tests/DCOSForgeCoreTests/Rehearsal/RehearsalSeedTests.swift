@@ -112,7 +112,7 @@ import Testing
   /// A wipe of all agents was drawn where there are none.
   @Test func aClusterWithoutAgentsIsRehearsed() {
     let rehearsal = Rehearsal(Samples.cluster(masters: 3, agents: 0, publicAgents: 0))
-    for seed in TestSize.sample(1...60 as ClosedRange<UInt64>) {
+    for seed in TestSize.every(20, of: 11...70 as ClosedRange<UInt64>) {
       #expect(rehearsal.simulate(seed: seed).violation == nil)
     }
   }

@@ -509,7 +509,7 @@ extension StateDirectory {
     try reference.adopt(first, as: reference.operatorKey)
     let commands = try #require(reference.cluster.state.node(name)).commandCount - before
     #expect(commands == 2)
-    for command in TestSize.sample(1...commands) {
+    for command in 1...commands {
       let (bench, folder) = try lost(323)
       bench.cluster.plant(.connectionDropped(name, atCommand: before + command))
       #expect(try bench.adopt(folder, as: bench.operatorKey).status == .success)

@@ -68,7 +68,7 @@ import Testing
     }
     let rehearsal = isMigration ? Self.onTwoHosts : Self.onOneHost
     let healthy = try #require(rehearsal.healthyCluster())
-    for seed in TestSize.sample(1...8 as ClosedRange<UInt64>) {
+    for seed in TestSize.every(3, of: 1...8 as ClosedRange<UInt64>) {
       var driver = SimulationDriver(rehearsal, Scenario(seed: seed, of: .healthy), healthy)
       driver.survive(accident)
       let run = driver.simulationRun

@@ -212,9 +212,9 @@ import Testing
   }
 
   @Test func aNewAgentDoesNotBeginTheRollout() throws {
-    var small = Bench(seed: 62)
-    small.spec.nodes.removeLast()
-    try small.up()
+    var spec = Samples.spec
+    spec.nodes.removeLast()
+    var small = try Bench.installed(spec)
     (small.spec, small.image) = (Samples.spec, bench.image)
     #expect(try small.plan().refusals.first?.observed.hasPrefix("image: ") == true)
   }

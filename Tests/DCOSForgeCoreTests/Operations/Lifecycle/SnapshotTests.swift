@@ -120,7 +120,7 @@ import Testing
   }
 
   /// Killed after any change: `up` never starts a mixture of old and new machines.
-  @Test(arguments: TestSize.sample([1, 5, 9, 14, 17, 20, 23]))
+  @Test(arguments: TestSize.every(2, of: [1, 5, 9, 14, 17, 20, 23]))
   func aKilledRestoreGoesOn(_ changes: Int) throws {
     let bench = try Bench.installed()
     try on(bench) { try await $0.create("old") }
@@ -185,9 +185,9 @@ import Testing
   }
 
   @Test func aRestoreRetiresANewerAgentThatLeftTheFile() throws {
-    var bench = Bench(seed: 72)
-    let agent = bench.spec.nodes.removeLast()
-    try bench.up()
+    var spec = Samples.spec
+    let agent = spec.nodes.removeLast()
+    var bench = try Bench.installed(spec)
     try on(bench) { try await $0.create("old") }
     bench.spec = Samples.spec
     #expect(try bench.up().status == .success)

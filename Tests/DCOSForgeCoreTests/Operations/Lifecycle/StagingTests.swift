@@ -128,7 +128,7 @@ import Testing
     #expect(layers(bench) == [])
   }
 
-  @Test(arguments: TestSize.every(3, of: Stage.allCases))
+  @Test(arguments: TestSize.every(3, of: Stage.allCases.reversed()))
   func aRunCanEndAfterAnyStage(_ stage: Stage) throws {
     let bench = bench(seed: 311, preparations: 2)
     #expect(try bench.up(until: stage).status == .success)

@@ -115,9 +115,7 @@ import Testing
 
   /// Nodes of which each exchange takes more than a minute.
   @Test(arguments: [10, 400]) func theLimitOfAnAnswerFitsSlowNodes(_ seconds: Int) throws {
-    let made = SimulatedCluster(seed: 13)
-    _ = try Simulated.up(on: made)
-    var world = made.state
+    var world = try InstalledWorlds.world()
     world.timings.exchange = .seconds(70)...(.seconds(70))
     let cluster = SimulatedCluster(beginningWith: world, seed: 13, faults: .none)
     var wanted = Samples.wanted()

@@ -78,7 +78,7 @@ import Testing
   func aNodeThatFailsIsTriedAgain(_ fault: UpgradeFault) {
     let some = ["lxzk02", "lxb001"].map(Samples.name)
     let nodes = Samples.spec.nodes.filter { fault == .exchange || some.contains($0.name) }
-    for node in TestSize.sample(nodes) {
+    for node in fault == .exchange ? TestSize.every(2, of: nodes) : nodes {
       let run = simulate(faults: [.upgradeFails(node.name, fault)])
       #expect(run.violation == nil, explanation(run))
     }
@@ -101,7 +101,7 @@ import Testing
 
   /// The exchange goes on while nobody listens, and the run attaches to it again.
   @Test func aConnectionMayBreakAtAnyCommand() {
-    for command in TestSize.sample(1...20) {
+    for command in TestSize.every(11, of: 1...20) {
       let node = Samples.name(command.isMultiple(of: 2) ? "lxzk01" : "lxb001")
       let run = simulate(faults: [.connectionDropped(node, atCommand: command)])
       #expect(run.violation == nil, explanation(run))
@@ -117,7 +117,7 @@ import Testing
 
   /// A machine that was off meanwhile comes back with the old DC/OS; the same run changes it.
   @Test func aMachineThatWasOffIsChangedToo() {
-    for node in TestSize.sample(Samples.spec.members) {
+    for node in TestSize.every(3, of: Samples.spec.members) {
       for seconds in TestSize.sample([5, 100, 300, 500]) {
         let run = simulate(faults: [.powersOff(node.name, at: .seconds(seconds))])
         let elapsed = run.commandRuns.first?.elapsed ?? .zero

@@ -1,3 +1,5 @@
+import Testing
+
 @testable import DCOSForgeCore
 @testable import ForgeEngine
 @testable import ForgeModel
@@ -42,7 +44,11 @@ final class Unattended: RunDelegate {
   func show(_ losses: [Loss]) { shown.withLock { $0 += losses } }
 
   func confirm(_ plan: Plan) throws(ForgeError) -> Bool {
-    guard canConfirm else { throw ForgeError(.refused, "not confirmed, nothing was changed") }
+    guard canConfirm else {
+      // A test that expects a guard's refusal must not pass on this one.
+      Issue.record("the plan needs --yes")
+      throw ForgeError(.refused, "not confirmed, nothing was changed")
+    }
     return false
   }
 
