@@ -93,11 +93,13 @@ hypervisor_stop() {
 # Runs a command inside the namespaces, in the caller's folder, with the product's variables.
 # The command ends when the caller does: the death signal passes what nsenter does not forward.
 hypervisor_run() {
-  local pid
+  local pid outside=() inside=()
   pid=$(hypervisor_pid) || die "the hypervisor is not running; run 'lab/lab start'"
   control_group_enter
+  # A terminal sends Ctrl-C to the command itself, and the death signal would be a second one.
+  [ ! -t 0 ] || outside=(--ignore-signal=INT) inside=(env --default-signal=INT)
   # shellcheck disable=SC2016
-  exec env LIBVIRT_DEFAULT_URI="$LAB_URI" DCOSFORGE_LAB_URI="$LAB_URI" \
-    nsenter --target "$pid" --net --mount --pid --ipc \
+  exec env "${outside[@]}" LIBVIRT_DEFAULT_URI="$LAB_URI" DCOSFORGE_LAB_URI="$LAB_URI" \
+    nsenter --target "$pid" --net --mount --pid --ipc "${inside[@]}" \
     setpriv --pdeathsig TERM bash -c 'cd "$0" && exec "$@"' "$PWD" "$@"
 }
