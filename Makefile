@@ -16,7 +16,7 @@ OPTIMIZED_TEST = DCOSFORGE_OPTIMIZE=1 $(SWIFT_TEST) --scratch-path .build/optimi
 SWEEPS = [.](Up|Rehearsal|AnyCluster|Exhaustive|RunEstimate|ClusterLease|StepCatalog)Tests
 SWEEPS := $(SWEEPS)|[.](AdoptResume|Loss|Power|RehearsalSeed|Resize|Restore|Upgrade|Wipe)Tests
 SWEEPS := $(SWEEPS)|[.](DeadEnd|DriveFailure|Rebuild|SimulatedReport|Snapshot)Tests
-SWEEPS := $(SWEEPS)|[.](PreparedLayer|Settings|SimulatedMachine|Staging|Verdict.*)Tests
+SWEEPS := $(SWEEPS)|[.](PreparedLayer|Settings|SimulatedMachine|Staging|UnfinishedWipe|Verdict.*)Tests
 # The tests of long tables that every change must pass in full, and that `swift test` samples.
 TABLES = [.](AdvisedOptions|CommandPage|GenconfSample|Move|VerdictInvariant)Tests
 SWIFT_SOURCES = Plugins Sources Tests Package.swift

@@ -47,6 +47,7 @@ extension InitCommand {
         ArtifactSource(source.dcos.installer.location, sha256: source.dcos.installer.sha256))
     }
     authorizeOwnKey(in: &starter)
+    starter.setID(clusterID)
     let bytes = Array(starter.text.utf8)
     let result = ClusterFileReader(environment: [:]).read(bytes, file: config, baseDirectory: "/")
     guard let cluster = result.cluster else {

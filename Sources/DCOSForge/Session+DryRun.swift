@@ -12,7 +12,7 @@ import ForgeSupport
 /// The option of every command that runs a plan.
 struct DryRun: ParsableArguments {
   @Flag(
-    name: .customLong("dry-run"), help: "Print the plan and change nothing, like the plan command.")
+    name: .customLong("dry-run"), help: "Print the plan, and change nothing in the cluster.")
   var isOn = false
 }
 
@@ -28,7 +28,9 @@ extension Session {
         session.unreachable = try await unreachableHosts()
       }
       try await session.checkBuiltInCluster()
-      plan = try await body(session.withMissingKeys(session.checkOwnership(for: command)))
+      session = try await session.withMissingKeys(session.checkOwnership(for: command))
+      await session.warnOfUnfinishedWipes()
+      plan = try await body(session)
     } catch let error as ForgeError where error.category == .refused {
       plan = Plan(refusing: error)
     }

@@ -25,6 +25,12 @@ struct Session {
   let clock = SystemClock()
   /// The hypervisors on which the run has no lease, by name; it stays away even if they return.
   var unreachable: [String: ForgeError] = [:]
+  /// Whether the command makes a plan; it then does not log in to the old VM of a wipe.
+  var isPlanning = false
+  /// False where the command's own result tells of unfinished wipes.
+  var warnsOfWipes = true
+  /// As a run found them when it began.
+  private(set) var unfinishedWipes: [UnfinishedWipe] = []
 
   /// The session with the keys that the state folder has now: a run may have renewed them.
   var current: Session {
@@ -45,17 +51,10 @@ struct Session {
 
   /// Throws category `refused` if the VMs of this name are another cluster's.
   @discardableResult
-  func checkOwnership() async throws(ForgeError) -> ClusterOwnership {
+  func checkOwnership(comparingIDs: Bool = true) async throws(ForgeError) -> ClusterOwnership {
     let ownership = try await ClusterOwnership.read(spec, keys: keys, context: try context())
-    if let refusal = ownership.refusal { throw refusal }
+    if let refusal = ownership.refusal(comparingIDs: comparingIDs) { throw refusal }
     return ownership
-  }
-
-  /// The nodes whose VM has other keys than the state directory; none if libvirt cannot be asked.
-  private func inaccessibleNodes() async -> [NodeName: ForgeError] {
-    guard let keys = try? current.keys, let domains = try? await context().hypervisors.domains()
-    else { return [:] }
-    return ClusterOwnership(spec, keys: keys, domains: domains).inaccessibleNodes
   }
 
   /// Lets the state directory know which cluster of its name this is.
@@ -73,23 +72,27 @@ struct Session {
     for command: String, _ policy: LeasePolicy
   ) async throws(ForgeError) -> Session {
     let ownership = try await checkOwnership(for: command)
+    let wipes = await UnfinishedWipe.read(
+      spec, keys: keys, vms: ownership.vms, context: try context())
     do throws(ForgeError) {
       try await recordHypervisors()
       let session = try current
       // Only `adopt` gives a key to an existing machine.
       let spared = Set(ownership.with(session.keys).inaccessibleNodes.keys)
         .union(spec.existingNodes.filter { $0.existing?.login == nil }.map(\.name))
-      _ = try session.folder.keys(for: spec, sparing: spared)
+      _ = try session.folder.keys(for: spec, sparing: spared, oldHostKeys: wipes.oldHostKeys)
     } catch {
       // These commands give no key to a node, so none has to be saved.
       guard policy.freesSpace, error.needs(.freeSpace) else { throw error }
     }
-    return try current.withMissingKeys(ownership)
+    var session = try current.withMissingKeys(ownership)
+    session.unfinishedWipes = wipes
+    return session
   }
 
   /// Also refuses, or warns, if the state directory has none of their keys.
   func checkOwnership(for command: String) async throws(ForgeError) -> ClusterOwnership {
-    let ownership = try await checkOwnership()
+    let ownership = try await checkOwnership(comparingIDs: command != "adopt")
     if ["backup", "restore"].contains(command), let error = ownership.obstacle {
       throw error.asRefusal
     }
@@ -104,6 +107,7 @@ struct Session {
 
   func withMissingKeys(_ ownership: ClusterOwnership) -> Session {
     var session = self
+    session.isPlanning = true
     session.keys.missing = ownership.with(session.keys).inaccessibleNodes
       .merging(session.keys.missing.filter { spec.node($0.key)?.existing != nil }) { $1 }
     return session
@@ -120,23 +124,33 @@ struct Session {
     let holder = LockHolder.current(command, clock: clock)
     let lock = try await ClusterLock(folder, holder: holder, until: deadline, clock: clock)
     let policy = policy ?? LeasePolicy(command: command)
-    // By URI, so that cluster files that list them otherwise keep the order.
-    let leases = spec.hypervisors.sorted { $0.uri < $1.uri }.map { host in
+    let leases = leaseStores().map { host, store in
       let lease = ClusterLease(
         spec.name, uuid: UUID().uuidString.lowercased(), holder: holder, origin: lock.origin,
-        on: LibvirtHypervisor(uri: host.uri, connections: 1), clock: clock
+        on: store, clock: clock
       ) { Console.standard.printNote($0) }
-      return (host: host.name, lease: lease)
+      return (host: host, lease: lease)
     }
     let value = try await ClusterLease.hold(leases, policy, until: deadline) { unreachable in
       var session = self
       session.unreachable = unreachable
       try await session.checkBuiltInCluster()
       // A run that held the lock meanwhile may have made keys.
-      return try await body(session.current.preparingKeys(for: command, policy))
+      session = try await session.current.preparingKeys(for: command, policy)
+      return try await session.reportingWipes(around: command, body)
     }
     lock.release()
     return value
+  }
+
+  private func leaseStores() -> [(host: String, store: any LeaseStore)] {
+    guard spec.imported == nil else {
+      return [("", MasterLeaseStore(spec, keys: keys, shell: OpenSSHShell()))]
+    }
+    // By URI, so that cluster files that list them otherwise keep the order.
+    return spec.hypervisors.sorted { $0.uri < $1.uri }.map {
+      ($0.name, LibvirtHypervisor(uri: $0.uri, connections: 1))
+    }
   }
 
   /// A context on the cluster file's hypervisors.
@@ -154,7 +168,7 @@ struct Session {
       hypervisors: Hypervisors(
         spec.hypervisors.map { ($0.name, LibvirtHypervisor(uri: $0.uri)) }
       ).excluding(unreachable),
-      shell: identity == nil ? KeyCheckingShell(shell) { await inaccessibleNodes() } : shell,
+      shell: identity == nil ? checkingKeys(of: shell) : shell,
       clock: clock,
       buildSeed: { (files) async throws(ForgeError) in
         try folder.save(userKey: user)

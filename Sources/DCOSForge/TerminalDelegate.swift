@@ -1,4 +1,5 @@
 import DCOSForgeCore
+import ForgeClusterAccess
 import ForgeEngine
 import ForgeHealth
 import ForgeModel
@@ -17,6 +18,8 @@ struct TerminalDelegate: RunDelegate {
   let health = Locked<ClusterHealth?>(nil)
 
   var isAttended: Bool { !confirmation.yes && !view.isJSON && Console.standard.isInteractive }
+
+  var isPreapproved: Bool { confirmation.yes }
 
   var canConfirm: Bool { confirmation.yes || Console.standard.isInteractive }
 
@@ -38,8 +41,19 @@ struct TerminalDelegate: RunDelegate {
 
   func renewKeys(past generations: [NodeName: Int]) throws(ForgeError) -> ClusterKeys {
     try session.folder.save(userKey: session.user)
+    let before = try session.current.keys
     try session.folder.retire(generations)
-    return try session.folder.keys(for: session.spec, sparing: Set(session.keys.missing.keys)).all
+    // Until the old VMs are gone, `ssh` must accept their keys too.
+    let old = before.hosts.filter { generations[$0.key] != nil }.mapValues(\.key.publicBytes)
+    return try session.folder.keys(
+      for: session.spec, sparing: Set(session.keys.missing.keys),
+      oldHostKeys: old.merging(session.unfinishedWipes.oldHostKeys) { $1 }
+    ).all
+  }
+
+  func restoreKeys(of generations: [NodeName: Int]) throws(ForgeError) -> ClusterKeys {
+    try session.folder.restore(generations: generations)
+    return try session.current.keys
   }
 
   func supervise(_ run: @escaping Run) async throws -> RunReport {

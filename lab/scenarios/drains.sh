@@ -92,7 +92,6 @@ stage_no-quorum() {
   not_printed 'not registered with Mesos|drain +(done|ok)'
   expect 0 "Mesos starts again" \
     dcosforge exec "${stopped[@]}" -- systemctl start --no-block dcos-mesos-master
-  # The agent is not healthy until its pending wipe is finished: its host key is already replaced.
   expect 0 "the masters are healthy again" dcosforge wait --for masters --timeout 15m
   expect 0 "the same task runs" until_true 120 is_same_task
 }
@@ -135,7 +134,7 @@ stage_unreachable() {
   expect 0 "the app's agent is powered off" virsh -q destroy "dcos-lab-$name"
   expect 0 "it becomes unreachable" until_true 360 registry_has unreachable "$id"
   expect 0 "the agent is wiped" dcosforge wipe "$name" --yes
-  printed 'drain +done: marked gone'
+  printed 'mark-gone +done: marked gone'
   expect 0 "its ID is gone" registry_has gone "$id"
   expect 0 "Mesos has its usual timeout" dcosforge exec --role master -- "rm $extras && $restart"
 }

@@ -180,11 +180,11 @@ stage_wipe() {
   key=$(ssh-keygen -F lxb001 -f "$state/known_hosts" | tail -n 1)
   machine=$(on lxb001 cat /etc/machine-id)
   expect 0 "an agent is wiped" dcosforge wipe lxb001 --yes
-  printed 'drain +done: marked gone'
+  printed 'mark-gone +done: marked gone'
   expect 0 "it starts from a prepared layer" layered lxb001
   expect 0 "nothing is installed on it" nothing_of_dcos lxb001
   expect 0 "OpenSSH with strict host keys again" ssh_to_all
-  [ "$(ssh-keygen -F lxb001 -f "$state/known_hosts" | tail -n 1)" != "$key" ]
+  expect 1 "the old host key is no longer trusted" grep -F "$key" "$state/known_hosts"
   [ "$(on lxb001 cat /etc/machine-id)" != "$machine" ]
   expect 2 "plan wants it back" dcosforge plan
   expect 0 "up brings it back" dcosforge up

@@ -97,6 +97,14 @@ struct Console {
     printNote(TerminalText(lines.joined(separator: "\n  ")))
   }
 
+  /// Prints warnings about nodes; what several have in common, once.
+  func printWarnings(_ errors: [ForgeError], in spec: ClusterSpec) {
+    for warning in SharedFailure.all(errors, in: spec) {
+      let lines = ["warning: \(warning.headline)"] + warning.detailLines
+      printNote(TerminalText(lines.joined(separator: "\n  ")))
+    }
+  }
+
   /// Prints the errors of nodes; what several have in common, once.
   func printErrors(_ errors: [ForgeError], in spec: ClusterSpec) {
     for failure in SharedFailure.all(errors.map(\.redacted), in: spec) {

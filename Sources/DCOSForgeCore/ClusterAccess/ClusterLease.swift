@@ -28,7 +28,7 @@ package struct ClusterLease: Sendable {
   static let contestLimit = 5
 
   private let mine: Lease
-  private let hypervisor: any Hypervisor
+  private let store: any LeaseStore
   private let clock: any ForgeClock
   private let report: @Sendable (String) -> Void
   private var freesSpace = false
@@ -41,18 +41,18 @@ package struct ClusterLease: Sendable {
   ///   - holder: The run.
   ///   - origin: That of the kernel lock that the run has: what another lease of it left behind is
   ///     dead.
-  ///   - hypervisor: A connection that nothing else keeps busy.
+  ///   - store: A connection that nothing else keeps busy.
   ///   - clock: A clock that goes on while the machine sleeps.
   ///   - report: Gets what the operator should know, while it happens.
   package init(
     _ cluster: String, uuid: String, holder: LockHolder, origin: String,
-    on hypervisor: any Hypervisor, clock: any ForgeClock,
+    on store: any LeaseStore, clock: any ForgeClock,
     report: @escaping @Sendable (String) -> Void
   ) {
     mine = Lease(
       cluster: cluster, uuid: uuid, holder: holder, origin: origin, beat: 0,
       renewed: clock.wallMilliseconds)
-    self.hypervisor = hypervisor
+    self.store = store
     self.clock = clock
     self.report = report
   }
@@ -128,7 +128,7 @@ package struct ClusterLease: Sendable {
     for _ in 1...Self.contestLimit {
       if let dead = try await deadLease(until: deadline) {
         try await insisting { () async throws(ForgeError) in
-          try await hypervisor.removeLease(uuid: dead.uuid)
+          try await store.removeLease(uuid: dead.uuid)
         }
         if dead.origin != mine.origin {
           report(
@@ -191,7 +191,7 @@ package struct ClusterLease: Sendable {
     var lease = mine
     lease.renewed = clock.wallMilliseconds
     do throws(ForgeError) {
-      try await hypervisor.createLease(lease)
+      try await store.createLease(lease)
       return true
     } catch {
       // The world knows what a call came to that was refused, or whose connection broke.
@@ -276,15 +276,15 @@ package struct ClusterLease: Sendable {
   private func save(_ lease: Lease, exists: Bool) async throws(ForgeError) -> Bool {
     do throws(ForgeError) {
       if exists {
-        guard try await hypervisor.renewLease(lease) else { throw await lost() }
+        guard try await store.renewLease(lease) else { throw await lost() }
       } else {
-        try await hypervisor.createLease(lease)
+        try await store.createLease(lease)
       }
       return true
     } catch {
       guard !exists || error.needs(.freeSpace) else { throw error }
       // Other runs read libvirt's memory, which may have the heartbeat that it could not save.
-      let found = try await hypervisor.lease(of: mine.cluster)
+      let found = try await store.lease(of: mine.cluster)
       if let found, found.uuid != lease.uuid { throw await lost() }
       guard !exists || found?.beat == lease.beat else { throw error }
       return found != nil
@@ -292,7 +292,7 @@ package struct ClusterLease: Sendable {
   }
 
   private func lost() async -> ForgeError {
-    let other = try? await hypervisor.lease(of: mine.cluster)
+    let other = try? await store.lease(of: mine.cluster)
     return ForgeError(
       .locked, "lost the lease to another run", on: mine.cluster,
       observed: other.map(describe) ?? "the lease was removed",
@@ -320,7 +320,7 @@ package struct ClusterLease: Sendable {
       let isLate = clock.now >= late
       if isLate, !wasLate {
         report(
-          "libvirt is slow to renew the lease: starting nothing for up to "
+          "renewing the lease is slow: starting nothing for up to "
             + "\((Self.holdLimit - Self.lateLimit).brief) …")
       } else if wasLate, !isLate {
         report("renewed the lease: continuing")
@@ -338,7 +338,7 @@ package struct ClusterLease: Sendable {
   private func release() async {
     do throws(ForgeError) {
       try await insisting { () async throws(ForgeError) in
-        try await hypervisor.removeLease(uuid: mine.uuid)
+        try await store.removeLease(uuid: mine.uuid)
       }
     } catch {
       report("could not release the lease, which expires in \(Self.deathLimit.brief): \(error)")
@@ -349,7 +349,7 @@ package struct ClusterLease: Sendable {
 
   private func read() async throws(ForgeError) -> Lease? {
     try await insisting { () async throws(ForgeError) in
-      try await hypervisor.lease(of: mine.cluster)
+      try await store.lease(of: mine.cluster)
     }
   }
 

@@ -131,6 +131,11 @@ package struct HealthReader: Sendable {
     var health = ClusterHealth(
       observations, nodes: spec.nodes, version: spec.dcos.version, ignoring: spec.ignoredChecks)
     (health.survival, health.sampling) = (tolerance, paths.sampling)
+    if let keys, let ownership, errors.isEmpty {
+      health.unfinishedWipes = await UnfinishedWipe.read(
+        spec, keys: keys, vms: ownership.vms, context: context
+      ).map(\.error)
+    }
     guard let ownership, !health.isHealthy else { return health }
     health.obstacle = ownership.obstacle
     if errors.isEmpty {

@@ -6,7 +6,7 @@ import ForgeSupport
 
 /// The only way to a call that takes something away: it is refused unless the plan declares it.
 ///
-/// Exempt are seeds, logs, images and unused layers, which can be made again, and VMs that have
+/// Exempt are seeds, logs, images and unsealed layers, which can be made again, and VMs that have
 /// never completed their first boot.
 package final class LossGate: Sendable {
   private let declared: [Loss]
@@ -18,6 +18,8 @@ package final class LossGate: Sendable {
   let probe: PoolProbe
   /// The names of the disks that the plan erases.
   private let erased: Set<String>
+  /// The persistent volumes that are erased with a node's disks.
+  private let contents: [NodeName?: [Loss]]
   private let happened = Locked<Set<Loss.Key>>([])
 
   package init(_ losses: [Loss], identity: ClusterIdentity, context: ForgeContext) {
@@ -31,6 +33,8 @@ package final class LossGate: Sendable {
     usage = UsageCache(identity, context: context)
     probe = PoolProbe(identity, context: context)
     erased = Set(disks.keys.map(\.name))
+    contents = Dictionary(
+      grouping: losses.filter { $0.isOfDisks && $0.erasedDisk == nil }, by: \.key.node)
   }
 
   /// The declared losses that have happened.
@@ -118,7 +122,9 @@ package final class LossGate: Sendable {
 
   /// Deletes a volume of the cluster, unless a domain besides those with these UUIDs uses it.
   package func erase(_ volume: VolumeID, besides own: Set<String> = []) async throws(ForgeError) {
-    if PreparedLayer.owns(volume.name) { return try await delete(volume, besides: own) }
+    if PreparedLayer.owns(volume.name), disks[volume] == nil {
+      return try await delete(volume, besides: own)
+    }
     guard identity.holdsData(volume.name) || disks[volume] != nil else {
       return try await context.hypervisors.named(volume.hypervisor)
         .deleteVolume(volume.name, in: volume.pool)
@@ -126,7 +132,9 @@ package final class LossGate: Sendable {
     guard let key = disks[volume] else { throw Self.undeclared("erase \(volume.name)", on: nil) }
     let isKept = own.isEmpty && !keys.contains(Loss.Key(.erase, .vm, of: key.node))
     if isKept, let refusal = try await sharedPoolRefusal(volume) { throw refusal }
-    try await incur([key]) { () async throws(ForgeError) in try await delete(volume, besides: own) }
+    try await incur([key] + contents[key.node, default: []].map(\.key)) {
+      () async throws(ForgeError) in try await delete(volume, besides: own)
+    }
   }
 
   private func delete(_ volume: VolumeID, besides own: Set<String>) async throws(ForgeError) {

@@ -41,8 +41,11 @@ extension Observer {
     case .snapshot(.create, _):
       observed = try await observeHypervisors(awaitingShutdowns: awaits, forRemoval: true)
       observed.masterOrder = await connections.closing { await readMasters(stopping: []).order }
-    case .snapshot, .destroy: observed = try await Self.holdings(of: spec, context)
+    case .snapshot, .destroy, .undoWipe: observed = try await Self.holdings(of: spec, context)
     case .deleteDisks: observed = try await Self.holdings(of: spec, context, reachableOnly: true)
+    }
+    if [.wipe, .disks, .destroy].contains(blueprint.request.command) {
+      await addVolumes(to: &observed)
     }
     return observed
   }

@@ -12,6 +12,7 @@ package struct ClusterFile: Hashable, Sendable {
 
   var version = supportedVersion
   var cluster = "dcos_gsi"
+  var id: String?
   var imported = Imported()
   var hypervisor = HypervisorSpec()
   var hypervisors: [HypervisorSpec] = []

@@ -11,6 +11,9 @@ extension ClusterFile {
       "version", \.version, .integer(1...999), "Version of the cluster file format", required: true,
       example: .integer(supportedVersion)),
     .value("cluster", \.cluster, .clusterName, "Cluster name, used for libvirt objects and state"),
+    .optional(
+      "id", \.id, .clusterID, "Tells this cluster from others of the same name; init writes it",
+      example: "3f2c9a1e-5b7d-4c08-9e61-a4d2b8f07c35"),
     .section(
       "imported", \.imported, importedKeys,
       "A cluster that dcosforge did not install; import writes this section"),

@@ -379,6 +379,7 @@ struct ClusterRules {
         bootstrapURL: resolved.imported.bootstrapURL, login: resolved.imported.login)
       (spec.hypervisors, spec.network.mode) = ([], .bridge)
     }
+    spec.id = resolved.id
     spec.ignoredChecks = resolved.ignoredChecks
     spec.site = resolved.site
     spec.site.proxy = resolved.proxy.url.map {

@@ -81,6 +81,8 @@ package struct Starter: Sendable {
     if name.count > 32 { file.network.domain = "dcos.internal" }
   }
 
+  package mutating func setID(_ id: String) { file.id = id }
+
   package mutating func useInstaller(_ source: ArtifactSource) { file.dcos.installer = source }
 
   /// Lists the key of a `.pub` file, if that is one Ed25519 key.

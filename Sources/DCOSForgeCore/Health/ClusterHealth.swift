@@ -45,6 +45,8 @@ package struct ClusterHealth: Hashable, Sendable {
   package var run: LockHolder?
   /// Whether the VMs' metadata shows that no `up` has finished yet.
   package var isNew = false
+  /// For each node whose wipe is unfinished: what is left of it, and the ways on.
+  package var unfinishedWipes: [ForgeError] = []
 }
 
 extension ClusterHealth {

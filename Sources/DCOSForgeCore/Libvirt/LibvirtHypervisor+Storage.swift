@@ -8,11 +8,15 @@ import SystemPackage
 // How "a volume is listed only when it is whole" is kept.
 //
 // libvirt can neither rename a volume nor make one appear at once: an upload, but also its own
-// copying of a volume, works under the final name. So each volume is accompanied by an empty
+// copying of a volume, works under the final name. So each upload is accompanied by an empty
 // companion volume, `NAME.partial`, which is made before it and deleted after its last byte. Killed
 // at any instant in between, the companion stays, and a volume with a companion is not listed, and
 // is made again by the next attempt. A copy inside the pool instead would cost each byte twice and
 // still not be whole at once.
+//
+// A disk is created by one call, which libvirt finishes even if we are killed, so it needs none.
+// Releases up to 0.3.0 may have left one. The file beside it can be a disk that the operator has
+// put back since, and so always counts as whole.
 
 // How "a folder with somebody else's files is no pool of ours" is kept.
 //
@@ -23,6 +27,11 @@ import SystemPackage
 
 /// The name of the companion of a volume that is not whole.
 private func companion(of volume: String) -> String { volume + ".partial" }
+
+/// Whether a companion beside this volume means that it is not whole.
+private func mayBeTorn(_ volume: String) -> Bool {
+  !volume.hasSuffix(".qcow2") || volume.hasPrefix("base")
+}
 
 extension LibvirtHypervisor {
   /// Lists the storage pools, by name.
@@ -51,13 +60,19 @@ extension LibvirtHypervisor {
     guard try scan(pool) else { return nil }
     let names = try pool.volumeNames()
     let known = Set(names)
-    let companions = names.filter { $0.hasSuffix(companion(of: "")) }
+    let suffix = companion(of: "")
+    let torn = names.filter { $0.hasSuffix(suffix) }.map { String($0.dropLast(suffix.count)) }
+      .filter { mayBeTorn($0) || !known.contains($0) }
     return PoolContents(
       path: PoolXML.path(in: try pool.xml()) ?? "", available: try pool.available(),
-      volumes: names.filter {
-        !known.contains(companion(of: $0)) && !$0.hasSuffix(companion(of: ""))
-      },
-      torn: companions.map { String($0.dropLast(companion(of: "").count)) })
+      volumes: names.filter { !$0.hasSuffix(suffix) && !torn.contains($0) }, torn: torn)
+  }
+
+  private static func isTorn(
+    _ volume: String, in pool: borrowing PoolHandle
+  ) throws(LibvirtFault) -> Bool {
+    guard mayBeTorn(volume) else { return false }
+    return try pool.hasVolume(companion(of: volume))
   }
 
   // Scans a pool; false when it does not run, which it does no more when its folder is gone.
@@ -221,8 +236,8 @@ extension LibvirtHypervisor {
     try await perform("create the volume", on: "volume \(volume.name)") { connection in
       let pool = try Self.pool(pool, connection)
       let backing = try Self.backing(of: volume, in: pool)
-      _ = try Self.beginVolume(volume, backing: backing, in: pool)
-      try Self.deleteVolume(companion(of: volume.name), in: pool)
+      try Self.makeWay(for: volume.name, in: pool)
+      _ = try pool.createVolume(VolumeXML.render(volume, backing: backing))
     }
   }
 
@@ -231,7 +246,7 @@ extension LibvirtHypervisor {
   ) async throws(ForgeError) -> Bool {
     try await perform("grow the volume", on: "volume \(volume.name)") { connection in
       let pool = try Self.pool(pool, connection)
-      guard try !pool.hasVolume(companion(of: volume.name)) else { return false }
+      guard try !Self.isTorn(volume.name, in: pool) else { return false }
       guard let found = try pool.volume(volume.name) else { return false }
       if try found.capacity() < volume.capacity { try found.resize(to: volume.capacity) }
       return true
@@ -244,7 +259,7 @@ extension LibvirtHypervisor {
     try await perform("read the volumes", on: "storage pool \(pool)") { connection in
       let pool = try Self.pool(pool, connection)
       var records: [VolumeRecord] = []
-      for name in names where try !pool.hasVolume(companion(of: name)) {
+      for name in names where try !Self.isTorn(name, in: pool) {
         guard let xml = try pool.volume(name)?.xml() else { continue }
         records.append(VolumeXML.record(name, in: xml))
       }
@@ -262,8 +277,12 @@ extension LibvirtHypervisor {
     try await performAlone("upload the volume", on: "volume \(volume.name)", within: limit) {
       connection in
       let pool = try Self.pool(pool, connection)
-      let handle = try Self.beginVolume(volume, backing: nil, in: pool)
+      try Self.makeWay(for: volume.name, in: pool)
+      let marker = VolumeDefinition(
+        name: companion(of: volume.name), capacity: ByteCount(bytes: 0), format: .raw)
+      _ = try pool.createVolume(VolumeXML.render(marker, backing: nil))
       do {
+        let handle = try pool.createVolume(VolumeXML.render(volume, backing: nil))
         try Self.send(content, to: handle, connection, progress)
       } catch {
         // What cannot be deleted now keeps its companion, and with it stays unlisted.
@@ -313,23 +332,16 @@ extension LibvirtHypervisor {
       path: try base.path(), format: VolumeXML.format(in: try base.xml()) ?? "qcow2")
   }
 
-  // Makes the companion and the volume, in place of what an earlier attempt left.
-  private static func beginVolume(
-    _ volume: VolumeDefinition, backing: VolumeXML.Backing?, in pool: borrowing PoolHandle
-  ) throws -> VolumeHandle {
-    let mark = VolumeDefinition(
-      name: companion(of: volume.name), capacity: ByteCount(bytes: 0), format: .raw)
-    if try pool.hasVolume(mark.name) {
-      try deleteVolume(volume.name, in: pool)
-    } else if try pool.hasVolume(volume.name) {
-      // Before the companion is made: beside it the whole volume would pass for a torn one.
+  // Deletes what an interrupted upload of this name has left; throws if the volume exists.
+  private static func makeWay(for name: String, in pool: borrowing PoolHandle) throws {
+    if try isTorn(name, in: pool) {
+      try deleteVolume(name, in: pool)
+    } else if try pool.hasVolume(name) {
       throw ForgeError(
-        .hypervisor, "the volume already exists", on: "volume \(volume.name)",
+        .hypervisor, "the volume already exists", on: "volume \(name)",
         next: [.retry()], disposition: .final)
-    } else {
-      _ = try pool.createVolume(VolumeXML.render(mark, backing: nil))
     }
-    return try pool.createVolume(VolumeXML.render(volume, backing: backing))
+    try deleteVolume(companion(of: name), in: pool)
   }
 
   // Deletes a volume if it is there. libvirt lets go of an upload's volume a moment after its

@@ -203,6 +203,7 @@ package enum DomainXML {
       element.add("revoked-keys", mark.revokedKeys.sorted().joined(separator: " "))
     }
     if mark.isFromFile { element.add("source", "file") }
+    if let id = mark.clusterID { element.add("cluster-id", id) }
     if mark.awaitsProof { element.add("proved", "no") }
     if let snapshot = mark.awaitedSnapshot { element.add("awaits-snapshot", snapshot) }
     if let id = mark.agentID { element.add("agent-id", id) }
@@ -229,6 +230,7 @@ package enum DomainXML {
     mark.preparesLayer = root["prepares-layer"] == "yes"
     mark.keptSerials = root["kept-disks"]?.split(separator: " ").map(String.init) ?? []
     mark.isFromFile = root["source"] == "file"
+    mark.clusterID = root["cluster-id"]
     mark.awaitsProof = root["proved"] == "no"
     mark.awaitedSnapshot = root["awaits-snapshot"]
     mark.agentID = root["agent-id"].flatMap { OwnershipMark.isAgentID($0) ? $0 : nil }
@@ -237,6 +239,8 @@ package enum DomainXML {
     mark.revokedKeys = Set(root["revoked-keys"]?.split(separator: " ").map(String.init) ?? [])
     let pending = root["pending"]?.split(separator: " ") ?? []
     mark.pending = Set(pending.compactMap { OwnershipMark.PendingWork(rawValue: String($0)) })
+    // Releases up to 0.3.0 write this, and erase the disks of a VM that has it.
+    if pending.contains("wipe") { mark.pending.formUnion([.replacement, .wiping]) }
     return mark
   }
 

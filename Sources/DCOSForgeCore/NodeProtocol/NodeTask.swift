@@ -69,6 +69,8 @@ package enum NodeTask: Hashable, Sendable {
   /// Marks a node of an imported cluster as managed, with the inputs of its DC/OS; prints
   /// ``AuthorizeReport``.
   case claim(Adoption)
+  /// Reads or changes an imported cluster's lease on a master; a ``MaintenanceReport`` has its line.
+  case lease(LeaseRequest)
   /// Compares what an unmanaged bootstrap node serves with what this master runs.
   case inspectServed(url: String)
   /// Reads ZooKeeper and Exhibitor as this master sees them.
@@ -124,7 +126,7 @@ extension NodeTask {
       .ask, .describe, .trial:
       Self.fullLimit
     case .readPackages(let request): request.outputLimit
-    case .setKeys, .setResolvers, .stagePackages: Self.briefLimit
+    case .setKeys, .setResolvers, .stagePackages, .lease: Self.briefLimit
     case .readLogs: 2 * LogRequest.byteLimit + Self.briefLimit
     }
   }
@@ -169,6 +171,7 @@ extension NodeTask {
     case .describe: NodeScript.describe
     case .readPackages(let request): request.script
     case .claim(let adoption): NodeScript.claim(adoption)
+    case .lease(let request): request.script
     case .inspectServed(let url): NodeScript.inspectServed(url)
     case .readQuorum(let masters): NodeScript.readQuorum(masters)
     case .listAgents(let address, let id): NodeScript.listAgents(address, only: id)

@@ -122,6 +122,7 @@ package final class Blueprint: Sendable {
     mark.keyLabels = keyLabels
     mark.revokedKeys = wanted.revocations.revoked
     mark.isFromFile = wanted.isFromFile
+    mark.clusterID = spec.id
     mark.pending = node.size.dataDisks.isEmpty ? [.installation] : [.installation, .disks]
     return mark
   }

@@ -13,7 +13,7 @@ package struct MachineVolumes: Hashable, Sendable {
     case plain
   }
 
-  package let disk: String
+  package private(set) var disk: String
   package let seed: String
   package let console: String
   private let stem: String
@@ -35,6 +35,33 @@ package struct MachineVolumes: Hashable, Sendable {
 
   package func name(of disk: DataDisk) -> String { "\(stem).\(disk.serial).qcow2" }
 
+  /// The same volumes with a system disk whose name no missing one can have had.
+  ///
+  /// `time` is in seconds since 1970.
+  package func withSystemDisk(createdAt time: Int64) -> MachineVolumes {
+    var volumes = self
+    volumes.disk = "\(stem).system-\(time).qcow2"
+    return volumes
+  }
+
+  /// The same volumes with the latest of their system disks among these; nil if there is none.
+  package func withLatestSystemDisk(among names: some Sequence<String>) -> MachineVolumes? {
+    let disks = names.compactMap { name in creationTime(ofSystemDisk: name).map { ($0, name) } }
+    guard let latest = disks.max(by: <) else { return nil }
+    var volumes = self
+    volumes.disk = latest.1
+    return volumes
+  }
+
+  /// Zero for the generation's first system disk; nil for any other volume.
+  func creationTime(ofSystemDisk name: String) -> Int64? {
+    guard name.hasPrefix(stem), name.hasSuffix(".qcow2") else { return nil }
+    let infix = name.dropFirst(stem.count).dropLast(".qcow2".count)
+    if infix.isEmpty { return 0 }
+    guard format == .digest, infix.hasPrefix(".system-") else { return nil }
+    return Int64(infix.dropFirst(".system-".count))
+  }
+
   fileprivate func isDataDisk(_ name: String) -> Bool {
     name.hasPrefix(stem + ".data-") && name.hasSuffix(".qcow2")
       && name.utf8.count == stem.utf8.count + ".data-01234567.qcow2".utf8.count
@@ -43,6 +70,7 @@ package struct MachineVolumes: Hashable, Sendable {
   /// Whether it is one of them; virtlogd rotates the console log to `NAME.0` and so on.
   package func contains(_ name: String) -> Bool {
     all.contains(name) || format == .digest && (name == metadata || name == checkpoint)
+      || creationTime(ofSystemDisk: name) != nil
       || name.hasPrefix(console + ".") && UInt(name.dropFirst(console.count + 1)) != nil
   }
 }
@@ -72,8 +100,10 @@ extension ClusterIdentity {
   /// The names of a VM's volumes, in the format that it was made in.
   package func volumes(of vm: (record: DomainRecord, mark: OwnershipMark)) -> MachineVolumes {
     let plain = volumes(of: vm.mark.node, generation: vm.mark.generation, format: .plain)
-    return vm.record.systemDisk?.chain.contains { $0.fileName == plain.disk } == true
-      ? plain : volumes(of: vm.mark.node, generation: vm.mark.generation)
+    let chain = vm.record.systemDisk?.chain.map(\.fileName) ?? []
+    if chain.contains(plain.disk) { return plain }
+    let current = volumes(of: vm.mark.node, generation: vm.mark.generation)
+    return current.withLatestSystemDisk(among: chain) ?? current
   }
 
   /// The volumes of a node in all its generations, disks first.

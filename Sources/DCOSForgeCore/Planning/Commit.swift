@@ -14,9 +14,11 @@ package enum Commit: Hashable, Sendable {
     switch self {
     case .wipe(let wipe):
       guard wipe.generations[mark.node] != nil else { return nil }
-      mark.pending.subtract([.wipe, .replacement, .uninstalled])
+      mark.cancelReplacement()
+      mark.pending.insert(.replacement)
       if wipe.emptyMasters.contains(mark.node) { mark.pending.insert(.uninstalled) }
-      mark.pending.insert(wipe.erases ? .wipe : .replacement)
+      if wipe.nodesWithoutDisk.contains(mark.node) { mark.pending.insert(.missingDisk) }
+      if wipe.isWipeCommand { mark.pending.insert(.wiping) }
     case .restore(let snapshot): mark.awaitedSnapshot = snapshot
     case .abandonRestore(let snapshot):
       guard mark.awaitedSnapshot == snapshot else { return nil }
@@ -29,13 +31,15 @@ package enum Commit: Hashable, Sendable {
 /// Nodes get new VMs: DC/OS has no uninstaller, so nothing else makes a clean node.
 ///
 /// The VMs record the operator's consent first; the commit point is then the increment of the
-/// nodes' generation. After an interruption, any later run replaces a VM that has both.
+/// nodes' generation. After an interruption, any later run replaces a VM that has both, and
+/// keeps its disks.
 package struct WipeCommit: Hashable, Sendable {
   /// The last generation of each node, counting its kept disks, so that the next starts empty.
   package private(set) var generations: [NodeName: Int] = [:]
   /// The masters that have nothing to lose.
   package let emptyMasters: Set<NodeName>
-  fileprivate let erases: Bool
+  fileprivate let nodesWithoutDisk: Set<NodeName>
+  fileprivate let isWipeCommand: Bool
 
   /// Nil unless the request has a wipe to commit.
   package init?(_ wanted: WantedCluster, _ request: Request, _ observed: ObservedCluster) {
@@ -46,7 +50,10 @@ package struct WipeCommit: Hashable, Sendable {
       inventory.owned.map { ($0.mark.node, $0.mark.generation) }
       + inventory.keptDisks.map { ($0.node, $0.generation) }
     generations.merge(found.filter { request.wiping.contains($0.0) }, uniquingKeysWith: max)
-    erases = request.command == .wipe
+    isWipeCommand = request.command == .wipe
+    nodesWithoutDisk = request.wiping.filter { name in
+      inventory.vm(of: name).map(inventory.remains(of:))?.system.presence == .missing
+    }
     let empty = wanted.spec.nodes(.master).filter { master in
       let remains = inventory.remains(of: master)
       let isLost = remains.domain != .on && remains.lacksStores

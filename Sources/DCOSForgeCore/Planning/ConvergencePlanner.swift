@@ -36,7 +36,8 @@ struct ConvergencePlanner {
       drift: drift, step: step)
     let removals = RemovalPlanner(
       inventory: inventory, nodes: observed.nodes, comingMasters: situations.comingMasters,
-      rebuildsMasters: rebuilds, step: step)
+      rebuildsMasters: rebuilds, erasure: ErasurePlanner(inventory: inventory, step: step),
+      step: step)
     machines = MachinePlanner(
       inventory: inventory, masters: situations.masters,
       unlistedMasters: recovery.lostMajority?.unlisted ?? [], removals: removals,
@@ -52,6 +53,7 @@ struct ConvergencePlanner {
 
   private var spec: ClusterSpec { inventory.spec }
   private var request: Request { inventory.request }
+  private var erasure: ErasurePlanner { machines.removals.erasure }
 
   func plan() -> Plan {
     if case .machines(let nodes) = request.extent { return machinesPlan(of: Set(nodes)) }
@@ -96,21 +98,30 @@ struct ConvergencePlanner {
       && steps.contains { $0.id.kind == .installMaster }
     let returning = Set(
       situations.filter { $0.returns || $0.outcome == .newSystemDisk }.map(\.node))
+    let erased = Set(steps.flatMap(\.erasedDisks))
     plan.keptDisks = inventory.keptDisks.filter { disk in
-      !request.erasesLeftovers(of: disk.node)
+      !erased.contains(disk.id)
         && !returning.contains {
           $0.name == disk.node && inventory.blueprint.generation($0) == disk.generation
         }
     }
-    return plan
+    return plan.until(request.extent.lastStage)
   }
 
   /// Brings some nodes to a fresh machine that answers, and touches no other node.
   private func machinesPlan(of nodes: Set<NodeName>) -> Plan {
     let selected = machines.withLayers(
       situations.filter { nodes.contains($0.node.name) }, installation.packagesForLayers)
-    let steps = hosts.sharedSteps(selected) + selected.flatMap(nodeSteps)
+    var steps = hosts.sharedSteps(selected) + selected.flatMap(nodeSteps)
+    // A VM over old disks may accept keys that have been revoked since.
+    steps += selected.filter { !$0.transition.makes || $0.returns }.flatMap(settings.steps)
     let (files, vms) = (files.checks(steps, selected), MachineRefusals(inventory: inventory))
+    steps.removeAll { $0.id.kind.stage > .machines && $0.id.kind != .markGone }
+    // Without a health check before the erasure, another master may have failed unnoticed.
+    let masters = selected.filter {
+      machines.removals.needsQuorumGuard($0) && $0.vm?.mark.pending.contains(.uninstalled) == false
+    }
+    steps += erasure.steps(selected, after: steps.withoutLayers, guarding: masters.map(\.node.name))
     var plan = Plan(
       ordering: steps, refusals: vms.machineRefusals(selected) + vms.departureRefusals,
       warnings: warnings(selected) + files.warnings, unseen: unseen)
@@ -127,10 +138,7 @@ struct ConvergencePlanner {
   private func steps() -> [PlannedStep] {
     let reimages = ReimagePlanner(request: request, assessor: step.assessor, step: step)
     var steps = hosts.sharedSteps(situations) + hosts.migrationSteps(situations)
-    // Without a layer nothing is amiss with the cluster.
-    var everything: [PlannedStep] {
-      steps.filter { $0.id.kind != .layerBuilder && $0.id.kind != .preparedLayer }
-    }
+    var everything: [PlannedStep] { steps.withoutLayers }
     steps += machines.withLayers(situations, installation.packagesForLayers).flatMap {
       nodeSteps($0) + settings.steps($0)
     }
@@ -150,7 +158,8 @@ struct ConvergencePlanner {
     let trial = TrialPlanner(
       request: request, spec: spec, owned: inventory.owned, situations: situations,
       unasked: observed.unasked, hasLostMajority: recovery.lostMajority != nil, step: step)
-    return steps + [health] + trial.steps
+    steps += [health] + trial.steps
+    return steps + erasure.steps(situations, after: everything)
   }
 
   /// What stands in the way of the whole run, and the nodes whose reimage takes a refusal away.
@@ -181,7 +190,7 @@ struct ConvergencePlanner {
       restarts.resizeWarnings(nodes), images(nodes).warnings,
       KeptDiskReview(inventory: inventory).returnWarnings(nodes), attributes(nodes).warnings,
       settings.warnings(nodes, unasked: observed.unasked), hosts.pinWarnings(nodes),
-      machines.sizeWarnings(nodes), machines.removals.retirementWarnings,
+      machines.sizeWarnings(nodes), machines.removals.retirementWarnings, erasure.warnings(nodes),
       HostChecks(inventory: inventory).all(for: nodes).flatMap(\.warnings),
     ]
     return warnings.flatMap(\.self)
@@ -211,5 +220,12 @@ struct ConvergencePlanner {
 
   private func attributes(_ nodes: [Situation]) -> AttributePlanner {
     AttributePlanner(spec: spec, request: request, situations: nodes, step: step)
+  }
+}
+
+extension [PlannedStep] {
+  /// No step waits for a layer that failed, because nothing is amiss with the cluster without it.
+  fileprivate var withoutLayers: [PlannedStep] {
+    filter { $0.id.kind != .layerBuilder && $0.id.kind != .preparedLayer }
   }
 }

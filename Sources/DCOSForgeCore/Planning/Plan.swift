@@ -65,6 +65,8 @@ package struct Plan: Hashable, Sendable {
   /// The disks that no VM has, and that the plan neither uses nor erases.
   package var keptDisks: [KeptDisk] = []
   package var commit: Commit?
+  /// For `wipe --undo`: the generation to which each node returns once the steps have succeeded.
+  package var restoredGenerations: [NodeName: Int] = [:]
   /// What a successful run ends with, because it has skipped some of the selected nodes.
   package var skipped: ForgeError?
 
@@ -94,7 +96,7 @@ package struct Plan: Hashable, Sendable {
   }
 
   /// Whether anything is known that would be changed.
-  package var hasChanges: Bool { steps.contains(where: changes) }
+  package var hasChanges: Bool { !restoredGenerations.isEmpty || steps.contains(where: changes) }
 
   /// The plan up to the end of a stage.
   package func until(_ stage: Stage) -> Plan {

@@ -3,7 +3,7 @@ import ForgeNodeProtocol
 
 /// Turns a request into a plan, given what is wanted and what there is: a pure function.
 ///
-/// It composes the planners of single jobs, asks every guard, and decides what needs confirmation.
+/// It composes the planners of single jobs, and asks every guard.
 package struct Planner: Sendable {
   private let file: ClusterSpec
   private let beforeCommit: ObservedCluster
@@ -63,8 +63,7 @@ package struct Planner: Sendable {
   package func plan() -> Plan {
     var plan = draft
     if let wipe { plan.commit = .wipe(wipe) }
-    plan.needsConfirmation = needsConfirmation(plan)
-    plan = plan.until(blueprint.request.extent.lastStage)
+    plan.needsConfirmation = blueprint.request.needsConfirmation(plan.losses)
     if let refusal = Guards(inventory: inventory, observed: beforeCommit, plan: plan).refusal {
       (plan.refusals, plan.reimages) = ([refusal], [])
     }
@@ -79,6 +78,7 @@ package struct Planner: Sendable {
     return switch blueprint.request.action {
     case .up, .wipe, .reimage, .repair(.machines):
       ConvergencePlanner(inventory, observed, situations, recovery, settings, step).plan()
+    case .undoWipe: UndoPlanner(inventory: inventory, observed: observed, step: step).plan()
     case .power(let action, let nodes): power.plan(action, of: nodes)
     case .repair(.start): power.startPlan()
     case .repair(.insideNodes(let problems, let awaitsHealth)):
@@ -95,27 +95,6 @@ package struct Planner: Sendable {
       ).plan(phase, of: name)
     case .deleteDisks(let disks): erasure.plan(deleting: disks, unreachable: observed.unreachable)
     case .destroy(let keepsImage): erasure.destroyPlan(keepingImage: keepsImage)
-    }
-  }
-
-  private func needsConfirmation(_ plan: Plan) -> Bool {
-    switch blueprint.request.action {
-    case .wipe, .reimage, .restore, .deleteDisks, .destroy, .snapshot(.create, _): return true
-    case .snapshot: return plan.commit != nil
-    case .power, .repair(.start): return !plan.losses.isEmpty
-    case .repair(.insideNodes(let problems, _)): return !problems.allSatisfy(\.hasQuorum)
-    case .up, .repair(.machines):
-      // A script may pass `--accept-risk` for another reason, so that alone undoes no drift.
-      let undoesDrift = plan.losses.contains { $0.key.object == .drift }
-      // More likely a missing line than an intent.
-      let retiresAllAgents =
-        !file.nodes.contains(where: \.role.isAgent)
-        && plan.steps.count { $0.id.kind == .retire } > 1
-      let replacesDisks = situations.contains {
-        $0.replacesDisks && ($0.vm != nil || blueprint.request.replacesMissingDisks)
-      }
-      return plan.commit != nil || replacesDisks || plan.rebuildsMasters || undoesDrift
-        || retiresAllAgents
     }
   }
 

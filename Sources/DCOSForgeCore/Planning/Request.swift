@@ -7,6 +7,8 @@ package struct Request: Hashable, Sendable {
     case wipe([NodeName], RunExtent)
     /// `wipe --keep-data-disks`.
     case reimage([NodeName])
+    /// The part of `wipe --undo` that takes away what a wipe has put in place of the old disks.
+    case undoWipe([NodeName])
     case power(PowerAction, [NodeName])
     case repair(RepairRound = .machines(rebooting: []))
     case restore(Restoration)
@@ -63,7 +65,7 @@ package struct Request: Hashable, Sendable {
   package var command: Command {
     switch action {
     case .up: .up
-    case .wipe, .reimage: .wipe
+    case .wipe, .reimage, .undoWipe: .wipe
     case .power(.stop, _): .stop
     case .power(.start, _), .repair(.start): .start
     case .power(.restart, _): .restart
@@ -90,6 +92,8 @@ package struct Request: Hashable, Sendable {
 
   package var reimaging: [NodeName] { if case .reimage(let agents) = action { agents } else { [] } }
 
+  package var undoing: [NodeName] { if case .undoWipe(let nodes) = action { nodes } else { [] } }
+
   package var rebooting: Set<NodeName> {
     if case .repair(.machines(let nodes)) = action { nodes } else { [] }
   }
@@ -97,8 +101,19 @@ package struct Request: Hashable, Sendable {
   /// Whether running VMs restart to get their new size.
   var resizes: Bool { command == .up && wiping.isEmpty }
 
-  /// Only `wipe` erases what a node without a VM has left.
-  func erasesLeftovers(of node: NodeName) -> Bool { command == .wipe && wiping.contains(node) }
+  /// Whether the node's old disks are erased: only the `wipe` that names it does that.
+  package func erasesDisks(of node: NodeName) -> Bool { command == .wipe && wiping.contains(node) }
+
+  /// Whether a plan with these losses runs only with `--yes` or an answer.
+  func needsConfirmation(_ losses: [Loss]) -> Bool {
+    switch action {
+    case .wipe, .reimage, .restore, .deleteDisks, .destroy, .snapshot(.create, _): true
+    case .power, .repair(.start): !losses.isEmpty
+    case .up, .repair, .undoWipe: losses.contains(where: \.concernsData)
+    // `snapshot delete` has named the snapshot that it erases.
+    case .snapshot: losses.contains { $0.concernsData && $0.key.object == .data }
+    }
+  }
 }
 
 /// The commands that change only whether VMs run.

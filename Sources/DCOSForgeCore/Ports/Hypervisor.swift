@@ -8,7 +8,7 @@ package import ForgeModel
 /// `final` error, removing what is not there succeeds. No method waits for a guest. In a cancelled
 /// task nothing is begun, ``removeLease(uuid:)`` excepted: category `interrupted` is thrown
 /// instead. Every call passes the ``LeaseFence`` first.
-package protocol Hypervisor: Sendable {
+package protocol Hypervisor: LeaseStore {
   /// Reads what the host is and has left.
   func host() async throws(ForgeError) -> HostFacts
 
@@ -133,7 +133,10 @@ package protocol Hypervisor: Sendable {
   func revertDomain(uuid: String, to snapshot: String) async throws(ForgeError)
   /// Deletes a snapshot, whether or not the domain runs; what the domain has now stays.
   func deleteSnapshot(_ name: String, uuid: String) async throws(ForgeError)
+}
 
+/// Where the runs of all operators see a cluster's lease.
+package protocol LeaseStore: Sendable {
   /// The lease on the cluster of that name; nil when there is none, whatever else has its domain's
   /// name.
   func lease(of cluster: String) async throws(ForgeError) -> Lease?

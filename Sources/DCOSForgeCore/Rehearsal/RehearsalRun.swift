@@ -130,6 +130,11 @@ final class SimulatedKeys: Sendable {
     generations = Locked(Dictionary(nodes.map { ($0, 1) }) { one, _ in one })
   }
 
+  @Sendable func restore(_ earlier: [NodeName: Int]) -> ClusterKeys {
+    generations.withLock { $0.merge(earlier) { $1 } }
+    return current
+  }
+
   /// Counts nodes up, for a run that goes on: a process that was killed writes no file any more.
   func renewal(
     on cluster: SimulatedCluster

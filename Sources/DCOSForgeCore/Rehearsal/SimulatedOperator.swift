@@ -8,8 +8,11 @@ import ForgeSimulation
 struct SimulatedOperator: RunDelegate {
   let invariants: Invariants
   let renew: @Sendable ([NodeName: Int]) throws(ForgeError) -> ClusterKeys
+  let restore: @Sendable ([NodeName: Int]) -> ClusterKeys
 
   var isAttended: Bool { false }
+
+  var isPreapproved: Bool { true }
 
   func showRefusals(of plan: Plan) {}
 
@@ -20,6 +23,8 @@ struct SimulatedOperator: RunDelegate {
   func renewKeys(past generations: [NodeName: Int]) throws(ForgeError) -> ClusterKeys {
     try renew(generations)
   }
+
+  func restoreKeys(of generations: [NodeName: Int]) -> ClusterKeys { restore(generations) }
 
   func supervise(_ run: @escaping Run) async throws -> RunReport { try await run { _ in } }
 }

@@ -184,7 +184,8 @@ struct SimulationDriver {
   }
 
   var delegate: SimulatedOperator {
-    SimulatedOperator(invariants: invariants, renew: keys.renewal(on: cluster))
+    SimulatedOperator(
+      invariants: invariants, renew: keys.renewal(on: cluster), restore: keys.restore)
   }
 
   /// One `up --yes`, which may change these nodes only, unless that is nil.

@@ -6,24 +6,33 @@ internal import FoundationEssentials
 extension StateDirectory {
   /// The cluster's keys; missing ones are made and kept.
   ///
-  /// No key is made in place of one that the nodes in `sparing` may already have.
+  /// No key is made in place of one that the nodes in `sparing` may already have. The
+  /// `oldHostKeys` are those of VMs that a wipe has yet to remove; known_hosts lists them too.
   package func keys(
-    for spec: ClusterSpec, sparing: Set<NodeName> = []
+    for spec: ClusterSpec, sparing: Set<NodeName> = [], oldHostKeys: [NodeName: [UInt8]] = [:]
   ) throws(ForgeError) -> (user: KeyPair, all: ClusterKeys) {
     try make()
     let keys = try keys(for: spec) { node in node.map { !sparing.contains($0) } ?? sparing.isEmpty }
-    let usable = spec.nodes.filter { $0.existing?.login == nil && keys.all.missing[$0.name] == nil }
-    let known = usable.flatMap { node in
-      let key = node.existing?.hostKey ?? keys.all.hosts[node.name]?.key.publicBytes
+    try writeKnownHosts(of: spec, keys: keys.all, oldHostKeys: oldHostKeys)
+    return keys
+  }
+
+  package func writeKnownHosts(
+    of spec: ClusterSpec, keys: ClusterKeys, oldHostKeys: [NodeName: [UInt8]]
+  ) throws(ForgeError) {
+    var known = ""
+    for node in spec.nodes where node.existing?.login == nil && keys.missing[node.name] == nil {
+      let current = node.existing?.hostKey ?? keys.hosts[node.name]?.key.publicBytes
       let port = spec.ssh.login(of: node).port
-      return [node.name.description, node.address.description].compactMap { host in
-        key.map { HostKey.knownHostsLine(address: host, port: port, publicKey: $0) + "\n" }
+      for case let key? in [current, oldHostKeys[node.name]] {
+        for host in [node.name.description, node.address.description] {
+          known += HostKey.knownHostsLine(address: host, port: port, publicKey: key) + "\n"
+        }
       }
-    }.joined()
+    }
     if (try? text(of: knownHostsPath)) != known {
       try PrivateFile.write(known.utf8, to: knownHostsPath)
     }
-    return keys
   }
 
   /// The cluster's keys as they are, for commands that change nothing.
@@ -165,6 +174,15 @@ extension StateDirectory {
       counts[node] = count
     }
     return counts
+  }
+
+  /// Returns nodes to earlier generations, whose host keys are still here.
+  package func restore(generations: [NodeName: Int]) throws(ForgeError) {
+    try make()
+    try settle()
+    for (node, generation) in generations.sorted(by: { $0.key < $1.key }) {
+      try PrivateFile.write("\(generation)\n".utf8, to: generationPath(node))
+    }
   }
 
   /// Takes over what a node's machine has: the host key is on the disk before the count is.

@@ -67,7 +67,7 @@ package struct StepRunner: Sendable {
     do throws(ForgeError) {
       return try await step(for: planned).run(context)
     } catch {
-      var error = addingRecordedWipes(to: error, of: id)
+      var error = error
       guard let node = id.node.flatMap(spec.node) else { throw error }
       error = await context.addingVMFault(of: [node], to: error)
       // dcosforge cannot reimage an existing machine.
@@ -77,20 +77,6 @@ package struct StepRunner: Sendable {
       if id.kind == .installAgent { error.next = error.next.keepingDataDisks(of: node) }
       throw Self.addingHostFirewall(to: error, of: node, spec.network.mode, in: id.kind)
     }
-  }
-
-  /// A gate that fails leaves a node running whose wipe is already committed.
-  private func addingRecordedWipes(to error: ForgeError, of id: StepID) -> ForgeError {
-    let erasures = plan.steps.filter { $0.id.kind == .remove && !$0.erasedDisks.isEmpty }
-    guard !erasures.isEmpty else { return error }
-    var blocked: Set = [id]
-    for step in plan.steps where step.requires.contains(where: blocked.contains) {
-      blocked.insert(step.id)
-    }
-    let nodes = erasures.map(\.id).filter { $0 != id && blocked.contains($0) }.compactMap(\.node)
-    guard !nodes.isEmpty else { return error }
-    return error.addingAdvice(
-      "the wipe of \(nodes.nodeSet) is recorded, and the next up or repair finishes it")
   }
 
   /// Docker sets the host's forwarding policy to drop, which libvirt's nftables rules cannot
@@ -130,8 +116,9 @@ package struct StepRunner: Sendable {
     case .drain, .deleteDisks, .machine, .stop, .createSnapshot, .revertSnapshot, .deleteSnapshot,
       .destroy, .start, .saveSurvivor, .resyncZooKeeper, .reimage, .recoverAgent, .recordMigration,
       .reachable, .upgradeGate, .generate, .upgradeMasters, .restart, .health, .trial,
-      .layerBuilder, .preparedLayer:
+      .layerBuilder, .preparedLayer, .markGone, .eraseDisks:
       try stepWithArguments(planned, node: node, hypervisor: hypervisor)
+    case .resumeAgent: ResumeAgentStep(agent: try node())
     case .authorizedKeys: AuthorizedKeysStep(node: try node())
     case .resolvers: ResolversStep(node: try node())
     case .disks: DisksStep(node: try node())
@@ -182,7 +169,10 @@ package struct StepRunner: Sendable {
     case .stageOverlay: try recoveryStep(for: planned, on: node)
     case .replan: ReplanStep(master: try node())
     case .saveSurvivor(let names): SaveSurvivorStep(survivors: names.compactMap(spec.node))
-    case .drain(let kept): DrainStep(agent: try node().name, kept: kept)
+    case .drain(let former): DrainStep(agent: try node().name, former: former)
+    case .markGone(let former): MarkGoneStep(node: try node().name, agents: former)
+    case .eraseDisks(let masters):
+      EraseDisksStep(disks: planned.erasedDisks, masters: masters.compactMap(spec.node))
     case .deleteDisks(let kept):
       DeleteDisksStep(hypervisor: try hypervisor(), disks: planned.erasedDisks, keptAgents: kept)
     case .reimage(let saves, let isForced):

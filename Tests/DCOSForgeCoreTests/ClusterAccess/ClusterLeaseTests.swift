@@ -348,7 +348,7 @@ import Testing
       #expect((.seconds(33) ... .seconds(35)).contains(cluster.clock.now.since(zero)))
       try await cluster.clock.sleep(for: .seconds(2))
     }
-    #expect(notes.map { $0.prefix(15) } == ["libvirt is slow", "renewed the lea"])
+    #expect(notes.map { $0.prefix(15) } == ["renewing the le", "renewed the lea"])
   }
 
   @Test func anInterruptDuringThePauseStartsNoStep() throws {

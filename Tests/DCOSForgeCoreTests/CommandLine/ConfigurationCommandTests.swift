@@ -12,15 +12,15 @@ import Testing
   @Test func initWritesTheStarterOnce() async throws {
     try await Executable.inFolder { tool in
       #expect(try await tool.run("init").succeeded)
-      #expect(try tool.read("dcosforge.yaml") == Samples.starter)
+      #expect(try Samples.isStarter(tool.read("dcosforge.yaml")))
       try tool.write("mine", to: "dcosforge.yaml")
       let second = try await tool.run("init")
       #expect(second.status == .exited(ExitStatus.refused.rawValue))
       #expect(second.standardError.contains("dcosforge.yaml: file already exists"))
       #expect(try tool.read("dcosforge.yaml") == "mine")
       #expect(try await tool.run("init", "--force").succeeded)
-      #expect(try tool.read("dcosforge.yaml") == Samples.starter)
-      #expect(try await tool.run("init", "-c", "-").standardOutput == Samples.starter)
+      #expect(try Samples.isStarter(tool.read("dcosforge.yaml")))
+      #expect(try await Samples.isStarter(tool.run("init", "-c", "-").standardOutput))
       let missing = try await tool.run("init", "-c", "no/such/folder")
       #expect(missing.status == .exited(3))
       #expect(missing.standardError.contains("\n  No such file or directory\n"))
@@ -58,7 +58,7 @@ import Testing
       }
       try tool.write("mine", to: "real")
       #expect(try await tool.run("init", "--force", "-c", "link").succeeded)
-      #expect(try tool.read("real") == Samples.starter)
+      #expect(try Samples.isStarter(tool.read("real")))
       #expect(try FileManager.default.destinationOfSymbolicLink(atPath: link) == "real")
     }
   }

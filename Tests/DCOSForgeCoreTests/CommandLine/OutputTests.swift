@@ -52,7 +52,7 @@ import Testing
       #expect(unread == CommandResult(status: .exited(0)))
       let unseen = try await program.runInShell("init 3<>p 4>p 3<&- 2>&4")
       #expect(unseen.succeeded)
-      #expect(try program.read("dcosforge.yaml") == Samples.starter)
+      #expect(try Samples.isStarter(program.read("dcosforge.yaml")))
       try program.write("version: 1\nclustr: x\n", to: "bad.yaml")
       let bad = try await program.runInShell("validate -c bad.yaml -o json 3<>p 4>p 3<&- >&4")
       #expect(bad.status == .exited(3))
@@ -70,7 +70,7 @@ import Testing
       #expect(silent.succeeded && !silent.standardOutput.isEmpty)
       let dark = try await program.runInShell("init --force -c new.yaml <&- >&- 2>&-")
       #expect(dark.succeeded)
-      #expect(try program.read("new.yaml") == Samples.starter)
+      #expect(try Samples.isStarter(program.read("new.yaml")))
     }
   }
 

@@ -102,6 +102,23 @@ import Testing
     #expect(try await world.volumes() == ["seed.iso"])
   }
 
+  /// Releases up to 0.3.0 left the companion when they failed to create a disk.
+  @Test func aDiskThatWasPutBackBesideACompanionIsWhole() async throws {
+    let hypervisor = try TestWorld.hypervisor()
+    let world = HypervisorWorld(hypervisor: hypervisor, tag: "t", octet: 1) {}
+    let pool = world.pool().name
+    try await hypervisor.ensurePool(world.pool())
+    let disk = VolumeDefinition(name: "a1-1.qcow2", capacity: .gibibytes(1), format: .qcow2)
+    try await hypervisor.createVolume(disk, in: pool)
+    let companion = VolumeDefinition(
+      name: "a1-1.qcow2.partial", capacity: ByteCount(bytes: 0), format: .raw)
+    try await hypervisor.createVolume(companion, in: pool)
+    await #expect(throws: ForgeError.self) { try await hypervisor.createVolume(disk, in: pool) }
+    let contents = try await hypervisor.poolContents(uuid: world.pool().uuid)
+    #expect(contents?.volumes == [disk.name])
+    #expect(contents?.torn == [])
+  }
+
   @Test func destroyLooksIntoAPoolThatStoodStillWhereverItLies() async throws {
     let hypervisor = try TestWorld.hypervisor()
     let spec = Samples.wanted().spec
@@ -110,7 +127,7 @@ import Testing
     try await hypervisor.ensurePool(pool)
     let name = pool.name
     // Somebody else's file, and what a killed upload of ours left.
-    let torn = ClusterIdentity(spec).volumes(of: Samples.name("lxb001"), generation: 1).disk
+    let torn = ClusterIdentity(spec).volumes(of: Samples.name("lxb001"), generation: 1).seed
     let planted = ["report.partial", torn, "\(torn).partial"]
     try await hypervisor.perform("plant", on: "volumes") { connection in
       guard let pool = try connection.pool(name: name) else {

@@ -112,6 +112,7 @@ import Testing
           installer: Cluster.served, inputs: "x 1")),
       .readQuorum(masters: (2...4).map { SmallWorld.node($0).address }),
       .listAgents(at: master.address), .describe, .claim(Adoption(claim: "x")),
+      .lease(.read),
       .inspectServed(url: Cluster.url), .readPackages(.build),
       .readHealth(
         HealthRequest(role: .master, address: master.address)),
@@ -264,6 +265,9 @@ import Testing
     case .inspectServed(let url): _ = try ServedInstallation(result, url: url, on: name)
     case .setKeys: _ = try KeysReport(result, on: name)
     case .setResolvers: _ = try ResolversReport(result, on: name).servers
+    case .lease:
+      let line = try MaintenanceReport(result, of: "keeping the lease", on: name).detail
+      return Lease(line: line, of: "").map { [$0.holder.user] } ?? []
     case .authorize, .claim: _ = try AuthorizeReport(result, on: name)
     }
     return []

@@ -19,7 +19,7 @@ import Testing
       .setUpDisks(DiskSetup([DataDisk(mount: "/a", size: .gibibytes(1))], role: .agent))
     ),
     ("set-keys", .setKeys(account: "root", KeyEdit(own: "AAAA"))),
-    ("set-resolvers", .setResolvers([IPv4Address(rawValue: 1)])),
+    ("lease", .lease(.read)), ("set-resolvers", .setResolvers([IPv4Address(rawValue: 1)])),
     ("step-clock", .stepClock(to: 1)), ("repair-zookeeper", .repairZooKeeper(.reset)),
     ("set-attributes", .setAttributes(AttributeRequest(.replace, "rack:r1", role: .agent))),
     ("repair-mesos", .repairMesos(.packLog)), ("read-packages", .readPackages(.build)),

@@ -146,7 +146,7 @@ import Testing
     #expect(erased.map(\.key) == [Loss.Key(.erase, .drift, of: Samples.name("lxzk02"))])
     #expect(erased.first?.detail.contains("1.1.1.1") == true)
     // Nor is drift undone that only a later plan of the same run finds.
-    #expect(!Consent(to: [], isUnattended: true).covers(plan.losses))
+    #expect(!Consent(to: [], and: .allButErasures).covers(plan.losses))
     #expect(
       Set(plan.steps.map(\.id.kind)).isSuperset(of: [.upgradeGate, .backup, .upgradeMasters]))
   }

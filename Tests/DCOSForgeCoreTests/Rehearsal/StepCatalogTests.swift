@@ -144,7 +144,18 @@ import Testing
     recovered.installer.recoveredVersion = spec.dcos.version
     var unknown = stopped
     for index in spec.nodes.indices { unknown.only.domains[index].mark?.pending = [.installation] }
-    return scripted + dayTwoPlans + removalPlans + layerPlans + [
+    let agent = [Samples.name("lxb001")]
+    var masterOff = Samples.complete()
+    masterOff.only.domains[1].state = .shutoff
+    masterOff.nodes[Samples.name("lxzk01")] = nil
+    let erasing = [(Samples.complete(), false), (masterOff, true)].map { observed, usesLayer in
+      let request = Request(.wipe(agent, .cluster(until: .health)), usesPreparedLayer: usesLayer)
+      return (Samples.spec, Planner(Samples.wanted(), observed: observed, request).plan())
+    }
+    var reimaging = Samples.complete()
+    reimaging.only.domains[4].mark?.pending = [.reimage]
+    let undoing = [(Samples.spec, Samples.plan(.undoWipe(agent), on: reimaging))]
+    return scripted + erasing + undoing + dayTwoPlans + removalPlans + layerPlans + [
       rebuildPlan, reimagePlan,
       (spec, Planner(recovered, observed: unknown).plan()),
       (imported.spec, Planner(imported, observed: Samples.empty).plan()),
@@ -327,7 +338,8 @@ import Testing
       .compactMap { $0.split(separator: " ").dropFirst().first }
     #expect(
       Set(removing) == [
-        "drain", "remove", "retire", "destroy", "delete-disks", "delete-snapshot", "replace-data",
+        "mark-gone", "remove", "erase-disks", "retire", "destroy", "delete-disks",
+        "delete-snapshot", "replace-data", "copy-replicated-log",
         "restore-users", "reset-agent", "machine", "revert-snapshot", "reimage", "attributes",
       ])
   }

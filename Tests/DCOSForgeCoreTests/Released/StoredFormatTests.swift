@@ -271,12 +271,12 @@ private struct StoredCluster: Sendable {
     var stored = try StoredCluster(release)
     let (agent, line) = (stored.agent, stored.spec.nodes.removeLast())
     #expect(try stored.up() == .success && stored.cluster.state.domains[agent.uuid] == nil)
-    let kept = try stored.run { try await KeptDisks($0.spec, context: $1).list() }
+    let kept = try stored.run { try await KeptDisks($0.spec, context: $1).list().disks }
     #expect(Set(kept.map(\.id.name)) == Set([agent.disk] + (agent.data ?? []).map(\.name)))
     stored.spec.nodes.append(line)
     #expect(try stored.up() == .success)
     #expect(stored.cluster.state.domains[agent.uuid]?.definition?.diskVolume == agent.disk)
-    #expect(try stored.run { try await KeptDisks($0.spec, context: $1).list() } == [])
+    #expect(try stored.run { try await KeptDisks($0.spec, context: $1).list().disks } == [])
   }
 
   /// The agent has left the file, so that only its domain vouches for its volumes.

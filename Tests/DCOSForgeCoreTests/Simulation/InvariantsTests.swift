@@ -339,7 +339,7 @@ import Testing
       try await second.cluster.hypervisor.deleteVolume(
         Samples.volumes("lxb003")[0], in: Self.blueprint.identity.poolName)
     }
-    #expect(erasure?.hasSuffix("is erased, but nobody wiped its node") == true)
+    #expect(erasure?.hasSuffix("is erased, but this run does not wipe its node") == true)
   }
 
   // MARK: quorum

@@ -33,6 +33,8 @@ import Testing
       case .trial: .trial(agents: [], excluded: [])
       case .destroy: .destroy(keepsImage: false)
       case .deleteDisks: .deleteDisks(keptAgents: [])
+      case .markGone: .markGone([])
+      case .eraseDisks: .eraseDisks(guarding: [])
       case .upgradeGate: .upgradeGate(leaving: [], excused: [])
       case .generate: .generate(witnesses: [], upgradesFrom: [])
       case .upgradeMasters: .upgradeMasters(from: [])

@@ -31,7 +31,7 @@ import Testing
       let script = """
         exec 2>&1; export HOME=$PWD DCOSFORGE_STATE_DIR=$PWD/state
         "$1" init --name \(Samples.spec.name) --cidr \(subnet).0/24 2>/dev/null
-        sed -i "s|qemu:///system|test://$PWD/host.xml|; /^ *url:/d" dcosforge.yaml
+        sed -i "s|qemu:///system|test://$PWD/host.xml|; /^ *url:/d; /^id:/d" dcosforge.yaml
         status=0; "$1" \(line) || status=$?
         ! grep -rs 'PRIVATE KEY' state
         echo $status

@@ -52,6 +52,13 @@ import Testing
     #expect(node.read(Self.carried[1]) == "newer")
   }
 
+  @Test func aSavedAgentIsResumed() async throws {
+    #expect(try await run(.saveAgent(.agent)).succeeded)
+    #expect(try await run(.resumeAgent(.agent)).succeeded)
+    #expect(node.read("etc/systemd/system/dcos-mesos-slave.service.d/reimage.conf") == nil)
+    #expect(try node.takeCalls().last == "systemctl start --no-block dcos-mesos-slave.service")
+  }
+
   @Test(arguments: [true, false])
   func onlyVolumesOutsideDataDisksAreListed(isMounted: Bool) async throws {
     let mount =

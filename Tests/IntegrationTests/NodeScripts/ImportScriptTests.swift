@@ -75,6 +75,26 @@ import Testing
     try AuthorizeReport(try await run(.claim(adoption)), on: name)
   }
 
+  @Test func aLeaseIsWrittenOnlyAfterAdoptionAndNeverOverAnother() async throws {
+    try node.link(["flock"])
+    func lease(_ uuid: String) -> Lease {
+      let holder = LockHolder(user: "ops", host: "desk", pid: 7, command: "up", since: 5)
+      return Lease(
+        cluster: "a", uuid: uuid, holder: holder, origin: "x 'y' $z", beat: 2, renewed: 9)
+    }
+    func send(_ request: LeaseRequest) async throws -> Lease? {
+      let report = try MaintenanceReport(try await run(.lease(request)), of: "", on: name)
+      return Lease(line: report.detail, of: "a")
+    }
+    #expect(try await send(.write(lease("one"))) == nil)
+    _ = try await claim(Adoption(claim: "a"))
+    #expect(try await send(.write(lease("one"))) == lease("one"))
+    for request in [LeaseRequest.write(lease("two")), .remove(uuid: "two"), .read] {
+      #expect(try await send(request) == lease("one"))
+    }
+    #expect(try await send(.remove(uuid: "one")) == nil)
+  }
+
   @Test func onlyWhatWasInspectedIsReplaced() async throws {
     #expect(try await claim(Adoption(claim: "a", inputs: "x 1")).isNew)
     #expect(try await !claim(Adoption(claim: "a", inputs: "x 2")).isNew)

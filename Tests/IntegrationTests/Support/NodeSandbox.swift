@@ -219,6 +219,7 @@ enum NodeStubs {
     esac
     echo "systemctl $command $*" >>/var/stub/calls
     [ $command != daemon-reload ] || exit 0
+    [ "$1" != --no-block ] || shift
     unit=$1
     [ -e $u/$unit ] || { echo "Unit $unit not loaded." >&2; exit 5; }
     read -r load active file <$u/$unit

@@ -91,6 +91,7 @@ struct InitCommand: ParsableCommand {
     if let name { try starter.rename(name) }
     let hasOptions = try starter.text != Starter().text
     authorizeOwnKey(in: &starter)
+    starter.setID(clusterID)
     let text = starter.text
     let bytes = Array(text.utf8)
     let reading = ClusterFileReader(environment: [:]).read(bytes, file: config, baseDirectory: "/")
@@ -119,6 +120,11 @@ struct InitCommand: ParsableCommand {
         next: [.retry("replace it, keeping a copy,", with: "--force")])
     }
     printNext(after: written, for: wroteFile ? reading.cluster : nil)
+  }
+
+  /// A replaced file still means its cluster, so it keeps its ID.
+  var clusterID: String {
+    (force && config != "-" ? existingCluster?.id : nil) ?? UUID().uuidString.lowercased()
   }
 
   private static let ownKey = ".ssh/id_ed25519.pub"
@@ -155,8 +161,8 @@ struct InitCommand: ParsableCommand {
     if let name = cluster?.name, Self.isInUse(name) {
       Console.standard.printNote(
         "warning: you already have a cluster named \(name). On the same hypervisor, up and\n"
-          + "destroy with this file act on that cluster. For a separate one, run\n"
-          + "init again with --force, --name and --cidr.")
+          + "destroy with this file act on that cluster if they have a node in common. For a\n"
+          + "separate one, run init again with --force, --name and --cidr.")
     }
   }
 

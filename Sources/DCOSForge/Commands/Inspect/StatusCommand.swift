@@ -69,6 +69,7 @@ struct StatusCommand: AsyncParsableCommand {
   func run() async throws {
     let pause = try pause()
     var session = try place.open()
+    session.warnsOfWipes = false
     while try await report(on: session, every: pause) { session = try session.current }
   }
 

@@ -1,5 +1,6 @@
 import ArgumentParser
 import DCOSForgeCore
+import ForgeEngine
 import ForgeModel
 import ForgeReporting
 import ForgeSupport
@@ -26,19 +27,22 @@ struct DestroyCommand: AsyncParsableCommand {
   @Flag(help: "Keep the pool, the base image and the prepared layers, to speed up the next up.")
   var keepImage = false
 
+  private func destroy(_ session: Session, _ context: ForgeContext) -> Destroy {
+    var destroy = Destroy(session.spec, context: context, keepingImage: keepImage)
+    destroy.keys = session.keys
+    return destroy
+  }
+
   func run() async throws {
     let session = try self.session.open()
     if dryRun.isOn {
       return try await session.dryRun("destroy", as: self.session.output) { session in
-        try await Destroy(session.spec, context: session.context(), keepingImage: keepImage).plan()
+        try await destroy(session, session.context()).plan()
       }
     }
     let removed = try await session.locked("destroy", lock) { session in
       let delegate = try session.quietDelegate(confirmation, self.session.output)
-      return try await Destroy(
-        session.spec, context: delegate.view.context, keepingImage: keepImage
-      )
-      .run(delegate: delegate)
+      return try await destroy(session, delegate.view.context).run(delegate: delegate)
     }
     if self.session.output == .json {
       let record = DestroyRecord(cluster: session.spec.name, removed: removed)

@@ -19,7 +19,8 @@ struct DisksDeleteCommand: AsyncParsableCommand {
   @OptionGroup var confirmation: Confirmation
 
   @Argument(
-    help: ArgumentHelp("A kept disk, or a node for all of its kept disks.", valueName: "name"))
+    help: ArgumentHelp(
+      "A kept disk, a node for all of its kept disks, or an unused layer.", valueName: "name"))
   var names: [String] = []
 
   @Flag(help: "Erase all kept disks.")

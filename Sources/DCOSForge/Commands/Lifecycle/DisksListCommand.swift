@@ -8,7 +8,7 @@ import ForgeSupport
 struct DisksListCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "list",
-    abstract: "List the kept disks with their size, origin and date.",
+    abstract: "List the kept disks with their size, origin and date, and the unused layers.",
     discussion: """
       Examples:
         dcosforge disks list -o json
@@ -19,14 +19,14 @@ struct DisksListCommand: AsyncParsableCommand {
   func run() async throws { try await Self.show(try session.open(), as: session.output) }
 
   static func show(_ session: Session, as output: OutputFormat) async throws {
-    let disks = try await KeptDisks(session.spec, context: try session.context())
+    let (disks, layers) = try await KeptDisks(session.spec, context: try session.context())
       .list { Console.standard.printNote($0) }
     switch output {
     case .text:
-      let text = KeptDiskText(cluster: session.spec.name, disks)
+      let text = KeptDiskText(cluster: session.spec.name, disks, layers: layers)
       Console.standard.printResult(text.lines.joined(separator: "\n"))
     case .json:
-      let record = KeptDisksRecord(cluster: session.spec.name, disks)
+      let record = KeptDisksRecord(cluster: session.spec.name, disks, layers: layers)
       Console.standard.printData(try record.prettyJSON())
     }
   }

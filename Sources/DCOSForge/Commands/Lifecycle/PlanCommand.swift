@@ -8,7 +8,7 @@ import ForgePlanning
 struct PlanCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "plan",
-    abstract: "Show what up would do to each node and why, without changing anything.",
+    abstract: "Show what up would do to each node and why, without changing the cluster.",
     discussion: """
       Exit codes: 0 no changes; 2 changes pending; 5 a node is unreachable, so its changes are \
       unknown; 8 the plan was refused.
@@ -34,10 +34,13 @@ struct PlanCommand: AsyncParsableCommand {
     _ session: Session, _ layers: LayerOptions, _ risk: RiskOptions, _ extent: ExtentOptions,
     as output: OutputFormat
   ) async throws {
+    var session = session
+    session.isPlanning = true
     try await session.checkBuiltInCluster()
     Console.standard.printProgress("Inspecting the input files, the hypervisor and the nodes …")
     let request = risk.request(try await extent.extent(of: session), layers)
     let plan = try await Workflow(request, session.wanted(), context: session.context()).plan()
+    await session.warnOfUnfinishedWipes()
     try session.show(plan, of: "up", as: output)
   }
 }

@@ -10,12 +10,14 @@ struct WipeCommand: AsyncParsableCommand, ChangingCommand {
     commandName: "wipe",
     abstract: "Reimage nodes: replace each VM with a new one of the same name and address.",
     discussion: """
-      DC/OS has no uninstaller, so only a new disk makes a clean node. The VM gets a new host key \
-      and has no DC/OS on it. The next up reinstalls DC/OS; --rejoin does so right away. Agents \
-      are drained first. Name one master at a time; it is wiped only while the others keep the \
-      quorum. If the node has no prepared layer, wipe builds one, which speeds up later VMs.
+      DC/OS has no uninstaller, so only a new disk makes a clean node. The new VM has no DC/OS on \
+      it. The next up reinstalls DC/OS; --rejoin does so right away. Agents are drained first. \
+      Name one master at a time; it is wiped only while the others keep the quorum. If the node \
+      has no prepared layer, wipe builds one, which speeds up later VMs.
 
-      A wipe erases the data disks too, unless you pass --keep-data-disks.
+      The last step erases the old disks, data disks included. Until then, --undo returns the \
+      node to them. With --keep-data-disks, only the system disk is erased, before the new one is \
+      created, and the node keeps its host key.
 
       Exit code 8: the quorum would be lost, a node could not rejoin, or the wipe was not confirmed.
 
@@ -23,6 +25,7 @@ struct WipeCommand: AsyncParsableCommand, ChangingCommand {
         dcosforge wipe lxb001 --rejoin
         dcosforge wipe lxzk02 --rejoin --dry-run
         dcosforge wipe 'lxb00[1-3]' --yes
+        dcosforge wipe lxb001 --undo
         dcosforge wipe --role agent --keep-data-disks
       """)
 
@@ -57,12 +60,26 @@ struct WipeCommand: AsyncParsableCommand, ChangingCommand {
       """)
   var force = false
 
+  @Flag(
+    help: """
+      Return nodes to the disks that an unfinished wipe or a replacement has kept; a new VM in \
+      their place is erased.
+      """)
+  var undo = false
+
+  func validate() throws {
+    if undo, rejoin || keepDataDisks {
+      throw ValidationError("--undo cannot be combined with --rejoin or --keep-data-disks.")
+    }
+  }
+
   func run() async throws {
     let session = try self.session.open()
     let nodes = try await selection.nodes(named: names, of: session, erasing: true).map(\.name)
     let extent: RunExtent = rejoin ? .cluster(until: .health) : .machines(of: nodes)
     let request = Request(
-      keepDataDisks ? .reimage(nodes) : .wipe(nodes, extent), force: force,
+      undo ? .undoWipe(nodes) : keepDataDisks ? .reimage(nodes) : .wipe(nodes, extent),
+      force: force,
       usesPreparedLayer: !layers.noLayer)
     if dryRun.isOn {
       return try await session.dryRun("wipe", as: self.session.output) { session in
@@ -71,11 +88,14 @@ struct WipeCommand: AsyncParsableCommand, ChangingCommand {
     }
     try await change(session, as: "wipe", confirmation) { session, delegate in
       let workflow = try await Workflow(request, session.wanted(), context: delegate.view.context)
+      if undo { return try await workflow.undoWipe(delegate: delegate).status }
       guard keepDataDisks else { return try await workflow.run(delegate: delegate).status }
       return try await workflow.runAgentByAgent(delegate: delegate) {
         Console.standard.printNote("Stopped. To \($0.purpose): \($0.command)")
       }?.status ?? .success
     }
-    if !rejoin, !keepDataDisks { Console.standard.printNote("Next: dcosforge up") }
+    if !rejoin, !keepDataDisks {
+      Console.standard.printNote("Next: dcosforge \(undo ? "status" : "up")")
+    }
   }
 }

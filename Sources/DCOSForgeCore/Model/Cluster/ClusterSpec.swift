@@ -5,6 +5,8 @@ package struct ClusterSpec: Hashable, Sendable {
   /// A lower-case DNS label,
   /// underscores allowed inside.
   package var name: String
+  /// Tells this cluster from others of the same name; files from before 0.4.0 have none.
+  package var id: String?
   /// Where the machines run, in file order; none for an imported cluster, else at least one.
   package var hypervisors: [HypervisorSpec]
   /// The network they share.

@@ -38,6 +38,10 @@ extension Move {
     .run("wipe \(node) --rejoin", to: "reimage the node", erasing: "all of its disks")
   }
 
+  package static func undoWipe(_ nodes: String, to purpose: String = "undo the wipe") -> Move {
+    .run("wipe \(nodes) --undo", to: purpose, erasing: "")
+  }
+
   package static func reimage(
     _ agents: String, to purpose: String = "reimage it and keep its data disks"
   ) -> Move {

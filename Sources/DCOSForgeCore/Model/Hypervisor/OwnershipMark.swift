@@ -43,6 +43,8 @@ package struct OwnershipMark: Hashable, Sendable {
   package var awaitedSnapshot: String?
   /// Whether a cluster file manages it, which keeps the built-in cluster away.
   package var isFromFile = false
+  /// The `id` of that cluster file; none up to 0.3.0.
+  package var clusterID: String?
   /// What a run has begun or decided for this VM, and any later run finishes.
   package var pending: Set<PendingWork> = []
   /// The ID under which the Mesos leader last listed the agent: its registry keeps no address for
@@ -85,11 +87,15 @@ package struct OwnershipMark: Hashable, Sendable {
     case verification
     /// Only beside disks that a migration left: the VM has gone on without them.
     case superseded
-    /// The operator has agreed to erase the VM with its disks.
-    case wipe
     /// The operator has agreed to replace the VM; its disks are kept.
     case replacement
-    /// Beside `wipe` or `replacement`: the master had no finished installation to lose.
+    /// Beside `replacement`: `wipe` began it. This permits no later run to erase anything.
+    case wiping
+    /// Beside `replacement`: its system disk was missing, and may return.
+    case missingDisk = "missing-disk"
+    /// Beside `replacement`: the agent's ID may have been marked gone in Mesos.
+    case gone
+    /// Beside `replacement`: the master had no finished installation to lose.
     case uninstalled
     /// The operator has agreed to erase the system disk, and no other.
     case reimage
@@ -103,7 +109,12 @@ package struct OwnershipMark: Hashable, Sendable {
   package var isReimaging: Bool { pending.contains(.reimage) || pending.contains(.recovery) }
 
   /// Whether the operator has agreed that this VM goes.
-  package var isCondemned: Bool { pending.contains(.wipe) || pending.contains(.replacement) }
+  package var isCondemned: Bool { pending.contains(.replacement) }
+
+  /// Forgets that the VM was to be replaced.
+  package mutating func cancelReplacement() {
+    pending.subtract([.replacement, .wiping, .missingDisk, .uninstalled])
+  }
 
   /// Whether the node may leave the cluster file: an agent, or a master that never joined.
   package var mayRetire: Bool {

@@ -36,6 +36,12 @@ package struct Trial: Sendable {
 
   private func obstacle(_ health: ClusterHealth) async -> String? {
     if let error = health.obstacle { return error.summary }
+    if spec.imported != nil {
+      let masters = await connections.closing { await connections.describe(spec.nodes(.master)) }
+      if masters.values.contains(where: { (try? $0.get())?.about.claim.isEmpty == true }) {
+        return "a trial changes the cluster, so run `dcosforge adopt` first"
+      }
+    }
     let domains = try? await context.hypervisors.domains()
     for (_, mark) in ClusterIdentity(spec).owned(among: domains ?? [])
     where mark.awaitedSnapshot != nil || mark.isReimaging {

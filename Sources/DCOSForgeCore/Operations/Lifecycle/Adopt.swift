@@ -191,7 +191,8 @@ package struct Adopt: Sendable {
           "\(node.name): domain \(record.name) is not managed by this cluster"
         case .ours(_, let mark)
         where mark.isCondemned && mark.generation < keys.hosts[node.name]?.generation ?? 1:
-          "\(node.name) is being wiped: `dcosforge up` will finish the wipe"
+          "\(node.name) is being wiped: `dcosforge up` finishes that, and "
+            + "`dcosforge wipe \(node.name) --undo` undoes it"
         case .ours: nil
         }
       }

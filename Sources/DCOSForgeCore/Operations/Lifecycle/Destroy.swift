@@ -9,6 +9,8 @@ package struct Destroy: Sendable {
   private let identity: ClusterIdentity
   private let context: ForgeContext
   private let keepsImage: Bool
+  /// Without them, the question cannot name the apps whose volumes are erased.
+  package var keys = ClusterKeys(userPublicLine: "", hosts: [:])
 
   /// With `keepingImage` the pools stay, with the base images and the prepared layers.
   package init(_ spec: ClusterSpec, context: ForgeContext, keepingImage: Bool = false) {
@@ -45,7 +47,7 @@ package struct Destroy: Sendable {
 
   private var workflow: Workflow {
     Workflow(
-      Request(.destroy(keepsImage: keepsImage)), WantedCluster(spec: identity.spec),
+      Request(.destroy(keepsImage: keepsImage)), WantedCluster(spec: identity.spec, keys: keys),
       context: context)
   }
 

@@ -15,12 +15,28 @@ package struct KeptDisks: Sendable {
   }
 
   /// Throws category `refused` while a pool that may hold some cannot be listed.
-  package func list(warn: (String) -> Void = { _ in }) async throws(ForgeError) -> [KeptDisk] {
+  package func list(
+    warn: (String) -> Void = { _ in }
+  ) async throws(ForgeError) -> (disks: [KeptDisk], layers: [UnusedLayer]) {
     let observed = try await Observer.holdings(of: spec, context, reachableOnly: true)
     for host in observed.unreachable.keys.sorted() {
       warn("warning: the list may be incomplete: hypervisor \(host) is unreachable")
     }
-    return try disks(in: observed)
+    var disks = try disks(in: observed)
+    let identity = ClusterIdentity(spec)
+    let domains = identity.candidates(among: observed.domains)
+    let former = Dictionary(grouping: disks, by: \.node).compactMap { node, kept -> VolumeID? in
+      let vm = identity.domain(of: node, among: domains[node, default: []])
+      let disk = identity.formerSystemDisk(before: vm, among: kept)
+      let isReplaced = vm != nil || disk?.mark?.isCondemned == true
+      return spec.node(node) != nil && isReplaced ? disk?.id : nil
+    }
+    for index in disks.indices { disks[index].canReturn = former.contains(disks[index].id) }
+    return (disks, layers(in: observed))
+  }
+
+  private func layers(in observed: ObservedCluster) -> [UnusedLayer] {
+    observed.hypervisors.sorted { $0.key < $1.key }.flatMap(ClusterIdentity(spec).unusedLayers)
   }
 
   private func disks(in observed: ObservedCluster) throws(ForgeError) -> [KeptDisk] {
@@ -35,7 +51,7 @@ package struct KeptDisks: Sendable {
     }
   }
 
-  /// Erases the kept disks of these names, each a volume's or a node's; nil selects all.
+  /// Erases the kept disks of these names, each a volume's or a node's; nil selects all, but no layer.
   ///
   /// An agent is marked gone with its last disk; `keys` are for reaching the masters.
   package func delete(_ names: [String]?, keys: ClusterKeys, delegate: some RunDelegate)
@@ -50,7 +66,9 @@ package struct KeptDisks: Sendable {
 
   package func request(deleting names: [String]?) async throws(ForgeError) -> Request {
     let observed = try await Observer.holdings(of: spec, context, reachableOnly: true)
-    return Request(.deleteDisks(try select(names, in: observed).map(\.id)))
+    let layers = layers(in: observed).map(\.id).filter { names?.contains($0.name) == true }
+    let others = names?.filter { name in !layers.contains { $0.name == name } }
+    return Request(.deleteDisks(try select(others, in: observed).map(\.id) + layers))
   }
 
   private func select(_ names: [String]?, in observed: ObservedCluster) throws(ForgeError)

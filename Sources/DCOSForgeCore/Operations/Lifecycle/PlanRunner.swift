@@ -34,11 +34,13 @@ struct PlanRunner: Sendable {
     try await check(prepared)
     delegate.show(losses)
     guard plan.needsConfirmation || delegate.isAttended && !losses.isEmpty else {
-      return (prepared, Consent(to: losses, isUnattended: !delegate.isAttended))
+      let scope: Consent.Scope =
+        delegate.isAttended ? .nothingElse : delegate.isPreapproved ? .allButErasures : .allButData
+      return (prepared, Consent(to: losses, and: scope))
     }
     await prepared.connections.close()
     guard try await delegate.confirm(plan) else {
-      return (prepared, Consent(to: losses, isUnattended: true))
+      return (prepared, Consent(to: losses, and: .allButErasures))
     }
     // A master may have failed while the prompt was open.
     let (current, consent) = (try await prepared.workflow.prepare(), Consent(to: losses))
@@ -58,12 +60,6 @@ struct PlanRunner: Sendable {
       return first
     }
     let current = try await prepared.workflow.prepare()
-    if current.plan.rebuildsMasters, !prepared.plan.rebuildsMasters {
-      await current.connections.close()
-      throw ForgeError(
-        .refused, "the masters must be rebuilt, which was not confirmed", next: [.repair],
-        disposition: .final)
-    }
     var second = try await execute(current, within: consent, show: show)
     second.losses = first.losses + second.losses
     return second

@@ -10,6 +10,9 @@ package protocol RunDelegate: Sendable {
   /// Whether an operator is there to be asked, and has not said `--yes`.
   var isAttended: Bool { get }
 
+  /// Whether the command has `--yes`.
+  var isPreapproved: Bool { get }
+
   /// False if ``confirm(_:)`` is certain to throw.
   var canConfirm: Bool { get }
 
@@ -24,6 +27,9 @@ package protocol RunDelegate: Sendable {
   /// Durably increments the generation of each node past the given one, and returns the keys of the
   /// cluster from then on.
   func renewKeys(past generations: [NodeName: Int]) throws(ForgeError) -> ClusterKeys
+
+  /// Durably returns nodes to these earlier generations, and returns the keys from then on.
+  func restoreKeys(of generations: [NodeName: Int]) throws(ForgeError) -> ClusterKeys
 
   /// Executes a run, which calls `show` with its plan before the first step starts.
   func supervise(_ run: @escaping Run) async throws -> RunReport

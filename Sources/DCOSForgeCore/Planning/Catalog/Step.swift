@@ -38,16 +38,18 @@ package enum StepKind: String, CaseIterable, Sendable {
   case pool
   /// The base image in the pool, named by its SHA-256.
   case baseImage = "base-image"
-  /// An agent that will be reimaged is drained, and the Mesos leader no longer lists it.
+  /// An agent whose VM is about to be removed has stopped its tasks, from DC/OS 2.0 on.
   case drain
   /// The remaining masters keep the quorum without the node.
   case quorumGuard = "quorum-guard"
   /// The masters that outlived a majority are stopped, and the newest data are downloaded.
   case saveSurvivor = "save-survivor"
-  /// A node's VM of an earlier generation is gone; after `wipe`, its disks too.
+  /// A node's VM of an earlier generation is gone; its disks stay, unless the pool is too full.
   case remove
   /// An agent's checkpoint is saved and its system disk erased; its data disks stay.
   case reimage
+  /// An agent runs again on the system disk that an interrupted `reimage` was to erase.
+  case resumeAgent = "resume-agent"
   /// The VM that builds a layer has the prerequisites, before the packages are served.
   case layerBuilder = "layer-builder"
   /// A disk with the prerequisites and the staged packages, which backs the disks of later VMs.
@@ -147,6 +149,8 @@ package enum StepKind: String, CaseIterable, Sendable {
   case resetAgent = "reset-agent"
   /// DC/OS on an agent is upgraded.
   case upgradeAgent = "upgrade-agent"
+  /// Mesos and its frameworks have given up the agent whose disks this run erases.
+  case markGone = "mark-gone"
   /// `dcos_install.sh` on an agent.
   case installAgent = "install-agent"
   /// A reimaged agent is active again, with its persistent volumes.
@@ -167,6 +171,8 @@ package enum StepKind: String, CaseIterable, Sendable {
   case health
   /// A task runs on each new agent.
   case trial
+  /// The old disks of the nodes that this run has wiped are erased.
+  case eraseDisks = "erase-disks"
 }
 
 /// Names a step: its kind and, unless it is the whole cluster's, its node or its hypervisor.

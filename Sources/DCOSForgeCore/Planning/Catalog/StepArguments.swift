@@ -13,8 +13,12 @@ package enum StepArguments: Hashable, Sendable {
   /// `isStaged` if the layer holds DC/OS's packages.
   case layer(isStaged: Bool)
   case saveSurvivor(among: [NodeName])
+  /// Agents are marked gone this early only if the next step erases their disks.
+  case drain(thenMarkingGone: [FormerAgent])
+  case markGone([FormerAgent])
+  /// The quorum guard runs again for these masters.
+  case eraseDisks(guarding: [NodeName])
   /// `keptAgents` have no VM, and are marked gone because their disks are erased.
-  case drain(keptAgents: [OwnershipMark])
   case deleteDisks(keptAgents: [OwnershipMark])
   case reimage(savesCheckpoint: Bool, isForced: Bool)
   /// The IDs of the persistent volumes that the agent had, as far as this run has seen them.
@@ -40,6 +44,23 @@ package enum StepArguments: Hashable, Sendable {
   case health(excluded: Set<NodeName>)
   /// `excluded` is for the health check that follows a slow trial.
   case trial(agents: [NodeName], excluded: Set<NodeName>)
+}
+
+/// An agent whose disks a run erases.
+package struct FormerAgent: Hashable, Sendable {
+  package var mark: OwnershipMark
+  /// The hypervisor that has its disks.
+  package let hypervisor: String
+  /// Whether any agent that Mesos lists at its address is this one.
+  package let ownsAddress: Bool
+}
+
+extension FormerAgent {
+  /// `id` is the one that the agent itself has reported.
+  init(_ vm: VM, id: String?) {
+    self.init(mark: vm.mark, hypervisor: vm.record.hypervisor, ownsAddress: true)
+    if let id, OwnershipMark.isAgentID(id) { mark.agentID = id }
+  }
 }
 
 package enum SnapshotAction: Sendable { case create, revert, delete }

@@ -58,6 +58,9 @@ package enum StepCatalog {
         .rejoinGates,
       ], after: [.all(.reachable, of: .masters)]),
     StepRow(
+      .resumeAgent, .each(.agents), stage: .machines, retry: .node, usualTime: .seconds(15),
+      limit: { $0.boot + $0.join }),
+    StepRow(
       .layerBuilder, .each(.nodes), stage: .machines, prepares: true, retry: .layer,
       usualTime: .seconds(130), limit: { $0.boot + $0.prerequisites },
       requires: [.step(.network), .step(.pool), .step(.baseImage), .step(.remove)]),
@@ -284,7 +287,7 @@ package enum StepCatalog {
     StepRow(
       .copyReplicatedLog, .once, stage: .masters, retry: .node, usualTime: .seconds(10),
       limit: \.transfer,
-      losses: [.interrupt]),
+      losses: [.detach, .interrupt]),
     StepRow(
       .quorum, .once, stage: .quorum, retry: .hypervisor, usualTime: .seconds(80), limit: \.quorum,
       changes: false,
@@ -331,12 +334,20 @@ package enum StepCatalog {
         .some(.upgradeAgent, of: .agents, "the agents of the previous batch"),
       ], input: .upgradeScripts),
     StepRow(
+      .markGone, .each(.agents), stage: .agents, retry: .never, usualTime: .seconds(2),
+      limit: \.join, losses: [.markGone],
+      requires: [
+        .step(.remove), .some(.reachable, of: .agents, "reachable of its new VM"),
+        .some(.preflight, of: .agents, "its preflight"),
+      ],
+      after: [.some(.reachable, of: .masters, "reachable of the masters that are started")]),
+    StepRow(
       .installAgent, .each(.agents), stage: .agents, lane: .installs, retry: .install,
       usualTime: .seconds(80),
       limit: \.install,
       requires: [
         .step(.preflight), .step(.stagePackages), .step(.quorum), .all(.upgradeAgent, of: .agents),
-        .some(.join, of: .agents, "join of the canary (if there is one)"),
+        .step(.markGone), .some(.join, of: .agents, "join of the canary (if there is one)"),
       ],
       after: [
         .some(.join, of: .privateAgents, "join of the private agents (for public ones)")
@@ -382,22 +393,26 @@ package enum StepCatalog {
       .restart, .each(.nodes), stage: .agents, retry: .hypervisor, usualTime: .seconds(80),
       limit: { LimitSpec.powerOff + $0.boot + $0.quorum * 2 + $0.join * 2 }, losses: powerOff,
       requires: [
-        .everything(but: [.layerBuilder, .preparedLayer, .retire, .health, .trial]),
+        .everything(but: [.layerBuilder, .preparedLayer, .retire, .health, .trial, .eraseDisks]),
         .some(.restart, of: .nodes, "restart of the previous master or batch of agents"),
       ]),
     StepRow(
       .retire, .each(.departed), stage: .agents, retry: .never, usualTime: .seconds(15),
       limit: { $0.quorum + LimitSpec.powerOff + $0.join * 2 },
       losses: powerOff,
-      requires: [.everything(but: [.layerBuilder, .preparedLayer, .health, .trial])]),
+      requires: [.everything(but: [.layerBuilder, .preparedLayer, .health, .trial, .eraseDisks])]),
 
     StepRow(
       .health, .once, stage: .health, retry: .never, usualTime: .seconds(15), limit: \.health,
       changes: false,
-      requires: [.everything(but: [.layerBuilder, .preparedLayer, .trial])]),
+      requires: [.everything(but: [.layerBuilder, .preparedLayer, .trial, .eraseDisks])]),
     StepRow(
       .trial, .once, stage: .health, retry: .hypervisor, usualTime: .seconds(6),
       limit: { LimitSpec.trialLimit + $0.health }, changes: false, requires: [.step(.health)]),
+    StepRow(
+      .eraseDisks, .once, stage: .health, retry: .hypervisor, usualTime: .seconds(1),
+      limit: { $0.boot + $0.transfer }, losses: [.erase],
+      requires: [.everything(but: [.layerBuilder, .preparedLayer])]),
   ]
 
   fileprivate static let byKind = Dictionary(uniqueKeysWithValues: rows.map { ($0.kind, $0) })

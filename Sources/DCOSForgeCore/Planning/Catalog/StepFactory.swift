@@ -59,7 +59,7 @@ final class StepFactory: Sendable {
   func arguments(of kind: StepKind) -> StepArguments? {
     let appliesChanges = [.up, .wipe, .repair].contains(request.command)
     return switch kind {
-    case .drain: .drain(keptAgents: [])
+    case .drain: .drain(thenMarkingGone: [])
     case .machine: .machine(returning: nil)
     case .stop: .stop(request.rebooting.isEmpty ? .graceful : .guarded)
     case .start: .start(appliesChanges: appliesChanges)

@@ -1,4 +1,5 @@
 package import ForgeModel
+import ForgeSupport
 
 /// Whether the VMs that carry the cluster's name are those of this state directory.
 ///
@@ -6,7 +7,7 @@ package import ForgeModel
 package struct ClusterOwnership: Sendable {
   private let spec: ClusterSpec
   private var keys: ClusterKeys
-  private let vms: [(record: DomainRecord, mark: OwnershipMark)]
+  package let vms: [(record: DomainRecord, mark: OwnershipMark)]
   /// Without any VM, the metadata beside the disks.
   private let marks: [OwnershipMark]
   private var userKey: String
@@ -37,26 +38,54 @@ package struct ClusterOwnership: Sendable {
 
   private var hasAnyKey: Bool { marks.contains { hasUserKey(of: $0) || hasHostKey(of: $0) } }
 
-  /// The refusal of every command if no key and no address matches.
-  package var refusal: ForgeError? {
+  /// The refusal of every command if the VMs are another cluster's.
+  package var refusal: ForgeError? { refusal(comparingIDs: true) }
+
+  /// `adopt` need not compare IDs: it erases nothing, and must log in to the nodes.
+  package func refusal(comparingIDs: Bool) -> ForgeError? {
     // Another cluster may be on one of several hosts. A group of agents alone proves nothing:
     // `adopt` skips those that have left the file.
     let groups = Dictionary(grouping: vms.map(\.mark)) { $0.parts[.userKey] }.values
       .filter { !$0.allSatisfy(\.mayRetire) }
-    let foreign = ([marks] + groups).filter { group in
-      !group.contains {
-        hasUserKey(of: $0) || hasHostKey(of: $0) || spec.node($0.node)?.address == $0.address
-      }
-    }
+    let foreign = ([marks] + groups).filter { !isOwn($0, comparingIDs: comparingIDs) }
     guard let first = foreign.joined().min(by: { $0.node < $1.node }) else { return nil }
+    var observed: [String] = []
+    var next: [Move] = [
+      .renameCluster,
+      .external(.changeArguments, "if it is yours, pass its file with -c, or its --state-dir"),
+    ]
+    let hasKeys = hasUserKey(of: first) || hasHostKey(of: first)
+    if !hasKeys {
+      observed.append("its SSH keys are not in the state directory \(keys.directory)")
+    }
+    if isInFile(first) {
+      let id = first.clusterID.map { "the id \($0.shortened(to: 64).escaped)" } ?? "no id"
+      observed.append("its VMs have \(id), unlike the cluster file")
+      next.append(.run("adopt --identity FILE", to: "if its state directory is lost"))
+    } else {
+      observed.append(
+        "its nodes are not in the cluster file, such as \(first.node) at \(first.address)")
+      if hasKeys { next.append(.revert("if you changed the subnet or every name, revert that")) }
+    }
     return ForgeError(
       .refused, "another cluster has this name on the hypervisor", on: spec.name,
-      observed: "its SSH keys are not in the state directory \(keys.directory)\n"
-        + "its nodes are not in the cluster file, such as \(first.node) at \(first.address)",
-      next: [
-        .renameCluster,
-        .external(.changeArguments, "if it is yours, pass its file with -c, or its --state-dir"),
-      ], disposition: .final, code: .otherCluster)
+      observed: observed.joined(separator: "\n"), next: next, disposition: .final,
+      code: .otherCluster)
+  }
+
+  /// The file must share a node with the VMs, and have their keys or their ID.
+  private func isOwn(_ marks: [OwnershipMark], comparingIDs: Bool) -> Bool {
+    let hasKey = marks.contains { hasUserKey(of: $0) || hasHostKey(of: $0) }
+    let hasID = marks.contains { $0.clusterID == spec.id }
+    guard marks.contains(where: isInFile) else {
+      // All agents may have left the file of a cluster whose other nodes are no VMs, or are gone.
+      return marks.isEmpty || hasKey && hasID && marks.allSatisfy(\.mayRetire)
+    }
+    return hasKey || hasID || !comparingIDs
+  }
+
+  private func isInFile(_ mark: OwnershipMark) -> Bool {
+    spec.node(mark.node)?.address == mark.address
   }
 
   /// The error for the whole cluster if the state directory has none of its keys.

@@ -49,8 +49,10 @@ package struct ObservedCluster: Sendable {
   package var seedKeys: [String: [String]] = [:]
   /// What the running agents that will be reimaged have on their system disks.
   package var systemVolumes: [NodeName: Result<SystemVolumes, ForgeError>] = [:]
-  /// The state of the agents that will be restarted.
+  /// The state of the agents that will be restarted or erased.
   package var agents: [NodeName: AgentStateReport] = [:]
+  /// The leader's list; read only if a disk is to be erased whose agent has not answered.
+  package var listedAgents: AgentsReport?
 
   package init(
     hypervisors: [String: ObservedHypervisor], nodes: [NodeName: Node] = [:],

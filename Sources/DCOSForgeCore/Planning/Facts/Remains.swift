@@ -39,12 +39,14 @@ struct Remains {
   let mark: OwnershipMark?
   /// Whether an interrupted reimage has left the agent's checkpoint in the pool, and no domain.
   var hasCheckpoint = false
+  /// The paths of deleted files that a running VM still has open beneath its disks.
+  var missingBacking: [(path: String, of: VolumeID)] = []
 
   var outcome: Outcome {
     let lacksData = data.contains { $0.presence == .missing }
     let hasData = !kept.isEmpty || hasCheckpoint
     return switch (domain, system.presence) {
-    case (.on, _): missing.isEmpty ? .intact : .lastCopy
+    case (.on, _): missing.isEmpty && missingBacking.isEmpty ? .intact : .lastCopy
     case (.off, .missing): hasData ? .newSystemDisk : .replacement
     case (.undefined, .missing): hasData ? .newSystemDisk : .empty
     // The step looks again once the pool is active.
@@ -55,6 +57,14 @@ struct Remains {
   }
 
   var missing: [Disk] { ([system] + data).filter { $0.presence == .missing } }
+
+  /// What is missing, in words.
+  var missingFiles: [String] {
+    missing.map(\.purpose) + missingBacking.map { "backing file \($0.path.fileName)" }
+  }
+
+  /// The disks that are missing themselves, or lack a backing file.
+  var dependingOnMissingFiles: [VolumeID] { missing.map(\.id) + missingBacking.map(\.of) }
 
   /// The data disks that may hold files.
   var kept: [DataDisk] {
@@ -145,7 +155,30 @@ extension ClusterInventory {
     }
     return Remains(
       role: mark.role, domain: record.state.isOn ? .on : .off, system: system, data: data,
-      mark: mark)
+      mark: mark,
+      missingBacking: record.state.isOn && mark.hasAnswered ? missingBacking(of: vm) : [])
+  }
+
+  /// Only the files of the pools that were listed can be missed.
+  private func missingBacking(of vm: VM) -> [(path: String, of: VolumeID)] {
+    let host = vm.record.hypervisor
+    let pools = hypervisors[host]?.pools ?? []
+    return attachedDisks(of: vm).flatMap { id, disk in
+      disk.backing.filter { path in
+        pools.contains { pool in
+          pool.holds(path)
+            && presence(of: VolumeID(path.fileName, in: pool.name, on: host)) == .missing
+        }
+      }.map { ($0, id) }
+    }
+  }
+
+  /// The disks in a VM's metadata, each with the device that its domain has for it.
+  func attachedDisks(of vm: VM) -> [(id: VolumeID, disk: DomainRecord.Disk)] {
+    let devices = [vm.record.systemDisk] + vm.mark.dataDisks.map { vm.record.dataDisk($0.serial) }
+    return zip(blueprint.identity.disks(of: vm), devices).compactMap { volume, disk in
+      disk.map { (volume.id, $0) }
+    }
   }
 
   func presence(of id: VolumeID) -> Remains.Presence {
@@ -153,5 +186,12 @@ extension ClusterInventory {
       id.pool == blueprint.identity.poolName
       ? volumes[id.hypervisor] : hypervisors[id.hypervisor]?.dataPools[id.pool]
     return names.map { $0.contains(id.name) ? .present : .missing } ?? .unlisted
+  }
+}
+
+extension PoolRecord {
+  /// Whether a file is in the pool's directory.
+  func holds(_ file: String) -> Bool {
+    path.map { file.isSamePath(as: "\($0)/\(file.fileName)") } ?? false
   }
 }

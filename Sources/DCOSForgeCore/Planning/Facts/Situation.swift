@@ -85,6 +85,9 @@ struct Situation {
     }
   }
 
+  /// Whether its VM is of an earlier generation, and is about to be removed.
+  var isReplaced: Bool { if case .replace = transition { true } else { false } }
+
   /// Whether blank disks take the place of missing ones, in the same generation.
   var replacesDisks: Bool {
     outcome == .newDataDisks || outcome == .newSystemDisk && !remains.hasCheckpoint

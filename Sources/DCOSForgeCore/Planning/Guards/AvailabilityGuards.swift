@@ -34,7 +34,8 @@ package struct AvailabilityGuards {
         if case .facts? = observed.nodes[$0.name] { true } else { false }
       }
     // These promise no agent's return, or are themselves the way back to a quorum.
-    case .power(.stop, _), .power(.start, _), .repair, .restore, .snapshot, .deleteDisks, .destroy:
+    case .power(.stop, _), .power(.start, _), .repair, .restore, .snapshot, .deleteDisks, .destroy,
+      .undoWipe:
       false
     }
   }
@@ -72,16 +73,16 @@ package struct AvailabilityGuards {
       "the masters have no quorum, so an agent that goes down may not rejoin", agents, blocker)
   }
 
-  /// The selected nodes whose erasure waits for a step of this kind.
+  /// The selected nodes whose removal waits for a step of this kind.
   private func rejoining(after gate: StepKind) -> [NodeName] {
     guard applies, request.command == .wipe else { return [] }
     let erasures = plan.steps.filter {
-      !$0.erasedDisks.isEmpty && $0.requires.contains { $0.kind == gate }
+      [.remove, .reimage].contains($0.id.kind) && $0.requires.contains { $0.kind == gate }
     }
     return erasures.compactMap(\.id.node).filter(request.wiping.union(request.reimaging).contains)
   }
 
-  /// A wipe cannot be canceled, so it is not committed in front of a gate that is known to fail.
+  /// A wipe is not committed in front of a gate that is known to fail.
   var rejoinRefusal: ForgeError? {
     if let bootstrap = spec.bootstrap?.name, let seen = plan.unseen[bootstrap],
       case let nodes = rejoining(after: .serve), !nodes.isEmpty

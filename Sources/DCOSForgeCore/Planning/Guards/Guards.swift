@@ -65,10 +65,10 @@ struct Guards {
       $0.key.node.flatMap(inventory.vm)
     }
     let reviews = stopping.map { MissingDiskReview($0, inventory) }
-    let known = reviews.filter { !erased.isSuperset(of: $0.remains.missing.map(\.id)) }
+    let known = reviews.filter { !erased.isSuperset(of: $0.remains.dependingOnMissingFiles) }
       .compactMap(\.lastCopyError).first
     guard known == nil, plan.refusals.isEmpty else { return known }
-    return reviews.lazy.compactMap { $0.inactivePoolError(ignoring: erased) }.first
+    return reviews.lazy.compactMap { $0.unlistedPoolError(ignoring: erased) }.first
   }
 
   /// A restart and a snapshot end with a login, and the quorum guard begins with one.
@@ -169,7 +169,7 @@ extension Request {
         next: [.external(.fixNode, "use its own hypervisor, or `dcosforge exec`")],
         disposition: .final)
     }
-    let erased = existing.filter(wiping.union(reimaging).contains)
+    let erased = existing.filter(wiping.union(reimaging + undoing).contains)
     guard erased.isEmpty else {
       return ForgeError(
         .refused, "cannot reimage a machine that dcosforge did not create",

@@ -27,7 +27,8 @@ package enum Command: String, CaseIterable, Sendable {
         .attributes, .rejoin, .restart, .retire, .recordMigration, .trial,
       ])
     // A node that an upgrade broke is wiped in its middle, and the upgrade goes on.
-    case .wipe: Self.rebuilding.union(Self.upgrading).union([.trial])
+    case .wipe:
+      Self.rebuilding.union(Self.upgrading).union([.trial, .markGone, .eraseDisks, .resumeAgent])
     case .repair:
       Self.rebuilding.union([
         .stop, .repairEpoch, .resyncZooKeeper, .copyReplicatedLog, .resetAgent,

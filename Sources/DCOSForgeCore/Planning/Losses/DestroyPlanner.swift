@@ -20,7 +20,7 @@ struct DestroyPlanner {
         inventory.owned.filter { $0.record.hypervisor == name }.flatMap {
           assessor.removal(of: $0, erases: true)
         }
-        + found.keptDisks.map(\.erasure) + sharedLosses(on: name, found, keepingImage)
+        + assessor.erasure(of: found.keptDisks) + sharedLosses(on: name, found, keepingImage)
       if !step.losses.isEmpty { steps.append(step) }
       refusals += destroyRefusals(on: name, found, keepingImage, erasing: step.erasedDisks)
     }
@@ -75,7 +75,7 @@ struct DestroyPlanner {
     return refusals
   }
 
-  /// Erases these kept disks.
+  /// Erases these kept disks and unused layers.
   func plan(deleting ids: [VolumeID], unreachable: [String: ForgeError]) -> Plan {
     let byID = Dictionary(grouping: inventory.keptDisks, by: \.id)
     let disks = ids.compactMap { byID[$0]?.first }
@@ -89,7 +89,9 @@ struct DestroyPlanner {
     }
     let steps = inventory.spec.hypervisors.compactMap { hypervisor -> PlannedStep? in
       var step = step(.deleteDisks, on: hypervisor.name, reason: "selected for deletion")
-      step.losses = disks.filter { $0.id.hypervisor == hypervisor.name }.map(\.erasure)
+      step.losses = assessor.erasure(of: disks.filter { $0.id.hypervisor == hypervisor.name })
+      step.losses += ids.filter { $0.hypervisor == hypervisor.name && PreparedLayer.owns($0.name) }
+        .map { Loss(.erase, .disk($0), of: nil, "prepared layer \($0.name)") }
       let marks = agents.filter { $0.id.hypervisor == hypervisor.name }.compactMap(\.mark)
         .filter { $0.agentID != nil }
       step.arguments = .deleteDisks(keptAgents: marks)

@@ -14,8 +14,8 @@ package struct KeptDisk: Hashable, Sendable {
   package var mark: OwnershipMark?
   /// Read only for a disk without ``mark``, as releases up to 0.1.0 kept them.
   package var seed: SeedIdentity?
-  /// For the system disk of a replaced VM: the moves, one after the other, that go back to it.
-  package var rollback: [Move] = []
+  /// Whether `wipe --undo` returns its node to it; only `disks` finds that out.
+  package var canReturn = false
   /// The hypervisor on which its VM has another file of this name, as after a migration.
   package var supersededOn: String?
 
@@ -23,6 +23,16 @@ package struct KeptDisk: Hashable, Sendable {
   package var detail: String {
     "kept \(purpose) \(id.name) (\(volume.capacity.rounded))"
       + (supersededOn.map { " on \(id.hypervisor); the VM has its own on \($0)" } ?? "")
+  }
+
+  var isSystemDisk: Bool { !id.name.contains(".data-") }
+
+  /// Whether a `wipe` was to erase it, and was interrupted.
+  var isLeftByWipe: Bool { mark?.pending.contains(.wiping) == true }
+
+  fileprivate var wasReplacedAsBroken: Bool {
+    guard let mark else { return false }
+    return mark.isCondemned && mark.pending.isDisjoint(with: [.wiping, .missingDisk])
   }
 
   package var erasure: Loss { Loss(.erase, .disk(id), of: node, detail) }
@@ -55,28 +65,36 @@ extension ClusterIdentity {
       guard id.name.hasSuffix(".qcow2"), !attached.contains(id),
         let (node, generation) = origin(of: id.name, isPlain: plain.contains(id.name))
       else { return nil }
-      let replacement = vms.first { $0.mark.node == node && $0.mark.generation == generation + 1 }
       let empty = ByteCount(bytes: 0)
       return KeptDisk(
         id: id, node: node, generation: generation, purpose: purpose(of: id.name),
-        volume: VolumeRecord(name: id.name, capacity: empty, allocation: empty, modified: nil),
-        rollback: id.name.contains(".data-") ? [] : replacement.map(rollback) ?? [])
+        volume: VolumeRecord(name: id.name, capacity: empty, allocation: empty, modified: nil))
     }
   }
 
-  private func rollback(from vm: (record: DomainRecord, mark: OwnershipMark)) -> [Move] {
-    // The other masters would overwrite its data, which after a rebuild may be the only copy.
-    guard vm.mark.role != .master || spec.nodes(.master).count == 1 else { return [] }
-    let host = spec.hypervisors.first { $0.name == vm.record.hypervisor } ?? HypervisorSpec()
-    return [
-      .run("stop \(vm.mark.node)"),
-      .external(
-        .undefineDomain, "",
-        command: host.virsh(["undefine", vm.record.name, "--snapshots-metadata"])),
-      .run(
-        "disks delete " + disks(of: vm).map(\.id.name).joined(separator: " "),
-        erasing: "the new VM's disks"), .run("adopt"), .run("up"),
-    ]
+  /// The system disk to which `wipe --undo` returns a node, given its VM and its kept disks.
+  package func formerSystemDisk(
+    before vm: (record: DomainRecord, mark: OwnershipMark)?, among disks: [KeptDisk]
+  ) -> KeptDisk? {
+    func age(_ name: String, _ node: NodeName, _ generation: Int) -> (Int, Int64) {
+      (generation, volumes(of: node, generation: generation).creationTime(ofSystemDisk: name) ?? 0)
+    }
+    func age(_ disk: KeptDisk) -> (Int, Int64) { age(disk.id.name, disk.node, disk.generation) }
+    var candidates = disks.filter {
+      $0.isSystemDisk && $0.supersededOn == nil && !$0.isMarkedSuperseded
+    }
+    if let vm {
+      let current = age(volumes(of: vm).disk, vm.mark.node, vm.mark.generation)
+      candidates.removeAll { age($0) >= current }
+      // The other masters would overwrite its data, which after a rebuild may be the only copy.
+      if vm.mark.role == .master, spec.nodes(.master).count > 1 {
+        candidates.removeAll { !$0.isLeftByWipe }
+      }
+      // A repeated undo must not go on to the disk that an earlier repair has replaced.
+      candidates.removeAll(where: \.wasReplacedAsBroken)
+      if vm.mark.isReimaging { return nil }
+    }
+    return candidates.max { age($0) < age($1) }
   }
 
   /// A name holds only the digest of the mount point.

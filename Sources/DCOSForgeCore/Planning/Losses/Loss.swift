@@ -30,6 +30,8 @@ package struct Loss: Hashable, Sendable {
     case services
     /// What was changed in the node's DC/OS outside dcosforge.
     case drift
+    /// The chance to undo a wipe, which it loses by erasing first.
+    case undo
     /// The cluster's pool or network on a hypervisor.
     case shared(String, hypervisor: String)
 
@@ -46,6 +48,7 @@ package struct Loss: Hashable, Sendable {
       case .tasks: "tasks"
       case .services: "services"
       case .drift: "drift"
+      case .undo: "undo"
       case .shared(let name, _): name
       }
     }
@@ -68,10 +71,18 @@ package struct Loss: Hashable, Sendable {
   package var key: Key
   /// What it is, without the node's name.
   package var detail: String
+  /// For a persistent volume, as far as Mesos has described it.
+  package var app: String?
+  package var size: ByteCount?
 
   package init(_ kind: Kind, _ object: Object, of node: NodeName?, _ detail: String) {
     key = Key(kind, object, of: node)
     self.detail = detail
+  }
+
+  /// Whether a workload cannot have its data afterward; no run causes that unless it is confirmed.
+  package var concernsData: Bool {
+    key.kind == .erase || key.kind == .markGone || key.kind == .detach && key.object == .data
   }
 
   /// The volume that is erased, if this is such a loss.
@@ -82,13 +93,22 @@ package struct Loss: Hashable, Sendable {
 
 /// What the operator has agreed to lose in one command.
 package struct Consent: Sendable {
-  private let agreed: Set<Loss.Key>
-  /// Nobody attends the run, so that a later plan may go on to anything short of an erasure.
-  private let isUnattended: Bool
+  /// Which further losses a later plan of the same command may have.
+  package enum Scope: Sendable {
+    /// An operator at a terminal has agreed to exactly what was shown.
+    case nothingElse
+    /// Nobody can be asked, so only what a first plan could do without confirmation.
+    case allButData
+    /// The command has `--yes`.
+    case allButErasures
+  }
 
-  package init(to losses: [Loss], isUnattended: Bool = false) {
+  private let agreed: Set<Loss.Key>
+  private let scope: Scope
+
+  package init(to losses: [Loss], and scope: Scope = .nothingElse) {
     agreed = Set(losses.map(\.key))
-    self.isUnattended = isUnattended
+    self.scope = scope
   }
 
   /// The losses that the operator has not seen.
@@ -96,6 +116,12 @@ package struct Consent: Sendable {
 
   /// Whether a later plan may have these losses.
   package func covers(_ losses: [Loss]) -> Bool {
-    unseen(among: losses).allSatisfy { isUnattended && $0.key.kind != .erase }
+    unseen(among: losses).allSatisfy { loss in
+      switch scope {
+      case .nothingElse: false
+      case .allButData: !loss.concernsData
+      case .allButErasures: loss.key.kind != .erase
+      }
+    }
   }
 }

@@ -9,6 +9,8 @@ struct LossAssessor {
   private var spec: ClusterSpec { inventory.spec }
   private var request: Request { inventory.request }
 
+  var volumes: VolumeLosses { VolumeLosses(inventory: inventory, observed: observed) }
+
   /// The losses of a node's step, of the kinds that its row declares.
   func losses(of kind: StepKind, on node: NodeName) -> [Loss] {
     let vm = inventory.vm(of: node)
@@ -20,14 +22,9 @@ struct LossAssessor {
       return facts.dcos.isFinished || spec.node(node)?.existing != nil ? interruption(detail) : []
     }
     switch kind {
-    case .drain: return [.markGone(node), tasks(on: node)]
+    case .drain: return [tasks(on: node)]
+    case .markGone: return [.markGone(node)]
     case .retire: return [tasks(on: node)] + (vm.map { removal(of: $0, erases: false) } ?? [])
-    case .remove:
-      let erases = vm.map { $0.mark.pending.contains(.wipe) } ?? request.erasesLeftovers(of: node)
-      let kept = inventory.keptDisks.filter {
-        erases && $0.node == node && $0.generation == vm?.mark.generation ?? $0.generation
-      }
-      return (vm.map { removal(of: $0, erases: erases) } ?? []) + kept.map(\.erasure)
     case .stop, .restart: return vm.map(powerOff) ?? []
     case .machine:
       guard let vm else {
@@ -59,9 +56,7 @@ struct LossAssessor {
   func powerOff(_ vm: VM) -> [Loss] {
     let node = vm.mark.node
     let hasTasks = vm.mark.role.isAgent && !vm.mark.pending.contains(.installation)
-    let deleted = inventory.remains(of: vm).missing.map {
-      ", with the last copy of its \($0.purpose)"
-    }
+    let deleted = inventory.remains(of: vm).missingFiles.map { ", with the last copy of its \($0)" }
     return [Loss(.powerOff, .vm, of: node, "the VM" + deleted.joined())]
       + (hasTasks ? [tasks(on: node)] : [])
       + vm.record.transientDevices.map { Loss(.detach, .device($0), of: node, $0) }
@@ -79,9 +74,14 @@ struct LossAssessor {
     return [Loss(kind, .vm, of: node, erases ? "the VM" : "the VM from its disks, which are kept")]
       + (erases
         ? inventory.divergedDisks(of: vm).flatMap { erasure(of: $0, on: node) } + disks : [])
-      + snapshots
+      + (erases ? volumes.losses(on: vm) : []) + snapshots
       + vm.record.extraDevices.map { Loss(.detach, .device($0), of: node, $0) }
       + (vm.record.state.hasMemory ? powerOff(vm) : [])
+  }
+
+  /// These kept disks are erased.
+  func erasure(of disks: [KeptDisk]) -> [Loss] {
+    disks.map(\.erasure) + disks.flatMap(volumes.losses(on:))
   }
 
   /// Overlays in the volume's pool go with it; files elsewhere are not ours to delete.
@@ -94,22 +94,24 @@ struct LossAssessor {
       }
   }
 
-  func losses(reimaging vm: VM, volumes: [String]) -> [Loss] {
+  func losses(reimaging vm: VM, volumes ids: [String]) -> [Loss] {
     let (name, system) = (vm.mark.node, inventory.blueprint.identity.disks(of: vm)[0])
     let contents = [
       ("/var/lib/mesos/slave/", "task sandboxes"),
       ("/var/lib/docker/", "Docker's images and volumes"), ("/var/log/", "logs"),
     ].filter { path, _ in !vm.mark.dataDisks.contains { path.hasPrefix($0.mount + "/") } }
     let detail = (contents.map(\.1) + ["all files outside the data disks"]).joined(separator: ", ")
-    var losses = [Loss(.erase, .disk(system.id), of: name, "\(system.detail): \(detail)")]
-    losses += volumes.map {
-      Loss(.erase, .volume($0), of: name, "persistent volume \($0), on the system disk")
+    var losses: [Loss] = []
+    // An interrupted reimage may have erased it already, or have left a blank one in its place.
+    if vm.mark.hasAnswered, inventory.presence(of: system.id) != .missing || vm.record.state.isOn {
+      losses = [Loss(.erase, .disk(system.id), of: name, "\(system.detail): \(detail)")]
+      losses += volumes.losses(ofIDs: ids, on: name)
     }
     losses += inventory.snapshots[vm.record.uuid, default: []].map {
       Loss(.erase, .snapshot($0.name), of: name, "its part of snapshot \($0.label)")
     }
     losses += vm.record.extraDevices.map { Loss(.detach, .device($0), of: name, $0) }
-    return losses + powerOff(vm) + [Loss(.interrupt, .tasks, of: name, "any tasks that run")]
+    return losses + powerOff(vm) + [tasks(on: name)]
   }
 
   private func tasks(on node: NodeName) -> Loss { .tasks(on: node, observed.agents[node]) }
@@ -126,21 +128,25 @@ extension ForgeError {
 }
 
 extension AgentStateReport {
-  /// How many task IDs the plan shows for one agent.
-  private static let shownTasks = 3
+  /// How many names of tasks the plan shows for one agent.
+  private static let shownNames = 8
 
-  /// The running tasks, such as `1 task: web.4f2a`; nil if there are none.
+  /// The running tasks, such as `3 tasks: db, web (2)`; nil if there are none.
   var taskList: String? {
-    let names =
-      running.sorted().prefix(Self.shownTasks).map { $0.shortened(to: 80) }
-      + (running.count > Self.shownTasks ? ["…"] : [])
+    let groups = runningNames.sorted().gathered(by: \.self)
+    var names = groups.prefix(Self.shownNames).map { same in
+      same[0].shortened(to: 80).escaped + (same.count > 1 ? " (\(same.count))" : "")
+    }
+    let others = groups.dropFirst(Self.shownNames).joined().count
+    if others > 0 { names.append("and \(others) more") }
     return running.isEmpty ? nil : "\(running.count.of("task")): \(names.joined(separator: ", "))"
   }
 }
 
 extension Loss {
   static func tasks(on node: NodeName, _ agent: AgentStateReport?) -> Loss {
-    Loss(.interrupt, .tasks, of: node, agent?.taskList ?? "any tasks that run")
+    let detail = agent.map { $0.taskList ?? "any tasks that start; none runs now" }
+    return Loss(.interrupt, .tasks, of: node, detail ?? "any tasks that run")
   }
 
   static func agentID(of node: NodeName) -> Loss {
@@ -158,7 +164,8 @@ extension StepOutcome {
   ) -> StepOutcome {
     let warning =
       "\(node) is not marked gone: \(reason); if its tasks stay unreachable, "
-      + "run `dcos node decommission` with their agent ID"
+      + "run `dcos node decommission` with their agent ID, or "
+      + "`dcos marathon task stop --wipe` for each that waits for a volume"
     return .unchanged("not marked gone", warnings: [warning])
   }
 }

@@ -40,6 +40,13 @@ struct MachinePlanner {
             loss.key == Loss.Key(.detach, .vm, of: node.name)
               ? Loss(.detach, .vm, of: node.name, "the VM from its old definition") : loss
           }
+      } else if request.wiping.contains(node.name), !request.erasesDisks(of: node.name) {
+        let detail = "the node from its data: it starts empty, and its apps wait for their volumes"
+        steps[steps.count - 1].losses = [
+          Loss(
+            .detach, .data, of: node.name,
+            node.role.isAgent ? detail : "the node from its data: it starts empty")
+        ]
       }
     }
     let isUnconfirmed =

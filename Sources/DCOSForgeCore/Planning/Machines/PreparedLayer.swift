@@ -90,14 +90,6 @@ extension Blueprint {
       + (spec.dcos.stagesPackages ? [layer(agent, staged: true)] : []) + [layer(agent)]
   }
 
-  /// The disks of the layers among these volumes that no node of the cluster file would start from.
-  package func outdatedLayers(among volumes: Set<String>) -> [String] {
-    let kinds = Dictionary(grouping: spec.nodes) { [$0.role.rawValue, "\($0.size.disk)"] }
-    let current = kinds.values.flatMap { layers($0[0]) }.map(\.disk.name)
-    return Set(volumes.filter(PreparedLayer.owns).map { PreparedLayer.volumes(of: $0)[0] })
-      .subtracting(current).sorted()
-  }
-
   /// The system disk of a node: over its layer where that is among the volumes of the pool, else
   /// over the base image.
   package func diskVolume(_ node: NodeSpec, among volumes: some Collection<String>)
@@ -117,4 +109,25 @@ extension Blueprint {
 extension NodeSpec {
   /// On a layer, Docker has started before any data disk is mounted.
   var fitsLayer: Bool { size.dataDisks.isEmpty }
+}
+
+/// A sealed layer that backs no disk in its pool; only `disks delete` and `destroy` erase it.
+package struct UnusedLayer: Hashable, Sendable {
+  package let id: VolumeID
+  package let volume: VolumeRecord
+}
+
+extension ClusterIdentity {
+  /// The hypervisor must have been read for a removal, which includes the backing files.
+  package func unusedLayers(on hypervisor: String, _ found: ObservedHypervisor) -> [UnusedLayer] {
+    guard let pool = found.poolContents else { return [] }
+    let usage = DiskUsage(self, domains: found.domains, pools: found.pools, files: found.files)
+    return pool.volumes.sorted().compactMap { name in
+      let path = "\(pool.path)/\(name)"
+      guard name.hasSuffix(".qcow2"), PreparedLayer.isSealed(name, among: pool.volumes),
+        usage.overlays(of: path).isEmpty, let volume = found.files[path]
+      else { return nil }
+      return UnusedLayer(id: VolumeID(name, in: poolName, on: hypervisor), volume: volume)
+    }
+  }
 }

@@ -8,34 +8,65 @@ struct RemovalPlanner {
   let nodes: [NodeName: ObservedCluster.Node]
   let comingMasters: [StepID]
   let rebuildsMasters: Bool
+  let erasure: ErasurePlanner
   let step: StepFactory
   private var spec: ClusterSpec { inventory.spec }
   private var request: Request { inventory.request }
 
   func steps(_ situation: Situation) -> [PlannedStep] {
     let node = situation.node
-    var steps: [PlannedStep] = []
-    if case .replace = situation.transition, node.role.isAgent, drains(node), hasMaster,
-      inventory.mayHaveRegistered(node)
-    {
-      steps.append(
-        step(.drain, node.name, reason: "drain tasks before removal", after: comingMasters))
-    }
-    if case .create = situation.transition, node.role.isAgent, drains(node), hasMaster {
-      steps += drainOfKeptDisks(of: node.name)
-    }
-    if case .replace(let record) = situation.transition, node.role == .master, drains(node),
-      record.state == .running, !staying.isEmpty, !rebuildsMasters || request.command == .wipe
-    {
+    var steps = node.role.isAgent && drains(node) && hasMaster ? mesosSteps(situation) : []
+    if needsQuorumGuard(situation) {
       steps.append(
         step(
           .quorumGuard, node.name, reason: "the other masters must keep the quorum without it",
           requires: drains(before: node), after: comingMasters))
     }
-    if let reason = removeReason(situation) {
-      steps.append(step(.remove, node.name, reason: reason, requires: drains(before: node)))
+    let erased = erasure.comesFirst(for: node.name) ? erasure.losses(of: situation) : []
+    guard situation.isReplaced || !erased.isEmpty else { return steps }
+    var remove = step(
+      .remove, node.name, reason: removeReason(situation, erases: !erased.isEmpty),
+      requires: drains(before: node))
+    if situation.isReplaced, let vm = situation.vm {
+      remove.losses = step.assessor.removal(of: vm, erases: request.erasesDisks(of: node.name))
+        .filter { !$0.isOfDisks }
     }
-    return steps
+    remove.losses += erased
+    if !erased.isEmpty {
+      remove.losses.append(Loss(.erase, .undo, of: node.name, "the chance to undo the wipe"))
+    }
+    return steps + [remove]
+  }
+
+  func needsQuorumGuard(_ situation: Situation) -> Bool {
+    situation.isReplaced && situation.node.role == .master && drains(situation.node)
+      && situation.vm?.record.state == .running && !staying.isEmpty
+      && (!rebuildsMasters || request.command == .wipe)
+  }
+
+  /// A drain can be undone and marking an agent gone cannot, so that comes as late as it can.
+  private func mesosSteps(_ situation: Situation) -> [PlannedStep] {
+    let name = situation.node.name
+    let former = erasure.agents(of: situation)
+    var drain = step(.drain, name, reason: "drain tasks before removal", after: comingMasters)
+    if erasure.comesFirst(for: name), !former.isEmpty {
+      drain.arguments = .drain(thenMarkingGone: former)
+      drain.losses.append(.markGone(name))
+      return [drain]
+    }
+    let hasTasks =
+      situation.isReplaced && situation.vm?.record.state == .running
+      && inventory.mayHaveRegistered(situation.node)
+    guard !former.isEmpty else { return hasTasks ? [drain] : [] }
+    // Mesos forgets the old ID when the new agent registers (`Master::_registerSlave`). Before
+    // DC/OS 2.0, the agent must also not be unreachable yet (MESOS-9545), as it would be after the
+    // five minutes that building a layer may take.
+    let isUrgent = situation.layerBuild != nil && !spec.dcos.version.endsUnreachableTasks
+    let markGone = step(
+      .markGone, name, reason: "its apps give up their persistent volumes",
+      requires: isUrgent ? [] : [StepID(.reachable, name), StepID(.preflight, name)],
+      after: comingMasters)
+    return (hasTasks ? [drain] : []) + [markGone.with(.markGone(former))]
   }
 
   /// Whether a node leaves Mesos and the ensemble in good order: `wipe --force` spares that to its
@@ -54,27 +85,12 @@ struct RemovalPlanner {
     return agents.map { StepID(.drain, $0.name) }
   }
 
-  /// The drain of an agent that has no VM, and whose kept disks `wipe` erases.
-  private func drainOfKeptDisks(of node: NodeName) -> [PlannedStep] {
-    guard request.erasesLeftovers(of: node) else { return [] }
-    let disks = inventory.lastDisksOfAgents(among: inventory.keptDisks.filter { $0.node == node })
-    var step = step(.drain, node, reason: "its kept disks are erased", after: comingMasters)
-    step.arguments = .drain(keptAgents: disks.compactMap(\.mark))
-    return disks.isEmpty ? [] : [step]
-  }
-
-  /// Why something of an earlier generation has to go; nil when nothing of it is left.
-  private func removeReason(_ situation: Situation) -> String? {
-    if case .replace(let record) = situation.transition {
-      let erases = record.mark?.pending.contains(.wipe) == true
-      let isNew = request.wiping.contains(situation.node.name)
-      return (isNew ? "VM is replaced; " : "VM is from an earlier generation; ")
-        + (erases ? "erases its disks" : "keeps its disks")
-    }
+  private func removeReason(_ situation: Situation, erases: Bool) -> String {
     let name = situation.node.name
-    let hasLeft =
-      request.erasesLeftovers(of: name) && inventory.keptDisks.contains { $0.node == name }
-    return situation.transition == .create && hasLeft ? "erases the disks that its VM left" : nil
+    guard situation.isReplaced else { return "erases the disks that its VM left" }
+    guard request.wiping.contains(name) else { return "its wipe is unfinished; keeps its disks" }
+    guard request.erasesDisks(of: name) else { return "VM is replaced; keeps its disks" }
+    return "VM is replaced; " + (erases ? "erases its disks first" : "its disks are erased last")
   }
 
   /// The masters that may belong to an ensemble and are not about to be made again.
@@ -120,11 +136,15 @@ struct RemovalPlanner {
   /// Nodes that left the file: drained, and removed last.
   func departureSteps(after everything: [StepID]) -> [PlannedStep] {
     guard request.extent.unasked(of: spec).isEmpty, request.command.may(.retire) else { return [] }
-    return inventory.departed.filter(\.mark.mayRetire).map {
-      (_, mark) in
+    var steps = inventory.departed.filter(\.mark.mayRetire).map { (_, mark) in
       step(
         .retire, mark.node, reason: "removed from the cluster file; its disks are kept",
         requires: everything)
     }
+    // That is more likely a missing line than an intent.
+    if steps.count > 1, !spec.nodes.contains(where: \.role.isAgent) {
+      steps[0].losses.append(Loss(.detach, .data, of: nil, "the cluster from all of its agents"))
+    }
+    return steps
   }
 }

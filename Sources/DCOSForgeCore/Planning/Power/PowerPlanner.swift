@@ -156,7 +156,8 @@ struct PowerPlanner {
     }
     return ForgeError(
       .refused, "has no VM that can be started", on: node.name.description, observed: why,
-      next: [.run("up", to: "create it")])
+      next: [.run("up", to: "create it")]
+        + (situation.vm?.mark.isCondemned == true ? [.undoWipe("\(node.name)")] : []))
   }
 
   private var starts: StartPlanner { StartPlanner(blueprint: blueprint, step: step) }

@@ -49,7 +49,9 @@ struct StartPlanner {
     let (node, transition) = (situation.node, situation.transition)
     guard node.existing == nil else { return [] }
     if situation.returns {
-      let mayBeDrained = node.role.isAgent && blueprint.spec.dcos.version.drainsAgents
+      let mayBeDrained =
+        node.role.isAgent && blueprint.spec.dcos.version.drainsAgents
+        && situation.remains.mark?.pending.contains(.gone) != true
       return [step(.disks, node.name, reason: "mount the kept disks, and grow them if need be")]
         + (mayBeDrained && situation.isAssumedInstalled
           ? [step(.reactivate, node.name, reason: "it may have been drained")] : [])

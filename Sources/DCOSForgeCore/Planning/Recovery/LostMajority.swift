@@ -88,7 +88,10 @@ struct MasterCensus {
     guard request.wiping.isEmpty else { return loss }
     let silent = zip(masters, holdings).count { $1 == .unknown && $0.vm?.mark.hasAnswered == true }
     let marks = inventory.owned.map(\.mark) + inventory.keptDisks.compactMap(\.mark)
-    if let other = marks.first(where: {
+    if let wiped = lost.first(where: hasDataToReturnTo), lost.contains(where: { !$0.isReplaced }) {
+      loss.doubt = .undoWipe(
+        "\(wiped.node.name)", to: "undo the unfinished wipe of a master that still has the data")
+    } else if let other = marks.first(where: {
       $0.role == .master && !$0.awaitsProof && inventory.spec.node($0.node) == nil
     }) {
       loss.doubt = .revert("put the master \(other.node) back into the cluster file")
@@ -96,6 +99,11 @@ struct MasterCensus {
       loss.doubt = .run("diagnose", to: "reach the silent masters, which may have the data")
     }
     return loss
+  }
+
+  private func hasDataToReturnTo(_ master: Situation) -> Bool {
+    master.isReplaced && !master.remains.lacksStores
+      && master.vm?.mark.pending.contains(.uninstalled) == false
   }
 
   /// False during the first installation.
@@ -119,9 +127,9 @@ struct MasterCensus {
   private func wereLostByAccident(_ masters: [Situation]) -> Bool {
     masters.contains { master in
       let node = master.node
-      guard node.existing == nil, !request.erasesLeftovers(of: node.name) else { return false }
+      guard node.existing == nil, !request.erasesDisks(of: node.name) else { return false }
       if let mark = master.vm?.mark {
-        return !mark.awaitsProof && !mark.pending.contains(.wipe)
+        return !mark.awaitsProof && !mark.pending.contains(.wiping)
           && !master.remains.missing.isEmpty
       }
       if master.outcome != .empty || request.wiping.contains(node.name) { return true }

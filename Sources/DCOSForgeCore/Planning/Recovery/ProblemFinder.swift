@@ -103,7 +103,9 @@ struct ProblemFinder {
     case .replace:
       return [
         Problem(
-          .wipeUnfinished, on: node.name, seen: "VM is from an earlier generation", .make)
+          .wipeUnfinished, on: node.name,
+          seen: "its old VM still exists, and its disks will be kept",
+          .make, next: [.repair, .undoWipe("\(node.name)")])
       ]
     case .changed, .foreign:
       guard let error = MachineRefusals(inventory: inventory).machineRefusal(situation) else {

@@ -17,7 +17,7 @@ struct RebuildPlanner {
     guard let loss = lostMajority, loss.unlisted.isEmpty, loss.doubt == nil, !loss.mayBeAway else {
       return nil
     }
-    return request.command == .repair || loss.lost.contains(where: request.erasesLeftovers)
+    return request.command == .repair || loss.lost.contains(where: request.erasesDisks)
       ? loss : nil
   }
 

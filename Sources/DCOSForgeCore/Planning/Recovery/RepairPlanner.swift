@@ -24,6 +24,8 @@ struct RepairPlanner {
         step.losses = ([node.name] + problem.recipients).map {
           Loss(.interrupt, .services, of: $0, "the Mesos master, for the copy")
         }
+        step.losses.append(
+          Loss(.detach, .data, of: nil, "changes to Mesos's log that \(node.name) missed"))
         return step
       case .start, .make, .restart, .reimage, .replaceDisk, .rebuild, .byHand: return nil
       }

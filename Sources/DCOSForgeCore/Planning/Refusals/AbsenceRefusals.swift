@@ -6,7 +6,7 @@ extension Blueprint {
   package func emptyPoolRefusal(_ contents: PoolContents, _ domains: [DomainRecord]) -> ForgeError?
   {
     let expected = identity.owned(among: domains).filter { record, mark in
-      mark.hasAnswered && !mark.preparesLayer && !mark.pending.contains(.wipe)
+      mark.hasAnswered && !mark.preparesLayer && !mark.pending.contains(.wiping)
         && record.diskPath == record.diskName.map { "\(contents.path)/\($0)" }
         && record.diskPath != nil
     }
@@ -35,7 +35,10 @@ extension Blueprint {
   /// The volumes that a node without a VM has left, if its system disk is among these.
   package func keptVolumes(of node: NodeSpec, among names: Set<String>) -> MachineVolumes? {
     let (current, plain) = (volumes(node), volumes(node, format: .plain))
-    if names.contains(current.disk) { return current }
+    // Only a node that has had a VM can have a replaced system disk, which takes a search.
+    let hasHadVM = names.contains(current.metadata) || names.contains(current.seed)
+    let candidates = hasHadVM ? names : names.intersection([current.disk])
+    if let kept = current.withLatestSystemDisk(among: candidates) { return kept }
     let own = identity.volumes(of: node.name, among: plain.all.filter(names.contains), domains: [])
     return own.contains(plain.disk) ? plain : nil
   }

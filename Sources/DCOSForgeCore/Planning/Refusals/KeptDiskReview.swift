@@ -43,6 +43,10 @@ struct KeptDiskReview {
       mark.pending.formUnion(former.pending.intersection([.reimage, .recovery, .disks]))
       mark.keptSerials = former.keptSerials
     }
+    // `wipe --undo` ends before the health check, which would otherwise record the installation.
+    if let former, former.isCondemned, !former.pending.contains(.installation) {
+      mark.pending.remove(.installation)
+    }
     if let former { mark.keepLiveParts(of: former) }
     if current == nil, disks(of: node).allSatisfy({ $0.mark == nil }) {
       // Unknown until their steps have run.
@@ -188,11 +192,16 @@ struct KeptDiskReview {
         ?? (inventory.hasInstalledMember ? [] : nil),
       blueprint.keptVolumes(of: node, among: names) == nil
     else { return nil }
-    let isListed = agentList?.agents(at: node.address).isEmpty == false
-    let wasInstalled =
-      names.contains(blueprint.volumes(node).metadata) || isListed
+    // Kept disks explain an unfinished wipe, and a retired agent that Mesos still lists there.
+    let isExplained =
+      inventory.keptDisksByNode[node.name, default: []].contains { $0.mark?.isCondemned == true }
+      || inventory.keptDisks.contains { $0.node != node.name && $0.mark?.address == node.address }
+    let seemsInstalled =
+      agentList?.agents(at: node.address).isEmpty == false
       || inventory.hasInstalledMember && !(node.role.isAgent && disks(of: node).isEmpty)
-    guard wasInstalled else { return nil }
+    guard names.contains(blueprint.volumes(node).metadata) || seemsInstalled && !isExplained else {
+      return nil
+    }
     return Loss(
       .detach, .data, of: node.name,
       "the node from its data: no hypervisor has its disk, so it starts empty")

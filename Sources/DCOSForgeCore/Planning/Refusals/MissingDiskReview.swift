@@ -63,10 +63,11 @@ struct MissingDiskReview {
     inventory.spec.hypervisors.first { $0.name == remains.system.id.hypervisor } ?? HypervisorSpec()
   }
 
-  /// A torn system disk is discarded, but the missing one may have come back under its name.
+  /// Releases up to 0.3.0 gave a new system disk the name of the missing one, which may be back.
   var tornBootRefusal: ForgeError? {
     guard let vm = inventory.vm(of: node), !vm.mark.hasAnswered,
       vm.mark.pending.contains(.newDisks),
+      vm.record.diskName?.contains(".system-") != true,
       !inventory.request.replacesMissingDisks
     else { return nil }
     var repeated = Move.replaceMissingDisks
@@ -82,41 +83,67 @@ struct MissingDiskReview {
   }
 
   var lastCopyError: ForgeError? {
-    guard remains.outcome == .lastCopy, let vm = inventory.vm(of: node)?.record,
-      let lost = remains.missing.first
+    guard remains.outcome == .lastCopy, let vm = inventory.vm(of: node),
+      let lost = remains.missingFiles.first
     else { return nil }
-    let copy = (lost.data.map { vm.dataDisk($0.serial) } ?? vm.systemDisk).map {
-      host.virsh(["blockcopy", vm.name, $0.target, $0.path, "--wait", "--pivot", "--transient-job"])
+    let disk = inventory.attachedDisks(of: vm).first {
+      $0.id == remains.dependingOnMissingFiles.first
+    }?.disk
+    // A copy needs no backing file, and `blockpull` makes the disk itself do without.
+    let command = disk.map { disk in
+      remains.missing.isEmpty
+        ? host.virsh(["blockpull", vm.record.name, disk.target, "--wait"]) : blockCopy(disk, of: vm)
     }
     return ForgeError(
-      .refused, "only the running VM still has its \(lost.purpose); a power-off destroys it",
+      .refused, "only the running VM still has its \(lost); a power-off destroys it",
       on: node.description,
-      observed: absences,
+      observed: remains.missing.isEmpty
+        ? remains.missingBacking.map { "no file \($0.path)" }.joined(separator: "\n") : absences,
       next: [
         .external(.restoreVolume, "if the file was renamed, rename it back"),
-        .external(.restoreVolume, "copy the disk out of the VM", command: copy ?? ""),
+        .external(.restoreVolume, "copy the disk out of the VM", command: command ?? ""),
         .run("stop \(node) --force", to: "give it up", erasing: "that disk"),
       ], disposition: .final)
   }
 
-  /// libvirt deactivates a pool whose directory is gone, and lists none of its volumes.
-  func inactivePoolError(ignoring erased: Set<VolumeID>) -> ForgeError? {
-    guard let vm = inventory.vm(of: node), vm.record.state.isOn, vm.mark.hasAnswered else {
-      return nil
+  private func blockCopy(_ disk: DomainRecord.Disk, of vm: VM) -> String {
+    host.virsh([
+      "blockcopy", vm.record.name, disk.target, disk.path, "--wait", "--pivot", "--transient-job",
+    ])
+  }
+
+  /// libvirt lists no volume of a pool that is undefined, or inactive since its directory is gone.
+  func unlistedPoolError(ignoring erased: Set<VolumeID>) -> ForgeError? {
+    guard let vm = inventory.vm(of: node), vm.record.state.isOn, vm.mark.hasAnswered,
+      let pools = inventory.hypervisors[vm.record.hypervisor]?.pools
+    else { return nil }
+    let unlisted = inventory.attachedDisks(of: vm).first { id, disk in
+      // A disk may have been moved into another pool.
+      !erased.contains(id) && inventory.presence(of: id) == .unlisted
+        && !pools.contains { $0.isActive && $0.holds(disk.path) }
     }
-    let unlisted = inventory.blueprint.identity.disks(of: vm).map(\.id).filter {
-      !erased.contains($0) && inventory.presence(of: $0) == .unlisted
-    }
-    let pool = inventory.hypervisors[vm.record.hypervisor]?.pools.first {
-      !$0.isActive && unlisted.map(\.pool).contains($0.name)
-    }
-    guard let pool else { return nil }
+    guard let (id, disk) = unlisted else { return nil }
+    let isDefined = pools.contains { $0.name == id.pool }
+    let directory = String(disk.path.dropLast(disk.path.fileName.count + 1))
+    let define = Move.external(
+      .startPool, "if its directory exists, define it again",
+      command: host.virsh(
+        ["pool-define-as", id.pool, "dir", "--target", directory], ["pool-start", id.pool]))
+    let copy = Move.external(
+      .restoreVolume, "if it was deleted, create the directory and copy each disk out of its VM",
+      command: blockCopy(disk, of: vm))
+    // The cluster's own pool is listed whenever its directory exists, even without a definition.
+    let ways =
+      isDefined
+      ? host.moves(startingPool: id.pool)
+      : id.pool == inventory.blueprint.identity.poolName ? [copy] : [define, copy]
     let restore = Move.external(.restoreVolume, "if its directory was moved, move it back first")
     let force = Move.run("stop \(node) --force", to: "skip this check", erasing: "any deleted disk")
     return ForgeError(
-      .refused, "is inactive, so the disks of \(node) cannot be verified", on: "pool \(pool.name)",
-      observed: "if they were deleted, a power-off destroys their last copy",
-      next: [restore] + host.moves(startingPool: pool.name) + [force], disposition: .final)
+      .refused,
+      "is \(isDefined ? "inactive" : "not defined"), so the disks of \(node) cannot be verified",
+      on: "pool \(id.pool)", observed: "if they were deleted, a power-off destroys their last copy",
+      next: [restore] + ways + [force], disposition: .final)
   }
 
   /// Of a plan that replaces the missing disks.

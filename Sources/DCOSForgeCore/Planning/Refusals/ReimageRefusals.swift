@@ -19,7 +19,8 @@ struct ReimageRefusals {
       )
     }
     if case .replace = situation.transition {
-      return refused("an earlier wipe is unfinished", [.run("plan", to: "see what that erases")])
+      return refused(
+        "an earlier wipe is unfinished", [.undoWipe(name), .run("up", to: "finish it")])
     }
     guard let vm = situation.vm,
       vm.mark.isReimaging || vm.mark.hasAnswered && !vm.mark.pending.contains(.disks)

@@ -64,6 +64,8 @@ struct SnapshotPlanner {
     // Its parts may have been deleted with virsh.
     var plan = plan(deletingSnapshot: (try? catalog.find(name))?.id ?? name, labeled: name)
     plan.commit = .abandonRestore(snapshot: name)
+    plan.steps[0].losses.append(
+      Loss(.erase, .data, of: nil, "persistent volumes that the reverted masters do not know"))
     plan.warnings = [
       "abandoning the restore, which has not reverted \(waiting.joined(separator: ", ")); "
         + "`dcosforge up` then starts all VMs as they are, and reverted masters destroy the "

@@ -7,10 +7,11 @@ extension Glossary {
     network: the libvirt network with its fixed hosts
     pool: the storage pool
     base-image: the base image in the pool, named by its SHA-256
-    drain: an agent that will be reimaged is drained, and the Mesos leader no longer lists it
+    drain: an agent whose VM is about to be removed has stopped its tasks, from DC/OS 2.0 on
     quorum-guard: the remaining masters keep the quorum without the node
-    remove: a node's VM of an earlier generation is gone; after `wipe`, its disks too
+    remove: a node's VM of an earlier generation is gone; its disks stay, unless the pool is too full
     reimage: an agent's checkpoint is saved and its system disk erased; its data disks stay
+    resume-agent: an agent runs again on the system disk that an interrupted reimage was to erase
     layer-builder: the VM that builds a layer has the prerequisites, before the packages are served
     prepared-layer: a disk with the prerequisites and the staged packages, which backs the disks \
     of later VMs
@@ -64,6 +65,7 @@ extension Glossary {
     restart-clients: the node's services that have cached restored data are restarted
     reset-agent: an agent that cannot use its ID, and runs no task, registers with a new one
     upgrade-agent: DC/OS on an agent is upgraded
+    mark-gone: Mesos and its frameworks have given up the agent whose disks this run erases
     install-agent: `dcos_install.sh` on an agent
     recover-agent: a reimaged agent is active again, with its persistent volumes
     join: the leader lists the agent
@@ -75,6 +77,7 @@ extension Glossary {
     stay
     health: every component is healthy
     trial: a task runs on each new agent
+    erase-disks: the old disks of the nodes that this run has wiped are erased
     """)
 
   static let stages = Section(

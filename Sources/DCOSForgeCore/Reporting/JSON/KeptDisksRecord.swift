@@ -36,12 +36,30 @@ package struct KeptDisksRecord: Encodable, Sendable {
     }
   }
 
+  /// A prepared layer that backs no disk in its pool.
+  package struct Layer: Codable, Sendable {
+    package var name: String
+    package var pool: String
+    /// Absent with only one.
+    package var hypervisor: String?
+    package var used: Int64
+
+    enum CodingKeys: String, CodingKey { case name, pool, hypervisor, used = "used_bytes" }
+  }
+
   /// The version of this form.
   package var schema = 1
   package var cluster: String
   package var disks: [Disk]
+  package var layers: [Layer]
 
-  package init(cluster: String, _ disks: [KeptDisk]) {
+  package init(cluster: String, _ disks: [KeptDisk], layers: [UnusedLayer] = []) {
+    self.layers = layers.map { layer in
+      Layer(
+        name: layer.id.name, pool: layer.id.pool,
+        hypervisor: layer.id.hypervisor.isEmpty ? nil : layer.id.hypervisor,
+        used: layer.volume.allocation.bytes)
+    }
     self.cluster = cluster
     self.disks = disks.map(Disk.init)
   }

@@ -38,6 +38,11 @@ package struct PlanRecord: Codable, Sendable {
     package var object: String
     package var node: String?
     package var detail: String
+    /// For a persistent volume: its Marathon app and its size in bytes, if they are known.
+    package var app: String?
+    package var size: Int64?
+
+    enum CodingKeys: String, CodingKey { case kind, object, node, detail, app, size = "size_bytes" }
   }
 
   /// How long the run probably takes, in milliseconds.
@@ -95,7 +100,7 @@ package struct PlanRecord: Codable, Sendable {
     losses = plan.losses.map {
       Loss(
         kind: $0.key.kind.rawValue, object: $0.key.object.name, node: $0.key.node?.description,
-        detail: $0.detail)
+        detail: $0.detail, app: $0.app, size: $0.size?.bytes)
     }
     kept = plan.keptDisks.map(KeptDisksRecord.Disk.init)
     refusals = plan.refusals.map(EventRecord.Failure.init)

@@ -65,6 +65,8 @@ package struct StatusRecord: Codable, Sendable {
   package var drift: [Drift]?
   /// The addresses of agents that Mesos has and the cluster file lacks; absent without any.
   package var unlistedAgents: [String]?
+  /// The nodes whose wipe has begun and not ended; absent without any.
+  package var unfinishedWipes: [String]?
   /// The nodes: masters, agents, bootstrap.
   package var nodes: [Node]
 
@@ -78,6 +80,7 @@ package struct StatusRecord: Codable, Sendable {
     masterFailure = MasterFailure(tolerated: reason == nil, reason: reason)
     drift = health.drift.isEmpty ? nil : health.drift
     unlistedAgents = health.unlistedAgents.isEmpty ? nil : health.unlistedAgents
+    unfinishedWipes = health.unfinishedWipes.isEmpty ? nil : health.unfinishedWipes.map(\.subject)
     cause = health.firstCause.map { cause in
       Cause(
         node: cause.node.description, component: cause.component.rawValue,

@@ -7,13 +7,28 @@ import ForgeSupport
 package struct KeptDiskText: Sendable {
   private let cluster: String
   private let disks: [KeptDisk]
+  private let layers: [UnusedLayer]
 
-  package init(cluster: String, _ disks: [KeptDisk]) {
+  package init(cluster: String, _ disks: [KeptDisk], layers: [UnusedLayer] = []) {
     self.cluster = cluster
     self.disks = disks
+    self.layers = layers
   }
 
-  package var lines: [String] {
+  package var lines: [String] { diskLines + layerLines }
+
+  private var layerLines: [String] {
+    guard !layers.isEmpty else { return [] }
+    var table = Table(header: ["UNUSED LAYER", "USED", "POOL"])
+    for layer in layers {
+      let host = layer.id.hypervisor.isEmpty ? "" : " on \(layer.id.hypervisor)"
+      table.add([layer.id.name, "\(layer.volume.allocation.rounded)", layer.id.pool + host])
+    }
+    return [""] + table.lines
+      + ["A layer may still back a copy of a disk that is outside its pool."]
+  }
+
+  private var diskLines: [String] {
     guard !disks.isEmpty else { return ["\(cluster): no kept disks"] }
     var table = Table(header: ["NAME", "NODE", "ORIGIN", "SIZE", "USED", "LAST WRITTEN", "POOL"])
     for disk in disks {
@@ -26,10 +41,9 @@ package struct KeptDiskText: Sendable {
         disk.id.pool + (disk.id.hypervisor.isEmpty ? "" : " on \(disk.id.hypervisor)"),
       ])
     }
-    return table.lines
-      + disks.filter { !$0.rollback.isEmpty }.flatMap { disk in
-        ["", "To return \(disk.node) to generation \(disk.generation):"]
-          + disk.rollback.map { "  \($0.text)" }
-      }
+    let ways = disks.filter(\.canReturn).map { disk in
+      "To return \(disk.node) to \(disk.id.name): \(Move.undoWipe("\(disk.node)").command)".advised
+    }
+    return table.lines + (ways.isEmpty ? [] : [""] + ways)
   }
 }

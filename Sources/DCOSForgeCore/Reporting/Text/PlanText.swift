@@ -117,6 +117,10 @@ package struct PlanText: Sendable {
       let way = plan.reimages.isEmpty || command != "up" ? "will not run" : "offers to reimage"
       return "Refused: \(plan.refusals.count.of("problem")) to fix; \(command) \(way)."
     }
+    if !plan.restoredGenerations.isEmpty {
+      let nodes = plan.restoredGenerations.keys.sorted().nodeSet
+      return "Returning \(nodes) to the old disks."
+    }
     let unseen = plan.unseen.keys.sorted().map(\.description).joined(separator: ", ")
     let steps = plan.steps.filter { $0.id.node.flatMap { plan.unseen[$0] } == nil }
     let changes = steps.count(where: \.changes)

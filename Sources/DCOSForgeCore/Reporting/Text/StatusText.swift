@@ -35,7 +35,7 @@ package struct StatusText: Sendable {
   }
 
   package var lines: [String] {
-    if let brief = creationLines ?? obstacleLines { return brief }
+    if let brief = creationLines ?? obstacleLines { return brief + wipeLines }
     let whole = [
       ensemble, masterFailure, health.survival,
       health.sampling.map { "connectivity is sampled: \($0)" },
@@ -50,13 +50,19 @@ package struct StatusText: Sendable {
     }
   }
 
+  private var wipeLines: [String] {
+    SharedFailure.all(health.unfinishedWipes, in: spec).flatMap { wipe in
+      ["note: \(wipe.headline)"] + wipe.detailLines.map { "  " + $0 }
+    }
+  }
+
   /// The verdict, after what may explain it.
   var closingLines: [String] {
     let note =
       health.run.map { "note: \($0.command.printable) is running (\($0))" }
       ?? (health.isNew ? "note: the installation is unfinished; `dcosforge up` resumes it" : nil)
     let faults = health.isHealthy ? Set(health.risks.flatMap(\.codes).map(\.rawValue)) : []
-    return faults.sorted().map { "note: `dcosforge explain \($0)` has the fix".advised }
+    return wipeLines + faults.sorted().map { "note: `dcosforge explain \($0)` has the fix".advised }
       + [note?.advised, "\(spec.name) is \(health.summary)"].compactMap(\.self)
   }
 
@@ -64,6 +70,7 @@ package struct StatusText: Sendable {
   package var short: String {
     let cause = health.obstacle?.summary ?? health.firstCause?.description
     return "\(spec.name) \(health.verdict.rawValue)" + (cause.map { ": \($0)" } ?? "")
+      + (health.unfinishedWipes.isEmpty ? "" : "; a wipe is unfinished")
   }
 
   private var nodeTable: [String] {

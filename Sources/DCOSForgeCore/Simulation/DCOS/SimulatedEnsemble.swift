@@ -33,8 +33,8 @@ package struct SimulatedEnsemble: Sendable {
   var disconnected: Set<IPv4Address> = []
   /// The agents that a drain has deactivated.
   package internal(set) var drained: Set<IPv4Address> = []
-  /// Those of them in the state DRAINING, and whether they are marked gone afterwards.
-  var draining: [IPv4Address: Bool] = [:]
+  /// Those of them in the state DRAINING.
+  var draining: Set<IPv4Address> = []
   /// Every agent that was ever admitted, by ID; one that is neither listed nor gone is unreachable.
   var admitted: [String: (disk: String, number: Int)] = [:]
   /// The unreachable agents that this leader has marked gone only in its registry (MESOS-9545).
@@ -253,8 +253,10 @@ extension SimulatedWorld {
     let number = node.hasRegistered ? node.agentNumber : highest + 1
     if !node.hasRegistered {
       ensemble.drained.remove(address)
-      ensemble.draining[address] = nil
+      ensemble.draining.remove(address)
     }
+    // The master removes the agent that had this address (`Master::_registerSlave`).
+    if !node.hasRegistered, highest >= 0 { ensemble.admitted[agentID(address)] = nil }
     machines[disk]?.hasRegistered = true
     machines[disk]?.attributes.checkpoint = (node.attributes.running, node.boots)
     machines[disk]?.agentNumber = number

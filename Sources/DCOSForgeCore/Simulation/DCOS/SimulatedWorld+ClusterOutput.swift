@@ -81,17 +81,22 @@ extension SimulatedWorld {
     let task =
       ensemble.drained.contains(address)
       ? "" : #"{"id":"task-\#(node.taskNumber)-of-\#(node.name)","state":"TASK_RUNNING"}"#
-    var volumes: [String] = []
-    for case .hasVolume(node.name, let id) in faults {
-      volumes.append(#"{"name":"disk","disk":{"persistence":{"id":"\#(id)"}}}"#)
-    }
     return HTTPReading(
       url: url,
       text: #"{"id":"\#(id)","frameworks":[{"executors":[{"tasks":[\#(task)]}]}],"#
         + #""start_time":\#(Self.agentStartTime),"#
         + #""flags":{"attributes":"\#(node.attributes.running.configured)","#
         + #""reconfiguration_policy":"additive"},"#
-        + #""reserved_resources_full":{"db":[\#(volumes.joined(separator: ","))]}}"#)
+        + reservedResources(of: node.name) + "}")
+  }
+
+  /// The member of JSON in which an agent and the leader list its persistent volumes.
+  func reservedResources(of agent: NodeName?) -> String {
+    var volumes: [String] = []
+    for case .hasVolume(agent, let id) in faults {
+      volumes.append(#"{"name":"disk","disk":{"persistence":{"id":"\#(id)"}}}"#)
+    }
+    return #""reserved_resources_full":{"db":[\#(volumes.joined(separator: ","))]}"#
   }
 
   private func summary(_ leader: IPv4Address) -> String {

@@ -115,13 +115,14 @@ extension SimulatedWorld {
     }
     let entries = listed.filter(isAskedFor).map { agent in
       let isDeactivated = ensemble.drained.contains(agent)
-      let state = ensemble.draining[agent] == nil ? "DRAINED" : "DRAINING"
+      let state = ensemble.draining.contains(agent) ? "DRAINING" : "DRAINED"
       let registered = Self.agentStartTime + (ensemble.disconnected.contains(agent) ? -60 : 1)
       return """
         {"id":"\(agentID(agent))","hostname":"\(agent)","registered_time":\(registered),\
         "active":\(isActive(agent)),"deactivated":\(isDeactivated),\
         \(isDeactivated ? #""drain_info":{"state":"\#(state)"},"# : "")\
         "capabilities":[\(canDrain(agent) ? #""AGENT_DRAINING""# : "")],\
+        \(marathon.hasOrphanedVolumes ? "" : reservedResources(of: name(at: agent)) + ",")\
         \(marathon.usage(of: agent))"resources":{"cpus":2,"mem":6000}}
         """
     }
@@ -169,15 +170,15 @@ extension SimulatedWorld {
     case (.drain, nil): return (400, "Unknown agent")
     case (.reactivate, nil): return (400, "Agent is not deactivated")
     case (.markGone, let agent?): deregister(agent)
-    case (.drain(_, let forGood), let agent?):
+    case (.drain, let agent?):
       guard canDrain(agent) else { return (400, "Agent \(call.agent) is not capable of draining") }
       ensemble.drained.insert(agent)
-      ensemble.draining[agent] = forGood
-      if !forGood, let name = name(at: agent) { change(.changed(name, "drained")) }
+      ensemble.draining.insert(agent)
+      if let name = name(at: agent) { change(.changed(name, "drained")) }
       endDrain(agent)
     case (.reactivate, let agent?):
       guard ensemble.drained.contains(agent) else { return (400, "Agent is not deactivated") }
-      guard ensemble.draining[agent] == nil else {
+      guard !ensemble.draining.contains(agent) else {
         return (400, "Agent is still in the DRAINING state")
       }
       if ensemble.disconnected.contains(agent) {
@@ -191,20 +192,19 @@ extension SimulatedWorld {
 
   /// A drain ends once the schedulers have acknowledged that their tasks were killed.
   mutating func endDrain(_ agent: IPv4Address) {
-    guard let forGood = ensemble.draining[agent] else { return }
+    guard ensemble.draining.contains(agent) else { return }
     guard !faults.contains(.schedulerDisconnected) else {
       schedule(.drainEnds(agent), after: .seconds(5))
       return
     }
-    ensemble.draining[agent] = nil
-    if forGood { deregister(agent) }
+    ensemble.draining.remove(agent)
   }
 
   private mutating func deregister(_ agent: IPv4Address) {
     ensemble.registered.removeAll { $0 == agent }
     ensemble.disconnected.remove(agent)
     ensemble.drained.remove(agent)
-    ensemble.draining[agent] = nil
+    ensemble.draining.remove(agent)
     markGone(agentID(agent))
   }
 

@@ -20,6 +20,10 @@ extension SimulatedWorld {
     switch repair {
     case .inspectAgent, .listVolumes: return
     case .saveAgent: saveAgent(node)
+    case .resumeAgent:
+      machines[disk]?.isFenced = false
+      machines[disk]?.files[MesosRepair.checkpointPath] = nil
+      schedule(.registers, within: timings.registration, disk: disk)
     case .restoreAgent:
       machines[disk]?.isReimaged = true
       guard node.dcos == .absent, case .bytes(let saved)? = node.files[MesosRepair.checkpointPath],

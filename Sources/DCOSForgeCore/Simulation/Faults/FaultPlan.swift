@@ -154,7 +154,7 @@ package enum TaskKind: String, CaseIterable, Sendable {
   case upgrade
   /// Keeping what an upgrade could lose.
   case backUp = "back-up"
-  case restore, describe, claim
+  case restore, describe, claim, lease
   case inspectServed = "inspect-served"
   case readPackages = "read-packages"
   case setUpDisks = "set-up-disks"
@@ -215,6 +215,7 @@ extension NodeTask {
     case .repairMesos: .repairMesos
     case .setAttributes: .setAttributes
     case .claim: .claim
+    case .lease: .lease
     case .inspectServed: .inspectServed
     case .readQuorum: .readQuorum
     case .listAgents: .listAgents

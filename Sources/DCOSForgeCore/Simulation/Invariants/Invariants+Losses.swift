@@ -71,8 +71,9 @@ extension InvariantState {
     if let user { return "loss: \(volume.name) is erased although \(user.record.name) uses it" }
     let owner = identity.owner(of: volume.name)
     let isReimaged = owner.map(reimaging.contains) == true && !volume.name.contains(".data-")
-    guard act == .destroy || isReimaged || owner.map(going.contains) == true else {
-      return "loss: \(volume.name) is erased, but nobody wiped its node"
+    let wiped: Set<NodeName> = if case .wipe(let nodes) = act { nodes } else { [] }
+    guard act == .destroy || isReimaged || owner.map(wiped.contains) == true else {
+      return "loss: \(volume.name) is erased, but this run does not wipe its node"
     }
     return unagreed(.erase, .disk(volume), of: owner)
   }

@@ -127,6 +127,8 @@ package struct SimulatedNode: Sendable {
   package internal(set) var replacedData: [String] = []
   /// Whether a restore keeps ZooKeeper from starting, or a reimage the Mesos agent.
   var isFenced = false
+  /// That of an imported cluster, on a master.
+  var lease: Lease?
   var rebuild: RebuildState?
   var generated: Generated?
   var generation: (wanted: GenerateRequest, ends: Moment)?
@@ -242,6 +244,17 @@ extension SimulatedNode {
       }
       let text = line[line.index(after: colon)...end]
       return try? JSONDecoder().decode(String.self, from: Data(text.utf8))
+    }
+  }
+}
+
+extension SimulatedNode {
+  /// As `lease.sh` does it.
+  mutating func apply(_ request: LeaseRequest) {
+    switch request {
+    case .write(let new) where claim != nil && (lease?.uuid ?? new.uuid) == new.uuid: lease = new
+    case .remove(let uuid) where lease?.uuid == uuid: lease = nil
+    case .read, .write, .remove: break
     }
   }
 }

@@ -61,6 +61,7 @@ extension SimulatedWorld {
     case .repairZooKeeper(let repair): return repairedZooKeeper(repair, node)
     case .repairMesos(let repair): return repairedMesos(repair, node)
     case .setAttributes: return Self.printed(MaintenanceReport(detail: "").text)
+    case .lease: return Self.printed(MaintenanceReport(detail: node.lease?.line ?? "").text)
     case .describe: return description(of: node)
     case .readPackages(let request): return packages(request, of: node)
     case .claim(let adoption):

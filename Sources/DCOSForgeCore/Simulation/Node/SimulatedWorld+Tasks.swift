@@ -38,6 +38,7 @@ extension SimulatedWorld {
     case authorize([UInt8])
     case setting(Setting)
     case claim(Adoption)
+    case lease(LeaseRequest)
   }
 
   /// What a task can wait for on its node.
@@ -115,6 +116,7 @@ extension SimulatedWorld {
     case .stepClock: course.steps = [.work(.seconds(1), .stepClock)]
     case .repairZooKeeper(let part): course.steps = [.work(.seconds(3), .repairZooKeeper(part))]
     case .claim(let adoption): course.steps = [.work(.zero, .claim(adoption))]
+    case .lease(let request): course.steps = [.work(.milliseconds(50), .lease(request))]
     case .trial(let request): course.steps = [.work(.milliseconds(200), .trial(request))]
     case .callMesos(let call, _):
       if ensemble.mesosLeader == nil || strike(where: { $0 == .callRefused }) == nil {
@@ -292,6 +294,7 @@ extension SimulatedWorld {
     case .callMesos(let call): course.mesosAnswer = obey(call, through: node)
     case .trial(let request): course.trialOutput = runTrial(request, on: node)
     case .seal: seal(disk)
+    case .lease(let request): machines[disk]?.apply(request)
     case .setting(let setting): write(setting, on: node)
     case .mount(let setup): mount(setup, on: disk)
     case .stepClock:

@@ -9,7 +9,7 @@ struct AgentMaintenance {
   /// Stops the agent's tasks; it gets no new ones until it is reactivated.
   func drain(_ context: StepContext) async throws(ForgeError) {
     try await transition(failure: "drain did not complete", context) {
-      $0.drain == .drained ? .finish : .send(.drain(agent: $0.id, forGood: false))
+      $0.drain == .drained ? .finish : .send(.drain(agent: $0.id))
     }
   }
 

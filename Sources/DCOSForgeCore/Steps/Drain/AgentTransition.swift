@@ -133,11 +133,10 @@ struct AgentTransition {
   }
 
   private func losses(of call: OperatorCall) -> [Loss.Key] {
-    let tasks = Loss.Key(.interrupt, .tasks, of: agent)
-    return switch call {
+    switch call {
     case .reactivate, .update: []
-    case .drain(_, forGood: false): [tasks]
-    case .drain, .markGone: [tasks, Loss.Key(.markGone, .agent, of: agent)]
+    case .drain: [Loss.Key(.interrupt, .tasks, of: agent)]
+    case .markGone: [Loss.Key(.markGone, .agent, of: agent)]
     }
   }
 

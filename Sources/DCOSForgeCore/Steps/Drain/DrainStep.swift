@@ -1,36 +1,49 @@
 import ForgeClusterAccess
+import ForgeDCOS
 import ForgeEngine
 import ForgeModel
 import ForgeNodeProtocol
 import ForgePlanning
 
-/// Drains an agent that is about to be deleted, marks it gone, and waits until the Mesos leader no
-/// longer lists it.
+/// Stops the tasks of an agent whose VM is about to be removed; DC/OS before 2.0 cannot.
+///
+/// The agent can be reactivated afterward, unless it is among the `former` ones.
 struct DrainStep: Step {
   let agent: NodeName
-  /// The metadata of its kept disks, if it has no VM.
-  var kept: [OwnershipMark] = []
+  var former: [FormerAgent] = []
 
   func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
-    guard let mark = try await context.machines.findVM(of: agent)?.mark else {
-      let known = kept.filter { $0.agentID != nil }
-      guard !known.isEmpty else { return .notMarkedGone(agent) }
-      return try await RecordedAgent.markGone(known, context)
-    }
-    var outcome: StepOutcome?
-    try await drive(mark.address, context) { listed in
-      guard let listed else { return .finish }
-      // A disconnected agent cannot stop its tasks gracefully.
-      if listed.canDrain, listed.drain == nil, listed.isActive || listed.isDeactivated {
-        outcome = .changed("drained")
-        return .send(.drain(agent: listed.id))
+    let erasesDisks = !former.isEmpty || context.blueprint.request.erasesDisks(of: agent)
+    var outcome = StepOutcome.unchanged("not registered with Mesos")
+    if let vm = try await context.machines.findVM(of: agent), vm.record.state == .running {
+      let node = NodeSpec(name: agent, role: vm.mark.role, address: vm.mark.address)
+      if context.spec.dcos.version.drainsAgents {
+        // First, so that an agent that returns is reactivated.
+        try await context.machines.updateMarks(of: [node]) { $0.pending.insert(.reactivation) }
       }
-      outcome = .changed(
-        listed.canDrain ? "marked gone" : "marked gone (draining requires DC/OS 2.0 or later)")
-      return .send(.markGone(agent: listed.id))
+      try await drive(node.address, context) { listed in
+        guard let listed else { return .finish }
+        guard listed.canDrain else {
+          outcome = .unchanged("draining requires DC/OS 2.0 or later")
+          return .finish
+        }
+        // Marathon gives up a volume only when its task ends as TASK_GONE_BY_OPERATOR
+        // (`InstanceUpdater.scala`), and marking an agent gone sends that for no task that has ended.
+        guard !erasesDisks || listed.volumes.isEmpty else {
+          outcome = .unchanged("not drained, because it has persistent volumes")
+          return .finish
+        }
+        // A disconnected agent cannot stop its tasks gracefully.
+        let isDue = listed.drain == nil && (listed.isActive || listed.isDeactivated)
+        outcome = isDue || listed.drain != nil ? .changed("drained") : .unchanged("disconnected")
+        return isDue ? .send(.drain(agent: listed.id)) : .finish
+      }
+      if vm.mark.agentID == nil, !vm.mark.pending.contains(.installation) {
+        try await context.recordAgentIDs(of: [node])
+      }
     }
-    if let outcome { return outcome }
-    return try await RecordedAgent(mark: mark).markGone(context)
+    guard !former.isEmpty else { return outcome }
+    return try await MarkGoneStep(node: agent, agents: former).run(context)
   }
 
   /// An ``AgentTransition`` of an agent that is leaving, and may be unknown to Mesos already.

@@ -28,7 +28,7 @@ struct RetireStep: Step {
         guard let listed, listed.canDrain, listed.drain == nil, listed.isActive else {
           return .finish
         }
-        return .send(.drain(agent: listed.id, forGood: false))
+        return .send(.drain(agent: listed.id))
       }
     }
     // A master that may retire has never been part of the quorum.

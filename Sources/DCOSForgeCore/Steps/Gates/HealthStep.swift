@@ -39,9 +39,10 @@ struct HealthStep: Step {
           if let node = context.spec.node(mark.node),
             mark.generation >= context.blueprint.generation(node)
           {
-            mark.pending.subtract([.wipe, .replacement])
+            mark.cancelReplacement()
           }
           mark.isFromFile = mark.isFromFile || context.blueprint.wanted.isFromFile
+          mark.clusterID = context.spec.id ?? mark.clusterID
           if mark.pending.contains(.rejoin) { resized.insert(mark.node) }
         }
         unrecorded = []

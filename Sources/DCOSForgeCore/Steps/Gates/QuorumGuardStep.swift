@@ -5,7 +5,7 @@ import ForgeModel
 import ForgePlanning
 import ForgePorts
 
-/// Verifies, right before a master's VM is deleted, that the remaining masters keep the quorum.
+/// Verifies, right before a master's VM or disks are deleted, that the remaining masters keep the quorum.
 ///
 /// Waits for masters that are still starting.
 struct QuorumGuardStep: Step {
@@ -15,8 +15,10 @@ struct QuorumGuardStep: Step {
     let spec = context.spec
     let masters = spec.nodes(.master)
     let domains = try await context.forge.hypervisors.domains()
-    let going = masters.filter { context.blueprint.transition($0, among: domains).makes }.map(
-      \.name)
+    let leaving = [master.name] + context.blueprint.request.undoing
+    let going = masters.filter {
+      leaving.contains($0.name) || context.blueprint.transition($0, among: domains).makes
+    }.map(\.name)
     let staying = masters.filter { !going.contains($0.name) }
     let mark = context.blueprint.identity.domain(of: master.name, among: domains)?.mark
     let unverified = QuorumGuard(masters, [:]).refusal(wiping: [master.name], of: spec)

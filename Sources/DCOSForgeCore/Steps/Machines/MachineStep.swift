@@ -1,8 +1,10 @@
 import ForgeClusterAccess
 import ForgeDCOS
+import ForgeEngine
 import ForgeModel
 import ForgePlanning
 import ForgePorts
+import ForgeSupport
 
 /// Creates a node's VM, or starts the existing one.
 struct MachineStep: Step {
@@ -91,6 +93,12 @@ struct MachineStep: Step {
     }
     try await eraseOrphanedSeed(among: pool.volumes, context)
     let disk = blueprint.diskVolume(node, among: pool.layers)
+    var domain = domain
+    // The missing system disk may return, and must then find its name free.
+    if domain.mark.pending.contains(.newDisks) {
+      let now = context.forge.clock.wallMilliseconds / 1000
+      domain = domain.using(blueprint.volumes(node).withSystemDisk(createdAt: now))
+    }
     try await machines.create(domain, disk: disk, for: node, progress: context.progress)
     return .changed(
       (domain.usesKVM ? "created, KVM" : "created, emulated")
@@ -127,7 +135,9 @@ struct MachineStep: Step {
       try await context.machines.hypervisor(of: node).setAutostart(false, uuid: old.record.uuid)
     }
     if !old.mark.hasAnswered { try await context.gate.discardDisk(of: old.record) }
-    var domain = domain
+    let volumes = context.blueprint.volumes(node)
+    let chain = old.record.systemDisk?.chain.map(\.fileName) ?? []
+    var domain = domain.using(volumes.withLatestSystemDisk(among: chain) ?? volumes)
     (domain.mark.agentID, domain.mark.keptSerials) = (old.mark.agentID, old.mark.keptSerials)
     if old.mark.isReimaging {
       domain.mark.pending.formUnion([.recovery, .disks])

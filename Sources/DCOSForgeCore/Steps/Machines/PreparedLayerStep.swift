@@ -80,11 +80,7 @@ struct PreparedLayerStep: Step {
     machines.inventory.invalidate(node.name)
     try await context.gate.undefine(try await machines.vm(of: node).record)
     try await hypervisor.createVolume(layer.seal, in: context.blueprint.identity.poolName)
-    // The next build tries again.
-    let deleted = (try? await deleteUnusedLayers(context)) ?? 0
-    return .changed(
-      layer.disk.name + (deleted == 0 ? "" : "; deleted \(deleted.of("unused layer"))"),
-      warnings: warnings)
+    return .changed(layer.disk.name, warnings: warnings)
   }
 
   /// Returns warnings; a failure gets a second attempt, since no layer is rebuilt for its stage.
@@ -93,24 +89,6 @@ struct PreparedLayerStep: Step {
     if report.state == .failed { report = try await context.stagePackages(on: node) }
     return [.staged, .present].contains(report.state)
       ? [] : ["the layer has no staged packages, so each node unpacks its own: \(report.detail)"]
-  }
-
-  /// Deletes the layers that back no disk, and that no node of the cluster file would start from.
-  private func deleteUnusedLayers(_ context: StepContext) async throws(ForgeError) -> Int {
-    let hypervisor = try context.machines.hypervisor(of: node)
-    let volumes = Set(try await context.machines.volumes(on: hypervisor))
-    let outdated = context.blueprint.outdatedLayers(among: volumes)
-    guard !outdated.isEmpty else { return 0 }
-    // A system disk that is away may come back, and need its layer.
-    let vms = context.blueprint.identity.owned(among: try await hypervisor.domains())
-    guard vms.allSatisfy({ !$0.mark.hasAnswered || volumes.contains($0.record.diskName ?? "") })
-    else { return 0 }
-    var count = 0
-    for disk in outdated where try await context.gate.overlays(of: volume(disk, context)).isEmpty {
-      try await delete(disk, context)
-      count += 1
-    }
-    return count
   }
 
   /// The marker goes first, so that no disk is created over what is left.

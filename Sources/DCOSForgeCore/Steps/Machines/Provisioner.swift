@@ -97,6 +97,8 @@ final class Provisioner: Sendable {
     progress: (String) -> Void
   ) async throws(ForgeError) {
     let hypervisor = try hypervisor(of: node)
+    var disk = disk
+    disk.name = domain.diskVolume
     progress("creating volumes")
     try await uploadSeed(domain.seedVolume, for: node)
     // The listing that found no disk may be cached, or of a pool that was inactive.
@@ -188,7 +190,7 @@ final class Provisioner: Sendable {
       change(&mark)
       guard mark != own.mark else { continue }
       defer { inventory.invalidate(node.name) }
-      if mark.outdates(own.mark) { try await storeMetadata(of: (own.record, mark)) }
+      if mark.outdates(own.mark) { try await storeMetadata(mark, on: own.record.hypervisor) }
       try await context.hypervisors.named(own.record.hypervisor).setMark(
         mark, uuid: own.record.uuid)
     }
@@ -196,17 +198,20 @@ final class Provisioner: Sendable {
 
   /// Keeps a copy of a VM's metadata beside its disks, for when its domain is gone.
   func storeMetadata(of vm: VM) async throws(ForgeError) {
-    let mark = vm.mark
-    guard mark.hasAnswered, !mark.isCondemned, !mark.pending.contains(.verification) else { return }
-    let hypervisor = try context.hypervisors.named(vm.record.hypervisor)
+    try await storeMetadata(vm.mark, on: vm.record.hypervisor)
+  }
+
+  func storeMetadata(_ mark: OwnershipMark, on host: String) async throws(ForgeError) {
+    guard mark.hasAnswered, !mark.pending.contains(.verification) else { return }
+    let hypervisor = try context.hypervisors.named(host)
     // A VM may have been migrated to a host that lacks the pool.
     guard
       try await hypervisor.pools().contains(where: { $0.uuid == identity.poolUUID && $0.isActive })
     else { return }
     let name = identity.volumes(of: mark.node, generation: mark.generation).metadata
     do throws(ForgeError) {
-      try await recordDataPools(of: vm)
-      try await upload(Array(DomainXML.metadata(mark).utf8), as: name, on: vm.record.hypervisor)
+      try await recordDataPools(of: mark, on: host)
+      try await upload(Array(DomainXML.metadata(mark).utf8), as: name, on: host)
     } catch {
       // A full pool must not block a retirement; without the copy, the seed image is compared.
       guard error.category == .hypervisor, error.disposition != .retry else { throw error }
@@ -217,23 +222,24 @@ final class Provisioner: Sendable {
 
   /// Undefines a VM that is off, after recording what only its metadata says of its disks.
   func undefineKeepingDisks(_ vm: VM) async throws(ForgeError) {
-    try await recordDataPools(of: vm)
-    try await storeMetadata(of: vm)
+    let host = vm.record.hypervisor
+    try await recordDataPools(of: vm.mark, on: host)
+    try await storeMetadata(vm.mark, on: host)
     let current = identity.volumes(of: vm.mark.node, generation: vm.mark.generation)
     // A name of format 1 proves nothing once the node has left the file.
-    if identity.volumes(of: vm) != current { try await record(current.console, beside: vm) }
+    if identity.volumes(of: vm).seed != current.seed { try await record(current.console, on: host) }
     try await gate.undefine(vm.record)
   }
 
   /// Lets later runs find the VM's data disks in other pools.
-  func recordDataPools(of vm: VM) async throws(ForgeError) {
-    for pool in Set(vm.mark.dataDisks.compactMap(\.pool)).sorted() where pool != identity.poolName {
-      try await record(identity.reference(toPool: pool), beside: vm)
+  func recordDataPools(of mark: OwnershipMark, on host: String) async throws(ForgeError) {
+    for pool in Set(mark.dataDisks.compactMap(\.pool)).sorted() where pool != identity.poolName {
+      try await record(identity.reference(toPool: pool), on: host)
     }
   }
 
-  private func record(_ name: String, beside vm: VM) async throws(ForgeError) {
-    let hypervisor = try context.hypervisors.named(vm.record.hypervisor)
+  private func record(_ name: String, on host: String) async throws(ForgeError) {
+    let hypervisor = try context.hypervisors.named(host)
     let volume = VolumeDefinition(name: name, capacity: ByteCount(bytes: 0), format: .raw)
     do throws(ForgeError) {
       try await hypervisor.createVolume(volume, in: identity.poolName)
@@ -255,18 +261,24 @@ final class Provisioner: Sendable {
     }
     for disk in disks {
       try await gate.erase(disk, besides: Set([vm?.record.uuid].compactMap(\.self)))
+      guard PreparedLayer.owns(disk.name) else { continue }
+      let seal = PreparedLayer.volumes(of: disk.name)[1]
+      try await gate.erase(VolumeID(seal, in: disk.pool, on: disk.hypervisor))
+    }
+    var listings: [String: [String]] = [:]
+    for host in Set(disks.map(\.hypervisor)).sorted() {
+      let pool = try await context.hypervisors.named(host).poolContents(uuid: identity.poolUUID)
+      listings[host] = pool?.all
     }
     for disk in disks where !disk.name.contains(".data-") {
       guard
         let (node, generation) = identity.origin(of: disk.name, isPlain: false)
           ?? identity.origin(of: disk.name, isPlain: true)
       else { continue }
-      let all =
-        try await context.hypervisors.named(disk.hypervisor)
-        .poolContents(uuid: identity.poolUUID)?.all ?? []
+      let all = listings[disk.hypervisor, default: []].filter { $0.hasPrefix("\(node)-") }
       for format in MachineVolumes.Format.allCases.reversed() {
         let volumes = identity.volumes(of: node, generation: generation, format: format)
-        guard !all.contains(volumes.disk) else { continue }
+        guard volumes.withLatestSystemDisk(among: all) == nil else { continue }
         for name in all where volumes.contains(name) {
           try await gate.erase(VolumeID(name, in: disk.pool, on: disk.hypervisor))
         }

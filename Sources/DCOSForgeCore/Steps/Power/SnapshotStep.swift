@@ -49,7 +49,7 @@ struct SnapshotStep: Step {
       try await context.machines.undefineKeepingDisks(vm)
     case .revert:
       // It detaches the data disks that were added since.
-      try await context.machines.recordDataPools(of: vm)
+      try await context.machines.recordDataPools(of: vm.mark, on: vm.record.hypervisor)
       try await context.gate.revert(vm.record, to: name)
       // The snapshot's metadata does not know of later revocations.
       let revocations = context.blueprint.wanted.revocations

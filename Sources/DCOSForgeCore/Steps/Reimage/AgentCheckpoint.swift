@@ -25,7 +25,7 @@ struct AgentCheckpoint {
       on: context.machines.placement[agent.name])
   }
 
-  /// The agent does not start again on this system disk.
+  /// The agent does not start again on this system disk, until ``resumeAgent()``.
   func save() async throws(ForgeError) {
     _ = try await run(.saveAgent(agent.role), "saving the checkpoint")
     let archive = try await context.connections.with(agent) {
@@ -48,6 +48,10 @@ struct AgentCheckpoint {
     }
     return try await run(
       .restoreAgent(mounts: mark.dataDisks.map(\.mount)), "restoring the checkpoint")
+  }
+
+  func resumeAgent() async throws(ForgeError) {
+    _ = try await run(.resumeAgent(agent.role), "starting the agent")
   }
 
   func discard() async throws(ForgeError) { try await context.gate.erase(volume) }

@@ -23,7 +23,7 @@ struct ReimageStep: Step {
       try await AgentCheckpoint(agent, context).discard()
     }
     try await machines.updateMarks(of: [agent]) { mark in
-      mark.pending.subtract([.wipe, .replacement])
+      mark.cancelReplacement()
       if mark.pending.insert(.reimage).inserted { mark.pending.remove(.recovery) }
       if !savesCheckpoint { mark.pending.insert(.recovery) }
       if !mark.pending.contains(.disks) { mark.keptSerials = mark.dataDisks.map(\.serial) }
@@ -51,7 +51,7 @@ struct ReimageStep: Step {
         skippedBy: "--keep-data-disks --force"
       ) { entry in
         guard let entry, entry.canDrain, entry.isActive else { return .finish }
-        return .send(.drain(agent: entry.id, forGood: false))
+        return .send(.drain(agent: entry.id))
       }
     }
     try await AgentCheckpoint(agent, context).save()
@@ -65,12 +65,12 @@ struct ReimageStep: Step {
       try await gate.delete(snapshot: name, of: vm.record)
     }
     let system = identity.disks(of: vm)[0].id
-    try await gate.incur(losses.map(\.key).filter { $0.kind == .erase }) {
-      () async throws(ForgeError) in try await gate.erase(system, besides: [vm.record.uuid])
+    if losses.contains(where: { $0.erasedDisk == system }) {
+      try await gate.erase(system, besides: [vm.record.uuid])
     }
     // The seed and logs of format 1 have other names than their successors.
     let old = identity.volumes(of: vm)
-    guard old != context.blueprint.volumes(agent) else { return }
+    guard old.seed != context.blueprint.volumes(agent).seed else { return }
     let names = try await context.machines.volumes(on: context.machines.hypervisor(of: agent))
     for name in names where old.contains(name) {
       try await gate.erase(VolumeID(name, in: system.pool, on: system.hypervisor))

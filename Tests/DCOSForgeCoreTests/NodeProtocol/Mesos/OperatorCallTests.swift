@@ -17,9 +17,6 @@ import Testing
   @Test func theBodiesAreThoseOfMesos() {
     #expect(
       OperatorCall.drain(agent: "a-S1").body
-        == #"{"drain_agent":{"agent_id":{"value":"a-S1"},"mark_gone":true},"type":"DRAIN_AGENT"}"#)
-    #expect(
-      OperatorCall.drain(agent: "a-S1", forGood: false).body
         == #"{"drain_agent":{"agent_id":{"value":"a-S1"}},"type":"DRAIN_AGENT"}"#)
     #expect(
       OperatorCall.reactivate(agent: "a-S1").body
@@ -51,19 +48,20 @@ import Testing
 
   @Test func agentsAreDrainedFromTheReleaseThatCanDoIt() throws {
     var spec = Samples.spec
-    for (version, call) in [(DCOSVersion(1, 13, 9), "markGone"), (DCOSVersion(2, 0, 0), "drain")] {
+    for (version, expected) in [
+      (DCOSVersion(1, 13, 9), ["markGone"]), (DCOSVersion(2, 0, 0), ["drain", "markGone"]),
+    ] {
       spec.dcos.version = version
       let bench = try Bench.installed(spec)
       let calls = Locked<[String]>([])
       bench.cluster.observe { event, _ in
         if case .taskStarted(_, .callMesos(let made, _)) = event.kind {
-          calls.withLock { $0.append("\(made)") }
+          calls.withLock { $0.append(String("\(made)".prefix { $0 != "(" })) }
         }
         return nil
       }
       #expect(try bench.wipe(["lxb001"]).status == .success)
-      #expect(calls.withLock { $0.count } == 1)
-      #expect(calls.withLock { $0.first?.hasPrefix(call) } == true)
+      #expect(calls.withLock(\.self) == expected)
     }
   }
 }

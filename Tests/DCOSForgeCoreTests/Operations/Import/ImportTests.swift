@@ -1,19 +1,22 @@
 import ForgeDCOS
 import ForgeEvents
 import ForgeGenconf
-import ForgeRedaction
 import Testing
 
 @testable import DCOSForgeCore
+@testable import ForgeClusterAccess
 @testable import ForgeConfiguration
 @testable import ForgeEngine
 @testable import ForgeHealth
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
 @testable import ForgePlanning
+@testable import ForgePorts
+@testable import ForgeRedaction
 @testable import ForgeReporting
 @testable import ForgeSimulation
 @testable import ForgeState
+@testable import ForgeSupport
 @testable import ForgeTestBasics
 @testable import ForgeTestPlans
 @testable import ForgeTestSamples
@@ -164,6 +167,50 @@ import Testing
       try plan(wanted).warnings.contains("Mesos has agents that the cluster file lacks: 10.1.1.14"))
     wanted.spec.dcos.version = DCOSVersion(1, 11, 9)
     #expect(try plan(wanted).refusals.map(\.observed) == ["10.1.1.14"])
+  }
+
+  private func lease(_ name: String, of spec: ClusterSpec, _ cluster: SimulatedCluster)
+    -> ClusterLease
+  {
+    ClusterLease(
+      spec.name, uuid: name,
+      holder: LockHolder(user: name, host: "desk", pid: 1, command: "up", since: 0),
+      origin: "lock of \(name)", on: MasterLeaseStore(spec, keys: keys, shell: cluster.shell),
+      clock: cluster.clock
+    ) { _ in }
+  }
+
+  @Test func aSecondOperatorIsLockedOutEvenIfAMasterFails() throws {
+    let spec = try wanted().spec
+    try adopt(spec)
+    let error = try Simulation.run(on: cluster) { cluster in
+      let clock = cluster.clock
+      let error = try await lease("first", of: spec, cluster).hold(until: clock.now) {
+        cluster.powerOff(Samples.name("lxzk01"))
+        try await clock.sleep(for: .seconds(300))
+        do {
+          try await lease("second", of: spec, cluster).hold(until: clock.now) {}
+          return ForgeError?.none
+        } catch {
+          return error as? ForgeError
+        }
+      }
+      try await lease("second", of: spec, cluster).hold(until: clock.now) {}
+      return error
+    }.value
+    #expect(error?.category == .locked)
+    #expect(error?.description.contains("first") == true)
+  }
+
+  @Test func aTrialNeedsTheClusterToBeAdopted() throws {
+    let (spec, keys) = (try wanted().spec, keys)
+    let results = try Simulation.run(on: cluster) { cluster in
+      let context = cluster.context(of: spec)
+      return try await Trial(spec, keys: keys, context: context, redaction: Redaction())
+        .run(given: await Status(spec, keys: keys, context: context).read())
+    }.value
+    #expect(
+      Set(results.map(\.reason)) == ["a trial changes the cluster, so run `dcosforge adopt` first"])
   }
 
   @Test func importingAgainKeepsTheOperatorsEdits() throws {

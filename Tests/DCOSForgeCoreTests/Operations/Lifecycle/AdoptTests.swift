@@ -96,6 +96,8 @@ struct Adopting {
       let delegate = SimulatedOperator(invariants: invariants) { (generations) throws(ForgeError) in
         try folder.retire(generations)
         return try folder.keys(for: spec).all
+      } restore: { _ in
+        keys.all
       }
       return try await Workflow(request, wanted, context: context(keys.user)).run(
         delegate: delegate)
@@ -367,6 +369,8 @@ struct Adopting {
     try bench.setMark("lxb001") { $0.hasAnswered = false }
     bench.cluster.powerOff(Samples.name("lxb001"))
     // The invariants have seen that it did answer.
+    let disk = try #require(bench.cluster.state.node(Samples.name("lxb001"))).disk
+    bench.cluster.change { $0.emit(.volumesLost(Samples.name("lxb001"), [disk])) }
     bench.invariants.agreeToLose(try bench.record("lxb001"), of: bench.spec)
     let folder = try bench.folder("new")
     #expect(try bench.adopt(folder, as: bench.operatorKey).status == .success)
@@ -396,9 +400,8 @@ struct Adopting {
     bench.cluster.recordWipe(of: [Samples.name("lxb001")])
     try folder.retire([Samples.name("lxb001"): 1])
     let report = try bench.adopt(folder)
-    #expect(
-      report.plan.steps.isEmpty
-        && report.plan.warnings == ["lxb001 is being wiped: `dcosforge up` will finish the wipe"])
+    #expect(report.plan.steps.isEmpty)
+    #expect(report.plan.warnings.map { $0.contains("`dcosforge wipe lxb001 --undo`") } == [true])
     #expect(try folder.keys(for: bench.spec).all.hosts[Samples.name("lxb001")]?.generation == 2)
   }
 }

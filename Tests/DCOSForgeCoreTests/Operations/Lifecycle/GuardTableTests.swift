@@ -30,6 +30,7 @@ import Testing
     case .repair(.machines): [.keys, .lastCopy, .masterQuorum]
     case .repair(.start), .repair(.insideNodes): []
     case .restore: [.keys, .hypervisors]
+    case .undoWipe: [.selection]
     case .deleteDisks: [.hypervisors]
     case .snapshot(.create, _): [.keys, .lastCopy]
     case .snapshot(.restore, _): [.keys]

@@ -41,7 +41,7 @@ import Testing
   }
 
   private func kept(_ bench: Bench) throws -> [KeptDisk] {
-    try run(bench) { try await KeptDisks($0.spec, context: $1).list() }
+    try run(bench) { try await KeptDisks($0.spec, context: $1).list().disks }
   }
 
   /// The refusal, which must have changed nothing.
@@ -203,6 +203,8 @@ import Testing
 
     var isAttended: Bool { true }
 
+    var isPreapproved: Bool { false }
+
     func showRefusals(of plan: Plan) {}
 
     func show(_ losses: [Loss]) {}
@@ -215,6 +217,10 @@ import Testing
 
     func renewKeys(past generations: [NodeName: Int]) throws(ForgeError) -> ClusterKeys {
       throw ForgeError(.internalFault, "no keys to renew")
+    }
+
+    func restoreKeys(of generations: [NodeName: Int]) throws(ForgeError) -> ClusterKeys {
+      throw ForgeError(.internalFault, "no keys to restore")
     }
 
     func supervise(_ run: @escaping Run) async throws -> RunReport { try await run { _ in } }
@@ -236,10 +242,17 @@ import Testing
     #expect(delegate.questions.withLock(\.self) == 1)
   }
 
-  @Test func aScriptsConsentCoversNoLaterErasure() {
-    let consent = Consent(to: [], isUnattended: true)
-    #expect(consent.covers([Loss(.powerOff, .vm, of: Self.agent, "")]))
-    #expect(!consent.covers([Loss(.erase, .vm, of: Self.agent, "")]))
+  @Test func aLaterPlanLosesDataOnlyWithYesAndNeverErases() {
+    let losses = [
+      Loss(.powerOff, .vm, of: Self.agent, ""), Loss(.detach, .data, of: Self.agent, ""),
+      Loss(.markGone, .agent, of: Self.agent, ""), Loss(.erase, .vm, of: Self.agent, ""),
+    ]
+    func covered(_ scope: Consent.Scope) -> [Bool] {
+      losses.map { Consent(to: [], and: scope).covers([$0]) }
+    }
+    #expect(covered(.nothingElse) == [false, false, false, false])
+    #expect(covered(.allButData) == [true, false, false, false])
+    #expect(covered(.allButErasures) == [true, true, true, false])
   }
 
   @Test func theGateRefusesWhatThePlanDoesNotDeclare() throws {

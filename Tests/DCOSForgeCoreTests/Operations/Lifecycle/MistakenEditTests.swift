@@ -27,7 +27,7 @@ import Testing
     var bench = try Bench.installed()
     if isStopped { try bench.power(.stop) }
     bench.spec = Self.fiveMasters
-    let error = try #require(throws: ForgeError.self) { try bench.up() }
+    let error = try #require(throws: ForgeError.self) { try bench.up(yes: true) }
     #expect(error.observed.contains("master_list") && error.advice.hasPrefix("revert"))
     #expect(bench.cluster.state.domains.values.count == Samples.spec.nodes.count)
     bench.spec = Samples.spec
@@ -69,23 +69,17 @@ import Testing
     #expect(Planner(wanted, observed: observed).plan().needsConfirmation == asks)
   }
 
-  @Test func theDiskOfAReplacedVMListsItsRollback() throws {
-    let (agent, identity) = (Samples.name("lxb001"), ClusterIdentity(Samples.spec))
+  @Test(arguments: [("lxb001", true), ("lxzk01", false)])
+  func anAgentCanReturnToAReplacedDiskAndOneOfSeveralMastersCannot(name: String, can: Bool) {
+    let identity = ClusterIdentity(Samples.spec)
     var wanted = Samples.wanted()
-    wanted.keys.hosts[agent]?.generation = 2
+    wanted.keys.hosts[Samples.name(name)]?.generation = 2
     var found = Samples.complete(wanted).only
-    found.poolContents?.volumes += Samples.volumes("lxb001")
-    let moves = try #require(identity.keptDisks(on: "", found).first).rollback
-    let new = identity.volumes(of: agent, generation: 2).disk
-    #expect(moves.filter { !$0.erases.isEmpty }.map(\.action) == [.run("disks delete \(new)")])
-  }
-
-  @Test func aMasterIsNotRolledBackBesideOthers() throws {
-    var wanted = Samples.wanted()
-    wanted.keys.hosts[Samples.name("lxzk01")]?.generation = 2
-    var found = Samples.complete(wanted).only
-    found.poolContents?.volumes += Samples.volumes("lxzk01")
-    #expect(ClusterIdentity(Samples.spec).keptDisks(on: "", found).map(\.rollback) == [[]])
+    found.poolContents?.volumes += Samples.volumes(name)
+    let former = identity.formerSystemDisk(
+      before: identity.domain(of: Samples.name(name), among: found.domains),
+      among: identity.keptDisks(on: "", found))
+    #expect(former?.id.name == (can ? Samples.volumes(name)[0] : nil))
   }
 
   /// The replacement has been undefined, and its disks deleted.

@@ -10,6 +10,7 @@ import Testing
 @testable import ForgeReporting
 @testable import ForgeSimulation
 @testable import ForgeTestBasics
+@testable import ForgeTestPlans
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
 
@@ -47,10 +48,10 @@ import Testing
   }
 
   @Test(arguments: [false, true], [false, true])
-  func itIsAnotherClusterOnlyIfNeitherKeysNorAddressesMatch(keys: Bool, addresses: Bool) throws {
+  func aFileWithoutAnIDMeansAnotherClusterIfItSharesNoNode(keys: Bool, addresses: Bool) throws {
     let bench = try bench()
     let wanted = stranger(of: bench, keys: keys, addresses: addresses)
-    let expected: FaultCode? = keys && addresses ? .otherCluster : nil
+    let expected: FaultCode? = addresses ? .otherCluster : nil
     #expect(try ownership(wanted, on: bench).refusal?.code == expected)
     _ = try Simulation.run(on: bench.cluster) {
       let hypervisor = try $0.context().hypervisors.named(nil)
@@ -60,6 +61,30 @@ import Testing
       }
     }
     #expect(try ownership(wanted, on: bench).refusal?.code == expected)
+  }
+
+  @Test(
+    arguments: [
+      ("a", "a", true), ("a", "b", false), ("a", nil, false), (nil, "b", false), (nil, nil, true),
+    ] as [(String?, String?, Bool)])
+  func withoutTheKeysTheIDsDecide(ofVMs: String?, inFile: String?, isOwn: Bool) throws {
+    var spec = Samples.spec
+    spec.id = ofVMs
+    let domains = Samples.complete(Samples.wanted(spec)).domains
+    spec.id = inFile
+    let stranger = ClusterOwnership(
+      spec, keys: ClusterKeys(userPublicLine: "other", hosts: [:]), domains: domains)
+    #expect((stranger.refusal == nil) == isOwn)
+    #expect(stranger.refusal(comparingIDs: false) == nil)
+    #expect(stranger.refusal?.next.allSatisfy(\.erases.isEmpty) != false)
+    #expect(ClusterOwnership(spec, keys: Samples.wanted().keys, domains: domains).refusal == nil)
+  }
+
+  @Test func upRecordsAnIDThatWasAddedToTheFile() throws {
+    var bench = try bench(until: .health)
+    bench.spec.id = "north"
+    #expect(try !bench.up().plan.hasChanges)
+    #expect(try bench.mark("lxzk01").clusterID == "north")
   }
 
   @Test(arguments: [FaultCode.keysMissing, .otherCluster])

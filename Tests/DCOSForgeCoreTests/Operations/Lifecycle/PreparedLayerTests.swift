@@ -263,7 +263,8 @@ import Testing
 
   @Test func aFullDiskLeavesNoHalfLayer() throws {
     let bench = try Bench.installed()
-    bench.cluster.plant(.diskFull(atVolume: bench.cluster.state.volumesMade + 1))
+    // The first two volumes are copies of the old VM's metadata.
+    bench.cluster.plant(.diskFull(atVolume: bench.cluster.state.volumesMade + 3))
     #expect(try bench.wipe(["lxb001"]).status == .hypervisor)
     #expect(layers(bench) == [])
     #expect(try bench.up().status == .success)

@@ -89,7 +89,7 @@ import Testing
 
   @Test func upReplacesALostMinority() throws {
     let bench = try bench(losing: 2, of: 5)
-    try bench.up().check()
+    try bench.up(yes: true).check()
     try expectData("apps", bench)
   }
 
@@ -167,7 +167,7 @@ import Testing
     bench.cluster.change { world in
       for key in world.pools.keys { world.pools[key]?.isActive = false }
     }
-    let error = #expect(throws: ForgeError.self) { try bench.up() }
+    let error = #expect(throws: ForgeError.self) { try bench.up(yes: true) }
     #expect(error?.code == .majorityLost)
   }
 

@@ -118,7 +118,7 @@ import Testing
   @Test func aBrokenInstallationKeepsTheDisksToo() throws {
     bench.cluster.plant(.installBreaks(first))
     #expect(try reimage() != .success)
-    #expect(try bench.up().status == .success && isBack())
+    #expect(try bench.up(yes: true).status == .success && isBack())
   }
 
   @Test func anAgentThatIsOffIsNotGivenUpWithoutForce() throws {
@@ -166,7 +166,7 @@ import Testing
     #expect(!mark.isCondemned && DomainXML.mark(in: DomainXML.metadata(mark)) == mark)
     let uuid = ClusterIdentity(bench.spec).domainUUID(first, generation: 1)
     if losesDomain { bench.cluster.change { $0.domains[uuid] = nil } }
-    #expect(try bench.up().status == .success && isBack())
+    #expect(try bench.up(yes: losesDomain).status == .success && isBack())
   }
 
   @Test func aMissingDataDiskIsNotCreated() throws {
@@ -257,7 +257,7 @@ import Testing
     edited.spec.nodes[4].size.dataDisks[0].mount = "/dcos/volume1"
     #expect(try edited.plan().refusals.map(\.subject) == ["lxb001"])
     edited.spec.nodes[4].size.dataDisks.insert(bench.spec.nodes[4].size.dataDisks[0], at: 0)
-    #expect(try edited.up().status == .success && bench.node("lxb001").mounted.count == 2)
+    #expect(try edited.up(yes: true).status == .success && bench.node("lxb001").mounted.count == 2)
   }
 
   @Test func aResumedReimageKnowsTheVolumesToo() throws {

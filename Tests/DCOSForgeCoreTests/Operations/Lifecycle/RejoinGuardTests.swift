@@ -51,18 +51,17 @@ import Testing
     let bench = try healthy()
     let report = try run(action, on: bench, then: [.zooKeeperCorrupt(masters[2])])
     #expect(report.status == .timeout && report.losses.isEmpty)
-    let advice = try #require(report.records.compactMap(\.failure).first).advice
-    #expect(advice.contains("is recorded") == (report.plan.commit != nil))
   }
 
   @Test(arguments: [("lxb001", StepKind.drain), ("lxzk01", .quorumGuard)])
-  func aBlockedWipeSaysThatItIsStillPending(_ name: String, _ gate: StepKind) throws {
+  func aBlockedWipeCanBeUndone(_ name: String, _ gate: StepKind) throws {
     let (bench, node) = (try healthy(), Samples.name(name))
     let report = try run(
       .wipe([node], .machines(of: [node])), on: bench,
       then: masters.map { .componentFails($0, .mesosMaster) })
-    let failure = try #require(report.records.first { $0.step.id.kind == gate }?.failure)
-    #expect(failure.advice.contains("the wipe of \(name) is recorded"))
+    #expect(report.records.first { $0.step.id.kind == gate }?.failure != nil)
+    #expect(try bench.undoWipe([name]).plan.losses.isEmpty)
+    #expect(try !bench.mark(name).isCondemned)
   }
 
   /// libvirt deactivates a pool whose directory was deleted.

@@ -135,7 +135,7 @@ import Testing
     #expect(try bench.up().status == .success)
   }
 
-  @Test func aNewLayerReplacesOnlyThoseThatBackNoDisk() throws {
+  @Test func anOutdatedLayerStaysUntilItIsDeletedByName() throws {
     var bench = bench(seed: 312)
     try bench.up()
     let first = layers(bench)
@@ -145,7 +145,19 @@ import Testing
     try bench.destroy(keepingImage: true)
     bench.spec.packages.dockerVersion = "17.09.0.ce"
     #expect(try bench.up().status == .success)
-    #expect(layers(bench).count == 2 && Set(first).isDisjoint(with: layers(bench)))
+    #expect(layers(bench).count == 6)
+    let wanted = bench.wanted
+    let unused = try Simulation.run(on: bench.cluster) { cluster in
+      let disks = KeptDisks(wanted.spec, context: cluster.context())
+      let unused = try await disks.list().layers.map(\.id.name)
+      try await disks.delete(nil, keys: wanted.keys, delegate: Unattended())
+      #expect(try await disks.list().layers.count == 2, "--all spares the layers")
+      try await disks.delete(unused, keys: wanted.keys, delegate: Unattended())
+      return unused
+    }.value
+    #expect(unused.count == 2)
+    #expect(layers(bench).count == 2)
+    #expect(Set(first).isDisjoint(with: layers(bench)))
   }
 
   /// They may share the pool's directory, and masters probe an agent on each.

@@ -109,6 +109,8 @@ import Testing
 
     var isAttended: Bool { true }
 
+    var isPreapproved: Bool { false }
+
     func show(_ losses: [Loss]) {}
 
     func confirm(_ plan: Plan) async throws(ForgeError) -> Bool {
@@ -118,6 +120,10 @@ import Testing
 
     func renewKeys(past generations: [NodeName: Int]) throws(ForgeError) -> ClusterKeys {
       throw ForgeError(.internalFault, "the wipe was committed")
+    }
+
+    func restoreKeys(of generations: [NodeName: Int]) throws(ForgeError) -> ClusterKeys {
+      throw ForgeError(.internalFault, "no keys to restore")
     }
 
     func supervise(_ run: @escaping Run) async throws -> RunReport { try await run { _ in } }
@@ -165,7 +171,10 @@ import Testing
     }
     let report = try bench.wipe(["lxb002"])
     #expect(report.status == .success)
-    #expect(report.records.map(\.step.id.kind) == [.drain, .remove, .machine, .reachable])
+    #expect(
+      report.records.map(\.step.id.kind) == [
+        .drain, .remove, .machine, .reachable, .markGone, .eraseDisks,
+      ])
     let new = try bench.node("lxb002")
     #expect(new.dcos == .absent)
     #expect(new.hostKey != old.hostKey)
@@ -179,81 +188,58 @@ import Testing
     #expect(Set(next.plan.steps.filter(\.changes).compactMap(\.id.node)) == [new.name])
   }
 
-  /// The master may be the one that leads: its agents could not be drained while the others elect.
-  @Test func agentsLeaveMesosBeforeAMasterGoes() throws {
+  /// The master may be the one that leads, so the agent's ID is marked gone through a new leader.
+  @Test func anAgentIsMarkedGoneWhenTheLeadingMasterIsWipedWithIt() throws {
     let bench = try Bench.installed()
-    let order = Locked<[String]>([])
-    bench.cluster.observe { event, _ in
-      switch event.kind {
-      case .deregistered(let node): order.withLock { $0.append("\(node) left") }
-      case .hypervisor("destroy-domain", let name): order.withLock { $0.append(name) }
-      default: break
-      }
-      return nil
-    }
+    let order = record(bench)
     let leader = try #require(
       bench.cluster.state.nodes.first { $0.address == bench.cluster.state.ensemble.mesosLeader })
-    let report = try bench.wipe([leader.name.description, "lxb002"], rejoins: true)
-    #expect(report.status == .success)
-    let seen = order.withLock(\.self)
-    #expect(seen.first == "lxb002 left")
-    let last: Set<String> = [String(leader.name.description.suffix(6)), "lxb002"]
-    #expect(Set(seen.dropFirst().map { String($0.suffix(6)) }) == last)
+    try bench.wipe([leader.name.description, "lxb002"], rejoins: true).check()
+    #expect(order.withLock(\.self) == ["destroyed", "destroyed", "gone", "erased", "erased"])
   }
 
-  /// A call that the leader did not take is made again.
-  @Test func aDrainThatTheLeaderRefusesIsAskedForAgain() throws {
-    let bench = try Bench.installed()
-    bench.cluster.plant(.callRefused, .callRefused)
+  private func record(_ bench: Bench) -> Locked<[String]> {
     let order = Locked<[String]>([])
     bench.cluster.observe { event, _ in
       switch event.kind {
       case .fault(.callRefused): order.withLock { $0.append("refused") }
-      case .deregistered: order.withLock { $0.append("left") }
+      case .deregistered: order.withLock { $0.append("gone") }
       case .hypervisor("destroy-domain", _): order.withLock { $0.append("destroyed") }
+      case .hypervisor("delete-volume", let name) where name.hasSuffix(".qcow2"):
+        order.withLock { $0.append("erased") }
       default: break
       }
       return nil
     }
-    #expect(try bench.wipe(["lxb001"]).status == .success)
-    #expect(order.withLock(\.self) == ["refused", "refused", "left", "destroyed"])
+    return order
+  }
+
+  @Test func aCallThatTheLeaderRefusesIsRepeated() throws {
+    let bench = try Bench.installed()
+    bench.cluster.plant(.callRefused, .callRefused)
+    let order = record(bench)
+    try bench.wipe(["lxb001"]).check()
+    #expect(order.withLock(\.self) == ["destroyed", "refused", "refused", "gone", "erased"])
   }
 
   /// A leader that is new lists an agent only once it has come back to it.
   @Test(arguments: TestSize.sample(31...36 as ClosedRange<UInt64>))
   func anAgentLeavesMesosAlsoAfterAnElection(seed: UInt64) throws {
     let bench = try Bench.installed(seed: seed)
-    let order = Locked<[String]>([])
-    bench.cluster.observe { event, _ in
-      switch event.kind {
-      case .deregistered: order.withLock { $0.append("left") }
-      case .hypervisor("destroy-domain", _): order.withLock { $0.append("destroyed") }
-      default: break
-      }
-      return nil
-    }
+    let order = record(bench)
     bench.cluster.change { $0.flap(round: $0.ensemble.round) }
-    #expect(try bench.wipe(["lxb001"]).status == .success)
-    #expect(order.withLock(\.self) == ["left", "destroyed"])
+    try bench.wipe(["lxb001"]).check()
+    #expect(order.withLock(\.self) == ["destroyed", "gone", "erased"])
   }
 
-  @Test func anAgentLeavesMesosBeforeItsMachineGoes() throws {
+  @Test func anAgentIsMarkedGoneBeforeItsDiskIsErasedUnlessForced() throws {
     let bench = try Bench.installed()
-    let order = Locked<[String]>([])
-    bench.cluster.observe { event, _ in
-      switch event.kind {
-      case .deregistered(let node): order.withLock { $0.append("left \(node)") }
-      case .hypervisor("destroy-domain", let name):
-        order.withLock { $0.append("destroyed \(name)") }
-      default: break
-      }
-      return nil
-    }
-    #expect(try bench.wipe(["lxb001"], rejoins: true).status == .success)
-    #expect(order.withLock { $0 } == ["left lxb001", "destroyed dcos_gsi-lxb001"])
+    let order = record(bench)
+    try bench.wipe(["lxb001"], rejoins: true).check()
+    #expect(order.withLock(\.self) == ["destroyed", "gone", "erased"])
     order.withLock { $0 = [] }
-    #expect(try bench.wipe(["lxb001"], force: true).status == .success)
-    #expect(order.withLock { $0 } == ["destroyed dcos_gsi-lxb001"])
+    try bench.wipe(["lxb001"], force: true).check()
+    #expect(order.withLock(\.self) == ["destroyed", "erased"])
   }
 
   @Test func aMasterComesBackIntoTheEnsemble() throws {
@@ -340,29 +326,5 @@ import Testing
     #expect(try bench.wipe([], rejoins: true).status == .success)
     for node in bench.spec.nodes { #expect(try bench.mark(node.name.description).generation == 2) }
     #expect(try !bench.up().plan.hasChanges)
-  }
-
-  /// Killed at any change of the world, the next `up` finishes the wipe: one machine, of the new
-  /// generation.
-  @Test(arguments: ["lxb001", "lxzk02"]) func aKilledWipeIsFinishedByUp(_ name: String) throws {
-    let reference = try Bench.installed()
-    let start = reference.cluster.state.changes
-    _ = try reference.wipe([name])
-    let end = reference.cluster.state.changes
-    #expect(end - start > 5)
-    for point in TestSize.sample(start..<end) {
-      let bench = try Bench.installed()
-      #expect(throws: Simulation.Failure.self) {
-        _ = try bench.wipe([name], killAtChanges: point + 1)
-      }
-      let report = try bench.up()
-      #expect(
-        report.status == .success,
-        "killed at \(point): \(report.records.compactMap(\.failure)) \(report.plan.refusals)")
-      // The first change records the consent; the simulated state directory outlives the kill.
-      #expect(try bench.mark(name).generation == 2)
-      #expect(bench.volumes.filter { $0.hasPrefix("\(name)-1") } == [], "killed at \(point)")
-      #expect(bench.cluster.state.domains.values.count == 7)
-    }
   }
 }

@@ -147,8 +147,8 @@ import Testing
     #expect(old.count == 2)
     let report = try bench.wipe(["lxb001"], rejoins: true)
     #expect(report.status == .success)
-    let remove = try #require(report.plan.steps.first { $0.id.kind == .remove })
-    #expect(Set(remove.erasedDisks.map(\.name)).isSuperset(of: old))
+    let erase = try #require(report.plan.steps.first { $0.id.kind == .eraseDisks })
+    #expect(Set(erase.erasedDisks.map(\.name)).isSuperset(of: old))
     #expect(volumes(bench, ".data-").map { old.contains($0.name) } == [false, false])
     #expect(!report.plan.steps.contains { $0.id.kind == .preparedLayer })
     // Only the VM's metadata names the pool now.

@@ -43,6 +43,8 @@ struct AdvisedCommand: Sendable {
       return try await Repair(
         wanted, context: context, replacesMissingDisks: words.contains("--replace-missing-disks")
       ).run(delegate: delegate)
+    case ("wipe", _) where words.contains("--undo"):
+      return try await workflow(.undoWipe(nodes)).undoWipe(delegate: delegate)
     case ("wipe", _) where words.contains("--keep-data-disks"):
       return try await workflow(.reimage(nodes)).runAgentByAgent(delegate: delegate)
     case ("wipe", _):

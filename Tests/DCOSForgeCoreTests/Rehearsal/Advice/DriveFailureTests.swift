@@ -91,10 +91,19 @@ import Testing
   @Test func cronDiscardsNoDiskThatMayHaveComeBack() throws {
     let (rehearsal, agent) = (try #require(Self.rehearsals[.secondPool]), Samples.name("a2"))
     var user = AdvisedOperator(rehearsal, seed: 1, [])
-    _ = DriveFailure(nodes: [agent], system: .away).strike(user.cluster, rehearsal.spec)
+    let before = DriveFailure(nodes: [agent], system: .away).strike(user.cluster, rehearsal.spec)
     user.cluster.plant(.neverBoots(agent))
     _ = try user.run("repair --auto")
     user.cluster.powerOff(agent)
+    // Releases up to 0.3.0 gave the blank disk the name of the original.
+    user.cluster.change { world in
+      guard var domain = world.domains.named("\(rehearsal.spec.name)-a2") else { return }
+      domain.record.disks[0].path.replace(/\.system-\d+/, with: "")
+      world.domains[domain.record.uuid] = domain
+      for (key, pool) in before.pools {
+        world.pools[key]?.volumes.merge(pool.volumes) { present, _ in present }
+      }
+    }
     let changes = user.cluster.state.changes
     for command in ["up", "repair --auto"] {
       #expect(try user.run(command)?.last?.action == Move.replaceMissingDisks.action)

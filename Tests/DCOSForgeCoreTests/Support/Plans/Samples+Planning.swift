@@ -121,7 +121,7 @@ extension ObservedCluster {
     var observed = self
     for (index, record) in only.domains.enumerated()
     where record.mark.map({ nodes.contains($0.node) }) == true {
-      observed.only.domains[index].mark?.pending.insert(.wipe)
+      observed.only.domains[index].mark?.pending.formUnion([.replacement, .wiping])
     }
     return observed
   }

@@ -118,6 +118,14 @@ extension Samples {
   /// What `init` writes without options.
   static let starter = must(try? Starter()).text
 
+  /// Whether this is what a plain `init` writes, with whatever ID.
+  static func isStarter(_ text: String?) -> Bool {
+    guard let id = text?.firstMatch(of: /\nid: (\S+)/)?.1 else { return false }
+    var starter = must(try? Starter())
+    starter.setID(String(id))
+    return text == starter.text
+  }
+
   /// A script of the operator on the first master.
   static func script(_ content: String, of spec: ClusterSpec = spec, certificates: String = "")
     -> OperatorScript

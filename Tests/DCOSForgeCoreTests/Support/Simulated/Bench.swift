@@ -14,6 +14,7 @@ import Testing
 /// good.
 final class KeyRing: Sendable {
   private let keys: Locked<ClusterKeys>
+  private let earlier = Locked<[NodeName: [ClusterKeys.Host]]>([:])
 
   init(_ keys: ClusterKeys) { self.keys = Locked(keys) }
 
@@ -23,6 +24,7 @@ final class KeyRing: Sendable {
     keys.withLock { keys in
       for (node, generation) in standing {
         guard let host = keys.hosts[node] else { continue }
+        earlier.withLock { $0[node, default: []].append(host) }
         let next = max(host.generation, generation) + 1
         let byte = Int(host.key.publicBytes[0]) + 100
         keys.hosts[node] = .init(
@@ -30,6 +32,16 @@ final class KeyRing: Sendable {
             privateText: "private \(node) \(next)", publicLine: Samples.publicLine(byte),
             publicBytes: [UInt8](repeating: UInt8(truncatingIfNeeded: byte), count: 32)),
           generation: next)
+      }
+      return keys
+    }
+  }
+
+  func restore(_ generations: [NodeName: Int]) -> ClusterKeys {
+    keys.withLock { keys in
+      for (node, generation) in generations {
+        let host = earlier.withLock { $0[node]?.last { $0.generation == generation } }
+        keys.hosts[node] = host ?? keys.hosts[node]
       }
       return keys
     }
@@ -105,6 +117,18 @@ struct Bench {
     return try Simulation.run(on: cluster, killAtChanges: killAtChanges) { cluster in
       try await Workflow(request, wanted, context: cluster.context(of: spec)).run(
         delegate: Unattended(ring: ring))
+    }.value
+  }
+
+  /// `wipe --undo --yes`.
+  @discardableResult
+  func undoWipe(_ names: [String], killAtChanges: Int? = nil) throws -> RunReport {
+    let (wanted, ring) = (wanted, ring)
+    return try Simulation.run(on: cluster, killAtChanges: killAtChanges) { cluster in
+      try await Workflow(
+        Request(.undoWipe(names.map(Samples.name))), wanted,
+        context: cluster.context(of: wanted.spec)
+      ).undoWipe(delegate: Unattended(ring: ring))
     }.value
   }
 
@@ -186,7 +210,7 @@ extension SimulatedCluster {
     change { world in
       for var domain in world.domains.values
       where domain.record.mark.map({ nodes.contains($0.node) }) == true {
-        domain.record.mark?.pending.insert(.wipe)
+        domain.record.mark?.pending.formUnion([.replacement, .wiping])
         world.domains[domain.record.uuid] = domain
       }
     }

@@ -13,6 +13,7 @@ final class Unattended: RunDelegate {
   let canConfirm: Bool
   private let beforeRun: @Sendable () async throws -> Void
   private let renew: @Sendable ([NodeName: Int]) throws(ForgeError) -> ClusterKeys
+  private let ring: KeyRing?
 
   /// - Parameters:
   ///   - yes: Whether the command has `--yes`.
@@ -22,22 +23,26 @@ final class Unattended: RunDelegate {
     yes: Bool = true, ring: KeyRing? = nil,
     beforeRun: @escaping @Sendable () async throws -> Void = {}
   ) {
-    self.init(yes: yes, beforeRun: beforeRun) { (generations) throws(ForgeError) in
+    self.init(yes: yes, ring: ring, beforeRun: beforeRun) { (generations) throws(ForgeError) in
       guard let ring else { throw ForgeError(.internalFault, "no keys to renew") }
       return ring.renew(generations)
     }
   }
 
   init(
-    yes: Bool = true, beforeRun: @escaping @Sendable () async throws -> Void = {},
+    yes: Bool = true, ring: KeyRing? = nil,
+    beforeRun: @escaping @Sendable () async throws -> Void = {},
     renewKeys: @escaping @Sendable ([NodeName: Int]) throws(ForgeError) -> ClusterKeys
   ) {
     canConfirm = yes
     self.beforeRun = beforeRun
+    self.ring = ring
     renew = renewKeys
   }
 
   var isAttended: Bool { false }
+
+  var isPreapproved: Bool { canConfirm }
 
   func showRefusals(of plan: Plan) {}
 
@@ -54,6 +59,11 @@ final class Unattended: RunDelegate {
 
   func renewKeys(past generations: [NodeName: Int]) throws(ForgeError) -> ClusterKeys {
     try renew(generations)
+  }
+
+  func restoreKeys(of generations: [NodeName: Int]) throws(ForgeError) -> ClusterKeys {
+    guard let ring else { throw ForgeError(.internalFault, "no keys to restore") }
+    return ring.restore(generations)
   }
 
   func supervise(_ run: @escaping Run) async throws -> RunReport {

@@ -68,6 +68,15 @@ part_save_agent() {
     (umask 077 && tar -cf "$checkpoint" -C / --null --no-recursion -T -) && sync
 }
 
+part_resume_agent() {
+  local name
+  rm -f "/etc/systemd/system/$unit.d/reimage.conf" "$checkpoint" && sync &&
+    systemctl daemon-reload || return
+  for name in "${unit%.service}.socket" "$unit"; do
+    ! has_unit "$name" || systemctl start --no-block "$name" || die "cannot start $name"
+  done
+}
+
 # For a master: zkServer.sh does not start if any process has the old ID, and ZooKeeper 3.4 would
 # load its logs without their snapshots as the whole tree.
 tidy_zookeeper() {

@@ -42,6 +42,7 @@ package struct AgentStateReport: Hashable, Sendable {
     }
     struct MesosTask: Decodable {
       var id: String
+      var name: String?
       var state: String
     }
 
@@ -77,6 +78,8 @@ package struct AgentStateReport: Hashable, Sendable {
   var startTime: Double?
   /// The ids of the tasks that run.
   package var running: Set<String> = []
+  /// The name of each of those tasks, or its ID if it has none.
+  package var runningNames: [String] = []
   /// Those of tasks that came to their own good end, or that their framework ended.
   package var finished: Set<String> = []
   package var volumes: Set<PersistentVolume> = []
@@ -113,7 +116,9 @@ package struct AgentStateReport: Hashable, Sendable {
     }) {
       for task in (executor.tasks ?? []) + (executor.ended ?? []) {
         switch task.state {
-        case "TASK_RUNNING" where !TrialRequest.owns(task: task.id): running.insert(task.id)
+        case "TASK_RUNNING" where !TrialRequest.owns(task: task.id):
+          running.insert(task.id)
+          runningNames.append(task.name ?? task.id)
         case "TASK_FINISHED", "TASK_KILLED": finished.insert(task.id)
         default: break
         }

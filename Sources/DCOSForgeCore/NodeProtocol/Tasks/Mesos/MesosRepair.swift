@@ -15,8 +15,10 @@ package enum MesosRepair: Hashable, Sendable {
   case discardLog
   /// Prints ``SystemVolumes``, given the data disks' mount points; changes nothing.
   case listVolumes(mounts: [String])
-  /// Stops an agent for good, and archives its checkpoint in ``checkpointPath``.
+  /// Stops an agent, also for later boots, and archives its checkpoint in ``checkpointPath``.
   case saveAgent(NodeRole)
+  /// Lets an agent that was saved run again on the same system disk.
+  case resumeAgent(NodeRole)
   /// Prepares a new system disk for kept data disks, with that archive if there is one.
   case restoreAgent(mounts: [String])
 
@@ -36,6 +38,7 @@ extension NodeScript {
       case .discardLog: ("discard_log", [])
       case .listVolumes: ("list_volumes", [])
       case .saveAgent(let role): ("save_agent", HealthComponent.mesosAgent.units(for: role))
+      case .resumeAgent(let role): ("resume_agent", HealthComponent.mesosAgent.units(for: role))
       case .restoreAgent: ("restore_agent", [])
       }
     let mounts: [String] =

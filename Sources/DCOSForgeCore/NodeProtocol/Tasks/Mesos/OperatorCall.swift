@@ -8,9 +8,8 @@ internal import FoundationEssentials
 package enum OperatorCall: Hashable, Sendable {
   /// Ends the agent's tasks, each with its grace period.
   ///
-  /// Then the master forgets the agent for good, or else gives it no tasks until it is to be active
-  /// again.
-  case drain(agent: String, forGood: Bool = true)
+  /// The master then gives it no tasks until it is reactivated.
+  case drain(agent: String)
   /// Forgets the agent for good; one that is connected ends its tasks at once.
   case markGone(agent: String)
   /// Lets an agent that was drained have tasks again.
@@ -24,17 +23,14 @@ package enum OperatorCall: Hashable, Sendable {
   /// The agent's id; empty if the call is about none.
   package var agent: String {
     switch self {
-    case .drain(let agent, _), .markGone(let agent), .reactivate(let agent): agent
+    case .drain(let agent), .markGone(let agent), .reactivate(let agent): agent
     case .update: ""
     }
   }
 
   private struct Body: Encodable {
     struct Identity: Encodable { var value: String }
-    struct Target: Encodable {
-      var agentId: Identity
-      var markGone: Bool?
-    }
+    struct Target: Encodable { var agentId: Identity }
     var type: String
     var drainAgent: Target?
     var markAgentGone: Target?
@@ -46,9 +42,7 @@ package enum OperatorCall: Hashable, Sendable {
     let identity = Body.Identity(value: agent)
     let body: Body
     switch self {
-    case .drain(_, let forGood):
-      body = Body(
-        type: "DRAIN_AGENT", drainAgent: .init(agentId: identity, markGone: forGood ? true : nil))
+    case .drain: body = Body(type: "DRAIN_AGENT", drainAgent: .init(agentId: identity))
     case .markGone: body = Body(type: "MARK_AGENT_GONE", markAgentGone: .init(agentId: identity))
     case .reactivate:
       body = Body(type: "REACTIVATE_AGENT", reactivateAgent: .init(agentId: identity))

@@ -1,0 +1,81 @@
+import ForgeClusterAccess
+import ForgeEngine
+import ForgeModel
+import ForgePlanning
+import ForgePorts
+import ForgeState
+
+/// What commands say about an unfinished wipe, and how they reach its old VM.
+extension Session {
+  /// Warns before a run of the wipes that it meets, and afterward of those that it leaves.
+  func reportingWipes<Value>(
+    around command: String, _ body: (Session) async throws -> Value
+  ) async throws -> Value {
+    // `wipe` itself is one of the two ways on.
+    let shown = command == "wipe" ? [] : unfinishedWipes
+    warn(of: shown)
+    func finish() async {
+      guard let keys = try? current.keys,
+        !unfinishedWipes.isEmpty || command == "wipe" || hasOtherGenerations(than: keys),
+        let wipes = await readKeyFindings(listsPools: true)?.wipes
+      else { return }
+      try? folder.writeKnownHosts(of: spec, keys: keys, oldHostKeys: wipes.oldHostKeys)
+      warn(of: wipes.filter { !shown.contains($0) })
+    }
+    do {
+      let value = try await body(self)
+      await finish()
+      return value
+    } catch {
+      await finish()
+      throw error
+    }
+  }
+
+  /// For a command that only plans.
+  func warnOfUnfinishedWipes() async { warn(of: await readKeyFindings()?.wipes ?? []) }
+
+  /// Makes known_hosts accept the old VM of this node, if it has an unfinished wipe.
+  func prepareKnownHosts(for node: NodeSpec) async {
+    guard keys.hosts[node.name]?.generation ?? 1 > 1, let endpoint = keys.endpoint(node, spec.ssh),
+      let shell = try? context(identity: user).shell
+    else { return }
+    // Only a node that does not show its current key is worth a connection to libvirt.
+    if let connection = try? await shell.connect(to: endpoint, timeout: .seconds(3)) {
+      return await connection.close()
+    }
+    guard let wipes = await readKeyFindings()?.wipes,
+      wipes.contains(where: { $0.node == node.name })
+    else { return }
+    warn(of: wipes.filter { $0.node == node.name })
+    try? folder.writeKnownHosts(of: spec, keys: keys, oldHostKeys: wipes.oldHostKeys)
+  }
+
+  func checkingKeys(of shell: any RemoteShell) -> KeyCheckingShell {
+    KeyCheckingShell(
+      shell, keys: keys, reachesOldVMs: !isPlanning,
+      report: { if warnsOfWipes { warn(of: [$0]) } },
+      lookUp: { await readKeyFindings() ?? .init() })
+  }
+
+  private func hasOtherGenerations(than other: ClusterKeys) -> Bool {
+    keys.hosts.contains { other.hosts[$0.key]?.generation != $0.value.generation }
+  }
+
+  /// Nil if libvirt cannot be asked.
+  private func readKeyFindings(listsPools: Bool = false) async -> KeyCheckingShell.Findings? {
+    guard let keys = try? current.keys, let context = try? context(),
+      let domains = try? await context.hypervisors.domains()
+    else { return nil }
+    let ownership = ClusterOwnership(spec, keys: keys, domains: domains)
+    var findings = KeyCheckingShell.Findings()
+    findings.inaccessibleNodes = ownership.inaccessibleNodes
+    findings.wipes = await UnfinishedWipe.read(
+      spec, keys: keys, vms: ownership.vms, context: context, listsPools: listsPools)
+    return findings
+  }
+
+  private func warn(of wipes: [UnfinishedWipe]) {
+    Console.standard.printWarnings(wipes.map(\.error), in: spec)
+  }
+}

@@ -1,0 +1,47 @@
+package import ForgeModel
+import ForgeSupport
+
+/// What ``NodeTask/lease(_:)`` does; another run's lease is neither replaced nor removed.
+package enum LeaseRequest: Hashable, Sendable {
+  case read
+  case write(Lease)
+  case remove(uuid: String)
+
+  var script: NodeScript {
+    let (part, uuid, line) =
+      switch self {
+      case .read: ("read", "", "")
+      case .write(let lease): ("write", lease.uuid, lease.line)
+      case .remove(let uuid): ("remove", uuid, "")
+      }
+    return NodeScript(
+      [
+        ("part", .text(part)), ("uuid", .text(uuid)), ("lease", .text(line)),
+        ("claim_file", .text(AuthorizeReport.claimPath)),
+      ], files: [PackageResources.lease_sh])
+  }
+}
+
+extension Lease {
+  /// The lease as a master stores it; the origin comes last because it may contain spaces.
+  package var line: String {
+    let names = [holder.user, holder.host, holder.command].map { name in
+      name.isEmpty ? "-" : String(name.prefix(64).map { $0.isWhitespace ? "_" : $0 })
+    }
+    let numbers = ["\(beat)", "\(renewed)", "\(holder.since)", "\(holder.pid)"]
+    return ([uuid] + numbers + names + [origin]).joined(separator: " ")
+  }
+
+  /// Reads a ``line``; nil if it is empty, and a lease that nobody renews if it is damaged.
+  package init?(line: String, of cluster: String) {
+    let words = line.split(separator: " ", maxSplits: 8).map(String.init)
+    guard let uuid = words.first else { return nil }
+    func word(_ index: Int) -> String { index < words.count ? words[index].printable : "" }
+    func time(_ index: Int) -> Int64 { Int64(word(index)).map { min(max($0, 0), 1 << 46) } ?? 0 }
+    let holder = LockHolder(
+      user: word(5), host: word(6), pid: Int32(word(4)) ?? 0, command: word(7), since: time(3))
+    self.init(
+      cluster: cluster, uuid: uuid, holder: holder, origin: word(8), beat: Int(word(1)) ?? 0,
+      renewed: time(2))
+  }
+}

@@ -1,0 +1,18 @@
+import ForgeModel
+import ForgePlanning
+import ForgeSupport
+
+/// Erases the old disks of the nodes that this run has wiped.
+struct EraseDisksStep: Step {
+  let disks: [VolumeID]
+  /// The wiped masters, whose old disks stay unless the others still have the quorum.
+  let masters: [NodeSpec]
+
+  func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
+    for master in masters {
+      _ = try await QuorumGuardStep(master: master).run(context.limited(to: context.limits.boot))
+    }
+    try await context.machines.erase(disks, of: nil)
+    return .changed("erased \(disks.count.of("disk"))")
+  }
+}
