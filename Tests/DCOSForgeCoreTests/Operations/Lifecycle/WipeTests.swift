@@ -194,7 +194,10 @@ import Testing
     let order = record(bench)
     let leader = try #require(
       bench.cluster.state.nodes.first { $0.address == bench.cluster.state.ensemble.mesosLeader })
-    try bench.wipe([leader.name.description, "lxb002"], rejoins: true).check()
+    let report = try bench.wipe([leader.name.description, "lxb002"], rejoins: true)
+    try report.check()
+    let removal = try #require(report.plan.steps.first { $0.id == StepID(.remove, leader.name) })
+    #expect(removal.requires.contains(StepID(.drain, Samples.name("lxb002"))))
     #expect(order.withLock(\.self) == ["destroyed", "destroyed", "gone", "erased", "erased"])
   }
 
@@ -220,6 +223,16 @@ import Testing
     let order = record(bench)
     try bench.wipe(["lxb001"]).check()
     #expect(order.withLock(\.self) == ["destroyed", "refused", "refused", "gone", "erased"])
+  }
+
+  @Test func aDrainThatTheLeaderRefusesIsRepeatedBeforeTheVMIsRemoved() throws {
+    var spec = Samples.spec
+    spec.dcos.version = DCOSVersion(2, 0, 0)
+    let bench = try Bench.installed(spec)
+    bench.cluster.plant(.callRefused, .callRefused)
+    let order = record(bench)
+    try bench.wipe(["lxb001"]).check()
+    #expect(order.withLock(\.self) == ["refused", "refused", "destroyed", "gone", "erased"])
   }
 
   /// A leader that is new lists an agent only once it has come back to it.
