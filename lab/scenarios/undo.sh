@@ -49,6 +49,7 @@ lines_read() {
 }
 
 stage_question() {
+  # shellcheck disable=SC2016
   expect 0 "Marathon accepts /db, with a persistent volume" \
     marathon apps -H 'Content-Type: application/json' -d '{"id": "/db", "cpus": 0.1, "mem": 16,
       "cmd": "touch data/log; echo read $(wc -l <data/log) >>data/log; sync; exec sleep 86400",
