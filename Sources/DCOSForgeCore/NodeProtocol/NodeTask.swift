@@ -69,7 +69,7 @@ package enum NodeTask: Hashable, Sendable {
   /// Marks a node of an imported cluster as managed, with the inputs of its DC/OS; prints
   /// ``AuthorizeReport``.
   case claim(Adoption)
-  /// Reads or changes an imported cluster's lease on a master; a ``MaintenanceReport`` has its line.
+  /// Reads or changes an imported cluster's lease on a master, and prints it.
   case lease(LeaseRequest)
   /// Compares what an unmanaged bootstrap node serves with what this master runs.
   case inspectServed(url: String)

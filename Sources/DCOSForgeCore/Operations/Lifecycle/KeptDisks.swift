@@ -51,7 +51,7 @@ package struct KeptDisks: Sendable {
     }
   }
 
-  /// Erases the kept disks of these names, each a volume's or a node's; nil selects all, but no layer.
+  /// Erases the kept disks of these volumes or nodes; nil selects all of them except layers.
   ///
   /// An agent is marked gone with its last disk; `keys` are for reaching the masters.
   package func delete(_ names: [String]?, keys: ClusterKeys, delegate: some RunDelegate)

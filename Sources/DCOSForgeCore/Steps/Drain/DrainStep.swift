@@ -28,7 +28,7 @@ struct DrainStep: Step {
           return .finish
         }
         // Marathon gives up a volume only when its task ends as TASK_GONE_BY_OPERATOR
-        // (`InstanceUpdater.scala`), and marking an agent gone sends that for no task that has ended.
+        // (`InstanceUpdater.scala`), which Mesos does not send for a task that a drain has ended.
         guard !erasesDisks || listed.volumes.isEmpty else {
           outcome = .unchanged("not drained, because it has persistent volumes")
           return .finish

@@ -5,7 +5,7 @@ import ForgeModel
 import ForgePlanning
 import ForgePorts
 
-/// Verifies, right before a master's VM or disks are deleted, that the remaining masters keep the quorum.
+/// Verifies that the other masters keep the quorum, right before one loses its VM or its disks.
 ///
 /// Waits for masters that are still starting.
 struct QuorumGuardStep: Step {

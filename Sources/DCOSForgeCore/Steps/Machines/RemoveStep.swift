@@ -37,7 +37,7 @@ struct RemoveStep: Step {
 
   /// Saves the guest's recent writes, if it answers, because the node may return to these disks.
   ///
-  /// A shutdown would not do: its agent could report the end of tasks that ``DrainStep`` has spared.
+  /// In a shutdown, its agent could report the end of the tasks that ``DrainStep`` has spared.
   private func flushDisks(of vm: Provisioner.VM, _ context: StepContext) async {
     guard vm.record.state == .running, vm.mark.hasAnswered,
       let hostKey = vm.mark.parts[.hostKey].flatMap(HostKey.publicKey)
