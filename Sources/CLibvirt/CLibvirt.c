@@ -263,6 +263,11 @@ int clv_network_define(
   POINTER(libvirt.virNetworkDefineXMLFlags(connection, xml, VIR_NETWORK_DEFINE_VALIDATE));
 }
 
+int clv_network_create(
+  virConnectPtr connection, const char *xml, virNetworkPtr *out, clv_error *error) {
+  POINTER(libvirt.virNetworkCreateXML(connection, xml));
+}
+
 const char *clv_network_name(virNetworkPtr network) { return libvirt.virNetworkGetName(network); }
 
 int clv_network_uuid(virNetworkPtr network, char *out, clv_error *error) {
@@ -271,6 +276,21 @@ int clv_network_uuid(virNetworkPtr network, char *out, clv_error *error) {
 
 int clv_network_xml(virNetworkPtr network, char **out, clv_error *error) {
   POINTER(libvirt.virNetworkGetXMLDesc(network, 0));
+}
+
+int clv_network_ports(
+  virNetworkPtr network, void *context, void (*found)(void *context, const char *uuid),
+  clv_error *error) {
+  virNetworkPortPtr *ports = NULL;
+  int count = libvirt.virNetworkListAllPorts(network, &ports, 0);
+  if (count < 0) return clv_failed(error);
+  for (int i = 0; i < count; i++) {
+    char uuid[VIR_UUID_STRING_BUFLEN];
+    if (libvirt.virNetworkPortGetUUIDString(ports[i], uuid) == 0) found(context, uuid);
+    libvirt.virNetworkPortFree(ports[i]);
+  }
+  free(ports);
+  return 0;
 }
 
 int clv_network_is_active(virNetworkPtr network, clv_error *error) {

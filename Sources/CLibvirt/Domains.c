@@ -159,8 +159,8 @@ int clv_snapshot_delete(virDomainPtr domain, const char *name, clv_error *error)
 int clv_domain_undefine(virDomainPtr domain, clv_error *error) {
   unsigned flags = VIR_DOMAIN_UNDEFINE_MANAGED_SAVE | VIR_DOMAIN_UNDEFINE_SNAPSHOTS_METADATA;
   int result = libvirt.virDomainUndefineFlags(
-    domain, flags | VIR_DOMAIN_UNDEFINE_CHECKPOINTS_METADATA);
-  // A driver without checkpoints knows no flag for them.
+    domain, flags | VIR_DOMAIN_UNDEFINE_CHECKPOINTS_METADATA | VIR_DOMAIN_UNDEFINE_KEEP_NVRAM);
+  // A driver without checkpoints or UEFI knows no flags for them.
   if (result < 0 && libvirt.virGetLastErrorCode() == VIR_ERR_INVALID_ARG)
     result = libvirt.virDomainUndefineFlags(domain, flags);
   return number(result, error);

@@ -31,6 +31,8 @@
   F(virNetworkCreate) F(virNetworkDefineXMLFlags) F(virNetworkDestroy) F(virNetworkFree) \
   F(virNetworkGetName) F(virNetworkGetUUIDString) F(virNetworkGetXMLDesc) F(virNetworkIsActive) \
   F(virNetworkLookupByUUIDString) F(virNetworkSetAutostart) F(virNetworkUndefine) \
+  F(virNetworkCreateXML) \
+  F(virNetworkListAllPorts) F(virNetworkPortFree) F(virNetworkPortGetUUIDString) \
   F(virNetworkUpdate) F(virNodeGetFreeMemory) F(virNodeGetInfo) F(virNodeGetMemoryStats) \
   F(virSetErrorFunc) F(virStoragePoolBuild) F(virStoragePoolCreate) F(virStoragePoolCreateXML) \
   F(virStoragePoolDefineXML) F(virStoragePoolDelete) F(virStoragePoolDestroy) \

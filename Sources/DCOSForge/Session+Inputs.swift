@@ -18,7 +18,8 @@ extension Session {
     // Before anything is downloaded.
     try readConfiguration(into: &wanted, isRequired: !repairs)
     await read([.image, .installer, .nginxArchive], into: &wanted, downloading: false)
-    let images = wanted.missing.isEmpty ? nil : try await imagesInUse()
+    let downloads = !repairs && wanted.missing.values.contains(where: \.isDownloadable)
+    let images = wanted.missing.isEmpty ? nil : try await imagesInUse(needsAllHosts: downloads)
     let isNew = images == nil && !repairs
     let due = InputFile.allCases.filter { file in
       guard wanted.missing[file]?.isDownloadable == true, !repairs else { return false }
@@ -31,7 +32,9 @@ extension Session {
       source(of: file).map { FileManager.default.fileExists(atPath: $0.source.location) } ?? true
     }
     if !faults.isEmpty, isNew || !repairs && isInvalid {
-      throw Faults(errors: faults)
+      // A file that only awaits its download is no fault beside the others.
+      let real = InputFile.allCases.compactMap { wanted.missing[$0] }.filter { !$0.isDownloadable }
+      throw Faults(errors: real.isEmpty ? faults : real.map(\.error))
     }
     // VMs from the operator's own file do not change to `image.name` because that file is gone.
     let named = CloudImage.allCases.compactMap(\.source.sha256?.description)
@@ -47,6 +50,12 @@ extension Session {
     wanted.bootFaults = await BootFiles.faults(of: spec)
     wanted.isFromFile = !file.isBuiltIn
     wanted.workstation = await Workstation.current()
+    // A named socket may lead to a daemon that sees other mounts.
+    for hypervisor in spec.hypervisors where !hypervisor.uri.contains("socket=") {
+      let directory = DirectoryInfo(path: ClusterIdentity(spec).pool(on: hypervisor).path)
+      wanted.workstation?.poolObstacles[hypervisor.name] = directory.obstacleToPool(of: hypervisor)
+    }
+    if repairs { wanted.workstation = await wanted.workstation?.withClock() }
     return wanted
   }
 
@@ -86,15 +95,19 @@ extension Session {
   }
 
   /// The images in the VMs' metadata; nil if no reachable hypervisor has anything of the cluster.
-  private func imagesInUse() async throws(ForgeError) -> [String]? {
+  ///
+  /// With `needsAllHosts` it throws what the plan would, so that no download is in vain.
+  private func imagesInUse(needsAllHosts: Bool) async throws(ForgeError) -> [String]? {
     guard spec.imported == nil else { return [] }
     let identity = ClusterIdentity(spec)
-    let found = try await context().hypervisors.onEach {
+    let answers = try await context().hypervisors.onEach {
       (_, hypervisor) async throws(ForgeError) -> [String]? in
       let vms = identity.owned(among: try await hypervisor.domains())
       let hasPool = try await hypervisor.pools().contains { $0.uuid == identity.poolUUID }
       return vms.isEmpty && !hasPool ? nil : vms.compactMap { $0.mark.parts[.image] }
-    }.values.compactMap { try? $0.get() }
+    }
+    for name in answers.keys.sorted() where needsAllHosts { _ = try answers[name]?.get() }
+    let found = answers.values.compactMap { try? $0.get() }
     return found.isEmpty ? nil : Array(found.joined())
   }
 

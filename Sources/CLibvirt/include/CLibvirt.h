@@ -61,9 +61,16 @@ CLV_CHECKED int clv_network(
 /// Defines after validation against libvirt's schema.
 CLV_CHECKED int clv_network_define(
   virConnectPtr connection, const char *xml, virNetworkPtr *out, clv_error *error);
+/// Starts a transient network.
+CLV_CHECKED int clv_network_create(
+  virConnectPtr connection, const char *xml, virNetworkPtr *out, clv_error *error);
 const char *clv_network_name(virNetworkPtr network);
 CLV_CHECKED int clv_network_uuid(virNetworkPtr network, char *out, clv_error *error);
 CLV_CHECKED int clv_network_xml(virNetworkPtr network, char **out, clv_error *error);
+/// Gives the UUID of each port of an active network to `found`.
+CLV_CHECKED int clv_network_ports(
+  virNetworkPtr network, void *context, void (*found)(void *context, const char *uuid),
+  clv_error *error);
 CLV_CHECKED int clv_network_is_active(virNetworkPtr network, clv_error *error);
 CLV_CHECKED int clv_network_autostart(virNetworkPtr network, clv_error *error);
 CLV_CHECKED int clv_network_start(virNetworkPtr network, clv_error *error);

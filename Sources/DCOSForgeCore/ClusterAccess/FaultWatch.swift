@@ -21,7 +21,7 @@ package struct FaultWatch {
   private static let journalsPerCheck = 5
   /// These must show in two checks in a row.
   private static let states: Set<FaultCode> = [
-    .machineGone, .machineOff, .machinePaused, .machineCrashed, .linkDown, .readOnly,
+    .machineGone, .machineOff, .machinePaused, .machineCrashed, .linkDown, .vmDetached, .readOnly,
     .ioError, .replicatedLogLost,
   ]
   /// Known faults with which a service fails on every start.

@@ -118,6 +118,7 @@ package struct HealthReader: Sendable {
     for (name, error) in ownership?.inaccessibleNodes ?? [:] {
       if case .failure? = outcomes[name] { outcomes[name] = .failure(error) }
     }
+    let reviews = await reviewHosts(vms.values.compactMap(\.record), after: outcomes)
     for name in outcomes.keys.sorted() {
       guard let outcome = outcomes[name] else { continue }
       var observation = NodeObservation(
@@ -125,6 +126,9 @@ package struct HealthReader: Sendable {
         exchange: try? outcome.get().1)
       observation.hypervisor = vms[name]?.record?.hypervisor ?? ""
       observation.isLinkDown = vms[name]?.record?.isLinkDown ?? false
+      observation.hostFault = vms[name]?.record.flatMap {
+        reviews[$0.hypervisor]?.fault(of: $0, isSilent: observation.isSilent)
+      }
       observation.knownAddresses = await otherAddresses(of: vms[name]?.record, observation)
       observations[name] = observation
     }
@@ -232,6 +236,35 @@ package struct HealthReader: Sendable {
     let vms = Dictionary(uniqueKeysWithValues: pairs)
     lastListing.withLock { $0 = (found, errors, vms) }
     return vms
+  }
+
+  /// By hypervisor. A host whose VMs all answer is asked only if it should forward their packets.
+  private func reviewHosts<Reading>(
+    _ vms: [DomainRecord], after outcomes: [NodeName: Result<Reading, ForgeError>]
+  ) async -> [String: HostReview] {
+    let identity = ClusterIdentity(spec)
+    let byHost = Dictionary(grouping: vms, by: \.hypervisor)
+    let unread = Set(outcomes.filter { (try? $0.value.get()) == nil }.keys)
+    return await context.hypervisors.onEach {
+      (name, hypervisor) async throws(ForgeError) -> HostReview? in
+      let vms = byHost[name, default: []]
+      let silent = vms.filter { $0.mark.map { unread.contains($0.node) } ?? false }
+      let isLocalNAT = spec.network.mode == .nat && vms.contains { $0.tapDevice != nil }
+      var network: NetworkRecord?
+      if silent.contains(where: { $0.isDetached || $0.tapDevice != nil }) || isLocalNAT {
+        network = try await hypervisor.networks().first { $0.uuid == identity.networkUUID }
+      }
+      var pool: PoolRecord?
+      var freeSpace: ByteCount?
+      if !runsChecks, silent.contains(where: { $0.state != .running }) {
+        pool = try await hypervisor.pools().first { $0.uuid == identity.poolUUID }
+        if silent.contains(where: { $0.state == .paused }) {
+          freeSpace = try await hypervisor.poolContents(uuid: identity.poolUUID)?.available
+        }
+      }
+      return HostReview(
+        spec.network, on: name, network: network, pool: pool, freeSpace: freeSpace, vms: vms)
+    }.compactMapValues { try? $0.get() }
   }
 
   /// What the loss of one of several hosts would do; nil if a host is unreachable.

@@ -39,7 +39,7 @@ extension LossGate {
 
   /// Starts or resumes an existing VM, with its network link up.
   package func start(_ vm: DomainRecord) async throws(ForgeError) {
-    if vm.state != .running || vm.isLinkDown {
+    if vm.state != .running || vm.isDisconnected {
       try await usage.checkNetwork { $0.refusal(starting: vm) }
       for disk in vm.disks where !disk.isReadOnly {
         try await usage.checkDisks(on: vm.hypervisor) {
@@ -48,6 +48,7 @@ extension LossGate {
       }
     }
     let hypervisor = try context.hypervisors.named(vm.hypervisor)
+    if vm.isDetached { try await hypervisor.reattach(uuid: vm.uuid) }
     if vm.isLinkDown { try await hypervisor.setLinkUp(uuid: vm.uuid) }
     try await hypervisor.startDomain(uuid: vm.uuid)
   }

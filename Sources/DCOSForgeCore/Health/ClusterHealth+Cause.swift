@@ -4,6 +4,10 @@ import ForgeModel
 /// Which failure explains the verdict, and which others follow from it.
 extension ClusterHealth {
   func rootCause(hasZooKeeperQuorum: Bool) -> HealthCause? {
+    // The host comes first: whatever the nodes report may follow from it.
+    if let node = nodes.first(where: { $0.role == .master && $0.hostFault?.state == .fail }) {
+      return HealthCause(node: node.node, component: .machine)
+    }
     let outage =
       verdict == .down ? causeOfOutage(hasZooKeeperQuorum ? .mesosMaster : .exhibitor) : nil
     guard let first = outage ?? firstFailure(where: { _, _ in true }) else { return nil }
@@ -60,14 +64,24 @@ extension ClusterHealth {
   ///
   /// They are what it explains on its own node, and, when it is on a master, DC/OS's parts
   /// elsewhere: those that come later on other masters, and those on agents. Agents do not wait
-  /// for each other. Machines of one silent host wait together.
+  /// for each other. Machines of one silent host wait together, as do those with one host fault.
   static func mark(_ nodes: inout [NodeHealth], waitingOn cause: HealthCause) {
     let causeIsMaster = nodes.contains {
       $0.node == cause.node && $0.tier(of: cause.component) == .master
     }
     let silentHost = nodes.lazy.filter { $0.node == cause.node && $0.hasSilentHost }
       .map(\.machine).first
+    let hostFault = nodes.first { $0.node == cause.node && cause.component == .machine }?.hostFault
     for index in nodes.indices {
+      if hostFault?.state == .fail, nodes[index].hostFault == hostFault,
+        nodes[index].node != cause.node
+      {
+        for part in nodes[index].components.indices
+        where !nodes[index].components[part].state.isGood {
+          nodes[index].components[part].waitsOn = cause
+        }
+        continue
+      }
       for part in nodes[index].components.indices
       where nodes[index].components[part].state == .fail {
         let component = nodes[index].components[part].component

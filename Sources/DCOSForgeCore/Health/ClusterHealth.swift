@@ -43,6 +43,8 @@ package struct ClusterHealth: Hashable, Sendable {
   package var obstacle: ForgeError?
   /// The run that holds the lease; read only if the cluster is unhealthy.
   package var run: LockHolder?
+  /// Whether most clocks are more than a minute behind this machine's.
+  package var lagsWorkstation = false
   /// Whether the VMs' metadata shows that no `up` has finished yet.
   package var isNew = false
   /// For each node whose wipe is unfinished: what is left of it, and the ways on.
@@ -58,7 +60,7 @@ extension ClusterHealth {
     let masters = nodes.filter { $0.role == .master }
     let ordered =
       masters + nodes.filter(\.role.isAgent) + nodes.filter { $0.role == .bootstrap }
-    let clocks = ClockComparison(ordered.compactMap { observations[$0.name]?.clockOffset })
+    let clocks = ClockComparison(ordered.compactMap { observations[$0.name] })
     let neighbours = Self.neighbours(observations)
     let conflicts = Self.addressConflicts(observations, neighbours, nodes: ordered)
     let addresses = nodes.map(\.address).sorted()
@@ -86,6 +88,7 @@ extension ClusterHealth {
     let isHealthy = !health.isEmpty && health.allSatisfy(\.state.isGood)
     self.init(
       verdict: outage ?? (isHealthy ? .healthy : .degraded), nodes: health)
+    lagsWorkstation = clocks.offsetFromWorkstation ?? 0 < 0
     firstCause = isHealthy ? nil : rootCause(hasZooKeeperQuorum: plane.hasZooKeeperQuorum)
     if let firstCause { Self.mark(&self.nodes, waitingOn: firstCause) }
   }
@@ -173,12 +176,14 @@ extension ClusterHealth {
     return "\(verdict.rawValue): \(firstCause): \(component.evidence)"
   }
 
-  /// The warnings that tasks, a failover or an installation would fail.
+  /// The warnings about the host or the clocks, and that tasks, a failover or an installation would
+  /// fail.
   package var risks: [ComponentHealth] {
     nodes.flatMap { node in
       node.components.filter {
         $0.state == .warn
-          && [.connectivity, .frameworks, .taskLaunch, .installer].contains($0.component)
+          && [.machine, .clock, .connectivity, .frameworks, .taskLaunch, .installer]
+            .contains($0.component)
       }
     }
   }

@@ -74,6 +74,7 @@ struct Connectivity {
     var isIncomplete = false
     for knock in source.report.knocks {
       guard let target = peers[knock.server], target.spec.name != node.node else { continue }
+      if knock.lostPacketSize != nil { continue }
       var path = BlockedPath(target: target, number: knock.port, reason: "")
       guard knock.isRefused ? wasListening(path, for: source) : wouldAnswer(path) else { continue }
       let reason =
@@ -103,6 +104,32 @@ struct Connectivity {
     } else if isIncomplete {
       node.add(source.report.timedOut("a TCP probe"), to: .connectivity)
     }
+    markLargePacketLoss(&node, source)
+  }
+
+  /// Mesos's pings still pass, so agents stay registered while larger messages never arrive.
+  private func markLargePacketLoss(_ node: inout NodeHealth, _ source: Peer) {
+    let knocks = source.report.knocks.filter { $0.lostPacketSize != nil }
+    let targets = knocks.compactMap { peers[$0.server] }
+    guard let mtu = knocks.first?.lostPacketSize, !targets.isEmpty else { return }
+    let masters = targets.filter { $0.spec.role == .master }
+    // The loss is not one of a port, so it stops every store.
+    for master in masters {
+      node.replicas?.blocked[master.spec.name, default: []] += ReplicatedStore.allCases.flatMap(
+        \.ports)
+    }
+    let involvesLeader = ([source] + targets).contains {
+      $0.report.masterMetrics?.isElected == true
+    }
+    let state: HealthState = involvesLeader ? .fail : .warn
+    guard state > node[.connectivity]?.state ?? .ok else { return }
+    let isBetweenMasters = source.spec.role == .master && !masters.isEmpty
+    node.isCutOffFromMaster = involvesLeader && isBetweenMasters
+    let cost = isBetweenMasters ? "the masters cannot replicate" : "large tasks cannot start"
+    let seen =
+      "small packets pass to and from \(targets.map(\.spec.name).nodeSet), but large ones do "
+      + "not: the path's MTU is below the node's \(mtu)" + (involvesLeader ? ", so \(cost)" : "")
+    node.add(Observation(state, seen, [.pathMTU]), to: .connectivity)
   }
 
   /// Whether a refusal must have come from a filter.

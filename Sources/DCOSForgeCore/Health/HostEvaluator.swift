@@ -24,23 +24,18 @@ struct HostEvaluator {
   }
 
   private var machine: Observation {
-    switch seen.machine {
+    let host = seen.hostFault.map { Observation($0.state, $0.text, [$0.code]) }
+    return switch seen.machine {
+    case .domain where host?.state == .fail: host ?? .ok()
     case .domain(let state):
-      state.fault(isLinkDown: seen.isLinkDown).map { .fail($0.text, $0.code) } ?? .ok("running")
+      state.fault(isLinkDown: seen.isLinkDown).map { .fail($0.text, $0.code) } ?? host
+        ?? .ok("running")
     case .absent: .fail("the VM does not exist", .machineGone)
     case .foreign: .fail("a VM with this name is not managed by this cluster", .machineForeign)
     case .existing: .ok("existing machine")
     // Neither its host answers nor the machine itself.
-    case .unknown(let why): Observation(isSilent ? .fail : .unknown, why, [.libvirtOutOfReach])
+    case .unknown(let why): Observation(seen.isSilent ? .fail : .unknown, why, [.libvirtOutOfReach])
     }
-  }
-
-  /// Whether nobody answers there: a refused login or another host key is an answer.
-  private var isSilent: Bool {
-    guard case .failure(let error) = seen.reading, error.category == .unreachable else {
-      return false
-    }
-    return ![.loginRefused, .sshThrottled, .hostKeyChanged].contains(error.code)
   }
 
   private var isOff: Bool {
@@ -124,7 +119,7 @@ struct HostEvaluator {
   private func inside(_ component: HealthComponent) -> Observation {
     guard case .success(let reading) = seen.reading else { return .unknown("was not queried") }
     return switch component {
-    case .clock: clock(reading)
+    case .clock: clocks.observation(of: reading, offset: seen.clockOffset)
     case .disk: disk(reading)
     case .docker: docker(reading)
     case .firewall:
@@ -145,23 +140,6 @@ struct HostEvaluator {
     return .warn(
       "dcos_install.sh is not served (\(answer?.observation ?? "timed out")): no node can be "
         + "installed or upgraded", .installationNotServed)
-  }
-
-  private func clock(_ reading: HealthReport) -> Observation {
-    if let error = clocks.error(of: seen.clockOffset) {
-      let seconds = Double(abs(error) / 100) / 10
-      return .fail(
-        "at least \(seconds) s \(error > 0 ? "ahead of" : "behind") the other nodes", .clockApart)
-    }
-    guard let clock = reading.clock, reading.time != nil else {
-      return reading.failures[.timedatectl]?.failure(of: "timedatectl") ?? .unknown("was not read")
-    }
-    // The cluster's own time server trusts itself; the kernel's flag says nothing there.
-    if clock.isGood || clock.source == ClockRecord.local { return .ok(clock.source) }
-    let error = clock.errorMilliseconds.map { ", error \(Int($0)) ms" } ?? ""
-    return clock.isSynchronised
-      ? .fail("too inaccurate\(error), source: \(clock.source)", .clockInaccurate)
-      : .fail("not synchronized\(error), source: \(clock.source)", .clockUnsynchronised)
   }
 
   /// Below this share of blocks or inodes a file system counts as full, in per cent; and as nearly

@@ -195,7 +195,7 @@ package enum KnownFaults {
   package static let all: [KnownFault] =
     [
       hosts, kvm, downloads, packages, machines, nodes, journals, upgrades, services, mesos,
-      building,
+      building, workstation,
     ].flatMap(\.self)
 
   /// The entry of that name.
@@ -220,11 +220,18 @@ package enum KnownFaults {
   package static func of(_ error: ForgeError) -> KnownFault? {
     let findings = error.findings.map { "\($0.check) \($0.detail)" }
     let output = findings.isEmpty ? error.observed : findings.joined(separator: "\n")
+    let coded = error.code.flatMap { named($0.rawValue) }
+    // Programs say the same on every machine, so a sign counts only for the machine that failed.
+    if error.category == .configuration || workstation.contains(where: { $0.id == coded?.id }) {
+      return coded
+    }
     // What a program says of itself is more particular than what is seen of it from outside.
-    let places: [KnownFault.Sign.Place] =
-      error.category == .hypervisor ? [.hypervisorError, .error] : [.error]
-    return all.first { fault in places.contains { fault.matches(output, in: $0) } }
-      ?? error.code.flatMap { named($0.rawValue) }
+    guard error.category == .hypervisor else {
+      return all.first { $0.matches(output, in: .error) } ?? coded
+    }
+    return (hosts + kvm).first {
+      $0.matches(output, in: .hypervisorError) || $0.matches(output, in: .error)
+    } ?? coded
   }
 }
 

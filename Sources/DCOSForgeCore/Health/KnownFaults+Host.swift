@@ -119,14 +119,43 @@ extension KnownFaults {
       source: "libvirt src/util/virnetdevbridge.c"),
     KnownFault(
       "bridge-missing", "the bridge does not exist on the host",
-      signs: [.init(.error, "Cannot get interface MTU on…No such device")],
+      signs: [.init(.error, "Cannot get interface MTU on…No such device", "to nonexistent bridge")],
       cause:
         "network.name does not match a bridge on the host, or the network's bridge was deleted",
       fix:
-        "create the bridge or correct the name; for a libvirt network, restart it with virsh "
-        + "net-destroy and net-start",
+        "create the bridge or correct the name; for a libvirt network, stop it with virsh "
+        + "net-destroy, and `dcosforge repair --auto` starts it again",
       command: "ip link show type bridge",
       source: "libvirt src/util/virnetdev.c"),
+    KnownFault(
+      "bridge-left-over", "the network's bridge exists although the network is stopped",
+      signs: [.init(.error, "error creating bridge interface…File exists", "use by interface dcf")],
+      cause: "libvirtd was killed while it started the network, and cannot remove the bridge",
+      fix: "on the host: `ip link delete` the bridge that the error names",
+      command: "ip link show type bridge", source: "libvirt src/network/bridge_driver.c"),
+    KnownFault(
+      "vm-detached", "running VMs are not attached to their bridge",
+      cause:
+        "the network was stopped or the bridge was deleted while the VMs ran; starting it again "
+        + "does not attach them",
+      fix: "`dcosforge repair --auto` starts the network and attaches the VMs, which keep running",
+      command: "dcosforge repair", source: "libvirt src/qemu/qemu_hotplug.c"),
+    KnownFault(
+      "bridge-unusable", "the host cannot reach its VMs over their bridge",
+      cause:
+        "a network manager, a VPN or a command has taken the bridge or a port down, removed its "
+        + "address, or routed its subnet elsewhere",
+      fix: "run the `ip` command that `dcosforge diagnose` prints",
+      command: "ip address show type bridge", source: "ip-link(8)"),
+    KnownFault(
+      "forwarding-off", "the host does not forward the packets of its NAT network",
+      cause:
+        "libvirt enables forwarding and adds its NAT rules only when the network starts; `sysctl "
+        + "--system` or a reloaded firewall can undo that",
+      fix:
+        "on the host: `sysctl -w net.ipv4.ip_forward=1`; restarting libvirtd (or virtnetworkd) "
+        + "restores the rules, and the VMs keep running",
+      command: "sysctl net.ipv4.ip_forward", source: "libvirt src/network/bridge_driver.c"),
     KnownFault(
       "tun-missing", "the host has no usable /dev/net/tun",
       signs: [.init(.error, "is tun module loaded?")],

@@ -8,6 +8,8 @@ extension KnownFaults {
     .fix("node-silent", "if the console shows that it is hung, run `virsh -c URI reset DOMAIN`"),
   ]
 
+  private static let mtuProbing = "exec --all -- sysctl -w net.ipv4.tcp_mtu_probing=2"
+
   static let machines: [KnownFault] = [
     KnownFault(
       "other-cluster", "another cluster has the same name",
@@ -66,6 +68,11 @@ extension KnownFaults {
       cause: "the interface was disconnected in libvirt, with virsh domif-setlink or virt-manager",
       fix: "`dcosforge repair --auto` brings the link up", command: "dcosforge repair",
       source: "libvirt: the link element of an interface"),
+    KnownFault(
+      "saved-state-unloadable", "the VM cannot resume from its saved state",
+      cause: "the file that libvirt saved its memory to is damaged, or from an incompatible QEMU",
+      fix: Move.discardSavedState("NODE").text, command: "virsh -c URI dominfo DOMAIN",
+      next: [.discardSavedState("NODE")], source: "libvirt: virDomainManagedSave"),
     KnownFault(
       "machine-foreign", "the node's name is taken by an unmanaged object",
       cause:
@@ -188,7 +195,8 @@ extension KnownFaults {
     KnownFault(
       "node-silent", "the node is unreachable",
       cause:
-        "the node is booting, hung or overloaded, its network is down, or a firewall drops packets",
+        "the node is booting, hung or overloaded, its network is down, or a firewall drops "
+        + "packets; if only the key exchange times out, the path may lose large packets",
       fix: silentNode.text, command: "dcosforge console NODE", next: silentNode,
       source: "OpenSSH behavior under load"),
   ]
@@ -220,6 +228,24 @@ extension KnownFaults {
       next: [.repair],
       source: "dcos/dcos pull request 3594; acs-engine issue 565"),
     KnownFault(
+      "clock-offset", "the node's clock is far from its time source",
+      cause:
+        "the VM stood still, as when its host sleeps; chronyd steps the clock only when it starts, "
+        + "and slews it by at most five minutes an hour",
+      fix: "`dcosforge repair --auto` restarts chronyd, which steps the clock when it starts",
+      command: "dcosforge exec --node NODE -- systemctl restart chronyd", next: [.repair],
+      source: "chrony.conf(5): makestep, maxslewrate"),
+    KnownFault(
+      "clock-differs", "the nodes' clocks agree, but differ from this machine's",
+      cause:
+        "the VMs stood still, as when their host sleeps, and have no outside time source or have "
+        + "not asked it yet; or this machine's clock is wrong",
+      fix:
+        "synchronize this machine, as with `timedatectl set-ntp true`; if the difference remains, "
+        + "`dcosforge repair --auto` steps the nodes' clocks. Without NTP, set them yourself: "
+        + "`dcosforge exec --all -- \"date -s @$(date +%s) && systemctl restart chronyd\"`",
+      command: "timedatectl", source: "chrony.conf(5): local, maxpoll"),
+    KnownFault(
       "clock-unsynchronised", "the kernel reports the clock as not synchronized",
       signs: [
         .init(.journal(.dnsForwarder), "Time is not synchronized"),
@@ -229,8 +255,8 @@ extension KnownFaults {
         "no NTP server is reachable, or chronyd is not running; DC/OS units then refuse to "
         + "start, and before 1.12 an Exhibitor that started earlier may never join",
       fix:
-        "start chronyd and check that it has a source; sources are set by `time.servers` in the "
-        + "cluster file",
+        "check that chronyd runs and has a source, which `time.servers` in the cluster file sets; "
+        + "restarting chronyd steps a clock that is far behind",
       command: "dcosforge exec --node NODE -- chronyc sources",
       source: "dcos/dcos packages/check-time/extra/check-time.c"),
     KnownFault(
@@ -391,5 +417,18 @@ extension KnownFaults {
       fix: "open the reported TCP ports in that direction; the services reconnect by themselves",
       command: "dcosforge exec --node NODE -- ip rule show",
       source: "dcos/dcos gen/dcos-config.yaml; DC/OS ports"),
+    KnownFault(
+      "path-mtu", "a path between nodes carries small packets, but not large ones",
+      cause:
+        "a switch, tunnel or bridge port has a smaller MTU than the nodes, and drops larger "
+        + "packets silently; agents stay registered, but large tasks never arrive",
+      fix:
+        "give every device on the path the nodes' MTU; until then, and until the nodes reboot, "
+        + "this command lets TCP find a size that passes, but does not help UDP or the overlay",
+      command: "dcosforge \(mtuProbing)",
+      next: [
+        .fix("path-mtu", "give every device on the path the nodes' MTU"),
+        .run(mtuProbing, to: "until the nodes reboot, let TCP find a size that passes"),
+      ], source: "RFC 4821; tcp(7): tcp_mtu_probing"),
   ]
 }

@@ -91,6 +91,8 @@ package struct NodeHealth: Hashable, Sendable {
   package var machine: NodeObservation.Machine
   /// The name of its hypervisor; empty with only one, and where there is no machine.
   package var hypervisor: String
+  /// What the hypervisor host shows that concerns it.
+  package var hostFault: HostFault?
   /// The part that its ZooKeeper plays; nil on agents and where it does not serve.
   package var zooKeeper: ZooKeeperAnswer.Mode?
   /// Whether the node has reported on its ZooKeeper.
@@ -154,6 +156,7 @@ package struct NodeHealth: Hashable, Sendable {
     machine = seen.machine
     hypervisor = seen.hypervisor
     took = seen.exchange.map { .milliseconds($0.received - $0.began) }
+    hostFault = seen.hostFault
     if node.role == .master { replicas = Replicas(seen.reading) }
     switch seen.reading {
     case .success(let reading):
@@ -239,7 +242,10 @@ extension ClusterHealth {
   package var zooKeeperSummary: String {
     let masters = nodes.filter { $0.role == .master }
     let serving = masters.count { $0.zooKeeper != nil }
-    let unknown = masters.count { !$0.hasZooKeeperReport && $0[.machine]?.state != .fail }
+    let unknown = masters.count { master in
+      let isCutOffByHost = master.hostFault != nil && master.machine == .domain(.running)
+      return !master.hasZooKeeperReport && (master[.machine]?.state != .fail || isCutOffByHost)
+    }
     if unknown > 0, unknown == masters.count { return "unknown, no master could be queried" }
     let leaders = masters.filter(\.leadsZooKeeper).map(\.node.description).joined(separator: ", ")
     return "\(serving) of \(masters.count) serving" + (unknown > 0 ? ", \(unknown) unknown" : "")

@@ -52,6 +52,8 @@ package struct NodeObservation: Sendable {
   package var hypervisor = ""
   /// Whether libvirt has its network interface disconnected.
   package var isLinkDown = false
+  /// What the hypervisor host shows that concerns this node.
+  package var hostFault: HostFault?
   /// What the node reported, or why it did not.
   package var reading: Result<HealthReport, ForgeError>
   /// When it was reported; nil when it was not.
@@ -64,6 +66,12 @@ package struct NodeObservation: Sendable {
   var addressConflict: String?
   /// The addresses of the nodes that are evaluated together, sorted.
   var clusterAddresses: [IPv4Address] = []
+
+  /// Whether nobody answers there: a refused login or another host key is an answer.
+  package var isSilent: Bool {
+    guard case .failure(let error) = reading, error.category == .unreachable else { return false }
+    return ![.loginRefused, .sshThrottled, .hostKeyChanged].contains(error.code)
+  }
 
   /// The release of DC/OS on the node; nil where none is, or none that is supported.
   var release: DCOSVersion? {
@@ -93,33 +101,5 @@ package struct NodeObservation: Sendable {
     let low = time.ended - exchange.received
     let high = time.began - exchange.sent
     return low <= high ? low...high : nil
-  }
-}
-
-/// How far the nodes' clocks are apart.
-package struct ClockComparison {
-  /// How far one may be from the others; DC/OS's own limit on the error is 100 ms, and what is
-  /// reported here is certain.
-  static let limitMilliseconds: Int64 = 1000
-
-  private let reference: ClosedRange<Int64>?
-
-  /// Takes the median of the nodes' offsets for the right time; with fewer than three there is
-  /// none.
-  init(_ offsets: [ClosedRange<Int64>]) {
-    let sorted = offsets.sorted {
-      $0.lowerBound + $0.upperBound < $1.lowerBound + $1.upperBound
-    }
-    reference = sorted.count < 3 ? nil : sorted[sorted.count / 2]
-  }
-
-  /// How far a clock is certainly ahead of the others (behind: negative) beyond the limit; nil when
-  /// it is not.
-  func error(of offset: ClosedRange<Int64>?) -> Int64? {
-    guard let offset, let reference else { return nil }
-    let ahead = offset.lowerBound - reference.upperBound
-    let behind = reference.lowerBound - offset.upperBound
-    if ahead > Self.limitMilliseconds { return ahead }
-    return behind > Self.limitMilliseconds ? -behind : nil
   }
 }

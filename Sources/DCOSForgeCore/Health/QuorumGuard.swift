@@ -155,7 +155,12 @@ package struct QuorumGuard: Sendable {
     let refusals = masters.compactMap { name, _ in
       majorityRefusal(without: [name], in: ReplicatedStore.allCases, spec).map { (name, $0) }
     }
-    guard let (name, refusal) = refusals.first else { return nil }
+    guard let (name, refusal) = refusals.first else {
+      // Losing a master now can destroy the database, although a majority would remain.
+      return masters.lazy.compactMap { replicas[$0.name]?.underReplication }.first.map {
+        "CockroachDB is not verified as fully replicated (\($0))"
+      }
+    }
     let others = refusals.dropFirst().map(\.0)
     let reasons = refusal.observed.split(separator: "\n").dropFirst().prefix(2)
     return

@@ -96,6 +96,19 @@ package enum PrivateFile {
   package static func checkFolder(_ path: String) throws(ForgeError) {
     var room = [CChar](repeating: 0, count: Int(PATH_MAX))
     let code = unsafe ckeys_check_folder(path, &room)
+    try refuse(code, at: room, checking: path)
+  }
+
+  /// Throws what ``checkFolder(_:)`` would of a new folder below this one, which exists.
+  package static func checkParent(_ path: String) throws(ForgeError) {
+    var room = [CChar](repeating: 0, count: Int(PATH_MAX))
+    let code = unsafe ckeys_check_parent(path, &room)
+    try refuse(code, at: room, checking: nil)
+  }
+
+  private static func refuse(_ code: Int32, at room: [CChar], checking path: String?)
+    throws(ForgeError)
+  {
     guard code != 0, code != ENOENT else { return }
     let seen = String(decoding: room.prefix { $0 != 0 }.map(UInt8.init(bitPattern:)), as: UTF8.self)
     let isItself = seen == path

@@ -112,6 +112,11 @@ struct ConnectHandle: ~Copyable {
     unsafe NetworkHandle(owning: try definition { unsafe clv_network_define(pointer, xml, $0, $1) })
   }
 
+  /// Starts a network that is gone once it is stopped.
+  func createNetwork(_ xml: String) throws(LibvirtFault) -> NetworkHandle {
+    unsafe NetworkHandle(owning: try definition { unsafe clv_network_create(pointer, xml, $0, $1) })
+  }
+
   /// Calls the body with each storage pool; those that vanish meanwhile are left out.
   func pools<T>(
     _ body: (borrowing PoolHandle) throws(LibvirtFault) -> T

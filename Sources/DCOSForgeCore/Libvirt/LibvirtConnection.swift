@@ -1,5 +1,6 @@
 import ForgeModel
 import ForgePorts
+import ForgeSupport
 
 /// One connection to libvirt with an executor of its own; opened by the first call, and again by
 /// the next one after it broke.
@@ -8,15 +9,15 @@ actor LibvirtConnection {
   private let link: HostLink?
   private let executor = QueueExecutor()
   private var connection: ConnectHandle?
-  private var isUsable = false
-  private var wasOpen = false
+  private let daemon: DaemonHistory
   /// The serial console that this connection is for, and its domain.
   private var console: StreamHandle?
   private var hasConsole = false
   private var consoleDomain = ""
 
   /// Without a `link` libvirt itself reaches the URI.
-  init(uri: String, link: HostLink?) {
+  init(uri: String, link: HostLink?, daemon: DaemonHistory = DaemonHistory()) {
+    self.daemon = daemon
     self.uri = uri
     self.link = link
   }
@@ -44,9 +45,7 @@ actor LibvirtConnection {
       } catch let error as ForgeError {
         throw error
       } catch let fault as LibvirtFault {
-        let broke = !handle.isAlive
-        if broke { isUsable = false }
-        throw fault.evaluated(action: action, on: subject, connectionBroke: broke)
+        throw fault.evaluated(action: action, on: subject, connectionBroke: !handle.isAlive)
       } catch {
         throw ForgeError(
           .internalFault, "cannot \(action)", on: subject, observed: "\(error)",
@@ -57,22 +56,54 @@ actor LibvirtConnection {
     }
   }
 
+  private var isAlive: Bool {
+    switch connection {
+    case .some(let connection): connection.isAlive
+    case .none: false
+    }
+  }
+
   private func open() async throws(ForgeError) {
-    guard !isUsable else { return }
-    try await link?.openHypervisor()
-    // Another call may have been faster.
-    guard !isUsable else { return }
-    do {
-      connection = nil
-      connection = try ConnectHandle(uri: link?.uri ?? uri)
-      isUsable = true
-      wasOpen = true
-    } catch {
-      throw ForgeError(
-        .hypervisor, "cannot connect to libvirt", on: uri, observed: error.message,
-        next: [.startHypervisor],
-        advice: "the URI must be correct, and you must be root or in the libvirt group",
-        disposition: wasOpen ? .retry : .afterFix, code: .libvirtOutOfReach)
+    while !isAlive {
+      try await link?.openHypervisor()
+      // Another call may have been faster.
+      guard !isAlive else { return }
+      do {
+        connection = nil
+        connection = try ConnectHandle(uri: link?.uri ?? uri)
+        return daemon.noteConnection()
+      } catch {
+        if daemon.mayBeRestarting(), (try? await Task.sleep(for: .milliseconds(200))) != nil {
+          continue
+        }
+        throw ForgeError(
+          .hypervisor, "cannot connect to libvirt", on: uri, observed: error.message,
+          next: [.startHypervisor],
+          advice: "the URI must be correct, and you must be root or in the libvirt group",
+          disposition: daemon.hasAnswered ? .retry : .afterFix, code: .libvirtOutOfReach)
+      }
+    }
+  }
+}
+
+/// What all connections to one daemon know of it.
+final class DaemonHistory: Sendable {
+  /// How long a daemon that has answered may take to restart.
+  private static let restartLimit = Duration.seconds(15)
+
+  private let state = Locked<(hasAnswered: Bool, downSince: ContinuousClock.Instant?)>((false, nil))
+
+  var hasAnswered: Bool { state.withLock(\.hasAnswered) }
+
+  func noteConnection() { state.withLock { $0 = (true, nil) } }
+
+  /// Call after a failed attempt to connect. An outage is waited for once, not by every call.
+  func mayBeRestarting() -> Bool {
+    state.withLock { state in
+      guard state.hasAnswered else { return false }
+      let since = state.downSince ?? .now
+      state.downSince = since
+      return .now - since < Self.restartLimit
     }
   }
 }
@@ -162,11 +193,6 @@ extension LibvirtConnection: SerialConsole {
 
   private func evaluated(_ fault: LibvirtFault, _ action: String, on subject: String) -> ForgeError
   {
-    let isAlive =
-      switch connection {
-      case .some(let connection): connection.isAlive
-      case .none: false
-      }
-    return fault.evaluated(action: action, on: subject, connectionBroke: !isAlive)
+    fault.evaluated(action: action, on: subject, connectionBroke: !isAlive)
   }
 }

@@ -26,6 +26,8 @@ struct LibvirtFault: Error {
     }
   }
 
+  static let buildingPool = "create the storage pool's directory"
+
   /// The fault as that of one part of an action, which is the end of "cannot …".
   func during(_ part: String) -> LibvirtFault {
     var fault = self
@@ -46,6 +48,11 @@ struct LibvirtFault: Error {
 
   /// Whether a file or folder does not exist on the hypervisor's host.
   var isMissingFile: Bool { code == VIR_ERR_SYSTEM_ERROR && number == ENOENT }
+
+  /// Whether a pool cannot start because there is no directory at its path.
+  var isMissingDirectory: Bool {
+    code == VIR_ERR_SYSTEM_ERROR && [ENOENT, ENOTDIR].contains(number)
+  }
 
   /// libvirt passes on only the text of an error from qemu-img or QEMU.
   var isDiskFull: Bool {
@@ -127,7 +134,7 @@ struct LibvirtFault: Error {
       "run as root, or join the libvirt group and log in again"
     case VIR_ERR_XML_INVALID_SCHEMA, VIR_ERR_CONFIG_UNSUPPORTED, VIR_ERR_NO_SUPPORT:
       "this libvirt or QEMU version lacks a required feature; try a newer version"
-    case VIR_ERR_SYSTEM_ERROR where [ENOTDIR, EROFS].contains(number):
+    case VIR_ERR_SYSTEM_ERROR where [ENOTDIR, EROFS].contains(number) || part == Self.buildingPool:
       "make that path a writable directory; a new cluster can use another hypervisor.pool_path"
     default: "check the libvirt log on the hypervisor host: journalctl -u libvirtd -u 'virt*d'"
     }

@@ -39,6 +39,7 @@ extension LibvirtHypervisor {
       for case let record? in records {
         resolved.append(Self.resolvingVolumes(of: record, connection))
       }
+      self.markDetached(among: &resolved, connection)
       return resolved.sorted { $0.name < $1.name }
     }
   }
@@ -173,6 +174,8 @@ extension LibvirtHypervisor {
           advice: "stop it first")
       }
       try Self.consoleVolume(of: domain, connection)?.delete()
+      // A run that was killed while it reattached the domain may have left its detour.
+      try? connection.network(uuid: uuid)?.stop()
       try domain.undefine()
     }
   }

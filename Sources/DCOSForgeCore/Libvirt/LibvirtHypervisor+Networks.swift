@@ -5,12 +5,13 @@ extension LibvirtHypervisor {
   /// Lists the networks, by name.
   package func networks() async throws(ForgeError) -> [NetworkRecord] {
     try await perform("list the networks", on: uri) { connection in
-      try connection.networks { (network) throws(LibvirtFault) in
+      try connection.networks { [kernel = self.kernel] (network) throws(LibvirtFault) in
         let content = NetworkXML.read(try network.xml())
         var record = NetworkRecord(
           name: network.name, uuid: try network.uuid(), isActive: try network.isActive(),
           cidr: content?.cidr, hosts: content?.hosts ?? [])
         record.otherRanges = content?.otherRanges ?? []
+        record.localBridge = record.isActive ? content?.bridge.flatMap { kernel?.bridge($0) } : nil
         return record
       }.sorted { $0.name < $1.name }
     }

@@ -39,9 +39,14 @@ extension LibvirtHypervisor {
     try await perform("list the storage pools", on: uri) { connection in
       try connection.pools { (pool) throws(LibvirtFault) in
         let (isActive, stays) = (try pool.isActive(), try pool.isPersistent())
-        return PoolRecord(
+        var record = PoolRecord(
           name: pool.name, uuid: try pool.uuid(), isActive: isActive && stays,
           path: PoolXML.path(in: try pool.xml()))
+        // A named socket may lead to a daemon that sees other mounts.
+        if !isActive, let path = record.path, !self.uri.contains("socket=") {
+          record.isKnownEmpty = self.kernel?.isEmptyOrMissing(directory: path) ?? false
+        }
+        return record
       }.sorted { $0.name < $1.name }
     }
   }
@@ -126,7 +131,7 @@ extension LibvirtHypervisor {
       default: return try result.get()
       }
     } catch let fault as LibvirtFault {
-      if fault.isMissingFile { return nil }
+      if fault.isMissingDirectory { return nil }
       if fault.isAbsence || fault.isWrongState { throw disturbed(definition) }
       throw fault
     }
@@ -143,9 +148,17 @@ extension LibvirtHypervisor {
   ) async throws(ForgeError) {
     let subject = "storage pool \(definition.name)"
     try await perform("define the storage pool", on: subject) { connection in
+      let isNew =
+        if case .some = try Self.ownPool(definition.uuid, connection) { false } else { true }
       try Self.checkDirectory(definition, adoptingFiles, connection)
       let pool = try connection.definePool(PoolXML.render(definition))
-      try Self.start(pool)
+      do throws(LibvirtFault) {
+        try Self.start(pool)
+      } catch {
+        // The definition would bind the cluster to a directory that cannot be used.
+        if isNew { try? pool.undefine() }
+        throw error
+      }
       try pool.setAutostart()
     }
   }
@@ -197,6 +210,18 @@ extension LibvirtHypervisor {
     try pool.start()
   }
 
+  private static func startIfDirectoryExists(
+    _ pool: borrowing PoolHandle
+  ) throws(LibvirtFault) -> Bool {
+    do {
+      try pool.start()
+      return true
+    } catch {
+      guard error.isMissingDirectory else { throw error }
+      return false
+    }
+  }
+
   /// Deletes the pool's volumes that are ours, then stops and undefines it; one that holds others
   /// throws.
   package func removePool(
@@ -204,7 +229,7 @@ extension LibvirtHypervisor {
   ) async throws(ForgeError) {
     try await performAlone("remove the storage pool", on: "storage pool \(uuid)") { connection in
       guard let pool = try Self.ownPool(uuid, connection) else { return }
-      try Self.start(pool)
+      guard try Self.startIfDirectoryExists(pool) else { return try pool.undefine() }
       if let contents = try Self.contents(of: pool) {
         for name in contents.all where isOurs(name) {
           try Self.deleteVolume(name, in: pool)
@@ -233,7 +258,8 @@ extension LibvirtHypervisor {
   package func createVolume(
     _ volume: VolumeDefinition, in pool: String
   ) async throws(ForgeError) {
-    try await perform("create the volume", on: "volume \(volume.name)") { connection in
+    try await perform("create the volume", on: "volume \(volume.name)", idempotent: false) {
+      connection in
       let pool = try Self.pool(pool, connection)
       let backing = try Self.backing(of: volume, in: pool)
       try Self.makeWay(for: volume.name, in: pool)

@@ -21,6 +21,9 @@ package final class LibvirtHypervisor: Hypervisor {
   private let calls: Locked<[Int]>
   private let sharesUploads: Bool
   private let link: HostLink?
+  private let daemon = DaemonHistory()
+  /// Nil unless the daemon runs on this machine.
+  let kernel: LocalKernel?
   private let callLimit: Duration
 
   /// Makes a hypervisor; nothing is connected before the first call.
@@ -39,8 +42,9 @@ package final class LibvirtHypervisor: Hypervisor {
     self.uri = uri
     let link = HypervisorHost(uri: uri).map { HostLink(to: $0) }
     self.link = link
-    self.connections = (0..<max(1, connections)).map { _ in
-      LibvirtConnection(uri: uri, link: link)
+    kernel = uri.hasPrefix("qemu:///") || uri.hasPrefix("qemu+unix:///") ? LocalKernel() : nil
+    self.connections = (0..<max(1, connections)).map { [daemon] _ in
+      LibvirtConnection(uri: uri, link: link, daemon: daemon)
     }
     calls = Locked(Array(repeating: 0, count: max(1, connections)))
     sharesUploads = connections <= 1
@@ -49,8 +53,23 @@ package final class LibvirtHypervisor: Hypervisor {
   /// Runs calls on the connection with the fewest calls under way.
   ///
   /// A cancelled task begins none and throws category `interrupted`, unless `evenWhenCancelled`.
+  /// If the connection breaks, as when libvirtd restarts, calls that are `idempotent` run again.
   func perform<T: Sendable>(
-    _ action: String, on subject: String, evenWhenCancelled: Bool = false,
+    _ action: String, on subject: String, evenWhenCancelled: Bool = false, idempotent: Bool = true,
+    _ body: @escaping @Sendable (borrowing ConnectHandle) throws -> T
+  ) async throws(ForgeError) -> T {
+    do throws(ForgeError) {
+      return try await performOnce(action, on: subject, evenWhenCancelled, body)
+    } catch {
+      guard idempotent, error.code == .libvirtOutOfReach, error.disposition == .retry else {
+        throw error
+      }
+      return try await performOnce(action, on: subject, evenWhenCancelled, body)
+    }
+  }
+
+  private func performOnce<T: Sendable>(
+    _ action: String, on subject: String, _ evenWhenCancelled: Bool,
     _ body: @escaping @Sendable (borrowing ConnectHandle) throws -> T
   ) async throws(ForgeError) -> T {
     if Task.isCancelled && !evenWhenCancelled { throw .stopped }
@@ -97,28 +116,31 @@ package final class LibvirtHypervisor: Hypervisor {
     _ action: String, on subject: String, within limit: Duration = .seconds(1800),
     _ body: @escaping @Sendable (borrowing ConnectHandle) throws -> T
   ) async throws(ForgeError) -> T {
-    guard !sharesUploads else { return try await perform(action, on: subject, body) }
+    guard !sharesUploads else { return try await performOnce(action, on: subject, false, body) }
     try await LeaseFence.pass()
-    let connection = LibvirtConnection(uri: uri, link: link)
+    let connection = LibvirtConnection(uri: uri, link: link, daemon: daemon)
     return try await perform(action, on: subject, over: connection, limit, body)
   }
 
   /// Connects the serial console of a domain that runs, over a connection of its own.
   package func openConsole(uuid: String) async throws(ForgeError) -> any SerialConsole {
     if Task.isCancelled { throw .stopped }
-    let connection = LibvirtConnection(uri: uri, link: link)
+    let connection = LibvirtConnection(uri: uri, link: link, daemon: daemon)
     try await connection.openConsole(uuid: uuid)
     return connection
   }
 
   /// Reads what the host is and has left.
   package func host() async throws(ForgeError) -> HostFacts {
-    try await perform("read host information", on: uri) { connection in
+    // A named socket may be forwarded from another machine.
+    let available = uri.contains("socket=") ? nil : kernel?.availableMemory
+    return try await perform("read host information", on: uri) { connection in
       var host = HostFacts(
         name: try connection.hostName(), version: try connection.version(),
         processors: try connection.processors(),
         memory: try connection.memory(), freeMemory: try connection.availableMemory(),
         offersKVM: KVMProof.holds(connection))
+      host.freeMemory = min(host.freeMemory, available ?? host.freeMemory)
       let capabilities = try? connection.capabilities()
       host.emulator = capabilities.flatMap(HostXML.emulator)
       host.confinement = capabilities.flatMap(HostXML.confinement)

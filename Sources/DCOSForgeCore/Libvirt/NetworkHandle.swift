@@ -25,6 +25,21 @@ struct NetworkHandle: ~Copyable {
     try unsafe checked { unsafe clv_network_is_active(pointer, $0) } == 1
   }
 
+  /// The UUIDs of the ports; libvirt deletes them all when the network stops.
+  func portIDs() throws(LibvirtFault) -> [String] {
+    guard try isActive() else { return [] }
+    var ids: [String] = []
+    try unsafe withUnsafeMutablePointer(to: &ids) { (context) throws(LibvirtFault) in
+      let add: @convention(c) (UnsafeMutableRawPointer?, UnsafePointer<CChar>?) -> Void = {
+        guard let list = unsafe $0?.assumingMemoryBound(to: [String].self), let uuid = unsafe $1
+        else { return }
+        unsafe list.pointee.append(String(cString: uuid))
+      }
+      _ = try unsafe checked { unsafe clv_network_ports(pointer, context, add, $0) }
+    }
+    return ids
+  }
+
   func setAutostart() throws(LibvirtFault) {
     try unsafe checked { unsafe clv_network_autostart(pointer, $0) }
   }

@@ -33,10 +33,19 @@ package enum SeedImage {
     } catch let error as ForgeError {
       throw error
     } catch {
-      throw ForgeError(
-        .hypervisor, "cannot create a cloud-init seed image", on: folder, observed: "\(error)",
-        advice: "check that the temporary directory is writable")
+      let cause = (error as NSError).userInfo[NSUnderlyingErrorKey] as? NSError
+      let number = cause.flatMap { $0.domain == NSPOSIXErrorDomain ? Int32(exactly: $0.code) : nil }
+      throw unwritable(
+        directory, number.map { Errno(rawValue: $0).description } ?? error.localizedDescription)
     }
+  }
+
+  private static func unwritable(_ directory: String, _ observed: String) -> ForgeError {
+    ForgeError(
+      .hypervisor, "cannot write a cloud-init seed image to the temporary directory",
+      on: directory, observed: observed,
+      next: [.external(.freeSpace, "free up space there, or set TMPDIR to another directory")],
+      code: .temporaryDirectory)
   }
 
   private static func runXorriso(in folder: String) async throws {
@@ -57,9 +66,7 @@ package enum SeedImage {
         advice: "install it: apt-get install xorriso (or dnf install xorriso)")
     }
     guard case .exited(0) = result.terminationStatus else {
-      throw ForgeError(
-        .hypervisor, "xorriso failed to build a seed image", observed: result.standardError,
-        disposition: .final)
+      throw unwritable(FilePath(folder).removingLastComponent().string, result.standardError)
     }
   }
 }

@@ -42,7 +42,11 @@ struct PoolHandle: ~Copyable {
 
   /// Makes the pool's folder where it is missing.
   func build() throws(LibvirtFault) {
-    try unsafe checked { unsafe clv_pool_build(pointer, $0) }
+    do {
+      try unsafe checked { unsafe clv_pool_build(pointer, $0) }
+    } catch {
+      throw error.during(LibvirtFault.buildingPool)
+    }
   }
 
   /// Starts the pool unless it runs.

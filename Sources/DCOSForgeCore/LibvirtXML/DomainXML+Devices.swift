@@ -1,4 +1,5 @@
 import ForgeModel
+import FoundationXML
 
 /// The devices of domains that libvirt dumped.
 extension DomainXML {
@@ -26,14 +27,38 @@ extension DomainXML {
     }
   }
 
+  /// A running node's interface on another network, and then on the source that its definition has.
+  package static func interfaceUpdates(live: String, defined: String, via network: String)
+    -> (away: String, back: String)?
+  {
+    func interface(_ xml: String) -> XMLTree? {
+      XMLTree(xml, root: "domain")?.first("devices")?.first("interface")
+    }
+    guard let current = interface(live), let type = interface(defined)?["type"],
+      let source = interface(defined)?.first("source")?[type]
+    else { return nil }
+    func update(type: String, source: String) -> String {
+      current.rendered
+        .replacing(/<interface type="\w+"/, with: #"<interface type="\#(type)""#)
+        .replacing(
+          /<source [^>]*(?:\/>|><\/source>)/, with: XMLElement("source", [type: source]).rendered)
+    }
+    return (update(type: "network", source: network), update(type: type, source: source))
+  }
+
   /// A node's own disks are vda, its seed, and the data disks that its mark lists.
   static func readDevices(of domain: XMLTree?, into record: inout DomainRecord) {
     let devices = domain?.first("devices")
     record.disks = diskRecords(of: domain)
-    record.interfaces = (devices?.elements("interface") ?? []).map { interface in
-      DomainRecord.Interface(
-        mac: interface.first("mac")?["address"]?.lowercased() ?? "",
-        sources: Set(["network", "bridge", "dev"].compactMap { interface.first("source")?[$0] }))
+    record.interfaces = (devices?.elements("interface") ?? []).map { element in
+      let source = element.first("source")
+      var interface = DomainRecord.Interface(
+        mac: element.first("mac")?["address"]?.lowercased() ?? "",
+        sources: Set(["network", "bridge", "dev"].compactMap { source?[$0] }))
+      interface.portID = source?["portid"]
+      interface.bridge = source?["bridge"]
+      interface.tap = element.first("target")?["dev"]
+      return interface
     }
     let data = (record.mark?.dataDisks ?? []).compactMap { record.dataDisk($0.serial)?.target }
     let attached = record.disks.filter {

@@ -22,7 +22,7 @@ package enum NetworkXML {
         XMLElement("uuid", text: network.uuid),
         forward,
         XMLElement(
-          "bridge", ["name": bridgeName(uuid: network.uuid), "stp": "on", "delay": "0"]),
+          "bridge", ["name": network.bridge, "stp": "on", "delay": "0"]),
         XMLElement("mac", ["address": MACAddress(for: network.gateway).description]),
         XMLElement(
           "domain", ["name": network.domain, "localOnly": network.isOwnDomain ? "yes" : "no"]),
@@ -40,9 +40,20 @@ package enum NetworkXML {
     ).rendered
   }
 
-  /// The bridge's name: the UUID's first eight digits behind `dcf`, within the kernel's 15
-  /// characters.
-  static func bridgeName(uuid: String) -> String { "dcf" + uuid.prefix(8) }
+  /// The name of a domain's detour network, and of its bridge.
+  package static func detourName(domain uuid: String) -> String { "dcr" + uuid.prefix(8) }
+
+  /// A network without addresses that one domain joins for a moment; it has the domain's UUID.
+  package static func detour(domain uuid: String) -> String {
+    let name = detourName(domain: uuid)
+    return XMLElement(
+      "network", [:],
+      [
+        XMLElement("name", text: name), XMLElement("uuid", text: uuid),
+        XMLElement("bridge", ["name": name, "stp": "off"]),
+      ]
+    ).rendered
+  }
 
   /// The entry of a host in the DHCP server.
   package static func dhcpHost(_ host: NetworkDefinition.Host) -> String {
@@ -64,6 +75,7 @@ package enum NetworkXML {
     package var mode: NetworkSpec.Mode?
     /// The host's own address on it.
     package var gateway: IPv4Address?
+    package var bridge: String?
     package var cidr: IPv4Network?
     package var otherRanges: [IPv4Network] = []
     /// The fixed hosts of the DHCP server that have a name, a hardware address and an address.
@@ -108,6 +120,7 @@ package enum NetworkXML {
     case "bridge": content.mode = .bridge
     default: content.mode = nil
     }
+    content.bridge = root.first("bridge")?["name"]
     content.dns = root.first("dns")?.elements("host").compactMap(DNSEntry.init) ?? []
     let ips = root.elements("ip").filter { ($0["family"] ?? "ipv4") == "ipv4" }
     guard let ip = ips.first else { return content }

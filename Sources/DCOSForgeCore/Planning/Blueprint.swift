@@ -299,8 +299,8 @@ package enum MachineTransition: Hashable, Sendable {
         $0.need != .live && (!isAssumed || $0.part != .hostKey)
       }
       switch (record.state, changes.map(\.need).max()) {
-      case (.running, nil) where !record.isLinkDown: self = .keep
-      case (.running, .restart) where !record.isLinkDown: self = .restart(changes)
+      case (.running, nil) where !record.isDisconnected: self = .keep
+      case (.running, .restart) where !record.isDisconnected: self = .restart(changes)
       case (let state, .restart), (let state, nil):
         self = .start(state, state.hasMemory ? [] : changes)
       default: self = isAssumed ? .create : .changed(changes)

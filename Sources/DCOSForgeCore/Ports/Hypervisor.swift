@@ -101,6 +101,8 @@ package protocol Hypervisor: LeaseStore {
 
   /// Connects a domain's network interface, in the running guest and in the definition.
   func setLinkUp(uuid: String) async throws(ForgeError)
+  /// Puts a running domain back on its bridge, which must exist.
+  func reattach(uuid: String) async throws(ForgeError)
 
   /// Stops a domain at once, as if its power was cut; a saved one loses its memory.
   func destroyDomain(uuid: String) async throws(ForgeError)

@@ -120,6 +120,7 @@ extension SimulatedWorld {
     if node.cloudInit == .running { machines[disk]?.isTorn = true }
     if let domain = domains.on(disk: disk) {
       domains[domain.record.uuid]?.record.state = .shutoff
+      domains[domain.record.uuid]?.record.isDetached = false
     }
     emit(.powerOff(node.name))
     membershipChanged()

@@ -127,6 +127,8 @@ package struct SimulatedWorld: Sendable {
   package internal(set) var ensemble = SimulatedEnsemble()
   /// The faults that have not happened yet, or that last.
   package internal(set) var faults: [Fault]
+  /// How far the clocks of all nodes are ahead of the workstation's, in milliseconds.
+  package var clockOffset: Int64 = 0
 
   /// When the simulation run began that is under way.
   private(set) var beginning = Moment(sinceStart: .zero)

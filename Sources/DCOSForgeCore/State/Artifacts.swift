@@ -12,14 +12,18 @@ internal import SystemPackage
 /// compared with the checksum that the cluster file gives.
 package struct Artifacts: Sendable {
   private let cache: String
+  private let isReadOnly: Bool
   private let progress: @Sendable (String, Int64, Int64) -> Void
 
   /// `cache` is for checksums and downloaded images; installers go to `downloads` beside it.
   ///
+  /// With `isReadOnly`, no file is created, moved or removed, so only what is at hand is fetched.
   /// `progress` gets what is going on, the bytes that are there, and all bytes (0: not known).
   package init(
-    cache: String, progress: @escaping @Sendable (String, Int64, Int64) -> Void = { _, _, _ in }
+    cache: String, isReadOnly: Bool = false,
+    progress: @escaping @Sendable (String, Int64, Int64) -> Void = { _, _, _ in }
   ) {
+    self.isReadOnly = isReadOnly
     self.cache = cache
     self.progress = progress
   }
@@ -60,7 +64,7 @@ package struct Artifacts: Sendable {
   ) async throws(ForgeError) -> LocalArtifact {
     let (written, source) = (source, Self.effective(source))
     let path = source.isRemote ? downloadPath(source, artifact) : Self.localPath(source)
-    if source.isRemote {
+    if source.isRemote, !isReadOnly {
       try await download(source, artifact, to: path, advice: Self.advice(for: written, artifact))
     }
     do throws(ForgeError) {
@@ -68,7 +72,8 @@ package struct Artifacts: Sendable {
         try prove(source, at: path, artifact)
       }
       if artifact == .nginxArchive, local.damage == nil {
-        let archive = await DockerArchive(path, cache: "\(cache)/images-\(local.sum).json")
+        let archive = await DockerArchive(
+          path, cache: "\(cache)/images-\(local.sum).json", isReadOnly: !mayKeepResults)
         local.tags = archive.tags
         local.damage = archive.fault(artifact.name, on: source.place)
       }
@@ -77,7 +82,7 @@ package struct Artifacts: Sendable {
       return local
     } catch {
       // The next run downloads it again.
-      if source.isRemote { try? FileManager.default.removeItem(atPath: path) }
+      if source.isRemote, !isReadOnly { try? FileManager.default.removeItem(atPath: path) }
       throw error
     }
   }
@@ -107,6 +112,13 @@ package struct Artifacts: Sendable {
   }
 
   // MARK: checksums
+
+  private var stateDirectory: DirectoryInfo {
+    DirectoryInfo(path: FilePath(cache).removingLastComponent().string)
+  }
+
+  /// Saving time is no reason to create a state directory, or to write into another user's.
+  private var mayKeepResults: Bool { !isReadOnly && stateDirectory.isOwn }
 
   private var recordPath: String { cache + "/checksums.json" }
 
@@ -168,7 +180,9 @@ package struct Artifacts: Sendable {
     known.removeAll { $0.path == path }
     known.append(stamp)
     // Only saves time: without it the checksum is computed again.
-    if let json = try? JSONEncoder().encode(known), (try? PrivateFile.makeFolder(cache)) != nil {
+    if mayKeepResults, let json = try? JSONEncoder().encode(known),
+      (try? PrivateFile.makeFolder(cache)) != nil
+    {
       try? PrivateFile.write(json, to: recordPath)
     }
     return sum
@@ -263,6 +277,7 @@ package struct Artifacts: Sendable {
 
   /// Releases up to 0.1.0 kept installers in the cache; one that cannot be moved is used there.
   private func moveInstallers() {
+    guard mayKeepResults else { return }
     let names = (try? FileManager.default.contentsOfDirectory(atPath: cache)) ?? []
     for name in names where name.allSatisfy(\.isHexDigit) {
       let path = "\(cache)/\(name)"
@@ -298,6 +313,7 @@ package struct Artifacts: Sendable {
   ) async throws(ForgeError) {
     // 96dbb5d made it with the umask. The state directory above it is private.
     _ = unsafe chmod(cache, 0o700)
+    stateDirectory.makeParentsForSudoUser()
     try PrivateFile.makeFolder(FilePath(path).removingLastComponent().string)
     // What killed runs of 96dbb5d and 52b4c04 left cannot be continued.
     let names = (try? FileManager.default.contentsOfDirectory(atPath: cache)) ?? []

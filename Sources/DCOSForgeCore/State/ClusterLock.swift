@@ -29,6 +29,11 @@ package struct ClusterLock: ~Copyable {
       throw ForgeError(.configuration, "the lock file cannot be created", on: path)
     }
     while flock(file.rawValue, LOCK_EX | LOCK_NB) != 0 {
+      let cause = errno
+      guard cause == EWOULDBLOCK || cause == EINTR else {
+        try? file.close()
+        throw Self.unsupported(cause, on: path)
+      }
       guard clock.now < deadline, (try? await clock.sleep(for: .milliseconds(200))) != nil else {
         let other = (try? String(contentsOfFile: path, encoding: .utf8)) ?? ""
         try? file.close()
@@ -43,6 +48,26 @@ package struct ClusterLock: ~Copyable {
     } catch {
       // The lock holds without its note; only the other run's message is poorer.
     }
+  }
+
+  /// Throws if the file system of this file or directory cannot lock.
+  static func checkSupport(at path: String) throws(ForgeError) {
+    guard let file = try? FileDescriptor.open(FilePath(path), .readOnly, options: .closeOnExec)
+    else { return }
+    defer { try? file.close() }
+    guard flock(file.rawValue, LOCK_SH | LOCK_NB) != 0, case let cause = errno, cause != EWOULDBLOCK
+    else { return }
+    throw unsupported(cause, on: path)
+  }
+
+  private static func unsupported(_ cause: Int32, on path: String) -> ForgeError {
+    ForgeError(
+      .configuration, "the state directory's file system cannot lock files", on: path,
+      observed: Errno(rawValue: cause).description,
+      next: [
+        .external(.configureHost, "on NFS, start the lock service"),
+        .retry("move the state directory to a local disk, and name it", with: "--state-dir"),
+      ])
   }
 
   private static func origin(of file: FileDescriptor) -> String {

@@ -35,7 +35,7 @@ struct DockerArchive: Codable {
   private(set) var tags: [String]?
 
   /// `cache` keeps the result for a complete archive, because decompressing takes seconds.
-  init(_ path: String, cache: String) async {
+  init(_ path: String, cache: String, isReadOnly: Bool = false) async {
     if let bytes = try? PrivateFile.read(cache), let known: Self = Self.decode(Data(bytes)) {
       self = known
       return
@@ -55,7 +55,7 @@ struct DockerArchive: Codable {
       {
         architecture = (Self.decode(config) as Config?)?.architecture
       }
-      try? PrivateFile.write(JSONEncoder().encode(self), to: cache)
+      if !isReadOnly { try? PrivateFile.write(JSONEncoder().encode(self), to: cache) }
     }
   }
 

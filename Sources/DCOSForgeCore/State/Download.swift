@@ -111,7 +111,7 @@ struct Download: Sendable {
         throw ForgeError(
           .configuration, "\(what) cannot be downloaded", on: source.place, observed: message,
           advice: resumes ? "run the command again to resume the download" : advice,
-          disposition: .retry)
+          disposition: .retry, code: .downloadFailed)
       }
       try await clock.sleep(for: .seconds(fruitless))
     }

@@ -1,6 +1,7 @@
 import ForgeKeys
 package import ForgeModel
 import ForgeSupport
+import Foundation
 
 /// The folder on this machine that holds a cluster's keys, journal and lock.
 ///
@@ -30,8 +31,23 @@ package struct StateDirectory: Sendable {
 
   /// Makes the folder with mode 0700 unless it is there.
   func make() throws(ForgeError) {
+    DirectoryInfo(path: path).makeParentsForSudoUser()
     try PrivateFile.makeFolder(path + "/hosts")
     if cluster > 1 { try PrivateFile.makeFolder(generationsPath) }
+  }
+
+  /// Throws what would stop a run from creating or locking the directory; creates nothing.
+  package func checkUsable() throws(ForgeError) {
+    let directory = DirectoryInfo(path: path)
+    if let obstacle = directory.obstacleToWriting(.mebibytes(1)) {
+      throw ForgeError(
+        .configuration, "cannot be written", on: path, observed: obstacle,
+        advice: "correct that, run as its owner, or choose another directory with --state-dir")
+    }
+    try PrivateFile.checkParent(directory.nearest)
+    // NFS locks a directory without asking its server, so a file is the better test.
+    let hasKey = FileManager.default.fileExists(atPath: userKeyPath)
+    try ClusterLock.checkSupport(at: hasKey ? userKeyPath : directory.nearest)
   }
 
   /// `$DCOSFORGE_STATE_DIR`, else `$XDG_STATE_HOME/dcosforge`, else `~/.local/state/dcosforge`.

@@ -15,6 +15,7 @@ extension Workstation {
     var workstation = Workstation(missingPrograms: missing, routes: routes(in: table ?? ""))
     workstation.kvmDevice = "/dev/kvm"
     workstation.interfaces = currentInterfaces()
+    workstation.temporaryDirectoryFault = temporaryDirectoryFault()
     return workstation
   }
 
@@ -23,6 +24,38 @@ extension Workstation {
     var workstation = await current()
     workstation.hostDefects = hostDefects()
     workstation.isRoot = geteuid() == 0
+    workstation.natRules = await natRules()
+    return await workstation.withClock()
+  }
+
+  /// Several seed images are built there at once.
+  private static func temporaryDirectoryFault() -> ForgeError? {
+    let path = FileManager.default.temporaryDirectory.path
+    return DirectoryInfo(path: path).obstacleToWriting(.mebibytes(4)).map {
+      ForgeError(
+        .hypervisor, "the temporary directory cannot be used", on: path, observed: $0,
+        next: [.external(.freeSpace, "free up space there, or set TMPDIR to another directory")],
+        code: .temporaryDirectory)
+    }
+  }
+
+  /// Only root can list them.
+  private static func natRules() async -> String? {
+    let listings = [["iptables", "-w", "-t", "nat", "-S"], ["nft", "-t", "list", "ruleset"]]
+    var rules: String?
+    for words in listings where geteuid() == 0 {
+      let answer = try? await Subprocess.run(
+        .name(words[0]), arguments: Arguments(Array(words.dropFirst())),
+        output: .string(limit: 1 << 24), error: .discarded)
+      guard let answer, answer.terminationStatus.isSuccess else { continue }
+      rules = (rules ?? "") + answer.standardOutput
+    }
+    return rules
+  }
+
+  /// The same with whether its clock is synchronized.
+  package func withClock() async -> Workstation {
+    var workstation = self
     let answer = try? await Subprocess.run(
       .name("timedatectl"), arguments: ["show", "--property=NTPSynchronized", "--value"],
       output: .string(limit: 4096), error: .string(limit: 4096))
@@ -32,21 +65,6 @@ extension Workstation {
     default: workstation.clockError = answer?.standardError ?? "it could not be run"
     }
     return workstation
-  }
-
-  /// The routes of `/proc/net/route`: interface, destination, gateway, flags, three counts and the
-  /// mask, the numbers hexadecimal and as they lie in memory.
-  static func routes(in table: String) -> [Route] {
-    table.split(separator: "\n").dropFirst().compactMap { line in
-      let words = line.split(whereSeparator: \.isWhitespace)
-      guard words.count > 7, let destination = UInt32(words[1], radix: 16),
-        let mask = UInt32(words[7], radix: 16),
-        let network = IPv4Network(
-          address: IPv4Address(rawValue: UInt32(bigEndian: destination)),
-          prefixLength: mask.nonzeroBitCount)
-      else { return nil }
-      return Route(interface: String(words[0]), network: network)
-    }
   }
 }
 
@@ -67,7 +85,7 @@ package struct DirectoryInfo {
     return folders
   }
 
-  private var nearest: String { ancestors.last ?? "/" }
+  var nearest: String { ancestors.last ?? "/" }
 
   /// The parts of the path that do not exist yet.
   private var missing: [String] {
@@ -94,6 +112,40 @@ package struct DirectoryInfo {
       return nil
     }
     return "\(nearest) is on a read-only file system"
+  }
+
+  /// Whether the directory exists and belongs to the user of this process.
+  var isOwn: Bool {
+    var facts = stat()
+    return unsafe stat(path, &facts) == 0 && facts.st_uid == geteuid()
+  }
+
+  /// Under `sudo -E`, a `~/.local` that root creates would lock the user out of their own home.
+  func makeParentsForSudoUser() {
+    var facts = stat()
+    var parent = nearest
+    guard geteuid() == 0, unsafe stat(parent, &facts) == 0, facts.st_uid != 0,
+      ProcessInfo.processInfo.environment["SUDO_UID"] == "\(facts.st_uid)"
+    else { return }
+    for name in missing.dropLast() {
+      parent += "/\(name)"
+      guard unsafe mkdir(parent, 0o700) == 0, unsafe lchown(parent, facts.st_uid, facts.st_gid) == 0
+      else { return }
+    }
+  }
+
+  /// Why this process could not write that much there.
+  func obstacleToWriting(_ size: ByteCount) -> String? {
+    if let defect { return defect }
+    guard isWritable else { return "it is not writable" }
+    return room.map { $0 < size } == true ? "its file system is full" : nil
+  }
+
+  /// Why libvirt could not create a pool there, if it runs on this machine.
+  package func obstacleToPool(of hypervisor: HypervisorSpec) -> String? {
+    guard hypervisor.isLocal else { return nil }
+    let isDenied = hypervisor.isSession && !isWritable
+    return defect ?? (isDenied ? "qemu:///session runs as this user, who cannot write there" : nil)
   }
 
   /// Whether this process could write there.

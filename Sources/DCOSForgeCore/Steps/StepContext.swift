@@ -111,9 +111,7 @@ struct StepContext: Sendable {
   func addingVMFault(of nodes: [NodeSpec], to error: ForgeError) async -> ForgeError {
     guard [.nodeSilent, .portsSilent].contains(error.code) else { return error }
     for node in nodes where node.existing == nil {
-      guard let vm = try? await machines.vm(of: node).record,
-        let fault = vm.state.fault(isLinkDown: vm.isLinkDown)
-      else { continue }
+      guard let fault = try? await machines.vm(of: node).record.fault else { continue }
       var error = error
       error.code = fault.code
       error.observed = "\(node.name): \(fault.text)\n\(error.observed)"

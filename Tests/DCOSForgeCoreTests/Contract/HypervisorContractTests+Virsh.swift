@@ -58,7 +58,8 @@ extension HypervisorContractTests {
       let record = try #require(try await world.record(uuid))
       let path = world.pool().path + "/data.qcow2"
       #expect(record.disks.filter { $0.serial != nil }.map(\.path) == [path + ".overlay"])
-      #expect(record.interfaces == [.init(mac: "\(wanted.mac)", sources: [world.network().name])])
+      #expect(record.interfaces.map(\.mac) == ["\(wanted.mac)"])
+      #expect(record.interfaces.map(\.sources) == [[world.network().name]])
       let files = try await world.hypervisor.files(at: [path + ".overlay", "/no/such/file"])
       #expect(files.mapValues(\.backing) == [path + ".overlay": path, path: nil])
     }

@@ -20,6 +20,18 @@ import Testing
     #expect(sample.check(.connectivity, on: "lxzk02")?.state == .warn)
   }
 
+  @Test(arguments: [("lxzk01", HealthState.fail), ("lxzk02", .warn), ("lxb002", .warn)])
+  func lostLargePacketsNameTheMTUAndFailOnlyOnTheLeadersPaths(source: String, state: HealthState) {
+    var sample = HealthSample()
+    sample.loseLargePackets(from: source, to: "lxb001")
+    let check = sample.check(.connectivity, on: source)
+    #expect(check?.state == state)
+    #expect(
+      check?.evidence.hasPrefix(
+        "small packets pass to and from lxb001, but large ones do not: the path's MTU is below "
+          + "the node's 1500") == true)
+  }
+
   @Test func aPathToAnAgentHidesNoFaultOfAMaster() {
     var sample = HealthSample()
     sample.block("lxzk01", ["lxb001"], [5051])

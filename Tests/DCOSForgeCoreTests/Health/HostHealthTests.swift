@@ -180,8 +180,8 @@ import Testing
   /// The readings' own duration is no difference of clocks.
   @Test(
     arguments: [
-      (10_000, "at least 9.0 s ahead of"), (-10_000, "at least 9.0 s behind"),
-      (2_100, "1.1 s ahead"), (1_500, nil),
+      (10_000, "at least 9s ahead of"), (-10_000, "at least 9s behind"),
+      (2_100, "1.1s ahead"), (1_500, nil),
       (-1_500, nil), (0, nil),
     ] as [(Int64, String?)])
   func aClockThatIsAheadOrBehindIsAFailure(_ ahead: Int64, _ seen: String?) {
@@ -197,10 +197,31 @@ import Testing
     }
   }
 
+  @Test func clocksThatAllLagBehindTheirSourceFail() {
+    var sample = HealthSample()
+    sample.sleep(seconds: 28_800, isNoticed: true)
+    #expect(sample.health.summary.hasSuffix("8h00m behind its time source: chronyd"))
+  }
+
+  @Test func theTimeServerIsNotOutvotedByClientsThatKnowTheirLag() {
+    var sample = HealthSample()
+    let server = sample.seen[Samples.name("lxcm02")]
+    sample.sleep(seconds: 28_800, isNoticed: true)
+    sample.seen[Samples.name("lxcm02")] = server
+    #expect(sample.check(.clock, on: "lxcm02")?.state == .ok)
+  }
+
+  @Test(arguments: [(30, "healthy"), (28_800, "healthy, with warnings: clock")])
+  func aDifferenceFromTheWorkstationAloneIsAtMostAWarning(seconds: Int64, summary: String) {
+    var sample = HealthSample()
+    sample.sleep(seconds: seconds, isNoticed: false)
+    #expect(sample.health.summary == summary)
+  }
+
   @Test func withTwoNodesNobodyKnowsWhichClockIsRight() {
     var sample = HealthSample()
     for name in ["lxcm02", "lxzk02", "lxzk03", "lxb001", "lxb002"] { sample.kill(name) }
-    sample.change("lxb003") { $0.time = .init(began: 99_000, ended: 99_500) }
+    sample.change("lxb003") { $0.time = .init(began: 49_000, ended: 49_500) }
     #expect(part(sample.health, "lxb003", .clock)?.state == .ok)
   }
 

@@ -90,6 +90,13 @@ enum Plant: Sendable {
     .error(ForgeError(.hypervisor, "cannot start the network", observed: message))
   }
 
+  /// An error of the workstation whose text is also a sign of a fault elsewhere.
+  private static func local(_ category: ForgeError.Category, _ text: String, _ code: FaultCode)
+    -> Plant
+  {
+    .error(ForgeError(category, "failed", observed: text, code: code))
+  }
+
   /// One plant for each entry at least.
   static let plants = builtPlants + journalPlants + upgradePlants
 
@@ -111,6 +118,16 @@ enum Plant: Sendable {
     ("keys-missing", .error(Samples.wanted().keys.missingHostKey(of: agent))),
     ("first-login-failed", .error(ForgeError(.timeout, "refused", code: .firstLoginFailed))),
     ("boot-failed", .error(ForgeError(.unreachable, "cannot boot", code: .bootFailed))),
+    ("saved-state-unloadable", .error(ForgeError(.hypervisor, "", code: .savedStateUnloadable))),
+    ("bridge-left-over", libvirt("error creating bridge interface dcfa3673938: File exists")),
+    ("vm-detached", .error(ForgeError(.hypervisor, "", code: .vmDetached))),
+    ("bridge-unusable", .error(ForgeError(.hypervisor, "", code: .bridgeUnusable))),
+    ("forwarding-off", .error(ForgeError(.hypervisor, "", code: .forwardingOff))),
+    ("download-failed", local(.configuration, "returned error: 407", .downloadFailed)),
+    ("temporary-directory", local(.hypervisor, "No space left on device", .temporaryDirectory)),
+    ("clock-offset", .seen { $0.sleep(seconds: 28_800, isNoticed: true) }),
+    ("clock-differs", .seen { $0.sleep(seconds: 28_800, isNoticed: false) }),
+    ("path-mtu", .seen { $0.loseLargePackets(from: "lxzk01", to: "lxb001") }),
     ("link-down", .seen { $0.seen[agent]?.isLinkDown = true }),
     (
       "address-elsewhere",

@@ -26,6 +26,22 @@ import Testing
     return xml.replacing("<vcpu", with: "<description>mine</description><cpu>\(cpu)</cpu><vcpu")
   }
 
+  @Test(arguments: ["network", "bridge"])
+  func anInterfaceLeavesForADetourAndReturnsToItsDefinedSource(type: String) throws {
+    func domain(_ source: String) -> String {
+      "<domain><devices><interface type='\(type)'><source \(source)/><target dev='vnet0'/>"
+        + "</interface></devices></domain>"
+    }
+    let updates = try #require(
+      DomainXML.interfaceUpdates(
+        live: domain("\(type)='n' portid='p'"), defined: domain("\(type)='n'"), via: "detour"))
+    #expect(XMLTree(updates.away)?["type"] == "network")
+    #expect(XMLTree(updates.away)?.first("source")?["network"] == "detour")
+    #expect(XMLTree(updates.back)?["type"] == type)
+    #expect(XMLTree(updates.back)?.first("source")?[type] == "n")
+    #expect(!updates.back.contains("portid"))
+  }
+
   @Test func aReleasedDefinitionBecomesMigratable() throws {
     let old = "<domain><title>mine</title><cpu mode='host-passthrough' migratable='off'/></domain>"
     let new = try #require(DomainXML.migratable(old))

@@ -71,6 +71,13 @@ import Testing
     #expect(try bench.up(until: .machines).status == .success)
   }
 
+  @Test func aVMThatLosesPowerWhileItBootsEndsTheWait() throws {
+    let faults: FaultPlan = [.neverBoots(Self.agent), .powersOff(Self.agent, at: .seconds(30))]
+    let record = try #require(failure(try Bench(seed: 2, faults: faults).up(until: .machines)))
+    #expect(record.failure?.code == .machineOff)
+    #expect(record.ended - record.started < .seconds(150))
+  }
+
   /// A directly booted kernel has no firmware that prints before it.
   @Test func onlyTheCurrentBootCounts() throws {
     let bench = try Bench.installed(until: .machines)

@@ -18,6 +18,13 @@ import Testing
       let program = tool.folder.appending(path: "genconf/ip-detect").path(percentEncoded: false)
       #expect(FileManager.default.isExecutableFile(atPath: program))
       #expect(try await tool.run("validate", "--strict").succeeded)
+      let offline = try await tool.runAlone("plan", "--state-dir", "state")
+      #expect(offline.status == .exited(4))
+      #expect(!offline.standardError.contains("download"), "\(offline.standardError)")
+      let file = try String(
+        contentsOf: tool.folder.appending(path: "dcosforge.yaml"), encoding: .utf8)
+      try tool.write(
+        file.replacing("qemu:///system", with: "test:///default"), to: "dcosforge.yaml")
       let plan = try await tool.runAlone("plan", "--state-dir", "state")
       #expect(plan.status == .exited(3))
       #expect(plan.standardError.contains("CentOS-7-x86_64-GenericCloud"))

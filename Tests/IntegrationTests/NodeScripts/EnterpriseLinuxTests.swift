@@ -149,7 +149,7 @@ import Testing
     """,
   ]
 
-  @Test func centOS7GetsTheVaultAndAMirror() async throws {
+  @Test func centOS7GetsOnlyTheVaultWhileThatWorks() async throws {
     let sandbox = try Self.sandbox("centos", "7")
     let own = "[site]\nbaseurl=http://mirror.example.com/centos/7/\n"
     try sandbox.write("etc/yum.repos.d/CentOS-Base.repo", Self.base)
@@ -159,19 +159,21 @@ import Testing
     #expect(
       lines?.filter { !$0.hasPrefix("#") } == [
         "[base]", "failovermethod=priority", "mddownloadpolicy=xml",
-        "\(Self.vault) \(Self.mirror)", "gpgcheck=1",
+        "\(Self.vault)", "gpgcheck=1",
       ])
     #expect(sandbox.read("etc/yum.repos.d/CentOS-Base.repo.before-dcosforge") == Self.base)
     #expect(sandbox.read("etc/yum.repos.d/site.repo") == own)
     #expect(sandbox.read("etc/yum.repos.d/docker-ce.repo")?.contains("/centos/7/") == true)
+    #expect(sandbox.read("etc/yum.repos.d/docker-ce.repo")?.contains("aliyun") == false)
   }
 
   @Test(arguments: [false, true])
-  func singleSourcesGetMirrorsOnlyIfAPackageIsMissing(isPrepared: Bool) async throws {
+  func theSecondServersAreListedOnceYumHasFailed(isPrepared: Bool) async throws {
     let sandbox = try Self.sandbox("centos", "7")
     let preparation = try Self.preparation("")
     if isPrepared { _ = try await Preparing.prepare(sandbox, preparation) }
     for (name, text) in Self.singleSources { try sandbox.write("etc/yum.repos.d/\(name)", text) }
+    try sandbox.write("var/stub/yum-faults", "mirror\n")
     let state = try await Preparing.prepare(sandbox, preparation)["repositories"]?.state
     let expected: PrerequisiteRecord.State = isPrepared ? .satisfied : .fixed
     #expect(state == expected)
@@ -185,6 +187,7 @@ import Testing
   @Test func aRepositoryWithoutSignatureChecksGetsNoMirror() async throws {
     let sandbox = try Self.sandbox("centos", "7")
     try sandbox.write("etc/yum.repos.d/CentOS-Base.repo", "[base]\n\(Self.vault)\ngpgcheck=0\n")
+    try sandbox.write("var/stub/yum-faults", "mirror\n")
     _ = try await Preparing.prepare(sandbox)
     let base = try #require(sandbox.read("etc/yum.repos.d/CentOS-Base.repo"))
     #expect(base.contains("mddownloadpolicy=xml") && !base.contains(Self.mirror))

@@ -111,6 +111,35 @@ import Testing
     #expect(knocks == expected)
   }
 
+  /// A slow server delays small requests too; the rules drop large requests or large responses.
+  @Test(
+    .needs(.virtualNetwork),
+    arguments: [("", "0"), ("", "1.5"), ("--dport", "0"), ("--sport", "0")])
+  func lostLargePacketsAreFoundInBothDirectionsButNotOnASlowServer(direction: String, delay: String)
+    async throws
+  {
+    try systemd(wants: ["dcos-net.service": "active running"])
+    try sandbox.node.write("etc/mesosphere/roles/master", "")
+    var request = HealthRequest(role: .master, address: master.address, seconds: 60)
+    request.targets = [.init(Samples.address("10.1.1.13"), ports: [5051])]
+    let rule = """
+      ip link set lo mtu 1500
+      /host/usr/sbin/xtables-nft-multi iptables -A INPUT -p tcp \(direction) 5051 \
+        -m length --length 1401: -j DROP
+
+      """
+    let before = sandbox.start("http", "10.1.1.13:5051", delay) + (direction.isEmpty ? "" : rule)
+    let expected = direction.isEmpty ? [] : [1500]
+    let sizes = try await withGrowingTimeout(
+      from: 11,
+      { (seconds: Int) async throws -> [Int] in
+        request.seconds = seconds
+        let result = try await sandbox.node.run(NodeTask.readHealth(request).script, before: before)
+        return try HealthReport(result, on: master.name).knocks.compactMap(\.lostPacketSize)
+      }, until: { $0 == expected })
+    #expect(sizes == expected)
+  }
+
   @Test(arguments: [0, 1]) func onlyTheLeaderListsFrameworks(elected: Int) async throws {
     try sandbox.answer("10.1.1.49:5050", "/metrics/snapshot", #"{"master\/elected":\#(elected).0}"#)
     try sandbox.answer("10.1.1.49:5050", "/master/state-summary", "{}")

@@ -112,8 +112,7 @@ import Testing
     #expect(try await run(script, in: sandbox).state == .succeeded)
     #expect(
       sandbox.runs == [
-        "baseurl=http://vault.centos.org/centos/7/ "
-          + "https://archive.kernel.org/centos-vault/7.9.2009/",
+        "baseurl=http://vault.centos.org/centos/7/",
         "baseurl=file:///srv/rpm", "PEM",
       ])
   }

@@ -199,6 +199,7 @@ import Testing
         """
         version: 1
         cluster: north
+        hypervisor: {uri: "test:///default"}
         image: {source: "\(server.url)/held"}
         dcos: {genconf: g, installer: {source: installer}}
 

@@ -9,6 +9,7 @@ extension InstallSandbox {
   /// `http ADDRESS:PORT` answers a path by the file of that name (slashes as underscores) under
   /// `/var/stub/answers`; `redirect HOST:PORT` in it sends on to there, and what is none is a 404.
   /// Like Cosmos, it serves `/capabilities` only for the exact media type.
+  /// Like Mesos, it repeats the parameter `jsonp` of `/version`, after TEXT seconds if given.
   /// `zookeeper ADDRESS:PORT TEXT` sends the text to whoever says `srvr`; without a text it stays
   /// silent. `reset ADDRESS:PORT` resets the connection instead.
   static let server = #"""
@@ -24,6 +25,9 @@ extension InstallSandbox {
         def do_GET(self):
             name = "/var/stub/answers/" + at + self.path.replace("/", "_")
             body = open(name, "rb").read() if os.path.exists(name) else None
+            if self.path.startswith("/version"):
+                time.sleep(float(sys.argv[3]) if len(sys.argv) > 3 else 0)
+                body = self.path.partition("jsonp=")[2].encode() + b"({})"
             if body is None:
                 self.send_error(404)
             elif self.path == "/capabilities" and self.headers["Accept"] != CAPABILITIES:

@@ -3,7 +3,9 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <grp.h>
 #include <limits.h>
+#include <pwd.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -75,15 +77,42 @@ int ckeys_make_folder(const char *path) {
   return 0;
 }
 
+// A private group has the owner's number, or is the owner's primary group and has no other member.
+static bool is_private_group(const struct stat *status) {
+  if (status->st_gid == status->st_uid) return true;
+  char user_text[4096], group_text[4096];
+  struct passwd user, *has_user = NULL;
+  struct group group, *has_group = NULL;
+  getpwuid_r(status->st_uid, &user, user_text, sizeof user_text, &has_user);
+  getgrgid_r(status->st_gid, &group, group_text, sizeof group_text, &has_group);
+  if (!has_user || !has_group || user.pw_gid != group.gr_gid) return false;
+  for (char **member = group.gr_mem; *member; member++)
+    if (strcmp(*member, user.pw_name) != 0) return false;
+  return strcmp(group.gr_name, user.pw_name) == 0;
+}
+
 // Who may change a folder above can put another one in the place of ours: as OpenSSH has it, nobody
-// else may. A sticky folder keeps ours in its place; a group with the owner's own number is the
-// owner; and who called sudo is as good as root.
+// else may. A sticky folder keeps ours in its place; a private group is the owner; and who called
+// sudo is as good as root.
 static int distrust_above(const struct stat *status) {
   const char *caller = geteuid() == 0 ? getenv("SUDO_UID") : NULL;
   struct stat seen = *status;
   if (caller && strtoul(caller, NULL, 10) == seen.st_uid) seen.st_uid = 0;
   if (seen.st_mode & S_ISVTX) return distrust(&seen, S_IFDIR, 0);
-  return distrust(&seen, S_IFDIR, status->st_gid == status->st_uid ? 002 : 022);
+  bool trusts_group = status->st_mode & 020 && is_private_group(status);
+  return distrust(&seen, S_IFDIR, trusts_group ? 002 : 022);
+}
+
+int ckeys_check_parent(const char *path, char *seen) {
+  struct stat status;
+  if (!realpath(path, seen)) return errno;
+  for (;;) {
+    if (stat(seen, &status)) return errno;
+    int fault = distrust_above(&status);
+    if (fault || strcmp(seen, "/") == 0) return fault;
+    char *slash = strrchr(seen, '/');
+    slash[slash == seen] = 0;
+  }
 }
 
 int ckeys_check_folder(const char *path, char *seen) {
@@ -93,12 +122,7 @@ int ckeys_check_folder(const char *path, char *seen) {
   if (lstat(path, &status)) return errno;
   int fault = distrust(&status, S_IFDIR, 022);
   if (fault) return fault;
-  if (!realpath(path, seen)) return errno;
-  while (strcmp(seen, "/") != 0) {
-    char *slash = strrchr(seen, '/');
-    slash[slash == seen] = 0;
-    if (stat(seen, &status)) return errno;
-    if ((fault = distrust_above(&status))) return fault;
-  }
-  return 0;
+  char parent[PATH_MAX + 3];
+  snprintf(parent, sizeof parent, "%s/..", path);
+  return ckeys_check_parent(parent, seen);
 }

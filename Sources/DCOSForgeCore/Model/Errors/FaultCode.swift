@@ -14,6 +14,7 @@ package enum FaultCode: String, CaseIterable, Sendable {
   case bootFailed = "boot-failed"
   case bridgeMissing = "bridge-missing"
   case linkDown = "link-down"
+  case savedStateUnloadable = "saved-state-unloadable"
   case addressElsewhere = "address-elsewhere"
   case addressTwice = "address-twice"
   case detectIPFails = "detect-ip-fails"
@@ -34,6 +35,8 @@ package enum FaultCode: String, CaseIterable, Sendable {
   case probeTimeout = "probe-timeout"
   case cgroupV2 = "cgroup-v2"
   case clockApart = "clock-apart"
+  case clockOffset = "clock-offset"
+  case clockDiffers = "clock-differs"
   case clockUnsynchronised = "clock-unsynchronised"
   case clockInaccurate = "clock-inaccurate"
   case readOnly = "read-only"
@@ -52,6 +55,7 @@ package enum FaultCode: String, CaseIterable, Sendable {
   case filterRule = "filter-rule"
   case portsSilent = "ports-silent"
   case pathBlocked = "path-blocked"
+  case pathMTU = "path-mtu"
 
   // DC/OS.
   case telegrafOwnership = "telegraf-ownership"
@@ -110,6 +114,13 @@ package enum FaultCode: String, CaseIterable, Sendable {
   case networkInUse = "network-in-use"
   case poolPathInUse = "pool-path-in-use"
   case hostMemory = "host-memory"
+  case vmDetached = "vm-detached"
+  case bridgeUnusable = "bridge-unusable"
+  case forwardingOff = "forwarding-off"
+
+  // The workstation.
+  case downloadFailed = "download-failed"
+  case temporaryDirectory = "temporary-directory"
 
   // Without an entry among the known faults.
   case backupCorrupt = "backup-corrupt"

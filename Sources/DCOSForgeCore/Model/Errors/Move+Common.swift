@@ -28,6 +28,12 @@ extension Move {
       to: "correct `image` or `ssh`, then stop the VM so that the next up creates it again")
   }
 
+  package static func discardSavedState(_ node: String) -> Move {
+    .run(
+      "stop \(node) --force",
+      to: "discard the saved memory, as a power cut would, so that the VM boots from its disks")
+  }
+
   /// For a partial installation, since DC/OS has no uninstaller.
   package static let replaceVM = Move.run("repair --auto", to: "replace the VM")
 

@@ -55,10 +55,30 @@ package struct DomainRecord: Hashable, Sendable {
     package var mac: String
     /// The network, bridge or host device that it is attached to; a running guest may list several.
     package var sources: Set<String>
+    /// The UUID of its port on a libvirt network; only a running guest has one.
+    package var portID: String?
+    /// The names of its tap device and of the bridge that this belongs on, while the guest runs.
+    package var tap: String?
+    package var bridge: String?
 
     package init(mac: String, sources: Set<String>) {
       self.mac = mac
       self.sources = sources
+    }
+  }
+
+  /// What the kernel of a local host reports of a running VM's tap device.
+  package struct TapDevice: Hashable, Sendable {
+    package var isAttached: Bool
+    package var isUp = true
+    /// Nil if the bridge does not exist.
+    package var isBridgeUp: Bool?
+    package var mtu: Int?
+
+    package init(isAttached: Bool, isBridgeUp: Bool?, mtu: Int?) {
+      self.isAttached = isAttached
+      self.isBridgeUp = isBridgeUp
+      self.mtu = mtu
     }
   }
 
@@ -79,12 +99,26 @@ package struct DomainRecord: Hashable, Sendable {
   package var autostarts = false
   /// Whether libvirt has its network interface disconnected.
   package var isLinkDown = false
+  /// Whether its tap device has left the bridge, as it does when the network is stopped.
+  package var isDetached = false
+  /// Nil unless the VM runs on this machine.
+  package var tapDevice: TapDevice?
   /// When dcosforge last asked it to shut down during this boot, in seconds since 1970.
   package var shutdownRequested: Int64?
   /// The devices that somebody else attached: a disk by its path, anything else by its kind.
   package var extraDevices: [String] = []
   /// Those of them that only the running guest has, and that a shutdown detaches.
   package var transientDevices: [String] = []
+
+  /// Whether the bridge that a running VM belongs on is known to be gone.
+  package var lacksBridge: Bool { tapDevice.map { $0.isBridgeUp == nil } ?? false }
+  package var isDisconnected: Bool { isLinkDown || isDetached }
+
+  /// Why the VM cannot be reached; nil if libvirt knows no reason.
+  package var fault: (text: String, code: FaultCode)? {
+    guard state == .running, isDetached else { return state.fault(isLinkDown: isLinkDown) }
+    return ("the VM is not attached to its bridge on the host", .vmDetached)
+  }
 
   package var systemDisk: Disk? { disks.first { $0.target == "vda" } }
   /// The path of its system disk on the hypervisor's host.

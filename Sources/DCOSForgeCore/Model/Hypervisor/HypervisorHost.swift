@@ -102,6 +102,9 @@ extension HypervisorSpec {
   package var isLocal: Bool {
     uri.hasPrefix("qemu:///") || uri.hasPrefix("qemu+unix:///")
   }
+
+  /// Whether libvirt runs as this user, without privileges.
+  package var isSession: Bool { uri == "qemu:///session" }
 }
 
 extension ClusterSpec {

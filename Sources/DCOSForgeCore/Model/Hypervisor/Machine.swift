@@ -2,6 +2,9 @@ import ForgeSupport
 
 /// The libvirt network to have.
 package struct NetworkDefinition: Hashable, Sendable {
+  /// The bridge's name: `dcf` and eight digits of the UUID, within the kernel's 15 characters.
+  package var bridge: String { "dcf" + uuid.prefix(8) }
+
   /// A node's fixed place: MAC, address and name.
   package struct Host: Hashable, Sendable {
     /// The node's name, served by the network's DNS.
@@ -259,6 +262,23 @@ package struct NetworkRecord: Hashable, Sendable {
   package var otherRanges: [IPv4Network] = []
   /// The fixed hosts of its DHCP.
   package var hosts: [NetworkDefinition.Host]
+  /// Nil unless the network is active on this machine.
+  package var localBridge: LocalBridge?
+
+  /// What the kernel of a local host reports of a network's bridge.
+  package struct LocalBridge: Hashable, Sendable {
+    package var name: String
+    /// All routes of the host.
+    package var routes: [Workstation.Route]
+    /// Whether the host forwards its packets.
+    package var isForwarding: Bool
+
+    package init(name: String, routes: [Workstation.Route], isForwarding: Bool) {
+      self.name = name
+      self.routes = routes
+      self.isForwarding = isForwarding
+    }
+  }
 
   package init(
     name: String, uuid: String, isActive: Bool, cidr: IPv4Network?,
@@ -281,6 +301,8 @@ package struct PoolRecord: Hashable, Sendable {
   package var isActive: Bool
   /// Its directory on the hypervisor's host; nil for a kind of pool that has none.
   package var path: String?
+  /// Whether the directory of an inactive pool is empty or missing; known only on this machine.
+  package var isKnownEmpty = false
 
   package init(name: String, uuid: String, isActive: Bool, path: String? = nil) {
     self.name = name

@@ -73,6 +73,12 @@ package struct Workstation: Hashable, Sendable {
   /// By name; empty if they were not read.
   package var interfaces: [String: Interface] = [:]
   package var hostDefects: Set<HostDefect> = []
+  /// What iptables and nftables list; nil if neither could be asked.
+  package var natRules: String?
+  /// Why no seed image could be built.
+  package var temporaryDirectoryFault: ForgeError?
+  /// By hypervisor: why a new pool could not be created in the directory that it would get.
+  package var poolObstacles: [String: String] = [:]
 
   package init(
     missingPrograms: Set<Program> = [], routes: [Route] = [], isClockSynchronised: Bool? = nil
@@ -80,5 +86,20 @@ package struct Workstation: Hashable, Sendable {
     self.missingPrograms = missingPrograms
     self.routes = routes
     self.isClockSynchronised = isClockSynchronised
+  }
+
+  /// The routes of `/proc/net/route`: interface, destination, gateway, flags, three counts and the
+  /// mask, the numbers hexadecimal and as they lie in memory.
+  package static func routes(in table: String) -> [Route] {
+    table.split(separator: "\n").dropFirst().compactMap { line in
+      let words = line.split(whereSeparator: \.isWhitespace)
+      guard words.count > 7, let destination = UInt32(words[1], radix: 16),
+        let mask = UInt32(words[7], radix: 16),
+        let network = IPv4Network(
+          address: IPv4Address(rawValue: UInt32(bigEndian: destination)),
+          prefixLength: mask.nonzeroBitCount)
+      else { return nil }
+      return Route(interface: String(words[0]), network: network)
+    }
   }
 }

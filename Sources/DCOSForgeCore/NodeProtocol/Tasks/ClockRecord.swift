@@ -11,7 +11,7 @@ extension NodeScript {
 package struct ClockRecord: Hashable, Codable, Sendable {
   private enum CodingKeys: String, CodingKey {
     case isSynchronised = "synchronised"
-    case errorMilliseconds, source
+    case errorMilliseconds, source, lagSeconds
   }
 
   static let kind = "clock"
@@ -24,6 +24,8 @@ package struct ClockRecord: Hashable, Codable, Sendable {
   package var errorMilliseconds: Double?
   /// What disciplines the clock, for messages.
   package var source: String
+  /// How far chronyd still has to move the clock forward (back: negative); nil if it was not asked.
+  package var lagSeconds: Double?
 
   package init(isSynchronised: Bool, errorMilliseconds: Double?, source: String) {
     self.isSynchronised = isSynchronised
@@ -37,6 +39,9 @@ package struct ClockRecord: Hashable, Codable, Sendable {
     errorMilliseconds = try fields.decodeIfPresent(
       InRange<NodeNumbers.ClockError>.self, forKey: .errorMilliseconds)?.wrappedValue
     source = try fields.decode(String.self, forKey: .source)
+    // Anything beyond a century is no reading.
+    lagSeconds = try fields.decodeIfPresent(Double.self, forKey: .lagSeconds)
+      .flatMap { abs($0) < 3.2e9 ? $0 : nil }
   }
 
   /// Whether DC/OS would accept the clock.

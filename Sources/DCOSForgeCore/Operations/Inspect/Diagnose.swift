@@ -146,6 +146,11 @@ package struct Diagnose: Sendable {
     _ cause: HealthCause, on node: NodeSpec, _ diagnosis: inout Diagnosis
   ) async -> Bool {
     diagnosis.fault = diagnosis.health[cause].flatMap(KnownFaults.of)
+    let hostFault = diagnosis.health.nodes.first { $0.node == node.name }?.hostFault
+    if cause.component == .machine, let hostFault, hostFault.state == .fail {
+      if let remedy = hostFault.remedy { diagnosis.fault = diagnosis.fault?.advising(remedy) }
+      return false
+    }
     guard cause.component > .ssh else {
       let domains = try? await reader.context.hypervisors.domains()
       let own = ClusterIdentity(spec).domain(of: node.name, among: domains ?? [])

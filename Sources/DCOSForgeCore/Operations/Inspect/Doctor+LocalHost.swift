@@ -22,7 +22,12 @@ extension Doctor {
       checks.append(finding("virtlogd-down"))
     }
     let active = found.networks.filter(\.isActive).map(\.name)
+    if spec.network.mode == .nat, lacksNATRule(found) {
+      let seen = "the firewall has no NAT rule for \(spec.network.cidr): no VM reaches the outside"
+      checks.append(finding("forwarding-off", .warn, seen))
+    }
     guard spec.network.mode != .bridge, !active.contains(spec.network.name) else { return checks }
+    if hypervisor.isSession { checks.append(finding("bridge-not-permitted")) }
     if has(.noDnsmasq) { checks.append(finding("dnsmasq-missing")) }
     // The nftables backend came with libvirt 10.4.
     if has(.noIptables), has(.noNft) || Self.isLibvirt(of: found.host, olderThan: [10, 4]) {
@@ -36,6 +41,14 @@ extension Doctor {
         finding("dnsmasq-port-taken", .warn, "port \(port) is in use: the network may not start"))
     }
     return checks
+  }
+
+  private func lacksNATRule(_ found: ObservedHypervisor) -> Bool {
+    let network = found.networks.first { $0.uuid == ClusterIdentity(spec).networkUUID }
+    guard network?.localBridge != nil, let rules = workstation.natRules else { return false }
+    return !rules.split(separator: "\n").contains {
+      $0.contains("\(spec.network.cidr)") && $0.lowercased().contains("masquerade")
+    }
   }
 
   static func isLibvirt(of host: HostFacts, olderThan version: [Int]) -> Bool {

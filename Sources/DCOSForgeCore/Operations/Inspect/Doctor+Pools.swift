@@ -32,8 +32,8 @@ extension Doctor {
     let check = { (state: HealthState, text: String) in
       DoctorCheck("pool-path", on: path, state, text)
     }
-    if hypervisor.isLocal, let defect = DirectoryInfo(path: path).defect {
-      return check(.fail, defect).fixed(by: "correct that, or " + Self.relocation)
+    if let obstacle = DirectoryInfo(path: path).obstacleToPool(of: hypervisor) {
+      return check(.fail, obstacle).fixed(by: "correct that, or " + Self.relocation)
     }
     if isInUse { return check(.ok, "in use by running VMs") }
     guard hypervisor.isLocal else {

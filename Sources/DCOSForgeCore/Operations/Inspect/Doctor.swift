@@ -85,7 +85,7 @@ package struct Doctor: Sendable {
   package func examine() async -> [DoctorCheck] {
     let (keys, folder) = stateFolder()
     let (image, contents) = await self.contents()
-    let local = programs + [timeOfDay, folder] + contents + [genconf]
+    let local = programs + temporaryDirectory + [timeOfDay, folder] + contents + [genconf]
     guard spec.imported == nil else { return local }
     var wanted = WantedCluster(
       spec: spec, keys: keys ?? ClusterKeys(userPublicLine: "", hosts: [:]))
@@ -106,6 +106,13 @@ package struct Doctor: Sendable {
       return DoctorCheck(program.rawValue, on: Self.here, state, "not installed: it \(purpose)")
         .fixed(by: "install it", ["\(sudo)apt-get install \(program.debianPackage)"])
     }
+  }
+
+  private var temporaryDirectory: [DoctorCheck] {
+    guard let fault = workstation.temporaryDirectoryFault,
+      Workstation.Program.xorriso.purpose(in: spec) != nil
+    else { return [] }
+    return [DoctorCheck("tmpdir", on: fault.subject, fault)]
   }
 
   private var timeOfDay: DoctorCheck {
@@ -130,11 +137,7 @@ package struct Doctor: Sendable {
       let folder = try StateDirectory(root: root, cluster: spec.name).selecting(spec)
       let keys = try folder.readKeys(for: spec).all
       if let fault = keys.faults.values.first { throw fault }
-      guard DirectoryInfo(path: path).isWritable else {
-        throw ForgeError(
-          .configuration, "cannot be written", on: path,
-          advice: "run as its owner, or choose another directory with --state-dir")
-      }
+      try folder.checkUsable()
       return (keys, DoctorCheck("state", on: path, .ok, "writable, permissions OK"))
     } catch {
       let command = error.code == .openPermissions ? [error.advice] : []
@@ -145,7 +148,7 @@ package struct Doctor: Sendable {
   // MARK: files
 
   private func contents() async -> (image: LocalArtifact?, [DoctorCheck]) {
-    let artifacts = Artifacts(cache: "\(root)/\(spec.name)/cache")
+    let artifacts = Artifacts(cache: "\(root)/\(spec.name)/cache", isReadOnly: true)
     var image: LocalArtifact?
     var checks: [DoctorCheck] = []
     let sources: [(String, ArtifactSource?, Artifact)] = [

@@ -69,9 +69,7 @@ package struct Destroy: Sendable {
   @discardableResult
   package func run(delegate: some RunDelegate) async throws -> [String] {
     // Its volumes can be listed only while it runs.
-    for name in context.hypervisors.names {
-      try await context.hypervisors.named(name).startPool(uuid: identity.poolUUID)
-    }
+    for name in context.hypervisors.names { try await startPool(on: name) }
     let removed = try await inventory()
     guard !removed.isEmpty else { return [] }
     try await workflow.run(
@@ -85,5 +83,18 @@ package struct Destroy: Sendable {
         disposition: .retry)
     }
     return removed
+  }
+
+  /// A failed `up` may have left a pool whose directory cannot be created. It holds nothing.
+  private func startPool(on name: String) async throws(ForgeError) {
+    let hypervisor = try context.hypervisors.named(name)
+    do throws(ForgeError) {
+      try await hypervisor.startPool(uuid: identity.poolUUID)
+    } catch {
+      guard error.disposition != .retry,
+        identity.owned(among: try await hypervisor.domains()).isEmpty
+      else { throw error }
+      try await LossGate([], identity: identity, context: context).erasePool(on: name)
+    }
   }
 }

@@ -50,7 +50,7 @@ extension Repair {
       wanted.spec, keys: wanted.keys, context: context, redaction: Redaction()
     ).runOnFailingNodes(limit: Self.diagnosedNodes)
     let health = diagnoses[0].health
-    guard !health.isHealthy else { return problems }
+    guard !health.isHealthy else { return problems.isEmpty ? clockProblems(health) : problems }
     // Any other refusal may mean that the cluster file does not describe these nodes.
     let refusal = plan.refusals.first { refusal in
       refusal.category == .refused && !problems.contains { $0.node?.description == refusal.subject }
@@ -80,18 +80,7 @@ extension Repair {
   /// Clocks that are apart, and data that ZooKeeper or Mesos cannot use.
   private func nodeProblems(_ diagnoses: [Diagnosis]) async -> [Problem] {
     let health = diagnoses[0].health
-    var problems = health.nodes.compactMap { node -> Problem? in
-      guard let clock = node[.clock], clock.state == .fail, clock.codes.contains(.clockApart) else {
-        return nil
-      }
-      return Problem(.clockApart, on: node.node, seen: clock.evidence, .stepClock)
-    }
-    // Clocks are compared with their median, which is wrong itself if most have jumped.
-    if problems.contains(where: { $0.node == wanted.spec.bootstrap?.name }) {
-      problems += health.nodes.filter { $0[.clock]?.state.isGood == true }.map {
-        Problem(.clockApart, on: $0.node, seen: "differs from the bootstrap node", .stepClock)
-      }
-    }
+    var problems = clockProblems(health)
     let masters = wanted.spec.nodes(.master).map(\.name)
     let onMasters = Self.manualMoves(
       diagnoses.filter { $0.health.firstCause.map { masters.contains($0.node) } == true }
@@ -111,6 +100,32 @@ extension Repair {
     let epochs = await epochProblems(on: torn)
     return problems + (epochs ?? zooKeeperProblems(on: torn, health, first: onMasters))
       + (LostReplicas(health.nodes).map { [logProblem($0, first: onMasters)] } ?? [])
+  }
+
+  /// A difference from this machine alone counts only if NTP vouches for this machine's clock, and
+  /// the nodes are behind: a standstill never puts them ahead, but this machine may have had one.
+  private func clockProblems(_ health: ClusterHealth) -> [Problem] {
+    let trustsWorkstation =
+      wanted.workstation?.isClockSynchronised == true && health.lagsWorkstation
+    let codes: [FaultCode] =
+      [.clockApart, .clockOffset] + (trustsWorkstation ? [.clockDiffers] : [])
+    let problems = health.nodes.compactMap { node -> Problem? in
+      guard let clock = node[.clock], clock.state != .ignored,
+        clock.codes.contains(where: codes.contains)
+      else { return nil }
+      return Problem(.clockApart, on: node.node, seen: clock.evidence, .stepClock)
+    }
+    guard problems.contains(where: { $0.node == wanted.spec.bootstrap?.name }) else {
+      return problems
+    }
+    // Clocks are compared with their median, which is wrong itself if most have jumped.
+    let others = health.nodes.filter { node in
+      node[.clock]?.state.isGood == true && !problems.contains { $0.node == node.node }
+    }
+    return problems
+      + others.map {
+        Problem(.clockApart, on: $0.node, seen: "differs from the bootstrap node", .stepClock)
+      }
   }
 
   /// The smallest cure comes first, and may give the others a quorum; nil if it applies to none.

@@ -47,7 +47,9 @@ final class ClusterInventory: Sendable {
     layers = volumes.mapValues { $0.filter(PreparedLayer.owns) }
     emptyPools = Set(
       hypervisors.filter { _, found in
-        found.poolContents.flatMap { blueprint.emptyPoolRefusal($0, found.domains) } != nil
+        let pool = found.pools.first { $0.uuid == blueprint.identity.poolUUID }
+        let contents = pool.flatMap(found.knownContents)
+        return contents.flatMap { blueprint.emptyPoolRefusal($0, found.domains) } != nil
       }.keys)
     keptDisks = observed.keptDisks
     let own = Set(owned.map(\.record.uuid))

@@ -76,6 +76,7 @@ struct HypervisorPlanner {
       return "network \(wanted.name) does not exist"
     }
     if !found.isActive { return "the network is not active" }
+    if inventory.owned.contains(where: \.record.lacksBridge) { return "its bridge is gone" }
     // The entry of an agent stays until the agent is retired.
     let departed = Set(inventory.departed.map(\.mark.node))
     let hosts = found.hosts.filter {

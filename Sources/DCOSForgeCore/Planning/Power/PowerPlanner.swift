@@ -83,7 +83,7 @@ struct PowerPlanner {
     situations.filter { $0.node.existing == nil }.map { situation in
       var situation = situation
       let record = situation.vm?.record
-      let runs = record?.state == .running && record?.isLinkDown == false
+      let runs = record?.state == .running && record?.isDisconnected == false
       situation.transition = runs ? .keep : .start(record?.state ?? .shutoff, [])
       return situation
     }

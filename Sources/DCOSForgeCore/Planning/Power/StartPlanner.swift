@@ -30,6 +30,7 @@ struct StartPlanner {
       $0.state == .running ? nil : "VM is \($0.state == .shutoff ? "shut off" : $0.state.rawValue)"
     }
     let link = record?.isLinkDown == true ? "network link is down" : nil
+    let bridge = record?.isDetached == true ? "VM is detached from its bridge" : nil
     var restart: String?
     if blueprint.request.resizes, let vm = situation.vm, vm.record.state.hasMemory {
       let changes = MachineChange.changes(from: vm.mark, to: blueprint.mark(situation.node))
@@ -39,7 +40,7 @@ struct StartPlanner {
       }
     }
     return
-      ([state, link, restart].compactMap(\.self)
+      ([state, link, bridge, restart].compactMap(\.self)
       + situation.transition.appliedChanges.map(\.description))
       .joined(separator: "; ")
   }

@@ -8,7 +8,7 @@ package struct Problem: Hashable, Sendable {
     case machineStopped = "machine-stopped"
     /// The domain's network interface is disconnected.
     case linkDown = "link-down"
-    /// The node's clock differs from the others.
+    /// The node's clock differs from the other nodes, or from the right time.
     case clockApart = "clock-apart"
     /// A master's ZooKeeper cannot load its data.
     case zooKeeperData = "zookeeper-data"
@@ -36,7 +36,7 @@ package struct Problem: Hashable, Sendable {
     case machineChanged = "machine-changed"
     /// Something that is not ours has the name or UUID of an object of ours.
     case foreignObject = "foreign-object"
-    /// The network is stopped, gone, or lacks a fixed host.
+    /// The network is stopped, gone, lacks a fixed host, or has lost its VMs.
     case network
     /// The storage pool is stopped or gone.
     case pool

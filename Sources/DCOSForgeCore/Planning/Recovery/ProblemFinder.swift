@@ -16,7 +16,15 @@ struct ProblemFinder {
   func problems(addresses: [NodeName: [IPv4Address]]) -> [Problem] {
     guard inventory.hasObjects else { return [] }
     return inventory.spec.hypervisors.map(\.name).flatMap(sharedProblems) + recovery.problems
-      + situations.flatMap { nodeProblems($0, addresses) }
+      + merging(situations.flatMap { nodeProblems($0, addresses) })
+  }
+
+  /// VMs leave their bridge together, so they are one problem of the network.
+  private func merging(_ problems: [Problem]) -> [Problem] {
+    let detached = problems.filter { $0.kind == .network }.compactMap(\.node)
+    guard !detached.isEmpty else { return problems }
+    let seen = "detached from the bridge: \(detached.nodeSet)"
+    return [Problem(.network, seen: seen, .start)] + problems.filter { $0.kind != .network }
   }
 
   private func sharedProblems(on name: String) -> [Problem] {
@@ -86,7 +94,8 @@ struct ProblemFinder {
       let seen = "VM does not exist" + (situation.returns ? "; its disks are kept" : "")
       return [Problem(.machineMissing, on: node.name, seen: seen, .make)]
     case .start(let state, _):
-      let kind: Problem.Kind = state == .running ? .linkDown : .machineStopped
+      let link: Problem.Kind = situation.vm?.record.isDetached == true ? .network : .linkDown
+      let kind = state == .running ? link : .machineStopped
       return [Problem(kind, on: node.name, seen: starts.reason(situation), .start)]
     case .restart(let changes):
       return [

@@ -1,3 +1,4 @@
+import ForgeHealth
 package import ForgeModel
 import ForgeNodeProtocol
 
@@ -67,6 +68,7 @@ struct HostChecks {
     }
     let makes = own.contains(where: \.transition.makes)
     var network = networkCheck(found, hypervisor, startsVMs: makes || !starting.isEmpty)
+    network.warnings += bridgeWarnings(found, on: name)
     network.refusals += InterfaceChecks(inventory: inventory).hostAddressRefusals(starting)
     return [
       network,
@@ -108,11 +110,20 @@ struct HostChecks {
           observed: "\(cidr) instead of \(network.cidr)",
           next: [.revert(), .external(.configureHost, "if no VM uses it, stop it", command: stop)]))
     }
+    let review = HostReview(spec.network, on: "", network: active, vms: [])
+    check.warnings = [review.forwardingFault?.warning].compactMap(\.self)
     // Once the network runs, its own route is among them.
     guard check.refusals.isEmpty, hypervisor.isLocal, active == nil else { return check }
     for route in blueprint.wanted.workstation?.routes ?? []
     where route.network.prefixLength > 0 && route.network.overlaps(network.cidr) {
-      if route.network.prefixLength < network.cidr.prefixLength {
+      if route.interface == network.bridge {
+        let removal = "ip link delete \(network.bridge)"
+        check.refusals.append(
+          ForgeError(
+            .refused, "its bridge is left over from an interrupted start",
+            on: "network \(network.name)", observed: "libvirt cannot remove it",
+            next: [.external(.configureHost, "as root on the host", command: removal)]))
+      } else if route.network.prefixLength < network.cidr.prefixLength {
         check.warnings.append(
           "\(network.cidr) shadows part of \(route.network), which this host routes via "
             + route.interface)
@@ -126,6 +137,18 @@ struct HostChecks {
       }
     }
     return check
+  }
+
+  /// What would keep running VMs unreachable although the plan has run.
+  private func bridgeWarnings(_ found: ObservedHypervisor, on name: String) -> [String] {
+    guard let network = found.networks.first(where: { $0.uuid == blueprint.network?.uuid }),
+      network.isActive
+    else { return [] }
+    let vms = inventory.owned.map(\.record).filter { $0.hypervisor == name && $0.state == .running }
+    let review = HostReview(spec.network, on: name, network: network, vms: vms)
+    let faults = vms.compactMap { review.fault(of: $0, isSilent: true) }
+    return Set(faults.filter { [.bridgeUnusable, .pathMTU].contains($0.code) }.map(\.warning))
+      .sorted()
   }
 
   private func networkRefusals(_ found: ObservedHypervisor) -> [ForgeError] {
@@ -163,8 +186,20 @@ struct HostChecks {
       : inventory.pool(on: hypervisor.name) == nil ? "will be created" : "exists"
     var check = HostCheck(.pool, seen: "\(identity.poolName) \(state)")
     check.refusals = [poolConflict(on: hypervisor)].compactMap(\.self)
+    if inventory.pool(on: hypervisor.name) == nil, !nodes.isEmpty,
+      let obstacle = blueprint.wanted.workstation?.poolObstacles[hypervisor.name]
+    {
+      check.refusals.append(
+        ForgeError(
+          .hypervisor, "cannot be created", on: "pool \(identity.poolName)", observed: obstacle,
+          next: [.edit("correct that, or choose another hypervisor.pool_path")]))
+    }
     if !found.isPoolUndefined { comparePoolPath(on: hypervisor, found.host, &check) }
-    if let contents = found.poolContents,
+    if let pool = inventory.pool(on: hypervisor.name), found.knownContents(of: pool) == nil {
+      check.seen = "\(identity.poolName) is inactive; its disks can be checked once it is started"
+      check.isKnown = false
+    }
+    if let contents = inventory.pool(on: hypervisor.name).flatMap(found.knownContents),
       let refusal = blueprint.emptyPoolRefusal(contents, found.domains)
     {
       check.refusals.append(refusal)
@@ -416,5 +451,14 @@ extension HypervisorSpec {
         .startPool, "if its directory is lost for good, create it",
         command: virsh(["pool-start", name, "--build"])),
     ]
+  }
+}
+
+extension ObservedHypervisor {
+  /// libvirt cannot look into an inactive pool, but this machine may have seen that it is empty.
+  func knownContents(of pool: PoolRecord) -> PoolContents? {
+    guard poolContents == nil, pool.isKnownEmpty else { return poolContents }
+    return PoolContents(
+      path: pool.path ?? "", available: ByteCount(bytes: 0), volumes: [], torn: [])
   }
 }

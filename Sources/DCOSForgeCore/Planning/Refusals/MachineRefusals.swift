@@ -18,11 +18,14 @@ struct MachineRefusals {
       + majorityRefusals(situations) + seedRefusals(situations)
   }
 
-  /// Without the program a run would stop at the first machine, after the upload of the image.
+  /// Without these a run would stop at the first machine, after the upload of the image.
   private func seedRefusals(_ situations: [Situation]) -> [ForgeError] {
-    guard blueprint.wanted.workstation?.missingPrograms.contains(.xorriso) == true,
+    guard let workstation = blueprint.wanted.workstation,
       situations.contains(where: \.transition.makes)
     else { return [] }
+    guard workstation.missingPrograms.contains(.xorriso) else {
+      return [workstation.temporaryDirectoryFault].compactMap(\.self)
+    }
     return [
       ForgeError(
         .hypervisor, "xorriso is not installed (needed to build cloud-init seed images)",

@@ -178,7 +178,8 @@ extension Glossary {
     """
     curl, ssh, tar, xorriso: the program is installed on this machine
     clock: this machine's clock is synchronized
-    state: the state directory is writable and private
+    state: the state directory is writable and private, and can be locked
+    tmpdir: the temporary directory has room for the seed images
     image, installer, nginx, site-file: the file is available and usable
     genconf: the DC/OS configuration is valid
     libvirt: the hypervisor responds, has a supported version and, if local, all that it needs

@@ -82,7 +82,7 @@ extension SimulatedWorld {
   func health(_ request: HealthRequest, _ node: SimulatedNode) -> CommandResult {
     let account = SimulatedHealth(of: node, asked: request, in: self)
     let jump: Int64 = faults.contains(.clockJumps(node.name)) ? 120_000 : 0
-    let time = VirtualClock.calendarStart + now.sinceStart.wholeMilliseconds + jump
+    let time = VirtualClock.calendarStart + now.sinceStart.wholeMilliseconds + jump + clockOffset
     return Self.printed(
       HealthReport.text(
         cache.value(of: account) { account.text } + (drift(on: node)?.text ?? ""),

@@ -262,6 +262,10 @@ package struct SimulatedHypervisor: Hypervisor {
     }
   }
 
+  package func reattach(uuid: String) async throws(ForgeError) {
+    try await call("reattach", uuid) { world throws(ForgeError) in try world.reattach(uuid: uuid) }
+  }
+
   /// Stops a domain at once.
   package func destroyDomain(uuid: String) async throws(ForgeError) {
     try await call("destroy-domain", uuid) { world throws(ForgeError) in

@@ -36,6 +36,27 @@ extension SimulatedWorld {
     change(.hypervisor(verb: "ensure-network", object: wanted.name))
   }
 
+  /// As `virsh net-destroy`: running guests stay off the bridge when the network starts again.
+  package mutating func stopNetwork(uuid: String) {
+    networks[uuid]?.isActive = false
+    for vm in domains.values.map(\.record) where vm.state.isOn {
+      domains[vm.uuid]?.record.isDetached = true
+    }
+    membershipChanged()
+  }
+
+  mutating func reattach(uuid: String) throws(ForgeError) {
+    let domain = try domain(uuid)
+    if case .network(let name)? = domain.definition?.attachment,
+      !networks.values.contains(where: { $0.definition.name == name && $0.isActive })
+    {
+      throw Self.fault("the network is not active", on: domain.record.name)
+    }
+    domains[uuid]?.record.isDetached = false
+    change(.hypervisor(verb: "reattach", object: domain.record.name))
+    membershipChanged()
+  }
+
   mutating func removeNetwork(uuid: String) {
     guard let network = networks.removeValue(forKey: uuid) else { return }
     change(.hypervisor(verb: "remove-network", object: network.definition.name))
@@ -350,6 +371,7 @@ extension SimulatedWorld {
   mutating func destroyDomain(uuid: String) throws(ForgeError) {
     guard let domain = domains[uuid], domain.record.state != .shutoff else { return }
     domains[uuid]?.record.state = .shutoff
+    domains[uuid]?.record.isDetached = false
     change(.hypervisor(verb: "destroy-domain", object: domain.record.name))
     if let disk = domain.disk { powerOff(disk) }
   }
@@ -396,7 +418,7 @@ extension SimulatedWorld {
   /// Whether a guest is paused or saved, or has its link down.
   func isCutOff(_ disk: String) -> Bool {
     domains.on(disk: disk).map {
-      [.paused, .saved].contains($0.record.state) || $0.record.isLinkDown
+      [.paused, .saved].contains($0.record.state) || $0.record.isDisconnected
     } ?? false
   }
 

@@ -9,11 +9,14 @@ struct BootWatch {
   /// Enough for the trace that follows a panic's first line.
   static let lines = 200
   private static let interval = Duration.seconds(10)
+  /// The VM's state is read less often than its console, because a listing covers all VMs.
+  private static let looksPerListing = 6
 
   private let node: NodeSpec
   private let context: StepContext
   private var vm: Provisioner.VM?
   private var looked: Moment
+  private var looks = 0
   private var previous = ""
 
   init(_ node: NodeSpec, _ context: StepContext) {
@@ -22,12 +25,23 @@ struct BootWatch {
     looked = context.now
   }
 
-  /// The error, once two looks have found the console standing at a failure of this boot.
+  /// The error, once two looks have found the console standing at a failure of this boot, or the
+  /// VM has lost its power.
   mutating func failure() async -> ForgeError? {
     guard node.existing == nil, context.now.since(looked) >= Self.interval else { return nil }
-    if vm == nil { vm = try? await context.machines.findVM(of: node.name) }
+    looks += 1
+    if vm == nil || looks.isMultiple(of: Self.looksPerListing) {
+      vm = try? await context.machines.findVM(of: node.name)
+    }
     let console = await context.forge.hypervisors.consoleTail(of: vm?.record, lines: Self.lines)
     defer { (previous, looked) = (console, context.now) }
+    if vm?.record.state.hasMemory == false {
+      let end = console.split(separator: "\n").suffix(5).joined(separator: "\n")
+      return ForgeError(
+        .timeout, "stopped waiting for SSH", on: node.name.description,
+        observed: end.isEmpty ? "" : "last console output:\n" + Redaction().text(end),
+        disposition: .final, code: .nodeSilent)
+    }
     guard let vm, console == previous, console != context.machines.consoleBeforeStart(of: node),
       let (cause, excerpt) = Self.failure(in: console)
     else { return nil }

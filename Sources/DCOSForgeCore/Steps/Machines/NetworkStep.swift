@@ -11,7 +11,14 @@ struct NetworkStep: Step {
     guard let network = context.blueprint.network else {
       return .unchanged("using the host's bridge")
     }
-    try await context.forge.hypervisors.named(hypervisor.name).ensureNetwork(network)
+    let host = try context.forge.hypervisors.named(hypervisor.name)
+    // libvirt creates the bridge only when the network starts.
+    if context.blueprint.identity.owned(among: try await host.domains()).contains(where: {
+      $0.record.lacksBridge && $0.record.interfaces.first?.bridge == network.bridge
+    }) {
+      try await host.removeNetwork(uuid: network.uuid)
+    }
+    try await host.ensureNetwork(network)
     return .changed("\(network.name) \(network.cidr), \(network.hosts.count) fixed addresses")
   }
 }

@@ -1,5 +1,6 @@
 import ForgeClusterAccess
 import ForgeEngine
+import ForgeHealth
 import ForgeModel
 import ForgePlanning
 import ForgePorts
@@ -34,21 +35,40 @@ struct StartStep: Step {
       try await resize(to: wanted, from: vm, changes, context)
     }
     var record = vm.record
-    if !changes.isEmpty { record.state = .shutoff }
+    if !changes.isEmpty {
+      record.state = .shutoff
+      record.isDetached = false
+    }
     if !record.state.hasMemory {
       await machines.noteConsole(of: node, uuid: record.uuid, on: hypervisor)
     }
-    try await context.gate.start(record)
+    do throws(ForgeError) {
+      try await context.gate.start(record)
+    } catch {
+      throw record.state == .saved ? advisingDiscard(after: error) : error
+    }
     machines.inventory.invalidate(node.name)
 
     guard changes.isEmpty else {
       return .changed("started with " + changes.map(\.description).joined(separator: ", "))
     }
     return switch vm.record.state {
+    case .running where vm.record.isDetached: .changed("attached to its bridge")
     case .running: vm.record.isLinkDown ? .changed("link is up") : .unchanged("running")
     case .paused, .saved: .changed("resumed")
     case .shutoff, .crashed: .changed("started")
     }
+  }
+
+  /// QEMU has many messages for a state that it cannot load, so any unknown failure counts.
+  private func advisingDiscard(after error: ForgeError) -> ForgeError {
+    guard error.category == .hypervisor, error.disposition != .retry, error.next.isEmpty,
+      KnownFaults.of(error) == nil
+    else { return error }
+    return ForgeError(
+      .hypervisor, "cannot resume from its saved state", on: "\(node.name)",
+      observed: error.observed, next: [.discardSavedState("\(node.name)")],
+      code: .savedStateUnloadable)
   }
 
   /// The definition comes last: until then, a later run finds the same changes.

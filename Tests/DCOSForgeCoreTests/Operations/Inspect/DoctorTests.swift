@@ -433,6 +433,6 @@ import Testing
       $0.plantForeign(pool: ClusterIdentity(spec).pool(on: spec.hypervisors[0]), isActive: false)
       $0.plantForeign(domain: vm)
     }
-    #expect(try surroundings.examine().first { $0.name == "pool" }?.state == .ok)
+    #expect(try surroundings.examine().first { $0.name == "pool" }?.state == .unknown)
   }
 }

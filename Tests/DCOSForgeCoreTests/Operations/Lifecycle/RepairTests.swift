@@ -65,6 +65,37 @@ import Testing
     #expect(try problems(bench).isEmpty && bench.node("lxzk02").boots == 1)
   }
 
+  @Test func aStoppedNetworkIsOneCauseAndRepairAttachesTheVMsWithoutAReboot() throws {
+    let bench = try Bench.installed()
+    let wanted = bench.wanted
+    bench.cluster.change { $0.stopNetwork(uuid: ClusterIdentity(wanted.spec).networkUUID) }
+    let health = try Simulation.run(on: bench.cluster) {
+      await Status(wanted.spec, keys: wanted.keys, context: $0.context()).read()
+    }.value
+    let findings = StatusText(wanted.spec, health).lines.filter {
+      $0.hasPrefix("cause") || $0.hasPrefix("fault")
+    }
+    #expect(findings == ["cause    machine on lxzk01: network dcosforge on the host is stopped"])
+    #expect(Set(try problems(bench).map(\.kind)) == [.network])
+    #expect(try repair(bench).status == .success)
+    #expect(try problems(bench).isEmpty)
+    #expect(try bench.node("lxzk02").boots == 1)
+  }
+
+  @Test(arguments: [(true, -600_000, 7), (false, -600_000, 0), (true, 600_000, 0)])
+  func clocksFollowOnlyASynchronizedWorkstationAndOnlyForward(
+    isSynchronized: Bool, offset: Int64, steps: Int
+  ) throws {
+    let bench = try Bench.installed()
+    bench.cluster.change { $0.clockOffset = offset }
+    var wanted = bench.wanted
+    wanted.workstation = Workstation(isClockSynchronised: isSynchronized)
+    let found = try Simulation.run(on: bench.cluster) { [wanted] in
+      try await Repair(wanted, context: $0.context()).problems() ?? []
+    }.value
+    #expect(found.count { $0.resolution == .stepClock } == steps)
+  }
+
   @Test(arguments: [1, 2, 3])
   func corruptZooKeeperDataAreReplacedOnlyFromAnIntactMaster(count: Int) throws {
     let bench = try Bench.installed()

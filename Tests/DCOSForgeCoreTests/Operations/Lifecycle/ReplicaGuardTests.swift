@@ -107,6 +107,15 @@ import Testing
     #expect(try bench.power(.stop, ["lxzk01"]).status == .success)
   }
 
+  @Test func aMasterFailureIsNotToleratedWhileRangesAreUnderReplicated() throws {
+    report("checks", #"{"checks":{"cockroachdb_replication":{"status":2}}}"#, on: "lxzk02")
+    let wanted = bench.wanted
+    let health = try Simulation.run(on: bench.cluster) {
+      await Status(wanted.spec, keys: wanted.keys, context: $0.context()).read()
+    }.value
+    #expect(health.singlePointOfFailure(of: wanted.spec)?.hasPrefix("CockroachDB") == true)
+  }
+
   @Test func underReplicatedRangesProtectOnlyAHealthyMaster() throws {
     report("checks", #"{"checks":{"cockroachdb_replication":{"status":2}}}"#, on: "lxzk02")
     let error = #expect(throws: ForgeError.self) { try bench.wipe(["lxzk01"]) }

@@ -120,6 +120,26 @@ struct HealthSample {
     }
   }
 
+  mutating func loseLargePackets(from source: String, to target: String) {
+    let address = Samples.spec.node(Samples.name(target))?.address.description ?? ""
+    change(source) {
+      $0.knocks.append(.init(server: address, port: 5051, status: 90, error: "MTU 1500"))
+    }
+  }
+
+  /// Sets all clocks back; once chronyd has noticed, the kernel no longer counts as synchronized.
+  mutating func sleep(seconds: Int64, isNoticed: Bool) {
+    for node in nodes {
+      let shift = seconds * 1000
+      seen[node.name]?.exchange = .init(began: shift, sent: shift + 1000, received: shift + 3000)
+      guard isNoticed else { continue }
+      change("\(node.name)") {
+        $0.clock = ClockRecord(isSynchronised: false, errorMilliseconds: 16000, source: "chronyd")
+        $0.clock?.lagSeconds = Double(seconds)
+      }
+    }
+  }
+
   /// Lets the leader list tasks on lxb001, oldest first, each as its app and its states.
   mutating func tasks(_ histories: [String], secondsAgo: Int = 0) {
     let tasks = histories.enumerated().map { index, history -> String in

@@ -29,3 +29,5 @@ CKEYS_MUST_USE int ckeys_make_folder(const char *path);
 // Whether a folder and all above it can be trusted. `seen`, of PATH_MAX bytes, names the one that
 // was looked at last.
 CKEYS_MUST_USE int ckeys_check_folder(const char *path, char *seen);
+// The same for a folder in which a private one is to be made.
+CKEYS_MUST_USE int ckeys_check_parent(const char *path, char *seen);

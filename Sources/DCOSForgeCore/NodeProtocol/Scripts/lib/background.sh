@@ -9,6 +9,20 @@ declare -A process=() outcome=() deadline=()
 # Between two looks, in hundredths of a second.
 pause=0
 
+bash_release=$((BASH_VERSINFO[0] * 100 + BASH_VERSINFO[1]))
+
+# read_within SECONDS ARGUMENT...: `read` with a limit. Before 4.4, bash removes its handler before
+# it stops the timer, which can kill it (builtins/read.def). A subshell does not inherit the trap.
+read_within() {
+  ((bash_release >= 404)) || trap : ALRM
+  read -r -t "$@"
+}
+
+# pause_for SECONDS: before bash 4.3, a `read` that times out can lose the status of a child.
+pause_for() {
+  if ((bash_release < 403)); then sleep "$1"; else read_within "$1" -u "$never"; fi
+}
+
 # start NAME COMMAND...: runs it; its output goes to $work/NAME and $work/NAME.error.
 start() {
   local name=$1
@@ -48,7 +62,7 @@ next_ended() {
   # On a slow node each look takes time from what is awaited.
   ((pause += pause < 30 ? 3 : 0))
   printf -v name 0.%02d "$pause"
-  read -r -t "$name" -u "$never"
+  pause_for "$name"
   return 0
 }
 
@@ -63,7 +77,7 @@ ask_zookeeper() {
   fi
   exec 3<>"/dev/tcp/$1/2181" || return 1
   printf srvr >&3
-  while line='' && IFS= read -r -t "$patience" line <&3 || { status=$?; false; }; do
+  while line='' && IFS= read_within "$patience" line <&3 || { status=$?; false; }; do
     printf '%s\n' "$line" || return 69
   done
   # What has no line end.

@@ -3,11 +3,12 @@
 
 # read_clock: prints the record "clock", or with clock_strict why it cannot be read.
 read_clock() {
-  local answer state bits error='' synchronised=false REPLY
+  local answer state bits error='' synchronised=false is_exact=1 lag='' REPLY
   if answer=$(ask_kernel); then
     # State (5: not synchronised), status bits (64: STA_UNSYNC), estimated error in microseconds.
     read -r state bits error <<<"$answer"
     ((state != 5 && (bits & 64) == 0)) && synchronised=true
+    ((error <= 100000)) || is_exact=0
     printf -v error '%d.%03d' $((error / 1000)) $((error % 1000))
   elif answer=$(timedatectl status 2>&1); then
     [[ $answer == *[Ss]ynchronized:\ yes* ]] && synchronised=true
@@ -16,12 +17,13 @@ read_clock() {
     return
   fi
   # Who disciplines a good clock need not be asked: that takes another program.
-  if [[ $synchronised == true && ${clock_brief:-0} == 1 ]]; then
+  if [[ $synchronised == true && $is_exact == 1 && ${clock_brief:-0} == 1 ]]; then
     REPLY=kernel
   else
     clock_source
   fi
-  json clock synchronised: $synchronised errorMilliseconds: "$error" source "$REPLY"
+  json clock synchronised: $synchronised errorMilliseconds: "$error" source "$REPLY" \
+    lagSeconds: "$lag"
 }
 
 # ask_kernel: prints state, status bits and estimated error, by the first means there is.
@@ -46,11 +48,13 @@ print("%d %d %d" % ((state,) + struct.unpack_from("=i", timex, 40) +
 }
 
 # clock_source: sets REPLY to what disciplines the clock. "local" is a server that trusts its own.
+# Sets lag to the seconds that chronyd has yet to slew, which `chronyc tracking` calls System time.
 clock_source() {
   local answer fields
   REPLY="no NTP daemon"
   if have chronyc && answer=$(exec chronyc -c -n tracking 2>/dev/null) && [[ -n $answer ]]; then
     IFS=, read -ra fields <<<"$answer"
+    [[ ! ${fields[4]-} =~ ^-?[0-9]+\.[0-9]+$ ]] || lag=${fields[4]}
     case ${fields[0]} in
       7F7F0101) REPLY=local ;;
       00000000 | '') REPLY="chronyd, no server yet" ;;

@@ -4,6 +4,61 @@
 #
 # All probes append "/TARGET: RESULT" to one file, which is also the form of bash's own errors.
 
+# find_mtu: sets mtu to that of the interface in the node's own subnet, and padding to as many bytes.
+find_mtu() {
+  local a b c d own name network mask
+  IFS=. read -r a b c d <<<"$address"
+  # The table has addresses in the byte order of x86.
+  own=$((d << 24 | c << 16 | b << 8 | a)) mtu=1500
+  while read -r name network _ _ _ _ _ mask _; do
+    [[ $name != Iface && $mask != 00000000 ]] && (((own & 16#$mask) == 16#$network)) || continue
+    read -r mtu 2>/dev/null <"/sys/class/net/$name/mtu"
+  done </proc/net/route
+  ((mtu >= 68 && mtu <= 9216)) || mtu=1500
+  printf -v padding "%0${mtu}d" 0
+}
+
+# Mesos repeats the parameter jsonp in its response, and does not log this request
+# (src/version/version.cpp). So a full-size packet has to pass in each direction.
+small_request=$'GET /version HTTP/1.0\r\n\r\n'
+large_request() { printf 'GET /version?jsonp=%s HTTP/1.0\r\n\r\n' "$padding"; }
+
+# exchange_large TARGET: on the connection at descriptor 3. A slow server is slow with small requests
+# too, so packets count as lost only if two later small requests overtake the large one.
+exchange_large() {
+  local round reply seconds=0.6
+  ((paths_limit < 20)) || seconds=1.2
+  large_request >&3 || return
+  for round in 1 2 3; do
+    read_within "$seconds" -d '' -n 16384 reply <&3
+    if (($? <= 128)) || [[ $round != 1 && -n $reply ]]; then
+      echo "/$1 is whole"
+      return
+    fi
+    ((round < 3)) || break
+    {
+      printf %s "$small_request" >&4 && read_within 2 -d '' -n 4096 reply <&4
+      [[ $reply == HTTP* ]] || return
+    } 4<>"/dev/tcp/$1" || return
+  done
+  read -r -t 0 <&3 || echo "/$1 loses large packets"
+}
+
+# exchange_large_by_python TARGET: the same, after a small request has been answered.
+exchange_large_by_python() {
+  local pending socket=(python_socket tcp "${1%/*}" "${1#*/}")
+  large_request | "${socket[@]}" 2 >/dev/null
+  (($? == 142)) || return
+  large_request | "${socket[@]}" 4 >/dev/null &
+  pending=$!
+  for _ in 1 2; do
+    sleep 0.6
+    printf %s "$small_request" | "${socket[@]}" 1 >/dev/null && runs $pending || return
+  done
+  wait $pending
+  (($? != 142)) || echo "/$1 loses large packets"
+}
+
 # knock TARGET: connects and closes.
 #
 # Port 3888 accepts one connection at a time and takes any bytes for a server ID, so only ports
@@ -12,13 +67,17 @@ knock() {
   local request='' reply=''
   case $1 in
     */2181) request=srvr ;;
-    */505[01] | */15[12]01) request=$'GET /version HTTP/1.0\r\n\r\n' ;;
+    */505[01] | */15[12]01) request=$small_request ;;
   esac
   if ((bash_has_sockets)); then
     {
       echo "/$1: open"
       [[ -n $request ]] || return 0
-      printf %s "$request" >&3 && read -r -d '' -n 4096 -t 2 reply <&3
+      if [[ $1 == */505[01] ]]; then
+        exchange_large "$1" 2>/dev/null
+      else
+        printf %s "$request" >&3 && read_within 2 -d '' -n 4096 reply <&3
+      fi
     } 3<>"/dev/tcp/$1"
   else
     reply=$(printf %s "$request" | python_socket tcp "${1%/*}" "${1#*/}" 3 2>&1)
@@ -27,6 +86,7 @@ knock() {
       124) echo "/$1: timed out" ;;
       *) echo "/$1: ${reply##*$'\n'}" ;;
     esac
+    [[ $1 != */505[01] || $reply != HTTP* ]] || exchange_large_by_python "$1" 2>/dev/null
   fi
   case $reply in
     *'Mode: follower'*) echo "/$1 is a follower" ;;
@@ -42,10 +102,10 @@ knock_in_turn() {
   local target ended before rounds=2 seconds=0.7
   # A long limit means a slow node, on which a process for each target would cost the most.
   ((paths_limit < 20)) || rounds=4 seconds=2
-  exec {ended}< <(for target; do knock "$target"; done 4>&1 &>>"$work/knocks")
+  exec {ended}< <(for target; do knock "$target"; done 5>&1 &>>"$work/knocks")
   while ((rounds--)); do
     before=$knocks
-    read -r -t "$seconds" -u "$ended"
+    read_within "$seconds" -u "$ended"
     (($? > 128)) || return 0
     read_knocks
     [[ $knocks != "$before" ]] || break
@@ -61,8 +121,9 @@ knock_all() {
   ((!bash_has_sockets)) || knock_in_turn "$@"
   read_knocks
   for target; do
-    [[ $target != */2181 && $knocks == *"/$target: open"* || $knocks == *"/$target is "* ]] &&
-      continue
+    # ZooKeeper and Mesos must also have answered.
+    [[ $target != */2181 && $target != */505[01] && $knocks == *"/$target: open"* ]] && continue
+    [[ $knocks != *"/$target is "* ]] || continue
     failed+=("$target")
     [[ $knocks != *"/$target: Connection refused"* ]] || continue
     # Each Python takes about 10 MB.
@@ -73,7 +134,7 @@ knock_all() {
   done
   for pid in ${pids[@]+"${pids[@]}"}; do
     while runs "$pid" && ((tenths && SECONDS < paths_limit)); do
-      read -r -t 0.1 -u "$never"
+      pause_for 0.1
       tenths=$((tenths - 1))
     done
     ! runs "$pid" || kill -9 "$pid"
@@ -87,8 +148,11 @@ knock_all() {
 # print_knock TARGET STATUS: its last result, or STATUS if it has none.
 print_knock() {
   local status=$2 error='' last=".*/$1: ([[:print:]]*)"
-  [[ $knocks != *"/$1: open"* ]] || return 0
-  if [[ $knocks == *"/$1: Connection refused"* ]]; then
+  if [[ $knocks == *"/$1 loses large packets"* && $knocks != *"/$1 is whole"* ]]; then
+    status=90 error="MTU $mtu"
+  elif [[ $knocks == *"/$1: open"* ]]; then
+    return 0
+  elif [[ $knocks == *"/$1: Connection refused"* ]]; then
     # Only leaders listen there.
     [[ $1 != */2888 && $1 != */15[12]01 ]] || return 0
     status=1 error='Connection refused'
@@ -116,10 +180,11 @@ knock_quorum_ports() {
 
 # check_paths TARGET...
 check_paths() {
-  local target others=() servers=() bash_has_sockets=0 quorum='' knocks=''
+  local target others=() servers=() bash_has_sockets=0 quorum='' knocks='' mtu padding
   # On a full file system, every probe would seem to time out.
   echo >"$work/knocks" || return
   trap '' PIPE
+  find_mtu
   ! bash_has_sockets || bash_has_sockets=1
   for target; do
     case $target in

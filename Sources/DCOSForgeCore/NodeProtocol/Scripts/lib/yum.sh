@@ -67,16 +67,32 @@ fix_repositories() {
     replace_file "$repository_folder/docker-ce.repo" "$(docker_repository)"
 }
 
-# use_archives FILE: the vault, and kernel.org's copy of it unless signatures go unchecked. The
-# options precede baseurl, whose value may continue on the next line.
+# use_archives FILE: the options precede baseurl, whose value may continue on the next line.
 use_archives() {
-  local mirror=' https://archive.kernel.org/centos-vault/7.9.2009/\4' options
-  ! grep -Eiq '^gpgcheck *= *(0|no|false|off)' "$1" || mirror=''
+  local options
   printf -v options '%s\\n' "${yum3_options[@]}"
   [[ -e $1.before-dcosforge ]] || quietly cp -p "$1" "$1.before-dcosforge" || return
   quietly sed -E -i -e 's|^mirrorlist=https?://mirrorlist\.centos\.org/|#&|' \
     -e 's|^#? *(baseurl=https?://)mirror(\.centos\.org/)|\1vault\2|' \
-    -e "s#^$vault_entry#${options}baseurl=\1$mirror#" "$1"
+    -e "s#^$vault_entry#${options}baseurl=\1#" "$1"
+}
+
+# list_second_servers 0|1: in the files that this script wrote. yum spreads its downloads over all
+# servers that are listed (urlgrabber/grabber.py), so a slow second one would set the pace. Only
+# signed packages may come from there. Docker's is one that its own install.sh offers.
+list_second_servers() {
+  local file edits vault=https://archive.kernel.org/centos-vault/7.9.2009
+  local docker=https://mirrors.aliyun.com/docker-ce
+  for file in "$repository_folder"/*.repo; do
+    [[ -r $file && ${file##*/} != dcosforge-* ]] || continue
+    [[ -e $file.before-dcosforge || $(<"$file") == *"$docker_key_file"* ]] || continue
+    edits=(-e "s#^(baseurl=[^ ]+) ($vault|$docker)/[^ ]*#\1#")
+    if (($1)) && ! grep -Eiq '^gpgcheck *= *(0|no|false|off)' "$file"; then
+      edits+=(-e "s#^$vault_entry#baseurl=\1 $vault/\4#")
+      edits+=(-e "s#^baseurl=https://download.docker.com/([^ ]*)#& $docker/\1#")
+    fi
+    quietly sed -E -i "${edits[@]}" "$file"
+  done
 }
 
 # switch_repositories: disables the image's own or enables them again, and overwrites no file.
@@ -99,7 +115,6 @@ switch_repositories() {
 
 # docker_repository: prints Docker's own. That of el8 begins at 19.03.13; an older version comes
 # from el7's, whose containerd.io dnf's module filter would hide (docker/for-linux issue 873).
-# The mirror is one that install.sh of docker/docker-install offers.
 docker_repository() {
   local release=$el_release path
   printf '%s\n' 19.03.13 "$docker_version" | sort -C -V || release=7
@@ -107,7 +122,7 @@ docker_repository() {
   cat <<END
 [docker-ce-stable]
 name=Docker CE Stable - \$basearch
-baseurl=https://download.docker.com/$path https://mirrors.aliyun.com/docker-ce/$path
+baseurl=https://download.docker.com/$path
 enabled=1
 gpgcheck=1
 gpgkey=file://$docker_key_file
@@ -153,6 +168,7 @@ fix_packages() {
         run_yum clean expire-cache
         is_retry=1
       fi
+      list_second_servers "$is_retry"
       transaction
       plan_transaction
       ((${#wanted[@]} + ${#older[@]} > 0)) || break

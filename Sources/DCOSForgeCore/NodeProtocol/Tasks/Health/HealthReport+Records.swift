@@ -83,7 +83,8 @@ extension HealthReport {
     package var server: String
     /// The port.
     @InRange<NodeNumbers.Port> package var port: Int
-    /// 1 on an error, 124 when nothing came back, 125 when the time was too short to tell.
+    /// 1 on an error, 124 when nothing came back, 125 when the time was too short to tell, and
+    /// 90 (EMSGSIZE) when only large packets are lost.
     @InRange<NodeNumbers.ExitStatus> package var status: Int
     /// What the shell complained of.
     package var error: String
@@ -93,6 +94,11 @@ extension HealthReport {
       self.port = port
       self.status = status
       self.error = error
+    }
+
+    /// The node's MTU, if the port answers small requests and packets of that size are lost.
+    package var lostPacketSize: Int? {
+      status == 90 ? NodeNumbers.Port.read(error.trimmingPrefix("MTU ")) : nil
     }
 
     package var isRefused: Bool { error.hasSuffix("Connection refused") }

@@ -253,7 +253,7 @@ print_name_servers() {
   for server in "${!name_servers[@]}"; do
     (($#)) || read -r -t 0 -u "${name_servers[$server]}" || continue
     status=0
-    read -r -n 1 -t "$patience" -u "${name_servers[$server]}" 2>/dev/null || status=$?
+    read_within "$patience" -n 1 -u "${name_servers[$server]}" 2>/dev/null || status=$?
     ((status <= 128)) || patience=0.01
     json name-server server "$server" status: "$status"
     unset "name_servers[$server]"

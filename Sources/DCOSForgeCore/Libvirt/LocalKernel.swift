@@ -1,0 +1,61 @@
+import ForgeModel
+import Foundation
+
+/// What the kernel tells of a libvirt host on this machine, and libvirt's API does not.
+///
+/// A local socket may lead into another network namespace. Devices are therefore recognized by
+/// a MAC address or by a name that contains the network's UUID, and are unknown otherwise.
+struct LocalKernel: Sendable {
+  /// The directory above `/proc` and `/sys`.
+  var root = ""
+
+  private func text(_ path: String) -> String? {
+    FileManager.default.contents(atPath: root + path).map {
+      String(decoding: $0, as: UTF8.self).trimmingCharacters(in: .whitespacesAndNewlines)
+    }
+  }
+
+  /// libvirt gives a tap device the guest's MAC address, with `fe` as its first byte.
+  func tapDevice(of interface: DomainRecord.Interface) -> DomainRecord.TapDevice? {
+    guard let tap = interface.tap, let bridge = interface.bridge,
+      text("/sys/class/net/\(tap)/address") == "fe" + interface.mac.dropFirst(2)
+    else { return nil }
+    let master = try? FileManager.default.destinationOfSymbolicLink(
+      atPath: root + "/sys/class/net/\(tap)/master")
+    // An Open vSwitch port has the master `ovs-system`, whatever its bridge.
+    var device = DomainRecord.TapDevice(
+      isAttached: master != nil, isBridgeUp: isUp(bridge),
+      mtu: text("/sys/class/net/\(tap)/mtu").flatMap { Int($0) })
+    device.isUp = isUp(tap) ?? true
+    return device
+  }
+
+  /// Nil if there is no such device.
+  private func isUp(_ device: String) -> Bool? {
+    let flags = text("/sys/class/net/\(device)/flags").flatMap { Int($0.dropFirst(2), radix: 16) }
+    return flags.map { $0 & Int(IFF_UP) != 0 }
+  }
+
+  func bridge(_ name: String) -> NetworkRecord.LocalBridge? {
+    guard let forwarding = text("/proc/sys/net/ipv4/conf/\(name)/forwarding"),
+      let routes = text("/proc/net/route")
+    else { return nil }
+    return NetworkRecord.LocalBridge(
+      name: name, routes: Workstation.routes(in: routes), isForwarding: forwarding != "0")
+  }
+
+  /// Unlike libvirt's figure for the cache, `MemAvailable` leaves out tmpfs and shared memory.
+  var availableMemory: ByteCount? {
+    let line = text("/proc/meminfo")?.firstMatch(of: /MemAvailable: +(\d{1,15}) kB/)
+    return line.flatMap { Int64($0.1) }.map { ByteCount(bytes: $0 * 1024) }
+  }
+
+  /// False also if this user may not look into it.
+  func isEmptyOrMissing(directory path: String) -> Bool {
+    do {
+      return try FileManager.default.contentsOfDirectory(atPath: root + path).isEmpty
+    } catch {
+      return (error as? CocoaError)?.code == .fileReadNoSuchFile
+    }
+  }
+}

@@ -1,0 +1,78 @@
+import Testing
+
+@testable import ForgeHealth
+@testable import ForgeModel
+@testable import ForgePlanning
+@testable import ForgeTestPlans
+@testable import ForgeTestSamples
+
+@Suite struct HostReviewTests {
+  private var spec = Samples.spec.network
+  private var network = NetworkRecord(name: "n", uuid: "u", isActive: true, cidr: nil, hosts: [])
+  private var pool = PoolRecord(name: "p", uuid: "u", isActive: true)
+  private var vm = DomainRecord(name: "vm", uuid: "u", state: .running, mark: nil)
+
+  init() {
+    var interface = DomainRecord.Interface(mac: "02:00:00:00:00:01", sources: [])
+    interface.tap = "vnet3"
+    interface.bridge = "br0"
+    vm.interfaces = [interface]
+    vm.tapDevice = .init(isAttached: true, isBridgeUp: true, mtu: 1500)
+    vm.mark = Blueprint(Samples.wanted()).mark(Samples.spec.nodes[1])
+    let route = Workstation.Route(interface: "br0", network: spec.cidr)
+    network.localBridge = .init(name: "br0", routes: [route], isForwarding: true)
+  }
+
+  private func fault(isSilent: Bool = true, freeSpace: ByteCount? = nil) -> HostFault? {
+    HostReview(spec, on: "", network: network, pool: pool, freeSpace: freeSpace, vms: [vm])
+      .fault(of: vm, isSilent: isSilent)
+  }
+
+  @Test func anIntactHostIsNotBlamedForASilentNode() { #expect(fault() == nil) }
+
+  @Test mutating func aNodeThatAnswersIsNotReportedAsDetached() {
+    vm.isDetached = true
+    #expect(fault()?.code == .vmDetached)
+    #expect(fault(isSilent: false) == nil)
+  }
+
+  @Test mutating func aBridgeNameThatNeedsQuotingGetsNoCommand() {
+    vm.tapDevice?.isBridgeUp = false
+    vm.interfaces[0].bridge = "x;reboot"
+    #expect(fault()?.code == .bridgeUnusable)
+    #expect(fault()?.remedy == nil)
+  }
+
+  @Test mutating func aBridgeThatIsGoneDownOrWithoutAddressIsNamed() {
+    network.localBridge?.routes = []
+    #expect(fault()?.remedy?.command == "ip address add 10.1.1.1/24 dev br0")
+    vm.tapDevice?.isBridgeUp = false
+    #expect(fault()?.remedy?.command == "ip link set br0 up")
+    vm.tapDevice?.isBridgeUp = nil
+    #expect(fault()?.text == "bridge br0 on the host does not exist")
+  }
+
+  @Test mutating func aNarrowerRouteAndAPortThatIsDownAreNamed() throws {
+    let narrower = try #require(IPv4Network("10.1.1.0/25"))
+    network.localBridge?.routes.append(.init(interface: "tun0", network: narrower))
+    #expect(fault()?.remedy?.command == "ip route delete 10.1.1.0/25 dev tun0")
+    vm.tapDevice?.isUp = false
+    #expect(fault()?.remedy?.command == "ip link set vnet3 up")
+  }
+
+  @Test mutating func disabledForwardingWarnsOnlyOnANATNetwork() {
+    network.localBridge?.isForwarding = false
+    #expect(fault(isSilent: false)?.state == .warn)
+    spec.mode = .isolated
+    #expect(fault(isSilent: false) == nil)
+  }
+
+  @Test mutating func thePoolExplainsVMsThatArePausedOrOff() {
+    vm.state = .paused
+    #expect(fault(freeSpace: .mebibytes(1))?.text.hasSuffix("is full") == true)
+    #expect(fault(freeSpace: .mebibytes(1024)) == nil)
+    vm.state = .shutoff
+    pool.isActive = false
+    #expect(fault()?.text == "the VM is shut off; pool p on the host is inactive")
+  }
+}

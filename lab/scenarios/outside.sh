@@ -1,0 +1,140 @@
+# Faults of the host and of the wire are named once, and the advice for them cures the workload.
+# shellcheck shell=bash source=lab/lib/scenario.sh
+source "$LAB_SOURCE/lib/scenario.sh"
+# shellcheck source=lab/lib/health.sh
+source "$LAB_SOURCE/lib/health.sh"
+scenario size=tiny version=1.11.13 start=healthy
+
+network=dcosforge-lab agent=lxb001
+
+bridge() { virsh net-info $network | awk '/^Bridge/ { print $2 }'; }
+agent_answers() { http -m 3 -o /dev/null "http://${agents[0]}:5051/version"; }
+
+# named FAULT TEXT: `status` has this one cause, and `diagnose` leaves its advice for `advised`.
+named() {
+  expect '10|11|12' "status fails" dcosforge status --node-timeout 12s
+  tail -n 8 "$work/out"
+  printed "^cause .*$2"
+  not_printed '^fault +machine'
+  dcosforge diagnose --node-timeout 12s -o json >"$work/diagnosis" || true
+  expect 0 "diagnose knows it as $1" test "$(json "[doc['fault']['id']]" <"$work/diagnosis")" = "$1"
+}
+
+advised() {
+  local command
+  command=$(json "[next(filter(None, (move.get('command') for move in doc['next_moves'])))]" \
+    <"$work/diagnosis")
+  expect 0 "as advised: $command" bash -c "$command"
+}
+
+stage_network() {
+  local step
+  start_app
+  for step in stopped restarted; do
+    virsh -q net-destroy $network
+    [ $step = stopped ] || virsh -q net-start $network
+    expect '7|28' "the network is $step, and the agent is cut off" agent_answers
+    named vm-detached "(is stopped|has 3 VMs detached)"
+    advised
+    expect 0 "the app's task is the same" until_true 60 is_same_task
+  done
+  wait_until_healthy
+}
+
+stage_bridge() {
+  ip link set "$(bridge)" down
+  named bridge-unusable 'is down'
+  advised
+  expect 0 "the agent answers" until_true 60 agent_answers
+  ip address flush dev "$(bridge)"
+  named bridge-unusable 'has lost its address'
+  advised
+  expect 0 "the agent answers" until_true 60 agent_answers
+  ip link delete "$(bridge)"
+  named vm-detached 'does not exist'
+  advised
+  wait_until_healthy
+}
+
+# The bridge drops them, as a tunnel would. Without offloading, packets have their size on the wire.
+stage_large-packets() {
+  local rule=(FORWARD -s "${masters[0]}" -d "${agents[0]}" -m length --length 1401: -j DROP)
+  expect 0 "the nodes send single packets" dcosforge exec --all -- ip link set eth0 gso_max_segs 1
+  iptables -I "${rule[@]}"
+  add_app large "${agents[0]}" "sleep 86400 #$(printf '%04000d' 0)"
+  expect 1 "an app of 4 kB does not start" until_true 15 is_running large
+  named path-mtu "small packets pass .* $agent, but large ones do not.*MTU"
+  advised
+  expect 0 "now it starts" until_true 240 is_running large
+  wait_until_healthy
+  iptables -D "${rule[@]}"
+  remove_apps
+}
+
+stage_libvirtd() {
+  local run
+  dcosforge wipe $agent --rejoin --yes >"$work/wipe" 2>&1 &
+  run=$!
+  expect 0 "a wipe begins" until_true 60 grep -q remove "$work/wipe"
+  touch /run/libvirt/restart
+  kill "$(</run/libvirt/libvirtd.pid)"
+  expect 0 "it survives a restart of libvirtd" wait $run
+  expect 1 "libvirtd has restarted" test -e /run/libvirt/restart
+}
+
+stage_quiet() {
+  local call
+  wait_until_healthy
+  for call in {1..200}; do
+    findings >"$work/findings" && [ "$(wc -l <"$work/findings")" = 1 ] ||
+      die "status $call of 200: $(<"$work/findings")"
+  done
+  echo "ok  200 calls of status raise no alarm"
+}
+
+# sleep_for SECONDS NODE...: an emulated guest's clock stands still, as it does while its host sleeps.
+sleep_for() {
+  local node
+  for node in "${@:2}"; do virsh -q suspend "dcos-lab-$node"; done
+  sleep "$1"
+  for node in "${@:2}"; do virsh -q resume "dcos-lab-$node"; done
+}
+
+# A task writes the time, which is compared with ours.
+app_is_on_time() {
+  local seen
+  seen=$(on $agent cat /run/app-time | awk '{ print $NF }') && ((EPOCHSECONDS - seen < 20))
+}
+
+says() { [[ $(findings) =~ $1 ]]; }
+
+stage_sleep() {
+  emulate lxzk01 $agent
+  add_app clock "${agents[0]}" 'while date +%s >/run/app-time; do sleep 2; done'
+  expect 0 "the app knows the time" until_true 240 app_is_on_time
+  sleep_for 70 lxzk01 $agent
+  expect 0 "chronyd notices" until_true 300 says "$agent clock fail: [^ ]+ behind its time source"
+  expect 0 "repair steps the clocks" dcosforge repair --auto
+  expect 0 "the app knows the time again" until_true 120 app_is_on_time
+
+  emulate lxcm02
+  sleep_for 70 lxcm02 lxzk01 $agent
+  wait_until_healthy
+  expect 1 "the app is behind" app_is_on_time
+  status_says 0 "without an outside source, status warns"
+  printed 'clock warn: the nodes agree, but are .* behind this machine'
+  workstation_clock no
+  expect 0 "repair does not trust an unsynchronized workstation" dcosforge repair --auto
+  expect 1 "no clock has changed" app_is_on_time
+  workstation_clock yes
+  expect 0 "it trusts a synchronized one" dcosforge repair --auto
+  expect 0 "the app knows the time again" until_true 120 app_is_on_time
+  status_says 0 "the warning is gone"
+  not_printed ' clock '
+}
+
+# workstation_clock yes|no: what timedatectl says of NTP; the host's own setting stays.
+workstation_clock() {
+  printf '#!/bin/sh\necho %s\n' "$1" | install -D /dev/stdin "$work/bin/timedatectl"
+  PATH=$work/bin:$PATH
+}
