@@ -9,14 +9,17 @@ import hashlib
 import json
 import os
 import pathlib
+import pty
 import shutil
 import statistics
+import subprocess
 import sys
 import tempfile
 import time
 from collections.abc import Iterator
 from types import SimpleNamespace
 
+from critical_path import OWN_PARTS, own_seconds
 from machines import enter_lab
 from measuring import DCOSFORGE, HERE, Cost, said
 
@@ -25,6 +28,7 @@ LOGS = HERE.parent / ".lab-bench-logs"
 MEASUREMENTS = LOGS / "measurements.ndjson"
 FIRST, AGAIN, WIPE = "first up", "up after destroy --keep-image (warm)", "wipe --rejoin (warm)"
 CASES = {"small": [FIRST], "realistic": [FIRST, AGAIN, WIPE]}  # by release
+STATUS, QUESTION = "status", "wipe --rejoin, until its question"
 # Makes the warm `up` generate DC/OS anew, and changes nothing that takes time.
 CHANGED_PARAMETER = "mesos_max_completed_tasks_per_framework: '500'"
 
@@ -42,6 +46,29 @@ def logged(log: pathlib.Path, *command: object) -> float:
     """Runs the command, and returns its seconds."""
     cost = Cost(["bash", "-o", "pipefail", "-c", '"$@" 2>&1 | tee -a "$0"', log, *command])
     return float(cost.wall)
+
+
+def until_question(*command: object) -> float:
+    """The seconds until the command asks at a terminal. The answer declines."""
+    terminal, other_end = pty.openpty()
+    began = time.monotonic()
+    words = [str(word) for word in command]
+    with subprocess.Popen(words, stdin=other_end, stdout=other_end, stderr=other_end):
+        os.close(other_end)
+        output = b""
+        while b"Type " not in output:
+            output += os.read(terminal, 4096)  # This raises an error if the command has ended.
+        seconds = time.monotonic() - began
+        os.write(terminal, b"no\n")
+    os.close(terminal)
+    return seconds
+
+
+def with_parts(case: str, seconds: float, events: str) -> Timings:
+    """A run of dcosforge, and the parts of its own share."""
+    yield case, seconds
+    for part, own in own_seconds(list(map(json.loads, events.splitlines())), seconds).items():
+        yield f"{case}: {part}", own
 
 
 def settle() -> None:
@@ -88,25 +115,28 @@ def with_dcosforge(release: str) -> Timings:
             logged(log, *env, SCRIPT, "check")
             return seconds, events
 
-        def warm_wipe() -> float:
+        def warm_wipe() -> tuple[float, str]:
             for _ in range(2):
                 os.sync()
                 seconds, events = timed("wipe", "lxb001", "--rejoin", "--yes")
                 if '"step":"' not in events:
                     raise SystemExit(f"the journal has no step of the wipe; see {log}")
                 if '"step":"prepared-layer"' not in events:
-                    return seconds
+                    return seconds, events
             raise SystemExit(f"the second wipe built a prepared layer, too; see {log}")
 
-        yield FIRST, timed("up")[0]
+        yield from with_parts(FIRST, *timed("up"))
         if WIPE in CASES[release]:
-            yield WIPE, warm_wipe()
+            yield from with_parts(WIPE, *warm_wipe())
+            wipe = [*env, DCOSFORGE, "wipe", "lxb001", "--rejoin"]
+            yield STATUS, logged(log, *env, DCOSFORGE, "status")
+            yield QUESTION, until_question(*wipe)
         if AGAIN in CASES[release]:
             logged(log, *env, DCOSFORGE, "destroy", "--keep-image", "--yes")
             with (genconf / "cluster.yaml").open("a") as file:
                 file.write(f"{CHANGED_PARAMETER}\n")
             settle()
-            yield AGAIN, timed("up")[0]
+            yield from with_parts(AGAIN, *timed("up"))
         logged(log, *env, DCOSFORGE, "destroy", "--yes")
 
 
@@ -169,12 +199,39 @@ def table(title: str, cases: list[str], sides: list[str], rounds: list[Round]) -
     return "\n".join(lines)
 
 
+def share_table(cases: list[str], rounds: list[Round]) -> str:
+    """Markdown: the median seconds of the critical path in which no node works."""
+    lines = [f"| own share | {' | '.join(OWN_PARTS)} | of the run |"]
+    lines.append("|---" + "|---:" * (len(OWN_PARTS) + 1) + "|")
+    for case in cases:
+        parts = [[one["dcosforge", f"{case}: {part}"] for part in OWN_PARTS] for one in rounds]
+        cells = [f"{statistics.median(part):.1f} s" for part in zip(*parts, strict=True)]
+        totals = [one["dcosforge", case] for one in rounds]
+        share = statistics.median(
+            sum(own) / total for own, total in zip(parts, totals, strict=True)
+        )
+        lines.append(f"| {case} | {' | '.join(cells)} | {share:.0%} |")
+    return "\n".join(lines)
+
+
+def question_line(rounds: list[Round]) -> str:
+    seconds = statistics.median(one["dcosforge", QUESTION] for one in rounds)
+    ratio = statistics.median(
+        one["dcosforge", QUESTION] / one["dcosforge", STATUS] for one in rounds
+    )
+    return (
+        f"`wipe --rejoin` asks after {seconds:.1f} s, {ratio:.2f} times as long as `status` takes."
+    )
+
+
 def measure(options: argparse.Namespace) -> Iterator[tuple[str, str, Costs]]:
     """The name, table and costs of each release. A release's cases share their cluster."""
     releases = [release for release in CASES if options.only in release]
     if not releases:
         raise SystemExit(f"--only takes {' or '.join(CASES)}")
+    os.environ.setdefault("DCOSFORGE_LAB_NODES", "native")
     enter_lab(*releases)
+    kind = os.environ["DCOSFORGE_LAB_NODES"]
     nodes = 1 + sum(int(os.environ[f"DCOSFORGE_LAB_{role}"]) for role in ("MASTERS", "AGENTS"))
     sides = [side for side in SIDES if (options.side or "") in side]
     count = 1 if options.side else options.rounds
@@ -183,7 +240,7 @@ def measure(options: argparse.Namespace) -> Iterator[tuple[str, str, Costs]]:
         setup = {
             "release": release,
             "nodes": nodes,
-            "kind": os.environ["DCOSFORGE_LAB_NODES"],
+            "kind": kind,
             "executable": checksum(DCOSFORGE),
             "installer": checksum(os.environ["DCOSFORGE_LAB_INSTALLER"]),
         }
@@ -195,5 +252,10 @@ def measure(options: argparse.Namespace) -> Iterator[tuple[str, str, Costs]]:
             case: {side: [SimpleNamespace(wall=r[side, case]) for r in rounds] for side in sides}
             for case in CASES[release]
         }
-        title = f"{nodes} nodes, {release} release"
-        yield f"up-{release}", table(title, CASES[release], sides, rounds), costs
+        title = f"{nodes} {kind} nodes, {release} release"
+        parts = [table(title, CASES[release], sides, rounds)]
+        if "dcosforge" in sides:
+            parts.append(share_table(CASES[release], rounds))
+            parts += [question_line(rounds)] if WIPE in CASES[release] else []
+        name = f"up-{release}" if kind == "native" else f"up-{release}-{kind}"
+        yield name, "\n\n".join(parts), costs

@@ -48,12 +48,15 @@ package struct HealthReader: Sendable {
   }
 
   /// A reader for the gates of a run, which also runs DC/OS's own checks.
-  package init(gating spec: ClusterSpec, context: ForgeContext, connections: NodeConnections) {
+  package init(
+    gating spec: ClusterSpec, context: ForgeContext, connections: NodeConnections,
+    runsChecks: Bool = true
+  ) {
     self.spec = spec
     self.context = context
     self.connections = connections
     nodeTimeout = max(Self.gateTimeout, spec.limits.answer)
-    runsChecks = true
+    self.runsChecks = runsChecks
   }
 
   /// Queries every node; whatever does not respond is unknown.
@@ -111,7 +114,7 @@ package struct HealthReader: Sendable {
     }
     let (domains, errors) = await listDomains()
     let vms = lookUpVMs(among: domains, errors: errors)
-    let tolerance = errors.isEmpty && !runsChecks ? await hostFailureTolerance(domains) : nil
+    let tolerance = errors.isEmpty && keys != nil ? await hostFailureTolerance(domains) : nil
     for name in observations.keys { observations[name]?.machine = vms[name]?.machine ?? .absent }
     var outcomes = await reported
     let ownership = keys.map { ClusterOwnership(spec, keys: $0, domains: domains) }
@@ -238,7 +241,9 @@ package struct HealthReader: Sendable {
     return vms
   }
 
-  /// By hypervisor. A host whose VMs all answer is asked only if it should forward their packets.
+  /// Returns the state of the hosts, by hypervisor.
+  ///
+  /// A host whose VMs all answer is asked only if it should forward their packets.
   private func reviewHosts<Reading>(
     _ vms: [DomainRecord], after outcomes: [NodeName: Result<Reading, ForgeError>]
   ) async -> [String: HostReview] {
@@ -256,7 +261,7 @@ package struct HealthReader: Sendable {
       }
       var pool: PoolRecord?
       var freeSpace: ByteCount?
-      if !runsChecks, silent.contains(where: { $0.state != .running }) {
+      if keys != nil, silent.contains(where: { $0.state != .running }) {
         pool = try await hypervisor.pools().first { $0.uuid == identity.poolUUID }
         if silent.contains(where: { $0.state == .paused }) {
           freeSpace = try await hypervisor.poolContents(uuid: identity.poolUUID)?.available

@@ -24,7 +24,7 @@ package struct TrialRunner: Sendable {
   private static let launchTimeout = Duration.seconds(180)
   private static let leaderTimeout = Duration.seconds(60)
   private static let deleteTimeout = Duration.seconds(20)
-  private static let interval = PollInterval.atLeast(.seconds(1))
+  private static let interval = PollInterval.backoff(from: .milliseconds(250), upTo: .seconds(2))
   private static let expired = ForgeError(.timeout, "the trial task timed out", next: [.retry()])
 
   package init(

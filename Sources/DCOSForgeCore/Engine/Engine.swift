@@ -92,10 +92,11 @@ package struct Engine: Sendable {
     let policy = step.id.kind.row.retry
     var number = 1
     var outcome: StepOutcome
+    let lag = Locked(Duration.zero)
     while true {
       let waits = number == 1 ? step.waits : []
       context.emit(.stepStarted(step.id, limit: step.limit, attempt: number, after: waits))
-      outcome = await once(step, deadline)
+      outcome = await PollLag.$total.withValue(lag) { await once(step, deadline) }
       guard case .failed(let error) = outcome, error.disposition == .retry,
         number < policy.attempts, !context.stop.isRaised
       else { break }
@@ -108,7 +109,7 @@ package struct Engine: Sendable {
       }
       number += 1
     }
-    context.emit(.stepFinished(step.id, outcome))
+    context.emit(.stepFinished(step.id, outcome), idle: lag.withLock(\.self))
     return StepRecord(
       step: step, outcome: outcome, started: started.since(context.start),
       ended: context.clock.now.since(context.start))

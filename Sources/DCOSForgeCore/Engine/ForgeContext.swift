@@ -41,9 +41,10 @@ package struct ForgeContext: Sendable {
   }
 
   /// Sends an event with the time of now.
-  package func emit(_ kind: Event.Kind) {
-    sink(
-      Event(
-        elapsed: clock.now.since(start), wallMilliseconds: clock.wallMilliseconds, kind: kind))
+  package func emit(_ kind: Event.Kind, idle: Duration = .zero) {
+    var event = Event(
+      elapsed: clock.now.since(start), wallMilliseconds: clock.wallMilliseconds, kind: kind)
+    event.idle = idle
+    sink(event)
   }
 }

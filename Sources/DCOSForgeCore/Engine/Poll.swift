@@ -1,5 +1,6 @@
 package import ForgeModel
 package import ForgePorts
+import ForgeSupport
 
 /// The result of one check of a condition.
 package enum PollResult<Value> {
@@ -15,20 +16,24 @@ package enum PollInterval: Sendable {
   case fixed(Duration)
   /// No shorter than the last check took, so that a slow node keeps half of its time for its work.
   case atLeast(Duration)
-  /// As ``atLeast(_:)``, and grows to a twentieth of the time for which the status is unchanged.
+  /// As ``atLeast(_:)``, and grows to a tenth of the time for which the status is unchanged.
   case backoff(from: Duration, upTo: Duration?)
 
-  /// A short wait checks more often, or it would end long before its timeout; but not that of a
-  /// gate, whose consecutive checks prove something only if they are far enough apart.
+  /// A short wait checks more often, or it would end long before its timeout.
   fileprivate func next(checkTook: Duration, unchangedFor: Duration, total: Duration) -> Duration {
     switch self {
     case .fixed(let interval): return min(interval, total / 10)
     case .atLeast(let shortest): return max(min(shortest, total / 10), checkTook)
     case .backoff(let shortest, let longest):
-      let interval = max(shortest, checkTook, unchangedFor / 20)
+      let interval = max(shortest, checkTook, unchangedFor / 10)
       return min(interval, longest ?? interval)
     }
   }
+}
+
+/// For how long the polls of a step may have overlooked that their condition was met.
+enum PollLag {
+  @TaskLocal static var total: Locked<Duration>?
 }
 
 extension ForgeContext {
@@ -45,13 +50,16 @@ extension ForgeContext {
     var (status, changed) = ("", clock.now)
     let total = deadline.since(changed)
     var last: ForgeError?
+    var delay = Duration.zero
     func cause(of error: ForgeError) -> ForgeError { clock.now < deadline ? error : last ?? error }
     while true {
       let started = clock.now
       let result: PollResult<Value>
       do { result = try await check() } catch { throw cause(of: error) }
       switch result {
-      case .done(let value): return value
+      case .done(let value):
+        PollLag.total?.withLock { [delay] in $0 += delay }
+        return value
       case .failed(let error): throw error
       case .pending(let current, let timeout):
         if current != status {
@@ -61,7 +69,7 @@ extension ForgeContext {
         last = timeout
         if stop.isRaised { throw .stopped }
         let now = clock.now
-        let delay = interval.next(
+        delay = interval.next(
           checkTook: now.since(started), unchangedFor: now.since(changed), total: total)
         guard now.advanced(by: delay) < deadline else { throw timeout }
         do { try await clock.sleep(for: delay) } catch { throw cause(of: .stopped) }

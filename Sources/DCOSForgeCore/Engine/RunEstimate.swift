@@ -13,30 +13,49 @@ package struct RunEstimate: Hashable, Sendable {
   /// Whether all times are the usual ones, since no run was recorded.
   private let isGuessed: Bool
 
-  /// The durations of steps by their kind.
-  private typealias Times = [StepKind: [Duration]]
+  /// Steps that take about equally long.
+  private struct Work: Hashable {
+    let kind: StepKind
+    /// Gates pass at once unless the run starts masters, which takes most of its time.
+    let isOnlyVerified: Bool
+
+    init(_ step: PlannedStep, startsMasters: Bool) {
+      kind = step.id.kind
+      isOnlyVerified = [.quorum, .health].contains(kind) && !startsMasters
+    }
+  }
+
+  private static func startsMasters(_ steps: [PlannedStep]) -> Bool {
+    steps.contains { $0.id.kind == .quorum && !$0.waits.isEmpty }
+  }
+
+  private typealias Times = [Work: [Duration]]
 
   /// How many runs are played through; fewer of large plans.
   private static let (draws, steps) = (100, 50_000)
   /// How much faster or slower a whole run may be than those before, in per cent: the machines are
   /// not always equally busy.
-  private static let spread = 18
+  private static let spread = 22
+  private static let usualVerification = Duration.seconds(10)
   /// No step counts for more.
   private static let longest = Duration.seconds(7 * 24 * 3600)
 
   /// Plays the plan through many times with durations that its kinds of steps had in `runs`, the
   /// records of earlier ones.
   ///
-  /// A kind that none of them had takes its usual time. Nil when the plan changes nothing, and for
-  /// the first run of emulated machines: their speed is that of the host.
+  /// A kind that none of them had takes its usual time, scaled by how fast they were. Nil when the
+  /// plan changes nothing, and for the first run of emulated machines, whose speed is the host's.
   package init?(_ plan: Plan, _ limits: ParallelSpec, from past: [[StepRecord]]) {
     let runs = past.map(Self.times).filter { !$0.isEmpty }
     let all = runs.reduce(into: Times()) { $0.merge($1, uniquingKeysWith: +) }
     guard plan.hasChanges, !runs.isEmpty || !plan.isEmulated else { return nil }
-    let counts = Dictionary(grouping: plan.steps, by: \.id.kind).mapValues(\.count)
+    let startsMasters = Self.startsMasters(plan.steps)
+    let counts = Dictionary(grouping: plan.steps) { Work($0, startsMasters: startsMasters) }
+      .mapValues(\.count)
     let same = past.last { Self.times($0).mapValues(\.count) == counts }
     last = same?.map { min(max($0.ended, .zero), Self.longest) }.max()
     isGuessed = runs.isEmpty
+    let pace = Self.pace(of: all)
     var generator = SeededGenerator(seed: 1)
     let count = min(Self.draws, max(5, Self.steps / plan.steps.count))
     let beginning = Scheduler(plan: plan, limits: limits)
@@ -44,8 +63,10 @@ package struct RunEstimate: Hashable, Sendable {
       // Each run and each speed has its turn: drawn by chance, they would blur the range.
       let run = runs.isEmpty ? [:] : runs[draw % runs.count]
       let speed = 100 - Self.spread + (2 * draw + 1) * Self.spread / count
-      return Self.length(of: plan, from: beginning) { kind in
-        let times = run[kind] ?? all[kind] ?? [kind.row.usualTime]
+      return Self.length(of: plan, from: beginning) { step in
+        let work = Work(step, startsMasters: startsMasters)
+        let usual = (work.isOnlyVerified ? Self.usualVerification : work.kind.row.usualTime) * pace
+        let times = run[work] ?? all[work] ?? [usual]
         return times[generator.index(below: times.count)] * speed / 100
       }
     }.sorted()
@@ -54,15 +75,29 @@ package struct RunEstimate: Hashable, Sendable {
   }
 
   private static func times(_ records: [StepRecord]) -> Times {
-    records.reduce(into: Times()) { times, record in
+    let startsMasters = startsMasters(records.map(\.step))
+    return records.reduce(into: Times()) { times, record in
       switch record.outcome {
       case .changed, .unchanged:
         // The journal may hold any number.
         let time = min(max(record.ended - record.started, .zero), longest)
-        times[record.step.id.kind, default: []].append(time)
+        times[Work(record.step, startsMasters: startsMasters), default: []].append(time)
       case .failed, .skipped, .stopped: break
       }
     }
+  }
+
+  /// The recorded time as a multiple of the usual time.
+  ///
+  /// The quorum follows timers, not the host.
+  private static func pace(of times: Times) -> Double {
+    var recorded = Duration.zero
+    var usual = Duration.zero
+    for (work, durations) in times where work.kind != .quorum {
+      recorded = durations.reduce(recorded, +)
+      usual += work.kind.row.usualTime * durations.count
+    }
+    return usual > .zero ? min(recorded / usual, 100) : 1
   }
 
   /// A step that runs: when it ends.
@@ -75,13 +110,13 @@ package struct RunEstimate: Hashable, Sendable {
 
   /// The length of a run in which steps begin as in a real one, and take so long.
   private static func length(
-    of plan: Plan, from beginning: Scheduler, _ duration: (StepKind) -> Duration
+    of plan: Plan, from beginning: Scheduler, _ duration: (PlannedStep) -> Duration
   ) -> Duration {
     var run = beginning
     var (now, ends) = (Duration.zero, Heap<End>())
     while true {
       for index in run.start() {
-        ends.insert(End(time: now + duration(plan.steps[index].id.kind), index: index))
+        ends.insert(End(time: now + duration(plan.steps[index]), index: index))
       }
       guard let end = ends.removeFirst() else { return now }
       now = end.time

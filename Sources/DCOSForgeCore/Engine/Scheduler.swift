@@ -57,7 +57,7 @@ struct Scheduler: Sendable {
   }
 
   private func queue(of index: Int) -> Queue {
-    let node = prepares[index] ? nodes[index] : nil
+    let node = needsPreparationSlot(index) ? nodes[index] : nil
     return Queue(lane: lanes[index], startsNode: node.map { !preparing.contains($0) })
   }
 
@@ -132,9 +132,13 @@ struct Scheduler: Sendable {
     queue.startsNode == false && self.queue(of: index) != queue
   }
 
+  private func needsPreparationSlot(_ index: Int) -> Bool {
+    prepares[index] && !steps[index].mayExceedPreparations
+  }
+
   private func hasSlot(for index: Int) -> Bool {
     guard freeSlots[lanes[index]] > 0 else { return false }
-    guard prepares[index], let most = limits.preparations, let node = nodes[index]
+    guard needsPreparationSlot(index), let most = limits.preparations, let node = nodes[index]
     else { return true }
     return preparing.count < most || preparing.contains(node)
   }

@@ -13,6 +13,8 @@ package struct Event: Hashable, Sendable {
   package var wallMilliseconds: Int64
   /// What happened.
   package var kind: Kind
+  /// For a step that has ended: its last pause before each check that succeeded.
+  package var idle = Duration.zero
 
   package init(elapsed: Duration, wallMilliseconds: Int64, kind: Kind) {
     self.elapsed = elapsed
@@ -83,6 +85,8 @@ package struct EventRecord: Codable, Hashable, Sendable {
   package var error: Failure?
   /// The pause before the next attempt, in milliseconds.
   package var delayMilliseconds: Int64?
+  /// The most that a step can have waited after its condition was met, in milliseconds.
+  package var idleMilliseconds: Int64?
   /// The exit code of the run.
   package var exit: Int32?
 
@@ -134,6 +138,7 @@ package struct EventRecord: Codable, Hashable, Sendable {
     case limitMilliseconds = "limit_ms"
     case after, outcome, detail, because, evidence, error
     case delayMilliseconds = "delay_ms"
+    case idleMilliseconds = "idle_ms"
     case exit
   }
 
@@ -163,6 +168,7 @@ package struct EventRecord: Codable, Hashable, Sendable {
       name(id)
     case .stepFinished(let id, let outcome):
       self.event = "step-finished"
+      idleMilliseconds = event.idle > .zero ? event.idle.wholeMilliseconds : nil
       name(id)
       set(outcome)
     case .gateOpened(let id, let evidence):

@@ -16,7 +16,9 @@ package struct ClockComparison {
   let offsetFromWorkstation: Int64?
 
   /// Takes the median of the nodes' offsets for the right time; with fewer than three there is
-  /// none. A clock that knows itself to be wrong has no vote.
+  /// none.
+  ///
+  /// A clock that knows itself to be wrong has no vote.
   init(_ observations: [NodeObservation]) {
     let offsets = observations.filter { Self.lag(of: try? $0.reading.get().clock) == nil }
       .compactMap(\.clockOffset)

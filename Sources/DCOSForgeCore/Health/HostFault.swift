@@ -51,7 +51,9 @@ package struct HostReview: Sendable {
     detachedCount = vms.count(where: \.isDetached)
   }
 
-  /// Nil if the host shows nothing. A node that answers has at most a warning.
+  /// Nil if the host shows nothing.
+  ///
+  /// A node that answers has at most a warning.
   package func fault(of vm: DomainRecord, isSilent: Bool) -> HostFault? {
     guard vm.state == .running else { return reasonForStandstill(of: vm) }
     return (isSilent ? reasonForSilence(of: vm) : nil) ?? smallMTU(of: vm) ?? forwardingFault

@@ -88,6 +88,21 @@ package enum QuorumEvaluation: Hashable, Sendable {
   }
 }
 
+extension QuorumRound {
+  /// The leader under which every master sees every ZooKeeper serve, whatever Exhibitor says.
+  fileprivate func zooKeeperLeader(of masters: [NodeSpec]) -> NodeName? {
+    var leaders = Set<NodeName>()
+    for observer in masters {
+      guard let report = try? readings[observer.name]?.get() else { return nil }
+      let modes = masters.map { (name: $0.name, mode: report.servers[$0.address]?.mode) }
+      let leading = modes.filter { $0.mode != .follower }
+      guard leading.count == 1, leading[0].mode != nil else { return nil }
+      leaders.insert(leading[0].name)
+    }
+    return leaders.count == 1 ? leaders.first : nil
+  }
+}
+
 /// The working of ``QuorumEvaluation``.
 struct QuorumEvaluator {
   let masters: [NodeSpec]
@@ -246,9 +261,11 @@ struct QuorumEvaluator {
   }
 }
 
-/// Opens after enough good rounds in a row with the same leader.
+/// Opens after enough good rounds in a row, once ZooKeeper has kept its leader for long enough.
 ///
-/// One round can catch an ensemble in the moment before it falls apart.
+/// One round can catch an ensemble in the moment before it falls apart. Exhibitor learns only up to
+/// 30 s later that ZooKeeper serves, so the time counts from when ZooKeeper itself says so. An
+/// ensemble whose servers all joined long ago need not be watched for that time.
 package struct QuorumGate: Hashable, Sendable {
   /// Where the gate stands after a round.
   package enum State: Hashable, Sendable {
@@ -264,25 +281,39 @@ package struct QuorumGate: Hashable, Sendable {
   package let needed: Int
   /// How many there were.
   package private(set) var good = 0
+  /// For how long all servers must have served under the leader, in every round.
+  private let stability: Duration
   private var leader: NodeName?
+  private var stableSince = Duration.zero
 
   /// Makes a shut gate.
-  package init(masters: [NodeSpec], needed: Int = 3) {
+  package init(masters: [NodeSpec], needed: Int = 3, stability: Duration = .seconds(10)) {
     self.masters = masters
     self.needed = needed
+    self.stability = stability
   }
 
-  /// Takes the next round in.
-  package mutating func feed(_ round: QuorumRound) -> State {
+  /// Takes in the round that was read during this time.
+  package mutating func feed(_ round: QuorumRound, readDuring time: ClosedRange<Duration>) -> State
+  {
+    let current = round.zooKeeperLeader(of: masters)
+    if current == nil || current != leader {
+      leader = current
+      stableSince = time.upperBound
+      good = 0
+    }
     switch QuorumEvaluation(round, masters: masters) {
     case .notYet(let reasons):
       good = 0
-      leader = nil
       return .awaiting(good: 0, seen: reasons)
     case .proved(let leader, let evidence):
-      good = leader == self.leader ? good + 1 : 1
-      self.leader = leader
-      guard good >= needed else { return .awaiting(good: good, seen: []) }
+      good += 1
+      let isStable =
+        max(.zero, time.lowerBound - stableSince) >= stability
+        || round.readings.values.allSatisfy { (try? $0.get())?.isSettled == true }
+      guard good >= needed, isStable else {
+        return .awaiting(good: good, seen: [])
+      }
       return .open(leader: leader, evidence: evidence)
     }
   }

@@ -97,7 +97,9 @@ final class DaemonHistory: Sendable {
 
   func noteConnection() { state.withLock { $0 = (true, nil) } }
 
-  /// Call after a failed attempt to connect. An outage is waited for once, not by every call.
+  /// Call after a failed attempt to connect.
+  ///
+  /// An outage is waited for once, not by every call.
   func mayBeRestarting() -> Bool {
     state.withLock { state in
       guard state.hasAnswered else { return false }

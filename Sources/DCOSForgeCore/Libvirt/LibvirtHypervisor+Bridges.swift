@@ -3,7 +3,9 @@ package import ForgeModel
 
 /// Running domains whose tap device has left its bridge.
 extension LibvirtHypervisor {
-  /// Asks the kernel of a local host. Of a remote one, libvirt shows that the port is gone.
+  /// Asks the kernel of a local host.
+  ///
+  /// Of a remote one, libvirt shows that the port is gone.
   func markDetached(among vms: inout [DomainRecord], _ connection: borrowing ConnectHandle) {
     var remote: [(index: Int, portID: String)] = []
     for (index, vm) in vms.enumerated() where vm.mark != nil && vm.state.isOn {

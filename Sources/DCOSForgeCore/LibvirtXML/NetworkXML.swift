@@ -7,7 +7,7 @@ package enum NetworkXML {
   /// them.
   ///
   /// Names and the bridge's hardware address follow from the definition, so that defining again
-  /// changes nothing.
+  /// changes nothing. The bridge can have no loop, and STP would block each new port for seconds.
   package static func render(_ network: NetworkDefinition) -> String {
     let forward: XMLElement? =
       switch network.mode {
@@ -22,7 +22,7 @@ package enum NetworkXML {
         XMLElement("uuid", text: network.uuid),
         forward,
         XMLElement(
-          "bridge", ["name": network.bridge, "stp": "on", "delay": "0"]),
+          "bridge", ["name": network.bridge, "stp": "off"]),
         XMLElement("mac", ["address": MACAddress(for: network.gateway).description]),
         XMLElement(
           "domain", ["name": network.domain, "localOnly": network.isOwnDomain ? "yes" : "no"]),

@@ -13,6 +13,10 @@ package struct PlannedStep: Hashable, Sendable {
   package var limit: Duration
   /// Whether it counts against `parallel.preparations`.
   package var prepares: Bool
+  /// Whether it takes a preparation slot even if none is free, because the whole run waits for it.
+  ///
+  /// A limit that the cluster file sets is never exceeded.
+  package var mayExceedPreparations = false
   package var arguments: StepArguments?
   /// What it takes away.
   package var losses: [Loss] = []

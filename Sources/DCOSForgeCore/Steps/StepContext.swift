@@ -26,7 +26,7 @@ struct StepContext: Sendable {
   /// The reading of all nodes that the run's verdict rests on.
   let verdict: Locked<ClusterHealth?>
 
-  private static let pollInterval = Duration.seconds(5)
+  private static let pollInterval = Duration.milliseconds(250)
 
   var spec: ClusterSpec { blueprint.wanted.spec }
   var limits: LimitSpec { spec.limits }

@@ -4,6 +4,7 @@ import Testing
 @testable import ForgeModel
 @testable import ForgePorts
 @testable import ForgeSimulation
+@testable import ForgeSupport
 @testable import ForgeTestBasics
 @testable import ForgeTestSimulated
 
@@ -39,6 +40,26 @@ import Testing
     let (error, took) = try wait(every: interval)
     #expect(error == Self.cause)
     #expect(took >= .milliseconds(1800) && took <= .seconds(2))
+  }
+
+  @Test(arguments: [1, 8, 40])
+  func aConditionIsNoticedWithinATenthOfTheWaitAndTheLagIsRecorded(seconds: Int) throws {
+    let lag = Locked(Duration.zero)
+    let late = try Simulation.run(on: SimulatedCluster(seed: 1)) { cluster -> Duration in
+      let context = cluster.context()
+      let due = cluster.clock.now.advanced(by: .seconds(seconds))
+      try await PollLag.$total.withValue(lag) {
+        try await context.poll(
+          until: due.advanced(by: .seconds(60)),
+          every: .backoff(from: .milliseconds(100), upTo: nil)
+        ) { () async throws(ForgeError) -> PollResult<Void> in
+          context.clock.now >= due ? .done(()) : .pending("waiting", Self.cause)
+        }
+      }
+      return context.clock.now.since(due)
+    }.value
+    #expect(late <= .seconds(seconds) / 10)
+    #expect(lag.withLock(\.self) > late)
   }
 
   @Test func aCheckThatTheDeadlineCutsShortKeepsTheLastCause() throws {

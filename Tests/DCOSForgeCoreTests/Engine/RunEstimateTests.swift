@@ -32,11 +32,21 @@ import Testing
     #expect(estimate.last == past.last?.records.map(\.ended).max())
   }
 
+  @Test func theFirstUpPredictsAWipeWithinAFactorOfOneAndAHalf() throws {
+    let bench = Bench(seed: 1)
+    let first = try bench.up()
+    let wipe = try bench.wipe(["lxb001"], rejoins: true)
+    let estimate = try #require(RunEstimate(wipe.plan, bench.spec.parallel, from: [first.records]))
+    let ratio = estimate.likely / (wipe.records.map(\.ended).max() ?? .zero)
+    #expect((1 / 1.5...1.5).contains(ratio), "\(ratio)")
+  }
+
   @Test func aRunThatDidOtherStepsIsNotTheLastTime() throws {
     let report = try up(1)
     let agents = report.records.filter { $0.step.id.kind == .installAgent }
     let estimate = try #require(RunEstimate(report.plan, Samples.spec.parallel, from: [agents]))
-    #expect(estimate.last == nil && estimate.range.contains(report.elapsed))
+    #expect(estimate.last == nil)
+    #expect((1 / 1.5...1.5).contains(estimate.likely / report.elapsed))
     #expect(RunEstimate(Plan(steps: []), Samples.spec.parallel, from: [report.records]) == nil)
   }
 
@@ -54,7 +64,7 @@ import Testing
   }
 
   @Test(arguments: [
-    (14, "Takes about 14 min (12 to 16), last run 14m00s."),
+    (14, "Takes about 14 min (11 to 16), last run 14m00s."),
     (1, "Takes about 60 s (50 to 70), last run 1m00s."),
   ])
   func theWordsSuitTheLength(_ minutes: Int, _ words: String) throws {

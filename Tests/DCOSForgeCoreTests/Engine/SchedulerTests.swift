@@ -97,6 +97,16 @@ import Testing
     #expect(advance(&run, plan) == steps(.machine, nodes.suffix(1)))
     #expect(advance(&run, plan) == steps(.reachable, nodes.suffix(1)))
   }
+
+  @Test func aStepThatTheRunWaitsForStartsWithoutAFreePreparationSlot() {
+    var steps = ["lxb001", "lxb002", "lxzk01"].map { step(StepID(.machine, Samples.name($0))) }
+    steps[2].mayExceedPreparations = true
+    let plan = Plan(steps: steps)
+    var limits = ParallelSpec()
+    limits.preparations = 1
+    var run = Scheduler(plan: plan, limits: limits)
+    #expect(advance(&run, plan) == [steps[0].id, steps[2].id])
+  }
 }
 
 @Suite(.limited(.cpu)) struct RetryPolicyTests {

@@ -260,10 +260,6 @@ private struct SettledCluster {
 }
 
 extension Bench {
-  fileprivate func idle(seconds: Int) throws {
-    _ = try Simulation.run(on: cluster) { try await $0.clock.sleep(for: .seconds(seconds)) }
-  }
-
   fileprivate func readStatus() throws -> ClusterHealth {
     let (spec, keys) = (spec, ring.all)
     return try Simulation.run(on: cluster) {

@@ -75,14 +75,24 @@ import Testing
 
   /// Without KVM no more nodes are prepared at a time than the host has processors, the bootstrap
   /// node first.
+  ///
+  /// Only the generator and the masters that boot from a layer exceed that limit.
   @Test func emulatedNodesShareTheProcessors() throws {
     let host = HostFacts(
       name: "emulated", version: "", processors: 2, freeMemory: .gibibytes(128), offersKVM: false)
     let report = try Simulated.up(on: SimulatedCluster(seed: 1, host: host)).report
     #expect(report.status == .success)
     let preparing = report.records.filter { $0.step.id.kind.row.prepares }
-    for record in preparing {
-      let others = preparing.filter {
+    let exceeding = preparing.map(\.step).filter(\.mayExceedPreparations).map(\.id)
+    #expect(
+      Set(exceeding.map(\.description)) == [
+        "generate lxcm02", "serve lxcm02", "machine lxzk01", "machine lxzk02", "machine lxzk03",
+      ])
+    let limited = preparing.filter { record in
+      !exceeding.contains { $0 == record.step.id || $0 == StepID(.machine, record.step.id.node) }
+    }
+    for record in limited {
+      let others = limited.filter {
         $0.started <= record.started && record.started < $0.ended
       }
       #expect(Set(others.map(\.step.id.node)).count <= 2, "\(record.step.id)")

@@ -58,7 +58,9 @@ import Testing
   ) async throws -> NodeName? {
     var gate = QuorumGate(masters: masters)
     for _ in 0..<rounds {
-      if case .open(let leader, _) = gate.feed(try await round(cluster)) { return leader }
+      let now = cluster.clock.now.sinceStart
+      let state = gate.feed(try await round(cluster), readDuring: now...now)
+      if case .open(let leader, _) = state { return leader }
       try await cluster.clock.sleep(for: .seconds(3))
     }
     return nil

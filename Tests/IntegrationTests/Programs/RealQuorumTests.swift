@@ -19,7 +19,7 @@ struct RealQuorumTests {
   ) async throws -> [QuorumGate.State] {
     var states: [QuorumGate.State] = []
     for _ in 0..<attempts {
-      states.append(gate.feed(await ensemble.round()))
+      states.append(gate.feed(await ensemble.round(), readDuring: .zero ... .zero))
       if case .open = states[states.count - 1] { break }
       try await Task.sleep(for: .milliseconds(500))
     }
@@ -39,7 +39,7 @@ struct RealQuorumTests {
 
   @Test func theGateFollowsARealEnsemble() async throws {
     let ensemble = try await RealEnsemble()
-    var gate = QuorumGate(masters: ensemble.masters)
+    var gate = QuorumGate(masters: ensemble.masters, stability: .zero)
     let states = try await feed(&gate, ensemble, attempts: 120)
     let leader = try #require(opened(states.last), "\(states.suffix(1))")
     #expect(states.count >= 3)
@@ -64,7 +64,7 @@ struct RealQuorumTests {
     if case .success(let own)? = round.readings[blocked.name] {
       #expect(own.servers[blocked.address]?.mode == .follower)
     }
-    #expect(opened(gate.feed(round)) == nil)
+    #expect(opened(gate.feed(round, readDuring: .zero ... .zero)) == nil)
     _ = try await ensemble.run("iptables -D \(rule)", on: blocked.name)
     let again = try await feed(&gate, ensemble, attempts: 60)
     #expect(again.count >= 3 && opened(again.last) == leader, "\(again.suffix(1))")
@@ -85,7 +85,7 @@ struct RealQuorumTests {
     for _ in 0..<60 {
       let round = await ensemble.round()
       let reasons = seen(round, ensemble)
-      #expect(opened(gate.feed(round)) == nil)
+      #expect(opened(gate.feed(round, readDuring: .zero ... .zero)) == nil)
       #expect(reasons.first?.hasPrefix("\(leader): ") == true, "\(reasons)")
       let witness = try #require(ensemble.masters.first { $0.name != leader })
       if case .success(let reading)? = round.readings[witness.name] {

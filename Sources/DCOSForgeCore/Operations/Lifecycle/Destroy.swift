@@ -85,7 +85,9 @@ package struct Destroy: Sendable {
     return removed
   }
 
-  /// A failed `up` may have left a pool whose directory cannot be created. It holds nothing.
+  /// A failed `up` may have left a pool whose directory cannot be created.
+  ///
+  /// It holds nothing.
   private func startPool(on name: String) async throws(ForgeError) {
     let hypervisor = try context.hypervisors.named(name)
     do throws(ForgeError) {

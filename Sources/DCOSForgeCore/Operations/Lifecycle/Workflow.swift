@@ -48,13 +48,14 @@ package struct Workflow: Sendable {
       plan = Planner(wanted, observed: observed, request).plan()
     }
     // A command that will end at its question prints its losses without waiting for the masters.
-    if observed.masterHealth == nil, canConfirm || !plan.needsConfirmation,
-      AvailabilityGuards(plan, planner.blueprint, observed).needsMasterHealth
+    let guards = AvailabilityGuards(plan, planner.blueprint, observed)
+    if observed.masterHealth == nil, canConfirm || !plan.needsConfirmation, guards.needsMasterHealth
     {
       var masters = wanted.spec
       masters.nodes = masters.nodes(.master)
       observed.masterHealth = await HealthReader(
-        gating: masters, context: context, connections: connections
+        gating: masters, context: context, connections: connections,
+        runsChecks: guards.needsNodeChecks
       ).read()
       plan = Planner(wanted, observed: observed, request).plan()
     }

@@ -42,6 +42,8 @@ final class StepFactory: Sendable {
       after: ids(row.after, node, place) + after, limit: row.limit(spec.limits))
     if let node, !row.losses.isEmpty { step.losses = assessor.losses(of: kind, on: node) }
     step.arguments = arguments(of: kind)
+    step.mayExceedPreparations =
+      spec.parallel.preparations == nil && (kind == .generate || kind == .serve)
     return step
   }
 

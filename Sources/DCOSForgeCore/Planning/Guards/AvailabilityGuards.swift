@@ -23,6 +23,9 @@ package struct AvailabilityGuards {
     !(agents.isEmpty && rejoining(after: .quorum).isEmpty && resizedMaster == nil)
   }
 
+  /// Whether that must include DC/OS's own checks, which only the guard of a master reads.
+  package var needsNodeChecks: Bool { resizedMaster != nil }
+
   private var applies: Bool {
     guard plan.refusals.isEmpty, !request.force, !request.isCommitted else { return false }
     return switch request.action {

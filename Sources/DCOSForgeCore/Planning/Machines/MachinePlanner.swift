@@ -33,6 +33,10 @@ struct MachinePlanner {
           requires: masterListChecks(before: situation) + [build?.serve].compactMap(\.self),
           after: build.map { [StepID(.preparedLayer, $0.builder)] } ?? []
         ).with(machineArguments(situation)))
+      // The quorum needs all masters, and one that starts from a layer only has to boot.
+      steps[steps.count - 1].mayExceedPreparations =
+        blueprint.spec.parallel.preparations == nil && node.role == .master
+        && (build != nil || !layerNote(node).isEmpty)
       if situation.replacesDisks {
         steps[steps.count - 1].losses =
           [MissingDiskReview(situation, inventory).loss]

@@ -18,8 +18,11 @@ extension SimulatedWorld {
 
   func quorum(_ masters: [IPv4Address], _ node: SimulatedNode) -> CommandResult {
     let own = node.address.flatMap { masters.contains($0) ? $0 : nil }
+    // A single server writes no epoch file.
+    let isSettled =
+      masters.count > 1 && ensemble.completeSince.map { now.since($0) >= .seconds(30) } == true
     let view = QuorumView(
-      observer: .init(address: own?.description ?? ""),
+      observer: .init(address: own?.description ?? "", settled: isSettled),
       servers: masters.map { zooKeeper($0, from: node) },
       exhibitor: own == nil ? nil : exhibitor(node))
     return printed(view, \.text)

@@ -5,6 +5,7 @@ import ForgeEvents
 import ForgeHealth
 import ForgeModel
 import ForgePlanning
+import ForgePorts
 import ForgeSupport
 
 /// Verifies the ZooKeeper quorum: no agent is installed before this step has succeeded.
@@ -29,7 +30,8 @@ struct QuorumStep: Step {
 extension StepContext {
   /// Waits for one round in which all masters serve under one leader.
   func waitForQuorum() async throws(ForgeError) {
-    _ = try await waitForQuorum(QuorumGate(masters: spec.nodes(.master), needed: 1))
+    let gate = QuorumGate(masters: spec.nodes(.master), needed: 1, stability: .zero)
+    _ = try await waitForQuorum(gate)
   }
 
   fileprivate func waitForQuorum(
@@ -37,14 +39,17 @@ extension StepContext {
   ) async throws(ForgeError) -> (leader: NodeName, evidence: [String]) {
     var (gate, watch) = (gate, faultWatch)
     let masters = spec.nodes(.master)
-    return try await wait(timeout: quorumTimeout([]), maxInterval: .seconds(5)) {
-      switch gate.feed(await connections.readQuorum(masters)) {
+    return try await wait(timeout: quorumTimeout([]), maxInterval: .seconds(2)) {
+      let began = now.sinceStart
+      let round = await connections.readQuorum(masters)
+      switch gate.feed(round, readDuring: began...now.sinceStart) {
       case .open(let leader, let evidence):
         return .done((leader, evidence))
       case .awaiting(let good, let reasons):
         let status =
           reasons.isEmpty
-          ? "\(good) of \(gate.needed) consecutive checks passed"
+          ? "\(min(good, gate.needed)) of \(gate.needed) consecutive checks passed"
+            + (good < gate.needed ? "" : "; waiting for the leader to prove stable")
           : reasons.map(\.description).joined(separator: "; ")
         let failing = Set(reasons.compactMap(\.master)).sorted()
         return await watch.pending(

@@ -108,7 +108,7 @@ struct PreparedLayerStep: Step {
   ) async throws(ForgeError) {
     let uuid = context.blueprint.identity.domainUUID(
       node.name, generation: context.blueprint.generation(node))
-    try await context.forge.poll(until: context.deadline, every: .fixed(.seconds(1))) {
+    try await context.forge.poll(until: context.deadline, every: .atLeast(.milliseconds(250))) {
       () async throws(ForgeError) -> PollResult<Void> in
       let state = try await hypervisor.domains().first { $0.uuid == uuid }?.state
       if state == .shutoff { return .done(()) }

@@ -13,6 +13,8 @@ struct ReachableStep: Step {
   /// Whether the plan has no steps for the node's inside because its VM's metadata was trusted.
   var isAssumedInstalled = false
 
+  private static let loginInterval = PollInterval.backoff(
+    from: .milliseconds(250), upTo: .seconds(2))
   /// An existing machine is not booting, so it gets less time than a VM.
   private static let existingTimeout = Duration.seconds(60)
   /// The wait ends this long before the engine cancels the step, to read the VM's console.
@@ -109,7 +111,7 @@ struct ReachableStep: Step {
     var last: ForgeError?
     var watch = BootWatch(node, context)
     do throws(ForgeError) {
-      return try await context.forge.poll(until: end, every: .fixed(.seconds(2))) {
+      return try await context.forge.poll(until: end, every: Self.loginInterval) {
         do throws(ForgeError) {
           _ = try await context.connections.connection(
             to: node, timeout: min(context.connections.connectTimeout, end.since(context.now)))

@@ -13,7 +13,8 @@ struct TimeStep: Step {
     let timeout = context.limits.timeSync
     let changed = try await context.run(.configureTime(settings), on: node, timeout: timeout)
       .reading(on: node.name, TimeReport.init(_:on:)).changed
-    let source = try await context.forge.poll(until: context.deadline, every: .fixed(.seconds(3))) {
+    let interval = PollInterval.backoff(from: .milliseconds(500), upTo: .seconds(3))
+    let source = try await context.forge.poll(until: context.deadline, every: interval) {
       () async throws(ForgeError) -> PollResult<String> in
       let clock = try await context.run(.clock, on: node, timeout: timeout)
         .reading(on: node.name, ClockRecord.init(_:on:))

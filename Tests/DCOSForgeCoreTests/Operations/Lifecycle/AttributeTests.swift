@@ -188,6 +188,8 @@ import Testing
   @Test(arguments: [["lxzk01", "lxzk02"], ["lxb001"]])
   func nothingChangesWithoutAQuorumOrOnAFailedAgent(failing: [String]) throws {
     var bench = try bench("1.11.13")
+    // A run waits for masters that have only just started.
+    try bench.idle(seconds: 300)
     for name in failing.map(Samples.name) {
       let fault = Fault.componentFails(name, name == first ? .mesosAgent : .mesosMaster)
       bench.cluster.change { $0.faults.append(fault) }

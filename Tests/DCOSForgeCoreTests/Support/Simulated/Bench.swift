@@ -193,6 +193,10 @@ struct Bench {
     let domains = cluster.state.domainRecords(on: "")
     return try #require(ClusterIdentity(spec).domain(of: Samples.name(name), among: domains)).mark
   }
+
+  func idle(seconds: Int) throws {
+    _ = try Simulation.run(on: cluster) { try await $0.clock.sleep(for: .seconds(seconds)) }
+  }
 }
 
 extension WantedCluster {

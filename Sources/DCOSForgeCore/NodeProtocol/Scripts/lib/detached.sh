@@ -12,9 +12,9 @@ detached_main() {
   # Files that are not on the disk yet are empty after a power cut, and systemd takes an empty unit
   # file for a masked one. A dead network file system would hold this for ever.
   sync &
-  for ((tries = 0; tries < 120; tries++)); do
+  for ((tries = 0; tries < 600; tries++)); do
     [[ -n $(jobs -r) ]] || break
-    sleep 0.5
+    sleep 0.1
   done
   printf '%s\n' "$status" >"$state_folder/$unit.status.new"
   mv -f "$state_folder/$unit.status.new" "$state_folder/$unit.status"

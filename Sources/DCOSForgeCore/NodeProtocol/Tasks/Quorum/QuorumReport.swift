@@ -164,6 +164,8 @@ package struct QuorumReport: Hashable, Sendable {
   package var servers: [IPv4Address: ZooKeeperAnswer]
   /// What Exhibitor on this master says.
   package var exhibitor: ExhibitorAnswer
+  /// Whether this master's ZooKeeper last joined a leader at least 30 seconds ago.
+  package var isSettled = false
 
   /// Which master looked (`observer`).
   package struct ObserverRecord: Codable, Hashable, Sendable {
@@ -171,8 +173,12 @@ package struct QuorumReport: Hashable, Sendable {
 
     /// The address; empty when none of the masters' is its own.
     package var address: String
+    var settled: Bool?
 
-    package init(address: String) { self.address = address }
+    package init(address: String, settled: Bool? = nil) {
+      self.address = address
+      self.settled = settled
+    }
   }
 
   /// The kind of the answer of the master's own Exhibitor.
@@ -203,6 +209,7 @@ package struct QuorumReport: Hashable, Sendable {
     self.init(
       observer: IPv4Address(observer.address), servers: servers,
       exhibitor: exhibitor.map(ExhibitorAnswer.init) ?? .failed("not queried"))
+    isSettled = observer.settled == true
   }
 
   /// The output of a script that prints these records; a node that is none of the masters asks no

@@ -44,6 +44,6 @@ rm -rf -- /var/log/cloud-init*.log /var/log/journal/* "$state_folder"
 [[ -L /var/lib/dbus/machine-id ]] || rm -f /var/lib/dbus/machine-id
 sync
 # A moment later, so that this answer gets through.
-systemd-run --unit=dcosforge-poweroff /bin/bash -c 'sleep 2; exec systemctl poweroff' >&2 ||
+systemd-run --unit=dcosforge-poweroff /bin/bash -c 'sleep 1; exec systemctl poweroff' >&2 ||
   die "cannot power off"
 finish

@@ -46,10 +46,10 @@ main() {
       exit
     fi
     ((SECONDS < cloud_init_limit)) || die "cloud-init did not finish within $SECONDS s"
-    if ((++try % 10 == 0)) && final_stage_failed && [[ ! -s $result_file ]]; then
+    if ((++try % 40 == 0)) && final_stage_failed && [[ ! -s $result_file ]]; then
       die "cloud-init failed: $(journalctl -u cloud-final -n 5 --no-pager -o cat 2>/dev/null)"
     fi
-    sleep 1
+    sleep 0.25
   done
   report
   finish

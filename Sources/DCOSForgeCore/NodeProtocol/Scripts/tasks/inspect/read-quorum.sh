@@ -20,7 +20,13 @@ if [[ -n $own ]]; then
 fi
 while next_ended; do :; done
 
-json observer address "$own"
+# A server rewrites this file whenever it joins a leader, or becomes one (Learner.java, Leader.java).
+epoch_file=/var/lib/dcos/exhibitor/zookeeper/snapshot/version-2/currentEpoch settled=false
+printf -v now '%(%s)T' -1
+if [[ -e $epoch_file ]] && joined=$(exec stat -c %Y "$epoch_file") && ((now - joined >= 30)); then
+  settled=true
+fi
+json observer address "$own" settled: $settled
 for master in "${masters[@]}"; do
   if [[ ${outcome[$master]-} == 69 ]]; then
     tail_of "$work/$master.error"
