@@ -86,8 +86,9 @@ stage_quiet() {
   local call
   wait_until_healthy
   for call in {1..200}; do
-    findings >"$work/findings" && [ "$(wc -l <"$work/findings")" = 1 ] ||
+    if ! findings >"$work/findings" || [ "$(wc -l <"$work/findings")" != 1 ]; then
       die "status $call of 200: $(<"$work/findings")"
+    fi
   done
   echo "ok  200 calls of status raise no alarm"
 }

@@ -40,7 +40,8 @@ import Testing
     try await backEnd.inWorld { world in
       let wanted = world.network()
       for _ in 1...2 { try await world.hypervisor.ensureNetwork(wanted) }
-      let record = try await world.hypervisor.networks().first { $0.uuid == wanted.uuid }
+      var record = try await world.hypervisor.networks().first { $0.uuid == wanted.uuid }
+      record?.localBridge = nil
       #expect(
         record
           == NetworkRecord(

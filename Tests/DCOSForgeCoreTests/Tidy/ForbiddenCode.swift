@@ -65,6 +65,9 @@ extension ForbiddenCode {
         core + "Libvirt/LibvirtConnection.swift", "Task.sleep",
         because: "a console's stream does not say when there is something"),
       Exception(
+        core + "Libvirt/LibvirtConnection.swift", "ContinuousClock",
+        because: "libvirtd restarts in real time"),
+      Exception(
         core + "Libvirt/HostLink.swift", "Task {", "Task<",
         because: "many wait for one login, and a cancelled run gives its lease back"),
       Exception(

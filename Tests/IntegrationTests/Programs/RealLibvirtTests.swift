@@ -140,11 +140,17 @@ struct RealLibvirtTests {
       try FileManager.default.removeItem(atPath: pool.path)
       #expect(try await world.hypervisor.poolContents(uuid: pool.uuid) == nil)
       // What cannot be looked into is not taken for empty.
-      try Data().write(to: URL(filePath: pool.path))
+      try FileManager.default.createSymbolicLink(atPath: pool.path, withDestinationPath: pool.path)
       await #expect(throws: ForgeError.self) {
         try await world.hypervisor.removePool(uuid: pool.uuid) { _ in true }
       }
       #expect(try await world.hypervisor.pools().contains { $0.uuid == pool.uuid })
+      try FileManager.default.removeItem(atPath: pool.path)
+      // A file in the directory's place can hold no volume, and is not ours to delete.
+      try Data("x".utf8).write(to: URL(filePath: pool.path))
+      try await world.hypervisor.removePool(uuid: pool.uuid) { _ in true }
+      #expect(try await !world.hypervisor.pools().contains { $0.uuid == pool.uuid })
+      #expect(try String(contentsOfFile: pool.path, encoding: .utf8) == "x")
       try FileManager.default.removeItem(atPath: pool.path)
       try await world.hypervisor.ensurePool(pool)
       #expect(try await world.hypervisor.poolContents(uuid: pool.uuid)?.volumes == [])
@@ -247,7 +253,7 @@ struct RealLibvirtTests {
             threading.Thread(target=pump, args=pair, daemon=True).start()
     """
 
-  /// A connection that breaks under a call is a fault to retry, and the next call has a new one.
+  /// A call whose connection has broken succeeds on a new one, and fails if the daemon stays away.
   @Test(.timeLimit(.minutes(2)))
   func aBrokenConnectionIsRetriedOnANewOne() async throws {
     let uri = try #require(environment["DCOSFORGE_TEST_LIBVIRT_URI"])
@@ -260,16 +266,12 @@ struct RealLibvirtTests {
     defer { try? FileManager.default.removeItem(atPath: folder) }
     let hypervisor = LibvirtHypervisor(
       uri: "qemu+unix:///system?socket=\(folder)/sock", connections: 1)
-    for round in 1...2 {
+    for _ in 1...2 {
       _ = try await Subprocess.run(
         .name("python3"), arguments: ["-c", Self.proxy, "\(folder)/sock", String(target)],
         input: .none, output: .sequence, error: .discarded
       ) { execution in
         for try await _ in execution.standardOutput { break }
-        if round == 2 {
-          let error = await #expect(throws: ForgeError.self) { try await hypervisor.domains() }
-          #expect(error?.category == .hypervisor && error?.disposition == .retry)
-        }
         _ = try await hypervisor.domains()
         try execution.send(signal: .kill)
       }

@@ -36,15 +36,6 @@ extension SimulatedWorld {
     change(.hypervisor(verb: "ensure-network", object: wanted.name))
   }
 
-  /// As `virsh net-destroy`: running guests stay off the bridge when the network starts again.
-  package mutating func stopNetwork(uuid: String) {
-    networks[uuid]?.isActive = false
-    for vm in domains.values.map(\.record) where vm.state.isOn {
-      domains[vm.uuid]?.record.isDetached = true
-    }
-    membershipChanged()
-  }
-
   mutating func reattach(uuid: String) throws(ForgeError) {
     let domain = try domain(uuid)
     if case .network(let name)? = domain.definition?.attachment,

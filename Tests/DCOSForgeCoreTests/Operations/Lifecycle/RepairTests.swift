@@ -318,3 +318,14 @@ import Testing
     #expect(bench.volumes.contains(Samples.volumes("lxb003")[0]))
   }
 }
+
+extension SimulatedWorld {
+  /// As `virsh net-destroy`: running guests stay off the bridge when the network starts again.
+  fileprivate mutating func stopNetwork(uuid: String) {
+    networks[uuid]?.isActive = false
+    for vm in domains.values.map(\.record) where vm.state.isOn {
+      domains[vm.uuid]?.record.isDetached = true
+    }
+    membershipChanged()
+  }
+}

@@ -106,7 +106,9 @@ struct HypervisorWorld: Sendable {
   func foreign() async throws -> [String] {
     let name = "\(tag)-foreign"
     let domains = try await hypervisor.domains().filter { $0.name == name && $0.mark == nil }
-    let networks = try await hypervisor.networks().filter { $0.name == name }
+    var networks = try await hypervisor.networks().filter { $0.name == name }
+    // The host's routes change with the networks of other tests.
+    for index in networks.indices { networks[index].localBridge = nil }
     let pools = try await hypervisor.pools().filter { $0.name == name }
     return domains.map { "\($0)" } + networks.map { "\($0)" }
       + pools.map { "\($0.name) \($0.uuid) \($0.isActive)" }

@@ -11,7 +11,8 @@ find_mtu() {
   # The table has addresses in the byte order of x86.
   own=$((d << 24 | c << 16 | b << 8 | a)) mtu=1500
   while read -r name network _ _ _ _ _ mask _; do
-    [[ $name != Iface && $mask != 00000000 ]] && (((own & 16#$mask) == 16#$network)) || continue
+    [[ $name != Iface && $mask != 00000000 ]] || continue
+    (((own & 16#$mask) == 16#$network)) || continue
     read -r mtu 2>/dev/null <"/sys/class/net/$name/mtu"
   done </proc/net/route
   ((mtu >= 68 && mtu <= 9216)) || mtu=1500
@@ -23,8 +24,10 @@ find_mtu() {
 small_request=$'GET /version HTTP/1.0\r\n\r\n'
 large_request() { printf 'GET /version?jsonp=%s HTTP/1.0\r\n\r\n' "$padding"; }
 
-# exchange_large TARGET: on the connection at descriptor 3. A slow server is slow with small requests
-# too, so packets count as lost only if two later small requests overtake the large one.
+# exchange_large TARGET: on the connection at descriptor 3, and so only if bash_has_sockets.
+#
+# A slow server is slow with small requests too, so packets count as lost only if two later small
+# requests overtake the large one.
 exchange_large() {
   local round reply seconds=0.6
   ((paths_limit < 20)) || seconds=1.2
