@@ -10,7 +10,7 @@ network=dcosforge-lab agent=lxb001
 bridge() { virsh net-info $network | awk '/^Bridge/ { print $2 }'; }
 agent_answers() { http -m 3 -o /dev/null "http://${agents[0]}:5051/version"; }
 
-# named FAULT TEXT: `status` has this one cause, and `diagnose` leaves its advice for `advised`.
+# named FAULT TEXT: `status` has this one cause; `follow_first_remedy` then finds the diagnosis.
 named() {
   expect '10|11|12' "status fails" dcosforge status --node-timeout 12s
   tail -n 8 "$work/out"
@@ -20,7 +20,7 @@ named() {
   expect 0 "diagnose knows it as $1" test "$(json "[doc['fault']['id']]" <"$work/diagnosis")" = "$1"
 }
 
-advised() {
+follow_first_remedy() {
   local command
   command=$(json "[next(filter(None, (move.get('command') for move in doc['next_moves'])))]" \
     <"$work/diagnosis")
@@ -35,7 +35,7 @@ stage_network() {
     [ $step = stopped ] || virsh -q net-start $network
     expect '7|28' "the network is $step, and the agent is cut off" agent_answers
     named vm-detached "(is stopped|has 3 VMs detached)"
-    advised
+    follow_first_remedy
     expect 0 "the app's task is the same" until_true 60 is_same_task
   done
   wait_until_healthy
@@ -44,15 +44,15 @@ stage_network() {
 stage_bridge() {
   ip link set "$(bridge)" down
   named bridge-unusable 'is down'
-  advised
+  follow_first_remedy
   expect 0 "the agent answers" until_true 60 agent_answers
   ip address flush dev "$(bridge)"
   named bridge-unusable 'has lost its address'
-  advised
+  follow_first_remedy
   expect 0 "the agent answers" until_true 60 agent_answers
   ip link delete "$(bridge)"
   named vm-detached 'does not exist'
-  advised
+  follow_first_remedy
   wait_until_healthy
 }
 
@@ -64,7 +64,7 @@ stage_large-packets() {
   add_app large "${agents[0]}" "sleep 86400 #$(printf '%04000d' 0)"
   expect 1 "an app of 4 kB does not start" until_true 15 is_running large
   named path-mtu "small packets pass .* $agent, but large ones do not.*MTU"
-  advised
+  follow_first_remedy
   expect 0 "now it starts" until_true 240 is_running large
   wait_until_healthy
   iptables -D "${rule[@]}"
