@@ -18,11 +18,11 @@ SWEEPS := $(SWEEPS)|[.](AdoptResume|Loss|Power|RehearsalSeed|Resize|Restore|Upgr
 SWEEPS := $(SWEEPS)|[.](DeadEnd|DriveFailure|Rebuild|SimulatedReport|Snapshot)Tests
 SWEEPS := $(SWEEPS)|[.](PreparedLayer|Settings|SimulatedMachine|Staging|UnfinishedWipe|Verdict.*)Tests
 # The tests of long tables that every change must pass in full, and that `swift test` samples.
-TABLES = [.](AdvisedOptions|CommandPage|GenconfSample|Move|VerdictInvariant)Tests
+TABLES = [.](AdvisedOptions|CommandPage|GenconfSample|Remedy|VerdictInvariant)Tests
 SWIFT_SOURCES = Plugins Sources Tests Package.swift
 SHELL_SOURCES = $(shell grep -rlE --exclude='*.in' '^(\#!/.*sh$$|\# shellcheck shell)' \
 	bench lab packaging .ci genconf Tests/package Tests/monitoring Tests/run Tests/lab-runner \
-	Tests/native-nodes Sources/DCOSForgeCore/NodeProtocol/Scripts 2>/dev/null)
+	Tests/native-nodes Sources/DCOSForgeCore/Pure/NodeProtocol/Scripts 2>/dev/null)
 BUILD_PACKAGES = libvirt-dev libssh2-1-dev libssl-dev libxml2-dev libyaml-dev pkg-config
 TEST_PACKAGES = curl openssh-server openssh-client python3-yaml python3-jsonschema xorriso \
 	iproute2 iptables iputils-ping openssl procps xz-utils

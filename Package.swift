@@ -40,14 +40,14 @@ let quickLinker: [LinkerSetting] = [.unsafeFlags(["-use-ld=lld"], .when(configur
 // our shims over it, so that a changed shim header rebuilds what includes it. Without `pkgConfig`
 // it is not linked: its shim loads it when it is needed.
 func shim(
-  _ name: String, in folder: String = "Sources", pkgConfig: String?, apt: String, yum: String
+  _ name: String, in directory: String = "Sources", pkgConfig: String?, apt: String, yum: String
 ) -> [Target] {
   [
     .systemLibrary(
-      name: name + "System", path: "\(folder)/\(name)/System", pkgConfig: pkgConfig,
+      name: name + "System", path: "\(directory)/\(name)/System", pkgConfig: pkgConfig,
       providers: [.apt([apt]), .yum([yum])]),
     .target(
-      name: name, dependencies: [.target(name: name + "System")], path: "\(folder)/\(name)",
+      name: name, dependencies: [.target(name: name + "System")], path: "\(directory)/\(name)",
       exclude: ["System"], cSettings: refusesWarnings ? [.treatAllWarnings(as: .error)] : []),
   ]
 }
@@ -62,7 +62,7 @@ let systemPackage: Target.Dependency = .product(name: "SystemPackage", package: 
 let optimizesAll = Context.environment["DCOSFORGE_OPTIMIZE"] != nil
 let optimized: Set = ["Support", "Model"]
 
-/// The targets of directories, such as `Model Operations TestHosts`.
+/// Names are those of the modules without `Forge`, such as `Model Operations TestHosts`.
 func targets(_ names: String) -> [Target.Dependency] {
   let irregular = ["Operations": "DCOSForgeCore", "CLI": "DCOSForge"]
   return names.split(whereSeparator: \.isWhitespace).map {
@@ -70,76 +70,81 @@ func targets(_ names: String) -> [Target.Dependency] {
   }
 }
 
-/// The target of one directory of `Sources/DCOSForgeCore`; `uses` names other such directories.
+/// `directory` is relative to `Sources/DCOSForgeCore`, and `uses` lists modules for `targets`.
 func module(
-  _ name: String, as target: String? = nil, uses: String = "", _ others: [Target.Dependency] = [],
+  _ directory: String, as target: String? = nil, uses: String = "",
+  _ others: [Target.Dependency] = [],
   exclude: [String] = [], resources: [Resource] = [], plugins: [Target.PluginUsage] = []
 ) -> Target {
+  let name = String(directory.split(separator: "/")[1])
   let optimization = SwiftSetting.unsafeFlags(
     ["-O", "-whole-module-optimization", "-num-threads", "2"], .when(configuration: .debug))
   return .target(
     name: target ?? "Forge" + name, dependencies: targets(uses) + others,
-    path: "Sources/DCOSForgeCore/" + name, exclude: exclude, resources: resources,
+    path: "Sources/DCOSForgeCore/" + directory, exclude: exclude, resources: resources,
     swiftSettings: strict + quick
       + (optimizesAll || optimized.contains(name) ? [optimization] : []), plugins: plugins)
 }
 
 // From the bottom up; docs/architecture.md describes them.
 let modules: [Target] = [
-  module("Support", ["CCrypto"], exclude: ["CCrypto"]),
-  module("Model", uses: "Support"),
-  module("Redaction", uses: "Model"),
-  module("DCOS", uses: "Support Model"),
-  module("Configuration", uses: "Support Model Redaction DCOS", ["CYAML", systemPackage]),
+  module("Pure/Support", ["CCrypto"], exclude: ["CCrypto"]),
+  module("Pure/Model", uses: "Support"),
+  module("Pure/Redaction", uses: "Model"),
+  module("Pure/DCOS", uses: "Support Model"),
+  module("Pure/Configuration", uses: "Support Model Redaction DCOS", ["CYAML", systemPackage]),
   // The files that `init` writes and the scripts that nodes run are compiled into the executable.
   module(
-    "Genconf", uses: "Support Model Redaction DCOS Configuration",
+    "Pure/Genconf", uses: "Support Model Redaction DCOS Configuration",
     resources: [.embedInCode("Shipped")]),
   module(
-    "NodeProtocol", uses: "Support Model DCOS", exclude: ["Scripts"], plugins: ["EmbedScripts"]),
-  module("Health", uses: "Support Model DCOS NodeProtocol"),
-  module("LibvirtXML", uses: "Model"),
-  module("Planning", uses: "Support Model DCOS Genconf NodeProtocol Health"),
-  module("Ports", uses: "Support Model NodeProtocol"),
-  module("Keys", uses: "Support Model", ["CKeys", systemPackage], exclude: ["CKeys"]),
-  module("Events", uses: "Support Model Redaction Health Planning Keys", [systemPackage]),
+    "Pure/NodeProtocol", uses: "Support Model DCOS", exclude: ["Scripts"], plugins: ["EmbedScripts"]
+  ),
+  module("Pure/Health", uses: "Support Model DCOS NodeProtocol"),
+  module("Pure/LibvirtXML", uses: "Model"),
+  module("Pure/Planning", uses: "Support Model DCOS Genconf NodeProtocol Health"),
+  module("Adapters/Ports", uses: "Support Model NodeProtocol"),
+  module("Adapters/Keys", uses: "Support Model", ["CKeys", systemPackage], exclude: ["CKeys"]),
+  module("Adapters/Events", uses: "Support Model Redaction Health Planning Keys", [systemPackage]),
   module(
-    "Libvirt", uses: "Support Model LibvirtXML Ports Keys",
+    "Adapters/Libvirt", uses: "Support Model LibvirtXML Ports Keys",
     ["CLibvirt", subprocess, systemPackage]),
   module(
-    "SSH", uses: "Support Model NodeProtocol Ports Keys", ["CSSH2", subprocess, systemPackage]),
+    "Adapters/SSH", uses: "Support Model NodeProtocol Ports Keys",
+    ["CSSH2", subprocess, systemPackage]),
   module(
-    "Simulation", uses: "Support Model DCOS NodeProtocol LibvirtXML Planning Ports Keys Events"),
-  module("Engine", uses: "Support Model Redaction Health Planning Ports Events"),
+    "Simulation/World", as: "ForgeSimulation",
+    uses: "Support Model DCOS NodeProtocol LibvirtXML Planning Ports Keys Events"),
+  module("Operations/Engine", uses: "Support Model Redaction Health Planning Ports Events"),
   module(
-    "State",
+    "Adapters/State",
     uses: """
       Support Model DCOS Configuration Genconf NodeProtocol Planning Ports Keys Events Engine
       """,
     [subprocess, systemPackage]),
   module(
-    "ClusterAccess",
+    "Operations/ClusterAccess",
     uses: "Support Model DCOS NodeProtocol Health LibvirtXML Planning Ports Engine State"),
   module(
-    "Steps",
+    "Operations/Steps",
     uses: """
       Support Model Redaction DCOS NodeProtocol Health LibvirtXML Planning Ports Keys Events Engine
       State ClusterAccess
       """),
   module(
-    "Operations", as: "DCOSForgeCore",
+    "Operations/Workflows", as: "DCOSForgeCore",
     uses: """
       Support Model Redaction DCOS Configuration Genconf NodeProtocol Health Planning
       Ports Keys Events SSH Engine State ClusterAccess Steps
       """, [subprocess, systemPackage]),
   module(
-    "Rehearsal",
+    "Simulation/Rehearsal",
     uses: """
       Support Model Redaction DCOS NodeProtocol Planning Ports Events Simulation Engine State
       ClusterAccess Operations
       """),
   module(
-    "Reporting",
+    "Operations/Reporting",
     uses: """
       Support Model Redaction DCOS Configuration Genconf NodeProtocol Health Planning Events
       Simulation Engine State Operations Rehearsal
@@ -241,9 +246,9 @@ let shims =
   + shim("CSSH2", pkgConfig: "libssh2", apt: "libssh2-1-dev", yum: "libssh2-devel")
   + shim("CYAML", pkgConfig: "yaml-0.1", apt: "libyaml-dev", yum: "libyaml-devel")
   + shim(
-    "CCrypto", in: "Sources/DCOSForgeCore/Support", pkgConfig: "libcrypto", apt: "libssl-dev",
+    "CCrypto", in: "Sources/DCOSForgeCore/Pure/Support", pkgConfig: "libcrypto", apt: "libssl-dev",
     yum: "openssl-devel")
-  + [.target(name: "CKeys", path: "Sources/DCOSForgeCore/Keys/CKeys")]
+  + [.target(name: "CKeys", path: "Sources/DCOSForgeCore/Adapters/Keys/CKeys")]
 
 let libraries = shims + modules + executable + testSupport
 

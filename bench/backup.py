@@ -13,7 +13,7 @@ from collections.abc import Callable, Iterator
 from measuring import DCOSFORGE, HERE, TOOLS, Cost, install, said
 
 FIGURES = ["wall", "stall"]
-SCRIPTS = HERE.parent / "Sources/DCOSForgeCore/NodeProtocol/Scripts"
+SCRIPTS = HERE.parent / "Sources/DCOSForgeCore/Pure/NodeProtocol/Scripts"
 HOSTS = "127.0.0.1:21811,127.0.0.1:21812"
 # Half of each MiB compresses, as Marathon's definitions do.
 FILL = """

@@ -17,7 +17,8 @@ extension ChangingCommand {
     _ opened: Session, as command: String, _ confirmation: Confirmation, expected: Duration? = nil,
     _ body: @escaping @Sendable (Session, TerminalDelegate) async throws -> ExitStatus
   ) async throws {
-    let (output, isVerbose) = (session.output, verbosity.verbose)
+    let output = session.output
+    let isVerbose = verbosity.verbose
     let status = try await opened.keepingEvidence(command) {
       try await opened.locked(command, lock) { session in
         let view = try RunView(session, output: output, isVerbose: isVerbose, expected: expected)

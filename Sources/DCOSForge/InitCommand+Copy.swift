@@ -75,10 +75,10 @@ extension InitCommand {
     _ configuration: [UInt8], from original: GenconfDirectory.Contents
   ) -> [Output] {
     func output(_ name: String, _ bytes: [UInt8], _ mode: UInt16) -> Output {
-      Output(path: folder.appending(name).string, bytes: bytes, mode: mode)
+      Output(path: genconf.appending(name).string, bytes: bytes, mode: mode)
     }
     // The directory may have only one of the two names.
-    let hasOther = FileManager.default.fileExists(atPath: folder.appending("config.yaml").string)
+    let hasOther = FileManager.default.fileExists(atPath: genconf.appending("config.yaml").string)
     var outputs = [output(hasOther ? "config.yaml" : "cluster.yaml", configuration, 0o600)]
     for file in ShippedGenconf.starter where file.name == "ip-detect" {
       outputs.append(output(file.name, file.bytes, 0o777))

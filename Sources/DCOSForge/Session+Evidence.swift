@@ -8,7 +8,7 @@ import ForgeState
 extension Session {
   /// What takes secrets out of everything that is shown of this cluster.
   var redaction: Redaction {
-    Redaction(privateKeys: folder.secrets(user: user, keys))
+    Redaction(privateKeys: stateDirectory.secrets(user: user, keys))
   }
 
   /// Collects the evidence; throws only when no SSH can be had at all.
@@ -22,7 +22,7 @@ extension Session {
           "dcosforge.yaml",
           .success(ArtifactSource.withoutQueries(String(decoding: file.bytes, as: UTF8.self)))
         ),
-        ("journal.ndjson", folder.lastRun()),
+        ("journal.ndjson", stateDirectory.lastRun()),
         ("version.txt", .success("dcosforge \(ToolVersion.number)\nDC/OS \(spec.dcos.version)\n")),
       ])
   }
@@ -58,7 +58,7 @@ extension Session {
     do throws(ForgeError) {
       let bundle = try await current.evidence(
         occasion: "dcosforge \(command) exited with code \(status.rawValue)")
-      Console.standard.printNote("Evidence: \(try await folder.keep(bundle))")
+      Console.standard.printNote("Evidence: \(try await stateDirectory.keep(bundle))")
     } catch {
       Console.standard.printNote("Could not collect evidence: \(error)")
     }

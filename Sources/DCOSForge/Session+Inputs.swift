@@ -63,7 +63,7 @@ extension Session {
     guard let (source, artifact) = source(of: file) else { return .unneeded }
     let progress = DownloadProgress(clock: clock)
     defer { progress.end() }
-    return try await Artifacts(cache: folder.cachePath, progress: progress.show)
+    return try await Artifacts(cache: stateDirectory.cachePath, progress: progress.show)
       .fetch(source, as: artifact)
   }
 
@@ -80,7 +80,7 @@ extension Session {
   {
     for file in files {
       guard let (source, artifact) = source(of: file) else { continue }
-      if !downloading, !Artifacts(cache: folder.cachePath).isAtHand(source) {
+      if !downloading, !Artifacts(cache: stateDirectory.cachePath).isAtHand(source) {
         var missing = MissingFile(Artifacts.notDownloaded(source, artifact), sum: source.sha256)
         missing.isDownloadable = true
         wanted.setMissing(file, missing)
@@ -104,7 +104,7 @@ extension Session {
       (_, hypervisor) async throws(ForgeError) -> [String]? in
       let vms = identity.owned(among: try await hypervisor.domains())
       let hasPool = try await hypervisor.pools().contains { $0.uuid == identity.poolUUID }
-      return vms.isEmpty && !hasPool ? nil : vms.compactMap { $0.mark.parts[.image] }
+      return vms.isEmpty && !hasPool ? nil : vms.compactMap { $0.metadata.parts[.image] }
     }
     for name in answers.keys.sorted() where needsAllHosts { _ = try answers[name]?.get() }
     let found = answers.values.compactMap { try? $0.get() }

@@ -11,7 +11,7 @@ import ForgeState
 extension Session {
   /// How long a plan probably takes; nil where that is not known.
   func estimate(_ plan: Plan) -> RunEstimate? {
-    try? folder.history().estimate(plan, plan.parallel ?? spec.parallel)
+    try? stateDirectory.history().estimate(plan, plan.parallel ?? spec.parallel)
   }
 
   /// Reads the cluster and writes the page about it, into the state folder unless a file is named;
@@ -23,16 +23,16 @@ extension Session {
       spec, keys: keys, context: try context(), deadline: nodeTimeout, redaction: redaction
     ).run(reusing: health)
     let page = ClusterPage(
-      spec, diagnosis, try folder.history(), at: clock.wallMilliseconds, without: redaction)
-    if file == nil { try PrivateFile.makeFolder(folder.path) }
-    return try page.write(to: file ?? folder.reportPath)
+      spec, diagnosis, try stateDirectory.history(), at: clock.wallMilliseconds, without: redaction)
+    if file == nil { try PrivateFile.makeDirectory(stateDirectory.path) }
+    return try page.write(to: file ?? stateDirectory.reportPath)
   }
 
   /// Writes the page at the end of a run that is worth it; says what became of it.
   func keepReport(of command: String, _ status: ExitStatus, _ health: ClusterHealth?) async
     -> String?
   {
-    let hasChanged = ((try? folder.history())?.runs.last?.changes ?? 0) > 0
+    let hasChanged = ((try? stateDirectory.history())?.runs.last?.changes ?? 0) > 0
     guard status.callsForEvidence || status == .success && command == "up" && hasChanged
     else { return nil }
     // A gate does not read what the loss of one of several hosts would do.

@@ -19,7 +19,7 @@ extension Session {
         !unfinishedWipes.isEmpty || command == "wipe" || hasOtherGenerations(than: keys),
         let wipes = await readKeyFindings(listsPools: true)?.wipes
       else { return }
-      try? folder.writeKnownHosts(of: spec, keys: keys, oldHostKeys: wipes.oldHostKeys)
+      try? stateDirectory.writeKnownHosts(of: spec, keys: keys, oldHostKeys: wipes.oldHostKeys)
       warn(of: wipes.filter { !shown.contains($0) })
     }
     do {
@@ -48,7 +48,7 @@ extension Session {
       wipes.contains(where: { $0.node == node.name })
     else { return }
     warn(of: wipes.filter { $0.node == node.name })
-    try? folder.writeKnownHosts(of: spec, keys: keys, oldHostKeys: wipes.oldHostKeys)
+    try? stateDirectory.writeKnownHosts(of: spec, keys: keys, oldHostKeys: wipes.oldHostKeys)
   }
 
   func checkingKeys(of shell: any RemoteShell) -> KeyCheckingShell {

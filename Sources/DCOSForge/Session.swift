@@ -19,7 +19,7 @@ struct Session {
   let file: ClusterFileInput
   /// Those of the cluster file; a command that plans nothing does not repeat them.
   let warnings: [Finding]
-  private(set) var folder: StateDirectory
+  private(set) var stateDirectory: StateDirectory
   private(set) var user: KeyPair
   private(set) var keys: ClusterKeys
   let clock = SystemClock()
@@ -36,8 +36,8 @@ struct Session {
   var current: Session {
     get throws(ForgeError) {
       var session = self
-      session.folder = try folder.selecting(spec)
-      (session.user, session.keys) = try session.folder.readKeys(for: spec)
+      session.stateDirectory = try stateDirectory.selecting(spec)
+      (session.user, session.keys) = try session.stateDirectory.readKeys(for: spec)
       return session
     }
   }
@@ -61,10 +61,10 @@ struct Session {
   private func recordHypervisors() async throws(ForgeError) {
     var names: [String: String] = [:]
     let skipped = spec.hypervisors.filter { unreachable[$0.name] != nil }.map(\.uri)
-    for uri in try folder.unrecorded(of: spec) where !skipped.contains(uri) {
+    for uri in try stateDirectory.unrecorded(of: spec) where !skipped.contains(uri) {
       names[uri] = try await LibvirtHypervisor(uri: uri, connections: 1).host().name
     }
-    try folder.record(names, of: spec)
+    try stateDirectory.record(names, of: spec)
   }
 
   /// Makes the keys of the VMs that do not exist yet, and none in place of a key that a node has.
@@ -80,7 +80,8 @@ struct Session {
       // Only `adopt` gives a key to an existing machine.
       let spared = Set(ownership.with(session.keys).inaccessibleNodes.keys)
         .union(spec.existingNodes.filter { $0.existing?.login == nil }.map(\.name))
-      _ = try session.folder.keys(for: spec, sparing: spared, oldHostKeys: wipes.oldHostKeys)
+      _ = try session.stateDirectory.keys(
+        for: spec, sparing: spared, oldHostKeys: wipes.oldHostKeys)
     } catch {
       // These commands give no key to a node, so none has to be saved.
       guard policy.freesSpace, error.needs(.freeSpace) else { throw error }
@@ -122,7 +123,7 @@ struct Session {
     let clock = ContinuousSystemClock()
     let deadline = clock.now.advanced(by: options.timeout.duration)
     let holder = LockHolder.current(command, clock: clock)
-    let lock = try await ClusterLock(folder, holder: holder, until: deadline, clock: clock)
+    let lock = try await ClusterLock(stateDirectory, holder: holder, until: deadline, clock: clock)
     let policy = policy ?? LeasePolicy(command: command)
     let leases = leaseStores().map { host, store in
       let lease = ClusterLease(
@@ -171,11 +172,11 @@ struct Session {
       shell: identity == nil ? checkingKeys(of: shell) : shell,
       clock: clock,
       buildSeed: { (files) async throws(ForgeError) in
-        try folder.save(userKey: user)
+        try stateDirectory.save(userKey: user)
         return try await SeedImage.build(files)
       },
       sink: sink, jitterSeed: UInt64(bitPattern: clock.wallMilliseconds),
-      backups: folder.backupsPath)
+      backups: stateDirectory.backupsPath)
     context.download = { (file) async throws(ForgeError) in try await fetch(file) }
     return context
   }

@@ -40,19 +40,19 @@ struct TerminalDelegate: RunDelegate {
   }
 
   func renewKeys(past generations: [NodeName: Int]) throws(ForgeError) -> ClusterKeys {
-    try session.folder.save(userKey: session.user)
+    try session.stateDirectory.save(userKey: session.user)
     let before = try session.current.keys
-    try session.folder.retire(generations)
+    try session.stateDirectory.retire(generations)
     // Until the old VMs are gone, `ssh` must accept their keys too.
     let old = before.hosts.filter { generations[$0.key] != nil }.mapValues(\.key.publicBytes)
-    return try session.folder.keys(
+    return try session.stateDirectory.keys(
       for: session.spec, sparing: Set(session.keys.missing.keys),
       oldHostKeys: old.merging(session.unfinishedWipes.oldHostKeys) { $1 }
     ).all
   }
 
   func restoreKeys(of generations: [NodeName: Int]) throws(ForgeError) -> ClusterKeys {
-    try session.folder.restore(generations: generations)
+    try session.stateDirectory.restore(generations: generations)
     return try session.current.keys
   }
 

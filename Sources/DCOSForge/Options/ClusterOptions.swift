@@ -11,7 +11,7 @@ import FoundationEssentials
 /// in a debug build take four times as long.
 struct SessionOptions: ParsableArguments {
   @OptionGroup var cluster: ClusterOptions
-  @OptionGroup var folder: DirectoryOptions
+  @OptionGroup var stateDirectory: DirectoryOptions
   @OptionGroup var format: FormatOption
   @OptionGroup var color: ColorOptions
 
@@ -19,16 +19,16 @@ struct SessionOptions: ParsableArguments {
   var output: OutputFormat { format.output }
 
   /// Reads the cluster file and opens the cluster's state folder.
-  func open() throws -> Session { try folder.open(cluster) }
+  func open() throws -> Session { try stateDirectory.open(cluster) }
 }
 
 /// The options that say which cluster it is, and where its state folder is.
 struct ClusterLocationOptions: ParsableArguments {
   @OptionGroup var cluster: ClusterOptions
-  @OptionGroup var folder: DirectoryOptions
+  @OptionGroup var stateDirectory: DirectoryOptions
 
   /// Reads the cluster file and opens the cluster's state folder.
-  func open() throws -> Session { try folder.open(cluster) }
+  func open() throws -> Session { try stateDirectory.open(cluster) }
 }
 
 /// The option that names the cluster file.
@@ -96,10 +96,11 @@ struct DirectoryOptions: ParsableArguments {
   /// Reads the cluster file and what the cluster's state folder holds.
   func open(_ cluster: ClusterOptions) throws -> Session {
     let (spec, file, warnings) = try cluster.cluster()
-    let folder = try StateDirectory(root: root, cluster: spec.name).selecting(spec)
-    let (user, keys) = try folder.readKeys(for: spec)
+    let stateDirectory = try StateDirectory(root: root, cluster: spec.name).selecting(spec)
+    let (user, keys) = try stateDirectory.readKeys(for: spec)
     return Session(
-      spec: spec, file: file, warnings: warnings, folder: folder, user: user, keys: keys)
+      spec: spec, file: file, warnings: warnings, stateDirectory: stateDirectory, user: user,
+      keys: keys)
   }
 
   /// The folder.

@@ -40,7 +40,8 @@ struct GivenOptions {
   /// The commands that run, such as `snapshot list`.
   private static func names(below parent: any ParsableCommand.Type) -> [String] {
     parent.configuration.subcommands.flatMap { command -> [String] in
-      let (name, children) = (command._commandName, names(below: command))
+      let name = command._commandName
+      let children = names(below: command)
       let runs = children.isEmpty || command.configuration.defaultSubcommand != nil
       return (runs ? [name] : []) + children.map { "\(name) \($0)" }
     }

@@ -26,7 +26,7 @@ struct RunView {
     self.printsResult = printsResult
     self.session = session
     isJSON = output == .json
-    let journal = try Journal(path: session.folder.journalPath)
+    let journal = try Journal(path: session.stateDirectory.journalPath)
     let terminal = LiveTerminal(
       session.spec, clock: session.clock, expected: expected,
       isColoured: Console.standard.usesColor, isVerbose: isVerbose)

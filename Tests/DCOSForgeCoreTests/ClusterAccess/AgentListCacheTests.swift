@@ -20,7 +20,9 @@ import Testing
   @Test func oneAsksForAll() throws {
     let (first, second, later, questions) = try Simulation.run(seed: 1) { cluster in
       let clock = cluster.context().clock
-      let (listing, questions, began) = (AgentListCache(), Locked(0), clock.now)
+      let listing = AgentListCache()
+      let questions = Locked(0)
+      let began = clock.now
       @Sendable func answered(since began: Moment) async throws -> Int {
         try await withThrowingTaskGroup(of: Bool.self) { group in
           for _ in 1...100 {
@@ -51,7 +53,8 @@ import Testing
   @Test func aLongListRestsLonger() throws {
     let questions = try Simulation.run(seed: 1) { cluster in
       let clock = cluster.context().clock
-      let (listing, questions) = (AgentListCache(), Locked(0))
+      let listing = AgentListCache()
+      let questions = Locked(0)
       var counts: [Int] = []
       for (isEnough, pause) in [(false, 3), (false, 3), (false, 6), (true, 0)] {
         let began = isEnough ? Moment(sinceStart: .zero) : clock.now

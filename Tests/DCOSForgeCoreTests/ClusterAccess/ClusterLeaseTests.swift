@@ -190,7 +190,7 @@ import Testing
   @Test func somebodyElsesDomainOfThatNameIsNotTouched() throws {
     let cluster = SimulatedCluster(seed: 8)
     let record = DomainRecord(
-      name: "dcosforge-lease-lab", uuid: "theirs", state: .shutoff, mark: nil)
+      name: "dcosforge-lease-lab", uuid: "theirs", state: .shutoff, metadata: nil)
     cluster.plantForeign(domain: record)
     let error = #expect(throws: ForgeError.self) { try Run.body(on: cluster) {} }
     #expect(error?.category == .hypervisor)

@@ -66,7 +66,7 @@ import Testing
       return fault.fix.components(separatedBy: "`") + [fault.command]
     }.filter { $0.hasPrefix("dcosforge ") && !$0.hasPrefix("dcosforge explain") }
     #expect(Set(commands).count > 60)
-    try await Executable.inFolder { tool in
+    try await Executable.inDirectory { tool in
       for command in TestSize.every(12, of: Set(commands).sorted()) {
         let line = with(config: "it's $absent.yaml") { command.advised }
         let output = try await tool.runNamed(in: line).standardOutput
@@ -94,7 +94,7 @@ import Testing
   }
 
   @Test func theExecutableRepeatsWhatItWasGiven() async throws {
-    try await Executable.inFolder { tool in
+    try await Executable.inDirectory { tool in
       let made = try await tool.run("init", "-c", "my lab.yaml").standardError
       let next = try #require(made.firstMatch(of: /next: (dcosforge .*)/)).1
       #expect(next == "dcosforge validate -c 'my lab.yaml'")

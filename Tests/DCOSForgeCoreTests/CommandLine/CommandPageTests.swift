@@ -80,7 +80,7 @@ import Testing
   /// A sample is enough, because the dump has made the parser check every declaration.
   @Test func everyHelpSucceeds() async throws {
     let commands = try await HelpDump.commands()
-    try await Executable.inFolder { tool in
+    try await Executable.inDirectory { tool in
       for (words, _) in TestSize.every(8, of: commands) {
         let help = try await tool.run(words + ["--help"])
         #expect(help.succeeded, "\(words): \(help.standardError)")
@@ -90,7 +90,7 @@ import Testing
 
   @Test func theHelpListsEveryCommandInAGroup() async throws {
     let names = try await HelpDump.commands().filter { $0.words.count == 1 }.map { $0.words[0] }
-    try await Executable.inFolder { tool in
+    try await Executable.inDirectory { tool in
       let help = try await tool.run("--help").standardOutput
       let groups = help.components(separatedBy: " SUBCOMMANDS:\n").dropFirst().map { group in
         group.components(separatedBy: "\n\n")[0].split(separator: "\n")

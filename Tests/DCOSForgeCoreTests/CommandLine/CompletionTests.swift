@@ -22,13 +22,13 @@ import Testing
       """
     let result = try await LocalProgram.run(
       ["/bin/bash", "-c", script, "bash", Executable.path] + line,
-      folder: tool.folder.path(percentEncoded: false))
+      directory: tool.directory.path(percentEncoded: false))
     #expect(result.standardError.isEmpty, "\(line)")
     return result.standardOutput.split(separator: "\n").map(String.init)
   }
 
   @Test func valuesComeFromTheClusterFileAtHand() async throws {
-    try await Executable.inFolder { tool in
+    try await Executable.inDirectory { tool in
       let nodes =
         "{names: b1, role: bootstrap, address: 10.1.1.8}, "
         + "{names: m1, role: master, address: 10.1.1.9}"
@@ -44,7 +44,7 @@ import Testing
       #expect(
         try await offered(["rehearse", "--fault", "never-boots=lxb"], in: tool).count == 3)
       #expect(try await offered(["timeline", "--run", ""], in: tool).isEmpty)
-      let state = tool.folder.appending(path: "state/dcos_gsi")
+      let state = tool.directory.appending(path: "state/dcos_gsi")
       try FileManager.default.createDirectory(at: state, withIntermediateDirectories: true)
       try tool.write(
         #"{"schema":1,"time":"2024-01-01T00:00:00.000Z","elapsed_ms":0,"event":"run-started","#

@@ -10,7 +10,7 @@ import Testing
 
 @Suite(.limited(.io)) struct ConfigurationCommandTests {
   @Test func initWritesTheStarterOnce() async throws {
-    try await Executable.inFolder { tool in
+    try await Executable.inDirectory { tool in
       #expect(try await tool.run("init").succeeded)
       #expect(try Samples.isStarter(tool.read("dcosforge.yaml")))
       try tool.write("mine", to: "dcosforge.yaml")
@@ -28,8 +28,8 @@ import Testing
   }
 
   @Test func initKeepsTheConfigurationThatIsThere() async throws {
-    try await Executable.inFolder { tool in
-      let genconf = tool.folder.appending(path: "genconf")
+    try await Executable.inDirectory { tool in
+      let genconf = tool.directory.appending(path: "genconf")
       try FileManager.default.createDirectory(at: genconf, withIntermediateDirectories: true)
       try tool.write("mine", to: "dcosforge.yaml")
       try tool.write("mine", to: "genconf/config.yaml")
@@ -43,9 +43,9 @@ import Testing
   }
 
   @Test func initReplacesNothingButFiles() async throws {
-    try await Executable.inFolder { tool in
-      let link = tool.folder.appending(path: "link").path(percentEncoded: false)
-      let pipe = tool.folder.appending(path: "pipe").path(percentEncoded: false)
+    try await Executable.inDirectory { tool in
+      let link = tool.directory.appending(path: "link").path(percentEncoded: false)
+      let pipe = tool.directory.appending(path: "pipe").path(percentEncoded: false)
       try FileManager.default.createSymbolicLink(atPath: link, withDestinationPath: "real")
       try #require(unsafe mkfifo(pipe, 0o600) == 0)
       for (place, observed) in [
@@ -64,7 +64,7 @@ import Testing
   }
 
   @Test func validateSaysWhatIsWrongAndWhere() async throws {
-    try await Executable.inFolder { tool in
+    try await Executable.inDirectory { tool in
       try tool.write("version: 1\nclustr: x\n", to: "bad.yaml")
       let bad = try await tool.run("validate", "-c", "bad.yaml")
       #expect(bad.status == .exited(3))
@@ -82,7 +82,7 @@ import Testing
   }
 
   @Test func theFileIsFoundInItsOrder() async throws {
-    try await Executable.inFolder { tool in
+    try await Executable.inDirectory { tool in
       let builtIn = try await tool.run("validate", "-v")
       #expect(builtIn.succeeded)
       #expect(builtIn.standardOutput.contains("built-in cluster: valid, dcos_gsi with 7 nodes"))
@@ -112,7 +112,7 @@ import Testing
   }
 
   @Test func anEndlessFileIsRefused() async throws {
-    try await Executable.inFolder { tool in
+    try await Executable.inDirectory { tool in
       let outcome = try await tool.run("validate", "-c", "/dev/zero")
       #expect(outcome.status == .exited(3))
       #expect(outcome.standardError.contains("[yaml-limit]"))
@@ -120,7 +120,7 @@ import Testing
   }
 
   @Test func showAndSchemaPrint() async throws {
-    try await Executable.inFolder { tool in
+    try await Executable.inDirectory { tool in
       let input = "version: 1\ncluster: ${env:NAME}"
       let shown = try await tool.run(
         "config", "show", "-c", "-", input: input, environment: ["NAME": "north"])
@@ -132,7 +132,7 @@ import Testing
   }
 
   @Test func aWrongCommandLineHasItsExitCode() async throws {
-    try await Executable.inFolder { tool in
+    try await Executable.inDirectory { tool in
       let version = try await tool.run("--version").standardOutput.split(separator: "\n")
       #expect(version.first == Substring(ToolVersion.number))
       for library in ["libssh2 1.", "libcrypto 3.", "libyaml 0.", "libvirt "] {

@@ -11,7 +11,7 @@ import Testing
 @Suite(.limited(.io)) struct FileLookupTests {
   private func move(_ tool: Executable, _ old: String, to new: String) throws {
     try FileManager.default.moveItem(
-      at: tool.folder.appending(path: old), to: tool.folder.appending(path: new))
+      at: tool.directory.appending(path: old), to: tool.directory.appending(path: new))
   }
 
   @Test(arguments: [
@@ -19,7 +19,7 @@ import Testing
     ("genconf/cluster.yaml", "genconf/config.yml"), ("genconf/ip-detect", "genconf/ip_detect.sh"),
   ])
   func aNearNameIsNamed(_ name: String, _ near: String) async throws {
-    try await Executable.inFolder { tool in
+    try await Executable.inDirectory { tool in
       #expect(try await tool.run("init").succeeded)
       try move(tool, name, to: near)
       let result = try await tool.run("validate")
@@ -29,8 +29,9 @@ import Testing
   }
 
   @Test func theParentOfALinkedDirectoryIsFound() async throws {
-    try await Executable.inFolder { tool in
-      let (files, root) = (FileManager.default, tool.folder.path)
+    try await Executable.inDirectory { tool in
+      let files = FileManager.default
+      let root = tool.directory.path
       try files.createDirectory(atPath: root + "/site/one", withIntermediateDirectories: true)
       try files.createSymbolicLink(atPath: root + "/link", withDestinationPath: "site/one")
       try tool.write("version: 1\nimage: {source: ../node.img}\n", to: "site/one/c.yaml")
@@ -46,7 +47,7 @@ import Testing
     ["config", "show"], ["endpoints", "--no-check"], ["validate", "-o", "github"],
   ])
   func aReadOnlyCommandNamesTheBuiltInCluster(_ arguments: [String]) async throws {
-    try await Executable.inFolder { tool in
+    try await Executable.inDirectory { tool in
       let result = try await tool.run(arguments)
       #expect(result.standardError.ranges(of: "using the built-in cluster dcos_gsi").count == 1)
       try tool.write("version: 1\n", to: "dcosforge.yaml")
@@ -55,9 +56,9 @@ import Testing
   }
 
   @Test func pathsAreRelativeAndEscapedForCodeHosts() async throws {
-    try await Executable.inFolder { tool in
+    try await Executable.inDirectory { tool in
       try FileManager.default.createDirectory(
-        at: tool.folder.appending(path: "a 1#,b"), withIntermediateDirectories: false)
+        at: tool.directory.appending(path: "a 1#,b"), withIntermediateDirectories: false)
       #expect(try await tool.run("init", "-c", "a 1#,b/f.yaml").succeeded)
       try tool.write("cluster_name: north\n", to: "a 1#,b/genconf/cluster.yaml")
       let sarif = try await tool.run("validate", "-c", "a 1#,b/f.yaml", "-o", "sarif")
@@ -71,12 +72,12 @@ import Testing
 
   /// `up` tries the script that DC/OS installs, with the line ends that DC/OS gives it.
   @Test func upReadsTheScriptThatValidateChecks() async throws {
-    try await Executable.inFolder { tool in
+    try await Executable.inDirectory { tool in
       try FileManager.default.createDirectory(
-        at: tool.folder.appending(path: "scripts"), withIntermediateDirectories: false)
+        at: tool.directory.appending(path: "scripts"), withIntermediateDirectories: false)
       try tool.write("#!/bin/sh\r\necho x\r\n", to: "scripts/detect")
       try tool.write("ip_detect_filename: /genconf/./scripts/detect\n", to: "config.yaml")
-      let files = try GenconfDirectory(path: tool.folder.path(percentEncoded: false)).read()
+      let files = try GenconfDirectory(path: tool.directory.path(percentEncoded: false)).read()
       #expect(files.installedDetect == "#!/bin/sh\necho x\n")
       #expect(Array(files.others.keys) == ["scripts/detect"])
     }

@@ -56,7 +56,7 @@ import Testing
     ("agent-down", "-- sudo systemctl restart"),
   ])
   func theCommandExplains(_ id: String, _ expected: String) async throws {
-    try await Executable.inFolder { tool in
+    try await Executable.inDirectory { tool in
       let output = try await tool.run("explain", id).standardOutput
       #expect(output.contains(expected))
     }

@@ -27,10 +27,10 @@ import Testing
     }
   }
 
-  private func inFolder(_ body: (Executable) async throws -> Void) async throws {
-    try await Executable.inFolder { tool in
+  private func inDirectory(_ body: (Executable) async throws -> Void) async throws {
+    try await Executable.inDirectory { tool in
       try tool.write("version: 1\ncluster: north\n", to: "dcosforge.yaml")
-      let state = tool.folder.appending(path: "s/north")
+      let state = tool.directory.appending(path: "s/north")
       try FileManager.default.createDirectory(
         at: state, withIntermediateDirectories: true, attributes: [.posixPermissions: 0o700])
       let events = Self.run(at: 0, isKilled: false) + Self.run(at: 60, isKilled: true)
@@ -44,7 +44,7 @@ import Testing
   }
 
   @Test func runsAreListedWithTheirEnds() async throws {
-    try await inFolder { tool in
+    try await inDirectory { tool in
       let result = try await tool.run("history", "--state-dir", "s")
       let lines = result.standardOutput.split(separator: "\n")
       #expect(result.succeeded && lines.count == 4, "\(result)")
@@ -54,7 +54,7 @@ import Testing
   }
 
   @Test func aRunIsShownStepByStep() async throws {
-    try await inFolder { tool in
+    try await inDirectory { tool in
       let timeline = try await tool.run("timeline", "--run", "1", "--state-dir", "s")
       #expect(timeline.standardOutput.contains("pool  cluster    2s"), "\(timeline)")
       let events = try await tool.run("events", "--run", "1", "--state-dir", "s")
@@ -68,7 +68,7 @@ import Testing
 
   @Test(arguments: [["history"], ["timeline"], ["events", "--run", "1"]])
   func allSpeakJSON(_ words: [String]) async throws {
-    try await inFolder { tool in
+    try await inDirectory { tool in
       let result = try await tool.run(words + ["-o", "json", "--state-dir", "s"])
       let texts =
         words[0] == "events"

@@ -44,7 +44,7 @@ import Testing
     // Every second part is a block: its kind, then its lines.
     let parts = "\n\(page)".components(separatedBy: "\n```")
     var faults = parts.count < 3 ? ["it has no block"] : []
-    try await Executable.inFolder { tool in
+    try await Executable.inDirectory { tool in
       #expect(try await tool.run("init").succeeded)
       var printed: String?
       for part in stride(from: 1, to: parts.count, by: 2).map({ parts[$0] }) {

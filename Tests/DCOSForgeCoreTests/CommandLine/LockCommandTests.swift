@@ -19,20 +19,20 @@ import Testing
 
     """
 
-  private func inFolder(_ body: (Executable, StateDirectory) async throws -> Void) async throws {
-    try await Executable.inFolder { tool in
+  private func inDirectory(_ body: (Executable, StateDirectory) async throws -> Void) async throws {
+    try await Executable.inDirectory { tool in
       try tool.write(Self.file, to: "dcosforge.yaml")
-      let root = tool.folder.appending(path: "s").path(percentEncoded: false)
+      let root = tool.directory.appending(path: "s").path(percentEncoded: false)
       try await body(tool, try StateDirectory(root: root, cluster: "north"))
     }
   }
 
   @Test(arguments: [["up"], ["wipe", "--all", "-y"], ["destroy", "-y"], ["adopt"]])
   func whatChangesTheClusterIsLockedOut(_ words: [String]) async throws {
-    try await inFolder { tool, folder in
+    try await inDirectory { tool, directory in
       let clock = SystemClock()
       let lock = try await ClusterLock(
-        folder, holder: .current("up", clock: clock), until: clock.now, clock: clock)
+        directory, holder: .current("up", clock: clock), until: clock.now, clock: clock)
       let result = try await tool.run(words + ["--state-dir", "s"])
       lock.release()
       #expect(result.status == .exited(9))
@@ -44,12 +44,12 @@ import Testing
 
   /// Nobody can be asked, whatever comes on standard input; nothing to remove needs no question.
   @Test func withoutATerminalNothingIsRemovedUnlessYesIsSaid() async throws {
-    try await inFolder { tool, _ in
+    try await inDirectory { tool, _ in
       let uuid = ClusterIdentity.uuid("network", "north")
       try tool.write(
         "<node><network><name>north</name><uuid>\(uuid)</uuid><bridge name='br9'/>"
           + "<ip address='10.1.1.1' netmask='255.255.255.0'/></network></node>", to: "node.xml")
-      let place = tool.folder.appending(path: "node.xml").path(percentEncoded: false)
+      let place = tool.directory.appending(path: "node.xml").path(percentEncoded: false)
       try tool.write(
         Self.file.replacingOccurrences(of: "test:///default", with: "test://\(place)"),
         to: "dcosforge.yaml")
@@ -63,7 +63,7 @@ import Testing
   }
 
   @Test func whereNothingIsNothingIsAdopted() async throws {
-    try await inFolder { tool, _ in
+    try await inDirectory { tool, _ in
       let result = try await tool.run("adopt", "--state-dir", "s")
       #expect(result.status == .exited(8), "\(result)")
       #expect(result.standardError.contains("north: there is nothing to adopt"))
@@ -71,7 +71,7 @@ import Testing
   }
 
   @Test func bothLocksAreGivenBack() async throws {
-    try await inFolder { tool, _ in
+    try await inDirectory { tool, _ in
       for _ in 1...2 {
         let result = try await tool.run("destroy", "-y", "--state-dir", "s")
         #expect(result.status == .exited(0), "\(result.standardError)")

@@ -35,7 +35,7 @@ import Testing
   /// Before anybody is asked: the evidence itself has another message.
   @Test func anArchiveThatCannotBeWrittenIsRefused() async throws {
     try await Executable.withUnreachableCluster { tool in
-      let pipe = tool.folder.appending(path: "pipe").path(percentEncoded: false)
+      let pipe = tool.directory.appending(path: "pipe").path(percentEncoded: false)
       try #require(unsafe mkfifo(pipe, 0o600) == 0)
       for (path, observed) in [
         ("missing/x", "No such file or directory"), ("pipe", "not a regular file"),
@@ -45,7 +45,7 @@ import Testing
         #expect(
           result.standardError.contains("error: \(path): cannot be written\n  \(observed)\n"))
       }
-      let names = try FileManager.default.contentsOfDirectory(atPath: tool.folder.path).sorted()
+      let names = try FileManager.default.contentsOfDirectory(atPath: tool.directory.path).sorted()
       #expect(names == ["dcosforge.yaml", "pipe"])
     }
   }

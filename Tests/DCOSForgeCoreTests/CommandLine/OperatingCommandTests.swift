@@ -9,23 +9,23 @@ import Testing
 @Suite(.limited(.io)) struct OperatingCommandTests {
   /// Puts a program into the folder `bin`.
   private func program(_ tool: Executable, _ name: String, _ body: String) throws {
-    let folder = tool.folder.appending(path: "bin")
-    try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: true)
-    try LocalProgram.write("#!/bin/sh\n\(body)\n", to: folder.appending(path: name).path)
+    let directory = tool.directory.appending(path: "bin")
+    try FileManager.default.createDirectory(at: directory, withIntermediateDirectories: true)
+    try LocalProgram.write("#!/bin/sh\n\(body)\n", to: directory.appending(path: name).path)
     try FileManager.default.setAttributes(
-      [.posixPermissions: 0o755], ofItemAtPath: folder.appending(path: name).path)
+      [.posixPermissions: 0o755], ofItemAtPath: directory.appending(path: name).path)
   }
 
   /// The environment: our programs and a state folder whose path is odd and not absolute.
   private func environment(_ tool: Executable) -> [String: String] {
     [
-      "PATH": tool.folder.appending(path: "bin").path, "DCOSFORGE_STATE_DIR": "sta te",
-      "HOME": tool.folder.path,
+      "PATH": tool.directory.appending(path: "bin").path, "DCOSFORGE_STATE_DIR": "sta te",
+      "HOME": tool.directory.path,
     ]
   }
 
   @Test func sshPrintsItsConfiguration() async throws {
-    try await Executable.inFolder { tool in
+    try await Executable.inDirectory { tool in
       try tool.write("version: 1\ncluster: mine\n", to: "mine.yaml")
       let config = try await tool.run(
         ["ssh", "-c", "mine.yaml", "--config", "lxzk0[1-2]"], environment: environment(tool))
@@ -53,7 +53,7 @@ import Testing
   }
 
   @Test func sshHandsOverToOpenSSH() async throws {
-    try await Executable.inFolder { tool in
+    try await Executable.inDirectory { tool in
       try program(tool, "ssh", #"for word; do printf '<%s>\n' "$word"; done; exit 42"#)
       let run = try await tool.run(
         ["ssh", "lxb002", "--", "printf", "%s", "it's"], environment: environment(tool))
@@ -71,28 +71,28 @@ import Testing
   ///
   /// The last digits of the ignored signals hold SIGPIPE; the C library ignores two above them.
   @Test func aProgramThatTakesOverHasTheUsualSignalsAndLimits() async throws {
-    try await Executable.inFolder { tool in
+    try await Executable.inDirectory { tool in
       try program(
         tool, "ssh", #"/bin/sed -n 's/^SigIgn:.*\(....\)$/\1/p' /proc/self/status; ulimit -Sn"#)
       try FileManager.default.createDirectory(
-        at: tool.folder.appending(path: "folder/ssh"), withIntermediateDirectories: true)
+        at: tool.directory.appending(path: "folder/ssh"), withIntermediateDirectories: true)
       let path = "PATH=folder:bin"
       let taken = try await LocalProgram.run(
         [
           "/bin/sh", "-c", "ulimit -Sn 256; \(path) exec \"$0\" ssh --state-dir s lxb002",
           Executable.path,
-        ], folder: tool.folder.path)
+        ], directory: tool.directory.path)
       #expect(taken.succeeded && taken.standardOutput == "0000\n256\n")
     }
   }
 
   /// Each node has a connection.
   @Test func theLimitOfOpenFilesIsRaised() async throws {
-    try await Executable.inFolder { tool in
+    try await Executable.inDirectory { tool in
       try program(tool, "curl", "ulimit -Sn >>limits; printf 000; exit 7")
       let run = try await LocalProgram.run(
         ["/bin/sh", "-c", "ulimit -Sn 256; PATH=$PWD/bin exec \"$0\" endpoints", Executable.path],
-        folder: tool.folder.path)
+        directory: tool.directory.path)
       #expect(run.status == .exited(5))
       let hard = try await LocalProgram.run(["/bin/sh", "-c", "ulimit -Hn"]).standardOutput
       let most = min(Int(hard.dropLast()) ?? .max, 65_536)
@@ -129,7 +129,7 @@ import Testing
     (["repair", "--auto", "--report"], "already been set"),
   ])
   func whatIsWrongIsSaidBeforeAnythingIsDone(_ words: [String], _ said: String) async throws {
-    try await Executable.inFolder { tool in
+    try await Executable.inDirectory { tool in
       try tool.write("version: 1\n", to: "file.yaml")
       let run = try await tool.run(words, environment: environment(tool))
       #expect(run.status == .exited(3), "\(run)")
@@ -148,7 +148,7 @@ import Testing
     """#
 
   @Test func endpointsAreListedAndOpened() async throws {
-    try await Executable.inFolder { tool in
+    try await Executable.inDirectory { tool in
       let unasked = try await tool.run(["endpoints", "--no-check"], environment: environment(tool))
       #expect(unasked.succeeded && unasked.standardOutput.split(separator: "\n").count == 13)
       let none = try await tool.run(["endpoints"], environment: environment(tool))
@@ -176,7 +176,7 @@ import Testing
   }
 
   @Test func dcosIsSetUp() async throws {
-    try await Executable.inFolder { tool in
+    try await Executable.inDirectory { tool in
       try program(tool, "curl", Self.curl)
       var environment = environment(tool)
       let missing = try await tool.run(["dcos-cli"], environment: environment)

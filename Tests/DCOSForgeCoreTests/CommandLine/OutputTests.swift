@@ -20,7 +20,7 @@ import Testing
 
   @Test(arguments: commands)
   func aResultThatWasNotWrittenIsNoSuccess(_ command: String) async throws {
-    try await Executable.inFolder { program in
+    try await Executable.inDirectory { program in
       #expect(try await program.run("init").succeeded)
       let whole = try await program.run(command.split(separator: " ").map(String.init))
       #expect(whole.succeeded)
@@ -32,7 +32,7 @@ import Testing
 
   /// Also of a command whose exit code is not 0.
   @Test func aResultThatWasNotWrittenIsSaidWhateverItIs() async throws {
-    try await Executable.inFolder { program in
+    try await Executable.inDirectory { program in
       try program.write("version: 1\nclustr: x\n", to: "bad.yaml")
       let result = try await program.runInShell("validate -c bad.yaml -o json >/dev/full")
       #expect(result.status == .exited(1))
@@ -41,13 +41,14 @@ import Testing
   }
 
   @Test func aReaderThatHasEnoughIsNoFault() async throws {
-    try await Executable.inFolder { program in
+    try await Executable.inDirectory { program in
       let result = try await program.runInShell("config schema | head -n 1")
       #expect(result.succeeded)
       #expect(result.standardError.isEmpty)
       // A pipe whose reader is gone before the first byte, as output and for messages.
       try #require(
-        unsafe mkfifo(program.folder.appending(path: "p").path(percentEncoded: false), 0o600) == 0)
+        unsafe mkfifo(program.directory.appending(path: "p").path(percentEncoded: false), 0o600)
+          == 0)
       let unread = try await program.runInShell("config schema 3<>p 4>p 3<&- >&4")
       #expect(unread == CommandResult(status: .exited(0)))
       let unseen = try await program.runInShell("init 3<>p 4>p 3<&- 2>&4")
@@ -62,7 +63,7 @@ import Testing
   /// A descriptor of the runtime would take the place of one that is closed.
   @Test(arguments: ["endpoints --no-check", "config schema", "ssh --config --state-dir s"])
   func aClosedOutputTakesNoResult(_ command: String) async throws {
-    try await Executable.inFolder { program in
+    try await Executable.inDirectory { program in
       let closed = try await program.runInShell(command + " >&-")
       #expect(closed.status == .exited(1))
       #expect(closed.standardError.contains("Bad file descriptor"), "\(closed.standardError)")
@@ -117,7 +118,8 @@ private final class Pipe: Sendable {
   init() throws {
     var ends: [Int32] = [0, 0]
     try #require(unsafe pipe(&ends) == 0)
-    (output, input) = (ends[0], ends[1])
+    output = ends[0]
+    input = ends[1]
   }
 
   deinit {

@@ -54,7 +54,7 @@ import Testing
   private static let command = "dcosforge init --from dcosforge.yaml -c practice/dcosforge.yaml"
 
   private func withOriginal(_ body: (Executable) async throws -> Void) async throws {
-    try await Executable.inFolder { tool in
+    try await Executable.inDirectory { tool in
       _ = try await tool.runNamed(in: "mkdir -p genconf/check_bins; touch genconf/check_bins/disk")
       try tool.write(Self.file, to: "dcosforge.yaml")
       try tool.write(Self.config, to: "genconf/cluster.yaml")
@@ -155,7 +155,8 @@ import Testing
   }
 
   @Test func resolversAndProxiesAreMadeReachable() throws {
-    let (source, other) = (try spec(Self.file), try spec("version: 1"))
+    let source = try spec(Self.file)
+    let other = try spec("version: 1")
     let proxies = "use_proxy: 'true'\nhttp_proxy: http://p\nno_proxy: [.corp]\nhttps_proxy: http://"
     let outside = try practice(proxies + "p\nresolvers: [169.254.169.253]", of: source)
     #expect(outside.omitted == ["resolvers"])

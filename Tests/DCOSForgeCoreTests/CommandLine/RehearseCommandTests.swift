@@ -8,7 +8,7 @@ import Testing
 @Suite(.limited(.io)) struct RehearseCommandTests {
   /// What should have been tried was not: that is no success.
   @Test func aKillBeyondTheEndOfTheRunIsAFault() async throws {
-    try await Executable.inFolder { tool in
+    try await Executable.inDirectory { tool in
       let killed = try await tool.run("rehearse", "--kill-at", "20")
       #expect(killed.status == .exited(0), "\(killed.standardError)")
       let dropped = try await tool.run("rehearse", "--kill-at", "5000")
@@ -19,7 +19,7 @@ import Testing
   }
 
   @Test func anInvalidGenconfIsAWarning() async throws {
-    try await Executable.inFolder { tool in
+    try await Executable.inDirectory { tool in
       #expect(try await tool.run("init").succeeded)
       try tool.write("master_discovery: nonsense\n", to: "genconf/cluster.yaml")
       let run = try await tool.run("rehearse")
@@ -28,7 +28,7 @@ import Testing
   }
 
   @Test func aFailedUpgradeNamesTheMaster() async throws {
-    try await Executable.inFolder { tool in
+    try await Executable.inDirectory { tool in
       let run = try await tool.run(
         "rehearse", "--from", "1.11.0", "--fault", "upgrade-fails=lxzk02")
       #expect(run.standardOutput.contains("\nupgrade-masters on lxzk02: "))
@@ -36,7 +36,7 @@ import Testing
   }
 
   @Test func aFailureOfSeveralNodesIsToldOnceByTheBoardAndOnceAtTheEnd() async throws {
-    try await Executable.inFolder { tool in
+    try await Executable.inDirectory { tool in
       let faults = (1...3).map { "--fault cloud-init-fails=lxzk0\($0)" }.joined(separator: " ")
       let script = "stty cols 100 rows 40; dcosforge rehearse --watch \(faults)"
       let shown = try await tool.runNamed(in: "script -qec '\(script)' /dev/null").standardOutput
@@ -47,7 +47,7 @@ import Testing
   }
 
   @Test func aReportIsMarkedAsSimulated() async throws {
-    try await Executable.inFolder { tool in
+    try await Executable.inDirectory { tool in
       #expect(try await tool.run("rehearse", "--report", "page.html").succeeded)
       let page = try tool.read("page.html")
       #expect(page.contains("<title>Simulation: ") && page.contains("<strong>Simulation.</strong>"))

@@ -22,7 +22,7 @@ import Testing
     ("; sed -i 's/dcos_gsi/south/; s/10.1.1/10.3.0/; s/zk0.1-3./zk01/' dcosforge.yaml", "1 master"),
   ])
   func bothFilesAgree(_ options: String, _ summary: String) async throws {
-    try await Executable.inFolder { tool in
+    try await Executable.inDirectory { tool in
       let result = try await tool.runNamed(
         in: "dcosforge init \(options); dcosforge validate --strict")
       #expect(result.succeeded && result.standardOutput.contains(summary), "\(result)")
@@ -34,7 +34,7 @@ import Testing
     "--image centos7", "--name North",
   ])
   func aWrongOptionIsNamedAndNothingIsWritten(_ option: String) async throws {
-    try await Executable.inFolder { tool in
+    try await Executable.inDirectory { tool in
       let words = option.split(separator: " ").map(String.init)
       let result = try await tool.run(["init"] + words)
       #expect(result.status == .exited(3) && result.standardError.contains(words[0]), "\(result)")
@@ -44,12 +44,12 @@ import Testing
 
   /// A script may run `init` anew before each `up`.
   @Test func nodesGetTheSameInputsAsFromEarlierStarters() async throws {
-    try await Executable.inFolder { tool in
+    try await Executable.inDirectory { tool in
       _ = try await tool.run("init", "--name", "north", "--cidr", "10.2.0.0/24")
       let written = try tool.read("genconf/cluster.yaml") + tool.read("genconf/ip-detect")
       #expect(!written.contains(/north|dcos_gsi|10\.\d/))
       var spec = try #require(readClusterFile(try tool.read("dcosforge.yaml")).cluster)
-      spec.dcos.genconf = tool.folder.appending(path: "genconf").path
+      spec.dcos.genconf = tool.directory.appending(path: "genconf").path
       let old = ShippedGenconf.files(for: spec).map(\.bytes)
       let inputs = [
         try GenconfDirectory.filled(for: spec),
@@ -60,7 +60,7 @@ import Testing
   }
 
   @Test func theUsersOwnKeyIsListed() async throws {
-    try await Executable.inFolder { tool in
+    try await Executable.inDirectory { tool in
       let without = try await tool.runNamed(in: "export HOME=$PWD; dcosforge init")
       #expect(without.standardOutput.contains("Found no key in ~/.ssh/id_ed25519.pub"))
       let key = Samples.publicLine(7) + " \"${x}\" #"
@@ -75,7 +75,7 @@ import Testing
   @Test(arguments: [("up", 0, true), ("up", 6, true), ("destroy", 4, true), ("destroy", 0, false)])
   func aClusterNameInUseIsAWarning(lastRun: String, exit: Int, warns: Bool) async throws {
     let common = #""schema":1,"elapsed_ms":0,"time":"2024-01-01T00:00:00.000Z""#
-    try await Executable.inFolder { tool in
+    try await Executable.inDirectory { tool in
       let result = try await tool.runNamed(
         in: """
           export DCOSFORGE_STATE_DIR=$PWD/state; umask 077; mkdir -p state/dcos_gsi

@@ -12,7 +12,7 @@ import Testing
   private static let replaced = "a\u{FFFD}[5mb\u{FFFD}5mc\u{FFFD}d\u{FFFD}"
 
   @Test func ourColoursAreTheOnlyOnes() async throws {
-    try await Executable.inFolder { program in
+    try await Executable.inDirectory { program in
       let shown = try await program.runOnTerminal("explain '\(Self.hostile)'")
       #expect(shown.hasPrefix("\u{1B}[1;31merror:\u{1B}[0m \(Self.replaced): "), "\(shown)")
       #expect(shown.count { $0 == "\u{1B}" } == 2)
@@ -23,7 +23,7 @@ import Testing
   }
 
   @Test func aDumbTerminalGetsNoBoard() async throws {
-    try await Executable.inFolder { program in
+    try await Executable.inDirectory { program in
       let shown = try await program.runOnTerminal(
         "--version; TERM=dumb '\(Executable.path)' rehearse --watch")
       #expect(shown.contains("quorum") && !shown.contains("\u{1B}"), "\(shown.prefix(2000))")
@@ -32,7 +32,7 @@ import Testing
 
   /// JSON has escapes of its own, which say the same.
   @Test func recordsAreEscapedOnATerminalOnly() async throws {
-    try await Executable.inFolder { program in
+    try await Executable.inDirectory { program in
       let name = Self.hostile + ".yaml"
       try program.write("version: 2\n", to: name)
       let shown = try await program.runOnTerminal("validate -o json -c '\(name)'")

@@ -79,7 +79,7 @@ import Testing
   }
 
   @Test func aFileWhoseUpgradeIsRefusedIsNotCalledValid() async throws {
-    try await Executable.inFolder { tool in
+    try await Executable.inDirectory { tool in
       #expect(try await tool.run("init").succeeded)
       #expect(try await tool.run("validate").standardOutput.hasPrefix("dcosforge.yaml: valid, "))
       let result = try await tool.run("validate", "--from", "1.11.13")
@@ -165,7 +165,7 @@ import Testing
   }
 
   @Test func explainKnowsParametersAndNearMisses() async throws {
-    try await Executable.inFolder { tool in
+    try await Executable.inDirectory { tool in
       let known = try await tool.run("explain", "master_list")
       #expect(known.succeeded)
       #expect(known.standardOutput.hasPrefix("master_list: "))

@@ -37,9 +37,9 @@ import Testing
     _ release: String, from installed: String?, _ ids: [String]
   ) async throws -> Outcome {
     var outcome: Outcome?
-    try await Executable.inFolder { tool in
+    try await Executable.inDirectory { tool in
       try FileManager.default.createDirectory(
-        at: tool.folder.appending(path: "g"), withIntermediateDirectories: true)
+        at: tool.directory.appending(path: "g"), withIntermediateDirectories: true)
       try tool.write(Self.genconf, to: "g/config.yaml")
       try tool.write("#!/bin/sh\necho 10.1.1.49\n", to: "g/ip-detect")
       try tool.write(

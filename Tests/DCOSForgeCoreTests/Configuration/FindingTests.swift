@@ -14,7 +14,11 @@ struct FaultyFile: Sendable, CustomTestStringConvertible {
   var hint = ""
 
   init(_ id: String, _ text: String, _ line: Int, _ column: Int, hint: String = "") {
-    (self.id, self.text, self.line, self.column, self.hint) = (id, text, line, column, hint)
+    self.id = id
+    self.text = text
+    self.line = line
+    self.column = column
+    self.hint = hint
   }
 
   /// A file of version 1 with faulty lines below.

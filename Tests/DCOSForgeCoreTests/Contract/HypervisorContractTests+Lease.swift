@@ -18,7 +18,8 @@ extension HypervisorContractTests {
           #expect(try await world.hypervisor.lease(of: world.tag) == lease)
         }
         for beat in 3...5 {
-          (lease.beat, lease.renewed) = (beat, lease.renewed + 5000)
+          lease.beat = beat
+          lease.renewed += 5000
           #expect(try await world.hypervisor.renewLease(lease))
           #expect(try await world.hypervisor.lease(of: world.tag) == lease)
         }
@@ -32,7 +33,8 @@ extension HypervisorContractTests {
   @Test(arguments: HypervisorBackEnd.all)
   func aHeldLeaseIsNotGivenAway(_ backEnd: HypervisorBackEnd) async throws {
     try await backEnd.inWorld { world in
-      let (mine, other) = (world.lease("mine"), world.lease("other"))
+      let mine = world.lease("mine")
+      let other = world.lease("other")
       try await world.hypervisor.createLease(mine)
       await expectRefusal(.final) { try await world.hypervisor.createLease(other) }
       try await world.hypervisor.removeLease(uuid: other.uuid)
@@ -44,7 +46,8 @@ extension HypervisorContractTests {
   @Test(arguments: HypervisorBackEnd.all)
   func aLeaseThatIsGoneIsNotRenewed(_ backEnd: HypervisorBackEnd) async throws {
     try await backEnd.inWorld { world in
-      let (mine, other) = (world.lease("mine"), world.lease("other"))
+      let mine = world.lease("mine")
+      let other = world.lease("other")
       #expect(try await !world.hypervisor.renewLease(mine))
       try await world.hypervisor.createLease(mine)
       try await world.hypervisor.removeLease(uuid: mine.uuid)

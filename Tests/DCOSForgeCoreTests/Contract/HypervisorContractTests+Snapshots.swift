@@ -23,12 +23,14 @@ extension HypervisorContractTests {
       await expectRefusal {
         try await hypervisor.createSnapshot("b-one", uuid: domain.uuid)
       }
-      var mark = domain.mark
-      (mark.generation, mark.awaitedSnapshot, mark.agentID) = (7, "b-one", "a-S1")
-      try await hypervisor.setMark(mark, uuid: domain.uuid)
-      #expect(try await world.record(domain.uuid)?.mark == mark)
+      var metadata = domain.metadata
+      metadata.generation = 7
+      metadata.awaitedSnapshot = "b-one"
+      metadata.agentID = "a-S1"
+      try await hypervisor.setMetadata(metadata, uuid: domain.uuid)
+      #expect(try await world.record(domain.uuid)?.metadata == metadata)
       try await hypervisor.revertDomain(uuid: domain.uuid, to: "b-one")
-      #expect(try await world.record(domain.uuid)?.mark == domain.mark)
+      #expect(try await world.record(domain.uuid)?.metadata == domain.metadata)
       #expect(try await world.record(domain.uuid)?.state == .shutoff)
       await expectRefusal {
         try await hypervisor.revertDomain(uuid: domain.uuid, to: "missing")
@@ -47,7 +49,7 @@ extension HypervisorContractTests {
       let hypervisor = world.hypervisor
       try await world.makeGround()
       var domain = world.domain()
-      domain.mark.pending = [.disks, .installation]
+      domain.metadata.pending = [.disks, .installation]
       try await hypervisor.defineDomain(domain)
       try await hypervisor.createSnapshot("before", uuid: domain.uuid)
       #expect(try await world.record(domain.uuid)?.autostarts == false)
@@ -56,7 +58,7 @@ extension HypervisorContractTests {
       try await hypervisor.revertDomain(uuid: domain.uuid, to: "before")
       try await hypervisor.setLinkUp(uuid: domain.uuid)
       let record = try #require(await world.record(domain.uuid))
-      #expect(record.autostarts && !record.isLinkDown && record.mark == domain.mark)
+      #expect(record.autostarts && !record.isLinkDown && record.metadata == domain.metadata)
     }
   }
 

@@ -39,7 +39,8 @@ extension HypervisorContractTests {
     try await backEnd.inWorld { world in
       try await world.makeGround()
       var wanted = world.domain()
-      let (disk, uuid) = (DataDisk(mount: "/dcos/volume0", size: .mebibytes(8)), wanted.uuid)
+      let disk = DataDisk(mount: "/dcos/volume0", size: .mebibytes(8))
+      let uuid = wanted.uuid
       wanted.dataVolumes = [.init(disk, named: "data.qcow2", defaultPool: wanted.pool)]
       try await world.hypervisor.createVolume(wanted.dataVolumes[0].volume, in: wanted.pool)
       try await world.hypervisor.defineDomain(wanted)
@@ -69,7 +70,8 @@ extension HypervisorContractTests {
   func aVolumeIsDownloadedWithinItsLimit(_ backEnd: HypervisorBackEnd) async throws {
     try await backEnd.inWorld { world in
       try await world.makeGround()
-      let (pool, bytes) = (world.pool().name, Array("<node/>".utf8))
+      let pool = world.pool().name
+      let bytes = Array("<node/>".utf8)
       try await world.hypervisor.uploadVolume(
         .init(name: "a.xml", capacity: ByteCount(bytes: 7), format: .raw), in: pool,
         from: .bytes(bytes)
@@ -95,7 +97,9 @@ extension HypervisorContractTests {
   @Test(arguments: HypervisorBackEnd.all.filter { !$0.lacks.contains(.uploads) })
   func aDirectoryOutlivesItsPool(_ backEnd: HypervisorBackEnd) async throws {
     try await backEnd.inWorld { world in
-      let (host, pool, bytes) = (world.hypervisor, world.pool(), Array("<node/>".utf8))
+      let host = world.hypervisor
+      let pool = world.pool()
+      let bytes = Array("<node/>".utf8)
       let scan = { try await host.scanDirectory(of: pool) { $0.filter { $0 == "a.xml" } } }
       try await host.ensurePool(pool)
       try await host.createVolume(HypervisorWorld.disk, in: pool.name)

@@ -163,7 +163,8 @@ import Testing
       var disk = VolumeDefinition(
         name: "n.qcow2", capacity: .mebibytes(16), format: .qcow2, backing: layer.disk.name)
       try await world.hypervisor.createVolume(disk, in: pool)
-      (disk.name, disk.capacity) = ("small.qcow2", .mebibytes(8))
+      disk.name = "small.qcow2"
+      disk.capacity = .mebibytes(8)
       await expectRefusal { try await world.hypervisor.createVolume(disk, in: pool) }
       #expect(
         try await world.volumes()
@@ -213,7 +214,8 @@ import Testing
   func aFileThatChangedMakesNoVolume(_ backEnd: HypervisorBackEnd) async throws {
     try await backEnd.inWorld { world in
       let scratch = try Scratch()
-      let (path, size) = (scratch.file("image"), 3_000_000)
+      let path = scratch.file("image")
+      let size = 3_000_000
       try Data(repeating: 7, count: size).write(to: URL(filePath: path))
       let pool = world.pool().name
       let volume = VolumeDefinition(
@@ -243,7 +245,7 @@ import Testing
       for _ in 1...2 { try await world.hypervisor.defineDomain(wanted) }
       let record = try #require(try await world.record(wanted.uuid))
       #expect(record.name == wanted.name && record.state == .shutoff)
-      #expect(record.mark == wanted.mark && record.diskName == wanted.diskVolume)
+      #expect(record.metadata == wanted.metadata && record.diskName == wanted.diskVolume)
       for _ in 1...2 { try await world.hypervisor.startDomain(uuid: wanted.uuid) }
       #expect(try await world.record(wanted.uuid)?.state == .running)
       await expectRefusal { try await world.hypervisor.undefineDomain(uuid: wanted.uuid) }
@@ -274,20 +276,20 @@ import Testing
       try await world.makeGround()
       let wanted = world.domain()
       try await world.hypervisor.defineDomain(wanted)
-      var mark = wanted.mark
-      mark.parts[.memory] = "2 GiB"
-      try await world.hypervisor.setMark(mark, uuid: wanted.uuid)
-      #expect(try await world.record(wanted.uuid)?.mark == mark)
+      var metadata = wanted.metadata
+      metadata.parts[.memory] = "2 GiB"
+      try await world.hypervisor.setMetadata(metadata, uuid: wanted.uuid)
+      #expect(try await world.record(wanted.uuid)?.metadata == metadata)
       try await world.hypervisor.startDomain(uuid: wanted.uuid)
-      mark.hasAnswered = true
-      mark.preparesLayer = true
-      mark.awaitsProof = true
-      for _ in 1...2 { try await world.hypervisor.setMark(mark, uuid: wanted.uuid) }
-      #expect(try await world.record(wanted.uuid)?.mark == mark)
+      metadata.hasAnswered = true
+      metadata.preparesLayer = true
+      metadata.awaitsProof = true
+      for _ in 1...2 { try await world.hypervisor.setMetadata(metadata, uuid: wanted.uuid) }
+      #expect(try await world.record(wanted.uuid)?.metadata == metadata)
       try await world.hypervisor.destroyDomain(uuid: wanted.uuid)
-      #expect(try await world.record(wanted.uuid)?.mark == mark)
+      #expect(try await world.record(wanted.uuid)?.metadata == metadata)
       await expectRefusal {
-        try await world.hypervisor.setMark(mark, uuid: world.uuid("nobody"))
+        try await world.hypervisor.setMetadata(metadata, uuid: world.uuid("nobody"))
       }
     }
   }
@@ -310,7 +312,7 @@ import Testing
         try await world.hypervisor.startDomain(uuid: wanted.uuid)
       }
       try await world.addForeign()
-      let foreign = try await world.hypervisor.domains().first { $0.mark == nil }
+      let foreign = try await world.hypervisor.domains().first { $0.metadata == nil }
       let uuid = try #require(foreign?.uuid)
       #expect(try await world.hypervisor.domainXML(uuid: uuid).contains(uuid))
     }
@@ -323,9 +325,9 @@ import Testing
     try await backEnd.inWorld { world in
       try await world.makeGround()
       for generation in [1, 2, 7000] {
-        let wanted = world.domain(mark: world.mark(cluster, generation: generation))
+        let wanted = world.domain(metadata: world.metadata(cluster, generation: generation))
         try await world.hypervisor.defineDomain(wanted)
-        #expect(try await world.record(wanted.uuid)?.mark == wanted.mark)
+        #expect(try await world.record(wanted.uuid)?.metadata == wanted.metadata)
       }
     }
   }
@@ -359,11 +361,12 @@ import Testing
       let found = try await world.hypervisor.volumes([data.name, "none"], in: wanted.pool)
       #expect(found.map(\.capacity) == [data.capacity])
 
-      (wanted.size.memory, wanted.mark.parts[.memory]) = (.mebibytes(128), "128MiB")
-      wanted.mark.parts[.dataDisks] = DataDisk.text([disk])
+      wanted.size.memory = .mebibytes(128)
+      wanted.metadata.parts[.memory] = "128MiB"
+      wanted.metadata.parts[.dataDisks] = DataDisk.text([disk])
       for _ in 1...2 { try await world.hypervisor.resizeDomain(to: wanted, parts: [.memory]) }
       let record = try #require(try await world.record(wanted.uuid))
-      #expect(record.mark == wanted.mark && record.extraDevices == devices)
+      #expect(record.metadata == wanted.metadata && record.extraDevices == devices)
       let names = Set(record.disks.map(\.path.fileName))
       #expect(names.isSuperset(of: [data.name, wanted.diskVolume]))
     }

@@ -123,7 +123,8 @@ import Testing
 
   @Test func laterReleasesAddAndDropUnits() {
     func change(_ old: DCOSVersion, _ new: DCOSVersion, _ role: NodeRole) -> [Set<String>] {
-      let (before, after) = (units(role, old), units(role, new))
+      let before = units(role, old)
+      let after = units(role, new)
       return [after.subtracting(before), before.subtracting(after)]
     }
     let telegraf: Set = [

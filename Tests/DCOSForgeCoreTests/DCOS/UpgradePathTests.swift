@@ -160,7 +160,8 @@ import Testing
   }
 
   private func way(_ from: String, _ to: String) throws -> String? {
-    let (from, to) = try (#require(DCOSVersion(from)), #require(DCOSVersion(to)))
+    let from = try #require(DCOSVersion(from))
+    let to = try #require(DCOSVersion(to))
     return UpgradePaths.way(from: from, to: to)?.map(\.description).joined(separator: " → ")
   }
 

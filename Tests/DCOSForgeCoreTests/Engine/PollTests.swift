@@ -17,7 +17,8 @@ import Testing
   ) throws -> (error: ForgeError?, took: Duration) {
     try Simulation.run(on: SimulatedCluster(seed: 1)) {
       cluster -> (error: ForgeError?, took: Duration) in
-      let (context, started) = (cluster.context(), cluster.clock.now)
+      let context = cluster.context()
+      let started = cluster.clock.now
       let deadline = started.advanced(by: .seconds(2))
       do throws(ForgeError) {
         try await context.poll(until: deadline, every: interval) {

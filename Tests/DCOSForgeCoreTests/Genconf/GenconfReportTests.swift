@@ -8,11 +8,11 @@ import Testing
 
 /// What published configurations brought up: the right words, at what the operator wrote.
 @Suite(.limited(.cpu)) struct GenconfReportTests {
-  private static let folder = URL(fileURLWithPath: #filePath).deletingLastPathComponent()
+  private static let directory = URL(fileURLWithPath: #filePath).deletingLastPathComponent()
     .appendingPathComponent("Reports")
 
   private func published(_ name: String) throws -> GenconfEvaluation {
-    let file = Self.folder.appendingPathComponent(name + ".yaml")
+    let file = Self.directory.appendingPathComponent(name + ".yaml")
     return Genconf.evaluate(try String(contentsOf: file, encoding: .utf8))
   }
 

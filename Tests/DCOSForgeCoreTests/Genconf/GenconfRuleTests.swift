@@ -170,10 +170,10 @@ import Testing
     let missing = Genconf.evaluate(
       Genconf.file([]), contents: Genconf.contents(hasIPDetect: false))
     #expect(missing.reportedParameters == ["ip_detect_contents"])
-    var folder = Genconf.contents()
-    folder.checkFolderHasFolder = true
+    var directory = Genconf.contents()
+    directory.checkDirectoryHasSubdirectory = true
     #expect(
-      Genconf.evaluate(Genconf.file([]), contents: folder).reportedParameters
+      Genconf.evaluate(Genconf.file([]), contents: directory).reportedParameters
         == ["custom_check_bins_dir"])
     var latin = Genconf.contents()
     latin.contents["genconf/ip-detect"] = [0xFC]

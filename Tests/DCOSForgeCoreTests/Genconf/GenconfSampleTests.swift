@@ -29,8 +29,8 @@ import Testing
   }
 
   static func cases(_ name: String) throws -> [Case] {
-    let folder = URL(fileURLWithPath: #filePath).deletingLastPathComponent()
-    let data = try Data(contentsOf: folder.appendingPathComponent("Verdicts/" + name))
+    let directory = URL(fileURLWithPath: #filePath).deletingLastPathComponent()
+    let data = try Data(contentsOf: directory.appendingPathComponent("Verdicts/" + name))
     return try JSONDecoder().decode(Sample.self, from: data).cases
   }
 

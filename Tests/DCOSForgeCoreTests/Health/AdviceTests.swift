@@ -72,6 +72,6 @@ import Testing
       return await KnownFaultTests.diagnosis(of: cluster)
     }.value
     let text = DiagnosisText(Samples.spec, diagnosis).lines.joined(separator: "\n")
-    #expect(text.contains(Redaction.mark) && !text.contains("hunter2"), "\(text)")
+    #expect(text.contains(Redaction.placeholder) && !text.contains("hunter2"), "\(text)")
   }
 }

@@ -42,7 +42,8 @@ import Testing
   @Test func aMasterThatCouldNotRejoinStaysUp() {
     var sample = HealthSample()
     sample.block("lxzk02", masters, [3888])
-    let (spec, master) = (Samples.spec, Samples.name("lxzk02"))
+    let spec = Samples.spec
+    let master = Samples.name("lxzk02")
     let quorum = QuorumGuard(spec.nodes(.master), health: sample.health)
     #expect(quorum.refusal(stopping: [master], of: spec) == nil)
     #expect(quorum.refusal(restarting: master, of: spec) != nil)

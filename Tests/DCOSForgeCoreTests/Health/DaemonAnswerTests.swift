@@ -77,7 +77,9 @@ import Testing
 
   private func diagnosis(masters: Int, _ message: String, serves: Bool) throws -> Diagnosis {
     let bench = try Bench.installed(Samples.cluster(masters: masters, agents: 1, publicAgents: 0))
-    let (spec, keys, master) = (bench.spec, bench.wanted.keys, Samples.name("m1"))
+    let spec = bench.spec
+    let keys = bench.wanted.keys
+    let master = Samples.name("m1")
     bench.cluster.plant(.componentFails(master, .exhibitor))
     if !serves { bench.cluster.plant(.zooKeeperRefuses(on: master)) }
     bench.cluster.log(master, unit: Self.unit, message)

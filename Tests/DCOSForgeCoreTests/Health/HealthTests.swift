@@ -53,7 +53,11 @@ import Testing
   ])
   func anEndpointThatDoesNotAnswerIsTheFirstCause(_ kind: HealthProbe.Kind) {
     var sample = HealthSample()
-    sample.answer("lxzk02", kind) { ($0.status, $0.http, $0.text) = (7, 0, "") }
+    sample.answer("lxzk02", kind) {
+      $0.status = 7
+      $0.http = 0
+      $0.text = ""
+    }
     let health = sample.health
     #expect(health.verdict == .degraded)
     #expect(health.firstCause?.description == "\(kind.component.rawValue) on lxzk02")
@@ -82,11 +86,17 @@ import Testing
   func anEtcdThatHangsOrHasNoQuorumIsNotHealthy(_ status: Int, _ http: Int, _ text: String) {
     var sample = HealthSample(version: DCOSVersion(2, 2, 1))
     #expect(sample.health.isHealthy)
-    sample.answer("lxzk02", .etcd) { ($0.status, $0.http) = (status, http) }
+    sample.answer("lxzk02", .etcd) {
+      $0.status = status
+      $0.http = http
+    }
     #expect(sample.health.verdict == .degraded && sample.health.summary.contains(text))
     #expect(sample.health.nodes.filter { $0.replicas?.databaseProblem != nil }.count == 1)
     var older = HealthSample(version: DCOSVersion(2, 0, 6))
-    older.answer("lxzk02", .etcd) { ($0.status, $0.http) = (status, http) }
+    older.answer("lxzk02", .etcd) {
+      $0.status = status
+      $0.http = http
+    }
     #expect(older.health.isHealthy)
   }
 

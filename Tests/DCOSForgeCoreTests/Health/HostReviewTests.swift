@@ -10,7 +10,7 @@ import Testing
   private var spec = Samples.spec.network
   private var network = NetworkRecord(name: "n", uuid: "u", isActive: true, cidr: nil, hosts: [])
   private var pool = PoolRecord(name: "p", uuid: "u", isActive: true)
-  private var vm = DomainRecord(name: "vm", uuid: "u", state: .running, mark: nil)
+  private var vm = DomainRecord(name: "vm", uuid: "u", state: .running, metadata: nil)
 
   init() {
     var interface = DomainRecord.Interface(mac: "02:00:00:00:00:01", sources: [])
@@ -18,7 +18,7 @@ import Testing
     interface.bridge = "br0"
     vm.interfaces = [interface]
     vm.tapDevice = .init(isAttached: true, isBridgeUp: true, mtu: 1500)
-    vm.mark = Blueprint(Samples.wanted()).mark(Samples.spec.nodes[1])
+    vm.metadata = Blueprint(Samples.wanted()).metadata(Samples.spec.nodes[1])
     let route = Workstation.Route(interface: "br0", network: spec.cidr)
     network.localBridge = .init(name: "br0", routes: [route], isForwarding: true)
   }

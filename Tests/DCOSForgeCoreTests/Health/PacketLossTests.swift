@@ -32,7 +32,8 @@ import Testing
   }
 
   @Test func theMasterThatLosesWithAllIsTheCause() {
-    let (first, second) = (Self.replies(from: 49, [1, 7]), Self.replies(from: 50, Self.lossy))
+    let first = Self.replies(from: 49, [1, 7])
+    let second = Self.replies(from: 50, Self.lossy)
     let third = Self.replies(from: 51, Self.lossy)
     #expect(
       sample(["lxzk01": third, "lxzk02": third, "lxzk03": first + second]).health.summary

@@ -217,7 +217,10 @@ struct QuorumSample {
         { sample in
           sample.set(.serving(.follower, zxid: ""), of: 1, seenBy: [2])
           sample.set(.serving(.leader, zxid: ""), of: 0, seenBy: [2])
-          sample.exhibitor(of: 2) { ($0[0].isLeader, $0[1].isLeader) = (true, false) }
+          sample.exhibitor(of: 2) {
+            $0[0].isLeader = true
+            $0[1].isLeader = false
+          }
         }
       ))
     flaws.append(("Exhibitor silent", { $0.change(0) { $0.exhibitor = .failed("HTTP 500") } }))
@@ -231,7 +234,10 @@ struct QuorumSample {
       (
         "Exhibitor: another leads",
         {
-          $0.exhibitor(of: 2) { ($0[0].isLeader, $0[1].isLeader) = (true, false) }
+          $0.exhibitor(of: 2) {
+            $0[0].isLeader = true
+            $0[1].isLeader = false
+          }
         }
       ))
     flaws.append(("Exhibitor: two lead", { $0.exhibitor(of: 2) { $0[0].isLeader = true } }))
@@ -280,7 +286,8 @@ struct QuorumSample {
 
   private func spoil(_ sample: inout QuorumSample, _ random: inout SeededNumbers) {
     let count = sample.masters.count
-    let (observer, server) = (random.below(count), random.below(count))
+    let observer = random.below(count)
+    let server = random.below(count)
     let answers: [ZooKeeperAnswer] = [
       .serving(.leader, zxid: "0x2"), .serving(.follower, zxid: "0x2"),
       .serving(.standalone, zxid: "0x2"), .notServing, .unreachable("x"), .garbled("x"),
@@ -412,7 +419,8 @@ struct QuorumSample {
   }
 
   @Test func anotherLeaderBeginsTheCountAgain() {
-    let (one, other) = (QuorumSample(leader: 1), QuorumSample(leader: 2))
+    let one = QuorumSample(leader: 1)
+    let other = QuorumSample(leader: 2)
     var gate = QuorumGate(masters: one.masters)
     for round in [one, one, other, other, one, one] {
       guard case .awaiting = gate.feed(round.round, readDuring: nextRound()) else {

@@ -46,7 +46,10 @@ import Testing
 
   @Test(arguments: [true, false]) func aFailedCurlIsNoOutageAndNoTimeout(isWhole: Bool) {
     var sample = HealthSample()
-    sample.answer("lxzk01", .mesosMaster) { ($0.status, $0.error) = (23, "write error") }
+    sample.answer("lxzk01", .mesosMaster) {
+      $0.status = 23
+      $0.error = "write error"
+    }
     sample.change("lxzk01") { $0.isWhole = isWhole }
     #expect(sample.health.verdict == .unknown)
     #expect(sample.health.summary.hasSuffix("curl failed with status 23: write error"))

@@ -30,7 +30,8 @@ import Testing
   private func miss(_ fault: Fault, on site: SettledCluster) throws -> String? {
     let bench = site.copy([fault])
     try bench.idle(seconds: 120)
-    let (world, health) = (bench.cluster.state, try bench.readStatus())
+    let world = bench.cluster.state
+    let health = try bench.readStatus()
     guard health.summary != "healthy" else { return "\(fault): plainly healthy" }
     guard case .pathBlocked(_, _, let port) = fault else { return nil }
     // Not for failing executors: their passive signs have innocent causes, so they only warn.
@@ -53,7 +54,8 @@ import Testing
   /// Source: dcos/dcos `gen/dcos-config.yaml`, and the ports page of DC/OS's documentation.
   @Test(arguments: ["1.11", "2.2"]) func aBlockedPathIsReported(release: String) throws {
     let site = try SettledCluster.of(release)
-    let (masters, agents) = (site.masters, site.agents)
+    let masters = site.masters
+    let agents = site.agents
     let privateAgents = site.spec.nodes(.agent).map(\.name)
     var faults = blocks(masters, masters, [2888, 3888, 8080, 8181, 9000, 15101, 15201])
     faults += blocks(masters + agents, masters, [2181, 5050, 62501, nil])
@@ -127,17 +129,21 @@ import Testing
 
   // MARK: starting
 
-  private func isHarmful(_ move: Move) -> Bool {
-    let words = move.command.split(separator: " ") + move.purpose.split(separator: " ").prefix(1)
-    return !move.erases.isEmpty || move.purpose.contains("virsh") && move.purpose.contains(" reset")
+  private func isHarmful(_ remedy: Remedy) -> Bool {
+    let words =
+      remedy.command.split(separator: " ") + remedy.purpose.split(separator: " ").prefix(1)
+    return !remedy.erases.isEmpty
+      || remedy.purpose.contains("virsh") && remedy.purpose.contains(" reset")
       || words.contains { ["restart", "reboot", "reset", "wipe"].contains(String($0)) }
   }
 
   @Test(arguments: ["start", "host reboot", "restart of a master", "rolling restart"])
   func aStartingClusterIsLeftAlone(during event: String) throws {
     let site = try SettledCluster.of("2.2")
-    let (bench, spec) = (site.copy(), site.spec)
-    let (keys, leader) = (bench.wanted.keys, site.world.ensemble.leader)
+    let bench = site.copy()
+    let spec = site.spec
+    let keys = bench.wanted.keys
+    let leader = site.world.ensemble.leader
     if event == "start" { try bench.power(.stop) }
     if event == "host reboot" { for node in spec.nodes { bench.cluster.reboot(node.name) } }
     let nodes = spec.nodes.filter { event != "restart of a master" || $0.address == leader }
@@ -155,8 +161,8 @@ import Testing
         await Diagnose(spec, keys: keys, context: $0.context(of: spec), redaction: Redaction())
           .run()
       }.value
-      guard let move = diagnosis.next.first, isHarmful(move) else { return nil }
-      return "\(world.now.since(worlds[0].now)): \(diagnosis.health.summary) → \(move.text)"
+      guard let remedy = diagnosis.next.first, isHarmful(remedy) else { return nil }
+      return "\(world.now.since(worlds[0].now)): \(diagnosis.health.summary) → \(remedy.text)"
     }
     expectNone(failures, of: worlds.count)
   }
@@ -167,7 +173,8 @@ import Testing
     let bench = site.copy()
     for name in site.masters.prefix(masters) { bench.restartUnits(on: name) }
     try bench.idle(seconds: age)
-    let (wanted, changes) = (bench.wanted, bench.cluster.state.changes)
+    let wanted = bench.wanted
+    let changes = bench.cluster.state.changes
     let report = try Simulation.run(on: bench.cluster) {
       try await Repair(wanted, context: $0.context(of: wanted.spec)).run(delegate: Unattended())
     }.value
@@ -211,7 +218,8 @@ import Testing
     bench.restartUnits(on: Samples.name("m1"))
     for (index, code) in [nil, 1, 3, 3].enumerated() {
       try bench.idle(seconds: 29)
-      let (world, node) = (bench.cluster.state, try bench.node("m1"))
+      let world = bench.cluster.state
+      let node = try bench.node("m1")
       let ports = world.listeningPorts(of: node)
       #expect(node.exhibitorView.first?.code == code)
       #expect(ports.contains(8181) && ports.contains(3888) == (code != nil))
@@ -245,7 +253,8 @@ private struct SettledCluster {
     spec.dcos.version = version
     let bench = try Bench.installed(spec)
     try bench.idle(seconds: 900)
-    (self.spec, world) = (spec, bench.cluster.state)
+    self.spec = spec
+    world = bench.cluster.state
   }
 
   static func of(_ release: String) throws -> SettledCluster {
@@ -261,7 +270,8 @@ private struct SettledCluster {
 
 extension Bench {
   fileprivate func readStatus() throws -> ClusterHealth {
-    let (spec, keys) = (spec, ring.all)
+    let spec = spec
+    let keys = ring.all
     return try Simulation.run(on: cluster) {
       await Status(spec, keys: keys, context: $0.context(of: spec)).read()
     }.value

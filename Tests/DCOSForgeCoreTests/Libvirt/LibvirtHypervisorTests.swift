@@ -51,7 +51,8 @@ import Testing
   }
 
   @Test func noCallPassesAClosedFence() async throws {
-    let (hypervisor, clock) = (try TestWorld.hypervisor(), SystemClock())
+    let hypervisor = try TestWorld.hypervisor()
+    let clock = SystemClock()
     let opening = clock.now.advanced(by: .seconds(1))
     let fence = LeaseFence(on: clock) {
       clock.now < opening ? Moment(sinceStart: .zero) : opening.advanced(by: .seconds(3600))
@@ -180,7 +181,9 @@ import Testing
     for attachment in [domain.attachment, .bridge("br0")] {
       for boot in [nil, DomainDefinition.DirectBoot(kernel: "/k", initrd: nil, arguments: "")] {
         for console in [nil, "console.log"] {
-          (domain.attachment, domain.directBoot, domain.consoleVolume) = (attachment, boot, console)
+          domain.attachment = attachment
+          domain.directBoot = boot
+          domain.consoleVolume = console
           try await hypervisor.defineDomain(domain)
         }
       }

@@ -14,7 +14,7 @@ import Testing
 
   private func domain() -> DomainDefinition {
     var domain = blueprint.domain(Samples.spec.nodes[1], on: HypervisorSpec(), usesKVM: false)
-    domain.mark.parts = [.memory: "8.0 GiB", .userKey: "f00"]
+    domain.metadata.parts = [.memory: "8.0 GiB", .userKey: "f00"]
     return domain
   }
 
@@ -51,7 +51,8 @@ import Testing
 
   @Test func aResizeKeepsWhatWasAddedByHand() throws {
     var wanted = domain()
-    (wanted.size.memory, wanted.size.vcpus) = (.mebibytes(1), 7)
+    wanted.size.memory = .mebibytes(1)
+    wanted.size.vcpus = 7
     let data = DataDisk(mount: "/dcos/volume0", size: .gibibytes(1))
     wanted.dataVolumes = [.init(data, named: "disk.data-0.qcow2", defaultPool: wanted.pool)]
     func resized(cpu: String) -> String? {
@@ -198,9 +199,9 @@ import Testing
     let node = Samples.spec.nodes[1]
     let definition = blueprint.domain(node, on: HypervisorSpec(), usesKVM: false)
     let key = [UInt8](repeating: 1, count: 32)
-    #expect(definition.mark.parts[.hostKey] == "ssh-ed25519 \(HostKey.base64(of: key))")
-    let read = try #require(DomainXML.mark(in: DomainXML.metadata(definition.mark)))
-    #expect(read == definition.mark)
+    #expect(definition.metadata.parts[.hostKey] == "ssh-ed25519 \(HostKey.base64(of: key))")
+    let read = try #require(DomainXML.metadata(in: DomainXML.metadataXML(definition.metadata)))
+    #expect(read == definition.metadata)
     #expect(read.parts[.hostKey].flatMap(HostKey.publicKey) == key)
     #expect(read.awaitsProof)
   }
@@ -211,21 +212,22 @@ import Testing
       cluster='c' node='n' role='agent' address='10.1.1.13' generation='1'>\
       <dcosforge:user-key>f00</dcosforge:user-key></dcosforge:node>
       """
-    let mark = DomainXML.mark(in: whole)
-    #expect(mark?.node == Samples.name("n"))
-    #expect(mark?.parts == [.userKey: "f00"])
-    #expect(mark?.awaitsProof == false, "what older machines do not say")
+    let metadata = DomainXML.metadata(in: whole)
+    #expect(metadata?.node == Samples.name("n"))
+    #expect(metadata?.parts == [.userKey: "f00"])
+    #expect(metadata?.awaitsProof == false, "what older machines do not say")
     for part in [
       "cluster='c'", "node='n'", "role='agent'", "address='10.1.1.13'", "generation='1'",
     ] {
-      #expect(DomainXML.mark(in: whole.replacing(part, with: "")) == nil)
+      #expect(DomainXML.metadata(in: whole.replacing(part, with: "")) == nil)
     }
     for number in ["one", "0", "-1", "1.5", "9223372036854775807"] {
-      #expect(DomainXML.mark(in: whole.replacing("'1'", with: "'\(number)'")) == nil)
+      #expect(DomainXML.metadata(in: whole.replacing("'1'", with: "'\(number)'")) == nil)
     }
-    #expect(DomainXML.mark(in: whole.replacing("node='n'", with: "node='N N'")) == nil)
-    #expect(DomainXML.mark(in: whole.replacing("dcosforge:node", with: "dcosforge:other")) == nil)
-    #expect(DomainXML.mark(in: "") == nil)
+    #expect(DomainXML.metadata(in: whole.replacing("node='n'", with: "node='N N'")) == nil)
+    #expect(
+      DomainXML.metadata(in: whole.replacing("dcosforge:node", with: "dcosforge:other")) == nil)
+    #expect(DomainXML.metadata(in: "") == nil)
   }
 
   /// Such as the smallest number, from which no time can be counted.

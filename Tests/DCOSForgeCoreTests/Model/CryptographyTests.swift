@@ -23,18 +23,21 @@ import Testing
     let bytes = Array(text.utf8)
     #expect(SHA256Sum(hashing: bytes).description == digest)
     var hash = SHA256()
-    var (from, size) = (0, 1)
+    var from = 0
+    var size = 1
     while from < bytes.count {
       let end = min(from + size, bytes.count)
       hash.update(bytes.span.extracting(from..<end))
-      (from, size) = (end, size * 7 % 1009)
+      from = end
+      size = size * 7 % 1009
     }
     let sum = SHA256Sum(hash)
     #expect(sum.description == digest)
   }
 
   @Test func aDigestDoesNotEndTheHash() {
-    let (start, rest) = (Array("ab".utf8), Array("c".utf8))
+    let start = Array("ab".utf8)
+    let rest = Array("c".utf8)
     var hash = SHA256()
     hash.update(start.span)
     let first = hash.digest
@@ -88,7 +91,8 @@ import Testing
   }
 
   @Test func randomKeysDiffer() throws {
-    let (one, other) = (try KeyPair.generate(comment: "a"), try KeyPair.generate(comment: "a"))
+    let one = try KeyPair.generate(comment: "a")
+    let other = try KeyPair.generate(comment: "a")
     #expect(one.publicKey != other.publicKey)
   }
 

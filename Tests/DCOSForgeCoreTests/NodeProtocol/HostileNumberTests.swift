@@ -81,7 +81,7 @@ import Testing
     .checksum(path: "/root/dcos/genconf/config.yaml"),
     .generate(
       GenerateRequest(
-        folder: "/root/dcos", installer: SimulatedCluster.checksum(of: Cluster.installer),
+        directory: "/root/dcos", installer: SimulatedCluster.checksum(of: Cluster.installer),
         inputs: "f")), .serve(Cluster.serving), .configureTime(TimeSettings(servers: ["10.1.1.1"])),
     .facts(
       FactsRequest(
@@ -139,7 +139,7 @@ import Testing
     let node = Samples.spec.nodes(.master)[0]
     let request = HealthRequest(role: .master, address: node.address)
     let health = HealthSample.output(node, well.version, leads: true).standardOutput
-    let knock = HealthReport.KnockRecord(server: "10.1.1.50", port: 2888, status: 124)
+    let knock = HealthReport.PortProbeRecord(server: "10.1.1.50", port: 2888, status: 124)
     let rules = HealthReport.OutcomeRecord(text: "-A INPUT -p tcp --dport 2888:3888 -j DROP\n")
     let logs =
       #"{"record":"journal","now":1704067200}"# + "\n"
@@ -362,7 +362,8 @@ import Testing
       // Fewer than there are wild numbers, and no divisor of that: each place is reached.
       let step = min(Self.wild.count - 1, max(1, cases / max(1, Self.count / 10)))
       for number in stride(from: 0, to: cases, by: step) {
-        let (place, wild) = (places[number / Self.wild.count], number % Self.wild.count)
+        let place = places[number / Self.wild.count]
+        let wild = number % Self.wild.count
         var changed = output
         changed.replaceSubrange(place, with: Self.wild[wild])
         guard let error = fault(sample, changed) else { continue }

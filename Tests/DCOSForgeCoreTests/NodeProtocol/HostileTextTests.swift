@@ -53,7 +53,8 @@ import Testing
   private static func placesInJSON(_ line: [UInt8]) -> [Place] {
     var places: [Place] = []
     var inside: [Place] = []
-    var (isString, index) = (false, 0)
+    var isString = false
+    var index = 0
     while index < line.count {
       switch line[index] {
       case UInt8(ascii: "\\") where isString:

@@ -104,7 +104,8 @@ import Testing
       LogReport.entries(in: text, of: Self.node.name).reading.unreadable
     }
     let source = "\n{\"record\":\"source\",\"name\":\"journal\",\"status\":"
-    let (whole, torn) = (SampleOutput.entry(2, #""x""#), "{\"MESSAGE\":\n")
+    let whole = SampleOutput.entry(2, #""x""#)
+    let torn = "{\"MESSAGE\":\n"
     #expect(unreadable(whole + torn + whole + torn + source + "0}\n" + NodeReport.end) == 2)
     #expect(unreadable(torn + whole + torn + source + "141}\n" + NodeReport.end) == 1)
     #expect(unreadable(whole + source + "141}\n" + NodeReport.end) == 0)

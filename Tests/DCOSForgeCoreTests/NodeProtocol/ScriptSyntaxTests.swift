@@ -31,7 +31,7 @@ import Testing
     packages.dockerVersion = "20.10.24"
     let version = DCOSVersion(1, 11, 13)
     let serving = Serving(
-      folder: "/root/dcos", image: "nginx:lab", archive: nil,
+      directory: "/root/dcos", image: "nginx:lab", archive: nil,
       address: Samples.address("10.1.1.8"), port: 8080)
     let upgrade = Upgrade(
       bootstrapURL: "http://10.1.1.8:8080", inputs: "x 'y' $z",
@@ -51,7 +51,9 @@ import Testing
         "time-server",
         .configureTime(TimeSettings(servers: [], servesTo: IPv4Network("10.1.1.0/24")))
       ),
-      ("generate", .generate(.init(folder: "/root/dcos", installer: Samples.sum, inputs: "abc"))),
+      (
+        "generate", .generate(.init(directory: "/root/dcos", installer: Samples.sum, inputs: "abc"))
+      ),
       ("fetch", .fetchServed(url: "http://10.1.1.8:8080")),
       ("stage-packages", .stagePackages(url: "http://10.1.1.8:8080")),
       ("fetch-packages", .fetchPackages(upgrade)), ("upgrade", .upgrade(upgrade)),
@@ -102,8 +104,8 @@ import Testing
   @Test(arguments: tasks.map(\.name))
   func bashCanReadIt(_ name: String) async throws {
     let task = try #require(Self.tasks.first { $0.name == name }?.task)
-    if let folder = ProcessInfo.processInfo.environment["DCOSFORGE_TEST_SCRIPTS"] {
-      try Data(task.script.utf8).write(to: URL(fileURLWithPath: folder + "/" + name))
+    if let directory = ProcessInfo.processInfo.environment["DCOSFORGE_TEST_SCRIPTS"] {
+      try Data(task.script.utf8).write(to: URL(fileURLWithPath: directory + "/" + name))
     }
     let result = try await LocalProgram.run([LocalScript.bash, "-n"], input: task.script)
     #expect(result.succeeded && result.standardError == "")

@@ -25,7 +25,8 @@ import Testing
       .mapValues { Array($0.utf8) }
     active.record.release = "\(wanted.spec.dcos.version)".replacing(old, with: new)
     active.record.inputs = Blueprint(wanted).generation.inputs
-    (active.record.recordedID, active.record.id) = ("old", old == new ? "old" : "new")
+    active.record.recordedID = "old"
+    active.record.id = old == new ? "old" : "new"
     return active
   }
 
@@ -53,7 +54,8 @@ import Testing
     var observed = Samples.complete(file)
     for case (let name, .facts(var facts)) in observed.nodes {
       if name == Samples.name("lxb001") {
-        (facts.dcos, facts.installedFrom) = (.absent, nil)
+        facts.dcos = .absent
+        facts.installedFrom = nil
       } else if facts.dcos.isFinished {
         facts.active = active("8.8.8.8", "1.1.1.1")
       }
@@ -113,9 +115,8 @@ import Testing
       let lines = wanted.genconf.parameters.map {
         "\($0.name) \(GenerationInputs.spelling(of: $0))"
       }
-      (active.record.inputs, active.record.recordedID) = (
-        (head + lines).joined(separator: "\n"), ""
-      )
+      active.record.inputs = (head + lines).joined(separator: "\n")
+      active.record.recordedID = ""
       return active
     }
     #expect(names(released(active())) == [])
@@ -152,9 +153,8 @@ import Testing
   }
 
   @Test func driftThatTheFilesHaveIsNoChange() {
-    let (drifted, members) = (
-      active("8.8.8.8", "1.1.1.1"), wanted.spec.members.map { "\($0.name)" }
-    )
+    let drifted = active("8.8.8.8", "1.1.1.1")
+    let members = wanted.spec.members.map { "\($0.name)" }
     var file = wanted
     file.genconf = file.genconf.with(
       config: Array(file.genconf.config.replacing("8.8.8.8".utf8, with: "1.1.1.1".utf8)))
@@ -196,7 +196,8 @@ import Testing
   }
 
   @Test func aCheckProgramMayHaveABlankInItsName() throws {
-    var (active, genconf) = (active(), wanted.genconf)
+    var active = active()
+    var genconf = wanted.genconf
     active.checkPrograms["disk space"] = SHA256Sum(hashing: [UInt8]([1]))
     genconf.others["check_bins/disk space"] = [1]
     let found = try GenerationInputs(active, of: "")
@@ -205,9 +206,11 @@ import Testing
   }
 
   @Test func aScriptWithCRLFIsTheSameAsTheInstalledOne() {
-    var (active, file) = (active(), wanted)
+    var active = active()
+    var file = wanted
     file.genconf.ipDetect = "#!/bin/sh\r\n"
-    (active.record.inputs, active.record.id) = (Blueprint(file).generation.inputs, "new")
+    active.record.inputs = Blueprint(file).generation.inputs
+    active.record.id = "new"
     #expect(names(active, known: [file.genconf]) == ["configuration ID"])
     active.files["detect_ip"] = Array("#!/bin/bash\n".utf8)
     #expect(names(active, known: [file.genconf]) == ["genconf/ip-detect"])

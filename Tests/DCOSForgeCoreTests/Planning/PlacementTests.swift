@@ -97,7 +97,7 @@ import Testing
     let domain = Blueprint(wanted).domain(node, on: wanted.spec.hypervisors[0], usesKVM: true)
     for name in ["hv1", "hv2"] {
       var record = DomainRecord(
-        name: domain.name, uuid: domain.uuid, state: .running, mark: domain.mark)
+        name: domain.name, uuid: domain.uuid, state: .running, metadata: domain.metadata)
       record.hypervisor = name
       observed.hypervisors[name]?.domains = [record]
     }
@@ -133,8 +133,9 @@ import Testing
 
   @Test func whatOthersArePromisedCountsAndWhatIsFreeDoesNot() {
     var host = Samples.empty.only.host
-    (host.memory, host.freeMemory) = (.gibibytes(64), .gibibytes(1))
-    var other = DomainRecord(name: "other", uuid: "1", state: .running, mark: nil)
+    host.memory = .gibibytes(64)
+    host.freeMemory = .gibibytes(1)
+    var other = DomainRecord(name: "other", uuid: "1", state: .running, metadata: nil)
     other.unmarkedMemory = .gibibytes(24)
     let own = Samples.complete().domains
     #expect(

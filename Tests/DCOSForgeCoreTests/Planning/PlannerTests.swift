@@ -32,7 +32,8 @@ import Testing
 
   @Test func theTimeServerOfAnImportedClusterServesAllItsNodes() {
     var wanted = Samples.wanted()
-    (wanted.spec.imported, wanted.spec.time.servers) = (ImportedSpec(clusterID: "a"), [.bootstrap])
+    wanted.spec.imported = ImportedSpec(clusterID: "a")
+    wanted.spec.time.servers = [.bootstrap]
     wanted.spec.nodes[6].address = Samples.address("10.1.6.1")
     let settings = Blueprint(wanted).timeSettings(wanted.spec.nodes[0])
     #expect(settings.servesTo == IPv4Network("10.1.0.0/21"))
@@ -94,9 +95,9 @@ import Testing
     spec.nodes[6].existing = ExistingMachine(hostKey: [])
     #expect(followers(plan(Samples.empty, wanted: Samples.wanted(spec))) == 2)
     var kept = Samples.complete { $0.role.isAgent ? .notRunning : nil }
-    for index in 4...6 { kept.only.domains[index].mark?.pending = [.installation] }
+    for index in 4...6 { kept.only.domains[index].metadata?.pending = [.installation] }
     #expect(followers(plan(kept)) == 0)
-    kept.only.domains[6].mark?.keptSerials = ["data"]
+    kept.only.domains[6].metadata?.keptSerials = ["data"]
     #expect(followers(plan(kept)) == 2)
   }
 
@@ -131,7 +132,7 @@ import Testing
   @Test func aGateThatHasNotOpenedOverAllMastersIsPlanned() {
     var observed = Samples.complete()
     #expect(step(plan(observed), .quorum) == nil)
-    observed.only.domains[2].mark?.awaitsProof = true
+    observed.only.domains[2].metadata?.awaitsProof = true
     #expect(plan(observed).steps.map(\.id.kind) == [.quorum, .health])
   }
 
@@ -140,9 +141,9 @@ import Testing
     let blueprint = Blueprint(Samples.wanted())
     var domains = Samples.complete().domains
     #expect(blueprint.mayBeEnsemble(among: domains, volumes: []))
-    for index in 1...3 { domains[index].mark?.awaitsProof = true }
+    for index in 1...3 { domains[index].metadata?.awaitsProof = true }
     #expect(!blueprint.mayBeEnsemble(among: domains, volumes: []))
-    domains[3].mark?.awaitsProof = false
+    domains[3].metadata?.awaitsProof = false
     #expect(blueprint.mayBeEnsemble(among: domains, volumes: []))
     domains.remove(at: 3)
     #expect(!blueprint.mayBeEnsemble(among: domains, volumes: Samples.volumes("lxb001")))
@@ -172,7 +173,7 @@ import Testing
     let plan = self.plan(observed)
     #expect(plan.steps.map(\.id.description) == ["start lxb002", "reachable lxb002", "health"])
     #expect(plan.steps[0].reason == "VM is shut off")
-    observed.only.domains[5].mark?.pending = [.installation]
+    observed.only.domains[5].metadata?.pending = [.installation]
     #expect(step(self.plan(observed), .machine, "lxb002") != nil)
     #expect(step(self.plan(observed), .installAgent, "lxb002") != nil)
   }
@@ -183,7 +184,7 @@ import Testing
   func aMachineThatWasCutOffInItsFirstBootIsMadeAgain(_ state: DomainRecord.State) throws {
     var observed = Samples.complete()
     observed.only.domains[5].state = state
-    observed.only.domains[5].mark?.hasAnswered = false
+    observed.only.domains[5].metadata?.hasAnswered = false
     observed.nodes[Samples.name("lxb002")] = nil
     let disk = observed.only.domains[5].diskName
     observed.only.poolContents?.volumes.removeAll { Blueprint.isBase($0) || $0 == disk }
@@ -198,7 +199,7 @@ import Testing
   /// installation.
   @Test func anAnswerIsMarkedBeforeAnythingIsInstalled() throws {
     var observed = Samples.complete()
-    observed.only.domains[5].mark?.hasAnswered = false
+    observed.only.domains[5].metadata?.hasAnswered = false
     let plan = self.plan(observed)
     #expect(plan.steps.map(\.id) == [StepID(.reachable, Samples.name("lxb002")), StepID(.health)])
   }
@@ -228,7 +229,7 @@ import Testing
   @Test func aForeignDomainWithOurNameIsRefused() {
     var observed = Samples.empty
     observed.only.domains = [
-      DomainRecord(name: "dcos_gsi-lxb001", uuid: "x", state: .running, mark: nil)
+      DomainRecord(name: "dcos_gsi-lxb001", uuid: "x", state: .running, metadata: nil)
     ]
     #expect(refusals(observed).count == 1)
     #expect(refusals(observed).first?.contains("not managed by this cluster") == true)
@@ -236,7 +237,7 @@ import Testing
 
   @Test func aDomainOfAnotherClusterWithOurUUIDIsRefused() {
     var observed = Samples.complete()
-    observed.only.domains[0].mark?.cluster = "other"
+    observed.only.domains[0].metadata?.cluster = "other"
     #expect(refusals(observed).count == 1)
   }
 
@@ -336,18 +337,18 @@ import Testing
     #expect(Array(uuid)[14] == "8")
     #expect(
       MachineChange.changes(
-        from: one.mark(Samples.spec.nodes[0]), to: other.mark(spec.nodes[0])
+        from: one.metadata(Samples.spec.nodes[0]), to: other.metadata(spec.nodes[0])
       ).map(\.description) == ["vcpus: 2 → 4"])
   }
 
   /// The cluster's own domain is in no mark: machines made before marks had it are as wanted.
   @Test func anotherDomainNeedsAnotherCluster() throws {
     let node = Samples.spec.nodes[1]
-    let made = Blueprint(Samples.wanted()).mark(node)
+    let made = Blueprint(Samples.wanted()).metadata(node)
     #expect(made.parts[.domain] == nil)
     var spec = Samples.spec
     func changes() -> [MachineChange] {
-      MachineChange.changes(from: made, to: Blueprint(Samples.wanted(spec)).mark(node))
+      MachineChange.changes(from: made, to: Blueprint(Samples.wanted(spec)).metadata(node))
     }
     spec.network.domain = "dcos-gsi.internal"
     #expect(changes() == [])
@@ -362,11 +363,11 @@ import Testing
   @Test func aHostKeyIsShownByItsFingerprint() throws {
     let node = Samples.spec.nodes[0]
     var wanted = Samples.wanted()
-    let made = Blueprint(wanted).mark(node)
+    let made = Blueprint(wanted).metadata(node)
     let keys = (0..<2).map { [UInt8](repeating: UInt8(9 * $0), count: 32) }
     #expect(made.parts[.hostKey] == HostKey.line(of: keys[0]))
     wanted.keys.hosts[node.name]?.key.publicBytes = keys[1]
-    let changes = MachineChange.changes(from: made, to: Blueprint(wanted).mark(node))
+    let changes = MachineChange.changes(from: made, to: Blueprint(wanted).metadata(node))
     #expect(
       changes.map(\.description) == [
         "host-key: \(HostKey.fingerprint(of: keys[0])) → \(HostKey.fingerprint(of: keys[1]))"
@@ -400,10 +401,10 @@ import Testing
     let agent = Samples.name("lxb001")
     var observed = Samples.complete(wanted).recordingWipe(of: [agent])
     wanted.keys.hosts[agent]?.generation = 2
-    for master in 1...3 { observed.only.domains[master].mark?.awaitsProof = !hadQuorum }
-    observed.only.domains[4].mark?.pending.insert(.installation)
-    observed.only.domains[4].mark?.hasAnswered = hasAnswered
-    observed.only.domains[4].mark?.agentID = id
+    for master in 1...3 { observed.only.domains[master].metadata?.awaitsProof = !hadQuorum }
+    observed.only.domains[4].metadata?.pending.insert(.installation)
+    observed.only.domains[4].metadata?.hasAnswered = hasAnswered
+    observed.only.domains[4].metadata?.agentID = id
     let steps = Planner(wanted, observed: observed, Request(wiped: [agent])).plan().steps.map(\.id)
     #expect(steps.contains(StepID(.remove, agent)))
     #expect(steps.contains(StepID(.drain, agent)) == isDrained)
@@ -413,7 +414,8 @@ import Testing
   /// the drains.
   @Test func forceIsForItsOwnNodesOnly() {
     var wanted = Samples.wanted()
-    let (agent, master) = (Samples.name("lxb001"), Samples.name("lxzk02"))
+    let agent = Samples.name("lxb001")
+    let master = Samples.name("lxzk02")
     let observed = Samples.complete(wanted).recordingWipe(of: [agent, master])
     for name in [agent, master] { wanted.keys.hosts[name]?.generation = 2 }
     func steps(drains: Bool, _ wiping: NodeName) -> [PlannedStep] {

@@ -16,7 +16,8 @@ import Testing
     observed: ObservedCluster? = nil
   ) -> Plan {
     var request = Request(wiped: wiping)
-    (request.acceptsRisk, request.drains) = (acceptsRisk, drains)
+    request.acceptsRisk = acceptsRisk
+    request.drains = drains
     return Planner(
       wanted, observed: observed ?? Samples.complete(Samples.wanted()), request
     ).plan()
@@ -92,7 +93,8 @@ import Testing
 
   /// A node that somebody upgraded to yet another release is not swept along.
   @Test func nodesOfTwoOldReleasesAreRefused() {
-    var (between, wanted) = (Samples.spec, Samples.spec)
+    var between = Samples.spec
+    var wanted = Samples.spec
     between.dcos.version = DCOSVersion(1, 11, 3)
     wanted.dcos.version = DCOSVersion(1, 11, 4)
     let third = Blueprint(Samples.wanted(between)).generation.inputs
@@ -209,7 +211,8 @@ import Testing
     // A node that does not get through it is made again.
     #expect(plan(wanted, wiping: [Samples.name("lxb001")], observed: observed).refusals.isEmpty)
     // So is the only node that had begun: the bootstrap node serves what it was to get.
-    var (again, served) = (wanted, observed)
+    var again = wanted
+    var served = observed
     let lost = Samples.spec.nodes(.master)[0].name
     served.nodes[lost] = nil
     again.keys.hosts[lost]?.generation = 2

@@ -123,8 +123,10 @@ import Testing
     let wide = Rehearsal(Samples.cluster(masters: 3, agents: 3, publicAgents: 2))
 
     var spec = Samples.spec
-    (spec.parallel.steps, spec.parallel.machines) = (1, 1)
-    (spec.parallel.transfers, spec.parallel.installs) = (1, 1)
+    spec.parallel.steps = 1
+    spec.parallel.machines = 1
+    spec.parallel.transfers = 1
+    spec.parallel.installs = 1
     for rehearsal in [wide, Rehearsal(spec)] {
       let broken = rehearsal.spec.nodes(.master).prefix(2).map(\.name)
       let run = rehearsal.simulate(
@@ -140,8 +142,10 @@ import Testing
   @Test func theUpgradeGateFollowsTheStartsItNeeds() {
     var spec = Samples.cluster(masters: 3, agents: 3, publicAgents: 0)
     spec.name = "mm"
-    (spec.parallel.steps, spec.parallel.machines) = (1, 1)
-    (spec.parallel.transfers, spec.parallel.installs) = (1, 1)
+    spec.parallel.steps = 1
+    spec.parallel.machines = 1
+    spec.parallel.transfers = 1
+    spec.parallel.installs = 1
     let rehearsal = Rehearsal(spec)
     var driver = SimulationDriver(
       rehearsal, Scenario(seed: 1, .upgrade(isRelease: false), of: .healthy),

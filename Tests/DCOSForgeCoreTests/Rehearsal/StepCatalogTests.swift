@@ -129,7 +129,9 @@ import Testing
       begun.nodes[Samples.name("lxb001")] = .facts(facts)
     }
     var bare = complete
-    (bare.only.networks, bare.only.pools, bare.only.poolContents) = ([], [], nil)
+    bare.only.networks = []
+    bare.only.pools = []
+    bare.only.poolContents = nil
     var mixed = spec
     mixed.nodes[6].existing = ExistingMachine(hostKey: [])
     let scripted = [
@@ -143,7 +145,9 @@ import Testing
     var recovered = Samples.wanted(spec)
     recovered.installer.recoveredVersion = spec.dcos.version
     var unknown = stopped
-    for index in spec.nodes.indices { unknown.only.domains[index].mark?.pending = [.installation] }
+    for index in spec.nodes.indices {
+      unknown.only.domains[index].metadata?.pending = [.installation]
+    }
     let agent = [Samples.name("lxb001")]
     var masterOff = Samples.complete()
     masterOff.only.domains[1].state = .shutoff
@@ -153,7 +157,7 @@ import Testing
       return (Samples.spec, Planner(Samples.wanted(), observed: observed, request).plan())
     }
     var reimaging = Samples.complete()
-    reimaging.only.domains[4].mark?.pending = [.reimage]
+    reimaging.only.domains[4].metadata?.pending = [.reimage]
     let undoing = [(Samples.spec, Samples.plan(.undoWipe(agent), on: reimaging))]
     return scripted + erasing + undoing + dayTwoPlans + removalPlans + layerPlans + [
       rebuildPlan, reimagePlan,
@@ -182,7 +186,8 @@ import Testing
   private var layerPlans: [(spec: ClusterSpec, plan: Plan)] {
     let large = Samples.wanted().withInstaller(size: 900_000_000)
     let going = ["lxcm02", "lxb001"].map(Samples.name)
-    var (wiped, observed) = (large, Samples.complete(large).recordingWipe(of: going))
+    var wiped = large
+    var observed = Samples.complete(large).recordingWipe(of: going)
     for name in going {
       wiped.keys.hosts[name]?.generation = 2
       observed.nodes[name] = nil
@@ -199,8 +204,10 @@ import Testing
   /// A reimage resumes after the host has lost its pool and network.
   private var reimagePlan: (spec: ClusterSpec, plan: Plan) {
     var observed = Samples.complete()
-    observed.only.domains[4].mark?.pending = [.reimage]
-    (observed.only.networks, observed.only.pools, observed.only.poolContents) = ([], [], nil)
+    observed.only.domains[4].metadata?.pending = [.reimage]
+    observed.only.networks = []
+    observed.only.pools = []
+    observed.only.poolContents = nil
     observed.nodes = [:]
     return (Samples.spec, Planner(Samples.wanted(), observed: observed).plan())
   }
@@ -237,7 +244,7 @@ import Testing
     var observed = Samples.complete(wanted).recordingWipe(of: lost)
     for name in lost { wanted.keys.hosts[name]?.generation = 2 }
     for index in observed.only.domains.indices { observed.only.domains[index].state = .shutoff }
-    observed.only.domains[4].mark?.pending = [.reactivation]
+    observed.only.domains[4].metadata?.pending = [.reactivation]
     observed.nodes = [:]
     return (spec, Planner(wanted, observed: observed, Request(.repair())).plan())
   }
@@ -249,9 +256,10 @@ import Testing
       id: id, node: Samples.name("lxb009"), generation: 1, purpose: "system disk",
       volume: VolumeRecord(
         name: id.name, capacity: .gibibytes(1), allocation: .gibibytes(1), modified: nil))
-    var (resized, failed) = (Samples.wanted(), Samples.complete())
+    var resized = Samples.wanted()
+    var failed = Samples.complete()
     resized.spec.nodes[5].size.memory = .gibibytes(9)
-    failed.only.domains[4].mark?.pending = [.rejoin, .disks, .reactivation]
+    failed.only.domains[4].metadata?.pending = [.rejoin, .disks, .reactivation]
     for index in [1, 4] {
       failed.only.domains[index].state = .shutoff
       failed.nodes[Samples.spec.nodes[index].name] = nil
@@ -263,11 +271,12 @@ import Testing
     copy.recipients = [Samples.name("lxzk02")]
     let mesos = [copy, Problem(.agentGone, on: Samples.name("lxb001"), seen: "", .reregister)]
     var unfinished = Samples.complete()
-    unfinished.only.domains[4].mark?.pending = [.installation]
+    unfinished.only.domains[4].metadata?.pending = [.installation]
     var full = Samples.complete()
     full.only.keptDisks = [kept]
     full.only.snapshots = full.domains.map { .init(domain: $0.uuid, name: "a", made: 1, disks: []) }
-    var (lost, poolless) = (Samples.complete(), full)
+    var lost = Samples.complete()
+    var poolless = full
     lost.only.domains.remove(at: 3)
     lost.only.poolContents?.volumes.removeAll { $0.hasPrefix("lxzk03") }
     lost.nodes = [:]
@@ -306,15 +315,16 @@ import Testing
     var paused = complete
     for index in paused.only.domains.indices {
       paused.only.domains[index].state = .paused
-      paused.only.domains[index].mark?.pending = [.disks, .reactivation]
+      paused.only.domains[index].metadata?.pending = [.disks, .reactivation]
     }
-    (paused.nodes, paused.only.networks, paused.only.pools, paused.only.poolContents) = (
-      [:], [], [], nil
-    )
-    paused.only.domains[4].mark?.parts[.attributes] = "rack:r1"
-    paused.only.domains[4].mark?.pending.insert(.recovery)
+    paused.nodes = [:]
+    paused.only.networks = []
+    paused.only.pools = []
+    paused.only.poolContents = nil
+    paused.only.domains[4].metadata?.parts[.attributes] = "rack:r1"
+    paused.only.domains[4].metadata?.pending.insert(.recovery)
     var drained = complete
-    drained.only.domains[4].mark?.pending = [.reactivation]
+    drained.only.domains[4].metadata?.pending = [.reactivation]
     let problems = [Problem.Resolution.stepClock, .resync, .repairEpoch].map {
       Problem(.unhealthy, on: Samples.name("lxzk01"), seen: "", $0)
     }
@@ -404,7 +414,8 @@ import Testing
 
   @Test func stepsThatWaitForEachOtherAreARefusalThatNamesTheCircle() throws {
     let node = Samples.name("lxb001")
-    let (machine, reachable) = (StepID(.machine, node), StepID(.reachable, node))
+    let machine = StepID(.machine, node)
+    let reachable = StepID(.reachable, node)
     let circle = plan([
       (StepID(.network), [], []), (StepID(.time, node), [reachable], []),
       (machine, [StepID(.network)], [reachable]), (reachable, [machine], []),

@@ -42,7 +42,7 @@ import Testing
   }
 
   @Test func obsoleteOptionsAreAcceptedAndNotShown() async throws {
-    try await Executable.inFolder { tool in
+    try await Executable.inDirectory { tool in
       #expect(try await tool.run("config", "show", "-v").succeeded)
       let help = try await tool.run("dcos-cli", "--help").standardOutput
       #expect(help.contains("--config") && !help.contains("--lock-timeout"))

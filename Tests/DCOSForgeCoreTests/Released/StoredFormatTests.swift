@@ -33,7 +33,7 @@ private struct StoredCluster: Sendable {
   let cluster = SimulatedCluster(seed: 33)
   let scratch: Scratch
   let record: Record
-  let folder: StateDirectory
+  let directory: StateDirectory
   var spec: ClusterSpec
   private let genconf: GenconfFiles
 
@@ -41,8 +41,8 @@ private struct StoredCluster: Sendable {
     scratch = try Scratch()
     record = try JSONDecoder().decode(Record.self, from: Data(try release.bytes("stored.json")))
     (spec, genconf) = try release.inputs()
-    folder = try StateDirectory(root: scratch.file("state"), cluster: spec.name)
-    try release.fill(folder, keys: record.keys, journal: "journal.ndjson")
+    directory = try StateDirectory(root: scratch.file("state"), cluster: spec.name)
+    try release.fill(directory, keys: record.keys, journal: "journal.ndjson")
     try makeMachines()
     try #require(try up() == .success)
     let installer = "installer \(Blueprint.short(try wanted().installer.sum.description))"
@@ -56,7 +56,7 @@ private struct StoredCluster: Sendable {
 
   func wanted() throws -> WantedCluster {
     var wanted = Samples.wanted(spec)
-    wanted.keys = try folder.keys(for: spec).all
+    wanted.keys = try directory.keys(for: spec).all
     wanted.image.sum = try #require(SHA256Sum(record.base.dropFirst("base-".count).prefix(64)))
     wanted.genconf = genconf
     wanted.isFromFile = true
@@ -76,12 +76,15 @@ private struct StoredCluster: Sendable {
 
   /// Defines and starts the machines under their stored names, UUIDs and marks.
   private func makeMachines() throws {
-    let (record, cluster) = (record, cluster)
+    let record = record
+    let cluster = cluster
     for pool in record.dataPools ?? [] {
       cluster.plantForeign(pool: PoolDefinition(name: pool.name, uuid: pool.uuid, path: pool.path))
     }
     try run { wanted, _ in
-      let (hypervisor, blueprint, pool) = (cluster.hypervisor, Blueprint(wanted), record.pool.name)
+      let hypervisor = cluster.hypervisor
+      let blueprint = Blueprint(wanted)
+      let pool = record.pool.name
       var network = try #require(blueprint.network)
       network.uuid = record.network
       try await hypervisor.ensureNetwork(network)
@@ -94,11 +97,14 @@ private struct StoredCluster: Sendable {
         ) { _ in }
       }
       for stored in record.domains {
-        let mark = try #require(DomainXML.mark(in: stored.mark.joined(separator: "\n")))
-        let node = try #require(wanted.spec.node(mark.node))
+        let metadata = try #require(DomainXML.metadata(in: stored.mark.joined(separator: "\n")))
+        let node = try #require(wanted.spec.node(metadata.node))
         var domain = blueprint.domain(node, on: HypervisorSpec(), usesKVM: true)
-        (domain.name, domain.uuid, domain.mark) = (stored.name, stored.uuid, mark)
-        (domain.diskVolume, domain.seedVolume) = (stored.disk, stored.seed)
+        domain.name = stored.name
+        domain.uuid = stored.uuid
+        domain.metadata = metadata
+        domain.diskVolume = stored.disk
+        domain.seedVolume = stored.seed
         domain.consoleVolume = stored.console
         for data in stored.data ?? [] {
           try await hypervisor.createVolume(Self.volume(data.name), in: data.pool)
@@ -151,7 +157,7 @@ private struct StoredCluster: Sendable {
     let stored = try StoredCluster(release)
     let plan = try stored.plan()
     #expect(plan.refusals == [] && !plan.hasChanges && plan.warnings == [])
-    var reader = JournalReader(path: stored.folder.journalPath)
+    var reader = JournalReader(path: stored.directory.journalPath)
     #expect(try reader.next().count > 50 && reader.unreadable == 0)
     #expect(try stored.run { try await Repair($0, context: $1).problems() } == [])
   }
@@ -252,8 +258,8 @@ private struct StoredCluster: Sendable {
     let before = stored.volumes
     let report = try stored.run { wanted, context in
       let delegate = Unattended(renewKeys: { (generations) throws(ForgeError) in
-        try stored.folder.retire(generations)
-        return try stored.folder.keys(for: wanted.spec).all
+        try stored.directory.retire(generations)
+        return try stored.directory.keys(for: wanted.spec).all
       })
       let request = Request(.wipe([wanted.spec.nodes[2].name], .cluster(until: .health)))
       return try await Workflow(request, wanted, context: context).run(delegate: delegate)
@@ -269,7 +275,8 @@ private struct StoredCluster: Sendable {
   @Test(arguments: Release.all)
   func aRetiredAgentReturnsWithItsDisks(_ release: Release) throws {
     var stored = try StoredCluster(release)
-    let (agent, line) = (stored.agent, stored.spec.nodes.removeLast())
+    let agent = stored.agent
+    let line = stored.spec.nodes.removeLast()
     #expect(try stored.up() == .success && stored.cluster.state.domains[agent.uuid] == nil)
     let kept = try stored.run { try await KeptDisks($0.spec, context: $1).list().disks }
     #expect(Set(kept.map(\.id.name)) == Set([agent.disk] + (agent.data ?? []).map(\.name)))

@@ -17,14 +17,15 @@ import Testing
 @Suite(.limited(.cpu)) struct StoredImportTests {
   @Test(arguments: Release.importing)
   func theStateDirectoryOpens(_ release: Release) throws {
-    let (spec, scratch) = (try release.importedSpec(), try Scratch())
-    let folder = try StateDirectory(root: scratch.file("state"), cluster: spec.name)
+    let spec = try release.importedSpec()
+    let scratch = try Scratch()
+    let directory = try StateDirectory(root: scratch.file("state"), cluster: spec.name)
     let keys = try JSONDecoder().decode(
       [String: [String]].self, from: Data(try release.bytes("imported/keys.json")))
-    try release.fill(folder, keys: keys, journal: "imported/journal.ndjson")
-    let key = try folder.readKeys(for: spec).user.privateKeyFile.split(separator: "\n")
+    try release.fill(directory, keys: keys, journal: "imported/journal.ndjson")
+    let key = try directory.readKeys(for: spec).user.privateKeyFile.split(separator: "\n")
     #expect(key.dropFirst().dropLast().map(String.init) == keys["id_ed25519"])
-    let history = try folder.history()
+    let history = try directory.history()
     #expect(history.gaps == [])
     #expect(history.runs.map { $0.records.map(\.step.id.kind) } == [[.adopt, .adopt]])
   }

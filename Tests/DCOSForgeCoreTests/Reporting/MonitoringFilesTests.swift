@@ -12,7 +12,7 @@ import Testing
 
 /// The files of `docs/monitoring` use the metrics that there are, and each of them.
 @Suite(.limited(.cpu)) struct MonitoringFilesTests {
-  private static let folder = ProjectTree.root + "/docs/monitoring/"
+  private static let directory = ProjectTree.root + "/docs/monitoring/"
 
   /// The names of metrics in a text.
   private static func metrics(in text: String) -> Set<String> {
@@ -28,20 +28,19 @@ import Testing
 
   @Test(arguments: ["alerts.yaml", "dashboard.json"])
   func everyMetricIsUsedAndNoOther(_ name: String) throws {
-    let text = try String(contentsOfFile: Self.folder + name, encoding: .utf8)
+    let text = try String(contentsOfFile: Self.directory + name, encoding: .utf8)
     #expect(try Self.metrics(in: text) == Self.metrics(in: Self.printed()))
   }
 
   @Test func everyVerdictThatIsAskedForExists() throws {
-    let (alerts, printed) = (
-      try String(contentsOfFile: Self.folder + "alerts.yaml", encoding: .utf8), try Self.printed()
-    )
+    let alerts = try String(contentsOfFile: Self.directory + "alerts.yaml", encoding: .utf8)
+    let printed = try Self.printed()
     let asked = alerts.matches(of: /verdict="[a-z]+"/).map { String($0.output) }
     #expect(asked.count == 3 && asked.allSatisfy(printed.contains))
   }
 
   @Test func theDashboardIsJSON() throws {
-    let data = try Data(contentsOf: URL(filePath: Self.folder + "dashboard.json"))
+    let data = try Data(contentsOf: URL(filePath: Self.directory + "dashboard.json"))
     let dashboard = try #require(
       try JSONSerialization.jsonObject(with: data) as? [String: Any])
     #expect((dashboard["panels"] as? [Any])?.count == 9)

@@ -23,7 +23,7 @@ import Testing
     let redacted = Redaction().text(text)
     #expect(text.contains(secret))
     #expect(!redacted.contains(secret), "\(redacted)")
-    #expect(redacted.contains(Redaction.mark) || redacted.contains(Redaction.keyMark))
+    #expect(redacted.contains(Redaction.placeholder) || redacted.contains(Redaction.keyPlaceholder))
     #expect(
       redacted.split(separator: "\n").count == text.split(separator: "\n").count, "\(redacted)")
   }
@@ -78,7 +78,8 @@ import Testing
       for last in lines[first...].indices {
         let part = ["some words."] + lines[first...last] + ["an end."]
         let text = part.map { head + $0 }.joined(separator: "\n")
-        var (redactor, stream) = (LogRedactor(Redaction()), Redaction.Stream(Redaction()))
+        var redactor = LogRedactor(Redaction())
+        var stream = Redaction.Stream(Redaction())
         let shown = [
           Redaction().text(text), stream.texts([text])[0],
           redactor.redacted(part.map { Self.entry(head + $0) }).map(\.message)
@@ -120,14 +121,14 @@ import Testing
       for text in ["\(form).", "x=\(form); y", "'\(form)' y", "A\(form)B."] {
         #expect(text.contains(form) && !redaction.text(text).contains(form.dropFirst()))
         // The first line of such a file shows itself.
-        let isKnown = !Redaction().text(text).contains(Redaction.mark)
+        let isKnown = !Redaction().text(text).contains(Redaction.placeholder)
         #expect(isKnown || form == Self.body[0])
       }
     }
     // Somewhere in a larger base64 text.
     for shift in 0..<3 {
       let text = base64([UInt8](repeating: 9, count: 5 + shift) + seed + [1, 2, 3])
-      #expect(redaction.text("blob \(text) end").contains(Redaction.mark), "\(shift)")
+      #expect(redaction.text("blob \(text) end").contains(Redaction.placeholder), "\(shift)")
       #expect(redaction.text("blob \(text) end").hasSuffix(" end"))
     }
     let other = try KeyPair.generate(comment: "other")

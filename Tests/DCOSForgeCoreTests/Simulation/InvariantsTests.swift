@@ -52,7 +52,8 @@ import Testing
     _ stage: Stage, wanted: WantedCluster = Samples.wanted(),
     receiving: @escaping @Sendable (Event) -> Bool = { _ in true }
   ) async throws {
-    let (cluster, invariants) = (stage.cluster, stage.invariants)
+    let cluster = stage.cluster
+    let invariants = stage.invariants
     let context = ForgeContext(
       hypervisors: Hypervisors(cluster.hypervisor), shell: cluster.shell, clock: cluster.clock,
       buildSeed: SimulatedCluster.buildSeed,
@@ -178,7 +179,7 @@ import Testing
     let event = try Self.agentInstallation(world)
     #expect(state.open(["seen"], world) == nil)
     let second = try uuid("lxzk02")
-    world.domains[second]?.record.mark?.awaitsProof = true
+    world.domains[second]?.record.metadata?.awaitsProof = true
     #expect(state.evaluate(event, world)?.hasSuffix("lxzk02 is marked as unverified") == true)
   }
 
@@ -240,7 +241,7 @@ import Testing
     state.changes = world.changes
     #expect(state.evaluate(event, world) == nil)
     let uuid = try uuid("lxb001")
-    world.domains[uuid]?.record.mark = nil
+    world.domains[uuid]?.record.metadata = nil
     #expect(
       state.evaluate(event, world) == "mark: lxb001 is modified, but is not a VM of this cluster")
   }
@@ -262,7 +263,8 @@ import Testing
     let node = try #require(Self.spec.nodes.last)
     let uuid = try uuid("lxb003")
     let text = try violation(on: stage, .wipe([node.name])) {
-      let (hypervisor, disk) = (stage.cluster.hypervisor, Self.blueprint.diskVolume(node))
+      let hypervisor = stage.cluster.hypervisor
+      let disk = Self.blueprint.diskVolume(node)
       try await hypervisor.destroyDomain(uuid: uuid)
       try await hypervisor.undefineDomain(uuid: uuid)
       try await hypervisor.deleteVolume(
@@ -311,9 +313,11 @@ import Testing
 
   @Test func bootingWhatDisksStandOnIsAViolation() throws {
     let stage = try complete()
-    let (node, uuid) = (Self.spec.nodes[5], try uuid(Self.spec.nodes[5].name.description))
+    let node = Self.spec.nodes[5]
+    let uuid = try uuid(Self.spec.nodes[5].name.description)
     var over = Self.blueprint.diskVolume(node)
-    (over.name, over.backing) = ("lxb003-2.qcow2", over.name)
+    over.backing = over.name
+    over.name = "lxb003-2.qcow2"
     stage.cluster.powerOff(node.name)
     let made = over
     stage.cluster.change { world in
@@ -346,7 +350,8 @@ import Testing
 
   @Test func takingASecondMasterBeforeTheFirstIsBackIsAViolation() throws {
     let stage = try complete()
-    let (first, second) = (try uuid("lxzk01"), try uuid("lxzk02"))
+    let first = try uuid("lxzk01")
+    let second = try uuid("lxzk02")
     let nodes = Set(["lxzk01", "lxzk02"].map { Samples.name($0) })
     let text = try violation(on: stage, .wipe(nodes)) {
       try await stage.cluster.hypervisor.destroyDomain(uuid: first)
@@ -358,7 +363,8 @@ import Testing
 
   @Test(arguments: ["ZooKeeper", "Mesos's log"])
   func erasingTheLastReplicaIsAViolation(store: String) throws {
-    let (stage, masters) = (try complete(), Self.spec.nodes(.master))
+    let stage = try complete()
+    let masters = Self.spec.nodes(.master)
     for name in masters.dropFirst().map(\.name) {
       stage.cluster.plant(store == "ZooKeeper" ? .zooKeeperCorrupt(name) : .replicaLost(name))
     }

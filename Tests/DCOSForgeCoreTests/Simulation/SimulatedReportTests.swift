@@ -170,7 +170,7 @@ import Testing
       #expect(prepared.failure(on: two)?.disposition == .retry)
       try await Cluster.bootstrap(cluster)
       let generation = GenerateRequest(
-        folder: "/root/dcos", installer: SimulatedCluster.checksum(of: Cluster.installer),
+        directory: "/root/dcos", installer: SimulatedCluster.checksum(of: Cluster.installer),
         inputs: "f")
       let report = try GenerateReport(
         try await Cluster.run(.generate(generation), 1, cluster), on: one)
@@ -199,7 +199,7 @@ import Testing
           content, to: "/root/dcos/\(name)", mode: 0o644, timeout: .seconds(60), progress: nil)
       }
       let generation = GenerateRequest(
-        folder: "/root/dcos", installer: SimulatedCluster.checksum(of: Cluster.installer),
+        directory: "/root/dcos", installer: SimulatedCluster.checksum(of: Cluster.installer),
         inputs: "f")
       return try GenerateReport(
         try await connection.run(.generate(generation), timeout: .seconds(900)), on: one)

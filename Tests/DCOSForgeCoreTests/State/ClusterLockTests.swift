@@ -14,39 +14,39 @@ import Testing
   private let holder = LockHolder(
     user: "alice", host: "desk", pid: 4711, command: "up", since: 1_772_442_764_125)
 
-  private func inFolder(_ body: (StateDirectory) async throws -> Void) async throws {
+  private func inDirectory(_ body: (StateDirectory) async throws -> Void) async throws {
     let root = FileManager.default.temporaryDirectory.path + "/dcosforge-lock-\(UUID())"
     defer { try? FileManager.default.removeItem(atPath: root) }
     try await body(try StateDirectory(root: root, cluster: "lab"))
   }
 
-  private func lock(_ folder: StateDirectory) async throws(ForgeError) -> ClusterLock {
-    try await ClusterLock(folder, holder: holder, until: clock.now, clock: clock)
+  private func lock(_ directory: StateDirectory) async throws(ForgeError) -> ClusterLock {
+    try await ClusterLock(directory, holder: holder, until: clock.now, clock: clock)
   }
 
   @Test func aSecondRunSeesWhoHoldsIt() async throws {
-    try await inFolder { folder in
-      let held = try await lock(folder)
+    try await inDirectory { directory in
+      let held = try await lock(directory)
       do {
-        try await lock(folder).release()
+        try await lock(directory).release()
         Issue.record("two runs have the lock")
       } catch {
         let error = try #require(error as? ForgeError)
-        #expect(error.category == .locked && error.subject == folder.path)
+        #expect(error.category == .locked && error.subject == directory.path)
         #expect(error.observed == "alice@desk, pid 4711, up since 2026-03-02T09:12:44.125Z")
       }
       held.release()
-      try await lock(folder).release()
+      try await lock(directory).release()
     }
   }
 
   @Test(.timeLimit(.minutes(5))) func aRunWaitsForTheLock() async throws {
-    try await inFolder { folder in
-      let held = try await lock(folder)
+    try await inDirectory { directory in
+      let held = try await lock(directory)
       let counting = CountingClock()
       async let second: Int = {
         let deadline = counting.now.advanced(by: .seconds(3600))
-        try await ClusterLock(folder, holder: holder, until: deadline, clock: counting).release()
+        try await ClusterLock(directory, holder: holder, until: deadline, clock: counting).release()
         return counting.sleepCount
       }()
       _ = await eventually { counting.sleepCount > 0 }
@@ -58,11 +58,11 @@ import Testing
   /// Of two files that exist; one that is gone may share its origin with a later one, but nobody
   /// holds it.
   @Test func theOriginIsTheLocksOwn() async throws {
-    try await inFolder { one in
-      try await inFolder { other in
+    try await inDirectory { one in
+      try await inDirectory { other in
         var origins: [String] = []
-        for folder in [one, other, one, other] {
-          let lock = try await lock(folder)
+        for directory in [one, other, one, other] {
+          let lock = try await lock(directory)
           origins.append(lock.origin)
           lock.release()
         }

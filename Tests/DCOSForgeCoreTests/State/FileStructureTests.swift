@@ -40,7 +40,7 @@ import Testing
   {
     for (name, text) in files { try Data(text.utf8).write(to: URL(filePath: scratch.file(name))) }
     _ = try await LocalProgram.run(
-      ["/bin/tar", options, "archive"] + files.keys.sorted(), folder: scratch.path)
+      ["/bin/tar", options, "archive"] + files.keys.sorted(), directory: scratch.path)
     return Array(try Data(contentsOf: URL(filePath: scratch.file("archive"))))
   }
 
@@ -118,7 +118,7 @@ import Testing
     _ = try await archive()
     _ = try await LocalProgram.run(
       ["/bin/tar", "-cf", "repacked", "--transform=s,^,\(parent)/,", "manifest.json"],
-      folder: scratch.path)
+      directory: scratch.path)
     let bytes = try Data(contentsOf: URL(filePath: scratch.file("repacked")))
     let found = try await fetch(bytes, as: .nginxArchive)
     #expect((found.damage == nil) == (parent == "."))
@@ -170,7 +170,8 @@ import Testing
     async throws -> [String]
   {
     var spec = Samples.spec
-    (spec.image.kernel, spec.image.initrd) = (scratch.file("kernel"), scratch.file("initrd"))
+    spec.image.kernel = scratch.file("kernel")
+    spec.image.initrd = scratch.file("initrd")
     spec.hypervisors[0].uri = "qemu:///system"
     try Data(kernel).write(to: URL(filePath: scratch.file("kernel")))
     try Data(initrd).write(to: URL(filePath: scratch.file("initrd")))
@@ -202,7 +203,8 @@ import Testing
     kernel[0x1F5] = 1
     try Data(kernel).write(to: URL(filePath: scratch.file("kernel")))
     var spec = Samples.spec
-    (spec.image.kernel, spec.image.initrd) = (scratch.file("kernel"), scratch.file("initrd"))
+    spec.image.kernel = scratch.file("kernel")
+    spec.image.initrd = scratch.file("initrd")
     spec.hypervisors[0].uri = "qemu:///system"
     let summaries = await BootFiles.faults(of: spec).map(\.summary)
     #expect(summaries == ["image.kernel is truncated", "image.initrd was not found"])

@@ -10,18 +10,19 @@ import Testing
   /// A file without an end is refused when the limit is reached, not after it was read whole.
   @Test func aFileThatIsTooLargeIsNotRead() throws {
     let files = FileManager.default
-    let folder = files.temporaryDirectory.path + "/genconf-\(UUID())"
-    try files.createDirectory(atPath: folder, withIntermediateDirectories: true)
-    defer { try? files.removeItem(atPath: folder) }
+    let directory = files.temporaryDirectory.path + "/genconf-\(UUID())"
+    try files.createDirectory(atPath: directory, withIntermediateDirectories: true)
+    defer { try? files.removeItem(atPath: directory) }
     try "cluster_name: x\n".write(
-      toFile: folder + "/config.yaml", atomically: true, encoding: .utf8)
-    let detect = folder + "/ip-detect"
+      toFile: directory + "/config.yaml", atomically: true, encoding: .utf8)
+    let detect = directory + "/ip-detect"
     #expect(files.createFile(atPath: detect, contents: Data(count: GenconfDirectory.sizeLimit)))
     #expect(
-      try GenconfDirectory(path: folder).read().ipDetect.utf8.count == GenconfDirectory.sizeLimit)
+      try GenconfDirectory(path: directory).read().ipDetect.utf8.count == GenconfDirectory.sizeLimit
+    )
     try files.removeItem(atPath: detect)
     try files.createSymbolicLink(atPath: detect, withDestinationPath: "/dev/zero")
-    let error = #expect(throws: ForgeError.self) { try GenconfDirectory(path: folder).read() }
+    let error = #expect(throws: ForgeError.self) { try GenconfDirectory(path: directory).read() }
     #expect(error?.subject == detect)
     #expect(error?.advice == "it must be a regular file of at most 16 MiB")
   }

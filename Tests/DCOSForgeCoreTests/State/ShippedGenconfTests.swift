@@ -9,10 +9,10 @@ import Testing
 
 /// The shipped `genconf`.
 @Suite(.limited(.cpu)) struct ShippedGenconfTests {
-  static let folder = URL(fileURLWithPath: ProjectTree.root + "/genconf")
+  static let directory = URL(fileURLWithPath: ProjectTree.root + "/genconf")
 
   @Test func theGeneratorCanReadIt() throws {
-    let bytes = Array(try Data(contentsOf: Self.folder.appendingPathComponent("cluster.yaml")))
+    let bytes = Array(try Data(contentsOf: Self.directory.appendingPathComponent("cluster.yaml")))
     // The installer's image has no locale: anything but ASCII crashes it, comments included.
     #expect(bytes.allSatisfy { $0 < 0x80 })
     let text = String(decoding: bytes, as: UTF8.self)
@@ -23,7 +23,7 @@ import Testing
 
   /// Every release takes it, and nothing is to be said against it.
   @Test func everySupportedReleaseAcceptsIt() throws {
-    let contents = try GenconfDirectory(path: Self.folder.path).contents()
+    let contents = try GenconfDirectory(path: Self.directory.path).contents()
     for version in Self.releases {
       let evaluated = EvaluatedGenconf(
         config: contents.config, file: contents.configPath, contents: contents.asInstallerSees,
@@ -40,7 +40,7 @@ import Testing
 
   @Test func ipDetectAsksForTheRouteToTheFirstMaster() throws {
     let text = try String(
-      contentsOf: Self.folder.appendingPathComponent("ip-detect"), encoding: .utf8)
+      contentsOf: Self.directory.appendingPathComponent("ip-detect"), encoding: .utf8)
     let first = try #require(Samples.spec.nodes(.master).first)
     #expect(text.contains("\npeer=\(first.address)\n"))
   }

@@ -15,16 +15,16 @@ import Testing
   private let spec = Samples.spec
   private var node: NodeName { spec.nodes[0].name }
 
-  private func folder(_ scratch: Scratch) throws -> StateDirectory {
+  private func directory(_ scratch: Scratch) throws -> StateDirectory {
     try StateDirectory(root: scratch.path, cluster: spec.name)
   }
 
   @Test func aWipedNodeHasAnotherKeyAndTheOthersTheirs() throws {
     let scratch = try Scratch()
-    let folder = try folder(scratch)
-    let before = try folder.keys(for: spec).all.hosts
-    try folder.retire([node: 0])
-    let after = try folder.keys(for: spec).all.hosts
+    let directory = try directory(scratch)
+    let before = try directory.keys(for: spec).all.hosts
+    try directory.retire([node: 0])
+    let after = try directory.keys(for: spec).all.hosts
     #expect(before[node]?.generation == 1 && after[node]?.generation == 2)
     #expect(before[node]?.key != after[node]?.key)
     for other in spec.nodes.dropFirst() { #expect(before[other.name] == after[other.name]) }
@@ -35,9 +35,9 @@ import Testing
     func open(_ uri: String, host: String) throws -> StateDirectory {
       var spec = spec
       spec.hypervisors[0].uri = uri
-      let folder = try folder(scratch)
-      if try !folder.unrecorded(of: spec).isEmpty { try folder.record([uri: host], of: spec) }
-      return try folder.selecting(spec)
+      let directory = try directory(scratch)
+      if try !directory.unrecorded(of: spec).isEmpty { try directory.record([uri: host], of: spec) }
+      return try directory.selecting(spec)
     }
     let first = try open("qemu:///system", host: "a")
     let second = try open("qemu+ssh://b/system", host: "b")
@@ -61,7 +61,8 @@ import Testing
 
   @Test func theCopyOfACheckProgramLiesOutsideItsDirectory() throws {
     let scratch = try Scratch()
-    let (directory, path) = (scratch.file("check_bins"), scratch.file("check_bins/disk"))
+    let directory = scratch.file("check_bins")
+    let path = scratch.file("check_bins/disk")
     try FileManager.default.createDirectory(atPath: directory, withIntermediateDirectories: true)
     try Data([1]).write(to: URL(fileURLWithPath: path))
     #expect(try NumberedCopy.keep(path, unlessItIs: nil) == "\(directory).disk.~1~")
@@ -70,37 +71,38 @@ import Testing
   /// A machine may stand that this folder never made: the next one must be another all the same.
   @Test func theCountGoesPastWhatStands() throws {
     let scratch = try Scratch()
-    let folder = try folder(scratch)
-    try folder.retire([node: 6])
-    #expect(try folder.keys(for: spec).all.hosts[node]?.generation == 7)
+    let directory = try directory(scratch)
+    try directory.retire([node: 6])
+    #expect(try directory.keys(for: spec).all.hosts[node]?.generation == 7)
   }
 
   /// What is taken over is what `retire` would have written; here too the count comes last.
   @Test func anAdoptedKeyIsThereBeforeItsCount() throws {
     let scratch = try Scratch()
-    let (folder, pair) = (try folder(scratch), try KeyPair.generate(comment: "lxcm02"))
-    let before = try folder.keys(for: spec).all.hosts
-    let obstacle = "\(folder.path)/hosts/\(node)-3"
+    let directory = try directory(scratch)
+    let pair = try KeyPair.generate(comment: "lxcm02")
+    let before = try directory.keys(for: spec).all.hosts
+    let obstacle = "\(directory.path)/hosts/\(node)-3"
     try FileManager.default.createDirectory(
       atPath: obstacle + "/x", withIntermediateDirectories: true)
-    #expect(throws: ForgeError.self) { try folder.adopt(pair, of: node, generation: 3) }
-    #expect(try folder.keys(for: spec).all.hosts == before)
+    #expect(throws: ForgeError.self) { try directory.adopt(pair, of: node, generation: 3) }
+    #expect(try directory.keys(for: spec).all.hosts == before)
     try FileManager.default.removeItem(atPath: obstacle)
-    try folder.adopt(pair, of: node, generation: 3)
-    let host = try folder.keys(for: spec).all.hosts[node]
+    try directory.adopt(pair, of: node, generation: 3)
+    let host = try directory.keys(for: spec).all.hosts[node]
     #expect(host?.generation == 3 && host?.key.privateText == pair.privateKeyFile)
     for file in ["\(node)-3", "\(node).generation"] {
       let attributes = try FileManager.default.attributesOfItem(
-        atPath: "\(folder.path)/hosts/\(file)")
+        atPath: "\(directory.path)/hosts/\(file)")
       #expect(attributes[.posixPermissions] as? Int == 0o600)
     }
   }
 
   @Test func aFolderThatIsFullOrReadOnlyIsStillRead() throws {
     let scratch = try Scratch()
-    let first = try folder(scratch).keys(for: spec).all.hosts
+    let first = try directory(scratch).keys(for: spec).all.hosts
     let before = try stamps(scratch.path)
-    #expect(try folder(scratch).keys(for: spec).all.hosts == first)
+    #expect(try directory(scratch).keys(for: spec).all.hosts == first)
     #expect(try stamps(scratch.path) == before)
   }
 
@@ -123,14 +125,14 @@ import Testing
 
   @Test func aFolderThatOthersMayChangeIsRefused() throws {
     let scratch = try Scratch()
-    let path = try folder(scratch).path
-    try folder(scratch).make()
+    let path = try directory(scratch).path
+    try directory(scratch).make()
     #expect(unsafe chmod(path, 0o770) == 0)
-    let error = #expect(throws: ForgeError.self) { try folder(scratch) }
+    let error = #expect(throws: ForgeError.self) { try directory(scratch) }
     #expect(error?.advice == "chmod 700 \(path)")
     #expect(unsafe chmod(path, 0o700) == 0)
     #expect(unsafe rename(path, path + "-real") == 0 && symlink(path + "-real", path) == 0)
-    #expect(throws: ForgeError.self) { try folder(scratch) }
+    #expect(throws: ForgeError.self) { try directory(scratch) }
   }
 
   /// Whoever may rename a folder above puts another one in the place of ours.
@@ -139,20 +141,20 @@ import Testing
   @Test(arguments: [(0o777, false), (0o1777, true), (0o755, true)])
   func aFolderAboveThatOthersMayChangeIsRefused(_ mode: Int, _ isGood: Bool) throws {
     let scratch = try Scratch()
-    _ = try folder(scratch).keys(for: spec)
+    _ = try directory(scratch).keys(for: spec)
     #expect(unsafe chmod(scratch.path, mode_t(mode)) == 0)
     defer { unsafe chmod(scratch.path, 0o700) }
     if isGood {
-      _ = try folder(scratch)
+      _ = try directory(scratch)
     } else {
-      let error = #expect(throws: ForgeError.self) { try folder(scratch) }
+      let error = #expect(throws: ForgeError.self) { try directory(scratch) }
       #expect(error?.advice == "chmod go-w \(scratch.path)")
     }
   }
 
   @Test func readingMakesNothing() throws {
     let scratch = try Scratch()
-    let keys = try folder(scratch).readKeys(for: spec).all
+    let keys = try directory(scratch).readKeys(for: spec).all
     #expect(keys.hosts.count == spec.nodes.count)
     #expect(try FileManager.default.subpathsOfDirectory(atPath: scratch.path) == [])
     #expect(throws: ForgeError.self) { try StateDirectory(root: "", cluster: spec.name) }
@@ -164,25 +166,25 @@ import Testing
   ])
   func aGarbledCountCostsItsNode(_ text: String) throws {
     let scratch = try Scratch()
-    let folder = try folder(scratch)
-    let before = try folder.keys(for: spec).all.hosts
-    let path = "\(folder.path)/hosts/\(node).generation"
+    let directory = try directory(scratch)
+    let before = try directory.keys(for: spec).all.hosts
+    let path = "\(directory.path)/hosts/\(node).generation"
     try PrivateFile.write(text.utf8, to: path)
-    for keys in [try folder.keys(for: spec).all, try folder.readKeys(for: spec).all] {
+    for keys in [try directory.keys(for: spec).all, try directory.readKeys(for: spec).all] {
       #expect(keys.faults.keys.map(\.self) == [node])
       #expect(keys.faults[node]?.subject == path)
       #expect(keys.faults[node]?.advice.hasSuffix("dcosforge adopt") == true)
       #expect(keys.hosts == before.filter { $0.key != node })
     }
-    #expect(throws: ForgeError.self) { try folder.retire([node: 1]) }
-    try folder.removeGarbled(of: spec.nodes)
-    #expect(try folder.keys(for: spec).all.hosts == before)
+    #expect(throws: ForgeError.self) { try directory.retire([node: 1]) }
+    try directory.removeGarbled(of: spec.nodes)
+    #expect(try directory.keys(for: spec).all.hosts == before)
   }
 
   @Test func aNodeIsNotMadeWithoutEnd() throws {
     let scratch = try Scratch()
     let error = #expect(throws: ForgeError.self) {
-      try folder(scratch).retire([node: OwnershipMark.generations.upperBound])
+      try directory(scratch).retire([node: VMMetadata.generations.upperBound])
     }
     #expect(error?.category == .refused)
   }
@@ -204,50 +206,50 @@ import Testing
   /// would.
   @Test func theKeyIsThereBeforeTheCount() throws {
     let scratch = try Scratch()
-    let folder = try folder(scratch)
-    let before = try folder.keys(for: spec).all.hosts
-    let obstacle = "\(folder.path)/hosts/\(node)-2"
+    let directory = try directory(scratch)
+    let before = try directory.keys(for: spec).all.hosts
+    let obstacle = "\(directory.path)/hosts/\(node)-2"
     try FileManager.default.createDirectory(
       atPath: obstacle + "/x", withIntermediateDirectories: true)
-    #expect(throws: ForgeError.self) { try folder.retire([node: 0]) }
-    #expect(try folder.keys(for: spec).all.hosts == before)
+    #expect(throws: ForgeError.self) { try directory.retire([node: 0]) }
+    #expect(try directory.keys(for: spec).all.hosts == before)
     try FileManager.default.removeItem(atPath: obstacle)
-    try folder.retire([node: 0])
-    #expect(try folder.keys(for: spec).all.hosts[node]?.generation == 2)
+    try directory.retire([node: 0])
+    #expect(try directory.keys(for: spec).all.hosts[node]?.generation == 2)
   }
   @Test func allNodesOfAWipeCountOrNone() throws {
     let scratch = try Scratch()
-    let folder = try folder(scratch)
-    let before = try folder.keys(for: spec).all.hosts
+    let directory = try directory(scratch)
+    let before = try directory.keys(for: spec).all.hosts
     let names = spec.nodes.prefix(3).map(\.name).sorted()
     let both = [names[0]: 1, names[1]: 1]
     func generations() throws -> [Int?] {
-      let hosts = try folder.keys(for: spec).all.hosts
+      let hosts = try directory.keys(for: spec).all.hosts
       return names.map { hosts[$0]?.generation }
     }
-    let decision = "\(folder.path)/hosts/decided"
+    let decision = "\(directory.path)/hosts/decided"
     try FileManager.default.createDirectory(
       atPath: decision + "/x", withIntermediateDirectories: true)
-    #expect(throws: ForgeError.self) { try folder.retire(both) }
+    #expect(throws: ForgeError.self) { try directory.retire(both) }
     try FileManager.default.removeItem(atPath: decision)
-    #expect(try folder.keys(for: spec).all.hosts == before)
+    #expect(try directory.keys(for: spec).all.hosts == before)
 
     // What a kill right after the decision leaves.
     try PrivateFile.write("\(names[0]) 2\n\(names[1]) 2\n".utf8, to: decision)
     #expect(try generations() == [2, 2, 1])
-    try folder.retire([names[2]: 4])
+    try directory.retire([names[2]: 4])
     #expect(try generations() == [2, 2, 5])
     #expect(!FileManager.default.fileExists(atPath: decision))
   }
   @Test func wipesThatAreDecidedAtOnceAllCount() async throws {
     let scratch = try Scratch()
-    let folder = try folder(scratch)
+    let directory = try directory(scratch)
     let names = spec.nodes.map(\.name)
     try await withThrowingTaskGroup(of: Void.self) { group in
-      for name in names { group.addTask { try folder.retire([name: 2]) } }
+      for name in names { group.addTask { try directory.retire([name: 2]) } }
       try await group.waitForAll()
     }
-    let hosts = try folder.keys(for: spec).all.hosts
+    let hosts = try directory.keys(for: spec).all.hosts
     #expect(names.map { hosts[$0]?.generation } == names.map { _ in 3 })
   }
 }

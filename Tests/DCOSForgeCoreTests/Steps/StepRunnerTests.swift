@@ -14,7 +14,8 @@ import Testing
 
 @Suite(.limited(.cpu)) struct StepRunnerTests {
   private static func runner(on cluster: SimulatedCluster) -> StepRunner {
-    let (wanted, context) = (Samples.wanted(), cluster.context())
+    let wanted = Samples.wanted()
+    let context = cluster.context()
     return StepRunner(
       Plan(steps: []), blueprint: Blueprint(wanted), context: context,
       connections: NodeConnections(wanted.spec, keys: wanted.keys, shell: context.shell),
@@ -80,7 +81,8 @@ import Testing
   @Test func aStepRequiresTheProducerOfItsInput() throws {
     func requirements(of kind: StepKind) -> Set<StepKind> {
       // Kinds may form a cycle through different nodes.
-      var (found, waits) = (Set<StepKind>(), kind.row.requires)
+      var found = Set<StepKind>()
+      var waits = kind.row.requires
       while let wait = waits.popLast() {
         switch wait {
         case .step(let other), .all(let other, of: _):

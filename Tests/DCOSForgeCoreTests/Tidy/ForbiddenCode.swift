@@ -56,51 +56,58 @@ extension ForbiddenCode {
     covers: { $0.isUnder("Sources") },
     exceptions: [
       Exception(
-        core + "Engine/SystemClock.swift", "ContinuousClock", "SuspendingClock", "Date.now",
+        core + "Operations/Engine/SystemClock.swift", "ContinuousClock", "SuspendingClock",
+        "Date.now",
         because: "the real clocks behind the port"),
       Exception(
-        core + "Libvirt/LibvirtHypervisor+Storage.swift", "Thread.sleep",
+        core + "Adapters/Libvirt/LibvirtHypervisor+Storage.swift", "Thread.sleep",
         because: "libvirt's calls block, on a queue of their own"),
       Exception(
-        core + "Libvirt/LibvirtConnection.swift", "Task.sleep",
+        core + "Adapters/Libvirt/LibvirtConnection.swift", "Task.sleep",
         because: "a console's stream does not say when there is something"),
       Exception(
-        core + "Libvirt/LibvirtConnection.swift", "ContinuousClock",
+        core + "Adapters/Libvirt/LibvirtConnection.swift", "ContinuousClock",
         because: "libvirtd restarts in real time"),
       Exception(
-        core + "Libvirt/HostLink.swift", "Task {", "Task<",
+        core + "Adapters/Libvirt/HostLink.swift", "Task {", "Task<",
         because: "many wait for one login, and a cancelled run gives its lease back"),
       Exception(
-        core + "Libvirt/HostLink.swift", "ContinuousClock",
+        core + "Adapters/Libvirt/HostLink.swift", "ContinuousClock",
         because: "sshd's penalties run down in real time"),
       Exception(
-        core + "SSH/RefusedLogins.swift", "ContinuousClock", "Task.sleep",
+        core + "Adapters/SSH/RefusedLogins.swift", "ContinuousClock", "Task.sleep",
         because: "sshd's penalties run down in real time"),
       Exception(
-        core + "Libvirt/Limited.swift", "Task {", "Task.sleep",
+        core + "Adapters/Libvirt/Limited.swift", "Task {", "Task.sleep",
         because: "a child would be awaited, and nothing ends a call of libvirt"),
       Exception(
-        core + "Libvirt/QueueExecutor.swift", "DispatchQueue",
+        core + "Adapters/Libvirt/QueueExecutor.swift", "DispatchQueue",
         because: "libvirt's calls block, on a queue of their own"),
       Exception(
-        core + "State/Blocking.swift", "DispatchQueue", because: "reading a large file blocks"),
+        core + "Adapters/State/Blocking.swift", "DispatchQueue",
+        because: "reading a large file blocks"),
       Exception(
-        core + "SSH/SSHShell.swift", "Task {", because: "a cancellation handler is synchronous"),
+        core + "Adapters/SSH/SSHShell.swift", "Task {",
+        because: "a cancellation handler is synchronous"),
       Exception(
-        core + "SSH/SSHConnection.swift", "Task {",
+        core + "Adapters/SSH/SSHConnection.swift", "Task {",
         because: "a deinit and a cancellation handler are synchronous"),
       Exception(
-        core + "SSH/OpenSSH/OpenSSHConnection.swift", "ContinuousClock", "Task.sleep", "Task {",
+        core + "Adapters/SSH/OpenSSH/OpenSSHConnection.swift", "ContinuousClock", "Task.sleep",
+        "Task {",
         because: "processes have real time, and a canceled command must still be hung up"),
       Exception(
-        core + "SSH/SSHReactor.swift", "ContinuousClock", "Task {", "Task.sleep",
+        core + "Adapters/SSH/SSHReactor.swift", "ContinuousClock", "Task {", "Task.sleep",
         because: "sockets have real time, and a cancelled task must still wait for the ends"),
       Exception(
-        core + "SSH/SessionChannels.swift", "ContinuousClock",
+        core + "Adapters/SSH/SessionChannels.swift", "ContinuousClock",
         because: "sockets have real time"),
-      Exception(core + "SSH/Session.swift", "ContinuousClock", because: "sockets have real time"),
-      Exception(core + "SSH/Operation.swift", "ContinuousClock", because: "sockets have real time"),
-      Exception(core + "SSH/EventLoop.swift", "ContinuousClock", because: "sockets have real time"),
+      Exception(
+        core + "Adapters/SSH/Session.swift", "ContinuousClock", because: "sockets have real time"),
+      Exception(
+        core + "Adapters/SSH/Operation.swift", "ContinuousClock", because: "sockets have real time"),
+      Exception(
+        core + "Adapters/SSH/EventLoop.swift", "ContinuousClock", because: "sockets have real time"),
       Exception(
         "Sources/DCOSForge/Terminal/Interrupts.swift", "DispatchSource",
         because: "signals of the process"),
@@ -118,10 +125,7 @@ extension ForbiddenCode {
         because: "a read from the terminal blocks"),
     ])
 
-  static let pureDirectories: Set<String> = [
-    "Support", "Model", "Redaction", "Configuration", "DCOS", "Genconf", "NodeProtocol", "Health",
-    "LibvirtXML", "Planning",
-  ]
+  static let pureDirectory = core + "Pure"
 
   static let impure = ForbiddenCode(
     code: [
@@ -130,7 +134,7 @@ extension ForbiddenCode {
       "func random", "getrandom", "print(", "contentsOfFile", "Data(contentsOf",
       "String(contentsOf",
     ],
-    covers: { $0.isUnder("Sources/DCOSForgeCore") && pureDirectories.contains($0.directory) },
+    covers: { $0.isUnder(pureDirectory) },
     exceptions: [])
 
   /// What a terminal gets is cleaned in one place.
@@ -154,8 +158,8 @@ extension ForbiddenCode {
       ".startDomain(", ".growVolume(", ".setLinkUp(",
     ],
     covers: {
-      $0.isUnder("Sources") && !["Libvirt", "Simulation"].contains($0.directory)
-        && !$0.path.hasPrefix(core + "ClusterAccess/LossGate")
+      $0.isUnder("Sources") && !["Libvirt", "World"].contains($0.directory)
+        && !$0.path.hasPrefix(core + "Operations/ClusterAccess/LossGate")
     }, exceptions: [])
 
   /// A crash abandons a run midway, and debug-only code makes the tests miss what is released.

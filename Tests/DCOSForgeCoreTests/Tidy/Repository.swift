@@ -37,14 +37,14 @@ struct SourceFile: Sendable {
 
   var isSwift: Bool { path.hasSuffix(".swift") }
 
-  /// The directory in `Sources/DCOSForgeCore`, else the one in `Sources`; empty elsewhere.
+  /// This is the directory of the file's module, and is empty outside `Sources`.
   var directory: String {
     let parts = path.split(separator: "/").map(String.init)
     guard parts.count > 2, parts[0] == "Sources" else { return "" }
-    return parts[1] == "DCOSForgeCore" && parts.count > 3 ? parts[2] : parts[1]
+    return parts[1] == "DCOSForgeCore" && parts.count > 4 ? parts[3] : parts[1]
   }
 
-  func isUnder(_ folder: String) -> Bool { path.hasPrefix(folder + "/") }
+  func isUnder(_ directory: String) -> Bool { path.hasPrefix(directory + "/") }
 
   /// Where the code reads like this, spaces included: the first token of each place.
   func matches(of code: String) -> [Int] {
@@ -76,8 +76,8 @@ struct Repository: Sendable {
     self.paths = paths
   }
 
-  func swift(under folder: String) -> [SourceFile] {
-    files.filter { $0.isSwift && $0.isUnder(folder) }
+  func swift(under directory: String) -> [SourceFile] {
+    files.filter { $0.isSwift && $0.isUnder(directory) }
   }
 
   /// The repository that holds this file, read once.
@@ -92,8 +92,8 @@ struct Repository: Sendable {
       }
       paths.formUnion(inside.map { entry + "/" + $0 })
     }
-    let folders = Set(paths.map { $0.split(separator: "/").dropLast().joined(separator: "/") })
-    let files = try paths.subtracting(folders).sorted().filter(isRead).map {
+    let directories = Set(paths.map { $0.split(separator: "/").dropLast().joined(separator: "/") })
+    let files = try paths.subtracting(directories).sorted().filter(isRead).map {
       SourceFile(path: $0, text: try String(contentsOfFile: root + "/" + $0, encoding: .utf8))
     }
     return Repository(files: files, paths: paths)

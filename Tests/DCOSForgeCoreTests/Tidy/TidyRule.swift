@@ -21,7 +21,8 @@ struct TidyRule: Sendable, CustomTestStringConvertible {
     TidyRule(name: "destructive calls go through the loss gate") {
       ForbiddenCode.destructive.findings(in: $0)
     },
-    TidyRule(name: "refusals have moves, which say what they erase", findings: MoveRule.findings),
+    TidyRule(
+      name: "refusals have remedies, which say what they erase", findings: RemedyRule.findings),
     TidyRule(name: "nothing is forced") { ForbiddenCode.forced.findings(in: $0) },
     TidyRule(name: "every declaration is used", findings: UnusedRule.findings),
     TidyRule(name: "every link leads somewhere", findings: LinkRule.findings),

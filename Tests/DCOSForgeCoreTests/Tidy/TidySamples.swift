@@ -1,6 +1,6 @@
 extension TidySample {
-  private static let coreFile = "Sources/DCOSForgeCore/Engine/A.swift"
-  private static let supportFile = "Sources/DCOSForgeCore/Support/A.swift"
+  private static let coreFile = "Sources/DCOSForgeCore/Operations/Engine/A.swift"
+  private static let supportFile = "Sources/DCOSForgeCore/Pure/Support/A.swift"
 
   static let all: [TidySample] = [
     TidySample(
@@ -8,7 +8,8 @@ extension TidySample {
       planted: [coreFile: "import CLibvirt"],
       found: ["\(coreFile):1: imports CLibvirt"],
       clean: [
-        "Sources/DCOSForgeCore/Libvirt/A.swift": "import CLibvirt", coreFile: "// import CYAML",
+        "Sources/DCOSForgeCore/Adapters/Libvirt/A.swift": "import CLibvirt",
+        coreFile: "// import CYAML",
       ]),
     TidySample(
       rule: "clocks and tasks come from the context",
@@ -81,8 +82,8 @@ extension TidySample {
         """, "Tests/A.swift": "suspend()",
       ]),
     TidySample(
-      rule: "refusals have moves, which say what they erase",
-      planted: ["Sources/A.swift": "ForgeError(.refused, f(next: 1))\nMove.run(\"wipe a\")"],
+      rule: "refusals have remedies, which say what they erase",
+      planted: ["Sources/A.swift": "ForgeError(.refused, f(next: 1))\nRemedy.run(\"wipe a\")"],
       found: ["Sources/A.swift:1: lacks next:", "Sources/A.swift:2: lacks erasing:"],
       clean: ["Sources/A.swift": "ForgeError(.refused, a, next: [.run(\"wipe a\", erasing: b)])"]),
     TidySample(

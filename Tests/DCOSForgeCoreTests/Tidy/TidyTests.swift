@@ -18,9 +18,8 @@ import Testing
   }
 
   /// A directory that is moved or renamed would otherwise lose its guard unnoticed.
-  @Test func everyPureDirectoryExists() throws {
-    let files = try Repository.here.get().swift(under: "Sources/DCOSForgeCore")
-    let missing = ForbiddenCode.pureDirectories.subtracting(files.map(\.directory))
-    #expect(missing.isEmpty)
+  @Test func purityRuleCoversThePlanner() throws {
+    let files = try Repository.here.get().swift(under: ForbiddenCode.pureDirectory)
+    #expect(files.contains { $0.directory == "Planning" })
   }
 }

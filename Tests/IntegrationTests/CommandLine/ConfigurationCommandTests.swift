@@ -13,16 +13,16 @@ import Testing
 @Suite(.limited(.io)) struct ConfigurationCommandTests {
   /// What is left to say is what only a person can bring.
   @Test(.needs(.isolatedState, .curl)) func initLeavesAFolderThatWorks() async throws {
-    try await Executable.inFolder { tool in
+    try await Executable.inDirectory { tool in
       #expect(try await tool.run("init", "-c", "dcosforge.yaml").succeeded)
-      let program = tool.folder.appending(path: "genconf/ip-detect").path(percentEncoded: false)
+      let program = tool.directory.appending(path: "genconf/ip-detect").path(percentEncoded: false)
       #expect(FileManager.default.isExecutableFile(atPath: program))
       #expect(try await tool.run("validate", "--strict").succeeded)
       let offline = try await tool.runAlone("plan", "--state-dir", "state")
       #expect(offline.status == .exited(4))
       #expect(!offline.standardError.contains("download"), "\(offline.standardError)")
       let file = try String(
-        contentsOf: tool.folder.appending(path: "dcosforge.yaml"), encoding: .utf8)
+        contentsOf: tool.directory.appending(path: "dcosforge.yaml"), encoding: .utf8)
       try tool.write(
         file.replacing("qemu:///system", with: "test:///default"), to: "dcosforge.yaml")
       let plan = try await tool.runAlone("plan", "--state-dir", "state")

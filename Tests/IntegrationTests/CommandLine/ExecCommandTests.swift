@@ -32,12 +32,12 @@ import Testing
       let network = try await NetworkNamespace()
       let server = try await SSHServer(
         prefix: network.prefix, address: network.address.description, port: 22_023)
-      try await Executable.inFolder { program in
+      try await Executable.inDirectory { program in
         try program.write(file(network, server), to: "dcosforge.yaml")
-        let root = program.folder.appending(path: "s").path
-        let folder = try StateDirectory(root: root, cluster: "north")
-        try folder.adopt(server.host, of: Samples.name("m1"), generation: 1)
-        try PrivateFile.write(server.user.privateKeyFile.utf8, to: folder.userKeyPath)
+        let root = program.directory.appending(path: "s").path
+        let directory = try StateDirectory(root: root, cluster: "north")
+        try directory.adopt(server.host, of: Samples.name("m1"), generation: 1)
+        try PrivateFile.write(server.user.privateKeyFile.utf8, to: directory.userKeyPath)
         let command =
           #"printf "a\033[5mb\2335m\tc\303\251\342\200\256d\303\n"; printf "e\033[5m\n" >&2"#
         let line = "exec --state-dir s --node m1 -- '\(command)'"
@@ -46,7 +46,7 @@ import Testing
         #expect(shown.contains("m1: e\u{FFFD}[5m\n"), "\(shown)")
         let kept = try await program.runInShell(line + " >raw 2>errors")
         #expect(kept.succeeded, "\(kept)")
-        let raw = try Data(contentsOf: program.folder.appending(path: "raw"))
+        let raw = try Data(contentsOf: program.directory.appending(path: "raw"))
         let expected =
           Array("m1: a\u{1B}[5mb".utf8) + [0x9B] + Array("5m\tcé\u{202E}d".utf8) + [0xC3, 0x0A]
         #expect(Array(raw) == expected)

@@ -12,7 +12,7 @@ import Testing
 @Suite(.limited(.io)) struct FileLookupTests {
   @Test(.needs(.namespaces)) func aCommandThatChangesSaysThatItUsesTheBuiltInCluster() async throws
   {
-    try await Executable.inFolder { tool in
+    try await Executable.inDirectory { tool in
       let result = try await tool.runAlone("exec", "--state-dir", "state", "--all", "--", "true")
       #expect(result.standardError.contains("using the built-in cluster dcos_gsi"))
     }
@@ -20,7 +20,7 @@ import Testing
 
   @Test(.needs(.namespaces, .xorriso)) func aPoolPathOfAnotherPoolIsRefusedBeforehand() async throws
   {
-    try await Executable.inFolder { tool in
+    try await Executable.inDirectory { tool in
       #expect(try await tool.run("init").succeeded)
       try tool.writeArtifacts()
       try tool.write(

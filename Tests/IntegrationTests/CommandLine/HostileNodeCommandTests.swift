@@ -84,14 +84,14 @@ struct HostileNodeCommandTests {
     _ words: [String], _ answer: String, hostile: (String, String) = ("lxb001", "10.1.1.13")
   ) async throws -> Run {
     let run = Locked<Run?>(nil)
-    try await Executable.inFolder { tool in
+    try await Executable.inDirectory { tool in
       try tool.write(Self.file, to: "dcosforge.yaml")
       try tool.write(HostileNode.text(answer), to: "hostile")
       try tool.write(HostileNode.text(Self.well), to: "well")
       let result = try await tool.runScriptAlone(
         Self.script, [hostile.0, hostile.1, Self.measure] + words)
       let peak = try #require(Int(try tool.read("peak")), "\(result)")
-      let files = try FileManager.default.contentsOfDirectory(atPath: tool.folder.path)
+      let files = try FileManager.default.contentsOfDirectory(atPath: tool.directory.path)
       run.withLock { $0 = Run(result: result, peak: peak, files: files.sorted()) }
     }
     let done = try #require(run.withLock { $0 })

@@ -40,11 +40,11 @@ import Testing
     """
 
   @Test(.needs(.virtualNetwork)) func signalsEndWhatRuns() async throws {
-    try await Executable.inFolder { tool in
+    try await Executable.inDirectory { tool in
       try tool.write("x", to: "file")
       let run = try await LocalProgram.run(
         ["/usr/bin/unshare", "--net", "/bin/bash", "-c", Self.line, Executable.path],
-        folder: tool.folder.path)
+        directory: tool.directory.path)
       #expect(run.standardOutput == "130\n130\n130\non\n130\n", "\(run)")
     }
   }

@@ -24,7 +24,7 @@ import Testing
   }
 
   private func archive(_ path: String, in tool: Executable) async throws -> String {
-    let words = ["/usr/bin/tar", "-xzOf", tool.folder.appending(path: path).path()]
+    let words = ["/usr/bin/tar", "-xzOf", tool.directory.appending(path: path).path()]
     return try await LocalProgram.run(words).standardOutput
   }
 
@@ -47,14 +47,14 @@ import Testing
   @Test(.needs(.namespaces))
   func aTemporaryFolderThatIsNoneIsReported() async throws {
     try await Executable.withUnreachableCluster { tool in
-      let words = ["/usr/bin/env", "TMPDIR=\(tool.folder.path)/dcosforge.yaml", Executable.path]
+      let words = ["/usr/bin/env", "TMPDIR=\(tool.directory.path)/dcosforge.yaml", Executable.path]
       let result = try await LocalProgram.run(
         LocalScript.root + ["/usr/bin/unshare", "--net"] + words
-          + ["logs", "--state-dir", "s", "--bundle", "e.tar.gz"], folder: tool.folder.path)
+          + ["logs", "--state-dir", "s", "--bundle", "e.tar.gz"], directory: tool.directory.path)
       #expect(result.status == .exited(3))
       #expect(result.standardError.contains("\n  Not a directory\n"), "\(result.standardError)")
       #expect(!result.standardError.contains("NSCocoa"))
-      let names = try FileManager.default.contentsOfDirectory(atPath: tool.folder.path).sorted()
+      let names = try FileManager.default.contentsOfDirectory(atPath: tool.directory.path).sorted()
       #expect(names == ["dcosforge.yaml"])
     }
   }
@@ -64,7 +64,7 @@ import Testing
   func aFailedRunLeavesEvidence() async throws {
     try await Executable.withUnreachableCluster { tool in
       try FileManager.default.createDirectory(
-        at: tool.folder.appending(path: "g"), withIntermediateDirectories: true)
+        at: tool.directory.appending(path: "g"), withIntermediateDirectories: true)
       try tool.write(
         "resolvers: [10.1.1.1]\noauth_enabled: 'false'\ntelemetry_enabled: 'false'\n",
         to: "g/config.yaml")
@@ -79,7 +79,7 @@ import Testing
       let result = try await tool.runAlone("up", "--state-dir", "s")
       #expect(result.status == .exited(4), "\(result.standardError)")
       let names = try FileManager.default.contentsOfDirectory(
-        atPath: tool.folder.appending(path: "s/north/evidence").path())
+        atPath: tool.directory.appending(path: "s/north/evidence").path())
       #expect(names.count == 1)
       let name = try #require(names.first)
       #expect(result.standardError.contains("Evidence: s/north/evidence/\(name)\n"))

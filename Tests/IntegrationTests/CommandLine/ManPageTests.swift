@@ -10,10 +10,10 @@ import Testing
 @Suite(.limited(.io)) struct CommandPageTests {
   @Test(.needs(.python)) func everyCommandHasAManPageWithItsOptions() async throws {
     let commands = try await HelpDump.commands()
-    try await Executable.inFolder { tool in
-      let folder = tool.folder.path(percentEncoded: false)
+    try await Executable.inDirectory { tool in
+      let directory = tool.directory.path(percentEncoded: false)
       let made = try await LocalProgram.run(
-        [ProjectTree.root + "/packaging/man", Executable.path, folder], folder: folder)
+        [ProjectTree.root + "/packaging/man", Executable.path, directory], directory: directory)
       #expect(made.succeeded, "\(made.standardError)")
       for (words, command) in commands {
         let page = try tool.read((["dcosforge"] + words).joined(separator: "-") + ".1")
@@ -24,7 +24,8 @@ import Testing
           #expect(page.contains("\\fB\(name.text)\\fR"), "\(words) lacks \(name.text)")
         }
       }
-      #expect(try FileManager.default.contentsOfDirectory(atPath: folder).count == commands.count)
+      #expect(
+        try FileManager.default.contentsOfDirectory(atPath: directory).count == commands.count)
       let main = try tool.read("dcosforge.1")
       #expect(main.contains("share/doc/dcosforge/docs"))
       #expect(main.contains("\n.B troubleshooting\n"))

@@ -9,7 +9,7 @@ import Testing
 /// The commands that operate a cluster, in a run without a network.
 @Suite(.limited(.io)) struct OperatingCommandTests {
   @Test(.needs(.namespaces)) func whatOnlyReadsMakesNoStateDirectory() async throws {
-    try await Executable.inFolder { tool in
+    try await Executable.inDirectory { tool in
       try tool.write("version: 1\nhypervisor: {uri: \"test:///default\"}\n", to: "dcosforge.yaml")
       let status = try await tool.runAlone("status", "--node-timeout", "1s", "--state-dir", "state")
       #expect(status.status == .exited(11), "\(status)")
@@ -17,12 +17,14 @@ import Testing
       let nameless = try await tool.run("status", "--state-dir", "")
       #expect(nameless.status == .exited(3) && nameless.standardError.contains("--state-dir"))
       #expect(
-        try FileManager.default.contentsOfDirectory(atPath: tool.folder.path) == ["dcosforge.yaml"])
+        try FileManager.default.contentsOfDirectory(atPath: tool.directory.path) == [
+          "dcosforge.yaml"
+        ])
     }
   }
 
   @Test(.needs(.namespaces)) func onlyWhatPlansRepeatsTheWarningsOfTheFile() async throws {
-    try await Executable.inFolder { tool in
+    try await Executable.inDirectory { tool in
       try tool.write(
         "version: 1\nsizes: {default: {vcpus: 1}}\nssh: {user: default}\n", to: "dcosforge.yaml")
       let ssh = try await tool.run("ssh", "--config", "--state-dir", "state")
@@ -36,7 +38,7 @@ import Testing
   }
 
   @Test(.needs(.namespaces)) func repairOnlyWarnsOfMissingFiles() async throws {
-    try await Executable.inFolder { tool in
+    try await Executable.inDirectory { tool in
       try tool.write("version: 1\nhypervisor: {uri: \"test:///default\"}\n", to: "dcosforge.yaml")
       let result = try await tool.runAlone("repair", "--state-dir", "state")
       #expect(result.succeeded && result.standardError.contains("image was not found"), "\(result)")
@@ -45,7 +47,7 @@ import Testing
 
   @Test(.needs(.root, .namespaces))
   func aFullStateDirectoryDoesNotBlockFreeingSpace() async throws {
-    try await Executable.inFolder { tool in
+    try await Executable.inDirectory { tool in
       try tool.write("version: 1\nhypervisor: {uri: \"test:///default\"}\n", to: "dcosforge.yaml")
       let script = """
         mkdir s && mount -t tmpfs -o size=1m,mode=700 none s && mkdir -m 700 s/dcos_gsi

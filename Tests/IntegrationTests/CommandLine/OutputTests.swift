@@ -14,7 +14,7 @@ import Testing
 /// The executable where `/proc` is missing.
 @Suite(.limited(.io)) struct OutputTests {
   @Test(.needs(.root, .namespaces)) func withoutArgumentsOfTheProcessNothingRuns() async throws {
-    try await Executable.inFolder { program in
+    try await Executable.inDirectory { program in
       // A worker thread that starts before the check crashes about one run in twenty.
       for _ in 0..<40 {
         let result = try await program.runWithoutProc("status")

@@ -15,18 +15,18 @@ import Testing
   private func run(_ line: String, subnet: String) async throws -> (text: String, exit: String) {
     let blueprint = Blueprint(Samples.wanted())
     let domains = Samples.spec.nodes.map { node in
-      var mark = blueprint.mark(node)
-      mark.hasAnswered = true
-      let metadata = DomainXML.metadata(mark).replacing(/<(\/?)/) { "<\($0.1)f:" }
+      var metadata = blueprint.metadata(node)
+      metadata.hasAnswered = true
+      let xml = DomainXML.metadataXML(metadata).replacing(/<(\/?)/) { "<\($0.1)f:" }
         .replacing("<f:node ", with: "<f:node xmlns:f='urn:dcosforge:mark:1' ")
       return """
         <domain type='test'><name>\(blueprint.identity.domainName(node.name))</name>
         <uuid>\(blueprint.identity.domainUUID(node.name, generation: 1))</uuid>
-        <metadata>\(metadata)</metadata><memory>1024</memory><os><type>hvm</type></os></domain>
+        <metadata>\(xml)</metadata><memory>1024</memory><os><type>hvm</type></os></domain>
         """
     }
     var text = ""
-    try await Executable.inFolder { tool in
+    try await Executable.inDirectory { tool in
       try tool.write("<node>\(domains.joined())</node>", to: "host.xml")
       let script = """
         exec 2>&1; export HOME=$PWD DCOSFORGE_STATE_DIR=$PWD/state

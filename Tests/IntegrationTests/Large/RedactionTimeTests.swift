@@ -70,7 +70,8 @@ import Testing
     _ redaction: Redaction, _ text: (_ bytes: Int) -> String
   ) -> (once: Double, eightfold: Double) {
     let size = 1 << 16
-    let (once, eightfold) = (text(size), text(8 * size))
+    let once = text(size)
+    let eightfold = text(8 * size)
     var best = (once: Double.infinity, eightfold: Double.infinity)
     // Other programs take the processor's caches: when that shows, it is measured more often.
     for round in 0..<12 where round < 2 || best.eightfold > limit * best.once {

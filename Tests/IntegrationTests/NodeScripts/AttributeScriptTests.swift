@@ -91,10 +91,12 @@ import Testing
 
   @Test func aChangeIsPendingUntilItEnds() async throws {
     var expected = AttributeRecord()
-    (expected.configured, expected.pending) = ("rack:r1", "rack")
+    expected.configured = "rack:r1"
+    expected.pending = "rack"
     #expect(try await run(.begin, "rack"))
     #expect(try await record() == expected)
-    (expected.applied, expected.pending) = ("", nil)
+    expected.applied = ""
+    expected.pending = nil
     #expect(try await run(.end, ""))
     #expect(try await record() == expected)
   }

@@ -20,7 +20,7 @@ import Testing
     try sandbox.write(
       "etc/passwd",
       "root:x:0:0:root:/root:/bin/bash\nforge:x:1000:1000::/home/forge:/bin/bash\n")
-    try sandbox.makeFolder("home/forge")
+    try sandbox.makeDirectory("home/forge")
     return sandbox
   }
 
@@ -67,7 +67,7 @@ import Testing
     #expect(try await authorize(sandbox, claim: "two metal1 10.1.1.49") == "claimed")
     // DC/OS without a claim is somebody's.
     let other = try self.sandbox()
-    try other.makeFolder("opt/mesosphere/active/dcos-config")
+    try other.makeDirectory("opt/mesosphere/active/dcos-config")
     #expect(try await authorize(other, claim: claim) == "claimed")
     #expect(other.read(Self.file) == nil)
   }

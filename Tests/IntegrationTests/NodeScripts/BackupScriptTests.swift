@@ -100,7 +100,8 @@ import Testing
     func report(down: String, isPartial: Bool = false) async throws -> BackupReport {
       try node.write("var/stub/down", down)
       let result = try await box.backUp {
-        ($0.peers, $0.isPartial) = ([Samples.address("10.1.1.50")], isPartial)
+        $0.peers = [Samples.address("10.1.1.50")]
+        $0.isPartial = isPartial
       }
       return try BackupReport(result, on: box.master.name)
     }

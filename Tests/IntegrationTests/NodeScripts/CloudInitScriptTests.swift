@@ -14,7 +14,7 @@ import Testing
   init() throws {
     sandbox = try NodeSandbox()
     try sandbox.program("usr/local/sbin/cloud-init", "")
-    try sandbox.makeFolder("run/cloud-init")
+    try sandbox.makeDirectory("run/cloud-init")
     try root(gibibytes: 59)
   }
 

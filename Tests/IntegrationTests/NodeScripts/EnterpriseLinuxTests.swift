@@ -76,7 +76,8 @@ import Testing
     try sandbox.node.write("var/stub/server.py", InstallSandbox.server)
     if isOld { try sandbox.node.program("usr/local/sbin/curl", Self.oldCurl) }
     try sandbox.answer("10.1.1.49:80", "/", "whole")
-    let (good, refused) = ("http://10.1.1.49:80/", "http://10.1.1.49:81/")
+    let good = "http://10.1.1.49:80/"
+    let refused = "http://10.1.1.49:81/"
     let script = NodeScript(
       [
         ("names", .list(["a", "b", "c", "d"])), ("urls", .list([good, refused, good, refused])),
@@ -86,7 +87,8 @@ import Testing
       script.text + "\nmake_work_folder; send_requests; finish",
       before: sandbox.start("http", "10.1.1.49:80"))
     let report = try NodeReport(result, of: "asking")
-    let (ok, failed) = (Answer(status: 0, http: 200), Answer(status: 7, http: 0))
+    let ok = Answer(status: 0, http: 200)
+    let failed = Answer(status: 7, http: 0)
     #expect(["a", "b", "c", "d"].flatMap { report.records($0) } == [ok, failed, ok, failed])
   }
 

@@ -15,11 +15,11 @@ import Testing
       decoding: try Data(contentsOf: URL(fileURLWithPath: "/proc/sys/kernel/osrelease")),
       as: UTF8.self
     ).split(separator: "\n")[0]
-    let folder = "lib/modules/\(release)/"
+    let directory = "lib/modules/\(release)/"
     try sandbox.write(
-      folder + "modules.dep",
+      directory + "modules.dep",
       "kernel/net/netfilter/xt_ipvs.ko.xz: kernel/x.ko.xz\nkernel/drivers/net/dummy.ko:\n")
-    try sandbox.write(folder + "modules.builtin", "kernel/drivers/net/vxlan.ko\n")
+    try sandbox.write(directory + "modules.builtin", "kernel/drivers/net/vxlan.ko\n")
     let facts = try await Preparing.facts(sandbox)
     let report = try #require(facts.prerequisites.first { $0.item == "modules" })
     #expect(report.state == .noted)
@@ -57,7 +57,7 @@ import Testing
   ])
   func dockerIsAskedAtItsSocket(_ answer: String, _ detail: String) async throws {
     let sandbox = try Preparing.sandbox()
-    try sandbox.makeFolder("opt/mesosphere/active/dcos-config")
+    try sandbox.makeDirectory("opt/mesosphere/active/dcos-config")
     try sandbox.unit("docker", active: "active")
     try sandbox.program("usr/local/sbin/docker", "echo overlay2 false 18.09.1")
     try sandbox.write(
@@ -131,7 +131,7 @@ import Testing
     func leftovers() async throws -> PrerequisiteRecord? {
       try await Preparing.facts(sandbox).prerequisites.first { $0.item == "leftovers" }
     }
-    try sandbox.makeFolder("var/lib/mesos/slave/lost+found")
+    try sandbox.makeDirectory("var/lib/mesos/slave/lost+found")
     #expect(try await leftovers()?.state == .satisfied, "an empty disk of its own is no trace")
     try sandbox.write("var/lib/dcos/navstar/ip", "10.1.1.99\n")
     let report = try #require(try await leftovers())
@@ -141,7 +141,7 @@ import Testing
   @Test func servingIsProvedByWhatIsServed() async throws {
     let sandbox = try Preparing.sandbox()
     let serving = Serving(
-      folder: "/srv/dcos", image: "nginx", archive: nil, address: Samples.address("10.1.1.8"),
+      directory: "/srv/dcos", image: "nginx", archive: nil, address: Samples.address("10.1.1.8"),
       port: 8080)
     let preparation = Preparing.preparation(.bootstrap)
     try sandbox.link(["sha256sum"])
@@ -170,7 +170,7 @@ import Testing
         *image*) echo sha256:1 ;;
       esac
       """)
-    try sandbox.makeFolder("usr/share/nginx")
+    try sandbox.makeDirectory("usr/share/nginx")
     try FileManager.default.createSymbolicLink(
       atPath: sandbox.root.path + "/usr/share/nginx/html",
       withDestinationPath: "/srv/dcos/genconf/serve")

@@ -33,7 +33,7 @@ import Testing
 
   private func script(_ inputs: String = "one", sum other: SHA256Sum? = nil) -> String {
     let generation = GenerateRequest(
-      folder: "/root/dcos", installer: other ?? sum, inputs: inputs)
+      directory: "/root/dcos", installer: other ?? sum, inputs: inputs)
     return NodeTask.generate(generation).script
   }
 
@@ -61,7 +61,7 @@ import Testing
     try sandbox.behave(
       Self.good + "\ngrep -h setup_ genconf/config.yaml >genconf/cluster_packages.json || true")
     func prove(_ id: String, giving result: String) async throws -> GenerateReport {
-      var request = GenerateRequest(folder: "/root/dcos", installer: sum, inputs: id)
+      var request = GenerateRequest(directory: "/root/dcos", installer: sum, inputs: id)
       let proof = GenerateRequest.Proof(
         id: try #require(PackageID(id)), directory: "genconf/checks")
       request.proof = proof
@@ -69,7 +69,8 @@ import Testing
       let output = try await sandbox.node.run(NodeTask.generate(request).script)
       return try GenerateReport(output, on: Samples.name("lxcm02"))
     }
-    let (one, two) = ("dcos-config--setup_1", "dcos-config--setup_2")
+    let one = "dcos-config--setup_1"
+    let two = "dcos-config--setup_2"
     #expect(try await prove(one, giving: two).failedProof == "generated: \(two)")
     #expect(recorded == "one\n" && sandbox.runs.count == 2)
     #expect(try await prove(one, giving: one).failedProof == nil)
@@ -109,7 +110,7 @@ import Testing
         printf '\\033[1mNode upgrade script URL: %s\\033[0m\\n' \
           http://10.1.1.8:8080/upgrade/$2/dcos_node_upgrade.sh; echo done
         """)
-    var wanted = GenerateRequest(folder: "/root/dcos", installer: sum, inputs: "two")
+    var wanted = GenerateRequest(directory: "/root/dcos", installer: sum, inputs: "two")
     wanted.releases = [DCOSVersion(1, 11, 2), DCOSVersion(1, 11, 4)]
     for state in ["generated", "current"] {
       let result = try await sandbox.node.run(NodeTask.generate(wanted).script)

@@ -16,7 +16,7 @@ import Testing
   init() throws {
     sandbox = try InstallSandbox()
     try sandbox.node.write("var/stub/server.py", InstallSandbox.server)
-    try sandbox.node.makeFolder("opt/mesosphere/active/dcos-config")
+    try sandbox.node.makeDirectory("opt/mesosphere/active/dcos-config")
     try sandbox.node.program("usr/local/sbin/iptables", "echo -N DOCKER")
     try systemd(wants: ["dcos-net.service": "active running"])
   }

@@ -32,8 +32,8 @@ import Testing
   init() throws {
     sandbox = try InstallSandbox()
     try node.link(["find"])
-    try node.makeFolder("opt/mesosphere/packages/dcos-config--setup_ab")
-    try node.makeFolder("opt/mesosphere/active")
+    try node.makeDirectory("opt/mesosphere/packages/dcos-config--setup_ab")
+    try node.makeDirectory("opt/mesosphere/active")
     try node.write("opt/mesosphere/etc/user.config.full.yaml", Self.config)
     try node.write(
       "opt/mesosphere/etc/dcos-version.json",
@@ -101,7 +101,9 @@ import Testing
     var other = Adoption(claim: "b", inputs: "x 3")
     #expect(try await claim(other).other == "a")
     #expect(node.read("var/lib/dcosforge/installed") == "x 1\n")
-    (other.oldClaim, other.oldInputs, other.id) = ("a", "x 1", "id")
+    other.oldClaim = "a"
+    other.oldInputs = "x 1"
+    other.id = "id"
     #expect(try await claim(other).isNew)
     let own = try NodeDescription(try await run(.describe), on: "")
     #expect(own.about.claim == "b" && own.about.hasRecord)

@@ -147,13 +147,13 @@ import Testing
   }
 
   @Test func theOtherRoleAndOtherTracesAreRefused() async throws {
-    try sandbox.node.makeFolder("opt/mesosphere/packages")
+    try sandbox.node.makeDirectory("opt/mesosphere/packages")
     let broken = try await install()
     #expect(broken.state == "broken")
     let error = try #require(throws: ForgeError.self) { try read(broken.result) }
     #expect(error.disposition == .final && error.observed.contains("/opt/mesosphere"))
     try sandbox.node.write("etc/mesosphere/roles/slave", "")
-    try sandbox.node.makeFolder("opt/mesosphere/active/dcos-config")
+    try sandbox.node.makeDirectory("opt/mesosphere/active/dcos-config")
     #expect(try await install().state == "other-role")
     #expect(sandbox.runs.isEmpty)
   }
@@ -216,10 +216,10 @@ import Testing
   /// The folder that anybody can make beforehand is not used; ours is root's alone.
   @Test func theInstallerLiesInAFolderOfRoot() async throws {
     try sandbox.node.write("tmp/dcos/dcos_install.sh", "echo other >>/var/stub/runs\n")
-    try sandbox.node.makeFolder("var/lib/dcosforge/installer")
+    try sandbox.node.makeDirectory("var/lib/dcosforge/installer")
     #expect(try await install().state == "installed")
-    let folder = sandbox.node.root.appendingPathComponent("var/lib/dcosforge/installer").path
-    let attributes = try FileManager.default.attributesOfItem(atPath: folder)
+    let directory = sandbox.node.root.appendingPathComponent("var/lib/dcosforge/installer").path
+    let attributes = try FileManager.default.attributesOfItem(atPath: directory)
     #expect(attributes[.posixPermissions] as? Int == 0o700)
     #expect(sandbox.node.read("var/lib/dcosforge/installer/dcos_install.sh") == Self.installer)
     #expect(sandbox.node.read("tmp/dcos/dcos_install.sh") == "echo other >>/var/stub/runs\n")
@@ -227,7 +227,9 @@ import Testing
 
   @Test func mesosLearnsWhereTheNodeIs() async throws {
     var placed = installation
-    (placed.attributes, placed.region, placed.zone) = (["host:hv1"], "dc1", "hv1")
+    placed.attributes = ["host:hv1"]
+    placed.region = "dc1"
+    placed.zone = "hv1"
     try sandbox.node.write("var/lib/dcos/mesos-slave-common", "OWN=1")
     #expect(try await install(placed).state == "installed")
     #expect(

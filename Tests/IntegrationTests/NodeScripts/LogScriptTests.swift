@@ -150,7 +150,7 @@ import Testing
     try sandbox.write("var/lib/dcosforge/dcosforge-install.log", "Checking if disks: PASS\n")
     try sandbox.program("opt/mesosphere/bin/detect_ip", "echo 10.1.1.49; env | wc -l >&2")
     try sandbox.write("opt/mesosphere/etc/user.config.yaml", "password: x\n")
-    try sandbox.makeFolder("opt/mesosphere/etc/telegraf")
+    try sandbox.makeDirectory("opt/mesosphere/etc/telegraf")
     let (parts, isWhole) = try await evidence(.master)
     #expect(isWhole)
     #expect(parts["firewall"]?.text == "*nat\n\t\"quo\\ted\"\r\n é \u{FFFD}\n")

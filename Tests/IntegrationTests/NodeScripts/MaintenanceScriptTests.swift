@@ -24,7 +24,7 @@ import Testing
     try node.program("usr/local/sbin/stat", "echo 1")
     try node.program("usr/local/sbin/systemd-escape", "echo dcos-volume0.mount")
     try node.write("sys/block/vdc/serial", Self.disk.serial)
-    try node.makeFolder("etc/systemd/system")
+    try node.makeDirectory("etc/systemd/system")
     try node.write("var/calls", "")
   }
 
@@ -112,7 +112,7 @@ import Testing
     let mount = "var/lib/dcos/exhibitor/zookeeper/transactions"
     let script =
       NodeScript(files: [PackageResources.dcos_sh]).text + "\nholds_leftovers /var/lib/dcos"
-    try node.makeFolder(mount)
+    try node.makeDirectory(mount)
     #expect(try await node.run(script).succeeded)
     try node.write("var/lib/dcosforge/mounts", "/data /\(mount)\n")
     #expect(try await node.run(script).status == .exited(1))
@@ -186,7 +186,7 @@ import Testing
   }
 
   @Test func volumesAreLookedUpInZooKeepersFiles() async throws {
-    try node.makeFolder("var/lib/dcos/exhibitor/zookeeper/snapshot/version-2")
+    try node.makeDirectory("var/lib/dcos/exhibitor/zookeeper/snapshot/version-2")
     try node.write(
       "var/lib/dcos/exhibitor/zookeeper/transactions/version-2/log.1", "\0{\"uuid\":\"u-1\"}")
     let result = try await node.run(

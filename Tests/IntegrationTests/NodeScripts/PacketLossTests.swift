@@ -11,7 +11,8 @@ import Testing
 @Suite(.limited(.io)) struct PacketLossTests {
   @Test(.needs(.sandbox), arguments: [true, false])
   func aMasterPingsItsPeersWhenAsked(_ pings: Bool) async throws {
-    let (master, peer) = (Samples.spec.nodes(.master)[0], Samples.address("10.1.1.50"))
+    let master = Samples.spec.nodes(.master)[0]
+    let peer = Samples.address("10.1.1.50")
     let request = HealthRequest(
       role: .master, address: master.address, peers: [peer], pingsPeers: pings, seconds: 60)
     let sandbox = try InstallSandbox()

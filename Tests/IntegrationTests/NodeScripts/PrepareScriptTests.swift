@@ -295,7 +295,8 @@ import Testing
     var replacing = Preparing.preparation()
     replacing.packages.replacesRepositories = true
     let sandbox = try Preparing.sandbox()
-    let (base, other) = ("etc/yum.repos.d/base.repo", "etc/yum.repos.d/other.repo")
+    let base = "etc/yum.repos.d/base.repo"
+    let other = "etc/yum.repos.d/other.repo"
     for file in [base, other] { try sandbox.write(file, "old") }
     #expect(try await Preparing.prepare(sandbox, replacing)["repositories"]?.state == .fixed)
     #expect(sandbox.read(base) == nil && sandbox.read("etc/yum.repos.d/dcosforge-lab.repo") != nil)

@@ -250,7 +250,7 @@ import Testing
       try sandbox.node.program(
         "usr/local/sbin/\(hanging)", "trap '' TERM; sleep 1000; sleep 1000\n")
     }
-    try sandbox.node.makeFolder("opt/mesosphere/active/dcos-config")
+    try sandbox.node.makeDirectory("opt/mesosphere/active/dcos-config")
     try sandbox.node.remove("usr/bin/curl")
     let before =
       "mount -t tmpfs -o size=4k tmpfs /tmp; cat /dev/zero >/tmp/x 2>/dev/null\n"
@@ -322,7 +322,7 @@ import Testing
 
   /// Here systemd and Metronome answer only when what others said has been printed.
   @Test func eachPartIsPrintedAsSoonAsItHasEnded() async throws {
-    try sandbox.node.makeFolder("opt/mesosphere/active/dcos-config")
+    try sandbox.node.makeDirectory("opt/mesosphere/active/dcos-config")
     try sandbox.node.program(
       "usr/local/sbin/systemctl",
       """
@@ -447,9 +447,9 @@ import Testing
   @Test(arguments: [false, true])
   func aNodeThatWorksIsReadAsSuch(onCoreOS: Bool) async throws {
     if onCoreOS { try sandbox.node.imitateCoreOS() }
-    try sandbox.node.makeFolder("opt/mesosphere/active")
+    try sandbox.node.makeDirectory("opt/mesosphere/active")
     try want(DCOSUnit.list(for: .master, DCOSVersion(1, 11, 2)).map(\.name))
-    try sandbox.node.makeFolder("opt/mesosphere/packages/dcos-config--setup_1")
+    try sandbox.node.makeDirectory("opt/mesosphere/packages/dcos-config--setup_1")
     try sandbox.node.write("opt/mesosphere/etc/dcos-version.json", #"{"version": "1.11.2"}"#)
     try sandbox.node.write("etc/mesosphere/roles/master", "")
     try sandbox.node.program(

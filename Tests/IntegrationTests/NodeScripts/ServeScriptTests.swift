@@ -18,7 +18,7 @@ import Testing
 
   private func serving(port: Int = 8000, archive: String? = "/root/nginx.tar") -> Serving {
     Serving(
-      folder: "/root/dcos", image: "nginx:1.25", archive: archive,
+      directory: "/root/dcos", image: "nginx:1.25", archive: archive,
       address: Samples.address("10.1.1.49"), port: port)
   }
 

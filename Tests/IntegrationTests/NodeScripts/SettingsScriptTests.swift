@@ -25,7 +25,9 @@ import Testing
 
   private func edit(_ sandbox: NodeSandbox, before: String = "") async throws -> KeysReport {
     var edit = KeyEdit(own: "AAAAown")
-    (edit.remove, edit.append, edit.after) = (["AAAAown", "AAAAold", "AAAAnew"], [new], [new])
+    edit.remove = ["AAAAown", "AAAAold", "AAAAnew"]
+    edit.append = [new]
+    edit.after = [new]
     let script = NodeTask.setKeys(account: "root", edit).script
     return try KeysReport(try await sandbox.run(script, before: before), on: node)
   }

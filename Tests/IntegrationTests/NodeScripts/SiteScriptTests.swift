@@ -57,10 +57,10 @@ import Testing
   @Test func mesosTrustsEachCertificateAndKeepsTheOperators() async throws {
     let (sandbox, first) = try await prepared()
     var preparation = first
-    let folder = "/var/lib/dcos/pki/tls/certs"
+    let directory = "/var/lib/dcos/pki/tls/certs"
     func trusted() async throws -> String {
       try await sandbox.run(
-        "for name in a b c own; do openssl verify -no-CAfile -CApath \(folder) /root/$name.pem "
+        "for name in a b c own; do openssl verify -no-CAfile -CApath \(directory) /root/$name.pem "
           + ">/dev/null && printf '%s ' $name; done"
       ).standardOutput
     }
@@ -72,7 +72,7 @@ import Testing
     #expect(try await trusted() == "a b c ")
     _ = try await certificate("own", in: sandbox)
     _ = try await sandbox.run(
-      "cp /root/own.pem \(folder)/$(openssl x509 -noout -hash </root/a.pem).2")
+      "cp /root/own.pem \(directory)/$(openssl x509 -noout -hash </root/a.pem).2")
     #expect(try await trusted() == "a b c own ")
     _ = try await Preparing.prepare(sandbox)
     #expect(try await trusted() == "own ")
@@ -165,7 +165,8 @@ import Testing
     var spec = Samples.spec
     spec.site.proxy = ProxySpec(url: Self.proxy)
     let line = "echo \"$DCOSFORGE_NODE $DCOSFORGE_ROLE $https_proxy it's\" >>/var/stub/runs\n"
-    let (first, second) = (Samples.script(line, of: spec), Samples.script("#!/bin/sh\n" + line))
+    let first = Samples.script(line, of: spec)
+    let second = Samples.script("#!/bin/sh\n" + line)
     #expect(try await run(first, in: sandbox).state == .succeeded)
     #expect(try await run(first, in: sandbox).state == .current)
     #expect(try await run(second, in: sandbox).state == .succeeded)

@@ -9,7 +9,8 @@ import Testing
 
 /// Staging packages on a node, and installing from the stage.
 @Suite(.limited(.io), .needs(.sandbox)) struct StageScriptTests {
-  private static let (bootstrapID, listID) = (id(of: "b"), id(of: "c"))
+  private static let bootstrapID = id(of: "b")
+  private static let listID = id(of: "c")
   private static let stage = "opt/.dcosforge-stage"
   private static let manifest = "\(stage)/.dcosforge-stage"
   private static let packages = ["java--1", "mesos--2", "pkgpanda--3"]
@@ -58,7 +59,7 @@ import Testing
   init() async throws {
     sandbox = try InstallSandbox()
     try node.link(["sync", "xz"])
-    try node.makeFolder("etc/mesosphere/setup-flags")
+    try node.makeDirectory("etc/mesosphere/setup-flags")
     try node.write("var/stub/served/dcos_install.sh", Self.installer)
     try list(Self.packages + Self.configuration)
     try sandbox.behave(Self.good)

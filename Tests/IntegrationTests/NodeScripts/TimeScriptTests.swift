@@ -53,7 +53,8 @@ import Testing
   @Test func whetherTheClockIsSetAsWantedIsAFact() async throws {
     let sandbox = try Preparing.sandbox()
     try sandbox.unit("chronyd", active: "active", file: "enabled")
-    let (old, new) = (TimeSettings(servers: ["10.1.1.8"]), TimeSettings(servers: ["10.1.1.9"]))
+    let old = TimeSettings(servers: ["10.1.1.8"])
+    let new = TimeSettings(servers: ["10.1.1.9"])
     #expect(try await !Preparing.facts(sandbox, time: old).isTimeSet, "there is no service")
     try sandbox.write("etc/chrony.conf", Self.image)
     #expect(try await !Preparing.facts(sandbox, time: old).isTimeSet)

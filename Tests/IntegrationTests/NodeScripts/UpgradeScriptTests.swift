@@ -52,8 +52,8 @@ import Testing
     try node.link(["du", "stat", "sync"])
     try node.write("var/stub/served/upgrade/7/dcos_node_upgrade.sh", Self.script)
     try sandbox.behave("")
-    for folder in ["active", "packages/dcos-metadata--1", "packages/mesos--1", "bin", "etc"] {
-      try node.makeFolder("opt/mesosphere/\(folder)")
+    for directory in ["active", "packages/dcos-metadata--1", "packages/mesos--1", "bin", "etc"] {
+      try node.makeDirectory("opt/mesosphere/\(directory)")
     }
     try node.program("opt/mesosphere/bin/pkgpanda", Self.packageManager)
     try node.write(
@@ -157,13 +157,15 @@ import Testing
   /// What an agent ran before its first exchange counts until it is done, or reported.
   @Test func anAgentKeepsWhatItRanAtFirst() async throws {
     var begin = upgrade
-    (begin.part, begin.tasks) = (.begin, "S1\nweb.1\nweb.2")
+    begin.part = .begin
+    begin.tasks = "S1\nweb.1\nweb.2"
     #expect(try await run(.upgrade(begin)).get().noted == "S1\nweb.1\nweb.2\n")
     begin.tasks = ""
     #expect(try await run(.upgrade(begin), before: "").get().noted == "S1\nweb.1\nweb.2\n")
     begin.part = .reported
     #expect(try await run(.upgrade(begin), before: "").get().noted == "")
-    (begin.part, begin.tasks) = (.begin, "S2")
+    begin.part = .begin
+    begin.tasks = "S2"
     #expect(try await run(.upgrade(begin), before: "").get().noted == "S2\n")
     try await end()
     let file = "var/lib/dcosforge/tasks"

@@ -193,7 +193,7 @@ import Testing
   /// The killed run's curl goes on, and the next run waits for it.
   @Test func aKilledRunHarmsNoLaterOne() async throws {
     let server = try await Server(serving: new)
-    try await Executable.inFolder { tool in
+    try await Executable.inDirectory { tool in
       try tool.writeArtifacts()
       try tool.write(
         """
@@ -214,7 +214,7 @@ import Testing
         : >\(server.releaseFile)
         """)
       #expect(left.standardOutput.contains(".part"), "\(left)")
-      let cache = tool.folder.appending(path: "s/north/cache")
+      let cache = tool.directory.appending(path: "s/north/cache")
       for _ in 1...2 { _ = try await tool.runInShell(plan) }
       let files = try FileManager.default.contentsOfDirectory(atPath: cache.path())
       let name = String(path(of: server.url + "/held").split(separator: "/").last ?? "")
@@ -226,7 +226,8 @@ import Testing
   @Test(arguments: [false, true]) func anInstallerOutlivesTheCache(wasCached: Bool) async throws {
     let content = Array(SampleFiles.installer.utf8)
     let server = try await Server(serving: wasCached ? new : content)
-    let (artifacts, url) = (Artifacts(cache: cache), server.url + "/installer")
+    let artifacts = Artifacts(cache: cache)
+    let url = server.url + "/installer"
     // That of an earlier version moves too.
     let urls = wasCached ? [url, url + "-old"] : [url]
     for url in urls where wasCached { try PrivateFile.write(content, to: path(of: url)) }

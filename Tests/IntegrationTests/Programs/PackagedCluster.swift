@@ -106,7 +106,7 @@ final class PackagedCluster: RemoteShell {
       }
       """
     return try await LocalProgram.run(
-      ["/bin/bash", "-ec", unpack + "\n" + commands], folder: scratch.path)
+      ["/bin/bash", "-ec", unpack + "\n" + commands], directory: scratch.path)
   }
 
   func connect(

@@ -224,7 +224,8 @@ struct RealLibvirtTests {
     try await backEnd.inWorld { world in
       try await world.hypervisor.ensureNetwork(world.network())
       var twin = world.network()
-      (twin.name, twin.uuid) = (twin.name + "-twin", world.uuid("twin"))
+      twin.name = twin.name + "-twin"
+      twin.uuid = world.uuid("twin")
       let error = await #expect(throws: ForgeError.self) {
         try await world.hypervisor.ensureNetwork(twin)
       }
@@ -261,21 +262,21 @@ struct RealLibvirtTests {
       Issue.record("the URI names no socket to put a proxy before")
       return
     }
-    let folder = FileManager.default.temporaryDirectory.path + "/dcf-\(UUID())"
-    try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
-    defer { try? FileManager.default.removeItem(atPath: folder) }
+    let directory = FileManager.default.temporaryDirectory.path + "/dcf-\(UUID())"
+    try FileManager.default.createDirectory(atPath: directory, withIntermediateDirectories: true)
+    defer { try? FileManager.default.removeItem(atPath: directory) }
     let hypervisor = LibvirtHypervisor(
-      uri: "qemu+unix:///system?socket=\(folder)/sock", connections: 1)
+      uri: "qemu+unix:///system?socket=\(directory)/sock", connections: 1)
     for _ in 1...2 {
       _ = try await Subprocess.run(
-        .name("python3"), arguments: ["-c", Self.proxy, "\(folder)/sock", String(target)],
+        .name("python3"), arguments: ["-c", Self.proxy, "\(directory)/sock", String(target)],
         input: .none, output: .sequence, error: .discarded
       ) { execution in
         for try await _ in execution.standardOutput { break }
         _ = try await hypervisor.domains()
         try execution.send(signal: .kill)
       }
-      try FileManager.default.removeItem(atPath: folder + "/sock")
+      try FileManager.default.removeItem(atPath: directory + "/sock")
     }
     let error = await #expect(throws: ForgeError.self) { try await hypervisor.domains() }
     #expect(error?.disposition == .retry)

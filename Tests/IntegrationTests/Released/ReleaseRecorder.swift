@@ -43,7 +43,8 @@ import Testing
   }
 
   private func recordFormats(_ release: Release) async throws {
-    let (files, previous) = (FileManager.default, try #require(Release.all.last))
+    let files = FileManager.default
+    let previous = try #require(Release.all.last)
     // Fails for a release that is recorded already.
     try files.createDirectory(at: release.url(""), withIntermediateDirectories: false)
     try files.createDirectory(at: release.url("output"), withIntermediateDirectories: false)
@@ -51,7 +52,8 @@ import Testing
       try files.copyItem(at: previous.url(name), to: release.url(name))
     }
     try write(try up(release), to: release.url("stored.json"))
-    let (master, backup) = (try await BackupSandbox(), release.url("backup.tar.gz").path)
+    let master = try await BackupSandbox()
+    let backup = release.url("backup.tar.gz").path
     try master.node.write("var/lib/dcos/mesos/master/overlay_replicated_log/1.log", "subnets")
     try files.copyItem(atPath: try await master.archive(), toPath: backup)
     var archive = try await BackupArchive.read(backup)
@@ -63,12 +65,15 @@ import Testing
 
   /// Creates the cluster in the simulation, and writes the run's journal.
   private func up(_ release: Release) throws -> Release.Stored {
-    let ((spec, genconf), scratch) = (try release.inputs(), try Scratch())
+    let (spec, genconf) = try release.inputs()
+    let scratch = try Scratch()
     let directory = try StateDirectory(root: scratch.file("state"), cluster: spec.name)
     var wanted = Samples.wanted(spec)
-    (wanted.keys, wanted.genconf) = (try directory.keys(for: spec).all, genconf)
+    wanted.keys = try directory.keys(for: spec).all
+    wanted.genconf = genconf
     wanted.isFromFile = true
-    let (cluster, events) = (SimulatedCluster(seed: 33), EventLog())
+    let cluster = SimulatedCluster(seed: 33)
+    let events = EventLog()
     let ssd = PoolDefinition(
       name: "ssd", uuid: "f0f0f0f0-0000-4000-8000-000000000009", path: "/srv/ssd")
     cluster.plantForeign(pool: ssd)
@@ -105,7 +110,7 @@ import Testing
     return .init(
       name: definition.name, uuid: definition.uuid, disk: definition.diskVolume,
       seed: definition.seedVolume, console: try #require(definition.consoleVolume),
-      mark: lines(DomainXML.mark(try #require(domain.record.mark)).rendered),
+      mark: lines(DomainXML.metadataElement(try #require(domain.record.metadata)).rendered),
       data: definition.dataVolumes.map {
         .init(name: $0.volume.name, pool: $0.pool, serial: $0.serial)
       })

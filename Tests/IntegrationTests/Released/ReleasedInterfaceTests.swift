@@ -32,13 +32,13 @@ import Testing
 
   static func facts(of executable: String) async throws -> Set<String> {
     var facts: Set<String> = []
-    try await Executable.inFolder { tool in
-      let folder = tool.folder.path(percentEncoded: false)
+    try await Executable.inDirectory { tool in
+      let directory = tool.directory.path(percentEncoded: false)
       func run(_ call: String) async throws -> CommandResult {
         try await LocalProgram.run(
           ["/usr/bin/unshare", "--net", executable]
             + call.split(separator: " ").map(String.init),
-          environment: ["DCOSFORGE_STATE_DIR": folder + "/state"], folder: folder)
+          environment: ["DCOSFORGE_STATE_DIR": directory + "/state"], directory: directory)
       }
       try prepare(tool)
       let help = Data(try await run("--experimental-dump-help").standardOutput.utf8)
@@ -65,7 +65,7 @@ import Testing
       dcos: {installer: {source: installer}}
       """, to: "dcosforge.yaml")
     try FileManager.default.createDirectory(
-      at: tool.folder.appending(path: "genconf"), withIntermediateDirectories: false)
+      at: tool.directory.appending(path: "genconf"), withIntermediateDirectories: false)
     try tool.write(Genconf.file([("unknown_key", "x")]), to: "genconf/config.yaml")
     try tool.write("#!/bin/sh\necho 10.1.1.49\n", to: "genconf/ip-detect")
   }

@@ -21,7 +21,7 @@ import Testing
   ) async throws -> FactsReport {
     let sandbox = try NodeSandbox()
     try sandbox.link(["stat"])
-    try sandbox.makeFolder("opt/mesosphere/active/dcos-config")
+    try sandbox.makeDirectory("opt/mesosphere/active/dcos-config")
     try sandbox.write("opt/mesosphere/etc/dcos-version.json", #"{"version": "2.1.3"}"#)
     try sandbox.write("etc/mesosphere/roles/" + (node.role == .master ? "master" : "slave"), "")
     try sandbox.write("etc/machine-id", "\(node.name)\n")

@@ -81,7 +81,8 @@ extension SSHServerTests {
       let connection = try await server.open()
       let scratch = try Scratch()
       let source = scratch.file("source")
-      let (before, now) = ([UInt8](repeating: 1, count: count), [UInt8](repeating: 2, count: count))
+      let before = [UInt8](repeating: 1, count: count)
+      let now = [UInt8](repeating: 2, count: count)
       try Data(now).write(to: URL(filePath: source))
       let error = await #expect(throws: ForgeError.self) {
         try await connection.upload(
@@ -131,12 +132,12 @@ extension SSHServerTests {
       let server = try await SSHServer()
       let connection = try await server.open()
       let scratch = try Scratch()
-      let onFolder = await #expect(throws: ForgeError.self) {
+      let onDirectory = await #expect(throws: ForgeError.self) {
         try await connection.upload(
           .bytes([1]), to: scratch.path, mode: 0o600, timeout: .seconds(60), progress: nil)
       }
-      #expect(onFolder?.category == .step)
-      #expect(onFolder?.observed == "it is a directory", "\(String(describing: onFolder))")
+      #expect(onDirectory?.category == .step)
+      #expect(onDirectory?.observed == "it is a directory", "\(String(describing: onDirectory))")
       let missing = await #expect(throws: ForgeError.self) {
         try await connection.download(scratch.file("no"), limit: 10, timeout: .seconds(60))
       }

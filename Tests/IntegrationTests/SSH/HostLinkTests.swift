@@ -30,7 +30,7 @@ extension SSHServerTests {
         "qemu+ssh://\(SSHServer.account)@127.0.0.1:\(host.port)/system"
         + "?keyfile=\(scratch.file("key"))&known_hosts=\(scratch.file(known))"
       return HostLink(
-        to: try #require(HypervisorHost(uri: uri)), folder: scratch.file("links"),
+        to: try #require(HypervisorHost(uri: uri)), directory: scratch.file("links"),
         refusalPause: .seconds(3600))
     }
 
@@ -52,7 +52,7 @@ extension SSHServerTests {
     }
 
     @Test func aHostThatRefusesTheKeyIsNotTriedForEveryNode() async throws {
-      try PrivateFile.write("".utf8, to: host.folder + "/authorized")
+      try PrivateFile.write("".utf8, to: host.directory + "/authorized")
       let link = try link()
       for number in 1...4 {
         let error = await #expect(throws: ForgeError.self) {
@@ -60,7 +60,8 @@ extension SSHServerTests {
         }
         #expect(error?.observed.contains("Permission denied") == true)
         #expect(error?.advice.contains("PerSourcePenalties") == false)
-        try PrivateFile.write((host.user.publicLine + "\n").utf8, to: host.folder + "/authorized")
+        try PrivateFile.write(
+          (host.user.publicLine + "\n").utf8, to: host.directory + "/authorized")
       }
     }
 
@@ -72,7 +73,8 @@ extension SSHServerTests {
         close(peer)
       }
       let uri = "qemu+ssh://127.0.0.1:\(listener.port)/system"
-      let link = HostLink(to: try #require(HypervisorHost(uri: uri)), folder: scratch.file("links"))
+      let link = HostLink(
+        to: try #require(HypervisorHost(uri: uri)), directory: scratch.file("links"))
       let error = await #expect(throws: ForgeError.self) {
         _ = try await link.socket(to: host.endpoint())
       }

@@ -82,17 +82,17 @@ struct LoopbackCluster {
   }
 
   /// Writes keys and host keys to a folder, and the ssh_config that names them.
-  func clientConfig(in folder: String) throws -> (client: SSHClientConfig, file: String) {
-    try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
-    try PrivateFile.write(server.user.privateKeyFile.utf8, to: folder + "/id_ed25519")
+  func clientConfig(in directory: String) throws -> (client: SSHClientConfig, file: String) {
+    try FileManager.default.createDirectory(atPath: directory, withIntermediateDirectories: true)
+    try PrivateFile.write(server.user.privateKeyFile.utf8, to: directory + "/id_ed25519")
     let known = spec.nodes.map {
       HostKey.knownHostsLine(
         address: $0.address.description, port: server.port, publicKey: server.host.publicKey)
     }
     try (known.joined(separator: "\n") + "\n").write(
-      toFile: folder + "/known_hosts", atomically: true, encoding: .utf8)
+      toFile: directory + "/known_hosts", atomically: true, encoding: .utf8)
     let client = try SSHClientConfig(
-      spec, userKeyPath: folder + "/id_ed25519", knownHostsPath: folder + "/known_hosts")
+      spec, userKeyPath: directory + "/id_ed25519", knownHostsPath: directory + "/known_hosts")
     let file = scratch.file("config")
     try client.text(for: spec.nodes).write(toFile: file, atomically: true, encoding: .utf8)
     return (client, file)
@@ -188,14 +188,14 @@ extension SSHServerTests {
 
   /// OpenSSH's own programs with what `ssh --config` prints.
   @Suite struct SSHClientConfigOverSSHTests {
-    static let oddFolders = [
+    static let oddDirectories = [
       "plain", "with blanks and 'quotes'", "100% %h %d \"odd\" back\\slash #x ~ ☃",
     ]
 
-    @Test(arguments: oddFolders)
-    func sshAndScpWorkWithIt(_ folder: String) async throws {
+    @Test(arguments: oddDirectories)
+    func sshAndScpWorkWithIt(_ directory: String) async throws {
       let cluster = try await LoopbackCluster()
-      let (client, file) = try cluster.clientConfig(in: cluster.scratch.file(folder))
+      let (client, file) = try cluster.clientConfig(in: cluster.scratch.file(directory))
       for name in ["n1", "n1.\(cluster.spec.domain)", "127.0.0.2"] {
         let echo = try await Programs.openSSH("ssh", ["-F", file, name, "echo", "hello"])
         #expect(echo.standardOutput == "hello\n", "\(echo)")
@@ -216,11 +216,11 @@ extension SSHServerTests {
 
     @Test func anotherHostKeyIsRefused() async throws {
       let cluster = try await LoopbackCluster()
-      let folder = cluster.scratch.file("keys")
-      let (_, file) = try cluster.clientConfig(in: folder)
+      let directory = cluster.scratch.file("keys")
+      let (_, file) = try cluster.clientConfig(in: directory)
       let other = try KeyPair.generate(comment: "other").publicKey
       try HostKey.knownHostsLine(address: "127.0.0.1", port: cluster.server.port, publicKey: other)
-        .write(toFile: folder + "/known_hosts", atomically: true, encoding: .utf8)
+        .write(toFile: directory + "/known_hosts", atomically: true, encoding: .utf8)
       let refused = try await Programs.openSSH("ssh", ["-F", file, "n1", "true"])
       #expect(refused.status == .exited(255), "\(refused)")
     }
@@ -290,18 +290,18 @@ extension SSHServerTests {
       let cluster = try await LoopbackCluster()
       let source = cluster.scratch.file("source")
       try "x".write(toFile: source, atomically: true, encoding: .utf8)
-      let folder = cluster.scratch.file("a b")
-      try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
-      #expect(try await cluster.upload(source, to: folder)[0].path == folder + "/source")
+      let directory = cluster.scratch.file("a b")
+      try FileManager.default.createDirectory(atPath: directory, withIntermediateDirectories: true)
+      #expect(try await cluster.upload(source, to: directory)[0].path == directory + "/source")
       let missing = cluster.scratch.file("c/d/")
       #expect(try await cluster.upload(source, to: missing)[1].path == missing + "source")
-      try FileManager.default.removeItem(atPath: folder + "/source")
-      #expect(try await cluster.download(source, to: folder).path == folder + "/source")
-      #expect(try String(contentsOfFile: folder + "/source", encoding: .utf8) == "x")
+      try FileManager.default.removeItem(atPath: directory + "/source")
+      #expect(try await cluster.download(source, to: directory).path == directory + "/source")
+      #expect(try String(contentsOfFile: directory + "/source", encoding: .utf8) == "x")
       // A file that is there already is replaced as a whole.
-      try "old".write(toFile: folder + "/source", atomically: true, encoding: .utf8)
-      _ = try await cluster.download(source, to: folder)
-      #expect(try String(contentsOfFile: folder + "/source", encoding: .utf8) == "x")
+      try "old".write(toFile: directory + "/source", atomically: true, encoding: .utf8)
+      _ = try await cluster.download(source, to: directory)
+      #expect(try String(contentsOfFile: directory + "/source", encoding: .utf8) == "x")
     }
 
     @Test func whatIsNoFileIsRefused() async throws {
@@ -316,10 +316,10 @@ extension SSHServerTests {
         }
         #expect(up?.category == .configuration && up?.summary.contains(word) == true)
       }
-      let folder = await #expect(throws: ForgeError.self) {
+      let directory = await #expect(throws: ForgeError.self) {
         try await cluster.download(cluster.scratch.path, to: target)
       }
-      #expect(folder?.advice.contains("-r") == true, "\(String(describing: folder))")
+      #expect(directory?.advice.contains("-r") == true, "\(String(describing: directory))")
       for (source, word) in [("/no/such", "No such file"), ("/dev/zero", "not a regular file")] {
         let down = await #expect(throws: ForgeError.self) {
           try await cluster.download(source, to: target)
@@ -338,9 +338,9 @@ extension SSHServerTests {
       let cluster = try await LoopbackCluster()
       let source = cluster.scratch.file("source")
       try "new".write(toFile: source, atomically: true, encoding: .utf8)
-      let (pipe, link, file) = (
-        cluster.scratch.file("pipe"), cluster.scratch.file("link"), cluster.scratch.file("file")
-      )
+      let pipe = cluster.scratch.file("pipe")
+      let link = cluster.scratch.file("link")
+      let file = cluster.scratch.file("file")
       try #require(unsafe mkfifo(pipe, 0o600) == 0)
       try FileManager.default.createSymbolicLink(atPath: link, withDestinationPath: "file")
       for target in [pipe, link] {

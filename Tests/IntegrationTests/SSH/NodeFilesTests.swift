@@ -65,12 +65,12 @@ extension SSHServerTests {
   }
 
   /// `cp -r` over a real sshd.
-  @Suite(.needs(.sudo)) struct CopyFoldersTests {
+  @Suite(.needs(.sudo)) struct CopyDirectoriesTests {
     /// Every path below a folder, with its mode and its text or link.
-    private func content(_ folder: String) throws -> [String] {
+    private func content(_ directory: String) throws -> [String] {
       let files = FileManager.default
-      return try files.subpathsOfDirectory(atPath: folder).sorted().map { path in
-        let place = "\(folder)/\(path)"
+      return try files.subpathsOfDirectory(atPath: directory).sorted().map { path in
+        let place = "\(directory)/\(path)"
         let facts = try files.attributesOfItem(atPath: place)
         let mode = String((facts[.posixPermissions] as? Int ?? 0), radix: 8)
         let text =
@@ -83,15 +83,15 @@ extension SSHServerTests {
       }
     }
 
-    private func makeFolder(_ cluster: LoopbackCluster) throws -> String {
-      let folder = cluster.scratch.file("fol der")
+    private func makeDirectory(_ cluster: LoopbackCluster) throws -> String {
+      let directory = cluster.scratch.file("fol der")
       let files = FileManager.default
-      try files.createDirectory(atPath: folder + "/-a/b", withIntermediateDirectories: true)
-      try "x".write(toFile: folder + "/-a/b/☃", atomically: false, encoding: .utf8)
-      try files.setAttributes([.posixPermissions: 0o4750], ofItemAtPath: folder + "/-a/b/☃")
-      try files.createSymbolicLink(atPath: folder + "/link", withDestinationPath: "-a")
-      try files.setAttributes([.posixPermissions: 0o750], ofItemAtPath: folder)
-      return folder
+      try files.createDirectory(atPath: directory + "/-a/b", withIntermediateDirectories: true)
+      try "x".write(toFile: directory + "/-a/b/☃", atomically: false, encoding: .utf8)
+      try files.setAttributes([.posixPermissions: 0o4750], ofItemAtPath: directory + "/-a/b/☃")
+      try files.createSymbolicLink(atPath: directory + "/link", withDestinationPath: "-a")
+      try files.setAttributes([.posixPermissions: 0o750], ofItemAtPath: directory)
+      return directory
     }
 
     @Test func anImportedLoginUsesSudoWhateverSSHUserIs() async throws {
@@ -104,13 +104,13 @@ extension SSHServerTests {
 
     @Test func aFolderGoesAndComesBack() async throws {
       let cluster = try await LoopbackCluster()
-      let folder = try makeFolder(cluster)
-      let wanted = try content(folder).map { $0.replacing(" 4750 ", with: " 750 ") }
+      let directory = try makeDirectory(cluster)
+      let wanted = try content(directory).map { $0.replacing(" 4750 ", with: " 750 ") }
       let target = cluster.scratch.file("new/there")
       let node = Array(cluster.spec.nodes.prefix(1))
       for round in 1...2 {
         let copied = try await cluster.copy.uploadAll(
-          folder, to: round == 1 ? target : cluster.scratch.file("new/"), on: node,
+          directory, to: round == 1 ? target : cluster.scratch.file("new/"), on: node,
           timeout: .seconds(60)
         ) { _, _, _ in }
         let place = round == 1 ? target : cluster.scratch.file("new/fol der")
@@ -146,13 +146,13 @@ extension SSHServerTests {
     /// A node's answer is only data: nothing of it lands elsewhere, and no device is made.
     @Test func whatANodeSendsStaysInItsFolder() async throws {
       let cluster = try await LoopbackCluster()
-      let folder = cluster.scratch.file("evil")
-      try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
-      let made = unsafe mkfifo(folder + "/pipe", 0o600)
+      let directory = cluster.scratch.file("evil")
+      try FileManager.default.createDirectory(atPath: directory, withIntermediateDirectories: true)
+      let made = unsafe mkfifo(directory + "/pipe", 0o600)
       #expect(made == 0)
       let error = await #expect(throws: ForgeError.self) {
         try await cluster.copy.downloadAll(
-          folder, from: cluster.spec.nodes[0], to: cluster.scratch.file("back"),
+          directory, from: cluster.spec.nodes[0], to: cluster.scratch.file("back"),
           timeout: .seconds(60)
         ) { _, _, _ in }
       }

@@ -19,7 +19,7 @@ import Testing
   private func connect(_ login: OperatorLogin) async throws -> any NodeConnection {
     var endpoint = try server.endpoint()
     endpoint.login = login
-    return try await OpenSSHShell(directory: server.folder)
+    return try await OpenSSHShell(directory: server.directory)
       .connect(to: endpoint, timeout: .seconds(60))
   }
 
@@ -33,14 +33,14 @@ import Testing
 
   /// Puts lines before the others of the ssh_config.
   private func configure(_ lines: String) throws {
-    let path = server.folder + "/ssh_config"
+    let path = server.directory + "/ssh_config"
     let rest = try String(contentsOfFile: path, encoding: .utf8)
     try PrivateFile.write((lines + "\n" + rest).utf8, to: path)
   }
 
   @Test func anUnknownHostKeyIsShownBeforeAnyLogin() async throws {
     let login = try server.operatorLogin()
-    try PrivateFile.write("# no newline".utf8, to: server.folder + "/known_hosts")
+    try PrivateFile.write("# no newline".utf8, to: server.directory + "/known_hosts")
     #expect(await refusal(login) == .hostKeyUnknown)
     let key = try #require(try await OpenSSH.offeredKey(of: login))
     #expect(key.fingerprint == "ssh-ed25519 \(HostKey.fingerprint(of: server.host.publicKey))")
@@ -58,7 +58,7 @@ import Testing
 
   @Test func theSettingsOfAnAliasApplyToTheOtherNodes() async throws {
     let common = try await LoginGuess(from: try server.operatorLogin()).common
-    #expect(common.port == server.port && common.identityFile == server.folder + "/id")
+    #expect(common.port == server.port && common.identityFile == server.directory + "/id")
     #expect(common.user == nil && common.jumpHost == nil)
     var through = common
     through.jumpHost = "node"
@@ -74,7 +74,9 @@ import Testing
     try configure("Host node\n  IdentityFile %d/.ssh/%h.pem")
     let logins = try await LoginGuess(from: login).logins(to: [OperatorLogin().at("10.0.4.21")])
     #expect(
-      Set(logins[0].compactMap(\.identityFile)) == [server.folder + "/id", "~/.ssh/127.0.0.1.pem"])
+      Set(logins[0].compactMap(\.identityFile)) == [
+        server.directory + "/id", "~/.ssh/127.0.0.1.pem",
+      ])
   }
 
   @Test func theOperatorsOwnSettingsComeBeforeTheGuess() async throws {
@@ -119,10 +121,10 @@ import Testing
 
   @Test func aDroppedLoginIsRepeated() async throws {
     let login = try server.operatorLogin()
-    let count = server.folder + "/count"
+    let count = server.directory + "/count"
     try configure(
       "Host node\n  ProxyCommand sh -c 'echo >>\(count); [ $(wc -l <\(count)) -gt 4 ] && "
-        + "exec /usr/sbin/sshd -i -f \(server.folder)/config'")
+        + "exec /usr/sbin/sshd -i -f \(server.directory)/config'")
     let result = try await connect(login).run(.shell("echo once"), timeout: .seconds(60))
     #expect(result.standardOutput == "once\n")
   }
@@ -136,14 +138,14 @@ import Testing
 
   @Test func aCommandThatIsGivenUpIsHungUp() async throws {
     let connection = try await connect(try server.operatorLogin())
-    let mark = server.folder + "/hung-up"
+    let marker = server.directory + "/hung-up"
     await #expect(throws: ForgeError.stopped) {
       try await connection.stream(
-        .shell("trap 'touch \(mark); exit' HUP; echo started; sleep 300 & wait"),
+        .shell("trap 'touch \(marker); exit' HUP; echo started; sleep 300 & wait"),
         timeout: .seconds(120)
       ) { (_) throws(ForgeError) in throw .stopped }
     }
-    while !FileManager.default.fileExists(atPath: mark) {
+    while !FileManager.default.fileExists(atPath: marker) {
       try await Task.sleep(for: .milliseconds(20))
     }
   }

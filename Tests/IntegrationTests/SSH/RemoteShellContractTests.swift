@@ -35,7 +35,7 @@ extension RemoteShellBackEnd {
     nowhere.login?.port = try SSHServer.closedPort()
     try await body(
       RemoteShellWorld(
-        shell: OpenSSHShell(directory: server.folder), endpoint: endpoint, nowhere: nowhere,
+        shell: OpenSSHShell(directory: server.directory), endpoint: endpoint, nowhere: nowhere,
         waitForSleep: { await waitForSleep(on: server) },
         cutOff: { killSessions(of: server) }))
   }

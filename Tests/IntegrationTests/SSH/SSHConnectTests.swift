@@ -216,7 +216,8 @@ extension SSHServerTests {
       let server = try await SSHServer()
       var settings = SSHSettings()
       settings.handshakeLimit = 1
-      let (quiet, real) = (try endpoint(port: silent.port), try server.endpoint())
+      let quiet = try endpoint(port: silent.port)
+      let real = try server.endpoint()
       let isOpened = try await withGrowingTimeout(from: 2) { (seconds: Int) async throws -> Bool in
         let shell = try server.shell(settings)
         let first = Task { _ = try? await shell.open(quiet, timeout: .seconds(3600)) }
@@ -237,7 +238,8 @@ extension SSHServerTests {
 
     /// sshd's queue would overflow with those that wait.
     @Test func nothingIsOpenBeforeItsTurn() async throws {
-      let (silent, taken) = (try Listener(), Locked(0))
+      let silent = try Listener()
+      let taken = Locked(0)
       defer { silent.close() }
       silent.serve { _ in taken.withLock { $0 += 1 } }
       var settings = SSHSettings()
@@ -263,7 +265,8 @@ extension SSHServerTests {
       var settings = SSHSettings()
       settings.handshakeLimit = 80
       let shell = try server.shell(settings)
-      let (off, real) = (try endpoint(port: full.port), try server.endpoint())
+      let off = try endpoint(port: full.port)
+      let real = try server.endpoint()
       try await withThrowingDiscardingTaskGroup { group in
         for _ in 0..<100 {
           group.addTask { _ = try? await shell.open(off, timeout: .seconds(3600)) }
@@ -284,7 +287,8 @@ extension SSHServerTests {
       var settings = SSHSettings()
       settings.handshakeLimit = 1
       let shell = try server.shell(settings)
-      let (quiet, real) = (try endpoint(port: silent.port), try server.endpoint())
+      let quiet = try endpoint(port: silent.port)
+      let real = try server.endpoint()
       async let connection = {
         // Behind both.
         try await shell.reactor.waitForConnections(2)

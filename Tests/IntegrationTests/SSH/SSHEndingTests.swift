@@ -175,7 +175,7 @@ extension SSHServerTests {
       #expect(settings.signalGrace >= .seconds(1))
       settings.signalGrace = .seconds(3600)
       let connection = try await server.open(settings)
-      let file = server.folder + "/shell"
+      let file = server.directory + "/shell"
       let running = Task {
         try await connection.execute(
           "echo $$ >\(file); sh -c 'kill -TERM $$'", timeout: .seconds(400))

@@ -58,16 +58,16 @@ extension SSHServerTests {
     /// sshd with `/etc/ssh` and the login's `.ssh` in a mount namespace of its own.
     @Test(.needs(.root, .namespaces))
     func theHostKeyComesAndTheUserKeyGoesThere() async throws {
-      let (scratch, host, user) = (
-        try Scratch(), try KeyPair.generate(comment: "lxzk01"), try KeyPair.generate(comment: "new")
-      )
+      let scratch = try Scratch()
+      let host = try KeyPair.generate(comment: "lxzk01")
+      let user = try KeyPair.generate(comment: "new")
       let inside = """
         mkdir -p ~/.ssh && mount --make-rprivate / && mount --bind "$0/etc" /etc/ssh &&
         mount --bind "$0/ssh" ~/.ssh && exec "$@"
         """
-      for folder in ["etc", "ssh"] {
+      for directory in ["etc", "ssh"] {
         try FileManager.default.createDirectory(
-          atPath: scratch.file(folder), withIntermediateDirectories: true)
+          atPath: scratch.file(directory), withIntermediateDirectories: true)
       }
       try PrivateFile.write(host.privateKeyFile.utf8, to: scratch.file("etc/ssh_host_ed25519_key"))
       let server = try await SSHServer(

@@ -29,7 +29,7 @@ import Testing
   }
 
   private func shell(isOpenSSH: Bool) throws -> any RemoteShell {
-    isOpenSSH ? OpenSSHShell(directory: server.folder) : try server.shell()
+    isOpenSSH ? OpenSSHShell(directory: server.directory) : try server.shell()
   }
 
   /// As `drop_connection` in sshd.c.
@@ -71,17 +71,18 @@ import Testing
     var endpoint = try server.endpoint()
     if isOpenSSH { endpoint.login = try server.operatorLogin() }
     let shell = try shell(isOpenSSH: isOpenSSH)
-    try PrivateFile.write("".utf8, to: server.folder + "/authorized")
+    try PrivateFile.write("".utf8, to: server.directory + "/authorized")
     let began = ContinuousClock.now
     #expect(await failure(shell, endpoint)?.code == .loginRefused)
-    try PrivateFile.write((server.user.publicLine + "\n").utf8, to: server.folder + "/authorized")
+    try PrivateFile.write(
+      (server.user.publicLine + "\n").utf8, to: server.directory + "/authorized")
     while await failure(shell, endpoint) != nil { try await Task.sleep(for: .milliseconds(200)) }
     #expect(ContinuousClock.now - began > .seconds(5) && connections == 2)
   }
 
   @Test func aJumpHostThatRefusesIsNotTriedForEveryNode() async throws {
     let refused = RefusedLogins(headStart: .seconds(3600), pause: .seconds(3600))
-    let shell = OpenSSHShell(directory: server.folder, refused: refused)
+    let shell = OpenSSHShell(directory: server.directory, refused: refused)
     let login = try server.operatorLogin()
     let endpoints = try (1...12).map { number in
       var endpoint = try server.endpoint()

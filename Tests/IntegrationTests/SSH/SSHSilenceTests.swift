@@ -74,7 +74,8 @@ import Testing
     try await network.dropEverything()
     let error = await #expect(throws: ForgeError.self) { try await running.value }
     expectLost(error)
-    let (shell, target) = (try server.shell(), endpoint)
+    let shell = try server.shell()
+    let target = endpoint
     let late = await #expect(throws: ForgeError.self) {
       _ = try await shell.open(target, timeout: .seconds(1))
     }

@@ -13,7 +13,8 @@ import Testing
 /// `snapCount=30` and `preAllocSize=4`, and a snapshot of etcd 3.4.9.
 struct BackupSandbox {
   static let zooKeeper = "var/lib/dcos/exhibitor/zookeeper"
-  static let (snapshots, logs) = (ZooKeeperData.directories[0], ZooKeeperData.directories[1])
+  static let snapshots = ZooKeeperData.directories[0]
+  static let logs = ZooKeeperData.directories[1]
 
   private let sandbox: InstallSandbox
   let master = Samples.spec.nodes(.master)[0]

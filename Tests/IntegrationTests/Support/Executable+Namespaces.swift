@@ -8,7 +8,7 @@ extension Executable {
   func runAlone(_ arguments: String...) async throws -> CommandResult {
     try await LocalProgram.run(
       LocalScript.root + ["/usr/bin/unshare", "--net", Self.path] + arguments,
-      folder: folder.path(percentEncoded: false))
+      directory: directory.path(percentEncoded: false))
   }
 
   /// Runs it where `/proc` is not mounted.
@@ -17,7 +17,7 @@ extension Executable {
       LocalScript.root + [
         "/usr/bin/unshare", "--mount", "/bin/sh", "-c", "umount -l /proc && exec \"$0\" \"$1\"",
         Self.path, argument,
-      ], folder: folder.path(percentEncoded: false))
+      ], directory: directory.path(percentEncoded: false))
   }
 
   /// Runs a script of bash, as root, where no network is; its first argument is the executable.
@@ -26,6 +26,6 @@ extension Executable {
       [
         "/usr/bin/unshare", "--net", "--pid", "--mount-proc", "--fork", "--kill-child", "/bin/bash",
         "-euc", script, "bash", Self.path,
-      ] + arguments, folder: folder.path(percentEncoded: false))
+      ] + arguments, directory: directory.path(percentEncoded: false))
   }
 }

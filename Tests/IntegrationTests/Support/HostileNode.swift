@@ -14,12 +14,12 @@ final class HostileNode: Sendable {
   private let script: String
 
   init(_ answer: String) async throws {
-    let folder = NSTemporaryDirectory() + "dcosforge-hostile-\(UUID().uuidString)"
+    let directory = NSTemporaryDirectory() + "dcosforge-hostile-\(UUID().uuidString)"
     try FileManager.default.createDirectory(
-      atPath: folder, withIntermediateDirectories: true, attributes: [.posixPermissions: 0o700])
-    script = folder + "/answer"
+      atPath: directory, withIntermediateDirectories: true, attributes: [.posixPermissions: 0o700])
+    script = directory + "/answer"
     try Self.text(answer).write(toFile: script, atomically: true, encoding: .utf8)
-    server = try await SSHServer(["ForceCommand /bin/sh \(script)"], folder: folder)
+    server = try await SSHServer(["ForceCommand /bin/sh \(script)"], directory: directory)
   }
 
   /// What takes the nonce out of the framed command line and marks the beginning of both streams.

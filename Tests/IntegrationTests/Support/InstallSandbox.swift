@@ -19,11 +19,11 @@ struct InstallSandbox {
     try node.program("usr/local/sbin/docker", Self.docker)
     try node.write("var/stub/runs", "")
     try node.write("var/stub/lib", Self.library)
-    for folder in [
+    for directory in [
       "var/stub/units", "var/stub/served", "usr/share/nginx/html", "root/dcos/genconf",
       "etc/systemd/system/multi-user.target.wants", "etc/mesosphere/roles",
     ] {
-      try node.makeFolder(folder)
+      try node.makeDirectory(directory)
     }
   }
 
@@ -61,9 +61,9 @@ struct InstallSandbox {
   }
 
   /// Shell code for `before`: serves a folder on the port of ``url``.
-  static func serve(_ folder: String, port: Int = 8000) -> String {
+  static func serve(_ directory: String, port: Int = 8000) -> String {
     """
-    python3 -m http.server \(port) --directory \(folder) >/dev/null 2>&1 &
+    python3 -m http.server \(port) --directory \(directory) >/dev/null 2>&1 &
     for i in {1..3000}; do : 2>/dev/null </dev/tcp/127.0.0.1/\(port) && break; sleep 0.1; done
     """
   }

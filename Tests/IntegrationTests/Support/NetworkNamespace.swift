@@ -19,7 +19,8 @@ final class NetworkNamespace: Sendable {
       throw Failed(description: "no address")
     }
     self.address = address
-    let (outer, inner) = ("dcfo\(number)", "dcfi\(number)")
+    let outer = "dcfo\(number)"
+    let inner = "dcfi\(number)"
     try await Self.run("ip link add \(outer) type veth peer name \(inner) netns \(name)")
     try await Self.run("ip address add 198.18.\(number).1/30 dev \(outer)")
     try await Self.run("ip link set \(outer) up")

@@ -31,13 +31,13 @@ final class NodeSandbox {
   init() throws {
     root = FileManager.default.temporaryDirectory
       .appendingPathComponent("forge-node-\(UUID().uuidString)")
-    let folders = [
+    let directories = [
       "host", "lib", "proc", "dev", "sys", "tmp", "run", "root", "opt", "usr/bin", "usr/sbin",
       "usr/local/bin", "usr/local/sbin", "usr/share", "etc/yum.repos.d", "etc/selinux",
       "etc/docker",
       "var/lib", "var/log", "var/stub/units", "var/stub/rpm",
     ]
-    for folder in folders { try makeFolder(folder) }
+    for directory in directories { try makeDirectory(directory) }
     for (name, target) in [
       ("bin", "usr/bin"), ("sbin", "usr/sbin"), ("lib64", "host/lib64"),
       ("usr/lib", "../lib"), ("usr/share/perl", "/host/usr/share/perl"),
@@ -59,7 +59,7 @@ final class NodeSandbox {
     try write("var/stub/filesystems", "nodev\tproc\n\text4\n")
     try write("var/stub/cmdline", "root=/dev/vda\n")
     try write("var/stub/cgroups", Self.cgroups(hierarchies: [3, 4, 4, 11]))
-    try makeFolder("run/systemd")
+    try makeDirectory("run/systemd")
     try link("run/systemd/system", to: "/var/stub/units")
     try unit("firewalld", active: "active", file: "enabled")
     try write("var/stub/calls", "")
@@ -108,13 +108,13 @@ final class NodeSandbox {
 
   // MARK: what is in it
 
-  func makeFolder(_ path: String) throws {
+  func makeDirectory(_ path: String) throws {
     try FileManager.default.createDirectory(
       at: root.appendingPathComponent(path), withIntermediateDirectories: true)
   }
 
   func write(_ path: String, _ text: String) throws {
-    try makeFolder((path as NSString).deletingLastPathComponent)
+    try makeDirectory((path as NSString).deletingLastPathComponent)
     try LocalProgram.write(text, to: root.appendingPathComponent(path).path)
   }
 

@@ -15,7 +15,7 @@ final class SSHServer: Sendable {
   let user: KeyPair
   let host: KeyPair
   let port: Int
-  let folder: String
+  let directory: String
   let pid: Int32
   /// The account that the tests run as, and log in as.
   static let account = NSUserName()
@@ -30,7 +30,8 @@ final class SSHServer: Sendable {
   /// Starts a server with our keys; `extra` are further lines of its configuration.
   init(
     _ extra: [String] = [], hostKeyFile: String? = nil, prefix: [String] = [],
-    address: String = "127.0.0.1", port chosen: Int? = nil, folder chosenFolder: String? = nil,
+    address: String = "127.0.0.1", port chosen: Int? = nil,
+    directory chosenDirectory: String? = nil,
     user chosenUser: KeyPair? = nil, host chosenHost: KeyPair? = nil
   ) async throws {
     // As the executable does: `ssh` may exit before it has read its input.
@@ -50,25 +51,25 @@ final class SSHServer: Sendable {
     defer { reservation.close() }
     port = chosen ?? reservation.port
     // Short: it holds sockets, whose paths are limited to 107 bytes.
-    folder = chosenFolder ?? NSTemporaryDirectory() + "sshd-\(UUID().uuidString.suffix(12))"
+    directory = chosenDirectory ?? NSTemporaryDirectory() + "sshd-\(UUID().uuidString.suffix(12))"
     try FileManager.default.createDirectory(
-      atPath: folder, withIntermediateDirectories: true, attributes: [.posixPermissions: 0o700])
-    try PrivateFile.write(host.privateKeyFile.utf8, to: folder + "/host")
-    try PrivateFile.write((user.publicLine + "\n").utf8, to: folder + "/authorized")
+      atPath: directory, withIntermediateDirectories: true, attributes: [.posixPermissions: 0o700])
+    try PrivateFile.write(host.privateKeyFile.utf8, to: directory + "/host")
+    try PrivateFile.write((user.publicLine + "\n").utf8, to: directory + "/authorized")
     let penalties = try await Self.hasPenalties.value ? ["PerSourcePenalties no"] : []
     let lines =
       [
-        "Port \(port)", "ListenAddress \(address)", "HostKey \(hostKeyFile ?? folder + "/host")",
-        "AuthorizedKeysFile \(folder)/authorized", "StrictModes no", "UsePAM no", "PidFile none",
+        "Port \(port)", "ListenAddress \(address)", "HostKey \(hostKeyFile ?? directory + "/host")",
+        "AuthorizedKeysFile \(directory)/authorized", "StrictModes no", "UsePAM no", "PidFile none",
         "PasswordAuthentication no", "PermitRootLogin yes", "MaxStartups 2000",
         "PubkeyAuthentication yes",
         // bash reads no start-up file then: those of a developer may take long.
         "SetEnv SHLVL=2",
       ] + penalties + extra
     try lines.joined(separator: "\n").write(
-      toFile: folder + "/config", atomically: true, encoding: .utf8)
-    let words = prefix + [program, "-D", "-e", "-f", folder + "/config"]
-    pid = try await LocalProgram.start(words, log: folder + "/log")
+      toFile: directory + "/config", atomically: true, encoding: .utf8)
+    let words = prefix + [program, "-D", "-e", "-f", directory + "/config"]
+    pid = try await LocalProgram.start(words, log: directory + "/log")
     let deadline = Date(timeIntervalSinceNow: 300)
     while !self.log.contains("Server listening") {
       guard LocalProgram.isRunning(pid), Date() < deadline else {
@@ -82,11 +83,11 @@ final class SSHServer: Sendable {
     Unavailable(description: "\(program) is missing: apt-get install openssh-server")
   }
 
-  var log: String { (try? String(contentsOfFile: folder + "/log", encoding: .utf8)) ?? "" }
+  var log: String { (try? String(contentsOfFile: directory + "/log", encoding: .utf8)) ?? "" }
 
   deinit {
     for child in Self.descendants(of: pid) + [pid] { kill(child, SIGKILL) }
-    try? FileManager.default.removeItem(atPath: folder)
+    try? FileManager.default.removeItem(atPath: directory)
   }
 
   func endpoint(user name: String = SSHServer.account) throws -> NodeEndpoint {
@@ -99,21 +100,21 @@ final class SSHServer: Sendable {
   func operatorLogin(knowing key: KeyPair? = nil) throws -> OperatorLogin {
     let line = HostKey.knownHostsLine(
       address: "127.0.0.1", port: port, publicKey: (key ?? host).publicKey)
-    try PrivateFile.write("\(line)\n".utf8, to: folder + "/known_hosts")
-    try PrivateFile.write(user.privateKeyFile.utf8, to: folder + "/id")
+    try PrivateFile.write("\(line)\n".utf8, to: directory + "/known_hosts")
+    try PrivateFile.write(user.privateKeyFile.utf8, to: directory + "/id")
     try PrivateFile.write(
       """
       Host node
         HostName 127.0.0.1
         Port \(port)
-        IdentityFile \(folder)/id
+        IdentityFile \(directory)/id
       Host *
-        UserKnownHostsFile \(folder)/known_hosts
+        UserKnownHostsFile \(directory)/known_hosts
         IdentityAgent none
 
-      """.utf8, to: folder + "/ssh_config")
+      """.utf8, to: directory + "/ssh_config")
     var login = OperatorLogin()
-    login.configFile = folder + "/ssh_config"
+    login.configFile = directory + "/ssh_config"
     return login.at("node")
   }
 

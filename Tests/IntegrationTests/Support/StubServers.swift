@@ -62,7 +62,8 @@ extension InstallSandbox {
     """#
 
   func start(_ kind: String, _ at: String, _ text: String? = nil) -> String {
-    let (host, port) = (at.split(separator: ":")[0], at.split(separator: ":")[1])
+    let host = at.split(separator: ":")[0]
+    let port = at.split(separator: ":")[1]
     let word = text.map { NodeScript.quote($0) } ?? ""
     return """
       ip address add \(host)/32 dev lo 2>/dev/null

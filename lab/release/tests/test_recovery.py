@@ -12,7 +12,7 @@ import world
 
 HOME = "/opt/mesosphere"
 WRAPPER = Path(
-    world.RELEASE, "../../Sources/DCOSForgeCore/NodeProtocol/Scripts/recovered-installer.sh"
+    world.RELEASE, "../../Sources/DCOSForgeCore/Pure/NodeProtocol/Scripts/recovered-installer.sh"
 )
 SECRET = "planted-s3cret"
 

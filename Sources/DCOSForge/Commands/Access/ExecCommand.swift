@@ -74,7 +74,8 @@ struct ExecCommand: AsyncParsableCommand {
       session.spec, keys: session.keys, context: try session.context(), atOnce: parallel,
       input: try input?.content())
     let shown = script.map { ([$0] + command).joined(separator: " ") } ?? line
-    let (isJSON, timeout) = (self.session.output == .json, timeout.duration)
+    let isJSON = self.session.output == .json
+    let timeout = timeout.duration
     let results = try await withInterrupts { () -> [Result<CommandResult.Status, ForgeError>] in
       if isJSON {
         let results = await exec.run(line, on: nodes, timeout: timeout)

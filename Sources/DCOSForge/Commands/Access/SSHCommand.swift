@@ -31,7 +31,7 @@ struct SSHCommand: AsyncParsableCommand {
     completion: Candidates.clusterFile)
   var clusterFile: String?
 
-  @OptionGroup var folder: DirectoryOptions
+  @OptionGroup var stateDirectory: DirectoryOptions
   @OptionGroup var color: ColorOptions
 
   @Flag(help: "Print an ssh_config.")
@@ -63,7 +63,7 @@ struct SSHCommand: AsyncParsableCommand {
   func run() async throws {
     var cluster = ClusterOptions()
     cluster.config = clusterFile
-    let session = try folder.open(cluster)
+    let session = try stateDirectory.open(cluster)
     if config, let node, FileManager.default.fileExists(atPath: node), NodeName(node) == nil {
       throw ForgeError(
         .configuration, "is a file, not a node", on: node,
@@ -81,8 +81,8 @@ struct SSHCommand: AsyncParsableCommand {
       Console.standard.printWarning(error)
     }
     let client = try SSHClientConfig(
-      session.spec, userKeyPath: Self.absolute(session.folder.userKeyPath),
-      knownHostsPath: Self.absolute(session.folder.knownHostsPath))
+      session.spec, userKeyPath: Self.absolute(session.stateDirectory.userKeyPath),
+      knownHostsPath: Self.absolute(session.stateDirectory.knownHostsPath))
     if config {
       let sound = nodes.filter { session.keys.faults[$0.name] == nil }
       Console.standard.printData(client.text(for: sound))

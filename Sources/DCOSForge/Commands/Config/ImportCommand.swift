@@ -136,7 +136,8 @@ struct ImportCommand: AsyncParsableCommand {
   private func inspect(
     _ listed: [Inventory.Host], earlier: ClusterSpec?
   ) async throws -> ImportedCluster {
-    let (given, accepts) = (login, acceptHostKeys)
+    let given = login
+    let accepts = acceptHostKeys
     let known = (earlier?.members ?? []).compactMap { node in
       node.existing?.login.map { (node.address, $0) }
     }
@@ -193,8 +194,10 @@ struct ImportCommand: AsyncParsableCommand {
     let isURI = destination.hasPrefix("ssh://")
     let rest = destination.dropFirst(isURI ? "ssh://".count : 0)
     let at = rest.lastIndex(of: "@")
-    (login.user, login.port) = (at.map { String(rest[..<$0]) }, port)
-    (login.identityFile, login.configFile) = (identity.map(absolute), sshConfig.map(absolute))
+    login.user = at.map { String(rest[..<$0]) }
+    login.port = port
+    login.identityFile = identity.map(absolute)
+    login.configFile = sshConfig.map(absolute)
     login.jumpHost = jump
     guard isURI else { return login.at(String(at.map { rest[$0...].dropFirst() } ?? rest)) }
     let place = URLAuthority(of: destination)

@@ -196,13 +196,13 @@ struct InitCommand: ParsableCommand {
     return input.reading(environment: environment).cluster
   }
 
-  var folder: FilePath { FilePath(config).removingLastComponent().appending("genconf") }
+  var genconf: FilePath { FilePath(config).removingLastComponent().appending("genconf") }
 
   /// Removes what `init` up to 0.2.0 wrote for the replaced cluster, unless it has been edited.
   private func removeUneditedGenconf(of old: ClusterSpec?, unlessOf new: ClusterSpec?) {
     for (file, next) in zip(ShippedGenconf.files(for: old), ShippedGenconf.files(for: new))
     where file.bytes != next.bytes {
-      let path = folder.appending(file.name).string
+      let path = genconf.appending(file.name).string
       guard let text = FileManager.default.contents(atPath: path) else { continue }
       if text.elementsEqual(file.bytes) {
         try? FileManager.default.removeItem(atPath: path)
@@ -214,12 +214,12 @@ struct InitCommand: ParsableCommand {
 
   /// Writes what is missing of the DC/OS configuration; gives the paths.
   private func makeGenconf() throws -> [String] {
-    let missing = GenconfDirectory(path: folder.string).missing
-    if !missing.isEmpty, unsafe mkdir(folder.string, 0o777) != 0, errno != EEXIST {
-      throw cannotWrite(folder.string, Errno(rawValue: errno))
+    let missing = GenconfDirectory(path: genconf.string).missing
+    if !missing.isEmpty, unsafe mkdir(genconf.string, 0o777) != 0, errno != EEXIST {
+      throw cannotWrite(genconf.string, Errno(rawValue: errno))
     }
     return try missing.compactMap { file in
-      let path = folder.appending(file.name).string
+      let path = genconf.appending(file.name).string
       return try make(path, file.bytes, isExecutable: file.isExecutable) ? path : nil
     }
   }

@@ -33,13 +33,14 @@ struct DoctorCommand: AsyncParsableCommand {
     let spec = try session.cluster.specWithWarnings(checkingSizes: true)
     Console.standard.printProgress("Checking the input files and the hypervisor …")
     let doctor = Doctor(
-      spec, root: try session.folder.root,
+      spec, root: try session.stateDirectory.root,
       hypervisors: Hypervisors(
         spec.hypervisors.map { ($0.name, LibvirtHypervisor(uri: $0.uri)) }),
       clock: SystemClock(), workstation: await Workstation.examined())
     let checks = await doctor.examine().map { check in
       var check = check
-      (check.evidence, check.fix) = (check.evidence.advised, check.fix.advised)
+      check.evidence = check.evidence.advised
+      check.fix = check.fix.advised
       check.commands = check.commands.map(\.advised)
       return check
     }

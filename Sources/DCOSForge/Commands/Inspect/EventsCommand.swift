@@ -31,8 +31,8 @@ struct EventsCommand: AsyncParsableCommand {
 
   func run() async throws {
     let opened = try session.open()
-    var reader = JournalReader(path: opened.folder.journalPath)
-    let history = try opened.folder.history(with: &reader)
+    var reader = JournalReader(path: opened.stateDirectory.journalPath)
+    let history = try opened.stateDirectory.history(with: &reader)
     var printer = Printer(
       text: PlainText(nodes: opened.spec.nodes.map(\.name)),
       filter: verbosity.verbose ? nil : PlainFilter(opened.spec), output: session.output)
@@ -48,7 +48,7 @@ struct EventsCommand: AsyncParsableCommand {
     if goesOn { last = try await goOn(&reader, opened, &printer) ?? last }
     if last?.isEnd == false {
       Console.standard.printNote(
-        isLast && opened.folder.isHeld
+        isLast && opened.stateDirectory.isHeld
           ? "Still running; use -f to follow." : "The run was killed after this.")
     }
     for gap in history.gaps { Console.standard.printNote(gap) }
@@ -60,7 +60,7 @@ struct EventsCommand: AsyncParsableCommand {
   ) async throws -> Event? {
     var last: Event?
     while true {
-      let isHeld = opened.folder.isHeld
+      let isHeld = opened.stateDirectory.isHeld
       let events = try reader.next()
       printer.show(events)
       last = events.last ?? last

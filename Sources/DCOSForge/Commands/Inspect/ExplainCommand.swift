@@ -30,7 +30,8 @@ struct ExplainCommand: ParsableCommand {
         KnownFaults.all.map { "\($0.id): \($0.title)" }
       }
     }
-    let (faults, terms) = (Glossary.fault(name).map { [$0] } ?? [], Glossary.terms(name))
+    let faults = Glossary.fault(name).map { [$0] } ?? []
+    let terms = Glossary.terms(name)
     if let found = GenconfParameters.named(name) {
       try show(ParameterText(found).record) { ParameterText(found).lines }
     } else if !faults.isEmpty || !terms.isEmpty {

@@ -19,7 +19,7 @@ struct HistoryCommand: ParsableCommand {
   @OptionGroup var session: SessionOptions
 
   func run() throws {
-    let history = try session.open().folder.history()
+    let history = try session.open().stateDirectory.history()
     switch session.output {
     case .text:
       Console.standard.printResult(HistoryText(history).lines.joined(separator: "\n"))

@@ -26,7 +26,7 @@ struct TimelineCommand: ParsableCommand {
   var compare: Int?
 
   func run() throws {
-    let history = try session.open().folder.history()
+    let history = try session.open().stateDirectory.history()
     let run = try history.run(chosen.run)
     let other = try compare.map { try history.run($0) }
     switch session.output {

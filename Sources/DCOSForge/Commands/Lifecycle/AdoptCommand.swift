@@ -55,7 +55,8 @@ struct AdoptCommand: AsyncParsableCommand {
           return try await importer(session, context).prepare().plan
         }
         return try await Adopt(
-          session.spec, folder: session.folder, context: context, hasIdentity: identity != nil
+          session.spec, stateDirectory: session.stateDirectory, context: context,
+          hasIdentity: identity != nil
         ).prepare(isDryRun: true).plan
       }
     }
@@ -101,14 +102,15 @@ struct AdoptCommand: AsyncParsableCommand {
     let view = try RunView(
       session, identity: identity, output: self.session.output, isVerbose: verbosity.verbose)
     let adopt = Adopt(
-      session.spec, folder: session.folder, context: view.context, hasIdentity: identity != nil)
+      session.spec, stateDirectory: session.stateDirectory, context: view.context,
+      hasIdentity: identity != nil)
     let prepared = try await adopt.prepare()
     guard prepared.plan.hasChanges || self.session.output == .json else {
       for warning in prepared.plan.warnings { Console.standard.printNote("warning: \(warning)") }
       Console.standard.printResult(
         identity == nil && !session.spec.existingNodes.isEmpty
           ? "Existing machines are not adopted without --identity."
-          : "Nothing to adopt: \(session.folder.path) matches the ownership metadata.")
+          : "Nothing to adopt: \(session.stateDirectory.path) matches the ownership metadata.")
       return .success
     }
     return try await view.run { show in try await adopt.run(prepared, show: show) }.status

@@ -77,9 +77,9 @@ struct BackupCommand: AsyncParsableCommand {
   }
 
   private func defaultPath(_ session: Session) throws -> String {
-    try PrivateFile.makeFolder(session.folder.backupsPath)
+    try PrivateFile.makeDirectory(session.stateDirectory.backupsPath)
     let now = Date(timeIntervalSince1970: Double(session.clock.wallMilliseconds) / 1000)
     let name = now.formatted(Date.ISO8601FormatStyle(timeSeparator: .omitted))
-    return "\(session.folder.backupsPath)/\(name).tar.gz"
+    return "\(session.stateDirectory.backupsPath)/\(name).tar.gz"
   }
 }

@@ -31,7 +31,8 @@ struct DisksDeleteCommand: AsyncParsableCommand {
   }
 
   func run() async throws {
-    let (session, output) = (try self.session.open(), self.session.output)
+    let output = self.session.output
+    let session = try self.session.open()
     if dryRun.isOn {
       return try await session.dryRun("disks", as: self.session.output) { session in
         let disks = KeptDisks(session.spec, context: try session.context())

@@ -89,7 +89,8 @@ struct RestoreCommand: AsyncParsableCommand, ChangingCommand {
         advice: "--only takes \(restoration.stores.map(\.rawValue).joined(separator: ", ")) here")
     }
     if !only.isEmpty { restoration.stores.removeAll { !only.contains($0) } }
-    (restoration.force, restoration.destroysVolumes) = (force, destroyVolumes)
+    restoration.force = force
+    restoration.destroysVolumes = destroyVolumes
     return restoration
   }
 

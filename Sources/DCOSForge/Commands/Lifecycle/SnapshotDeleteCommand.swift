@@ -22,7 +22,8 @@ struct SnapshotDeleteCommand: AsyncParsableCommand {
   var name: SnapshotName
 
   func run() async throws {
-    let (session, name) = (try self.session.open(), name.text)
+    let session = try self.session.open()
+    let name = name.text
     if dryRun.isOn {
       return try await session.dryRun(
         Request(.snapshot(.delete, name: name)), as: self.session.output)

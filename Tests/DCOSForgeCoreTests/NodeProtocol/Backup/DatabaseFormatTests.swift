@@ -16,7 +16,8 @@ import Testing
     scratch = try Scratch()
     let recorded = ProjectTree.root + "/Tests/DCOSForgeCoreTests/NodeProtocol/Recorded/backup"
     _ = try await LocalProgram.run(
-      ["/bin/tar", "-xzf", recorded + "/formats.tar.gz", "--no-same-owner"], folder: scratch.path)
+      ["/bin/tar", "-xzf", recorded + "/formats.tar.gz", "--no-same-owner"], directory: scratch.path
+    )
   }
 
   private func pieces(of name: String, size: Int) throws -> [ArraySlice<UInt8>] {

@@ -16,7 +16,8 @@ import Testing
   }
 
   @Test func aQuotaIsSetInTheFormOfItsRelease() throws {
-    let (info, config) = (#"{"role":"a","guarantee":[]}"#, #"{"role":"a","limits":{}}"#)
+    let info = #"{"role":"a","guarantee":[]}"#
+    let config = #"{"role":"a","limits":{}}"#
     let old = try settings(quota: #""infos":[\#(info)]"#)
     #expect(
       old.changes(to: try settings(quota: #""infos":[{"role":"a"},{"role":"b"}]"#))

@@ -46,14 +46,26 @@ import Testing
   }
 
   @Test func aFileThatDoesNotComeIsNamed() throws {
-    let wrongFolder = try fault(0) { ($0.status, $0.http) = (22, 404) }
-    #expect(wrongFolder.advice.contains("root of genconf/serve"))
-    #expect(wrongFolder.summary.contains("/dcos_install.sh"))
-    let incomplete = try fault(2) { ($0.status, $0.http) = (22, 404) }
+    let wrongDirectory = try fault(0) {
+      $0.status = 22
+      $0.http = 404
+    }
+    #expect(wrongDirectory.advice.contains("root of genconf/serve"))
+    #expect(wrongDirectory.summary.contains("/dcos_install.sh"))
+    let incomplete = try fault(2) {
+      $0.status = 22
+      $0.http = 404
+    }
     #expect(incomplete.advice.contains("genconf/serve is incomplete"))
-    let forbidden = try fault(1) { ($0.status, $0.http) = (22, 403) }
+    let forbidden = try fault(1) {
+      $0.status = 22
+      $0.http = 403
+    }
     #expect(forbidden.advice.contains("chmod") && forbidden.disposition == .afterFix)
-    let silent = try fault(0) { ($0.status, $0.http) = (28, 0) }
+    let silent = try fault(0) {
+      $0.status = 28
+      $0.http = 0
+    }
     #expect(silent.disposition == .retry && silent.observed == "timed out")
     var files = Self.files
     files.removeLast()
@@ -68,10 +80,14 @@ import Testing
   }
 
   @Test func aSlowServerIsRefusedBeforeDCOSGivesUp() throws {
-    let slow = try fault(3) { ($0.bytes, $0.seconds) = (1 << 20, 12) }
+    let slow = try fault(3) {
+      $0.bytes = 1 << 20
+      $0.seconds = 12
+    }
     #expect(slow.observed == "87 kB/s")
     var files = Self.files
-    (files[3].bytes, files[3].seconds) = (20_000, 1)
+    files[3].bytes = 20_000
+    files[3].seconds = 1
     #expect(try read(files).bootstrapID == Self.id)
   }
 }

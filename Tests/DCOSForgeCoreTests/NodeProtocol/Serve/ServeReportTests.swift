@@ -13,7 +13,7 @@ import Testing
     sum: String = Samples.sum.description
   ) throws -> ServeReport {
     let serving = Serving(
-      folder: "/root/dcos", image: "nginx:1.25", archive: archive,
+      directory: "/root/dcos", image: "nginx:1.25", archive: archive,
       address: Samples.address("10.1.1.8"), port: 8080)
     let text = ServeReport.text(.init(state: state, detail: detail, sum: sum))
     return try ServeReport(

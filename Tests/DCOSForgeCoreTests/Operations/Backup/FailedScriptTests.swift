@@ -17,7 +17,8 @@ import Testing
 
 /// A healthy cluster on whose nodes the health and quorum scripts fail.
 @Suite(.limited(.cpu)) struct FailedScriptTests {
-  private static let (spec, keys) = (Samples.spec, Samples.wanted().keys)
+  private static let spec = Samples.spec
+  private static let keys = Samples.wanted().keys
   private static let cause = "python3: command not found"
 
   private struct Shell: RemoteShell {

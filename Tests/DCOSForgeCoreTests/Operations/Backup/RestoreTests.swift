@@ -47,7 +47,8 @@ import Testing
     only stores: [BackupStore]? = nil, killAtChanges: Int? = nil
   ) throws -> RunReport {
     var wanted = Restoration(backup)
-    (wanted.force, wanted.destroysVolumes) = (force, destroysVolumes)
+    wanted.force = force
+    wanted.destroysVolumes = destroysVolumes
     wanted.stores = stores ?? wanted.stores
     return try Simulation.run(on: cluster, killAtChanges: killAtChanges) { [wanted] cluster in
       let restore = Restore(
@@ -113,8 +114,10 @@ import Testing
   }
 
   @Test func whatDoesNotFitIsRefusedBeforeAnythingStops() throws {
-    var (version, foreign) = (self, self)
-    (version.backup.release, foreign.backup.clusterID) = ("1.13.7", "another")
+    var version = self
+    var foreign = self
+    version.backup.release = "1.13.7"
+    foreign.backup.clusterID = "another"
     let cluster = cluster()
     let errors = [
       #expect(throws: ForgeError.self) { try version.restore(on: cluster, force: true) },
@@ -201,7 +204,8 @@ import Testing
   mutating func theOverlayLogGoesToNewMastersOfOldAgents(
     id: String, hasOverlay: Bool, agent: String, isRestored: Bool
   ) throws {
-    (backup.clusterID, backup.hasOverlay) = (id, hasOverlay)
+    backup.clusterID = id
+    backup.hasOverlay = hasOverlay
     backup.listings["slaves.json"] = Array(
       #"{"slaves":[{"id":"\#(agent)","hostname":"10.1.1.13","active":true}]}"#.utf8)
     let plan = try restore(on: cluster(), force: true).plan

@@ -203,7 +203,8 @@ import Testing
   }
 
   @Test func aTrialNeedsTheClusterToBeAdopted() throws {
-    let (spec, keys) = (try wanted().spec, keys)
+    let spec = try wanted().spec
+    let keys = keys
     let results = try Simulation.run(on: cluster) { cluster in
       let context = cluster.context(of: spec)
       return try await Trial(spec, keys: keys, context: context, redaction: Redaction())
@@ -238,7 +239,8 @@ import Testing
   @Test func aClaimOutlastsTheReplacementOfMasters() throws {
     var spec = try wanted().spec
     let agent = Samples.name("lxb001")
-    let (claim, released) = (spec.claim(of: agent), spec.claimByMasters(of: agent))
+    let claim = spec.claim(of: agent)
+    let released = spec.claimByMasters(of: agent)
     spec.nodes[0].address = Samples.address("10.1.1.99")
     #expect(spec.accepts(claim: claim, of: agent) && spec.accepts(claim: released, of: agent))
     #expect(!spec.accepts(claim: claim, of: Samples.name("lxb002")))
@@ -408,7 +410,8 @@ import Testing
     let first = try imported()
     #expect(try reimport(first, into: first, base: first.base()).changes.isEmpty)
     var options = OperatorLogin()
-    (options.identityFile, options.jumpHost) = ("/keys/new", "jo@bastion.example")
+    options.identityFile = "/keys/new"
+    options.jumpHost = "jo@bastion.example"
     let update = try reimport(first, into: first, base: first.base(), options: options)
     #expect(update.changes.count == 1 && update.warnings.isEmpty)
     let spec = readClusterFile(String(decoding: update.clusterFile, as: UTF8.self)).cluster
@@ -416,7 +419,8 @@ import Testing
   }
 
   @Test func adoptRefusesAChangeSinceTheImport() throws {
-    let (old, base) = (try wanted(), try imported().base())
+    let old = try wanted()
+    let base = try imported().base()
     changeOutside()
     let error = #expect(throws: ForgeError.self) {
       try Simulation.run(on: cluster) { cluster in

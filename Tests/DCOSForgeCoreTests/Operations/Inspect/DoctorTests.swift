@@ -38,7 +38,7 @@ import Testing
       try write(Data(SampleFiles.installer.utf8), to: "installer")
       try write(Data(Genconf.file([]).utf8), to: "genconf/cluster.yaml")
       try write(Data("#!/bin/sh\necho 10.1.1.49\n".utf8), to: "genconf/ip-detect")
-      try folder("closed", mode: 0o700)
+      try directory("closed", mode: 0o700)
     }
 
     func write(_ content: Data, to name: String) throws {
@@ -48,7 +48,7 @@ import Testing
       try content.write(to: file)
     }
 
-    func folder(_ name: String, mode: Int) throws {
+    func directory(_ name: String, mode: Int) throws {
       try FileManager.default.createDirectory(
         atPath: scratch.file(name), withIntermediateDirectories: true)
       try FileManager.default.setAttributes(
@@ -56,7 +56,8 @@ import Testing
     }
 
     mutating func useBridge(at address: String, isUp: Bool = true) {
-      (spec.network.mode, spec.network.name) = (.bridge, "br0")
+      spec.network.mode = .bridge
+      spec.network.name = "br0"
       let addresses = [Samples.must(IPv4Address(address))]
       workstation.interfaces = ["br0": .init(isUp: isUp, addresses: addresses)]
       workstation.routes = [
@@ -67,7 +68,9 @@ import Testing
     func examine() throws -> [DoctorCheck] {
       let cluster = SimulatedCluster(seed: 7, host: host)
       plant(cluster)
-      let (spec, root, workstation) = (spec, scratch.file("state"), workstation)
+      let spec = spec
+      let root = scratch.file("state")
+      let workstation = workstation
       return try Simulation.run(on: cluster) { cluster in
         await Doctor(
           spec, root: root, hypervisors: cluster.hypervisors(of: spec), clock: cluster.clock,
@@ -98,7 +101,10 @@ import Testing
       _ check: String, _ name: String, _ state: HealthState = .fail,
       _ plant: @escaping @Sendable (inout Surroundings) throws -> Void
     ) {
-      (self.check, self.state, testDescription, self.plant) = (check, state, name, plant)
+      self.check = check
+      self.state = state
+      testDescription = name
+      self.plant = plant
     }
   }
 
@@ -107,7 +113,7 @@ import Testing
     Obstacle("tar", "no tar", .warn) { $0.workstation.missingPrograms = [.tar] },
     Obstacle("clock", "a free clock", .warn) { $0.workstation.isClockSynchronised = false },
     Obstacle("clock", "a silent clock", .unknown) { $0.workstation.isClockSynchronised = nil },
-    Obstacle("state", "an open state folder") { try $0.folder("state/dcos_gsi", mode: 0o777) },
+    Obstacle("state", "an open state folder") { try $0.directory("state/dcos_gsi", mode: 0o777) },
     Obstacle("image", "no image") { $0.spec.image.source.location += "x" },
     Obstacle("image", "a web page") { try $0.write(Data("<html>".utf8), to: "image") },
     Obstacle("image", "another image") { $0.spec.image.source.sha256 = Samples.sum },
@@ -152,7 +158,8 @@ import Testing
     Obstacle("network", "another network") {
       $0.plant = { cluster in
         var other = Samples.must(Blueprint(Samples.wanted()).network)
-        (other.name, other.uuid) = ("other", "00000000-0000-8000-8000-000000000009")
+        other.name = "other"
+        other.uuid = "00000000-0000-8000-8000-000000000009"
         cluster.plantForeign(network: other)
       }
     },
@@ -167,7 +174,7 @@ import Testing
       $0.plant = { cluster in
         cluster.plantForeign(
           domain: DomainRecord(
-            name: "dcos_gsi-lxb001", uuid: "x", state: .running, mark: nil))
+            name: "dcos_gsi-lxb001", uuid: "x", state: .running, metadata: nil))
       }
     },
     Obstacle("lease", "another run", .warn) {
@@ -187,7 +194,8 @@ import Testing
     Obstacle("libvirt", "a DNS server") { $0.workstation.hostDefects = [.dnsPortTaken] },
     Obstacle("libvirt", "a DHCP server", .warn) { $0.workstation.hostDefects = [.dhcpPortBound] },
     Obstacle("libvirt", "only nftables") {
-      ($0.host.version, $0.workstation.hostDefects) = ("QEMU 7.2.0, libvirt 9.0.0", [.noIptables])
+      $0.host.version = "QEMU 7.2.0, libvirt 9.0.0"
+      $0.workstation.hostDefects = [.noIptables]
     },
     Obstacle("kvm", "an ARM host") {
       $0.host.domainTypes = HostXML.domainTypes(
@@ -195,7 +203,8 @@ import Testing
           + "</capabilities>")
     },
     Obstacle("kvm", "required KVM") {
-      ($0.host.offersKVM, $0.host.domainTypes) = (false, ["qemu"])
+      $0.host.offersKVM = false
+      $0.host.domainTypes = ["qemu"]
       $0.spec.hypervisors[0].accelerator = .kvm
     },
     Obstacle("pool-path", "a file") { try $0.write(Data(), to: "closed/pool") },
@@ -292,10 +301,9 @@ import Testing
   /// The simulated libvirt reports 500 GiB, whatever the file system has.
   @Test func theFreeSpaceOfALocalPoolIsTheFileSystems() throws {
     var surroundings = try Surroundings()
-    try surroundings.folder("closed/pool", mode: 0o711)
-    let (identity, path) = (
-      ClusterIdentity(surroundings.spec), surroundings.scratch.file("closed/pool")
-    )
+    try surroundings.directory("closed/pool", mode: 0o711)
+    let identity = ClusterIdentity(surroundings.spec)
+    let path = surroundings.scratch.file("closed/pool")
     let pool = PoolDefinition(name: identity.poolName, uuid: identity.poolUUID, path: path)
     surroundings.plant = { $0.plantForeign(pool: pool) }
     func disk() throws -> String {
@@ -328,10 +336,10 @@ import Testing
     for name in ["old", "$(reboot)"] {
       var surroundings = try Surroundings()
       surroundings.plant = { cluster in
-        var mark = Blueprint(Samples.wanted()).mark(Samples.spec.nodes[0])
-        mark.cluster = name
+        var metadata = Blueprint(Samples.wanted()).metadata(Samples.spec.nodes[0])
+        metadata.cluster = name
         cluster.plantForeign(
-          domain: DomainRecord(name: "left", uuid: "x", state: .shutoff, mark: mark))
+          domain: DomainRecord(name: "left", uuid: "x", state: .shutoff, metadata: metadata))
       }
       let checks = try surroundings.examine()
       #expect(checks.contains { $0.name == "leftover" && $0.evidence.contains(name) })
@@ -349,7 +357,8 @@ import Testing
     #expect(state(BridgeRecord(isBridge: true, mtu: nil)) == .unknown)
     #expect(state(BridgeRecord(isBridge: true, mtu: 9000)) == .ok)
     var surroundings = try Surroundings()
-    (surroundings.spec.network.mode, surroundings.spec.network.name) = (.bridge, "br7")
+    surroundings.spec.network.mode = .bridge
+    surroundings.spec.network.name = "br7"
     let found = try surroundings.examine().filter { $0.state != .ok }
     #expect(found.map(\.name) == ["bridge"])
   }
@@ -426,7 +435,8 @@ import Testing
 
   @Test func theDisksOfAnInactivePoolAreNotCalledMissing() throws {
     var surroundings = try Surroundings()
-    let (spec, path) = (surroundings.spec, surroundings.scratch.file("closed/pool"))
+    let spec = surroundings.spec
+    let path = surroundings.scratch.file("closed/pool")
     var vm = Samples.complete(Samples.wanted(spec)).domains[0]
     vm.disks[0].path = path + "/" + vm.disks[0].path.fileName
     surroundings.plant = { [vm] in

@@ -72,21 +72,21 @@ import Testing
     return (outcome.value, outcome.elapsed)
   }
 
-  private func inFolder(_ body: (String) async throws -> Void) async throws {
-    let folder = FileManager.default.temporaryDirectory.path + "/evidence-\(UUID())"
-    try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
-    defer { try? FileManager.default.removeItem(atPath: folder) }
-    try await body(folder)
+  private func inDirectory(_ body: (String) async throws -> Void) async throws {
+    let directory = FileManager.default.temporaryDirectory.path + "/evidence-\(UUID())"
+    try FileManager.default.createDirectory(atPath: directory, withIntermediateDirectories: true)
+    defer { try? FileManager.default.removeItem(atPath: directory) }
+    try await body(directory)
   }
 
   /// The archive's files, by path below its own folder.
   private func unpacked(_ path: String, _ bundle: EvidenceBundle) async throws -> [String: String] {
-    let folder = path + ".unpacked"
-    try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
-    let tar = try await LocalProgram.run(["/usr/bin/tar", "-C", folder, "-xzf", path])
+    let directory = path + ".unpacked"
+    try FileManager.default.createDirectory(atPath: directory, withIntermediateDirectories: true)
+    let tar = try await LocalProgram.run(["/usr/bin/tar", "-C", directory, "-xzf", path])
     #expect(tar.succeeded, "\(tar.standardError)")
-    #expect(try FileManager.default.contentsOfDirectory(atPath: folder) == [bundle.name])
-    let root = "\(folder)/\(bundle.name)"
+    #expect(try FileManager.default.contentsOfDirectory(atPath: directory) == [bundle.name])
+    let root = "\(directory)/\(bundle.name)"
     var files: [String: String] = [:]
     for file in try FileManager.default.subpathsOfDirectory(atPath: root) {
       files[file] = try? String(contentsOfFile: "\(root)/\(file)", encoding: .utf8)
@@ -97,12 +97,12 @@ import Testing
   @Test func aWholeClusterIsPacked() async throws {
     let (bundle, took) = try Self.collect(try Self.up(51))
     #expect(took < Evidence.limit)
-    try await inFolder { folder in
-      let path = folder + "/e.tar.gz"
+    try await inDirectory { directory in
+      let path = directory + "/e.tar.gz"
       try await EvidenceArchive.write(bundle, to: path)
       let mode = try FileManager.default.attributesOfItem(atPath: path)[.posixPermissions]
       #expect(mode as? Int == 0o600)
-      #expect(try FileManager.default.contentsOfDirectory(atPath: folder) == ["e.tar.gz"])
+      #expect(try FileManager.default.contentsOfDirectory(atPath: directory) == ["e.tar.gz"])
       let files = try await unpacked(path, bundle)
       let manifest = try #require(files["MANIFEST.txt"])
       for node in Self.spec.nodes {
@@ -123,7 +123,7 @@ import Testing
     let cluster = try Self.up(52)
     cluster.powerOff(Samples.name("lxzk02"))
     cluster.change { world in
-      let lost = world.domains.values.filter { $0.record.mark?.node == Samples.name("lxb001") }
+      let lost = world.domains.values.filter { $0.record.metadata?.node == Samples.name("lxb001") }
       for domain in lost { world.domains[domain.record.uuid] = nil }
     }
     let (bundle, took) = try Self.collect(cluster)
@@ -182,12 +182,12 @@ import Testing
         ("dcosforge.yaml", .success(clusterFile)), ("keys.txt", .success(bare)),
         ("journal.ndjson", .failure(broken)),
       ])
-    try await inFolder { folder in
-      let path = folder + "/e.tar.gz"
+    try await inDirectory { directory in
+      let path = directory + "/e.tar.gz"
       try await EvidenceArchive.write(bundle, to: path)
       let files = try await unpacked(path, bundle)
-      #expect(files["nodes/lxzk01/journal.txt"]?.contains(Redaction.mark) == true)
-      #expect(files["local/dcosforge.yaml"]?.contains(Redaction.mark) == true)
+      #expect(files["nodes/lxzk01/journal.txt"]?.contains(Redaction.placeholder) == true)
+      #expect(files["local/dcosforge.yaml"]?.contains(Redaction.placeholder) == true)
       #expect(files["MANIFEST.txt"]?.contains("password=[redacted]") == true)
       for (file, text) in files.sorted(by: { $0.key < $1.key }) {
         for secret in Set(planted.map(\.secret) + bodies + ["hunter2"]) {
@@ -227,9 +227,9 @@ import Testing
       bundle.add(path, text)
     }
     let whole = bundle
-    try await inFolder { folder in
-      try await EvidenceArchive.write(whole, to: folder + "/e.tar.gz")
-      let files = try await unpacked(folder + "/e.tar.gz", whole)
+    try await inDirectory { directory in
+      try await EvidenceArchive.write(whole, to: directory + "/e.tar.gz")
+      let files = try await unpacked(directory + "/e.tar.gz", whole)
       #expect(files.count == 7)
       #expect(
         files.filter { $0.key != "MANIFEST.txt" } == [
@@ -240,21 +240,22 @@ import Testing
   }
 
   @Test func onlyTheNewestFiveAreKept() async throws {
-    try await inFolder { root in
-      let folder = try StateDirectory(root: root, cluster: "c")
+    try await inDirectory { root in
+      let directory = try StateDirectory(root: root, cluster: "c")
       for number in 0..<8 {
         let bundle = EvidenceBundle(
           of: "c", at: 1_704_067_200_000 + Int64(number) * 1000, occasion: "t",
           redaction: Redaction())
         try FileManager.default.createDirectory(
-          atPath: folder.evidencePath, withIntermediateDirectories: true)
-        let torn = folder.evidencePath + "/.dcosforge-c-x.tar.gz.dcosforge-1"
+          atPath: directory.evidencePath, withIntermediateDirectories: true)
+        let torn = directory.evidencePath + "/.dcosforge-c-x.tar.gz.dcosforge-1"
         try Data().write(to: URL(filePath: torn))
-        try Data().write(to: URL(filePath: folder.evidencePath + "/mine.tar.gz"))
-        let path = try await folder.keep(bundle)
+        try Data().write(to: URL(filePath: directory.evidencePath + "/mine.tar.gz"))
+        let path = try await directory.keep(bundle)
         #expect(FileManager.default.fileExists(atPath: path))
       }
-      let names = try FileManager.default.contentsOfDirectory(atPath: folder.evidencePath).sorted()
+      let names = try FileManager.default.contentsOfDirectory(atPath: directory.evidencePath)
+        .sorted()
       #expect(
         names == (3..<8).map { "dcosforge-c-20240101T00000\($0)Z.tar.gz" } + ["mine.tar.gz"])
     }
@@ -265,27 +266,27 @@ import Testing
     await #expect(throws: ForgeError.self) {
       try await EvidenceArchive.write(bundle, to: "/dev/null/folder/e.tar.gz")
     }
-    try await inFolder { folder in
+    try await inDirectory { directory in
       try FileManager.default.createDirectory(
-        atPath: folder + "/e.tar.gz/x", withIntermediateDirectories: true)
+        atPath: directory + "/e.tar.gz/x", withIntermediateDirectories: true)
       let error = await #expect(throws: ForgeError.self) {
-        try await EvidenceArchive.write(bundle, to: folder + "/e.tar.gz")
+        try await EvidenceArchive.write(bundle, to: directory + "/e.tar.gz")
       }
       #expect(error?.category == .configuration)
-      #expect(FileManager.default.fileExists(atPath: folder + "/e.tar.gz/x"))
-      try Data("old".utf8).write(to: URL(filePath: folder + "/old.tar.gz"))
-      try await EvidenceArchive.write(bundle, to: folder + "/old.tar.gz")
-      let tar = try await LocalProgram.run(["/usr/bin/tar", "-tzf", folder + "/old.tar.gz"])
+      #expect(FileManager.default.fileExists(atPath: directory + "/e.tar.gz/x"))
+      try Data("old".utf8).write(to: URL(filePath: directory + "/old.tar.gz"))
+      try await EvidenceArchive.write(bundle, to: directory + "/old.tar.gz")
+      let tar = try await LocalProgram.run(["/usr/bin/tar", "-tzf", directory + "/old.tar.gz"])
       #expect(tar.standardOutput.contains("MANIFEST.txt"))
     }
   }
 
   @Test func onlyTheLastRunOfTheJournalIsTaken() async throws {
-    try await inFolder { root in
-      let folder = try StateDirectory(root: root, cluster: "c")
-      #expect(throws: ForgeError.self) { try folder.lastRun().get() }
-      try folder.make()
-      let journal = try Journal(path: folder.journalPath)
+    try await inDirectory { root in
+      let directory = try StateDirectory(root: root, cluster: "c")
+      #expect(throws: ForgeError.self) { try directory.lastRun().get() }
+      try directory.make()
+      let journal = try Journal(path: directory.journalPath)
       for cluster in ["first", "second"] {
         journal.append(
           Event(
@@ -294,7 +295,7 @@ import Testing
         journal.append(
           Event(elapsed: .zero, wallMilliseconds: 0, kind: .interrupted(again: false)))
       }
-      let text = try folder.lastRun().get()
+      let text = try directory.lastRun().get()
       #expect(text.split(separator: "\n").count == 2)
       #expect(text.contains("second") && !text.contains("first"))
     }

@@ -19,7 +19,8 @@ import Testing
 
 /// The commands that read journals, on a simulated cluster in which one node floods or hangs.
 @Suite(.limited(.cpu)) struct HostileJournalTests {
-  private static let (spec, keys) = (Samples.spec, Samples.wanted().keys)
+  private static let spec = Samples.spec
+  private static let keys = Samples.wanted().keys
   private static let agents = Array(spec.nodes(.agent).prefix(2))
   private static let flood = String(repeating: "\n", count: ReportText.lineLimit + 1)
   private static let tooMany = "sent more than \(ReportText.lineLimit) lines"

@@ -200,7 +200,7 @@ import Testing
     cluster.powerOff(node)
     let screen = try follow(cluster) { cluster in
       try await cluster.clock.sleep(for: .seconds(60))
-      let domain = try await cluster.hypervisor.domains().first { $0.mark?.node == node }
+      let domain = try await cluster.hypervisor.domains().first { $0.metadata?.node == node }
       try await cluster.hypervisor.startDomain(uuid: domain?.uuid ?? "")
       try await cluster.clock.sleep(for: .seconds(180))
       cluster.log(node, unit: "dcos-net.service", "back again")

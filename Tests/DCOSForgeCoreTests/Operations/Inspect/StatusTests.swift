@@ -214,7 +214,8 @@ import Testing
 
   /// A process that started before a repair can still log the fault once.
   @Test(arguments: [1, 2]) func onlyARepeatedFatalLineEndsAWait(lines: Int) throws {
-    let (cluster, agent) = (try up(34), Samples.name("lxb001"))
+    let cluster = try up(34)
+    let agent = Samples.name("lxb001")
     cluster.plant(.componentFails(agent, .mesosAgent))
     let error = try Simulation.run(on: cluster) { cluster in
       let wait = Wait(Samples.spec, keys: Samples.wanted().keys, context: cluster.context())

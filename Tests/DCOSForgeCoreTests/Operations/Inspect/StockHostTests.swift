@@ -76,7 +76,7 @@ import Testing
     let text = try #require(files["user-data"]).dropFirst("#cloud-config\n".count)
     let data = try JSONSerialization.jsonObject(with: Data(text.utf8)) as? [String: Any]
     let command = try #require((data?["bootcmd"] as? [String])?.first)
-    try await Executable.inFolder { tool in
+    try await Executable.inDirectory { tool in
       try tool.write("UseDNS yes\n", to: "sshd_config")
       let local = command.replacing("/etc/ssh/", with: "")
       _ = try await tool.runNamed(in: "\(local); \(local)")

@@ -67,7 +67,8 @@ import Testing
   }
 
   @Test func theLastNodesAreNotWipedBeforeTheInstallerHasRun() {
-    let (blueprint, all) = (Blueprint(recovered), bench.spec.nodes.map(\.name))
+    let blueprint = Blueprint(recovered)
+    let all = bench.spec.nodes.map(\.name)
     let before = Samples.complete(bench.wanted)
     #expect(blueprint.unprovedRefusal(wiping: Set(all), before) != nil)
     #expect(blueprint.unprovedRefusal(wiping: Set(all.dropLast()), before) == nil)
@@ -82,7 +83,8 @@ import Testing
   }
 
   @Test func theProofHasTheNodesOwnPaths() throws {
-    var (about, active) = (NodeDescription.Record(hostname: "", address: ""), ActiveConfiguration())
+    var about = NodeDescription.Record(hostname: "", address: "")
+    var active = ActiveConfiguration()
     about.packages = "/opt/mesosphere/packages/custom-check-bins--1\n"
     let config = """
       ip_detect_filename: /genconf/./my.detect

@@ -41,13 +41,13 @@ struct Adopting {
   }
 
   /// The state folder of that name, made when it is not there.
-  func folder(_ name: String) throws -> StateDirectory {
+  func stateDirectory(_ name: String) throws -> StateDirectory {
     try StateDirectory(root: scratch.file(name), cluster: spec.name)
   }
 
-  func wanted(_ folder: StateDirectory) throws -> WantedCluster {
+  func wanted(_ stateDirectory: StateDirectory) throws -> WantedCluster {
     var wanted = Samples.wanted(spec)
-    wanted.keys = try folder.keys(for: spec).all
+    wanted.keys = try stateDirectory.keys(for: spec).all
     return wanted
   }
 
@@ -66,8 +66,9 @@ struct Adopting {
 
   /// `up` with the keys of a state folder.
   @discardableResult
-  func up(_ folder: StateDirectory, until stage: Stage = .machines) throws -> RunReport {
-    let (wanted, user) = (try wanted(folder), try folder.keys(for: spec).user)
+  func up(_ stateDirectory: StateDirectory, until stage: Stage = .machines) throws -> RunReport {
+    let wanted = try wanted(stateDirectory)
+    let user = try stateDirectory.keys(for: spec).user
     return try Simulation.run(on: cluster) { _ in
       // The end of a run that stops early is not the truth that the invariants ask for.
       try await Workflow(
@@ -78,24 +79,26 @@ struct Adopting {
     }.value
   }
 
-  func plan(_ folder: StateDirectory, until stage: Stage = .machines) throws -> Plan {
-    let (wanted, user) = (try wanted(folder), try folder.keys(for: spec).user)
+  func plan(_ stateDirectory: StateDirectory, until stage: Stage = .machines) throws -> Plan {
+    let wanted = try wanted(stateDirectory)
+    let user = try stateDirectory.keys(for: spec).user
     return try Simulation.run(on: cluster) { _ in
       try await Workflow(Request(.up(.cluster(until: stage))), wanted, context: context(user))
         .plan()
     }.value
   }
 
-  func wipe(_ node: String, _ folder: StateDirectory) throws {
-    let (wanted, keys) = (try wanted(folder), try folder.keys(for: spec))
+  func wipe(_ node: String, _ stateDirectory: StateDirectory) throws {
+    let wanted = try wanted(stateDirectory)
+    let keys = try stateDirectory.keys(for: spec)
     let nodes = spec.nodes.filter { $0.name.description == node }
     invariants.begin(.wipe([Samples.name(node)]))
     defer { invariants.begin(.up(changing: nil)) }
     let report = try Simulation.run(on: cluster) { _ in
       let request = Request(.wipe(nodes.map(\.name), .machines(of: nodes.map(\.name))), force: true)
       let delegate = SimulatedOperator(invariants: invariants) { (generations) throws(ForgeError) in
-        try folder.retire(generations)
-        return try folder.keys(for: spec).all
+        try stateDirectory.retire(generations)
+        return try stateDirectory.keys(for: spec).all
       } restore: { _ in
         keys.all
       }
@@ -108,13 +111,13 @@ struct Adopting {
   /// One run of `adopt`; without an identity the folder's own key logs in.
   @discardableResult
   func adopt(
-    _ folder: StateDirectory, as identity: KeyPair? = nil, killAtChanges: Int? = nil,
+    _ stateDirectory: StateDirectory, as identity: KeyPair? = nil, killAtChanges: Int? = nil,
     sink: @escaping @Sendable (Event) -> Void = { _ in }
   ) throws -> RunReport {
-    let user = try folder.keys(for: spec).user
+    let user = try stateDirectory.keys(for: spec).user
     return try Simulation.run(on: cluster, killAtChanges: killAtChanges) { _ in
       let adopt = Adopt(
-        spec, folder: folder, context: context(identity ?? user, sink: sink),
+        spec, stateDirectory: stateDirectory, context: context(identity ?? user, sink: sink),
         hasIdentity: identity != nil)
       return try await adopt.run(try await adopt.prepare())
     }.value
@@ -125,13 +128,13 @@ struct Adopting {
     return try #require(ClusterIdentity(spec).domain(of: Samples.name(node), among: domains)).record
   }
 
-  func setMark(_ node: String, _ change: (inout OwnershipMark) -> Void) throws {
+  func setMetadata(_ node: String, _ change: (inout VMMetadata) -> Void) throws {
     let record = try record(node)
-    var mark = try #require(record.mark)
-    change(&mark)
-    let changed = mark
+    var metadata = try #require(record.metadata)
+    change(&metadata)
+    let changed = metadata
     _ = try Simulation.run(on: cluster) { cluster in
-      try await cluster.hypervisor.setMark(changed, uuid: record.uuid)
+      try await cluster.hypervisor.setMetadata(changed, uuid: record.uuid)
     }
   }
 }
@@ -140,7 +143,8 @@ struct Adopting {
 @Suite(.limited(.cpu)) struct AdoptTests {
   @Test func aLostFolderIsMadeAgain() throws {
     let bench = try Adopting(seed: 301, isWhole: true)
-    let (old, new) = (try bench.folder("old"), try bench.folder("new"))
+    let old = try bench.stateDirectory("old")
+    let new = try bench.stateDirectory("new")
     try bench.up(old, until: .health)
     try bench.wipe("lxb002", old)
     try bench.up(old, until: .health)
@@ -150,7 +154,8 @@ struct Adopting {
     #expect(lost.refusals.allSatisfy { $0.advice.contains("dcosforge adopt --identity") })
     #expect(lost.refusals.allSatisfy { !$0.advice.contains("revert the change") })
 
-    let (events, changed) = (EventLog(), Locked<Set<String>>([]))
+    let events = EventLog()
+    let changed = Locked<Set<String>>([])
     bench.cluster.observe { event, _ in
       switch event.kind {
       case .hypervisor(let verb, _): changed.withLock { _ = $0.insert(verb) }
@@ -164,7 +169,8 @@ struct Adopting {
     #expect(report.status == .success, "\(report.records.compactMap(\.failure))")
     #expect(changed.withLock { $0 } == ["set-mark", "authorized keys"])
 
-    let (before, after) = (try old.keys(for: bench.spec), try new.keys(for: bench.spec))
+    let before = try old.keys(for: bench.spec)
+    let after = try new.keys(for: bench.spec)
     #expect(after.all.hosts == before.all.hosts)
     #expect(after.all.hosts[Samples.name("lxb002")]?.generation == 2)
     #expect(after.user.publicKey != before.user.publicKey)
@@ -190,84 +196,87 @@ struct Adopting {
 
   @Test func theResultShowsGenerationAndFingerprint() throws {
     let bench = try Adopting(seed: 302)
-    try bench.up(try bench.folder("old"))
-    let folder = try bench.folder("new")
-    let report = try bench.adopt(folder, as: bench.operatorKey)
+    try bench.up(try bench.stateDirectory("old"))
+    let stateDirectory = try bench.stateDirectory("new")
+    let report = try bench.adopt(stateDirectory, as: bench.operatorKey)
     let lines = RunSummary(bench.spec, report).lines
     let line = try #require(lines.first { $0.hasPrefix("lxzk01") })
-    let print = KeyPair.fingerprint(of: "lxzk01", in: try folder.keys(for: bench.spec).all)
+    let print = KeyPair.fingerprint(of: "lxzk01", in: try stateDirectory.keys(for: bench.spec).all)
     #expect(line.hasSuffix("generation 1, host key \(print), user key authorized"))
   }
 
   @Test func aWholeFolderIsLeftAsItIs() throws {
     let bench = try Adopting(seed: 303)
-    let folder = try bench.folder("old")
-    try bench.up(folder)
-    let before = try folder.contents()
+    let stateDirectory = try bench.stateDirectory("old")
+    try bench.up(stateDirectory)
+    let before = try stateDirectory.contents()
     let changes = bench.cluster.state.changes
-    #expect(try bench.adopt(folder).plan.steps.isEmpty)
-    #expect(try bench.adopt(folder, as: bench.operatorKey).plan.steps.isEmpty)
-    #expect(try folder.contents() == before && bench.cluster.state.changes == changes)
+    #expect(try bench.adopt(stateDirectory).plan.steps.isEmpty)
+    #expect(try bench.adopt(stateDirectory, as: bench.operatorKey).plan.steps.isEmpty)
+    #expect(try stateDirectory.contents() == before && bench.cluster.state.changes == changes)
   }
 
   /// Whatever single file is lost: it is made again as it was, and nothing else is touched.
   @Test func eachFileComesBack() throws {
     let bench = try Adopting(seed: 304)
-    let folder = try bench.folder("old")
-    try bench.up(folder)
-    try bench.wipe("lxb001", folder)
-    try FileManager.default.removeItem(atPath: folder.path + "/hosts/lxb001-1")  // of no use now
-    let before = try folder.contents()
+    let stateDirectory = try bench.stateDirectory("old")
+    try bench.up(stateDirectory)
+    try bench.wipe("lxb001", stateDirectory)
+    try FileManager.default.removeItem(atPath: stateDirectory.path + "/hosts/lxb001-1")  // of no use now
+    let before = try stateDirectory.contents()
     #expect(before.count == 2 + 5 + 1)
     for file in before.keys.sorted() where file != "id_ed25519" {
-      try FileManager.default.removeItem(atPath: folder.path + "/" + file)
+      try FileManager.default.removeItem(atPath: stateDirectory.path + "/" + file)
       let changes = bench.cluster.state.changes
-      #expect(try bench.adopt(folder).status == .success, "\(file)")
+      #expect(try bench.adopt(stateDirectory).status == .success, "\(file)")
       #expect(bench.cluster.state.changes == changes, "\(file)")
-      let after = try folder.contents()
+      let after = try stateDirectory.contents()
       // A count may be added to a first generation, which needs none.
       let others = before.keys.filter { after[$0] != before[$0] }
       #expect(others == [], "\(file)")
-      #expect(try !bench.plan(folder).hasChanges, "\(file)")
+      #expect(try !bench.plan(stateDirectory).hasChanges, "\(file)")
     }
-    try FileManager.default.removeItem(atPath: folder.userKeyPath)
-    #expect(try bench.adopt(folder, as: bench.operatorKey).status == .success)
-    #expect(try !bench.plan(folder).hasChanges)
+    try FileManager.default.removeItem(atPath: stateDirectory.userKeyPath)
+    #expect(try bench.adopt(stateDirectory, as: bench.operatorKey).status == .success)
+    #expect(try !bench.plan(stateDirectory).hasChanges)
   }
 
   /// What `up` is refused for, with the command that is its advice.
   @Test(arguments: ["lxb001.generation", "lxb001-2", "decided"])
   func aGarbledFileComesBack(_ file: String) throws {
     let bench = try Adopting(seed: 314)
-    let folder = try bench.folder("old")
-    try bench.up(folder)
-    try bench.wipe("lxb001", folder)
-    let before = try folder.keys(for: bench.spec).all.hosts
-    try PrivateFile.write("\u{0}garbled".utf8, to: "\(folder.path)/hosts/\(file)")
-    let refusals = try bench.plan(folder).refusals
+    let stateDirectory = try bench.stateDirectory("old")
+    try bench.up(stateDirectory)
+    try bench.wipe("lxb001", stateDirectory)
+    let before = try stateDirectory.keys(for: bench.spec).all.hosts
+    try PrivateFile.write("\u{0}garbled".utf8, to: "\(stateDirectory.path)/hosts/\(file)")
+    let refusals = try bench.plan(stateDirectory).refusals
     #expect(refusals.map(\.subject) == (file == "decided" ? [] : ["lxb001"]))
     for refusal in refusals {
       #expect(refusal.observed.contains(file) && refusal.advice.hasSuffix("dcosforge adopt"))
     }
-    #expect(try bench.adopt(folder).status == .success)
-    #expect(try folder.keys(for: bench.spec).all.hosts == before)
-    #expect(try !bench.plan(folder).hasChanges)
+    #expect(try bench.adopt(stateDirectory).status == .success)
+    #expect(try stateDirectory.keys(for: bench.spec).all.hosts == before)
+    #expect(try !bench.plan(stateDirectory).hasChanges)
   }
 
   @Test func withoutAKeyThatFitsNothingIsTried() throws {
     let bench = try Adopting(seed: 305)
-    try bench.up(try bench.folder("old"))
+    try bench.up(try bench.stateDirectory("old"))
     let changes = bench.cluster.state.changes
-    let error = #expect(throws: ForgeError.self) { try bench.adopt(try bench.folder("new")) }
+    let error = #expect(throws: ForgeError.self) {
+      try bench.adopt(try bench.stateDirectory("new"))
+    }
     #expect(error?.category == .configuration && error?.advice.contains("--identity") == true)
     #expect(bench.cluster.state.changes == changes)
   }
 
   @Test func aKeyThatNoNodeLetsInIsReported() throws {
     let bench = try Adopting(seed: 306)
-    try bench.up(try bench.folder("old"))
+    try bench.up(try bench.stateDirectory("old"))
     let changes = bench.cluster.state.changes
-    let report = try bench.adopt(try bench.folder("new"), as: .generate(comment: "stranger"))
+    let report = try bench.adopt(
+      try bench.stateDirectory("new"), as: .generate(comment: "stranger"))
     let failures = report.records.compactMap(\.failure)
     #expect(report.status == .unreachable && failures.count == 5)
     #expect(failures.allSatisfy { $0.advice.contains("--identity") })
@@ -277,82 +286,83 @@ struct Adopting {
 
   @Test func aNodeThatIsOffWaitsForTheNextRun() throws {
     let bench = try Adopting(seed: 307)
-    try bench.up(try bench.folder("old"))
-    let (record, folder) = (try bench.record("lxzk02"), try bench.folder("new"))
+    try bench.up(try bench.stateDirectory("old"))
+    let record = try bench.record("lxzk02")
+    let stateDirectory = try bench.stateDirectory("new")
     bench.cluster.powerOff(Samples.name("lxzk02"))
-    let first = try bench.adopt(folder, as: bench.operatorKey)
+    let first = try bench.adopt(stateDirectory, as: bench.operatorKey)
     #expect(first.status == .unreachable)
     let failure = try #require(first.records.compactMap(\.failure).first)
     #expect(first.records.compactMap(\.failure).count == 1)
     #expect(failure.subject == "lxzk02" && failure.advice.contains("start dcos_gsi-lxzk02"))
-    #expect(try bench.plan(folder).refusals.map(\.subject) == ["lxzk02"])
+    #expect(try bench.plan(stateDirectory).refusals.map(\.subject) == ["lxzk02"])
     _ = try Simulation.run(on: bench.cluster) { cluster in
       try await cluster.hypervisor.startDomain(uuid: record.uuid)
     }
     // The folder's own key is enough now that other nodes know it; this one does not yet.
-    let second = try bench.adopt(folder)
+    let second = try bench.adopt(stateDirectory)
     #expect(second.plan.steps.map(\.id.node?.description) == ["lxzk02"])
     #expect(second.status == .unreachable)
-    #expect(try bench.adopt(folder, as: bench.operatorKey).status == .success)
-    #expect(try !bench.plan(folder).hasChanges)
+    #expect(try bench.adopt(stateDirectory, as: bench.operatorKey).status == .success)
+    #expect(try !bench.plan(stateDirectory).hasChanges)
   }
 
   @Test func aNodeThatIsGivenUpIsWiped() throws {
     let bench = try Adopting(seed: 308)
-    try bench.up(try bench.folder("old"))
-    let folder = try bench.folder("new")
+    try bench.up(try bench.stateDirectory("old"))
+    let stateDirectory = try bench.stateDirectory("new")
     bench.cluster.powerOff(Samples.name("lxb001"))
-    #expect(try bench.adopt(folder, as: bench.operatorKey).status == .unreachable)
-    try bench.wipe("lxb001", folder)
-    #expect(try bench.record("lxb001").mark?.generation == 2)
-    #expect(try !bench.plan(folder).hasChanges)
+    #expect(try bench.adopt(stateDirectory, as: bench.operatorKey).status == .unreachable)
+    try bench.wipe("lxb001", stateDirectory)
+    #expect(try bench.record("lxb001").metadata?.generation == 2)
+    #expect(try !bench.plan(stateDirectory).hasChanges)
   }
 
   @Test func anotherMachineAtTheAddressIsNotTrusted() throws {
     let bench = try Adopting(seed: 309)
-    try bench.up(try bench.folder("old"))
+    try bench.up(try bench.stateDirectory("old"))
     let other = try KeyPair.generate(comment: "")
-    try bench.setMark("lxzk01") { $0.parts[.hostKey] = HostKey.line(of: other.publicKey) }
-    try bench.setMark("lxzk03") { $0.parts[.hostKey] = "0123456789abcdef" }
-    let folder = try bench.folder("new")
-    let report = try bench.adopt(folder, as: bench.operatorKey)
+    try bench.setMetadata("lxzk01") { $0.parts[.hostKey] = HostKey.line(of: other.publicKey) }
+    try bench.setMetadata("lxzk03") { $0.parts[.hostKey] = "0123456789abcdef" }
+    let stateDirectory = try bench.stateDirectory("new")
+    let report = try bench.adopt(stateDirectory, as: bench.operatorKey)
     let failures = report.records.compactMap(\.failure).sorted { $0.subject < $1.subject }
     #expect(failures.map(\.subject) == ["lxzk01", "lxzk03"])
     #expect(failures.map(\.category) == [.unreachable, .refused])
     #expect(failures.first?.disposition == .final)
     let node = try #require(bench.cluster.state.node(Samples.name("lxzk01")))
-    let user = try folder.keys(for: bench.spec).user
+    let user = try stateDirectory.keys(for: bench.spec).user
     #expect(!node.authorizedKeys.contains(user.publicKey))
-    #expect(folder.hostKey(of: node.name, generation: 1)?.publicKey != node.hostKey)
+    #expect(stateDirectory.hostKey(of: node.name, generation: 1)?.publicKey != node.hostKey)
   }
 
   /// sshd has the key of the mark, and its file another one: somebody is about to change it.
   @Test func theFileOnTheNodeMustBeOfTheMark() throws {
     let bench = try Adopting(seed: 310)
-    try bench.up(try bench.folder("old"))
+    try bench.up(try bench.stateDirectory("old"))
     let node = try #require(bench.cluster.state.node(Samples.name("lxzk01")))
     let text = try KeyPair.generate(comment: "other").privateKeyFile
     bench.cluster.change {
       $0.machines[node.disk]?.files[HostKey.privatePath] = .bytes(Array(text.utf8))
     }
-    let folder = try bench.folder("new")
-    let report = try bench.adopt(folder, as: bench.operatorKey)
+    let stateDirectory = try bench.stateDirectory("new")
+    let report = try bench.adopt(stateDirectory, as: bench.operatorKey)
     #expect(report.status == .refused)
     #expect(report.records.compactMap(\.failure).map(\.subject) == ["lxzk01"])
-    #expect(folder.hostKey(of: node.name, generation: 1)?.privateKeyFile != text)
+    #expect(stateDirectory.hostKey(of: node.name, generation: 1)?.privateKeyFile != text)
   }
 
   @Test func whatHasNoMachineOrLeftTheFileIsReported() throws {
     var bench = try Adopting(seed: 311)
     let none = #expect(throws: ForgeError.self) {
-      try bench.adopt(try bench.folder("new"), as: bench.operatorKey)
+      try bench.adopt(try bench.stateDirectory("new"), as: bench.operatorKey)
     }
     #expect(none?.category == .refused && none?.advice.contains("`dcosforge up`") == true)
-    try bench.up(try bench.folder("old"))
+    try bench.up(try bench.stateDirectory("old"))
     bench.spec.nodes.removeAll { $0.name == Samples.name("lxb001") }
     bench.spec.nodes.append(
       NodeSpec(name: Samples.name("lxb009"), role: .agent, address: Samples.address("10.1.1.99")))
-    let report = try bench.adopt(try bench.folder("new"), as: bench.operatorKey)
+    let report = try bench.adopt(try bench.stateDirectory("new"), as: bench.operatorKey)
     #expect(report.status == .success)
     #expect(report.plan.warnings.count == 2)
     #expect(report.plan.warnings.first?.hasPrefix("lxb001 is not in the cluster file") == true)
@@ -363,46 +373,47 @@ struct Adopting {
   /// stands.
   @Test func aTornMachineIsMadeAgain() throws {
     let bench = try Adopting(seed: 312)
-    let old = try bench.folder("old")
+    let old = try bench.stateDirectory("old")
     try bench.up(old)
     try bench.wipe("lxb001", old)
-    try bench.setMark("lxb001") { $0.hasAnswered = false }
+    try bench.setMetadata("lxb001") { $0.hasAnswered = false }
     bench.cluster.powerOff(Samples.name("lxb001"))
     // The invariants have seen that it did answer.
     let disk = try #require(bench.cluster.state.node(Samples.name("lxb001"))).disk
     bench.cluster.change { $0.emit(.volumesLost(Samples.name("lxb001"), [disk])) }
     bench.invariants.agreeToLose(try bench.record("lxb001"), of: bench.spec)
-    let folder = try bench.folder("new")
-    #expect(try bench.adopt(folder, as: bench.operatorKey).status == .success)
-    #expect(try bench.up(folder).status == .success)
-    #expect(try bench.record("lxb001").mark?.generation == 3)
-    #expect(try bench.adopt(folder).plan.steps.isEmpty)
+    let stateDirectory = try bench.stateDirectory("new")
+    #expect(try bench.adopt(stateDirectory, as: bench.operatorKey).status == .success)
+    #expect(try bench.up(stateDirectory).status == .success)
+    #expect(try bench.record("lxb001").metadata?.generation == 3)
+    #expect(try bench.adopt(stateDirectory).plan.steps.isEmpty)
   }
 
   /// It was meant for another cluster of that name.
   @Test func aWipeThatTheVMDoesNotRecordIsTakenBack() throws {
     let bench = try Adopting(seed: 314)
-    let folder = try bench.folder("old")
-    try bench.up(folder)
-    try folder.retire([Samples.name("lxb001"): 1])
-    let error = #expect(throws: ForgeError.self) { try bench.up(folder) }
+    let stateDirectory = try bench.stateDirectory("old")
+    try bench.up(stateDirectory)
+    try stateDirectory.retire([Samples.name("lxb001"): 1])
+    let error = #expect(throws: ForgeError.self) { try bench.up(stateDirectory) }
     #expect(error?.advice.contains("dcosforge adopt") == true)
-    #expect(try bench.adopt(folder).status == .success)
-    #expect(try bench.up(folder).status == .success)
-    #expect(try bench.record("lxb001").mark?.generation == 1)
+    #expect(try bench.adopt(stateDirectory).status == .success)
+    #expect(try bench.up(stateDirectory).status == .success)
+    #expect(try bench.record("lxb001").metadata?.generation == 1)
   }
 
   /// A wipe that was decided in this folder is not taken back.
   @Test func aDecidedWipeStays() throws {
     let bench = try Adopting(seed: 313)
-    let folder = try bench.folder("old")
-    try bench.up(folder)
+    let stateDirectory = try bench.stateDirectory("old")
+    try bench.up(stateDirectory)
     bench.cluster.recordWipe(of: [Samples.name("lxb001")])
-    try folder.retire([Samples.name("lxb001"): 1])
-    let report = try bench.adopt(folder)
+    try stateDirectory.retire([Samples.name("lxb001"): 1])
+    let report = try bench.adopt(stateDirectory)
     #expect(report.plan.steps.isEmpty)
     #expect(report.plan.warnings.map { $0.contains("`dcosforge wipe lxb001 --undo`") } == [true])
-    #expect(try folder.keys(for: bench.spec).all.hosts[Samples.name("lxb001")]?.generation == 2)
+    #expect(
+      try stateDirectory.keys(for: bench.spec).all.hosts[Samples.name("lxb001")]?.generation == 2)
   }
 }
 
@@ -430,19 +441,19 @@ extension StateDirectory {
 /// Adoptions that are cut short or meet faults at any point: the next one ends them.
 @Suite(.limited(.cpu)) struct AdoptResumeTests {
   /// What stands after `up`, with an empty folder beside it.
-  private func lost(_ seed: UInt64) throws -> (bench: Adopting, folder: StateDirectory) {
+  private func lost(_ seed: UInt64) throws -> (bench: Adopting, stateDirectory: StateDirectory) {
     let bench = try Adopting(seed: seed)
-    try bench.up(try bench.folder("old"))
-    return (bench, try bench.folder("new"))
+    try bench.up(try bench.stateDirectory("old"))
+    return (bench, try bench.stateDirectory("new"))
   }
 
   /// The next adoption with the same key ends well, with the keys that the machines have.
-  private func ends(_ bench: Adopting, _ folder: StateDirectory, _ what: String) throws {
-    let report = try bench.adopt(folder, as: bench.operatorKey)
+  private func ends(_ bench: Adopting, _ stateDirectory: StateDirectory, _ what: String) throws {
+    let report = try bench.adopt(stateDirectory, as: bench.operatorKey)
     #expect(report.status == .success, "\(what): \(report.records.compactMap(\.failure))")
-    #expect(try !bench.plan(folder).hasChanges, "\(what)")
-    let old = try bench.folder("old").keys(for: bench.spec).all.hosts
-    let keys = try folder.keys(for: bench.spec)
+    #expect(try !bench.plan(stateDirectory).hasChanges, "\(what)")
+    let old = try bench.stateDirectory("old").keys(for: bench.spec).all.hosts
+    let keys = try stateDirectory.keys(for: bench.spec)
     #expect(keys.all.hosts == old, "\(what)")
     for node in bench.cluster.state.nodes {
       #expect(node.authorizedKeys.contains(keys.user.publicKey), "\(what): \(node.name)")
@@ -450,30 +461,33 @@ extension StateDirectory {
   }
 
   @Test func anAdoptionMayBeKilledAfterAnyChange() throws {
-    var (points, killed) = (0, 0)
+    var points = 0
+    var killed = 0
     while killed == points {
       points += 1
-      let (bench, folder) = try lost(320)
+      let (bench, stateDirectory) = try lost(320)
       let end = bench.cluster.state.changes + points
       do {
-        try bench.adopt(folder, as: bench.operatorKey, killAtChanges: end)
+        try bench.adopt(stateDirectory, as: bench.operatorKey, killAtChanges: end)
       } catch let failure as Simulation.Failure where failure.reason == .killed {
         killed += 1
       }
-      try ends(bench, folder, "kill at change \(points)")
+      try ends(bench, stateDirectory, "kill at change \(points)")
     }
     // Two changes on each of five nodes.
     #expect(killed == 10)
   }
 
   @Test func anAdoptionMayBeKilledAfterAnyRecord() throws {
-    var (points, killed) = (0, 0)
+    var points = 0
+    var killed = 0
     while killed == points {
       points += 1
-      let (bench, folder) = try lost(321)
-      let (count, point) = (Locked(0), points)
+      let (bench, stateDirectory) = try lost(321)
+      let count = Locked(0)
+      let point = points
       do {
-        try bench.adopt(folder, as: bench.operatorKey) { _ in
+        try bench.adopt(stateDirectory, as: bench.operatorKey) { _ in
           let number = count.withLock { count in
             count += 1
             return count
@@ -483,7 +497,7 @@ extension StateDirectory {
       } catch let failure as Simulation.Failure where failure.reason == .killed {
         killed += 1
       }
-      try ends(bench, folder, "kill at record \(points)")
+      try ends(bench, stateDirectory, "kill at record \(points)")
     }
     #expect(killed > 10)
   }
@@ -496,11 +510,11 @@ extension StateDirectory {
     let calls = reference.cluster.state.hypervisorCalls - before
     #expect(calls == 12)
     for call in TestSize.sample(1...calls) {
-      let (bench, folder) = try lost(322)
+      let (bench, stateDirectory) = try lost(322)
       let number = bench.cluster.state.hypervisorCalls + call
       bench.cluster.plant(.hypervisorCall(number, afterEffect: afterEffect))
-      _ = try? bench.adopt(folder, as: bench.operatorKey)
-      try ends(bench, folder, "call \(call)")
+      _ = try? bench.adopt(stateDirectory, as: bench.operatorKey)
+      try ends(bench, stateDirectory, "call \(call)")
     }
   }
 
@@ -513,10 +527,10 @@ extension StateDirectory {
     let commands = try #require(reference.cluster.state.node(name)).commandCount - before
     #expect(commands == 2)
     for command in 1...commands {
-      let (bench, folder) = try lost(323)
+      let (bench, stateDirectory) = try lost(323)
       bench.cluster.plant(.connectionDropped(name, atCommand: before + command))
-      #expect(try bench.adopt(folder, as: bench.operatorKey).status == .success)
-      try ends(bench, folder, "command \(command)")
+      #expect(try bench.adopt(stateDirectory, as: bench.operatorKey).status == .success)
+      try ends(bench, stateDirectory, "command \(command)")
     }
   }
 }

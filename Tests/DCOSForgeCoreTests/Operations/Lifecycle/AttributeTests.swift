@@ -102,7 +102,8 @@ import Testing
   }
 
   @Test func anotherSpellingIsNoDrift() {
-    var (record, node) = (AttributeRecord(), Samples.spec.nodes[4])
+    var record = AttributeRecord()
+    var node = Samples.spec.nodes[4]
     record.configured = "host:a;rack:01;row:2;vlan:[1-2,5-6]"
     node.attributes = ["host:a", "rack:1", "row:3", "vlan:[1-2, 5-6]"]
     #expect(AttributeUpdate(record, of: node, vm: nil, in: Samples.spec).drift == ["row: 2 → 3"])

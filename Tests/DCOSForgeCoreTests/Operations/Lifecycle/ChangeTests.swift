@@ -83,12 +83,12 @@ import Testing
     bench.cluster.powerOff(Samples.name("lxb001"))
     bench.spec.nodes[4].size.memory = .gibibytes(12)
     #expect(try bench.up().status == .success)
-    #expect(try bench.mark("lxb001").parts[.memory] == "12GiB")
+    #expect(try bench.metadata("lxb001").parts[.memory] == "12GiB")
   }
 
   @Test func destroyLeavesNothingButWhatIsAskedFor() throws {
     let bench = Bench(seed: 36)
-    let foreign = DomainRecord(name: "foreign", uuid: "f", state: .running, mark: nil)
+    let foreign = DomainRecord(name: "foreign", uuid: "f", state: .running, metadata: nil)
     bench.cluster.plantForeign(domain: foreign)
     try bench.up()
     try bench.destroy(keepingImage: true)
@@ -127,7 +127,7 @@ import Testing
   @Test func aDomainThatIsNotOursKeepsItsDisk() throws {
     let bench = try Bench.installed()
     let uuid = ClusterIdentity(bench.spec).domainUUID(Samples.name("lxb001"))
-    bench.cluster.change { $0.domains[uuid]?.record.mark = nil }
+    bench.cluster.change { $0.domains[uuid]?.record.metadata = nil }
     let before = bench.cluster.state.changes
     for keepsImage in [true, false] {
       let error = #expect(throws: ForgeError.self) {
@@ -177,9 +177,9 @@ import Testing
         }
       }
       #expect(try bench.up().status == .success)
-      #expect(try bench.mark("lxzk02").generation == generation)
+      #expect(try bench.metadata("lxzk02").generation == generation)
       #expect(try bench.node("lxzk02").boots == 2)
-      #expect(try !bench.mark("lxzk02").awaitsProof, "its disk belongs to the ensemble")
+      #expect(try !bench.metadata("lxzk02").awaitsProof, "its disk belongs to the ensemble")
       if generation == 1 {
         #expect(try bench.wipe(["lxzk02"], rejoins: true).status == .success)
       }
@@ -217,7 +217,7 @@ import Testing
     }
     #expect(try !bench.up().plan.hasChanges)
     for node in bench.spec.nodes {
-      #expect(try bench.mark(node.name.description).parts[.login]?.hasPrefix("centos:") == true)
+      #expect(try bench.metadata(node.name.description).parts[.login]?.hasPrefix("centos:") == true)
     }
   }
 
@@ -236,6 +236,6 @@ import Testing
     #expect(try bench.wipe(["lxb001"]).status == .success)
     let late = Bench(bench.cluster, spec: bench.spec)
     #expect(try late.wipe(["lxb001"]).status == .success)
-    #expect(try late.mark("lxb001").generation == 4)
+    #expect(try late.metadata("lxb001").generation == 4)
   }
 }

@@ -17,13 +17,13 @@ import Testing
 
   /// The masters whose marks say that no gate has opened over them.
   private func unproved(_ bench: Bench) throws -> [String] {
-    try Self.masters.filter { try bench.mark($0).awaitsProof }
+    try Self.masters.filter { try bench.metadata($0).awaitsProof }
   }
 
   @Test func theGateIsNotedOnTheMasters() throws {
     let bench = try Bench.installed(until: .masters)
     #expect(try unproved(bench) == Self.masters)
-    #expect(try !bench.mark("lxb001").awaitsProof)
+    #expect(try !bench.metadata("lxb001").awaitsProof)
     #expect(try bench.up().status == .success)
     #expect(try unproved(bench) == [])
     #expect(try bench.wipe(["lxzk02"]).status == .success)
@@ -38,7 +38,8 @@ import Testing
     #expect(try bench.up().status == .step)
     #expect(try bench.node("lxzk03").dcos == .installed(.master))
     #expect(try bench.wipe(["lxzk01", "lxzk02"], rejoins: true).status == .success)
-    #expect(try bench.mark("lxzk01").generation == 2 && bench.mark("lxzk02").generation == 2)
+    #expect(
+      try bench.metadata("lxzk01").generation == 2 && bench.metadata("lxzk02").generation == 2)
     #expect(try unproved(bench) == [])
   }
 
@@ -54,11 +55,11 @@ import Testing
       #expect(throws: Simulation.Failure.self) {
         try Simulated.up(on: bench.cluster, wanted: bench.wanted, killAtChanges: point)
       }
-      unproved.insert(try ["m1", "m2", "m3"].count { try bench.mark($0).awaitsProof })
+      unproved.insert(try ["m1", "m2", "m3"].count { try bench.metadata($0).awaitsProof })
       if powerCut { for node in spec.nodes { bench.cluster.powerOff(node.name) } }
       #expect(try bench.up().status == .success)
-      let marks = try ["m1", "m2", "m3"].map { try bench.mark($0) }
-      #expect(marks.allSatisfy { !$0.awaitsProof && $0.pending.isEmpty })
+      let vmMetadata = try ["m1", "m2", "m3"].map { try bench.metadata($0) }
+      #expect(vmMetadata.allSatisfy { !$0.awaitsProof && $0.pending.isEmpty })
     }
     #expect(unproved == [0, 1, 2, 3])
   }
@@ -69,7 +70,7 @@ import Testing
     for name in ["lxzk02", "lxzk03"] { bench.cluster.powerOff(Samples.name(name)) }
     let error = #expect(throws: ForgeError.self) { try bench.wipe(["lxzk01"]) }
     #expect(error?.category == .refused)
-    #expect(try bench.mark("lxzk01").generation == 1)
+    #expect(try bench.metadata("lxzk01").generation == 1)
   }
 
   /// Of itself it says that it was never installed; the others are too few without it.
@@ -102,7 +103,7 @@ import Testing
     }
     let report = try bench.up()
     #expect(report.status == .success, "\(report.records.compactMap(\.failure))")
-    #expect(try bench.mark(name).generation == 2)
+    #expect(try bench.metadata(name).generation == 2)
   }
 
   /// A master that goes and comes back is a member before the gate has opened over it again.

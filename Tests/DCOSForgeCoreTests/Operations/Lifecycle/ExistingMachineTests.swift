@@ -34,13 +34,13 @@ import Testing
     }
   }
 
-  private func folder(_ name: String) throws -> StateDirectory {
+  private func stateDirectory(_ name: String) throws -> StateDirectory {
     try StateDirectory(root: scratch.file(name), cluster: spec.name)
   }
 
-  private func wanted(_ folder: StateDirectory) throws -> WantedCluster {
+  private func wanted(_ stateDirectory: StateDirectory) throws -> WantedCluster {
     var wanted = Samples.wanted(spec)
-    wanted.keys = try folder.keys(for: spec).all
+    wanted.keys = try stateDirectory.keys(for: spec).all
     return wanted
   }
 
@@ -51,11 +51,12 @@ import Testing
   }
 
   private func adopt(
-    _ folder: StateDirectory, on cluster: SimulatedCluster
+    _ stateDirectory: StateDirectory, on cluster: SimulatedCluster
   ) throws -> RunReport {
     try Simulation.run(on: cluster) { cluster in
       let adopt = Adopt(
-        spec, folder: folder, context: context(cluster, as: operatorKey), hasIdentity: true)
+        spec, stateDirectory: stateDirectory, context: context(cluster, as: operatorKey),
+        hasIdentity: true)
       return try await adopt.run(try await adopt.prepare())
     }.value
   }
@@ -63,13 +64,14 @@ import Testing
   @Test(arguments: [1, 2, 3]) func aShortBootTimeoutKeepsTheCause(_ seconds: Int) throws {
     let cluster = SimulatedCluster(seed: 11)
     cluster.startExistingMachines(of: spec, lettingIn: [operatorKey.publicKey])
-    let folder = try folder("one")
-    #expect(try adopt(folder, on: cluster).status == .success)
+    let stateDirectory = try stateDirectory("one")
+    #expect(try adopt(stateDirectory, on: cluster).status == .success)
     let name = Samples.name("lxb003")
     cluster.plant(.connectionRefused(name, times: 1000))
-    var short = try wanted(folder)
+    var short = try wanted(stateDirectory)
     short.spec.limits.boot = .seconds(seconds)
-    let (wanted, user) = (short, try folder.keys(for: spec).user)
+    let wanted = short
+    let user = try stateDirectory.keys(for: spec).user
     let report = try Simulation.run(on: cluster) { cluster in
       try await Workflow(Request(), wanted, context: context(cluster, as: user)).run()
     }.value
@@ -81,10 +83,10 @@ import Testing
   @Test func itJoinsAndIsNeitherMadeNorRemoved() throws {
     let cluster = SimulatedCluster(seed: 11)
     cluster.startExistingMachines(of: spec, lettingIn: [operatorKey.publicKey])
-    let folder = try folder("one")
-    #expect(try adopt(folder, on: cluster).status == .success)
-    let wanted = try wanted(folder)
-    let user = try folder.keys(for: spec).user
+    let stateDirectory = try stateDirectory("one")
+    #expect(try adopt(stateDirectory, on: cluster).status == .success)
+    let wanted = try wanted(stateDirectory)
+    let user = try stateDirectory.keys(for: spec).user
     let health = try Simulation.run(on: cluster) { cluster in
       let report = try await Workflow(Request(), wanted, context: context(cluster, as: user)).run()
       #expect(report.status == .success, "\(report.records.compactMap(\.failure))")
@@ -112,11 +114,11 @@ import Testing
   @Test func aMachineOfAnotherClusterIsRefused() throws {
     let cluster = SimulatedCluster(seed: 12)
     cluster.startExistingMachines(of: spec, lettingIn: [operatorKey.publicKey])
-    #expect(try adopt(try folder("one"), on: cluster).status == .success)
+    #expect(try adopt(try stateDirectory("one"), on: cluster).status == .success)
     var other = self
     other.spec.name = "other"
     let changes = cluster.state.changes
-    let report = try other.adopt(try other.folder("two"), on: cluster)
+    let report = try other.adopt(try other.stateDirectory("two"), on: cluster)
     #expect(report.records.compactMap(\.failure).count == 2)
     #expect(report.records.first?.failure?.observed.contains(spec.name) == true)
     #expect(cluster.state.changes == changes)
@@ -125,8 +127,9 @@ import Testing
   @Test func oneThatLetsNobodyInIsNamedSoon() throws {
     let cluster = SimulatedCluster(seed: 13)
     cluster.startExistingMachines(of: spec)
-    let folder = try folder("one")
-    let (wanted, user) = (try wanted(folder), try folder.keys(for: spec).user)
+    let stateDirectory = try stateDirectory("one")
+    let wanted = try wanted(stateDirectory)
+    let user = try stateDirectory.keys(for: spec).user
     let report = try Simulation.run(on: cluster) { cluster in
       try await Workflow(
         Request(.up(.cluster(until: .machines))), wanted, context: context(cluster, as: user)
@@ -141,8 +144,9 @@ import Testing
   /// The first plan cannot see that the machine was never adopted.
   @Test func oneThatAnswersLateIsLookedAtBeforeItChanges() throws {
     let cluster = SimulatedCluster(seed: 14)
-    let folder = try folder("one")
-    let (wanted, user) = (try wanted(folder), try folder.keys(for: spec).user)
+    let stateDirectory = try stateDirectory("one")
+    let wanted = try wanted(stateDirectory)
+    let user = try stateDirectory.keys(for: spec).user
     cluster.startExistingMachines(of: spec, lettingIn: [user.publicKey])
     for node in spec.existingNodes { cluster.plant(.connectionRefused(node.name, times: 3)) }
     let refusal = #expect(throws: ForgeError.self) {
@@ -163,7 +167,8 @@ import Testing
         var machine = FactsReport.MachineRecord(
           id: "\(node.name)", claim: spec.claim(of: node.name))
         change(&machine)
-        (facts.dcos, facts.machine) = (.absent, machine)
+        facts.dcos = .absent
+        facts.machine = machine
         observed.nodes[node.name] = .facts(facts)
       }
       return Set(Planner(Samples.wanted(spec), observed: observed).plan().refusals.map(\.summary))

@@ -59,7 +59,8 @@ import Testing
     let bench = bench(ignoring: [.jobs], [.componentFails(Self.master, .jobs)])
     try bench.up()
     let diagnosis = try diagnose(bench)
-    let (spec, health) = (bench.spec, diagnosis.health)
+    let spec = bench.spec
+    let health = diagnosis.health
     #expect(health.isHealthy && health.nodes.allSatisfy { $0.state == .ok })
     let lines = StatusText(spec, health).lines
     #expect(lines.contains { $0.hasPrefix("ignored  \(Self.finding)") })

@@ -107,7 +107,7 @@ import Testing
           ["lxb001"], keys: $0.keys, delegate: Unattended())
       }
     }
-    var rescue = DomainRecord(name: "rescue", uuid: "f", state: .shutoff, mark: nil)
+    var rescue = DomainRecord(name: "rescue", uuid: "f", state: .shutoff, metadata: nil)
     rescue.extraDevices = ["/mnt/\(try #require(try kept(bench).first).id.name)"]
     bench.cluster.plantForeign(domain: rescue)
     #expect(try refusal(bench, delete).subject == "domain rescue")
@@ -164,14 +164,15 @@ import Testing
   @Test func aReplacedVMKeepsItsDataDisk() throws {
     let bench = try running(7)
     bench.cluster.powerOff(Self.agent)
-    let (ring, identity) = (bench.ring, ClusterIdentity(bench.spec))
+    let ring = bench.ring
+    let identity = ClusterIdentity(bench.spec)
     let disk = identity.volumes(of: Self.agent, generation: 1).disk
     bench.cluster.change { $0.pools[identity.poolUUID]?.volumes[disk] = nil }
     let report = try run(bench) {
       try await Workflow(Request(), $0, context: $1).run(delegate: Unattended(ring: ring))
     }
     #expect(report.status == .success && !report.losses.contains { $0.key.kind == .erase })
-    #expect(try kept(bench).isEmpty && bench.mark("\(Self.agent)").generation == 1)
+    #expect(try kept(bench).isEmpty && bench.metadata("\(Self.agent)").generation == 1)
     #expect(report.plan.needsConfirmation)
   }
 
@@ -183,7 +184,7 @@ import Testing
     #expect(try bench.node("lxb002").boots == 1)
     bench.cluster.removeFaults()
     bench.cluster.reboot(Self.agent)
-    #expect(try bench.up().status == .success && bench.mark("lxb002").parts[.memory] == "9GiB")
+    #expect(try bench.up().status == .success && bench.metadata("lxb002").parts[.memory] == "9GiB")
   }
 
   @Test func theBuiltInClusterLeavesTheVMsOfAFileAlone() {

@@ -35,11 +35,11 @@ import Testing
   }
 
   private func record(_ id: String?, _ bench: Bench) throws {
-    var mark = try bench.mark("lxb001")
-    mark.agentID = id
+    var metadata = try bench.metadata("lxb001")
+    metadata.agentID = id
     let uuid = ClusterIdentity(bench.spec).domainUUID(try #require(bench.spec.node(agent)))
-    _ = try Simulation.run(on: bench.cluster) { [mark] in
-      try await $0.hypervisor.setMark(mark, uuid: uuid)
+    _ = try Simulation.run(on: bench.cluster) { [metadata] in
+      try await $0.hypervisor.setMetadata(metadata, uuid: uuid)
     }
   }
 
@@ -60,19 +60,20 @@ import Testing
 
   @Test func anUnreachableAgentIsMarkedGone() throws {
     let bench = try running()
-    let old = try #require(try bench.mark("lxb001").agentID)
+    let old = try #require(try bench.metadata("lxb001").agentID)
     bench.cluster.powerOff(agent)
     bench.cluster.plant(.callRefused)
     #expect(try bench.wipe(["lxb001"], rejoins: true).status == .success)
     #expect(gone.withLock(\.self) == [agent])
-    let new = try #require(try bench.mark("lxb001").agentID)
+    let new = try #require(try bench.metadata("lxb001").agentID)
     #expect(new != old)
   }
 
   /// As when an interrupted wipe is resumed.
   @Test func oldMesosAcceptsARepeatedCall() throws {
     let bench = try running()
-    let (id, master) = (try #require(try bench.mark("lxb001").agentID), try bench.node("lxzk01"))
+    let id = try #require(try bench.metadata("lxb001").agentID)
+    let master = try bench.node("lxzk01")
     bench.cluster.powerOff(agent)
     bench.cluster.change { _ = $0.obey(.markGone(agent: id), through: master) }
     let report = try bench.wipe(["lxb001"])
@@ -83,16 +84,16 @@ import Testing
 
   @Test(arguments: [nil, "outdated-S1"]) func anIdleUpRecordsTheID(_ recorded: String?) throws {
     let bench = try running()
-    let id = try #require(try bench.mark("lxb001").agentID)
+    let id = try #require(try bench.metadata("lxb001").agentID)
     try record(recorded, bench)
     #expect(try !bench.up().plan.hasChanges)
-    #expect(try bench.mark("lxb001").agentID == id)
+    #expect(try bench.metadata("lxb001").agentID == id)
   }
 
   @Test(arguments: ["not recorded", "does not know", "a live agent"])
   func anUnusableIDIsAWarning(_ reason: String) throws {
     let bench = try running()
-    let live = try #require(try bench.mark("lxb002").agentID)
+    let live = try #require(try bench.metadata("lxb002").agentID)
     try record(["does not know": "nobody", "a live agent": live][reason], bench)
     bench.cluster.powerOff(agent)
     let report = try bench.wipe(["lxb001"])

@@ -24,7 +24,8 @@ import Testing
     spec.nodes[2].size.dataDisks = [DataDisk(mount: "/dcos/volume0", size: .gibibytes(1))]
     spec.nodes[2].size.dataDisks[0].pool = "ssd"
     spec.spread(over: 2)
-    (spec.hypervisors[1].isClosed, spec.hypervisors[1].autostart) = (true, true)
+    spec.hypervisors[1].isClosed = true
+    spec.hypervisors[1].autostart = true
     let foreignPool = InstalledWorlds.Setup(name: "pool on hv1") {
       $0.plantForeign(pool: PoolDefinition(name: "ssd", uuid: "ssd", path: "/ssd"), on: "hv1")
     }
@@ -68,7 +69,7 @@ import Testing
     #expect(try bench.plan().keptDisks.map(\.supersededOn) == ["hv2", "hv2", "hv2", "hv2"])
     #expect(try bench.up().status == .success && !bench.plan().hasChanges)
     #expect(bench.cluster.state.domains.values.allSatisfy { $0.record.autostarts })
-    #expect(agentVolumes(bench, on: "hv2").contains(Self.volumes.metadata))
+    #expect(agentVolumes(bench, on: "hv2").contains(Self.volumes.metadataVolume))
     try deleteKeptDisks(bench)
     #expect(agentVolumes(bench, on: "hv1").isEmpty && !hasProbe(bench))
     bench.spec.hypervisors.removeFirst()
@@ -100,7 +101,9 @@ import Testing
     bench.spec.hypervisors.removeLast()
     #expect(
       try bench.plan().refusals.map(\.summary) == ["has only the disks that a migration left"])
-    bench.cluster.change { $0.pools[Self.pool(on: "hv1")]?.volumes[Self.volumes.metadata] = nil }
+    bench.cluster.change {
+      $0.pools[Self.pool(on: "hv1")]?.volumes[Self.volumes.metadataVolume] = nil
+    }
     #expect(try bench.plan().refusals.isEmpty)
   }
 
@@ -130,7 +133,8 @@ import Testing
     try migrate(bench)
     let cluster = bench.cluster
     let kept = try run(bench) { wanted, context in
-      let (hosts, identity) = (context.hypervisors, ClusterIdentity(wanted.spec))
+      let hosts = context.hypervisors
+      let identity = ClusterIdentity(wanted.spec)
       var first = await hosts.observed(for: identity, clock: context.clock, seed: 1)
       var source = try #require(try first["hv1"]?.get())
       for index in source.keptDisks.indices { source.keptDisks[index].supersededOn = nil }
@@ -166,8 +170,8 @@ import Testing
       for key in world.pools.keys { world.pools[key]?.isShared = true }
     }
     #expect(try bench.up().status == .success)
-    let marks = try bench.plan().keptDisks.compactMap(\.mark)
-    #expect(!marks.isEmpty && !marks.contains { $0.pending.contains(.superseded) })
+    let vmMetadata = try bench.plan().keptDisks.compactMap(\.metadata)
+    #expect(!vmMetadata.isEmpty && !vmMetadata.contains { $0.pending.contains(.superseded) })
   }
 
   @Test(arguments: ["hv1", "hv2"]) func copiesAreDeletedWhileAHostIsFull(host: String) throws {

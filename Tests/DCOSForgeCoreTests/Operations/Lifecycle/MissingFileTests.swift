@@ -26,7 +26,8 @@ import Testing
 
   /// The error of a wipe, which must come before its commit point.
   private func refusal(wiping name: String, rejoins: Bool, _ bench: Bench) throws -> ForgeError {
-    let (changes, keys) = (bench.cluster.state.changes, bench.ring.all)
+    let changes = bench.cluster.state.changes
+    let keys = bench.ring.all
     let error = try #require(throws: ForgeError.self) { try bench.wipe([name], rejoins: rejoins) }
     #expect(error.exitStatus == .configuration && error.needs(.provideFile))
     #expect(bench.cluster.state.changes == changes && bench.ring.all == keys)
@@ -47,7 +48,7 @@ import Testing
       inputs.append(installation.inputs)
     }
     #expect(inputs.last == Blueprint(Samples.wanted()).generation.inputs)
-    #expect(try bench.mark("lxb001").parts[.image] == bench.mark("lxb002").parts[.image])
+    #expect(try bench.metadata("lxb001").parts[.image] == bench.metadata("lxb002").parts[.image])
   }
 
   @Test(arguments: [false, true]) func theBootstrapNodeIsNotWiped(rejoins: Bool) throws {

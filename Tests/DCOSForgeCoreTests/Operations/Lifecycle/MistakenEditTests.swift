@@ -84,15 +84,16 @@ import Testing
 
   /// The replacement has been undefined, and its disks deleted.
   @Test func adoptGoesBackToTheLatestKeptDisks() throws {
-    let (bench, agent) = (try Adopting(seed: 3), Samples.name("lxb001"))
-    let folder = try bench.folder("state")
-    try bench.up(folder)
+    let bench = try Adopting(seed: 3)
+    let agent = Samples.name("lxb001")
+    let directory = try bench.directory("state")
+    try bench.up(directory)
     let disk = try bench.record("lxb001").diskPath
     _ = bench.cluster.suffer(.undefined(agent))
-    try folder.retire([agent: 1])
-    #expect(try bench.adopt(folder).status == .success)
-    #expect(try bench.wanted(folder).keys.hosts[agent]?.generation == 1)
-    try bench.up(folder)
+    try directory.retire([agent: 1])
+    #expect(try bench.adopt(directory).status == .success)
+    #expect(try bench.wanted(directory).keys.hosts[agent]?.generation == 1)
+    try bench.up(directory)
     #expect(try bench.record("lxb001").diskPath == disk)
   }
 

@@ -84,7 +84,7 @@ import Testing
     var bench = try bench(until: .health)
     bench.spec.id = "north"
     #expect(try !bench.up().plan.hasChanges)
-    #expect(try bench.mark("lxzk01").clusterID == "north")
+    #expect(try bench.metadata("lxzk01").clusterID == "north")
   }
 
   @Test(arguments: [FaultCode.keysMissing, .otherCluster])
@@ -99,8 +99,8 @@ import Testing
     }.value
     let diagnosis = try diagnose(wanted, on: bench)
     #expect(Set(plan.refusals.map(\.code)) == [code] && diagnosis.fault?.code == code)
-    for moves in [plan.refusals.flatMap(\.next), problems.flatMap(\.next), diagnosis.next] {
-      #expect(moves.contains(.renameCluster) && moves.allSatisfy { $0.erases.isEmpty })
+    for remedies in [plan.refusals.flatMap(\.next), problems.flatMap(\.next), diagnosis.next] {
+      #expect(remedies.contains(.renameCluster) && remedies.allSatisfy { $0.erases.isEmpty })
     }
     let lines = StatusText(wanted.spec, diagnosis.health).lines
     #expect(lines.count < 9 && !lines.joined().contains("host key"), "\(lines)")
@@ -109,8 +109,8 @@ import Testing
   @Test func ownVMsDoNotVouchForThoseOfAnotherCluster() throws {
     let bench = try bench()
     bench.changeDomain("lxcm02") { domain in
-      domain.mark?.parts.merge([.userKey: "other", .hostKey: "other"]) { $1 }
-      domain.mark?.address = Samples.address("10.2.0.8")
+      domain.metadata?.parts.merge([.userKey: "other", .hostKey: "other"]) { $1 }
+      domain.metadata?.address = Samples.address("10.2.0.8")
     }
     #expect(try ownership(bench.wanted, on: bench).refusal?.code == .otherCluster)
   }
@@ -153,7 +153,7 @@ import Testing
     let builtIn = bench.wanted
     bench.spec.nodes.removeSubrange(2...3)
     try bench.up(until: .machines)
-    bench.changeDomain("lxzk01") { $0.mark?.isFromFile = true }
+    bench.changeDomain("lxzk01") { $0.metadata?.isFromFile = true }
     let diagnosis = try diagnose(builtIn, on: bench, isBuiltIn: true)
     #expect(diagnosis.health.verdict == .unknown && diagnosis.next.text.contains("-c"))
   }
@@ -161,11 +161,11 @@ import Testing
   @Test func aVMThatNeverAcceptedALoginIsCreatedAgain() throws {
     let bench = try bench()
     let disk = try bench.node("lxzk01").disk
-    bench.changeDomain("lxzk01") { $0.mark?.hasAnswered = false }
+    bench.changeDomain("lxzk01") { $0.metadata?.hasAnswered = false }
     bench.cluster.change { $0.machines[disk]?.isListening = false }
-    let move = Move.discardFirstBoot("lxzk01")
-    #expect(try bench.up().records.contains { $0.failure?.next.contains(move) == true })
-    #expect(try diagnose(bench.wanted, on: bench).next.contains(move))
+    let remedy = Remedy.discardFirstBoot("lxzk01")
+    #expect(try bench.up().records.contains { $0.failure?.next.contains(remedy) == true })
+    #expect(try diagnose(bench.wanted, on: bench).next.contains(remedy))
     try bench.power(.stop, ["lxzk01"], force: true)
     #expect(try bench.up().status == .success)
   }
@@ -199,7 +199,8 @@ import Testing
 
   @Test func aWipeDeletesTheSeedOfAKilledRun() throws {
     var bench = Bench(seed: 74)
-    let (wanted, seed) = (bench.wanted, Blueprint(bench.wanted).volumes(bench.spec.nodes[4]).seed)
+    let wanted = bench.wanted
+    let seed = Blueprint(bench.wanted).volumes(bench.spec.nodes[4]).seed
     bench.spec.nodes.remove(at: 4)
     try bench.up(until: .machines)
     bench.spec = wanted.spec

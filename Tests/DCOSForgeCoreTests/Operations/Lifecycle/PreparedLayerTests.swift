@@ -109,7 +109,7 @@ import Testing
     for (node, steps) in [(6, []), (4, [StepID(.preparedLayer, Self.agent)])] {
       #expect(
         plan(wiping: ["lxb001"]) { observed in
-          observed.only.domains[node].mark?.preparesLayer = true
+          observed.only.domains[node].metadata?.preparesLayer = true
         } == steps)
     }
   }
@@ -182,7 +182,8 @@ import Testing
       }
       times[usesLayer, default: .zero] += report.elapsed
     }
-    let (with, without) = (try #require(times[true]), try #require(times[false]))
+    let with = try #require(times[true])
+    let without = try #require(times[false])
     #expect(with < without * 0.95, "\(with / without)")
   }
 
@@ -275,10 +276,11 @@ import Testing
   /// A machine that only makes a layer is never taken for the node's own.
   @Test func anUnfinishedLayerIsAProblemThatUpRepairs() throws {
     let bench = try Bench.installed()
-    var mark = try bench.mark("lxb001")
-    mark.preparesLayer = true
-    let (changed, uuid) = (mark, ClusterIdentity(bench.spec).domainUUID(Self.agent))
-    bench.cluster.change { $0.domains[uuid]?.record.mark = changed }
+    var metadata = try bench.metadata("lxb001")
+    metadata.preparesLayer = true
+    let changed = metadata
+    let uuid = ClusterIdentity(bench.spec).domainUUID(Self.agent)
+    bench.cluster.change { $0.domains[uuid]?.record.metadata = changed }
     let wanted = bench.wanted
     let problems = try Simulation.run(on: bench.cluster) { cluster in
       try await Repair(wanted, context: cluster.context()).problems() ?? []
@@ -286,6 +288,6 @@ import Testing
     #expect(problems.map(\.resolution) == [.make])
     #expect(problems.first?.seen.contains("prepared layer") == true)
     #expect(try bench.up().status == .success)
-    #expect(try !bench.mark("lxb001").preparesLayer)
+    #expect(try !bench.metadata("lxb001").preparesLayer)
   }
 }

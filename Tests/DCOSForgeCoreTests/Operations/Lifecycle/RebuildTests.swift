@@ -34,7 +34,8 @@ import Testing
   {
     var request = Request(.repair())
     request.replacesMissingDisks = replacing
-    let (wanted, ring) = (bench.wanted, bench.ring)
+    let wanted = bench.wanted
+    let ring = bench.ring
     return try Simulation.run(on: bench.cluster, killAtChanges: killAtChanges) {
       [request] cluster in
       try await Workflow(request, wanted, context: cluster.context(of: wanted.spec))
@@ -47,7 +48,7 @@ import Testing
       let node = try bench.node("\(master.name)")
       #expect(node.data.content == content && node.rebuild == nil, "\(master.name)")
     }
-    #expect(try bench.node("a1").boots == 1 && bench.mark("a1").generation == 1)
+    #expect(try bench.node("a1").boots == 1 && bench.metadata("a1").generation == 1)
     #expect(try bench.plan().steps.map(\.id.kind) == [.health])
   }
 
@@ -59,8 +60,8 @@ import Testing
       #expect(throws: ForgeError.self) { try bench.power(.start) },
       #expect(throws: ForgeError.self) { try bench.wipe(["a1"]) },
     ]
-    let move = keepingDomain ? Move.replaceMissingDisks : .repair
-    for refusal in refusals { #expect(refusal?.next.last?.action == move.action) }
+    let remedy = keepingDomain ? Remedy.replaceMissingDisks : .repair
+    for refusal in refusals { #expect(refusal?.next.last?.action == remedy.action) }
     if keepingDomain { #expect(throws: ForgeError.self) { try repair(bench) } }
     let report = try repair(bench, replacing: keepingDomain)
     try report.check()
@@ -80,7 +81,7 @@ import Testing
   @Test func silentMastersAreNotRebuilt() throws {
     let bench = try bench(losing: 0, of: 3)
     for name in ["m1", "m2"] {
-      bench.changeDomain(name) { $0.mark?.awaitsProof = true }
+      bench.changeDomain(name) { $0.metadata?.awaitsProof = true }
       bench.cluster.plant(.connectionRefused(Samples.name(name), times: 99))
     }
     let refusal = #expect(throws: ForgeError.self) { try repair(bench) }
@@ -103,7 +104,7 @@ import Testing
     let master = Samples.name("m1")
     _ = bench.cluster.suffer(.missingVolume(master))
     try repair(bench, replacing: true).check()
-    #expect(try bench.mark("m1").generation == 2)
+    #expect(try bench.metadata("m1").generation == 2)
     let systemDisk = identity.volumes(of: master, generation: 1).disk
     #expect(bench.cluster.state.pools[identity.poolUUID]?.volumes.keys.contains(systemDisk) == true)
   }
@@ -191,7 +192,8 @@ import Testing
     let backup = BackupArchive(
       path: "", file: LocalArtifact(bytes: Array("saved".utf8)), clusterID: "simulated",
       release: "\(bench.spec.dcos.version)")
-    let (spec, keys) = (bench.spec, bench.wanted.keys)
+    let spec = bench.spec
+    let keys = bench.wanted.keys
     try Simulation.run(on: bench.cluster) {
       try await Restore(Restoration(backup), onto: spec, keys: keys, context: $0.context(of: spec))
         .run()

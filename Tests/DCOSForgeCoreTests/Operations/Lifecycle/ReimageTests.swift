@@ -19,7 +19,7 @@ import Testing
 @Suite(.limited(.cpu)) struct ReimageTests {
   private let bench: Bench
   private let delegate = Unattended()
-  private let advice = Locked<Move?>(nil)
+  private let advice = Locked<Remedy?>(nil)
   private let first = Samples.name("lxb001")
 
   init() throws {
@@ -36,17 +36,20 @@ import Testing
   private func reimage(
     _ names: [String] = ["lxb001"], on edited: Bench? = nil, force: Bool = false
   ) throws -> ForgeModel.ExitStatus? {
-    let (wanted, delegate, advice) = ((edited ?? bench).wanted, delegate, advice)
+    let wanted = (edited ?? bench).wanted
+    let delegate = delegate
+    let advice = advice
     let request = Request(.reimage(names.map(Samples.name)), force: force)
     return try Simulation.run(on: bench.cluster) { cluster in
       try await Workflow(request, wanted, context: cluster.context(of: wanted.spec))
-        .runAgentByAgent(delegate: delegate) { move in advice.withLock { $0 = move } }
+        .runAgentByAgent(delegate: delegate) { remedy in advice.withLock { $0 = remedy } }
     }.value?.status
   }
 
   /// Kills the reimage of lxb001 once its system disk is gone.
   private func interrupt() throws {
-    let (wanted, request) = (bench.wanted, Request(.reimage([first])))
+    let wanted = bench.wanted
+    let request = Request(.reimage([first]))
     let cluster = bench.cluster
     let events = EventLog { event in
       if case .stepFinished(let step, _) = event.kind, step.kind == .reimage { cluster.killRun() }
@@ -65,9 +68,11 @@ import Testing
   private var shown: [Loss.Key] { delegate.shown.withLock { $0.map(\.key) } }
 
   private func isBack(_ name: String = "lxb001") throws -> Bool {
-    let (mark, node) = (try bench.mark(name), try bench.node(name))
-    return mark.pending.isEmpty && mark.generation == 1 && node.agentNumber == 0 && node.isSettled
-      && mark.parts[.image] == bench.image.map { Blueprint.short("\($0)") }
+    let metadata = try bench.metadata(name)
+    let node = try bench.node(name)
+    return metadata.pending.isEmpty && metadata.generation == 1 && node.agentNumber == 0
+      && node.isSettled
+      && metadata.parts[.image] == bench.image.map { Blueprint.short("\($0)") }
       && !erased.contains { $0.contains(".data-") } && bench.cluster.state.ensemble.drained.isEmpty
       && !bench.volumes.contains { $0.hasSuffix(".checkpoint") }
   }
@@ -105,7 +110,8 @@ import Testing
   }
 
   @Test func aVolumeThatDoesNotReturnIsAFailure() throws {
-    let (wanted, request) = (bench.wanted, Request(.reimage([first])))
+    let wanted = bench.wanted
+    let request = Request(.reimage([first]))
     let volume = Fault.hasVolume(first, "db")
     bench.cluster.plant(volume)
     let report = try Simulation.run(on: bench.cluster) { cluster in
@@ -162,8 +168,9 @@ import Testing
   @Test(arguments: [false, true]) func upFinishesIt(losesDomain: Bool) throws {
     try interrupt()
     // Release 0.1.0 erases data disks only if the VM is condemned.
-    let mark = try bench.mark("lxb001")
-    #expect(!mark.isCondemned && DomainXML.mark(in: DomainXML.metadata(mark)) == mark)
+    let metadata = try bench.metadata("lxb001")
+    #expect(
+      !metadata.isCondemned && DomainXML.metadata(in: DomainXML.metadataXML(metadata)) == metadata)
     let uuid = ClusterIdentity(bench.spec).domainUUID(first, generation: 1)
     if losesDomain { bench.cluster.change { $0.domains[uuid] = nil } }
     #expect(try bench.up(yes: losesDomain).status == .success && isBack())
@@ -181,7 +188,8 @@ import Testing
   @Test func aDataDiskDeletedAfterPlanningIsNotCreated() throws {
     try interrupt()
     let name = try #require(bench.volumes.first { $0.hasPrefix("lxb001") && $0.contains(".data-") })
-    let (wanted, pool) = (bench.wanted, ClusterIdentity(bench.spec).poolUUID)
+    let wanted = bench.wanted
+    let pool = ClusterIdentity(bench.spec).poolUUID
     let report = try Simulation.run(on: bench.cluster) { cluster in
       let delegate = Unattended(beforeRun: {
         cluster.change { $0.pools[pool]?.volumes[name] = nil }
@@ -199,7 +207,7 @@ import Testing
     bench.cluster.change { $0.machines[disk]?.isListening = false }
     let refusal = #expect(throws: ForgeError.self) { try reimage() }
     #expect(refusal?.category == .refused && erased.isEmpty)
-    #expect(try !bench.mark("lxb001").isReimaging)
+    #expect(try !bench.metadata("lxb001").isReimaging)
   }
 
   @Test(arguments: [false, true]) func anotherLoginCostsNoReservations(force: Bool) throws {
@@ -215,7 +223,8 @@ import Testing
     var spec = Samples.spec
     spec.nodes.removeLast()
     var small = try Bench.installed(spec)
-    (small.spec, small.image) = (Samples.spec, bench.image)
+    small.spec = Samples.spec
+    small.image = bench.image
     #expect(try small.plan().refusals.first?.observed.hasPrefix("image: ") == true)
   }
 
@@ -232,7 +241,9 @@ import Testing
     edited.spec.hypervisors[0].autostart = true
     bench.changeDomain("lxb001") { $0.autostarts = true }
     bench.cluster.observe { _, world in
-      world.domains.values.contains { $0.record.autostarts && $0.record.mark?.hasAnswered == false }
+      world.domains.values.contains {
+        $0.record.autostarts && $0.record.metadata?.hasAnswered == false
+      }
         ? "a torn first boot would resume" : nil
     }
     #expect(try reimage(on: edited) == .success)
@@ -241,7 +252,7 @@ import Testing
 
   @Test func repairFinishesItOnAHealthyAgent() throws {
     #expect(try reimage() == .success)
-    bench.changeDomain("lxb001") { $0.mark?.pending = [.recovery] }
+    bench.changeDomain("lxb001") { $0.metadata?.pending = [.recovery] }
     let wanted = bench.wanted
     _ = try Simulation.run(on: bench.cluster) {
       try await Repair(wanted, context: $0.context(of: wanted.spec)).run(delegate: Unattended())
@@ -262,7 +273,7 @@ import Testing
 
   @Test func aResumedReimageKnowsTheVolumesToo() throws {
     bench.cluster.plant(.hasVolume(first, "db"))
-    bench.changeDomain("lxb001") { $0.mark?.pending = [.reimage] }
+    bench.changeDomain("lxb001") { $0.metadata?.pending = [.reimage] }
     #expect(try bench.plan().steps.contains { $0.arguments == .recoverAgent(volumes: ["db"]) })
   }
 

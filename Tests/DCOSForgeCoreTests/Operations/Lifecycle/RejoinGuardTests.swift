@@ -30,7 +30,8 @@ import Testing
   private func run(_ action: Request.Action, on bench: Bench, then faults: [Fault] = []) throws
     -> RunReport
   {
-    let (wanted, ring) = (bench.wanted, bench.ring)
+    let wanted = bench.wanted
+    let ring = bench.ring
     return try Simulation.run(on: bench.cluster) { cluster in
       let delegate = Unattended(
         ring: ring,
@@ -55,19 +56,21 @@ import Testing
 
   @Test(arguments: [("lxb001", StepKind.drain), ("lxzk01", .quorumGuard)])
   func aBlockedWipeCanBeUndone(_ name: String, _ gate: StepKind) throws {
-    let (bench, node) = (try healthy(), Samples.name(name))
+    let bench = try healthy()
+    let node = Samples.name(name)
     let report = try run(
       .wipe([node], .machines(of: [node])), on: bench,
       then: masters.map { .componentFails($0, .mesosMaster) })
     #expect(report.records.first { $0.step.id.kind == gate }?.failure != nil)
     #expect(try bench.undoWipe([name]).plan.losses.isEmpty)
-    #expect(try !bench.mark(name).isCondemned)
+    #expect(try !bench.metadata(name).isCondemned)
   }
 
   /// libvirt deactivates a pool whose directory was deleted.
   @Test(arguments: [PowerAction.stop, .restart])
   func anInactivePoolMayHideADeletedDisk(_ action: PowerAction) throws {
-    let (bench, power) = (try healthy(), Request.Action.power(action, [Self.agent]))
+    let bench = try healthy()
+    let power = Request.Action.power(action, [Self.agent])
     let pool = ClusterIdentity(bench.spec).poolUUID
     bench.cluster.change { $0.pools[pool]?.isActive = false }
     let refusal = try #require(try bench.plan(Request(power)).refusals.first)
@@ -103,7 +106,8 @@ import Testing
   }
 
   @Test func anAgentRestartsOnlyWhileMastersAnswer() throws {
-    let (bench, restart) = (try healthy(), Request.Action.power(.restart, [Self.agent]))
+    let bench = try healthy()
+    let restart = Request.Action.power(.restart, [Self.agent])
     let report = try run(
       restart, on: bench, then: masters.map { .componentFails($0, .mesosMaster) })
     #expect(report.status == .timeout && report.losses.isEmpty)
@@ -145,7 +149,7 @@ import Testing
   @Test func aResumedWipeKeepsTheLastReplicaOfTheLog() throws {
     let bench = amongExistingMachines()
     try bench.up().check()
-    bench.changeDomain("lxzk01") { $0.mark?.awaitsProof = true }
+    bench.changeDomain("lxzk01") { $0.metadata?.awaitsProof = true }
     bench.commitWipe(masters[0])
     for master in masters.dropFirst() { bench.cluster.plant(.replicaLost(master)) }
     let report = try bench.up()

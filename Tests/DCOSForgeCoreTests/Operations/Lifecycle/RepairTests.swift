@@ -23,7 +23,8 @@ import Testing
   }
 
   private func repair(_ bench: Bench) throws -> RunReport {
-    let (wanted, ring) = (bench.wanted, bench.ring)
+    let wanted = bench.wanted
+    let ring = bench.ring
     return try Simulation.run(on: bench.cluster) { cluster in
       let repair = Repair(wanted, context: cluster.context())
       return try await repair.run(
@@ -119,7 +120,8 @@ import Testing
 
   @Test func aZooKeeperThatRecoveredAfterPlanningKeepsItsData() throws {
     let bench = try Bench.installed()
-    let (wanted, master) = (bench.wanted, Samples.name("lxzk01"))
+    let wanted = bench.wanted
+    let master = Samples.name("lxzk01")
     let report = try Simulation.run(on: bench.cluster) {
       try await Repair(wanted, context: $0.context())
         .run([Problem(.zooKeeperData, on: master, seen: "torn", .resync)], delegate: Unattended())
@@ -209,8 +211,8 @@ import Testing
     #expect(lines[1].hasPrefix("lxb001  machine-stopped  start"))
     #expect(try repair(bench).status == .success)
     #expect(try problems(bench).isEmpty)
-    #expect(try bench.mark("lxb003").generation == 2)
-    #expect(try bench.mark("lxb001").generation == 1)
+    #expect(try bench.metadata("lxb003").generation == 2)
+    #expect(try bench.metadata("lxb001").generation == 1)
   }
 
   /// A master whose set-up never finished serves nobody: its reimage takes nothing from the
@@ -233,7 +235,7 @@ import Testing
     let bench = try Bench.installed()
     let uuid = ClusterIdentity(bench.spec).domainUUID(Samples.name("lxb001"))
     bench.cluster.plantForeign(
-      domain: DomainRecord(name: "dcos_gsi-lxb001", uuid: uuid, state: .running, mark: nil))
+      domain: DomainRecord(name: "dcos_gsi-lxb001", uuid: uuid, state: .running, metadata: nil))
     let found = try problems(bench)
     #expect(found.map(\.kind) == [.foreignObject])
     #expect(found.first?.resolution == .byHand)
@@ -256,7 +258,8 @@ import Testing
     var bench = try Bench.installed()
     bench.spec.nodes.removeAll { $0.name.description == "lxzk03" }
     let name = Samples.name("lxb001")
-    let (wanted, ring) = (bench.wanted, bench.ring)
+    let wanted = bench.wanted
+    let ring = bench.ring
     let error = #expect(throws: ForgeError.self) {
       try Simulation.run(on: bench.cluster) { cluster in
         let repair = Repair(wanted, context: cluster.context())
@@ -272,10 +275,8 @@ import Testing
   /// Disks stand on the image: it must not be uploaded again under them.
   @Test func thePoolOfAHostThatWasOffKeepsItsImage() throws {
     let bench = try Bench.installed()
-    let (pool, uuid) = (
-      Blueprint(bench.wanted).identity.pool(on: HypervisorSpec()),
-      ClusterIdentity(bench.spec).domainUUID(Samples.name("lxb003"))
-    )
+    let pool = Blueprint(bench.wanted).identity.pool(on: HypervisorSpec())
+    let uuid = ClusterIdentity(bench.spec).domainUUID(Samples.name("lxb003"))
     for node in bench.spec.nodes { bench.cluster.powerOff(node.name) }
     _ = try Simulation.run(on: bench.cluster) { cluster in
       try await cluster.hypervisor.undefineDomain(uuid: uuid)
@@ -288,9 +289,8 @@ import Testing
 
   @Test func whatAMachineStartsWithIsMadeAgain() throws {
     let bench = try Bench.installed()
-    let (pool, before) = (
-      Blueprint(bench.wanted).identity.pool(on: HypervisorSpec()), bench.volumes
-    )
+    let pool = Blueprint(bench.wanted).identity.pool(on: HypervisorSpec())
+    let before = bench.volumes
     let lost = [Blueprint(bench.wanted).baseVolume.name, Samples.volumes("lxb001")[1]]
     bench.cluster.powerOff(Samples.name("lxb001"))
     bench.cluster.change { world in

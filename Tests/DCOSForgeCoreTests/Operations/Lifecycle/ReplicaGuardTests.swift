@@ -64,7 +64,7 @@ import Testing
     loseLog()
     #expect(
       try bench.up().records.contains { $0.step.id.kind == .quorumGuard && $0.failure != nil })
-    #expect(try bench.mark("lxzk01").generation == 1)
+    #expect(try bench.metadata("lxzk01").generation == 1)
   }
 
   /// Existing machines have no metadata, so that of the only VM resembles a first installation.
@@ -77,7 +77,7 @@ import Testing
       spec.nodes[index].existing = ExistingMachine(hostKey: host.key.publicBytes)
     }
     let bench = try Bench.installed(spec)
-    bench.changeDomain("lxzk01") { $0.mark?.awaitsProof = true }
+    bench.changeDomain("lxzk01") { $0.metadata?.awaitsProof = true }
     bench.cluster.plant(.componentFails(Samples.name("lxzk02"), .mesosMaster))
     let refusal: ForgeError?
     if isCommitted {
@@ -87,7 +87,7 @@ import Testing
       refusal = #expect(throws: ForgeError.self) { try bench.wipe(["lxzk01"]) }
     }
     #expect(refusal?.summary.contains("replicated log") == true)
-    #expect(try bench.mark("lxzk01").generation == 1)
+    #expect(try bench.metadata("lxzk01").generation == 1)
   }
 
   @Test(arguments: ["mesos", "etcd", "cockroach"])

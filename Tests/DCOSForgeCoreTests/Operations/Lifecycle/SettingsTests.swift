@@ -49,7 +49,8 @@ import Testing
   private func snapshots(
     _ bench: Bench, _ body: @escaping @Sendable (Snapshots) async throws -> Void
   ) throws {
-    let (spec, keys) = (bench.spec, bench.wanted.keys)
+    let spec = bench.spec
+    let keys = bench.wanted.keys
     _ = try Simulation.run(on: bench.cluster) {
       try await body(Snapshots(spec, keys: keys, context: $0.context()))
     }
@@ -64,21 +65,25 @@ import Testing
     #expect(try bench.up().status == .success && stale(bench) == nil)
     #expect(try bench.node("lxb001").boots == 1)
     #expect(try !bench.plan().hasChanges)
-    let mark = try bench.mark("lxb001")
-    #expect(DomainXML.mark(in: DomainXML.metadata(mark))?.keyLabels == [label(bob)])
+    let metadata = try bench.metadata("lxb001")
+    #expect(DomainXML.metadata(in: DomainXML.metadataXML(metadata))?.keyLabels == [label(bob)])
   }
 
   @Test(arguments: TestSize.sample([1, 8, 15, 22]), [false, true])
   func aKilledChangeIsFinishedOrUndone(after changes: Int, isUndone: Bool) throws {
     var bench = try bench()
     bench.spec.network.resolvers = [Samples.address("9.9.9.9")]
-    let (wanted, kill) = (bench.wanted, bench.cluster.state.changes + changes)
+    let wanted = bench.wanted
+    let kill = bench.cluster.state.changes + changes
     #expect(throws: Simulation.Failure.self) {
       _ = try Simulation.run(on: bench.cluster, killAtChanges: kill) {
         try await Workflow(Request(), wanted, context: $0.context()).run()
       }
     }
-    if isUndone { (bench.spec.ssh.authorizedKeys, bench.spec.network.resolvers) = ([alice], []) }
+    if isUndone {
+      bench.spec.ssh.authorizedKeys = [alice]
+      bench.spec.network.resolvers = []
+    }
     bench.cluster.powerOff(agent)
     #expect(try bench.up().status == .success && stale(bench) == nil)
     #expect(try !bench.plan().hasChanges)
@@ -116,14 +121,15 @@ import Testing
 
   @Test func theSeedNamesTheKeysOfAnOlderVMThatIsOff() throws {
     let bench = try bench()
-    bench.changeDomain("lxb001") { $0.mark?.keyLabels = [] }
+    bench.changeDomain("lxb001") { $0.metadata?.keyLabels = [] }
     bench.cluster.powerOff(agent)
     #expect(try reason(bench) == "revoke \(label(alice)); add \(label(bob))")
   }
 
   @Test func aRunOnSomeAgentsNamesThoseThatKeepTheKey() throws {
     let bench = try bench()
-    let (wanted, extent) = (bench.wanted, RunExtent.nodes([agent], until: .health))
+    let wanted = bench.wanted
+    let extent = RunExtent.nodes([agent], until: .health)
     let plan = try Simulation.run(on: bench.cluster) {
       try await Workflow(Request(.up(extent)), wanted, context: $0.context()).plan()
     }.value
@@ -146,11 +152,11 @@ import Testing
     bench.spec.nodes[4].size.memory = .gibibytes(9)
     let agent = agent
     let bob = bob
-    let login = Blueprint(bench.wanted).mark(bench.spec.nodes[4]).parts[.login]
+    let login = Blueprint(bench.wanted).metadata(bench.spec.nodes[4]).parts[.login]
     bench.cluster.observe { _, world in
-      let mark = world.domains.values.compactMap(\.record.mark).first { $0.node == agent }
+      let metadata = world.domains.values.compactMap(\.record.metadata).first { $0.node == agent }
       let isApplied = world.node(agent)?.keys.file.contains(bob) == true
-      return mark?.parts[.login] == login && !isApplied ? "recorded too early" : nil
+      return metadata?.parts[.login] == login && !isApplied ? "recorded too early" : nil
     }
     #expect(try bench.up().status == .success && stale(bench) == nil)
   }
@@ -197,8 +203,8 @@ import Testing
       }
     }
     #expect(bench.cluster.state.nodes.count { $0.keys.file.dropFirst() == [bob] } == 7)
-    let mark = try bench.mark("lxb001")
-    #expect(DomainXML.mark(in: DomainXML.metadata(mark))?.revokedKeys.count == 1)
+    let metadata = try bench.metadata("lxb001")
+    #expect(DomainXML.metadata(in: DomainXML.metadataXML(metadata))?.revokedKeys.count == 1)
     #expect(try bench.up().plan.warnings.contains { $0.contains("alice had been revoked") })
     try bench.power(.start)
     #expect(try stale(bench) == nil && !bench.plan().warnings.joined().contains("revoked"))
@@ -215,7 +221,8 @@ import Testing
   @Test func repairRevokesAKeyThatIsBack() throws {
     let bench = try bench()
     try bench.up()
-    let (disk, wanted) = (try bench.node("lxb001").disk, bench.wanted)
+    let disk = try bench.node("lxb001").disk
+    let wanted = bench.wanted
     bench.cluster.change { $0.machines[disk]?.keys.file.append(alice) }
     #expect(try reason(bench) == "revoke \(label(alice))")
     _ = try Simulation.run(on: bench.cluster) {

@@ -24,7 +24,8 @@ import Testing
   /// The hypervisors of the cluster's machines.
   private func places(_ cluster: SimulatedCluster) -> [NodeName: String] {
     let records = cluster.state.domains.values.map(\.record)
-    let pairs = records.compactMap { record in record.mark.map { ($0.node, record.hypervisor) } }
+    let pairs = records.compactMap { record in record.metadata.map { ($0.node, record.hypervisor) }
+    }
     return Dictionary(pairs) { first, _ in first }
   }
 

@@ -83,7 +83,8 @@ import Testing
     let scratch = try Scratch()
     let path = scratch.file("f")
     try Data(bytes).write(to: URL(filePath: path))
-    var (certificate, script) = (SiteSpec(), SiteSpec())
+    var certificate = SiteSpec()
+    var script = SiteSpec()
     certificate.certificates = [path]
     script.scripts = [ScriptSpec(file: path, phase: .afterInstall)]
     let found = [certificate, script].map(SiteFiles.init).map {
@@ -125,7 +126,8 @@ import Testing
   }
 
   @Test func whatIsNoCertificateIsNamed() throws {
-    let (pem, lines) = (Self.pem, Self.pem.split(separator: "\n").map(String.init))
+    let pem = Self.pem
+    let lines = Self.pem.split(separator: "\n").map(String.init)
     let der = Array(try #require(Data(base64Encoded: lines.dropFirst().dropLast().joined())))
     func block(_ base64: String) -> String { "\(lines[0])\n\(base64)\n\(lines[lines.count - 1])" }
     let altered: [UInt8] = der.dropLast() + [der[der.count - 1] ^ 1]
@@ -167,7 +169,7 @@ import Testing
   }
 
   @Test func validateAndPlanNameAMissingFile() async throws {
-    try await Executable.inFolder { tool in
+    try await Executable.inDirectory { tool in
       try tool.write(
         "version: 1\nscripts: [{file: a.sh, when: after_install}]\n", to: "dcosforge.yaml")
       for command in [["validate"], ["plan", "--state-dir", "s"]] {

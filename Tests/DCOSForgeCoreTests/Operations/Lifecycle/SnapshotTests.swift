@@ -18,7 +18,8 @@ import Testing
   private func on<Value: Sendable>(
     _ bench: Bench, _ body: @escaping @Sendable (Snapshots) async throws -> Value
   ) throws -> Value {
-    let (spec, keys) = (bench.spec, bench.wanted.keys)
+    let spec = bench.spec
+    let keys = bench.wanted.keys
     return try Simulation.run(on: bench.cluster) { cluster in
       try await body(Snapshots(spec, keys: keys, context: cluster.context()))
     }.value
@@ -34,7 +35,7 @@ import Testing
   }
 
   private func generations(_ bench: Bench) throws -> [Int] {
-    try bench.spec.nodes.map { try bench.mark($0.name.description).generation }
+    try bench.spec.nodes.map { try bench.metadata($0.name.description).generation }
   }
 
   @Test func theClusterIsShutDownInOrderAndComesBackHealthy() throws {
@@ -125,13 +126,14 @@ import Testing
     let bench = try Bench.installed()
     try on(bench) { try await $0.create("old") }
     #expect(try isHealthy(bench))
-    let (spec, keys) = (bench.spec, bench.wanted.keys)
+    let spec = bench.spec
+    let keys = bench.wanted.keys
     let limit = bench.cluster.state.changes + changes
     _ = try? Simulation.run(on: bench.cluster, killAtChanges: limit) { cluster in
       try await Snapshots(spec, keys: keys, context: cluster.context()).restore("old")
     }
     let awaiting = {
-      bench.cluster.state.domainRecords(on: "").compactMap(\.mark)
+      bench.cluster.state.domainRecords(on: "").compactMap(\.metadata)
         .filter { $0.awaitedSnapshot == "old" }
     }
     let left = awaiting()
@@ -242,7 +244,8 @@ import Testing
   @Test(arguments: ["stop lxb001", "stop lxzk01", "create-snapshot"])
   func anInterruptedOneStartsTheMachinesAgain(at step: String) throws {
     let bench = try Bench.installed()
-    let (spec, keys) = (bench.spec, bench.wanted.keys)
+    let spec = bench.spec
+    let keys = bench.wanted.keys
     let error = #expect(throws: ForgeError.self) {
       try Simulation.run(on: bench.cluster) { cluster in
         var context = cluster.context()

@@ -39,7 +39,8 @@ import Testing
     let report = try Bench(seed: 301).up()
     #expect(report.status == .success && changed(report, .stagePackages).count == 6)
     let stages = records(report, .stagePackages)
-    let (masters, agents) = (stages.prefix(3), stages.suffix(3))
+    let masters = stages.prefix(3)
+    let agents = stages.suffix(3)
     #expect(masters.allSatisfy { $0.step.id.node?.description.hasPrefix("lxzk") == true })
     let gate = try #require(records(report, .quorum).first).ended
     let lastMaster = try #require(masters.last).ended
@@ -50,7 +51,8 @@ import Testing
   @Test func stagingShortensARunAndCanBeTurnedOff() throws {
     var plain = Bench(seed: 302)
     plain.spec.dcos.stagesPackages = false
-    let (without, with) = (try plain.up(), try Bench(seed: 302).up())
+    let without = try plain.up()
+    let with = try Bench(seed: 302).up()
     #expect(without.status == .success && records(without, .stagePackages).isEmpty)
     #expect(with.elapsed < without.elapsed * 0.9)
   }

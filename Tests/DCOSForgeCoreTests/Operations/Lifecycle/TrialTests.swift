@@ -33,7 +33,8 @@ import Testing
   }
 
   private func diagnose() throws -> (Diagnosis, [TrialResult]) {
-    let (spec, keys) = (bench.spec, bench.wanted.keys)
+    let spec = bench.spec
+    let keys = bench.wanted.keys
     return try Simulation.run(on: bench.cluster) { cluster in
       let context = cluster.context(of: spec)
       let found = await Diagnose(spec, keys: keys, context: context, redaction: Redaction()).run()
@@ -123,8 +124,8 @@ import Testing
     switch kind {
     case "rebuild": bench.cluster.change { $0.machines[disk]?.rebuild = .committed }
     case "volumes": bench.cluster.change { $0.marathon.hasOrphanedVolumes = true }
-    case "snapshot": bench.changeDomain("lxb001") { $0.mark?.awaitedSnapshot = "a" }
-    default: bench.changeDomain("lxb001") { $0.mark?.pending = [.recovery] }
+    case "snapshot": bench.changeDomain("lxb001") { $0.metadata?.awaitedSnapshot = "a" }
+    default: bench.changeDomain("lxb001") { $0.metadata?.pending = [.recovery] }
     }
     #expect(try diagnose().1.map(\.outcome) == [.notTested, .notTested, .notTested])
     #expect(tested.isEmpty)

@@ -42,7 +42,9 @@ import Testing
   private func kill(
     _ action: Request.Action, on bench: Bench, after: StepKind
   ) {
-    let (wanted, ring, cluster) = (bench.wanted, bench.ring, bench.cluster)
+    let wanted = bench.wanted
+    let ring = bench.ring
+    let cluster = bench.cluster
     let events = EventLog { event in
       if case .stepFinished(let step, _) = event.kind, step.kind == after { cluster.killRun() }
     }
@@ -92,7 +94,8 @@ import Testing
       }
       let left = oldDisks(of: name, bench)
       let wasGone = bench.cluster.state.machines[old.disk]?.isGone
-      let (wanted, ring) = (bench.wanted, bench.ring)
+      let wanted = bench.wanted
+      let ring = bench.ring
       switch next {
       case .undo: break
       case .up: try bench.up().check()
@@ -108,8 +111,9 @@ import Testing
       guard left.contains(old.disk.fileName) else { continue }
       let advice = try unfinishedWipes(bench).flatMap(\.error.next).map(\.command)
       // libvirt cannot replace a volume, so a kill may fall between the metadata's two copies.
-      let metadata = ClusterIdentity(bench.spec).volumes(of: old.name, generation: 1).metadata
-      let hasMetadata = bench.volumes.contains(metadata)
+      let metadataVolume = ClusterIdentity(bench.spec).volumes(of: old.name, generation: 1)
+        .metadataVolume
+      let hasMetadata = bench.volumes.contains(metadataVolume)
       #expect(
         advice.first == "dcosforge wipe \(name) --undo" || !hasMetadata,
         "killed at \(point - start)")
@@ -118,7 +122,7 @@ import Testing
       #expect(report.status == .success, "killed at \(point - start)")
       #expect(try bench.node(name).disk == old.disk, "killed at \(point - start)")
       #expect(try unfinishedWipes(bench) == [])
-      #expect(try !bench.mark(name).pending.contains(.installation) || !hasMetadata)
+      #expect(try !bench.metadata(name).pending.contains(.installation) || !hasMetadata)
       if wasGone == true {
         #expect(report.plan.warnings.contains { $0.contains("was marked gone") })
       } else {
@@ -167,12 +171,12 @@ import Testing
 
   @Test func theWipeThatAnEarlierReleaseRecordedIsFinishedWithoutLoss() throws {
     let bench = try installed()
-    let stored = DomainXML.metadata(try bench.mark("lxb001"))
+    let stored = DomainXML.metadataXML(try bench.metadata("lxb001"))
       .replacing(" answered=", with: #" pending="wipe" answered="#)
-    bench.changeDomain("lxb001") { $0.mark = DomainXML.mark(in: stored) }
+    bench.changeDomain("lxb001") { $0.metadata = DomainXML.metadata(in: stored) }
     _ = bench.ring.renew([Samples.name("lxb001"): 1])
     try bench.up().check()
-    #expect(try bench.mark("lxb001").generation == 2)
+    #expect(try bench.metadata("lxb001").generation == 2)
     #expect(oldDisks(of: "lxb001", bench).count == 1)
     #expect(try unfinishedWipes(bench).map(\.progress) == [.reinstalled])
   }
@@ -187,7 +191,7 @@ import Testing
   @Test func undoDoesNotReturnToTheDisksThatARepairHasKept() throws {
     let bench = try installed()
     bench.cluster.recordWipe(of: [Samples.name("lxb001")])
-    bench.changeDomain("lxb001") { $0.mark?.pending.remove(.wiping) }
+    bench.changeDomain("lxb001") { $0.metadata?.pending.remove(.wiping) }
     _ = bench.ring.renew([Samples.name("lxb001"): 1])
     try bench.up().check()
     #expect(oldDisks(of: "lxb001", bench).count == 1)
@@ -248,7 +252,9 @@ import Testing
 
   @Test func aMastersOldDiskStaysIfAnotherMasterFailsDuringItsWipe() throws {
     let bench = try installed()
-    let (wanted, ring, cluster) = (bench.wanted, bench.ring, bench.cluster)
+    let wanted = bench.wanted
+    let ring = bench.ring
+    let cluster = bench.cluster
     let events = EventLog { event in
       guard case .stepFinished(let step, _) = event.kind, step.kind == .remove else { return }
       cluster.powerOff(Samples.name("lxzk02"))
@@ -291,7 +297,8 @@ import Testing
   func theOldVMIsReachableExceptForPlans(reachesOldVMs: Bool) throws {
     let bench = try installed()
     bench.commitWipe(Samples.name("lxb001"))
-    let (wanted, wipes) = (bench.wanted, try unfinishedWipes(bench))
+    let wanted = bench.wanted
+    let wipes = try unfinishedWipes(bench)
     let reported = Locked<[NodeName]>([])
     let health = try Simulation.run(on: bench.cluster) { cluster in
       var context = cluster.context()
@@ -334,16 +341,16 @@ import Testing
     for point in start + 1...start + 20 {
       let bench = try reimage(killAt: point)
       if bench.objects(of: "delete-volume").contains(where: { $0.hasSuffix(".qcow2") }) { break }
-      if try bench.mark("lxb001").isReimaging { interrupted.append(bench) }
+      if try bench.metadata("lxb001").isReimaging { interrupted.append(bench) }
     }
     #expect(interrupted.count > 3)
     for bench in TestSize.sample(interrupted) + interrupted.suffix(1)
-    where try bench.mark("lxb001").isReimaging {
+    where try bench.metadata("lxb001").isReimaging {
       #expect(try bench.plan().needsConfirmation)
       try bench.undoWipe(["lxb001"]).check()
       // A VM that has just booted has yet to synchronize its clock.
       #expect(try bench.up().plan.steps.allSatisfy { !$0.changes || $0.id.kind == .time })
-      #expect(try bench.mark("lxb001").pending == [])
+      #expect(try bench.metadata("lxb001").pending == [])
       #expect(!bench.objects(of: "delete-volume").contains { $0.hasSuffix(".qcow2") })
     }
   }

@@ -59,7 +59,8 @@ import Testing
   @Test func tasksThatTheirFrameworkEndedAreNamed() throws {
     let before = try #require(AgentStateReport(note: "S1\nweb.1\nweb.2"))
     var later = before
-    (later.running, later.finished) = (["web.2"], ["web.0", "web.1"])
+    later.running = ["web.2"]
+    later.finished = ["web.0", "web.1"]
     #expect(before.loss(in: later) == nil)
     #expect(before.tasks(in: later) == "1 task; 1 finished or killed in the meantime: web.1")
   }
@@ -131,11 +132,13 @@ import Testing
   /// master at most has that; after that `up` names the backup.
   @Test func aReleaseGoesBackUntilALaterOneMayHaveLed() throws {
     let bench = try Bench.installed()
-    let (old, new) = (Samples.spec.dcos.version, DCOSVersion(1, 11, 3))
+    let old = Samples.spec.dcos.version
+    let new = DCOSVersion(1, 11, 3)
     var newer = bench.wanted
     newer.spec.dcos.version = new
     let world = bench.cluster.state
-    var (taken, refused): (Set<Int>, Set<Int>) = ([], [])
+    var taken: Set<Int> = []
+    var refused: Set<Int> = []
     for change in 1...100 {
       let cluster = SimulatedCluster(beginningWith: world, seed: 53, faults: .none)
       let kill = world.changes + change
@@ -304,8 +307,10 @@ import Testing
 
   @Test func theInvariantsSeeWhatIsPlanted() throws {
     let (bench, wanted, _) = try beginning()
-    var (world, invariants) = (bench.cluster.state, InvariantState(Samples.spec, secret: "private"))
-    let (agent, generation) = (try bench.node("lxb001"), Blueprint(wanted).generation)
+    var world = bench.cluster.state
+    var invariants = InvariantState(Samples.spec, secret: "private")
+    let agent = try bench.node("lxb001")
+    let generation = Blueprint(wanted).generation
     invariants.runBegan = world.now
     #expect(
       invariants.oldFiles(.generate(generation), world)?.hasSuffix("no longer served") == true)

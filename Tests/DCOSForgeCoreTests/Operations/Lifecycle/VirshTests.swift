@@ -144,7 +144,8 @@ import Testing
   @Test func anOverlayOutsideThePoolBlocksRetirement() throws {
     var bench = try running(agents: 2)
     bench.changeDomain("a1") {
-      ($0.disks[0].backing, $0.disks[0].path) = ($0.disks[0].chain, "/srv/top")
+      $0.disks[0].backing = $0.disks[0].chain
+      $0.disks[0].path = "/srv/top"
     }
     bench.spec.nodes.remove(at: 2)
     try expectRefusal("writes to /srv/top", bench) { try bench.up() }
@@ -153,7 +154,7 @@ import Testing
   @Test(arguments: [(1, false), (3, true)])
   func aCommittedOverlayDoesNotBlockAStart(written: Int64, isRefused: Bool) {
     let size = ByteCount.mebibytes(1)
-    var vm = DomainRecord(name: "vm", uuid: "u", state: .shutoff, mark: nil)
+    var vm = DomainRecord(name: "vm", uuid: "u", state: .shutoff, metadata: nil)
     vm.disks = [.init("/p/disk", target: "vda")]
     var files = ["/p/disk": 2, "/p/top": written].mapValues {
       VolumeRecord(name: "", capacity: size, allocation: size, modified: $0)
@@ -204,12 +205,13 @@ import Testing
     virsh(.save, bench)
     bench.spec.nodes[2].size.memory = .gibibytes(9)
     #expect(try bench.up().status == .success)
-    #expect(try bench.node("a1").boots == 2 && bench.mark("a1").parts[.memory] == "9GiB")
+    #expect(try bench.node("a1").boots == 2 && bench.metadata("a1").parts[.memory] == "9GiB")
   }
 
   @Test func snapshotsHandleASavedVM() throws {
     let bench = try running()
-    let (spec, keys) = (bench.spec, bench.wanted.keys)
+    let spec = bench.spec
+    let keys = bench.wanted.keys
     virsh(.save, bench)
     try run(bench) { try await Snapshots(spec, keys: keys, context: $0).create("a") }
     #expect(
@@ -223,8 +225,9 @@ import Testing
   @Test(arguments: [true, false]) func aReturningNodeIsCompared(hasMetadata: Bool) throws {
     let bench = try running()
     _ = bench.cluster.suffer(.undefined(Self.agent))
-    delete([hasMetadata ? Self.volumes.seed : Self.volumes.metadata], bench)
-    var (shifted, bare) = (bench, bench)
+    delete([hasMetadata ? Self.volumes.seed : Self.volumes.metadataVolume], bench)
+    var shifted = bench
+    var bare = bench
     shifted.spec.nodes[2].address = Samples.address("10.1.1.20")
     try expectRefusal("10.1.1.13 → 10.1.1.20", bench) { try shifted.up() }
     bare.spec.nodes[2].size.dataDisks = []
@@ -235,28 +238,28 @@ import Testing
   /// No copy is stored while a wipe is recorded on the VM.
   @Test func metadataIsStoredAfterAnUncommittedWipe() throws {
     let bench = try running()
-    delete([Self.volumes.metadata], bench)
+    delete([Self.volumes.metadataVolume], bench)
     bench.cluster.recordWipe(of: [Self.agent])
-    #expect(try bench.up().status == .success && !bench.mark("a1").isCondemned)
-    #expect(bench.volumes.contains(Self.volumes.metadata))
+    #expect(try bench.up().status == .success && !bench.metadata("a1").isCondemned)
+    #expect(bench.volumes.contains(Self.volumes.metadataVolume))
   }
 
   @Test func aReturningNodeKeepsItsHostKey() throws {
     let bench = try running()
-    let key = try bench.mark("a1").parts[.hostKey]
+    let key = try bench.metadata("a1").parts[.hostKey]
     _ = bench.cluster.suffer(.undefined(Self.agent))
     var wanted = bench.wanted
     wanted.keys.hosts[Self.agent]?.key.publicBytes[0] = 99
     let report = try Simulated.up(on: bench.cluster, wanted: wanted).report
     #expect(report.records.compactMap(\.failure).first?.advice.contains("adopt --identity") == true)
-    #expect(try bench.mark("a1").parts[.hostKey] == key && bench.node("a1").isUp)
+    #expect(try bench.metadata("a1").parts[.hostKey] == key && bench.node("a1").isUp)
   }
 
   @Test func anAssumedAddressCanBeCorrected() throws {
     let bench = try running()
     let disk = try bench.node("a1").disk
     _ = bench.cluster.suffer(.undefined(Self.agent))
-    delete([Self.volumes.metadata], bench)
+    delete([Self.volumes.metadataVolume], bench)
     // The guest still finds its address in the seed, but dcosforge cannot read it.
     bench.cluster.change {
       $0.pools[Self.identity.poolUUID]?.volumes[Self.volumes.seed]?.content.insert(
@@ -264,13 +267,14 @@ import Testing
     }
     var shifted = bench
     shifted.spec.nodes[2].address = Samples.address("10.1.1.20")
-    #expect(try shifted.up().status != .success && bench.mark("a1").parts[.hostKey] == nil)
+    #expect(try shifted.up().status != .success && bench.metadata("a1").parts[.hostKey] == nil)
     #expect(try bench.up().status == .success && bench.node("a1").disk == disk)
-    #expect(try !bench.plan().hasChanges && bench.mark("a1").parts[.hostKey] != nil)
+    #expect(try !bench.plan().hasChanges && bench.metadata("a1").parts[.hostKey] != nil)
   }
 
   @Test(arguments: ["a1", "m1"]) func anEmptyReturnIsAListedLoss(_ name: String) throws {
-    let (bench, node) = (try running(), Samples.name(name))
+    let bench = try running()
+    let node = Samples.name(name)
     _ = bench.cluster.suffer(.undefined(node))
     #expect(try !bench.plan().losses.contains { $0.key.object == .data })
     delete(name == "m1" ? bench.volumes.filter { $0.hasPrefix("m1-") } : [Self.volumes.disk], bench)

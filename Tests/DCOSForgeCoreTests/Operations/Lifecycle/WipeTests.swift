@@ -19,8 +19,9 @@ import Testing
     let bench = try Bench.installed()
     #expect(throws: ForgeError.self) { try bench.wipe(["lxzk01", "lxzk02"]) }
     #expect(try bench.wipe(["lxzk01", "lxzk02"], force: true).status == .success)
-    #expect(try bench.mark("lxzk01").generation == 2 && bench.mark("lxzk02").generation == 2)
-    #expect(try bench.mark("lxzk03").generation == 1)
+    #expect(
+      try bench.metadata("lxzk01").generation == 2 && bench.metadata("lxzk02").generation == 2)
+    #expect(try bench.metadata("lxzk03").generation == 1)
   }
 
   /// `virt-clone` copies the mark with everything else.
@@ -28,7 +29,7 @@ import Testing
     let bench = try Bench.installed(until: .machines)
     let copy = DomainRecord(
       name: "copy", uuid: "f0f0f0f0-0000-4000-8000-0000000000aa", state: .running,
-      mark: try bench.mark("lxb001"))
+      metadata: try bench.metadata("lxb001"))
     bench.cluster.plantForeign(domain: copy)
     #expect(try bench.wipe(["lxb001"]).status == .success)
     try bench.destroy()
@@ -38,7 +39,8 @@ import Testing
   @Test(arguments: 1...3) func aKilledDepartureIsFinishedAndKeepsTheDisk(_ point: Int) throws {
     var bench = try Bench.installed()
     bench.spec.nodes.removeAll { $0.name == Samples.name("lxb003") }
-    let (cluster, wanted) = (bench.cluster, bench.wanted)
+    let cluster = bench.cluster
+    let wanted = bench.wanted
     let end = cluster.state.changes + point
     #expect(throws: Simulation.Failure.self) {
       try Simulated.up(on: cluster, wanted: wanted, killAtChanges: end)
@@ -57,13 +59,14 @@ import Testing
     bench.cluster.plant(.neverBoots(Samples.name("lxb001")))
     bench.commitWipe(Samples.name("lxb001"))
     #expect(try bench.up().status == .timeout)
-    #expect(try bench.mark("lxb003").generation == 1)
+    #expect(try bench.metadata("lxb003").generation == 1)
   }
 
   /// A domain that another run defines while we remove is reported.
   @Test func destroyLooksAgain() throws {
     let bench = try Bench.installed(until: .machines)
-    let (spec, own) = (bench.spec, bench.cluster.state.domainRecords(on: "")[0])
+    let spec = bench.spec
+    let own = bench.cluster.state.domainRecords(on: "")[0]
     _ = try Simulation.run(on: bench.cluster) { cluster in
       async let intruder: Void = {
         while !cluster.state.poolRecords(on: "").isEmpty {
@@ -97,7 +100,7 @@ import Testing
     #expect(report.status == .refused)
     let failures = report.records.compactMap(\.failure)
     #expect(failures.contains { $0.summary.contains("recreated") })
-    #expect(try bench.mark("lxb001").generation == 3)
+    #expect(try bench.metadata("lxb001").generation == 3)
   }
 
   /// An operator during whose confirmation a VM powers off.
@@ -141,7 +144,8 @@ import Testing
 
   @Test func theQuorumIsCheckedAgainAfterThePrompt() throws {
     let bench = try Bench.installed()
-    let (wanted, master) = (bench.wanted, bench.spec.nodes(.master)[0])
+    let wanted = bench.wanted
+    let master = bench.spec.nodes(.master)[0]
     let other = ClusterIdentity(bench.spec).domainUUID(Samples.name("lxzk02"))
     let error = try #require(throws: ForgeError.self) {
       try Simulation.run(on: bench.cluster) { cluster in
@@ -179,7 +183,7 @@ import Testing
     #expect(new.dcos == .absent)
     #expect(new.hostKey != old.hostKey)
     #expect(new.address == old.address)
-    #expect(try bench.mark("lxb002").generation == 2)
+    #expect(try bench.metadata("lxb002").generation == 2)
     #expect(touched.withLock { $0 } == ["lxb002"])
     #expect(!bench.volumes.contains(Samples.volumes("lxb002")[0]))
     // The next run installs it again, and nothing else.
@@ -331,13 +335,15 @@ import Testing
       return left.count >= 2 ? nil : "the quorum is lost by our own action"
     }
     #expect(try bench.up().status == .success)
-    #expect(try bench.mark("lxzk01").generation == 2)
+    #expect(try bench.metadata("lxzk01").generation == 2)
   }
 
   @Test func allNodesMayBeMadeFromScratch() throws {
     let bench = try Bench.installed()
     #expect(try bench.wipe([], rejoins: true).status == .success)
-    for node in bench.spec.nodes { #expect(try bench.mark(node.name.description).generation == 2) }
+    for node in bench.spec.nodes {
+      #expect(try bench.metadata(node.name.description).generation == 2)
+    }
     #expect(try !bench.up().plan.hasChanges)
   }
 }

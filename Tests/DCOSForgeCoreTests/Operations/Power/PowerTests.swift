@@ -125,7 +125,7 @@ import Testing
   }
 
   @Test func aForcedRestartLetsAFirstBootShutDown() throws {
-    bench.changeDomain("lxb001") { $0.mark?.hasAnswered = false }
+    bench.changeDomain("lxb001") { $0.metadata?.hasAnswered = false }
     try bench.power(.restart, ["lxb001"], force: true)
     #expect(bench.objects(of: "shut-down-domain") == ["lxb001"])
     #expect(bench.objects(of: "destroy-domain").isEmpty)
@@ -134,7 +134,9 @@ import Testing
   @Test func anUnreachableGuestGetsItsTimeAndTheWaitIsShown() throws {
     bench.changeDomain("lxb001") { $0.isLinkDown = true }
     bench.cluster.plant(.neverPowersOff(Samples.name("lxb001")))
-    let (events, spec, keys) = (EventLog(), bench.spec, bench.wanted.keys)
+    let events = EventLog()
+    let spec = bench.spec
+    let keys = bench.wanted.keys
     let nodes = spec.nodes.filter { $0.name == Samples.name("lxb001") }
     let report = try Simulation.run(on: bench.cluster) {
       try await Workflow(
@@ -168,7 +170,7 @@ import Testing
       }
       #expect(try bench.up().status == .success, "change \(change)")
       #expect(bench.cluster.state.ensemble.drained.isEmpty, "change \(change)")
-      #expect(try bench.mark("lxb001").pending.isEmpty)
+      #expect(try bench.metadata("lxb001").pending.isEmpty)
     }
   }
 

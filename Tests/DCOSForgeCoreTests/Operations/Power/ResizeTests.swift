@@ -73,7 +73,7 @@ import Testing
         try Simulated.up(on: cluster, wanted: bench.wanted, killAtChanges: world.changes + change)
       }
       #expect(try bench.up().status == .success, "change \(change)")
-      #expect(try bench.mark("lxb001") == whole.mark("lxb001"), "change \(change)")
+      #expect(try bench.metadata("lxb001") == whole.metadata("lxb001"), "change \(change)")
       #expect(try bench.node("lxb001").mounted == whole.spec.nodes[4].size.dataDisks)
       #expect(
         volumes(bench, ".data-").map(\.capacity).sorted() == [.gibibytes(10), .gibibytes(200)])
@@ -102,7 +102,8 @@ import Testing
   func anAgentDoesNotShrinkBelowItsReservations(type: String, mem: Int, isRefused: Bool) throws {
     var bench = try bench()
     bench.spec.nodes[4].size.memory = .gibibytes(4)
-    let (agent, wanted) = (bench.spec.nodes[4], bench.wanted)
+    let agent = bench.spec.nodes[4]
+    let wanted = bench.wanted
     let state = """
       {"id": "S0", "frameworks": [], "resources": {"cpus": 2, "mem": 7168},
        "reserved_resources_full": {"kafka": [{"name": "mem", "scalar": {"value": \(mem)},

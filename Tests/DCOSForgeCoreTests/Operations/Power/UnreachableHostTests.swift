@@ -82,7 +82,8 @@ import Testing
   @Test func onlyDisksOfRetiredAgentsAreDeletedAndNoneIsMarkedGone() throws {
     var shrunk = bench.wanted
     shrunk.spec.nodes.removeAll { $0.name == Samples.name("lxb003") }
-    let (wanted, delegate) = (shrunk, Unattended())
+    let wanted = shrunk
+    let delegate = Unattended()
     _ = try run { try await Workflow(Request(), wanted, context: $0).run() }
     bench.cluster.plant(.hypervisorSilent("hv1"))
     func delete(from spec: ClusterSpec) throws {
@@ -122,7 +123,8 @@ import Testing
   }
 
   @Test func aHostWithoutALeaseIsNotUsedWhenItReturns() throws {
-    let (wanted, cluster) = (bench.wanted, bench.cluster)
+    let wanted = bench.wanted
+    let cluster = bench.cluster
     let holder = LockHolder(user: "bob", host: "lap", pid: 1, command: "repair", since: 0)
     func hold(as command: String) throws -> [String: ForgeError] {
       try run { context in

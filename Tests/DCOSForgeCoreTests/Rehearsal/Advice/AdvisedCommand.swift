@@ -12,9 +12,12 @@ struct AdvisedCommand: Sendable {
   private let nodes: [NodeName]
 
   init(_ line: String, _ wanted: WantedCluster) {
-    let (words, all) = (line.split(separator: " ").map(String.init), wanted.spec.nodes.map(\.name))
+    let words = line.split(separator: " ").map(String.init)
+    let all = wanted.spec.nodes.map(\.name)
     let named = all.filter { words.contains("\($0)") }
-    (self.words, self.wanted, nodes) = (words, wanted, named.isEmpty ? all : named)
+    self.words = words
+    self.wanted = wanted
+    nodes = named.isEmpty ? all : named
   }
 
   var act: Invariants.Act {
@@ -29,7 +32,9 @@ struct AdvisedCommand: Sendable {
   }
 
   func run(_ context: ForgeContext, _ delegate: SimulatedOperator) async throws -> RunReport? {
-    let (spec, keys, force) = (wanted.spec, wanted.keys, words.contains("--force"))
+    let spec = wanted.spec
+    let keys = wanted.keys
+    let force = words.contains("--force")
     func workflow(_ action: Request.Action) -> Workflow {
       Workflow(Request(action, force: force), wanted, context: context)
     }

@@ -20,7 +20,7 @@ struct AdvisedOperator {
   var cluster: SimulatedCluster { driver.cluster }
 
   /// Each incident may take a command, a diagnosis, a move outside and a repair.
-  private var moveLimit: Int { 2 + 4 * max(1, incidents.count) }
+  private var remedyLimit: Int { 2 + 4 * max(1, incidents.count) }
 
   init(_ rehearsal: Rehearsal, seed: UInt64, _ incidents: [Incident]) {
     var scenario = Scenario(seed: seed)
@@ -32,7 +32,8 @@ struct AdvisedOperator {
 
   /// Begins with this command; returns the dead end or the loss, if any.
   mutating func recover(with command: String) throws -> String? {
-    let (cluster, before) = (driver.cluster, driver.cluster.state)
+    let cluster = driver.cluster
+    let before = driver.cluster.state
     for incident in incidents where incident.kind == .failedRevert {
       _ = try run("snapshot create old")
       cluster.plant(.revertFails(incident.node.name))
@@ -45,7 +46,8 @@ struct AdvisedOperator {
     let after = cluster.state
     let lost = incidents.filter(\.kind.losesDisk).map(\.node)
     return driver.rehearsal.spec.nodes.first { node in
-      let (old, new) = (before.node(node.name), after.node(node.name))
+      let old = before.node(node.name)
+      let new = after.node(node.name)
       return !lost.contains(node) && old?.disk != new?.disk
         || (node.role == .master || !lost.contains(node))
           && PlantedContent.on(old) != PlantedContent.on(new)
@@ -53,36 +55,39 @@ struct AdvisedOperator {
   }
 
   mutating func follow(_ goal: String) throws -> String? {
-    var (command, seen) = (goal, Set<String>())
-    for _ in 0...moveLimit {
-      var moves = try run(command)
+    var command = goal
+    var seen = Set<String>()
+    for _ in 0...remedyLimit {
+      var remedies = try run(command)
       if let violation = driver.simulationRun.violation { return violation }
-      if moves == nil, command != "diagnose" {
+      if remedies == nil, command != "diagnose" {
         command = "diagnose"
-        moves = try run(command)
+        remedies = try run(command)
       }
-      guard let moves else { return nil }
-      guard let move = moves.first(where: isPossible) else { return "dead end: \(moves.text)" }
-      guard acceptsErasures || move.erases.isEmpty || move == .abandonRestore(of: "old") else {
-        return "advises an erasure: \(move.text)"
+      guard let remedies else { return nil }
+      guard let remedy = remedies.first(where: isPossible) else {
+        return "dead end: \(remedies.text)"
+      }
+      guard acceptsErasures || remedy.erases.isEmpty || remedy == .abandonRestore(of: "old") else {
+        return "advises an erasure: \(remedy.text)"
       }
       let progress = "\(open.count) \(driver.cluster.read(\.changes))"
-      guard seen.insert("\(command) \(move) \(progress)").inserted else {
-        return "repeats without progress: \(move.text)"
+      guard seen.insert("\(command) \(remedy) \(progress)").inserted else {
+        return "repeats without progress: \(remedy.text)"
       }
-      log.append("  → \(move.text)")
-      if let index = open.firstIndex(where: { $0.incident.isMended(by: move) }) {
+      log.append("  → \(remedy.text)")
+      if let index = open.firstIndex(where: { $0.incident.isMended(by: remedy) }) {
         open.remove(at: index).undo()
-      } else if case .run(let line) = move.action {
+      } else if case .run(let line) = remedy.action {
         command = line
       }
     }
-    return "not healthy after \(moveLimit) moves"
+    return "not healthy after \(remedyLimit) moves"
   }
 
-  private func isPossible(_ move: Move) -> Bool {
-    if open.contains(where: { $0.incident.isMended(by: move) }) { return true }
-    return switch move.action {
+  private func isPossible(_ remedy: Remedy) -> Bool {
+    if open.contains(where: { $0.incident.isMended(by: remedy) }) { return true }
+    return switch remedy.action {
     case .run: true
     case .retry(let options): options.isEmpty
     default: false
@@ -90,10 +95,11 @@ struct AdvisedOperator {
   }
 
   /// Runs a command after some minutes; returns its moves, or nil if it succeeded.
-  mutating func run(_ line: String, cutShort: Scenario.Interruption? = nil) throws -> [Move]? {
+  mutating func run(_ line: String, cutShort: Scenario.Interruption? = nil) throws -> [Remedy]? {
     var edited = driver.wanted
     for (incident, _) in open { incident.edit(&edited) }
-    let (wanted, delegate) = (edited, driver.delegate)
+    let wanted = edited
+    let delegate = driver.delegate
     let omitted = open.first { $0.incident.kind == .missingLine }?.incident.node.name
     // Any accident allows `start` to change the network and the pool.
     driver.invariants.note(omitted.map(Accident.missingLine) ?? .unmountedPool, on: driver.cluster)

@@ -89,7 +89,8 @@ import Testing
   }
 
   @Test func cronDiscardsNoDiskThatMayHaveComeBack() throws {
-    let (rehearsal, agent) = (try #require(Self.rehearsals[.secondPool]), Samples.name("a2"))
+    let rehearsal = try #require(Self.rehearsals[.secondPool])
+    let agent = Samples.name("a2")
     var user = AdvisedOperator(rehearsal, seed: 1, [])
     let before = DriveFailure(nodes: [agent], system: .away).strike(user.cluster, rehearsal.spec)
     user.cluster.plant(.neverBoots(agent))
@@ -106,7 +107,7 @@ import Testing
     }
     let changes = user.cluster.state.changes
     for command in ["up", "repair --auto"] {
-      #expect(try user.run(command)?.last?.action == Move.replaceMissingDisks.action)
+      #expect(try user.run(command)?.last?.action == Remedy.replaceMissingDisks.action)
     }
     #expect(user.cluster.state.changes == changes)
   }

@@ -43,7 +43,8 @@ struct Incident: Sendable, CustomStringConvertible {
   /// One to three, on different nodes; one master keeps all its replicas.
   static func drawn(seed: UInt64, for spec: ClusterSpec) -> [Incident] {
     var draw = SeededGenerator(seed: seed, stream: "incidents")
-    let (count, masters) = (1 + draw.index(below: 3), spec.nodes(.master).count)
+    let count = 1 + draw.index(below: 3)
+    let masters = spec.nodes(.master).count
     var all: [Incident] = []
     while all.count < count {
       // The same on a second node is what costs a majority.
@@ -97,8 +98,8 @@ struct Incident: Sendable, CustomStringConvertible {
   }
 
   /// Whether a move outside dcosforge undoes it.
-  func isMended(by move: Move) -> Bool {
-    switch (kind, move.action) {
+  func isMended(by remedy: Remedy) -> Bool {
+    switch (kind, remedy.action) {
     case (_, .revert): isEdit
     case (.serviceDown, .fix(let id)):
       id == (node.role == .master ? "mesos-master-down" : "agent-down")
@@ -117,7 +118,8 @@ struct Incident: Sendable, CustomStringConvertible {
   func strike(_ cluster: SimulatedCluster, _ spec: ClusterSpec) -> @Sendable () -> Void {
     let name = node.name
     let vm = cluster.state.domains.named("\(spec.name)-\(name)")?.record
-    let (host, uuid) = (vm?.hypervisor ?? "", vm?.uuid ?? "")
+    let host = vm?.hypervisor ?? ""
+    let uuid = vm?.uuid ?? ""
     func plant(_ fault: Fault) -> @Sendable () -> Void {
       cluster.plant(fault)
       return { cluster.remove(fault) }
@@ -153,7 +155,7 @@ struct Incident: Sendable, CustomStringConvertible {
       cluster.change { if vm?.state == .running { $0.domains[uuid]?.record.state = .paused } }
       return plant(.noSpaceForLease(host))
     case .hostDown:
-      cluster.state.domainRecords(on: host).compactMap(\.mark?.node).forEach(cluster.powerOff)
+      cluster.state.domainRecords(on: host).compactMap(\.metadata?.node).forEach(cluster.powerOff)
       return plant(.hypervisorSilent(host))
     case .undefined: _ = cluster.suffer(.undefined(name))
     case .unmountedPool: return cluster.suffer(.unmountedPool)

@@ -5,7 +5,7 @@ import Foundation
 extension Executable {
   /// Calls the body in a folder whose cluster file names a hypervisor that does not exist.
   static func withUnreachableCluster(_ body: (Executable) async throws -> Void) async throws {
-    try await inFolder { tool in
+    try await inDirectory { tool in
       try tool.write(SampleFiles.unreachableCluster, to: "dcosforge.yaml")
       try await body(tool)
     }
@@ -14,9 +14,9 @@ extension Executable {
   /// Calls the body in a folder whose directory `g` has this `config.yaml` and an `ip-detect`.
   static func withGenconf(_ config: String, _ body: (Executable) async throws -> Void) async throws
   {
-    try await inFolder { tool in
+    try await inDirectory { tool in
       try FileManager.default.createDirectory(
-        at: tool.folder.appending(path: "g"), withIntermediateDirectories: true)
+        at: tool.directory.appending(path: "g"), withIntermediateDirectories: true)
       try tool.write(config, to: "g/config.yaml")
       try tool.write("#!/bin/sh\necho 10.1.1.49\n", to: "g/ip-detect")
       try await body(tool)

@@ -5,29 +5,29 @@ import Foundation
 
 /// The built executable, run in a folder of its own.
 struct Executable {
-  let folder: URL
+  let directory: URL
 
   /// Makes the folder, calls the body, removes the folder.
-  static func inFolder(_ body: (Executable) async throws -> Void) async throws {
-    let folder = FileManager.default.temporaryDirectory
+  static func inDirectory(_ body: (Executable) async throws -> Void) async throws {
+    let directory = FileManager.default.temporaryDirectory
       .appending(path: "dcosforge-\(UUID().uuidString)")
-    try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: true)
-    defer { try? FileManager.default.removeItem(at: folder) }
-    try await body(Executable(folder: folder))
+    try FileManager.default.createDirectory(at: directory, withIntermediateDirectories: true)
+    defer { try? FileManager.default.removeItem(at: directory) }
+    try await body(Executable(directory: directory))
   }
 
   func write(_ text: String, to name: String) throws {
-    try text.write(to: folder.appending(path: name), atomically: true, encoding: .utf8)
+    try text.write(to: directory.appending(path: name), atomically: true, encoding: .utf8)
   }
 
   /// An image and an installer, as far as their first bytes go.
   func writeArtifacts() throws {
-    try Data(SampleFiles.qcow2).write(to: folder.appending(path: "image"))
+    try Data(SampleFiles.qcow2).write(to: directory.appending(path: "image"))
     try write(SampleFiles.installer, to: "installer")
   }
 
   func read(_ name: String) throws -> String {
-    try String(contentsOf: folder.appending(path: name), encoding: .utf8)
+    try String(contentsOf: directory.appending(path: name), encoding: .utf8)
   }
 
   func run(_ arguments: String..., input: String = "", environment: [String: String] = [:])
@@ -40,7 +40,7 @@ struct Executable {
   func runInShell(_ line: String) async throws -> CommandResult {
     try await LocalProgram.run(
       ["/bin/bash", "-o", "pipefail", "-c", "'\(Self.path)' \(line)"],
-      folder: folder.path(percentEncoded: false))
+      directory: directory.path(percentEncoded: false))
   }
 
   /// Runs a script of bash in which it has its name; all that is printed is standard output.
@@ -49,7 +49,7 @@ struct Executable {
     return try await LocalProgram.run(
       ["/bin/bash", "-euo", "pipefail", "-c", "exec 2>&1\n" + script],
       environment: ["PATH": "\(programs):/usr/bin:/bin"],
-      folder: folder.path(percentEncoded: false))
+      directory: directory.path(percentEncoded: false))
   }
 
   /// Runs it as part of a line of the shell on a terminal with colours; gives all that this gets.
@@ -57,7 +57,7 @@ struct Executable {
     let command = "TERM=xterm NO_COLOR= '\(Self.path)' \(line)"
     let result = try await LocalProgram.run(
       ["/usr/bin/script", "--quiet", "--command", command, "/dev/null"],
-      folder: folder.path(percentEncoded: false))
+      directory: directory.path(percentEncoded: false))
     return result.standardOutput.replacing("\r\n", with: "\n")
   }
 
@@ -70,6 +70,6 @@ struct Executable {
   {
     try await LocalProgram.run(
       [Self.path] + arguments, input: input, environment: environment,
-      folder: folder.path(percentEncoded: false))
+      directory: directory.path(percentEncoded: false))
   }
 }

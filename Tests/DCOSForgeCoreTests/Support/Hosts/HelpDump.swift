@@ -41,7 +41,7 @@ enum HelpDump {
   /// What the parser knows of all commands; to print it takes seconds.
   private static let dump = Task {
     var text = ""
-    try await Executable.inFolder { tool in
+    try await Executable.inDirectory { tool in
       let dump = try await tool.run("--experimental-dump-help")
       #expect(dump.succeeded)
       text = dump.standardOutput

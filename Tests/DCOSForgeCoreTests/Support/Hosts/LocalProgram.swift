@@ -12,11 +12,11 @@ enum LocalProgram {
   /// Runs a program to its end.
   static func run(
     _ words: [String], input: String = "", environment: [String: String]? = nil,
-    folder: String? = nil
+    directory: String? = nil
   ) async throws -> CommandResult {
     let result = try await Subprocess.run(
       .path(FilePath(words[0])), arguments: Arguments(Array(words.dropFirst())),
-      environment: variables(environment), workingDirectory: folder.map { FilePath($0) },
+      environment: variables(environment), workingDirectory: directory.map { FilePath($0) },
       input: .fileDescriptor(try file(holding: input), closeAfterSpawningProcess: true),
       // In a debug build, `.string` decodes byte by byte.
       output: .bytes(limit: 90 << 20), error: .bytes(limit: 8 << 20))

@@ -10,7 +10,7 @@ import Testing
 
 /// What somebody may have planted where a private file belongs.
 enum PlantedFile: String, CaseIterable {
-  case link, fifo, folder, open
+  case link, fifo, directory, open
   /// Only root can give a file to another user.
   case foreign
 
@@ -20,9 +20,10 @@ enum PlantedFile: String, CaseIterable {
   /// Plants it under the name in a new state directory, and expects that it is not used.
   func expectRefusal(as name: String) async throws {
     let scratch = try Scratch()
-    let folder = try StateDirectory(root: scratch.path, cluster: Samples.spec.name)
-    _ = try folder.keys(for: Samples.spec)
-    let (path, other) = ("\(folder.path)/\(name)", scratch.file("other"))
+    let directory = try StateDirectory(root: scratch.path, cluster: Samples.spec.name)
+    _ = try directory.keys(for: Samples.spec)
+    let path = "\(directory.path)/\(name)"
+    let other = scratch.file("other")
     if !FileManager.default.fileExists(atPath: path) {
       _ = FileManager.default.createFile(atPath: path, contents: Data())
     }
@@ -31,26 +32,26 @@ enum PlantedFile: String, CaseIterable {
     case .link:
       #expect(unsafe rename(path, other) == 0 && symlink(other, path) == 0)
     case .fifo: #expect(unsafe unlink(path) == 0 && mkfifo(path, 0o600) == 0)
-    case .folder: #expect(unsafe unlink(path) == 0 && mkdir(path, 0o700) == 0)
+    case .directory: #expect(unsafe unlink(path) == 0 && mkdir(path, 0o700) == 0)
     case .foreign: #expect(unsafe chown(path, 1234, 1234) == 0)
     case .open: #expect(unsafe chmod(path, 0o666) == 0)
     }
-    let error = await #expect(throws: ForgeError.self) { try await use(name, in: folder) }
+    let error = await #expect(throws: ForgeError.self) { try await use(name, in: directory) }
     #expect(error?.category == .configuration && error?.subject == path)
     #expect(error?.advice.isEmpty == false)
   }
 
-  private func use(_ name: String, in folder: StateDirectory) async throws {
+  private func use(_ name: String, in directory: StateDirectory) async throws {
     switch name {
     case "lock":
       let clock = SystemClock()
       let lock = try await ClusterLock(
-        folder, holder: .current("up", clock: clock), until: clock.now, clock: clock)
+        directory, holder: .current("up", clock: clock), until: clock.now, clock: clock)
       lock.release()
-    case "journal.ndjson": _ = try Journal(path: folder.journalPath)
+    case "journal.ndjson": _ = try Journal(path: directory.journalPath)
     default:
       let spec = Samples.spec
-      if let fault = try folder.keys(for: spec).all.faults[spec.nodes[0].name] { throw fault }
+      if let fault = try directory.keys(for: spec).all.faults[spec.nodes[0].name] { throw fault }
     }
   }
 }

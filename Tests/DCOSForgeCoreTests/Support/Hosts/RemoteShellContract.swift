@@ -76,7 +76,8 @@ enum RemoteShellContract {
       let connection = try await world.connect()
       let bytes = (0..<600_000).map { UInt8(truncatingIfNeeded: $0 &* 7) }
       for content in [[], bytes] {
-        let (came, sent) = (Locked<[UInt8]>([]), Locked<Int64>(0))
+        let came = Locked<[UInt8]>([])
+        let sent = Locked<Int64>(0)
         let input = CommandInput(.bytes(content)) { count in sent.withLock { $0 = count } }
         let status = try await connection.stream(
           .shell("cat"), input: input, timeout: .seconds(60)
@@ -112,7 +113,8 @@ enum RemoteShellContract {
     try await backEnd.inWorld { world in
       var endpoint = world.endpoint
       endpoint.hostKey[7] ^= 1
-      let (shell, other) = (world.shell, endpoint)
+      let shell = world.shell
+      let other = endpoint
       let error = await #expect(throws: ForgeError.self) {
         _ = try await shell.connect(to: other, timeout: .seconds(60))
       }

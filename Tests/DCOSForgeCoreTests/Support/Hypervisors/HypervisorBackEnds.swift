@@ -47,7 +47,7 @@ extension HypervisorBackEnd {
       let tag = "dcftest\(getpid())-\(number)x"  // no tag is the beginning of another
       let world = HypervisorWorld(
         hypervisor: hypervisor, tag: tag, octet: number * 2,
-        folder: ProcessInfo.processInfo.environment["DCOSFORGE_TEST_LIBVIRT_FOLDER"]
+        directory: ProcessInfo.processInfo.environment["DCOSFORGE_TEST_LIBVIRT_FOLDER"]
           ?? "/var/lib/libvirt/images"
       ) { try await hypervisor.defineForeign(tag: tag, octet: number * 2 + 1) }
       do {
@@ -70,12 +70,13 @@ extension SimulatedCluster {
     change { simulated in
       var network = world.network()
       var pool = world.pool()
-      (network.name, pool.name) = ("\(tag)-foreign", "\(tag)-foreign")
+      network.name = "\(tag)-foreign"
+      pool.name = "\(tag)-foreign"
       simulated.networks[network.uuid] = .init(definition: network, isActive: true)
       simulated.pools[pool.uuid] = .init(definition: pool, isActive: false, volumes: [:])
       let uuid = world.uuid("vm")
       simulated.domains[uuid] = .init(
-        record: DomainRecord(name: "\(tag)-foreign", uuid: uuid, state: .shutoff, mark: nil))
+        record: DomainRecord(name: "\(tag)-foreign", uuid: uuid, state: .shutoff, metadata: nil))
     }
   }
 }

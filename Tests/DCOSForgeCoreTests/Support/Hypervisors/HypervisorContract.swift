@@ -38,7 +38,7 @@ struct HypervisorWorld: Sendable {
   /// The third octet of the network's range.
   var octet: Int
   /// The folder that pools may be made in.
-  var folder = "/var/lib/libvirt/images"
+  var directory = "/var/lib/libvirt/images"
   /// Makes a network, a pool and a domain called `TAG-foreign` that carry no mark of ours.
   var addForeign: @Sendable () async throws -> Void
 
@@ -63,18 +63,18 @@ struct HypervisorWorld: Sendable {
   }
 
   func pool(_ name: String = "pool") -> PoolDefinition {
-    PoolDefinition(name: "\(tag)-\(name)", uuid: uuid(name), path: "\(folder)/\(tag)-\(name)")
+    PoolDefinition(name: "\(tag)-\(name)", uuid: uuid(name), path: "\(directory)/\(tag)-\(name)")
   }
 
-  func mark(_ cluster: String = "contract", generation: Int = 1) -> OwnershipMark {
-    OwnershipMark(
+  func metadata(_ cluster: String = "contract", generation: Int = 1) -> VMMetadata {
+    VMMetadata(
       cluster: cluster, node: Samples.name("n10"), role: .agent,
       address: Samples.address("10.1.1.13"), generation: generation, parts: [.memory: "1 GiB"])
   }
 
-  func domain(_ name: String = "vm", mark: OwnershipMark? = nil) -> DomainDefinition {
+  func domain(_ name: String = "vm", metadata: VMMetadata? = nil) -> DomainDefinition {
     DomainDefinition(
-      name: "\(tag)-\(name)", uuid: uuid(name), mark: mark ?? self.mark(),
+      name: "\(tag)-\(name)", uuid: uuid(name), metadata: metadata ?? self.metadata(),
       size: MachineSize(memory: .mebibytes(64), vcpus: 1, disk: .mebibytes(8)), usesKVM: false,
       pool: pool().name, diskVolume: "disk.qcow2", seedVolume: "seed.iso",
       attachment: .network(network().name), mac: host(10).mac, consoleVolume: "\(name).log")
@@ -105,7 +105,7 @@ struct HypervisorWorld: Sendable {
   /// What the world shows of the foreign objects, and that they carry no mark.
   func foreign() async throws -> [String] {
     let name = "\(tag)-foreign"
-    let domains = try await hypervisor.domains().filter { $0.name == name && $0.mark == nil }
+    let domains = try await hypervisor.domains().filter { $0.name == name && $0.metadata == nil }
     var networks = try await hypervisor.networks().filter { $0.name == name }
     // The host's routes change with the networks of other tests.
     for index in networks.indices { networks[index].localBridge = nil }

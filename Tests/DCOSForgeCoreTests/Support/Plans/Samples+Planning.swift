@@ -63,11 +63,11 @@ extension Samples {
       volumes: [blueprint.baseVolume.name])
     for node in wanted.spec.nodes {
       var domain = blueprint.domain(node, on: HypervisorSpec(), usesKVM: true)
-      domain.mark.hasAnswered = true
-      domain.mark.awaitsProof = false
-      domain.mark.pending = []
+      domain.metadata.hasAnswered = true
+      domain.metadata.awaitsProof = false
+      domain.metadata.pending = []
       var record = DomainRecord(
-        name: domain.name, uuid: domain.uuid, state: .running, mark: domain.mark)
+        name: domain.name, uuid: domain.uuid, state: .running, metadata: domain.metadata)
       let pool = observed.only.poolContents?.path ?? ""
       record.disks = [.init("\(pool)/\(domain.diskVolume)", target: "vda")]
       observed.only.domains.append(record)
@@ -120,8 +120,8 @@ extension ObservedCluster {
   func recordingWipe(of nodes: [NodeName]) -> ObservedCluster {
     var observed = self
     for (index, record) in only.domains.enumerated()
-    where record.mark.map({ nodes.contains($0.node) }) == true {
-      observed.only.domains[index].mark?.pending.formUnion([.replacement, .wiping])
+    where record.metadata.map({ nodes.contains($0.node) }) == true {
+      observed.only.domains[index].metadata?.pending.formUnion([.replacement, .wiping])
     }
     return observed
   }
@@ -131,7 +131,8 @@ extension Request {
   /// Past the commit point at which these nodes get new VMs.
   init(wiped nodes: [NodeName], rejoins: Bool = true, force: Bool = false) {
     self.init(rejoins ? .up() : .up(.machines(of: nodes)), force: force)
-    (wiping, isCommitted) = (Set(nodes), true)
+    wiping = Set(nodes)
+    isCommitted = true
   }
 }
 

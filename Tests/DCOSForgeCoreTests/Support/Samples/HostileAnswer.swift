@@ -58,7 +58,9 @@ enum HostileAnswer: String, CaseIterable, Sendable {
 
   /// The text with every number that is a value replaced, four at most: they make it long.
   private static func replacing(_ text: [UInt8], by other: [UInt8]) -> [UInt8] {
-    var (changed, index, count) = ([UInt8](), 0, 0)
+    var changed: [UInt8] = []
+    var index = 0
+    var count = 0
     while index < text.count {
       let isValue = index > 0 && text[index - 1] == UInt8(ascii: ":")
       guard isValue, (0x30...0x39).contains(text[index]), count < 4 else {

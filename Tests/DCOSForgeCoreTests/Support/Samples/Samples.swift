@@ -106,7 +106,8 @@ extension ClusterSpec {
     guard count > 1 else { return }
     hypervisors = (1...count).map { number in
       var hypervisor = HypervisorSpec()
-      (hypervisor.name, hypervisor.uri) = ("hv\(number)", "qemu+ssh://hv\(number)/system")
+      hypervisor.name = "hv\(number)"
+      hypervisor.uri = "qemu+ssh://hv\(number)/system"
       return hypervisor
     }
     network.mode = .bridge
@@ -132,7 +133,8 @@ extension Samples {
   {
     var preparation = Preparation(
       role: .master, version: spec.dcos.version, packages: spec.packages)
-    (preparation.proxy, preparation.certificates) = (spec.nodeProxy, certificates)
+    preparation.proxy = spec.nodeProxy
+    preparation.certificates = certificates
     return OperatorScript(
       ScriptSpec(file: "/site/a.sh", phase: .afterInstall), content: content, on: spec.nodes[1],
       of: spec, preparation: preparation)

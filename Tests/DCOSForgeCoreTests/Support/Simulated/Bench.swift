@@ -109,7 +109,9 @@ struct Bench {
   func wipe(
     _ names: [String], rejoins: Bool = false, force: Bool = false, killAtChanges: Int? = nil
   ) throws -> RunReport {
-    let (wanted, ring, spec) = (wanted, ring, spec)
+    let wanted = wanted
+    let ring = ring
+    let spec = spec
     let nodes = spec.nodes.filter { names.isEmpty || names.contains($0.name.description) }
     let extent: RunExtent = rejoins ? .cluster(until: .health) : .machines(of: nodes.map(\.name))
     let request = Request(
@@ -123,7 +125,8 @@ struct Bench {
   /// `wipe --undo --yes`.
   @discardableResult
   func undoWipe(_ names: [String], killAtChanges: Int? = nil) throws -> RunReport {
-    let (wanted, ring) = (wanted, ring)
+    let wanted = wanted
+    let ring = ring
     return try Simulation.run(on: cluster, killAtChanges: killAtChanges) { cluster in
       try await Workflow(
         Request(.undoWipe(names.map(Samples.name))), wanted,
@@ -138,7 +141,8 @@ struct Bench {
     _ action: PowerAction, _ names: [String] = [], drain: Bool = false, force: Bool = false,
     killAtChanges: Int? = nil
   ) throws -> RunReport {
-    let (keys, spec) = (wanted.keys, spec)
+    let keys = wanted.keys
+    let spec = spec
     let nodes = spec.nodes.filter { names.isEmpty || names.contains($0.name.description) }
     return try Simulation.run(on: cluster, killAtChanges: killAtChanges) { cluster in
       try await Workflow(
@@ -189,9 +193,10 @@ struct Bench {
     try #require(cluster.state.node(Samples.name(name)))
   }
 
-  func mark(_ name: String) throws -> OwnershipMark {
+  func metadata(_ name: String) throws -> VMMetadata {
     let domains = cluster.state.domainRecords(on: "")
-    return try #require(ClusterIdentity(spec).domain(of: Samples.name(name), among: domains)).mark
+    return try #require(ClusterIdentity(spec).domain(of: Samples.name(name), among: domains))
+      .metadata
   }
 
   func idle(seconds: Int) throws {
@@ -213,8 +218,8 @@ extension SimulatedCluster {
   func recordWipe(of nodes: [NodeName]) {
     change { world in
       for var domain in world.domains.values
-      where domain.record.mark.map({ nodes.contains($0.node) }) == true {
-        domain.record.mark?.pending.formUnion([.replacement, .wiping])
+      where domain.record.metadata.map({ nodes.contains($0.node) }) == true {
+        domain.record.metadata?.pending.formUnion([.replacement, .wiping])
         world.domains[domain.record.uuid] = domain
       }
     }

@@ -80,14 +80,14 @@ struct Release: CustomStringConvertible, Sendable {
   /// Fills a state directory.
   ///
   /// `keys` has the lines between the first and the last of each key file, by its path there.
-  func fill(_ folder: StateDirectory, keys: [String: [String]], journal: String) throws {
-    try folder.make()
+  func fill(_ directory: StateDirectory, keys: [String: [String]], journal: String) throws {
+    try directory.make()
     for (name, lines) in keys {
       let label = "OPENSSH PRIVATE KEY-----"
       let text = (["-----BEGIN " + label] + lines + ["-----END " + label, ""]).joined(
         separator: "\n")
-      try PrivateFile.write(Data(text.utf8), to: "\(folder.path)/\(name)")
+      try PrivateFile.write(Data(text.utf8), to: "\(directory.path)/\(name)")
     }
-    try PrivateFile.write(Data(try bytes(journal)), to: folder.journalPath)
+    try PrivateFile.write(Data(try bytes(journal)), to: directory.journalPath)
   }
 }

@@ -10,7 +10,7 @@ enum SmallDCOS {
   static let version = DCOSVersion(1, 11, 2)
   static let url = "http://10.1.1.1:8080"
   static let serving = Serving(
-    folder: "/root/dcos", image: "nginx", archive: nil, address: SmallWorld.node(1).address,
+    directory: "/root/dcos", image: "nginx", archive: nil, address: SmallWorld.node(1).address,
     port: 8080)
   /// The `dcos_install.sh` of what ``bootstrap(_:)`` generates.
   static let served = SimulatedCluster.installer(of: "f")
@@ -61,7 +61,7 @@ enum SmallDCOS {
     _ = try await run(
       .generate(
         GenerateRequest(
-          folder: "/root/dcos", installer: SimulatedCluster.checksum(of: installer),
+          directory: "/root/dcos", installer: SimulatedCluster.checksum(of: installer),
           inputs: "f")), 1, cluster)
     _ = try await run(.serve(serving), 1, cluster)
   }

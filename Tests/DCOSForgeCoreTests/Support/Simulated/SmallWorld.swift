@@ -57,7 +57,7 @@ enum SmallWorld {
   static func domain(_ node: NodeSpec) -> DomainDefinition {
     DomainDefinition(
       name: "t-\(node.name)", uuid: "00000000-0000-8000-8000-0000\(node.address.rawValue)",
-      mark: OwnershipMark(
+      metadata: VMMetadata(
         cluster: "t", node: node.name, role: node.role, address: node.address, generation: 1,
         parts: [:]),
       size: node.size, usesKVM: true, pool: pool.name, diskVolume: "\(node.name).qcow2",

@@ -102,10 +102,10 @@ extension Snapshots {
 extension Invariants {
   /// For a test that stops a VM, or erases its disk, by itself.
   func agreeToLose(_ vm: DomainRecord, of spec: ClusterSpec) {
-    guard let mark = vm.mark else { return }
-    let disks = ClusterIdentity(spec).disks(of: (vm, mark))
+    guard let metadata = vm.metadata else { return }
+    let disks = ClusterIdentity(spec).disks(of: (vm, metadata))
     agree(
-      to: [Loss(.powerOff, .vm, of: mark.node, "")]
-        + disks.map { Loss(.erase, .disk($0.id), of: mark.node, "") })
+      to: [Loss(.powerOff, .vm, of: metadata.node, "")]
+        + disks.map { Loss(.erase, .disk($0.id), of: metadata.node, "") })
   }
 }

@@ -1,0 +1,253 @@
+import CLibvirt
+import ForgeLibvirtXML
+package import ForgeModel
+import ForgePorts
+
+extension LibvirtHypervisor {
+  /// Lists the domains, by name, with our marks; leases are none.
+  package func domains(withDefinitions: Bool) async throws(ForgeError) -> [DomainRecord] {
+    try await perform("list the domains", on: uri) { connection in
+      // One call for the state of most. libvirt has none for the metadata of many.
+      let running = Set(try connection.domains(only: VIR_CONNECT_LIST_DOMAINS_RUNNING) { $0.name })
+      let autostarting = Set(
+        try connection.domains(only: VIR_CONNECT_LIST_DOMAINS_AUTOSTART) { $0.name })
+      let saved = Set(
+        try connection.domains(only: VIR_CONNECT_LIST_DOMAINS_MANAGEDSAVE) { $0.name })
+      let records = try connection.domains { (domain) throws(LibvirtFault) -> DomainRecord? in
+        guard try !Self.isLease(domain) else { return nil }
+        var record = DomainRecord(
+          name: domain.name, uuid: try domain.uuid(),
+          state: running.contains(domain.name) ? .running : try domain.state().reported,
+          metadata: try domain.metadata(DomainXML.namespace).flatMap(DomainXML.metadata(in:)))
+        if record.metadata == nil, record.state == .running {
+          record.unmarkedMemory = domain.memory
+        }
+        record.autostarts = autostarting.contains(domain.name)
+        if !record.state.isOn, saved.contains(domain.name) { record.state = .saved }
+        DomainXML.read(try domain.xml(live: true), into: &record)
+        if record.state.isOn,
+          withDefinitions || record.metadata != nil && !record.extraDevices.isEmpty
+        {
+          var defined = record
+          DomainXML.read(try domain.xml(), into: &defined)
+          record.transientDevices = record.extraDevices.filter {
+            !defined.extraDevices.contains($0)
+          }
+          let live = Set(record.disks.map(\.path))
+          record.disks += defined.disks.filter { !live.contains($0.path) }
+        }
+        return record
+      }
+      var resolved: [DomainRecord] = []
+      for case let record? in records {
+        resolved.append(Self.resolvingVolumes(of: record, connection))
+      }
+      self.markDetached(among: &resolved, connection)
+      return resolved.sorted { $0.name < $1.name }
+    }
+  }
+
+  /// With paths for the disks that are given as `POOL/NAME`.
+  private static func resolvingVolumes(
+    of record: DomainRecord, _ connection: borrowing ConnectHandle
+  ) -> DomainRecord {
+    var record = record
+    for (index, disk) in record.disks.enumerated() where !disk.path.hasPrefix("/") {
+      guard let pool = try? directory(of: String(disk.path.prefix { $0 != "/" }), connection) else {
+        continue
+      }
+      record.disks[index].path = "\(pool)/\(disk.path.fileName)"
+    }
+    return record
+  }
+
+  /// Defines a persistent domain, validated against libvirt's schema; redefines the one with the
+  /// same UUID.
+  package func defineDomain(_ definition: DomainDefinition) async throws(ForgeError) {
+    try await perform("define the domain", on: "domain \(definition.name)") { connection in
+      let directory = try Self.directory(of: definition.pool, connection)
+      let paths = DomainXML.Paths(
+        disk: "\(directory)/\(definition.diskVolume)",
+        seed: "\(directory)/\(definition.seedVolume)",
+        console: definition.consoleVolume.map { "\(directory)/\($0)" },
+        data: try Self.dataPaths(of: definition, connection))
+      _ = try connection.defineDomain(DomainXML.render(definition, paths: paths))
+    }
+  }
+
+  package func resizeDomain(
+    to definition: DomainDefinition, parts: Set<MachinePart>
+  ) async throws(ForgeError) {
+    let subject = "domain \(definition.name)"
+    try await perform("resize the domain", on: subject) { connection in
+      guard let old = try connection.domain(uuid: definition.uuid)?.xmlWithSecrets() else {
+        throw Self.absent(subject)
+      }
+      let data = try Self.dataPaths(of: definition, connection)
+      guard let new = DomainXML.resized(old, to: definition, parts: parts, data: data) else {
+        throw ForgeError(
+          .hypervisor, "cannot edit the domain's definition", on: subject,
+          advice:
+            "check that it has its metadata, a free disk target and no NUMA cells: virsh edit",
+          disposition: .final)
+      }
+      _ = try connection.defineDomain(new)
+    }
+  }
+
+  /// Replaces the mark in a domain's metadata, the running machine's and the definition's.
+  package func setMetadata(_ metadata: VMMetadata, uuid: String) async throws(ForgeError) {
+    let subject = "domain \(uuid)"
+    try await perform("set the domain's ownership metadata", on: subject) { connection in
+      guard
+        try connection.domain(uuid: uuid)?.setMetadata(
+          DomainXML.metadataXML(metadata), prefix: DomainXML.prefix, namespace: DomainXML.namespace)
+          == true
+      else {
+        throw ForgeError(
+          .hypervisor, "domain not found", on: subject, next: [.retry()])
+      }
+    }
+  }
+
+  /// Starts a domain; one that runs already is left as it is, a paused one is resumed.
+  package func startDomain(uuid: String) async throws(ForgeError) {
+    let subject = "domain \(uuid)"
+    try await perform("start the domain", on: subject) { connection in
+      guard let domain = try connection.domain(uuid: uuid) else {
+        throw ForgeError(
+          .hypervisor, "domain not found", on: subject, advice: "define it first")
+      }
+      switch try domain.state() {
+      case .running: return
+      case .paused: try domain.resume()
+      case .asleep: try domain.wake()
+      case .shutoff, .crashed:
+        // A host whose disk is full cannot store a definition, but may still start the VM.
+        if let xml = DomainXML.migratable(try domain.xmlWithSecrets()) {
+          _ = try? connection.defineDomain(xml)
+        }
+        try domain.start()
+        // A guest that was saved while paused is restored as paused.
+        if try domain.state() == .paused { try domain.resume() }
+      }
+    }
+  }
+
+  package func setAutostart(_ isOn: Bool, uuid: String) async throws(ForgeError) {
+    let subject = "domain \(uuid)"
+    try await perform("set autostart", on: subject) { connection in
+      guard let domain = try connection.domain(uuid: uuid) else { throw Self.absent(subject) }
+      try domain.setAutostart(isOn)
+    }
+  }
+
+  package func setLinkUp(uuid: String) async throws(ForgeError) {
+    let subject = "domain \(uuid)"
+    try await perform("bring the network link up", on: subject) { connection in
+      guard let domain = try connection.domain(uuid: uuid) else { throw Self.absent(subject) }
+      for live in [false, true] {
+        if let interface = DomainXML.reconnectedInterface(in: try domain.xml(live: live)) {
+          try domain.updateDevice(interface, live: live)
+        }
+      }
+    }
+  }
+
+  /// Stops a domain at once, as if its power was cut.
+  package func destroyDomain(uuid: String) async throws(ForgeError) {
+    try await perform("stop the domain", on: "domain \(uuid)") { connection in
+      guard let domain = try connection.domain(uuid: uuid) else { return }
+      try domain.destroy()
+      try domain.discardSave()
+    }
+  }
+
+  /// Undefines a domain that does not run, with its snapshots' metadata, managed save and console
+  /// volume.
+  ///
+  /// The console goes first: killed in between, the next run finds the domain and goes on.
+  package func undefineDomain(uuid: String) async throws(ForgeError) {
+    let subject = "domain \(uuid)"
+    try await perform("undefine the domain", on: subject) { connection in
+      guard let domain = try connection.domain(uuid: uuid) else { return }
+      guard try [.shutoff, .crashed].contains(domain.state()) else {
+        throw ForgeError(
+          .hypervisor, "cannot undefine a running domain", on: subject,
+          advice: "stop it first")
+      }
+      try Self.consoleVolume(of: domain, connection)?.delete()
+      // A run that was killed while it reattached the domain may have left its detour.
+      try? connection.network(uuid: uuid)?.stop()
+      try domain.undefine()
+    }
+  }
+
+  /// The addresses under which the host knows the machine.
+  package func addresses(uuid: String) async throws(ForgeError) -> [IPv4Address] {
+    try await perform("read the addresses", on: "domain \(uuid)") { connection in
+      guard let domain = try connection.domain(uuid: uuid) else { return [] }
+      let seen = try domain.addresses(VIR_DOMAIN_INTERFACE_ADDRESSES_SRC_ARP)
+      let leased = try domain.addresses(VIR_DOMAIN_INTERFACE_ADDRESSES_SRC_LEASE)
+      return Set((seen.isEmpty ? leased : seen).compactMap { IPv4Address($0) }).sorted()
+    }
+  }
+
+  /// The domain's persistent definition, without what libvirt takes for secrets.
+  package func domainXML(uuid: String) async throws(ForgeError) -> String {
+    let subject = "domain \(uuid)"
+    return try await perform("read the domain", on: subject) { connection in
+      guard let domain = try connection.domain(uuid: uuid) else {
+        throw ForgeError(.hypervisor, "domain not found", on: subject, disposition: .final)
+      }
+      return try domain.xml()
+    }
+  }
+
+  /// The last lines of the serial console's log, for error messages; empty when it cannot be had.
+  package func consoleTail(uuid: String, lines: Int) async -> String {
+    let bytes = try? await perform("read the console", on: "domain \(uuid)") { connection in
+      guard let domain = try connection.domain(uuid: uuid),
+        let volume = try Self.consoleVolume(of: domain, connection, trustsListing: true)
+      else { return [UInt8]() }
+      // The guest may write on while we read.
+      let offset = max(0, try volume.capacity().bytes - Self.consoleWindow)
+      return try Self.read(volume, from: offset, count: 2 * Int(Self.consoleWindow), connection)
+    }
+    return ConsoleLog.tail(of: bytes ?? [], lines: lines)
+  }
+
+  /// How much of a console's log is read for its last lines, in bytes.
+  private static var consoleWindow: Int64 { 65536 }
+
+  // The console's log as a volume of the pool it lies in; nil when the domain has none or it is not
+  // there. A scan is O(volumes), and libvirt reads a listed volume's size afresh without one.
+  private static func consoleVolume(
+    of domain: borrowing DomainHandle, _ connection: borrowing ConnectHandle,
+    trustsListing: Bool = false
+  ) throws(LibvirtFault) -> VolumeHandle? {
+    guard let file = DomainXML.consoleFile(in: try domain.xml()),
+      let slash = file.lastIndex(of: "/"), slash != file.startIndex
+    else { return nil }
+    guard let pool = try connection.pool(path: String(file[..<slash])) else { return nil }
+    let name = String(file[file.index(after: slash)...])
+    if trustsListing, let volume = try? pool.volume(name) { return volume }
+    guard try scan(pool) else { return nil }
+    return try pool.volume(name)
+  }
+
+  private static func directory(of pool: String, _ connection: borrowing ConnectHandle) throws
+    -> String
+  {
+    guard let path = PoolXML.path(in: try Self.pool(pool, connection).xml()) else {
+      throw absent("the directory of storage pool \(pool)")
+    }
+    return path
+  }
+
+  private static func dataPaths(
+    of definition: DomainDefinition, _ connection: borrowing ConnectHandle
+  ) throws -> [String] {
+    try definition.dataVolumes.map { "\(try directory(of: $0.pool, connection))/\($0.volume.name)" }
+  }
+}

@@ -1,0 +1,470 @@
+import CLibvirt
+import ForgeLibvirtXML
+package import ForgeModel
+import ForgeSupport
+import Foundation
+import SystemPackage
+
+// How "a volume is listed only when it is whole" is kept.
+//
+// libvirt can neither rename a volume nor make one appear at once: an upload, but also its own
+// copying of a volume, works under the final name. So each upload is accompanied by an empty
+// companion volume, `NAME.partial`, which is made before it and deleted after its last byte. Killed
+// at any instant in between, the companion stays, and a volume with a companion is not listed, and
+// is made again by the next attempt. A copy inside the pool instead would cost each byte twice and
+// still not be whole at once.
+//
+// A disk is created by one call, which libvirt finishes even if we are killed, so it needs none.
+// Releases up to 0.3.0 may have left one. The file beside it can be a disk that the operator has
+// put back since, and so always counts as whole.
+
+// How "a folder with somebody else's files is no pool of ours" is kept.
+//
+// The folder of a new pool is looked into through a pool that is not defined: it writes nothing,
+// and is gone once it is stopped. Only what was looked into is defined, so a defined pool is ours.
+// Killed in between, the other one stays; every reader takes it for none, and the next scan
+// stops it.
+
+/// The name of the companion of a volume that is not whole.
+private func companion(of volume: String) -> String { volume + ".partial" }
+
+/// Whether a companion beside this volume means that it is not whole.
+private func mayBeTorn(_ volume: String) -> Bool {
+  !volume.hasSuffix(".qcow2") || volume.hasPrefix("base")
+}
+
+extension LibvirtHypervisor {
+  /// Lists the storage pools, by name.
+  package func pools() async throws(ForgeError) -> [PoolRecord] {
+    try await perform("list the storage pools", on: uri) { connection in
+      try connection.pools { (pool) throws(LibvirtFault) in
+        let isActive = try pool.isActive()
+        let stays = try pool.isPersistent()
+        var record = PoolRecord(
+          name: pool.name, uuid: try pool.uuid(), isActive: isActive && stays,
+          path: PoolXML.path(in: try pool.xml()))
+        // A named socket may lead to a daemon that sees other mounts.
+        if !isActive, let path = record.path, !self.uri.contains("socket=") {
+          record.isKnownEmpty = self.kernel?.isEmptyOrMissing(directory: path) ?? false
+        }
+        return record
+      }.sorted { $0.name < $1.name }
+    }
+  }
+
+  /// Scans a pool.
+  package func poolContents(uuid: String) async throws(ForgeError) -> PoolContents? {
+    try await perform("scan the storage pool", on: "storage pool \(uuid)") { connection in
+      guard let pool = try connection.pool(uuid: uuid), try pool.isPersistent() else { return nil }
+      return try Self.contents(of: pool)
+    }
+  }
+
+  private static func contents(
+    of pool: borrowing PoolHandle
+  ) throws(LibvirtFault) -> PoolContents? {
+    guard try scan(pool) else { return nil }
+    let names = try pool.volumeNames()
+    let known = Set(names)
+    let suffix = companion(of: "")
+    let torn = names.filter { $0.hasSuffix(suffix) }.map { String($0.dropLast(suffix.count)) }
+      .filter { mayBeTorn($0) || !known.contains($0) }
+    return PoolContents(
+      path: PoolXML.path(in: try pool.xml()) ?? "", available: try pool.available(),
+      volumes: names.filter { !$0.hasSuffix(suffix) && !torn.contains($0) }, torn: torn)
+  }
+
+  private static func isTorn(
+    _ volume: String, in pool: borrowing PoolHandle
+  ) throws(LibvirtFault) -> Bool {
+    guard mayBeTorn(volume) else { return false }
+    return try pool.hasVolume(companion(of: volume))
+  }
+
+  // Scans a pool; false when it does not run, which it does no more when its folder is gone.
+  static func scan(_ pool: borrowing PoolHandle) throws(LibvirtFault) -> Bool {
+    guard try pool.isActive() else { return false }
+    do throws(LibvirtFault) {
+      try pool.refresh()
+    } catch {
+      guard try !pool.isActive() else { throw error }
+    }
+    return try pool.isActive()
+  }
+
+  package func scanDirectory(
+    of definition: PoolDefinition, downloading select: @escaping @Sendable ([String]) -> [String]
+  ) async throws(ForgeError) -> PoolDirectory? {
+    // The test driver has no files, and all its connections would share the transient pool.
+    guard !uri.hasPrefix("test:") else { return nil }
+    return try await perform("read the directory", on: definition.path) { connection in
+      if case .some = try Self.ownPool(definition.uuid, connection) { return nil }
+      return try Self.withTransientPool(definition, connection) { pool in
+        guard let contents = try Self.contents(of: pool) else { throw Self.disturbed(definition) }
+        var directory = PoolDirectory(contents)
+        let selected = Set(select(contents.volumes))
+        let limit = PoolDirectory.downloadLimit
+        for name in contents.volumes {
+          guard let volume = try pool.volume(name) else { throw Self.disturbed(definition) }
+          directory.records[name] = VolumeXML.record(name, in: try volume.xml())
+          guard selected.contains(name) else { continue }
+          let bytes = try? Self.read(volume, from: 0, count: limit + 1, connection)
+          if let bytes, bytes.count <= limit { directory.downloads[name] = bytes }
+        }
+        return directory
+      }
+    }
+  }
+
+  // Nil if the directory does not exist.
+  private static func withTransientPool<Value>(
+    _ definition: PoolDefinition, _ connection: borrowing ConnectHandle,
+    _ body: (borrowing PoolHandle) throws -> Value
+  ) throws -> Value? {
+    do {
+      let pool = try connection.openPool(PoolXML.render(definition))
+      let result: Result<Value, any Error>
+      do { result = .success(try body(pool)) } catch { result = .failure(error) }
+      // `plan` holds no lease, so another run may have defined or stopped it meanwhile.
+      if try !pool.isPersistent() { try pool.stop() }
+      switch result {
+      case .failure(let fault as LibvirtFault) where fault.isMissingFile:
+        throw disturbed(definition)
+      default: return try result.get()
+      }
+    } catch let fault as LibvirtFault {
+      if fault.isMissingDirectory { return nil }
+      if fault.isAbsence || fault.isWrongState { throw disturbed(definition) }
+      throw fault
+    }
+  }
+
+  private static func disturbed(_ definition: PoolDefinition) -> ForgeError {
+    ForgeError(
+      .hypervisor, "changed while it was being read", on: definition.path, next: [.retry()],
+      disposition: .retry)
+  }
+
+  package func ensurePool(
+    _ definition: PoolDefinition, adoptingFiles: Bool
+  ) async throws(ForgeError) {
+    let subject = "storage pool \(definition.name)"
+    try await perform("define the storage pool", on: subject) { connection in
+      let isNew =
+        if case .some = try Self.ownPool(definition.uuid, connection) { false } else { true }
+      try Self.checkDirectory(definition, adoptingFiles, connection)
+      let pool = try connection.definePool(PoolXML.render(definition))
+      do throws(LibvirtFault) {
+        try Self.start(pool)
+      } catch {
+        // The definition would bind the cluster to a directory that cannot be used.
+        if isNew { try? pool.undefine() }
+        throw error
+      }
+      try pool.setAutostart()
+    }
+  }
+
+  // The pool with that UUID. One that is not defined is what a killed run looked through; it goes.
+  private static func ownPool(
+    _ uuid: String, _ connection: borrowing ConnectHandle
+  ) throws(LibvirtFault) -> PoolHandle? {
+    guard let pool = try connection.pool(uuid: uuid) else { return nil }
+    do throws(LibvirtFault) {
+      if try pool.isPersistent() { return pool }
+      try pool.stop()
+    } catch {
+      // Another command's scan may have ended meanwhile.
+      guard error.isAbsence else { throw error }
+    }
+    return nil
+  }
+
+  // A pool that is there must keep its folder.
+  private static func checkDirectory(
+    _ definition: PoolDefinition, _ adoptingFiles: Bool, _ connection: borrowing ConnectHandle
+  ) throws {
+    guard let existing = try ownPool(definition.uuid, connection) else {
+      guard !adoptingFiles else { return }
+      let files = try withTransientPool(definition, connection) { try $0.volumeNames() }
+      if let refusal = definition.refusal(over: files ?? []) { throw refusal }
+      return
+    }
+    let path = PoolXML.path(in: try existing.xml())
+    guard path?.isSamePath(as: definition.path) == true else {
+      throw ForgeError(
+        .hypervisor, "the storage pool uses a different directory",
+        on: "storage pool \(definition.name)", observed: path ?? "none",
+        next: [.revert("revert hypervisor.pool_path")])
+    }
+  }
+
+  package func startPool(uuid: String) async throws(ForgeError) {
+    try await perform("start the storage pool", on: "storage pool \(uuid)") { connection in
+      if let pool = try Self.ownPool(uuid, connection) { try Self.start(pool) }
+    }
+  }
+
+  // Starts a pool unless it runs. Without its folder it cannot start.
+  private static func start(_ pool: borrowing PoolHandle) throws(LibvirtFault) {
+    guard try !pool.isActive() else { return }
+    try pool.build()
+    try pool.start()
+  }
+
+  private static func startIfDirectoryExists(
+    _ pool: borrowing PoolHandle
+  ) throws(LibvirtFault) -> Bool {
+    do {
+      try pool.start()
+      return true
+    } catch {
+      guard error.isMissingDirectory else { throw error }
+      return false
+    }
+  }
+
+  /// Deletes the pool's volumes that are ours, then stops and undefines it; one that holds others
+  /// throws.
+  package func removePool(
+    uuid: String, where isOurs: @escaping @Sendable (String) -> Bool
+  ) async throws(ForgeError) {
+    try await performAlone("remove the storage pool", on: "storage pool \(uuid)") { connection in
+      guard let pool = try Self.ownPool(uuid, connection) else { return }
+      guard try Self.startIfDirectoryExists(pool) else { return try pool.undefine() }
+      if let contents = try Self.contents(of: pool) {
+        for name in contents.all where isOurs(name) {
+          try Self.deleteVolume(name, in: pool)
+          try Self.deleteVolume(companion(of: name), in: pool)
+        }
+        let others = try pool.volumeNames()
+        guard others.isEmpty else {
+          throw ForgeError(
+            .hypervisor, "contains volumes not managed by this cluster",
+            on: "storage pool \(pool.name)",
+            observed: others.joined(separator: ", "),
+            next: [.external(.moveForeignObject, "move them out of the pool directory")])
+        }
+        try pool.stop()
+      }
+      // libvirt refuses if the directory has subdirectories; it then stays.
+      let directory = PoolXML.path(in: try pool.xml()) ?? ""
+      if PoolDefinition.isManaged(directory: directory, of: pool.name) {
+        _ = try? pool.deleteDirectory()
+      }
+      try pool.undefine()
+    }
+  }
+
+  /// Creates an empty or overlay volume; an overlay smaller than its backing volume throws.
+  package func createVolume(
+    _ volume: VolumeDefinition, in pool: String
+  ) async throws(ForgeError) {
+    try await perform("create the volume", on: "volume \(volume.name)", idempotent: false) {
+      connection in
+      let pool = try Self.pool(pool, connection)
+      let backing = try Self.backing(of: volume, in: pool)
+      try Self.makeWay(for: volume.name, in: pool)
+      _ = try pool.createVolume(VolumeXML.render(volume, backing: backing))
+    }
+  }
+
+  package func growVolume(
+    _ volume: VolumeDefinition, in pool: String
+  ) async throws(ForgeError) -> Bool {
+    try await perform("grow the volume", on: "volume \(volume.name)") { connection in
+      let pool = try Self.pool(pool, connection)
+      guard try !Self.isTorn(volume.name, in: pool) else { return false }
+      guard let found = try pool.volume(volume.name) else { return false }
+      if try found.capacity() < volume.capacity { try found.resize(to: volume.capacity) }
+      return true
+    }
+  }
+
+  package func volumes(
+    _ names: [String], in pool: String
+  ) async throws(ForgeError) -> [VolumeRecord] {
+    try await perform("read the volumes", on: "storage pool \(pool)") { connection in
+      let pool = try Self.pool(pool, connection)
+      var records: [VolumeRecord] = []
+      for name in names where try !Self.isTorn(name, in: pool) {
+        guard let xml = try pool.volume(name)?.xml() else { continue }
+        records.append(VolumeXML.record(name, in: xml))
+      }
+      return records
+    }
+  }
+
+  /// Creates a volume and fills it through a stream.
+  package func uploadVolume(
+    _ volume: VolumeDefinition, in pool: String, from content: ByteSource,
+    progress: @escaping @Sendable (Int64) -> Void
+  ) async throws(ForgeError) {
+    // The step's own limit ends an upload that moves; this one is for a stream that stands still.
+    let limit = Duration.seconds(600 + content.count / 200_000)
+    try await performAlone("upload the volume", on: "volume \(volume.name)", within: limit) {
+      connection in
+      let pool = try Self.pool(pool, connection)
+      try Self.makeWay(for: volume.name, in: pool)
+      let marker = VolumeDefinition(
+        name: companion(of: volume.name), capacity: ByteCount(bytes: 0), format: .raw)
+      _ = try pool.createVolume(VolumeXML.render(marker, backing: nil))
+      do {
+        let handle = try pool.createVolume(VolumeXML.render(volume, backing: nil))
+        try Self.send(content, to: handle, connection, progress)
+      } catch {
+        // What cannot be deleted now keeps its companion, and with it stays unlisted.
+        if (try? Self.deleteVolume(volume.name, in: pool)) != nil {
+          _ = try? Self.deleteVolume(companion(of: volume.name), in: pool)
+        }
+        throw error
+      }
+      try Self.deleteVolume(companion(of: volume.name), in: pool)
+    }
+  }
+
+  package func deleteVolume(_ name: String, in pool: String) async throws(ForgeError) {
+    try await perform("delete the volume", on: "volume \(name)") { connection in
+      guard let pool = try connection.pool(name: pool) else { return }
+      try Self.deleteVolume(name, in: pool)
+      try Self.deleteVolume(companion(of: name), in: pool)
+    }
+  }
+
+  // MARK: parts
+
+  static func pool(_ name: String, _ connection: borrowing ConnectHandle) throws -> PoolHandle {
+    guard let pool = try connection.pool(name: name) else {
+      throw absent("storage pool \(name)")
+    }
+    return pool
+  }
+
+  static func absent(_ subject: String) -> ForgeError {
+    ForgeError(.hypervisor, "not found", on: subject, next: [.run("up", to: "recreate it")])
+  }
+
+  private static func backing(
+    of volume: VolumeDefinition, in pool: borrowing PoolHandle
+  ) throws -> VolumeXML.Backing? {
+    guard let name = volume.backing else { return nil }
+    guard let base = try pool.volume(name) else { throw absent("volume \(name)") }
+    let size = try base.capacity()
+    guard size <= volume.capacity else {
+      throw ForgeError(
+        .hypervisor, "the disk is smaller than the base image",
+        on: "volume \(volume.name)", observed: "disk \(volume.capacity), image \(size)",
+        next: [.edit("give the VM a disk at least as large as the image")], code: .diskTooSmall)
+    }
+    return VolumeXML.Backing(
+      path: try base.path(), format: VolumeXML.format(in: try base.xml()) ?? "qcow2")
+  }
+
+  // Deletes what an interrupted upload of this name has left; throws if the volume exists.
+  private static func makeWay(for name: String, in pool: borrowing PoolHandle) throws {
+    if try isTorn(name, in: pool) {
+      try deleteVolume(name, in: pool)
+    } else if try pool.hasVolume(name) {
+      throw ForgeError(
+        .hypervisor, "the volume already exists", on: "volume \(name)",
+        next: [.retry()], disposition: .final)
+    }
+    try deleteVolume(companion(of: name), in: pool)
+  }
+
+  // Deletes a volume if it is there. libvirt lets go of an upload's volume a moment after its
+  // stream ended, so a volume in use is tried again for two seconds.
+  private static func deleteVolume(
+    _ name: String, in pool: borrowing PoolHandle
+  ) throws(LibvirtFault) {
+    for attempt in 1...deletionAttempts {
+      do {
+        try pool.volume(name)?.delete()
+        return
+      } catch  where error.isWrongState && attempt < deletionAttempts {
+        Thread.sleep(forTimeInterval: 0.02)
+      }
+    }
+  }
+
+  private static var deletionAttempts: Int { 100 }
+
+  private static func send(
+    _ content: ByteSource, to volume: borrowing VolumeHandle,
+    _ connection: borrowing ConnectHandle, _ progress: (Int64) -> Void
+  ) throws {
+    var stream = try connection.stream()
+    try stream.upload(to: volume, length: content.count)
+    let reader = try SourceReader(content)
+    var hash = SHA256()
+    var sent: Int64 = 0
+    while sent < content.count {
+      guard !Task.isCancelled else {
+        throw ForgeError(.interrupted, "the upload was interrupted", disposition: .retry)
+      }
+      let chunk = try reader.next(min(uploadChunk, Int(content.count - sent)))
+      hash.update(chunk.span)
+      try stream.send(chunk)
+      sent += Int64(chunk.count)
+      progress(sent)
+    }
+    try content.check(hash, .hypervisor)
+    try stream.finish()
+  }
+
+  /// The bytes between two looks at cancellation.
+  private static var uploadChunk: Int { 1 << 20 }
+}
+
+/// Reads a ``ByteSource`` piece by piece.
+private final class SourceReader {
+  private let file: FileDescriptor?
+  private let path: String
+  private var rest: ArraySlice<UInt8>
+
+  init(_ source: ByteSource) throws(ForgeError) {
+    switch source {
+    case .bytes(let bytes):
+      file = nil
+      path = ""
+      rest = bytes[...]
+    case .file(let name, _, _):
+      do {
+        file = try FileDescriptor.open(FilePath(name), .readOnly)
+      } catch {
+        throw Self.failure("cannot open the file to upload", name, "\(error)")
+      }
+      path = name
+      rest = []
+    }
+  }
+
+  deinit { _ = try? file?.close() }
+
+  // The next bytes, 1 to `count` of them.
+  func next(_ count: Int) throws(ForgeError) -> ArraySlice<UInt8> {
+    guard let file else {
+      defer { rest = rest.dropFirst(count) }
+      return rest.prefix(count)
+    }
+    var buffer = [UInt8](repeating: 0, count: count)
+    let result = unsafe buffer.withUnsafeMutableBytes { room in
+      Result { try unsafe file.read(into: room) }
+    }
+    switch result {
+    case .success(0):
+      throw Self.failure("the file was truncated during the upload", path, "")
+    case .success(let read): return buffer[..<read]
+    case .failure(let error):
+      throw Self.failure("cannot read the file to upload", path, "\(error)")
+    }
+  }
+
+  private static func failure(
+    _ summary: String, _ path: String, _ observed: String
+  ) -> ForgeError {
+    ForgeError(
+      .hypervisor, summary, on: path, observed: observed,
+      next: [.external(.provideFile, "check the file")])
+  }
+}

@@ -1,0 +1,281 @@
+import ForgeModel
+import ForgePorts
+import ForgeSupport
+import Subprocess
+
+/// One node through OpenSSH: a process for each command, over one multiplexed login.
+final class OpenSSHConnection: CommandChannel {
+  let endpoint: NodeEndpoint
+  private let login: [String]
+  private let sharing: [String]
+  private let connectTimeout: Duration
+  private let queue: LoginQueue
+  private let refused: RefusedLogins
+  private let state = Locked((failure: ForgeError?.none, hasLoggedIn: false))
+
+  /// How long a hang-up may take.
+  private static let hangUpTimeout = Duration.seconds(2)
+  /// For a login that sshd drops.
+  private static let attempts = 8
+
+  init(
+    _ endpoint: NodeEndpoint, socketsIn directory: String, connectTimeout: Duration,
+    queue: LoginQueue, refused: RefusedLogins
+  ) {
+    self.endpoint = endpoint
+    self.connectTimeout = connectTimeout
+    self.queue = queue
+    self.refused = refused
+    let target = endpoint.login?.arguments ?? ["--", "\(endpoint.address)"]
+    let name = SHA256Sum(hashing: Array(target.joined(separator: "\0").utf8)).description.prefix(16)
+    sharing = ["ControlMaster=auto", "ControlPath=\(directory)/\(name)-node", "ControlPersist=15"]
+      .flatMap { ["-o", $0] }
+    login =
+      OpenSSH.options([
+        "ConnectTimeout=\(connectTimeout.wholeSeconds + 1)", "ServerAliveInterval=10",
+        "ServerAliveCountMax=6",
+      ]) + target
+  }
+
+  /// The login ends by itself once it is idle.
+  func close() async { state.withLock { $0.failure = $0.failure ?? SSHErrors.closed(endpoint) } }
+
+  /// The request's timeout begins when the command starts.
+  func perform(
+    _ request: CommandRequest, input: InputReader?, output: OutputHandler?
+  ) async throws(ForgeError) -> CommandOutcome {
+    do throws(ForgeError) {
+      return try await logInAndRun(request, input, output)
+    } catch {
+      if error.category == .unreachable { state.withLock { $0.failure = error } }
+      throw error
+    }
+  }
+
+  /// The input is read only once the command has started, so that a login can be repeated.
+  private func logInAndRun(
+    _ request: CommandRequest, _ input: InputReader?, _ output: OutputHandler?
+  ) async throws(ForgeError) -> CommandOutcome {
+    let began = ContinuousClock.now
+    if !state.withLock(\.hasLoggedIn) { try await refused.admit(endpoint) }
+    var attempt = 1
+    while true {
+      if let failure = state.withLock(\.failure) { throw failure }
+      var delay = CommandResult.Delay()
+      let command = try await run(request, sharing, input, output) { delay.queue = .now - began }
+      if var outcome = try command.result?.get() {
+        delay.login = command.loginTime
+        outcome.delay = delay
+        return outcome
+      }
+      guard let said = command.diagnostics, said.isEmpty || OpenSSH.isDrop(said) else {
+        throw failure(command.diagnostics)
+      }
+      // With ControlPersist, ssh discards what its jump host or ProxyCommand says. From 9.5 on it
+      // reports the drop itself only at level INFO.
+      let verbose = ["-S", "none", "-o", "LogLevel=INFO"]
+      let probe = try await run(
+        .framing("true", timeout: connectTimeout), verbose, nil, nil)
+      if let cause = probe.diagnostics, !OpenSSH.causes(in: cause).isEmpty {
+        throw failure(cause)
+      }
+      guard attempt < Self.attempts else {
+        let error = failure(probe.diagnostics ?? said)
+        throw await OpenSSH.throttling(of: endpoint, login: login) ?? error
+      }
+      await queue.noteDrop()
+      try? await Task.sleep(for: .milliseconds(Int.random(in: 50...250) * attempt))
+      attempt += 1
+    }
+  }
+
+  /// The error for what `ssh` said; a refusal is remembered.
+  private func failure(_ said: String?) -> ForgeError {
+    let error = OpenSSH.error(said, endpoint)
+    let isRefusal = [.loginRefused, .hostKeyUnknown, .hostKeyChanged].contains(error.code)
+    if let said, isRefusal, OpenSSH.isDrop(said) {
+      refused.noteJumpHost(of: endpoint, said: said)
+    } else {
+      refused.note(endpoint, error: error)
+    }
+    return error
+  }
+
+  /// Runs `ssh` once; the command has no result if `ssh` itself failed.
+  private func run(
+    _ request: CommandRequest, _ options: [String], _ input: InputReader?, _ output: OutputHandler?,
+    starting: () -> Void = {}
+  ) async throws(ForgeError) -> FramedCommand {
+    var platform = OpenSSH.platformOptions
+    // Cancellation must leave time for the hang-up; SIGCONT does nothing.
+    platform.teardownSequence = [
+      .send(signal: .resume, allowedDurationToNextStep: Self.hangUpTimeout * 2)
+    ]
+    var command = FramedCommand(request, endpoint: endpoint)
+    var slot = Slot(queue, patience: request.isControl ? nil : await queue.enter())
+    starting()
+    do {
+      try Task.checkCancellation()
+      let words = options + login + [String(decoding: request.line, as: UTF8.self)]
+      let end = try await Subprocess.run(
+        await OpenSSH.program(), arguments: Arguments(words), platformOptions: platform,
+        input: .inputWriter,
+        output: .sequence, error: .sequence
+      ) { process in await drive(process, &command, &slot, input, output) }
+      // 255 is the status of ssh's own errors.
+      if command.result == nil, case .exited(let status) = end.terminationStatus, status != 255 {
+        command.result = .failure(SSHErrors.endUnknown(endpoint, observed: command.complaint))
+      }
+    } catch {
+      let cause = Task.isCancelled ? SSHErrors.cancelled(endpoint) : OpenSSH.error(starting: error)
+      command.result = command.result ?? .failure(cause)
+    }
+    await slot.release()
+    return command
+  }
+
+  /// A place in the ``LoginQueue``.
+  private struct Slot {
+    private let queue: LoginQueue
+    /// Nil once it is released.
+    private(set) var patience: Duration?
+    let taken = ContinuousClock.now
+
+    init(_ queue: LoginQueue, patience: Duration?) {
+      self.queue = queue
+      self.patience = patience
+    }
+
+    mutating func release() async {
+      if patience.take() != nil { await queue.leave() }
+    }
+  }
+
+  private enum Event: Sendable {
+    /// The reader goes on once it is resumed, which bounds memory.
+    case printed(OutputChunk, resume: AsyncStream<Void>.Continuation)
+    case streamEnded, needsInput, loginIsSlow, loginTimedOut, timedOut
+  }
+
+  private func drive(
+    _ process: Execution<CustomWriteInput, SequenceOutput, SequenceOutput>,
+    _ command: inout FramedCommand, _ slot: inout Slot, _ input: InputReader?,
+    _ output: OutputHandler?
+  ) async {
+    let (events, sink) = AsyncStream<Event>.makeStream()
+    let timeout = command.request.timeout
+    // Over a login that stands, only a busy node starts late.
+    let loginTimeout =
+      command.request.isControl
+      ? timeout : max(connectTimeout, state.withLock(\.hasLoggedIn) ? timeout : .zero)
+    let patience = min(slot.patience ?? loginTimeout, loginTimeout)
+    await withDiscardingTaskGroup { group in
+      group.addTask { await Self.read(process.standardOutput, as: { .standardOutput($0) }, sink) }
+      group.addTask { await Self.read(process.standardError, as: { .standardError($0) }, sink) }
+      group.addTask {
+        await Self.send(.loginIsSlow, after: patience, sink)
+        await Self.send(.loginTimedOut, after: loginTimeout - patience, sink)
+      }
+      var openStreams = 2
+      var hasStarted = false
+      do throws(ForgeError) {
+        for await event in events {
+          switch event {
+          case .printed(let chunk, let resume):
+            let body = try command.take(chunk)
+            if !hasStarted, command.hasStarted {
+              hasStarted = true
+              command.loginTime = .now - slot.taken
+              sink.yield(.needsInput)
+              group.addTask { await Self.send(.timedOut, after: timeout, sink) }
+              await noteStart(after: command.loginTime)
+              await slot.release()
+            }
+            if let body { try await output?(body) }
+            resume.yield()
+          case .needsInput:
+            let chunk = try input?.next() ?? InputChunk(bytes: [], isLast: true)
+            group.addTask { await Self.write(chunk, to: process.standardInputWriter, sink) }
+          case .streamEnded: openStreams -= 1
+          case .loginIsSlow: await slot.release()
+          case .loginTimedOut:
+            if hasStarted { break }
+            throw SSHErrors.connectTimedOut(endpoint, loginTimeout, during: "connecting")
+          case .timedOut: throw SSHErrors.timedOut(endpoint, timeout, tail: command.tail)
+          }
+          if command.result != nil || openStreams == 0 { break }
+        }
+        if command.result == nil, Task.isCancelled { throw SSHErrors.cancelled(endpoint) }
+      } catch {
+        command.result = .failure(error)
+        await hangUp(command)
+      }
+      // A child of the command may keep the streams open.
+      if openStreams > 0 { try? process.send(signal: .terminate) }
+      group.cancelAll()
+    }
+  }
+
+  private func noteStart(after time: Duration) async {
+    let isFirst = state.withLock { state in
+      defer { state.hasLoggedIn = true }
+      return !state.hasLoggedIn
+    }
+    guard isFirst else { return }
+    refused.note(endpoint)
+    await queue.noteLogin(taking: time, throughJumpHost: endpoint.login?.jumpHost != nil)
+  }
+
+  private static func send(
+    _ event: Event, after time: Duration, _ sink: AsyncStream<Event>.Continuation
+  ) async {
+    if (try? await Task.sleep(for: time)) != nil { sink.yield(event) }
+  }
+
+  private static func read(
+    _ stream: SubprocessOutputSequence, as chunk: ([UInt8]) -> OutputChunk,
+    _ sink: AsyncStream<Event>.Continuation
+  ) async {
+    let (resumptions, resume) = AsyncStream<Void>.makeStream()
+    var buffers = stream.makeAsyncIterator()
+    var resumed = resumptions.makeAsyncIterator()
+    while let buffer = try? await buffers.next() {
+      let bytes = unsafe buffer.withUnsafeBytes { unsafe Array($0) }
+      sink.yield(.printed(chunk(bytes), resume: resume))
+      guard await resumed.next() != nil else { break }
+    }
+    sink.yield(.streamEnded)
+  }
+
+  /// A command that does not read all of its input still has a result.
+  private static func write(
+    _ chunk: InputChunk, to writer: StandardInputWriter, _ sink: AsyncStream<Event>.Continuation
+  ) async {
+    let isWritten = (try? await writer.write(chunk.bytes)) != nil
+    if isWritten, !chunk.isLast { sink.yield(.needsInput) } else { try? await writer.finish() }
+  }
+
+  /// Without a terminal, sshd signals nothing when its client goes away.
+  private func hangUp(_ command: FramedCommand) async {
+    guard !command.request.isControl, let group = command.processID,
+      let line = try? RemoteCommand.hangUp(
+        group: group, sudo: command.request.isPrivileged ? endpoint.sudo : "")
+    else { return }
+    guard var request = try? CommandRequest.framing(line, timeout: Self.hangUpTimeout) else {
+      return
+    }
+    request.isControl = true
+    // No child: the caller may be canceled.
+    await Task { [request] in _ = try? await run(request, sharing, nil, nil) }.value
+  }
+}
+
+extension CommandRequest {
+  /// A short command of our own.
+  fileprivate static func framing(_ line: String, timeout: Duration) throws(ForgeError) -> Self {
+    let nonce = RemoteCommand.nonce()
+    return CommandRequest(
+      line: Array(try RemoteCommand.framed(line, nonce: nonce).utf8), nonce: nonce, limit: 1 << 16,
+      timeout: timeout)
+  }
+}

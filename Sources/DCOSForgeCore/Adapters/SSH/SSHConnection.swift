@@ -1,0 +1,91 @@
+package import ForgeModel
+import ForgeNodeProtocol
+package import ForgePorts
+
+/// One open SSH connection to a node.
+package final class SSHConnection: CommandChannel {
+  /// The other end.
+  package let endpoint: NodeEndpoint
+  private let reactor: SSHReactor
+  private let session: UInt64
+
+  init(reactor: SSHReactor, session: UInt64, endpoint: NodeEndpoint) {
+    self.reactor = reactor
+    self.session = session
+    self.endpoint = endpoint
+  }
+
+  deinit {
+    // Dropped without `close`: the socket must not stay open.
+    let reactor = reactor
+    let session = session
+    Task { await reactor.forget(session) }
+  }
+
+  /// Ends the connection; calls that still run throw.
+  ///
+  /// Commands that were given up are hung up and may end first, for at most two seconds.
+  package func close() async {
+    await reactor.awaitEnds(session)
+    await reactor.close(session)
+  }
+
+  /// Runs a command line in the login shell.
+  ///
+  /// Without `input` its standard input is at its end. `output` gets each chunk as it arrives,
+  /// called from the calling task; while it works, no more than 256 KiB are taken from the node.
+  /// Without `collects` the result's texts stay empty, and memory stays bounded whatever the
+  /// command prints. Throws category `internalFault` for a line longer than 100 kB after quoting.
+  package func execute(
+    _ command: String, input: ByteSource? = nil, timeout: Duration, collects: Bool = true,
+    output: (@Sendable (OutputChunk) -> Void)? = nil
+  ) async throws(ForgeError) -> CommandResult {
+    let outcome = try await perform(
+      command, input: input.map { InputReader($0) }, collects: collects, timeout: timeout,
+      output: output)
+    return CommandResult(outcome)
+  }
+
+  func perform(
+    _ request: CommandRequest, input: InputReader?, output: OutputHandler?
+  ) async throws(ForgeError) -> CommandOutcome {
+    let running = RunningCommand(id: reactor.makeID(), session: session, endpoint: endpoint)
+    let reactor = reactor
+    let result = await withTaskCancellationHandler {
+      await drive(running, request, input, output)
+    } onCancel: {
+      Task { await reactor.cancel(running) }
+    }
+    return try result.get()
+  }
+
+  private func drive(
+    _ command: RunningCommand, _ request: CommandRequest, _ input: InputReader?,
+    _ output: (@Sendable (OutputChunk) async throws(ForgeError) -> Void)?
+  ) async -> Result<CommandOutcome, ForgeError> {
+    var fault: ForgeError?
+    var event = await reactor.run(command.id, request, on: command.session, endpoint: endpoint)
+    while true {
+      switch event {
+      case .finished(let result): return fault.map { .failure($0) } ?? result
+      case .output(let chunks):
+        do throws(ForgeError) {
+          for chunk in chunks where fault == nil { try await output?(chunk) }
+        } catch {
+          fault = error
+          await reactor.cancel(command)
+        }
+        event = await reactor.next(command)
+      case .needsInput:
+        do throws(ForgeError) {
+          let chunk = try input?.next() ?? InputChunk(bytes: [], isLast: true)
+          event = await reactor.next(command, input: chunk)
+        } catch {
+          fault = error
+          await reactor.cancel(command)
+          event = await reactor.next(command)
+        }
+      }
+    }
+  }
+}

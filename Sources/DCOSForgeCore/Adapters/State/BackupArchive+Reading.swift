@@ -1,0 +1,141 @@
+package import ForgeModel
+package import ForgeNodeProtocol
+package import ForgePlanning
+import ForgeSupport
+import FoundationEssentials
+import Glibc
+
+extension BackupArchive {
+  private struct Manifest: Decodable {
+    var format: Int
+    var version: String?
+    var created: String?
+    var missing: String?
+  }
+
+  /// Verifies an archive, or the one with ZooKeeper's data in a directory that `up` wrote before
+  /// an upgrade.
+  ///
+  /// Throws category `configuration` if it is corrupt, or no backup. With `only`, the other stores
+  /// need not load.
+  package static func read(_ path: String, only: [BackupStore] = []) async throws(ForgeError)
+    -> BackupArchive
+  {
+    var candidates = [path]
+    if let names = try? FileManager.default.contentsOfDirectory(atPath: path) {
+      let unzipped = names.filter { $0.hasSuffix(".gz") }.map { String($0.dropLast(3)) }
+      candidates = Set(names).subtracting(unzipped).filter { $0.contains(/\.tar(\.gz)?$/) }
+        .map { "\(path)/\($0)" }
+      guard !names.contains(where: { $0.wholeMatch(of: /.*[0-9]T[0-9]+Z(\.tar(\.gz)?)?/) != nil })
+      else {
+        throw ForgeError(
+          .configuration, "holds several backups", on: path, advice: "name one of them")
+      }
+    }
+    var found: BackupArchive?
+    for candidate in candidates.sorted() {
+      guard let size = Self.size(ofFile: candidate) else {
+        throw ForgeError(.configuration, "not found, or not a regular file", on: candidate)
+      }
+      let inspected: BackupArchive?
+      do throws(ForgeError) {
+        inspected = try await inspect(candidate, size: size, only: only)
+      } catch  where candidates.count > 1 {
+        throw error.addingAdvice("if another archive there holds the masters' data, name that one")
+      }
+      guard let archive = inspected else { continue }
+      if let found {
+        throw ForgeError(
+          .configuration, "holds several backups", on: path,
+          observed: "\(found.path.fileName) and \(candidate.fileName) both hold ZooKeeper's data",
+          advice: "name one of them")
+      }
+      found = archive
+    }
+    if let found { return found }
+    throw ForgeError(
+      .configuration, "holds no ZooKeeper data", on: path,
+      advice: "pass an archive as `dcosforge backup` wrote it (not unpacked or repacked), or the "
+        + "whole directory of an upgrade's backup")
+  }
+
+  private static func size(ofFile path: String) -> Int64? {
+    var status = stat()
+    guard unsafe stat(path, &status) == 0, status.st_mode & S_IFMT == S_IFREG else { return nil }
+    return Int64(status.st_size)
+  }
+
+  /// Nil for an intact archive without ZooKeeper's data.
+  private static func inspect(
+    _ path: String, size: Int64, only: [BackupStore]
+  ) async throws(ForgeError) -> BackupArchive? {
+    let tarball = Tarball(path: path)
+    let contents = try await BackupContents(of: tarball)
+    let manifest = try verifyChecksums(contents, of: tarball)
+    guard !contents.zooKeeper.isEmpty else { return nil }
+    guard manifest != nil || !tarball.isPlain else {
+      throw ForgeError(
+        .configuration, "is uncompressed and has no checksums", on: path,
+        advice: "use the original .tar.gz, or compress it with gzip if you know it is complete")
+    }
+    if let absent = ZooKeeperData.directories.first(where: { !contents.has(directory: $0) }) {
+      throw tarball.corrupt("\(absent) is missing")
+    }
+    let sum = try await blocking { () throws(ForgeError) in
+      try Artifacts.digest(ofFile: path, what: "the backup")
+    }
+    var archive = BackupArchive(
+      path: path, file: LocalArtifact(content: .file(path: path, size: size, sum: sum), sum: sum),
+      clusterID: ReportText.trimmed(contents.text(of: "var/lib/dcos/cluster-id")),
+      release: manifest?.version ?? "")
+    archive.packages = contents.text(of: "packages")
+    archive.unpackedSize = ByteCount(bytes: contents.size)
+    archive.created = manifest?.created
+    archive.hasUsers = contents.sums["iam.sql"] != nil
+    archive.hasEtcd = contents.sums["etcd.db"] != nil
+    archive.hasOverlay = contents.sums.keys.contains { $0.hasPrefix("overlay_replicated_log/") }
+    archive.missing = (manifest?.missing ?? "").shortened(to: 200).printable
+    archive.listings = contents.documents
+    let verdicts: [(BackupStore, Soundness)] = [
+      (.zooKeeper, contents.zooKeeper.soundness),
+      (.users, contents.soundness(of: "iam.sql")), (.etcd, contents.soundness(of: "etcd.db")),
+      (.etcd, contents.soundness(of: "etcd-v2.json")),
+    ]
+    for (store, soundness) in verdicts where only.isEmpty || only.contains(store) {
+      switch soundness {
+      case .intact: break
+      case .damaged(let why): throw tarball.corrupt("\(store.name) would not load: \(why)")
+      case .unknownFormat: if archive.unverified.last != store { archive.unverified.append(store) }
+      }
+    }
+    return archive
+  }
+
+  /// An archive of 52b4c04 has neither file; gzip's own checksum covers it.
+  private static func verifyChecksums(
+    _ contents: BackupContents, of tarball: Tarball
+  ) throws(ForgeError) -> Manifest? {
+    let found = contents.sums
+    guard found["MANIFEST.json"] != nil || found["SHA256SUMS"] != nil else { return nil }
+    guard let own = found["SHA256SUMS"],
+      let manifest = ReportText.decode(Manifest.self, from: contents.text(of: "MANIFEST.json"))
+    else { throw tarball.corrupt("MANIFEST.json or SHA256SUMS is missing or invalid") }
+    guard manifest.format == 1 else {
+      throw ForgeError(
+        .configuration, "unsupported backup format \(manifest.format)", on: tarball.path,
+        advice: "use the version of dcosforge that wrote it")
+    }
+    var listed = ["SHA256SUMS": own]
+    for line in contents.text(of: "SHA256SUMS").split(separator: "\n") {
+      // sha256sum marks a line whose name it has escaped, as tar's listing does.
+      let line = line.trimmingPrefix("\\")
+      listed[String(line.dropFirst(64).trimmingPrefix("  ./"))] = String(line.prefix(64))
+    }
+    if let name = Set(listed.keys).union(found.keys).sorted().first(where: {
+      listed[$0] != found[$0]
+    }) {
+      throw tarball.corrupt("checksum mismatch: \(name.shortened(to: 200))")
+    }
+    return manifest
+  }
+}

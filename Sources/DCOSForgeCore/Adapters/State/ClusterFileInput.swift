@@ -1,0 +1,108 @@
+package import ForgeConfiguration
+package import ForgeModel
+import ForgeSupport
+internal import FoundationEssentials
+internal import Glibc
+import SystemPackage
+
+/// The cluster file's bytes and where they come from.
+package struct ClusterFileInput: Sendable {
+  /// The name for findings.
+  package var name: String
+  package var bytes: [UInt8]
+  /// The absolute folder that relative paths in the file begin at.
+  package var baseDirectory: String
+  /// Whether there is no file and the built-in cluster is meant.
+  package var isBuiltIn = false
+  /// Warnings about files beside it that are not read.
+  package var findings: [Finding] = []
+
+  /// The variable that names the file when the command line does not.
+  package static let variable = "DCOSFORGE_CONFIG"
+
+  /// Loads the file that is named, or that the environment names, or `dcosforge.yaml`.
+  ///
+  /// Only the last may be missing. `-` is standard input. Throws category `configuration`.
+  package static func load(path: String?, environment: [String: String]) throws(ForgeError)
+    -> ClusterFileInput
+  {
+    let directory = FileManager.default.currentDirectoryPath
+    let variable = environment[variable].flatMap { $0.isEmpty ? nil : $0 }
+    let name = (path ?? variable ?? ClusterFileReader.usualName).expandingHome(environment)
+    if name == "-" {
+      let bytes = try read(.standardInput, name: "standard input")
+      return ClusterFileInput(name: "<stdin>", bytes: bytes, baseDirectory: directory)
+    }
+    let file = FilePath(locate(FilePath(directory).pushing(FilePath(name)).string))
+    let near = path == nil && variable == nil ? NearFile.beside(file.string) : nil
+    // A link that leads nowhere is a file that cannot be read.
+    if let near, (try? FileManager.default.attributesOfItem(atPath: file.string)) == nil {
+      if let other = near.first {
+        throw ForgeError(
+          .configuration, "is ignored: the cluster file must be named \(name)", on: other,
+          advice: "rename it, or pass it with -c")
+      }
+      return ClusterFileInput(
+        name: name, bytes: ClusterFileReader.emptyFile, baseDirectory: directory, isBuiltIn: true)
+    }
+    do {
+      let descriptor = try FileDescriptor.open(file, .readOnly)
+      defer { try? descriptor.close() }
+      return ClusterFileInput(
+        name: name, bytes: try read(descriptor, name: name),
+        baseDirectory: file.removingLastComponent().string,
+        findings: (near ?? []).map {
+          Finding(
+            id: "ignored-file", severity: .warning, "\($0) is ignored; using \(name)",
+            hint: "remove one of the two, or pass it with -c")
+        })
+    } catch let error as ForgeError { throw error } catch {
+      throw unreadable(name, error)
+    }
+  }
+
+  package func reading(environment: [String: String]) -> ClusterFileReader.Reading {
+    ClusterFileReader(environment: environment)
+      .read(bytes, file: name, baseDirectory: baseDirectory, locate: Self.locate)
+  }
+
+  /// Resolves `..` as text, like releases up to 0.1.0, or else through symbolic links.
+  private static func locate(_ path: String) -> String {
+    let normalized = path.normalizedPath
+    guard normalized != path, !FileManager.default.fileExists(atPath: normalized),
+      let real = unsafe realpath(path, nil)
+    else { return normalized }
+    defer { unsafe free(real) }
+    return unsafe String(cString: real)
+  }
+
+  /// Reads at most a byte more than the reader accepts, so that it can say that this is too much.
+  private static func read(_ descriptor: FileDescriptor, name: String) throws(ForgeError) -> [UInt8]
+  {
+    let limit = YAMLReader.Limits().bytes + 1
+    var bytes: [UInt8] = []
+    do {
+      while bytes.count < limit {
+        let wanted = min(65536, limit - bytes.count)
+        let chunk = try unsafe [UInt8](unsafeUninitializedCapacity: wanted) { buffer, count in
+          count = try unsafe descriptor.read(into: UnsafeMutableRawBufferPointer(buffer))
+        }
+        guard !chunk.isEmpty else { break }
+        bytes += chunk
+      }
+    } catch { throw unreadable(name, error) }
+    return bytes
+  }
+
+  private static func unreadable(_ name: String, _ error: any Error) -> ForgeError {
+    ForgeError(
+      .configuration, "the cluster file cannot be read", on: name, observed: "\(error)",
+      next: [
+        .external(
+          .provideFile,
+          NearFile.advice(
+            for: name,
+            else: "create one with `dcosforge init`, or select one with -c or \(variable)"))
+      ])
+  }
+}

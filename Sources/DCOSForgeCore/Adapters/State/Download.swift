@@ -1,0 +1,172 @@
+import ForgeEngine
+import ForgeKeys
+import ForgeModel
+import ForgePorts
+import ForgeSupport
+internal import FoundationEssentials
+internal import Glibc
+internal import Subprocess
+internal import SystemPackage
+
+/// Downloads a URL with curl, and continues where an earlier attempt or run stopped.
+///
+/// The bytes collect in `PATH.partial`, which is locked. curl inherits the lock, so the curl of a
+/// killed run is waited for. `PATH.headers` has the response that the first byte came with.
+struct Download: Sendable {
+  let source: ArtifactSource
+  /// What errors call it.
+  let what: String
+  /// Where the whole file goes.
+  let path: String
+  let clock = SystemClock()
+
+  private var partial: String { path + ".partial" }
+  private var headersPath: String { path + ".headers" }
+  private var isDone: Bool { FileManager.default.fileExists(atPath: path) }
+
+  /// How many attempts in a row may bring no new bytes.
+  private static let attempts = 3
+  /// curl's exit codes for a transfer that broke off or stalled; see curl(1).
+  private static let interruptions: Set<Int32> = [18, 28, 52, 55, 56, 92]
+  /// curl's exit code for output that it cannot write.
+  private static let cannotWrite: Int32 = 23
+  /// curl's exit code for a server that answers a range with the whole file.
+  private static let cannotResume: Int32 = 33
+
+  /// Returns when the file is at ``path``; throws category `configuration`.
+  func run(
+    advice: String, progress: @escaping @Sendable (Int64, Int64) -> Void
+  ) async throws(ForgeError) {
+    guard !isDone else { return }
+    guard let (file, _) = try PrivateFile.open(partial, for: .updating) else {
+      throw unkept("the file cannot be created")
+    }
+    defer { try? file.close() }
+    let failure = await withTaskGroup(of: Void.self) { group -> (any Error)? in
+      group.addTask {
+        while (try? await clock.sleep(for: .milliseconds(250))) != nil {
+          let done = size(of: file)
+          if done > 0 { progress(done, header("content-length").flatMap { Int64($0) } ?? 0) }
+        }
+      }
+      defer { group.cancelAll() }
+      do { try await complete(file, advice: advice) } catch { return error }
+      return nil
+    }
+    // Another process may hold the descriptor from its fork to its exec.
+    _ = flock(file.rawValue, LOCK_UN)
+    switch failure {
+    case nil: return
+    case let error as ForgeError: throw error
+    case is CancellationError: throw .stopped
+    case let error as SubprocessError where error.code == .executableNotFound:
+      throw ForgeError(
+        .configuration, "\(what) cannot be downloaded", on: source.place,
+        observed: "curl is not installed", advice: "apt-get install curl")
+    case let error?: throw unkept("\(error)")
+    }
+  }
+
+  private func complete(_ file: FileDescriptor, advice: String) async throws {
+    while flock(file.rawValue, LOCK_EX | LOCK_NB) != 0 {
+      guard errno == EWOULDBLOCK else { throw Errno(rawValue: errno) }
+      try await clock.sleep(for: .milliseconds(100))
+    }
+    if !isDone {
+      try await transfer(to: file, advice: advice)
+      let failure = try await blocking { fsync(file.rawValue) == 0 ? nil : Errno(rawValue: errno) }
+      if let failure { throw failure }
+      guard unsafe rename(partial, path) == 0 else { throw Errno(rawValue: errno) }
+    }
+    for path in [partial, headersPath] { try? FileManager.default.removeItem(atPath: path) }
+  }
+
+  private func transfer(to file: FileDescriptor, advice: String) async throws {
+    var most = size(of: file)
+    var fruitless = 0
+    while true {
+      // Without either, nothing proves that the part is of the file that the server has now.
+      if validator == nil, source.sha256 == nil { try file.resize(to: 0) }
+      let offset = try file.seek(offset: 0, from: .end)
+      let length = header("content-length").flatMap { Int64($0) }
+      if offset > 0, offset == length { return }
+      let result = try await Subprocess.run(
+        .name("curl"), arguments: Arguments(curlArguments(from: offset)),
+        input: .string(curlConfiguration),
+        output: .fileDescriptor(file, closeAfterSpawningProcess: false),
+        error: .string(limit: 1 << 16))
+      try Task.checkCancellation()
+      let status: Int32 = if case .exited(let code) = result.terminationStatus { code } else { -1 }
+      let message: String = result.standardError
+      if status == 0, offset == 0 || size(of: file) == length ?? size(of: file) { return }
+      if status == Self.cannotWrite { throw unkept(message) }
+      if offset > 0, status == 0 || status == Self.cannotResume || message.contains("error: 416") {
+        try file.resize(to: 0)
+        continue
+      }
+      fruitless = size(of: file) > most ? 0 : fruitless + 1
+      most = max(most, size(of: file))
+      let isPassing = Self.interruptions.contains(status) || message.contains("error: 5")
+      guard isPassing, fruitless < Self.attempts else {
+        let resumes = isPassing && size(of: file) > 0 && (validator != nil || source.sha256 != nil)
+        throw ForgeError(
+          .configuration, "\(what) cannot be downloaded", on: source.place, observed: message,
+          advice: resumes ? "run the command again to resume the download" : advice,
+          disposition: .retry, code: .downloadFailed)
+      }
+      try await clock.sleep(for: .seconds(fruitless))
+    }
+  }
+
+  private func size(of file: FileDescriptor) -> Int64 {
+    var status = stat()
+    return unsafe fstat(file.rawValue, &status) == 0 ? Int64(status.st_size) : 0
+  }
+
+  /// A header of the last response: redirects and a proxy's answer stand before it.
+  private func header(_ name: String) -> String? {
+    let text = String(
+      decoding: FileManager.default.contents(atPath: headersPath) ?? Data(), as: UTF8.self)
+    let lines = text.split(whereSeparator: \.isNewline).reversed().prefix { !$0.hasPrefix("HTTP/") }
+    return lines.first { $0.lowercased().hasPrefix(name + ":") }
+      .map { String($0.dropFirst(name.count + 1).drop(while: \.isWhitespace)) }
+  }
+
+  /// What `If-Range` takes: a strong entity tag, else the date (RFC 9110, section 13.1.5).
+  private var validator: String? {
+    header("etag").flatMap { $0.hasPrefix("W/") ? nil : $0 } ?? header("last-modified")
+  }
+
+  private func unkept(_ observed: String) -> ForgeError {
+    unkept(observed, room: DirectoryInfo(path: partial).room)
+  }
+
+  /// curl does not say why it could not write.
+  func unkept(_ observed: String, room: ByteCount?) -> ForgeError {
+    let isFull = room.map { $0 < .mebibytes(1) } ?? false
+    return ForgeError(
+      .configuration, "the download of \(what) cannot be saved", on: partial,
+      observed: isFull ? "the local disk is full" : observed,
+      advice: isFull
+        ? "free up space on that file system, then run the command again"
+        : "check the directory's owner and free space")
+  }
+
+  /// One URL is one file (no globs), and a redirect does not leave https.
+  func curlArguments(from offset: Int64) -> [String] {
+    let range =
+      ["--continue-at", "\(offset)"] + (validator.map { ["--header", "If-Range: \($0)"] } ?? [])
+    return [
+      "--disable", "--fail", "--location", "--silent", "--show-error", "--globoff",
+      "--proto", "=http,https",
+      "--proto-redir", source.location.hasPrefix("https://") ? "=https" : "=http,https",
+      "--connect-timeout", "20", "--speed-limit", "1000", "--speed-time", "60", "--config", "-",
+    ] + (offset == 0 ? ["--dump-header", headersPath] : range)
+  }
+
+  /// The URL travels as standard input: it may hold a password, and arguments are public.
+  var curlConfiguration: String {
+    let quoted = source.location.replacing("\\", with: "\\\\").replacing("\"", with: "\\\"")
+    return "url = \"\(quoted.replacing("\n", with: ""))\"\n"
+  }
+}

@@ -1,0 +1,197 @@
+import ForgeDCOS
+import ForgeModel
+import ForgeNodeProtocol
+internal import SystemPackage
+
+/// Follows a file's own tables to find damage without a checksum.
+///
+/// Only evidence counts: a structure that is unknown or unreadable is not damaged.
+struct FileStructure {
+  enum Damage: String, Codable {
+    case truncated
+    case malformed = "corrupt"
+    case encrypted
+    case corrupt = "marked as corrupt"
+
+    /// Reads the messages of a decompressor, and then those of tar, which only sees its input end.
+    init?(reportedIn errors: String) {
+      let signs: [(text: String, damage: Damage)] = [
+        ("unexpected end of", .truncated), ("ends unexpectedly", .truncated),
+        ("premature end", .truncated), ("invalid compressed data", .malformed),
+        ("data is corrupt", .malformed), ("data integrity error", .malformed),
+        ("unexpected eof", .truncated), ("not look like a tar archive", .malformed),
+        ("skipping to next header", .malformed),
+      ]
+      let errors = errors.lowercased()
+      guard let sign = signs.first(where: { errors.contains($0.text) }) else { return nil }
+      self = sign.damage
+    }
+
+    func error(_ what: String, on place: String) -> ForgeError {
+      let advice =
+        switch self {
+        case .truncated, .malformed: "download or copy the file again"
+        case .encrypted: "decrypt it with `qemu-img convert`, or use another image"
+        case .corrupt: "download it again, or repair a copy with `qemu-img check -r all FILE`"
+        }
+      return ForgeError(
+        .configuration, "\(what) is \(rawValue)", on: place,
+        next: [.external(.provideFile, advice)])
+    }
+  }
+
+  let file: FileDescriptor
+  let size: UInt64
+  /// The first ``FileFormat/headLength`` bytes.
+  let head: [UInt8]
+
+  var damage: Damage? {
+    switch FileFormat(head: head) {
+    case .qcow2: imageDamage
+    case .installer: installerDamage
+    case .tar: tarDamage(from: 0)
+    default: isKernelTruncated ? .truncated : nil
+    }
+  }
+
+  func read(_ count: UInt64, at offset: UInt64) -> [UInt8] {
+    var bytes = [UInt8](repeating: 0, count: Int(count))
+    let found = try? unsafe bytes.withUnsafeMutableBytes {
+      try unsafe file.read(fromAbsoluteOffset: Int64(clamping: offset), into: $0)
+    }
+    return Array(bytes.prefix(found ?? 0))
+  }
+
+  private func lacks(_ count: UInt64, at offset: UInt64) -> Bool {
+    count > 0 && (offset > size || count > size - offset)
+  }
+
+  private func bigEndian(_ bytes: some Sequence<UInt8>) -> UInt64 {
+    bytes.reduce(0) { $0 << 8 | UInt64($1) }
+  }
+
+  // MARK: qcow2, by QEMU's docs/interop/qcow2.txt
+
+  private static let offsetMask: UInt64 = 0x00FF_FFFF_FFFF_FE00
+
+  /// The lowest byte of the incompatible features.
+  private var features: UInt8 { head[7] >= 3 ? head[79] : 0 }
+
+  private var imageDamage: Damage? {
+    guard head.count >= 104 else { return .truncated }
+    if bigEndian(head[32..<36]) != 0 { return .encrypted }
+    if isImageTruncated { return .truncated }
+    return features & 2 != 0 ? .corrupt : nil
+  }
+
+  private var isImageTruncated: Bool {
+    let bits = bigEndian(head[20..<24])
+    guard (9...21).contains(bits) else { return false }
+    let top = bigEndian(head[40..<48])
+    let length = bigEndian(head[36..<40]) * 8
+    let refcounts = bigEndian(head[48..<56])
+    if lacks(length, at: top) || refcounts >= size { return true }
+    let blocks = table(bigEndian(head[56..<60]) << bits, at: refcounts)
+    if blocks.contains(where: { $0 & Self.offsetMask >= size }) { return true }
+    // Distinct clusters, so that no more is read than the file has.
+    let tables = Set(table(length, at: top).map { (($0 & Self.offsetMask) >> bits) << bits })
+    // An extended entry is followed by the bitmap of its subclusters.
+    let width = features & 16 != 0 ? 2 : 1
+    return tables.subtracting([0]).sorted().contains { offset in
+      let entries = table(1 << bits, at: offset)
+      return lacks(1 << bits, at: offset)
+        || stride(from: 0, to: entries.count, by: width).contains {
+          Self.lastNeededByte(of: entries[$0], clusterBits: bits) >= size
+        }
+    }
+  }
+
+  /// As for `qemu-img check`, the file may end within its last cluster or compressed sector.
+  private static func lastNeededByte(of entry: UInt64, clusterBits: UInt64) -> UInt64 {
+    let isCompressed = entry & (1 << 62) != 0
+    let isZero = entry & 1 != 0
+    guard isCompressed else { return isZero ? 0 : entry & offsetMask }
+    let offsetBits = 70 - clusterBits
+    let offset: UInt64 = entry & ((1 << offsetBits) - 1)
+    let furtherSectors: UInt64 = (entry << 2) >> (offsetBits + 2)
+    return max(offset, (offset / 512 + furtherSectors) * 512)
+  }
+
+  /// QEMU opens no image with a table above 32 MiB.
+  private func table(_ length: UInt64, at offset: UInt64) -> [UInt64] {
+    let bytes = read(min(length, 32 << 20), at: offset)
+    return unsafe bytes.withUnsafeBytes { raw in
+      (0..<bytes.count / 8).map {
+        UInt64(bigEndian: unsafe raw.loadUnaligned(fromByteOffset: $0 * 8, as: UInt64.self))
+      }
+    }
+  }
+
+  // MARK: tar, by POSIX's ustar format
+
+  private var installerDamage: Damage? {
+    guard let header = InstallerHeader(head) else { return nil }
+    let start = UInt64(header.length)
+    let hasArchive = header.commit != nil || RecoveredInstaller.version(ofFile: head) != nil
+    return hasArchive && lacks(512, at: start) ? .truncated : tarDamage(from: start)
+  }
+
+  /// Follows the headers to the block of zeros that ends an archive.
+  private func tarDamage(from start: UInt64) -> Damage? {
+    var offset = start
+    var expectsHeader = false
+    repeat {
+      let header = read(512, at: offset)
+      guard header.dropFirst(257).starts(with: "ustar".utf8) else {
+        return expectsHeader && header.contains(where: { $0 != 0 }) ? .malformed : nil
+      }
+      let digits = header[124..<136].filter { $0 > 0x20 }
+      guard let length = UInt64(String(decoding: digits, as: UTF8.self), radix: 8) else {
+        return nil
+      }
+      // A sparse file, or one whose size is in a pax header, is longer than its header says.
+      expectsHeader = header[156] == UInt8(ascii: "0") && length > 0
+      offset += 512 + (length + 511) / 512 * 512
+    } while !lacks(512, at: offset)
+    return .truncated
+  }
+
+  // MARK: cpio, by Linux's Documentation/driver-api/early-userspace/buffer-format.rst
+
+  private static let cpioMagic = "070701".utf8
+
+  var isCPIO: Bool { head.starts(with: Self.cpioMagic) }
+
+  /// The offset after the leading archives and their padding; nil if one of them is truncated.
+  var endOfCPIOArchives: UInt64? {
+    var offset: UInt64 = 0
+    while offset < size {
+      let header = read(512, at: offset)
+      func field(_ start: Int) -> UInt64? {
+        UInt64(String(decoding: header.dropFirst(start).prefix(8), as: UTF8.self), radix: 16)
+      }
+      if header.first == 0 {
+        offset += UInt64(header.prefix { $0 == 0 }.count)
+        continue
+      }
+      guard header.starts(with: Self.cpioMagic) else { return offset }
+      guard header.count >= 110 else { return nil }
+      guard let length = field(54), let name = field(94) else { return offset }
+      let data = (offset + 110 + name + 3) / 4 * 4
+      offset = data + length
+      if offset > size { return nil }
+    }
+    return offset
+  }
+
+  // MARK: bzImage, by Linux's Documentation/arch/x86/boot.rst
+
+  var isKernel: Bool { head.count > 0x207 && head[0x202...].starts(with: "HdrS".utf8) }
+
+  private var isKernelTruncated: Bool {
+    guard isKernel, head[0x206] >= 4 else { return false }
+    let setup = (UInt64(head[0x1F1]) + 1) * 512
+    // In units of 16 bytes, rounded up.
+    return setup + bigEndian(head[0x1F4..<0x1F8].reversed()) * 16 > size + 15
+  }
+}

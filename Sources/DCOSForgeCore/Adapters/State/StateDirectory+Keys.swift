@@ -1,0 +1,252 @@
+package import ForgeKeys
+package import ForgeModel
+import ForgeSupport
+internal import FoundationEssentials
+
+extension StateDirectory {
+  /// The cluster's keys; missing ones are made and kept.
+  ///
+  /// No key is made in place of one that the nodes in `sparing` may already have. The
+  /// `oldHostKeys` are those of VMs that a wipe has yet to remove; known_hosts lists them too.
+  package func keys(
+    for spec: ClusterSpec, sparing: Set<NodeName> = [], oldHostKeys: [NodeName: [UInt8]] = [:]
+  ) throws(ForgeError) -> (user: KeyPair, all: ClusterKeys) {
+    try make()
+    let keys = try keys(for: spec) { node in node.map { !sparing.contains($0) } ?? sparing.isEmpty }
+    try writeKnownHosts(of: spec, keys: keys.all, oldHostKeys: oldHostKeys)
+    return keys
+  }
+
+  package func writeKnownHosts(
+    of spec: ClusterSpec, keys: ClusterKeys, oldHostKeys: [NodeName: [UInt8]]
+  ) throws(ForgeError) {
+    var known = ""
+    for node in spec.nodes where node.existing?.login == nil && keys.missing[node.name] == nil {
+      let current = node.existing?.hostKey ?? keys.hosts[node.name]?.key.publicBytes
+      let port = spec.ssh.login(of: node).port
+      for case let key? in [current, oldHostKeys[node.name]] {
+        for host in [node.name.description, node.address.description] {
+          known += HostKey.knownHostsLine(address: host, port: port, publicKey: key) + "\n"
+        }
+      }
+    }
+    if (try? text(of: knownHostsPath)) != known {
+      try PrivateFile.write(known.utf8, to: knownHostsPath)
+    }
+  }
+
+  /// The cluster's keys as they are, for commands that change nothing.
+  ///
+  /// Missing ones get a placeholder, and their nodes are listed in ``ClusterKeys/missing``.
+  package func readKeys(
+    for spec: ClusterSpec
+  ) throws(ForgeError) -> (user: KeyPair, all: ClusterKeys) {
+    try keys(for: spec) { _ in false }
+  }
+
+  /// Keeps a user key that is about to be given to a VM, unless there is one.
+  package func save(userKey: KeyPair) throws(ForgeError) {
+    guard try text(of: userKeyPath) == nil else { return }
+    try PrivateFile.write(userKey.privateKeyFile.utf8, to: userKeyPath, replacing: false)
+  }
+
+  /// A node's file that cannot be used costs that node its key.
+  ///
+  /// `saves` says whether a node's missing host key is kept; for nil, the user key.
+  private func keys(
+    for spec: ClusterSpec, saves: (NodeName?) -> Bool
+  ) throws(ForgeError) -> (user: KeyPair, all: ClusterKeys) {
+    var unsaved: Set<NodeName?> = []
+    func missing(_ path: String, of node: NodeName?) throws(ForgeError) -> KeyPair {
+      let comment = node?.description ?? "dcosforge-\(spec.name)"
+      if saves(node) { return try KeyPair.stored(at: path, comment: comment) }
+      unsaved.insert(node)
+      return try KeyPair.generate(comment: comment)
+    }
+    let keptUser = try key(
+      at: userKeyPath,
+      advice: "move it aside, then give the nodes a new key: dcosforge adopt --identity FILE")
+    let user = if let keptUser { keptUser } else { try missing(userKeyPath, of: nil) }
+    var all = ClusterKeys(userPublicLine: user.publicLine, hosts: [:])
+    all.directory = path
+    for node in spec.nodes where node.existing == nil {
+      let (generation, kept): (Int, KeyPair?)
+      do throws(ForgeError) {
+        generation = try self.generation(of: node.name)
+        kept = try key(at: hostKeyPath(node.name, generation))
+      } catch {
+        all.faults[node.name] = error
+        continue
+      }
+      let pair =
+        if let kept { kept } else {
+          try missing(hostKeyPath(node.name, generation), of: node.name)
+        }
+      all.hosts[node.name] = ClusterKeys.Host(
+        key: .init(
+          privateText: pair.privateKeyFile, publicLine: pair.publicLine,
+          publicBytes: pair.publicKey),
+        generation: generation)
+    }
+    for node in spec.nodes
+    where node.existing?.login == nil && !unsaved.isDisjoint(with: [nil, node.name]) {
+      var error =
+        unsaved.contains(nil)
+        ? all.missingUserKey(on: "\(node.name)") : all.missingHostKey(of: node.name)
+      error.next.append(
+        node.existing == nil
+          ? .run("up", to: "if the VM does not exist yet")
+          : .run("adopt --identity FILE", to: "if the machine has not been adopted yet"))
+      all.missing[node.name] = error
+    }
+    return (user, all)
+  }
+
+  /// Removes what is garbled of nodes: it counts as lost from then on.
+  package func removeGarbled(of nodes: [NodeSpec]) throws(ForgeError) {
+    for node in nodes.map(\.name) {
+      if let text = try text(of: generationPath(node)), Self.count(text) == nil {
+        try? FileManager.default.removeItem(atPath: generationPath(node))
+      }
+      try removeGarbledKey(at: hostKeyPath(node, try generation(of: node)))
+    }
+  }
+
+  private func removeGarbledKey(at path: String) throws(ForgeError) {
+    if let text = try text(of: path), (try? KeyPair(privateKeyFile: text)) == nil {
+      try? FileManager.default.removeItem(atPath: path)
+    }
+  }
+
+  /// Counts the generation of nodes up, past that of the machines that stand: the next ones are
+  /// others.
+  ///
+  /// All of them count, or none: one file with all counts decides, by its rename, after the new
+  /// host keys are on the disk. Each node's own count follows it.
+  package func retire(_ standing: [NodeName: Int]) throws(ForgeError) {
+    try Self.deciding.withLock { (_) throws(ForgeError) in try decide(standing) }
+  }
+
+  /// One decision at a time: `adopt` retires several nodes at once.
+  private static let deciding = Locked(())
+
+  private func decide(_ standing: [NodeName: Int]) throws(ForgeError) {
+    try make()
+    try settle()
+    var lines: [String] = []
+    for (node, generation) in standing.sorted(by: { $0.key < $1.key }) {
+      let next = max(try self.generation(of: node), generation) + 1
+      guard VMMetadata.generations.contains(next) else {
+        throw ForgeError(
+          .refused, "has reached the maximum number of reimages", on: node.description,
+          observed: "generation \(next - 1)",
+          next: [.edit("give the node another name")],
+          disposition: .final)
+      }
+      try removeGarbledKey(at: hostKeyPath(node, next))
+      _ = try KeyPair.stored(at: hostKeyPath(node, next), comment: node.description)
+      lines.append("\(node) \(next)\n")
+    }
+    try PrivateFile.write(lines.joined().utf8, to: decisionPath)
+    try settle()
+  }
+
+  /// Gives each node the count that was decided for it.
+  private func settle() throws(ForgeError) {
+    let decided = try decided()
+    for node in decided.keys.sorted() {
+      let generation = try generation(of: node, deciding: decided)
+      try PrivateFile.write("\(generation)\n".utf8, to: generationPath(node))
+    }
+    try? FileManager.default.removeItem(atPath: decisionPath)
+  }
+
+  /// The counts that were decided together and are not yet each node's own.
+  ///
+  /// Nothing follows a decision before they are: one that is garbled was not taken.
+  private func decided() throws(ForgeError) -> [NodeName: Int] {
+    var counts: [NodeName: Int] = [:]
+    for line in try text(of: decisionPath)?.split(separator: "\n") ?? [] {
+      let words = line.split(separator: " ")
+      guard words.count == 2, let node = NodeName(String(words[0])),
+        let count = Self.count(words[1])
+      else { return [:] }
+      counts[node] = count
+    }
+    return counts
+  }
+
+  /// Returns nodes to earlier generations, whose host keys are still here.
+  package func restore(generations: [NodeName: Int]) throws(ForgeError) {
+    try make()
+    try settle()
+    for (node, generation) in generations.sorted(by: { $0.key < $1.key }) {
+      try PrivateFile.write("\(generation)\n".utf8, to: generationPath(node))
+    }
+  }
+
+  /// Takes over what a node's machine has: the host key is on the disk before the count is.
+  package func adopt(_ key: KeyPair, of node: NodeName, generation: Int) throws(ForgeError) {
+    try make()
+    try PrivateFile.write(key.privateKeyFile.utf8, to: hostKeyPath(node, generation))
+    try PrivateFile.write("\(generation)\n".utf8, to: generationPath(node))
+  }
+
+  /// The host key that is kept for a node's machine of a generation; nil without one that can be
+  /// read.
+  package func hostKey(of node: NodeName, generation: Int) -> KeyPair? {
+    try? key(at: hostKeyPath(node, generation))
+  }
+
+  private func generation(of node: NodeName) throws(ForgeError) -> Int {
+    try generation(of: node, deciding: try decided())
+  }
+
+  private func generation(
+    of node: NodeName, deciding counts: [NodeName: Int]
+  ) throws(ForgeError) -> Int {
+    let path = generationPath(node)
+    let decided = counts[node]
+    guard let text = try text(of: path) else { return decided ?? 1 }
+    guard let own = Self.count(text) ?? decided else { throw Self.garbled(path) }
+    return max(own, decided ?? 1)
+  }
+
+  /// A generation as it is written; nil for anything else.
+  private static func count(_ text: some StringProtocol) -> Int? {
+    let digits = text.hasSuffix("\n") ? text.dropLast() : text[...]
+    guard let count = Int(digits), String(count) == digits,
+      VMMetadata.generations.contains(count)
+    else { return nil }
+    return count
+  }
+
+  private func key(
+    at path: String, advice: String = remedy
+  ) throws(ForgeError) -> KeyPair? {
+    guard let text = try text(of: path) else { return nil }
+    guard let pair = try? KeyPair(privateKeyFile: text) else {
+      throw Self.garbled(path, advice: advice)
+    }
+    return pair
+  }
+
+  private static let remedy = "recover it from the node: dcosforge adopt"
+
+  private static func garbled(_ path: String, advice: String = remedy) -> ForgeError {
+    ForgeError(
+      .configuration, "a file in the state directory is corrupt", on: path, advice: advice)
+  }
+
+  private func text(of path: String) throws(ForgeError) -> String? {
+    try PrivateFile.read(path).map { String(decoding: $0, as: UTF8.self) }
+  }
+
+  private func hostKeyPath(_ node: NodeName, _ generation: Int) -> String {
+    "\(path)/hosts/\(node)-\(generation)"
+  }
+  private func generationPath(_ node: NodeName) -> String {
+    "\(generationsPath)/\(node).generation"
+  }
+  private var decisionPath: String { generationsPath + "/decided" }
+}

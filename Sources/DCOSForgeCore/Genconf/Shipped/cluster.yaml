@@ -1,1 +1,0 @@
-../../../../genconf/cluster.yaml

@@ -1,0 +1,56 @@
+import ForgeEngine
+import ForgeHealth
+import ForgeModel
+import ForgePlanning
+import ForgePorts
+import ForgeSupport
+
+/// What the hypervisors say of an unhealthy cluster as a whole.
+extension HealthReader {
+  /// Adds whether the cluster exists yet, and which run is changing it.
+  func addLifecycle(to health: inout ClusterHealth, _ domains: [DomainRecord]) async {
+    let identity = ClusterIdentity(spec)
+    let metadata = identity.owned(among: domains).map(\.metadata)
+    if isBuiltIn, let refusal = identity.builtInRefusal(among: domains),
+      spec.nodes.contains(where: { node in
+        !metadata.contains { $0.node == node.name && $0.address == node.address }
+      })
+    {
+      health.obstacle = refusal
+      health.verdict = .unknown
+    }
+    guard health.obstacle == nil else { return }
+    health.run = await leaseHolder()
+    guard spec.nodes(.master).allSatisfy({ $0.existing == nil }) else { return }
+    let vms = health.nodes.filter { $0.machine != .existing }
+    if metadata.isEmpty, vms.allSatisfy({ $0.machine == .absent && $0.took == nil }) {
+      health.isNew = true
+      health.obstacle = notCreated(beside: domains)
+    }
+    // The health gate clears the agents' marks, and the quorum gate those of the masters.
+    let members = metadata.filter { $0.role != .bootstrap }
+    let last = members.contains(where: \.role.isAgent) ? members.filter(\.role.isAgent) : members
+    if Set(metadata.map(\.generation)).count == 1 {
+      health.isNew = last.allSatisfy { $0.pending.contains(.installation) }
+    }
+  }
+
+  private func notCreated(beside domains: [DomainRecord]) -> ForgeError {
+    let others = isBuiltIn ? Set(domains.compactMap(\.metadata?.cluster)).sorted() : []
+    let select = Remedy.external(
+      .changeArguments, "change to your cluster's directory, or pass its file with -c")
+    return ForgeError(
+      .unreachable, "none of its VMs exists", on: spec.name,
+      observed: others.isEmpty ? "" : "the hypervisor has other clusters: \(others.brief)",
+      next: (isBuiltIn ? [select] : []) + [.run("up", to: "create them")], disposition: .final)
+  }
+
+  /// Nil also for the lease that a killed run has left.
+  private func leaseHolder() async -> LockHolder? {
+    guard let name = context.hypervisors.names.first,
+      let lease = try? await context.hypervisors.named(name).lease(of: spec.name)
+    else { return nil }
+    let limit = (ClusterLease.lateLimit + ClusterLease.clockTolerance).wholeMilliseconds
+    return lease.renewed > context.clock.wallMilliseconds - limit ? lease.holder : nil
+  }
+}

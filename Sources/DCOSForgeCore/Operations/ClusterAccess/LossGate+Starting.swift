@@ -1,0 +1,86 @@
+import ForgeEngine
+package import ForgeModel
+import ForgePlanning
+import ForgePorts
+
+/// Defining, attaching and starting can harm as removing can.
+extension LossGate {
+  package func define(_ domain: DomainDefinition, on host: String) async throws(ForgeError) {
+    try await check(domain, on: host)
+    try await context.hypervisors.named(host).defineDomain(domain)
+  }
+
+  /// Starts a VM that this step has defined.
+  package func start(_ domain: DomainDefinition, on host: String) async throws(ForgeError) {
+    try await check(domain, on: host)
+    try await context.hypervisors.named(host).startDomain(uuid: domain.uuid)
+  }
+
+  private func check(_ domain: DomainDefinition, on host: String) async throws(ForgeError) {
+    let metadata = domain.metadata
+    try await usage.checkNetwork {
+      $0.refusal(running: metadata.node, at: metadata.address, mac: "\(domain.mac)")
+    }
+    let system =
+      metadata.hasAnswered ? [VolumeID(domain.diskVolume, in: domain.pool, on: host)] : []
+    for volume in system
+      + domain.dataVolumes.map({ VolumeID($0.volume.name, in: $0.pool, on: host) })
+    {
+      try await checkWriting(volume, by: domain)
+    }
+  }
+
+  private func checkWriting(_ volume: VolumeID, by domain: DomainDefinition)
+    async throws(ForgeError)
+  {
+    try await usage.checkDisks(on: volume.hypervisor) {
+      $0.refusal(writing: $0.path(of: volume), by: domain.uuid, of: domain.metadata.node)
+    }
+  }
+
+  /// Starts or resumes an existing VM, with its network link up.
+  package func start(_ vm: DomainRecord) async throws(ForgeError) {
+    if vm.state != .running || vm.isDisconnected {
+      try await usage.checkNetwork { $0.refusal(starting: vm) }
+      for disk in vm.disks where !disk.isReadOnly {
+        try await usage.checkDisks(on: vm.hypervisor) {
+          $0.refusal(writing: disk.path, by: vm.uuid, of: vm.metadata?.node)
+        }
+      }
+    }
+    let hypervisor = try context.hypervisors.named(vm.hypervisor)
+    if vm.isDetached { try await hypervisor.reattach(uuid: vm.uuid) }
+    if vm.isLinkDown { try await hypervisor.setLinkUp(uuid: vm.uuid) }
+    try await hypervisor.startDomain(uuid: vm.uuid)
+  }
+
+  /// Changes the size of a VM that is off, and attaches the data disks that it lacks.
+  package func resize(
+    _ vm: DomainRecord, to domain: DomainDefinition, parts: Set<MachinePart>
+  ) async throws(ForgeError) {
+    for data in domain.dataVolumes where vm.dataDisk(data.serial) == nil {
+      try await checkWriting(
+        VolumeID(data.volume.name, in: data.pool, on: vm.hypervisor), by: domain)
+    }
+    try await context.hypervisors.named(vm.hypervisor).resizeDomain(to: domain, parts: parts)
+  }
+
+  /// Grows a disk of a VM if it is smaller; false if there is no such volume.
+  package func grow(
+    _ volume: VolumeDefinition, in pool: String, on host: String, of domain: DomainDefinition
+  ) async throws(ForgeError) -> Bool {
+    let hypervisor = try context.hypervisors.named(host)
+    guard let found = try await hypervisor.volumes([volume.name], in: pool).first else {
+      return false
+    }
+    guard found.capacity < volume.capacity else { return true }
+    try await checkWriting(VolumeID(volume.name, in: pool, on: host), by: domain)
+    return try await hypervisor.growVolume(volume, in: pool)
+  }
+
+  /// The disks that a volume backs, or would back if it were created.
+  package func overlays(of volume: VolumeID) async throws(ForgeError) -> [String] {
+    let disks = try await usage.readDisks(on: volume.hypervisor, forRemoval: true)
+    return disks.overlays(of: disks.path(of: volume))
+  }
+}

@@ -1,0 +1,187 @@
+package import ForgeEngine
+package import ForgeModel
+package import ForgePlanning
+import ForgePorts
+import ForgeSupport
+
+/// The only way to a call that takes something away: it is refused unless the plan declares it.
+///
+/// Exempt are seeds, logs, images and unsealed layers, which can be made again, and VMs that have
+/// never completed their first boot.
+package final class LossGate: Sendable {
+  private let declared: [Loss]
+  private let keys: Set<Loss.Key>
+  private let disks: [VolumeID: Loss.Key]
+  private let identity: ClusterIdentity
+  let context: ForgeContext
+  let usage: UsageCache
+  let probe: PoolProbe
+  /// The names of the disks that the plan erases.
+  private let erased: Set<String>
+  /// The persistent volumes that are erased with a node's disks.
+  private let contents: [NodeName?: [Loss]]
+  private let happened = Locked<Set<Loss.Key>>([])
+
+  package init(_ losses: [Loss], identity: ClusterIdentity, context: ForgeContext) {
+    declared = losses
+    keys = Set(losses.map(\.key))
+    disks = Dictionary(losses.compactMap { loss in loss.erasedDisk.map { ($0, loss.key) } }) {
+      first, _ in first
+    }
+    self.identity = identity
+    self.context = context
+    usage = UsageCache(identity, context: context)
+    probe = PoolProbe(identity, context: context)
+    erased = Set(disks.keys.map(\.name))
+    contents = Dictionary(
+      grouping: losses.filter { $0.isOfDisks && $0.erasedDisk == nil }, by: \.key.node)
+  }
+
+  /// The declared losses that have happened.
+  package var incurred: [Loss] {
+    let happened = happened.withLock(\.self)
+    return declared.filter { happened.contains($0.key) }
+  }
+
+  /// Runs what causes these losses, if all of them are declared.
+  package func incur<Value>(
+    _ losses: [Loss.Key], _ body: () async throws(ForgeError) -> Value
+  ) async throws(ForgeError) -> Value {
+    if let loss = losses.first(where: { !keys.contains($0) }) {
+      throw Self.undeclared("\(loss.kind.rawValue) \(loss.object.name)", on: loss.node)
+    }
+    let value = try await body()
+    happened.withLock { $0.formUnion(losses) }
+    return value
+  }
+
+  private static func undeclared(_ loss: String, on node: NodeName?) -> ForgeError {
+    ForgeError(
+      .refused, "this loss is not part of the plan that was shown", on: node?.description ?? "",
+      observed: loss, next: [.retry("run the command again to see a new plan")], disposition: .final
+    )
+  }
+
+  // MARK: VMs
+
+  /// What stopping a VM takes away.
+  private func stopping(_ vm: DomainRecord) -> [Loss.Key] {
+    guard vm.state.hasMemory, !vm.isBlank else { return [] }
+    return [Loss.Key(.powerOff, .vm, of: vm.metadata?.node)]
+      + detaching(vm.transientDevices, of: vm)
+  }
+
+  private func detaching(_ devices: [String], of vm: DomainRecord) -> [Loss.Key] {
+    devices.map { Loss.Key(.detach, .device($0), of: vm.metadata?.node) }
+  }
+
+  package func shutDown(_ vm: DomainRecord) async throws(ForgeError) {
+    let hypervisor = try context.hypervisors.named(vm.hypervisor)
+    try await incur(stopping(vm)) { () async throws(ForgeError) in
+      if vm.state == .saved { try await start(vm) }
+      if vm.state == .paused { try await hypervisor.startDomain(uuid: vm.uuid) }
+      try await hypervisor.shutDownDomain(uuid: vm.uuid, at: context.clock.wallMilliseconds / 1000)
+    }
+  }
+
+  package func powerOff(_ vm: DomainRecord) async throws(ForgeError) {
+    // One that was started since it was read is stopped only if the plan allows that.
+    let mayStop = vm.isBlank || keys.contains(Loss.Key(.powerOff, .vm, of: vm.metadata?.node))
+    guard vm.state != .shutoff || mayStop else { return }
+    try await incur(stopping(vm)) { () async throws(ForgeError) in
+      try await context.hypervisors.named(vm.hypervisor).destroyDomain(uuid: vm.uuid)
+    }
+  }
+
+  /// Undefines a VM that is off; its snapshots go with it.
+  package func undefine(_ vm: DomainRecord) async throws(ForgeError) {
+    let node = vm.metadata?.node
+    let kind: Loss.Kind = keys.contains(Loss.Key(.erase, .vm, of: node)) ? .erase : .detach
+    let removal = Loss.Key(kind, .vm, of: node)
+    let snapshots = keys.filter { key in
+      if case .snapshot = key.object { key.node == node } else { false }
+    }
+    let losses = [removal] + detaching(vm.extraDevices, of: vm) + snapshots
+    try await incur(vm.isBlank && !keys.contains(removal) ? [] : losses) {
+      () async throws(ForgeError) in
+      try await context.hypervisors.named(vm.hypervisor).undefineDomain(uuid: vm.uuid)
+    }
+  }
+
+  /// Deletes the system disk of a VM that is off and has never completed its first boot.
+  package func discardDisk(of vm: DomainRecord) async throws(ForgeError) {
+    guard vm.isBlank, let metadata = vm.metadata else {
+      throw Self.undeclared("erase its system disk", on: vm.metadata?.node)
+    }
+    let disk = identity.volumes(of: (vm, metadata)).disk
+    // The builder of a layer runs on the layer; a disk of the node's name is not its own.
+    guard vm.diskName == disk else { return }
+    try await delete(VolumeID(disk, in: identity.poolName, on: vm.hypervisor), besides: [vm.uuid])
+  }
+
+  // MARK: volumes
+
+  /// Deletes a volume of the cluster, unless a domain besides those with these UUIDs uses it.
+  package func erase(_ volume: VolumeID, besides own: Set<String> = []) async throws(ForgeError) {
+    if PreparedLayer.owns(volume.name), disks[volume] == nil {
+      return try await delete(volume, besides: own)
+    }
+    guard identity.holdsData(volume.name) || disks[volume] != nil else {
+      return try await context.hypervisors.named(volume.hypervisor)
+        .deleteVolume(volume.name, in: volume.pool)
+    }
+    guard let key = disks[volume] else { throw Self.undeclared("erase \(volume.name)", on: nil) }
+    let isKept = own.isEmpty && !keys.contains(Loss.Key(.erase, .vm, of: key.node))
+    if isKept, let refusal = try await sharedPoolRefusal(volume) { throw refusal }
+    try await incur([key] + contents[key.node, default: []].map(\.key)) {
+      () async throws(ForgeError) in try await delete(volume, besides: own)
+    }
+  }
+
+  private func delete(_ volume: VolumeID, besides own: Set<String>) async throws(ForgeError) {
+    try await usage.checkDisks(on: volume.hypervisor, forRemoval: true) {
+      $0.refusal(erasing: volume, besides: own, with: erased)
+    }
+    try await context.hypervisors.named(volume.hypervisor).deleteVolume(
+      volume.name, in: volume.pool)
+  }
+
+  /// Deletes the cluster's volumes whose creation was cut short, so that no VM has used them.
+  package func discardTornVolumes(on name: String) async throws(ForgeError) {
+    let hypervisor = try context.hypervisors.named(name)
+    let torn = try await hypervisor.poolContents(uuid: identity.poolUUID)?.torn ?? []
+    for volume in torn where identity.isOursByName(volume) {
+      try await hypervisor.deleteVolume(volume, in: identity.poolName)
+    }
+  }
+
+  /// Removes the cluster's pool with what is left in it; a node's disk stops that.
+  package func erasePool(on name: String) async throws(ForgeError) {
+    try await context.hypervisors.named(name).removePool(uuid: identity.poolUUID) { [identity] in
+      identity.isOursByName($0) && !identity.holdsData($0)
+    }
+  }
+
+  // MARK: snapshots
+
+  package func revert(_ vm: DomainRecord, to snapshot: String) async throws(ForgeError) {
+    let detached = keys.filter { $0.kind == .detach && $0.node == vm.metadata?.node }
+    try await incur([Loss.Key(.erase, .data, of: vm.metadata?.node)] + detached) {
+      () async throws(ForgeError) in
+      try await context.hypervisors.named(vm.hypervisor).revertDomain(uuid: vm.uuid, to: snapshot)
+    }
+  }
+
+  package func delete(snapshot name: String, of vm: DomainRecord) async throws(ForgeError) {
+    let part = Loss.Key(.erase, .snapshot(name), of: vm.metadata?.node)
+    try await incur([keys.contains(part) ? part : Loss.Key(.erase, .snapshot(name), of: nil)]) {
+      () async throws(ForgeError) in
+      try await context.hypervisors.named(vm.hypervisor).deleteSnapshot(name, uuid: vm.uuid)
+    }
+  }
+}
+
+extension DomainRecord {
+  /// Whether it is a VM of ours on which nothing of worth has run.
+  fileprivate var isBlank: Bool { metadata.map { !$0.hasAnswered || $0.preparesLayer } ?? false }
+}

@@ -1,0 +1,155 @@
+package import ForgeModel
+package import ForgeNodeProtocol
+package import ForgePorts
+
+/// Queries and operator calls to Mesos and Marathon.
+///
+/// Each request is made by `curl` on the node, over SSH; a master forwards it to the leader.
+package struct MesosClient: Sendable {
+  private let masters: [NodeSpec]
+  private let connections: NodeConnections
+  private let agentLists = AgentListCache()
+
+  package init(_ spec: ClusterSpec, connections: NodeConnections) {
+    masters = spec.nodes(.master)
+    self.connections = connections
+  }
+
+  // MARK: masters
+
+  /// The master to query in the nth round of a poll: each in turn, so that one that is down costs
+  /// one round.
+  package func master(inRound round: Int) -> NodeSpec { masters[round % masters.count] }
+
+  /// The agents that the leader lists: all, or one by its id.
+  package func agents(
+    via master: NodeSpec, id: String? = nil
+  ) async throws(ForgeError) -> AgentsReport {
+    let result = try await run(.listAgents(at: master.address, only: id), on: master)
+    return try result.reading(with: master.address) { () throws(ForgeError) in
+      try AgentsReport(result, at: master.address, on: master.name)
+    }
+  }
+
+  /// The full list through the ``AgentListCache``; nil while none is recent enough.
+  package func cachedAgents(
+    via master: NodeSpec, since earliest: Moment, _ clock: any ForgeClock,
+    isEnough: (AgentsReport) -> Bool
+  ) async throws(ForgeError) -> AgentsReport? {
+    try await agentLists.latest(since: earliest, clock, isEnough: isEnough) {
+      () async throws(ForgeError) in try await agents(via: master)
+    }
+  }
+
+  /// Sends a call of the operator API; throws and returns as `OperatorCall.check` does.
+  @discardableResult
+  package func send(_ call: OperatorCall, via master: NodeSpec) async throws(ForgeError) -> Bool {
+    let result = try await run(.callMesos(call, at: master.address), on: master)
+    return try call.check(result, on: master.name)
+  }
+
+  /// The frameworks that are registered with Mesos.
+  package func services(via master: NodeSpec) async throws(ForgeError) -> ServicesReport {
+    try ServicesReport(try await query(.services, on: master), on: master)
+  }
+
+  /// The ids of the apps that Marathon is deploying, from the first master that responds.
+  package func deployments() async throws(ForgeError) -> [String] {
+    for master in masters.dropLast() {
+      if let apps = try? await deployments(via: master) { return apps }
+    }
+    return try await deployments(via: masters[masters.count - 1])
+  }
+
+  private func deployments(via master: NodeSpec) async throws(ForgeError) -> [String] {
+    try DeploymentsReport(try await query(.deployments, on: master), on: master).apps
+  }
+
+  /// The definitions of Marathon and Metronome, from the first master that returns every kind, or
+  /// else from the one that returns most.
+  ///
+  /// One master at a time: the response is large, and costs the leading Marathon seconds.
+  package func workloads() async throws(ForgeError) -> Workloads {
+    var best: Workloads?
+    var errors: [ForgeError] = []
+    for master in masters where best?.failures.isEmpty != true {
+      do throws(ForgeError) {
+        let timeout = max(.seconds(120), connections.queryTimeout)
+        let response = try Workloads(
+          try await query(.workloads, on: master, timeout: timeout), on: master)
+        if response.failures.count < best?.failures.count ?? .max { best = response }
+      } catch {
+        errors.append(error)
+      }
+    }
+    guard let best else { throw Self.combined(errors) }
+    return best
+  }
+
+  /// The quotas, weights and maintenance schedule that the leader holds.
+  package func settings() async throws(ForgeError) -> MesosSettings {
+    try await firstResponse(to: .settings, timeout: connections.queryTimeout) {
+      (result, node) throws(ForgeError) in try MesosSettings(result, on: node)
+    }
+  }
+
+  /// Queries all masters at once and returns the first valid response, so that an operator never
+  /// waits for a master that is down.
+  package func firstResponse<Response: Sendable>(
+    to question: ClusterQuestion, timeout: Duration,
+    parse: @escaping @Sendable (CommandResult, NodeSpec) throws(ForgeError) -> Response
+  ) async throws(ForgeError) -> Response {
+    try await withTaskGroup(of: Result<Response, ForgeError>.self) { group in
+      for master in masters {
+        group.addTask {
+          do throws(ForgeError) {
+            return .success(
+              try parse(try await query(question, on: master, timeout: timeout), master))
+          } catch {
+            return .failure(error)
+          }
+        }
+      }
+      var errors: [ForgeError] = []
+      for await result in group {
+        switch result {
+        case .success:
+          group.cancelAll()
+          return result
+        case .failure(let error): errors.append(error)
+        }
+      }
+      return .failure(Self.combined(errors))
+    }.get()
+  }
+
+  /// One error for all masters, with the category and advice of one that was reachable.
+  private static func combined(_ errors: [ForgeError]) -> ForgeError {
+    let furthest = errors.first { $0.category != .unreachable } ?? errors.first
+    return ForgeError(
+      furthest?.category ?? .internalFault, "the query failed on every master",
+      observed: errors.map(\.description).sorted().joined(separator: "\n"),
+      advice: furthest?.advice ?? "", disposition: .retry)
+  }
+
+  // MARK: agents
+
+  /// An agent's id and tasks, from its own `/state`.
+  package func state(of agent: NodeSpec) async throws(ForgeError) -> AgentStateReport {
+    try await query(.agentState, on: agent).reading(on: agent.name) {
+      (result, _) throws(ForgeError) in try AgentStateReport(result, on: agent)
+    }
+  }
+
+  private func query(
+    _ question: ClusterQuestion, on node: NodeSpec, timeout: Duration? = nil
+  ) async throws(ForgeError) -> CommandResult {
+    try await run(.ask(question, at: node.address), on: node, timeout: timeout)
+  }
+
+  private func run(
+    _ task: NodeTask, on node: NodeSpec, timeout: Duration? = nil
+  ) async throws(ForgeError) -> CommandResult {
+    try await connections.run(task, on: node, timeout: timeout ?? connections.queryTimeout)
+  }
+}

@@ -1,0 +1,167 @@
+package import ForgeEngine
+import ForgeHealth
+package import ForgeModel
+package import ForgeNodeProtocol
+package import ForgePlanning
+import ForgePorts
+import ForgeSupport
+
+/// What each kind of request needs to know.
+extension Observer {
+  private var spec: ClusterSpec { blueprint.wanted.spec }
+
+  /// Reads what the request is planned from, but no node of an `earlier` observation.
+  package func observe(
+    awaitingShutdowns awaits: Bool = false, reusing earlier: ObservedCluster? = nil
+  )
+    async throws(ForgeError) -> ObservedCluster
+  {
+    var observed = ObservedCluster(hypervisors: [:])
+    switch blueprint.request.action {
+    case .up, .wipe, .reimage, .repair(.machines):
+      observed =
+        if let earlier { try await adapting(earlier) } else {
+          try await observeNodes(awaitingShutdowns: awaits)
+        }
+      observed.quorum = await quorumGuard(observed)
+    case .power(let action, let nodes): observed = try await observe(action, Set(nodes), awaits)
+    case .repair(.start): observed = try await observe(.start, Set(spec.nodes.map(\.name)), awaits)
+    case .repair(.insideNodes): break
+    case .restore(let restoration):
+      // With all leases, the run has those of the masters' hosts.
+      if !context.hypervisors.excluded.isEmpty {
+        observed = try await Self.holdings(of: spec, context, reachableOnly: true)
+      }
+      if observed.unlocatedNodes(of: spec).contains(where: { $0.role == .master }) { break }
+      let answers = await connections.describe(spec.nodes(.master))
+      for master in spec.nodes(.master) {
+        observed.descriptions[master.name] = try answers[master.name]?.get()
+      }
+      if restoration.stores.contains(.zooKeeper) { observed.survey = await survey() }
+    case .snapshot(.create, _):
+      observed = try await observeHypervisors(awaitingShutdowns: awaits, forRemoval: true)
+      observed.masterOrder = await connections.closing { await readMasters(stopping: []).order }
+    case .snapshot, .destroy, .undoWipe: observed = try await Self.holdings(of: spec, context)
+    case .deleteDisks: observed = try await Self.holdings(of: spec, context, reachableOnly: true)
+    }
+    if [.wipe, .disks, .destroy].contains(blueprint.request.command) {
+      await addVolumes(to: &observed)
+    }
+    return observed
+  }
+
+  /// What the hypervisors have of a cluster; needs no node, key or input file.
+  package static func holdings(
+    of spec: ClusterSpec, _ context: ForgeContext, reachableOnly: Bool = false
+  )
+    async throws(ForgeError) -> ObservedCluster
+  {
+    let wanted = WantedCluster(spec: spec)
+    let connections = NodeConnections(spec, keys: wanted.keys, shell: context.shell)
+    return try await Observer(
+      blueprint: Blueprint(wanted), context: context, connections: connections
+    )
+    .observeHypervisors(awaitingShutdowns: false, forRemoval: true, reachableOnly: reachableOnly)
+  }
+
+  private func adapting(_ earlier: ObservedCluster) async throws(ForgeError) -> ObservedCluster {
+    var observed = earlier
+    observed.unasked = blueprint.request.extent.unasked(of: spec)
+    for name in observed.unasked { observed.nodes[name] = nil }
+    guard !blueprint.request.wiping.isEmpty else { return observed }
+    observed.hypervisors = try await Self.holdings(of: spec, context).hypervisors
+    return observed
+  }
+
+  private func observe(_ action: PowerAction, _ nodes: Set<NodeName>, _ awaitsShutdowns: Bool)
+    async throws(ForgeError) -> ObservedCluster
+  {
+    let force = blueprint.request.force
+    var observed = try await observeHypervisors(
+      awaitingShutdowns: awaitsShutdowns && !force, reachableOnly: true)
+    let vms = blueprint.identity.owned(among: observed.domains).filter {
+      nodes.contains($0.metadata.node)
+    }
+    func selected(on: Bool) -> [NodeSpec] {
+      let names = Set(vms.filter { $0.record.state.isOn == on }.map(\.metadata.node))
+      return spec.nodes.filter { names.contains($0.name) }
+    }
+    // A migration leaves its definition behind, and the VM may run on a host that cannot be asked.
+    if !observed.unreachable.isEmpty, action != .stop {
+      observed.strays = await strays(among: selected(on: false), observed)
+      await connections.close()
+    }
+    let masters = selected(on: true).filter { $0.role == .master }.map(\.name)
+    guard action != .start, !masters.isEmpty else { return observed }
+    let (quorum, order) = await connections.closing {
+      await readMasters(stopping: action == .stop ? masters : [], checksPaths: !force)
+    }
+    observed.quorum = quorum
+    observed.masterOrder = order
+    return observed
+  }
+
+  /// Nil unless a master is about to be wiped, or rebooted by `repair`.
+  private func quorumGuard(_ observed: ObservedCluster) async -> QuorumGuard? {
+    let request = blueprint.request
+    let masters = spec.nodes(.master)
+    let rebooting = masters.map(\.name).filter(request.rebooting.contains)
+    if request.wiping.isEmpty, !rebooting.isEmpty, masters.count > 1 {
+      return await readMasters(stopping: rebooting).quorum
+    }
+    let going = masters.map(\.name).filter(request.wiping.contains)
+    guard !going.isEmpty, !request.force, let wipe = WipeCommit(blueprint.wanted, request, observed)
+    else { return nil }
+    let round = await connections.readQuorum(masters)
+    var standings = QuorumGuard.standings(masters, wiping: going, round)
+    for name in wipe.emptyMasters { standings[name] = .neverInstalled }
+    let isEnsemble = blueprint.mayBeEnsemble(
+      among: observed.domains, volumes: observed.volumes(inPool: blueprint.identity.poolUUID))
+    let reader = HealthReader(gating: spec, context: context, connections: connections)
+    return QuorumGuard(
+      masters, standings, isEnsemble: isEnsemble || QuorumGuard.mayBeServing(round),
+      replicas: isEnsemble ? await reader.replicas(after: round, removing: going) : [:])
+  }
+
+  /// The agents' persistent volumes that the ZooKeeper of one of these masters does not mention.
+  package func volumes(unknownTo masters: [NodeName]) async -> Set<PersistentVolume> {
+    let volumes = await survey().volumes
+    guard !volumes.isEmpty else { return [] }
+    let task = NodeTask.repairZooKeeper(.listUnknown(volumes: volumes.map(\.id).sorted()))
+    let answers = await connections.onEach(masters.compactMap(spec.node)) {
+      (master) async throws(ForgeError) in
+      try SystemVolumes(
+        try await connections.run(task, on: master, timeout: spec.limits.transfer), on: master.name
+      ).ids
+    }
+    let unknown = Set(answers.values.flatMap { (try? $0.get()) ?? [] })
+    return volumes.filter { unknown.contains($0.id.shortened(to: 255).escaped) }
+  }
+
+  /// The agents answer without a leading master, and the master for agents that are cut off or not
+  /// in the cluster file.
+  private func survey() async -> AgentSurvey {
+    var survey = AgentSurvey()
+    let mesos = MesosClient(spec, connections: connections)
+    var listed: [AgentsReport.Agent]?
+    for master in spec.nodes(.master) where listed == nil {
+      listed = try? await mesos.agents(via: master).agents
+    }
+    survey.volumes = Set((listed ?? []).flatMap(\.volumes))
+    let addresses = Set((listed ?? []).map(\.hostname))
+    let agents = spec.members.filter(\.role.isAgent)
+    let states = await connections.visit(agents, atOnce: 64) { (agent) async throws(ForgeError) in
+      try await mesos.state(of: agent)
+    }
+    for (agent, state) in zip(agents, states) {
+      if let state = try? state.get() {
+        survey.volumes.formUnion(state.volumes)
+        survey.ids.insert(state.id)
+        survey.tasks[agent.name] = state.running
+      } else if !addresses.contains(agent.address.description) {
+        survey.unknown.insert(agent.name)
+      }
+    }
+    return survey
+  }
+}

@@ -1,0 +1,233 @@
+package import ForgeEngine
+import ForgeHealth
+import ForgeModel
+import ForgeNodeProtocol
+package import ForgePlanning
+import ForgePorts
+import ForgeState
+import ForgeSupport
+
+/// Takes the snapshot that a plan starts from: the hypervisor's objects, then the facts of every
+/// node whose machine runs, all at once.
+package struct Observer: Sendable {
+  let blueprint: Blueprint
+  let context: ForgeContext
+  let connections: NodeConnections
+
+  package init(blueprint: Blueprint, context: ForgeContext, connections: NodeConnections) {
+    self.blueprint = blueprint
+    self.context = context
+    self.connections = connections
+  }
+
+  /// How long a node may take to say its facts; the cluster file may say more.
+  private static let factsTimeout = Duration.seconds(60)
+
+  /// How long to look for a node that should not be running.
+  private static let strayTimeout = Duration.seconds(3)
+
+  /// Reads everything; throws only when a hypervisor cannot be asked.
+  func observeNodes(awaitingShutdowns: Bool) async throws(ForgeError) -> ObservedCluster {
+    let request = blueprint.request
+    let unasked = request.extent.unasked(of: blueprint.wanted.spec)
+    let forRemoval = request.command == .wipe || !request.wiping.isEmpty
+    // Without the local image, its virtual size comes from the pool.
+    let readsFiles = forRemoval || blueprint.wanted.missing[.image] != nil
+    var observed = try await observeHypervisors(
+      awaitingShutdowns: awaitingShutdowns, forRemoval: readsFiles)
+    observed.unasked = unasked
+    let domains = blueprint.identity.candidates(among: observed.domains)
+    var restarting: [NodeSpec] = []
+    var missing: [NodeSpec] = []
+    let running = blueprint.wanted.spec.nodes.filter {
+      guard !unasked.contains($0.name) else { return false }
+      let transition = blueprint.transition($0, among: domains[$0.name, default: []])
+      if case .restart = transition { restarting.append($0) }
+      if transition == .create, domains[$0.name, default: []].isEmpty { missing.append($0) }
+      return switch transition {
+      case .keep, .restart: true
+      case .changed(let changes): !changes.contains { $0.need == .keys }
+      case .create, .remake, .start, .replace, .foreign: false
+      }
+    }
+    observed.nodes = await connections.onEach(running) { await ask($0) }
+      .compactMapValues { try? $0.get() }
+    observed.seedKeys = await context.hypervisors.seedKeys(observed, blueprint)
+    observed.strays = await strays(among: missing, observed)
+    observed.generatedConfig = await generatedConfig(observed)
+    if restarting.contains(where: { $0.role == .master }) {
+      observed.masterOrder = await readMasters(stopping: []).order
+    }
+    observed.systemVolumes = await systemVolumes(observed)
+    let mesos = MesosClient(blueprint.wanted.spec, connections: connections)
+    let stopping = Set(restarting.map(\.name)).union(observed.systemVolumes.keys)
+    let agents = blueprint.wanted.spec.nodes.filter(\.role.isAgent).filter {
+      stopping.contains($0.name) || changesAttributes($0, observed, domains[$0.name, default: []])
+    }
+    observed.agents = await connections.onEach(agents) { (agent) async throws(ForgeError) in
+      try await mesos.state(of: agent)
+    }.compactMapValues { try? $0.get() }
+    if request.command == .up, !forRemoval { observed.agentList = await agentList(observed) }
+    return observed
+  }
+
+  private func systemVolumes(
+    _ observed: ObservedCluster
+  ) async -> [NodeName: Result<SystemVolumes, ForgeError>] {
+    let vmMetadata = blueprint.identity.owned(among: observed.domains).filter { record, metadata in
+      record.state == .running && !observed.unasked.contains(metadata.node)
+        && (blueprint.request.reimaging.contains(metadata.node)
+          || metadata.pending.contains(.reimage))
+    }.map(\.metadata)
+    guard !vmMetadata.isEmpty else { return [:] }
+    let mounts = Dictionary(vmMetadata.map { ($0.node, $0.dataDisks.map(\.mount)) }) { first, _ in
+      first
+    }
+    let agents = blueprint.wanted.spec.nodes.filter { mounts[$0.name] != nil }
+    return await connections.onEach(agents) { (agent) async throws(ForgeError) in
+      let task = NodeTask.repairMesos(.listVolumes(mounts: mounts[agent.name] ?? []))
+      let result = try await connections.run(task, on: agent, timeout: connections.queryTimeout)
+      return try SystemVolumes(result, on: agent.name)
+    }
+  }
+
+  private func changesAttributes(
+    _ agent: NodeSpec, _ observed: ObservedCluster, _ domains: [DomainRecord]
+  ) -> Bool {
+    guard case .facts(let facts)? = observed.nodes[agent.name], let record = facts.attributes
+    else { return false }
+    let vm = blueprint.identity.domain(of: agent.name, among: domains)?.record
+    return AttributeUpdate(record, of: agent, vm: vm, in: blueprint.wanted.spec).isDue
+  }
+
+  /// The leader's list of agents, through the first master that has answered.
+  private func agentList(_ observed: ObservedCluster) async -> AgentsReport? {
+    let spec = blueprint.wanted.spec
+    for master in spec.nodes(.master) {
+      guard case .facts(let facts)? = observed.nodes[master.name], facts.master?.electing ?? 0 > 0
+      else { continue }
+      return try? await MesosClient(spec, connections: connections).agents(via: master)
+    }
+    return nil
+  }
+
+  /// The nodes without a VM that answer all the same, as after a migration to another host.
+  ///
+  /// Not before the first quorum, when most VMs have yet to be made, except on a bridge: there
+  /// the whole cluster may run on a host that the file no longer names.
+  func strays(among missing: [NodeSpec], _ observed: ObservedCluster) async -> Set<NodeName> {
+    let vmMetadata =
+      missing.isEmpty ? [] : blueprint.identity.owned(among: observed.domains).map(\.metadata)
+    guard
+      blueprint.wanted.spec.network.mode == .bridge
+        || vmMetadata.contains(where: { $0.hasAnswered && !$0.pending.contains(.installation) })
+    else { return [] }
+    let answers = await connections.onEach(missing) { (node) async throws(ForgeError) in
+      do throws(ForgeError) {
+        _ = try await connections.connection(to: node, timeout: Self.strayTimeout)
+      } catch {
+        // The host key is checked before the login.
+        let hasKey = error.code == .loginRefused || error.code == .loginSlow
+        // Without any VM, nothing says that these are the cluster's keys.
+        guard hasKey || vmMetadata.isEmpty && error.code == .hostKeyChanged else { throw error }
+      }
+    }
+    return Set(answers.filter { (try? $0.value.get()) != nil }.keys)
+  }
+
+  /// The configuration that the bootstrap node has, if a node's record differs from the file.
+  ///
+  /// A record of an earlier release may differ in spelling only, which a digest does not show.
+  private func generatedConfig(_ observed: ObservedCluster) async -> GenconfFiles? {
+    guard let node = blueprint.wanted.spec.bootstrap, case .facts? = observed.nodes[node.name],
+      blueprint.hasOtherInputs(observed)
+    else { return nil }
+    let config = try? await connections.with(node) { (connection) async throws(ForgeError) in
+      try await connection.download(
+        Blueprint.bootstrapDirectory + "/genconf/config.yaml", limit: 1 << 20,
+        timeout: connections.queryTimeout)
+    }
+    return config.map { GenconfFiles(config: $0, ipDetect: "") }
+  }
+
+  /// The hypervisors' objects alone; `forRemoval` adds what depends on the cluster's VMs and disks.
+  ///
+  /// A VM that an interrupted run has asked to shut down still looks as if it will keep running:
+  /// `awaitingShutdowns` waits until it is off, or has had its time. `reachableOnly` is for plans
+  /// that create nothing.
+  func observeHypervisors(
+    awaitingShutdowns: Bool, forRemoval: Bool = false, reachableOnly: Bool = false
+  ) async throws(ForgeError) -> ObservedCluster {
+    let clock = context.clock
+    while true {
+      let answers = await context.hypervisors.observed(
+        for: blueprint.identity, clock: clock, seed: context.jitterSeed, forRemoval: forRemoval)
+      var observed = ObservedCluster(hypervisors: [:])
+      for name in context.hypervisors.names {
+        if reachableOnly, case .failure(let error)? = answers[name], error.needs(.startHypervisor),
+          observed.unreachable.count + 1 < answers.count
+        {
+          observed.unreachable[name] = error
+          continue
+        }
+        // One that does not answer may hold any node: without it nothing is planned.
+        observed.hypervisors[name] = try answers[name]?.get()
+      }
+      // In a data pool that hosts share, each sees the disks of the others' VMs.
+      let identity = blueprint.identity
+      let attached = Set(
+        identity.owned(among: observed.domains).flatMap(identity.disks).map(\.id.name))
+      for name in context.hypervisors.names {
+        observed.hypervisors[name]?.keptDisks.removeAll {
+          $0.id.pool != identity.poolName && attached.contains($0.id.name) && $0.supersededOn == nil
+        }
+      }
+      let now = clock.wallMilliseconds / 1000
+      let recent = (now - LimitSpec.powerOff.wholeSeconds)...now
+      let stopping = observed.domains.filter {
+        $0.state == .running && $0.shutdownRequested.map(recent.contains) == true
+      }
+      guard awaitingShutdowns, !blueprint.identity.owned(among: stopping).isEmpty else {
+        return observed
+      }
+      do { try await clock.sleep(for: .seconds(2)) } catch { throw .stopped }
+    }
+  }
+
+  /// The guard for stopping these masters, and the order in which all should go down.
+  ///
+  /// Without any, `checksPaths` still reads which ports are blocked between masters.
+  func readMasters(
+    stopping: [NodeName], checksPaths: Bool = false
+  ) async -> (quorum: QuorumGuard, order: [NodeName]) {
+    let spec = blueprint.wanted.spec
+    let masters = spec.nodes(.master)
+    let round = await connections.readQuorum(masters)
+    let reader = HealthReader(gating: spec, context: context, connections: connections)
+    let replicas =
+      checksPaths || !stopping.isEmpty
+      ? await reader.replicas(after: round, removing: stopping) : [:]
+    let quorum = QuorumGuard(
+      masters, QuorumGuard.standings(masters, wiping: stopping, round),
+      replicas: stopping.isEmpty ? replicas.mapValues(\.pathsOnly) : replicas)
+    var leader: String?
+    if let serving = quorum.masters.first(where: \.standing.isServing).flatMap({
+      spec.node($0.name)
+    }) {
+      leader = try? await MesosClient(spec, connections: connections).agents(via: serving).source
+    }
+    return (quorum, quorum.order(mesosLeader: masters.first { "\($0.address)" == leader }?.name))
+  }
+
+  private func ask(_ node: NodeSpec) async -> ObservedCluster.Node {
+    do throws(ForgeError) {
+      let result = try await connections.run(
+        .facts(blueprint.factsRequest(node)), on: node,
+        timeout: max(Self.factsTimeout, blueprint.wanted.spec.limits.answer))
+      let report = try result.reading(on: node.name, FactsReport.init(_:on:))
+      return .facts(report)
+    } catch {
+      return .unreachable(error)
+    }
+  }
+}

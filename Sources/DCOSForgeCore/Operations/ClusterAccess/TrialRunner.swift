@@ -1,0 +1,237 @@
+package import ForgeEngine
+package import ForgeModel
+package import ForgeNodeProtocol
+import ForgePlanning
+import ForgePorts
+import ForgeSupport
+
+/// Runs a Marathon app on each of some agents, and deletes it again.
+package struct TrialRunner: Sendable {
+  private let spec: ClusterSpec
+  private let context: ForgeContext
+  private let connections: NodeConnections
+  private let mesos: MesosClient
+  private let origin: TrialRequest.Origin
+  /// Selects the master, which changes only if it fails: its watchdog needs every round.
+  private var round = 0
+  /// Why no further agent can be tested.
+  private var obstacle: String?
+  private var hasUncheckedVolumes = false
+  /// Whether Marathon has confirmed every deletion.
+  package private(set) var isClean = true
+
+  /// Another framework can hold an offer for two minutes.
+  private static let launchTimeout = Duration.seconds(180)
+  private static let leaderTimeout = Duration.seconds(60)
+  private static let deleteTimeout = Duration.seconds(20)
+  private static let interval = PollInterval.backoff(from: .milliseconds(250), upTo: .seconds(2))
+  private static let expired = ForgeError(.timeout, "the trial task timed out", next: [.retry()])
+
+  package init(
+    _ spec: ClusterSpec, for origin: TrialRequest.Origin, context: ForgeContext,
+    connections: NodeConnections
+  ) {
+    self.spec = spec
+    self.origin = origin
+    self.context = context
+    self.connections = connections
+    mesos = MesosClient(spec, connections: connections)
+  }
+
+  /// Throws only if the operator stops the run.
+  package mutating func run(on agents: [NodeSpec]) async throws(ForgeError) -> [TrialResult] {
+    let restore = await pendingRestore()
+    obstacle = restore.reason
+    var list = AgentsReport(agents: nil, source: "no master responded")
+    if obstacle == nil { await read(&list, awaiting: agents) }
+    hasUncheckedVolumes = list.readable.contains { !$0.volumes.isEmpty }
+    if hasUncheckedVolumes, let master = restore.unreachable {
+      obstacle =
+        "agents have persistent volumes, and \(master) cannot say whether a restore is pending"
+    }
+    var results: [TrialResult] = []
+    for start in stride(from: 0, to: agents.count, by: LimitSpec.trialBatch) {
+      let batch = Array(agents[start...].prefix(LimitSpec.trialBatch))
+      if let obstacle {
+        results += batch.map { TrialResult($0.name, .notTested, obstacle) }
+      } else if !context.stop.isRaised {
+        let tested = await test(batch, list)
+        results += tested
+      }
+      if context.stop.isRaised || Task.isCancelled { throw .stopped }
+    }
+    return results
+  }
+
+  private func pendingRestore() async -> (reason: String?, unreachable: NodeName?) {
+    let masters = spec.nodes(.master)
+    let connections = self.connections
+    let reports = await connections.onEach(masters) {
+      (master: NodeSpec) async throws(ForgeError) -> TrialReport in
+      let task = NodeTask.trial(TrialRequest(.check, run: "", at: master.address))
+      let result = try await connections.run(task, on: master, timeout: connections.queryTimeout)
+      return try TrialReport(result, on: master.name)
+    }
+    for master in masters {
+      if case .success(let report)? = reports[master.name], report.isRefused {
+        return (report.reason, nil)
+      }
+    }
+    return (nil, masters.first { (try? reports[$0.name]?.get()) == nil }?.name)
+  }
+
+  private mutating func read(_ list: inout AgentsReport, awaiting agents: [NodeSpec]) async {
+    let addresses = Set(agents.map(\.address.description))
+    await Self.poll(context, for: Self.leaderTimeout) {
+      if let read = try? await mesos.agents(via: mesos.master(inRound: round)) { list = read }
+      if list.agents == nil { round += 1 }
+      return list.agents != nil && addresses.isDisjoint(with: list.awaited)
+    }
+    if list.agents == nil { obstacle = "cannot list the agents: \(list.source)".printable }
+  }
+
+  private mutating func test(_ agents: [NodeSpec], _ list: AgentsReport) async -> [TrialResult] {
+    let run = "\(origin.rawValue)-\(context.clock.wallMilliseconds)"
+    var trials = agents.enumerated().map {
+      AgentTrial($0.element, id: "\(TrialRequest.prefix)\(run)-\($0.offset)", list)
+    }
+    let ids = trials.filter { !$0.isDecided }.map(\.id)
+    var listed = Set<String>()
+    var isRefused = false
+    await Self.poll(context, for: Self.launchTimeout) {
+      guard !ids.isEmpty else { return true }
+      var missing: [String: String] = [:]
+      for trial in trials where !trial.isDecided && !listed.contains(trial.id) {
+        missing[trial.id] = trial.hostname
+      }
+      let (report, reason) = await send(.launch(missing, hasVolumes: hasUncheckedVolumes), run)
+      guard let apps = report?.apps else {
+        obstacle = reason
+        isRefused = report?.isRefused == true
+        return isRefused
+      }
+      obstacle = nil
+      hasUncheckedVolumes = false
+      // Never twice: after a change of master, the first one's watchdog deletes them.
+      listed.formUnion(apps.map(\.id))
+      for index in trials.indices {
+        let id = trials[index].id
+        trials[index].observe(apps.first { $0.id == id }, at: context.clock.now)
+      }
+      return trials.allSatisfy { $0.isDecided }
+    }
+    let isDeleted = await delete(ids, run)
+    if !isDeleted, !(isRefused && listed.isEmpty) { isClean = false }
+    guard let reason = obstacle else { return trials.map(\.result) }
+    return trials.map { trial in
+      trial.isDecided || trial.result.outcome == .failed
+        ? trial.result : TrialResult(trial.result.node, .notTested, reason)
+    }
+  }
+
+  /// Also deletes what earlier runs have left; returns whether all of it is gone.
+  private mutating func delete(_ ids: [String], _ run: String) async -> Bool {
+    var remaining = ids
+    await Self.poll(context, for: Self.deleteTimeout) {
+      guard let report = await send(.delete(remaining), run).report else { return false }
+      guard let apps = report.apps else { return report.isRefused }
+      remaining = apps.filter { $0.run == run || hasEnded($0.run ?? "") }.map(\.id)
+      return remaining.isEmpty && !report.isDeploying
+    }
+    return remaining.isEmpty
+  }
+
+  private func hasEnded(_ run: String) -> Bool {
+    let words = run.split(separator: "-").map { String($0) }
+    // The cluster's lock admits one `up` at a time.
+    if origin == .up, words.first == origin.rawValue { return true }
+    let began = Int64(words.last ?? "") ?? 0
+    return began < context.clock.wallMilliseconds - LimitSpec.trialLimit.wholeMilliseconds
+  }
+
+  private mutating func send(
+    _ part: TrialRequest.Part, _ run: String
+  ) async -> (report: TrialReport?, reason: String) {
+    let master = mesos.master(inRound: round)
+    do throws(ForgeError) {
+      let result = try await connections.run(
+        .trial(TrialRequest(part, run: run, at: master.address)), on: master,
+        timeout: connections.queryTimeout + .seconds(45))
+      let report = try TrialReport(result, on: master.name)
+      if report.apps == nil, !report.isRefused { round += 1 }
+      return (report, report.reason)
+    } catch {
+      round += 1
+      return (nil, "\(master.name): \(error.summaryWithCause)".printable)
+    }
+  }
+
+  /// Checks at least once, so that an interrupted run still deletes its apps.
+  private static func poll(
+    _ context: ForgeContext, for timeout: Duration, until isDone: () async -> Bool
+  ) async {
+    let deadline = context.clock.now.advanced(by: timeout)
+    _ = try? await context.poll(
+      until: deadline, every: interval, onChange: { _, _ in },
+      { () async throws(ForgeError) -> PollResult<Bool> in
+        if await isDone() { return .done(true) }
+        return .pending("", Self.expired)
+      })
+  }
+}
+
+/// The app of one agent.
+private struct AgentTrial {
+  let id: String
+  let hostname: String
+  /// What counts if time runs out now.
+  private(set) var result: TrialResult
+  private(set) var isDecided: Bool
+  private var task: TrialReport.Status?
+  private var unchangedSince = Moment(sinceStart: .zero)
+
+  /// An executor reports `TASK_RUNNING` right after its fork.
+  private static let settling = Duration.seconds(2)
+  /// A task that was launched later than this before the timeout has not had its chance.
+  private static let staging = Duration.seconds(55)
+  private static let unoffered = "Marathon got no suitable offer"
+
+  init(_ node: NodeSpec, id: String, _ list: AgentsReport) {
+    let listed = list.agents(at: node.address)
+    let agent = listed.first(where: \.isActive) ?? listed.first
+    var reason: String?
+    if agent?.isFull == true { reason = "the agent is full" }
+    if agent?.isActive != true { reason = "the agent is not active in Mesos" }
+    if agent?.isDeactivated == true { reason = "the agent is drained or deactivated" }
+    self.id = id
+    hostname = agent?.customHostname ?? node.address.description
+    result = TrialResult(node.name, .notTested, reason ?? Self.unoffered)
+    isDecided = reason != nil
+  }
+
+  mutating func observe(_ app: TrialReport.App?, at now: Moment) {
+    guard !isDecided else { return }
+    let current = app?.tasks?.first
+    if current != task {
+      task = current
+      unchangedSince = now
+    }
+    let node = result.node
+    let age = now.since(unchangedSince)
+    if current?.state == "TASK_RUNNING", age >= Self.settling {
+      result = TrialResult(node, .passed)
+      isDecided = true
+    } else if let failure = app?.lastTaskFailure,
+      failure.state == "TASK_FAILED" || failure.state == "TASK_ERROR"
+    {
+      result = TrialResult(node, .failed, failure.text)
+      isDecided = true
+    } else if let current, age >= Self.staging {
+      result = TrialResult(node, .failed, "the task is stuck in \(current.text)")
+    } else {
+      let reason = current == nil ? Self.unoffered : "the task was launched too late"
+      // A failover can lose a task through no fault of its agent; Marathon then launches another.
+      result = TrialResult(node, .notTested, app?.lastTaskFailure?.text ?? reason)
+    }
+  }
+}

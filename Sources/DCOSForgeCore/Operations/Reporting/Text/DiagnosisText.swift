@@ -1,0 +1,142 @@
+package import DCOSForgeCore
+import ForgeDCOS
+import ForgeEvents
+package import ForgeHealth
+package import ForgeModel
+package import ForgeNodeProtocol
+import ForgeSupport
+
+/// A diagnosis in words: the walk through the checks in order, then the cause with its proof and
+/// what to do.
+package struct DiagnosisText: Sendable {
+  private let spec: ClusterSpec
+  private let diagnosis: Diagnosis
+  private let trial: [TrialResult]
+
+  package init(_ spec: ClusterSpec, _ diagnosis: Diagnosis, trial: [TrialResult] = []) {
+    self.trial = trial
+    self.spec = spec
+    self.diagnosis = diagnosis
+  }
+
+  package var lines: [String] {
+    let health = diagnosis.health
+    let status = StatusText(spec, health)
+    if let lines = status.obstacleLines { return lines }
+    let groups: [(String, [NodeHealth])] = [
+      ("masters", health.nodes.filter { $0.role == .master }),
+      ("agents", health.nodes.filter(\.role.isAgent)),
+      ("bootstrap", health.nodes.filter { $0.role == .bootstrap }),
+    ]
+    var lines: [String] = groups.filter { !$0.1.isEmpty }.flatMap { walk($0.0, $0.1) }
+    lines += trialLines + explanation
+    lines += status.drift + status.closingLines
+    let failed = trial.filter { $0.outcome == .failed }.map(\.node)
+    if !failed.isEmpty {
+      lines[lines.count - 1] =
+        "\(spec.name) is degraded: the trial task failed on \(failed.nodeSet)"
+    }
+    return lines
+  }
+
+  private var trialLines: [String] {
+    guard !trial.isEmpty else { return [] }
+    var lines = ["TRIAL TASK"]
+    for outcome in TrialResult.Outcome.allCases {
+      let word = outcome == .notTested ? "not tested" : outcome.rawValue
+      let reasons = trial.filter { $0.outcome == outcome }.map { (node: $0.node, text: $0.reason) }
+      for (nodes, text) in spec.folded(reasons) {
+        lines.append("  \(word): \(nodes.nodeSet)" + (text.isEmpty ? "" : ": \(text)"))
+      }
+    }
+    if let failed = trial.first(where: { $0.outcome == .failed }) {
+      lines.append("  next: \(failed.next.text.advised)")
+    }
+    return lines + [""]
+  }
+
+  /// One line for each check: how many are well, and what the others show.
+  private func walk(_ title: String, _ nodes: [NodeHealth]) -> [String] {
+    var table = Table(header: [title.uppercased(), "", ""])
+    for component in HealthComponent.allCases {
+      let parts = nodes.compactMap { node in node[component].map { (node.node, $0) } }
+      guard !parts.isEmpty else { continue }
+      let bad = parts.filter { $0.1.state != .ok }
+      let waiting = bad.filter { $0.1.waitsOn != nil }
+      let own = bad.filter { $0.1.waitsOn == nil }
+      let state = own.map(\.1.state).max() ?? (waiting.isEmpty ? .ok : nil)
+      let seen = spec.folded(own.map { ($0.0, $0.1.words) })
+      var words = seen.prefix(3).map { "\($0.nodes.nodeSet): \($0.text)" }
+      if seen.count > 3 {
+        words.append("and \(seen.dropFirst(3).flatMap(\.nodes).count) more")
+      }
+      let causes = waiting.compactMap { node, part in part.waitsOn.map { (node: node, on: $0) } }
+      let shared = Set(causes.filter { $0.on.node != $0.node }.map(\.on))
+      words += causes.gathered { shared.contains($0.on) ? "\($0.on)" : $0.on.component.rawValue }
+        .map { same in
+          let cause = same[0].on
+          let isOne = same.allSatisfy { $0.on == cause }
+          return "\(same.map(\.node).nodeSet): blocked by "
+            + (isOne ? "\(cause)" : "\(cause.component.rawValue) on each")
+        }.sorted()
+      table.add([
+        "  \(component.rawValue)", state?.rawValue ?? "waiting",
+        words.isEmpty ? "\(parts.count) of \(parts.count)" : words.joined(separator: "\n"),
+      ])
+    }
+    return table.lines + [""]
+  }
+
+  private var explanation: [String] {
+    guard let cause = diagnosis.health.firstCause else {
+      return diagnosis.next.isEmpty
+        ? [] : diagnosis.next.text.advised.alternatives(after: "next: ") + [""]
+    }
+    var lines = ["cause: \(cause): \(diagnosis.health[cause]?.evidence ?? "")"]
+    if let fault = diagnosis.fault {
+      lines += [
+        "known fault \(fault.id): \(fault.title)", "  why: \(fault.cause)",
+      ]
+      lines += fault.fix.alternatives(after: "  fix: ")
+    }
+    lines += ["  next: \(next(cause))"]
+    if !diagnosis.journal.isEmpty {
+      lines.append("journal of \(cause.node):")
+      let text = LogText(
+        nodes: [], units: diagnosis.journal.map(\.unit), style: TextStyle(isColoured: false))
+      lines += diagnosis.journal.flatMap(text.lines).map { " " + $0.content }
+    }
+    if let error = diagnosis.journalError { lines.append("journal unavailable: \(error)") }
+    if !diagnosis.console.isEmpty {
+      lines.append("console of \(cause.node):")
+      lines += diagnosis.console.map { "  " + ReportText.plain($0) }
+    }
+    return lines + [""]
+  }
+
+  /// The command that mends the cause, or else one that helps with a manual fix.
+  func next(_ cause: HealthCause) -> String {
+    if let remedy = diagnosis.next.first, !remedy.command.isEmpty { return remedy.command.advised }
+    let command = diagnosis.fault?.command ?? ""
+    return command.isEmpty
+      ? (LogSource.names.contains(cause.component.rawValue)
+        ? "dcosforge logs \(cause.node) --component \(cause.component.rawValue)"
+        : "dcosforge doctor").advised
+      : command
+  }
+}
+
+/// What is known of a fault, for `explain`.
+package struct KnownFaultText: Sendable {
+  private let fault: KnownFault
+
+  package init(_ fault: KnownFault) { self.fault = fault }
+
+  package var lines: [String] {
+    var lines = ["\(fault.id): \(fault.title)", "", "symptoms:"]
+    lines += fault.recognition.map { "  " + $0 }
+    lines += ["why: \(fault.cause)"] + fault.fix.alternatives(after: "fix: ")
+    if !fault.command.isEmpty { lines.append("command: \(fault.command.advised)") }
+    return lines + ["source: \(fault.source)"]
+  }
+}

@@ -1,0 +1,271 @@
+package import ForgeEvents
+package import ForgeModel
+package import ForgePlanning
+package import ForgeSupport
+
+/// What a terminal shows during a run: a row for each node, a column for each stage, and below them
+/// the last words of what works; redrawn in place.
+///
+/// A value fed with events; ``lines(width:height:elapsed:style:)`` is a pure function of it.
+package struct LiveBoard: Sendable {
+  /// How far a stage is on a node.
+  private enum Symbol: String {
+    case nothing = " "
+    case waits = "·"
+    case works = "●"
+    case done = "✓"
+    case skipped = "–"
+    case failed = "✗"
+  }
+
+  private struct Row {
+    var label: String
+    var role: NodeRole?
+    /// How many nodes share the row.
+    var count = 1
+    var running: [StepID: (started: Duration, limit: Duration)] = [:]
+    var failed: (id: StepID, summary: String)?
+    /// The steps that have not ended.
+    var left: [Stage: Int]
+    /// The stages of which a step was not begun because of another, or cut short.
+    var skipped: Set<Stage> = []
+
+    /// The place in a queue for too little room.
+    var urgency: Int {
+      if failed != nil { return 0 }
+      if !running.isEmpty { return 1 }
+      return left.values.contains { $0 > 0 } ? 2 : 3
+    }
+
+    /// The step that has worked longest.
+    var oldest: (id: StepID, started: Duration, limit: Duration)? {
+      running.min { one, other in
+        (one.value.started, one.key.description) < (other.value.started, other.key.description)
+      }.map { ($0.key, $0.value.started, $0.value.limit) }
+    }
+
+    func symbol(_ stage: Stage) -> Symbol {
+      if failed?.id.kind.stage == stage { return .failed }
+      if running.keys.contains(where: { $0.kind.stage == stage }) { return .works }
+      guard let left = left[stage] else { return .nothing }
+      return left > 0 ? .waits : skipped.contains(stage) ? .skipped : .done
+    }
+  }
+
+  private var title = ""
+  private var rows: [NodeName?: Row] = [:]
+  private let order: [NodeName?]
+  private let stages: [Stage]
+  /// The place of each step in the plan, where the one with the longest path after it is first.
+  private let places: [StepID: Int]
+  private var total = 0
+  private var ended = 0
+  private var isStopping = false
+  /// What the running steps said last, the newest at the end.
+  private var words: [(id: StepID, text: String)] = []
+  /// How long the run probably takes; nil when nobody said.
+  private let expected: Duration?
+
+  /// A lower terminal has no room for the names of the stages.
+  private static let headerHeight = 6
+  /// The most lines of words.
+  private static let wordLimit = 8
+  /// The lines that words keep for themselves where there are that many four times.
+  private static let wordRoom = 4
+
+  package init(_ spec: ClusterSpec, plan: Plan, expected: Duration? = nil) {
+    self.expected = expected
+    let nodes = spec.nodes.filter { !plan.unasked.contains($0.name) }
+    order = nodes.map { Optional($0.name) } + [nil]
+    total = plan.steps.count
+    places = Dictionary(zip(plan.steps.map(\.id), 0...)) { first, _ in first }
+    let left = Dictionary(grouping: plan.steps, by: \.id.node).mapValues { steps in
+      Dictionary(grouping: steps, by: \.id.kind.stage).mapValues(\.count)
+    }
+    stages = Stage.allCases.filter { stage in left.values.contains { $0[stage] != nil } }
+    for node in nodes {
+      rows[node.name] = Row(
+        label: node.name.description, role: node.role, left: left[node.name] ?? [:])
+    }
+    rows[nil] = Row(label: "cluster", left: left[nil] ?? [:])
+  }
+
+  /// Takes an event in.
+  package mutating func apply(_ event: Event) {
+    switch event.kind {
+    case .runStarted(let command, let cluster, _): title = "\(cluster)  \(command)"
+    case .stepStarted(let id, let limit, let attempt, _):
+      let started = rows[id.node]?.running[id]?.started ?? event.elapsed
+      rows[id.node]?.running[id] = (started, limit)
+      if attempt > 1 { say(id, "attempt \(attempt)") }
+    case .stepProgress(let id, let detail, _): say(id, detail)
+    case .stepRetrying(let id, let error, let delay):
+      say(id, "retrying in \(delay.brief): \(error.summary)")
+    case .stepFinished(let id, let outcome):
+      ended += 1
+      words.removeAll { $0.id == id }
+      rows[id.node]?.running[id] = nil
+      rows[id.node]?.left[id.kind.stage, default: 1] -= 1
+      switch outcome {
+      case .failed(let error): rows[id.node]?.failed = (id, error.summary)
+      case .skipped, .stopped: rows[id.node]?.skipped.insert(id.kind.stage)
+      case .changed, .unchanged: break
+      }
+    case .interrupted: isStopping = true
+    case .gateOpened, .runFinished: break
+    }
+  }
+
+  private mutating func say(_ id: StepID, _ text: String) {
+    words.removeAll { $0.id == id }
+    words.append((id, text))
+  }
+
+  // MARK: drawing
+
+  /// The board's lines at a moment, none wider and all together no higher than the terminal: a
+  /// line that has scrolled away cannot be redrawn.
+  ///
+  /// Where there is not enough room, nodes that are equally far share a row; then those that failed
+  /// come first, and those with a running step.
+  package func lines(
+    width columns: Int, height: Int, elapsed: Duration, style: TextStyle
+  ) -> [TerminalText] {
+    let head =
+      "\(title)  \(elapsed.brief)  \(ended) of \(total.of("step"))\(timeLeft(at: elapsed))"
+      + (isStopping ? "  stopping" : "")
+    let kept = height < 4 * Self.wordRoom ? 0 : Self.wordRoom
+    let all = order.compactMap { rows[$0] }
+    let isLow = height < Self.headerHeight
+    let room = max(1, height - (isLow ? 1 : 2) - kept)
+    let candidates = all.count > room ? grouped(all) : all
+    let shown = Self.chosen(candidates, room: room)
+    let hidden = candidates.count - shown.count
+    let layout = Layout(shown, stages, columns: columns)
+    var lines = [style.bold(head.cut(to: columns))]
+    if !isLow, !layout.columns.isEmpty { lines.append(style.dim(layout.header.cut(to: columns))) }
+    lines += shown.map { line($0, layout, elapsed: elapsed, style: style) }
+    if hidden > 0 { lines.append(style.dim("  … and \(hidden) more".cut(to: columns))) }
+    return Array((lines + said(height - lines.count, columns, style)).prefix(height))
+  }
+
+  private func timeLeft(at elapsed: Duration) -> String {
+    guard let expected else { return "" }
+    let minutes = ((expected - elapsed).wholeSeconds + 59) / 60
+    return minutes > 0 ? "  about \(minutes) min left" : "  longer than expected"
+  }
+
+  /// What the critical path waits on, and the last words of what works.
+  private func said(_ room: Int, _ columns: Int, _ style: TextStyle) -> [TerminalText] {
+    let shown = words.suffix(max(0, min(Self.wordLimit, room - 1)))
+    let running = rows.values.flatMap(\.running.keys)
+    guard let first = running.min(by: { places[$0] ?? .max < places[$1] ?? .max }) else {
+      return []
+    }
+    return [TerminalText("critical path: \(first)".cut(to: columns))]
+      + shown.map { id, text in
+        style.dim("  \(id): \(text)".printable.cut(to: columns))
+      }
+  }
+
+  /// One row for all nodes of a role that are equally far, at the place of the first.
+  private func grouped(_ rows: [Row]) -> [Row] {
+    var places: [String: Int] = [:]
+    var groups: [Row] = []
+    for row in rows {
+      var key = row.label
+      if let role = row.role, row.failed == nil {
+        let words = [role.rawValue, row.oldest?.id.kind.rawValue ?? ""]
+        key = (words + stages.map { row.symbol($0).rawValue }).joined(separator: "|")
+      }
+      if let place = places[key], let role = row.role {
+        groups[place].count += 1
+        groups[place].label = groups[place].count.of(role.rawValue)
+        groups[place].running.merge(row.running) { first, _ in first }
+      } else {
+        places[key] = groups.count
+        groups.append(row)
+      }
+    }
+    return groups
+  }
+
+  /// The rows that fit, in their order; one line is left for the number of the others.
+  private static func chosen(_ rows: [Row], room: Int) -> [Row] {
+    guard rows.count > room else { return rows }
+    let places = rows.indices.sorted { one, other in
+      (rows[one].urgency, one) < (rows[other].urgency, other)
+    }
+    return places.prefix(max(1, room - 1)).sorted().map { rows[$0] }
+  }
+
+  /// The columns of a board: as many and as wide as the terminal has room for.
+  private struct Layout {
+    let label: Int
+    let columns: [(stage: Stage, name: String)]
+    let words: Int
+
+    init(_ rows: [Row], _ stages: [Stage], columns: Int) {
+      let label = min(rows.map(\.label.count).max() ?? 0, columns / 3)
+      self.label = label
+      // What works needs some room, too.
+      let forms = [Int.max, 4].map { letters in
+        stages.map { (stage: $0, name: String($0.rawValue.prefix(letters))) }
+      }
+      func width(_ form: [(stage: Stage, name: String)]) -> Int {
+        form.reduce(label + 4) { $0 + $1.name.count + 1 }
+      }
+      self.columns = forms.first { width($0) + 20 <= columns } ?? []
+      words = max(0, columns - width(self.columns))
+    }
+
+    var header: String {
+      String(repeating: " ", count: label + 4) + columns.map(\.name).joined(separator: " ")
+    }
+  }
+
+  private func line(
+    _ row: Row, _ layout: Layout, elapsed: Duration, style: TextStyle
+  ) -> TerminalText {
+    var line = TerminalText("  " + row.label.cut(to: layout.label).padded(to: layout.label) + "  ")
+    for (stage, name) in layout.columns {
+      let symbol = row.symbol(stage)
+      let text =
+        switch symbol {
+        case .done: style.green(symbol.rawValue)
+        case .failed: style.red(symbol.rawValue)
+        case .works: style.bold(symbol.rawValue)
+        case .nothing, .waits, .skipped: style.dim(symbol.rawValue)
+        }
+      line = line + text + TerminalText(String(repeating: " ", count: name.count))
+    }
+    if let (id, summary) = row.failed {
+      return line + style.red("\(id.kind.rawValue): \(summary)".printable.cut(to: layout.words))
+    }
+    guard let (id, started, limit) = row.oldest else { return line }
+    let more = row.count == 1 && row.running.count > 1 ? " +\(row.running.count - 1)" : ""
+    let text = "\(id.kind.rawValue) \((elapsed - started).brief)/\(limit.brief)\(more)"
+    return line + TerminalText(text.cut(to: layout.words))
+  }
+}
+
+/// Colours, or none.
+package struct TextStyle: Sendable {
+  private let isColoured: Bool
+
+  package init(isColoured: Bool) { self.isColoured = isColoured }
+
+  func bold(_ text: String) -> TerminalText { paint(text, "1") }
+  func dim(_ text: String) -> TerminalText { paint(text, "2") }
+  func red(_ text: String) -> TerminalText { paint(text, "31") }
+  func green(_ text: String) -> TerminalText { paint(text, "32") }
+  /// One of six colours, the same for the same number.
+  func tinted(_ text: String, _ number: Int) -> TerminalText {
+    paint(text, ["36", "32", "33", "35", "34", "96"][number % 6])
+  }
+
+  /// The text in a style, as ``TerminalText/init(_:style:)`` takes it.
+  package func paint(_ text: String, _ style: String) -> TerminalText {
+    isColoured && !text.isEmpty ? TerminalText(text, style: style) : TerminalText(text)
+  }
+}

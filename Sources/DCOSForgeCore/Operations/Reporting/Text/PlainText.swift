@@ -1,0 +1,161 @@
+package import ForgeEvents
+import ForgeHealth
+package import ForgeModel
+import ForgePlanning
+import ForgeSupport
+
+/// Events as lines for logs and pipes: elapsed time, node, step, what happened.
+package struct PlainText: Sendable {
+  private let nodeWidth: Int
+
+  /// Makes a form whose node column fits the cluster's names.
+  package init(nodes: [NodeName]) {
+    nodeWidth = nodes.map(\.description.count).max().map { max($0, 7) } ?? 7
+  }
+
+  /// The lines of an event; none for those that only a live view needs.
+  ///
+  /// With `sameAs`, its error is not told again: the lines of that node have it.
+  package func lines(_ event: Event, sameAs: NodeName? = nil) -> [String] {
+    let head =
+      "[" + String(repeating: " ", count: max(0, 6 - event.elapsed.brief.count))
+      + event.elapsed.brief + "] "
+    switch event.kind {
+    case .runStarted(let command, let cluster, let steps):
+      return [head + "\(command) \(cluster): \(steps.of("step"))"]
+    case .stepStarted(let id, let limit, let attempt, _):
+      let again = attempt > 1 ? ", attempt \(attempt)" : ""
+      return [head + label(id) + "started (timeout \(limit.brief)\(again))"]
+    case .stepProgress(let id, let detail, _):
+      return [head + label(id) + "… " + detail]
+    case .stepRetrying(let id, let error, let delay):
+      let reason = sameAs.map { $0 == id.node ? "same as before" : "same as on \($0)" }
+      return [head + label(id) + "retrying in \(delay.brief): \(reason ?? error.description)"]
+    case .stepFinished(let id, let outcome):
+      if let sameAs { return [head + label(id) + "FAILED: same as on \(sameAs)"] }
+      return outcomeLines(outcome, of: id).enumerated().map { index, line in
+        head + label(id) + (index == 0 ? "" : "    ") + line
+      }
+    case .gateOpened(let id, let evidence):
+      return evidence.map { head + label(id) + "evidence: " + $0 }
+    case .interrupted(let again):
+      return [
+        head
+          + (again
+            ? "stopping immediately"
+            : "stopping after the running steps; press Ctrl-C again to stop immediately")
+      ]
+    case .runFinished(let status, let elapsed):
+      return [head + "finished with exit code \(status.rawValue) after \(elapsed.brief)"]
+    }
+  }
+
+  private func label(_ id: StepID) -> String {
+    let node = id.node?.description ?? id.hypervisor ?? "cluster"
+    return node.padded(to: nodeWidth) + "  " + id.kind.rawValue.padded(to: 15) + " "
+  }
+
+  private func outcomeLines(_ outcome: StepOutcome, of id: StepID) -> [String] {
+    switch outcome {
+    case .changed(let detail) where id.kind == .adopt: ["done: " + detail.advised]
+    case .changed(let detail): ["done: " + (detail.isEmpty ? "changed" : detail)]
+    case .unchanged(let detail): ["ok" + (detail.isEmpty ? "" : ": " + detail)]
+    case .failed(let error) where id.node == nil && !error.subject.isEmpty:
+      ["FAILED: \(error.subject): \(error.summary)"] + error.detailLines
+    case .failed(let error): ["FAILED: " + error.summary] + error.detailLines
+    case .skipped(let because, _): ["skipped because of " + because.description]
+    case .stopped: ["stopped"]
+    }
+  }
+}
+
+/// Chooses the events that are worth a line where nobody asked for all: of what a step says while
+/// it works, the last thing once a minute; and of an error that nodes share, the first.
+package struct PlainFilter: Sendable {
+  private static let pause = Duration.seconds(60)
+  private let spec: ClusterSpec
+  /// When each running step was last shown.
+  private var shown: [StepID: Duration] = [:]
+  /// The node whose lines told each error of this run.
+  private var told: [[String]: NodeName] = [:]
+  /// The failures that were not told again.
+  private var repeats: [(node: NodeName, first: StepID)] = []
+
+  package init(_ spec: ClusterSpec) { self.spec = spec }
+
+  /// Whether the event gets its line; takes every event, in order.
+  package mutating func shows(_ event: Event) -> Bool {
+    switch event.kind {
+    case .runStarted:
+      told = [:]
+      repeats = []
+    case .stepStarted(let id, _, _, _): shown[id] = event.elapsed
+    case .stepFinished(let id, _): shown[id] = nil
+    case .stepProgress(let id, _, _):
+      guard event.elapsed - (shown[id] ?? .zero) >= Self.pause else { return false }
+      shown[id] = event.elapsed
+    case .stepRetrying, .gateOpened, .interrupted, .runFinished: break
+    }
+    return true
+  }
+
+  /// The node on which the event's error was told already; takes every event, in order.
+  package mutating func firstToTell(_ event: Event) -> NodeName? {
+    switch event.kind {
+    case .stepRetrying(let id, let error, _): return firstToTell(error, in: id, as: "retry")
+    case .stepFinished(let id, .failed(let error)):
+      guard let node = id.node, let first = firstToTell(error, in: id, as: "failure") else {
+        return nil
+      }
+      repeats.append((node, StepID(id.kind, first)))
+      return first
+    default: return nil
+    }
+  }
+
+  private mutating func firstToTell(_ error: ForgeError, in id: StepID, as form: String)
+    -> NodeName?
+  {
+    guard let node = id.node else { return nil }
+    let key =
+      [form, id.kind.rawValue, spec.generalized(error.observed, of: node)]
+      + error.likeness(on: node, in: spec)
+    if let first = told[key] { return first }
+    told[key] = node
+    return nil
+  }
+
+  /// A line for each failure that more nodes had than the one on which it was told.
+  package var repeatLines: [String] {
+    repeats.gathered(by: \.first).map { same in
+      "\(same[0].first.kind.rawValue) \(same.map(\.node).nodeSet) FAILED: same as on "
+        + "\(same[0].first.node?.description ?? "")"
+    }
+  }
+}
+
+extension ForgeError {
+  /// What was seen, what to do, and the known fault, a line each.
+  package var detailLines: [String] {
+    observed.split(whereSeparator: \.isNewline).map(String.init) + adviceLines
+  }
+
+  /// What to do, and the known fault.
+  var adviceLines: [String] {
+    let (choices, rest) = next.isEmpty ? (note, "") : (next.text, note)
+    return choices.advised.alternatives(after: "→ ", note: rest.advised)
+      + (KnownFaults.of(self).map { ["known fault: dcosforge explain \($0.id)"] } ?? [])
+  }
+}
+
+extension String {
+  /// Advice with each alternative on a line of its own, aligned after the label.
+  ///
+  /// Further lines are for pasting, and stay as they are.
+  func alternatives(after label: String, note: String = "") -> [String] {
+    let choices = split(separator: "; or ").enumerated().map { ($0 == 0 ? "" : "or ") + $1 }
+    return (choices + (note.isEmpty ? [] : [note])).enumerated().map { index, line in
+      (index == 0 ? label : String(repeating: " ", count: label.count)) + line
+    }
+  }
+}

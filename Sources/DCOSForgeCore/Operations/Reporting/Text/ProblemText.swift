@@ -1,0 +1,47 @@
+import ForgeEvents
+package import ForgeModel
+package import ForgePlanning
+import ForgeSupport
+
+/// Problems as a table, and as JSON.
+package struct ProblemText: Sendable {
+  private let spec: ClusterSpec
+  private let problems: [Problem]?
+
+  /// Makes the text of what `repair` found; nil for a cluster that does not exist.
+  package init(_ spec: ClusterSpec, _ problems: [Problem]?) {
+    self.spec = spec
+    self.problems = problems
+  }
+
+  /// The table with the advice under it, or one line when there is nothing to repair.
+  package var lines: [String] {
+    guard let problems else {
+      return [
+        "\(spec.name): nothing to repair; the cluster does not exist (run `dcosforge up`)".advised
+      ]
+    }
+    guard !problems.isEmpty else {
+      return ["\(spec.name): nothing to repair; the cluster is healthy"]
+    }
+    var table = Table(header: ["NODE", "PROBLEM", "RESOLUTION", "DETAILS"])
+    var advice: [String] = []
+    let groups = problems.gathered { problem in
+      [problem.node == nil ? "-" : "", problem.kind.rawValue, problem.resolution.rawValue]
+        + [problem.seen, problem.advice].map { spec.generalized($0, of: problem.node) }
+    }
+    for same in groups {
+      let first = same[0]
+      let nodes = same.compactMap(\.node)
+      let isSame = same.allSatisfy { $0.seen == first.seen }
+      let seen = isSame ? first.seen : spec.generalized(first.seen, of: first.node)
+      table.add([
+        nodes.isEmpty ? "-" : nodes.nodeSet, first.kind.rawValue, first.resolution.rawValue,
+        seen.split(whereSeparator: \.isNewline).joined(separator: "; "),
+      ])
+      let others = same.filter { $0.advice != first.advice }.compactMap(\.node)
+      advice.append(first.advice + (others.isEmpty ? "" : "; likewise for \(others.nodeSet)"))
+    }
+    return table.lines + advice.flatMap { $0.advised.alternatives(after: "→ ") }
+  }
+}

@@ -1,0 +1,24 @@
+import ForgeModel
+import ForgeNodeProtocol
+import ForgePlanning
+
+/// Runs the nginx container that serves the generated installation.
+struct ServeStep: Step {
+  let node: NodeSpec
+  /// The SHA-256 of the served `dcos_install.sh`, read over SSH; nodes run no other.
+  let installer: StepOutput<SHA256Sum>
+
+  func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
+    let serving = context.blueprint.serving(node)
+    if let archive = context.blueprint.wanted.nginxArchive, let path = serving.archive {
+      try await context.upload(archive, to: path, mode: 0o644, on: node)
+    }
+    let result = try await context.runWithProgress(
+      .serve(serving), on: node, timeout: context.limits.generate)
+    let report = try ServeReport(result, serving, on: node.name)
+    installer.set(report.installer)
+    try await context.machines.updateMetadata(of: [node]) { $0.pending.remove(.installation) }
+    let text = "serving \(context.spec.bootstrapURL)"
+    return report.reason.map { .changed("\(text) (before: \($0))") } ?? .unchanged(text)
+  }
+}

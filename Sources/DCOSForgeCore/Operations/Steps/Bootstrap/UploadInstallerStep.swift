@@ -1,0 +1,17 @@
+import ForgeModel
+import ForgeNodeProtocol
+import ForgePlanning
+
+/// Uploads `dcos_generate_config.sh`, which needs only SSH, while the node gets its prerequisites.
+struct UploadInstallerStep: Step {
+  let node: NodeSpec
+
+  func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
+    let request = context.blueprint.generation
+    let isSent = try await context.upload(
+      context.blueprint.wanted.installer, to: "\(request.directory)/\(request.fileName)",
+      mode: 0o755,
+      on: node)
+    return isSent ? .changed(request.fileName) : .unchanged("already uploaded")
+  }
+}

@@ -1,0 +1,151 @@
+import ForgeClusterAccess
+import ForgeEngine
+import ForgeModel
+import ForgeNodeProtocol
+import ForgePlanning
+import ForgePorts
+import ForgeSupport
+
+/// Drives an agent to a state in Mesos (drained, gone, active) with calls of the operator API.
+///
+/// Only the agent list of a leader that has recovered its registry decides anything.
+struct AgentTransition {
+  let agent: NodeName
+  let address: IPv4Address
+  /// The summary of its errors.
+  let failure: String
+  /// Further advice for its errors.
+  var alternative = ""
+
+  /// The next action, given how the leader lists the agent.
+  enum Action {
+    case finish
+    case send(OperatorCall)
+    case wait(Blocker)
+  }
+
+  /// What is awaited, and what the operator can do about it.
+  struct Blocker {
+    var status: String
+    var advice: String
+
+    static func noLeader(_ status: String) -> Blocker {
+      Blocker(status: status, advice: "repair the masters")
+    }
+
+    static func unregistered(_ name: NodeName) -> Blocker {
+      Blocker(
+        status: "the agent has not re-registered with the Mesos leader",
+        advice: "check `journalctl -u 'dcos-mesos-slave*'` on \(name)")
+    }
+
+    /// Mesos completes a drain only when the schedulers have acknowledged their tasks' termination.
+    static func draining(disconnected: [String]) -> Blocker {
+      let status = "the agent is DRAINING, which Mesos cannot cancel"
+      guard !disconnected.isEmpty else {
+        return Blocker(
+          status: "\(status); waiting for its tasks to stop and their schedulers to acknowledge",
+          advice: "check the schedulers (`dcosforge services`) or increase limits.join")
+      }
+      let names = disconnected.joined(separator: ", ")
+      return Blocker(
+        status: "\(status); disconnected schedulers cannot acknowledge stopped tasks: \(names)",
+        advice: "bring \(names) back (`dcosforge diagnose`)")
+    }
+  }
+
+  /// The frameworks are listed once, after a drain has taken this long: their list is O(nodes).
+  private static let slowDrain = Duration.seconds(20)
+
+  /// Polls the masters in turn for the leader's agent list and does what `decide` says.
+  ///
+  /// `list` returns a list that was requested since the given moment, or nil while there is none.
+  /// `decide` gets nil for an agent that the leader does not know; it is not called while the agent
+  /// is DRAINING or has yet to re-register.
+  func run(
+    _ context: StepContext, list: (NodeSpec, Moment) async throws(ForgeError) -> AgentsReport?,
+    decide: (AgentsReport.Agent?) async -> Action
+  ) async throws(ForgeError) {
+    let started = context.now
+    var round = 0
+    var lastCall = started
+    var disconnected: [String]?
+    var blocker = Blocker.noLeader("no Mesos master has responded")
+    var hasResponse = false
+    var isDeactivated = false
+    func timeout() -> ForgeError {
+      ForgeError(
+        .timeout, "\(failure) within \(context.limits.join.brief)", on: agent.description,
+        observed: blocker.status + (isDeactivated ? "; it is deactivated and gets no tasks" : ""),
+        next: [
+          .external(.fixNode, "\(blocker.advice), then run `dcosforge up`"),
+          .run("diagnose", to: "find the cause"),
+        ],
+        disposition: .final
+      ).addingAdvice(alternative)
+    }
+    func action(on list: AgentsReport, from master: NodeSpec) async -> Action {
+      let listed = list.agents(at: address).first
+      isDeactivated = listed?.isDeactivated ?? isDeactivated
+      if listed == nil, list.awaited.contains(address.description) {
+        return .wait(.unregistered(agent))
+      }
+      guard listed?.drain == .draining else { return await decide(listed) }
+      if disconnected == nil, context.now.since(started) >= Self.slowDrain {
+        let inactive = try? await context.mesos.services(via: master).services.filter {
+          !$0.isActive
+        }
+        disconnected = inactive?.prefix(5).map { ReportText.plain($0.name) }
+      }
+      return .wait(.draining(disconnected: disconnected ?? []))
+    }
+    try await context.wait(timeout: timeout()) { () -> PollResult<Void> in
+      let master = context.mesos.master(inRound: round)
+      round += 1
+      do throws(ForgeError) {
+        guard let list = try await list(master, lastCall) else {
+          return .pending(blocker.status, timeout())
+        }
+        guard list.agents != nil else {
+          // A master that knows why there is no leader is more informative than one that is down.
+          if list.isFromMaster || !hasResponse { blocker = .noLeader(list.source) }
+          hasResponse = hasResponse || list.isFromMaster
+          return .pending(blocker.status, timeout())
+        }
+        hasResponse = true
+        switch await action(on: list, from: master) {
+        case .finish: return .done(())
+        case .wait(let awaited): blocker = awaited
+        case .send(let call):
+          defer { lastCall = context.now }
+          try await context.gate.incur(losses(of: call)) { () async throws(ForgeError) in
+            _ = try await context.mesos.send(call, via: master)
+          }
+          if case .drain = call { isDeactivated = true }
+          blocker = Blocker(
+            status: "waiting for the Mesos leader \(list.source) to update the agent's state",
+            advice: "increase limits.join")
+        }
+      } catch {
+        guard error.category != .refused else { return .failed(rejected(error)) }
+        if !hasResponse || error.category == .step { blocker = .noLeader(error.description) }
+      }
+      return .pending(blocker.status, timeout())
+    }
+  }
+
+  private func losses(of call: OperatorCall) -> [Loss.Key] {
+    switch call {
+    case .reactivate, .update: []
+    case .drain: [Loss.Key(.interrupt, .tasks, of: agent)]
+    case .markGone: [Loss.Key(.markGone, .agent, of: agent)]
+    }
+  }
+
+  private func rejected(_ error: ForgeError) -> ForgeError {
+    ForgeError(
+      .refused, "\(failure): \(error.summary)", on: agent.description, observed: error.observed,
+      next: [.external(.fixNode, "fix the cause, then run `dcosforge up`")], disposition: .final
+    ).addingAdvice(alternative)
+  }
+}

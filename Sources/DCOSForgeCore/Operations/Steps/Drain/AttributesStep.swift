@@ -1,0 +1,91 @@
+import ForgeClusterAccess
+import ForgeDCOS
+import ForgeEngine
+import ForgeModel
+import ForgeNodeProtocol
+import ForgePlanning
+import ForgeSupport
+
+/// Gives an agent the attributes of the cluster file, and waits until it is back.
+///
+/// Its old ID is never marked gone: Marathon would destroy the persistent volumes.
+struct AttributesStep: Step {
+  let agent: NodeSpec
+
+  private static let advice = "no further agent was changed"
+
+  func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
+    let vm = agent.existing == nil ? try await context.machines.vm(of: agent).record : nil
+    guard let record = try await context.facts(of: agent).attributes else {
+      throw ForgeError.stalePlan("DC/OS is not installed", on: agent.name)
+    }
+    let update = AttributeUpdate(record, of: agent, vm: vm, in: context.spec)
+    let notes = update.isDue ? try await apply(update, context) : []
+    if vm != nil {
+      let part = context.blueprint.metadata(agent).parts[.attributes]
+      try await context.machines.updateMetadata(of: [agent]) { $0.parts[.attributes] = part }
+    }
+    try await send(.end, update.wanted.text, context)
+    return .changed(notes.isEmpty ? "recorded" : notes.joined(separator: "; "))
+  }
+
+  private func apply(
+    _ update: AttributeUpdate, _ context: StepContext
+  ) async throws(ForgeError) -> [String] {
+    let names = update.names.sorted().joined(separator: ";")
+    let resumes = update.record.pending != nil
+    if resumes { try await send(.begin, names, context) }
+    try await context.guardAgent(agent, before: "change its attributes")
+    var state: AgentStateReport?
+    do throws(ForgeError) {
+      state = try await registeredState(context)
+    } catch {
+      // Only what an earlier change broke is overwritten: any other agent may be marked gone.
+      guard error.category == .timeout, update.isPartlyApplied,
+        update.target(nil) != update.configured
+      else { throw error }
+      try await context.guardAgent(agent, before: "change its attributes")
+    }
+    if !resumes { try await send(.begin, names, context) }
+
+    let target = update.target(state)
+    let restart = update.restart(state)
+    if state != nil, context.spec.dcos.version.drainsAgents {
+      if restart == .replace {
+        // Otherwise Marathon takes its tasks for unreachable until its next reconciliation.
+        context.progress("draining")
+        try await AgentMaintenance(agent: agent).drain(context)
+      } else if resumes {
+        try await AgentMaintenance(agent: agent).reactivate(context)
+      }
+    }
+    if let restart { try await send(restart, target.text, zone: update.zone, context) }
+    let running = try await registeredState(context).attributes
+    guard running == target else {
+      throw ForgeError(
+        .step, "the Mesos agent has started with other attributes", on: agent.name.description,
+        observed: running.text.shortened(to: 300),
+        next: [.external(.fixNode, "remove what overrides MESOS_ATTRIBUTES in its unit")],
+        advice: Self.advice, disposition: .final)
+    }
+    _ = try await JoinStep(agent: agent).run(context.limited(to: context.limits.join))
+    guard let restart else { return [] }
+    return [update.changes(state).brief, restart == .replace ? "new agent ID" : "same agent ID"]
+  }
+
+  private func registeredState(_ context: StepContext) async throws(ForgeError) -> AgentStateReport
+  {
+    try await JoinStep(agent: agent)
+      .registeredState(context.limited(to: context.limits.join), advice: Self.advice)
+  }
+
+  private func send(
+    _ part: AttributeRequest.Part, _ text: String, zone: String? = nil, _ context: StepContext
+  ) async throws(ForgeError) {
+    var request = AttributeRequest(part, text, role: agent.role)
+    request.zone = zone ?? ""
+    let result = try await context.run(
+      .setAttributes(request), on: agent, timeout: context.limits.install)
+    _ = try MaintenanceReport(result, of: "changing the Mesos attributes", on: agent.name)
+  }
+}

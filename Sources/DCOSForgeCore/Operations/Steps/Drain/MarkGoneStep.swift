@@ -1,0 +1,56 @@
+import ForgeClusterAccess
+import ForgeEngine
+import ForgeModel
+import ForgeNodeProtocol
+import ForgePlanning
+
+/// Marks the agents gone whose disks this run erases, so that frameworks give up their volumes.
+struct MarkGoneStep: Step {
+  let node: NodeName
+  let agents: [FormerAgent]
+
+  func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
+    for agent in agents where agent.metadata.isCondemned { try await record(agent, context) }
+    var outcomes: [StepOutcome] = []
+    for agent in agents where agent.ownsAddress {
+      outcomes.append(try await markGone(agent.metadata, context))
+    }
+    let others = agents.filter { !$0.ownsAddress }.map(\.metadata)
+    if !others.isEmpty { outcomes.append(try await RecordedAgent.markGone(others, context)) }
+    guard outcomes.count != 1 else { return outcomes[0] }
+    let warnings = outcomes.flatMap(\.warnings)
+    let isChanged = outcomes.contains { if case .changed = $0 { true } else { false } }
+    return isChanged
+      ? .changed("marked gone", warnings: warnings)
+      : .unchanged("not marked gone", warnings: warnings)
+  }
+
+  /// Lets `wipe --undo` know that the agent cannot rejoin.
+  private func record(_ agent: FormerAgent, _ context: StepContext) async throws(ForgeError) {
+    var metadata = agent.metadata
+    metadata.pending.insert(.gone)
+    guard
+      try await context.machines.findVM(of: metadata.node)?.metadata.generation
+        == metadata.generation
+    else { return try await context.machines.storeMetadata(metadata, on: agent.hypervisor) }
+    let node = NodeSpec(name: metadata.node, role: metadata.role, address: metadata.address)
+    try await context.machines.updateMetadata(of: [node]) {
+      $0.pending.insert(.gone)
+      $0.pending.remove(.reactivation)
+    }
+  }
+
+  /// Waits until the leader no longer lists the agent.
+  private func markGone(
+    _ metadata: VMMetadata, _ context: StepContext
+  ) async throws(ForgeError) -> StepOutcome {
+    var wasListed = false
+    try await DrainStep(agent: node).drive(metadata.address, context) { listed in
+      guard let listed else { return .finish }
+      wasListed = true
+      return .send(.markGone(agent: listed.id))
+    }
+    if wasListed { return .changed("marked gone") }
+    return try await RecordedAgent(metadata: metadata).markGone(context)
+  }
+}

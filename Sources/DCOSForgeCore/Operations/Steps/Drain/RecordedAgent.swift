@@ -1,0 +1,103 @@
+import ForgeClusterAccess
+import ForgeDCOS
+import ForgeEngine
+import ForgeModel
+import ForgeNodeProtocol
+import ForgePlanning
+
+/// An agent that is known by the ID in its metadata, since Mesos may no longer list its address.
+///
+/// `MARK_AGENT_GONE` accepts an agent that is unreachable or already gone (Apache Mesos
+/// `src/master/http.cpp`, `_markAgentGone`).
+struct RecordedAgent {
+  let metadata: VMMetadata
+
+  /// How long Mesos may delay the erasure of kept disks, per agent.
+  private static let keptTimeout = Duration.seconds(30)
+  private static let staleTasks =
+    "before DC/OS 2.0, the tasks of a gone agent may stay unreachable until the leading master "
+    + "is restarted (MESOS-9545)"
+
+  /// Marks the ID gone; the outcome has a warning if that is impossible or unsafe.
+  func markGone(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
+    guard let id = metadata.agentID else {
+      return metadata.pending.contains(.installation)
+        ? .unchanged("not registered with Mesos") : .notMarkedGone(metadata.node)
+    }
+    var round = 0
+    return try await context.wait(timeout: timeout("")) { () -> PollResult<StepOutcome> in
+      let master = context.mesos.master(inRound: round)
+      round += 1
+      do throws(ForgeError) {
+        let list = try await context.mesos.agents(via: master, id: id)
+        guard let listed = list.agents else { return .pending(list.source, timeout(list.source)) }
+        let hosts = listed.map(\.hostname) + list.awaited
+        let isInUse =
+          listed.contains(where: \.isActive) || hosts.contains { $0 != "\(metadata.address)" }
+        if isInUse { return .done(.notMarkedGone(metadata.node, "a live agent has its ID \(id)")) }
+        let isKnown = try await context.gate.incur([Loss.Key(.markGone, .agent, of: metadata.node)])
+        {
+          () async throws(ForgeError) in
+          try await context.mesos.send(.markGone(agent: id), via: master)
+        }
+        guard isKnown else {
+          return .done(.notMarkedGone(metadata.node, "Mesos does not know \(id)"))
+        }
+        let isSilent = listed.isEmpty && !context.spec.dcos.version.endsUnreachableTasks
+        return .done(.changed("marked gone", warnings: isSilent ? [Self.staleTasks] : []))
+      } catch {
+        return error.category == .refused
+          ? .failed(error) : .pending(error.summary, timeout(error.description))
+      }
+    }
+  }
+
+  /// Marks the agents of kept disks gone; a failure is a warning, so that they can still be erased.
+  static func markGone(
+    _ vmMetadata: [VMMetadata], _ context: StepContext
+  ) async throws(ForgeError) -> StepOutcome {
+    var isChanged = false
+    var warnings: [String] = []
+    for (index, metadata) in vmMetadata.enumerated() {
+      do throws(ForgeError) {
+        let outcome = try await Self(metadata: metadata).markGone(context.limited(to: keptTimeout))
+        if case .changed = outcome { isChanged = true }
+        warnings += outcome.warnings
+      } catch {
+        guard error.category != .interrupted else { throw error }
+        for metadata in vmMetadata[index...] {
+          let reason = "Mesos is unavailable" + (metadata.agentID.map { " (agent ID \($0))" } ?? "")
+          warnings += StepOutcome.notMarkedGone(metadata.node, reason).warnings
+        }
+        break
+      }
+    }
+    return isChanged
+      ? .changed("marked gone", warnings: warnings)
+      : .unchanged("not marked gone", warnings: warnings)
+  }
+
+  private func timeout(_ observed: String) -> ForgeError {
+    ForgeError(
+      .timeout, "could not be marked gone", on: metadata.node.description, observed: observed,
+      next: [.run("diagnose", to: "repair the masters")],
+      advice: "then run `dcosforge up`; a wipe with --force skips this",
+      disposition: .final)
+  }
+}
+
+extension StepContext {
+  /// Records the IDs that the leader lists for these nodes; returns whether it lists them all.
+  @discardableResult
+  func recordAgentIDs(of nodes: [NodeSpec]) async throws(ForgeError) -> Bool {
+    let agents = nodes.filter { $0.role.isAgent && $0.existing == nil }
+    for master in spec.nodes(.master) where !agents.isEmpty {
+      guard let list = try? await mesos.agents(via: master), list.agents != nil else { continue }
+      try await machines.updateMetadata(of: agents) {
+        $0.agentID = list.id(at: $0.address) ?? $0.agentID
+      }
+      return agents.allSatisfy { list.id(at: $0.address) != nil }
+    }
+    return false
+  }
+}

@@ -1,0 +1,85 @@
+import ForgeClusterAccess
+import ForgeEngine
+import ForgeHealth
+import ForgeModel
+import ForgePlanning
+import ForgeSupport
+
+/// Waits until every component on every node of the run is healthy: the meaning of exit code 0.
+struct HealthStep: Step {
+  /// The agents outside `--node`, and nodes that stay off.
+  let excluded: Set<NodeName>
+  /// The agents whose trial follows.
+  var untested: Set<NodeName> = []
+
+  /// Short, so that the run ends soon after the last component is healthy.
+  private static let maxInterval = Duration.seconds(10)
+  /// How many failures of ignored checks the outcome lists.
+  private static let shownFindings = 5
+
+  func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
+    let nodes = context.spec.nodes.filter { !excluded.contains($0.name) }
+    let reader = context.healthReader(for: nodes)
+    var unrecorded = nodes.filter { $0.existing == nil }
+    var watch = context.faultWatch
+    var resized: Set<NodeName> = []
+    var healthy: [NodeName: NodeObservation] = [:]
+    // Here and not in `join`, so that one listing serves all agents; first, as health may not come.
+    var hasAgentIDs = (try? await context.recordAgentIDs(of: nodes)) ?? false
+    return try await context.wait(timeout: timeout(nil, context), maxInterval: Self.maxInterval) {
+      // An agent that becomes healthy later may do so with a new ID.
+      defer { hasAgentIDs = false }
+      // Every installation has succeeded by now, and one listing of the domains serves all nodes.
+      var failure: ForgeError?
+      do throws(ForgeError) {
+        try await context.machines.updateMetadata(of: unrecorded) { metadata in
+          metadata.pending.remove(.installation)
+          if untested.contains(metadata.node) { metadata.pending.insert(.trial) }
+          // Without a higher generation, a wipe was killed before it was committed.
+          if let node = context.spec.node(metadata.node),
+            metadata.generation >= context.blueprint.generation(node)
+          {
+            metadata.cancelReplacement()
+          }
+          metadata.isFromFile = metadata.isFromFile || context.blueprint.wanted.isFromFile
+          metadata.clusterID = context.spec.id ?? metadata.clusterID
+          if metadata.pending.contains(.rejoin) { resized.insert(metadata.node) }
+        }
+        unrecorded = []
+      } catch {
+        failure = error
+      }
+      let reused = healthy.keys
+      var health = await reader.read(reusing: &healthy)
+      if health.verdict == .healthy, !reused.isEmpty {
+        // A node may have become unhealthy since it was last queried.
+        for node in reused { healthy[node] = nil }
+        health = await reader.read(reusing: &healthy)
+      }
+      guard health.isHealthy else {
+        return await watch.pending(health.summary, timeout(health, context), failing: health.causes)
+      }
+      do throws(ForgeError) {
+        let back = nodes.filter { resized.contains($0.name) }
+        try await context.machines.updateMetadata(of: back) { $0.pending.remove(.rejoin) }
+        if !hasAgentIDs { try await context.recordAgentIDs(of: nodes) }
+      } catch {
+        failure = error
+      }
+      if let failure { return .pending(failure.summary, failure) }
+      if excluded.isEmpty { context.verdict.withLock { [health] in $0 = health } }
+      let lines = [health.summary] + health.ignoredFindings.prefix(Self.shownFindings)
+      return .done(.unchanged(lines.joined(separator: "; ")))
+    }
+  }
+
+  private func timeout(_ health: ClusterHealth?, _ context: StepContext) -> ForgeError {
+    ForgeError(
+      .timeout, "the cluster did not become healthy within \(context.limits.health.brief)",
+      on: health?.firstCause?.node.description ?? context.spec.name,
+      observed: health?.summary ?? "",
+      next: [.run("diagnose", to: "find the cause")],
+      advice: "`dcosforge status` shows every component" + (health?.ignoreAdvice() ?? ""),
+      disposition: .final, code: health?.faultCode)
+  }
+}

@@ -1,0 +1,82 @@
+import ForgeClusterAccess
+import ForgeDCOS
+import ForgeEngine
+import ForgeHealth
+import ForgeModel
+import ForgeNodeProtocol
+import ForgePlanning
+import ForgeSupport
+
+/// Waits until the Mesos leader lists the agent as active, with resources.
+struct JoinStep: Step {
+  let agent: NodeSpec
+
+  func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
+    var round = 0
+    var watch = context.faultWatch
+    return try await context.wait(timeout: timeout(context)) {
+      defer { round += 1 }
+      switch await status(via: context.mesos.master(inRound: round), context.mesos) {
+      case .joined(let evidence): return .done(.unchanged(evidence))
+      case .notYet(let status):
+        return await watch.pending(
+          status, timeout(context, observed: status),
+          failing: [HealthCause(node: agent.name, component: .mesosAgent)])
+      }
+    }
+  }
+
+  /// The agent's state, once the leader lists its ID as active or deactivated.
+  ///
+  /// An agent that was marked gone also serves its state, between its restarts.
+  func registeredState(
+    _ context: StepContext, advice: String = ""
+  ) async throws(ForgeError) -> AgentStateReport {
+    var round = 0
+    var status = ""
+    func failure() -> ForgeError { timeout(context, observed: status).addingAdvice(advice) }
+    return try await context.wait(timeout: failure()) { () -> PollResult<AgentStateReport> in
+      let master = context.mesos.master(inRound: round)
+      round += 1
+      status = "the Mesos agent has not registered yet"
+      do throws(ForgeError) {
+        let state = try await context.mesos.state(of: agent)
+        guard !state.id.isEmpty else { return .pending(status, failure()) }
+        let list = try await context.mesos.agents(via: master, id: state.id)
+        let isListed = list.readable.contains {
+          $0.id == state.id && ($0.isActive || $0.isDeactivated)
+        }
+        if isListed { return .done(state) }
+        if list.agents == nil { status = list.source }
+      } catch {
+        status = error.description
+      }
+      return .pending(status, failure())
+    }
+  }
+
+  func timeout(_ context: StepContext, observed: String = "") -> ForgeError {
+    ForgeError(
+      .timeout, "did not register with Mesos within \(context.limits.join.brief)",
+      on: agent.name.description, observed: observed,
+      next: [.run("diagnose", to: "find the cause")],
+      advice: "check `dcosforge logs \(agent.name) --component mesos-agent`", disposition: .final,
+      code: .agentNotRegistered)
+  }
+
+  private func status(via master: NodeSpec, _ mesos: MesosClient) async -> AgentsReport.Standing {
+    let id: String
+    do throws(ForgeError) {
+      id = try await mesos.state(of: agent).id
+    } catch {
+      return .notYet(
+        [error.summary, error.observed].filter { !$0.isEmpty }.joined(separator: ": "))
+    }
+    guard !id.isEmpty else { return .notYet("the Mesos agent has not registered yet") }
+    do throws(ForgeError) {
+      return try await mesos.agents(via: master, id: id).standing(of: agent.address)
+    } catch {
+      return .notYet("cannot query \(master.name): \(error.summary)")
+    }
+  }
+}

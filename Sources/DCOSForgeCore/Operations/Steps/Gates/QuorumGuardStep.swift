@@ -1,0 +1,57 @@
+import ForgeClusterAccess
+import ForgeEngine
+import ForgeHealth
+import ForgeModel
+import ForgePlanning
+import ForgePorts
+
+/// Verifies that the other masters keep the quorum, right before one loses its VM or its disks.
+///
+/// Waits for masters that are still starting.
+struct QuorumGuardStep: Step {
+  let master: NodeSpec
+
+  func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
+    let spec = context.spec
+    let masters = spec.nodes(.master)
+    let domains = try await context.forge.hypervisors.domains()
+    let leaving = [master.name] + context.blueprint.request.undoing
+    let going = masters.filter {
+      leaving.contains($0.name) || context.blueprint.transition($0, among: domains).makes
+    }.map(\.name)
+    let staying = masters.filter { !going.contains($0.name) }
+    let metadata = context.blueprint.identity.domain(of: master.name, among: domains)?.metadata
+    let unverified = QuorumGuard(masters, [:]).refusal(wiping: [master.name], of: spec)
+    return try await context.wait(timeout: unverified ?? .stopped) {
+      let round = await context.connections.readQuorum(masters, on: staying)
+      let standings = QuorumGuard.standings(masters, wiping: going, round)
+      let isEnsemble = await mayBeEnsemble(context)
+      var replicas =
+        isEnsemble ? await context.healthReader().replicas(after: round, removing: going) : [:]
+      // Mesos's log first forms with all masters, so a broken one would block its own wipe.
+      let hasLog = replicas.values.contains(where: \.isLogRecovered)
+      if !hasLog, metadata?.pending.contains(.uninstalled) == true { replicas = [:] }
+      replicas[master.name] = .wiped
+      let survivors = QuorumGuard(
+        masters, standings, isEnsemble: isEnsemble || QuorumGuard.mayBeServing(round),
+        replicas: replicas)
+      if let refusal = survivors.refusal(wiping: [master.name], of: spec) {
+        return .pending(refusal.observed, refusal)
+      }
+      return .done(.unchanged("\(staying.count) of \(masters.count) masters keep the quorum"))
+    }
+  }
+
+  /// Whether the masters may have formed an ensemble; true if a hypervisor is unreachable.
+  private func mayBeEnsemble(_ context: StepContext) async -> Bool {
+    let blueprint = context.blueprint
+    let hypervisors = context.forge.hypervisors
+    do throws(ForgeError) {
+      let domains = try await hypervisors.domains()
+      let volumes = try await hypervisors.volumes(inPool: blueprint.identity.poolUUID)
+      return blueprint.mayBeEnsemble(among: domains, volumes: volumes)
+    } catch {
+      return true
+    }
+  }
+}

@@ -1,0 +1,73 @@
+import ForgeClusterAccess
+import ForgeDCOS
+import ForgeEngine
+import ForgeEvents
+import ForgeHealth
+import ForgeModel
+import ForgePlanning
+import ForgePorts
+import ForgeSupport
+
+/// Verifies the ZooKeeper quorum: no agent is installed before this step has succeeded.
+struct QuorumStep: Step {
+  func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
+    let masters = context.spec.nodes(.master)
+    let (leader, evidence) = try await context.waitForQuorum(QuorumGate(masters: masters))
+    // Before any agent: from here on the quorum guard protects these masters.
+    try await context.machines.updateMetadata(of: masters) { $0.awaitsProof = false }
+    // A second pass: after a power cut, one installed master beside unproved ones would look like
+    // the survivor of a lost majority.
+    try await context.machines.updateMetadata(of: masters) {
+      $0.pending.subtract([.installation, .recovery])
+      if !$0.pending.contains(.disks) { $0.keptSerials = [] }
+    }
+    let rule = QuorumEvaluation.rule(for: context.spec.dcos.version)
+    context.forge.emit(.gateOpened(context.id, evidence: evidence + [rule]))
+    return .unchanged("leader \(leader), \(masters.count) of \(masters.count) serving")
+  }
+}
+
+extension StepContext {
+  /// Waits for one round in which all masters serve under one leader.
+  func waitForQuorum() async throws(ForgeError) {
+    let gate = QuorumGate(masters: spec.nodes(.master), needed: 1, stability: .zero)
+    _ = try await waitForQuorum(gate)
+  }
+
+  fileprivate func waitForQuorum(
+    _ gate: QuorumGate
+  ) async throws(ForgeError) -> (leader: NodeName, evidence: [String]) {
+    var gate = gate
+    var watch = faultWatch
+    let masters = spec.nodes(.master)
+    return try await wait(timeout: quorumTimeout([]), maxInterval: .seconds(2)) {
+      let began = now.sinceStart
+      let round = await connections.readQuorum(masters)
+      switch gate.feed(round, readDuring: began...now.sinceStart) {
+      case .open(let leader, let evidence):
+        return .done((leader, evidence))
+      case .awaiting(let good, let reasons):
+        let status =
+          reasons.isEmpty
+          ? "\(min(good, gate.needed)) of \(gate.needed) consecutive checks passed"
+            + (good < gate.needed ? "" : "; waiting for the leader to prove stable")
+          : reasons.map(\.description).joined(separator: "; ")
+        let failing = Set(reasons.compactMap(\.master)).sorted()
+        return await watch.pending(
+          status, await addingVMFault(of: masters, to: quorumTimeout(reasons)),
+          failing: failing.map { HealthCause(node: $0, component: .exhibitor) })
+      }
+    }
+  }
+
+  private func quorumTimeout(_ reasons: [QuorumEvaluation.Reason]) -> ForgeError {
+    ForgeError(
+      .timeout, "timed out after \(limits.quorum.brief) waiting for the ZooKeeper quorum",
+      on: reasons.compactMap(\.master?.description).first ?? spec.name,
+      observed: reasons.map(\.description).joined(separator: "\n"),
+      next: [.run("diagnose", to: "find the cause")],
+      advice: "no agent was changed; check that ports 2181, 2888 and 3888 are open between the "
+        + "masters, and `journalctl -u dcos-exhibitor` on the first master listed",
+      disposition: .final, code: reasons.lazy.compactMap(\.code).first)
+  }
+}

@@ -1,0 +1,70 @@
+import ForgeClusterAccess
+import ForgeEngine
+import ForgeHealth
+import ForgeModel
+import ForgePlanning
+import ForgePorts
+import ForgeSupport
+
+/// Lets one step of a batch poll the masters for all: a hundred polls at once would overload them.
+struct SharedPoll {
+  fileprivate var isPolling = false
+  fileprivate var passed: Moment?
+
+  fileprivate mutating func claim() -> Bool {
+    defer { isPolling = true }
+    return !isPolling
+  }
+}
+
+extension StepContext {
+  /// Waits until the quorum guard lets this node restart, if it is one of several masters.
+  func guardQuorum(without master: NodeSpec, before action: String) async throws(ForgeError) {
+    let masters = spec.nodes(.master)
+    guard master.role == .master, masters.count > 1 else { return }
+    try await waitForMasters(
+      failure: "not safe to \(action): the other masters would not keep the quorum",
+      on: master.name.description, advice: "repair them first"
+    ) { health in
+      QuorumGuard(masters, health: health).refusal(restarting: master.name, of: spec)?.observed
+    }
+  }
+
+  /// Waits until the masters have a quorum, if this node is an agent.
+  func guardAgent(_ agent: NodeSpec, before action: String) async throws(ForgeError) {
+    guard agent.role.isAgent else { return }
+    let began = now
+    let context = limited(to: limits.quorum)
+    while !agentGuard.withLock({ $0.claim() }) {
+      do { try await forge.clock.sleep(for: .seconds(1)) } catch { throw .stopped }
+    }
+    defer { agentGuard.withLock { $0.isPolling = false } }
+    if let passed = agentGuard.withLock(\.passed), passed > began { return }
+    try await context.waitForMasters(
+      failure: "not safe to \(action): the masters have no quorum", on: agent.name.description,
+      advice: "repair them first"
+    ) { $0.agentBlocker(of: spec) }
+    agentGuard.withLock { $0.passed = now }
+  }
+
+  /// Polls the masters' health for `limits.quorum` at most, until `blocker` returns nil.
+  func waitForMasters(
+    failure: String, on subject: String, advice: String, blocker: (ClusterHealth) async -> String?
+  ) async throws(ForgeError) {
+    let reader = healthReader(for: spec.nodes(.master))
+    func timeout(_ status: String = "", _ more: String = "") -> ForgeError {
+      ForgeError(
+        .timeout, failure, on: subject, observed: status, next: [.run("diagnose")],
+        advice: advice + more, disposition: .final
+      )
+    }
+    var watch = faultWatch
+    try await limited(to: limits.quorum).wait(timeout: timeout()) { () -> PollResult<Void> in
+      let health = await reader.read()
+      guard let status = await blocker(health) else { return .done(()) }
+      // The master that is to be repaired or restarted may have any fault.
+      let failing = health.causes.filter { status.contains("\($0.node): ") }
+      return await watch.pending(status, timeout(status, health.ignoreAdvice()), failing: failing)
+    }
+  }
+}

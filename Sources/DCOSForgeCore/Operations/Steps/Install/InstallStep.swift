@@ -1,0 +1,33 @@
+import ForgeModel
+import ForgeNodeProtocol
+import ForgePlanning
+
+/// Runs `dcos_install.sh` for the node's role.
+struct InstallStep: Step {
+  let node: NodeSpec
+  let installer: StepInput<SHA256Sum>
+
+  func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
+    let installation = Installation(of: node, installer: try installer.get(), context)
+    let result = try await context.runWithProgress(
+      .install(installation), on: node, timeout: context.limits.install)
+    let report = try InstallReport(result, for: installation, on: node.name)
+    return report.changed ? .changed(report.summary) : .unchanged(report.summary)
+  }
+}
+
+extension Installation {
+  /// The blueprint's installation, with the attributes and fault domain of the node's host.
+  init(of node: NodeSpec, installer: SHA256Sum, _ context: StepContext) {
+    self = context.blueprint.installation(node, installer: installer)
+    let host = node.existing == nil ? context.machines.placement[node.name] : node.name.description
+    // Lets frameworks spread tasks over hosts.
+    if node.role.isAgent, !host.isEmpty, !attributes.contains(where: { $0.hasPrefix("host:") }) {
+      attributes.append("host:\(host)")
+    }
+    if let region = context.spec.dcos.region {
+      self.region = region
+      zone = host.isEmpty ? region : host
+    }
+  }
+}

@@ -1,0 +1,38 @@
+import ForgeModel
+import ForgeNodeProtocol
+import ForgePlanning
+
+/// Formats and mounts the data disks that a VM has, and grows its file systems.
+struct DisksStep: Step {
+  let node: NodeSpec
+
+  func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
+    let metadata = try await context.machines.vm(of: node).metadata
+    guard metadata.pending.contains(.disks) else { return .unchanged("already set up") }
+    let isReimaged = metadata.pending.contains(.recovery)
+    var detail = try await setUp(metadata, updatingAgent: !isReimaged, context)
+    if isReimaged {
+      let checkpoint = try await AgentCheckpoint(node, context).restore(metadata)
+      if node.role.isAgent { detail += "; " + checkpoint }
+    }
+    try await context.machines.updateMetadata(of: [node]) { metadata in
+      metadata.pending.subtract([.disks, .newDisks])
+      if node.role == .bootstrap { metadata.pending.remove(.recovery) }
+      metadata.keptSerials = metadata.isReimaging ? metadata.keptSerials : []
+    }
+    return .changed(detail)
+  }
+
+  /// Returns what the node has done.
+  func setUp(
+    _ metadata: VMMetadata, updatingAgent: Bool, _ context: StepContext
+  ) async throws(ForgeError) -> String {
+    var setup = DiskSetup(metadata.dataDisks, role: metadata.role)
+    setup.kept = metadata.keptSerials
+    setup.updatesAgent = updatingAgent
+    setup.replacesLost = metadata.pending.contains(.newDisks)
+    let result = try await context.run(
+      .setUpDisks(setup), on: node, timeout: context.limits.prerequisites)
+    return try MaintenanceReport(result, of: "setting up the disks", on: node.name).detail
+  }
+}

@@ -1,0 +1,222 @@
+import ForgeClusterAccess
+import ForgeDCOS
+import ForgeEngine
+import ForgeModel
+import ForgePlanning
+import ForgePorts
+import ForgeSupport
+
+/// Creates a node's VM, or starts the existing one.
+struct MachineStep: Step {
+  let node: NodeSpec
+  /// The metadata of a node that returns with its kept disks.
+  var returning: VMMetadata?
+  /// That of a node that gets a new system disk beside its data disks.
+  var reinstalling: VMMetadata?
+
+  func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
+    let machines = context.machines
+    var domain = try await machines.definition(of: node)
+    domain.metadata = reinstalling ?? domain.metadata
+    let domains = try await machines.inventory.domains(of: node.name)
+    let transition = context.blueprint.transition(node, among: domains)
+    switch transition {
+    case .keep:
+      return .unchanged("running")
+    case .start where (reinstalling ?? returning)?.pending.contains(.newDisks) == true:
+      try await undefine(try await machines.vm(of: node), context)
+      return try await create(domain, context)
+    case .start, .restart:
+      return try await StartStep(node: node, appliesChanges: true).run(context)
+    case .replace, .changed, .foreign:
+      throw .stalePlan(on: node.name)
+    case .remake(let record, _):
+      let isInPlace =
+        record.uuid == domain.uuid && record.hypervisor == machines.placement[node.name]
+      if let metadata = record.metadata, metadata.isReimaging || transition.redefines && isInPlace {
+        return try await redefine((record, metadata), as: domain, context)
+      }
+      try await machines.deleteUnfinished(record, of: node)
+      machines.inventory.invalidate(node.name)
+      return try await create(domain, context)
+    case .create:
+      if returning == nil, reinstalling == nil {
+        try await refuseUnplannedDisks(of: domain, context)
+      }
+      return try await create(domain, context)
+    }
+  }
+
+  /// Its snapshots cannot be reverted without the missing disks, and go with the domain.
+  private func undefine(_ vm: Provisioner.VM, _ context: StepContext) async throws(ForgeError) {
+    let machines = context.machines
+    guard !vm.record.state.isOn else { throw .stalePlan(on: node.name) }
+    // An earlier attempt has defined this one.
+    guard !vm.metadata.pending.contains(.newDisks) else { return }
+    try await context.gate.powerOff(vm.record)
+    try await machines.undefineKeepingDisks(vm)
+    machines.inventory.invalidate(node.name)
+  }
+
+  /// A used data disk must not pass for a new one.
+  private func refuseUnplannedDisks(of domain: DomainDefinition, _ context: StepContext)
+    async throws(ForgeError)
+  {
+    let hypervisor = try context.machines.hypervisor(of: node)
+    for data in domain.dataVolumes
+    where try await !hypervisor.volumes([data.volume.name], in: data.pool).isEmpty {
+      throw otherDisks
+    }
+  }
+
+  /// Planning cannot list an inactive pool.
+  private var otherDisks: ForgeError {
+    var error = ForgeError.stalePlan("its kept disks differ from the plan", on: node.name)
+    error.disposition = .replan
+    return error
+  }
+
+  private func create(
+    _ domain: DomainDefinition, _ context: StepContext
+  ) async throws(ForgeError) -> StepOutcome {
+    let blueprint = context.blueprint
+    let machines = context.machines
+    let pool = try await pool(context) ?? PoolListing([])
+    let kept = blueprint.keptVolumes(of: node, among: pool.volumes)
+    if let kept, let returning {
+      var domain = domain.using(kept)
+      domain.metadata = returning
+      return try await define(domain, context)
+    }
+    let hasCheckpoint = pool.volumes.contains(blueprint.volumes(node).checkpoint)
+    guard kept == nil, returning == nil, !hasCheckpoint || reinstalling != nil else {
+      throw otherDisks
+    }
+    try await eraseOrphanedSeed(among: pool.volumes, context)
+    let disk = blueprint.diskVolume(node, among: pool.layers)
+    var domain = domain
+    // The missing system disk may return, and must then find its name free.
+    if domain.metadata.pending.contains(.newDisks) {
+      let now = context.forge.clock.wallMilliseconds / 1000
+      domain = domain.using(blueprint.volumes(node).withSystemDisk(createdAt: now))
+    }
+    try await machines.create(domain, disk: disk, for: node, progress: context.progress)
+    return .changed(
+      (domain.usesKVM ? "created, KVM" : "created, emulated")
+        + (disk.backing == blueprint.baseVolume.name ? "" : ", from the prepared layer"))
+  }
+
+  /// A run that is killed before it defines the domain leaves a seed image, and nothing else.
+  private func eraseOrphanedSeed(
+    among names: Set<String>, _ context: StepContext
+  ) async throws(ForgeError) {
+    let identity = context.blueprint.identity
+    let last = identity.volumes(of: node.name, generation: context.blueprint.generation(node) - 1)
+    guard names.contains(last.seed), names.isDisjoint(with: [last.disk, last.metadataVolume]) else {
+      return
+    }
+    try await context.gate.erase(
+      VolumeID(last.seed, in: identity.poolName, on: context.machines.placement[node.name]))
+  }
+
+  /// Gives a VM a new system disk; it stays defined, so its metadata always guards the others.
+  private func redefine(
+    _ old: Provisioner.VM, as domain: DomainDefinition, _ context: StepContext
+  ) async throws(ForgeError) -> StepOutcome {
+    guard old.metadata.pending.contains(.recovery) || !old.metadata.isReimaging,
+      !old.record.state.hasMemory
+    else {
+      throw .stalePlan(on: node.name)
+    }
+    // The host must not resume a torn first boot; the step `autostart` enables it again.
+    if old.record.autostarts,
+      context.spec.hypervisors.contains(where: {
+        $0.name == old.record.hypervisor && $0.autostart != nil
+      })
+    {
+      try await context.machines.hypervisor(of: node).setAutostart(false, uuid: old.record.uuid)
+    }
+    if !old.metadata.hasAnswered { try await context.gate.discardDisk(of: old.record) }
+    let volumes = context.blueprint.volumes(node)
+    let chain = old.record.systemDisk?.chain.map(\.fileName) ?? []
+    var domain = domain.using(volumes.withLatestSystemDisk(among: chain) ?? volumes)
+    domain.metadata.agentID = old.metadata.agentID
+    domain.metadata.keptSerials = old.metadata.keptSerials
+    if old.metadata.isReimaging {
+      domain.metadata.pending.formUnion([.recovery, .disks])
+      domain.metadata.pending.formUnion(old.metadata.pending.intersection([.newDisks]))
+      domain.metadata.awaitsProof = old.metadata.awaitsProof
+    }
+    if old.metadata.isReimaging,
+      old.metadata.pending.contains(.rejoin)
+        || MachineChange.changes(from: old.metadata, to: domain.metadata).contains(
+          where: \.concernsDisks)
+    {
+      domain.metadata.pending.insert(.rejoin)
+    }
+    let devices = old.record.extraDevices.map { Loss.Key(.detach, .device($0), of: node.name) }
+    let pool = try await pool(context) ?? PoolListing([])
+    try await context.gate.incur(devices) { () async throws(ForgeError) in
+      await context.machines.noteConsole(
+        of: node, uuid: domain.uuid, on: try context.machines.hypervisor(of: node))
+      try await context.machines.create(
+        domain, disk: context.blueprint.diskVolume(node, among: pool.layers), for: node,
+        progress: context.progress)
+    }
+    return .changed("started with a new system disk")
+  }
+
+  /// Defines and starts a VM over the disks that an earlier one has left.
+  private func define(
+    _ domain: DomainDefinition, _ context: StepContext
+  ) async throws(ForgeError) -> StepOutcome {
+    var domain = domain
+    let machines = context.machines
+    let hypervisor = try machines.hypervisor(of: node)
+    if try await machines.findVM(of: node.name) != nil {
+      _ = try await StopStep(node: node, mode: .forced).run(context)
+    }
+    let there = try await hypervisor.volumes(
+      [domain.diskVolume, domain.seedVolume], in: domain.pool)
+    if !there.contains(where: { $0.name == domain.seedVolume }) {
+      try await machines.uploadSeed(domain.seedVolume, for: node)
+    }
+    if there.contains(where: { $0.name == domain.diskVolume && $0.capacity < node.size.disk }) {
+      domain.metadata.pending.insert(.disks)
+    }
+    if domain.metadata.pending.contains(.newDisks) {
+      // First, because only the metadata says which disks are blank.
+      try await context.gate.define(domain, on: machines.placement[node.name])
+      try await machines.createDataDisks(of: domain)
+    }
+    try await machines.growDisks(of: domain, for: node, from: nil)
+    if node.role.isAgent, context.spec.dcos.version.drainsAgents {
+      domain.metadata.pending.insert(.reactivation)
+    }
+    try await context.gate.define(domain, on: machines.placement[node.name])
+    guard !domain.metadata.pending.contains(.reimage) else {
+      var error = ForgeError.stalePlan("its reimage was interrupted", on: node.name)
+      error.disposition = .replan
+      throw error
+    }
+    await machines.noteConsole(of: node, uuid: domain.uuid, on: hypervisor)
+    try await context.gate.start(domain, on: machines.placement[node.name])
+    let changes = MachineChange.changes(from: domain.metadata, to: context.blueprint.metadata(node))
+    guard
+      domain.metadata.pending.contains(.verification)
+        || !changes.contains(where: { $0.need == .keys })
+    else {
+      throw ForgeError(
+        .refused, "has returned with the keys of another state directory",
+        on: node.name.description,
+        next: [.run("adopt --identity FILE", to: "once it has booted, recover its keys")],
+        disposition: .final)
+    }
+    return .changed("defined over its kept disks")
+  }
+
+  private func pool(_ context: StepContext) async throws(ForgeError) -> PoolListing? {
+    let machines = context.machines
+    return try await machines.inventory.pool(on: machines.placement[node.name], for: node.name)
+  }
+}

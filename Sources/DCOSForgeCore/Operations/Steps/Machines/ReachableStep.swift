@@ -1,0 +1,171 @@
+import ForgeClusterAccess
+import ForgeEngine
+import ForgeModel
+import ForgeNodeProtocol
+import ForgePlanning
+import ForgePorts
+import ForgeRedaction
+import ForgeSupport
+
+/// Waits for an SSH login with the expected host key and for cloud-init to finish.
+struct ReachableStep: Step {
+  let node: NodeSpec
+  /// Whether the plan has no steps for the node's inside because its VM's metadata was trusted.
+  var isAssumedInstalled = false
+
+  private static let loginInterval = PollInterval.backoff(
+    from: .milliseconds(250), upTo: .seconds(2))
+  /// An existing machine is not booting, so it gets less time than a VM.
+  private static let existingTimeout = Duration.seconds(60)
+  /// The wait ends this long before the engine cancels the step, to read the VM's console.
+  private static let consoleTime = Duration.seconds(2)
+  /// Docker may start after sshd and cloud-init: about a minute later on an emulated node.
+  private static let dockerTimeout = Duration.seconds(120)
+  /// Docker calls a container running before its process listens.
+  private static let nginxTimeout = Duration.seconds(10)
+
+  func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
+    let started = context.now
+    let context = node.existing == nil ? context : context.limited(to: Self.existingTimeout)
+    var difference: String?
+    let cloudInit = try await waitForBoot(context) { () async throws(ForgeError) in
+      try await context.machines.updateMetadata(of: [node]) { metadata in
+        metadata.hasAnswered = true
+        if metadata.pending.remove(.verification) != nil {
+          metadata.parts[.hostKey] = context.blueprint.metadata(node).parts[.hostKey]
+        }
+      }
+      if isAssumedInstalled { difference = try await findDifference(context) }
+    }
+    if let difference {
+      throw ForgeError(
+        .step, "differs from the cluster file", on: node.name.description, observed: difference,
+        next: [.run("up", to: "apply the changes")], disposition: .replan)
+    }
+    // An existing machine is changed only by a plan that has inspected it.
+    guard node.existing == nil else {
+      throw ForgeError(
+        .unreachable, "became reachable after planning", on: node.name.description,
+        next: [.run("up")], disposition: .replan)
+    }
+    return .unchanged(
+      "reachable after \(context.now.since(started).brief)",
+      warnings: cloudInit.warnings.map(Redaction().text))
+  }
+
+  private func findDifference(_ context: StepContext) async throws(ForgeError) -> String? {
+    // A VM that was paused, saved or disconnected still has its old size.
+    let vm = try await context.machines.vm(of: node)
+    if let change = context.blueprint.transition(node, among: [vm.record]).appliedChanges.first {
+      return change.description
+    }
+    let facts = try await factsAfterBoot(context)
+    // What the metadata shows is planned already.
+    if vm.metadata.parts[.attributes] == context.blueprint.metadata(node).parts[.attributes],
+      let record = facts.attributes,
+      AttributeUpdate(record, of: node, vm: vm.record, in: context.spec).isDue
+    {
+      return "to apply: attributes"
+    }
+    return context.blueprint.difference(on: node, facts)
+      ?? context.blueprint.unplannedSetting(facts, metadata: vm.metadata)
+  }
+
+  /// Whether the bootstrap node serves the install files shows only once Docker and nginx are up.
+  private func factsAfterBoot(_ context: StepContext) async throws(ForgeError) -> FactsReport {
+    let request = context.blueprint.factsRequest(node)
+    let limit = context.now.advanced(
+      by: min(Self.dockerTimeout, context.deadline.since(context.now) / 2))
+    var awaitsDocker = true
+    var end = limit
+    return try await context.forge.poll(until: context.deadline, every: .fixed(.seconds(2))) {
+      () async throws(ForgeError) -> PollResult<FactsReport> in
+      let result = try await context.run(
+        .facts(request), on: node, timeout: context.deadline.since(context.now))
+      let facts = try result.reading(on: node.name, FactsReport.init(_:on:))
+      let docker = facts.prerequisites.first { $0.isToDo && $0.item == "docker:service" }
+      if awaitsDocker, docker == nil {
+        awaitsDocker = false
+        end = min(limit, context.now.advanced(by: Self.nginxTimeout))
+      }
+      guard node.role == .bootstrap, facts.served == nil, context.now < end else {
+        return .done(facts)
+      }
+      let awaited = awaitsDocker ? "Docker" : "nginx"
+      context.progress("waiting for \(awaited)")
+      let detail = docker?.detail ?? "install files are not being served"
+      return .pending(
+        detail,
+        ForgeError(
+          .timeout, "timed out waiting for \(awaited)", on: node.name.description, observed: detail)
+      )
+    }
+  }
+
+  /// Logs in, waits for cloud-init and calls `then`; repeats all of it after a transient error.
+  func waitForBoot(
+    _ context: StepContext, then: () async throws(ForgeError) -> Void = {}
+  ) async throws(ForgeError) -> CloudInitReport {
+    // Most of a short timeout must remain for the login.
+    let reserve = min(Self.consoleTime, context.deadline.since(context.now) / 10)
+    let end = context.deadline.advanced(by: .zero - reserve)
+    var last: ForgeError?
+    var watch = BootWatch(node, context)
+    do throws(ForgeError) {
+      return try await context.forge.poll(until: end, every: Self.loginInterval) {
+        do throws(ForgeError) {
+          _ = try await context.connections.connection(
+            to: node, timeout: min(context.connections.connectTimeout, end.since(context.now)))
+          let result = try await context.run(
+            .awaitCloudInit, on: node, timeout: context.deadline.since(context.now))
+          let report = try CloudInitReport(result, on: node)
+          try await then()
+          return .done(report)
+        } catch {
+          guard error.disposition == .retry else { return .failed(error) }
+          // An attempt that was cut short says less than the previous one.
+          if context.now >= end, let last { return .failed(last) }
+          last = error
+          if let failure = await watch.failure() { return .failed(failure) }
+          let status = error.observed.isEmpty ? error.summary : error.observed
+          context.progress(status)
+          return .pending(status, error)
+        }
+      }
+    } catch {
+      var error = error.disposition == .retry ? await timeout(after: error, context) : error
+      if [.timeout, .unreachable, .step].contains(error.category), error.code != .bootFailed,
+        (try? await context.machines.findVM(of: node.name))?.metadata.hasAnswered == false
+      {
+        error.next.append(.discardFirstBoot("\(node.name)"))
+        if error.code == .loginRefused { error.code = .firstLoginFailed }
+      }
+      throw error
+    }
+  }
+
+  private func timeout(after last: ForgeError, _ context: StepContext) async -> ForgeError {
+    let cause = [last.summary, last.observed].filter { !$0.isEmpty }.joined(separator: ": ")
+    guard node.existing == nil else {
+      return ForgeError(
+        .timeout, "cannot log in to the existing machine", on: node.name.description,
+        observed: cause,
+        advice: node.existing?.login != nil || last.code == .sshThrottled
+          ? last.advice
+          : "check that it is running; `dcosforge adopt --identity FILE` authorizes the "
+            + "cluster's SSH key", disposition: .final, code: last.code)
+    }
+    let hypervisors = context.forge.hypervisors
+    let domains = try? await hypervisors.domains()
+    let own = context.blueprint.identity.domain(of: node.name, among: domains ?? [])
+    let console = await hypervisors.consoleTail(of: own?.record, lines: 5)
+    return ForgeError(
+      .timeout, "timed out after \(context.limits.boot.brief) waiting for SSH",
+      on: node.name.description,
+      observed: cause + (console.isEmpty ? "" : "\nlast console output:\n" + console),
+      next: last.code ?? .nodeSilent == .nodeSilent ? [.run("diagnose", to: "find the cause")] : [],
+      advice: last.code == .loginSlow || last.code == .sshThrottled
+        ? last.advice : "limits.boot in the cluster file sets this timeout", disposition: .final,
+      code: last.code ?? .nodeSilent)
+  }
+}

@@ -1,0 +1,32 @@
+import ForgeClusterAccess
+import ForgeModel
+import ForgePlanning
+
+/// Stores a migrated VM's metadata beside its disks, and marks their copies as superseded.
+struct RecordMigrationStep: Step {
+  let node: NodeSpec
+  /// The hypervisors that have the copies.
+  let hosts: [String]
+
+  func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
+    let vm = try await context.machines.vm(of: node)
+    guard !hosts.contains(vm.record.hypervisor) else { throw .stalePlan(on: node.name) }
+    // The copies come last: until they are marked, a later run plans this step again.
+    try await context.machines.storeMetadata(of: vm)
+    var warnings: [String] = []
+    for host in hosts {
+      var disk = context.blueprint.identity.disks(of: vm)[0].id
+      disk.hypervisor = host
+      if let doubt = try await context.gate.sharedPoolRefusal(disk) {
+        warnings.append("\(disk.name) on \(host) is not marked as outdated: it \(doubt.summary)")
+        continue
+      }
+      var copy = vm
+      copy.record.hypervisor = host
+      copy.metadata.pending = [.superseded]
+      try await context.machines.storeMetadata(of: copy)
+    }
+    let hint = warnings.isEmpty ? "; `dcosforge disks` lists its old disks" : ""
+    return .changed("on \(vm.record.hypervisor)" + hint, warnings: warnings)
+  }
+}

@@ -1,0 +1,52 @@
+import ForgeClusterAccess
+import ForgeEngine
+import ForgeModel
+import ForgeNodeProtocol
+import ForgePlanning
+import ForgePorts
+import ForgeSupport
+
+/// Removes a node's VM; it keeps the disks unless the plan names them, as on a full pool.
+///
+/// The domain goes last: while its metadata exists, a later run knows that there is work left.
+struct RemoveStep: Step {
+  let node: NodeSpec
+  let disks: [VolumeID]
+
+  func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
+    let machines = context.machines
+    guard let vm = try await machines.findVM(of: node.name) else {
+      guard !disks.isEmpty else { return .unchanged("the VM no longer exists") }
+      try await machines.erase(disks, of: nil)
+      return .changed("erased \(disks.count.of("disk"))")
+    }
+    let isReplaced =
+      vm.metadata.generation < context.blueprint.generation(node) && vm.metadata.isCondemned
+    guard isReplaced || context.blueprint.request.undoing.contains(node.name) else {
+      throw .stalePlan("the VM was recreated after planning", on: node.name)
+    }
+    if disks.isEmpty { await flushDisks(of: vm, context) }
+    try await context.gate.powerOff(vm.record)
+    guard !disks.isEmpty else {
+      try await machines.undefineKeepingDisks(vm)
+      return .changed("domain \(vm.record.name); its disks are kept")
+    }
+    try await machines.erase(disks, of: vm)
+    try await context.gate.undefine(vm.record)
+    return .changed("domain \(vm.record.name), \(disks.count.of("disk"))")
+  }
+
+  /// Saves the guest's recent writes, if it answers, because the node may return to these disks.
+  ///
+  /// In a shutdown, its agent could report the end of the tasks that ``DrainStep`` has spared.
+  private func flushDisks(of vm: Provisioner.VM, _ context: StepContext) async {
+    guard vm.record.state == .running, vm.metadata.hasAnswered,
+      let hostKey = vm.metadata.parts[.hostKey].flatMap(HostKey.publicKey)
+    else { return }
+    var keys = context.blueprint.wanted.keys
+    keys.hosts[node.name]?.key.publicBytes = hostKey
+    let connections = NodeConnections(context.spec, keys: keys, shell: context.forge.shell)
+    _ = try? await connections.run(.shell("sync"), on: node, timeout: connections.queryTimeout)
+    await connections.close()
+  }
+}

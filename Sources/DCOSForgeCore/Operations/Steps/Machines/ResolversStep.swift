@@ -1,0 +1,20 @@
+import ForgeModel
+import ForgeNodeProtocol
+import ForgePlanning
+
+/// Applies `network.resolvers` to a running VM; DC/OS's own follow in an upgrade.
+struct ResolversStep: Step {
+  let node: NodeSpec
+
+  func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
+    let blueprint = context.blueprint
+    let result = try await context.run(
+      .setResolvers(context.spec.network.guestResolvers), on: node, timeout: context.limits.boot)
+    let report = try ResolversReport(result, on: node.name)
+    try await context.machines.updateMetadata(of: [node]) { blueprint.record(.resolvers, in: &$0) }
+    return .changed(
+      blueprint.resolverList,
+      warnings: report.servers.isEmpty
+        ? ["unknown network configuration: set them there too, or a reboot may undo this"] : [])
+  }
+}

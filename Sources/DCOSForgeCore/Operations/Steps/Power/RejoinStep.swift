@@ -1,0 +1,30 @@
+import ForgeDCOS
+import ForgeHealth
+import ForgeModel
+import ForgePlanning
+
+/// Waits until a node that was rebooted is back in the cluster.
+struct RejoinStep: Step {
+  let node: NodeSpec
+
+  /// What a master must run again before the next one goes down.
+  private static let services = HealthComponent.quorum + [.mesosDNS, .marathon, .otherUnits]
+
+  func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
+    let advice = "no further node was restarted"
+    if node.role == .master {
+      try await context.waitForMasters(
+        failure: "did not recover after its restart", on: node.name.description,
+        advice: advice
+      ) { $0.problem(on: node, in: Self.services) }
+    } else {
+      do throws(ForgeError) {
+        _ = try await JoinStep(agent: node).run(context.limited(to: context.limits.join))
+      } catch {
+        throw error.category == .timeout ? error.addingAdvice(advice) : error
+      }
+    }
+    try await context.machines.updateMetadata(of: [node]) { $0.pending.remove(.rejoin) }
+    return .unchanged("back in the cluster")
+  }
+}

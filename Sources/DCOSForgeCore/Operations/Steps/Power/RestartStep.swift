@@ -1,0 +1,61 @@
+import ForgeClusterAccess
+import ForgeEngine
+import ForgeHealth
+import ForgeModel
+import ForgePlanning
+import ForgePorts
+import ForgeSupport
+
+/// Reboots a node of a running cluster through its hypervisor, and waits until it is back.
+struct RestartStep: Step {
+  let node: NodeSpec
+  let appliesChanges: Bool
+  let mode: StopMode
+
+  func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
+    let vm = try await context.machines.vm(of: node)
+    let isMember = node.role != .bootstrap && !vm.metadata.pending.contains(.installation)
+    let masters = context.spec.nodes(.master)
+    var mustRejoin = node.role == .master
+    if mustRejoin, mode == .forced {
+      // Without a quorum there is none to lose, and it may take the next master to form one.
+      mustRejoin = QuorumGuard.mayBeServing(await context.connections.readQuorum(masters))
+    } else if vm.record.state.isOn {
+      try await context.guardQuorum(without: node, before: "restart")
+      if isMember, mode != .forced { try await context.guardAgent(node, before: "restart") }
+    }
+    var outcomes: [StepOutcome] = []
+    if isMember, node.role.isAgent, vm.record.state == .running,
+      context.blueprint.request.drains
+    {
+      // First, so that a later run reactivates the agent whatever becomes of this one.
+      try await context.machines.updateMetadata(of: [node]) { $0.pending.insert(.reactivation) }
+      context.progress("draining")
+      try await AgentMaintenance(agent: node).drain(context)
+      outcomes.append(.changed("drained"))
+    }
+
+    _ = try await StopStep(node: node, mode: mode, isRestart: true).run(context)
+    let stopped = context.now
+    outcomes.append(try await StartStep(node: node, appliesChanges: appliesChanges).run(context))
+    context.progress("booting")
+    _ = try await ReachableStep(node: node).waitForBoot(context.limited(to: context.limits.boot))
+    if context.blueprint.isDue(.login, in: vm.metadata) {
+      outcomes.append(try await AuthorizedKeysStep(node: node).run(context))
+    }
+    if appliesChanges, context.blueprint.isDue(.resolvers, in: vm.metadata) {
+      outcomes.append(try await ResolversStep(node: node).run(context))
+    }
+    outcomes.append(try await DisksStep(node: node).run(context))
+
+    if isMember, node.role.isAgent {
+      outcomes.append(try await ReactivateStep(agent: node).run(context))
+    }
+    if mustRejoin || isMember && node.role.isAgent {
+      _ = try await RejoinStep(node: node).run(context)
+    }
+    let notes = outcomes.compactMap { if case .changed(let text) = $0 { text } else { nil } }
+    return .changed(
+      (notes + ["back after \(context.now.since(stopped).brief)"]).joined(separator: "; "))
+  }
+}

@@ -1,0 +1,64 @@
+import ForgeClusterAccess
+import ForgeEngine
+import ForgeModel
+import ForgePlanning
+import ForgePorts
+import ForgeSupport
+
+/// Creates, reverts to or deletes every VM's part of a snapshot.
+struct SnapshotStep: Step {
+  let action: SnapshotAction
+  /// libvirt's name.
+  let name: String
+  let losses: [Loss]
+
+  /// The most calls under way: the wait for its turn counts towards the limit of each.
+  private static let atOnce = 16
+
+  func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
+    let domains = try await context.forge.hypervisors.domains()
+    let vms = context.blueprint.identity.owned(among: domains)
+    let byNode = Dictionary(vms.map { ($0.metadata.node, $0) }) { first, _ in first }
+    let nodes = context.spec.nodes.filter { byNode[$0.name] != nil }
+    let results = await context.connections.onEach(nodes, atOnce: Self.atOnce) {
+      (node) async throws(ForgeError) in
+      if let vm = byNode[node.name] { try await run(on: vm, context) }
+    }
+    for node in nodes {
+      guard case .failure(var error)? = results[node.name] else { continue }
+      if action == .revert, let label = byNode[node.name]?.metadata.awaitedSnapshot {
+        error.subject = node.name.description
+        error.next.append(
+          error.disposition == .retry ? .resumeRestore(of: label) : .abandonRestore(of: label))
+      }
+      if action == .delete, error.observed.contains("Invalid job ID") {
+        error.advice = "this libvirt deletes a snapshot of dcosforge 0.1.0 only from stopped VMs"
+        error.next = [.run("stop", to: "stop the cluster first")]
+      }
+      throw error
+    }
+    return .changed(vms.count.of("VM"))
+  }
+
+  private func run(on vm: Provisioner.VM, _ context: StepContext) async throws(ForgeError) {
+    switch action {
+    case .create:
+      try await context.forge.hypervisors.named(vm.record.hypervisor)
+        .createSnapshot(name, uuid: vm.record.uuid)
+    case .revert where losses.contains { $0.key == Loss.Key(.detach, .vm, of: vm.metadata.node) }:
+      try await context.machines.undefineKeepingDisks(vm)
+    case .revert:
+      // It detaches the data disks that were added since.
+      try await context.machines.recordDataPools(of: vm.metadata, on: vm.record.hypervisor)
+      try await context.gate.revert(vm.record, to: name)
+      // The snapshot's metadata does not know of later revocations.
+      let revocations = context.blueprint.wanted.revocations
+      guard !revocations.revoked.isEmpty, let node = context.spec.node(vm.metadata.node) else {
+        return
+      }
+      context.machines.inventory.invalidate(node.name)
+      try await context.machines.updateMetadata(of: [node]) { revocations.record(in: &$0) }
+    case .delete: try await context.gate.delete(snapshot: name, of: vm.record)
+    }
+  }
+}

@@ -1,0 +1,92 @@
+import ForgeClusterAccess
+import ForgeEngine
+import ForgeHealth
+import ForgeModel
+import ForgePlanning
+import ForgePorts
+
+/// Starts or resumes an existing VM, with its network link up.
+struct StartStep: Step {
+  let node: NodeSpec
+  /// Whether the VM gets the size that the cluster file has; a running one is shut down for that.
+  let appliesChanges: Bool
+
+  func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
+    let machines = context.machines
+    let blueprint = context.blueprint
+    let vm = try await machines.vm(of: node)
+    let hypervisor = try context.forge.hypervisors.named(vm.record.hypervisor)
+    let changes =
+      appliesChanges ? blueprint.transition(node, among: [vm.record]).appliedChanges : []
+
+    let volumes = blueprint.identity.volumes(of: vm)
+    let pool = try await machines.inventory.pool(on: vm.record.hypervisor, for: node.name)
+    // The seed holds the host key of the state directory's generation.
+    if pool?.volumes.contains(volumes.seed) == false,
+      vm.metadata.generation == blueprint.generation(node)
+    {
+      try await machines.uploadSeed(volumes.seed, for: node)
+    }
+    if !changes.isEmpty {
+      if vm.record.state.isOn, !vm.metadata.awaitsProof {
+        try await context.guardQuorum(without: node, before: "restart")
+      }
+      _ = try await StopStep(node: node, mode: .graceful).run(context)
+      let wanted = try await machines.definition(of: node).using(volumes)
+      try await resize(to: wanted, from: vm, changes, context)
+    }
+    var record = vm.record
+    if !changes.isEmpty {
+      record.state = .shutoff
+      record.isDetached = false
+    }
+    if !record.state.hasMemory {
+      await machines.noteConsole(of: node, uuid: record.uuid, on: hypervisor)
+    }
+    do throws(ForgeError) {
+      try await context.gate.start(record)
+    } catch {
+      throw record.state == .saved ? advisingDiscard(after: error) : error
+    }
+    machines.inventory.invalidate(node.name)
+
+    guard changes.isEmpty else {
+      return .changed("started with " + changes.map(\.description).joined(separator: ", "))
+    }
+    return switch vm.record.state {
+    case .running where vm.record.isDetached: .changed("attached to its bridge")
+    case .running: vm.record.isLinkDown ? .changed("link is up") : .unchanged("running")
+    case .paused, .saved: .changed("resumed")
+    case .shutoff, .crashed: .changed("started")
+    }
+  }
+
+  /// QEMU has many messages for a state that it cannot load, so any unknown failure counts.
+  private func advisingDiscard(after error: ForgeError) -> ForgeError {
+    guard error.category == .hypervisor, error.disposition != .retry, error.next.isEmpty,
+      KnownFaults.of(error) == nil
+    else { return error }
+    return ForgeError(
+      .hypervisor, "cannot resume from its saved state", on: "\(node.name)",
+      observed: error.observed, next: [.discardSavedState("\(node.name)")],
+      code: .savedStateUnloadable)
+  }
+
+  /// The definition comes last: until then, a later run finds the same changes.
+  private func resize(
+    to wanted: DomainDefinition, from vm: Provisioner.VM, _ changes: [MachineChange],
+    _ context: StepContext
+  ) async throws(ForgeError) {
+    var domain = wanted
+    domain.metadata = vm.metadata
+    domain.metadata.parts = wanted.metadata.parts
+    domain.metadata.parts[.image] = vm.metadata.parts[.image]
+    domain.metadata.keepLiveParts(of: vm.metadata)
+    if node.role != .bootstrap { domain.metadata.pending.insert(.rejoin) }
+    if changes.contains(where: \.concernsDisks) {
+      try await context.machines.growDisks(of: domain, for: node, from: vm.metadata)
+      domain.metadata.pending.insert(.disks)
+    }
+    try await context.gate.resize(vm.record, to: domain, parts: Set(changes.map(\.part)))
+  }
+}

@@ -1,0 +1,64 @@
+import ForgeClusterAccess
+import ForgeModel
+import ForgeNodeProtocol
+import ForgePlanning
+import ForgePorts
+
+/// An agent's ID and reservations, kept in the pool while it has no system disk.
+///
+/// A data disk would not do: it may be full, and tasks can write to it.
+struct AgentCheckpoint {
+  private let agent: NodeSpec
+  private let context: StepContext
+  private let volume: VolumeID
+
+  /// A checkpoint without executors has some KiB.
+  private static let sizeLimit = 16 << 20
+  /// libvirt guesses a volume's format from its first bytes, which a node must not choose.
+  private static let header = [UInt8](repeating: 0, count: 512)
+
+  init(_ agent: NodeSpec, _ context: StepContext) {
+    self.agent = agent
+    self.context = context
+    volume = VolumeID(
+      context.blueprint.volumes(agent).checkpoint, in: context.blueprint.identity.poolName,
+      on: context.machines.placement[agent.name])
+  }
+
+  /// The agent does not start again on this system disk, until ``resumeAgent()``.
+  func save() async throws(ForgeError) {
+    _ = try await run(.saveAgent(agent.role), "saving the checkpoint")
+    let archive = try await context.connections.with(agent) {
+      (connection) async throws(ForgeError) in
+      try await connection.download(
+        MesosRepair.checkpointPath, limit: Self.sizeLimit, timeout: context.limits.transfer)
+    }
+    try await context.machines.upload(Self.header + archive, as: volume.name, on: volume.hypervisor)
+  }
+
+  /// Returns what the node has done.
+  func restore(_ metadata: VMMetadata) async throws(ForgeError) -> String {
+    let hypervisor = try context.machines.hypervisor(of: agent)
+    if try await !hypervisor.volumes([volume.name], in: volume.pool).isEmpty {
+      let stored = try await hypervisor.downloadVolume(
+        volume.name, in: volume.pool, limit: Self.header.count + Self.sizeLimit)
+      try await context.upload(
+        LocalArtifact(bytes: Array(stored.dropFirst(Self.header.count))),
+        to: MesosRepair.checkpointPath, mode: 0o600, on: agent)
+    }
+    return try await run(
+      .restoreAgent(mounts: metadata.dataDisks.map(\.mount)), "restoring the checkpoint")
+  }
+
+  func resumeAgent() async throws(ForgeError) {
+    _ = try await run(.resumeAgent(agent.role), "starting the agent")
+  }
+
+  func discard() async throws(ForgeError) { try await context.gate.erase(volume) }
+
+  private func run(_ part: MesosRepair, _ action: String) async throws(ForgeError) -> String {
+    let result = try await context.run(
+      .repairMesos(part), on: agent, timeout: context.deadline.since(context.now))
+    return try MaintenanceReport(result, of: action, on: agent.name).detail
+  }
+}

@@ -1,0 +1,40 @@
+import ForgeClusterAccess
+import ForgeModel
+import ForgeNodeProtocol
+import ForgePlanning
+import ForgeSupport
+
+/// Ends a reimage once the agent is active again, with its persistent volumes.
+struct RecoverAgentStep: Step {
+  let agent: NodeSpec
+  /// The IDs of those that it had.
+  let volumes: Set<String>
+
+  func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
+    let metadata = try await context.machines.vm(of: agent).metadata
+    try await ReactivateStep(agent: agent).reactivate(context.limited(to: context.limits.join))
+    let found = try await context.mesos.state(of: agent).volumes.map(\.id)
+    let missing = volumes.subtracting(found).sorted()
+    guard missing.isEmpty else {
+      throw ForgeError(
+        .step, "has returned without \(missing.count.of("persistent volume"))",
+        on: agent.name.description,
+        observed: missing.joined(separator: ", ").shortened(to: 600).escaped,
+        next: [
+          .run("logs \(agent.name) --component mesos-agent", to: "find the cause"),
+          .run("up", to: "if their frameworks have released them, finish the reimage"),
+        ], disposition: .final)
+    }
+    // The restored resources are those from before its disks grew.
+    if metadata.pending.contains(.rejoin) {
+      _ = try await DisksStep(node: agent).setUp(metadata, updatingAgent: true, context)
+    }
+    _ = try await JoinStep(agent: agent).run(context.limited(to: context.limits.join))
+    try await AgentCheckpoint(agent, context).discard()
+    try await context.machines.updateMetadata(of: [agent]) {
+      $0.pending.remove(.recovery)
+      $0.keptSerials = []
+    }
+    return .changed("back with \(found.count.of("persistent volume"))")
+  }
+}

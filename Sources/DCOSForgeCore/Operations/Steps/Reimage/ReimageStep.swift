@@ -1,0 +1,82 @@
+import ForgeClusterAccess
+import ForgeDCOS
+import ForgeModel
+import ForgeNodeProtocol
+import ForgePlanning
+import ForgePorts
+
+/// Saves an agent's checkpoint, shuts its VM down and erases its system disk.
+///
+/// Its first change of the metadata is the commit point. The generation stays, so no release takes
+/// this for a wipe of all disks.
+struct ReimageStep: Step {
+  let agent: NodeSpec
+  let savesCheckpoint: Bool
+  let isForced: Bool
+  let losses: [Loss]
+
+  func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
+    let machines = context.machines
+    if try await !machines.vm(of: agent).metadata.isReimaging {
+      if !isForced { try await context.guardAgent(agent, before: "reimage") }
+      // A restored snapshot may have canceled an earlier reimage.
+      try await AgentCheckpoint(agent, context).discard()
+    }
+    try await machines.updateMetadata(of: [agent]) { metadata in
+      metadata.cancelReplacement()
+      if metadata.pending.insert(.reimage).inserted { metadata.pending.remove(.recovery) }
+      if !savesCheckpoint { metadata.pending.insert(.recovery) }
+      if !metadata.pending.contains(.disks) {
+        metadata.keptSerials = metadata.dataDisks.map(\.serial)
+      }
+    }
+    let metadata = try await machines.vm(of: agent).metadata
+    if !metadata.pending.contains(.recovery) { try await save(context) }
+    let mode: StopMode = isForced || !metadata.hasAnswered ? .forced : .graceful
+    _ = try await StopStep(node: agent, mode: mode).run(context)
+    try await erase(try await machines.vm(of: agent), context)
+    return .changed("erased the system disk")
+  }
+
+  private func save(_ context: StepContext) async throws(ForgeError) {
+    do throws(ForgeError) {
+      _ = try await StartStep(node: agent, appliesChanges: false).run(context)
+      _ = try await ReachableStep(node: agent).waitForBoot(context.limited(to: context.limits.boot))
+    } catch {
+      var error = error
+      error.next.append(.reimageWithoutCheckpoint(agent.name))
+      throw error
+    }
+    if !isForced, context.spec.dcos.version.drainsAgents {
+      try await DrainStep(agent: agent.name).drive(
+        agent.address, context.limited(to: context.limits.join),
+        skippedBy: "--keep-data-disks --force"
+      ) { entry in
+        guard let entry, entry.canDrain, entry.isActive else { return .finish }
+        return .send(.drain(agent: entry.id))
+      }
+    }
+    try await AgentCheckpoint(agent, context).save()
+    try await context.machines.updateMetadata(of: [agent]) { $0.pending.insert(.recovery) }
+  }
+
+  private func erase(_ vm: Provisioner.VM, _ context: StepContext) async throws(ForgeError) {
+    let gate = context.gate
+    let identity = context.blueprint.identity
+    // First, so that libvirt also removes them from the data disks.
+    for case .snapshot(let name) in losses.map(\.key.object) {
+      try await gate.delete(snapshot: name, of: vm.record)
+    }
+    let system = identity.disks(of: vm)[0].id
+    if losses.contains(where: { $0.erasedDisk == system }) {
+      try await gate.erase(system, besides: [vm.record.uuid])
+    }
+    // The seed and logs of format 1 have other names than their successors.
+    let old = identity.volumes(of: vm)
+    guard old.seed != context.blueprint.volumes(agent).seed else { return }
+    let names = try await context.machines.volumes(on: context.machines.hypervisor(of: agent))
+    for name in names where old.contains(name) {
+      try await gate.erase(VolumeID(name, in: system.pool, on: system.hypervisor))
+    }
+  }
+}

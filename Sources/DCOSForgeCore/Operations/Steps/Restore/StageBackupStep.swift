@@ -1,0 +1,32 @@
+import ForgeClusterAccess
+import ForgeHealth
+import ForgeModel
+import ForgeNodeProtocol
+import ForgePlanning
+
+/// Uploads the backup to a master and unpacks it next to the data in use; nothing stops yet.
+struct StageBackupStep: Step {
+  let master: NodeSpec
+  var replacesOverlay = false
+
+  func run(_ context: StepContext) async throws(ForgeError) -> StepOutcome {
+    let restoration = context.restoration
+    if restoration.stores.contains(.zooKeeper) { try await checkQuorumScript(context) }
+    let backup = restoration.backup
+    let space = restoration.request(.space, on: master, of: context.spec)
+    let result = try await context.run(
+      .restore(space), on: master, timeout: context.connections.queryTimeout)
+    _ = try RestoreReport(result, on: master.name)
+    try await context.upload(backup.file, to: RestoreRequest.archivePath, mode: 0o600, on: master)
+    _ = try await context.report(of: .stage, on: master, replacingOverlay: replacesOverlay)
+    return .changed("unpacked \(backup.unpackedSize.rounded)")
+  }
+
+  /// The run can finish only if this script works; ZooKeeper itself may be down.
+  private func checkQuorumScript(_ context: StepContext) async throws(ForgeError) {
+    let round = await context.connections.readQuorum(context.spec.nodes(.master), on: [master])
+    if let failure = round.failures.first {
+      throw failure.addingAdvice("this run has replaced no data")
+    }
+  }
+}

@@ -1,0 +1,50 @@
+import ForgeClusterAccess
+import ForgeModel
+import ForgeNodeProtocol
+import ForgePlanning
+
+/// The node's side of an upgrade, which is the same for masters and agents.
+struct NodeUpgrade: Sendable {
+  let scripts: StepInput<[UpgradeScript]>
+
+  func request(_ context: StepContext) throws(ForgeError) -> Upgrade {
+    Upgrade(
+      bootstrapURL: context.spec.bootstrapURL, inputs: context.blueprint.generation.inputs,
+      scripts: try scripts.get())
+  }
+
+  /// Runs DC/OS's upgrade script and verifies the resulting version.
+  func apply(
+    on node: NodeSpec, showsProgress: Bool, _ context: StepContext
+  ) async throws(ForgeError) -> UpgradeReport {
+    let task = NodeTask.upgrade(try request(context))
+    let timeout = context.limits.install
+    let result =
+      try await showsProgress
+      ? context.runWithProgress(task, on: node, timeout: timeout)
+      : context.run(task, on: node, timeout: timeout)
+    let report = try UpgradeReport(result, on: node.name)
+    let version = context.spec.dcos.version
+    guard report.release == version.description else {
+      throw ForgeError(
+        .step, "version mismatch after the upgrade", on: node.name.description,
+        observed: "the node runs DC/OS \(report.release), dcos.version is \(version)",
+        next: [.edit("make dcos.installer match dcos.version, then run `dcosforge up` again")],
+        disposition: .final)
+    }
+    return report
+  }
+
+  /// Records on the node how far its upgrade is, so that a later run can resume it.
+  @discardableResult
+  func checkpoint(
+    _ part: Upgrade.Part, tasks: AgentStateReport? = nil, on node: NodeSpec, _ context: StepContext
+  ) async throws(ForgeError) -> UpgradeReport {
+    var request = try request(context)
+    request.part = part
+    request.tasks = tasks?.note ?? ""
+    let result = try await context.run(
+      .upgrade(request), on: node, timeout: context.connections.queryTimeout)
+    return try UpgradeReport(result, on: node.name)
+  }
+}

@@ -1,0 +1,64 @@
+import ForgeClusterAccess
+import ForgeDCOS
+package import ForgeEngine
+package import ForgeModel
+import ForgeNodeProtocol
+package import ForgePlanning
+import ForgePorts
+import ForgeSupport
+
+/// Replaces the data of all masters with those of a backup.
+///
+/// Every run does all of it, so a run that was killed is simply repeated.
+package struct Restore: Sendable {
+  private let restoration: Restoration
+  private let workflow: Workflow
+
+  package init(
+    _ restoration: Restoration, onto spec: ClusterSpec, keys: ClusterKeys, context: ForgeContext
+  ) {
+    var restoration = restoration
+    restoration.epoch = Restoration.epoch(atMilliseconds: context.clock.wallMilliseconds)
+    self.restoration = restoration
+    workflow = Workflow(
+      Request(.restore(restoration)), WantedCluster(spec: spec, keys: keys), context: context)
+  }
+
+  /// Runs to the health verdict; `announce` first gets what will change, a line each.
+  package func run(delegate: some RunDelegate, announce: ([String]) -> Void = { _ in }) async throws
+    -> RunReport
+  {
+    try await PlanRunner(workflow.context, delegate).run(try await prepare(announce))
+  }
+
+  package func plan(announce: ([String]) -> Void) async throws(ForgeError) -> Plan {
+    try await prepare(announce).abandon()
+  }
+
+  private func prepare(_ announce: ([String]) -> Void) async throws(ForgeError) -> Prepared {
+    let prepared = try await workflow.prepare()
+    let spec = workflow.wanted.spec
+    let backup = restoration.backup
+    // The backup does not fit the masters, or they were not asked.
+    guard !prepared.plan.steps.isEmpty, !prepared.observed.descriptions.isEmpty else {
+      return prepared
+    }
+    let mesos = MesosClient(spec, connections: prepared.connections)
+    var lines: [String] = []
+    if restoration.stores.contains(.zooKeeper) {
+      let changes = (try? await mesos.workloads())?.differences(from: backup.workloads)
+      lines =
+        changes.map { $0.isEmpty ? ["no app, pod or job definition differs"] : $0 }
+        ?? ["Marathon and Metronome do not respond, so their changes cannot be listed"]
+      lines.append(
+        "the backup's apps and jobs will start on \(spec.name), even if they also run elsewhere")
+    }
+    if restoration.stores.contains(.mesos), let saved = backup.settings {
+      lines +=
+        (try? await mesos.settings()).map { saved.changes(to: $0).map(\.description) }
+        ?? ["Mesos does not respond, so the changes to its settings cannot be listed"]
+    }
+    announce(lines)
+    return prepared
+  }
+}

@@ -1,0 +1,194 @@
+import ForgeClusterAccess
+import ForgeDCOS
+package import ForgeEngine
+import ForgeGenconf
+package import ForgeModel
+import ForgeNodeProtocol
+package import ForgePlanning
+import ForgeSupport
+
+/// Takes over the management of an imported cluster: marks its nodes, and records on each what its
+/// DC/OS was installed from.
+///
+/// The record comes from the node, not from `genconf/`: an edit since the import shows in `plan`.
+package struct AdoptImported: Sendable {
+  private let spec: ClusterSpec
+  private let context: ForgeContext
+  private let connections: NodeConnections
+  private let genconf: GenconfFiles?
+  /// The inputs that the last import found.
+  package var base: String?
+
+  private static let drifted = "was changed outside dcosforge, and the files lack that change"
+
+  /// Without `genconf`, no record of a node that has drifted is updated.
+  package init(
+    _ spec: ClusterSpec, keys: ClusterKeys, genconf: GenconfFiles?, context: ForgeContext
+  ) {
+    self.spec = spec
+    self.context = context
+    self.genconf = genconf
+    connections = NodeConnections(spec, keys: keys, shell: context.shell)
+  }
+
+  /// What there is to write.
+  package struct Prepared: Sendable {
+    /// A step for each node that is not adopted yet, has an outdated record, or cannot be adopted.
+    package let plan: Plan
+    fileprivate let records: [NodeName: Result<Adoption, ForgeError>]
+
+    /// The nodes that will be written to.
+    package var nodes: [NodeName] { records.filter { (try? $1.get()) != nil }.keys.sorted() }
+  }
+
+  /// Inspects all nodes; changes nothing.
+  package func prepare() async throws(ForgeError) -> Prepared {
+    if let unsupported = spec.unsupported { throw unsupported }
+    let readings = await connections.closing { await connections.describe(spec.nodes) }
+    for case .success(let own)? in spec.members.map({ readings[$0.name] }) {
+      let about = own.about
+      let error = ClusterSpec.unsupported(
+        spec.name, isEnterprise: about.isEnterprise, about.provider)
+      if let error { throw error }
+    }
+    try checkImport(against: spec.nodes(.master).compactMap { try? readings[$0.name]?.get() })
+    var records: [NodeName: Result<Adoption, ForgeError>] = [:]
+    var steps: [PlannedStep] = []
+    var firstWith: [String: NodeName] = [:]
+    for node in spec.nodes {
+      var reason = "not adopted yet"
+      do throws(ForgeError) {
+        guard let own = try readings[node.name]?.get() else { continue }
+        if own.about.hasRecord { reason = "its record is outdated" }
+        guard let adoption = try adoption(of: node, own) else { continue }
+        records[node.name] = .success(adoption)
+      } catch {
+        var error = error
+        error.disposition = .final
+        if error.summary == Self.drifted {
+          if let first = firstWith[error.observed] {
+            error.observed = "the same as on \(first)"
+          } else {
+            firstWith[error.observed] = node.name
+          }
+        }
+        records[node.name] = .failure(error)
+      }
+      let limit = StepKind.adopt.row.limit(spec.limits)
+      steps.append(PlannedStep(StepID(.adopt, node.name), reason: reason, limit: limit))
+    }
+    return Prepared(plan: Plan(steps: steps), records: records)
+  }
+
+  /// Once it is recorded, a change since the import would look like an edit of the files.
+  private func checkImport(against masters: [NodeDescription]) throws(ForgeError) {
+    guard let base, let genconf, !masters.contains(where: \.about.hasRecord) else { return }
+    let files = GenerationInputs(spec.dcos.version, installer: nil, genconf)
+    let changed = masters.map { NodeDrift.changes(on: $0.active, since: base, missingFrom: files) }
+      .filter { !$0.isEmpty }
+    guard changed.count * 2 > masters.count else { return }
+    throw ForgeError(
+      .refused, "has changed since the import", on: spec.name,
+      observed: changed[0].map(\.description).joined(separator: "\n"),
+      next: [.edit(spec.driftAdvice)],
+      disposition: .final)
+  }
+
+  private func refusal(
+    _ node: NodeSpec, _ summary: String, _ observed: String, _ next: Remedy...
+  ) -> ForgeError {
+    ForgeError(.refused, summary, on: "\(node.name)", observed: observed, next: next)
+  }
+
+  /// Nil if there is nothing to write.
+  private func adoption(of node: NodeSpec, _ own: NodeDescription) throws(ForgeError) -> Adoption? {
+    let claim = own.about.claim
+    guard spec.accepts(claim: claim, of: node.name) || claim.isEmpty && !own.about.hasRecord else {
+      throw refusal(
+        node, "is already managed through another cluster file",
+        claim.isEmpty ? "dcosforge created it" : claim.shortened(to: 200),
+        .external(.changeArguments, "use that file"),
+        .external(.fixNode, "if it is lost, remove /var/lib/dcosforge on the node"))
+    }
+    var adoption = Adoption(claim: spec.claim(of: node.name))
+    adoption.oldClaim = claim
+    adoption.oldInputs = own.active.record.inputs
+    adoption.id = own.active.record.id
+    if node.role.isAgent, !own.about.hasRecord {
+      adoption.attributes = AgentAttributes(node.attributes).text
+    }
+    if own.dcos != .absent {
+      adoption.inputs =
+        own.about.hasRecord ? try updatedRecord(of: node, own) : try firstRecord(of: node, own)
+    }
+    let isCurrent = [adoption.claim, spec.claimByMasters(of: node.name)].contains(claim)
+    return isCurrent && adoption.inputs.isEmpty ? nil : adoption
+  }
+
+  private func firstRecord(of node: NodeSpec, _ own: NodeDescription) throws(ForgeError) -> String {
+    guard own.dcos == .installed(node.role), own.active.version != nil else {
+      throw refusal(
+        node, "has no complete DC/OS installation as \(node.role.rawValue)", "",
+        .edit("correct its role in the cluster file"),
+        .external(.reimageMachine, "reinstall its operating system", erasing: "its system disk"))
+    }
+    let genconf = try RecoveredGenconf(own.active.files, of: "\(node.name)")
+    let ids = Set([own.about.clusterID, spec.imported?.clusterID ?? ""])
+      .subtracting(["", ImportedSpec.unknownID])
+    let masters = Set(spec.nodes(.master).map(\.address))
+    guard ids.count < 2, genconf.masters.isEmpty || Set(genconf.masters) == masters else {
+      throw refusal(
+        node, "belongs to another cluster",
+        "cluster ID \(own.about.clusterID), masters \(genconf.values["master_list"] ?? "unknown")"
+          .shortened(to: 300), .edit("remove it from the cluster file"))
+    }
+    return try GenerationInputs(own.active, of: "\(node.name)").text
+  }
+
+  /// Empty if the record holds.
+  ///
+  /// While the files lack a node's drift, its old record is what keeps `up` from undoing it.
+  private func updatedRecord(of node: NodeSpec, _ own: NodeDescription) throws(ForgeError) -> String
+  {
+    guard own.dcos.isFinished else { return "" }
+    let drift = NodeDrift(own.active, known: genconf.map { [$0] } ?? [])
+    let wanted = genconf.map { GenerationInputs(spec.dcos.version, installer: nil, $0) }
+    let missing =
+      wanted.map(drift.edits(missingFrom:)) ?? (drift.outdatesRecord ? drift.changes : [])
+    guard missing.isEmpty else {
+      throw refusal(
+        node, Self.drifted,
+        missing.map(\.description).joined(separator: "\n"),
+        .edit(
+          "to keep it, \(spec.driftAdvice); `dcosforge plan` shows the way to "
+            + "undo it"))
+    }
+    // Releases up to f3c29dd recorded JSON in clear text, secrets included.
+    let hasClearText = own.active.record.inputs.contains("{") && !drift.inputs.text.contains("{")
+    return !drift.outdatesRecord && !hasClearText ? "" : drift.inputs.text
+  }
+
+  /// Writes on the nodes; what fails on one is in the report.
+  package func run(
+    _ prepared: Prepared, show: @Sendable (Plan) -> Void = { _ in }
+  ) async -> RunReport {
+    show(prepared.plan)
+    return await connections.closing {
+      await Engine.run(prepared.plan, of: spec.name, within: spec.parallel, as: "adopt", context) {
+        (step, _) async throws(ForgeError) in
+        guard let node = step.id.node.flatMap(spec.node),
+          let adoption = try prepared.records[node.name]?.get()
+        else { throw ForgeError(.internalFault, "was not inspected", on: "\(step.id)") }
+        let result = try await connections.run(
+          .claim(adoption), on: node, timeout: connections.queryTimeout)
+        if let other = try AuthorizeReport(result, on: node.name).other {
+          throw ForgeError(
+            .refused, "was adopted through another cluster file meanwhile", on: "\(node.name)",
+            observed: other.shortened(to: 200),
+            next: [.external(.changeArguments, "use that file")], disposition: .final)
+        }
+        return .changed(adoption.oldClaim.isEmpty ? "adopted" : "record updated")
+      }
+    }
+  }
+}

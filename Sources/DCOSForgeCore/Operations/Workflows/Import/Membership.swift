@@ -1,0 +1,125 @@
+import ForgeGenconf
+import ForgeModel
+import ForgeNodeProtocol
+import ForgeSupport
+
+/// Decides which machines are the cluster's nodes, and warns of each that it leaves out.
+///
+/// The list of masters and Mesos's list of agents count more than what a node says of itself, and
+/// that more than an inventory.
+struct Membership {
+  private(set) var nodes: [IPv4Address: Candidate] = [:]
+  var warnings: [String] = []
+  /// The hosts that the operator named, and that no list has claimed yet.
+  private var named: [Candidate?]
+  private var byHost: [String: Int] = [:]
+  private var byOwnAddress: [IPv4Address: Int] = [:]
+  private let origin: NodeDescription
+  /// Whether the inventory has the addresses of another network, such as public ones.
+  private let hasOutsideAddresses: Bool
+
+  init(origin: NodeDescription, start: Candidate, named: [Candidate], isStartNamed: Bool) {
+    self.origin = origin
+    self.named = [start] + named
+    let reached = ((isStartNamed ? [start] : []) + named).filter {
+      $0.address != nil && $0.description?.address != nil
+    }
+    let agents = reached.filter { $0.description?.dcos != .installed(.master) }
+    let sample = agents.isEmpty ? reached : agents
+    hasOutsideAddresses =
+      !sample.isEmpty && sample.allSatisfy { $0.address != $0.description?.address }
+    for (index, candidate) in ([start] + named).enumerated().reversed() {
+      byHost[candidate.login.host] = index
+      if let address = candidate.description?.address { byOwnAddress[address] = index }
+    }
+  }
+
+  /// The addresses of the masters as a node knows them.
+  static func masters(of node: NodeDescription) -> [IPv4Address] {
+    let listed = (try? RecoveredGenconf(node.active.files, of: ""))?.masters ?? []
+    let resolved = node.about.masters.split(whereSeparator: \.isWhitespace).compactMap(
+      IPv4Address.init)
+    return Set(listed.isEmpty ? resolved : listed).sorted()
+  }
+
+  /// Whether a node belongs to the cluster; masters behind a load balancer come and go.
+  private func belongs(_ own: NodeDescription) -> Bool {
+    let ids = [own, origin].map(\.about.clusterID)
+    guard ids.contains("") else { return ids[0] == ids[1] }
+    guard own.active.files != origin.active.files else { return true }
+    let masters = Self.masters(of: own)
+    return masters.isEmpty || !Set(masters).isDisjoint(with: Self.masters(of: origin))
+  }
+
+  /// The named host that is the node with this address.
+  mutating func claim(_ address: IPv4Address, amid listed: Set<String>) -> Candidate? {
+    if let index = byHost["\(address)"], let candidate = named[index].take() { return candidate }
+    guard let index = byOwnAddress[address], let host = named[index]?.login.host,
+      !listed.contains(host)
+    else { return nil }
+    return named[index].take()
+  }
+
+  /// Adds a node that a list has with its role and address.
+  mutating func add(listed candidate: Candidate) {
+    guard let address = candidate.address else { return }
+    var candidate = candidate
+    if let own = candidate.description {
+      guard own.dcos != .absent, belongs(own) else {
+        warnings.append("\(candidate.login.host) is left out: it is not a node of this cluster")
+        return
+      }
+      if case .installed(let role) = own.dcos, role.isAgent, candidate.role.isAgent {
+        candidate.role = role
+      } else if own.dcos != .installed(candidate.role) {
+        warnings.append(
+          "\(address) is listed as \(candidate.role.rawValue), but has no finished installation "
+            + "with that role alone; check /etc/mesosphere/roles on it")
+      }
+      if own.dcos.isFinished, own.address != address {
+        warnings.append(
+          "\(address): its detect_ip prints \(own.address.map { "\($0)" } ?? "no address"), so "
+            + "DC/OS will not start there with the address that it has now")
+      }
+    }
+    nodes[address] = candidate
+  }
+
+  /// Adds the named hosts that no list has.
+  mutating func addRemaining(hasMasterList: Bool) {
+    for case var candidate? in named {
+      let host = candidate.login.host
+      if let own = candidate.description {
+        guard case .installed(let role) = own.dcos, belongs(own) else {
+          warnings.append("\(host) is left out: it is not a node of this cluster")
+          continue
+        }
+        candidate.role = role
+        candidate.address = own.address ?? candidate.address
+      }
+      guard let address = candidate.address else {
+        let state = candidate.description == nil ? "is unreachable" : "has no working detect_ip"
+        warnings.append(
+          "\(host) is left out: it \(state); to add it, set ansible_host to its address")
+        continue
+      }
+      if let other = nodes[address] {
+        // Else one machine under two names.
+        if other.description?.about.hostname != candidate.description?.about.hostname,
+          candidate.description != nil
+        {
+          warnings.append("\(host) is left out: it has the address of \(other.name()), \(address)")
+        }
+      } else if candidate.role == .master, hasMasterList || candidate.description == nil {
+        warnings.append("\(host) is left out: it is not among the cluster's masters")
+      } else if candidate.description == nil, hasOutsideAddresses {
+        warnings.append(
+          "\(host) is left out: it is unreachable, and the inventory's other addresses are not "
+            + "those that DC/OS uses; add it under its own address unless Mesos lists it")
+      } else {
+        nodes[address] = candidate
+      }
+    }
+    named = []
+  }
+}

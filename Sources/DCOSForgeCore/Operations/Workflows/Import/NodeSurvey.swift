@@ -1,0 +1,100 @@
+import ForgeConfiguration
+import ForgeModel
+import ForgeNodeProtocol
+import ForgePorts
+
+/// A machine that may be a node, with what others say about it.
+struct Candidate: Sendable {
+  /// The one that works; else the one whose error is shown.
+  var login: OperatorLogin
+  var role: NodeRole
+  var address: IPv4Address?
+  var attributes: [String] = []
+  var reading: Result<NodeDescription, ForgeError>?
+  /// The logins to try, in order.
+  var logins: [OperatorLogin] = []
+
+  var description: NodeDescription? { try? reading?.get() }
+  var error: ForgeError? { if case .failure(let error)? = reading { error } else { nil } }
+
+  /// The short host name, or else a name made of role and address.
+  func name(usingHostname: Bool = true) -> NodeName {
+    let hostname = usingHostname ? description?.about.hostname ?? "" : ""
+    return ImportedClusterFile.name(hostname: hostname, role: role, address: address)
+  }
+}
+
+/// Logs in to machines that are in no cluster file yet.
+struct NodeSurvey: Sendable {
+  let shell: any RemoteShell
+  let trust: Import.Trust
+
+  private static let connectTimeout = Duration.seconds(30)
+  private static let taskTimeout = Duration.seconds(90)
+
+  /// Asks all at once; the operator verifies all unknown host keys together.
+  func describe(_ candidates: [Candidate]) async throws(ForgeError) -> [Candidate] {
+    var candidates = await ask(candidates[...])
+    let unknown = candidates.indices.filter { candidates[$0].error?.code == .hostKeyUnknown }
+    guard !unknown.isEmpty else { return candidates }
+    try await trust(unknown.map { candidates[$0].login })
+    for (index, again) in zip(unknown, await ask(unknown.map { candidates[$0] }[...])) {
+      candidates[index] = again
+    }
+    return candidates
+  }
+
+  /// Halves them: a task group looks for each child that ends in a list of all (Swift 6.3).
+  private func ask(_ candidates: ArraySlice<Candidate>) async -> [Candidate] {
+    guard candidates.count > 1 else {
+      guard let only = candidates.first else { return [] }
+      return [await ask(only)]
+    }
+    async let second = ask(candidates.dropFirst(candidates.count / 2))
+    return await ask(candidates.prefix(candidates.count / 2)) + second
+  }
+
+  private func ask(_ candidate: Candidate) async -> Candidate {
+    var first: Candidate?
+    for login in candidate.logins {
+      // Another user or key does not help where nobody answers.
+      if let first, [.nodeSilent, .sshdStopped].contains(first.error?.code),
+        (first.login.port, first.login.jumpHost) == (login.port, login.jumpHost)
+      {
+        break
+      }
+      var attempt = candidate
+      attempt.login = login
+      do throws(ForgeError) {
+        let result = try await with(attempt) { (connection, timeout) async throws(ForgeError) in
+          try await connection.run(.describe, timeout: timeout)
+        }
+        attempt.reading = .success(try NodeDescription(result, on: login.host))
+        return attempt
+      } catch {
+        var error = error
+        error.subject = login.host
+        attempt.reading = .failure(error)
+        if error.code == .hostKeyUnknown { return attempt }
+        first = first ?? attempt
+      }
+    }
+    return first ?? candidate
+  }
+
+  func with<Value: Sendable>(
+    _ node: Candidate, _ body: (any NodeConnection, Duration) async throws(ForgeError) -> Value
+  ) async throws(ForgeError) -> Value {
+    let endpoint = NodeEndpoint(
+      node: node.name(), address: node.address ?? IPv4Address(rawValue: 0), login: node.login)
+    let connection = try await shell.connect(to: endpoint, timeout: Self.connectTimeout)
+    do throws(ForgeError) {
+      let value = try await body(connection, Self.taskTimeout)
+      await connection.close()
+      return value
+    } catch {
+      await connection.close()
+      throw error
+    }
+  }
+}

@@ -1,0 +1,239 @@
+import ForgeClusterAccess
+import ForgeHealth
+import ForgeModel
+import ForgeNodeProtocol
+import ForgePlanning
+import ForgePorts
+import ForgeState
+import ForgeSupport
+internal import FoundationEssentials
+
+extension Doctor {
+  /// Everything about the hypervisors and what is on them; `isComplete` says whether machines that
+  /// stand can be compared with the file.
+  func host(_ wanted: WantedCluster, isComplete: Bool) async -> [DoctorCheck] {
+    let identity = ClusterIdentity(spec)
+    let answers = await hypervisors.observed(
+      for: identity, clock: clock, seed: UInt64(bitPattern: clock.wallMilliseconds))
+    var observed = ObservedCluster(hypervisors: [:])
+    var checks: [DoctorCheck] = []
+    for hypervisor in spec.hypervisors {
+      switch answers[hypervisor.name] {
+      case .success(let found):
+        checks.append(Self.libvirt(hypervisor, found.host))
+        checks += localFaults(hypervisor, found) + kvmDevice(hypervisor, found.host)
+        checks += pools(hypervisor, found) + bootFiles(hypervisor, found.host)
+        checks += await bridge(hypervisor) + lease(hypervisor)
+        observed.hypervisors[hypervisor.name] = withRoom(found, hypervisor)
+      case .failure(let error): checks.append(silent(hypervisor, error))
+      case nil: break
+      }
+    }
+    checks += leftovers(in: observed)
+    guard observed.hypervisors.count == spec.hypervisors.count else {
+      let missing =
+        "network, names, memory, disk, KVM: not checked until every hypervisor is reachable"
+      return checks + [DoctorCheck("machines", on: spec.name, .unknown, missing)]
+    }
+    let planner = Planner(wanted, observed: observed)
+    for hypervisor in spec.hypervisors {
+      checks += planner.hostChecks(on: hypervisor.name).map { lines($0, hypervisor) }
+    }
+    if let space = observed.keptDisks.summary {
+      checks.append(
+        DoctorCheck("kept-disks", on: spec.name, .ok, "\(space); `dcosforge disks` lists them"))
+    }
+    if !wanted.keys.hosts.isEmpty, let error = planner.ownership.obstacle {
+      return checks + [DoctorCheck("machines", on: spec.name, error)]
+    }
+    return checks + machines(planner, observed, isComplete: isComplete)
+  }
+
+  // MARK: libvirt
+
+  /// The oldest libvirt that dcosforge works with.
+  private static let oldestLibvirt = 8
+
+  private static func libvirt(_ hypervisor: HypervisorSpec, _ host: HostFacts) -> DoctorCheck {
+    let check = DoctorCheck("libvirt", on: hypervisor.uri, .ok, "\(host.version) on \(host.name)")
+    guard isLibvirt(of: host, olderThan: [oldestLibvirt]) else { return check }
+    return DoctorCheck("libvirt", on: hypervisor.uri, .fail, "\(host.version) is too old")
+      .fixed(by: "install libvirt \(oldestLibvirt).0 or newer on \(host.name)")
+  }
+
+  private func silent(_ hypervisor: HypervisorSpec, _ error: ForgeError) -> DoctorCheck {
+    let commands = [
+      "libvirt-denied": ["\(sudo)usermod -aG libvirt \"$USER\"  # then log in again"],
+      "libvirt-down": [
+        "\(sudo)systemctl enable --now libvirtd.socket || \(sudo)"
+          + "systemctl enable --now virtqemud.socket virtnetworkd.socket virtstoraged.socket"
+      ],
+    ]
+    let fault = hypervisor.isLocal ? KnownFaults.of(error)?.id : nil
+    var check = DoctorCheck(
+      "libvirt", on: hypervisor.uri, error, commands: fault.flatMap { commands[$0] } ?? [])
+    if error.code == nil, let known = KnownFaults.of(error) { check.fix = known.fix }
+    return check
+  }
+
+  /// Whether the emulator may open the KVM device; nothing where it may, or that cannot be seen.
+  private func kvmDevice(_ hypervisor: HypervisorSpec, _ host: HostFacts) -> [DoctorCheck] {
+    guard hypervisor.isLocal, let path = workstation.kvmDevice, let account = host.emulator,
+      let hasList = DirectoryInfo(path: path).deniesReadingOrWriting(to: account)
+    else { return [] }
+    let text =
+      "user \(account.user), which runs the VMs, cannot open it"
+      + (hasList ? " unless its ACL grants access" : "")
+      + ": VMs cannot use KVM, and libvirt may probe QEMU again at every call"
+    return [
+      DoctorCheck("kvm", on: path, .warn, text).fixed(
+        by: "give it group kvm and mode 0660, add that user to the group, and restart libvirtd")
+    ]
+  }
+
+  // MARK: storage
+
+  /// What was found, with the room that the file system of a local pool reports.
+  ///
+  /// libvirt knows none before the pool exists, and then counts blocks that are reserved for root
+  /// (`f_bfree`), which QEMU cannot use.
+  private func withRoom(
+    _ found: ObservedHypervisor, _ hypervisor: HypervisorSpec
+  ) -> ObservedHypervisor {
+    let path = ClusterIdentity(spec).poolPath(on: hypervisor, found)
+    guard hypervisor.isLocal, let room = DirectoryInfo(path: path).room else { return found }
+    var found = found
+    if found.poolContents == nil || FileManager.default.fileExists(atPath: path) {
+      found.freeSpace = room
+    }
+    return found
+  }
+
+  // MARK: network
+
+  private func bridge(_ hypervisor: HypervisorSpec) async -> [DoctorCheck] {
+    guard spec.network.mode == .bridge else { return [] }
+    let name = hypervisor.bridge ?? spec.network.name
+    let answer: BridgeRecord?
+    do throws(ForgeError) {
+      answer = try await hypervisors.named(hypervisor.name).bridge(name)
+    } catch {
+      return [bridge(name, on: hypervisor, unread: error)]
+    }
+    return [Self.bridge(name, on: hypervisor.uri, answer, sudo: sudo)]
+  }
+
+  private func bridge(_ name: String, on host: HypervisorSpec, unread error: ForgeError)
+    -> DoctorCheck
+  {
+    if host.isLocal, !workstation.interfaces.isEmpty, workstation.interfaces[name] == nil {
+      return Self.bridge(name, on: host.uri, nil)
+    }
+    let check = DoctorCheck("bridge", on: name, error, .unknown)
+    guard error.next.isEmpty else { return check }
+    return check.fixed(
+      by: "for this check, install libvirt-daemon-driver-interface and restart libvirtd, or start "
+        + "virtinterfaced.socket")
+  }
+
+  /// The MTU that machines take for granted: they begin with that of Ethernet.
+  private static let usualMTU = 1500
+
+  static func bridge(_ name: String, on uri: String, _ found: BridgeRecord?, sudo: String = "")
+    -> DoctorCheck
+  {
+    guard let found else {
+      return DoctorCheck("bridge", on: name, .fail, "\(uri) has no interface of that name")
+        .fixed(by: "create the bridge on that host, or set the correct one in network.name")
+    }
+    guard found.isBridge else {
+      return DoctorCheck("bridge", on: name, .fail, "is an interface of \(uri), but not a bridge")
+        .fixed(by: "set network.name to a bridge")
+    }
+    guard let mtu = found.mtu else {
+      return DoctorCheck("bridge", on: name, .unknown, "exists; libvirt does not report its MTU")
+    }
+    guard mtu < usualMTU else { return DoctorCheck("bridge", on: name, .ok, "MTU \(mtu)") }
+    let link = (try? ShellCommand.quoted(name)).map { "\(sudo)ip link set \($0) mtu \(usualMTU)" }
+    return DoctorCheck(
+      "bridge", on: name, .fail, "MTU \(mtu): too small for full-size packets (\(usualMTU) bytes)"
+    ).fixed(by: "raise the MTU of the bridge and its ports on \(uri)", [link].compactMap(\.self))
+  }
+
+  // MARK: other runs and clusters
+
+  private func lease(_ hypervisor: HypervisorSpec) async -> [DoctorCheck] {
+    do throws(ForgeError) {
+      guard let lease = try await hypervisors.named(hypervisor.name).lease(of: spec.name) else {
+        return [DoctorCheck("lease", on: hypervisor.uri, .ok, "not held by any run")]
+      }
+      return [
+        DoctorCheck("lease", on: hypervisor.uri, .warn, "\(lease.holder)").fixed(
+          by: "wait for it with --lock-timeout; up takes over a stale lease")
+      ]
+    } catch {
+      return [DoctorCheck("lease", on: hypervisor.uri, error, .unknown)]
+    }
+  }
+
+  /// Other clusters of dcosforge that this machine has no state folder for.
+  private func leftovers(in observed: ObservedCluster) -> [DoctorCheck] {
+    spec.hypervisors.flatMap { hypervisor -> [DoctorCheck] in
+      guard let found = observed.hypervisors[hypervisor.name] else { return [] }
+      let pools = found.pools.compactMap { pool -> String? in
+        guard pool.name.hasPrefix("dcosforge-") else { return nil }
+        let cluster = String(pool.name.dropFirst("dcosforge-".count))
+        return pool.uuid == ClusterIdentity.uuid("pool", cluster) ? cluster : nil
+      }
+      let vmMetadata = found.domains.compactMap(\.metadata?.cluster)
+      let others = Set(pools + vmMetadata).filter { cluster in
+        cluster != spec.name && !cluster.contains("/")
+          && !FileManager.default.fileExists(atPath: "\(root)/\(cluster)")
+      }
+      return others.sorted().map { cluster in
+        let machines = vmMetadata.count { $0 == cluster }
+        return DoctorCheck(
+          "leftover", on: hypervisor.uri, .ok,
+          "cluster \(cluster) has \(machines.of("VM")) but no local state directory; "
+            + "it may be another user's")
+      }
+    }
+  }
+
+  // MARK: what plan compares, too
+
+  private func lines(_ check: HostCheck, _ hypervisor: HypervisorSpec) -> DoctorCheck {
+    let name = check.kind.rawValue
+    if let refusal = check.refusals.first {
+      var line = DoctorCheck(name, on: hypervisor.uri, refusal)
+      line.evidence = check.refusals.map(\.description).joined(separator: "\n")
+      return line
+    }
+    guard check.warnings.isEmpty else {
+      return DoctorCheck(
+        name, on: hypervisor.uri, .warn, check.warnings.joined(separator: "\n"))
+    }
+    return DoctorCheck(name, on: hypervisor.uri, check.isKnown ? .ok : .unknown, check.seen)
+  }
+
+  private func machines(
+    _ planner: Planner, _ observed: ObservedCluster, isComplete: Bool
+  ) -> [DoctorCheck] {
+    let owned = ClusterIdentity(spec).owned(among: observed.domains)
+    guard isComplete || owned.isEmpty else {
+      return [
+        DoctorCheck(
+          "machines", on: spec.name, .unknown,
+          "\(owned.count.of("VM")): cannot be checked without the image and the state directory")
+      ]
+    }
+    let refusals = planner.placeRefusals
+    guard refusals.isEmpty else {
+      return refusals.map { DoctorCheck("machines", on: spec.name, $0) }
+    }
+    let seen =
+      owned.isEmpty
+      ? "all names and addresses are free" : "\(owned.count) of \(spec.nodes.count) exist"
+    return [DoctorCheck("machines", on: spec.name, .ok, seen)]
+  }
+}

@@ -1,0 +1,119 @@
+import ForgeHealth
+import ForgeModel
+import ForgeNodeProtocol
+import ForgePlanning
+import ForgeState
+import ForgeSupport
+
+extension Doctor {
+  /// Whether libvirt and QEMU can use the directories of the cluster's pool and its data pools.
+  func pools(_ hypervisor: HypervisorSpec, _ found: ObservedHypervisor) -> [DoctorCheck] {
+    let identity = ClusterIdentity(spec)
+    let own = identity.poolPath(on: hypervisor, found)
+    let named = Set(spec.nodes.flatMap(\.size.dataDisks).compactMap(\.pool))
+    let others = found.pools.filter { named.contains($0.name) && $0.uuid != identity.poolUUID }
+    let running = identity.owned(among: found.domains).map(\.record).filter { $0.state == .running }
+    return ([own] + others.compactMap(\.path)).flatMap { path -> [DoctorCheck] in
+      let isInUse = running.contains { vm in
+        path == own || vm.disks.contains { $0.path.hasPrefix(path + "/") }
+      }
+      let check = access(to: path, hypervisor, found.host, isInUse: isInUse)
+      // Running VMs outweigh the stock AppArmor policy, and data pools have no console logs.
+      guard found.host.confinement == .apparmor ? !isInUse : path == own else { return [check] }
+      let real = hypervisor.isLocal ? DirectoryInfo(path: path).resolved : path
+      return [check]
+        + Self.confinement(of: real, found.host.confinement, hasOverlays: path == own, sudo: sudo)
+    }
+  }
+
+  private func access(
+    to path: String, _ hypervisor: HypervisorSpec, _ host: HostFacts, isInUse: Bool
+  ) -> DoctorCheck {
+    let check = { (state: HealthState, text: String) in
+      DoctorCheck("pool-path", on: path, state, text)
+    }
+    if let obstacle = DirectoryInfo(path: path).obstacleToPool(of: hypervisor) {
+      return check(.fail, obstacle).fixed(by: "correct that, or " + Self.relocation)
+    }
+    if isInUse { return check(.ok, "in use by running VMs") }
+    guard hypervisor.isLocal else {
+      return check(.unknown, "QEMU's access to it cannot be checked through libvirt")
+    }
+    guard let account = host.emulator else {
+      return check(.unknown, "libvirt does not report which user runs the VMs")
+    }
+    return barrier("pool-path", on: path, for: account, or: Self.relocation)
+      ?? check(.ok, "accessible to user \(account.user), which runs the VMs")
+  }
+
+  /// libvirt gives the kernel and initrd to QEMU's user, but not the directories above them.
+  func bootFiles(_ hypervisor: HypervisorSpec, _ host: HostFacts) -> [DoctorCheck] {
+    guard hypervisor.isLocal, let account = host.emulator else { return [] }
+    let files = [spec.image.kernel, spec.image.initrd].compactMap(\.self)
+    return Set(files.map { "\($0)/..".normalizedPath }).sorted().compactMap {
+      barrier("image", on: $0, for: account, or: "move the kernel and initrd")
+    }
+  }
+
+  /// Nil if QEMU's user can enter the directory.
+  private func barrier(
+    _ name: String, on path: String, for account: HostFacts.Account, or alternative: String
+  ) -> DoctorCheck? {
+    guard let (directory, hasList) = DirectoryInfo(path: path).barrier(for: account) else {
+      return nil
+    }
+    let text = "\(directory) is not accessible to user \(account.user), which runs the VMs"
+    if hasList {
+      return DoctorCheck(name, on: path, .unknown, text + ", unless its ACL grants access")
+    }
+    let command = (try? ShellCommand.quoted(directory)).map {
+      "\(sudo)setfacl -m u:\(account.user):x \($0)"
+    }
+    return DoctorCheck(name, on: path, .fail, text).fixed(
+      by: "grant access, or \(alternative)", [command].compactMap(\.self))
+  }
+
+  private static let relocation = "choose another hypervisor.pool_path or data pool"
+
+  /// The prefixes that virt-aa-helper rejects for a disk (libvirt 11.3, `valid_path`).
+  private static let systemPaths = [
+    "/bin/", "/boot/", "/etc/", "/initrd", "/lib", "/lost+found/", "/proc/", "/sbin/", "/selinux/",
+    "/sys/", "/usr/bin/", "/usr/lib", "/usr/local/bin/", "/usr/local/etc/", "/usr/local/lib",
+    "/usr/local/sbin/", "/usr/sbin/", "/usr/share/", "/vmlinuz",
+  ]
+
+  /// Whether AppArmor or SELinux knows the pool's folder; nothing on a host that has neither.
+  static func confinement(
+    of path: String, _ module: HostFacts.Confinement?, hasOverlays: Bool = true, sudo: String = ""
+  ) -> [DoctorCheck] {
+    guard let module else { return [] }
+    let check = { (state: HealthState, text: String) in
+      DoctorCheck(module.rawValue, on: path, state, text)
+    }
+    switch module {
+    case .apparmor:
+      // virt-aa-helper's profile denies these parts of a home, and no local rule overrides that.
+      // It then misses backing files.
+      let isPrivate = path.prefixMatch(of: /(\/home\/[^\/]+|\/root)\/(\.|bin(\/|$))/) != nil
+      let isSystem = systemPaths.contains { (path + "/").hasPrefix($0) }
+      guard isPrivate && hasOverlays || isSystem || path.contains("\"") else { break }
+      return [check(.fail, "the libvirt policy denies disks at this path").fixed(by: relocation)]
+    case .selinux where path.hasPrefix("/var/lib/libvirt/images/"):
+      return [
+        check(.warn, "denies console logs at this path: none are kept")
+          .fixed(by: "for a new cluster, remove hypervisor.pool_path")
+      ]
+    case .selinux:
+      guard !path.hasPrefix(PoolDefinition.root) else { break }
+      let command = (try? ShellCommand.quoted(path)).map {
+        "\(sudo)semanage fcontext -a -t virt_image_t \($0)'(/.*)?' && \(sudo)restorecon -Ri \($0)"
+      }
+      return [
+        check(.warn, "may deny disks at this path; no console log is kept").fixed(
+          by: "if VMs fail to start, allow the directory on the hypervisor host",
+          [command].compactMap(\.self))
+      ]
+    }
+    return [check(.ok, "the libvirt policy allows the pool")]
+  }
+}

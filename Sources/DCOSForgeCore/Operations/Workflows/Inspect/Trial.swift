@@ -1,0 +1,52 @@
+import ForgeClusterAccess
+package import ForgeEngine
+package import ForgeHealth
+package import ForgeModel
+package import ForgeNodeProtocol
+import ForgePlanning
+import ForgePorts
+package import ForgeRedaction
+
+/// `diagnose --trial`: runs a task on every agent of the spec.
+package struct Trial: Sendable {
+  private let spec: ClusterSpec
+  private let context: ForgeContext
+  private let connections: NodeConnections
+  private let redaction: Redaction
+
+  package init(_ spec: ClusterSpec, keys: ClusterKeys, context: ForgeContext, redaction: Redaction)
+  {
+    self.spec = spec
+    self.context = context
+    self.redaction = redaction
+    connections = NodeConnections(spec, keys: keys, shell: context.shell)
+  }
+
+  package func run(given health: ClusterHealth) async throws(ForgeError) -> [TrialResult] {
+    let agents = spec.nodes.filter(\.role.isAgent)
+    if let reason = await obstacle(health) {
+      return agents.map { TrialResult($0.name, .notTested, reason) }
+    }
+    let results = try await connections.closing { () async throws(ForgeError) -> [TrialResult] in
+      var runner = TrialRunner(spec, for: .diagnose, context: context, connections: connections)
+      return try await runner.run(on: agents)
+    }
+    return results.map { TrialResult($0.node, $0.outcome, redaction.text($0.reason)) }
+  }
+
+  private func obstacle(_ health: ClusterHealth) async -> String? {
+    if let error = health.obstacle { return error.summary }
+    if spec.imported != nil {
+      let masters = await connections.closing { await connections.describe(spec.nodes(.master)) }
+      if masters.values.contains(where: { (try? $0.get())?.about.claim.isEmpty == true }) {
+        return "a trial changes the cluster, so run `dcosforge adopt` first"
+      }
+    }
+    let domains = try? await context.hypervisors.domains()
+    for (_, metadata) in ClusterIdentity(spec).owned(among: domains ?? [])
+    where metadata.awaitedSnapshot != nil || metadata.isReimaging {
+      return "a restore is pending on \(metadata.node)"
+    }
+    return health.verdict == .down ? "the cluster is down" : nil
+  }
+}

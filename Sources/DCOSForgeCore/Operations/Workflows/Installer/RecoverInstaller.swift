@@ -1,0 +1,190 @@
+import ForgeClusterAccess
+import ForgeDCOS
+import ForgeEvents
+package import ForgeModel
+package import ForgeNodeProtocol
+package import ForgePorts
+import ForgeState
+import ForgeSupport
+
+/// Writes a `dcos_generate_config.sh` from the packages of a running node; only reads on nodes.
+package struct RecoverInstaller: Sendable {
+  package struct Outcome: Sendable {
+    package let path: String
+    package let sum: SHA256Sum
+    package let size: ByteCount
+    package let build: DCOSBuild
+    package let source: NodeName
+    package let comparedWith: NodeName?
+    package let packages: [ComparedPackage]
+  }
+
+  private let spec: ClusterSpec
+  private let connections: NodeConnections
+  private let clock: any ForgeClock
+  /// The node to read; nil for the first agent that responds.
+  package var node: NodeSpec?
+  /// Whether that node's files are taken although no second node confirms them.
+  package var acceptsRisk = false
+  /// Gets what is going on, and how many of its bytes are done; 0 of 0 where bytes do not count.
+  package var progress: @Sendable (String, Int64, Int64) -> Void = { _, _, _ in }
+  package var warn: @Sendable (String) -> Void = { _ in }
+
+  /// How many files a message names; those that need `--accept-risk` are all listed.
+  private static let shownFiles = 20
+
+  package init(
+    _ spec: ClusterSpec, keys: ClusterKeys, shell: any RemoteShell, clock: any ForgeClock
+  ) {
+    self.spec = spec
+    connections = NodeConnections(spec, keys: keys, shell: shell)
+    self.clock = clock
+  }
+
+  /// Continues what an earlier run to the same path has left.
+  package func run(to path: String) async throws(ForgeError) -> Outcome {
+    if let unsupported = spec.unsupported { throw unsupported }
+    let parts = try InstallerParts(for: path)
+    defer { parts.removeIfEmpty() }
+    return try await connections.closing { () async throws(ForgeError) in
+      progress("inspecting the nodes", 0, 0)
+      let source = try await InstallerSource(spec, chosen: node, connections: connections)
+      source.warnings.forEach(warn)
+      let packages = try await compare(source)
+      let installer = try RecoveredInstaller(source.build, packages, on: source.node.name)
+      try review(packages, source)
+      let sums = try await copy(packages, from: source.node, to: parts)
+      progress("writing \(path)", 0, 0)
+      let origin =
+        "dcosforge \(ToolVersion.number) recovered it from node \(source.node.name) of cluster "
+        + "\(spec.name) at \(EventRecord.iso(clock.wallMilliseconds))"
+      let (sum, size) = try await parts.assemble(sums) {
+        installer.script(origin: origin, payload: $0)
+      }
+      return Outcome(
+        path: path, sum: sum, size: size, build: source.build, source: source.node.name,
+        comparedWith: source.second?.name, packages: packages)
+    }
+  }
+
+  private func compare(_ source: InstallerSource) async throws(ForgeError) -> [ComparedPackage] {
+    guard source.second != nil || acceptsRisk else {
+      throw ForgeError(
+        .refused, "no second node to compare the packages with", on: source.node.name.description,
+        observed: "no other node that responds runs the same build of DC/OS",
+        next: [
+          .external(.fixNode, "start another node"),
+          .retry("take this node's files unchecked", with: "--accept-risk"),
+        ])
+    }
+    let nodes = [source.node, source.second].compactMap(\.self)
+    let ids = source.build.packages
+    let names = nodes.map(\.name.description).joined(separator: " and ")
+    var packages: [ComparedPackage] = []
+    for id in ids {
+      progress("comparing package \(packages.count + 1) of \(ids.count) on \(names)", 0, 0)
+      let results = await connections.onEach(nodes) { (node) async throws(ForgeError) in
+        let result = try await connections.run(
+          .readPackages(.files(id)), on: node, timeout: spec.limits.transfer)
+        return try PackageListing(result, of: id, on: node.name)
+      }
+      var listings: [PackageListing] = []
+      for node in nodes {
+        do throws(ForgeError) {
+          if let listing = try results[node.name]?.get() { listings.append(listing) }
+        } catch  where node != source.node && error.category == .refused {
+          warn("not compared: \(error.summary) on \(node.name)")
+        }
+      }
+      packages.append(ComparedPackage(id, source: listings[0], second: listings.dropFirst().first))
+    }
+    return packages
+  }
+
+  /// Names the files that differ; throws if the source node's may not be DC/OS's own.
+  private func review(_ packages: [ComparedPackage], _ source: InstallerSource) throws(ForgeError) {
+    func names(_ files: (ComparedPackage) -> [String]) -> [String] {
+      packages.flatMap(files).map { $0.printable.shortened(to: 200) }
+    }
+    func lines(_ files: (ComparedPackage) -> [String]) -> [String] {
+      let all = names(files)
+      let rest = all.count - Self.shownFiles
+      return Array(all.prefix(Self.shownFiles)) + (rest > 0 ? ["and \(rest) more"] : [])
+    }
+    let own = source.node.name
+    let other = source.second?.name.description ?? ""
+    let suspect = names(\.suspect)
+    guard suspect.isEmpty || acceptsRisk else {
+      if suspect.count > Self.shownFiles {
+        warn((["may have been changed on \(own):"] + suspect).joined(separator: "\n  "))
+      }
+      throw ForgeError(
+        .refused, "package files differ from those on \(other), or were changed on both",
+        on: "\(own)", observed: lines(\.suspect).joined(separator: "\n"),
+        next: [
+          .retry("recover from another node, such as", with: "--node \(other)"),
+          .retry(
+            "check that the files in /opt/mesosphere/active hold no secret, and take them",
+            with: "--accept-risk"),
+        ],
+        disposition: .final)
+    }
+    for (title, files) in [
+      ("recovered as they are on \(own), though they may have been changed", suspect),
+      ("changed on \(other) only, and recovered as they are on \(own)", lines(\.changedElsewhere)),
+      ("written on \(own) since the installation, and left out", lines(\.leftOut)),
+    ] where !files.isEmpty {
+      warn((["\(title):"] + files).joined(separator: "\n  "))
+    }
+  }
+
+  private func copy(
+    _ packages: [ComparedPackage], from node: NodeSpec, to parts: InstallerParts
+  ) async throws(ForgeError) -> [(id: PackageID, sum: SHA256Sum)] {
+    var sums: [PackageID: SHA256Sum] = [:]
+    for package in packages { sums[package.id] = parts.finished(package) }
+    let missing = packages.filter { sums[$0.id] == nil }
+    try parts.checkSpace(for: missing, of: packages)
+    let total = packages.reduce(0) { $0 + $1.size }
+    var done = missing.reduce(total) { $0 - $1.size }
+    let what = "\(sums.isEmpty ? "copying" : "resuming the copy") from \(node.name)"
+    for package in missing {
+      let count = Locked(done)
+      let end = done + package.size
+      do throws(ForgeError) {
+        sums[package.id] = try await parts.add(package) { (write) async throws(ForgeError) in
+          try await stream(package, from: node) { (bytes) async throws(ForgeError) in
+            try await write(bytes)
+            count.withLock { count in
+              count = min(end, count + Int64(bytes.count))
+              progress(what, count, total)
+            }
+          }
+        }
+      } catch {
+        throw error.addingAdvice("run the command again to continue from \(parts.directory)")
+      }
+      done = end
+    }
+    return packages.compactMap { package in sums[package.id].map { (package.id, $0) } }
+  }
+
+  private func stream(
+    _ package: ComparedPackage, from node: NodeSpec, to write: @escaping InstallerParts.Writer
+  ) async throws(ForgeError) {
+    let complaint = Locked<[UInt8]>([])
+    let status = try await connections.stream(
+      .readPackages(package.archive), on: node, timeout: spec.limits.transfer
+    ) { (chunk) async throws(ForgeError) in
+      switch chunk {
+      case .standardOutput(let bytes): try await write(bytes)
+      case .standardError(let bytes): complaint.withLock { $0 = ($0 + bytes).suffix(2000) }
+      }
+    }
+    let said = complaint.withLock { String(decoding: $0, as: UTF8.self) }
+    let result = CommandResult(status: status, standardOutput: "", standardError: said)
+    guard result.succeeded else {
+      throw NodeReport.failure(result, of: "reading \(package.id)", on: node.name.description)
+    }
+  }
+}

@@ -1,0 +1,102 @@
+import ForgeClusterAccess
+package import ForgeEngine
+package import ForgeModel
+package import ForgePlanning
+import ForgePorts
+
+/// Removes everything of a cluster from its hypervisors: VMs, volumes, pools and networks.
+package struct Destroy: Sendable {
+  private let identity: ClusterIdentity
+  private let context: ForgeContext
+  private let keepsImage: Bool
+  /// Without them, the question cannot name the apps whose volumes are erased.
+  package var keys = ClusterKeys(userPublicLine: "", hosts: [:])
+
+  /// With `keepingImage` the pools stay, with the base images and the prepared layers.
+  package init(_ spec: ClusterSpec, context: ForgeContext, keepingImage: Bool = false) {
+    self.identity = ClusterIdentity(spec)
+    self.context = context
+    self.keepsImage = keepingImage
+  }
+
+  /// What the hypervisors hold of the cluster and would lose, in words; empty when nothing is left.
+  package func inventory() async throws(ForgeError) -> [String] {
+    let observed = try await Observer.holdings(of: identity.spec, context)
+    return context.hypervisors.names.flatMap { name in
+      let there = observed.hypervisors[name].map(inventory) ?? []
+      return name.isEmpty ? there : there.map { "\($0) on \(name)" }
+    }
+  }
+
+  private func inventory(of found: ObservedHypervisor) -> [String] {
+    let vms = identity.owned(among: found.domains)
+    let disks = vms.flatMap { vm in
+      zip(vm.metadata.dataDisks, identity.disks(of: vm).dropFirst()).map { disk, volume in
+        volume.id.pool == identity.poolName
+          ? "data disk \(disk.mount) (\(disk.size)) of \(vm.metadata.node)"
+          : "data disk \(volume.id.name) in pool \(volume.id.pool)"
+      }
+    }
+    let kept = found.keptDisks.filter { $0.id.pool != identity.poolName }
+      .map { "data disk \($0.id.name) in pool \($0.id.pool)" }
+    let pool = identity.poolInventory(found, keepingImage: keepsImage).map { [$0] } ?? []
+    let networks = found.networks.filter { $0.uuid == identity.networkUUID }
+    return vms.map { "domain \($0.record.name)" } + disks + kept + pool
+      + networks.map { "network \($0.name)" }
+  }
+
+  private var workflow: Workflow {
+    Workflow(
+      Request(.destroy(keepsImage: keepsImage)), WantedCluster(spec: identity.spec, keys: keys),
+      context: context)
+  }
+
+  /// Unlike ``run(delegate:)`` it does not start an inactive pool.
+  package func plan() async throws(ForgeError) -> Plan {
+    guard try await !inventory().isEmpty else { return Plan(steps: []) }
+    var plan = try await workflow.plan()
+    let inactive = ForgeError.inactivePool(identity.poolName)
+    guard plan.refusals.contains(inactive) else { return plan }
+    plan.refusals.removeAll { $0 == inactive }
+    plan.warnings.append("destroy starts the inactive pool, and also erases its kept disks")
+    return plan
+  }
+
+  /// Removes everything that ``inventory()`` names, then looks again; returns what was there.
+  ///
+  /// Throws category `refused`, before anything is removed, when a pool holds volumes that are not
+  /// ours, or another domain uses one that is.
+  @discardableResult
+  package func run(delegate: some RunDelegate) async throws -> [String] {
+    // Its volumes can be listed only while it runs.
+    for name in context.hypervisors.names { try await startPool(on: name) }
+    let removed = try await inventory()
+    guard !removed.isEmpty else { return [] }
+    try await workflow.run(
+      delegate: delegate
+    ).check()
+    let left = try await inventory()
+    guard left.isEmpty else {
+      throw ForgeError(
+        .hypervisor, "some resources could not be removed", on: identity.spec.name,
+        observed: left.joined(separator: ", "), next: [.retry("run `dcosforge destroy` again")],
+        disposition: .retry)
+    }
+    return removed
+  }
+
+  /// A failed `up` may have left a pool whose directory cannot be created.
+  ///
+  /// It holds nothing.
+  private func startPool(on name: String) async throws(ForgeError) {
+    let hypervisor = try context.hypervisors.named(name)
+    do throws(ForgeError) {
+      try await hypervisor.startPool(uuid: identity.poolUUID)
+    } catch {
+      guard error.disposition != .retry,
+        identity.owned(among: try await hypervisor.domains()).isEmpty
+      else { throw error }
+      try await LossGate([], identity: identity, context: context).erasePool(on: name)
+    }
+  }
+}

@@ -1,0 +1,237 @@
+import ForgeClusterAccess
+import ForgeDCOS
+import ForgeEngine
+import ForgeHealth
+package import ForgeModel
+import ForgeNodeProtocol
+package import ForgePlanning
+import ForgePorts
+import ForgeRedaction
+
+extension Repair {
+  /// On how many nodes one round reads a journal.
+  private static let diagnosedNodes = 10
+
+  /// Looks for problems; changes nothing.
+  ///
+  /// Nil if the cluster does not exist, empty only if it is healthy.
+  package func problems() async throws(ForgeError) -> [Problem]? {
+    var repair = self
+    return try await repair.findProblems(awaitingShutdowns: false)
+  }
+
+  mutating func findProblems(awaitingShutdowns: Bool = true) async throws(ForgeError) -> [Problem]?
+  {
+    let (observed, connections) = try await workflow.observe(awaitingShutdowns: awaitingShutdowns)
+    await connections.close()
+    self.observed = observed
+    var addresses: [NodeName: [IPv4Address]] = [:]
+    for (record, metadata) in ClusterIdentity(wanted.spec).owned(among: observed.domains) {
+      guard case .unreachable? = observed.nodes[metadata.node], addresses[metadata.node] == nil
+      else { continue }
+      addresses[metadata.node] = try await context.hypervisors.addresses(of: record)
+    }
+    let planner = Planner(wanted, observed: observed, workflow.request)
+    if let error = planner.ownership.obstacle {
+      let kind: Problem.Kind = error.code == .otherCluster ? .foreignObject : .machineChanged
+      return [Problem(kind, seen: "\(error.summary): \(error.observed)", .byHand, next: error.next)]
+    }
+    let isInstalled = observed.nodes.values.contains {
+      if case .facts(let facts) = $0 { facts.dcos.isFinished } else { false }
+    }
+    guard planner.hasObjects || isInstalled else { return nil }
+    let problems = planner.problems(addresses: addresses)
+    return await healthProblems(planner.plan(), besides: problems)
+  }
+
+  /// Adds what is wrong inside nodes, or else the root cause that `status` reports.
+  private func healthProblems(_ plan: Plan, besides problems: [Problem]) async -> [Problem] {
+    let diagnoses = await Diagnose(
+      wanted.spec, keys: wanted.keys, context: context, redaction: Redaction()
+    ).runOnFailingNodes(limit: Self.diagnosedNodes)
+    let health = diagnoses[0].health
+    guard !health.isHealthy else { return problems.isEmpty ? clockProblems(health) : problems }
+    // Any other refusal may mean that the cluster file does not describe these nodes.
+    let refusal = plan.refusals.first { refusal in
+      refusal.category == .refused && !problems.contains { $0.node?.description == refusal.subject }
+    }
+    var inside = refusal == nil ? await nodeProblems(diagnoses) : []
+    if problems.contains(where: { $0.resolution == .rebuild }) {
+      // The rebuild replaces the data of a minority.
+      inside.removeAll { !$0.hasQuorum || [.copyLog, .byHand].contains($0.resolution) }
+    }
+    // Changes in the cluster file wait: applying them needs a quorum.
+    guard inside.isEmpty else { return problems.filter { $0.kind != .machineChanged } + inside }
+    guard problems.isEmpty else { return problems }
+    let node = health.firstCause?.node
+    if plan.hasChanges, plan.refusals.isEmpty {
+      return [Problem(.unhealthy, on: node, seen: health.summary, .make)]
+    }
+    let remedies = plan.refusals.first?.next ?? Self.manualRemedies(diagnoses) ?? [.run("diagnose")]
+    let seen = [health.summary] + plan.refusals.prefix(1).map(\.description)
+    return [
+      Problem(.unhealthy, on: node, seen: seen.joined(separator: "\n"), .byHand, next: remedies)
+    ]
+  }
+
+  /// The moves of the first fault that does not lead back to `repair`.
+  private static func manualRemedies(_ diagnoses: [Diagnosis]) -> [Remedy]? {
+    diagnoses.map(\.next).first { $0.first?.action != Remedy.repair.action }
+  }
+
+  /// Clocks that are apart, and data that ZooKeeper or Mesos cannot use.
+  private func nodeProblems(_ diagnoses: [Diagnosis]) async -> [Problem] {
+    let health = diagnoses[0].health
+    var problems = clockProblems(health)
+    let masters = wanted.spec.nodes(.master).map(\.name)
+    let onMasters = Self.manualRemedies(
+      diagnoses.filter { $0.health.firstCause.map { masters.contains($0.node) } == true }
+    )
+    .map { $0 + [.retry("if the masters have just started, run the command again")] }
+    var torn: [NodeName] = []
+    for diagnosis in diagnoses {
+      guard let fault = diagnosis.fault, let kind = Problem.Kind(rawValue: fault.id),
+        let node = diagnosis.health.firstCause.flatMap({ wanted.spec.node($0.node) })
+      else { continue }
+      switch kind {
+      case .zooKeeperData: torn.append(node.name)
+      case .agentCheckpoint, .agentGone: problems.append(await agentProblem(kind, fault, on: node))
+      default: break
+      }
+    }
+    let epochs = await epochProblems(on: torn)
+    return problems + (epochs ?? zooKeeperProblems(on: torn, health, first: onMasters))
+      + (LostReplicas(health.nodes).map { [logProblem($0, first: onMasters)] } ?? [])
+  }
+
+  /// A difference from this machine alone counts only if NTP vouches for this machine's clock, and
+  /// the nodes are behind: a standstill never puts them ahead, but this machine may have had one.
+  private func clockProblems(_ health: ClusterHealth) -> [Problem] {
+    let trustsWorkstation =
+      wanted.workstation?.isClockSynchronised == true && health.lagsWorkstation
+    let codes: [FaultCode] =
+      [.clockApart, .clockOffset] + (trustsWorkstation ? [.clockDiffers] : [])
+    let problems = health.nodes.compactMap { node -> Problem? in
+      guard let clock = node[.clock], clock.state != .ignored,
+        clock.codes.contains(where: codes.contains)
+      else { return nil }
+      return Problem(.clockApart, on: node.node, seen: clock.evidence, .stepClock)
+    }
+    guard problems.contains(where: { $0.node == wanted.spec.bootstrap?.name }) else {
+      return problems
+    }
+    // Clocks are compared with their median, which is wrong itself if most have jumped.
+    let others = health.nodes.filter { node in
+      node[.clock]?.state.isGood == true && !problems.contains { $0.node == node.node }
+    }
+    return problems
+      + others.map {
+        Problem(.clockApart, on: $0.node, seen: "differs from the bootstrap node", .stepClock)
+      }
+  }
+
+  /// The smallest cure comes first, and may give the others a quorum; nil if it applies to none.
+  private func epochProblems(on torn: [NodeName]) async -> [Problem]? {
+    var problems: [Problem] = []
+    for master in torn.compactMap(wanted.spec.node) {
+      let files = await inspect(master, with: .repairZooKeeper(.inspectEpochs)) ?? ""
+      let seen = "ZooKeeper cannot load its data" + (files.isEmpty ? "" : "; torn: \(files)")
+      problems.append(
+        Problem(.zooKeeperData, on: master.name, seen: seen, files.isEmpty ? .byHand : .repairEpoch)
+      )
+    }
+    return problems.contains { $0.resolution == .repairEpoch } ? problems : nil
+  }
+
+  private func inspect(_ node: NodeSpec, with task: NodeTask) async -> String? {
+    let connections = NodeConnections(wanted.spec, keys: wanted.keys, shell: context.shell)
+    return try? await connections.closing { () async throws(ForgeError) in
+      let result = try await connections.run(task, on: node, timeout: connections.queryTimeout)
+      return try MaintenanceReport(result, of: "inspecting the node", on: node.name).detail
+    }
+  }
+
+  /// `first` is what other masters need before this can be repaired.
+  private func zooKeeperProblems(on torn: [NodeName], _ health: ClusterHealth, first: [Remedy]?)
+    -> [Problem]
+  {
+    let masters = health.nodes.filter { $0.role == .master }
+    let quorum = masters.count / 2 + 1
+    let seen = "ZooKeeper cannot load its data"
+    let intact = masters.filter { !torn.contains($0.node) && $0.runsZooKeeper }
+    if intact.count >= quorum,
+      first == nil || intact.count(where: { $0.zooKeeper != nil }) >= quorum
+    {
+      return torn.map { Problem(.zooKeeperData, on: $0, seen: seen, .resync) }
+    }
+    // Just enough for a quorum, which then includes every intact master.
+    // A master that was just replaced runs ZooKeeper too, but has no data.
+    let isKnown =
+      intact.contains { $0.hasEmptyReplica == false } && intact.count + torn.count == masters.count
+    let emptied = torn.prefix(isKnown ? max(0, quorum - intact.count) : 0)
+    // A master that could not be queried may have all the data.
+    let lastResort: Remedy =
+      masters.contains { $0[.exhibitor]?.state == .unknown }
+      ? .external(.fixNode, "fix the masters whose ZooKeeper `dcosforge status` cannot query")
+      : .restoreBackup
+    return torn.map { master in
+      let seen = seen + ", and the other masters have no quorum"
+      guard emptied.contains(master) else {
+        return Problem(
+          .zooKeeperData, on: master, seen: seen, .byHand,
+          next: first ?? [emptied.isEmpty ? lastResort : .repair])
+      }
+      var problem = Problem(.zooKeeperData, on: master, seen: seen, .resync)
+      problem.hasQuorum = false
+      return problem
+    }
+  }
+
+  private func logProblem(_ replicas: LostReplicas, first: [Remedy]?) -> Problem {
+    guard replicas.unknown == 0 else {
+      return Problem(
+        .replicatedLogLost,
+        seen: replicas.description + "\na master that does not respond may have a later replica",
+        .byHand,
+        next: first ?? [.external(.fixNode, "bring back the masters that do not respond")])
+    }
+    var problem = Problem(
+      .replicatedLogLost, on: replicas.survivors[0],
+      seen: replicas.description
+        + "\nthat copy may lack the last changes: agents that were added, removed or marked gone, "
+        + "quotas, weights and maintenance", .copyLog)
+    problem.recipients = replicas.recipients
+    return problem
+  }
+
+  /// A new ID loses nothing only while no task runs there.
+  ///
+  /// From 1.8 on, Marathon gives up its reservations on an agent that is marked gone, and destroys
+  /// their volumes once they are offered again (`InstanceUpdater.scala`).
+  private func agentProblem(
+    _ kind: Problem.Kind, _ fault: KnownFault, on agent: NodeSpec
+  ) async -> Problem {
+    func byHand(_ reason: String, _ remedy: Remedy) -> Problem {
+      Problem(kind, on: agent.name, seen: "\(fault.title); \(reason)", .byHand, next: [remedy])
+    }
+    let findings = await inspect(agent, with: .repairMesos(.inspectAgent))
+    guard let findings else { return byHand("its tasks cannot be listed", .retry()) }
+    if findings.contains("tasks") {
+      return byHand(
+        "a new agent ID would kill the tasks that still run there",
+        .external(.fixNode, "when they may end, reboot the node"))
+    }
+    if kind == .agentGone, findings.contains("reservations") {
+      return byHand(
+        "if it returns, schedulers may destroy its persistent volumes",
+        .external(
+          .fixNode,
+          "copy their data, then remove /var/lib/mesos/slave/meta/slaves/latest on the node"))
+    }
+    return Problem(kind, on: agent.name, seen: fault.title, .reregister)
+  }
+}
+
+extension Remedy {
+  static let restoreBackup = Remedy.run("restore BACKUP", erasing: "all changes since that backup")
+}

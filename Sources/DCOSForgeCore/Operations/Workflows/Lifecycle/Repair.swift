@@ -1,0 +1,180 @@
+import ForgeClusterAccess
+package import ForgeEngine
+import ForgeHealth
+package import ForgeModel
+package import ForgePlanning
+import ForgePorts
+
+/// Finds drift from what dcosforge created, and repairs what it can without losing the quorum.
+package struct Repair: Sendable {
+  /// That of a round that repairs VMs; the other rounds differ in their action.
+  private(set) var workflow: Workflow
+  /// What the last problems were found in.
+  var observed: ObservedCluster?
+
+  package init(
+    _ wanted: WantedCluster, context: ForgeContext, usesPreparedLayer: Bool = true,
+    replacesMissingDisks: Bool = false
+  ) {
+    var request = Request(.repair(), usesPreparedLayer: usesPreparedLayer)
+    request.replacesMissingDisks = replacesMissingDisks
+    workflow = Workflow(request, wanted, context: context)
+  }
+
+  var wanted: WantedCluster { workflow.wanted }
+  var context: ForgeContext { workflow.context }
+
+  /// Finds problems and repairs them; nil if there are none.
+  ///
+  /// `list` gets the problems at first, and again before a round that repairs new ones.
+  package func run(
+    delegate: some RunDelegate, list: ([Problem]?) throws -> Void = { _ in }
+  ) async throws -> RunReport? {
+    var repair = self
+    let found: [Problem]?
+    do throws(ForgeError) {
+      found = try await repair.findProblems()
+    } catch {
+      if let start = try await startRound(despite: error) {
+        _ = try await PlanRunner(context, delegate).run(start)
+      }
+      throw error
+    }
+    try list(found)
+    guard let found, !found.isEmpty else { return nil }
+    return try await repair.run(found, delegate: delegate, list: list)
+  }
+
+  /// The plan of the first round; what later ones do depends on its outcome.
+  package func plan() async throws(ForgeError) -> Plan {
+    var repair = self
+    let problems: [Problem]
+    do throws(ForgeError) {
+      problems = try await repair.findProblems(awaitingShutdowns: false) ?? []
+    } catch {
+      guard let start = try await startRound(despite: error) else { throw error }
+      var plan = await start.abandon()
+      plan.skipped = error
+      return plan
+    }
+    let fresh = problems.filter { $0.resolution != .byHand }
+    guard !fresh.isEmpty else { return Plan(steps: [], refusals: problems.map(refusal)) }
+    let (round, repaired) = try await repair.nextRound(fresh, among: problems, nil)
+    var plan = await round.abandon()
+    plan.warnings += problems.filter { !repaired.contains($0) }.map {
+      "not in this round: \($0.kind.rawValue) on \($0.node?.description ?? wanted.spec.name) "
+        + "(\($0.resolution.rawValue))"
+    }
+    return plan
+  }
+
+  /// All that can be repaired while one of several hypervisors is unreachable.
+  private func startRound(despite error: ForgeError) async throws(ForgeError) -> Prepared? {
+    guard error.needs(.startHypervisor), wanted.spec.hypervisors.count > 1 else { return nil }
+    let start = try await prepare(.start)
+    return start.plan.steps.isEmpty ? nil : start
+  }
+
+  /// Repairs and observes in turn, until the cluster is healthy; returns the last round's report.
+  ///
+  /// Each problem is tried once. Throws category `refused` when only manual repairs remain.
+  func run(
+    _ first: [Problem], delegate: some RunDelegate, list: ([Problem]?) throws -> Void = { _ in }
+  ) async throws -> RunReport {
+    var repair = self
+    var problems = first
+    var tried: [Problem] = []
+    var last = RunReport?.none
+    var lastEnded = context.clock.now
+    while true {
+      let fresh = problems.filter { problem in
+        problem.resolution != .byHand && !tried.contains(where: problem.isSame)
+          && (last == nil || problem.kind != .unhealthy)
+      }
+      let manual = problems.first {
+        $0.resolution == .byHand && (last == nil || $0.kind != .unhealthy)
+      }
+      if fresh.isEmpty {
+        if manual?.next.first == .awaitStartup,
+          context.clock.now.since(lastEnded) < wanted.spec.limits.health
+        {
+          do { try await context.clock.sleep(for: .seconds(15)) } catch { throw ForgeError.stopped }
+          problems = try await repair.findProblems() ?? []
+          continue
+        }
+        // Nodes that have just started may yet settle what looks manual inside another.
+        let isSettling = last?.awaitedHealth == false && manual?.kind.needsQuorum != false
+        if let manual, !isSettling { throw refusal(manual) }
+        if let last, !isSettling { return last }
+      } else if last != nil {
+        try list(fresh)
+      }
+      let (round, repaired) = try await repair.nextRound(fresh, among: problems, delegate)
+      let report = try await PlanRunner(context, delegate).run(round)
+      // A VM that was replaced has a new host key.
+      if round.plan.commit != nil {
+        repair.workflow.wanted.keys = try delegate.renewKeys(past: [:])
+      }
+      if report.status == .success, report.awaitedHealth, manual == nil { return report }
+      guard report.status == .success || report.status == .timeout else { return report }
+      if fresh.isEmpty, !report.awaitedHealth { return report }
+      tried = tried + repaired
+      last = report
+      lastEnded = context.clock.now
+      problems = try await repair.findProblems() ?? []
+    }
+  }
+
+  /// The plan of the next round, and the problems that it is for.
+  private func nextRound(_ fresh: [Problem], among all: [Problem], _ delegate: (any RunDelegate)?)
+    async throws(ForgeError) -> (Prepared, [Problem])
+  {
+    // A clock's time server may be among the VMs that are off.
+    let stopped = fresh.filter { $0.resolution == .start }
+    if !stopped.isEmpty, try await mustStartFirst(among: all),
+      case let start = try await prepare(.start), !start.plan.steps.isEmpty
+    {
+      return (start, stopped)
+    }
+    let inside = fresh.filter(\.resolution.isInsideNode)
+    if !inside.isEmpty {
+      return (
+        try await prepare(.insideNodes(inside, awaitsHealth: inside.count == all.count)), inside
+      )
+    }
+    let rebooting = Set(fresh.filter { $0.resolution == .restart }.compactMap(\.node))
+    return (try await prepare(.machines(rebooting: rebooting)).replacingBrokenVMs(delegate), fresh)
+  }
+
+  private func prepare(_ round: Request.RepairRound) async throws(ForgeError) -> Prepared {
+    var request = workflow.request
+    request.action = .repair(round)
+    return try await Workflow(request, wanted, context: context).prepare(reusing: observed)
+  }
+
+  /// Whether the whole plan would be refused, or wait in vain, before stopped VMs are back.
+  private func mustStartFirst(among problems: [Problem]) async throws(ForgeError) -> Bool {
+    if problems.contains(where: { ![.start, .make].contains($0.resolution) }) { return true }
+    return try await !workflow.prepare(reusing: observed).abandon().refusals.isEmpty
+  }
+
+  private func refusal(_ problem: Problem) -> ForgeError {
+    ForgeError(
+      .refused, "manual repair required", on: problem.node?.description ?? wanted.spec.name,
+      observed: problem.seen, next: problem.next, disposition: .final)
+  }
+}
+
+extension Problem {
+  fileprivate func isSame(as other: Problem) -> Bool {
+    kind == other.kind && node == other.node && resolution == other.resolution
+  }
+}
+
+extension Problem.Kind {
+  fileprivate var needsQuorum: Bool { self == .zooKeeperData || self == .replicatedLogLost }
+}
+
+extension RunReport {
+  fileprivate var awaitedHealth: Bool { plan.steps.contains { $0.id.kind == .health } }
+}

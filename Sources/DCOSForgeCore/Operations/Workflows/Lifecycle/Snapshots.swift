@@ -1,0 +1,84 @@
+import ForgeClusterAccess
+package import ForgeEngine
+package import ForgeModel
+package import ForgePlanning
+import ForgePorts
+
+/// The requests that each `snapshot` command consists of.
+package struct Snapshots: Sendable {
+  private let wanted: WantedCluster
+  private let context: ForgeContext
+
+  package init(_ spec: ClusterSpec, keys: ClusterKeys, context: ForgeContext) {
+    wanted = WantedCluster(spec: spec, keys: keys)
+    self.context = context
+  }
+
+  package func list() async throws(ForgeError) -> [SnapshotCatalog.Snapshot] {
+    SnapshotCatalog(wanted.spec, try await Observer.holdings(of: wanted.spec, context).hypervisors)
+      .snapshots
+  }
+
+  /// Shuts the cluster down, makes a snapshot of every VM, and starts the VMs again.
+  ///
+  /// Whatever fails, the VMs are started again, and what was made of the snapshot is deleted.
+  package func create(_ name: String, delegate: some RunDelegate) async throws {
+    let id = SnapshotRecord.name(for: name, at: context.clock.wallMilliseconds)
+    let runner = PlanRunner(context, delegate)
+    let (prepared, consent) = try await runner.confirm(try await prepare(.create(id: id), name))
+    try await delegate.supervise { show in
+      func finish(_ phase: Request.SnapshotPhase) async throws(ForgeError) -> RunReport {
+        let next = try await prepare(phase, name)
+        return try await unstoppable(delegate).run(
+          next, within: Consent(to: next.plan.losses), show: show)
+      }
+      var report = try await runner.run(prepared, within: consent, show: show)
+      if context.stop.isRaised, let last = report.records.indices.last {
+        report.records[last].outcome = .stopped
+      }
+      if report.status != .success { _ = try? await finish(.discard(id: id)) }
+      let start = try await finish(.start)
+      return report.status == .success ? start : report
+    }.check()
+    try await updateKeys(name, delegate)
+  }
+
+  /// Gives every VM back what the snapshot holds, and starts them.
+  package func restore(_ name: String, delegate: some RunDelegate) async throws {
+    try await unstoppable(delegate).run(try await prepare(.restore, name)).check()
+    let key = Blueprint.userKeyPart(wanted.keys.userPublicLine)
+    let vms = ClusterIdentity(wanted.spec).owned(among: try await context.hypervisors.domains())
+    guard vms.contains(where: { $0.metadata.parts[.userKey] != key }) else {
+      return try await updateKeys(name, delegate)
+    }
+    throw ForgeError(
+      .refused, "was restored, but with the user key of an earlier state directory",
+      on: wanted.spec.name,
+      next: [.run("adopt --identity FILE", to: "once the VMs have booted, adopt them")],
+      advice: "they accept the snapshot's ssh.authorized_keys until the next `dcosforge up`")
+  }
+
+  /// Deletes the snapshot, and abandons an unfinished restore of it.
+  package func delete(_ name: String, delegate: some RunDelegate) async throws {
+    try await PlanRunner(context, delegate).run(try await prepare(.delete, name)).check()
+  }
+
+  private func updateKeys(_ name: String, _ delegate: some RunDelegate) async throws {
+    let prepared = try await prepare(.updateKeys, name)
+    guard !prepared.plan.steps.isEmpty else { return }
+    try await PlanRunner(context, delegate).run(prepared).check()
+  }
+
+  private func prepare(_ phase: Request.SnapshotPhase, _ name: String) async throws(ForgeError)
+    -> Prepared
+  {
+    try await Workflow(Request(.snapshot(phase, name: name)), wanted, context: context).prepare()
+  }
+
+  /// For what must end once it has begun, also after the first Ctrl-C.
+  private func unstoppable(_ delegate: some RunDelegate) -> PlanRunner {
+    var runner = PlanRunner(context, delegate)
+    runner.context.stop = StopSignal()
+    return runner
+  }
+}

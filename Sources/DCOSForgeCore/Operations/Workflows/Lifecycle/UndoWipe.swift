@@ -1,0 +1,37 @@
+import ForgeClusterAccess
+package import ForgeEngine
+import ForgeModel
+import ForgePlanning
+import ForgePorts
+
+extension Workflow {
+  /// `wipe --undo`: returns the request's nodes to their old disks, and starts them.
+  ///
+  /// It can be interrupted anywhere and repeated, because the old disks are not touched.
+  package func undoWipe(delegate: some RunDelegate) async throws -> RunReport {
+    let runner = PlanRunner(context, delegate)
+    let (prepared, consent) = try await runner.confirm(try await prepare())
+    if prepared.plan.steps.isEmpty {
+      await prepared.abandon()
+    } else {
+      let report = try await delegate.supervise { show in
+        try await runner.run(prepared, within: consent, show: show)
+      }
+      guard report.status == .success else { return report }
+    }
+    var wanted = wanted
+    let generations = prepared.plan.restoredGenerations
+    // The state directory comes first: a replacement without a later generation is none.
+    wanted.keys = try delegate.restoreKeys(of: generations)
+    for var vm in prepared.blueprint.identity.owned(among: try await context.hypervisors.domains())
+    where vm.metadata.isCondemned && generations[vm.metadata.node] != nil {
+      vm.metadata.cancelReplacement()
+      try await context.hypervisors.named(vm.record.hypervisor).setMetadata(
+        vm.metadata, uuid: vm.record.uuid)
+    }
+    let start = Request(.up(.machines(of: request.undoing)), usesPreparedLayer: false)
+    var next = try await Workflow(start, wanted, context: context).prepare()
+    next.plan.warnings += prepared.plan.warnings
+    return try await runner.run(next)
+  }
+}

@@ -1,0 +1,63 @@
+import ForgeModel
+
+/// Rules about what cloud-init sets up on a VM: keys, account, hostname and resolvers.
+extension ClusterRules {
+  /// In bytes; `json_lines` in settings.sh reads 300 kB, keys that were added by hand included.
+  private static let keyListLimit = 250_000
+  /// Linux's `HOST_NAME_MAX`.
+  private static let hostnameLimit = 64
+  /// cloud-init takes `default` for the image's own account; the others are el7's accounts without
+  /// a shell, and its groups, whose names useradd refuses.
+  private static let reservedUsers: Set<String> = [
+    "default", "adm", "bin", "daemon", "ftp", "games", "halt", "lp", "mail", "nobody", "operator",
+    "shutdown", "sshd", "sync", "audio", "disk", "man", "sys", "tty", "users", "video", "wheel",
+  ]
+
+  mutating func checkSeed(of nodes: [NodeSpec]) {
+    checkKeys()
+    checkResolvers(nodes)
+    let vms = nodes.filter { $0.existing == nil }
+    if !vms.isEmpty, Self.reservedUsers.contains(file.ssh.user) {
+      warn(
+        "reserved-user", "cloud-init cannot create ssh.user \(file.ssh.user): the name is reserved",
+        hint: "use root, or a name that is no system account or group", at: place("ssh.user"))
+    }
+    // On RHEL's family, cloud-init makes the full name the hostname (cloudinit/distros/rhel.py).
+    let domain = Self.cluster(of: file, nodes: []).domain
+    if let node = vms.first(where: { "\($0.name).\(domain)".utf8.count > Self.hostnameLimit }) {
+      warn(
+        "long-hostname",
+        "the hostname \(node.name).\(domain) exceeds Linux's \(Self.hostnameLimit) characters",
+        hint: "shorten the node's name or network.domain",
+        at: place("network.domain", "nodes", "cluster"))
+    }
+  }
+
+  private mutating func checkKeys() {
+    let path = "ssh.authorized_keys"
+    let lines = file.ssh.authorizedKeys
+    guard decoder.isSound(path) else { return }
+    let review = KeyEntryReview(image: file.image.name)
+    for (index, line) in lines.enumerated() {
+      guard let fault = review.fault(in: line) else { continue }
+      warn(fault.id, ofItem: "\(path)[\(index)]", fault.message, hint: fault.hint)
+    }
+    guard lines.joined(separator: "\n").utf8.count > Self.keyListLimit else { return }
+    warn(
+      "too-many-keys",
+      "\(path) exceeds \(Self.keyListLimit / 1000) kB; dcosforge may be unable to read it back",
+      hint: "list fewer keys, or one CA's key with the option cert-authority", at: place(path))
+  }
+
+  /// Only warnings, because DC/OS does not get these if its configuration has its own.
+  private mutating func checkResolvers(_ nodes: [NodeSpec]) {
+    let path = "network.resolvers"
+    guard decoder.isSound(path) else { return }
+    let faults = ResolverFault.all(
+      in: file.network.resolvers.map(\.description), nodes: nodes.map(\.address.description))
+    for fault in faults.prefix(Self.maximumItemWarnings) {
+      let position = place(fault.index.map { "\(path)[\($0)]" } ?? path, path)
+      warn(fault.id, "\(path): \(fault.message)", hint: fault.fix, at: position)
+    }
+  }
+}

@@ -1,0 +1,86 @@
+import ForgeDCOS
+import ForgeModel
+
+/// Rules about the image, the installer and the packages.
+extension ClusterRules {
+  /// The installer's own preflight would refuse the node, after minutes.
+  mutating func checkDocker() {
+    let written = file.packages.dockerVersion
+    guard decoder.isSound("packages.docker.version") else { return }
+    // An RPM's version may have an epoch: 3:20.10.24-3.el7.
+    let version = written.split(separator: ":").last ?? ""
+    let numbers = version.split(separator: ".").prefix(2).compactMap { Int($0) }
+    // Docker 17 to 20 are numbered by year and month, and yum takes only whole versions.
+    let parts = version.split(separator: ".")
+    if parts.count < 3 || (17...20).contains(numbers.first ?? 0) && parts[1].count != 2 {
+      warn(
+        "unknown-docker", "unknown Docker version \(written)",
+        hint: "use the full package version, such as 18.09.9", at: place("packages.docker.version"))
+    }
+    guard decoder.isSound("dcos.version"), file.dcos.version.misreadsDockerVersion,
+      numbers.count == 2, (numbers[0], numbers[1]) >= (19, 3)
+    else { return }
+    warn(
+      "docker-misread",
+      "DC/OS \(file.dcos.version) rejects Docker \(written): with 19.03 and later, its preflight "
+        + "mistakes docker-init's version for Docker's",
+      hint: "\(PackageSpec().dockerVersion) works with every DC/OS version",
+      at: place("packages.docker.version"))
+  }
+
+  /// Docker reads OCI images after 17.09, except in 19.03.0 to 19.03.4 (moby/moby issue 39727).
+  mutating func checkNginxImage() {
+    let nginx = file.dcos.nginx
+    let written = file.packages.dockerVersion
+    let numbers = (written.split(separator: ":").last ?? "").split { ".-".contains($0) }
+      .prefix(3).compactMap { Int($0) }
+    guard decoder.isSound("packages.docker.version"), !file.isImported, numbers.count == 3,
+      nginx.image == ClusterFile.Nginx().image, nginx.archive == nil,
+      (numbers[0], numbers[1]) <= (17, 9) || numbers.starts(with: [19, 3]) && numbers[2] < 5
+    else { return }
+    warn(
+      "oci-image", "Docker \(written) cannot pull \(nginx.image), which is an OCI image",
+      hint: "\(PackageSpec().dockerVersion) can; or set dcos.nginx.archive",
+      at: place("packages.docker.version"))
+  }
+
+  /// What works only with an image that was prepared for it.
+  mutating func checkStockImage() {
+    if file.ssh.port != 22, file.nodes.contains(where: { $0.existing.hostKey == nil }) {
+      warn(
+        "ssh-port", "dcosforge does not move sshd to port \(file.ssh.port)",
+        hint:
+          "the image's sshd must listen on that port; for an existing machine set existing.port",
+        at: place("ssh.port"))
+    }
+    if file.image.name == .rocky8, file.dcos.version.failsWithNetworkManager,
+      decoder.isSound("dcos.version"), file.nodes.contains(where: { $0.existing.hostKey == nil })
+    {
+      warn(
+        "network-manager",
+        "DC/OS \(file.dcos.version) cannot start on rocky-8: dcos-net fails with NetworkManager",
+        hint: "use centos-7, or DC/OS 2.1.3 or a version before 2.1.2", at: place("dcos.version"))
+    }
+    for (index, repository) in file.packages.repositories.enumerated()
+    where repository.checksSignatures && repository.key == nil {
+      let path = "packages.repositories[\(index)]"
+      guard decoder.isSound(path) else { continue }
+      warn(
+        "no-gpgkey", "the repository \(repository.id) checks signatures but has no gpgkey",
+        hint: "add it, unless the image has imported the key", at: place("\(path).id"))
+    }
+  }
+
+  mutating func checkInstallerURL() {
+    let installer = file.dcos.installer
+    let version = file.dcos.version
+    for (key, url) in [("source", installer.location), ("url", installer.fallbackURL ?? "")] {
+      guard let release = PublishedInstaller.release(at: url), release != version,
+        decoder.isSound("dcos.version")
+      else { continue }
+      warn(
+        "installer-release", "this installer is for DC/OS \(release), not \(version)",
+        hint: "use \(PublishedInstaller.url(of: version))", at: place("dcos.installer.\(key)"))
+    }
+  }
+}

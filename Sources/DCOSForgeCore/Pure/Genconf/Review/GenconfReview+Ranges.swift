@@ -1,0 +1,191 @@
+import ForgeDCOS
+import ForgeModel
+import ForgeSupport
+
+/// Findings about ranges that DC/OS and Docker take on every node.
+extension GenconfReview {
+  /// A range that DC/OS or Docker uses on every node.
+  struct AddressRange {
+    var name: String
+    /// What an operator can choose it with; empty for a fixed one.
+    var parameter: String
+    var first: UInt32
+    var last: UInt32
+    /// Whether every node has a route into the whole range; otherwise only into what is in use.
+    var isRouted = false
+
+    /// Whether the address is out of reach for certain.
+    fileprivate func shadows(_ outer: OuterAddress) -> Bool {
+      outer.isUsedByDCOS && (isRouted || outer.parameter == "master_list")
+    }
+  }
+
+  /// An address that nodes must reach outside their own ranges.
+  fileprivate struct OuterAddress {
+    var what: String
+    var parameter: String
+    var item: String
+    var address: IPv4Address
+    var isUsedByDCOS = true
+  }
+
+  private func outerAddresses() -> [OuterAddress] {
+    func outer(_ what: String, _ parameter: String, _ item: String) -> OuterAddress? {
+      IPv4Address(URLAuthority(of: item).host).map {
+        OuterAddress(what: what, parameter: parameter, item: item, address: $0)
+      }
+    }
+    var found = list("master_list").map { outer("the master", "master_list", $0) }
+    // Those of DC/OS's own DNS have a finding of their own.
+    found += list("resolvers").filter { !$0.hasPrefix("198.51.100.") }
+      .map { outer("the resolver", resolversKey, $0) }
+    for name in ["bootstrap_url", "http_proxy", "https_proxy", "exhibitor_address"]
+    where !reported.contains(name) {
+      found.append(values[name].flatMap { outer("the address", name, $0) })
+    }
+    found += zooKeeperHosts.map { outer("the ZooKeeper", "exhibitor_zk_hosts", $0.host) }
+    let resolvers: [String] = cluster?.network.resolvers.map(\.description) ?? []
+    var planned = resolvers.filter { !$0.hasPrefix("198.51.100.") }
+      .map { outer("the resolver", "network.resolvers", $0) }
+    if let proxy = cluster?.site.proxy {
+      planned.append(outer("the address", "proxy.url", proxy.url))
+    }
+    for index in planned.indices { planned[index]?.isUsedByDCOS = false }
+    return (found + planned).compactMap(\.self)
+  }
+
+  /// What nodes must reach is outside every range, and with a plan so is their whole network.
+  func overlaps() -> [GenconfFinding] {
+    guard !values.isEmpty else { return [] }
+    let addresses = outerAddresses()
+    let network = cluster.map {
+      (
+        $0.network.cidr.address.rawValue & $0.network.cidr.mask.rawValue,
+        $0.network.cidr.broadcast.rawValue
+      )
+    }
+    return ranges().flatMap { range -> [GenconfFinding] in
+      let isChosen = document.keys[range.parameter] != nil
+      if let cluster, cluster.imported == nil, let (first, last) = network, first <= range.last,
+        range.first <= last
+      {
+        let used = cluster.nodes.map(\.address) + [cluster.network.gateway]
+        let isHit = used.contains { (range.first...range.last).contains($0.rawValue) }
+        return [
+          finding(
+            "network-overlap", range.parameter, error: isHit,
+            "the nodes' network \(cluster.network.cidr) overlaps \(range.name)",
+            range.parameter.isEmpty
+              ? "choose another network.cidr in the cluster file"
+              : "set \(range.parameter) to an unused address range")
+        ]
+      }
+      let inside = addresses.filter { (range.first...range.last).contains($0.address.rawValue) }
+      if isChosen, let outer = inside.first {
+        return [
+          finding(
+            "network-overlap", range.parameter, error: range.shadows(outer),
+            "\(outer.what) \(outer.address) is inside \(range.name)",
+            "choose an unused address range")
+        ]
+      }
+      return Set(inside.map(\.parameter)).sorted().compactMap { name in
+        guard let outer = inside.first(where: { $0.parameter == name }) else { return nil }
+        return finding(
+          "network-overlap", name, item: outer.item, error: range.shadows(outer),
+          "\(outer.what) \(outer.address) is inside \(range.name), which is reserved on every node",
+          range.parameter.isEmpty
+            ? "use an address outside that range"
+            : "use an address outside that range, or change \(range.parameter)")
+      }
+    }
+  }
+
+  /// The nodes of an imported cluster, which has no network of its own, are outside every range.
+  ///
+  /// The cluster may already run that way, and an error would stop `plan` and `repair`: it is one
+  /// only for a range that an upgrade brings.
+  func importedOverlaps() -> [GenconfFinding] {
+    guard let cluster, cluster.imported != nil, !values.isEmpty else { return [] }
+    let checked = Set(outerAddresses().map(\.address))
+    let nodes = cluster.nodes.filter { !checked.contains($0.address) }
+    return ranges().compactMap { range in
+      let inside = nodes.filter { (range.first...range.last).contains($0.address.rawValue) }
+      guard let first = inside.first else { return nil }
+      let node = "\(first.name) (\(first.address))"
+      let more = inside.count - 1
+      return finding(
+        "network-overlap", range.parameter,
+        error: range.parameter == "calico_network_cidr" && installed?.hasCalico == false,
+        (more == 0 ? "\(node) is" : "\(node) and \(more.of("other node")) are")
+          + " inside \(range.name), which is reserved on every node",
+        range.parameter.isEmpty
+          ? "use addresses outside that range"
+          : "set \(range.parameter) to an unused address range")
+    }
+  }
+
+  private static func range(
+    _ name: String, _ parameter: String, _ network: PythonValue?, isRouted: Bool = false
+  ) -> AddressRange? {
+    guard let network, case .v4(let bits, let length)? = PythonNetwork(network) else { return nil }
+    return AddressRange(
+      name: name, parameter: parameter, first: bits, last: bits | UInt32.max >> UInt32(length),
+      isRouted: isRouted)
+  }
+
+  /// The first of Docker's ranges that overlaps no route and no resolver of a node.
+  ///
+  /// Source: `FindAvailableNetwork` in libnetwork's netutils/utils_linux.go.
+  private var dockerBridge: IPv4Network? {
+    let ranges =
+      (17...31).map { "172.\($0).0.0/16" } + (0..<16).map { "192.168.\($0 * 16).0/20" }
+    let local =
+      list("master_list").compactMap { IPv4Address($0) }
+      + (cluster?.network.nameServers ?? [])
+    return ranges.lazy.compactMap { IPv4Network($0) }.first { range in
+      cluster?.network.cidr.overlaps(range) != true && !local.contains(where: range.contains)
+    }
+  }
+
+  func ranges() -> [AddressRange] {
+    let docker = dockerBridge.flatMap {
+      Self.range("Docker's bridge \($0)", "", .string("\($0)"), isRouted: true)
+    }
+    return [docker].compactMap(\.self) + Self.ranges(with: values)
+  }
+
+  /// The ranges that DC/OS takes with these values, whatever the nodes' network is.
+  static func ranges(with values: [String: String]) -> [AddressRange] {
+    var ranges: [AddressRange?] = [
+      range("DC/OS's own DNS 198.51.100.0/29", "", .string("198.51.100.0/29"), isRouted: true)
+    ]
+    if let bridge = values["dcos_ucr_default_bridge_subnet"] {
+      ranges.append(
+        range(
+          "Mesos's bridge \(bridge)", "dcos_ucr_default_bridge_subnet", .string(bridge),
+          isRouted: true))
+    }
+    if let first = values["dcos_l4lb_min_named_ip"].flatMap({ IPv4Address($0) }),
+      let last = values["dcos_l4lb_max_named_ip"].flatMap({ IPv4Address($0) }), first <= last
+    {
+      ranges.append(
+        AddressRange(
+          name: "the VIP range \(first) to \(last)", parameter: "dcos_l4lb_min_named_ip",
+          first: first.rawValue, last: last.rawValue))
+    }
+    if values["dcos_overlay_enable"] != "false", let text = values["dcos_overlay_network"],
+      let overlay = try? PythonJSON.load(text)
+    {
+      ranges.append(
+        range("the overlay's VTEP subnet", "dcos_overlay_network", overlay["vtep_subnet"]))
+      if case .list(let overlays)? = overlay["overlays"] {
+        ranges += overlays.map { range("an overlay network", "dcos_overlay_network", $0["subnet"]) }
+      }
+    }
+    if let calico = values["calico_network_cidr"] {
+      ranges.append(range("Calico's network \(calico)", "calico_network_cidr", .string(calico)))
+    }
+    return ranges.compactMap(\.self)
+  }
+}

@@ -1,0 +1,1 @@
+../../../../../genconf/cluster.yaml

@@ -1,0 +1,89 @@
+package import ForgeModel
+
+/// The repository's `genconf/`, as the executable holds it.
+package enum ShippedGenconf {
+  /// A file of the folder.
+  package struct File: Sendable {
+    /// Its name in the folder.
+    package var name: String
+    /// What it holds.
+    package var bytes: [UInt8]
+    /// Whether it is a program.
+    package var isExecutable = false
+  }
+
+  /// All files, with a cluster's name and addresses; for nil, those of the built-in cluster.
+  package static func files(for cluster: ClusterSpec? = nil) -> [File] {
+    var config = String(decoding: PackageResources.cluster_yaml, as: UTF8.self)
+    var detect = String(decoding: PackageResources.ip_detect, as: UTF8.self)
+    if let cluster, let first = cluster.nodes(.master).first {
+      let network = cluster.network
+      let resolvers = network.resolvers.isEmpty ? [network.gateway] : network.resolvers
+      for (key, addresses) in [
+        ("master_list", cluster.nodes(.master).map(\.address)), ("resolvers", resolvers),
+      ] {
+        config.replace(/\n(\w+):(?:\n  - \S+)+/) { match in
+          match.1 == key ? "\n\(key):" + addresses.map { "\n  - \($0)" }.joined() : String(match.0)
+        }
+      }
+      config.replace(/\nbootstrap_url: \S+/, with: "\nbootstrap_url: \(cluster.bootstrapURL)")
+      config.replace(/\ncluster_name: \S+/, with: "\ncluster_name: \(cluster.name)")
+      detect.replace(/\npeer=\S+/, with: "\npeer=\(first.address)")
+    }
+    return [
+      File(name: "cluster.yaml", bytes: Array(config.utf8)),
+      File(name: "ip-detect", bytes: Array(detect.utf8), isExecutable: true),
+    ]
+  }
+}
+
+/// The files that `init` writes, which repeat nothing of the cluster file.
+extension ShippedGenconf {
+  static let derivedNote =
+    "# bootstrap_url, cluster_name and the masters come from the cluster file"
+  /// It cannot be left out: that means DC/OS's own default, Google's servers.
+  private static let resolvers = "${network.resolvers}"
+  /// Where the script runs as it is, an address of RFC 5737 selects the default route.
+  private static let peer = "${FIRST_MASTER:-192.0.2.1}"
+  private static let peerNote = (
+    starter: "dcosforge fills in that master's address from the cluster file.",
+    shipped: "Change `peer` together with master_list in cluster.yaml."
+  )
+
+  package static var starter: [File] {
+    var files = files()
+    var config = String(decoding: files[0].bytes, as: UTF8.self)
+    config.replace(/\sAddresses must agree.*/, with: "\n\(derivedNote).")
+    config.replace(
+      /(?s)# Where nodes fetch.*\nresolvers:\n  - \S+/,
+      with: """
+        # Name servers for everything outside the cluster. This value stands for those of the
+        # cluster file, by default its gateway; or write a list of at most three.
+        resolvers: \(resolvers)
+        """)
+    let detect = String(decoding: files[1].bytes, as: UTF8.self)
+      .replacing(peerNote.shipped, with: peerNote.starter)
+      .replacing(/\npeer=\S+/, with: "\npeer=\(peer)")
+    files[0].bytes = Array(config.utf8)
+    files[1].bytes = Array(detect.utf8)
+    return files
+  }
+
+  /// Whether a file is one of ``starter``, edited or not.
+  package static func followsClusterFile(_ bytes: [UInt8]) -> Bool {
+    [derivedNote, resolvers, peer].contains { bytes.contains($0.utf8) }
+  }
+
+  /// A configuration with the cluster's resolvers; its lines keep their numbers.
+  package static func expanding(config: [UInt8], for cluster: ClusterSpec) -> [UInt8] {
+    let servers = cluster.network.guestResolvers.map(\.description).joined(separator: ", ")
+    return config.replacing(Array(resolvers.utf8), with: "[\(servers)]".utf8)
+  }
+
+  /// `ip-detect` exactly as releases up to 0.2.0 wrote it, since nodes record its digest.
+  package static func expanding(ipDetect: [UInt8], for cluster: ClusterSpec) -> [UInt8] {
+    guard let master = cluster.nodes(.master).first else { return ipDetect }
+    return ipDetect.replacing(Array(peer.utf8), with: master.address.description.utf8)
+      .replacing(Array(peerNote.starter.utf8), with: peerNote.shipped.utf8)
+  }
+}

@@ -1,0 +1,139 @@
+package import ForgeModel
+import ForgeSupport
+
+/// A fault of a hypervisor host that shows on its VMs.
+///
+/// VMs with the same cause get equal values, so that the cause is reported once.
+package struct HostFault: Hashable, Sendable {
+  /// ``HealthState/fail`` if it explains why the node is silent, and a warning otherwise.
+  package let state: HealthState
+  package let text: String
+  package let code: FaultCode
+  /// The command that cures it, if that is not the known fault's.
+  package let remedy: Remedy?
+
+  fileprivate init(_ state: HealthState, _ text: String, _ code: FaultCode, command: String? = nil)
+  {
+    self.state = state
+    self.text = text
+    self.code = code
+    remedy = command.map { .external(.configureHost, "as root on the host", command: $0) }
+  }
+
+  /// The text with its command, for a warning of `plan` or `doctor`.
+  package var warning: String { text + (remedy.map { "; \($0.text)" } ?? "") }
+}
+
+/// What one hypervisor shows of the cluster's network, pool and VMs.
+package struct HostReview: Sendable {
+  /// The MTU that the nodes assume, which is Ethernet's.
+  private static let usualMTU = 1500
+  /// With less free space, a paused VM was most likely stopped by a failed write.
+  private static let fullPool = ByteCount.mebibytes(64)
+
+  private let spec: NetworkSpec
+  private let location: String
+  private let network: NetworkRecord?
+  private let pool: PoolRecord?
+  private let freeSpace: ByteCount?
+  private let detachedCount: Int
+
+  /// `host` is the hypervisor's name in the cluster file, which is empty if there is only one.
+  package init(
+    _ spec: NetworkSpec, on host: String, network: NetworkRecord?, pool: PoolRecord? = nil,
+    freeSpace: ByteCount? = nil, vms: [DomainRecord]
+  ) {
+    self.spec = spec
+    location = host.isEmpty ? "the host" : "host \(host)"
+    self.network = network
+    self.pool = pool
+    self.freeSpace = freeSpace
+    detachedCount = vms.count(where: \.isDetached)
+  }
+
+  /// Nil if the host shows nothing.
+  ///
+  /// A node that answers has at most a warning.
+  package func fault(of vm: DomainRecord, isSilent: Bool) -> HostFault? {
+    guard vm.state == .running else { return reasonForStandstill(of: vm) }
+    return (isSilent ? reasonForSilence(of: vm) : nil) ?? smallMTU(of: vm) ?? forwardingFault
+  }
+
+  package var forwardingFault: HostFault? {
+    guard spec.mode == .nat, network?.localBridge?.isForwarding == false else { return nil }
+    return HostFault(
+      .warn, "\(location) does not forward packets, so no VM reaches the outside", .forwardingOff,
+      command: "sysctl -w net.ipv4.ip_forward=1")
+  }
+
+  private func reasonForStandstill(of vm: DomainRecord) -> HostFault? {
+    guard let pool, let (text, code) = vm.fault else { return nil }
+    if vm.state == .paused {
+      guard let freeSpace, freeSpace < Self.fullPool else { return nil }
+      return HostFault(.fail, "\(text), and pool \(pool.name) on \(location) is full", code)
+    }
+    guard !pool.isActive else { return nil }
+    let mount = pool.isKnownEmpty ? ", and its directory is empty: is it mounted?" : ""
+    return HostFault(.fail, "\(text); pool \(pool.name) on \(location) is inactive" + mount, code)
+  }
+
+  private func reasonForSilence(of vm: DomainRecord) -> HostFault? {
+    let bridge = vm.interfaces.first?.bridge ?? spec.name
+    let isManaged = spec.mode != .bridge
+    let attachment = isManaged ? "network \(spec.name)" : "bridge \(bridge)"
+    if isManaged, vm.isDetached, network?.isActive != true {
+      let state = network == nil ? "does not exist" : "is stopped"
+      return HostFault(.fail, "network \(spec.name) on \(location) \(state)", .vmDetached)
+    }
+    if vm.lacksBridge {
+      let text = "bridge \(bridge) on \(location) does not exist"
+      return HostFault(.fail, text, isManaged ? .vmDetached : .bridgeMissing)
+    }
+    if vm.tapDevice?.isBridgeUp == false { return down("bridge", bridge) }
+    if vm.isDetached {
+      let text = "\(location) has \(detachedCount.of("VM")) detached from \(attachment)"
+      return HostFault(.fail, text, .vmDetached)
+    }
+    if vm.tapDevice?.isUp == false, let tap = vm.interfaces.first?.tap { return down("port", tap) }
+    return vm.metadata.flatMap { routingFault(to: $0.address) }
+  }
+
+  private func down(_ kind: String, _ device: String) -> HostFault {
+    HostFault(
+      .fail, "\(kind) \(device) on \(location) is down", .bridgeUnusable,
+      command: Self.ip(["link", "set", device, "up"]))
+  }
+
+  private func routingFault(to address: IPv4Address) -> HostFault? {
+    guard let bridge = network?.localBridge else { return nil }
+    guard let own = bridge.routes.first(where: { $0.interface == bridge.name }) else {
+      let gateway = "\(spec.gateway)/\(spec.cidr.prefixLength)"
+      return HostFault(
+        .fail, "bridge \(bridge.name) on \(location) has lost its address", .bridgeUnusable,
+        command: Self.ip(["address", "add", gateway, "dev", bridge.name]))
+    }
+    let narrower = bridge.routes.first {
+      $0.interface != bridge.name && $0.network.contains(address)
+        && $0.network.prefixLength > own.network.prefixLength
+    }
+    return narrower.map { route in
+      HostFault(
+        .fail, "\(location) routes \(route.network) via \(route.interface), not to the VMs",
+        .bridgeUnusable,
+        command: Self.ip(["route", "delete", "\(route.network)", "dev", route.interface]))
+    }
+  }
+
+  private func smallMTU(of vm: DomainRecord) -> HostFault? {
+    guard let mtu = vm.tapDevice?.mtu, mtu < Self.usualMTU, let tap = vm.interfaces.first?.tap
+    else { return nil }
+    return HostFault(
+      .warn, "its port \(tap) on \(location) has MTU \(mtu), below \(Self.usualMTU)", .pathMTU)
+  }
+
+  /// Nil if a name, which comes from the host, would need quoting.
+  private static func ip(_ words: [String]) -> String? {
+    let isPlain = words.joined().allSatisfy { $0.isLetter || $0.isNumber || "-_./".contains($0) }
+    return isPlain ? (["ip"] + words).joined(separator: " ") : nil
+  }
+}

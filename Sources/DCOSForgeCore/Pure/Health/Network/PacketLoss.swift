@@ -1,0 +1,44 @@
+import ForgeDCOS
+import ForgeModel
+import ForgeNodeProtocol
+
+/// What the masters' pings of each other show.
+enum PacketLoss {
+  /// So many of about fifty packets are a fault; a good network loses one now and then.
+  private static let tooMany = 5
+
+  /// Fails the `firewall` check of the master that loses packets with the most peers.
+  ///
+  /// Both ends see a loss. A rule that was found on one of them says more, and stays the cause.
+  static func annotate(_ nodes: inout [NodeHealth], _ observations: [NodeName: NodeObservation]) {
+    let masters = nodes.indices.prefix { nodes[$0].role == .master }
+    let seen = masters.map { (index: $0, losses: losses(observations[nodes[$0].node])) }
+    guard let (index, losses) = seen.max(by: { $0.losses.count < $1.losses.count }),
+      !losses.isEmpty, !masters.contains(where: { nodes[$0][.firewall]?.state == .fail }),
+      !masters.contains(where: { limitsPings(observations[nodes[$0].node]) }),
+      let part = nodes[index].components.firstIndex(where: { $0.component == .firewall })
+    else { return }
+    let evidence = losses.prefix(4).joined(separator: "; ")
+    nodes[index].components[part] = ComponentHealth(.firewall, .fail(evidence, .lossyLink))
+  }
+
+  /// Such a rule drops pings and nothing of DC/OS.
+  private static func limitsPings(_ seen: NodeObservation?) -> Bool {
+    guard let filter = try? seen?.reading.get().filter else { return false }
+    return ReportText.lines(filter.text).contains {
+      $0.contains("-p icmp") && $0.contains("limit")
+    }
+  }
+
+  /// Only the gaps between replies count: the replies of a slow peer may still be on their way.
+  private static func losses(_ seen: NodeObservation?) -> [String] {
+    guard case .success(let reading)? = seen?.reading else { return [] }
+    let replies = Dictionary(grouping: Set(reading.echoes), by: \.peer)
+    return replies.sorted { $0.key < $1.key }.compactMap { peer, echoes in
+      let numbers = echoes.map { Int($0.number) }.sorted()
+      let sent = numbers[numbers.count - 1] - numbers[0] + 1
+      let lost = sent - numbers.count
+      return lost < tooMany ? nil : "\(lost) of \(sent) pings to \(peer) were lost"
+    }
+  }
+}

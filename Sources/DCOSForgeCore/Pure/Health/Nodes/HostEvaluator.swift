@@ -1,0 +1,360 @@
+import ForgeDCOS
+import ForgeModel
+import ForgeNodeProtocol
+import ForgeSupport
+
+/// The working of ``NodeHealth`` for the node under DC/OS.
+struct HostEvaluator {
+  let seen: NodeObservation
+  let node: NodeSpec
+  /// The release on the node; that of the cluster file where it has none.
+  let release: DCOSVersion
+  let clocks: ClockComparison
+
+  /// Evaluates one of the parts that are not DC/OS's.
+  func health(_ component: HealthComponent) -> ComponentHealth {
+    let observation: Observation =
+      switch component {
+      case .machine: machine
+      case .address: address
+      case .ssh: ssh
+      default: inside(component)
+      }
+    return ComponentHealth(component, observation)
+  }
+
+  private var machine: Observation {
+    let host = seen.hostFault.map { Observation($0.state, $0.text, [$0.code]) }
+    return switch seen.machine {
+    case .domain where host?.state == .fail: host ?? .ok()
+    case .domain(let state):
+      state.fault(isLinkDown: seen.isLinkDown).map { .fail($0.text, $0.code) } ?? host
+        ?? .ok("running")
+    case .absent: .fail("the VM does not exist", .machineGone)
+    case .foreign: .fail("a VM with this name is not managed by this cluster", .machineForeign)
+    case .existing: .ok("existing machine")
+    // Neither its host answers nor the machine itself.
+    case .unknown(let why): Observation(seen.isSilent ? .fail : .unknown, why, [.libvirtOutOfReach])
+    }
+  }
+
+  private var isOff: Bool {
+    switch seen.machine {
+    case .domain(let state): state != .running
+    case .absent: true
+    case .foreign, .existing, .unknown: false
+    }
+  }
+
+  // MARK: address
+
+  /// Compares plan, the hypervisor's knowledge, the guest, and what DC/OS knows.
+  private var address: Observation {
+    let planned = node.address
+    guard case .success(let reading) = seen.reading else {
+      if let conflict = seen.addressConflict { return .fail(conflict, .addressTwice) }
+      // Tables keep old entries: a machine that is also known where it should be may just be
+      // closed.
+      guard !seen.knownAddresses.isEmpty, !seen.knownAddresses.contains(planned), !isOff else {
+        return Observation(seen.knownAddresses.isEmpty ? .unknown : .ok, "planned \(planned)")
+      }
+      let others = seen.knownAddresses.map(\.description).joined(separator: ", ")
+      return .fail("planned \(planned), the machine is at \(others)", .addressElsewhere)
+    }
+    func reported() -> [Observation?] { [detected(reading), guest(reading), exhibitor(reading)] }
+    let own = reading.cache?.value(of: planned, reported) ?? reported()
+    let faults = (own + [seen.addressConflict.map { .fail($0, .addressTwice) }]).compactMap(\.self)
+    if faults.allSatisfy(\.state.isGood), reading.detected == nil,
+      reading.installation.state == "installed"
+    {
+      return .unknown("detect_ip timed out", .detectIPFails)
+    }
+    return faults.isEmpty ? .ok("\(planned)") : .worst(of: faults)
+  }
+
+  private func detected(_ reading: HealthReport) -> Observation? {
+    guard let run = reading.detected else { return nil }
+    let text = ReportText.trimmed(run.text)
+    if run.status != 0 {
+      return .fail(
+        "detect_ip exited with status \(run.status): \(ReportText.tail(run.error, lines: 1))",
+        .detectIPFails)
+    }
+    return IPv4Address(text) == node.address
+      ? nil
+      : .fail(
+        "detect_ip returned \"\(text.shortened(to: 60))\" instead of \(node.address)",
+        .detectIPWrong)
+  }
+
+  private func guest(_ reading: HealthReport) -> Observation? {
+    if let run = reading.failures[.addresses] { return .warn(run.failure(of: "ip").seen) }
+    guard let own = reading.addresses, !own.contains(node.address) else { return nil }
+    return .fail("no interface has \(node.address)", .detectIPWrong)
+  }
+
+  /// A list without this master, though not an empty one: Exhibitor has another address in its
+  /// list.
+  private func exhibitor(_ reading: HealthReport) -> Observation? {
+    guard let answer = reading.probes[.exhibitor], answer.isGood,
+      case .servers(let servers) = ExhibitorAnswer(answer), !servers.isEmpty,
+      !servers.contains(where: { $0.hostname == node.address.description })
+    else { return nil }
+    let listed = servers.map(\.hostname).joined(separator: ", ")
+    return .fail("Exhibitor lists \(listed), not \(node.address)", .exhibitorOtherAddress)
+  }
+
+  // MARK: the way in
+
+  private var ssh: Observation {
+    guard case .failure(let error) = seen.reading else { return .ok() }
+    if isOff { return .unknown("the VM is not running") }
+    guard error.category == .unreachable else { return .ok() }
+    return .fail([error.summary, error.observed].filter { !$0.isEmpty }.joined(separator: ": "))
+      .coded(error.code)
+  }
+
+  // MARK: inside
+
+  private func inside(_ component: HealthComponent) -> Observation {
+    guard case .success(let reading) = seen.reading else { return .unknown("was not queried") }
+    return switch component {
+    case .clock: clocks.observation(of: reading, offset: seen.clockOffset)
+    case .disk: disk(reading)
+    case .docker: docker(reading)
+    case .firewall:
+      Firewall(reading: reading, node: node, release: release, cluster: seen.clusterAddresses)
+        .observation
+    case .installer: installer(reading)
+    // The findings of these take the reports of several nodes.
+    case .connectivity: reading.failures[.paths] == nil ? .ok() : reading.timedOut("a TCP probe")
+    case .frameworks, .taskLaunch: .ok()
+    default: .unknown("was not queried")
+    }
+  }
+
+  /// Never a failure: a running cluster does not need it.
+  private func installer(_ reading: HealthReport) -> Observation {
+    let answer = reading.probes[.installer]
+    guard answer?.isGood != true else { return .ok() }
+    return .warn(
+      "dcos_install.sh is not served (\(answer?.observation ?? "timed out")): no node can be "
+        + "installed or upgraded", .installationNotServed)
+  }
+
+  /// Below this share of blocks or inodes a file system counts as full, in per cent; and as nearly
+  /// so.
+  private static let full: Int64 = 1
+  private static let nearlyFull: Int64 = 5
+
+  private func disk(_ reading: HealthReport) -> Observation {
+    if let path = reading.unreadable.first { return .fail("\(path) returns I/O errors", .ioError) }
+    guard !reading.disks.isEmpty else {
+      return reading.failures[.disk]?.failure(of: "stat")
+        ?? .unknown("timed out: a mounted file system may be hung", .mountHangs)
+    }
+    if let path = reading.unmounted.first {
+      return .fail("the data disk at \(path) is not mounted", .notMounted)
+    }
+    if let path = reading.readOnly.first { return .fail("\(path) is read-only", .readOnly) }
+    let observations: [Observation] = reading.disks.flatMap { disk in
+      [("space", disk.blocks, FaultCode.diskFull), ("inodes", disk.inodes, .inodesGone)].map {
+        what, share, code in
+        guard let share else {
+          return .unknown("\(disk.path) reports no usable figure for free \(what)")
+        }
+        let all = share.all
+        let hundredfold = share.free * 100
+        if all == 0 || hundredfold > all * Self.nearlyFull { return .ok() }
+        let seen = "\(disk.path) has \(hundredfold / all)% of its \(what) left"
+        return hundredfold > all * Self.full ? .warn(seen, code) : .fail(seen, code)
+      }
+    }
+    return .worst(of: observations)
+  }
+
+  private func docker(_ reading: HealthReport) -> Observation {
+    let unit = reading.units["docker.service"].map {
+      HealthEvaluator.observation(of: DCOSUnit("docker.service"), $0)
+        .coded($0.load != "loaded" || $0.active == "inactive" ? .dockerStopped : .dockerFails)
+        .about(["docker.service"])
+    }
+    if let unit, unit.state != .ok { return unit }
+    guard let ping = reading.docker, ping.status != 124 else {
+      return reading.timeoutsAreHangs && reading.isWhole
+        ? .fail("the daemon does not respond to a ping: timed out", .dockerStuck)
+        : reading.timedOut("docker")
+    }
+    switch (ping.status, ReportText.trimmed(ping.text)) {
+    case (0, "OK"): return .ok()
+    case (127, _): return unit ?? ping.failure(of: "the Docker probe")
+    case (126...254, _): return ping.failure(of: "the Docker probe")
+    default:
+      let why = ReportText.tail(ping.error + ping.text, lines: 1)
+      return .fail("the daemon does not respond to a ping: \(why)", .dockerStuck)
+    }
+  }
+}
+
+/// What may keep packets between nodes.
+struct Firewall {
+  let reading: HealthReport
+  let node: NodeSpec
+  let release: DCOSVersion
+  /// The nodes' addresses, sorted.
+  let cluster: [IPv4Address]
+
+  var observation: Observation { .worst(of: [firewalld, rules]) }
+
+  private var firewalld: Observation {
+    if let unknown = reading.unknownUnits { return unknown }
+    return reading.units["firewalld.service"]?.active == "active"
+      ? .fail("firewalld is running", .firewalldOn) : .ok()
+  }
+
+  private var rules: Observation {
+    guard let filter = reading.filter else {
+      // A slow node may not have come so far.
+      return Observation(reading.isWhole ? .warn : .unknown, "iptables timed out")
+    }
+    guard filter.status == 0 else {
+      // Must not close a gate: a blocked port also fails the check of its service.
+      return .warn(filter.failure(of: "iptables").seen)
+    }
+    let lines = ReportText.lines(filter.text)
+    let ports = RequiredPort.list(for: node.role, release).map(\.number) + [22]
+    let barring = FilterRule.barring(lines, ports: ports, for: node.address, among: cluster)
+    if !barring.rules.isEmpty {
+      let seen = barring.rules.prefix(3).map { "rule `\($0)`" }.joined(separator: ", ")
+      // What a chain of somebody's own lets through before is not known.
+      let isLossy = barring.rules.contains { $0.contains("-m statistic") }
+      return Observation(
+        barring.isCertain ? .fail : .warn, seen, [isLossy ? .packetLoss : .filterRule])
+    }
+    let runsDocker = reading.units["docker.service"]?.active == "active"
+    if runsDocker, !lines.contains("-N DOCKER") {
+      return .warn(
+        "Docker's iptables chains are missing: systemctl restart docker", .dockerChainsGone)
+    }
+    if lines.contains("-P INPUT DROP") { return .warn("the INPUT chain policy is DROP") }
+    return .ok()
+  }
+}
+
+/// A rule of `iptables -S` in one of the chains that nodes' traffic with each other passes.
+///
+/// Only rules whose every condition is understood count; what depends on anything else (a limit, a
+/// connection's state, an interface) is passed over. One that drops a share of the packets counts.
+struct FilterRule {
+  /// What becomes of a packet.
+  private enum Target {
+    case accept, drop
+    /// A chain of somebody's own decides.
+    case chain
+  }
+
+  private let chain: String
+  private let target: Target
+  private let source: IPv4Network?
+  private var destination: IPv4Network?
+  private let ports: [ClosedRange<Int>]
+
+  /// The rules that keep away what comes to any of the ports from the sorted `nodes`, and
+  /// whether that is certain.
+  static func barring(
+    _ lines: [Substring], ports: [Int], for address: IPv4Address, among nodes: [IPv4Address]
+  ) -> (rules: [String], isCertain: Bool) {
+    var rules: [String] = []
+    var isCertain = true
+    for chain in ["INPUT", "OUTPUT"] {
+      var open = ports
+      for line in lines {
+        guard let rule = FilterRule(line), rule.chain == chain,
+          covers(rule.source, anyOf: nodes), covers(rule.destination, anyOf: nodes)
+        else { continue }
+        switch rule.target {
+        case .chain: isCertain = isCertain && !rules.isEmpty
+        case .accept:
+          // One that is for other machines lets no node through.
+          guard rule.source?.contains(address) ?? true else { continue }
+          open.removeAll { rule.concerns($0) }
+        case .drop:
+          if open.contains(where: rule.concerns) { rules.append(String(line)) }
+        }
+      }
+    }
+    return (rules, rules.isEmpty || isCertain)
+  }
+
+  /// A binary search, as each node may have a long block list.
+  private static func covers(_ network: IPv4Network?, anyOf sorted: [IPv4Address]) -> Bool {
+    guard let network else { return true }
+    var rest = sorted[...]
+    while !rest.isEmpty {
+      let middle = rest.startIndex + rest.count / 2
+      if network.contains(rest[middle]) { return true }
+      rest = rest[middle] < network.address ? rest[(middle + 1)...] : rest[..<middle]
+    }
+    return false
+  }
+
+  /// Reads `-A INPUT -s 10.1.1.49/32 -p tcp -m tcp --dport 2888:3888 -j DROP`; nil for other rules.
+  private init?(_ line: Substring) {
+    guard line.hasPrefix("-A ") else { return nil }
+    var words = line.split(separator: " ").map(String.init)[...]
+    guard words.popFirst() == "-A", let chain = words.popFirst() else { return nil }
+    var source: IPv4Network?
+    var target: Target?
+    var isPartial = false
+    var ports = [0...65535]
+    while let word = words.popFirst() {
+      guard let value = words.popFirst(), value != "!" else { return nil }
+      switch word {
+      case "-s", "-d":
+        guard let network = IPv4Network(value) else { return nil }
+        if word == "-s" { source = network } else { destination = network }
+      case "-p": guard ["tcp", "udp", "all"].contains(value) else { return nil }
+      case "-m":
+        guard ["tcp", "udp", "multiport", "comment", "statistic"].contains(value) else {
+          return nil
+        }
+      case "--dport", "--dports":
+        guard let ranges = Self.ranges(value) else { return nil }
+        ports = ranges
+      case "-j", "-g": target = Self.target(value)
+      case "--mode", "--probability", "--every", "--packet": isPartial = true
+      case "--comment", "--reject-with": break
+      default: return nil
+      }
+    }
+    guard let target, !isPartial || target == .drop else { return nil }
+    self.chain = chain
+    self.target = target
+    self.source = source
+    self.ports = ports
+  }
+
+  private static func target(_ name: String) -> Target? {
+    switch name {
+    case "ACCEPT": .accept
+    case "DROP", "REJECT": .drop
+    case "LOG", "RETURN", "MARK": nil
+    default: .chain
+    }
+  }
+
+  private func concerns(_ port: Int) -> Bool { ports.contains { $0.contains(port) } }
+
+  /// `2888:3888` or `80,443`.
+  private static func ranges(_ text: String) -> [ClosedRange<Int>]? {
+    var ranges: [ClosedRange<Int>] = []
+    for part in text.split(separator: ",") {
+      let ends = part.split(separator: ":").map { Int($0) }
+      guard let first = ends.first ?? nil, let last = ends.last ?? nil, first <= last else {
+        return nil
+      }
+      ranges.append(first...last)
+    }
+    return ranges
+  }
+}

@@ -1,0 +1,348 @@
+package import ForgeDCOS
+package import ForgeModel
+import ForgeNodeProtocol
+
+/// Decides for every command whether the replicated stores can spare a master, and in which order
+/// masters can go.
+package struct QuorumGuard: Sendable {
+  /// What a master is to the ensemble.
+  package enum Standing: Hashable, Sendable {
+    /// Set-up never finished on it: there is nothing to lose.
+    case neverInstalled
+    /// It is, or was, a member, and is not proved to serve; what was seen.
+    case unproved(String)
+    /// It serves under the one leader.
+    case follows
+    /// It is the one leader.
+    case leads
+
+    /// Whether it is proved to serve.
+    package var isServing: Bool { self == .follows || self == .leads }
+  }
+
+  /// The planned masters with their standing, in file order.
+  package let masters: [(name: NodeName, standing: Standing)]
+  /// Whether the masters are, or may once have been, an ensemble.
+  private let isEnsemble: Bool
+  /// A master without an entry is judged by its standing alone.
+  private let replicas: [NodeName: Replicas]
+
+  /// Makes a guard; masters without a standing are not proved.
+  package init(
+    _ masters: [NodeSpec], _ standings: [NodeName: Standing], isEnsemble: Bool = true,
+    replicas: [NodeName: Replicas] = [:]
+  ) {
+    self.masters = masters.map { ($0.name, standings[$0.name] ?? .unproved("was not queried")) }
+    self.isEnsemble = isEnsemble
+    self.replicas = replicas
+  }
+
+  /// A guard for rolling changes, in which a master serves only once `components` are healthy.
+  package init(
+    _ masters: [NodeSpec], health: ClusterHealth,
+    requiring components: [HealthComponent] = HealthComponent.quorum
+  ) {
+    var standings: [NodeName: Standing] = [:]
+    for node in health.nodes {
+      standings[node.node] =
+        node.problem(in: components).map(Standing.unproved)
+        ?? (node.leadsZooKeeper ? .leads : .follows)
+    }
+    self.init(masters, standings, replicas: health.replicas)
+  }
+
+  /// Whether any master sees one that serves, which takes a quorum, or a failed script hides it.
+  package static func mayBeServing(_ round: QuorumRound) -> Bool {
+    if round.scriptFailure != nil { return true }
+    return round.readings.values.contains { reading in
+      guard case .success(let report) = reading else { return false }
+      return report.servers.values.contains { $0.mode != nil }
+    }
+  }
+
+  /// What each master is proved to be: it serves when every master that answered sees it serve, and
+  /// all that answered see one leader only.
+  ///
+  /// What those that are to go see does not count, unless they are all: a sick one would veto its
+  /// own leave.
+  package static func standings(
+    _ masters: [NodeSpec], wiping going: [NodeName], _ round: QuorumRound
+  ) -> [NodeName: Standing] {
+    var readings: [QuorumReport] = []
+    var standings: [NodeName: Standing] = [:]
+    let goes = masters.allSatisfy { going.contains($0.name) } ? [] : Set(going)
+    for master in masters {
+      switch round.readings[master.name] {
+      case .success(let reading):
+        if !goes.contains(master.name) { readings.append(reading) }
+      case .failure(let error): standings[master.name] = .unproved(error.summaryWithCause)
+      case nil: standings[master.name] = .unproved("was not queried")
+      }
+    }
+    func modes(of master: NodeSpec) -> [ZooKeeperAnswer.Mode?] {
+      readings.map { $0.servers[master.address]?.mode }
+    }
+    let leaders = masters.filter { master in
+      modes(of: master).contains { $0 == .leader || $0 == .standalone }
+    }
+    for master in masters where standings[master.name] == nil {
+      let seen = modes(of: master)
+      if seen.isEmpty {
+        standings[master.name] = .unproved("no other master could be queried")
+      } else if seen.contains(nil) {
+        standings[master.name] = .unproved("is not serving")
+      } else if leaders.count != 1 {
+        standings[master.name] = .unproved("no single leader")
+      } else {
+        standings[master.name] = master.name == leaders[0].name ? .leads : .follows
+      }
+    }
+    return standings
+  }
+
+  /// Why these nodes must not go together; nil when every store survives, or there is none.
+  package func refusal(wiping nodes: [NodeName], of spec: ClusterSpec) -> ForgeError? {
+    let nodes = Set(nodes)
+    // One whose set-up never finished takes nothing away.
+    let going = masters.filter {
+      nodes.contains($0.name) && $0.standing != .neverInstalled
+    }
+    let isWhole = spec.nodes.allSatisfy { nodes.contains($0.name) }
+    guard !going.isEmpty, !isWhole, isEnsemble else { return nil }
+    if masters.allSatisfy({ nodes.contains($0.name) }) {
+      return refused(
+        "this would destroy the ZooKeeper ensemble while other nodes still depend on it", spec,
+        seen: masters.count == 1
+          ? "\(going[0].name) is the only master: all cluster state would be lost"
+          : "all \(masters.count) masters are selected, but not all other nodes",
+        next: [
+          .run("repair --auto", to: "keep the data"),
+          .run("wipe --all", to: "start over", erasing: "the entire cluster"),
+        ])
+    }
+    if going.count > 1 {
+      return refused(
+        "this would take down \(going.count) masters at once", spec,
+        seen: "each master must rejoin and be verified before the next is wiped",
+        next: [.retry("wipe them in this order: \(Self.order(going))")])
+    }
+    let master = going[0].name
+    let stores = ReplicatedStore.allCases.filter { $0 != .mesosLog || !awaitsLogCopy(master) }
+    let selected = masters.map(\.name).filter(nodes.contains)
+    return majorityRefusal(without: selected, in: stores, spec)
+      ?? secondMasterRefusal(master, spec) ?? rejoinRefusal(master, spec)
+      ?? replicationRefusal(master, spec)
+  }
+
+  /// Why these masters must not be shut down; nil if a majority keeps serving without them.
+  package func refusal(stopping nodes: [NodeName], of spec: ClusterSpec) -> ForgeError? {
+    // Stopping a replica that does not vote costs its store nothing.
+    let stores = ReplicatedStore.allCases.filter { store in
+      store == .zooKeeper || nodes.contains { replicas[$0]?.problems[store] == nil }
+    }
+    return majorityRefusal(without: nodes, in: stores, spec)
+  }
+
+  /// Why this master must not restart now; nil if it may.
+  package func refusal(restarting master: NodeName, of spec: ClusterSpec) -> ForgeError? {
+    majorityRefusal(without: [master], in: ReplicatedStore.allCases, spec)
+      ?? secondMasterRefusal(master, spec) ?? rejoinRefusal(master, spec)
+  }
+
+  /// Why the cluster would not survive the loss of any one master; nil if it would.
+  package func singlePointOfFailure(of spec: ClusterSpec) -> String? {
+    guard masters.count > 1 else { return "there is only one master" }
+    let refusals = masters.compactMap { name, _ in
+      majorityRefusal(without: [name], in: ReplicatedStore.allCases, spec).map { (name, $0) }
+    }
+    guard let (name, refusal) = refusals.first else {
+      // Losing a master now can destroy the database, although a majority would remain.
+      return masters.lazy.compactMap { replicas[$0.name]?.underReplication }.first.map {
+        "CockroachDB is not verified as fully replicated (\($0))"
+      }
+    }
+    let others = refusals.dropFirst().map(\.0)
+    let reasons = refusal.observed.split(separator: "\n").dropFirst().prefix(2)
+    return
+      "losing \(name)\(refusal.summary.trimmingPrefix("this")) (\(reasons.joined(separator: "; ")))"
+      + (others.isEmpty ? "" : "; likewise for \(others.nodeSet)")
+  }
+
+  /// What this master's upgrade waits for: all others must serve, even if it does not.
+  ///
+  /// The required components say whether the databases count: an upgrade may be introducing them.
+  package func blocker(upgrading master: NodeName) -> String? {
+    problems(in: [.zooKeeper, .mesosLog]) { $0 != master }.first ?? blockedPaths.first
+  }
+
+  /// A line for each master and another whose replicas it cannot reach.
+  package var blockedPaths: [String] {
+    blockedPaths(among: masters.map(\.name), in: ReplicatedStore.allCases)
+  }
+
+  /// A line for each of the chosen masters that does not count toward all of these quorums.
+  private func problems(
+    in stores: [ReplicatedStore] = ReplicatedStore.allCases, on isChosen: (NodeName) -> Bool
+  ) -> [String] {
+    masters.filter { isChosen($0.name) }.compactMap { name, standing in
+      let problem: String? =
+        switch standing {
+        case .unproved(let why): why
+        case .neverInstalled: "DC/OS is not installed"
+        case .follows, .leads: stores.compactMap { replicas[name]?.problems[$0] }.first
+        }
+      return problem.map { "\(name): \($0)" }
+    }
+  }
+
+  private func majorityRefusal(
+    without going: [NodeName], in stores: [ReplicatedStore], _ spec: ClusterSpec
+  ) -> ForgeError? {
+    let majority = masters.count / 2 + 1
+    for store in stores {
+      let doubts = problems(in: [store]) { !going.contains($0) }
+      let serving = masters.count - going.count - doubts.count
+      guard serving < majority else {
+        if let refusal = partitionRefusal(without: going, in: store, spec) { return refusal }
+        continue
+      }
+      let names = going.map(\.description).joined(separator: ", ")
+      let count = "\(serving) of \(masters.count) masters are verified as serving without \(names)"
+      return refused(
+        "this would leave \(store.rawValue) without a majority", spec,
+        seen: (["\(count); \(majority) are required"] + doubts + blockedPaths).joined(
+          separator: "\n"),
+        next: doubts.isEmpty
+          ? [.retry("select fewer masters"), .run("stop", to: "stop the entire cluster")]
+          : recovery)
+    }
+    return nil
+  }
+
+  /// A line for each of these masters and another that it cannot reach on the stores' ports.
+  private func blockedPaths(among names: [NodeName], in stores: [ReplicatedStore]) -> [String] {
+    names.flatMap { source in
+      names.compactMap { target -> String? in
+        guard let blocked = replicas[source]?.blocked[target] else { return nil }
+        let ports = stores.flatMap(\.ports).filter(blocked.contains).map { String($0.rawValue) }
+        return ports.isEmpty
+          ? nil : "\(source) cannot reach \(target) on TCP \(ports.joined(separator: ", "))"
+      }
+    }
+  }
+
+  /// An election takes a majority in which all reach each other; a running quorum hides the lack.
+  private func partitionRefusal(
+    without going: [NodeName], in store: ReplicatedStore, _ spec: ClusterSpec
+  ) -> ForgeError? {
+    let survivors = masters.map(\.name).filter { name in
+      !going.contains(name) && problems(in: [store]) { $0 == name }.isEmpty
+    }
+    let paths = blockedPaths(among: survivors, in: [store])
+    guard !paths.isEmpty else { return nil }
+    let cliques = survivors.reduce([[NodeName]()]) { cliques, name in
+      cliques + cliques.map { $0 + [name] }.filter { blockedPaths(among: $0, in: [store]).isEmpty }
+    }
+    guard cliques.allSatisfy({ $0.count <= masters.count / 2 }) else { return nil }
+    return refused(
+      "this would leave \(store.rawValue) without a majority", spec,
+      seen: (["too few of the remaining masters reach each other"] + paths).joined(separator: "\n"),
+      next: Self.openPorts)
+  }
+
+  /// A healthy master keeps its connections, but needs new ones to return.
+  private func rejoinRefusal(_ master: NodeName, _ spec: ClusterSpec) -> ForgeError? {
+    let paths = masters.flatMap {
+      blockedPaths(among: [master, $0.name], in: ReplicatedStore.allCases)
+    }
+    guard isHealthy(master), !paths.isEmpty else { return nil }
+    return refused(
+      "this would take down a master that may be unable to rejoin", spec,
+      seen: paths.joined(separator: "\n"), next: Self.openPorts)
+  }
+
+  private static let openPorts = [
+    Remedy.fix(FaultCode.portsSilent.rawValue, "open these ports between the masters")
+  ]
+
+  /// On many DC/OS versions the services of a master that returns wait for all the others.
+  private func secondMasterRefusal(_ master: NodeName, _ spec: ClusterSpec) -> ForgeError? {
+    let doubts = problems { $0 != master }
+    guard isHealthy(master), !doubts.isEmpty else { return nil }
+    return refused(
+      "this would take down a master while another has not rejoined", spec,
+      seen: doubts.joined(separator: "\n"), next: recovery)
+  }
+
+  /// CockroachDB can lose an under-replicated range with the next master
+  /// (`test-e2e/test_master_node_replacement.py` of dcos/dcos).
+  ///
+  /// A broken master is exempt: its ranges stay under-replicated until it is replaced.
+  private func replicationRefusal(_ master: NodeName, _ spec: ClusterSpec) -> ForgeError? {
+    let failures = masters.filter { $0.name != master }.compactMap { name, _ in
+      replicas[name]?.underReplication.map { "\(name): \($0)" }
+    }
+    guard isHealthy(master), !failures.isEmpty else { return nil }
+    return refused(
+      "this would erase a master before CockroachDB is verified as fully replicated", spec,
+      seen: failures.joined(separator: "\n"),
+      next: [.retry("retry in a few minutes"), .run("diagnose")])
+  }
+
+  private func isHealthy(_ master: NodeName) -> Bool { problems { $0 == master }.isEmpty }
+
+  /// Whether this master is one of several that lost Mesos's log, while another still has it.
+  private func awaitsLogCopy(_ master: NodeName) -> Bool {
+    let others = replicas.filter { $0.key != master }.map(\.value.isLogEmpty)
+    return replicas[master]?.isLogEmpty == true && others.contains(true) && others.contains(false)
+  }
+
+  private var recovery: [Remedy] {
+    (blockedPaths.isEmpty ? [] : Self.openPorts) + [
+      .run("repair --auto", to: "recover the others first")
+    ]
+  }
+
+  /// The masters in the order that costs the fewest elections: those that do not serve first, then
+  /// followers, the Mesos leader and ZooKeeper's leader.
+  package func order(mesosLeader: NodeName?) -> [NodeName] {
+    masters.enumerated().map { index, master in
+      (rank: (master.standing.rank, master.name == mesosLeader ? 1 : 0, index), name: master.name)
+    }.sorted { $0.rank < $1.rank }.map(\.name)
+  }
+
+  /// The commands that take masters one after the other: those that do not serve first, the leader
+  /// last.
+  private static func order(_ going: [(name: NodeName, standing: Standing)]) -> String {
+    going.enumerated().sorted {
+      ($0.element.standing.rank, $0.offset) < ($1.element.standing.rank, $1.offset)
+    }.map { "dcosforge wipe \($0.element.name) --rejoin" }.joined(separator: " && ")
+  }
+
+  private func refused(
+    _ summary: String, _ spec: ClusterSpec, seen: String, next: [Remedy]
+  ) -> ForgeError {
+    ForgeError(
+      .refused, summary, on: spec.name, observed: seen, next: next,
+      advice: "--force skips this check",
+      disposition: .final)
+  }
+}
+
+extension QuorumGuard.Standing {
+  /// The place in the order of going.
+  fileprivate var rank: Int {
+    switch self {
+    case .neverInstalled, .unproved: 0
+    case .follows: 1
+    case .leads: 2
+    }
+  }
+}
+
+extension ClusterHealth {
+  /// The quorum guard's reason why some master cannot be spared; nil if each can.
+  package func singlePointOfFailure(of spec: ClusterSpec) -> String? {
+    QuorumGuard(spec.nodes(.master), health: self).singlePointOfFailure(of: spec)
+  }
+}

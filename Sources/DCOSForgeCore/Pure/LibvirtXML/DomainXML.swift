@@ -1,0 +1,282 @@
+package import ForgeModel
+import FoundationXML
+
+/// The XML of domains (`https://libvirt.org/formatdomain.html`).
+package enum DomainXML {
+  /// The namespace of our mark in a domain's metadata.
+  package static let namespace = "urn:dcosforge:mark:1"
+  /// The prefix of that namespace.
+  package static let prefix = "dcosforge"
+
+  /// Where the domain's volumes lie on the hypervisor's host.
+  ///
+  /// Disks are given as files, not as volumes of a pool: libvirt's AppArmor helper does not resolve
+  /// volumes, and then the emulator may not open them.
+  package struct Paths: Hashable, Sendable {
+    /// The system disk.
+    var disk: String
+    /// The NoCloud seed.
+    var seed: String
+    /// The file that takes the serial console.
+    var console: String?
+    /// In the order of ``DomainDefinition/dataVolumes``.
+    var data: [String]
+
+    package init(disk: String, seed: String, console: String? = nil, data: [String] = []) {
+      self.data = data
+      self.disk = disk
+      self.seed = seed
+      self.console = console
+    }
+  }
+
+  /// The domain of a node.
+  ///
+  /// The emulated machine has what a node needs and nothing more: q35 without USB and balloon.
+  package static func render(_ domain: DomainDefinition, paths: Paths) -> String {
+    XMLElement(
+      "domain", ["type": domain.usesKVM ? "kvm" : "qemu"],
+      [
+        XMLElement("name", text: domain.name),
+        XMLElement("uuid", text: domain.uuid),
+        XMLElement("metadata", [:], [metadataElement(domain.metadata)]),
+        XMLElement("memory", ["unit": "b"], text: String(domain.size.memory.bytes)),
+        XMLElement("vcpu", text: String(domain.size.vcpus)),
+        operatingSystem(domain.directBoot),
+        XMLElement("features", [:], [XMLElement("acpi"), XMLElement("apic")]),
+        processor(usesKVM: domain.usesKVM),
+        clock(usesKVM: domain.usesKVM),
+        XMLElement("on_poweroff", text: "destroy"),
+        XMLElement("on_reboot", text: "restart"),
+        XMLElement("on_crash", text: "destroy"),
+        devices(domain, paths),
+      ]
+    ).rendered
+  }
+
+  static func operatingSystem(_ boot: DomainDefinition.DirectBoot?) -> XMLElement {
+    let type = XMLElement("type", ["arch": "x86_64", "machine": "q35"], text: "hvm")
+    guard let boot else {
+      // "No bootable device" then reaches the console log.
+      let bios = XMLElement("bios", ["useserial": "yes"])
+      return XMLElement("os", [:], [type, XMLElement("boot", ["dev": "hd"]), bios])
+    }
+    return XMLElement(
+      "os", [:],
+      [
+        type, XMLElement("kernel", text: boot.kernel),
+        boot.initrd.map { XMLElement("initrd", text: $0) },
+        XMLElement("cmdline", text: boot.arguments),
+      ])
+  }
+
+  // A guest that sees fast string instructions clears and copies memory by the byte. QEMU
+  // emulates each byte by itself: starting programs takes a quarter longer.
+  private static func processor(usesKVM: Bool) -> XMLElement {
+    guard !usesKVM else {
+      return XMLElement("cpu", ["mode": "host-passthrough"])
+    }
+    return XMLElement(
+      "cpu", ["mode": "maximum"],
+      ["erms", "fsrm"].map { XMLElement("feature", ["policy": "disable", "name": $0]) })
+  }
+
+  // The timers that keep a guest's clock right under KVM; QEMU's emulation knows none of them.
+  private static func clock(usesKVM: Bool) -> XMLElement {
+    let timers =
+      usesKVM
+      ? [
+        XMLElement("timer", ["name": "rtc", "tickpolicy": "catchup"]),
+        XMLElement("timer", ["name": "pit", "tickpolicy": "delay"]),
+        XMLElement("timer", ["name": "hpet", "present": "no"]),
+      ] : []
+    return XMLElement("clock", ["offset": "utc"], timers)
+  }
+
+  private static func devices(_ domain: DomainDefinition, _ paths: Paths) -> XMLElement {
+    let data = zip(zip(domain.dataVolumes, paths.data), dataTargets).map { own, target in
+      dataDisk(own.0, at: own.1, target: target)
+    }
+    let disks: [XMLElement?] =
+      [
+        disk(paths.disk, format: .qcow2, target: "vda", isReadOnly: false),
+        disk(paths.seed, format: .raw, target: "vdb", isReadOnly: true),
+      ] + data
+    return XMLElement(
+      "devices", [:],
+      disks + [
+        XMLElement("controller", ["type": "usb", "model": "none"]),
+        interface(domain),
+        serial(log: domain.logsConsole ? paths.console : nil),
+        // GRUB of some cloud images does not boot without it: LINBIT/virter issue 4.
+        domain.directBoot == nil
+          ? XMLElement("video", [:], [XMLElement("model", ["type": "vga"])]) : nil,
+        XMLElement(
+          "rng", ["model": "virtio"],
+          [XMLElement("backend", ["model": "random"], text: "/dev/urandom")]),
+        XMLElement("memballoon", ["model": "none"]),
+      ])
+  }
+
+  static let dataTargets = "cdefghijklmnopqrstuvwxyz".map { "vd\($0)" }
+
+  static func dataDisk(
+    _ volume: DomainDefinition.DataVolume, at path: String, target: String
+  ) -> XMLElement {
+    let element = disk(path, format: .qcow2, target: target, isReadOnly: false)
+    element.addChild(XMLElement("serial", text: volume.serial))
+    return element
+  }
+
+  private static func disk(
+    _ path: String, format: VolumeDefinition.Format, target: String, isReadOnly: Bool
+  ) -> XMLElement {
+    let driver = XMLElement("driver", ["name": "qemu", "type": format.rawValue])
+    return XMLElement(
+      "disk", ["type": "file", "device": "disk"],
+      [
+        driver, XMLElement("source", ["file": path]),
+        XMLElement("target", ["dev": target, "bus": "virtio"]),
+        isReadOnly ? XMLElement("readonly") : nil,
+      ])
+  }
+
+  private static func interface(_ domain: DomainDefinition) -> XMLElement {
+    let (type, source) =
+      switch domain.attachment {
+      case .network(let name): ("network", XMLElement("source", ["network": name]))
+      case .bridge(let name): ("bridge", XMLElement("source", ["bridge": name]))
+      }
+    return XMLElement(
+      "interface", ["type": type],
+      [
+        XMLElement("mac", ["address": domain.mac.description]), source,
+        XMLElement("model", ["type": "virtio"]),
+        // No node boots from the network, and the firmware would initialize iPXE at each start.
+        XMLElement("rom", ["enabled": "no"]),
+      ])
+  }
+
+  private static func serial(log: String?) -> XMLElement {
+    XMLElement(
+      "serial", ["type": "pty"],
+      [
+        log.map { XMLElement("log", ["file": $0, "append": "on"]) },
+        XMLElement("target", ["port": "0"]),
+      ])
+  }
+
+  // MARK: our mark
+
+  /// The mark as libvirt takes it to replace one: without the namespace, which it adds itself.
+  package static func metadataXML(_ metadata: VMMetadata) -> String {
+    element(metadata, prefix: "").rendered
+  }
+
+  static func metadataElement(_ metadata: VMMetadata) -> XMLElement {
+    let element = element(metadata, prefix: prefix + ":")
+    element.add("xmlns:\(prefix)", namespace)
+    return element
+  }
+
+  private static func element(_ metadata: VMMetadata, prefix: String) -> XMLElement {
+    let keys = metadata.keyLabels.joined(separator: "\n")
+    let element = XMLElement(
+      prefix + "node",
+      [
+        "cluster": metadata.cluster, "node": metadata.node.description,
+        "role": metadata.role.rawValue, "address": metadata.address.description,
+        "generation": String(metadata.generation),
+        "answered": metadata.hasAnswered ? "yes" : "no",
+      ],
+      MachinePart.allCases.map { part in
+        metadata.parts[part].map { XMLElement(prefix + part.rawValue, text: $0) }
+      } + [keys.isEmpty ? nil : XMLElement(prefix + "authorized-keys", text: keys)])
+    if metadata.preparesLayer { element.add("prepares-layer", "yes") }
+    if !metadata.pending.isEmpty {
+      element.add("pending", metadata.pending.map(\.rawValue).sorted().joined(separator: " "))
+    }
+    if !metadata.keptSerials.isEmpty {
+      element.add("kept-disks", metadata.keptSerials.joined(separator: " "))
+    }
+    if !metadata.revokedKeys.isEmpty {
+      element.add("revoked-keys", metadata.revokedKeys.sorted().joined(separator: " "))
+    }
+    if metadata.isFromFile { element.add("source", "file") }
+    if let id = metadata.clusterID { element.add("cluster-id", id) }
+    if metadata.awaitsProof { element.add("proved", "no") }
+    if let snapshot = metadata.awaitedSnapshot { element.add("awaits-snapshot", snapshot) }
+    if let id = metadata.agentID { element.add("agent-id", id) }
+    return element
+  }
+
+  /// The mark in the metadata element that libvirt gives for our namespace; nil when it is no mark.
+  package static func metadata(in xml: String) -> VMMetadata? {
+    guard let root = XMLTree(xml), root.localName == "node",
+      let cluster = root["cluster"],
+      let node = root["node"].flatMap({ NodeName($0) }),
+      let role = root["role"].flatMap({ NodeRole(rawValue: $0) }),
+      let address = root["address"].flatMap({ IPv4Address($0) }),
+      let generation = root.number("generation", in: VMMetadata.generations)
+    else { return nil }
+    var parts: [MachinePart: String] = [:]
+    for part in MachinePart.allCases {
+      parts[part] = root.first(localName: part.rawValue)?.text
+    }
+    var metadata = VMMetadata(
+      cluster: cluster, node: node, role: role, address: address, generation: generation,
+      parts: parts)
+    metadata.hasAnswered = root["answered"] != "no"
+    metadata.preparesLayer = root["prepares-layer"] == "yes"
+    metadata.keptSerials = root["kept-disks"]?.split(separator: " ").map(String.init) ?? []
+    metadata.isFromFile = root["source"] == "file"
+    metadata.clusterID = root["cluster-id"]
+    metadata.awaitsProof = root["proved"] == "no"
+    metadata.awaitedSnapshot = root["awaits-snapshot"]
+    metadata.agentID = root["agent-id"].flatMap { VMMetadata.isAgentID($0) ? $0 : nil }
+    let keys = root.first(localName: "authorized-keys")?.text ?? ""
+    metadata.keyLabels = keys.split(separator: "\n").map(String.init)
+    metadata.revokedKeys = Set(root["revoked-keys"]?.split(separator: " ").map(String.init) ?? [])
+    let pending = root["pending"]?.split(separator: " ") ?? []
+    metadata.pending = Set(pending.compactMap { VMMetadata.PendingWork(rawValue: String($0)) })
+    // Releases up to 0.3.0 write this, and erase the disks of a VM that has it.
+    if pending.contains("wipe") { metadata.pending.formUnion([.replacement, .wiping]) }
+    return metadata
+  }
+
+  /// The namespace of the note that a running guest was asked to shut down.
+  package static let shutdownNamespace = "urn:dcosforge:shutdown:1"
+
+  /// That note, for a time in seconds since 1970.
+  package static func shutdown(at time: Int64) -> String {
+    XMLElement("shutdown", ["requested": String(time)]).rendered
+  }
+
+  /// Fills in what only the XML that libvirt dumped says of a domain.
+  package static func read(_ xml: String, into record: inout DomainRecord) {
+    let root = XMLTree(xml, root: "domain")
+    readDevices(of: root, into: &record)
+    record.isLinkDown = disconnectedInterface(of: root) != nil
+    record.shutdownRequested = root?.first("metadata")?.first(localName: "shutdown")?
+      .number("requested", in: 0...Int64(UInt32.max))
+  }
+
+  /// The node's interface with its link up; nil unless the link is down.
+  package static func reconnectedInterface(in xml: String) -> String? {
+    disconnectedInterface(of: XMLTree(xml, root: "domain"))?.rendered
+      .replacing(#"<link state="down""#, with: #"<link state="up""#)
+  }
+
+  /// The first interface is the node's; an operator may have added others.
+  private static func disconnectedInterface(of root: XMLTree?) -> XMLTree? {
+    let interface = root?.first("devices")?.first("interface")
+    return interface?.first("link")?["state"] == "down" ? interface : nil
+  }
+
+  /// The file that takes the serial console in a domain that libvirt dumped; nil when there is
+  /// none.
+  package static func consoleFile(in xml: String) -> String? {
+    let devices = XMLTree(xml, root: "domain")?.first("devices")
+    return devices?.elements("serial").lazy.compactMap { $0.first("log")?["file"] }.first
+  }
+}

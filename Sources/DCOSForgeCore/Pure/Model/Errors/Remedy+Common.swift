@@ -1,0 +1,71 @@
+extension Remedy {
+  package static let repair = Remedy.run("repair --auto")
+
+  package static let restoreVolume = Remedy.external(
+    .restoreVolume, "mount the pool's file system, or put the volume back")
+
+  package static let replaceMissingDisks = Remedy.run(
+    "repair --auto --replace-missing-disks",
+    to: "if the missing disks are lost for good, replace them and keep all others")
+
+  package static let selectStateDirectory = Remedy.retry(
+    "select the cluster's state directory", with: "--state-dir")
+
+  package static let renameCluster = Remedy.edit(
+    "for a cluster of your own, choose another name and subnet, as with init --name and --cidr")
+
+  /// None erases: the cluster may be someone else's.
+  package static let findingKeys: [Remedy] = [
+    .external(.changeArguments, "run as the user who created the cluster"), selectStateDirectory,
+    renameCluster,
+    .run("adopt --identity FILE", to: "if it is yours and its state directory is lost"),
+  ]
+
+  /// For a VM that has never accepted a login: cloud-init does not run twice.
+  package static func discardFirstBoot(_ node: String) -> Remedy {
+    .run(
+      "stop \(node) --force",
+      to: "correct `image` or `ssh`, then stop the VM so that the next up creates it again")
+  }
+
+  package static func discardSavedState(_ node: String) -> Remedy {
+    .run(
+      "stop \(node) --force",
+      to: "discard the saved memory, as a power cut would, so that the VM boots from its disks")
+  }
+
+  /// For a partial installation, since DC/OS has no uninstaller.
+  package static let replaceVM = Remedy.run("repair --auto", to: "replace the VM")
+
+  package static let reimageMachine = Remedy.external(
+    .reimageMachine, ExistingMachine.reimaging, erasing: "its system disk")
+
+  package static func wipe(_ node: String) -> Remedy {
+    .run("wipe \(node) --rejoin", to: "reimage the node", erasing: "all of its disks")
+  }
+
+  package static func undoWipe(_ nodes: String, to purpose: String = "undo the wipe") -> Remedy {
+    .run("wipe \(nodes) --undo", to: purpose, erasing: "")
+  }
+
+  package static func reimage(
+    _ agents: String, to purpose: String = "reimage it and keep its data disks"
+  ) -> Remedy {
+    .run("wipe \(agents) --keep-data-disks", to: purpose, erasing: "the system disk")
+  }
+
+  package static func reimageWithoutCheckpoint(_ agent: NodeName) -> Remedy {
+    .run(
+      "wipe \(agent) --keep-data-disks --force",
+      to: "if it is beyond repair, keep only the files on its data disks",
+      erasing: "the system disk, with the reservations recorded there")
+  }
+}
+
+extension [Remedy] {
+  /// For an agent with data disks: the reimage that keeps them, before the one that does not.
+  package func keepingDataDisks(of node: NodeSpec) -> [Remedy] {
+    guard node.role.isAgent, node.existing == nil, !node.size.dataDisks.isEmpty else { return self }
+    return flatMap { $0 == .wipe("\(node.name)") ? [.reimage("\(node.name)"), $0] : [$0] }
+  }
+}

@@ -1,0 +1,47 @@
+internal import FoundationEssentials
+
+/// A public key in SSH's wire format.
+///
+/// Source: RFC 4253 section 6.6, RFC 5656 section 3.1, RFC 8709 section 4, OpenSSH's PROTOCOL.u2f.
+package struct KeyBlob {
+  package let type: String
+  private let fields: [ArraySlice<UInt8>]
+
+  /// Nil unless it has exactly the fields of its type.
+  package init?(_ base64: String) {
+    guard var rest = Data(base64Encoded: base64).map({ [UInt8]($0)[...] }) else { return nil }
+    var fields: [ArraySlice<UInt8>] = []
+    while rest.count >= 4 {
+      let length = rest.prefix(4).reduce(0) { $0 << 8 | Int($1) }
+      guard length <= rest.count - 4 else { return nil }
+      fields.append(rest.dropFirst(4).prefix(length))
+      rest = rest.dropFirst(4 + length)
+    }
+    let counts = [
+      "ssh-ed25519": 2, "ssh-rsa": 3, "ssh-dss": 5, "ecdsa-": 3, "sk-ssh-": 3, "sk-ecdsa-": 4,
+    ]
+    let type = String(decoding: fields.first ?? [], as: UTF8.self)
+    guard rest.isEmpty,
+      counts.contains(where: { type.hasPrefix($0.key) && fields.count == $0.value })
+    else { return nil }
+    self.type = type
+    self.fields = fields
+  }
+
+  var rsaBits: Int? {
+    guard type == "ssh-rsa" else { return nil }
+    let modulus = fields[2].drop { $0 == 0 }
+    return modulus.count * 8 - (modulus.first?.leadingZeroBitCount ?? 0)
+  }
+
+  /// Whether OpenSSH has the type, and a curve's point has its length.
+  package var isReadable: Bool {
+    switch type {
+    case "ssh-ed25519", "sk-ssh-ed25519@openssh.com": fields[1].count == 32
+    case "ecdsa-sha2-nistp256", "sk-ecdsa-sha2-nistp256@openssh.com": fields[2].count == 65
+    case "ecdsa-sha2-nistp384": fields[2].count == 97
+    case "ecdsa-sha2-nistp521": fields[2].count == 133
+    default: type == "ssh-rsa" || type == "ssh-dss"
+    }
+  }
+}

@@ -1,0 +1,107 @@
+package import ForgeModel
+import ForgeSupport
+import FoundationEssentials
+
+/// The definitions that Marathon and Metronome hold.
+package struct Workloads: Hashable, Sendable {
+  /// The most bytes of all definitions: 10,000 apps of 6 kB, thrice Marathon's fullest example.
+  static let byteLimit = 64_000_000
+
+  /// By kind, then by id.
+  package private(set) var definitions: [Workload] = []
+  /// The kinds that are unknown, with the reason.
+  package private(set) var failures: [Workload.Kind: String] = [:]
+
+  /// Reads the bodies of GET `/v2/apps`, `/v2/pods`, `/v2/groups` and `/v1/jobs?embed=schedules`.
+  ///
+  /// A kind whose body is nil or invalid is unknown.
+  package init(apps: [UInt8]?, pods: [UInt8]?, groups: [UInt8]?, jobs: [UInt8]?) {
+    let bodies: [(Workload.Kind, [UInt8]?)] = [
+      (.app, apps), (.pod, pods), (.group, groups), (.job, jobs),
+    ]
+    for (kind, body) in bodies {
+      if let body, let list = Self.list(kind, in: body) {
+        definitions += list
+      } else {
+        // Never an excerpt: the body may hold secrets.
+        failures[kind] = body == nil ? "no response" : "the response is not a valid list"
+      }
+    }
+  }
+
+  /// Reads the answer to ``ClusterQuestion/workloads``; throws category `step` when it is torn, or
+  /// every kind is unknown.
+  package init(_ result: CommandResult, on node: NodeSpec) throws(ForgeError) {
+    let action = "querying Marathon and Metronome"
+    let report = try NodeReport(result, of: action, on: node.name.description)
+    let apps = try report.answer(to: .apps, of: action, on: node)
+    let pods = try report.answer(to: .pods, of: action, on: node)
+    let groups = try report.answer(to: .groups, of: action, on: node)
+    let jobs = try report.answer(to: .jobs, of: action, on: node)
+    self.init(
+      apps: Self.body(of: apps), pods: Self.body(of: pods), groups: Self.body(of: groups),
+      jobs: Self.body(of: jobs))
+    let readings: [Workload.Kind: HTTPReading] = [
+      .app: apps, .pod: pods, .group: groups, .job: jobs,
+    ]
+    for (kind, reading) in readings where !reading.isGood {
+      failures[kind] = ReportText.trimmed(reading.observation)
+    }
+    guard failures.count < readings.count else {
+      throw ForgeError.noAnswer(
+        from: "Marathon and Metronome", on: node,
+        Set(failures.values).sorted().joined(separator: "; "))
+    }
+  }
+
+  /// What restoring a backup would do to these apps, pods and jobs, as sorted lines.
+  package func differences(from backup: Workloads) -> [String] {
+    var lines: [String] = []
+    for kind in Workload.Kind.allCases where kind != .group {
+      guard failures[kind] == nil, backup.failures[kind] == nil else {
+        let side = failures[kind] == nil ? "backup" : "cluster"
+        lines.append("\(kind.plural): cannot be compared: no list from the \(side)")
+        continue
+      }
+      let live = contents(of: kind)
+      let saved = backup.contents(of: kind)
+      for id in Set(live.keys).union(saved.keys) where live[id] != saved[id] {
+        let change = saved[id] == nil ? "removed" : live[id] == nil ? "restored" : "reverted"
+        lines.append("\(kind.rawValue) \(id.printable): \(change)")
+      }
+    }
+    return lines.sorted()
+  }
+
+  private func contents(of kind: Workload.Kind) -> [String: JSONValue] {
+    var contents: [String: JSONValue] = [:]
+    for one in definitions where one.kind == kind { contents[one.id] = one.content }
+    return contents
+  }
+
+  private static func body(of reading: HTTPReading) -> [UInt8]? {
+    guard reading.isGood, let data = Data(base64Encoded: reading.text) else { return nil }
+    return [UInt8](data)
+  }
+
+  /// Nil unless every item has an id of its own: no definition is dropped silently.
+  private static func list(_ kind: Workload.Kind, in body: [UInt8]) -> [Workload]? {
+    guard let root = ReportText.decodeLarge(JSONValue.self, from: body) else { return nil }
+    let items: [JSONValue]? =
+      switch kind {
+      case .app: root["apps"]?.items
+      case .pod, .job: root.items
+      // The root group always exists, so it cannot be added.
+      case .group: root["id"] == nil ? nil : subgroups(of: root)
+      }
+    guard let items else { return nil }
+    let list = items.compactMap { Workload(kind, response: $0) }
+    guard Set(list.map(\.id)).count == items.count else { return nil }
+    return list.filter { !$0.isTrial }.sorted { $0.id < $1.id }
+  }
+
+  private static func subgroups(of group: JSONValue) -> [JSONValue] {
+    let children: [JSONValue] = group["groups"]?.items ?? []
+    return children + children.flatMap { subgroups(of: $0) }
+  }
+}

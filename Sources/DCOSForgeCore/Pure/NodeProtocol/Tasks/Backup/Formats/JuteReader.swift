@@ -1,0 +1,75 @@
+/// Reads ZooKeeper's records; past the end or an invalid length, all values are empty.
+///
+/// Source: apache/zookeeper, `zookeeper.jute` and `SerializeUtils.deserializeTxn`.
+struct JuteReader {
+  private(set) var rest: ArraySlice<UInt8>
+  private(set) var hasFailed = false
+
+  init(_ bytes: ArraySlice<UInt8>) { rest = bytes }
+
+  @discardableResult mutating func take(_ count: Int) -> ArraySlice<UInt8> {
+    hasFailed = hasFailed || count < 0 || count > rest.count
+    guard !hasFailed else { return [] }
+    defer { rest = rest.dropFirst(count) }
+    return rest.prefix(count)
+  }
+
+  mutating func integer() -> Int {
+    let bytes = take(4)
+    return Int(Int32(truncatingIfNeeded: bytes.number(at: 0, count: bytes.count)))
+  }
+
+  /// Also a string; the length -1 stands for null.
+  @discardableResult mutating func buffer() -> ArraySlice<UInt8> {
+    let length = integer()
+    return take(length == -1 ? 0 : length)
+  }
+
+  /// Each entry has permissions, a scheme and an ID.
+  mutating func skipACL() {
+    skipVector { _ = ($0.take(4), $0.buffer(), $0.buffer()) }
+  }
+
+  private mutating func skipVector(_ element: (inout Self) -> Void) {
+    var count = integer()
+    while count > 0, !hasFailed {
+      element(&self)
+      count -= 1
+    }
+  }
+
+  /// Whether a server can decode this record of a log; later versions append fields.
+  static func isTransaction(_ record: ArraySlice<UInt8>) -> Bool {
+    // Session, the client's counter, zxid and time precede the type.
+    var reader = Self(record.dropFirst(28))
+    let type = reader.integer()
+    let check = 13
+    let multi = 14
+    // A server decodes a check only as part of a multi.
+    guard type != check else { return false }
+    if type == multi {
+      reader.skipVector { list in
+        let type = list.integer()
+        var part = Self(list.buffer())
+        part.skipOperation(type)
+        if part.hasFailed { list.hasFailed = true }
+      }
+    } else {
+      reader.skipOperation(type)
+    }
+    return !reader.hasFailed
+  }
+
+  private mutating func skipOperation(_ type: Int) {
+    switch type {
+    case -11: break  // closeSession
+    case -10, -1: take(4)  // createSession, error
+    case 1, 15, 19, 21: _ = (buffer(), buffer(), skipACL(), take(1))  // the kinds of create
+    case 2, 20: buffer()  // delete, deleteContainer
+    case 5, 16: _ = (buffer(), buffer(), take(4))  // setData, reconfig
+    case 7: _ = (buffer(), skipACL(), take(4))  // setACL
+    case 13: _ = (buffer(), take(4))  // check
+    default: hasFailed = true
+    }
+  }
+}

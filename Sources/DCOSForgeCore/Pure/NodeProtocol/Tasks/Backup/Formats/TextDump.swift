@@ -1,0 +1,42 @@
+/// Reads a dump that has no checksum of its own, to see that it does not break off.
+package struct TextDump {
+  /// The output of `cockroach dump`.
+  package static var sql: Self { Self(opening: "CREATE ", closing: UInt8(ascii: ";")) }
+  package static var json: Self { Self(opening: "{", closing: UInt8(ascii: "}")) }
+
+  private let opening: String
+  private let closing: UInt8
+  private var head: [UInt8] = []
+  private var last: UInt8 = 0
+  /// How many JSON objects are open.
+  private var depth = 0
+  private var isQuoted = false
+  private var isEscaped = false
+
+  private init(opening: String, closing: UInt8) {
+    self.opening = opening
+    self.closing = closing
+  }
+
+  package mutating func read(_ piece: ArraySlice<UInt8>) {
+    head += piece.prefix(opening.utf8.count - head.count)
+    last = piece.last { !" \r\n".utf8.contains($0) } ?? last
+    guard opening == "{" else { return }
+    for byte in piece {
+      switch Unicode.Scalar(byte) {
+      case _ where isEscaped: isEscaped = false
+      case "\\": isEscaped = true
+      case "\"": isQuoted.toggle()
+      case "{" where !isQuoted: depth += 1
+      case "}" where !isQuoted: depth -= 1
+      default: break
+      }
+    }
+  }
+
+  package func soundness(as name: String) -> Soundness {
+    guard opening.utf8.starts(with: head) || head.isBlank else { return .unknownFormat }
+    guard !head.isBlank else { return .damaged("\(name) is empty") }
+    return last == closing && depth == 0 ? .intact : .damaged("\(name) is truncated")
+  }
+}

@@ -1,0 +1,107 @@
+/// Reads ZooKeeper's data files in pieces, and judges them as a starting server would.
+///
+/// Source: apache/zookeeper, `FileTxnSnapLog.restore` and `QuorumPeer.loadDataBase`.
+package struct ZooKeeperData {
+  /// Where the files are in a backup.
+  package static let directories = ["snapshot", "transactions"].map {
+    "var/lib/dcos/exhibitor/zookeeper/\($0)/version-2"
+  }
+
+  package enum File: Hashable {
+    case snapshot(UInt64), log(UInt64), epoch(String)
+
+    /// Nil for a path in a backup that ZooKeeper does not read.
+    package init?(_ path: String) {
+      func zxid(after prefix: String) -> UInt64? {
+        path.hasPrefix(prefix) ? UInt64(path.dropFirst(prefix.count), radix: 16) : nil
+      }
+      if let zxid = zxid(after: directories[0] + "/snapshot.") {
+        self = .snapshot(zxid)
+      } else if let zxid = zxid(after: directories[1] + "/log.") {
+        self = .log(zxid)
+      } else if let name = epochFiles.first(where: { path == "\(directories[0])/\($0)" }) {
+        self = .epoch(name)
+      } else {
+        return nil
+      }
+    }
+  }
+
+  private static let epochFiles = ["currentEpoch", "acceptedEpoch"]
+
+  private var snapshots: [UInt64: ZooKeeperSnapshot] = [:]
+  private var logs: [UInt64: ZooKeeperLog] = [:]
+  private var epochs: [String: [UInt8]] = [:]
+
+  package init() {}
+
+  package var isEmpty: Bool { snapshots.isEmpty && logs.isEmpty }
+
+  /// Takes the next bytes of a file; an empty file is one empty piece.
+  package mutating func read(_ piece: ArraySlice<UInt8>, of file: File, isLast: Bool) {
+    switch file {
+    case .snapshot(let zxid):
+      snapshots[zxid, default: ZooKeeperSnapshot()].read(piece, isLast: isLast)
+    case .log(let zxid): logs[zxid, default: ZooKeeperLog()].read(piece, isLast: isLast)
+    case .epoch(let name): epochs[name] = Array((epochs[name, default: []] + piece).prefix(32))
+    }
+  }
+
+  package var soundness: Soundness {
+    guard
+      snapshots.values.contains(where: { $0.hasMagic || $0.head.isBlank })
+        || logs.values.contains(where: { $0.hasMagic || $0.head.isBlank })
+    else { return .unknownFormat }
+    guard let fault else { return .intact }
+    if !snapshots.isEmpty, snapshots.values.allSatisfy(\.hasUnknownLayout) { return .unknownFormat }
+    let torn = snapshots.filter { !$0.value.isIntact && $0.key >= start ?? 0 }.keys.max()
+    return .damaged(
+      torn.map { "snapshot.\(Self.hex($0)) is truncated or corrupt, and \(fault)" }
+        ?? fault)
+  }
+
+  /// The zxid of the snapshot that is loaded; ZooKeeper 3.4 may not have taken one yet.
+  private var start: UInt64? { snapshots.filter(\.value.isIntact).keys.max() }
+
+  private var fault: String? {
+    let start = start
+    if start == nil, snapshots.values.contains(where: \.isSealed) { return "no other one loads" }
+    let names = logs.keys.sorted()
+    let first = names.last { $0 <= start ?? 0 } ?? 0
+    var last = start ?? 0
+    for name in names where name >= first {
+      guard let log = logs[name], log.hasHeader else {
+        return "log.\(Self.hex(name)) has no header"
+      }
+      // In an older log, what a power loss has left counts only if it hides transactions.
+      if log.hasChecksumMismatch || log.hasUnreadData && name == names.last {
+        return "log.\(Self.hex(name)) has a checksum mismatch"
+      }
+      if log.hasInvalidTransaction { return "log.\(Self.hex(name)) has an invalid transaction" }
+      for run in log.runs where run.upperBound > last {
+        // The upper half of a zxid is the epoch; the lower one counts from 1 in each.
+        let epoch = run.lowerBound >> 32
+        let count = run.lowerBound & 0xFFFF_FFFF
+        let beginsEpoch =
+          count == 1 && epoch > last >> 32 && (start != nil || last > 0 || snapshots.isEmpty)
+        guard run.lowerBound <= last + 1 || beginsEpoch else {
+          return "the transactions between 0x\(Self.hex(last)) and 0x\(Self.hex(run.lowerBound)) "
+            + "are missing"
+        }
+        last = run.upperBound
+      }
+    }
+    guard start != nil || last > 0 else { return "there is no transaction" }
+    var least = last >> 32
+    for name in Self.epochFiles {
+      guard let bytes = epochs[name] else { continue }
+      guard let epoch = UInt64(ReportText.trimmed(String(decoding: bytes, as: UTF8.self))),
+        epoch >= least
+      else { return "\(name) is invalid, or older than the data" }
+      least = epoch
+    }
+    return nil
+  }
+
+  private static func hex(_ zxid: UInt64) -> String { String(zxid, radix: 16) }
+}

@@ -1,0 +1,131 @@
+/// RFC 1950's checksum, which ZooKeeper uses.
+private struct Adler32 {
+  private var low: UInt64 = 1
+  private var high: UInt64 = 0
+
+  var value: UInt64 { high << 16 | low }
+
+  mutating func update(_ bytes: ArraySlice<UInt8>) {
+    var rest = bytes
+    while !rest.isEmpty {
+      // The sums of so many bytes fit into 64 bits.
+      let block = rest.prefix(1 << 20)
+      for byte in block {
+        low &+= UInt64(byte)
+        high &+= low
+      }
+      low = low % 65521
+      high = high % 65521
+      rest = rest.dropFirst(block.count)
+    }
+  }
+}
+
+/// Reads a snapshot, which ends with the checksum of all that precedes it and the string `/`.
+///
+/// Source: apache/zookeeper, `FileSnap.java`.
+struct ZooKeeperSnapshot {
+  static let sealLength = 13
+
+  private(set) var head: [UInt8] = []
+  private var trailer = Trailer(length: sealLength)
+  private var sum = Adler32()
+  private var tree = ZooKeeperTree()
+
+  static func isSeal(_ bytes: [UInt8]) -> Bool {
+    bytes.dropFirst(8).elementsEqual([0, 0, 0, 1, UInt8(ascii: "/")])
+  }
+
+  mutating func read(_ piece: ArraySlice<UInt8>, isLast: Bool) {
+    head += piece.prefix(4 - head.count)
+    let body = trailer.push(piece)
+    sum.update(body)
+    tree.read(body, isLast: isLast)
+  }
+
+  var hasMagic: Bool { head.elementsEqual("ZKSN".utf8) }
+  /// Whether a server tries to load it.
+  var isSealed: Bool { Self.isSeal(trailer.bytes) }
+  var isIntact: Bool { isAsWritten && tree.isComplete }
+  /// Whether it is as it was written, but not even its root is where known versions have it.
+  var hasUnknownLayout: Bool { isAsWritten && !tree.hasRoot && !tree.isComplete }
+
+  private var isAsWritten: Bool {
+    hasMagic && isSealed && trailer.bytes.number(at: 0, count: 8) == sum.value
+  }
+}
+
+/// Reads a transaction log: a header, then records of checksum, length, transaction and `B`.
+///
+/// As for ZooKeeper, it ends at the zeros of the preallocation or at a partial record. Source:
+/// apache/zookeeper, `FileTxnLog.java`.
+struct ZooKeeperLog {
+  /// A server refuses a longer record unless its `jute.maxbuffer` was raised, so only its checksum
+  /// can vouch for one.
+  private static let usualLength = 0xFFFFF + 1024
+  private static let recordLimit = 64 << 20
+  /// Only an election begins a new run.
+  private static let runLimit = 10_000
+  private static let headerLength = 16
+  private static let prefixLength = 12
+  private static let zxidOffset = 12
+
+  private(set) var head: [UInt8] = []
+  /// The zxids of its transactions, as runs without a gap.
+  private(set) var runs: [ClosedRange<UInt64>] = []
+  private(set) var hasChecksumMismatch = false
+  private(set) var hasInvalidTransaction = false
+  /// Whether bytes other than zeros follow the last record that can be read.
+  private(set) var hasUnreadData = false
+  private var pending: [UInt8] = []
+  private var hasEnded = false
+
+  var hasMagic: Bool { head.starts(with: "ZKLG".utf8) }
+  var hasHeader: Bool { hasMagic && head.count == Self.headerLength }
+
+  mutating func read(_ piece: ArraySlice<UInt8>, isLast: Bool) {
+    let part = piece.prefix(Self.headerLength - head.count)
+    head += part
+    pending += piece.dropFirst(part.count)
+    var taken = 0
+    while !hasEnded, let length = readRecord(pending[taken...]) { taken += length }
+    if hasEnded, !hasUnreadData { hasUnreadData = !pending[taken...].isBlank }
+    pending.removeFirst(hasEnded ? pending.count : taken)
+    if isLast { pending = [] }
+  }
+
+  /// Returns how many bytes it took; nil until the record is complete.
+  private mutating func readRecord(_ bytes: ArraySlice<UInt8>) -> Int? {
+    guard bytes.count >= Self.prefixLength else { return nil }
+    let length = Int(bytes.number(at: 8, count: 4))
+    hasChecksumMismatch = length > Self.usualLength
+    guard (Self.zxidOffset + 8...Self.recordLimit).contains(length) else {
+      hasEnded = true
+      return Self.prefixLength
+    }
+    guard bytes.count > Self.prefixLength + length else { return nil }
+    let transaction = bytes.dropFirst(Self.prefixLength).prefix(length)
+    var sum = Adler32()
+    sum.update(transaction)
+    if bytes[transaction.endIndex] != UInt8(ascii: "B") {
+      hasEnded = true
+    } else if sum.value != bytes.number(at: 0, count: 8) {
+      hasEnded = true
+      hasChecksumMismatch = true
+    } else {
+      hasChecksumMismatch = false
+      if !JuteReader.isTransaction(transaction) { hasInvalidTransaction = true }
+      add(transaction.number(at: Self.zxidOffset, count: 8))
+    }
+    return Self.prefixLength + length + 1
+  }
+
+  private mutating func add(_ zxid: UInt64) {
+    if let last = runs.last, zxid > 0, last.upperBound == zxid - 1 {
+      runs[runs.count - 1] = last.lowerBound...zxid
+    } else {
+      runs.append(zxid...zxid)
+      hasEnded = runs.count > Self.runLimit
+    }
+  }
+}

@@ -1,0 +1,59 @@
+package import ForgeModel
+import ForgeSupport
+
+extension NodeScript {
+  static func inspectServed(_ url: String) -> NodeScript {
+    NodeScript(
+      [("url", .text(url))],
+      files: [
+        PackageResources.capture_sh, PackageResources.dcos_sh, PackageResources.inspect_served_sh,
+      ])
+  }
+}
+
+/// What the original bootstrap node of an imported cluster serves, as a master sees it.
+package struct ServedInstallation: Hashable, Sendable {
+  private struct Configuration: Codable {
+    static let kind = "configuration"
+    var served: String
+    var active: String
+  }
+
+  /// The SHA-256 of `dcos_install.sh`.
+  package let installer: SHA256Sum
+
+  /// Throws category `step` unless it installs exactly what the master runs.
+  package init(_ result: CommandResult, url: String, on node: NodeName) throws(ForgeError) {
+    let action = "inspecting the bootstrap URL"
+    let name = node.description
+    let url = ArtifactSource(url).place
+    let report = try NodeReport(result, of: action, on: name)
+    let script: FetchedInstaller = try report.record(FetchedInstaller.kind, of: action, on: name)
+    let fetched = HTTPReading(
+      status: script.status, http: script.http, url: url, error: script.error)
+    let ids: Configuration = try report.record(Configuration.kind, of: action, on: name)
+    let alternative =
+      "or add a bootstrap node and the installer, which `dcosforge recover-installer` can rebuild"
+    guard fetched.isGood, let sum = SHA256Sum(script.sum) else {
+      throw ForgeError(
+        .step, "cannot download \(url)/dcos_install.sh", on: name, observed: fetched.observation,
+        advice: "start the web server of the original bootstrap node, \(alternative)")
+    }
+    guard !ids.served.isEmpty, ids.served == ids.active else {
+      throw ForgeError(
+        .step, "\(url) serves a DC/OS configuration that is not the cluster's", on: name,
+        observed: "served: \(ids.served.isEmpty ? "unknown" : ids.served.shortened(to: 80)), "
+          + "running: \(ids.active.shortened(to: 80))",
+        advice: "publish genconf/serve from the last installation or upgrade there, \(alternative)")
+    }
+    installer = sum
+  }
+
+  /// The output of a script that found this.
+  package static func text(_ installer: FetchedInstaller, served: String, active: String) -> String
+  {
+    NodeReport.line(FetchedInstaller.kind, installer)
+      + NodeReport.line(Configuration.kind, Configuration(served: served, active: active))
+      + NodeReport.end
+  }
+}

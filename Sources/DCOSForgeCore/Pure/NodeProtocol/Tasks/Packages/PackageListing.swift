@@ -1,0 +1,98 @@
+package import ForgeModel
+import ForgeSupport
+import FoundationEssentials
+
+/// The files of one package on one node.
+package struct PackageListing: Sendable {
+  private struct Record: Decodable {
+    static let kind = "package"
+    var info: Data
+    /// For each entry `WRITTEN TYPE MODE SIZE`, its path and its link target, each before a NUL.
+    var entries: Data
+    /// The output of sha256sum.
+    var sums: Data
+  }
+
+  /// `pkginfo.json`.
+  struct Info: Decodable {
+    /// A name or ID, or an object with a name and a variant (`expand_require` in pkgpanda).
+    struct Requirement: Decodable {
+      let name: String
+
+      private enum CodingKeys: CodingKey { case name }
+
+      init(from decoder: any Decoder) throws {
+        let text =
+          try (try? decoder.singleValueContainer().decode(String.self))
+          ?? decoder.container(keyedBy: CodingKeys.self).decode(String.self, forKey: .name)
+        name = PackageID(text)?.name ?? text
+      }
+    }
+
+    var requires: [Requirement]?
+    var environment: [String: String]?
+  }
+
+  struct Entry: Sendable {
+    /// Its type, mode and checksum or link target; nil for a file that cannot be read.
+    var content: String?
+    var isDirectory: Bool
+    var size: Int64
+    /// Whether it was written after the package was unpacked.
+    var isWritten: Bool
+  }
+
+  /// More than any file of DC/OS, and so little that no sum of sizes overflows.
+  private static let sizeLimit: Int64 = 1 << 36
+
+  let info: Info
+  /// By path in the package.
+  private(set) var entries: [String: Entry] = [:]
+
+  /// Throws category `refused` if the node lacks the package, else `step`.
+  package init(_ result: CommandResult, of id: PackageID, on node: NodeName) throws(ForgeError) {
+    let report = try NodeReport(result, of: "listing \(id)", on: node.description)
+    guard let record = report.records(Record.kind, as: Record.self).last,
+      let info = try? ForeignJSON.decode(Info.self, from: record.info)
+    else {
+      throw ForgeError(
+        .refused, "the package \(id.name) is missing", on: node.description,
+        observed: "/opt/mesosphere/packages/\(id) has no valid pkginfo.json",
+        next: [
+          .external(.changeArguments, "choose another node with --node"),
+          .external(.fixNode, "copy that directory from one with `cp -a`"),
+        ],
+        disposition: .final)
+    }
+    self.info = info
+    let sums = Self.sums(in: Array(record.sums))
+    let fields = Array(record.entries).split(separator: 0, omittingEmptySubsequences: false)
+      .map { String(decoding: $0, as: UTF8.self) }
+    for index in stride(from: 2, to: fields.count, by: 3) {
+      let words = fields[index - 2].split(separator: " ")
+      let path = fields[index - 1]
+      guard words.count == 4, let size = Int64(words[3]), (0...Self.sizeLimit).contains(size) else {
+        throw ForgeError(.step, "the listing of \(id) is invalid", on: node.description)
+      }
+      let content = words[1] == "f" ? sums[path] : fields[index]
+      entries[path] = Entry(
+        content: content.map { "\(words[1]) \(words[2]) \($0)" }, isDirectory: words[1] == "d",
+        size: words[1] == "f" ? size : 0, isWritten: words[0] == "1")
+    }
+  }
+
+  /// A line is `SUM  ./PATH`; after a leading backslash the path has escapes.
+  private static func sums(in output: [UInt8]) -> [String: String] {
+    var sums: [String: String] = [:]
+    for line in output.split(separator: 0x0A) {
+      let isEscaped = line.first == UInt8(ascii: "\\")
+      let rest = line.dropFirst(isEscaped ? 1 : 0)
+      var path = String(decoding: rest.dropFirst(68), as: UTF8.self)
+      if isEscaped {
+        path = path.replacing(/\\(.)/) { ["n": "\n", "r": "\r"][$0.1] ?? String($0.1) }
+      }
+      sums[path] = String(decoding: rest.prefix(64), as: UTF8.self)
+    }
+    return sums
+  }
+}

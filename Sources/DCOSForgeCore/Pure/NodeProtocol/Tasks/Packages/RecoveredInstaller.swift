@@ -1,0 +1,67 @@
+package import ForgeModel
+import ForgeSupport
+
+/// The script at the start of a `dcos_generate_config.sh` that is made of a node's packages.
+package struct RecoveredInstaller: Sendable {
+  /// What such a file starts with; see docs/formats.md.
+  private static let marker = "#!/bin/bash\n# Recovered installer, format 1, of DC/OS "
+
+  /// The package that has the generator and pkgpanda.
+  private static let generator = "dcos-image"
+
+  package let build: DCOSBuild
+  /// The packages of the bootstrap archive: the generator and all that it requires.
+  private var core: [ComparedPackage] = []
+
+  /// Throws category `refused` if a package is missing.
+  package init(
+    _ build: DCOSBuild, _ packages: [ComparedPackage], on node: NodeName
+  ) throws(ForgeError) {
+    self.build = build
+    var wanted = [Self.generator]
+    while let name = wanted.popLast() {
+      guard !core.contains(where: { $0.id.name == name }) else { continue }
+      guard let package = packages.first(where: { $0.id.name == name }) else {
+        throw ForgeError(
+          .refused, "the package \(name.shortened(to: 80)) is missing", on: node.description,
+          observed: "DC/OS's generator needs it, but the node's configuration does not list it",
+          next: [.external(.changeArguments, "choose another node with --node")],
+          disposition: .final)
+      }
+      core.append(package)
+      wanted += (package.info.requires ?? []).map(\.name)
+    }
+  }
+
+  /// Nil for the start of any other file.
+  package static func version(ofFile head: [UInt8]) -> DCOSVersion? {
+    guard head.starts(with: marker.utf8) else { return nil }
+    let text = head.dropFirst(marker.utf8.count).prefix { $0 != 0x0A }
+    return DCOSVersion(String(decoding: text, as: UTF8.self))
+  }
+
+  /// Up to the line `#EOF#`; `payload` is the checksum of the archive's `SHA256SUMS`.
+  package func script(origin: String, payload: SHA256Sum) -> String {
+    // As env_header in pkgpanda/__init__.py. The node's own file may have the operator's additions.
+    let environment =
+      ["LD_LIBRARY_PATH=/opt/mesosphere/lib", "PATH=/opt/mesosphere/bin:/usr/bin:/bin:/sbin"]
+      + core.flatMap { ($0.info.environment ?? [:]).map { "\($0)=\($1)" } }.sorted()
+    let values = NodeScript.assignments([
+      ("commit", .text(build.commit)), ("bootstrap_id", .text(build.bootstrapID)),
+      ("payload", .text(payload.description)),
+      ("packages", .list(build.packages.map(\.description))),
+      ("core", .list(core.map(\.id.description).sorted())), ("environment", .list(environment)),
+    ])
+    return Self.marker + """
+      \(build.version)
+      # This takes the place of dcos_generate_config.sh, but is not the vendor's file:
+      # \(origin.printable).
+      # It holds that node's packages, and nothing of its configuration.
+
+      \(values.joined(separator: "\n"))
+
+      \(String(decoding: PackageResources.recovered_installer_sh, as: UTF8.self))#EOF#
+
+      """
+  }
+}

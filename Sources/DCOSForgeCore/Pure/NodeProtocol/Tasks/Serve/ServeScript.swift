@@ -1,0 +1,12 @@
+extension NodeScript {
+  static func serve(_ serving: Serving) -> NodeScript {
+    NodeScript(
+      [
+        ("folder", .text(serving.directory)), ("image", .text(serving.image)),
+        ("archive", .text(serving.archive ?? "")), ("published", .text(serving.published)),
+      ],
+      files: [
+        PackageResources.capture_sh, PackageResources.serving_sh, PackageResources.serve_sh,
+      ])
+  }
+}

@@ -1,0 +1,94 @@
+package import ForgeModel
+import ForgeSupport
+
+/// What ``NodeTask/trial(_:)`` printed.
+package struct TrialReport: Sendable {
+  package struct App: Decodable, Sendable {
+    package var id: String
+    package var tasks: [Status]?
+    package var lastTaskFailure: Status?
+    var labels: [String: String]?
+
+    /// Nil for a user's app, and for an ID that is not safe in a URL.
+    package var run: String? {
+      let isPlain = VMMetadata.isAgentID(String(id.dropFirst()))
+      return isPlain && id.hasPrefix(TrialRequest.prefix) ? labels?[TrialRequest.label] : nil
+    }
+  }
+
+  package struct Status: Decodable, Equatable, Sendable {
+    package var id: String?
+    package var state: String?
+    var message: String?
+
+    package var text: String {
+      let words: [String] = [state ?? "TASK_STAGING", message ?? ""].filter { !$0.isEmpty }
+      return ReportText.oneLine(words.joined(separator: ": ")).printable
+    }
+  }
+
+  private struct List: Decodable { var apps: [App] }
+  private struct Note: Codable { var reason: String }
+
+  /// The trial apps of all runs; nil if Marathon did not list them.
+  package private(set) var apps: [App]?
+  /// Why there is no list.
+  package private(set) var reason = "no response from Marathon"
+  /// Whether another round would not help.
+  package private(set) var isRefused = false
+  /// Whether Marathon is still killing the run's tasks.
+  package private(set) var isDeploying = false
+
+  /// Throws category `step` when the script failed or was torn.
+  package init(_ result: CommandResult, on node: NodeName) throws(ForgeError) {
+    let report = try NodeReport(result, of: "running the trial task", on: node.description)
+    isDeploying = !report.records("deploying", as: Note.self).isEmpty
+    if let refusal = report.records("refusal", as: Note.self).last {
+      reason = ReportText.oneLine(refusal.reason).printable
+      isRefused = true
+    } else if let reading = report.records("apps", as: HTTPReading.self).last {
+      let list = reading.isGood ? ReportText.decode(List.self, from: reading.text) : nil
+      apps = list?.apps.filter { $0.run != nil }
+      isRefused = (400..<500).contains(reading.http)
+      let seen =
+        isRefused
+        ? "Marathon refused the request: \(reading.observation) \(reading.text.prefix(200))"
+        : "Marathon is unavailable: \(reading.observation)"
+      reason =
+        seen.prefix(300).split(whereSeparator: \.isWhitespace).joined(separator: " ").printable
+    }
+  }
+
+  package static func text(_ list: HTTPReading?) -> String {
+    (list.map { NodeReport.line("apps", $0) } ?? "") + NodeReport.end
+  }
+
+  package static func text(refusal: String) -> String {
+    NodeReport.line("refusal", Note(reason: refusal)) + NodeReport.end
+  }
+}
+
+/// How the trial task fared on one agent.
+package struct TrialResult: Hashable, Sendable {
+  package enum Outcome: String, CaseIterable, Sendable {
+    case passed
+    case notTested = "not-tested"
+    case failed
+  }
+
+  package var node: NodeName
+  package var outcome: Outcome
+  /// Empty if it passed.
+  package var reason: String
+
+  package init(_ node: NodeName, _ outcome: Outcome, _ reason: String = "") {
+    self.node = node
+    self.outcome = outcome
+    self.reason = reason
+  }
+
+  /// The way on after a failure.
+  package var next: [Remedy] {
+    [.external(.fixNode, "fix what `dcosforge logs \(node) --component mesos-agent` reports")]
+  }
+}

@@ -1,0 +1,88 @@
+package import ForgeModel
+import ForgeNodeProtocol
+
+/// A decision that the VMs' metadata records before the first step, so that it outlives the run.
+package enum Commit: Hashable, Sendable {
+  case wipe(WipeCommit)
+  /// Nothing starts the VMs until each is reverted, or the restore is abandoned.
+  case restore(snapshot: String)
+  case abandonRestore(snapshot: String)
+
+  /// A VM's new metadata; nil if the decision is not about that VM.
+  package func applied(to metadata: VMMetadata) -> VMMetadata? {
+    var metadata = metadata
+    switch self {
+    case .wipe(let wipe):
+      guard wipe.generations[metadata.node] != nil else { return nil }
+      metadata.cancelReplacement()
+      metadata.pending.insert(.replacement)
+      if wipe.emptyMasters.contains(metadata.node) { metadata.pending.insert(.uninstalled) }
+      if wipe.nodesWithoutDisk.contains(metadata.node) { metadata.pending.insert(.missingDisk) }
+      if wipe.isWipeCommand { metadata.pending.insert(.wiping) }
+    case .restore(let snapshot): metadata.awaitedSnapshot = snapshot
+    case .abandonRestore(let snapshot):
+      guard metadata.awaitedSnapshot == snapshot else { return nil }
+      metadata.awaitedSnapshot = nil
+    }
+    return metadata
+  }
+}
+
+/// Nodes get new VMs: DC/OS has no uninstaller, so nothing else makes a clean node.
+///
+/// The VMs record the operator's consent first; the commit point is then the increment of the
+/// nodes' generation. After an interruption, any later run replaces a VM that has both, and
+/// keeps its disks.
+package struct WipeCommit: Hashable, Sendable {
+  /// The last generation of each node, counting its kept disks, so that the next starts empty.
+  package private(set) var generations: [NodeName: Int] = [:]
+  /// The masters that have nothing to lose.
+  package let emptyMasters: Set<NodeName>
+  fileprivate let nodesWithoutDisk: Set<NodeName>
+  fileprivate let isWipeCommand: Bool
+
+  /// Nil unless the request has a wipe to commit.
+  package init?(_ wanted: WantedCluster, _ request: Request, _ observed: ObservedCluster) {
+    guard !request.wiping.isEmpty, !request.isCommitted else { return nil }
+    let inventory = ClusterInventory(Blueprint(wanted, request), observed)
+    for name in request.wiping { generations[name] = wanted.keys.hosts[name]?.generation ?? 1 }
+    let found =
+      inventory.owned.map { ($0.metadata.node, $0.metadata.generation) }
+      + inventory.keptDisks.map { ($0.node, $0.generation) }
+    generations.merge(found.filter { request.wiping.contains($0.0) }, uniquingKeysWith: max)
+    isWipeCommand = request.command == .wipe
+    nodesWithoutDisk = request.wiping.filter { name in
+      inventory.vm(of: name).map(inventory.storage(of:))?.system.presence == .missing
+    }
+    let empty = wanted.spec.nodes(.master).filter { master in
+      let storage = inventory.storage(of: master)
+      let isLost = storage.domain != .on && storage.lacksStores
+      return switch (inventory.transition(master), observed.nodes[master.name]) {
+      case _ where storage.keepsStores && storage.metadata?.isReimaging == true: false
+      case (.create, _):
+        (isLost || !inventory.hasObjects)
+          && !found.contains { $0 == master.name && $1 > inventory.blueprint.generation(master) }
+      case (.remake, _): true
+      case (.replace(let vm), _) where vm.metadata?.pending.contains(.uninstalled) == true: true
+      case (_, .facts(let facts)): !facts.dcos.isFinished
+      default: isLost
+      }
+    }
+    emptyMasters = Set(empty.map(\.name))
+  }
+
+  /// Advances both to the commit point, so that a wipe is planned like one that is resumed.
+  func anticipate(_ wanted: inout WantedCluster, _ observed: inout ObservedCluster) {
+    for (name, generation) in generations {
+      observed.nodes[name] = nil
+      wanted.keys.hosts[name]?.generation = generation + 1
+    }
+    let own = Set(ClusterIdentity(wanted.spec).owned(among: observed.domains).map(\.record.uuid))
+    for (name, hypervisor) in observed.hypervisors {
+      for (index, record) in hypervisor.domains.enumerated() where own.contains(record.uuid) {
+        observed.hypervisors[name]?.domains[index].metadata =
+          record.metadata.flatMap(Commit.wipe(self).applied) ?? record.metadata
+      }
+    }
+  }
+}

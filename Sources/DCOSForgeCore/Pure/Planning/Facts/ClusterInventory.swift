@@ -1,0 +1,157 @@
+import ForgeModel
+
+typealias VM = (record: DomainRecord, metadata: VMMetadata)
+
+/// What the hypervisors have of a cluster, indexed for planning.
+///
+/// It is a class because every planner holds it: copying it as a struct takes much code and time.
+final class ClusterInventory: Sendable {
+  let blueprint: Blueprint
+  let hypervisors: [String: ObservedHypervisor]
+  /// The cluster's VMs.
+  let owned: [VM]
+  /// Those whose node has left the cluster file.
+  let departed: [VM]
+  /// The cluster's VMs by the addresses that they were created with.
+  let machines: [IPv4Address: [VM]]
+  /// The domains that may stand in the place of each node.
+  private let domains: [NodeName: [DomainRecord]]
+  let placement: Placement
+  /// What is in the cluster's pool, by hypervisor; nothing where it does not run.
+  let volumes: [String: Set<String>]
+  /// What of it belongs to prepared layers.
+  let layers: [String: Set<String>]
+  /// The hypervisors whose pool has none of the disks of their VMs.
+  let emptyPools: Set<String>
+  let keptDisks: [KeptDisk]
+  /// The snapshots of the cluster's domains, by UUID.
+  let snapshots: [String: [SnapshotRecord]]
+  let keptDisksByNode: [NodeName: [KeptDisk]]
+  /// By hypervisor.
+  let diskUsage: [String: DiskUsage]
+  let networkUsage: NetworkUsage
+  let ownership: ClusterOwnership
+  /// Whether a master or agent that stays was installed behind a verified quorum.
+  let hasInstalledMember: Bool
+
+  init(_ blueprint: Blueprint, _ observed: ObservedCluster) {
+    let found = observed.domains
+    self.blueprint = blueprint
+    hypervisors = observed.hypervisors
+    departed = blueprint.identity.departed(among: found)
+    owned = blueprint.identity.owned(among: found)
+    machines = Dictionary(grouping: owned, by: \.metadata.address)
+    domains = blueprint.identity.candidates(among: found)
+    volumes = hypervisors.compactMapValues { $0.poolContents.map { Set($0.volumes) } }
+    placement = Placement(blueprint, observed, domains)
+    layers = volumes.mapValues { $0.filter(PreparedLayer.owns) }
+    emptyPools = Set(
+      hypervisors.filter { _, found in
+        let pool = found.pools.first { $0.uuid == blueprint.identity.poolUUID }
+        let contents = pool.flatMap(found.knownContents)
+        return contents.flatMap { blueprint.emptyPoolRefusal($0, found.domains) } != nil
+      }.keys)
+    keptDisks = observed.keptDisks
+    let own = Set(owned.map(\.record.uuid))
+    snapshots = Dictionary(
+      grouping: hypervisors.values.flatMap(\.snapshots).filter { own.contains($0.domain) },
+      by: \.domain)
+    keptDisksByNode = Dictionary(grouping: keptDisks, by: \.node)
+    diskUsage = hypervisors.mapValues {
+      DiskUsage(blueprint.identity, domains: $0.domains, pools: $0.pools, files: $0.files)
+    }
+    networkUsage = NetworkUsage(blueprint.identity, domains: found)
+    ownership = ClusterOwnership(
+      blueprint.spec, keys: blueprint.wanted.keys, domains: found, keptDisks: keptDisks)
+    hasInstalledMember = owned.contains { _, metadata in
+      metadata.role != .bootstrap && metadata.hasAnswered && !metadata.awaitsProof
+        && !metadata.isCondemned
+        && !metadata.pending.contains(.installation)
+    }
+  }
+
+  var spec: ClusterSpec { blueprint.spec }
+  var request: Request { blueprint.request }
+
+  /// Whether a hypervisor has anything of the cluster.
+  var hasObjects: Bool {
+    !owned.isEmpty || !keptDisks.isEmpty || spec.hypervisors.contains { pool(on: $0.name) != nil }
+  }
+
+  func vm(of node: NodeName) -> VM? {
+    blueprint.identity.domain(of: node, among: domains[node, default: []])
+  }
+
+  func transition(_ node: NodeSpec) -> MachineTransition {
+    blueprint.transition(node, among: domains[node.name, default: []])
+  }
+
+  /// The cluster's pool on a hypervisor, when there is one.
+  func pool(on name: String) -> PoolRecord? {
+    hypervisors[name]?.pools.first { $0.uuid == blueprint.identity.poolUUID }
+  }
+
+  func divergedDisks(of vm: VM) -> [DivergedDisk] {
+    let kinds: [DataDisk?] = [nil] + vm.metadata.dataDisks
+    return zip(blueprint.identity.disks(of: vm).map(\.id), kinds).compactMap { volume, data in
+      guard let disk = data.map({ vm.record.dataDisk($0.serial) }) ?? vm.record.systemDisk,
+        let path = diskUsage[volume.hypervisor]?.path(of: volume), path != volume.name,
+        !disk.path.isSamePath(as: path), !vm.metadata.preparesLayer
+      else { return nil }
+      let depth = disk.chain.firstIndex { $0.isSamePath(as: path) } ?? 1
+      return DivergedDisk(volume: volume, data: data, files: Array(disk.chain.prefix(depth)))
+    }
+  }
+
+  /// The disk's overlays that are in the pool of its volume, from the top down.
+  func overlayVolumes(of disk: DivergedDisk) -> [VolumeID] {
+    let volume = disk.volume
+    guard let usage = diskUsage[volume.hypervisor],
+      usage.overlays(of: usage.path(of: volume)).contains(where: disk.files.contains)
+    else { return [] }
+    return disk.files.compactMap { file in
+      let overlay = VolumeID(file.fileName, in: volume.pool, on: volume.hypervisor)
+      return usage.path(of: overlay).isSamePath(as: file) ? overlay : nil
+    }
+  }
+
+  /// Whether Mesos may know an agent's VM, judged by the metadata alone.
+  func mayHaveRegistered(_ agent: NodeSpec) -> Bool {
+    guard let metadata = vm(of: agent.name)?.metadata, metadata.pending.contains(.installation),
+      metadata.agentID == nil, !metadata.isReimaging
+    else { return true }
+    // No agent is installed before the cluster's first quorum is verified.
+    let awaitsFirstQuorum = spec.nodes(.master).allSatisfy { master in
+      vm(of: master.name).map { $0.metadata.awaitsProof && $0.metadata.generation == 1 } ?? false
+    }
+    return metadata.hasAnswered && !awaitsFirstQuorum
+  }
+
+  /// One of these kept disks for each agent that can never return once they are erased.
+  func lastDisksOfAgents(among erased: [KeptDisk]) -> [KeptDisk] {
+    let ids = Set(erased.map(\.id))
+    let staying =
+      keptDisks.filter { !ids.contains($0.id) }.map {
+        ($0.node, $0.generation, $0.metadata?.agentID)
+      }
+      + owned.map { ($0.metadata.node, $0.metadata.generation, $0.metadata.agentID) }
+    let stayingIDs = Set(staying.compactMap(\.2))
+    var generations: [NodeName: Set<Int>] = [:]
+    for (node, generation, _) in staying { generations[node, default: []].insert(generation) }
+    return erased.filter { disk in
+      // Only agents can leave the cluster file.
+      let role = disk.metadata?.role ?? spec.node(disk.node)?.role ?? .agent
+      return role.isAgent && disk.metadata?.agentID.map(stayingIDs.contains) != true
+        && generations[disk.node, default: []].insert(disk.generation).inserted
+    }
+  }
+}
+
+/// A disk of a VM that is no longer just the volume that dcosforge created for it.
+struct DivergedDisk {
+  let volume: VolumeID
+  /// Nil for the system disk.
+  let data: DataDisk?
+  /// The overlays above the volume, or the copy that has replaced it.
+  let files: [String]
+}

@@ -1,0 +1,79 @@
+package import ForgeModel
+
+/// A node whose wipe has begun and has not ended; every command that meets it says so.
+package struct UnfinishedWipe: Hashable, Sendable {
+  enum Progress: Sendable {
+    case oldVMExists
+    /// The old VM is undefined, and the new one is not installed yet.
+    case reinstalling
+    /// Only the erasure of the old disks is left.
+    case reinstalled
+    /// `wipe --keep-data-disks` has not erased the system disk yet.
+    case reimaging
+  }
+
+  package let node: NodeName
+  let progress: Progress
+  var canBeUndone = true
+  /// The kept disks that the wipe was to erase, unless they are all that the node has.
+  private(set) var diskNames: [String] = []
+  /// The host key that the old VM shows, while that VM exists.
+  package private(set) var hostKey: [UInt8]?
+
+  /// Those that the VMs and these kept disks show, in the order of the cluster file.
+  package static func all(
+    in spec: ClusterSpec, keys: ClusterKeys, vms: [(record: DomainRecord, metadata: VMMetadata)],
+    keptDisks: [KeptDisk]
+  ) -> [UnfinishedWipe] {
+    let vms = Dictionary(vms.map { ($0.metadata.node, $0) }) { first, _ in first }
+    let kept = Dictionary(grouping: keptDisks, by: \.node)
+    return spec.nodes.map(\.name).compactMap { node in
+      let generation = keys.hosts[node]?.generation ?? 1
+      let metadata = vms[node]?.metadata
+      if let metadata, metadata.isCondemned, metadata.generation < generation {
+        let hostKey = metadata.parts[.hostKey].flatMap(HostKey.publicKey)
+        return UnfinishedWipe(node: node, progress: .oldVMExists, hostKey: hostKey)
+      }
+      if metadata?.isReimageUndoable == true {
+        return UnfinishedWipe(node: node, progress: .reimaging)
+      }
+      let left = kept[node, default: []].filter { $0.isLeftByWipe && $0.generation < generation }
+      guard !left.isEmpty else { return nil }
+      let isInstalled = metadata?.pending.contains(.installation) == false
+      return UnfinishedWipe(
+        node: node, progress: isInstalled ? .reinstalled : .reinstalling,
+        canBeUndone: left.contains(where: \.isSystemDisk),
+        diskNames: left.count == kept[node]?.count ? [] : left.map(\.id.name))
+    }
+  }
+
+  /// What is left of the node, with one command that finishes the wipe and one that undoes it.
+  package var error: ForgeError {
+    let reinstall = Remedy.run("up", to: "finish it, and keep the old disks")
+    let disks = diskNames.isEmpty ? "\(node)" : diskNames.joined(separator: " ")
+    let (observed, finish): (String, Remedy) =
+      switch progress {
+      case .oldVMExists: ("its old VM still exists", reinstall)
+      case .reinstalling: ("its old disks are kept, and it is not reinstalled yet", reinstall)
+      case .reinstalled:
+        (
+          "it is reinstalled, and its old disks are kept",
+          .run("disks delete \(disks)", to: "finish it", erasing: "its old disks")
+        )
+      case .reimaging:
+        (
+          "its data disks stay, and its system disk may not be erased yet",
+          .reimage("\(node)", to: "finish it")
+        )
+      }
+    let undo = Remedy.undoWipe("\(node)", to: "undo it")
+    return ForgeError(
+      .unreachable, "a wipe is unfinished", on: "\(node)", observed: observed,
+      next: (canBeUndone ? [undo] : []) + [finish], disposition: .final)
+  }
+}
+
+extension VMMetadata {
+  /// Whether `wipe --keep-data-disks` has begun on an agent that had a finished installation.
+  var isReimageUndoable: Bool { pending.contains(.reimage) && !pending.contains(.installation) }
+}

@@ -1,0 +1,191 @@
+import ForgeDCOS
+import ForgeHealth
+package import ForgeModel
+
+/// What protects a running cluster from a request, in the order in which it is asked.
+enum Guard: CaseIterable {
+  case selection, keys, hypervisors, lastCopy, recoveredInstaller, masterQuorum, agentQuorum, rejoin
+
+  var yieldsToForce: Bool {
+    switch self {
+    case .selection, .hypervisors: false
+    case .keys, .lastCopy, .recoveredInstaller, .masterQuorum, .agentQuorum, .rejoin: true
+    }
+  }
+}
+
+/// Asks every guard about one plan.
+struct Guards {
+  let inventory: ClusterInventory
+  /// As the cluster is before any commit point.
+  let observed: ObservedCluster
+  let plan: Plan
+
+  private var spec: ClusterSpec { inventory.spec }
+  private var request: Request { inventory.request }
+  private var commitsWipe: Bool { if case .wipe? = plan.commit { true } else { false } }
+
+  var refusal: ForgeError? { Guard.allCases.compactMap(refusal).first }
+
+  private func refusal(by kind: Guard) -> ForgeError? {
+    let blueprint = inventory.blueprint
+    let availability = AvailabilityGuards(plan, blueprint, observed)
+    if request.force, kind.yieldsToForce { return nil }
+    return switch kind {
+    case .selection: request.selectionRefusal(spec)
+    case .hypervisors: hypervisorRefusal
+    // In a wipe no agent could be drained, and the nodes that stay would have other keys.
+    case .keys: (commitsWipe ? inventory.ownership.obstacle : missingKey)?.asRefusal
+    case .lastCopy: lastCopyRefusal
+    case .recoveredInstaller:
+      commitsWipe ? blueprint.unprovedRefusal(wiping: request.wiping, observed) : nil
+    case .masterQuorum: masterRefusal ?? availability.resizeRefusal
+    case .agentQuorum: availability.agentRefusal
+    case .rejoin: availability.rejoinRefusal
+    }
+  }
+
+  private var running: Set<NodeName> {
+    Set(inventory.owned.filter(\.record.state.isOn).map(\.metadata.node))
+  }
+  private var unlocated: Set<NodeName> { Set(observed.unlocatedNodes(of: spec).map(\.name)) }
+
+  private func isEverything(_ nodes: [NodeName]) -> Bool {
+    Set(nodes).isSuperset(of: spec.nodes.filter { $0.existing == nil }.map(\.name))
+  }
+
+  private func masters(among nodes: some Sequence<NodeName>) -> [NodeName] {
+    spec.nodes(.master).map(\.name).filter(nodes.contains)
+  }
+
+  private var lastCopyRefusal: ForgeError? {
+    let losses = plan.losses
+    let erased = Set(losses.compactMap(\.erasedDisk))
+    let stopping = losses.filter { $0.key.kind == .powerOff }.compactMap {
+      $0.key.node.flatMap(inventory.vm)
+    }
+    let reviews = stopping.map { MissingDiskReview($0, inventory) }
+    let known = reviews.filter { !erased.isSuperset(of: $0.storage.dependingOnMissingFiles) }
+      .compactMap(\.lastCopyError).first
+    guard known == nil, plan.refusals.isEmpty else { return known }
+    return reviews.lazy.compactMap { $0.unlistedPoolError(ignoring: erased) }.first
+  }
+
+  /// A restart and a snapshot end with a login, and the quorum guard begins with one.
+  private var missingKey: ForgeError? {
+    let missing = inventory.blueprint.wanted.keys.missing
+    return switch request.action {
+    case .power(.restart, let nodes),
+      .power(.stop, let nodes) where !isEverything(nodes) && !masters(among: nodes).isEmpty:
+      nodes.compactMap { missing[$0] }.first
+    case .snapshot(.create, _), .snapshot(.restore, _): missing.min { $0.key < $1.key }?.value
+    default: nil
+    }
+  }
+
+  /// What the unreachable hypervisors may have.
+  private var hypervisorRefusal: ForgeError? {
+    guard !observed.unreachable.isEmpty else { return nil }
+    let hidden = masters(among: unlocated).map(\.description)
+    switch request.action {
+    case .restore where !hidden.isEmpty:
+      return observed.hostError("a restore needs the hypervisor of every master", on: hidden)
+    case .deleteDisks(let disks):
+      let shared = disks.filter { $0.pool != inventory.blueprint.identity.poolName }.map(\.name)
+      return shared.isEmpty
+        ? nil : observed.hostError("may be in use on an unreachable hypervisor", on: shared)
+    case .power(_, let nodes) where unlocated.isSuperset(of: nodes): return plan.skipped
+    case .power(.restart, _): break
+    case .power(.stop, let nodes)
+    where !isEverything(nodes) && !running.isDisjoint(with: masters(among: nodes)): break
+    default: return nil
+    }
+    // Two runs on disjoint hosts could each take a master down; only one can have the majority.
+    let vms = spec.nodes(.master).count { $0.existing == nil }
+    guard !request.force, !hidden.isEmpty, hidden.count * 2 >= vms else { return nil }
+    var refusal = observed.hostError("too many masters on unreachable hypervisors", on: hidden)
+    refusal.next.append(.retry("skip the quorum guard", with: "--force"))
+    return refusal
+  }
+
+  private var masterRefusal: ForgeError? {
+    if case .power(.restart, let nodes) = request.action, let refusal = stoppedRefusal(nodes) {
+      return refusal
+    }
+    guard let quorum = observed.quorum else { return nil }
+    if commitsWipe {
+      let isGuarded = plan.refusals.isEmpty && (request.command == .wipe || !plan.rebuildsMasters)
+      return isGuarded ? quorum.refusal(wiping: Array(request.wiping), of: spec) : nil
+    }
+    guard case .power(let action, let nodes) = request.action else {
+      let going = masters(among: request.rebooting)
+      guard let first = going.first, var refusal = quorum.refusal(stopping: going, of: spec) else {
+        return nil
+      }
+      refusal.advice = "check first whether they serve at the other address"
+      refusal.next = [.run("restart \(first) --force", to: "reboot one all the same")]
+      return refusal
+    }
+    // A VM that cannot be seen may be running.
+    let selected = Set(nodes)
+    let on = running.union(unlocated)
+    let order = observed.masterOrder
+    let going = order.filter(selected.contains)
+    guard action == .stop else {
+      // ZooKeeper and the paths decide whether to begin; each step then waits for every store.
+      guard order.count > 1, let first = going.first(where: { !unlocated.contains($0) }),
+        on.contains(first)
+      else { return nil }
+      return quorum.refusal(restarting: first, of: spec)
+    }
+    // Nothing is left that needs ZooKeeper.
+    let isWhole = spec.members.allSatisfy {
+      selected.contains($0.name) || $0.existing == nil && !on.contains($0.name)
+    }
+    return isWhole || isEverything(nodes) && going.count == order.count
+      ? nil : quorum.refusal(stopping: going, of: spec)
+  }
+
+  /// A restart waits for each node to rejoin, which takes a quorum.
+  private func stoppedRefusal(_ nodes: [NodeName]) -> ForgeError? {
+    let masters = spec.nodes(.master)
+    let off = masters.filter { $0.existing == nil && !running.contains($0.name) }
+    guard off.count > masters.count / 2, nodes != [spec.bootstrap?.name] else { return nil }
+    return ForgeError(
+      .refused, "cannot be restarted while most masters are off", on: spec.name,
+      observed: "shut off: " + off.map(\.name.description).joined(separator: ", "),
+      next: [.run("start")], disposition: .final)
+  }
+}
+
+extension Request {
+  /// Why it cannot apply to its nodes, whatever their state.
+  package func selectionRefusal(_ spec: ClusterSpec) -> ForgeError? {
+    let existing = spec.existingNodes.map(\.name)
+    if case .restore = action { return spec.unsupported }
+    if case .power(let action, let nodes) = action, let node = existing.first(where: nodes.contains)
+    {
+      return ForgeError(
+        .refused, "cannot \(action.rawValue) a machine that dcosforge did not create",
+        on: node.description,
+        next: [.external(.fixNode, "use its own hypervisor, or `dcosforge exec`")],
+        disposition: .final)
+    }
+    let erased = existing.filter(wiping.union(reimaging + undoing).contains)
+    guard erased.isEmpty else {
+      return ForgeError(
+        .refused, "cannot reimage a machine that dcosforge did not create",
+        on: erased.map(\.description).joined(separator: ", "),
+        observed: "an existing machine in the cluster file", next: [.reimageMachine],
+        disposition: .final)
+    }
+    return reimaging.first { spec.node($0)?.role.isAgent == false }.map { other in
+      ForgeError(
+        .refused, "only agents can keep their data disks", on: other.description,
+        observed:
+          "a master gets its data from the others, and the bootstrap node generates its own",
+        next: [.external(.changeArguments, "select only agents"), .wipe(other.description)],
+        disposition: .final)
+    }
+  }
+}

@@ -1,0 +1,44 @@
+import ForgeModel
+
+/// Makes the erasure of a node wait for the steps that verify what its return needs.
+struct RejoinGates {
+  static let kinds: [StepKind] = [.baseImage, .serve, .verifyServed, .quorum]
+
+  let request: Request
+  let nodeStates: [NodeState]
+
+  func applied(to steps: [PlannedStep]) -> [PlannedStep] {
+    let masters = nodeStates.masters
+    let hasEnsemble = masters.contains {
+      $0.node.existing != nil || $0.retainedMetadata?.awaitsProof == false
+    }
+    guard hasEnsemble, request.extent.lastStage >= .quorum else { return steps }
+    let forced = request.force ? request.wiping.union(request.reimaging) : []
+    let erasures = steps.indices.filter { index in
+      let id = steps[index].id
+      return id.node.map(forced.contains) == false
+        && id.kind.row.requires.contains { if case .rejoinGates = $0 { true } else { false } }
+    }
+    guard !erasures.isEmpty else { return steps }
+    var steps = steps
+    for gate in steps.map(\.id) where Self.kinds.contains(gate.kind) {
+      // A gate may itself need the node, as the quorum needs a master that is replaced.
+      let needed = ancestors(of: gate, among: steps)
+      for index in erasures
+      where !needed.contains(steps[index].id) && !steps[index].requires.contains(gate) {
+        steps[index].requires.append(gate)
+      }
+    }
+    return steps
+  }
+
+  private func ancestors(of id: StepID, among steps: [PlannedStep]) -> Set<StepID> {
+    let waits = Dictionary(steps.map { ($0.id, $0.waits) }) { first, _ in first }
+    var found = Set<StepID>()
+    var open = [id]
+    while let next = open.popLast() {
+      open += waits[next, default: []].filter { found.insert($0).inserted }
+    }
+    return found
+  }
+}

@@ -1,0 +1,214 @@
+import ForgeModel
+import ForgeNodeProtocol
+
+/// From a node that answers to one that runs DC/OS.
+struct InstallPlanner {
+  let blueprint: Blueprint
+  let placement: Placement
+  let nodeStates: [NodeState]
+  let upgrade: UpgradeDecision
+  let defersUpgrade: Bool
+  let isUnproved: Bool
+  let step: StepFactory
+  private var spec: ClusterSpec { blueprint.spec }
+
+  /// So many agents on blank VMs are installed without a canary, which would cost more time than
+  /// reimaging them.
+  private static let fewAgents = 5
+
+  var packagesForLayers: LayerPlanner.Packages {
+    // An upgrade generates only after its gate, which waits for every new VM.
+    guard upgrade.nodes.isEmpty, !defersUpgrade,
+      let bootstrap = nodeStates.first(where: { $0.node.role == .bootstrap }),
+      !bootstrap.isAssumedInstalled
+    else { return .unavailable }
+    guard let serve = bootstrapSteps(bootstrap).last else { return .served }
+    // Masters would wait in `reach-peers` for the agent that waits for its layer.
+    return blueprint.request.extent.lastStage < .bootstrap || spansHosts
+      ? .unavailable : .servedBy(serve.id)
+  }
+
+  private var spansHosts: Bool { spec.hypervisors.count > 1 || !spec.existingNodes.isEmpty }
+
+  func preparationSteps(_ nodeState: NodeState) -> [PlannedStep] {
+    guard !nodeState.isAssumedInstalled else { return [] }
+    let node = nodeState.node
+    var steps: [PlannedStep] = []
+    let isPrepared = nodeState.keepsSystem
+    if !isPrepared, let reason = prerequisiteReason(nodeState) {
+      // An existing machine with another address stays as it is.
+      let look = node.existing == nil ? [] : [StepID(.ipDetect, node.name)]
+      steps.append(step(.prerequisites, node.name, reason: reason, requires: look))
+    }
+    let servesTime = blueprint.timeSettings(node).servesTo != nil
+    if !isPrepared || servesTime, let reason = timeReason(nodeState) {
+      let server = blueprint.timeSettings(node).servers.isEmpty ? nil : spec.bootstrap?.name
+      steps.append(
+        step(
+          .time, node.name, reason: reason,
+          after: server == node.name ? [] : [StepID(.time, server)]))
+    }
+    if let reason = nodeState.install {
+      steps.append(step(.ipDetect, node.name, reason: reason))
+      if spansHosts {
+        steps.append(
+          step(
+            .reachPeers, node.name, reason: "must reach nodes on other hosts",
+            after: placement.peers(of: node, in: spec).map { StepID(.reachable, $0.name) }))
+      }
+    }
+    return steps + (node.role == .bootstrap ? bootstrapSteps(nodeState) : [])
+  }
+
+  private func prerequisiteReason(_ nodeState: NodeState) -> String? {
+    guard let facts = nodeState.facts else { return nodeState.unknown }
+    let missing = facts.prerequisites.filter(\.isToDo)
+    return missing.isEmpty ? nil : "to fix: " + missing.map(\.item).joined(separator: ", ")
+  }
+
+  private func timeReason(_ nodeState: NodeState) -> String? {
+    guard let facts = nodeState.facts else { return nodeState.unknown }
+    guard facts.isTimeSet else { return "time configuration does not match time.servers" }
+    guard let clock = facts.clock else { return "clock status could not be read" }
+    let serves = blueprint.timeSettings(nodeState.node).servesTo != nil
+    return clock.isGood || serves && clock.source == ClockRecord.local
+      ? nil : "the clock is not synchronized (\(clock.source))"
+  }
+
+  private func bootstrapSteps(_ nodeState: NodeState) -> [PlannedStep] {
+    let node = nodeState.node.name
+    let current = nodeState.facts?.generated == blueprint.generation.inputs
+    // What is generated tells later runs that the upgrade's backup was made.
+    guard current || !defersUpgrade else { return [] }
+    var steps: [PlannedStep] = []
+    if !current || !upgrade.nodes.isEmpty {
+      let reason =
+        nodeState.unknown ?? (current ? "needed by the nodes to upgrade" : nil)
+        ?? (nodeState.facts?.generated == nil
+          ? "DC/OS has not been generated"
+          : "configuration or installer changed since the last run")
+      let asked = witnesses.map { StepID(.reachable, $0) }
+      // An existing machine's free space is checked first.
+      let look = nodeState.node.existing == nil ? [] : [StepID(.prerequisites, node)]
+      steps.append(step(.uploadInstaller, node, reason: reason, requires: look))
+      steps.append(
+        step(.generate, node, reason: reason, after: asked)
+          .with(.generate(witnesses: witnesses, upgradesFrom: upgrade.releases.sorted())))
+    }
+    if !current || nodeState.facts?.served == nil || !upgrade.nodes.isEmpty {
+      let reason =
+        nodeState.facts?.served == nil
+        ? "install files are not being served" : "nodes fetch the newly generated files"
+      steps.append(step(.serve, node, reason: nodeState.unknown ?? reason))
+    }
+    return steps
+  }
+
+  var installSteps: [PlannedStep] {
+    let due = nodeStates.filter { $0.install != nil }
+    let masters = due.filter { $0.node.role == .master }
+    let agents =
+      due.filter { $0.node.role == .agent } + due.filter { $0.node.role == .publicAgent }
+    // What is looked at on a node before DC/OS is installed there.
+    var steps = due.flatMap { nodeState in
+      [StepKind.fetch, .preflight].map {
+        step($0, nodeState.node.name, reason: nodeState.install ?? "")
+      }
+    }
+    steps += stagingSteps(due)
+    if !due.isEmpty, spec.bootstrap == nil {
+      steps.append(step(.verifyServed, reason: "new nodes install from \(spec.bootstrapURL)"))
+    }
+    steps += masters.map { step(.installMaster, $0.node.name, reason: $0.install ?? "") }
+    guard !due.isEmpty || isUnproved || !upgrade.nodes.isEmpty || !nodeStates.comingMasters.isEmpty
+    else {
+      return steps
+    }
+    steps.append(
+      step(
+        .quorum,
+        reason: due.isEmpty
+          ? "all masters must be in the quorum" : "agents need a verified quorum"))
+    return steps + agentSteps(agents)
+  }
+
+  /// Agents let the masters have the bootstrap node first, and stage while the quorum forms.
+  private func stagingSteps(_ due: [NodeState]) -> [PlannedStep] {
+    guard spec.dcos.stagesPackages else { return [] }
+    let masters = due.masters.map { StepID(.stagePackages, $0.node.name) }
+    return due.filter { $0.facts?.dcos != .installing }.map {
+      step(
+        .stagePackages, $0.node.name, reason: $0.install ?? "",
+        after: $0.node.role.isAgent ? masters : [])
+    }
+  }
+
+  /// Where a failure would cost more than a few blank VMs, the first agent is the canary: the
+  /// others begin once the leader lists it.
+  ///
+  /// Public agents come last.
+  private func agentSteps(_ agents: [NodeState]) -> [PlannedStep] {
+    let needsCanary = agents.count > Self.fewAgents || !agents.allSatisfy(\.isBlank)
+    let canary = needsCanary && agents.count > 1 ? agents[0].node.name : nil
+    let privateJoins = agents.filter { $0.node.role == .agent }.map { StepID(.join, $0.node.name) }
+    return agents.flatMap { nodeState -> [PlannedStep] in
+      let node = nodeState.node
+      let isCanary = node.name == canary
+      return [
+        step(
+          .installAgent, node.name, reason: nodeState.install ?? "",
+          requires: isCanary ? [] : canary.map { [StepID(.join, $0)] } ?? [],
+          after: node.role == .publicAgent ? privateJoins : []),
+        step(
+          .join, node.name,
+          reason: isCanary
+            ? "canary: the other agents wait for it" : "must register with the leading master"),
+      ]
+    }
+  }
+
+  /// A few nodes that may run DC/OS, for the proof of a recovered installer; none for another.
+  private var witnesses: [NodeName] {
+    guard blueprint.wanted.installer.isRecovered else { return [] }
+    let staying = nodeStates.filter {
+      $0.node.role != .bootstrap && (!$0.transition.makes || $0.reusesSystemDisk)
+    }
+    let known = staying.filter { $0.facts?.dcos.isFinished == true }
+    let candidates = known.isEmpty ? staying.filter { $0.facts == nil } : known
+    let masters = candidates.filter { $0.node.role == .master }
+    return (masters + candidates.filter(\.node.role.isAgent).prefix(2)).map(\.node.name)
+  }
+
+  /// The steps for the operator's scripts that have not succeeded on their nodes.
+  ///
+  /// A script may restart anything. So where DC/OS runs, masters take turns and stop at the first
+  /// failure; and masters and the bootstrap node wait for the agents that depend on them.
+  var scriptSteps: [PlannedStep] {
+    guard !spec.site.scripts.isEmpty else { return [] }
+    let agents = spec.nodes.filter(\.role.isAgent).flatMap {
+      [StepID(.upgradeAgent, $0.name), StepID(.join, $0.name)]
+    }
+    return ScriptSpec.Phase.allCases.flatMap { phase in
+      let isAfter = phase == .afterInstall
+      let kind: StepKind = isAfter ? .postScripts : .preScripts
+      var lastMaster: [StepID] = []
+      return nodeStates.compactMap { nodeState -> PlannedStep? in
+        let node = nodeState.node
+        let due = blueprint.scripts(phase, on: node).filter {
+          nodeState.facts?.scripts.contains($0.digest) != true
+        }
+        guard !due.isEmpty, !nodeState.isAssumedInstalled else { return nil }
+        // An existing machine with another address stays as it is.
+        var requires = isAfter || node.existing == nil ? [] : [StepID(.ipDetect, node.name)]
+        if node.role == .master, isAfter || nodeState.facts?.dcos.isFinished == true {
+          requires += lastMaster
+          lastMaster = [StepID(kind, node.name)]
+        }
+        let names = due.map(\.name).joined(separator: ", ")
+        return step(
+          kind, node.name, reason: "to run: \(names)", requires: requires,
+          after: isAfter && !node.role.isAgent ? agents : [])
+      }
+    }
+  }
+}

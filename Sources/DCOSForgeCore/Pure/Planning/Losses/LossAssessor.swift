@@ -1,0 +1,175 @@
+package import ForgeModel
+import ForgeNodeProtocol
+import ForgeSupport
+
+/// What each step takes away.
+struct LossAssessor {
+  let inventory: ClusterInventory
+  let observed: ObservedCluster
+  private var spec: ClusterSpec { inventory.spec }
+  private var request: Request { inventory.request }
+
+  var volumes: VolumeLosses { VolumeLosses(inventory: inventory, observed: observed) }
+
+  /// The losses of a node's step, of the kinds that its row declares.
+  func losses(of kind: StepKind, on node: NodeName) -> [Loss] {
+    let vm = inventory.vm(of: node)
+    func interruption(_ detail: String) -> [Loss] {
+      [Loss(.interrupt, .services, of: node, detail)]
+    }
+    func whereInUse(_ detail: String) -> [Loss] {
+      guard case .facts(let facts)? = observed.nodes[node] else { return [] }
+      return facts.dcos.isFinished || spec.node(node)?.existing != nil ? interruption(detail) : []
+    }
+    switch kind {
+    case .drain: return [tasks(on: node)]
+    case .markGone: return [.markGone(node)]
+    case .retire: return [tasks(on: node)] + (vm.map { removal(of: $0, erases: false) } ?? [])
+    case .stop, .restart: return vm.map(powerOff) ?? []
+    case .machine:
+      guard let vm else {
+        return spec.node(node).flatMap {
+          KeptDiskReview(inventory: inventory).emptyReturn(of: $0, observed.agentList)
+        }.map { [$0] } ?? []
+      }
+      switch spec.node(node).map(inventory.transition) {
+      case .restart?: return powerOff(vm)
+      case .create? where vm.record.state.hasMemory: return powerOff(vm)
+      default: return []
+      }
+    case .disks:
+      guard let metadata = vm?.metadata, metadata.role.isAgent else { return [] }
+      let isReimaged = metadata.isReimaging || request.reimaging.contains(node)
+      return whereInUse("the Mesos agent" + (isReimaged ? "" : "; tasks keep running"))
+    case .prerequisites: return whereInUse("Docker and its containers, if its settings change")
+    case .preScripts, .postScripts: return whereInUse("whatever the operator's scripts restart")
+    case .upgradeAgent:
+      return interruption("DC/OS's services, for the upgrade")
+        + (request.drains ? [tasks(on: node)] : [])
+    case .resyncZooKeeper: return interruption("ZooKeeper; its files are moved aside")
+    case .repairEpoch: return interruption("Exhibitor, for a restart")
+    case .resetAgent: return [.agentID(of: node)]
+    default: return []
+    }
+  }
+
+  func powerOff(_ vm: VM) -> [Loss] {
+    let node = vm.metadata.node
+    let hasTasks = vm.metadata.role.isAgent && !vm.metadata.pending.contains(.installation)
+    let deleted = inventory.storage(of: vm).missingFiles.map { ", with the last copy of its \($0)" }
+    return [Loss(.powerOff, .vm, of: node, "the VM" + deleted.joined())]
+      + (hasTasks ? [tasks(on: node)] : [])
+      + vm.record.transientDevices.map { Loss(.detach, .device($0), of: node, $0) }
+  }
+
+  /// A VM is undefined; unless it `erases`, its disks stay.
+  func removal(of vm: VM, erases: Bool) -> [Loss] {
+    let node = vm.metadata.node
+    let kind = erases ? Loss.Kind.erase : .detach
+    let disks = inventory.blueprint.identity.disks(of: vm).map {
+      Loss(.erase, .disk($0.id), of: node, $0.1)
+    }
+    let snapshots = inventory.snapshots[vm.record.uuid, default: []].map {
+      Loss(kind, .snapshot($0.name), of: node, "its part of snapshot \($0.label)")
+    }
+    return [Loss(kind, .vm, of: node, erases ? "the VM" : "the VM from its disks, which are kept")]
+      + (erases
+        ? inventory.divergedDisks(of: vm).flatMap { erasure(of: $0, on: node) } + disks : [])
+      + (erases ? volumes.losses(on: vm) : []) + snapshots
+      + vm.record.extraDevices.map { Loss(.detach, .device($0), of: node, $0) }
+      + (vm.record.state.hasMemory ? powerOff(vm) : [])
+  }
+
+  /// These kept disks are erased.
+  func erasure(of disks: [KeptDisk]) -> [Loss] {
+    disks.map(\.erasure) + disks.flatMap(volumes.losses(on:))
+  }
+
+  /// Overlays in the volume's pool go with it; files elsewhere are not ours to delete.
+  private func erasure(of disk: DivergedDisk, on node: NodeName) -> [Loss] {
+    let overlays = inventory.overlayVolumes(of: disk)
+    let others = disk.files.filter { file in !overlays.contains { $0.name == file.fileName } }
+    return overlays.map { Loss(.erase, .disk($0), of: node, "external snapshot \($0.name)") }
+      + others.map {
+        Loss(.detach, .device($0), of: node, "\($0), unreadable afterwards if it is an overlay")
+      }
+  }
+
+  func losses(reimaging vm: VM, volumes ids: [String]) -> [Loss] {
+    let name = vm.metadata.node
+    let system = inventory.blueprint.identity.disks(of: vm)[0]
+    let contents = [
+      ("/var/lib/mesos/slave/", "task sandboxes"),
+      ("/var/lib/docker/", "Docker's images and volumes"), ("/var/log/", "logs"),
+    ].filter { path, _ in !vm.metadata.dataDisks.contains { path.hasPrefix($0.mount + "/") } }
+    let detail = (contents.map(\.1) + ["all files outside the data disks"]).joined(separator: ", ")
+    var losses: [Loss] = []
+    // An interrupted reimage may have erased it already, or have left a blank one in its place.
+    if vm.metadata.hasAnswered,
+      inventory.presence(of: system.id) != .missing || vm.record.state.isOn
+    {
+      losses = [Loss(.erase, .disk(system.id), of: name, "\(system.detail): \(detail)")]
+      losses += volumes.losses(ofIDs: ids, on: name)
+    }
+    losses += inventory.snapshots[vm.record.uuid, default: []].map {
+      Loss(.erase, .snapshot($0.name), of: name, "its part of snapshot \($0.label)")
+    }
+    losses += vm.record.extraDevices.map { Loss(.detach, .device($0), of: name, $0) }
+    return losses + powerOff(vm) + [tasks(on: name)]
+  }
+
+  private func tasks(on node: NodeName) -> Loss { .tasks(on: node, observed.agents[node]) }
+}
+
+extension ForgeError {
+  package static func inactivePool(_ name: String) -> ForgeError {
+    ForgeError(
+      .refused, "may hold disks of this cluster, but is inactive or transient",
+      on: "pool \(name)",
+      next: [.external(.startPool, "start it", command: "virsh pool-start \(name)")],
+      disposition: .final)
+  }
+}
+
+extension AgentStateReport {
+  /// How many names of tasks the plan shows for one agent.
+  private static let shownNames = 8
+
+  /// The running tasks, such as `3 tasks: db, web (2)`; nil if there are none.
+  var taskList: String? {
+    let groups = runningNames.sorted().gathered(by: \.self)
+    var names = groups.prefix(Self.shownNames).map { same in
+      same[0].shortened(to: 80).escaped + (same.count > 1 ? " (\(same.count))" : "")
+    }
+    let others = groups.dropFirst(Self.shownNames).joined().count
+    if others > 0 { names.append("and \(others) more") }
+    return running.isEmpty ? nil : "\(running.count.of("task")): \(names.joined(separator: ", "))"
+  }
+}
+
+extension Loss {
+  static func tasks(on node: NodeName, _ agent: AgentStateReport?) -> Loss {
+    let detail = agent.map { $0.taskList ?? "any tasks that start; none runs now" }
+    return Loss(.interrupt, .tasks, of: node, detail ?? "any tasks that run")
+  }
+
+  static func agentID(of node: NodeName) -> Loss {
+    Loss(.detach, .agent, of: node, "the agent from its ID in Mesos; its volumes stay")
+  }
+
+  static func markGone(_ node: NodeName) -> Loss {
+    Loss(.markGone, .agent, of: node, "the agent's ID in Mesos")
+  }
+}
+
+extension StepOutcome {
+  package static func notMarkedGone(
+    _ node: NodeName, _ reason: String = "its agent ID is not recorded"
+  ) -> StepOutcome {
+    let warning =
+      "\(node) is not marked gone: \(reason); if its tasks stay unreachable, "
+      + "run `dcos node decommission` with their agent ID, or "
+      + "`dcos marathon task stop --wipe` for each that waits for a volume"
+    return .unchanged("not marked gone", warnings: [warning])
+  }
+}

@@ -1,0 +1,86 @@
+package import ForgeModel
+
+/// Which domains of all hypervisors claim a node, a MAC or an address: the rule against twins.
+///
+/// The planner and the gate both ask it.
+package struct NetworkUsage: Sendable {
+  private let identity: ClusterIdentity
+  private var byNode: [NodeName: [DomainRecord]] = [:]
+  /// The domains on the cluster's network.
+  private var byMAC: [String: [DomainRecord]] = [:]
+  private var byAddress: [IPv4Address: [DomainRecord]] = [:]
+
+  package init(_ identity: ClusterIdentity, domains: [DomainRecord]) {
+    self.identity = identity
+    let spec = identity.spec
+    let bridges = Dictionary(spec.hypervisors.map { ($0.name, $0.bridge ?? spec.network.name) }) {
+      first, _ in first
+    }
+    for domain in domains {
+      if let metadata = domain.metadata { byNode[metadata.node, default: []].append(domain) }
+      let network = bridges[domain.hypervisor, default: spec.network.name]
+      for interface in domain.interfaces where interface.sources.contains(network) {
+        byMAC[interface.mac, default: []].append(domain)
+        if let metadata = domain.metadata {
+          byAddress[metadata.address, default: []].append(domain)
+        }
+      }
+    }
+  }
+
+  /// Why no command can tell which VM is the node, as after a migration.
+  package func duplicateRefusal(_ node: NodeName) -> ForgeError? {
+    guard let marked = byNode[node], marked.count > 1 else { return nil }
+    let own = identity.owned(among: marked).map(\.record)
+    guard own.count > 1 else { return nil }
+    return ForgeError(
+      .refused, "has more than one VM", on: node.description,
+      observed: own.map { "\($0.location) is \($0.state.rawValue)" }.joined(separator: "\n"),
+      next: [
+        .external(
+          .undefineDomain,
+          "shut down the one that is not needed and undefine it there, which keeps its disks",
+          command: "virsh undefine \(own[0].name) --managed-save --snapshots-metadata")
+      ],
+      advice: own.allSatisfy(\.state.isOn) ? "if a migration is running, wait for it to end" : "",
+      disposition: .final)
+  }
+
+  /// Why a VM of the cluster must not start.
+  package func refusal(starting vm: DomainRecord) -> ForgeError? {
+    guard let metadata = vm.metadata else { return nil }
+    return refusal(
+      running: metadata.node, at: metadata.address, mac: vm.interfaces.first?.mac ?? "")
+  }
+
+  /// Why a node must not run; one that `isNew` also yields to domains that are off.
+  package func refusal(
+    running node: NodeName, at address: IPv4Address, mac: String, isNew: Bool = false
+  ) -> ForgeError? {
+    if let refusal = duplicateRefusal(node) { return refusal }
+    let twin = (byMAC[mac, default: []] + byAddress[address, default: []]).first { domain in
+      // virt-clone copies the metadata, and changes the MAC.
+      let isIdleClone = domain.metadata?.cluster == identity.spec.name && !domain.state.isOn
+      return (domain.state.isOn || isNew) && !isIdleClone
+        && identity.owned(among: [domain]).first?.metadata.node != node
+    }
+    guard let twin else { return nil }
+    let cluster = twin.metadata.flatMap { $0.cluster == identity.spec.name ? nil : $0.cluster }
+    let claim = twin.interfaces.contains { $0.mac == mac } ? "MAC \(mac)" : "address \(address)"
+    return ForgeError(
+      .refused, "\(claim) is in use by another domain on the network", on: node.description,
+      observed: "\(twin.location) is \(twin.state.rawValue)"
+        + (cluster.map { ", in cluster \($0)" } ?? ""),
+      next: cluster.map {
+        [
+          .revert("a cluster cannot be renamed: set `cluster: \($0)` again"),
+          .edit("give a second cluster other addresses"),
+        ]
+      } ?? [
+        isNew
+          ? .external(.undefineDomain, "give that domain another MAC or network, or undefine it")
+          : .external(.stopDomain, "shut that domain down, or move it to another network")
+      ],
+      disposition: .final)
+  }
+}

@@ -1,0 +1,83 @@
+import ForgeModel
+import ForgeNodeProtocol
+import ForgeSupport
+
+/// The persistent volumes that are erased with an agent's disks, named by their apps.
+struct VolumeLosses {
+  let inventory: ClusterInventory
+  let observed: ObservedCluster
+
+  /// With `systemDiskOnly`, the VM's data disks stay.
+  func losses(on vm: VM, systemDiskOnly: Bool = false) -> [Loss] {
+    let metadata = vm.metadata
+    let listed = observed.listedAgents?.agents(at: metadata.address).first
+    guard var volumes = observed.agents[metadata.node]?.volumes ?? listed?.volumes else {
+      return unknown(metadata)
+    }
+    if systemDiskOnly {
+      let isOnDataDisk = metadata.dataDisks.contains { $0.holds("/var/lib/mesos/slave/volumes") }
+      volumes = volumes.filter { $0.isInWorkDirectory && !isOnDataDisk }
+    }
+    return losses(of: volumes, on: metadata.node)
+  }
+
+  func losses(on disk: KeptDisk) -> [Loss] {
+    // Only agents can leave the cluster file.
+    let role = disk.metadata?.role ?? inventory.spec.node(disk.node)?.role ?? .agent
+    // A second plan of the same wipe finds the agent gone, and its volumes were shown already.
+    guard role.isAgent, disk.supersededOn == nil, !inventory.request.isCommitted else { return [] }
+    guard let metadata = disk.metadata else { return [unknown(on: disk.node)] }
+    // The ID may be that of a VM which has gone on without this disk.
+    let isInUse = inventory.vm(of: disk.node)?.metadata.agentID == metadata.agentID
+    let listed = observed.listedAgents?.readable.first { $0.id == metadata.agentID && !isInUse }
+    return listed.map { losses(of: $0.volumes, on: disk.node) } ?? unknown(metadata)
+  }
+
+  /// For volumes whose directories were found on the system disk.
+  func losses(ofIDs ids: [String], on node: NodeName) -> [Loss] {
+    let known = observed.agents[node]?.volumes ?? []
+    return ids.map { id in
+      var loss = loss(of: known.first { $0.id == id } ?? .init(agent: "", id: id), on: node)
+      loss.detail += ", on the system disk"
+      if observed.agents[node] == nil { loss.detail += "; Mesos cannot be asked for its size" }
+      return loss
+    }
+  }
+
+  private func losses(of volumes: Set<PersistentVolume>, on node: NodeName) -> [Loss] {
+    volumes.sorted { $0.id < $1.id }.map { loss(of: $0, on: node) }
+  }
+
+  private func loss(of volume: PersistentVolume, on node: NodeName) -> Loss {
+    func plain(_ text: String) -> String { text.shortened(to: 120).escaped }
+    let owner =
+      volume.app.map { "of app \(plain($0))" }
+      ?? plain(volume.id) + (volume.role.isEmpty ? "" : " of role \(plain(volume.role))")
+    var loss = Loss(.erase, .volume(volume.id), of: node, "persistent volume \(owner)")
+    loss.app = volume.app.map(plain)
+    if let mebibytes = volume.size, (0...1e12).contains(mebibytes) {
+      let size = ByteCount(bytes: Int64(mebibytes) << 20)
+      loss.size = size
+      loss.detail += " (\(size))"
+    }
+    return loss
+  }
+
+  private func unknown(_ metadata: VMMetadata) -> [Loss] {
+    metadata.mayHaveVolumes && !inventory.request.isCommitted ? [unknown(on: metadata.node)] : []
+  }
+
+  private func unknown(on node: NodeName) -> Loss {
+    let reason =
+      observed.listedAgents == nil
+      ? "Mesos cannot be asked which" : "Mesos no longer lists the agent, so they cannot be named"
+    return Loss(.erase, .data, of: node, "any persistent volumes; \(reason)")
+  }
+}
+
+extension VMMetadata {
+  /// Whether it is an agent on which a framework may have created a volume.
+  package var mayHaveVolumes: Bool {
+    role.isAgent && (agentID != nil || isReimaging || !pending.contains(.installation))
+  }
+}

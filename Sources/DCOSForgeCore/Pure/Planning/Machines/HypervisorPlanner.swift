@@ -1,0 +1,166 @@
+import ForgeModel
+import ForgeSupport
+
+/// Networks, pools and base images, and what follows from `virsh migrate`.
+struct HypervisorPlanner {
+  let inventory: ClusterInventory
+  let step: StepFactory
+  private var blueprint: Blueprint { inventory.blueprint }
+
+  /// What machines need on their hypervisors.
+  func sharedSteps(_ nodeStates: [NodeState]) -> [PlannedStep] {
+    let places = Dictionary(grouping: nodeStates.filter { $0.node.existing == nil }) {
+      inventory.placement[$0.node.name]
+    }
+    return inventory.spec.hypervisors.map(\.name).flatMap { name in
+      // A hypervisor without machines of the cluster needs nothing.
+      places[name].map { sharedSteps($0, on: name) } ?? []
+    }
+  }
+
+  /// The network and the pool.
+  func infrastructureSteps(on name: String) -> [PlannedStep] {
+    var steps: [PlannedStep] = []
+    if let reason = networkReason(on: name) {
+      steps.append(step(.network, on: name, reason: reason))
+    }
+    if let reason = poolReason(on: name) { steps.append(step(.pool, on: name, reason: reason)) }
+    return steps
+  }
+
+  /// Why the pool has to be defined or started; nil while it runs.
+  func poolReason(on name: String) -> String? {
+    guard let pool = inventory.pool(on: name) else {
+      return "pool \(blueprint.identity.poolName) does not exist"
+    }
+    if inventory.hypervisors[name]?.isPoolUndefined == true {
+      return "the pool is not defined; its volumes are in \(pool.path ?? "its directory")"
+    }
+    return pool.isActive ? nil : "the pool is not active"
+  }
+
+  private func sharedSteps(_ nodeStates: [NodeState], on name: String) -> [PlannedStep] {
+    var steps = infrastructureSteps(on: name)
+    if let isOn = inventory.spec.hypervisors.first(where: { $0.name == name })?.autostart {
+      let count = nodeStates.count {
+        isOn != (!$0.transition.makes && $0.vm?.record.autostarts == true)
+      }
+      if count > 0 {
+        steps.append(
+          step(.autostart, on: name, reason: "\(isOn ? "enable" : "disable") for \(count.of("VM"))")
+        )
+      }
+    }
+    // Without the file, VMs that exist start on whatever image their pool has.
+    let usesPool =
+      blueprint.wanted.missing[.image] != nil && !nodeStates.contains(where: \.transition.makes)
+      && inventory.volumes[name]?.contains(where: Blueprint.isBase) != false
+    if !usesPool, nodeStates.contains(where: \.transition.needsImage),
+      inventory.volumes[name]?.contains(blueprint.baseVolume.name) != true
+    {
+      let isSeen =
+        inventory.pool(on: name) == nil || inventory.hypervisors[name]?.poolContents != nil
+      steps.append(
+        step(
+          .baseImage, on: name,
+          reason: isSeen ? "the image is not in the pool" : "the image may not be in the pool"))
+    }
+    return steps
+  }
+
+  /// Why the network has to be made or changed; nil when it is as wanted.
+  func networkReason(on name: String) -> String? {
+    guard let wanted = blueprint.network else { return nil }
+    let networks = inventory.hypervisors[name]?.networks ?? []
+    guard let found = networks.first(where: { $0.uuid == wanted.uuid }) else {
+      return "network \(wanted.name) does not exist"
+    }
+    if !found.isActive { return "the network is not active" }
+    if inventory.owned.contains(where: \.record.lacksBridge) { return "its bridge is gone" }
+    // The entry of an agent stays until the agent is retired.
+    let departed = Set(inventory.departed.map(\.metadata.node))
+    let hosts = found.hosts.filter {
+      inventory.request.command.may(.retire) || !departed.contains($0.name)
+    }
+    return Set(hosts) == Set(wanted.hosts)
+      ? nil : "static host entries differ from the cluster file"
+  }
+
+  func migrationSteps(_ nodeStates: [NodeState]) -> [PlannedStep] {
+    guard inventory.request.command.may(.recordMigration) else { return [] }
+    return nodeStates.compactMap { nodeState in
+      let name = nodeState.node.name
+      guard let kept = inventory.keptDisksByNode[name], let vm = nodeState.vm,
+        vm.metadata.hasAnswered,
+        !nodeState.transition.makes
+      else { return nil }
+      let hosts = kept.filter {
+        $0.supersededOn != nil && $0.id.name == vm.record.diskName && !$0.isMarkedSuperseded
+      }.map(\.id.hypervisor)
+      guard !hosts.isEmpty else { return nil }
+      let reason =
+        "VM is on \(vm.record.hypervisor); its disks on \(hosts.joined(separator: ", ")) "
+        + "are outdated"
+      return step(.recordMigration, name, reason: reason).with(.recordMigration(copiesOn: hosts))
+    }
+  }
+
+  func pinWarnings(_ nodeStates: [NodeState]) -> [String] {
+    nodeStates.compactMap { nodeState in
+      let name = nodeState.node.name
+      guard nodeState.vm != nil, let pin = nodeState.node.hypervisor,
+        pin != inventory.placement[name]
+      else {
+        return nil
+      }
+      return
+        "\(name) is pinned to \(pin), but stays on \(inventory.placement[name]) until it is "
+        + "migrated or wiped"
+    }
+  }
+}
+
+extension Placement {
+  /// Where machines stand, and where the missing ones will be made.
+  ///
+  /// A machine that is made again leaves a hypervisor that is closed, or that the file does not
+  /// bind it to. A master leaves one of three or more that holds the majority.
+  init(
+    _ blueprint: Blueprint, _ observed: ObservedCluster, _ domains: [NodeName: [DomainRecord]]
+  ) {
+    let spec = blueprint.spec
+    let closed = Set(spec.hypervisors.filter(\.isClosed).map(\.name))
+    var standing: [NodeName: String] = [:]
+    var remade: [NodeSpec] = []
+    let kept = Dictionary(grouping: observed.keptDisks, by: \.node)
+    for node in spec.nodes {
+      let candidates = domains[node.name, default: []]
+      guard let own = blueprint.identity.domain(of: node.name, among: candidates)?.record else {
+        // A node returns to its disks.
+        let disks = kept[node.name, default: []].filter {
+          $0.generation == blueprint.generation(node)
+        }
+        standing[node.name] =
+          (disks.first { !$0.id.name.contains(".data-") } ?? disks.first)?.id.hypervisor
+        continue
+      }
+      standing[node.name] = own.hypervisor
+      let transition = blueprint.transition(node, among: candidates)
+      let keepsDisks = own.metadata?.isReimaging == true && own.metadata?.isCondemned == false
+      if transition.makes, transition != .create, !keepsDisks { remade.append(node) }
+    }
+    let masters = spec.nodes(.master)
+    let spreads = spec.hypervisors.count - closed.count > 2 && masters.count > 1
+    for node in remade {
+      guard let host = standing[node.name] else { continue }
+      let isCrowded =
+        spreads && node.role == .master
+        && masters.count { standing[$0.name] == host } * 2 > masters.count
+      if closed.contains(host) || node.hypervisor ?? host != host || isCrowded {
+        standing[node.name] = nil
+      }
+    }
+    self.init(
+      spec, standing: standing, room: Self.room(for: spec, on: observed.hosts, observed.domains))
+  }
+}

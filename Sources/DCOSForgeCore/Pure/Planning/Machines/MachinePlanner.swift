@@ -1,0 +1,160 @@
+import ForgeModel
+import ForgeNodeProtocol
+
+/// From no VM, or an outdated one, to a node that answers.
+struct MachinePlanner {
+  let inventory: ClusterInventory
+  let masters: [NodeState]
+  let unlistedMasters: Set<NodeName>
+  let removals: RemovalPlanner
+  let starts: StartPlanner
+  let step: StepFactory
+  private var blueprint: Blueprint { inventory.blueprint }
+  private var request: Request { inventory.request }
+
+  func steps(_ nodeState: NodeState) -> [PlannedStep] {
+    let node = nodeState.node
+    var steps: [PlannedStep] = []
+    if request.rebooting.contains(node.name) {
+      steps.append(step(.stop, node.name, reason: "it takes its address when it boots"))
+      if node.role == .master { steps[0].limit += inventory.spec.limits.quorum }
+    }
+    if nodeState.isAssumedInstalled, !nodeState.reusesSystemDisk {
+      return nodeState.needsRollingRestart ? [] : steps + starts.steps(nodeState)
+    }
+    steps += removals.steps(nodeState)
+    let build = nodeState.layerBuild
+    if let build, build.builder == node.name { steps += layerSteps(build) }
+    if let reason = machineReason(nodeState), !nodeState.needsRollingRestart {
+      steps.append(
+        step(
+          .machine, node.name, reason: reason,
+          // After a rejected configuration, the next run is sooner done with a layer than without.
+          requires: masterListChecks(before: nodeState) + [build?.serve].compactMap(\.self),
+          after: build.map { [StepID(.preparedLayer, $0.builder)] } ?? []
+        ).with(machineArguments(nodeState)))
+      // The quorum needs all masters, and one that starts from a layer only has to boot.
+      steps[steps.count - 1].mayExceedPreparations =
+        blueprint.spec.parallel.preparations == nil && node.role == .master
+        && (build != nil || !layerNote(node).isEmpty)
+      if nodeState.replacesDisks {
+        steps[steps.count - 1].losses =
+          [MissingDiskReview(nodeState, inventory).loss]
+          + (nodeState.vm.map { step.assessor.removal(of: $0, erases: false) } ?? []).map { loss in
+            loss.key == Loss.Key(.detach, .vm, of: node.name)
+              ? Loss(.detach, .vm, of: node.name, "the VM from its old definition") : loss
+          }
+      } else if request.wiping.contains(node.name), !request.erasesDisks(of: node.name) {
+        let detail = "the node from its data: it starts empty, and its apps wait for their volumes"
+        steps[steps.count - 1].losses = [
+          Loss(
+            .detach, .data, of: node.name,
+            node.role.isAgent ? detail : "the node from its data: it starts empty")
+        ]
+      }
+    }
+    let isUnconfirmed =
+      nodeState.vm.map { !$0.metadata.hasAnswered || $0.metadata.pending.contains(.verification) }
+      ?? false
+    if let reason = nodeState.unknown ?? (isUnconfirmed ? "first boot not confirmed" : nil) {
+      steps.append(
+        step(.reachable, node.name, reason: reason).with(
+          .reachable(isAssumedInstalled: nodeState.isAssumedInstalled)))
+    }
+    return steps + starts.stepsAfterBoot(nodeState)
+  }
+
+  private func layerSteps(_ build: LayerBuild) -> [PlannedStep] {
+    let layer = step(
+      .preparedLayer, build.builder, reason: "not built yet; later VMs start from it",
+      requires: [build.serve].compactMap(\.self),
+      after: build.previous.map { [StepID(.preparedLayer, $0)] } ?? [])
+    let builder = step(.layerBuilder, build.builder, reason: "while DC/OS is generated")
+    return (build.serve == nil ? [layer] : [builder, layer]).map {
+      $0.with(.layer(isStaged: build.isStaged))
+    }
+  }
+
+  /// What a master without VM and disks waits for while no installed master has answered.
+  ///
+  /// Only their `master_list` tells a lost master from an added one, which can never join.
+  private func masterListChecks(before new: NodeState) -> [StepID] {
+    guard new.node.role == .master, new.transition == .create, !new.reusesSystemDisk,
+      request.wiping.isEmpty
+    else {
+      return []
+    }
+    guard !masters.contains(where: { $0.facts?.dcos.isFinished == true }) else { return [] }
+    return masters.filter { $0.isAssumedInstalled && !$0.needsRollingRestart }.map {
+      StepID(.reachable, $0.node.name)
+    }
+  }
+
+  private func machineArguments(_ nodeState: NodeState) -> StepArguments {
+    if unlistedMasters.contains(nodeState.node.name) { return .replan }
+    guard nodeState.outcome == .newSystemDisk else {
+      return .machine(returning: nodeState.restoredMetadata)
+    }
+    var metadata = blueprint.metadata(nodeState.node)
+    metadata.pending.formUnion([.recovery, .disks])
+    if nodeState.replacesDisks { metadata.pending.insert(.newDisks) }
+    metadata.keptSerials = nodeState.storage.kept.map(\.serial)
+    metadata.agentID = nodeState.storage.metadata?.agentID
+    if nodeState.keepsStores { metadata.awaitsProof = false }
+    return .newSystemDisk(metadata)
+  }
+
+  /// Why a machine has to be made or started; nil where none has to be.
+  private func machineReason(_ nodeState: NodeState) -> String? {
+    switch nodeState.transition {
+    case .create where nodeState.outcome == .newDataDisks: "blank disks replace the missing ones"
+    case .create where nodeState.reusesSystemDisk: "VM does not exist; returns with its kept disks"
+    case .create where nodeState.keepsDataDisks:
+      "no volume \(nodeState.storage.system.id.name); keeps its data disks"
+    case .create, .replace: "VM does not exist" + layerNote(nodeState.node)
+    case .remake(_, let why): why + layerNote(nodeState.node)
+    case .start: starts.reason(nodeState)
+    case .restart(let changes):
+      request.resizes ? (["restart"] + changes.map(\.description)).joined(separator: "; ") : nil
+    case .keep, .changed, .foreign: nil
+    }
+  }
+
+  /// What a machine will start from, unless that is the base image.
+  private func layerNote(_ node: NodeSpec) -> String {
+    let disk = blueprint.diskVolume(
+      node, among: inventory.layers[inventory.placement[node.name], default: []])
+    return disk.backing == blueprint.baseVolume.name ? "" : "; starts from a prepared layer"
+  }
+
+  /// With the prepared layers that these nodes build, and wait for.
+  func withLayers(_ nodeStates: [NodeState], _ packages: LayerPlanner.Packages) -> [NodeState] {
+    LayerPlanner(inventory: inventory, packages: packages).assigning(to: nodeStates) {
+      $0.transition.makes && !$0.reusesSystemDisk && $0.node.fitsLayer && !$0.keepsDataDisks
+        && masterListChecks(before: $0).isEmpty
+    }
+  }
+
+  /// About VMs that get a size at which DC/OS is known to fail.
+  func sizeWarnings(_ nodeStates: [NodeState]) -> [String] {
+    let nodes = nodeStates.filter { nodeState in
+      nodeState.transition == .create && !nodeState.reusesSystemDisk && !nodeState.keepsDataDisks
+        && !request.wiping.contains(nodeState.node.name)
+        || (request.resizes || nodeState.transition.needsImage)
+          && nodeState.vm.map { hasOtherSize(nodeState.node, than: $0.metadata) } == true
+    }.map(\.node)
+    let findings = [
+      (
+        nodes.filter(\.hasLittleMemory),
+        "less than 8GiB of memory is too little for ZooKeeper and Marathon"
+      ),
+      (nodes.filter(\.hasSingleVCPU), "dcos-net is known to fail with only one vCPU"),
+    ]
+    return findings.filter { !$0.0.isEmpty }.map { "\($0.map(\.name.description).brief): \($1)" }
+  }
+
+  private func hasOtherSize(_ node: NodeSpec, than metadata: VMMetadata) -> Bool {
+    metadata.parts[.memory] != "\(node.size.memory)"
+      || metadata.parts[.vcpus] != "\(node.size.vcpus)"
+  }
+}

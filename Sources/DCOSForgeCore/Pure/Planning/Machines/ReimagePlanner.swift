@@ -1,0 +1,45 @@
+import ForgeModel
+import ForgeNodeProtocol
+
+/// A node gets a new system disk, and keeps its data disks and its generation.
+struct ReimagePlanner {
+  let request: Request
+  let assessor: LossAssessor
+  let step: StepFactory
+
+  func steps(_ nodeState: NodeState) -> [PlannedStep] {
+    guard nodeState.keepsDataDisks else { return [] }
+    let name = nodeState.node.name
+    let isAgent = nodeState.node.role.isAgent
+    let recovery = step(.recoverAgent, name, reason: "must return with its persistent volumes")
+      .with(.recoverAgent(volumes: Set(nodeState.agent?.volumes.map(\.id) ?? [])))
+    guard let vm = nodeState.reimagedVM else { return isAgent ? [recovery] : [] }
+    let isForced = request.reimaging.contains(name) && request.force
+    let listed = try? nodeState.systemVolumes?.get()
+    let hasCopy = vm.metadata.pending.contains(.recovery)
+    let saves = !vm.metadata.isCheckpointFinal && (listed != nil || !hasCopy && !isForced)
+    let mounts = vm.metadata.dataDisks.map(\.mount).joined(separator: ", ")
+    var reimage = step(
+      .reimage, name,
+      reason: "erase the system disk" + (mounts.isEmpty ? "" : "; keep \(mounts)"))
+    if request.reimaging.count > 1 { reimage.reason += "; one agent at a time" }
+    reimage.losses = assessor.losses(reimaging: vm, volumes: listed?.ids ?? [])
+    if !saves, !hasCopy {
+      let detail = "any reservations and persistent volumes on its system disk, which is unreadable"
+      reimage.losses.append(Loss(.erase, .data, of: name, detail))
+    }
+    reimage.arguments = .reimage(savesCheckpoint: saves, isForced: isForced)
+    guard !isAgent else { return [reimage, recovery] }
+    // It is itself one of the nodes that an agent's reimage waits for.
+    reimage.requires.removeAll { $0.kind == .reachable }
+    reimage.after = []
+    return [reimage]
+  }
+}
+
+extension VMMetadata {
+  /// Whether no agent has run since the checkpoint was saved.
+  var isCheckpointFinal: Bool {
+    pending.contains(.recovery) && !pending.isDisjoint(with: [.reimage, .disks])
+  }
+}

@@ -1,0 +1,150 @@
+import ForgeDCOS
+import ForgeModel
+import ForgeNodeProtocol
+
+/// Takes wiped and retired nodes out of the cluster.
+struct RemovalPlanner {
+  let inventory: ClusterInventory
+  let nodes: [NodeName: ObservedCluster.Node]
+  let comingMasters: [StepID]
+  let rebuildsMasters: Bool
+  let erasure: ErasurePlanner
+  let step: StepFactory
+  private var spec: ClusterSpec { inventory.spec }
+  private var request: Request { inventory.request }
+
+  func steps(_ nodeState: NodeState) -> [PlannedStep] {
+    let node = nodeState.node
+    var steps = node.role.isAgent && drains(node) && hasMaster ? mesosSteps(nodeState) : []
+    if needsQuorumGuard(nodeState) {
+      steps.append(
+        step(
+          .quorumGuard, node.name, reason: "the other masters must keep the quorum without it",
+          requires: drains(before: node), after: comingMasters))
+    }
+    let erased = erasure.comesFirst(for: node.name) ? erasure.losses(of: nodeState) : []
+    guard nodeState.isReplaced || !erased.isEmpty else { return steps }
+    var remove = step(
+      .remove, node.name, reason: removeReason(nodeState, erases: !erased.isEmpty),
+      requires: drains(before: node))
+    if nodeState.isReplaced, let vm = nodeState.vm {
+      remove.losses = step.assessor.removal(of: vm, erases: request.erasesDisks(of: node.name))
+        .filter { !$0.isOfDisks }
+    }
+    remove.losses += erased
+    if !erased.isEmpty {
+      remove.losses.append(Loss(.erase, .undo, of: node.name, "the chance to undo the wipe"))
+    }
+    return steps + [remove]
+  }
+
+  func needsQuorumGuard(_ nodeState: NodeState) -> Bool {
+    nodeState.isReplaced && nodeState.node.role == .master && drains(nodeState.node)
+      && nodeState.vm?.record.state == .running && !staying.isEmpty
+      && (!rebuildsMasters || request.command == .wipe)
+  }
+
+  /// A drain can be undone and marking an agent gone cannot, so that comes as late as it can.
+  private func mesosSteps(_ nodeState: NodeState) -> [PlannedStep] {
+    let name = nodeState.node.name
+    let former = erasure.agents(of: nodeState)
+    var drain = step(.drain, name, reason: "drain tasks before removal", after: comingMasters)
+    if erasure.comesFirst(for: name), !former.isEmpty {
+      drain.arguments = .drain(thenMarkingGone: former)
+      drain.losses.append(.markGone(name))
+      return [drain]
+    }
+    let hasTasks =
+      nodeState.isReplaced && nodeState.vm?.record.state == .running
+      && inventory.mayHaveRegistered(nodeState.node)
+    guard !former.isEmpty else { return hasTasks ? [drain] : [] }
+    // Mesos forgets the old ID when the new agent registers (`Master::_registerSlave`). Before
+    // DC/OS 2.0, the agent must also not be unreachable yet (MESOS-9545), as it would be after the
+    // five minutes that building a layer may take.
+    let isUrgent = nodeState.layerBuild != nil && !spec.dcos.version.endsUnreachableTasks
+    let markGone = step(
+      .markGone, name, reason: "its apps give up their persistent volumes",
+      requires: isUrgent ? [] : [StepID(.reachable, name), StepID(.preflight, name)],
+      after: comingMasters)
+    return (hasTasks ? [drain] : []) + [markGone.with(.markGone(former))]
+  }
+
+  /// Whether a node leaves Mesos and the ensemble in good order: `wipe --force` spares that to its
+  /// own nodes only.
+  private func drains(_ node: NodeSpec) -> Bool {
+    !request.force || !request.wiping.contains(node.name)
+  }
+
+  /// The drains that come before a node goes: its own, and before a master, which may lead, those
+  /// of all agents.
+  private func drains(before node: NodeSpec) -> [StepID] {
+    guard drains(node) else { return [] }
+    // The drains may need the replacement of a master that is off.
+    let mayLead = node.role == .master && inventory.vm(of: node.name)?.record.state != .shutoff
+    let agents = mayLead ? spec.nodes.filter(\.role.isAgent) : [node]
+    return agents.map { StepID(.drain, $0.name) }
+  }
+
+  private func removeReason(_ nodeState: NodeState, erases: Bool) -> String {
+    let name = nodeState.node.name
+    guard nodeState.isReplaced else { return "erases the disks that its VM left" }
+    guard request.wiping.contains(name) else { return "its wipe is unfinished; keeps its disks" }
+    guard request.erasesDisks(of: name) else { return "VM is replaced; keeps its disks" }
+    return "VM is replaced; " + (erases ? "erases its disks first" : "its disks are erased last")
+  }
+
+  /// The masters that may belong to an ensemble and are not about to be made again.
+  private var staying: [NodeSpec] {
+    spec.nodes(.master).filter { master in
+      guard !inventory.transition(master).makes else { return false }
+      return if case .facts(let facts)? = nodes[master.name] {
+        facts.dcos.isFinished
+      } else {
+        true
+      }
+    }
+  }
+
+  /// Whether there may be a Mesos that an agent could be drained from: what does not answer is not
+  /// absent.
+  private var hasMaster: Bool {
+    guard !rebuildsMasters else { return false }
+    return spec.nodes(.master).contains { master in
+      switch nodes[master.name] {
+      case .facts(let facts): facts.dcos == .installed(.master)
+      case .unreachable: true
+      case .notRunning, nil: false
+      }
+    }
+  }
+
+  var retirementWarnings: [String] {
+    guard request.command.may(.retire) else {
+      return inventory.departed.map {
+        "\($0.metadata.node) is not in the cluster file; only `dcosforge up` retires it"
+      }
+    }
+    let count = spec.dcos.version.limitsAgentRemoval ? departureSteps(after: []).count : 0
+    guard count > 1 else { return [] }
+    // The first goes after 20 pings of 15 seconds.
+    return [
+      "DC/OS 1.11 drops one agent every 20 minutes: tasks of the \(count) retired agents may "
+        + "take \(5 + 20 * (count - 1)) minutes to restart elsewhere; retire one at a time"
+    ]
+  }
+
+  /// Nodes that left the file: drained, and removed last.
+  func departureSteps(after everything: [StepID]) -> [PlannedStep] {
+    guard request.extent.unasked(of: spec).isEmpty, request.command.may(.retire) else { return [] }
+    var steps = inventory.departed.filter(\.metadata.mayRetire).map { (_, metadata) in
+      step(
+        .retire, metadata.node, reason: "removed from the cluster file; its disks are kept",
+        requires: everything)
+    }
+    // That is more likely a missing line than an intent.
+    if steps.count > 1, !spec.nodes.contains(where: \.role.isAgent) {
+      steps[0].losses.append(Loss(.detach, .data, of: nil, "the cluster from all of its agents"))
+    }
+    return steps
+  }
+}

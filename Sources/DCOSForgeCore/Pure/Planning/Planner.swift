@@ -1,0 +1,131 @@
+package import ForgeModel
+import ForgeNodeProtocol
+
+/// Turns a request into a plan, given what is wanted and what there is: a pure function.
+///
+/// It composes the planners of single jobs, and asks every guard.
+package struct Planner: Sendable {
+  private let file: ClusterSpec
+  private let beforeCommit: ObservedCluster
+  private let wipe: WipeCommit?
+  private let observed: ObservedCluster
+  private let inventory: ClusterInventory
+  /// The nodes that the request is about.
+  private let nodeStates: [NodeState]
+  private let recovery: RebuildPlanner
+  private let settings: SettingsPlanner
+  let step: StepFactory
+
+  package init(_ wanted: WantedCluster, observed: ObservedCluster, _ request: Request = Request()) {
+    file = wanted.spec
+    beforeCommit = observed
+    wipe = WipeCommit(wanted, request, observed)
+    var wanted = wanted
+    var observed = observed
+    wipe?.anticipate(&wanted, &observed)
+    // A snapshot takes every VM, also one whose node has left the file.
+    if request.command == .snapshot {
+      wanted.spec.nodes += ClusterIdentity(file).departed(among: observed.domains).map {
+        NodeSpec(name: $0.metadata.node, role: $0.metadata.role, address: $0.metadata.address)
+      }
+    }
+    wanted = wanted.completed(from: observed).honoringRevocations(
+      in: observed, for: request.command)
+    let blueprint = Blueprint(wanted, request)
+    let spec = wanted.spec
+    let inventory = ClusterInventory(blueprint, observed)
+    observed = observed.translated(for: blueprint)
+    self.inventory = inventory
+    self.observed = observed
+    nodeStates = spec.nodes.filter { !observed.unasked.contains($0.name) }.map {
+      NodeState($0, inventory, observed)
+    }
+    step = StepFactory(
+      spec: spec, request: request, placement: inventory.placement,
+      assessor: LossAssessor(inventory: inventory, observed: observed))
+    let census = MasterCensus(
+      inventory: inventory, masters: nodeStates.masters, nodes: observed.nodes)
+    recovery = RebuildPlanner(
+      spec: spec, request: request, lostMajority: census.lostMajority,
+      doomed: observed.doomedVolumes, step: step)
+    settings = SettingsPlanner(
+      blueprint: blueprint, owned: inventory.owned, seedKeys: observed.seedKeys, step: step)
+  }
+
+  package var blueprint: Blueprint { inventory.blueprint }
+  package var ownership: ClusterOwnership { inventory.ownership }
+  package var hasObjects: Bool { inventory.hasObjects }
+
+  /// The checksum of the installer that the bootstrap node serves.
+  package var servedInstaller: SHA256Sum? {
+    if case .facts(let facts)? = file.bootstrap.flatMap({ observed.nodes[$0.name] }) {
+      facts.served
+    } else {
+      nil
+    }
+  }
+
+  package func plan() -> Plan {
+    var plan = draft
+    if let wipe { plan.commit = .wipe(wipe) }
+    plan.needsConfirmation = blueprint.request.needsConfirmation(plan.losses)
+    if let refusal = Guards(inventory: inventory, observed: beforeCommit, plan: plan).refusal {
+      plan.refusals = [refusal]
+      plan.reimages = []
+    }
+    return plan
+  }
+
+  private var draft: Plan {
+    let power = PowerPlanner(
+      inventory: inventory, observed: observed, nodeStates: nodeStates,
+      lostMajorityRefusal: recovery.refusal, settings: settings, step: step)
+    let erasure = DestroyPlanner(inventory: inventory, assessor: step.assessor, step: step)
+    return switch blueprint.request.action {
+    case .up, .wipe, .reimage, .repair(.machines):
+      ConvergencePlanner(inventory, observed, nodeStates, recovery, settings, step).plan()
+    case .undoWipe: UndoPlanner(inventory: inventory, observed: observed, step: step).plan()
+    case .power(let action, let nodes): power.plan(action, of: nodes)
+    case .repair(.start): power.startPlan()
+    case .repair(.insideNodes(let problems, let awaitsHealth)):
+      RepairPlanner(spec: file, step: step).plan(problems, awaitsHealth: awaitsHealth)
+    case .restore(let restoration):
+      RestorePlanner(spec: file, restoration: restoration, step: step)
+        .plan(masters: observed.descriptions, agents: observed.survey)
+        .skippingUnlocated(observed, of: file)
+    case .snapshot(let phase, let name):
+      SnapshotPlanner(
+        file: file, inventory: inventory, nodeStates: nodeStates,
+        stops: power.stopSteps(nodeStates, .graceful), settings: settings, assessor: step.assessor,
+        step: step
+      ).plan(phase, of: name)
+    case .deleteDisks(let disks): erasure.plan(deleting: disks, unreachable: observed.unreachable)
+    case .destroy(let keepsImage): erasure.destroyPlan(keepingImage: keepsImage)
+    }
+  }
+
+  package func remedies(avoiding file: InputFile) -> [Remedy] { inventory.remedies(avoiding: file) }
+
+  package func problems(addresses: [NodeName: [IPv4Address]] = [:]) -> [Problem] {
+    ProblemFinder(
+      inventory: inventory, nodeStates: nodeStates, recovery: recovery,
+      hosts: HypervisorPlanner(inventory: inventory, step: step),
+      starts: StartPlanner(blueprint: blueprint, step: step), settings: settings
+    ).problems(addresses: addresses)
+  }
+
+  /// What `doctor` lists of a hypervisor; empty when it was not observed.
+  package func hostChecks(on name: String) -> [HostCheck] {
+    HostChecks(inventory: inventory).checks(nodeStates, on: name)
+  }
+
+  /// What `doctor` lists of the machines: names, addresses and the values that they were made from.
+  package var placeRefusals: [ForgeError] {
+    let machines = MachineRefusals(inventory: inventory)
+    return nodeStates.compactMap {
+      MissingDiskReview($0, inventory).lastCopyError ?? machines.machineRefusal($0)
+    }
+      + ImageReview(inventory: inventory, nodeStates: nodeStates, isUpgrading: false).refusals
+      + machines.majorityRefusals(nodeStates) + machines.departureRefusals
+  }
+}

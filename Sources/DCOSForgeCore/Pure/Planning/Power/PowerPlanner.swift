@@ -1,0 +1,180 @@
+import ForgeModel
+
+/// The plans that change only whether VMs run.
+struct PowerPlanner {
+  let inventory: ClusterInventory
+  let observed: ObservedCluster
+  let nodeStates: [NodeState]
+  let lostMajorityRefusal: ForgeError?
+  let settings: SettingsPlanner
+  let step: StepFactory
+  private var blueprint: Blueprint { inventory.blueprint }
+  private var spec: ClusterSpec { inventory.spec }
+  private var request: Request { inventory.request }
+  private var absence: AbsenceRefusals { AbsenceRefusals(inventory: inventory) }
+  private var hostChecks: HostChecks { HostChecks(inventory: inventory) }
+
+  /// The plan of `stop`, `start` or `restart`: VMs stay as they are defined.
+  func plan(_ action: PowerAction, of nodes: [NodeName]) -> Plan {
+    let all = vms
+    let mode = request.force ? StopMode.forced : .graceful
+    let unlocated = observed.unlocatedNodes(of: spec).map(\.name)
+    let names = Set(nodes).subtracting(unlocated)
+    var selected = all.filter { names.contains($0.node.name) }
+    guard action != .stop else { return powerPlan(stopSteps(selected, mode), of: names) }
+
+    let refusals =
+      selected.compactMap(startRefusal)
+      + hostChecks.refusals(starting: selected)
+      + restarts.drainRefusals(restarting: nodes.compactMap(spec.node))
+    var steps = infrastructureSteps(selected)
+    if action == .start {
+      steps += selected.flatMap(starts.steps) + selected.flatMap(settings.steps)
+    } else {
+      for index in selected.indices { selected[index].needsRollingRestart = true }
+      steps += restarts.steps(selected, after: steps.map(\.id)).map {
+        $0.with(.restart(mode, appliesChanges: false))
+      }
+    }
+
+    let offline = all.filter { !names.contains($0.node.name) && $0.transition != .keep }
+    let masters = all.filter { $0.node.role == .master }
+    let isUninstalled = (selected + masters).contains {
+      $0.vm?.metadata.pending.contains(.installation) == true
+    }
+    var warnings: [String] = []
+    if let master = offline.first(where: { $0.node.role == .master }) {
+      let state = unlocated.contains(master.node.name) ? "may not be" : "is not"
+      warnings = ["health is not checked: \(master.node.name) \(state) running"]
+    } else if isUninstalled {
+      warnings = ["health is not checked: `dcosforge up` has yet to install DC/OS"]
+    } else {
+      if action == .start, masters.contains(where: { $0.transition != .keep }) {
+        steps.append(step(.quorum, reason: "the masters must elect a leader again"))
+      }
+      let excluded = unselectedAgents(names).union(offline.map(\.node.name))
+      steps.append(step.health(after: steps, excluding: excluded))
+    }
+    return powerPlan(steps, of: names, refusals: refusals, warnings: warnings)
+  }
+
+  /// Starts the VMs that are stopped and can start, and waits only for their logins.
+  func startPlan() -> Plan {
+    let stopped = vms.filter { $0.transition != .keep && startRefusal($0) == nil }
+    // Reactivation needs a leading master.
+    let steps =
+      stopped.flatMap(starts.steps).filter { $0.id.kind != .reactivate }
+      + stopped.flatMap(settings.steps)
+    return powerPlan(
+      infrastructureSteps(stopped) + steps, of: Set(stopped.map(\.node.name)),
+      refusals: hostChecks.refusals(starting: stopped))
+  }
+
+  private func unselectedAgents(_ selected: Set<NodeName>) -> Set<NodeName> {
+    Set(spec.nodes.filter(\.role.isAgent).map(\.name)).subtracting(selected)
+  }
+
+  private func infrastructureSteps(_ starting: [NodeState]) -> [PlannedStep] {
+    Set(starting.map { inventory.placement[$0.node.name] }).sorted()
+      .flatMap(HypervisorPlanner(inventory: inventory, step: step).infrastructureSteps)
+  }
+
+  /// Whatever else the cluster file wants of them.
+  private var vms: [NodeState] {
+    nodeStates.filter { $0.node.existing == nil }.map { nodeState in
+      var nodeState = nodeState
+      let record = nodeState.vm?.record
+      let runs = record?.state == .running && record?.isDisconnected == false
+      nodeState.transition = runs ? .keep : .start(record?.state ?? .shutoff, [])
+      return nodeState
+    }
+  }
+
+  private func powerPlan(
+    _ steps: [PlannedStep], of selected: Set<NodeName>, refusals: [ForgeError] = [],
+    warnings: [String] = []
+  ) -> Plan {
+    var plan = Plan(ordering: steps, refusals: refusals, warnings: warnings)
+    if request.command != .stop { plan.warnings += settings.keyWarnings(on: selected) }
+    plan.placement = inventory.placement
+    plan.unasked = unselectedAgents(selected)
+    plan = plan.skippingUnlocated(observed, of: spec)
+    plan.skipped = observed.unlocatedError(of: blueprint)
+    return plan
+  }
+
+  /// Agents first, so that ZooKeeper serves as long as anyone writes; then its followers; its
+  /// leader, which has every transaction; and last the bootstrap node, which may serve the time.
+  func stopSteps(_ nodeStates: [NodeState], _ mode: StopMode) -> [PlannedStep] {
+    // A saved guest is stopped enough for `stop`, but its disks are not consistent.
+    let stopsSaved = request.command == .snapshot || mode == .forced
+    let on = Set(
+      nodeStates.compactMap(\.vm).filter {
+        stopsSaved ? $0.record.state.hasMemory : $0.record.state.isOn
+      }.map(\.metadata.node))
+    let masters = restarts.orderedMasters
+    let groups = [
+      spec.nodes.filter(\.role.isAgent), Array(masters.dropLast()), Array(masters.suffix(1)),
+      spec.nodes(.bootstrap),
+    ].map { $0.map(\.name).filter(on.contains) }.filter { !$0.isEmpty }
+    return zip(groups, [[]] + groups).flatMap { group, before in
+      group.map {
+        step(.stop, $0, reason: "VM is running", requires: before.map { StepID(.stop, $0) }).with(
+          .stop(mode))
+      }
+    }
+  }
+
+  private func startRefusal(_ nodeState: NodeState) -> ForgeError? {
+    let node = nodeState.node
+    if node.role == .master, nodeState.vm == nil || !nodeState.storage.missing.isEmpty,
+      let refusal = lostMajorityRefusal
+    {
+      return refusal
+    }
+    let why: String
+    if let vm = nodeState.vm {
+      if !vm.record.state.isOn, nodeState.isStray {
+        return observed.hostError(
+          "answers although its VM is off: it may have migrated", on: ["\(node.name)"])
+      }
+      if let refusal = vm.metadata.restoreRefusal ?? absence.unrecordedWipeRefusal(nodeState) {
+        return refusal
+      }
+      let isWiped =
+        vm.metadata.generation < blueprint.generation(node)
+        || vm.metadata.pending.contains(.reimage)
+      guard let reason = isWiped ? "a wipe was interrupted" : vm.record.whyUnusable else {
+        let starts = request.command == .restart || nodeState.transition != .keep
+        // The guard `lastCopy` covers a VM that runs.
+        return (vm.record.state.isOn ? nil : MissingDiskReview(nodeState, inventory).error)
+          ?? (starts
+            ? UsageRefusals(inventory: inventory).usageRefusal(starting: vm)
+            : inventory.networkUsage.duplicateRefusal(node.name))
+      }
+      why = reason
+    } else {
+      why = "VM does not exist"
+    }
+    return ForgeError(
+      .refused, "has no VM that can be started", on: node.name.description, observed: why,
+      next: [.run("up", to: "create it")]
+        + (nodeState.vm?.metadata.isCondemned == true ? [.undoWipe("\(node.name)")] : []))
+  }
+
+  private var starts: StartPlanner { StartPlanner(blueprint: blueprint, step: step) }
+
+  private var restarts: RestartPlanner {
+    RestartPlanner(blueprint: blueprint, masterOrder: observed.masterOrder, step: step)
+  }
+}
+
+extension ObservedCluster {
+  /// About the nodes selected for `stop`, `start` or `restart` whose hypervisor is unreachable.
+  func unlocatedError(of blueprint: Blueprint) -> ForgeError? {
+    guard case .power(let action, let nodes) = blueprint.request.action else { return nil }
+    let names = nodes.filter(Set(unlocatedNodes(of: blueprint.spec).map(\.name)).contains)
+    let summary = "cannot \(action.rawValue): no reachable hypervisor has the VM"
+    return names.isEmpty ? nil : hostError(summary, on: names.map(\.description))
+  }
+}

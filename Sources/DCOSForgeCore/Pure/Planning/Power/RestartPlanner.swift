@@ -1,0 +1,125 @@
+import ForgeDCOS
+import ForgeModel
+import ForgeNodeProtocol
+import ForgeSupport
+
+/// Rolling restarts.
+struct RestartPlanner {
+  let blueprint: Blueprint
+  let masterOrder: [NodeName]
+  let step: StepFactory
+  private var spec: ClusterSpec { blueprint.spec }
+  private var request: Request { blueprint.request }
+
+  /// A resize that failed keeps its canary: no other node restarts before that one is back.
+  func rejoinSteps(_ nodeStates: [NodeState]) -> [PlannedStep] {
+    guard nodeStates.contains(where: \.needsRollingRestart) else { return [] }
+    return nodeStates.filter {
+      $0.awaitsRejoin && !$0.needsRollingRestart && $0.node.role != .bootstrap && $0.install == nil
+    }.map { step(.rejoin, $0.node.name, reason: "not seen back since it was resized") }
+  }
+
+  /// The bootstrap node, then one master at a time with the leader last, then batches of agents.
+  func steps(_ nodeStates: [NodeState], after others: [StepID]) -> [PlannedStep] {
+    let rolling = Dictionary(
+      uniqueKeysWithValues: nodeStates.filter(\.needsRollingRestart).map { ($0.node.name, $0) })
+    guard !rolling.isEmpty else { return [] }
+    func restart(_ node: NodeSpec, after previous: some Collection<NodeSpec>) -> PlannedStep {
+      let changes = rolling[node.name]?.transition.appliedChanges ?? []
+      return step(
+        .restart, node.name,
+        reason: (changes.map(\.description) + [downtime(of: node, rolling[node.name]?.agent)])
+          .joined(
+            separator: "; "),
+        requires: others + previous.map { StepID(.restart, $0.name) })
+    }
+    let single = (spec.nodes(.bootstrap) + orderedMasters).filter { rolling[$0.name] != nil }
+    let all = spec.nodes.filter { $0.role.isAgent && rolling[$0.name] != nil }
+    let failed = Set(rolling.filter(\.value.awaitsRejoin).keys)
+    let agents = all.filter { failed.contains($0.name) } + all.filter { !failed.contains($0.name) }
+    return single.indices.map { restart(single[$0], after: single[..<$0].suffix(1)) }
+      + spec.batched(agents).map { restart($0, after: $1.isEmpty ? single.suffix(1) : $1) }
+  }
+
+  /// The masters, with the leader last if it is known.
+  var orderedMasters: [NodeSpec] {
+    masterOrder.isEmpty ? spec.nodes(.master) : masterOrder.compactMap(spec.node)
+  }
+
+  private func downtime(of node: NodeSpec, _ agent: AgentStateReport?) -> String {
+    switch node.role {
+    case .bootstrap: return "one reboot, no downtime for the cluster"
+    case .master:
+      return spec.nodes(.master).count > 1
+        ? "one reboot, the other masters keep the quorum"
+        : "one reboot, the only master: the control plane is down meanwhile"
+    case .agent, .publicAgent:
+      let verb = request.drains ? "drains" : "kills"
+      let tasks = agent.map { $0.taskList.map { "\(verb) \($0)" } ?? "no tasks are running" }
+      return "one reboot, \(tasks ?? "\(verb) its tasks")"
+    }
+  }
+
+  /// What a new size means for agents in Mesos.
+  ///
+  /// Mesos keeps an agent's ID only if no resource shrinks (reconfiguration_policy=additive), and
+  /// more vCPUs cost the kernel memory. It recovers reservations and volumes under any ID
+  /// (`Slave::recover`).
+  func resizeWarnings(_ nodeStates: [NodeState]) -> [String] {
+    let agents = nodeStates.filter { nodeState in
+      guard nodeState.node.role.isAgent else { return false }
+      return if case .restart = nodeState.transition { request.resizes } else { true }
+    }
+    func names(where isMeant: (NodeState, MachineChange) -> Bool) -> String {
+      agents.filter { agent in agent.transition.appliedChanges.contains { isMeant(agent, $0) } }
+        .map(\.node.name.description).joined(separator: ", ")
+    }
+    let renamed = names { $1.reduction != nil || $1.part == .vcpus }
+    let unchecked = names { $1.reduction != nil && $0.agent == nil }
+    return [
+      (renamed, "may register under a new agent ID; reservations and persistent volumes stay"),
+      (unchecked, "reservations could not be read; Mesos will not start if they no longer fit"),
+    ].filter { !$0.0.isEmpty }.map { "\($0.0): \($0.1)" }
+  }
+
+  /// An agent whose checkpointed reservations exceed its resources exits in its recovery, even
+  /// under a new ID (`Slave::recover` in Mesos).
+  func reservationRefusal(_ nodeState: NodeState) -> ForgeError? {
+    let name = nodeState.node.name
+    let unreserved = nodeState.agent?.unreserved ?? [:]
+    return (nodeState.transition.appliedChanges + nodeState.reimageChanges(to: blueprint)).first {
+      $0.reduction ?? 0 > unreserved[$0.part] ?? .infinity
+    }.map { change in
+      ForgeError(
+        .refused, "would be too small for the resources that frameworks have reserved on it",
+        on: name.description, observed: change.description,
+        next: [.revert(), .external(.fixNode, "move those services first")])
+    }
+  }
+
+  func drainRefusals(restarting nodes: [NodeSpec]) -> [ForgeError] {
+    guard request.drains, !spec.dcos.version.drainsAgents,
+      nodes.contains(where: \.role.isAgent)
+    else { return [] }
+    return [
+      ForgeError(
+        .refused, "agents of DC/OS \(spec.dcos.version) cannot be drained", on: spec.name,
+        observed: "draining requires DC/OS 2.0 or later",
+        next: [
+          .external(.changeArguments, "omit --drain: Marathon restarts the tasks after the reboot")
+        ])
+    ]
+  }
+}
+
+extension ClusterSpec {
+  /// Each agent with the batch that it waits for: the first is the canary, the others follow in
+  /// batches of `parallel.upgrade_percent`.
+  func batched(_ agents: [NodeSpec]) -> [(agent: NodeSpec, before: ArraySlice<NodeSpec>)] {
+    let size = max(1, nodes.count(where: \.role.isAgent) * parallel.upgradePercent / 100)
+    return agents.enumerated().map { index, agent in
+      let begin = index == 0 ? 0 : (index - 1) / size * size + 1
+      return (agent, agents[max(0, begin - size)..<begin])
+    }
+  }
+}

@@ -1,0 +1,117 @@
+import ForgeDCOS
+package import ForgeModel
+package import ForgeNodeProtocol
+
+/// Cold starts: a node that was installed only needs its VM started.
+struct StartPlanner {
+  let blueprint: Blueprint
+  let step: StepFactory
+
+  /// The steps that bring an installed node back.
+  func steps(_ nodeState: NodeState) -> [PlannedStep] {
+    let name = nodeState.node.name
+    let isUnreachable = nodeState.inside != .notRunning
+    var reachable = step(
+      .reachable, name, reason: isUnreachable ? nodeState.unknown ?? "" : "already installed")
+    // Masters boot together, or the first would wait for a quorum in its slot.
+    reachable.prepares = false
+    reachable.arguments = .reachable(isAssumedInstalled: nodeState.isAssumedInstalled)
+    guard case .start = nodeState.transition else { return [reachable] + stepsAfterBoot(nodeState) }
+    return [step(.start, name, reason: reason(nodeState)), reachable]
+      + stepsAfterBoot(nodeState)
+  }
+
+  func reason(_ nodeState: NodeState) -> String {
+    guard !blueprint.request.rebooting.contains(nodeState.node.name) else {
+      return "VM has another address"
+    }
+    let record = nodeState.vm?.record
+    let state = record.flatMap {
+      $0.state == .running ? nil : "VM is \($0.state == .shutoff ? "shut off" : $0.state.rawValue)"
+    }
+    let link = record?.isLinkDown == true ? "network link is down" : nil
+    let bridge = record?.isDetached == true ? "VM is detached from its bridge" : nil
+    var restart: String?
+    if blueprint.request.resizes, let vm = nodeState.vm, vm.record.state.hasMemory {
+      let changes = MachineChange.changes(from: vm.metadata, to: blueprint.metadata(nodeState.node))
+        .filter { $0.need == .restart }
+      if !changes.isEmpty {
+        restart = "a restart then applies " + changes.map(\.description).joined(separator: ", ")
+      }
+    }
+    return
+      ([state, link, bridge, restart].compactMap(\.self)
+      + nodeState.transition.appliedChanges.map(\.description))
+      .joined(separator: "; ")
+  }
+
+  /// What a new or resized VM, a pause or an interrupted run leaves to do once the node answers.
+  func stepsAfterBoot(_ nodeState: NodeState) -> [PlannedStep] {
+    let node = nodeState.node
+    let transition = nodeState.transition
+    guard node.existing == nil else { return [] }
+    if nodeState.reusesSystemDisk {
+      let mayBeDrained =
+        node.role.isAgent && blueprint.spec.dcos.version.drainsAgents
+        && nodeState.storage.metadata?.pending.contains(.gone) != true
+      return [step(.disks, node.name, reason: "mount the kept disks, and grow them if need be")]
+        + (mayBeDrained && nodeState.isAssumedInstalled
+          ? [step(.reactivate, node.name, reason: "it may have been drained")] : [])
+    }
+    if transition.makes, nodeState.keepsDataDisks {
+      let more = node.role.isAgent ? ", and restore the checkpoint" : ""
+      return [step(.disks, node.name, reason: "mount the kept disks" + more)]
+    }
+    guard !transition.makes else {
+      let disks = DataDisk.text(node.size.dataDisks)
+      return disks.map { [step(.disks, node.name, reason: "format and mount \($0)")] } ?? []
+    }
+    var steps: [PlannedStep] = []
+    let pending = nodeState.vm?.metadata.pending ?? []
+    let isResized =
+      nodeState.facts == nil && transition.appliedChanges.contains(where: \.concernsDisks)
+    if pending.contains(.disks) || isResized {
+      steps.append(step(.disks, node.name, reason: "mount new disks and grow the file systems"))
+    }
+    if let state = nodeState.vm?.record.state, state == .paused || state == .saved {
+      steps.append(
+        step.clock(node, reason: "the clock is behind because the VM was \(state.rawValue)"))
+    }
+    if pending.contains(.reactivation), node.role.isAgent, nodeState.facts?.dcos != .absent {
+      steps.append(step(.reactivate, node.name, reason: "drained for an interrupted restart"))
+    }
+    return steps
+  }
+}
+
+extension Blueprint {
+  /// What a node that was assumed to be installed lacks of the cluster file; nil for nothing.
+  package func difference(on node: NodeSpec, _ reported: FactsReport) -> String? {
+    let observed = ObservedCluster(hypervisors: [:], nodes: [node.name: .facts(reported)])
+    guard case .facts(let facts)? = observed.translated(for: self).nodes[node.name] else {
+      return nil
+    }
+    if node.role == .bootstrap {
+      guard facts.generated == generation.inputs else {
+        return "install files are missing or out of date"
+      }
+      guard facts.served != nil else { return "install files are not being served" }
+    } else {
+      guard facts.dcos == .installed(node.role) else { return "DC/OS is not installed" }
+      guard facts.rebuild == nil else { return "a rebuild of the masters was interrupted" }
+      let installed = [(node, facts.installedFrom ?? generation.inputs, facts.release)]
+      guard UpgradeDecision(installed, wanted: generation.inputs).nodes.isEmpty else {
+        return "DC/OS has another version or configuration"
+      }
+    }
+    // These settle while the node is still booting.
+    let transient = ["docker:service", "module", "sysctl:", "port:"]
+    let missing = facts.prerequisites.filter { item in
+      item.isToDo && !transient.contains { item.item.hasPrefix($0) }
+    }
+    let due = ScriptSpec.Phase.allCases.flatMap { scripts($0, on: node) }
+      .filter { !facts.scripts.contains($0.digest) }
+    let names = missing.map(\.item) + due.map(\.name) + (facts.isTimeSet ? [] : ["time.servers"])
+    return names.isEmpty ? nil : "to apply: " + names.joined(separator: ", ")
+  }
+}

@@ -1,0 +1,123 @@
+package import ForgeModel
+import ForgeSupport
+
+extension Blueprint {
+  /// Why a pool must not be written to: it has none of the disks of the VMs on its hypervisor.
+  package func emptyPoolRefusal(_ contents: PoolContents, _ domains: [DomainRecord]) -> ForgeError?
+  {
+    let expected = identity.owned(among: domains).filter { record, metadata in
+      metadata.hasAnswered && !metadata.preparesLayer && !metadata.pending.contains(.wiping)
+        && record.diskPath == record.diskName.map { "\(contents.path)/\($0)" }
+        && record.diskPath != nil
+    }
+    let names = Set(expected.compactMap(\.record.diskName))
+    guard !request.replacesMissingDisks, !names.isEmpty, names.isDisjoint(with: contents.volumes)
+    else { return nil }
+    // One VM has simply lost its disk if the copy of its metadata is still there.
+    let copies = expected.map {
+      identity.volumes(of: $1.node, generation: $1.generation).metadataVolume
+    }
+    guard names.count > 1 || Set(copies).isDisjoint(with: contents.volumes) else { return nil }
+    let nodes = expected.map(\.metadata.node.description).sorted()
+    return ForgeError(
+      .refused, "has none of its VMs' disks; is its file system mounted?",
+      on: "pool \(identity.poolName)",
+      observed: "\(contents.path) lacks the disks of \(expected.count.of("VM"))",
+      next: [
+        .external(.mountPool, "mount it, or put the disks back"),
+        .replaceMissingDisks,
+        .run(
+          "wipe "
+            + (nodes.count < wanted.spec.nodes.count ? nodes.joined(separator: " ") : "--all"),
+          to: "reimage the nodes", erasing: "their data disks too"),
+      ],
+      disposition: .final)
+  }
+
+  /// The volumes that a node without a VM has left, if its system disk is among these.
+  package func keptVolumes(of node: NodeSpec, among names: Set<String>) -> MachineVolumes? {
+    let current = volumes(node)
+    let plain = volumes(node, format: .plain)
+    // Only a node that has had a VM can have a replaced system disk, which takes a search.
+    let hasHadVM = names.contains(current.metadataVolume) || names.contains(current.seed)
+    let candidates = hasHadVM ? names : names.intersection([current.disk])
+    if let kept = current.withLatestSystemDisk(among: candidates) { return kept }
+    let own = identity.volumes(of: node.name, among: plain.all.filter(names.contains), domains: [])
+    return own.contains(plain.disk) ? plain : nil
+  }
+}
+
+/// What is missing is never an order to make it anew.
+struct AbsenceRefusals {
+  let inventory: ClusterInventory
+  private var blueprint: Blueprint { inventory.blueprint }
+
+  /// The state directory counts a wipe that the VM does not record.
+  func unrecordedWipeRefusal(_ nodeState: NodeState) -> ForgeError? {
+    let node = nodeState.node
+    let generation = blueprint.generation(nodeState.node)
+    guard let metadata = nodeState.vm?.metadata, metadata.generation < generation,
+      !metadata.isCondemned
+    else {
+      return nil
+    }
+    return ForgeError(
+      .refused, "the state directory counts a wipe that the VM does not record",
+      on: node.name.description,
+      observed:
+        "generation \(generation) in the state directory, \(metadata.generation) on the VM; "
+        + "it may belong to another cluster named \(inventory.spec.name), or to an earlier one",
+      next: [.run("adopt", to: "keep the VM"), .wipe(node.name.description)])
+  }
+
+  /// Another state directory has wiped the node since this one last saw it.
+  func laterDiskRefusal(_ nodeState: NodeState) -> ForgeError? {
+    let name = nodeState.node.name
+    let generation = blueprint.generation(nodeState.node)
+    guard nodeState.vm == nil,
+      let disk = inventory.keptDisks.first(where: { $0.node == name && $0.generation > generation })
+    else { return nil }
+    return ForgeError(
+      .refused, "has kept disks of a later generation than the state directory knows",
+      on: name.description,
+      observed: "\(disk.id.name); generation \(generation) in the state directory",
+      next: [.run("adopt", to: "keep them"), .wipe(name.description)])
+  }
+
+  /// The node runs where no hypervisor of the file shows it.
+  func strayRefusal(_ nodeState: NodeState) -> ForgeError? {
+    let node = nodeState.node
+    guard nodeState.isStray else { return nil }
+    guard !inventory.owned.isEmpty else {
+      return ForgeError(
+        .refused, "is running on another hypervisor, or its address is in use",
+        on: node.name.description, observed: "an SSH server answers at \(node.address)",
+        next: [
+          .revert("if you changed hypervisor.uri, revert that, or list both hosts in hypervisors"),
+          .edit("for a new cluster, choose other addresses"),
+        ])
+    }
+    return ForgeError(
+      .refused, "is running, but not on a hypervisor of the cluster file",
+      on: node.name.description, observed: "\(node.address) answers with the node's host key",
+      next: [
+        .edit("add its hypervisor to the cluster file"),
+        .external(.stopDomain, "power that VM off"),
+      ])
+  }
+
+  /// A shutdown would drop a device that is not in the VM's definition.
+  func transientDeviceRefusal(_ nodeState: NodeState) -> ForgeError? {
+    guard inventory.request.resizes, case .restart = nodeState.transition,
+      let record = nodeState.vm?.record,
+      !record.transientDevices.isEmpty
+    else { return nil }
+    return ForgeError(
+      .refused, "a restart would detach devices that only the running VM has",
+      on: nodeState.node.name.description,
+      observed: record.transientDevices.joined(separator: ", "),
+      next: [
+        .external(.detachDevice, "add them to domain \(record.name) with --config, or detach them")
+      ])
+  }
+}

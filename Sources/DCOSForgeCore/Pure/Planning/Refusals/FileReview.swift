@@ -1,0 +1,96 @@
+import ForgeDCOS
+package import ForgeModel
+import ForgeNodeProtocol
+import ForgeSupport
+
+extension LocalArtifact {
+  /// Its damage, or how it contradicts the cluster file.
+  package func fault(for spec: ClusterSpec) -> ForgeError? {
+    if let damage { return damage }
+    if isEnterprise, spec.imported?.variant != .enterprise {
+      return ForgeError(
+        .refused, "DC/OS Enterprise is not supported", on: "dcos.installer",
+        observed: "the installer has the variant ee",
+        next: [.external(.provideFile, "use the open-source dcos_generate_config.sh")],
+        disposition: .final)
+    }
+    if let own = recoveredVersion ?? publishedVersion, own != spec.dcos.version {
+      return ForgeError(
+        .refused, "installer version mismatch", on: "dcos.installer",
+        observed: "the installer is for DC/OS \(own), dcos.version is \(spec.dcos.version)",
+        next: [.edit("correct one of them")], disposition: .final)
+    }
+    let image = spec.dcos.nginxImage
+    let isID = image.contains("sha256:") || image.allSatisfy(\.isHexDigit)
+    guard let tags, !isID, !tags.map(Self.shortTag).contains(Self.shortTag(image)) else {
+      return nil
+    }
+    return ForgeError(
+      .refused, "the nginx archive does not contain \(image)", on: "dcos.nginx",
+      observed: "it has " + (tags.isEmpty ? "no tags" : tags.map(\.excerpt).brief),
+      next: [.edit("correct dcos.nginx.image, or run `docker save` with that name")],
+      disposition: .final)
+  }
+
+  /// Without Docker's defaults.
+  private static func shortTag(_ tag: String) -> Substring {
+    let name = tag.trimmingPrefix("index.docker.io/").trimmingPrefix("docker.io/")
+      .trimmingPrefix("library/")
+    return name.dropLast(name.hasSuffix(":latest") ? ":latest".count : 0)
+  }
+}
+
+/// Which faults of the input files matter to a plan.
+struct FileReview {
+  let blueprint: Blueprint
+  let placement: Placement
+  let nodeStates: [NodeState]
+  private var spec: ClusterSpec { blueprint.spec }
+
+  /// A faulty file stops a plan that would start to use it, and is a warning in any other.
+  func checks(
+    _ steps: [PlannedStep], _ planned: [NodeState]
+  ) -> (refusals: [ForgeError], warnings: [String]) {
+    let wanted = blueprint.wanted
+    let kinds = Set(steps.map(\.id.kind))
+    let new = planned.filter { $0.transition.makes && !$0.reusesSystemDisk }
+    let hasNewBootstrap = new.contains { $0.node.role == .bootstrap }
+    // The steps of a stopped bootstrap node may find their work done.
+    let bootstrap = planned.first { $0.node.role == .bootstrap }?.facts
+    let generates = hasNewBootstrap || kinds.contains(.generate) && bootstrap != nil
+    let loads = hasNewBootstrap || kinds.contains(.serve) && bootstrap.map(\.served) == .some(nil)
+    let local = Set(spec.hypervisors.filter(\.isLocal).map(\.name))
+    let bootsHere = new.contains { local.contains(placement[$0.node.name]) }
+
+    var refusals: [ForgeError] = []
+    var warnings: [String] = []
+    func add(_ fault: ForgeError?, stops: @autoclosure () -> Bool) {
+      guard let fault else { return }
+      if stops() { refusals.append(fault) } else { warnings.append(fault.description) }
+    }
+    let createsDisks = !new.isEmpty || kinds.contains(.reimage)
+    add(wanted.image.damage, stops: kinds.contains(.baseImage) && createsDisks)
+    // No cluster was ever installed from a recovered installer of another version.
+    let isOtherRecovery = wanted.installer.isRecovered && wanted.installer.damage == nil
+    add(
+      wanted.installer.fault(for: spec),
+      stops: isOtherRecovery && kinds.contains(.health) || generates && !usesInstaller)
+    add(wanted.nginxArchive?.fault(for: spec), stops: loads)
+    for fault in wanted.bootFaults { add(fault, stops: bootsHere) }
+    if let mismatch = PublishedInstaller.mismatch(wanted.installer.sum, spec.dcos.version) {
+      warnings.append(mismatch)
+    }
+    return (refusals, warnings)
+  }
+
+  /// Whether a node that stays was installed from this installer, under this `dcos.version`.
+  private var usesInstaller: Bool {
+    guard blueprint.wanted.installer.damage == nil else { return false }
+    let installer = GenerationInputs(text: blueprint.generation.inputs)[GenerationInputs.installer]
+    return nodeStates.contains { nodeState in
+      guard !nodeState.transition.makes, let facts = nodeState.facts else { return false }
+      let record = GenerationInputs(text: facts.installedFrom ?? "")
+      return record.version == spec.dcos.version && record[GenerationInputs.installer] == installer
+    }
+  }
+}

@@ -1,0 +1,466 @@
+import ForgeHealth
+package import ForgeModel
+import ForgeNodeProtocol
+
+/// One thing that a hypervisor must have for the cluster's machines.
+///
+/// `plan` shows its refusals and warnings, `doctor` also what was compared where there are none.
+package struct HostCheck: Hashable, Sendable {
+  /// What is looked at, by the names that `doctor` prints.
+  package enum Kind: String, CaseIterable, Sendable {
+    case network, pool, memory, processors, disk, kvm
+  }
+
+  package let kind: Kind
+  /// What was compared.
+  package var seen: String
+  /// Whether there was something to compare.
+  package var isKnown = true
+  /// What stands in the way.
+  package var refusals: [ForgeError] = []
+  /// Doubts that do not stop a run.
+  package var warnings: [String] = []
+
+  init(_ kind: Kind, seen: String) {
+    self.kind = kind
+    self.seen = seen
+  }
+}
+
+/// Whether the hypervisors have what the VMs need that a plan creates or starts.
+struct HostChecks {
+  let inventory: ClusterInventory
+  private var blueprint: Blueprint { inventory.blueprint }
+  private var spec: ClusterSpec { inventory.spec }
+
+  /// Those of the hypervisors that have one of these nodes.
+  func refusals(starting nodeStates: [NodeState]) -> [ForgeError] {
+    Set(nodeStates.map { inventory.placement[$0.node.name] }).sorted().flatMap {
+      checks(nodeStates, on: $0).flatMap(\.refusals)
+    }
+  }
+
+  func all(for nodeStates: [NodeState]) -> [HostCheck] {
+    spec.hypervisors.flatMap { checks(nodeStates, on: $0.name) }
+  }
+
+  func checks(_ nodeStates: [NodeState], on name: String) -> [HostCheck] {
+    guard let found = inventory.hypervisors[name],
+      let hypervisor = spec.hypervisors.first(where: { $0.name == name })
+    else { return [] }
+    let own = nodeStates.filter {
+      $0.node.existing == nil && inventory.placement[$0.node.name] == name
+    }
+    // Each with the memory that it takes in addition.
+    let starting = own.compactMap { nodeState -> NodeSpec? in
+      var node = nodeState.node
+      switch nodeState.transition {
+      case .create: return node
+      case .start(let state, _): return state.isOn ? nil : node
+      case .remake(let record, _), .replace(let record):
+        return record.state == .running ? nil : node
+      case .restart(let changes):
+        let used = changes.first { $0.part == .memory }.flatMap { ByteCount($0.made) }
+        node.size.memory = ByteCount(bytes: used.map { node.size.memory.bytes - $0.bytes } ?? 0)
+        return node
+      case .keep, .changed, .foreign: return nil
+      }
+    }
+    let makes = own.contains(where: \.transition.makes)
+    var network = networkCheck(found, hypervisor, startsVMs: makes || !starting.isEmpty)
+    network.warnings += bridgeWarnings(found, on: name)
+    network.refusals += InterfaceChecks(inventory: inventory).hostAddressRefusals(starting)
+    return [
+      network,
+      poolCheck(found, hypervisor, for: own.filter(\.transition.makes).map(\.node) + starting),
+      memoryCheck(own.map(\.node), starting, hypervisor, found.host),
+      processorCheck(own.map(\.node), starting, found.host),
+      diskCheck(own.filter { $0.transition.makes && !$0.reusesSystemDisk }.map(\.node), found),
+      accelerationCheck(hypervisor, found.host, makes: makes),
+    ]
+  }
+
+  /// Network and pool names that are taken, and ranges that clash.
+  func sharedRefusals(on name: String) -> [ForgeError] {
+    guard let found = inventory.hypervisors[name],
+      let hypervisor = spec.hypervisors.first(where: { $0.name == name })
+    else { return [] }
+    return networkRefusals(found) + poolCheck(found, hypervisor).refusals
+  }
+
+  // MARK: network
+
+  private func networkCheck(
+    _ found: ObservedHypervisor, _ hypervisor: HypervisorSpec, startsVMs: Bool
+  ) -> HostCheck {
+    guard let network = blueprint.network else {
+      return InterfaceChecks(inventory: inventory).bridgeCheck(hypervisor, startsVMs: startsVMs)
+    }
+    var check = HostCheck(
+      .network,
+      seen: "no conflict for subnet \(network.cidr) or network \(network.name)")
+    check.refusals = networkRefusals(found)
+    let active = found.networks.first { $0.uuid == network.uuid && $0.isActive }
+    // With VMs, each of them refuses the change.
+    if let cidr = active?.cidr, cidr != network.cidr, inventory.owned.isEmpty {
+      let stop = hypervisor.virsh(["net-destroy", network.name])
+      check.refusals.append(
+        ForgeError(
+          .hypervisor, "is active with another subnet", on: "network \(network.name)",
+          observed: "\(cidr) instead of \(network.cidr)",
+          next: [.revert(), .external(.configureHost, "if no VM uses it, stop it", command: stop)]))
+    }
+    let review = HostReview(spec.network, on: "", network: active, vms: [])
+    check.warnings = [review.forwardingFault?.warning].compactMap(\.self)
+    // Once the network runs, its own route is among them.
+    guard check.refusals.isEmpty, hypervisor.isLocal, active == nil else { return check }
+    for route in blueprint.wanted.workstation?.routes ?? []
+    where route.network.prefixLength > 0 && route.network.overlaps(network.cidr) {
+      if route.interface == network.bridge {
+        let removal = "ip link delete \(network.bridge)"
+        check.refusals.append(
+          ForgeError(
+            .refused, "its bridge is left over from an interrupted start",
+            on: "network \(network.name)", observed: "libvirt cannot remove it",
+            next: [.external(.configureHost, "as root on the host", command: removal)]))
+      } else if route.network.prefixLength < network.cidr.prefixLength {
+        check.warnings.append(
+          "\(network.cidr) shadows part of \(route.network), which this host routes via "
+            + route.interface)
+      } else {
+        check.refusals.append(
+          ForgeError(
+            .refused, "subnet is already in use on this host", on: "network \(network.name)",
+            observed:
+              "\(network.cidr) overlaps the route to \(route.network) via \(route.interface)",
+            next: [.edit("choose another network.cidr")], code: .networkInUse))
+      }
+    }
+    return check
+  }
+
+  /// What would keep running VMs unreachable although the plan has run.
+  private func bridgeWarnings(_ found: ObservedHypervisor, on name: String) -> [String] {
+    guard let network = found.networks.first(where: { $0.uuid == blueprint.network?.uuid }),
+      network.isActive
+    else { return [] }
+    let vms = inventory.owned.map(\.record).filter { $0.hypervisor == name && $0.state == .running }
+    let review = HostReview(spec.network, on: name, network: network, vms: vms)
+    let faults = vms.compactMap { review.fault(of: $0, isSilent: true) }
+    return Set(faults.filter { [.bridgeUnusable, .pathMTU].contains($0.code) }.map(\.warning))
+      .sorted()
+  }
+
+  private func networkRefusals(_ found: ObservedHypervisor) -> [ForgeError] {
+    guard let network = blueprint.network else { return [] }
+    let clusters =
+      found.domains.compactMap(\.metadata?.cluster)
+      + found.pools.map { String($0.name.trimmingPrefix("dcosforge-")) }
+    let owners = Dictionary(
+      uniqueKeysWithValues: Set(clusters).map { (ClusterIdentity.uuid("network", $0), $0) })
+    return found.networks.filter { $0.uuid != network.uuid }.compactMap { other in
+      let owner = owners[other.uuid]
+      if other.name == network.name { return nameConflict(with: other, of: owner) }
+      let ranges = [other.cidr].compactMap(\.self) + other.otherRanges
+      guard other.isActive, let range = ranges.first(where: network.cidr.overlaps) else {
+        return nil
+      }
+      return ForgeError(
+        .refused, "subnet overlaps an active network", on: "network \(network.name)",
+        observed: "\(network.cidr) overlaps \(range) of network \(other.name)",
+        next: [.edit("choose another subnet")]
+          + (owner == nil ? [.external(.moveForeignObject, "stop that network")] : []),
+        code: .networkInUse)
+    }
+  }
+
+  // MARK: storage
+
+  private func poolCheck(
+    _ found: ObservedHypervisor, _ hypervisor: HypervisorSpec, for nodes: [NodeSpec] = []
+  ) -> HostCheck {
+    let identity = blueprint.identity
+    let state =
+      found.isPoolUndefined
+      ? "will be defined again over \(identity.poolPath(on: hypervisor, found))"
+      : inventory.pool(on: hypervisor.name) == nil ? "will be created" : "exists"
+    var check = HostCheck(.pool, seen: "\(identity.poolName) \(state)")
+    check.refusals = [poolConflict(on: hypervisor)].compactMap(\.self)
+    if inventory.pool(on: hypervisor.name) == nil, !nodes.isEmpty,
+      let obstacle = blueprint.wanted.workstation?.poolObstacles[hypervisor.name]
+    {
+      check.refusals.append(
+        ForgeError(
+          .hypervisor, "cannot be created", on: "pool \(identity.poolName)", observed: obstacle,
+          next: [.edit("correct that, or choose another hypervisor.pool_path")]))
+    }
+    if !found.isPoolUndefined { comparePoolPath(on: hypervisor, found.host, &check) }
+    if let pool = inventory.pool(on: hypervisor.name), found.knownContents(of: pool) == nil {
+      check.seen = "\(identity.poolName) is inactive; its disks can be checked once it is started"
+      check.isKnown = false
+    }
+    if let contents = inventory.pool(on: hypervisor.name).flatMap(found.knownContents),
+      let refusal = blueprint.emptyPoolRefusal(contents, found.domains)
+    {
+      check.refusals.append(refusal)
+    }
+    if !nodes.isEmpty, !found.foreignFiles.isEmpty {
+      let pool = identity.pool(on: hypervisor, pools: found.pools, domains: found.domains)
+      check.refusals += [pool.refusal(over: found.foreignFiles)].compactMap(\.self)
+    }
+    let rename = Remedy.edit("name a persistent, active directory pool in data_disks")
+    let others = Set(nodes.flatMap(\.size.dataDisks).compactMap(\.pool))
+    for name in others.subtracting([identity.poolName]).sorted() {
+      let pool = found.pools.first { $0.name == name }
+      let holdsFiles = pool?.path.map { $0.hasPrefix("/") && !$0.hasPrefix("/dev") } ?? false
+      guard pool?.isActive != true || !holdsFiles else { continue }
+      check.refusals.append(
+        ForgeError(
+          .refused, "cannot hold data disks", on: "pool \(name)",
+          observed: pool.map {
+            $0.isActive ? "it is not a directory" : "it is inactive or transient"
+          }
+            ?? "\(found.host.name) has no such pool",
+          next: pool?.isActive == true
+            ? [rename] : activation(of: name, pool, on: hypervisor) + [rename]))
+    }
+    return check
+  }
+
+  /// Disks name their backing files by path, so a pool keeps its directory.
+  private func comparePoolPath(
+    on host: HypervisorSpec, _ facts: HostFacts, _ check: inout HostCheck
+  ) {
+    guard let pool = inventory.pool(on: host.name), let path = pool.path,
+      let wanted = host.poolPath,
+      !path.isSamePath(as: wanted)
+    else { return }
+    let seen = "it is in \(path) on \(facts.name), not in \(wanted)"
+    guard !pool.isActive, spec.nodes.contains(where: { inventory.placement[$0.name] == host.name })
+    else {
+      check.warnings.append("hypervisor.pool_path is ignored for the existing pool: \(seen)")
+      return
+    }
+    // libvirt keeps the definition of a pool whose directory it could not create.
+    let undefine = Remedy.external(
+      .configureHost, "for a new cluster, undefine the pool, which keeps its files",
+      command: host.virsh(["pool-undefine", pool.name]))
+    check.refusals.append(
+      ForgeError(
+        .hypervisor, "uses a different directory", on: "pool \(pool.name)", observed: seen,
+        next: [.revert("set hypervisor.pool_path to \(path)")]
+          + (inventory.owned.isEmpty ? [undefine] : [])))
+  }
+
+  /// A data pool is the operator's, and nothing records its directory.
+  private func activation(of name: String, _ pool: PoolRecord?, on host: HypervisorSpec) -> [Remedy]
+  {
+    guard pool == nil else { return host.remedies(startingPool: name) }
+    return [
+      .external(
+        .startPool, "define it over the DIRECTORY of its disks",
+        command: host.virsh(
+          ["pool-define-as", name, "dir", "--target", "DIRECTORY"], ["pool-start", name],
+          ["pool-autostart", name]))
+    ]
+  }
+
+  /// Another pool keeps the cluster's from being defined, and may hide its disks.
+  func poolConflict(on host: HypervisorSpec) -> ForgeError? {
+    let identity = blueprint.identity
+    guard inventory.pool(on: host.name) == nil, let found = inventory.hypervisors[host.name] else {
+      return nil
+    }
+    let paths = identity.poolDirectories(on: host, pools: found.pools, domains: found.domains)
+    guard let other = identity.conflictingPool(among: found.pools, at: paths) else { return nil }
+    let path = other.path ?? ""
+    let command =
+      (other.isActive ? host.virsh(["pool-destroy", other.name]) + " && " : "")
+      + host.virsh(["pool-undefine", other.name])
+    let undefine = Remedy.external(
+      .moveForeignObject,
+      "if that pool was defined for this cluster, "
+        + (paths.contains(where: path.isSamePath) ? "" : "set hypervisor.pool_path to \(path) and ")
+        + "undefine it, which keeps its files", command: command)
+    guard other.name != identity.poolName else {
+      return ForgeError(
+        .refused, "name is in use by a pool not managed by this cluster", on: "pool \(other.name)",
+        observed: "UUID \(other.uuid) instead of \(identity.poolUUID)",
+        next: [undefine, .edit("choose another cluster name")], code: .machineForeign)
+    }
+    let relocate = Remedy.edit(
+      "for a new cluster, set hypervisor.pool_path to a dedicated directory, such as "
+        + "\(path)/\(identity.poolName)")
+    // libvirt's default pool, and that of another cluster, are not there for this one.
+    let isOfCluster =
+      other.uuid == ClusterIdentity.uuid("pool", String(other.name.trimmingPrefix("dcosforge-")))
+    let isInUse = ["default", "dcosforge-"].contains { other.name.hasPrefix($0) }
+    return ForgeError(
+      .refused, "directory is already used by storage pool \(other.name)",
+      on: "pool \(identity.poolName)", observed: path,
+      next: isOfCluster ? [relocate] : isInUse ? [relocate, undefine] : [undefine, relocate],
+      code: .poolPathInUse)
+  }
+
+  private func diskCheck(_ making: [NodeSpec], _ found: ObservedHypervisor) -> HostCheck {
+    let disks = making.reduce(ByteCount(bytes: 0)) {
+      $1.size.dataDisks.filter { $0.pool == nil }.map(\.size).reduce($0 + $1.size.disk, +)
+    }
+    guard let left = found.freeSpace ?? found.poolContents?.available else {
+      var check = HostCheck(.disk, seen: "free space is unknown until the pool is active")
+      check.isKnown = false
+      return check
+    }
+    var check = HostCheck(.disk, seen: "\(disks.rounded) of disks to create, \(left.rounded) free")
+    let base = blueprint.baseVolume
+    let pool = blueprint.identity.poolName
+    let mayHaveImage =
+      found.poolContents?.volumes.contains(base.name) ?? found.pools.contains { $0.name == pool }
+    if !making.isEmpty, !mayHaveImage, base.capacity > left {
+      check.refusals = [
+        ForgeError(
+          .refused, "not enough free space for the base image", on: "pool \(pool)",
+          observed: "needs \(base.capacity.rounded), \(left.rounded) free",
+          next: [
+            .external(.freeSpace, "free up space"),
+            .edit("set hypervisor.pool_path to a larger file system"),
+          ])
+      ]
+    }
+    if disks > left {
+      check.warnings = [
+        "the disks may grow to \(disks.rounded), pool \(pool) has \(left.rounded) free"
+      ]
+    }
+    return check
+  }
+
+  // MARK: memory and processors
+
+  private func memoryCheck(
+    _ nodes: [NodeSpec], _ starting: [NodeSpec], _ hypervisor: HypervisorSpec, _ host: HostFacts
+  ) -> HostCheck {
+    let memory = starting.reduce(ByteCount(bytes: 0)) { $0 + $1.size.memory }
+    let seen = "needs \(memory.rounded), \(host.freeMemory.rounded) free"
+    var check = HostCheck(.memory, seen: seen)
+    if memory > host.freeMemory, !hypervisor.allowsOvercommit {
+      check.refusals = [
+        ForgeError(
+          .refused, "not enough free memory for \(starting.count) VMs", on: host.name,
+          observed: seen,
+          next: [
+            .external(.freeMemory, "free up memory"),
+            .edit(
+              "reduce node sizes, or set "
+                + (spec.hypervisors.count > 1
+                  ? "the hypervisor's capacity" : "hypervisor.allow_overcommit")),
+            .revert("use fewer nodes"),
+          ],
+          code: .hostMemory)
+      ]
+    }
+    let all = nodes.reduce(ByteCount(bytes: 0)) { $0 + $1.size.memory }
+    if let capacity = hypervisor.capacity, all > capacity, !starting.isEmpty {
+      check.refusals.append(
+        ForgeError(
+          .refused, "VM memory exceeds the configured capacity",
+          on: "hypervisor \(hypervisor.name)",
+          observed: "\(all.rounded) of \(capacity.rounded)",
+          next: [.edit("raise the capacity, or add a hypervisor")]))
+    }
+    return check
+  }
+
+  private func processorCheck(
+    _ nodes: [NodeSpec], _ starting: [NodeSpec], _ host: HostFacts
+  ) -> HostCheck {
+    let vcpus = nodes.reduce(0) { $0 + $1.size.vcpus }
+    let seen = "\(vcpus) vCPUs share \(host.processors) CPUs on \(host.name)"
+    var check = HostCheck(.processors, seen: seen)
+    check.refusals = starting.filter { $0.size.vcpus > host.processors }.map { node in
+      ForgeError(
+        .refused, "more vCPUs than the host has CPUs", on: node.name.description,
+        observed: "\(node.size.vcpus) requested, \(host.processors) available",
+        next: [.edit("give the node at most \(host.processors) vCPUs")])
+    }
+    if vcpus > host.processors { check.warnings = [seen] }
+    return check
+  }
+
+  private func accelerationCheck(
+    _ hypervisor: HypervisorSpec, _ host: HostFacts, makes: Bool
+  ) -> HostCheck {
+    var check = HostCheck(.kvm, seen: "libvirt supports KVM and the CPU has vmx or svm")
+    var remedies: [Remedy] = []
+    if host.domainTypes?.isEmpty == true {
+      check.seen = "\(host.name) has no QEMU for x86_64 guests"
+      remedies = [
+        .external(.configureHost, "install qemu-system-x86 or qemu-kvm, and restart libvirtd"),
+        .edit("choose an x86_64 hypervisor"),
+      ]
+    } else if !hypervisor.usesKVM(on: host) {
+      check.seen = "\(host.name) has no usable KVM: VMs will be emulated (slow)"
+    } else if !host.offersKVM {
+      check.seen = "the cluster file requires KVM, which was not detected on \(host.name)"
+      if host.domainTypes?.contains("kvm") == false {
+        remedies = [
+          .external(.configureHost, "enable KVM: see `dcosforge explain kvm-unavailable`"),
+          .edit("set hypervisor.accelerator to emulation, which is slow"),
+        ]
+      }
+    } else {
+      return check
+    }
+    guard makes else { return check }
+    if remedies.isEmpty {
+      check.warnings = [check.seen]
+    } else {
+      check.refusals = [ForgeError(.hypervisor, check.seen, next: remedies)]
+    }
+    return check
+  }
+
+  private func nameConflict(with network: NetworkRecord, of cluster: String?) -> ForgeError {
+    ForgeError(
+      .refused, "name is in use by a network not managed by this cluster",
+      on: "network \(network.name)",
+      observed: cluster.map { "it belongs to cluster \($0)" } ?? "UUID \(network.uuid)",
+      next: [
+        .edit("for a new cluster, choose another name in network.name"),
+        cluster == nil
+          ? .external(
+            .moveForeignObject, "if it was defined for this cluster, stop and undefine it")
+          : .revert("if you changed `cluster`, revert that: a cluster cannot be renamed"),
+      ], code: .machineForeign)
+  }
+}
+
+extension HypervisorSpec {
+  /// Shell commands for this hypervisor, quoted because names may come from it.
+  func virsh(_ commands: [String]...) -> String {
+    func quoted(_ word: String) -> String {
+      let isPlain = word.allSatisfy { $0.isLetter || $0.isNumber || "-_./:+@".contains($0) }
+      return isPlain ? word : (try? ShellCommand.quoted(word)) ?? "''"
+    }
+    return commands.map { (["virsh", "-c", uri] + $0).map(quoted).joined(separator: " ") }
+      .joined(separator: " && ")
+  }
+
+  func remedies(startingPool name: String) -> [Remedy] {
+    [
+      .external(.startPool, "start it", command: virsh(["pool-start", name])),
+      .external(
+        .startPool, "if its directory is lost for good, create it",
+        command: virsh(["pool-start", name, "--build"])),
+    ]
+  }
+}
+
+extension ObservedHypervisor {
+  /// libvirt cannot look into an inactive pool, but this machine may have seen that it is empty.
+  func knownContents(of pool: PoolRecord) -> PoolContents? {
+    guard poolContents == nil, pool.isKnownEmpty else { return poolContents }
+    return PoolContents(
+      path: pool.path ?? "", available: ByteCount(bytes: 0), volumes: [], torn: [])
+  }
+}

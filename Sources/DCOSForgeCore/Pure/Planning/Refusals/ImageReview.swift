@@ -1,0 +1,76 @@
+import ForgeModel
+import ForgeSupport
+
+/// A changed image is refused until its rollout has begun, because the change may be an accident.
+///
+/// From then on it is a warning: a cluster's only master can never follow.
+struct ImageReview {
+  let inventory: ClusterInventory
+  let nodeStates: [NodeState]
+  let isUpgrading: Bool
+  private var blueprint: Blueprint { inventory.blueprint }
+
+  private var image: String { Blueprint.short(blueprint.wanted.image.sum.description) }
+
+  private var onOtherImage: [VMMetadata] {
+    guard [.up, .repair].contains(inventory.request.command), !blueprint.wanted.acceptsAnyImage
+    else { return [] }
+    let image = image
+    return nodeStates.filter { !$0.transition.makes }.compactMap(\.vm?.metadata).filter {
+      $0.parts[.image] != image
+    }
+  }
+
+  private var toleratesOtherImages: Bool {
+    let image = image
+    // A wipe is refused until the upgrade is done.
+    return inventory.request.command == .repair || isUpgrading
+      || inventory.owned.contains { $0.metadata.parts[.image] == image }
+      || nodeStates.contains { nodeState in
+        // Adding a node says nothing about the image.
+        nodeState.transition.makes && !nodeState.reusesSystemDisk
+          && (nodeState.vm != nil || blueprint.generation(nodeState.node) > 1
+            || nodeState.keepsDataDisks)
+      }
+  }
+
+  /// Nil for the only master.
+  private func reimageRemedy(_ metadata: VMMetadata, naming name: String) -> Remedy? {
+    if metadata.role == .master, inventory.spec.nodes(.master).count == 1 { return nil }
+    return metadata.role.isAgent && !metadata.dataDisks.isEmpty ? .reimage(name) : .wipe(name)
+  }
+
+  var refusals: [ForgeError] {
+    let vmMetadata = onOtherImage
+    guard let first = vmMetadata.first, !toleratesOtherImages else { return [] }
+    let advice = inventory.hypervisors.baseImage(prefix: first.parts[.image]).map {
+      "the original image is still in pool \(blueprint.identity.poolName): to keep it, set "
+        + "image.sha256 to \($0)"
+    }
+    return vmMetadata.map { metadata in
+      let change = MachineChange(
+        .image, made: metadata.parts[.image] ?? "nothing", wanted: image, role: metadata.role)
+      let remedy = reimageRemedy(metadata, naming: "\(metadata.node)")
+      return ForgeError(
+        .refused, "the VM no longer matches the cluster file", on: "\(metadata.node)",
+        observed: change.description
+          + (remedy == nil
+            ? "; the only master may keep its image once another node has the new one"
+            : " needs a reimage: \(change.reason)"),
+        next: [.revert()] + [remedy].compactMap(\.self)
+      ).addingAdvice(advice ?? "")
+    }
+  }
+
+  var warnings: [String] {
+    let vmMetadata = onOtherImage
+    guard !vmMetadata.isEmpty, toleratesOtherImages else { return [] }
+    return Dictionary(grouping: vmMetadata) { reimageRemedy($0, naming: "NODE") }.values.map {
+      vmMetadata in
+      let names = vmMetadata.map(\.node.description).brief
+      let remedy = reimageRemedy(vmMetadata[0], naming: vmMetadata.count == 1 ? names : "NODE")
+      return "\(names): not on the cluster file's image; "
+        + (remedy?.text ?? "the only master cannot be reimaged")
+    }.sorted()
+  }
+}

@@ -1,0 +1,243 @@
+import ForgeModel
+import ForgeNodeProtocol
+
+/// A node without a VM is compared with what it was.
+struct KeptDiskReview {
+  let inventory: ClusterInventory
+  private var blueprint: Blueprint { inventory.blueprint }
+  private var spec: ClusterSpec { inventory.spec }
+  private var request: Request { inventory.request }
+
+  /// The kept disks of the node's generation, on all hypervisors.
+  private func disks(of node: NodeSpec) -> [KeptDisk] {
+    inventory.keptDisksByNode[node.name, default: []].filter {
+      $0.generation == blueprint.generation(node)
+    }
+  }
+
+  /// The metadata of the node's last VM, as far as it is known; the rest follows the cluster file.
+  private func formerMetadata(of node: NodeSpec) -> VMMetadata? {
+    if let metadata = disks(of: node).compactMap(\.metadata).first { return metadata }
+    guard let seed = disks(of: node).compactMap(\.seed).first else { return nil }
+    var metadata = blueprint.metadata(node)
+    metadata.parts[.address] = "\(seed.address)"
+    metadata.parts[.mac] = seed.mac
+    // `adopt` may have authorized a later user key, and has then recovered the host key too.
+    if metadata.parts[.hostKey] != HostKey.line(of: seed.hostKey) {
+      metadata.parts[.hostKey] = HostKey.line(of: seed.hostKey)
+      metadata.parts[.userKey] = Blueprint.userKeyPart(seed.userPublicLine)
+    }
+    return metadata
+  }
+
+  /// The metadata of a returning node's VM, which names only keys that its disk is known to have.
+  func restoredMetadata(of node: NodeSpec, from current: VMMetadata? = nil) -> VMMetadata {
+    var metadata = blueprint.metadata(node)
+    // The disk is past its first boot, and its master may belong to the ensemble.
+    metadata.hasAnswered = true
+    metadata.awaitsProof = current?.awaitsProof ?? false
+    let former = current ?? formerMetadata(of: node)
+    metadata.parts[.hostKey] = former?.parts[.hostKey]
+    metadata.parts[.userKey] = former?.parts[.userKey] ?? metadata.parts[.userKey]
+    metadata.agentID = former?.agentID
+    metadata.parts[.image] = former?.parts[.image] ?? metadata.parts[.image]
+    if let former, former.isReimaging {
+      metadata.pending.formUnion(former.pending.intersection([.reimage, .recovery, .disks]))
+      metadata.keptSerials = former.keptSerials
+    }
+    // `wipe --undo` ends before the health check, which would otherwise record the installation.
+    if let former, former.isCondemned, !former.pending.contains(.installation) {
+      metadata.pending.remove(.installation)
+    }
+    if let former { metadata.keepLiveParts(of: former) }
+    if current == nil, disks(of: node).allSatisfy({ $0.metadata == nil }) {
+      // Unknown until their steps have run.
+      metadata.parts[.login] = "\(spec.ssh.user):\(spec.ssh.port)"
+      metadata.parts[.resolvers] = nil
+      metadata.keyLabels = []
+    }
+    if former == nil { metadata.pending.insert(.verification) }
+    return metadata
+  }
+
+  /// What only a reimage would change.
+  private func lastingChanges(of node: NodeSpec) -> [MachineChange] {
+    guard var former = formerMetadata(of: node) else { return [] }
+    // A data disk that has been deleted since need not return.
+    let pools = inventory.hypervisors[inventory.placement[node.name]]?.dataPools ?? [:]
+    former.parts[.dataDisks] = DataDisk.text(
+      former.dataDisks.filter { disk in
+        node.size.dataDisks.contains(disk)
+          || disks(of: node).contains { $0.id.name == blueprint.volumes(node).name(of: disk) }
+          || disk.pool.map { $0 != blueprint.identity.poolName && pools[$0] == nil } ?? false
+      })
+    return MachineChange.changes(from: former, to: blueprint.metadata(node)).filter {
+      $0.need > .keys
+    }
+  }
+
+  /// The node works with its old values, and the other nodes may have the new ones.
+  private func isTolerated(_ change: MachineChange) -> Bool {
+    change.part == .disk || change.part == .image
+      || change.part == .login
+        && inventory.owned.contains { $0.metadata.parts[change.part] == change.wanted }
+  }
+
+  func returnWarnings(_ nodeStates: [NodeState]) -> [String] {
+    nodeStates.filter(\.reusesSystemDisk).flatMap { nodeState in
+      lastingChanges(of: nodeState.node).filter(isTolerated).map {
+        "\(nodeState.node.name) returns as it was, without this change: \($0.description)"
+      }
+    }
+  }
+
+  /// Why a new VM must not be attached to the disks that the node has left.
+  func keptDiskRefusal(_ nodeState: NodeState) -> ForgeError? {
+    let node = nodeState.node
+    let overlaid = disks(of: node).compactMap { disk in
+      inventory.diskUsage[disk.id.hypervisor].flatMap {
+        $0.refusal(writing: $0.path(of: disk.id), by: "", of: node.name)
+      }
+    }
+    // Its VM says which copy is the node's.
+    if case .remake = nodeState.transition { return overlaid.first }
+    if let refusal = copyRefusal(node) ?? supersededRefusal(disks(of: node)) ?? overlaid.first {
+      return refusal
+    }
+    let isReinstalled =
+      nodeState.vm == nil && nodeState.keepsDataDisks && !nodeState.reusesSystemDisk
+    if nodeState.storage.system.presence != .present, !nodeState.storage.hasCheckpoint,
+      let refusal = hiddenDiskRefusal(nodeState)
+    {
+      return refusal
+    }
+    guard nodeState.reusesSystemDisk || isReinstalled else { return nil }
+    let lasting =
+      isReinstalled
+      ? formerMetadata(of: node)?.changes(preventingReimageTo: blueprint.metadata(node)) ?? []
+      : lastingChanges(of: node).filter { !isTolerated($0) }
+    var changes = lasting.filter { $0.need != .keys }.map(\.description)
+    if disks(of: node).allSatisfy({ $0.metadata == nil }) {
+      let wanted = node.size.dataDisks.map(blueprint.volumes(node).name)
+      changes += disks(of: node).filter {
+        $0.id.name.contains(".data-") && !wanted.contains($0.id.name)
+      }
+      .map { "data_disks lacks the \($0.detail)" }
+    }
+    guard !changes.isEmpty else { return nil }
+    return ForgeError(
+      .refused, "its kept disks do not match the cluster file", on: node.name.description,
+      observed: changes.joined(separator: "\n"),
+      next: [.revert("give the node its former values"), .wipe(node.name.description)])
+  }
+
+  /// An unmounted pool on a reinstalled host, or an inactive one on another, may hide the disks.
+  private func hiddenDiskRefusal(_ nodeState: NodeState) -> ForgeError? {
+    let name = nodeState.node.name
+    let host = inventory.placement[name]
+    if let disk = disks(of: nodeState.node).first, request.wiping.isEmpty,
+      !request.replacesMissingDisks,
+      inventory.owned.allSatisfy({
+        $0.record.hypervisor != host || $0.metadata.pending.contains(.installation)
+          || $0.metadata.role == .bootstrap
+      }),
+      !inventory.keptDisks.contains(where: {
+        $0.id.pool == blueprint.identity.poolName && $0.id.hypervisor == host
+      }),
+      inventory.pool(on: host)?.isActive != false
+    {
+      return ForgeError(
+        .refused, "has a data disk, but no node on its host has a system disk",
+        on: name.description,
+        observed: "\(disk.id.name) in pool \(disk.id.pool)",
+        next: [
+          .external(.mountPool, "mount the file system of pool \(blueprint.identity.poolName)"),
+          .replaceMissingDisks,
+          .external(.removeCopy, "for a new cluster, move the data disks out of their pool"),
+        ])
+    }
+    guard nodeState.vm == nil, inventory.hasInstalledMember, !request.wiping.contains(name) else {
+      return nil
+    }
+    return spec.hypervisors.map(\.name).first {
+      $0 != inventory.placement[name] && inventory.pool(on: $0)?.isActive == false
+        && inventory.volumes[$0] == nil
+    }.map { host in
+      var refusal = ForgeError.inactivePool(blueprint.identity.poolName)
+      refusal.observed = "\(name) has no VM, and may have its disks on \(host)"
+      return refusal
+    }
+  }
+
+  /// A migration with storage leaves the old files behind; a shared pool lists one file twice.
+  private func copyRefusal(_ node: NodeSpec) -> ForgeError? {
+    let copies = Dictionary(grouping: disks(of: node), by: \.id.name).sorted { $0.key < $1.key }
+      .map(\.value).first { copies in
+        copies.dropFirst().contains { $0.volume != copies[0].volume || $0.volume.modified == nil }
+      }
+    guard let copies else { return nil }
+    let latest = copies.compactMap(\.volume.modified).max()
+    let lines = copies.map { copy in
+      "\(copy.id.name) in pool \(copy.id.pool)"
+        + (copy.id.hypervisor.isEmpty ? "" : " on \(copy.id.hypervisor)")
+        + (latest != nil && copy.volume.modified == latest ? " (written last)" : "")
+    }
+    return ForgeError(
+      .refused, "has more than one copy of a kept disk", on: node.name.description,
+      observed: lines.joined(separator: "\n"),
+      next: [.external(.removeCopy, "move the outdated copies of its disks out of their pools")],
+      advice: "`dcosforge disks` lists them with their dates"
+    )
+  }
+
+  /// A node that was installed gets a new system disk, although nobody is wiping it.
+  func emptyReturn(of node: NodeSpec, _ agentList: AgentsReport?) -> Loss? {
+    guard !request.wiping.contains(node.name),
+      spec.hypervisors.allSatisfy({ HostChecks(inventory: inventory).poolConflict(on: $0) == nil }),
+      let names = inventory.volumes[inventory.placement[node.name]]
+        ?? (inventory.hasInstalledMember ? [] : nil),
+      blueprint.keptVolumes(of: node, among: names) == nil
+    else { return nil }
+    // Kept disks explain an unfinished wipe, and a retired agent that Mesos still lists there.
+    let isExplained =
+      inventory.keptDisksByNode[node.name, default: []].contains {
+        $0.metadata?.isCondemned == true
+      }
+      || inventory.keptDisks.contains {
+        $0.node != node.name && $0.metadata?.address == node.address
+      }
+    let seemsInstalled =
+      agentList?.agents(at: node.address).isEmpty == false
+      || inventory.hasInstalledMember && !(node.role.isAgent && disks(of: node).isEmpty)
+    guard names.contains(blueprint.volumes(node).metadataVolume) || seemsInstalled && !isExplained
+    else {
+      return nil
+    }
+    return Loss(
+      .detach, .data, of: node.name,
+      "the node from its data: no hypervisor has its disk, so it starts empty")
+  }
+
+  /// Why a node without a VM must not return to these kept disks.
+  private func supersededRefusal(_ disks: [KeptDisk]) -> ForgeError? {
+    guard let disk = disks.first(where: \.isMarkedSuperseded),
+      let host = spec.hypervisors.first(where: { $0.name == disk.id.hypervisor })
+    else { return nil }
+    let identity = blueprint.identity
+    let metadataVolume = identity.volumes(of: disk.node, generation: disk.generation).metadataVolume
+    return ForgeError(
+      .refused, "has only the disks that a migration left", on: disk.node.description,
+      observed: "\(disk.id.name) is outdated, or incomplete if the migration was aborted",
+      next: [
+        .edit("add the hypervisor of its VM to the cluster file"),
+        .external(
+          .removeCopy, "if that one is lost, accept the old data",
+          command: host.virsh(["vol-delete", "--pool", identity.poolName, metadataVolume])),
+        .wipe(disk.node.description),
+      ])
+  }
+}
+
+extension KeptDisk {
+  var isMarkedSuperseded: Bool { metadata?.pending.contains(.superseded) == true }
+}

@@ -1,0 +1,185 @@
+import ForgeModel
+
+/// A missing disk may only be away, so most are replaced only once the operator calls them lost.
+struct MissingDiskReview {
+  let inventory: ClusterInventory
+  let node: NodeName
+  let storage: NodeStorage
+
+  init(_ nodeState: NodeState, _ inventory: ClusterInventory) {
+    self.inventory = inventory
+    node = nodeState.node.name
+    storage = nodeState.storage
+  }
+
+  init(_ vm: VM, _ inventory: ClusterInventory) {
+    self.inventory = inventory
+    node = vm.metadata.node
+    storage = inventory.storage(of: vm)
+  }
+
+  /// Why the plan may not go on without the missing disks.
+  var refusal: ForgeError? { needsOption && !inventory.request.replacesMissingDisks ? error : nil }
+
+  private var needsOption: Bool {
+    switch storage.outcome {
+    case .intact, .lastCopy, .empty: false
+    case .newDataDisks: true
+    case .replacement: storage.system.presence != .missing
+    case .newSystemDisk: storage.missing.count > 1 || affectsMostMasters
+    }
+  }
+
+  private var affectsMostMasters: Bool {
+    guard storage.domain == .off, storage.metadata?.role == .master else { return false }
+    let masters = inventory.spec.nodes(.master).map(inventory.storage)
+    return masters.count { $0.missing.isEmpty } <= masters.count / 2
+  }
+
+  /// What is missing, and the ways on; nil if nothing is.
+  var error: ForgeError? {
+    let kept = storage.kept.map(\.mount).joined(separator: ", ")
+    let cure: String
+    switch storage.outcome {
+    case .intact, .empty: return nil
+    case .lastCopy: return lastCopyError
+    case .newSystemDisk: cure = "reinstall the node over its surviving data disks"
+    case .newDataDisks: cure = "replace it with a blank one, and keep the other disks"
+    case .replacement: cure = "replace the VM, which keeps its old disks"
+    }
+    let mayBeNew = storage.domain == .undefined && storage.system.presence == .present
+    var remedy = needsOption ? Remedy.replaceMissingDisks : .repair
+    remedy.purpose = "if it is lost for good, \(cure)"
+    return ForgeError(
+      .refused, "\(storage.missing[0].purpose) is missing", on: node.description,
+      observed: absences + (kept.isEmpty ? "" : "\nsurviving data disks: \(kept)"),
+      next: [.restoreVolume]
+        + (mayBeNew ? [.revert("if the disk is new, add it after the node has returned")] : []) + [
+          remedy
+        ])
+  }
+
+  private var absences: String {
+    storage.missing.map { "no volume \($0.id.name) in pool \($0.id.pool)" }.joined(separator: "\n")
+  }
+
+  private var host: HypervisorSpec {
+    inventory.spec.hypervisors.first { $0.name == storage.system.id.hypervisor } ?? HypervisorSpec()
+  }
+
+  /// Releases up to 0.3.0 gave a new system disk the name of the missing one, which may be back.
+  var tornBootRefusal: ForgeError? {
+    guard let vm = inventory.vm(of: node), !vm.metadata.hasAnswered,
+      vm.metadata.pending.contains(.newDisks),
+      vm.record.diskName?.contains(".system-") != true,
+      !inventory.request.replacesMissingDisks
+    else { return nil }
+    var repeated = Remedy.replaceMissingDisks
+    repeated.purpose = "if that is still the blank one, discard it and go on"
+    return ForgeError(
+      .refused, "the replacement of its system disk was interrupted", on: node.description,
+      observed: "\(storage.system.id.name) may be the blank disk, or the original",
+      next: [
+        .external(
+          .undefineDomain, "if you have put the original back",
+          command: host.virsh(["undefine", vm.record.name])), repeated,
+      ])
+  }
+
+  var lastCopyError: ForgeError? {
+    guard storage.outcome == .lastCopy, let vm = inventory.vm(of: node),
+      let lost = storage.missingFiles.first
+    else { return nil }
+    let disk = inventory.attachedDisks(of: vm).first {
+      $0.id == storage.dependingOnMissingFiles.first
+    }?.disk
+    // A copy needs no backing file, and `blockpull` makes the disk itself do without.
+    let command = disk.map { disk in
+      storage.missing.isEmpty
+        ? host.virsh(["blockpull", vm.record.name, disk.target, "--wait"]) : blockCopy(disk, of: vm)
+    }
+    return ForgeError(
+      .refused, "only the running VM still has its \(lost); a power-off destroys it",
+      on: node.description,
+      observed: storage.missing.isEmpty
+        ? storage.missingBacking.map { "no file \($0.path)" }.joined(separator: "\n") : absences,
+      next: [
+        .external(.restoreVolume, "if the file was renamed, rename it back"),
+        .external(.restoreVolume, "copy the disk out of the VM", command: command ?? ""),
+        .run("stop \(node) --force", to: "give it up", erasing: "that disk"),
+      ], disposition: .final)
+  }
+
+  private func blockCopy(_ disk: DomainRecord.Disk, of vm: VM) -> String {
+    host.virsh([
+      "blockcopy", vm.record.name, disk.target, disk.path, "--wait", "--pivot", "--transient-job",
+    ])
+  }
+
+  /// libvirt lists no volume of a pool that is undefined, or inactive since its directory is gone.
+  func unlistedPoolError(ignoring erased: Set<VolumeID>) -> ForgeError? {
+    guard let vm = inventory.vm(of: node), vm.record.state.isOn, vm.metadata.hasAnswered,
+      let pools = inventory.hypervisors[vm.record.hypervisor]?.pools
+    else { return nil }
+    let unlisted = inventory.attachedDisks(of: vm).first { id, disk in
+      // A disk may have been moved into another pool.
+      !erased.contains(id) && inventory.presence(of: id) == .unlisted
+        && !pools.contains { $0.isActive && $0.holds(disk.path) }
+    }
+    guard let (id, disk) = unlisted else { return nil }
+    let isDefined = pools.contains { $0.name == id.pool }
+    let directory = String(disk.path.dropLast(disk.path.fileName.count + 1))
+    let define = Remedy.external(
+      .startPool, "if its directory exists, define it again",
+      command: host.virsh(
+        ["pool-define-as", id.pool, "dir", "--target", directory], ["pool-start", id.pool]))
+    let copy = Remedy.external(
+      .restoreVolume, "if it was deleted, create the directory and copy each disk out of its VM",
+      command: blockCopy(disk, of: vm))
+    // The cluster's own pool is listed whenever its directory exists, even without a definition.
+    let ways =
+      isDefined
+      ? host.remedies(startingPool: id.pool)
+      : id.pool == inventory.blueprint.identity.poolName ? [copy] : [define, copy]
+    let restore = Remedy.external(.restoreVolume, "if its directory was moved, move it back first")
+    let force = Remedy.run(
+      "stop \(node) --force", to: "skip this check", erasing: "any deleted disk")
+    return ForgeError(
+      .refused,
+      "is \(isDefined ? "inactive" : "not defined"), so the disks of \(node) cannot be verified",
+      on: "pool \(id.pool)", observed: "if they were deleted, a power-off destroys their last copy",
+      next: [restore] + ways + [force], disposition: .final)
+  }
+
+  /// Of a plan that replaces the missing disks.
+  var loss: Loss {
+    let lost = storage.missing.map(\.purpose)
+    let kept = storage.kept.map(\.mount)
+    return Loss(
+      .detach, .data, of: node,
+      "the node from its missing \(lost.joined(separator: ", "))"
+        + (kept.isEmpty ? "" : "; it keeps the data on \(kept.joined(separator: ", "))"))
+  }
+
+  var warnings: [String] {
+    guard storage.role != .master else {
+      let lost = ["cockroach", "etcd", "mesos/master"].map { "/var/lib/dcos/" + $0 }.filter(
+        storage.lacks)
+      let warning =
+        "\(node) has lost \(lost.joined(separator: ", ")): if most masters have, rebuild them "
+        + "with `dcosforge wipe --force --rejoin` of all but one, then restore those stores"
+      return lost.isEmpty || storage.lacksStores ? [] : [warning]
+    }
+    guard storage.lacksCheckpoint else { return [] }
+    let id = storage.metadata?.agentID ?? "OLD-AGENT-ID"
+    let loss =
+      "\(node) has lost its reservations, unless mesos_agent_work_dir is on a surviving disk; "
+      + "their apps wait until you run `dcos node decommission \(id)`"
+    return [loss]
+      + storage.unreservedDisks.map {
+        "without a reservation, \($0.mount) is not offered while it has files: save them with "
+          + "`dcosforge cp -r \(node):\($0.mount) DIRECTORY`, delete them, "
+          + "and run `dcosforge restart \(node)`"
+      }
+  }
+}

@@ -1,0 +1,90 @@
+import ForgeModel
+import ForgeNodeProtocol
+import ForgeSupport
+
+/// Why an agent cannot be reimaged with its data disks.
+struct ReimageRefusals {
+  let inventory: ClusterInventory
+  private var blueprint: Blueprint { inventory.blueprint }
+  private var request: Request { inventory.request }
+  private var absence: AbsenceRefusals { AbsenceRefusals(inventory: inventory) }
+
+  func reimageRefusal(_ nodeState: NodeState) -> ForgeError? {
+    let node = nodeState.node
+    let name = "\(nodeState.node.name)"
+    if nodeState.replacesDisks { return nodeState.vm.flatMap(divergenceRefusal) }
+    guard request.reimaging.contains(node.name) || nodeState.reimagedVM != nil else { return nil }
+    func refused(_ observed: String, _ next: [Remedy]) -> ForgeError {
+      ForgeError(
+        .refused, "cannot be reimaged with its data disks", on: name, observed: observed, next: next
+      )
+    }
+    if case .replace = nodeState.transition {
+      return refused(
+        "an earlier wipe is unfinished", [.undoWipe(name), .run("up", to: "finish it")])
+    }
+    guard let vm = nodeState.vm,
+      vm.metadata.isReimaging || vm.metadata.hasAnswered && !vm.metadata.pending.contains(.disks)
+    else { return refused("its VM or its disks are not set up", [.run("up")]) }
+    if let refusal = absence.unrecordedWipeRefusal(nodeState) { return refusal }
+    let changes = vm.metadata.changes(preventingReimageTo: blueprint.metadata(node))
+    if !changes.isEmpty, !inventory.transition(node).makes {
+      let lacksKeys = changes.contains { $0.need == .keys }
+      return refused(
+        changes.map(\.description).joined(separator: "\n"),
+        [lacksKeys ? .run("adopt --identity FILE") : .revert(), .wipe(name)])
+    }
+    if let refusal = divergenceRefusal(vm) { return refusal }
+    if nodeState.storage.missing.contains(where: { $0.data != nil }) {
+      var refusal = MissingDiskReview(nodeState, inventory).error
+      // `repair` would only resume this reimage.
+      if vm.metadata.pending.contains(.reimage) { refusal?.next = [.restoreVolume, .wipe(name)] }
+      return refusal
+    }
+    if !vm.metadata.isCheckpointFinal, let change = unusableLogin(nodeState) {
+      let user = "give every node that login, with the cluster's key and passwordless sudo"
+      return refused(
+        "cannot log in to save its checkpoint\n\(change.description)",
+        [.revert(), .external(.fixNode, user)])
+    }
+    guard request.reimaging.contains(node.name), !request.force,
+      !vm.metadata.pending.contains(.reimage),
+      !vm.metadata.isCheckpointFinal
+    else { return nil }
+    let force = Remedy.reimageWithoutCheckpoint(node.name)
+    return switch nodeState.systemVolumes {
+    case .success?: nil
+    case .failure(let error)?:
+      refused(
+        "cannot read its checkpoint: \(error.summary)\n\(error.observed)",
+        [vm.metadata.isReimaging ? .run("up") : .run("diagnose", to: "find the cause"), force])
+    case nil: refused("its VM is not running", [.run("start \(name)"), force])
+    }
+  }
+
+  /// The new definition names the volumes themselves.
+  private func divergenceRefusal(_ vm: VM) -> ForgeError? {
+    inventory.divergedDisks(of: vm).first.map {
+      UsageRefusals(inventory: inventory).refusal("cannot reimage a disk", $0, of: vm)
+    }
+  }
+
+  /// A new SSH user or port that the old system disk is not known to accept.
+  private func unusableLogin(_ nodeState: NodeState) -> MachineChange? {
+    guard case .failure? = nodeState.systemVolumes else { return nil }
+    return nodeState.reimageChanges(to: blueprint).first {
+      $0.part == .login && $0.need == .reimage
+    }
+  }
+
+  /// These moves, with the reimage that keeps the data disks if that applies the changes.
+  func offeringReimage(in remedies: [Remedy], _ nodeState: NodeState) -> [Remedy] {
+    let wanted = blueprint.metadata(nodeState.node)
+    // Saving the checkpoint takes a login.
+    guard let metadata = nodeState.vm?.metadata,
+      nodeState.facts != nil || nodeState.vm?.record.state != .running,
+      metadata.changes(preventingReimageTo: wanted).isEmpty
+    else { return remedies }
+    return remedies.keepingDataDisks(of: nodeState.node)
+  }
+}

@@ -1,0 +1,77 @@
+import ForgeDCOS
+import ForgeModel
+import ForgeNodeProtocol
+import ForgeSupport
+
+/// Changed attributes, one agent at a time.
+struct AttributePlanner {
+  let spec: ClusterSpec
+  let request: Request
+  let nodeStates: [NodeState]
+  let step: StepFactory
+
+  /// An agent whose change is unfinished goes first, so that a second run stops there too.
+  var steps: [PlannedStep] {
+    guard request.command.may(.attributes) else { return [] }
+    let agents = nodeStates.filter(\.node.role.isAgent)
+    let ordered =
+      agents.filter { $0.facts?.attributes?.pending != nil }
+      + agents.filter { $0.facts?.attributes?.pending == nil }
+    var previous = step.upgradingAgents.map { StepID(.upgradeAgent, $0.name) }
+    return ordered.compactMap { nodeState in
+      guard let (changes, restart) = attributeChange(nodeState) else { return nil }
+      let name = nodeState.node.name
+      let effect =
+        switch restart {
+        case .replace: "ends its tasks, new agent ID"
+        case .extend: "restarts the Mesos agent, tasks keep running"
+        default: "no restart needed"
+        }
+      let subject = changes.isEmpty ? "set on the node, not confirmed yet" : changes.brief
+      var step = step(.attributes, name, reason: "\(subject); \(effect)", requires: previous)
+      if restart != nil { step.losses = [Loss(.interrupt, .services, of: name, "the Mesos agent")] }
+      if restart == .replace {
+        step.losses += [.tasks(on: name, nodeState.agent), .agentID(of: name)]
+      }
+      previous = [step.id]
+      return step
+    }
+  }
+
+  private func attributeUpdate(_ nodeState: NodeState) -> AttributeUpdate? {
+    nodeState.facts?.attributes.map {
+      AttributeUpdate($0, of: nodeState.node, vm: nodeState.vm?.record, in: spec)
+    }
+  }
+
+  private func attributeChange(_ nodeState: NodeState) -> ([String], AttributeRequest.Part?)? {
+    let node = nodeState.node
+    if let update = attributeUpdate(nodeState), update.isDue {
+      return (update.changes(nodeState.agent), update.restart(nodeState.agent))
+    }
+    // The metadata speaks for an agent that is off, and the worst is assumed.
+    guard let metadata = nodeState.retainedMetadata else { return nil }
+    let changes = AttributeUpdate.changes(
+      from: AgentAttributes(metadata.parts[.attributes] ?? ""), to: AgentAttributes(node.attributes)
+    )
+    if changes.isEmpty { return nil }
+    return (
+      changes,
+      nodeState.facts?.attributes == nil && nodeState.facts?.dcos != .absent ? .replace : nil
+    )
+  }
+
+  var warnings: [String] {
+    guard request.command.may(.attributes) else { return [] }
+    let drifted = nodeStates.compactMap { nodeState -> String? in
+      guard let drift = attributeUpdate(nodeState)?.drift, !drift.isEmpty else { return nil }
+      return "\(nodeState.node.name) (\(drift.brief))"
+    }
+    guard !drifted.isEmpty else { return [] }
+    return [
+      "attributes that may have been set by hand are left alone on \(drifted.brief); to apply the "
+        + "cluster file, run `dcosforge exec NODE -- truncate -s 0 "
+        + "/var/lib/dcosforge/attributes-applied`, then `dcosforge up`"
+    ]
+  }
+}

@@ -1,0 +1,103 @@
+package import ForgeModel
+package import ForgeNodeProtocol
+
+/// What `ssh.authorized_keys` changes on a node.
+///
+/// A three-way merge of the list, the node's file, and the lines that dcosforge has put there.
+package struct KeyChange: Sendable {
+  package private(set) var edit: KeyEdit
+  /// Such as `revoke SHA256:… alice`.
+  package private(set) var actions: [String] = []
+  /// Listed keys that were removed by hand: up to 0.1.0, the only way to revoke one.
+  private var withdrawn: [AuthorizedKey] = []
+  private var foreign: [AuthorizedKey] = []
+
+  /// A lost seed is rebuilt from a later cluster file, whose keys cloud-init does not install.
+  init(listed: [AuthorizedKey], own: String, found: KeysReport, isSeedInstalled: Bool) {
+    edit = KeyEdit(own: own)
+    func byKey(_ lines: some Sequence<String>) -> [String: [AuthorizedKey]] {
+      Dictionary(grouping: lines.compactMap(AuthorizedKey.init), by: \.blob)
+    }
+    let file = byKey(found.file)
+    let seed = byKey(found.seed.dropFirst())
+    let applied = found.added.map { byKey($0) } ?? (isSeedInstalled ? seed : [:])
+    let wanted = Dictionary(grouping: listed, by: \.blob)
+    for blob in Set([file, seed, applied, wanted].flatMap(\.keys)).sorted() where blob != own {
+      let present = file[blob] ?? []
+      let keys = wanted[blob] ?? []
+      // The seed's keys stay ours, because `cloud-init clean` brings them back.
+      guard present.isEmpty || applied[blob] != nil || seed[blob] != nil else {
+        foreign.append(present[0])
+        continue
+      }
+      edit.after += keys.map(\.line)
+      if let key = keys.first, keys == applied[blob] || present.elementsEqual(keys, by: Self.isCopy)
+      {
+        edit.during += keys.map(\.line)
+        if present.isEmpty { withdrawn.append(key) }
+        continue
+      }
+      edit.remove.append(blob)
+      edit.append += keys.map(\.line)
+      guard let key = keys.first ?? present.first else { continue }
+      // It claims the key, and equals no listed line.
+      edit.during.append("pending " + key.line)
+      actions.append((keys.isEmpty ? "revoke " : present.isEmpty ? "add " : "update ") + key.label)
+    }
+  }
+
+  private static func isCopy(_ present: AuthorizedKey, of listed: AuthorizedKey) -> Bool {
+    present == listed || present.line == listed.seedLine
+  }
+
+  package var summary: String? { actions.isEmpty ? nil : actions.joined(separator: "; ") }
+
+  package func warnings(namingForeignKeys: Bool) -> [String] {
+    withdrawn.map { key -> String in
+      let cause = key.seedLine == nil ? "is not installed" : "was removed by hand"
+      return "key \(key.label) \(cause); to restore it, run `dcosforge up` without it, then with it"
+    }
+      + (namingForeignKeys ? foreign : []).map {
+        "key \($0.label) stays authorized: dcosforge has no record of adding it"
+      }
+  }
+}
+
+extension Blueprint {
+  package func keyChange(_ found: KeysReport, metadata: VMMetadata) -> KeyChange {
+    let installed = [found.seed, found.seed.map(AuthorizedKey.listedLine)].first { seed in
+      seed.count > 1
+        && metadata.parts[.login] == Self.loginPart(wanted.spec.ssh, keys: Array(seed.dropFirst()))
+    }
+    var report = found
+    report.seed = installed ?? found.seed
+    return KeyChange(
+      listed: listedKeys, own: AuthorizedKey(wanted.keys.userPublicLine)?.blob ?? "",
+      found: report,
+      isSeedInstalled: installed != nil)
+  }
+
+  /// What a new disk needs beyond its seed.
+  var unseededKeySummary: String? {
+    unseededKeys.isEmpty ? nil : unseededKeys.map { "add \($0.label)" }.joined(separator: "; ")
+  }
+
+  /// The change as far as a VM's metadata tells it.
+  func keySummary(from metadata: VMMetadata) -> String {
+    guard
+      !metadata.keyLabels.isEmpty
+        || metadata.parts[.login] == Self.loginPart(wanted.spec.ssh, keys: [])
+    else {
+      return (keyLabels.map { "authorize \($0)" } + ["revoke keys that are no longer listed"])
+        .joined(separator: "; ")
+    }
+    func labels(_ labels: [String], notIn others: [String]) -> [String] {
+      let fingerprints = Set(others.map { $0.prefix { $0 != " " } })
+      return labels.filter { !fingerprints.contains($0.prefix { $0 != " " }) }
+    }
+    let actions =
+      labels(metadata.keyLabels, notIn: keyLabels).map { "revoke \($0)" }
+      + labels(keyLabels, notIn: metadata.keyLabels).map { "add \($0)" }
+    return actions.isEmpty ? "update options and comments" : actions.joined(separator: "; ")
+  }
+}

@@ -1,0 +1,160 @@
+package import ForgeModel
+package import ForgeNodeProtocol
+
+/// Authorized keys and resolvers, which change inside a running VM.
+///
+/// Existing machines keep their owner's.
+struct SettingsPlanner {
+  let blueprint: Blueprint
+  let owned: [VM]
+  let seedKeys: [String: [String]]
+  let step: StepFactory
+
+  func steps(_ nodeState: NodeState) -> [PlannedStep] {
+    // The restart of a node that does not answer applies them itself.
+    guard !nodeState.needsRollingRestart || nodeState.facts != nil else { return [] }
+    let isSeeded =
+      nodeState.transition.makes && !nodeState.reusesSystemDisk
+      && blueprint.request.command.may(.machine)
+    let keys = isSeeded ? blueprint.unseededKeySummary : keysReason(nodeState)
+    let reasons = [
+      (StepKind.authorizedKeys, keys), (.resolvers, resolversReason(nodeState)),
+    ]
+    return reasons.compactMap { kind, reason in
+      guard let reason, blueprint.request.command.may(kind) else { return nil }
+      return step(kind, nodeState.node.name, reason: reason)
+    }
+  }
+
+  /// Brings the keys of these running VMs up to date, where their metadata has others.
+  func keySteps(_ nodeStates: [NodeState]) -> [PlannedStep] {
+    nodeStates.flatMap { nodeState -> [PlannedStep] in
+      let steps = steps(nodeState)
+      var reachable = step(.reachable, nodeState.node.name, reason: "its keys are out of date")
+      reachable.prepares = false
+      return steps.isEmpty ? [] : [reachable] + steps
+    }
+  }
+
+  func keysReason(_ nodeState: NodeState) -> String? {
+    guard var metadata = nodeState.retainedMetadata else { return nil }
+    if blueprint.wanted.revocations.spares(metadata) { return nil }
+    let isDue = blueprint.isDue(.login, in: metadata)
+    guard let found = nodeState.facts?.keys else {
+      if let keys = seedKeys[metadata.parts[.login] ?? ""] {
+        metadata.keyLabels = keys.compactMap(AuthorizedKey.init).map(\.label)
+      }
+      return isDue ? blueprint.keySummary(from: metadata) : nil
+    }
+    return blueprint.keyChange(found, metadata: metadata).summary
+      ?? (isDue ? "record the list; no key changes on the node" : nil)
+  }
+
+  private func resolversReason(_ nodeState: NodeState) -> String? {
+    guard let metadata = nodeState.retainedMetadata else { return nil }
+    let found = nodeState.facts?.resolvers
+    let other = blueprint.otherResolvers(found)
+    guard blueprint.isDue(.resolvers, in: metadata) || other != nil && found?.isManaged == true
+    else {
+      return nil
+    }
+    let old = other ?? metadata.parts[.resolvers] ?? "unknown"
+    return (old.isEmpty ? "\(blueprint.spec.network.gateway)" : old) + " → "
+      + blueprint.resolverList
+  }
+
+  func warnings(_ nodeStates: [NodeState], unasked: Set<NodeName>) -> [String] {
+    var nodes: [String: [String]] = [:]
+    let changesKeys = nodeStates.contains { keysReason($0) != nil }
+    for nodeState in nodeStates {
+      var texts: [String] = []
+      if nodeState.node.existing != nil, changesKeys {
+        texts = ["ssh.authorized_keys does not apply to existing machines"]
+      } else if case .unreachable = nodeState.inside {
+        texts = [keysReason(nodeState), resolversReason(nodeState).map { "resolvers \($0)" }]
+          .compactMap { $0.map { "pending until reachable: \($0)" } }
+      } else if let found = nodeState.facts?.keys, let metadata = nodeState.retainedMetadata {
+        texts = blueprint.keyChange(found, metadata: metadata).warnings(
+          namingForeignKeys: changesKeys)
+      }
+      if let other = blueprint.otherResolvers(nodeState.facts?.resolvers),
+        resolversReason(nodeState) == nil
+      {
+        texts.append("resolvers \(other) stay until network.resolvers changes")
+      }
+      for text in texts { nodes[text, default: []].append("\(nodeState.node.name)") }
+    }
+    for (_, metadata) in owned
+    where unasked.contains(metadata.node) && blueprint.isDue(.login, in: metadata) {
+      let text =
+        "pending until `dcosforge up` on all nodes: \(blueprint.keySummary(from: metadata))"
+      nodes[text, default: []].append("\(metadata.node)")
+    }
+    return blueprint.wanted.revocations.warnings
+      + nodes.map { text, names in "\(names.brief): \(text)" }.sorted()
+  }
+
+  /// For commands that apply `ssh.authorized_keys` in passing, and print no steps before they ask.
+  func keyWarnings(on nodes: Set<NodeName>) -> [String] {
+    let due = owned.map(\.metadata).filter {
+      nodes.contains($0.node) && blueprint.isDue(.login, in: $0)
+    }
+    return blueprint.wanted.revocations.warnings
+      + Dictionary(grouping: due, by: blueprint.keySummary).map { summary, vmMetadata in
+        "\(vmMetadata.map(\.node.description).brief): also applies ssh.authorized_keys: \(summary)"
+      }.sorted()
+  }
+}
+
+extension Plan {
+  /// A refusal must not keep a leaked key valid.
+  var blockedKeysWarnings: [String] {
+    refusals.isEmpty || !steps.contains { $0.id.kind == .authorizedKeys }
+      ? [] : ["to change only the keys meanwhile, run `dcosforge start` with the running nodes"]
+  }
+}
+
+extension Blueprint {
+  /// Whether a live change of a part that all VMs share has yet to be recorded.
+  package func isDue(_ part: MachinePart, in metadata: VMMetadata) -> Bool {
+    if part == .login, self.wanted.revocations.spares(metadata) { return false }
+    if part == .login, !metadata.revokedKeys.isDisjoint(with: self.wanted.revocations.lifted) {
+      return true
+    }
+    let made = metadata.parts[part] ?? "nothing"
+    let wanted = commonParts[part] ?? "nothing"
+    return made != wanted
+      && MachineChange(part, made: made, wanted: wanted, role: metadata.role).need == .live
+  }
+
+  /// Records that the part's step has succeeded.
+  package func record(_ part: MachinePart, in metadata: inout VMMetadata) {
+    guard isDue(part, in: metadata) else { return }
+    metadata.parts[part] = commonParts[part]
+    guard part == .login else { return }
+    metadata.keyLabels = keyLabels
+    wanted.revocations.record(in: &metadata)
+  }
+
+  package var resolverList: String {
+    wanted.spec.network.guestResolvers.map(\.description).joined(separator: ", ")
+  }
+
+  fileprivate func otherResolvers(_ found: ResolversReport?) -> String? {
+    guard let servers = found?.servers, !servers.isEmpty,
+      Set(servers) != Set(wanted.spec.network.guestResolvers)
+    else { return nil }
+    return servers.map(\.description).joined(separator: ", ")
+  }
+
+  /// What a node needs although its metadata gave no reason to plan it.
+  package func unplannedSetting(_ facts: FactsReport, metadata: VMMetadata) -> String? {
+    if !isDue(.resolvers, in: metadata), facts.resolvers?.isManaged == true,
+      otherResolvers(facts.resolvers) != nil
+    {
+      return "to apply: network.resolvers"
+    }
+    if isDue(.login, in: metadata) || wanted.revocations.spares(metadata) { return nil }
+    return facts.keys.flatMap { keyChange($0, metadata: metadata).summary }
+  }
+}

@@ -1,0 +1,66 @@
+/// Texts that are secrets of this very cluster.
+struct KnownSecrets: Sendable {
+  /// The secrets by their first eight bytes.
+  private let secrets: [UInt64: [[UInt8]]]
+  /// Whether a secret may begin with eight bytes of such a hash: cheaper than the dictionary.
+  private let begins: [Bool]
+  /// The shortest one that is looked for, in bytes.
+  private static let shortest = 20
+
+  init(_ texts: [String]) {
+    var secrets: [UInt64: Set<[UInt8]>] = [:]
+    for text in texts {
+      let bytes = Array(text.utf8)
+      guard bytes.count >= Self.shortest, bytes.allSatisfy(Self.word.contains) else { continue }
+      let start = bytes.prefix(8).reduce(UInt64(0)) { $0 << 8 | UInt64($1) }
+      secrets[start, default: []].insert(bytes)
+    }
+    // One may begin another: the longest is looked for first.
+    self.secrets = secrets.mapValues { $0.sorted { $0.count > $1.count } }
+    var begins = [Bool](repeating: false, count: 4096)
+    for start in secrets.keys { begins[Self.hash(start)] = true }
+    self.begins = begins
+  }
+
+  /// A number below 4096.
+  private static func hash(_ window: UInt64) -> Int {
+    Int(truncatingIfNeeded: (window &* 0x9E37_79B9_7F4A_7C15) &>> 52)
+  }
+
+  /// The characters of which they are made.
+  private static let word = ByteSet(ByteSet.letters + ByteSet.digits + "+/=")
+
+  /// Adds a part of a text to what is shown, without them.
+  func append(_ part: Range<Int>, of bytes: [UInt8], to shown: inout [UInt8]) {
+    guard !secrets.isEmpty else {
+      shown += bytes[part]
+      return
+    }
+    var copied = part.lowerBound
+    var start = part.lowerBound
+    while start < part.upperBound {
+      let stop = Self.word.end(in: bytes, start..<part.upperBound)
+      while stop - start >= Self.shortest, let hit = secret(in: bytes, start..<stop) {
+        shown += bytes[copied..<hit.lowerBound]
+        shown += Redaction.placeholder.utf8
+        copied = hit.upperBound
+        start = hit.upperBound
+      }
+      start = stop + 1
+    }
+    shown += bytes[copied..<part.upperBound]
+  }
+
+  private func secret(in bytes: [UInt8], _ word: Range<Int>) -> Range<Int>? {
+    var window: UInt64 = 0
+    for index in word {
+      window = window << 8 | UInt64(bytes[index])
+      guard index - word.lowerBound >= 7, begins[Self.hash(window)], let found = secrets[window]
+      else { continue }
+      for secret in found where bytes[(index - 7)..<word.upperBound].starts(with: secret) {
+        return (index - 7)..<(index - 7 + secret.count)
+      }
+    }
+    return nil
+  }
+}

@@ -1,0 +1,237 @@
+extension SecretScanner {
+  // MARK: where values begin
+
+  /// Where the value of a name begins; nil when it has none.
+  func value(of name: Range<Int>) -> Int? {
+    let isOption = bytes[name.lowerBound] == UInt8(ascii: "-")
+    var index = Self.closing.end(in: bytes, name.upperBound..<end)
+    // Blanks beyond ASCII, too.
+    while index < end, Self.blanks.contains(bytes[index]) || bytes[index] >= 128 { index += 1 }
+    guard index < end else { return isOption ? end : nil }
+    if index > name.upperBound {
+      // secret { … }, and SQL's PASSWORD 'x'.
+      let isSpoken = bytes[index].isQuote && has("password", at: name.upperBound - 8)
+      let isStructure = bytes[index] == UInt8(ascii: "{") && holdsNames(from: index + 1)
+      if isSpoken || isStructure { return index }
+    }
+    if has("%22", at: index) { index += 3 }
+    if let sign = endOfSign(at: index) { return pastBlanks(from: sign) }
+    guard index < end else { return nil }
+    if bytes[index] == UInt8(ascii: ","), isOption || isInPair(name) {
+      return pastBlanks(from: index + 1)
+    }
+    return isOption && index > name.upperBound && bytes[index] != UInt8(ascii: "-") ? index : nil
+  }
+
+  /// The end of `=`, `:`, `=>`, `:=`, `->` or `%3D`; nil for `::` inside a name.
+  private func endOfSign(at index: Int) -> Int? {
+    if has("-> ", at: index) { return index + 2 }
+    if has("%3d", at: index) || has("%3a", at: index) { return index + 3 }
+    let stop = bytes[index..<end].firstIndex { !Self.signs.contains($0) } ?? end
+    let isScope = has("::", at: index) && stop < end && !Self.blanks.contains(bytes[stop])
+    return stop > index && !isScope ? stop : nil
+  }
+
+  /// Whether the name is the first of a pair: `('password', 'x')`, `{password,<<"x">>}`.
+  private func isInPair(_ name: Range<Int>) -> Bool {
+    let before = bytes[start..<name.lowerBound].last { !Self.opening.contains($0) }
+    return before == UInt8(ascii: "(") || before == UInt8(ascii: "{")
+  }
+
+  // MARK: where values end
+
+  /// Where a value without quotes ends; `Bearer abc` counts as one word, and so does `x="a b"`.
+  func endOfBare(from first: Int, _ extent: ValueExtent) -> Int {
+    if extent == .line { return end }
+    var index = first
+    if let scheme = Self.schemes.first(where: { has($0, at: first) }) {
+      let stop = first + scheme.utf8.count
+      let next = pastBlanks(from: stop)
+      if next > stop, next < end { index = next }
+    }
+    while index < end {
+      if let inside = pastQuote(from: index) {
+        if index > first, Self.beforePart.contains(bytes[index - 1]) {
+          index = pastQuoted(index..<inside)
+        } else if inside < end, bytes[inside].isLetter || bytes[inside].isDigit {
+          index = inside
+        } else {
+          return index
+        }
+      } else if ends(extent, at: index) {
+        return index
+      } else {
+        index += 1
+      }
+    }
+    return end
+  }
+
+  private func ends(_ extent: ValueExtent, at index: Int) -> Bool {
+    // Line ends are written as \n.
+    if bytes[index] == UInt8(ascii: "\\") { return true }
+    guard extent != .text, Self.betweenValues.contains(bytes[index]) else { return false }
+    if extent == .word, Self.blanks.contains(bytes[index]) { return true }
+    // A password may hold such a sign, too.
+    let stop = endOfName(from: index + 1)
+    return stop == index + 1 || stop < end && Self.signs.contains(bytes[stop])
+  }
+
+  /// A value as Scala prints it, which quotes nothing; nil for another notation.
+  ///
+  /// `Map(DB_PASSWORD -> EnvVarString(a b), PORT -> EnvVarString(80))`, `Map(token -> a b)`.
+  func scalaValue(of name: Range<Int>, at value: Int) -> Range<Int>? {
+    let wrapper = Self.wrappers.first { has($0, at: value) }
+    guard wrapper != nil || has(" -> ", at: name.upperBound) && isItem(name) else { return nil }
+    let first = value + (wrapper?.utf8.count ?? 0)
+    // The brackets of the wrapper and of the map or pair around it.
+    let (own, closing) = wrapper == nil ? (0, 1) : (1, 2)
+    var index = first
+    while index < end {
+      let next = bytes[index..<end].firstIndex { $0 != UInt8(ascii: ")") } ?? end
+      let isEntry = has(", ", at: next) && has(" -> ", at: endOfName(from: next + 2))
+      if next == end || isEntry { return first..<(isEntry ? max(index, next - own) : index) }
+      if next - index >= closing, Self.behindMap.contains(bytes[next]) { return first..<index }
+      index = next + 1
+    }
+    return first..<end
+  }
+
+  /// Whether the name stands in a list, such as `{user: x, password: correct horse}`.
+  func isItem(_ name: Range<Int>) -> Bool {
+    let before = bytes[start..<name.lowerBound].last { !Self.blanks.contains($0) }
+    return before.map(Self.beforeItem.contains) == true
+  }
+
+  /// Where a list ends whose bracket stands before this place.
+  func endOfList(from first: Int) -> Int {
+    var index = first
+    var depth = 1
+    while index < end {
+      if let inside = pastQuote(from: index) {
+        index = pastQuoted(index..<inside)
+        continue
+      }
+      switch bytes[index] {
+      case UInt8(ascii: "["), UInt8(ascii: "("): depth += 1
+      case UInt8(ascii: "]"), UInt8(ascii: ")"): depth -= 1
+      default: break
+      }
+      if depth == 0 { return index }
+      index += 1
+    }
+    return end
+  }
+
+  private func pastQuoted(_ opening: Range<Int>) -> Int {
+    min(end, endOfQuoted(opening, from: opening.upperBound) + opening.count)
+  }
+
+  /// Where a text ends that began with this quote, or with one behind backslashes; at the end of
+  /// the line when nothing ends it.
+  func endOfQuoted(_ opening: Range<Int>, from first: Int) -> Int {
+    let quote = bytes[opening.upperBound - 1]
+    let depth = opening.count - 1
+    var index = first
+    while index < end {
+      let slashes = index
+      while index < end, bytes[index] == UInt8(ascii: "\\") { index += 1 }
+      guard index < end else { break }
+      guard bytes[index] == quote else {
+        index += 1
+        continue
+      }
+      // Each text around this one doubled the backslashes, and set one before the quote.
+      let own = index - slashes - depth
+      if own < 0 { return slashes }
+      if own.isMultiple(of: 2 * (depth + 1)) {
+        let more = lengthOfEscape(at: index, depth, own)
+        if more == 0 { return index - depth }
+        index += more
+      } else {
+        index += 1
+      }
+    }
+    return end
+  }
+
+  /// How many bytes a quote takes that does not end a text: `'it''s'`, `'it'\''s'`, `'it'"'"'s'`; 0
+  /// when it does.
+  private func lengthOfEscape(at index: Int, _ depth: Int, _ own: Int) -> Int {
+    guard index + 1 < end else { return 0 }
+    let quote = bytes[index]
+    let next = bytes[index + 1]
+    let rest = bytes[(index + 1)..<end]
+    if depth == 0 {
+      if next == quote { return 2 }
+      if rest.starts(with: [UInt8(ascii: "\\"), quote, quote]) { return 4 }
+      if rest.starts(with: "\"'\"'".utf8) { return 5 }
+    }
+    // Python writes two backslashes for one, but the quote as it is.
+    return next.isLetter || next.isDigit || own > 0 && next == UInt8(ascii: "\\") ? 1 : 0
+  }
+
+  /// The `@` of a URL whose password holds the `/`, `?` or `#` at which its host seems to end; else
+  /// the place up to which no `@` follows.
+  func endOfPassword(behind host: Range<Int>) -> Int {
+    let stop = host.upperBound
+    guard stop < end, bytes[host].first != UInt8(ascii: "["),
+      let colon = bytes[host].lastIndex(of: UInt8(ascii: ":")),
+      bytes[stop] == UInt8(ascii: "#") || !bytes[(colon + 1)..<stop].allSatisfy(\.isDigit)
+    else { return stop }
+    let word = bytes[stop..<end].prefix { !Self.behindURL.contains($0) }
+    return word.lastIndex(of: UInt8(ascii: "@")) ?? word.endIndex
+  }
+
+  // MARK: what values are
+
+  /// Whether the value says that there is none, or is the path of a file.
+  func isNothing(at value: Int, isWholeLine: Bool) -> Bool {
+    let inside = pastQuote(from: value)
+    let first = inside ?? value
+    let word = Self.nothing.first { has($0, at: first) }
+    guard let stop = word.map({ first + $0.utf8.count }) ?? endOfPath(from: first) else {
+      return false
+    }
+    let next = isWholeLine && inside == nil ? pastBlanks(from: stop) : stop
+    let behind = inside == nil ? Self.behindNothing : Self.closing
+    return next == end || behind.contains(bytes[next])
+  }
+
+  /// The end of a path such as `/etc/ssl/x.key`; a password in base64 has capital letters.
+  private func endOfPath(from first: Int) -> Int? {
+    let path = bytes[first..<end].prefix { Self.path.contains($0) }
+    let isPath = path.first == UInt8(ascii: "/") && path.dropFirst().contains(UInt8(ascii: "/"))
+    return isPath ? path.endIndex : nil
+  }
+
+  /// Whether `pass`, `PWD` or the like say something else: `pass=12`, `PASS: a test`, `PWD=/root`.
+  func isCountOrPath(behind name: Range<Int>) -> Bool {
+    guard let value = value(of: name), value < end else { return false }
+    let text = bytes[(pastQuote(from: value) ?? value)..<end]
+    let next = text.first { !$0.isDigit } ?? UInt8(ascii: " ")
+    return text.first == UInt8(ascii: "/")
+      || text.first?.isDigit == true && Self.behindNothing.contains(next)
+      || bytes[name.upperBound] == UInt8(ascii: ":") && bytes[name.upperBound - 1].isCapitalLetter
+  }
+
+  /// Whether eight letters and digits or more stand here, mixed as in base64.
+  func isEncoded(at value: Int) -> Bool {
+    let word = bytes[value..<end].prefix { $0.isLetter || $0.isDigit }
+    return word.count >= 8 && word.isEncoded
+  }
+
+  /// Whether `{` begins names with values: `{user: x`, `{"user"`.
+  func holdsNames(from index: Int) -> Bool {
+    let first = pastBlanks(from: index)
+    let sign = pastBlanks(from: endOfName(from: first))
+    return first == end || !Self.name.contains(bytes[first])
+      || sign < end && Self.signs.contains(bytes[sign])
+  }
+
+  /// Whether what follows `|` or `>` makes it the beginning of a block in YAML.
+  func isBlockHeader(from index: Int) -> Bool {
+    let next = bytes[index..<end].first { !Self.blockSigns.contains($0) }
+    return next.map(Self.blanks.contains) ?? true
+  }
+}

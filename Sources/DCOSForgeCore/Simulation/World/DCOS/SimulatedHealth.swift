@@ -1,0 +1,198 @@
+import ForgeDCOS
+import ForgeModel
+import ForgeNodeProtocol
+import ForgePorts
+import ForgeSupport
+
+/// Everything that a simulated node's own account of its health follows from, the time aside.
+struct SimulatedHealth: Hashable {
+  /// A record that a fault puts in the place of the node's own.
+  private struct Override: Hashable {
+    var kind: String
+    var json: String
+  }
+
+  private let request: HealthRequest
+  private let version: DCOSVersion
+  private let installation: InstallationRecord
+  private let installedRole: NodeRole?
+  private let clock: ClockRecord
+  private let address: String
+  private let detected: String
+  private let isWell: Bool
+  private let runsExhibitor: Bool
+  private let hasDocker: Bool
+  /// DC/OS runs its checks on every full minute.
+  private let isChecking: Bool
+  private let failed: [HealthComponent]
+  private let overrides: [Override]
+  private let zooKeeper: ZooKeeperAnswer.Record?
+  private let probes: SimulatedProbes
+  private let exhibitor: HTTPReading?
+  private let mesosMaster: HTTPReading?
+  private let mesosLeader: String
+  private let hasEmptyReplica: Bool
+
+  init(of node: SimulatedNode, asked request: HealthRequest, in world: SimulatedWorld) {
+    let seconds = request.seconds
+    var request = request
+    probes = SimulatedProbes(of: node, asked: request, in: world)
+    request.seconds = 0
+    request.targets = []
+    self.request = request
+    let installation = world.installation(of: node)
+    self.installation = installation
+    version = DCOSVersion(installation.release ?? "") ?? .default
+    installedRole = node.installedRole
+    clock = world.clock(node)
+    let address = node.address?.description ?? ""
+    self.address = address
+    runsExhibitor = node.exhibitorStarted != nil
+    hasEmptyReplica = world.hasEmptyReplica(node)
+    mesosLeader = world.ensemble.mesosLeader?.description ?? ""
+    var detected = address
+    var overrides: [Override] = []
+    var failed: [HealthComponent] = []
+    for fault in world.faults {
+      switch fault {
+      case .wrongDetectedIP(node.name, let text): detected = text
+      case .reports(node.name, let kind, let json) where kind != "echoes" || request.pingsPeers:
+        overrides.append(Override(kind: kind, json: json))
+      case .componentFails(node.name, let component): failed.append(component)
+      default: break
+      }
+    }
+    self.detected = detected
+    self.overrides = overrides
+    self.failed = failed
+    hasDocker = node.isRight("docker:service") && !failed.contains(.docker)
+    isWell = world.isWell(node)
+    isChecking = world.now.sinceStart.wholeMilliseconds % 60_000 < 5000
+    guard request.role == .master else {
+      zooKeeper = nil
+      exhibitor = nil
+      mesosMaster = nil
+      return
+    }
+    zooKeeper = world.zooKeeper(request.address, from: node)
+    // Exhibitor asks its peers during the request; one that is off costs it 3 s, until ARP fails.
+    let answer = world.exhibitor(node)
+    let isLate = seconds / 3 <= 3 && request.peers.contains(where: world.isOff)
+    exhibitor = isLate && answer.isGood ? HTTPReading(status: 28, http: 0, url: answer.url) : answer
+    mesosMaster = world.mesosMaster(node)
+  }
+
+  /// Whether the node's own records of that kind are left out.
+  func hides(_ kind: String) -> Bool { overrides.contains { $0.kind == kind } }
+
+  /// The output of the health script, but for its last two lines: the time and the end.
+  var text: String {
+    var text = overrides.filter { !$0.json.isEmpty }.map { $0.json + "\n" }.joined()
+    var records = request.role == .bootstrap ? host : host + member
+    for probe in HealthProbe.list(for: request)
+    where probe.kind.component != .frameworks || probes.leadsMesos {
+      records.append(.probe(.init(name: probe.kind, reading: answer(of: probe))))
+    }
+    records += probes.records
+    for record in records where !hides(record.kind) { text += record.line }
+    return text
+  }
+
+  // MARK: records
+
+  /// What the node says of itself, DC/OS aside.
+  private var host: [HealthReport.Record] {
+    [
+      .installation(installation), .clock(clock),
+      .outcome(.disk, .init(text: "/ 1000 800 1000 900 ext2/ext3\n")),
+      .outcome(.addresses, .init(text: "2: eth0    inet \(address)/24 scope global eth0\n")),
+      .outcome(
+        .docker,
+        hasDocker
+          ? .init(text: "OK") : .init(status: 7, error: "curl: (7) Couldn't connect to server")),
+      .outcome(.units, .init(text: units)),
+      .outcome(.filter, .init(text: "-P INPUT ACCEPT\n-N DOCKER\n")),
+      .outcome(.detect, .init(text: detected + "\n")),
+    ]
+  }
+
+  /// What it says of DC/OS.
+  private var member: [HealthReport.Record] {
+    var records: [HealthReport.Record] = []
+    if let zooKeeper { records.append(.zooKeeper(zooKeeper)) }
+    if hasEmptyReplica { records.append(.emptyReplica) }
+    let resolves = isWell && !failed.contains(.dnsForwarder)
+    records.append(
+      .outcome(.dns, .init(status: resolves ? 0 : 9, text: resolves ? "127.0.0.1" : "")))
+    records += request.resolvers.map { .nameServer(.init(server: $0.description)) }
+    if request.runsChecks {
+      let verdict = isWell ? 0 : 2
+      let text = "{\"status\":\(verdict),\"checks\":{\"clock_sync\":{\"status\":\(verdict)}}}"
+      records.append(.outcome(.checks, .init(status: verdict, text: text)))
+    }
+    return records
+  }
+
+  private var units: String {
+    func block(_ name: String, runs: Bool) -> String {
+      let state =
+        if !runs {
+          "ActiveState=activating\nSubState=auto-restart\nExecMainStatus=1\n"
+        } else if name == "dcos-checks-poststart.service", !isChecking {
+          "ActiveState=inactive\nSubState=dead\nExecMainStatus=0\n"
+        } else {
+          "ActiveState=active\n"
+        }
+      return "Id=\(name)\nLoadState=loaded\n" + state
+    }
+    let broken = failed.flatMap { $0.units(for: request.role) }
+    let units = installedRole == request.role ? DCOSUnit.list(for: request.role, version) : []
+    let others = units.map { unit in
+      let runs = isWell || unit.name == "dcos-exhibitor.service" && runsExhibitor
+      return block(unit.name, runs: runs && !broken.contains(unit.name))
+    }
+    let first = [
+      block("docker.service", runs: hasDocker),
+      "Id=firewalld.service\nLoadState=not-found\nActiveState=inactive\nSubState=dead\n",
+    ]
+    return (first + others).joined(separator: "\n")
+  }
+
+  private func answer(of probe: HealthProbe) -> HTTPReading {
+    let refused = SimulatedWorld.refused(probe.url)
+    if failed.contains(probe.kind.component) { return refused }
+    let text: String
+    switch probe.kind {
+    case .exhibitor: return exhibitor ?? refused
+    case .mesosMaster: return mesosMaster ?? refused
+    case .installer: return probes.installer ?? refused
+    case .mesosSummary: text = probes.summary
+    case .mesosTasks: text = probes.tasks
+    case .marathonInfo: text = #"{"frameworkId":"F-marathon"}"#
+    case .cosmos where probe.kind.accept?.hasPrefix("application/vnd.dcos.capabilities+") != true:
+      return HTTPReading(http: 400, url: probe.url)
+    case .etcd where !version.hasCalico: return refused
+    case .mesosDNS, .jobs, .cosmos, .etcd: text = ""
+    case .leaderName: text = "[{\"ip\":\"\(mesosLeader)\"}]"
+    case .marathon: text = "{\"leader\":\"\(mesosLeader):8080\"}"
+    case .mesosAgent: text = "{\"slave/registered\":1}"
+    case .adminRouter, .agentRouter: text = "{\"version\":\"\(version)\"}"
+    }
+    return isWell ? HTTPReading(url: probe.url, text: text) : refused
+  }
+}
+
+extension SimulatedWorld {
+  fileprivate func isOff(_ address: IPv4Address) -> Bool {
+    disk(at: address).flatMap { machines[$0] }?.isUp != true
+  }
+
+  /// Whether everything that does not answer for ZooKeeper itself works on the node.
+  fileprivate func isWell(_ node: SimulatedNode) -> Bool {
+    guard node.isSettled, ensemble.mesosLeader != nil, let address = node.address else {
+      return false
+    }
+    return node.installedRole == .master
+      ? ensemble.serving.contains(address) : ensemble.registered.contains(address)
+  }
+}

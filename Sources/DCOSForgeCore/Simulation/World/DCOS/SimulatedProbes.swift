@@ -1,0 +1,87 @@
+import ForgeDCOS
+import ForgeModel
+import ForgeNodeProtocol
+import ForgePorts
+import ForgeSupport
+
+/// What a simulated node learns of its paths, its units' ages, and the leader's tasks.
+struct SimulatedProbes: Hashable {
+  private var knocks: [HealthReport.PortProbeRecord] = []
+  private var listeners: [Int] = []
+  private var ages = ""
+  private var listed: [IPv4Address] = []
+  /// The agents on which this Mesos leader has seen tasks fail, and in which minute.
+  private var failing: [IPv4Address] = []
+  private var minute: Int64 = 0
+  private(set) var leadsMesos = false
+  private(set) var installer: HTTPReading?
+
+  init(of node: SimulatedNode, asked request: HealthRequest, in world: SimulatedWorld) {
+    leadsMesos = node.address == world.ensemble.mesosLeader
+    if leadsMesos { listed = world.ensemble.registered }
+    for case .executorsFail(let name) in world.faults where leadsMesos {
+      failing += [world.node(name)?.address].compactMap(\.self)
+      minute = (VirtualClock.calendarStart + world.now.sinceStart.wholeMilliseconds) / 60_000
+    }
+    if request.role == .bootstrap {
+      let url = "http://\(request.address):\(request.installerPort)"
+      let status = world.faults.contains(.installerHangs) ? 28 : 7
+      installer =
+        world.served(at: url) == nil
+        ? HTTPReading(status: status, http: 0, url: url) : HTTPReading(url: url)
+    }
+    // Gates read so often that their reports must stay cacheable: they get only dropped packets.
+    let isFull = !request.runsChecks
+    for target in request.targets
+    where node.installedRole != nil && (isFull || !world.faults.isEmpty) {
+      guard let peer = world.disk(at: target.address).flatMap({ world.machines[$0] }),
+        isFull || peer.isUp
+      else { continue }
+      let server = target.address.description
+      let open = isFull ? world.listeningPorts(of: peer) : target.ports
+      for port in target.ports {
+        if !world.reaches(from: node, to: peer, port: port) {
+          knocks.append(.init(server: server, port: port, status: 124))
+        } else if !open.contains(port) {
+          knocks.append(.init(server: server, port: port, status: 1, error: "Connection refused"))
+        }
+      }
+    }
+    guard isFull else { return }
+    listeners = world.listeningPorts(of: node)
+    for component in HealthComponent.list(for: request.role) {
+      guard let unit = component.units(for: request.role).first,
+        let age = world.unitAge(component, on: node)
+      else { continue }
+      // In whole minutes, for the cache.
+      ages += "\(unit) \(min(300, age.wholeSeconds / 60 * 60))\n"
+    }
+  }
+
+  var records: [HealthReport.Record] {
+    let sockets = listeners.map { "LISTEN 0 128 *:\($0) *:*\n" }.joined()
+    return knocks.map { .knock($0) } + [
+      .outcome(.listeners, .init(text: sockets)), .outcome(.ages, .init(text: ages)),
+    ]
+  }
+
+  var summary: String {
+    let agents = listed.map { #"{"id":"S-\#($0)","pid":"slave(1)@\#($0):5051"}"# }
+    let frameworks = ["marathon", "metronome"].map {
+      #"{"id":"F-\#($0)","name":"\#($0)","active":true,"connected":true}"#
+    }
+    return #"{"slaves":[\#(agents.joined(separator: ","))],"#
+      + #""frameworks":[\#(frameworks.joined(separator: ","))]}"#
+  }
+
+  /// The cluster's users keep two apps on each agent.
+  var tasks: String {
+    let tasks = failing.flatMap { agent in
+      ["web", "db"].map { name -> String in
+        #"{"name":"\#(name)","state":"TASK_FAILED","slave_id":"S-\#(agent)","#
+          + #""statuses":[{"state":"TASK_FAILED","timestamp":\#(minute * 60)}]}"#
+      }
+    }
+    return #"{"tasks":[\#(tasks.joined(separator: ","))]}"#
+  }
+}

@@ -1,0 +1,78 @@
+package import ForgeModel
+import ForgeNodeProtocol
+
+/// The attributes and zone of a simulated agent.
+struct SimulatedAttributes: Sendable {
+  var files = AttributeRecord()
+  /// What the agent read at its last start.
+  var running = AttributeRecord()
+  /// What it last registered with, and in which boot.
+  var checkpoint: (info: AttributeRecord, boot: Int)?
+
+  /// Whether the agent exits at every start: `additive` in Mesos's `src/slave/compatibility.cpp`.
+  var isIncompatible: Bool {
+    guard let old = checkpoint?.info else { return false }
+    let pairs = running.configured.split(separator: ";")
+    return !old.configured.split(separator: ";").allSatisfy { pairs.contains($0) }
+      || !["", running.zone].contains(old.zone)
+  }
+}
+
+extension SimulatedWorld {
+  static let newAgentID = "attributes and agent ID"
+
+  mutating func startAgent(_ disk: String) {
+    guard let node = machines[disk] else { return }
+    var attributes = node.attributes
+    attributes.running = attributes.files
+    machines[disk]?.attributes = attributes
+    machines[disk]?.mesosStarted = now
+    // Only after a reboot does `Slave::recover` fall back to a new ID.
+    if attributes.isIncompatible, attributes.checkpoint?.boot != node.boots { dropAgentID(disk) }
+    schedule(.registers, within: timings.registration, disk: disk)
+  }
+
+  mutating func dropAgentID(_ disk: String) {
+    machines[disk]?.attributes.checkpoint = nil
+    machines[disk]?.hasRegistered = false
+    machines[disk]?.taskNumber += 1
+  }
+
+  mutating func setAttributes(_ request: AttributeRequest, on disk: String) {
+    guard let node = machines[disk] else { return }
+    var files = node.attributes.files
+    switch request.part {
+    case .begin: files.pending = request.text
+    case .end:
+      files.applied = request.text
+      files.pending = nil
+    case .extend, .replace: files.configured = request.text
+    }
+    if !request.zone.isEmpty { files.zone = request.zone }
+    machines[disk]?.attributes.files = files
+    if request.part == .replace { dropAgentID(disk) }
+    if [.extend, .replace].contains(request.part) {
+      if let index = ensemble.registered.firstIndex(where: { $0 == node.address }) {
+        ensemble.disconnected.insert(ensemble.registered.remove(at: index))
+      }
+      machines[disk]?.isSettled = false
+      startAgent(disk)
+    }
+    change(.changed(node.name, request.part == .replace ? Self.newAgentID : "attributes"))
+  }
+}
+
+extension SimulatedCluster {
+  /// Makes an agent one that has registered with this attribute, which its operator set by hand.
+  package func setAttribute(_ name: String, to value: String, on agent: NodeName) {
+    change { world in
+      guard let node = world.node(agent) else { return }
+      var files = node.attributes.files
+      var all = AgentAttributes(files.configured)
+      all.values[name] = [value]
+      files.configured = all.text
+      world.machines[node.disk]?.attributes = SimulatedAttributes(
+        files: files, running: files, checkpoint: (files, node.boots))
+    }
+  }
+}

@@ -1,0 +1,152 @@
+import ForgeModel
+import ForgeNodeProtocol
+
+/// ZooKeeper's data on one master.
+package struct SimulatedData: Hashable, Sendable {
+  package var content = "initial"
+  /// Grows with each election, which the server with the highest one wins.
+  var epoch = 0
+  /// The masters that a restore has written into the member lists.
+  var members: [IPv4Address] = []
+  /// Whether `currentEpoch` is empty.
+  var hasTornEpoch = false
+
+  var isEmpty: Bool { epoch == 0 && members.isEmpty }
+}
+
+/// Backups, and the data that they hold.
+extension SimulatedWorld {
+  private static let backupPath = "/var/lib/dcosforge/backup.tar.gz"
+
+  func backedUp(_ request: BackupRequest, _ node: SimulatedNode) -> CommandResult {
+    if request.isOffline,
+      node.data.isEmpty || node.installedRole == nil
+        || faults.contains(.zooKeeperCorrupt(node.name))
+    {
+      return Self.printed(
+        BackupReport.text(.init(status: 69, path: "", sum: "", size: 0, log: "no data")))
+    }
+    let content = node.files[Self.backupPath]
+    return Self.printed(
+      BackupReport.text(
+        .init(
+          status: 0, path: Self.backupPath,
+          sum: content.map { SimulatedCluster.checksum(of: $0).description } ?? "",
+          size: content?.count ?? 0)))
+  }
+
+  mutating func backUp(_ request: BackupRequest, on disk: String) {
+    let content = request.includesData ? machines[disk]?.data.content ?? "" : "settings"
+    machines[disk]?.files[Self.backupPath] = request.removes ? nil : .bytes(Array(content.utf8))
+    machines[disk]?.modes[Self.backupPath] = 0o600
+  }
+
+  /// The newest data among the voters become those of the leader.
+  mutating func beginEpoch(of leader: IPv4Address, among voters: [IPv4Address]) {
+    let newest = voters.compactMap(disk).compactMap { machines[$0]?.data }.max {
+      $0.epoch < $1.epoch
+    }
+    guard var data = newest, let disk = disk(at: leader) else { return }
+    data.epoch += 1
+    machines[disk]?.data = data
+  }
+
+  /// The violation if empty servers could elect a leader that overwrites a survivor's data.
+  var emptyQuorum: String? {
+    let masters = nodes.filter { $0.installedRole == .master }
+    guard ensemble.leader == nil,
+      masters.count(where: { $0.runsZooKeeper && $0.data.isEmpty }) >= ensemble.quorum
+    else {
+      return nil
+    }
+    let survivor = masters.first { master in
+      let metadata = domains.on(disk: master.disk)?.record.metadata
+      return !master.data.isEmpty && metadata?.awaitsProof == false
+        && metadata?.isCondemned == false
+    }
+    return survivor.map { "quorum: empty masters can outvote \($0.name)" }
+  }
+
+  func restored(_ request: RestoreRequest, _ node: SimulatedNode) -> CommandResult {
+    guard request.rebuilds || node.rebuild == nil else {
+      return Self.failed("a rebuild of the masters is unfinished")
+    }
+    var report = RestoreReport(kept: "")
+    if request.part == .fenceSource { report.note = "\(node.data.epoch)" }
+    return Self.printed(report.text)
+  }
+
+  func repairedZooKeeper(_ repair: ZooKeeperRepair, _ node: SimulatedNode) -> CommandResult {
+    let text =
+      switch repair {
+      case .listUnknown(let ids):
+        SystemVolumes(ids: ids.filter { !node.data.content.contains($0) }).text
+      case .inspectEpochs:
+        MaintenanceReport(detail: node.data.hasTornEpoch ? "currentEpoch" : "").text
+      case .repairEpochs, .reset: MaintenanceReport(detail: "previous data kept").text
+      }
+    return Self.printed(text)
+  }
+
+  mutating func repairZooKeeper(_ repair: ZooKeeperRepair, on disk: String) {
+    guard var node = machines[disk] else { return }
+    switch repair {
+    case .inspectEpochs, .listUnknown: return
+    case .repairEpochs: node.data.hasTornEpoch = false
+    case .reset:
+      node.replacedData.append(node.data.content)
+      node.data = SimulatedData(content: "")
+      faults.removeAll { [name = node.name] in $0 == .zooKeeperCorrupt(name) }
+    }
+    node.stopExhibitor()
+    machines[disk] = node
+    change(.changed(node.name, "ZooKeeper's data"))
+    membershipChanged()
+    startExhibitor(disk)
+  }
+
+  mutating func restore(_ request: RestoreRequest, on disk: String) {
+    guard var node = machines[disk] else { return }
+    let part = request.part
+    // ZooKeeper's data stand for all stores.
+    guard request.stores.contains(.zooKeeper), request.rebuilds || node.rebuild == nil else {
+      return
+    }
+    switch part {
+    case .space: return
+    case .stage:
+      guard case .bytes(let bytes)? = node.files[RestoreRequest.archivePath] else { return }
+      node.stagedData = SimulatedData(
+        content: String(decoding: bytes, as: UTF8.self), members: request.masters)
+    case .fenceSource: node.rebuild = .source
+    case .fenceTarget: node.rebuild = .target
+    case .finish: node.rebuild = nil
+    case .replace:
+      if request.rebuilds {
+        guard node.rebuild != nil else { return }
+        node.rebuild = .committed
+        node.hasMesosLog = true
+      }
+      if let staged = node.stagedData.take() {
+        node.replacedData.append(node.data.content)
+        node.data = staged
+        faults.removeAll { [name = node.name] in $0 == .zooKeeperCorrupt(name) }
+      }
+    case .resume: node.isFenced = false
+    case .clients: node.files[RestoreRequest.archivePath] = nil
+    case .keys, .users: break
+    }
+    let stops = [.replace, .fenceSource, .fenceTarget].contains(part)
+    if stops {
+      node.isFenced = true
+      node.stopDCOS()
+    }
+    machines[disk] = node
+    change(.changed(node.name, "restore \(part.rawValue)"))
+    if stops { membershipChanged() }
+    if part == .resume, node.installedRole != nil {
+      machines[disk]?.dcosStarted = node.dcosStarted ?? now
+      startExhibitor(disk)
+    }
+  }
+}

@@ -1,0 +1,234 @@
+import ForgeModel
+import ForgeNodeProtocol
+import ForgePorts
+import ForgeSupport
+
+extension SimulatedWorld {
+  // MARK: generating
+
+  /// Starts `dcos_generate_config.sh`; it runs on without a connection.
+  mutating func startGeneration(_ wanted: GenerateRequest, on disk: String) {
+    guard var node = machines[disk] else { return }
+    let delay = node.draw.duration(in: timings.generate)
+    node.generation = (wanted, now.advanced(by: delay))
+    node.generationFailure = nil
+    // Without nodes to upgrade the folder that the container serves is made again.
+    if wanted.releases.isEmpty {
+      node.generated = nil
+      node.serving = nil
+    }
+    machines[disk] = node
+    change(.changed(node.name, "generation"))
+    schedule(.generationEnds, after: delay, disk: disk)
+  }
+
+  mutating func endGeneration(_ disk: String) {
+    guard let node = machines[disk], let (wanted, _) = node.generation else { return }
+    machines[disk]?.generation = nil
+    wakes.append(node.group)
+    guard node.isRight("docker:service") else {
+      machines[disk]?.generationFailure = "docker should be installed and running"
+      return
+    }
+    if case .generationRejected(let parameter, let message)? = faults.first(where: {
+      if case .generationRejected = $0 { true } else { false }
+    }) {
+      machines[disk]?.generationFailure = "\(parameter): \(message)"
+      return
+    }
+    guard case .bytes(let config)? = node.files[wanted.directory + "/genconf/config.yaml"] else {
+      machines[disk]?.generationFailure = "No config file found at genconf/config.yaml"
+      return
+    }
+    let masters = Self.masters(in: config)
+    guard !masters.isEmpty else {
+      machines[disk]?.generationFailure =
+        "master_list: Must set master_list, no way to calculate value."
+      return
+    }
+    machines[disk]?.generated = SimulatedNode.Generated(
+      inputs: wanted.inputs, releases: wanted.releases,
+      installer: SimulatedCluster.installer(of: wanted.inputs),
+      masters: masters, genconf: ["config": Self.stored(config, masters: masters)])
+    if case .bytes(let script)? = node.files[wanted.directory + "/genconf/ip-detect"] {
+      machines[disk]?.generated?.genconf["detect_ip"] = script
+    }
+  }
+
+  /// As DC/OS keeps a configuration on its nodes, where a list is JSON in a string.
+  private static func stored(_ config: [UInt8], masters: [IPv4Address]) -> [UInt8] {
+    let others = config.split(separator: 0x0A).filter {
+      !$0.starts(with: "master_list:".utf8) && $0.first != UInt8(ascii: "-")
+    }
+    let list = masters.map { "\"\($0)\"" }.joined(separator: ", ")
+    return Array(others.joined(separator: [0x0A])) + Array("\nmaster_list: '[\(list)]'\n".utf8)
+  }
+
+  /// The addresses under `master_list`, in a list of either style.
+  static func masters(in config: [UInt8]) -> [IPv4Address] {
+    let lines = String(decoding: config, as: UTF8.self).split(whereSeparator: \.isNewline)
+    guard let start = lines.firstIndex(where: { $0.hasPrefix("master_list:") }) else { return [] }
+    let value =
+      [lines[start].dropFirst("master_list:".count)]
+      + lines[(start + 1)...].prefix { line in
+        line.first.map { " -]#".contains($0) } ?? true
+      }
+    return value.flatMap { line in
+      line.split { !"0123456789.".contains($0) }.compactMap { IPv4Address($0) }
+    }
+  }
+
+  /// The bootstrap node's generation, when the URL is served now.
+  func served(at url: String) -> SimulatedNode.Generated? {
+    let parts = url.dropFirst("http://".count).split(separator: ":")
+    guard parts.count == 2, let address = IPv4Address(parts[0]), let port = Int(parts[1]),
+      let disk = disk(at: address), let node = machines[disk], node.isListening,
+      node.serving?.address == address, node.serving?.port == port,
+      !faults.contains(.installerHangs)
+    else { return nil }
+    return node.generated
+  }
+
+  // MARK: installing
+
+  func servedRelease(at url: String) -> String? {
+    served(at: url).map { Self.release(in: $0.inputs) }
+  }
+
+  /// The part of an installation that downloads and unpacks packages; an assumption.
+  static func unpacking(in installation: Duration) -> Duration { installation * 2 / 3 }
+
+  /// Starts `dcos_install.sh`; it runs on without a connection.
+  mutating func startInstallation(_ wanted: Installation, on disk: String) {
+    guard var node = machines[disk] else { return }
+    if let served = served(at: wanted.bootstrapURL) {
+      node.masters = served.masters
+      node.genconf = served.genconf
+      node.hasRecord = true
+    } else if node.dcos == .absent {
+      machines[disk]?.installationFailure = "curl: (7) Failed to connect to \(wanted.bootstrapURL)"
+      return
+    }
+    var delay = node.draw.duration(in: timings.install)
+    if wanted.usesStage, node.stage == Self.release(in: wanted.inputs) {
+      delay -= Self.unpacking(in: delay)
+    }
+    node.stage = nil
+    node.installation = (wanted, now, now.advanced(by: delay))
+    node.installationFailure = nil
+    if node.dcos == .absent {
+      node.installedFrom = wanted.inputs
+      node.attributes.files.configured = wanted.mesosAttributes
+      node.attributes.files.applied = wanted.mesosAttributes
+      node.attributes.files.zone = wanted.zone
+    }
+    node.dcos = .installing
+    machines[disk] = node
+    change(.dcos(node.name, .installing))
+    schedule(.installationEnds, after: delay, disk: disk)
+  }
+
+  mutating func endInstallation(_ disk: String) {
+    guard let node = machines[disk], let installation = node.installation else { return }
+    machines[disk]?.installation = nil
+    wakes.append(node.group)
+    if strike(where: { $0 == .installFails(node.name) }) != nil {
+      machines[disk]?.installationFailure = "Job for dcos-setup.service failed."
+      return
+    }
+    if strike(where: { $0 == .installBreaks(node.name) }) != nil {
+      machines[disk]?.installationFailure = "No space left on device"
+      setDCOS(.broken("left over: /opt/mesosphere"), on: disk)
+      return
+    }
+    let role = installation.wanted.role
+    setDCOS(.installed(role), on: disk)
+    startDCOS(disk)
+  }
+
+  /// After a reboot the installation goes on by itself if dcos-setup was enabled already; before
+  /// that nothing of it stays.
+  mutating func interruptInstallation(_ disk: String) {
+    guard let node = machines[disk], let installation = node.installation else { return }
+    let passed = now.since(installation.begins)
+    if passed * 2 < installation.ends.since(installation.begins) {
+      machines[disk]?.installation = nil
+      setDCOS(.absent, on: disk)
+    }
+  }
+
+  private mutating func setDCOS(_ state: DCOSState, on disk: String) {
+    guard let name = machines[disk]?.name else { return }
+    machines[disk]?.dcos = state
+    emit(.dcos(name, state))
+  }
+
+  /// Lets DC/OS come up after a boot.
+  mutating func resumeDCOS(_ disk: String) {
+    guard let node = machines[disk] else { return }
+    if let installation = node.installation {
+      let left = installation.ends.since(installation.begins)
+      machines[disk]?.installation?.ends = now.advanced(by: left)
+      schedule(.installationEnds, after: left, disk: disk)
+    } else if node.installedRole != nil {
+      startDCOS(disk)
+    }
+  }
+
+  /// Starts the services of an installed node.
+  mutating func startDCOS(_ disk: String) {
+    guard let node = machines[disk], let role = node.installedRole, !node.isHalfUpgraded,
+      node.failedMounts.isEmpty
+    else { return }
+    if role != .master || !node.isFenced { machines[disk]?.dcosStarted = now }
+    if role == .master {
+      if !machines.values.contains(where: { $0.exists && $0.runsZooKeeper }) {
+        ensemble.members = node.masters.sorted()
+      }
+      startExhibitor(disk)
+    } else {
+      startAgent(disk)
+    }
+  }
+
+  /// Exhibitor is "latent" until its first poll, which finds ZooKeeper "down" and starts it.
+  ///
+  /// Source: dcos/exhibitor `MonitorRunningInstance.java`.
+  mutating func startExhibitor(_ disk: String) {
+    guard let delay = machines[disk]?.draw.duration(in: timings.zooKeeperStart),
+      let node = machines[disk], node.exhibitorStarted == nil, !node.isFenced
+    else { return }
+    machines[disk]?.exhibitorStarted = now
+    schedule(.zooKeeperStarts(now), after: exhibitorPeriod + delay, disk: disk)
+  }
+
+  mutating func startZooKeeper(_ disk: String, exhibitorStarted started: Moment) {
+    guard let node = machines[disk], node.exhibitorStarted == started, !node.runsZooKeeper else {
+      return
+    }
+    let view = exhibitorView
+    machines[disk]?.exhibitorView = view
+    guard !faults.contains(.zooKeeperCorrupt(node.name)), !node.data.hasTornEpoch else {
+      journal.append(
+        JournalLine(
+          moment: now, node: node.name, unit: "dcos-exhibitor.service",
+          text: "Unable to load database on disk"))
+      return schedule(.zooKeeperStarts(started), after: .seconds(30), disk: disk)
+    }
+    machines[disk]?.runsZooKeeper = true
+    violation = violation ?? emptyQuorum
+    machines[disk]?.electing = now
+    // The period begins when the poll's own work has ended.
+    let pause = exhibitorPeriod...(exhibitorPeriod + .milliseconds(500))
+    schedule(.exhibitorPolls(started), within: pause, disk: disk)
+    membershipChanged()
+    if ensemble.mesosLeader != nil {
+      schedule(.settles, within: timings.settling, disk: disk)
+    }
+  }
+
+  mutating func settle(_ disk: String) {
+    guard let node = machines[disk], !faults.contains(.neverHealthy(node.name)) else { return }
+    machines[disk]?.isSettled = true
+  }
+}

@@ -1,0 +1,158 @@
+import ForgeDCOS
+import ForgeModel
+import ForgeNodeProtocol
+import ForgePorts
+import ForgeSupport
+
+/// DC/OS that is exchanged where it runs.
+extension SimulatedWorld {
+  /// What a node installs that runs the upgrade: nothing unless the bootstrap node serves it with a
+  /// script for its release.
+  private func served(for upgrade: Upgrade) -> SimulatedNode.Generated? {
+    served(at: upgrade.bootstrapURL).flatMap { $0.inputs == upgrade.inputs ? $0 : nil }
+  }
+
+  func planFetch(
+    _ wanted: Upgrade, _ course: inout TaskSchedule, _ node: SimulatedNode, in time: Duration
+  ) {
+    guard served(for: wanted) != nil, !node.fetched.contains(wanted.inputs) else { return }
+    course.steps = [.work(time, .fetchPackages(wanted))]
+  }
+
+  func planUpgrade(_ wanted: Upgrade, _ course: inout TaskSchedule, _ node: SimulatedNode) {
+    if let upgrade = node.upgrade {
+      course.hasJoined = upgrade.wanted == wanted
+      course.steps = [.wait(.upgrade)]
+      if course.hasJoined { return }
+    }
+    guard node.installedRole != nil, served(for: wanted) != nil,
+      !faults.contains(.upgradeFails(node.name, .thirdRelease))
+        || wanted.scripts.map(\.release).contains(release(of: node)),
+      node.installedFrom != wanted.inputs || node.isHalfUpgraded
+    else { return }
+    course.steps += [.work(.seconds(1), .startUpgrade(wanted)), .wait(.upgrade)]
+  }
+
+  /// Stops all of DC/OS on the node; it runs on without a connection.
+  mutating func startUpgrade(_ wanted: Upgrade, on disk: String) {
+    guard var node = machines[disk], node.installedRole != nil else { return }
+    if node.upgrade != nil { violation = "upgrade: two upgrades run at once on \(node.name)" }
+    let delay = node.draw.duration(in: timings.upgrade)
+    node.upgrade = (wanted, now.advanced(by: delay))
+    node.isHalfUpgraded = true
+    node.unfinishedChange = Upgrade.note(for: wanted.inputs)
+    node.activated = now
+    node.fetched.insert(wanted.inputs)
+    node.stopDCOS()
+    machines[disk] = node
+    change(.upgrade(node.name))
+    if let index = ensemble.registered.firstIndex(where: { $0 == node.address }) {
+      ensemble.disconnected.insert(ensemble.registered.remove(at: index))
+    }
+    membershipChanged()
+    schedule(.upgradeEnds, after: delay, disk: disk)
+  }
+
+  mutating func endUpgrade(_ disk: String) {
+    guard let node = machines[disk], let upgrade = node.upgrade else { return }
+    machines[disk]?.upgrade = nil
+    wakes.append(node.group)
+    if strike(where: { $0 == .upgradeFails(node.name) }) != nil { return }
+    if strike(where: { $0 == .upgradeFails(node.name, .start) }) != nil {
+      faults.append(
+        .componentFails(node.name, node.installedRole == .master ? .mesosMaster : .mesosAgent))
+    }
+    if strike(where: { $0 == .upgradeFails(node.name, .identity) }) != nil {
+      machines[disk]?.agentNumber += 1
+      if let address = node.address {
+        ensemble.admitted[agentID(address)] = (disk, node.agentNumber + 1)
+      }
+    }
+    if strike(where: { $0 == .upgradeFails(node.name, .tasks) }) != nil {
+      machines[disk]?.taskNumber += 1
+    }
+    faults.removeAll { $0 == .upgradeFails(node.name, .thirdRelease) }
+    machines[disk]?.isHalfUpgraded = false
+    if let genconf = served(for: upgrade.wanted)?.genconf { machines[disk]?.genconf = genconf }
+    machines[disk]?.installedFrom = upgrade.wanted.inputs
+    startDCOS(disk)
+  }
+
+  // MARK: output
+
+  func fetchedPackages(
+    _ wanted: Upgrade, _ course: TaskSchedule, _ node: SimulatedNode
+  ) -> CommandResult {
+    guard node.fetched.contains(wanted.inputs) else {
+      guard served(for: wanted) != nil else { return noScript(wanted) }
+      return Self.printed(
+        UpgradeReport.text(.init(state: "failed", status: 1, release: release(of: node))))
+    }
+    return Self.printed(
+      UpgradeReport.text(
+        .init(state: course.steps.isEmpty ? "present" : "fetched", release: release(of: node))))
+  }
+
+  func upgraded(
+    _ wanted: Upgrade, _ course: TaskSchedule, _ node: SimulatedNode
+  ) -> CommandResult {
+    let isDone =
+      wanted.part != .exchange || node.installedFrom == wanted.inputs && !node.isHalfUpgraded
+    if !isDone, served(for: wanted) == nil { return noScript(wanted) }
+    var record = UpgradeReport.Record(
+      state: !isDone ? "failed" : course.steps.isEmpty ? "current" : "upgraded",
+      status: isDone ? nil : 1, release: release(of: node))
+    record.noted = machines[node.disk]?.notedTasks
+    return Self.printed(UpgradeReport.text(record))
+  }
+
+  private func noScript(_ wanted: Upgrade) -> CommandResult {
+    let url = wanted.bootstrapURL + (wanted.scripts.first?.path ?? "")
+    return Self.printed(
+      UpgradeReport.text(
+        installer: FetchedInstaller(
+          url: url, sum: "", status: 7, http: 0, error: "Connection refused")))
+  }
+
+  func release(of node: SimulatedNode) -> String {
+    let release = Self.release(in: node.installedFrom ?? "")
+    guard faults.contains(.upgradeFails(node.name, .thirdRelease)), let own = DCOSVersion(release)
+    else { return release }
+    return DCOSVersion(own.major, own.minor, max(0, own.patch - 1)).description
+  }
+
+  /// The release that the inputs of a generation name, in their first line.
+  static func release(in inputs: String) -> String {
+    guard inputs.hasPrefix("version ") else { return "" }
+    return String(inputs.dropFirst("version ".count).prefix { $0 != "\n" })
+  }
+
+  /// A master's part in elections, as it says itself.
+  func master(_ node: SimulatedNode) -> FactsReport.MasterRecord? {
+    guard node.installedRole == .master else { return nil }
+    func seconds(_ moment: Moment) -> Int64 {
+      (VirtualClock.calendarStart + moment.sinceStart.wholeMilliseconds) / 1000
+    }
+    return .init(
+      release: release(of: node), activated: seconds(node.activated),
+      electing: node.runsZooKeeper ? seconds(node.electing) : 0)
+  }
+
+  /// How far DC/OS is installed, with what is active.
+  func installation(of node: SimulatedNode) -> InstallationRecord {
+    var record = InstallationRecord(
+      state: node.scriptState, roles: node.roleFiles, detail: node.scriptDetail)
+    guard node.installedRole != nil, let inputs = node.installedFrom else { return record }
+    let sum = SimulatedCluster.installer(of: inputs).description.prefix(8)
+    record.release = release(of: node)
+    record.configuration = "dcos-config--setup_\(sum)"
+    return record
+  }
+
+  /// What a node says that it was installed from.
+  func installedFrom(_ node: SimulatedNode) -> String? {
+    guard node.hasRecord else { return nil }
+    let record = node.staleRecord ?? node.installedFrom
+    return node.unfinishedChange.map { "\(record ?? "")\nunfinished \($0)" } ?? record
+  }
+}

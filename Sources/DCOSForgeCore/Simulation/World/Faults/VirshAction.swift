@@ -1,0 +1,131 @@
+import ForgeModel
+
+/// What an operator does to a VM with libvirt's own tools.
+package enum VirshAction: String, CaseIterable, Sendable {
+  case snapshot = "gets an external snapshot, then it is resized"
+  case snapshotAndUndefine = "gets an external snapshot, then it is undefined"
+  case save = "is saved, then it is resized"
+  /// As `virsh migrate --persistent --copy-storage-all`; nothing happens with one hypervisor.
+  case migrate = "is migrated and stays defined on its source, then it loses power"
+  case migrateAndUndefine = "is migrated, then it is undefined"
+  /// As in docs/hosts.md, to the first other hypervisor that has the cluster's pool.
+  case move = "is migrated with its disks"
+  case clone = "is off while a clone of it runs"
+}
+
+extension SimulatedWorld {
+  private static let overlaySuffix = ".overlay"
+
+  mutating func perform(_ action: VirshAction, on domain: Domain, clone uuid: String) {
+    guard let disk = domain.disk else { return }
+    switch action {
+    case .snapshot, .snapshotAndUndefine: addOverlays(to: domain.record)
+    case .save:
+      domains[domain.record.uuid]?.record.state = .saved
+      membershipChanged()
+    case .migrate, .migrateAndUndefine:
+      powerOff(disk)
+      leaveCopy(of: domain.record, isDefined: action == .migrate)
+    case .move:
+      let others = pools.values.filter {
+        $0.definition.name == domain.definition?.pool && $0.hypervisor != domain.record.hypervisor
+      }
+      if let target = others.map(\.hypervisor).min() { migrate(domain, to: target) }
+    case .clone:
+      powerOff(disk)
+      var clone = domain.record
+      clone.name = clone.name + "-clone"
+      clone.uuid = uuid
+      clone.disks = []
+      domains[uuid] = Domain(record: clone)
+    }
+    guard action == .snapshotAndUndefine || action == .migrateAndUndefine else { return }
+    powerOff(disk)
+    takeAway(disk)
+    domains[domain.record.uuid] = nil
+  }
+
+  private mutating func addOverlays(to vm: DomainRecord) {
+    for (index, disk) in vm.disks.enumerated() {
+      let name = disk.path.fileName
+      for (key, pool) in pools where pool.hypervisor == vm.hypervisor {
+        guard var overlay = pool.volumes[name] else { continue }
+        overlay.definition.name = name + Self.overlaySuffix
+        overlay.definition.backing = name
+        pools[key]?.volumes[overlay.definition.name] = overlay
+        domains[vm.uuid]?.record.disks[index].path += Self.overlaySuffix
+      }
+    }
+  }
+
+  /// The recipe of docs/hosts.md; an aborted migration leaves only its volumes on the target.
+  ///
+  /// libvirt refuses a VM that has snapshots, and does not copy autostart (qemu_migration.c).
+  mutating func migrate(_ domain: Domain, to target: String, isAborted: Bool = false) {
+    let vm = domain.record
+    guard vm.state.isOn, snapshots[vm.uuid, default: []].isEmpty, let old = domain.disk else {
+      return
+    }
+    var moved = domain
+    moved.record.hypervisor = target
+    moved.record.autostarts = false
+    let names = vm.disks.map(\.path.fileName)
+    for (source, pool) in pools where pool.hypervisor == vm.hypervisor {
+      let key = Self.key(pool.definition.uuid, on: target)
+      for (name, volume) in pool.volumes
+      where names.contains(name) || name == domain.definition?.seedVolume {
+        var there =
+          pools[key] ?? Pool(definition: pool.definition, hypervisor: target, isActive: true)
+        var original = volume
+        var copy = volume
+        let written = volume.modified ?? 0
+        original.modified = written
+        original.isOutdated = !isAborted
+        copy.modified = written + 1
+        copy.isOutdated = isAborted
+        copy.definition.backing = nil
+        there.volumes[name] = copy
+        pools[key] = there
+        pools[source]?.volumes[name] = original
+        if let index = names.firstIndex(of: name) {
+          moved.record.disks[index].path = "\(there.definition.path)/\(name)"
+        }
+      }
+    }
+    guard !isAborted, let new = moved.disk else { return }
+    domains[vm.uuid] = moved
+    moveMachine(from: old, to: new)
+  }
+
+  /// The VM stays where it is, and another hypervisor gets what the source of a migration keeps.
+  private mutating func leaveCopy(of vm: DomainRecord, isDefined: Bool) {
+    guard let name = vm.diskName, let own = pools.values.first(where: { $0.volumes[name] != nil }),
+      let source = pools.filter({
+        $0.value.definition.uuid == own.definition.uuid && $0.value.hypervisor != vm.hypervisor
+      }).min(by: { $0.key < $1.key })
+    else { return }
+    for name in vm.disks.map(\.path.fileName) {
+      pools[source.key]?.volumes[name] = own.volumes[name]
+      pools[source.key]?.volumes[name]?.isOutdated = true
+    }
+    var definition = vm
+    definition.hypervisor = source.value.hypervisor
+    definition.state = .shutoff
+    if isDefined { leftBehind.append(definition) }
+  }
+
+  /// What the refusals advise: overlays are committed, and outdated copies removed.
+  mutating func cleanUpAfterVirsh() {
+    leftBehind = []
+    for (key, pool) in pools {
+      pools[key]?.volumes = pool.volumes.filter {
+        !$0.value.isOutdated && !$0.key.hasSuffix(Self.overlaySuffix)
+      }
+    }
+    for vm in domains.values.map(\.record) {
+      for (index, disk) in vm.disks.enumerated() where disk.path.hasSuffix(Self.overlaySuffix) {
+        domains[vm.uuid]?.record.disks[index].path.removeLast(Self.overlaySuffix.count)
+      }
+    }
+  }
+}

@@ -1,0 +1,81 @@
+import ForgeModel
+import ForgePorts
+import ForgeSupport
+
+/// Snapshots of domains, as libvirt keeps them inside their disks.
+extension SimulatedWorld {
+  /// What a snapshot holds.
+  struct Snapshot: Sendable {
+    var record: SnapshotRecord
+    var domain: Domain
+    /// The inside of the machine; nil where it never booted.
+    var machine: SimulatedNode?
+  }
+
+  mutating func shutDownDomain(uuid: String, at time: Int64) throws(ForgeError) {
+    let domain = try domain(uuid)
+    guard domain.record.state.isOn else { return }
+    domains[uuid]?.record.shutdownRequested = time
+    change(.hypervisor(verb: "shut-down-domain", object: domain.record.name))
+    guard let disk = domain.disk, machines[disk]?.isListening == true else { return }
+    schedule(.shutsDown, within: timings.powerOff, disk: disk)
+  }
+
+  func snapshotRecords(on hypervisor: String) -> [SnapshotRecord] {
+    domainRecords(on: hypervisor).flatMap { snapshots[$0.uuid, default: []] }.map(\.record)
+      .sorted { ($0.domain, $0.name) < ($1.domain, $1.name) }
+  }
+
+  mutating func createSnapshot(_ name: String, uuid: String) throws(ForgeError) {
+    let domain = try domainThatIsOff(uuid)
+    guard !snapshots[uuid, default: []].contains(where: { $0.record.name == name }) else {
+      throw Self.fault("snapshot \(name) already exists", on: domain.record.name)
+    }
+    let made = (VirtualClock.calendarStart + now.sinceStart.wholeMilliseconds) / 1000
+    snapshots[uuid, default: []].append(
+      Snapshot(
+        record: SnapshotRecord(domain: uuid, name: name, made: made, disks: diskPaths(of: domain)),
+        domain: domain,
+        machine: domain.disk.flatMap { machines[$0] }))
+    change(.hypervisor(verb: "create-snapshot", object: "\(domain.record.name) \(name)"))
+  }
+
+  mutating func revertDomain(uuid: String, to name: String) throws(ForgeError) {
+    let domain = try domainThatIsOff(uuid)
+    guard let snapshot = snapshots[uuid]?.first(where: { $0.record.name == name }) else {
+      throw Self.fault("no snapshot \(name)", on: domain.record.name)
+    }
+    if let node = domain.record.metadata?.node, faults.contains(.revertFails(node)) {
+      throw Self.fault("cannot restore snapshot \(name)", on: domain.record.name)
+    }
+    domains[uuid] = snapshot.domain
+    domains[uuid]?.record.autostarts = domain.record.autostarts
+    if let disk = snapshot.domain.disk, var machine = snapshot.machine {
+      // What was scheduled for an earlier boot stays void.
+      machine.boots = max(machine.boots, machines[disk]?.boots ?? 0)
+      add(machine)
+    }
+    change(.hypervisor(verb: "revert-domain", object: "\(domain.record.name) \(name)"))
+  }
+
+  mutating func deleteSnapshot(_ name: String, uuid: String) throws(ForgeError) {
+    guard let place = snapshots[uuid]?.firstIndex(where: { $0.record.name == name }) else { return }
+    // As libvirt 11.3 with QEMU 10.
+    if domains[uuid]?.record.state.isOn == true, name.contains(/[^A-Za-z0-9._-]/) {
+      var error = Self.fault("cannot delete snapshot \(name)", on: uuid)
+      error.observed = "Invalid job ID 'internal-snapshot-delete-\(name)'"
+      throw error
+    }
+    snapshots[uuid]?.remove(at: place)
+    let domain = domains[uuid]?.record.name ?? uuid
+    change(.hypervisor(verb: "delete-snapshot", object: "\(domain) \(name)"))
+  }
+
+  private func domainThatIsOff(_ uuid: String) throws(ForgeError) -> Domain {
+    let domain = try domain(uuid)
+    guard [.shutoff, .crashed].contains(domain.record.state) else {
+      throw Self.fault("the domain is not shut off", on: domain.record.name)
+    }
+    return domain
+  }
+}

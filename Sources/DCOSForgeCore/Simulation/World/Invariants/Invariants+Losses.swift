@@ -1,0 +1,86 @@
+import ForgeModel
+import ForgePlanning
+
+/// Nothing is lost that was not shown and agreed. What is lost is read from the world, never from a
+/// plan.
+extension InvariantState {
+  /// Keeps what a VM that has been in use could lose.
+  mutating func noteHoldings(of domain: SimulatedWorld.Domain) {
+    guard domain.record.metadata?.hasAnswered == true, let definition = domain.definition,
+      domain.record.metadata?.preparesLayer == false
+    else { return }
+    let host = domain.record.hypervisor
+    devices[domain.record.name] = domain.record.extraDevices
+    let data = definition.dataVolumes.map { VolumeID($0.volume.name, in: $0.pool, on: host) }
+    for id in [VolumeID(definition.diskVolume, in: definition.pool, on: host)] + data {
+      dataVolumes[SimulatedWorld.volume(id.name, in: id.pool, on: host)] = id
+    }
+  }
+
+  /// What a migration left is no longer a node's data.
+  mutating func forgetOutdatedVolumes(in world: SimulatedWorld) {
+    for pool in world.pools.values {
+      for (name, volume) in pool.volumes where volume.isOutdated {
+        let key = SimulatedWorld.volume(name, in: pool.definition.name, on: pool.hypervisor)
+        dataVolumes[key] = nil
+      }
+    }
+  }
+
+  /// A blank disk takes the place of one that a VM has lost only as a listed loss.
+  mutating func replacement(of volume: String) -> String? {
+    guard lostVolumes.remove(volume) != nil else { return nil }
+    answered.remove(volume)
+    guard let id = dataVolumes.removeValue(forKey: volume), let node = identity.owner(of: id.name),
+      !agreed.contains(Loss.Key(.erase, .disk(id), of: node))
+    else { return nil }
+    return unagreed(.detach, .data, of: node)
+  }
+
+  mutating func loss(_ verb: String, _ object: String, _ world: SimulatedWorld) -> String? {
+    let volume = SimulatedWorld.key(object, on: hypervisor)
+    switch verb {
+    case "create-volume":
+      return dataVolumes[volume].map { "loss: a blank volume takes the place of \($0.name)" }
+    case "delete-volume":
+      return dataVolumes.removeValue(forKey: volume).flatMap {
+        erasure(of: $0, world) ?? lastReplica(object, world)
+      }
+    case "remove-pool":
+      let left = dataVolumes.values.filter { $0.hypervisor == hypervisor && $0.pool == object }
+      return left.map(\.name).min().map { "loss: \($0) vanishes with its pool" }
+    case "destroy-domain", "shut-down-domain":
+      guard let domain = world.domains.named(object),
+        domain.disk.flatMap({ dataVolumes[$0] }) != nil
+      else { return nil }
+      return unagreed(.powerOff, .vm, of: domain.record.metadata?.node)
+    case "define-domain", "undefine-domain":
+      let now = world.domains.named(object)?.record.extraDevices ?? []
+      let detached = devices.removeValue(forKey: object)?.filter { !now.contains($0) } ?? []
+      return detached.lazy.compactMap { [self] in
+        unagreed(.detach, .device($0), of: node(of: object))
+      }.first
+    default: return nil
+    }
+  }
+
+  private func erasure(of volume: VolumeID, _ world: SimulatedWorld) -> String? {
+    let user = world.domains.values.first { domain in
+      domain.record.extraDevices.contains { $0.fileName == volume.name }
+    }
+    if let user { return "loss: \(volume.name) is erased although \(user.record.name) uses it" }
+    let owner = identity.owner(of: volume.name)
+    let isReimaged = owner.map(reimaging.contains) == true && !volume.name.contains(".data-")
+    let wiped: Set<NodeName> = if case .wipe(let nodes) = act { nodes } else { [] }
+    guard act == .destroy || isReimaged || owner.map(wiped.contains) == true else {
+      return "loss: \(volume.name) is erased, but this run does not wipe its node"
+    }
+    return unagreed(.erase, .disk(volume), of: owner)
+  }
+
+  func unagreed(_ kind: Loss.Kind, _ object: Loss.Object, of node: NodeName?) -> String? {
+    guard !agreed.contains(Loss.Key(kind, object, of: node)) else { return nil }
+    return
+      "loss: \(kind.rawValue) \(object.name) of \(node?.description ?? spec.name) was not shown"
+  }
+}

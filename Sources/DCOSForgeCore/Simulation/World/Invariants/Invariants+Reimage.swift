@@ -1,0 +1,34 @@
+import ForgeModel
+import ForgePlanning
+
+extension InvariantState {
+  /// A reimaged agent keeps its data disks and its checkpoint, and is never marked gone.
+  mutating func reimage(_ event: WorldEvent, _ world: SimulatedWorld) -> String? {
+    switch event.kind {
+    case .powerOff(let name) where reimaging.contains(name):
+      if let node = world.node(name), node.hasRegistered { agentNumbers[name] = node.agentNumber }
+    case .registered(let name) where reimaging.contains(name):
+      if let number = agentNumbers[name], number != world.node(name)?.agentNumber {
+        return "reimage: \(name) returns without its checkpoint"
+      }
+    case .deregistered(let name) where reimaging.contains(name):
+      return "reimage: \(name) is marked gone"
+    case .hypervisor("define-domain", let object):
+      guard let domain = world.domains.named(object), let metadata = domain.record.metadata,
+        reimaging.contains(metadata.node), !metadata.hasAnswered, let disk = domain.disk
+      else { break }
+      // The new system disk has the name of the old one.
+      defined[metadata.node] = nil
+      dataVolumes[disk] = nil
+      answered.remove(disk)
+      installing.remove(disk)
+      let attached = domain.definition?.dataVolumes.map(\.volume.name) ?? []
+      let left = dataVolumes.values.map(\.name).filter {
+        node(of: $0) == metadata.node && !attached.contains($0)
+      }
+      return left.min().map { "reimage: \(metadata.node) is defined without \($0)" }
+    default: break
+    }
+    return nil
+  }
+}

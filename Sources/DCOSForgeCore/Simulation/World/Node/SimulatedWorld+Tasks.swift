@@ -1,0 +1,361 @@
+import ForgeModel
+import ForgeNodeProtocol
+import ForgePorts
+import ForgeSupport
+
+/// What tasks do on simulated nodes.
+extension SimulatedWorld {
+  /// A part of a task.
+  enum TaskStep: Sendable {
+    /// Takes its time, then has its effect.
+    case work(Duration, Effect)
+    /// Waits until something on the node has ended.
+    case wait(Waiting)
+  }
+
+  /// What a part of a task brings about.
+  enum Effect: Sendable {
+    case nothing
+    case configureTime(TimeSettings)
+    case satisfy(String)
+    case runScript(OperatorScript)
+    case startGeneration(GenerateRequest)
+    case serve(Serving)
+    case stage(url: String)
+    case startInstallation(Installation)
+    case fetchPackages(Upgrade)
+    case startUpgrade(Upgrade)
+    case backUp(BackupRequest)
+    case restore(RestoreRequest)
+    case repairMesos(MesosRepair)
+    case setAttributes(AttributeRequest)
+    case callMesos(OperatorCall)
+    case trial(TrialRequest)
+    case seal
+    case mount(DiskSetup)
+    case stepClock
+    case repairZooKeeper(ZooKeeperRepair)
+    case authorize([UInt8])
+    case setting(Setting)
+    case claim(Adoption)
+    case lease(LeaseRequest)
+  }
+
+  /// What a task can wait for on its node.
+  enum Waiting: Sendable {
+    case cloudInit, generation, installation, upgrade
+  }
+
+  /// What happens in the middle of a task by plan.
+  enum PlannedFault: Sendable {
+    case drop, reboot
+  }
+
+  /// Why a task will not do its work.
+  enum Refusal: Sendable {
+    case noDirectory, corrupt, noDocker, unproved
+  }
+
+  /// A task under way: its parts, and what they found.
+  struct TaskSchedule: Sendable {
+    var steps: [TaskStep] = []
+    var reports: [PrerequisiteRecord] = []
+    /// Why the task will not do its work.
+    var refusal: Refusal?
+    /// What Mesos answers to the task's call; unavailable unless the call was applied.
+    var mesosAnswer: OperatorAnswer = (503, "")
+    var trialOutput = ""
+    /// Whether it waits for work that another connection began.
+    var hasJoined = false
+    /// What DC/OS's preflight printed.
+    var preflight: [String] = []
+    /// How many of its checks failed.
+    var failures: Int { preflight.count { $0.hasPrefix("FAIL") || $0.hasSuffix("FAIL") } }
+  }
+
+  /// Plans a task's parts from the state of its node.
+  mutating func begin(_ task: NodeTask, on disk: String) -> TaskSchedule {
+    var course = TaskSchedule()
+    guard let node = machines[disk] else { return course }
+    switch task {
+    case .shell(let command): course.steps = [.work(Self.time(of: command), .nothing)]
+    case .awaitCloudInit: course.steps = [.wait(.cloudInit)]
+    case .configureTime(let settings):
+      if node.time != settings {
+        course.steps = [.work(.milliseconds(500), .configureTime(settings))]
+      }
+    case .prepare(let preparation): prepare(preparation, &course, on: disk)
+    case .runScript(let script):
+      if !node.scripts.contains(script.digest) {
+        course.steps = [.work(.seconds(1), .runScript(script))]
+      }
+    case .generate(let wanted): generate(wanted, &course, node)
+    case .serve(let wanted):
+      if node.generated == nil {
+        course.refusal = .noDirectory
+      } else if !node.isRight("docker:service") {
+        course.refusal = .noDocker
+      } else if node.serving != wanted {
+        course.steps = [.work(.seconds(3), .serve(wanted))]
+      }
+    case .preflight(let installation):
+      course.steps = [.work(drawn(timings.preflight, disk), .nothing)]
+      course.preflight = preflight(for: installation, node)
+    case .stagePackages(let url): course.steps = stagingSteps(from: url, node)
+    case .install(let installation): install(installation, &course, node)
+    case .fetchPackages(let wanted):
+      planFetch(wanted, &course, node, in: drawn(timings.fetch, disk))
+    case .upgrade(let wanted): begin(wanted, &course, node)
+    case .backUp(let request):
+      let time = drawn(request.removes ? timings.exchange : timings.backup, disk)
+      course.steps = [.work(time, .backUp(request))]
+    case .restore(let request): course.steps = [.work(.seconds(5), .restore(request))]
+    case .repairMesos(let repair): course.steps = [.work(.seconds(3), .repairMesos(repair))]
+    case .setAttributes(let request): course.steps = [.work(.seconds(3), .setAttributes(request))]
+    case .setUpDisks(let setup): course.steps = [.work(.seconds(3), .mount(setup))]
+    case .stepClock: course.steps = [.work(.seconds(1), .stepClock)]
+    case .repairZooKeeper(let part): course.steps = [.work(.seconds(3), .repairZooKeeper(part))]
+    case .claim(let adoption): course.steps = [.work(.zero, .claim(adoption))]
+    case .lease(let request): course.steps = [.work(.milliseconds(50), .lease(request))]
+    case .trial(let request): course.steps = [.work(.milliseconds(200), .trial(request))]
+    case .callMesos(let call, _):
+      if ensemble.mesosLeader == nil || strike(where: { $0 == .callRefused }) == nil {
+        course.steps = [.work(.seconds(1), .callMesos(call))]
+      }
+    case .seal:
+      if node.dcos == .absent { course.steps = [.work(drawn(timings.seal, disk), .seal)] }
+    case .authorize(let line, _, let claim):
+      guard claim == nil || node.claim == nil || node.claim == claim else { break }
+      if let claim, node.claim == nil {
+        course.steps = [.work(.zero, .claim(Adoption(claim: claim)))]
+      }
+      if let key = HostKey.publicKey(inLine: line), !node.authorizedKeys.contains(key) {
+        course.steps.append(.work(.milliseconds(100), .authorize(key)))
+      }
+    case .setKeys, .setResolvers: course.steps = Self.settingSteps(of: task)
+    case .readLogs(let request) where request.follows:
+      course.steps = [.work(Self.followTime, .nothing)]
+    case .readLogs, .collectEvidence, .facts, .clock, .detectIP, .reachPeers, .checksum,
+      .fetchServed, .readQuorum, .listAgents, .readHealth, .ask, .describe, .inspectServed,
+      .readPackages:
+      course.steps = [.work(drawn(timings.exchange, disk), .nothing)]
+    }
+    return course
+  }
+
+  private mutating func begin(
+    _ wanted: Upgrade, _ course: inout TaskSchedule, _ node: SimulatedNode
+  ) {
+    let disk = node.disk
+    switch wanted.part {
+    case .begin:
+      machines[disk]?.unfinishedChange = Upgrade.note(for: wanted.inputs)
+      if node.notedTasks.isEmpty { machines[disk]?.notedTasks = wanted.tasks }
+    case .exchange: planUpgrade(wanted, &course, node)
+    case .reported: machines[disk]?.notedTasks = ""
+    case .end:
+      machines[disk]?.unfinishedChange = nil
+      machines[disk]?.staleRecord = nil
+      machines[disk]?.notedTasks = ""
+      machines[disk]?.installedFrom = wanted.inputs
+    }
+  }
+
+  private mutating func drawn(
+    _ range: ClosedRange<Duration>, _ disk: String
+  ) -> Duration {
+    machines[disk]?.draw.duration(in: range) ?? .zero
+  }
+
+  private mutating func prepare(
+    _ preparation: Preparation, _ course: inout TaskSchedule, on disk: String
+  ) {
+    guard let node = machines[disk] else { return }
+    for item in Prerequisites.items(for: preparation) {
+      if node.isRight(item) {
+        course.reports.append(PrerequisiteRecord(item: item, state: .satisfied))
+      } else if item == "leftovers" {
+        course.reports.append(PrerequisiteRecord(item: item, state: .failed))
+      } else if !node.isRight("leftovers") {
+        course.reports.append(PrerequisiteRecord(item: item, state: .missing))
+      } else {
+        course.steps.append(.work(drawn(timings.prerequisite, disk), .satisfy(item)))
+      }
+    }
+  }
+
+  private func generate(
+    _ wanted: GenerateRequest, _ course: inout TaskSchedule, _ node: SimulatedNode
+  ) {
+    if node.generation == nil, let generated = node.generated, generated.inputs == wanted.inputs,
+      wanted.releases.allSatisfy(generated.releases.contains)
+    {
+      return
+    }
+    guard node.files.keys.contains(where: { $0.hasPrefix(wanted.directory + "/") }) else {
+      course.refusal = .noDirectory
+      return
+    }
+    guard let installer = node.files["\(wanted.directory)/\(wanted.fileName)"],
+      SimulatedCluster.checksum(of: installer) == wanted.installer
+    else {
+      course.refusal = .corrupt
+      return
+    }
+    if let proof = wanted.proof,
+      faults.contains(.wrongInstaller)
+        || node.files["\(wanted.directory)/\(proof.root)/genconf/config.yaml"] == nil
+    {
+      course.refusal = .unproved
+      return
+    }
+    course.hasJoined = node.generation?.wanted == wanted
+    if node.generation != nil { course.steps.append(.wait(.generation)) }
+    if !course.hasJoined {
+      course.steps += [
+        .work(.milliseconds(200), .startGeneration(wanted)), .wait(.generation),
+      ]
+    }
+  }
+
+  private mutating func stagingSteps(from url: String, _ node: SimulatedNode) -> [TaskStep] {
+    guard node.dcos == .absent, let release = servedRelease(at: url), node.stage != release
+    else { return [] }
+    machines[node.disk]?.stage = nil
+    // Two CPUs unpack at once.
+    return [.work(Self.unpacking(in: drawn(timings.install, node.disk)) / 2, .stage(url: url))]
+  }
+
+  private func install(
+    _ wanted: Installation, _ course: inout TaskSchedule, _ node: SimulatedNode
+  ) {
+    switch node.dcos {
+    case .installed, .broken: return
+    case .installing where node.installation != nil:
+      course.hasJoined = true
+      course.steps = [.wait(.installation)]
+    case .installing where installs(wanted), .absent where installs(wanted):
+      course.steps = [.work(.seconds(1), .startInstallation(wanted)), .wait(.installation)]
+    case .installing, .absent: return
+    }
+  }
+
+  /// What DC/OS's preflight prints on the node.
+  private func preflight(for wanted: Installation, _ node: SimulatedNode) -> [String] {
+    var checks = node.preflightChecks(wanted.version)
+    for case .preflightFails(node.name, let check) in faults {
+      checks.insert(("Checking if \(check):", false), at: 0)
+    }
+    return checks.map { check in
+      let verdict = check.passes ? "PASS" : "FAIL"
+      return check.line.hasSuffix(":") ? "\(check.line) \(verdict)" : "\(verdict) \(check.line)"
+    }
+  }
+
+  // MARK: effects
+
+  /// Lets a part of a task have its effect.
+  mutating func apply(_ effect: Effect, _ course: inout TaskSchedule, on disk: String) {
+    guard let node = machines[disk] else { return }
+    switch effect {
+    case .nothing: break
+    case .configureTime(let settings):
+      machines[disk]?.time = settings
+      machines[disk]?.isClockSynchronised = false
+      change(.changed(node.name, "time"))
+      schedule(.clockSyncs, within: timings.clockSync, disk: disk)
+    case .satisfy(let item): satisfy(item, &course, node)
+    case .runScript(let script):
+      guard !Self.fails(script) else { break }
+      machines[disk]?.scripts.insert(script.digest)
+      change(.changed(node.name, "script \(script.name)"))
+    case .startGeneration(let wanted):
+      if node.generation == nil { startGeneration(wanted, on: disk) }
+    case .serve(let wanted):
+      machines[disk]?.serving = wanted
+      change(.changed(node.name, "serving"))
+    case .stage(let url):
+      let release = servedRelease(at: url)
+      machines[disk]?.stage = release
+      change(.changed(node.name, "stage"))
+    case .startInstallation(let wanted):
+      if node.installation == nil, node.installedRole == nil {
+        startInstallation(wanted, on: disk)
+      }
+    case .fetchPackages(let wanted):
+      if strike(where: { $0 == .upgradeFails(node.name, .fetch) }) != nil { break }
+      machines[disk]?.fetched.insert(wanted.inputs)
+      change(.changed(node.name, "packages"))
+    case .startUpgrade(let wanted): startUpgrade(wanted, on: disk)
+    case .backUp(let request): backUp(request, on: disk)
+    case .restore(let request): restore(request, on: disk)
+    case .repairMesos(let repair): repairMesos(repair, on: disk)
+    case .setAttributes(let request): setAttributes(request, on: disk)
+    case .callMesos(let call): course.mesosAnswer = obey(call, through: node)
+    case .trial(let request): course.trialOutput = runTrial(request, on: node)
+    case .seal: seal(disk)
+    case .lease(let request): machines[disk]?.apply(request)
+    case .setting(let setting): write(setting, on: node)
+    case .mount(let setup): mount(setup, on: disk)
+    case .stepClock:
+      faults.removeAll { $0 == .clockJumps(node.name) }
+      change(.changed(node.name, "clock"))
+    case .repairZooKeeper(let repair): repairZooKeeper(repair, on: disk)
+    case .authorize(let key):
+      machines[disk]?.keys.file.append(HostKey.line(of: key))
+      change(.changed(node.name, "authorized keys"))
+    case .claim(let adoption): claim(adoption, on: disk)
+    }
+  }
+
+  private mutating func satisfy(
+    _ item: String, _ course: inout TaskSchedule, _ node: SimulatedNode
+  ) {
+    if let index = faults.firstIndex(where: {
+      if case .prerequisiteFails(node.name, let times) = $0 { times != 0 } else { false }
+    }), case .prerequisiteFails(_, let times) = faults[index] {
+      emit(.fault(faults[index]))
+      faults[index] = .prerequisiteFails(node.name, times: times.map { $0 - 1 })
+      course.reports.append(
+        PrerequisiteRecord(
+          item: item, state: .failed,
+          detail: "yum failed: Cannot retrieve repository metadata", cause: "yum"))
+      return
+    }
+    machines[node.disk]?.satisfied.insert(item)
+    course.reports.append(PrerequisiteRecord(item: item, state: .fixed))
+    change(.changed(node.name, item))
+  }
+
+  private mutating func seal(_ disk: String) {
+    guard let node = machines[disk] else { return }
+    machines[disk]?.isSealed = true
+    change(.changed(node.name, "seal"))
+    schedule(.shutsDown, within: timings.powerOff, disk: disk)
+  }
+
+  /// When that what is waited for will have ended, as it stands now; nil once it has.
+  func end(of what: Waiting, on disk: String) -> Moment? {
+    guard let node = machines[disk] else { return nil }
+    return switch what {
+    case .cloudInit:
+      node.cloudInit == .running ? now.advanced(by: timings.cloudInit.upperBound) : nil
+    case .generation: node.generation?.ends
+    case .installation: node.installation?.ends
+    case .upgrade: node.upgrade?.ends
+    }
+  }
+
+  /// The planned fault of a task (nil: a transfer) that begins now.
+  mutating func plannedFault(of kind: TaskKind?, on disk: String) -> PlannedFault? {
+    machines[disk]?.commandCount += 1
+    guard let node = machines[disk] else { return nil }
+    if strike(where: { $0 == .connectionDropped(node.name, atCommand: node.commandCount) }) != nil {
+      return .drop
+    }
+    if let kind, strike(where: { $0 == .reboot(node.name, during: kind) }) != nil {
+      return .reboot
+    }
+    return nil
+  }
+}
