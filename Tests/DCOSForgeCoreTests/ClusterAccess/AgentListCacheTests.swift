@@ -16,8 +16,10 @@ import Testing
       .init(hostname: "10.2.0.\($0)", id: "S\($0)", isActive: true, cpus: 1, memory: 512)
     }, source: "10.1.1.49")
 
-  /// A hundred wait; the leader is asked once, and those that come later wait for the next list.
-  @Test func oneAsksForAll() throws {
+  /// When 100 callers wait at once, only one queries the leader.
+  ///
+  /// Callers that need a newer list must wait for the next query.
+  @Test func concurrentCallersShareOneQueryForTheAgentList() throws {
     let (first, second, later, questions) = try Simulation.run(seed: 1) { cluster in
       let clock = cluster.context().clock
       let listing = AgentListCache()
@@ -41,7 +43,8 @@ import Testing
       }
       let first = try await answered(since: began)
       let second = try await answered(since: began)
-      // What was listed before an installation began proves nothing for it.
+      // A list that was fetched before an installation started is too old to verify that
+      // installation.
       let later = try await answered(since: clock.now)
       return (first, second, later, questions.withLock { $0 })
     }.value
@@ -49,8 +52,9 @@ import Testing
     #expect(questions == 1)
   }
 
-  /// A list of a hundred rests for five seconds, whoever comes, and for ever once it is enough.
-  @Test func aLongListRestsLonger() throws {
+  /// A list of 100 agents is refetched at most every five seconds, and never while it satisfies the
+  /// caller.
+  @Test func listOfHundredAgentsIsRefetchedOnlyAfterADelayAndWhenInsufficient() throws {
     let questions = try Simulation.run(seed: 1) { cluster in
       let clock = cluster.context().clock
       let listing = AgentListCache()

@@ -17,9 +17,10 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
 
-/// The lease on a simulated hypervisor, beside other holders of every kind.
+/// Tests the cluster lease on a simulated hypervisor, with competing holders that are alive, dead
+/// or have a wrong clock.
 @Suite(.limited(.cpu)) struct ClusterLeaseTests {
-  // MARK: a full disk
+  // MARK: Full hypervisor disk
 
   private func free(
     _ cluster: SimulatedCluster, _ body: @escaping @Sendable () async throws -> Void
@@ -35,7 +36,7 @@ import Testing
     }
   }
 
-  @Test func onlyWhatFreesSpaceRunsAndItTakesTheLeaseWhenItCan() throws {
+  @Test func onFullDiskOnlySpaceFreeingCommandRunsAndTakesLeaseOnceSpaceReturns() throws {
     let cluster = SimulatedCluster(seed: 1, faults: [.noSpaceForLease("")])
     let error = #expect(throws: ForgeError.self) { try Run.body(on: cluster) {} }
     #expect(error?.next == [.freeHostSpace])
@@ -51,7 +52,7 @@ import Testing
     #expect(holder.withLock { $0 } == "mine" && cluster.state.leases.isEmpty)
   }
 
-  @Test func aRunWithoutSpaceForItsLeaseYieldsToAnother() throws {
+  @Test func runWithoutSpaceForLeaseFailsAsLockedWhenAnotherRunHoldsIt() throws {
     let cluster = SimulatedCluster(seed: 1, faults: [.noSpaceForLease("")])
     let during = #expect(throws: ForgeError.self) {
       try free(cluster) {
@@ -63,9 +64,9 @@ import Testing
     #expect(during?.category == .locked && before?.category == .locked)
   }
 
-  // MARK: held by others
+  // MARK: Lease held by another run
 
-  @Test func aHolderThatRunsIsNamedAtOnce() throws {
+  @Test func runFailsImmediatelyAndNamesTheLiveLeaseHolder() throws {
     let cluster = SimulatedCluster(seed: 1)
     cluster.plantLease(Others.alice(on: cluster), renewing: .seconds(5))
     let error = #expect(throws: ForgeError.self) { try Run.body(on: cluster) {} }
@@ -78,9 +79,9 @@ import Testing
     #expect(cluster.state.lease(of: "lab")?.uuid == "alice")
   }
 
-  /// Its heartbeat, not its clock, is what counts.
+  /// A holder counts as alive while its heartbeat advances, regardless of its clock.
   @Test(arguments: [-3600, -66, 6, 3600])
-  func aHolderThatRunsWithAWrongClockKeepsTheLease(_ seconds: Int) throws {
+  func liveHolderWithSkewedClockKeepsTheLease(_ seconds: Int) throws {
     let cluster = SimulatedCluster(seed: 2)
     cluster.plantLease(
       Others.alice(on: cluster, ahead: .seconds(seconds)), renewing: .seconds(5))
@@ -92,7 +93,7 @@ import Testing
   }
 
   @Test(arguments: [-3600, -66, 6, 3600])
-  func aDeadHolderIsFollowedWithinTheBound(_ seconds: Int) throws {
+  func runTakesOverDeadHoldersLeaseAfterTheHeartbeatTimeout(_ seconds: Int) throws {
     let cluster = SimulatedCluster(seed: 3)
     cluster.plantLease(Others.alice(on: cluster, ahead: .seconds(seconds)))
     let notes = try Run.body(on: cluster) {
@@ -106,25 +107,27 @@ import Testing
     #expect(cluster.state.lease(of: "lab") == nil)
   }
 
-  /// Dead a moment ago it cannot be distinguished from a running one; a moment later it can.
-  @Test func aHolderThatJustDiedBlocksForABoundedTime() throws {
+  /// A holder that has just died cannot be distinguished from a live one until its last heartbeat
+  /// is old enough.
+  @Test func recentlyDeadHolderBlocksOtherRunsOnlyUntilItsLeaseExpires() throws {
     let cluster = SimulatedCluster(seed: 4)
     cluster.plantLease(Others.alice(on: cluster))
     let error = #expect(throws: ForgeError.self) { try Run.body(on: cluster) {} }
     #expect(error?.category == .locked)
     _ = try Simulation.run(on: cluster) { try await $0.clock.sleep(for: .seconds(66)) }
     try Run.body(on: cluster) {}
-    // Waiting does the same within one run.
+    // A run that waits for the lease takes it over without a second attempt.
     cluster.plantLease(Others.alice(on: cluster))
     try Run.body(on: cluster, waiting: .seconds(70)) {}
     #expect(cluster.state.lease(of: "lab") == nil)
   }
 
-  @Test func anOwnPredecessorIsDeadForCertain() throws {
+  @Test func leaseLeftByEarlierRunFromSameOriginIsTakenOverImmediately() throws {
     let cluster = SimulatedCluster(seed: 5)
     var lease = Others.alice(on: cluster)
     lease.origin = Run.origin
-    cluster.plantLease(lease)  // fresh by the clock, which does not matter
+    // The heartbeat is recent, which does not matter for a lease from the same origin.
+    cluster.plantLease(lease)
     let notes = try Run.body(on: cluster) {
       #expect(cluster.state.now.sinceStart < .seconds(1))
       #expect(cluster.state.lease(of: "lab")?.uuid == "mine")
@@ -132,7 +135,7 @@ import Testing
     #expect(notes.isEmpty)
   }
 
-  @Test func aRunWaitsForAnotherToEnd() throws {
+  @Test func waitingRunAcquiresLeaseSoonAfterHolderReleasesIt() throws {
     let cluster = SimulatedCluster(seed: 6)
     cluster.plantLease(Others.alice(on: cluster), renewing: .seconds(5))
     _ = try Simulation.run(on: cluster) { cluster in
@@ -148,7 +151,7 @@ import Testing
     }
   }
 
-  @Test func aRunWaitsNoLongerThanItShould() throws {
+  @Test func waitingRunFailsAsLockedWhenItsTimeoutExpires() throws {
     let cluster = SimulatedCluster(seed: 7)
     cluster.plantLease(Others.alice(on: cluster), renewing: .seconds(5))
     let error = #expect(throws: ForgeError.self) {
@@ -159,8 +162,8 @@ import Testing
     #expect(cluster.state.now.sinceStart < .seconds(102))
   }
 
-  /// Both find a dead holder and follow it in the same moments; never both, never neither.
-  @Test func ofTwoContendersOneWins() throws {
+  /// Both runs find the same dead holder and try to take over its lease at the same time.
+  @Test func exactlyOneOfTwoConcurrentRunsTakesOverAnExpiredLease() throws {
     for seed in 0..<UInt64(Simulated.seeds) {
       let cluster = SimulatedCluster(seed: seed)
       cluster.plantLease(Others.alice(on: cluster, ahead: .seconds(-100)))
@@ -187,7 +190,7 @@ import Testing
     }
   }
 
-  @Test func somebodyElsesDomainOfThatNameIsNotTouched() throws {
+  @Test func unmanagedDomainWithTheLeasesNameFailsTheRunAndIsLeftUnchanged() throws {
     let cluster = SimulatedCluster(seed: 8)
     let record = DomainRecord(
       name: "dcosforge-lease-lab", uuid: "theirs", state: .shutoff, metadata: nil)
@@ -197,9 +200,9 @@ import Testing
     #expect(cluster.state.domains["theirs"]?.record == record)
   }
 
-  // MARK: given back
+  // MARK: Releasing the lease
 
-  @Test func theLeaseIsHeldExactlyDuringTheBody() throws {
+  @Test func leaseIsRenewedDuringTheRunAndRemovedAfterward() throws {
     let cluster = SimulatedCluster(seed: 9)
     try Run.body(on: cluster) {
       for beat in 0..<20 {
@@ -211,7 +214,7 @@ import Testing
     #expect(Run.leaseEvents(cluster) == ["create-lease", "remove-lease"])
   }
 
-  @Test func aBodyThatFailsGivesTheLeaseBack() throws {
+  @Test func failedRunReleasesTheLease() throws {
     let cluster = SimulatedCluster(seed: 10)
     let failure = ForgeError(.step, "it broke")
     let error = #expect(throws: ForgeError.self) {
@@ -222,7 +225,7 @@ import Testing
   }
 
   @Test(arguments: [1, 3, 5, 40, 5001, 12_000])
-  func aCancelledRunGivesTheLeaseBack(_ milliseconds: Int) throws {
+  func canceledRunReleasesTheLeasePromptly(_ milliseconds: Int) throws {
     let cluster = SimulatedCluster(seed: 11)
     _ = try Simulation.run(on: cluster) { cluster in
       await withTaskGroup(of: Void.self) { group in
@@ -239,10 +242,10 @@ import Testing
     #expect(cluster.state.now.sinceStart < .milliseconds(milliseconds + 100))
   }
 
-  // MARK: lost
+  // MARK: Losing the lease
 
   @Test(arguments: [true, false])
-  func aLostLeaseStopsTheRun(_ isTaken: Bool) throws {
+  func runStopsWhenItsLeaseIsRemovedOrTakenOver(_ isTaken: Bool) throws {
     let cluster = SimulatedCluster(seed: 12)
     let theft = Duration.seconds(33)
     let error = #expect(throws: ForgeError.self) {
@@ -272,7 +275,7 @@ import Testing
     #expect(cluster.state.lease(of: "lab")?.uuid == (isTaken ? "alice" : nil))
   }
 
-  @Test func aShortBreakOfTheConnectionIsSatOut() throws {
+  @Test func runKeepsLeaseThroughShortHypervisorOutage() throws {
     let cluster = SimulatedCluster(seed: 13)
     try Run.body(on: cluster) {
       try await cluster.clock.sleep(for: .seconds(12))
@@ -284,8 +287,8 @@ import Testing
     #expect(Run.leaseEvents(cluster) == ["create-lease", "remove-lease"])
   }
 
-  /// When others may take the cluster, the run has stopped by itself.
-  @Test func aLongBreakOfTheConnectionStopsTheRun() throws {
+  /// The run must stop by itself before other runs are allowed to take over the lease.
+  @Test func longHypervisorOutageStopsTheRunBeforeItsLeaseExpires() throws {
     let cluster = SimulatedCluster(seed: 14)
     let ended = Locked(Duration.zero)
     let error = #expect(throws: ForgeError.self) {
@@ -299,7 +302,8 @@ import Testing
     #expect(error?.category == .hypervisor && error?.disposition == .retry)
     #expect(error?.observed.contains("Connection reset by peer") == true)
     let state = cluster.state
-    let left = try #require(state.lease(of: "lab"))  // it could not be removed either
+    // The outage also prevented the run from removing its lease.
+    let left = try #require(state.lease(of: "lab"))
     let renewed = Duration.milliseconds(left.renewed - VirtualClock.calendarStart)
     let stopped = ended.withLock { $0 }
     #expect(stopped >= renewed + .seconds(59))
@@ -309,11 +313,12 @@ import Testing
     #expect(cluster.state.lease(of: "lab") == nil)
   }
 
-  // MARK: late
+  // MARK: Late renewals
 
-  /// The stall begins before the lease is read, before the first step, and among the steps.
+  /// The arguments start the stall before the lease is read, before the first step, and between
+  /// later steps.
   @Test(arguments: [0, 10, 30, 100, 1500, 20_000, 180_000, 240_000, 420_000])
-  func aStallOfHalfAMinuteEndsNoRun(_ milliseconds: Int) throws {
+  func upSurvivesA36SecondHypervisorStall(_ milliseconds: Int) throws {
     let stall = Fault.hypervisorStalls("", at: .milliseconds(milliseconds), lasting: .seconds(36))
     let cluster = SimulatedCluster(seed: 30, faults: [stall])
     #expect(try Simulation.run(on: cluster) { try await Run.up($0, "one") }.value == .success)
@@ -321,9 +326,10 @@ import Testing
     #expect(cluster.state.leases.isEmpty)
   }
 
-  /// Only the lease's hypervisor stalls, so that nothing but the fence holds the work up.
+  /// Only the hypervisor that stores the lease stalls, so any delay of the work comes from the
+  /// lease's fence, which blocks new work while a renewal is late.
   @Test(arguments: ["call", "node", "step"])
-  func nothingStartsWhileARenewalIsLate(_ work: String) throws {
+  func newWorkIsPausedWhileLeaseRenewalIsLate(_ work: String) throws {
     let cluster = SimulatedCluster(seed: 31)
     let first = try Simulated.up(on: cluster, until: .machines).report.plan.steps[0]
     let zero = cluster.clock.now
@@ -351,7 +357,7 @@ import Testing
     #expect(notes.map { $0.prefix(15) } == ["renewing the le", "renewed the lea"])
   }
 
-  @Test func anInterruptDuringThePauseStartsNoStep() throws {
+  @Test func interruptDuringLateRenewalStopsTheRunWithoutStartingAStep() throws {
     let cluster = SimulatedCluster(seed: 31)
     let first = try Simulated.up(on: cluster, until: .machines).report.plan.steps[0]
     let start = cluster.clock.now.sinceStart + .seconds(1)
@@ -369,7 +375,7 @@ import Testing
     }
   }
 
-  @Test func aLeaseThatWasTakenDuringAStallStartsNothing() throws {
+  @Test func runChangesNothingAfterItsLeaseIsTakenOverDuringAStall() throws {
     let cluster = SimulatedCluster(
       seed: 32, faults: [.hypervisorStalls("", at: .seconds(1), lasting: .seconds(30))])
     let error = #expect(throws: ForgeError.self) {
@@ -386,7 +392,7 @@ import Testing
     #expect(error?.category == .locked && Run.lastWrite(cluster) == nil)
   }
 
-  @Test func aWaitingRunDoesNotTakeOverDuringAStall() throws {
+  @Test func waitingRunDoesNotTakeOverLiveLeaseDuringHypervisorStall() throws {
     for seed in 0..<UInt64(Simulated.seeds) {
       let cluster = SimulatedCluster(
         seed: seed, faults: [.hypervisorStalls("", at: .seconds(9), lasting: .seconds(30))])
@@ -401,7 +407,7 @@ import Testing
     }
   }
 
-  @Test func workThatEndsWhileARenewalIsLateIsNoFailure() throws {
+  @Test func runThatFinishesDuringLateRenewalSucceedsWithAWarning() throws {
     let cluster = SimulatedCluster(seed: 33)
     let notes = try Run.body(on: cluster) {
       cluster.plant(.hypervisorSilent(""))
@@ -410,7 +416,7 @@ import Testing
     #expect(notes.last?.hasPrefix("could not release the lease") == true)
   }
 
-  @Test func aLateLeaseDoesNotHoldUpTheRenewalOfAnother() throws {
+  @Test func stalledHypervisorDoesNotDelayLeaseRenewalOnAnotherHypervisor() throws {
     let cluster = SimulatedCluster(
       seed: 34, faults: [.hypervisorStalls("hv1", at: .seconds(1), lasting: .seconds(40))])
     _ = try Simulation.run(on: cluster) { cluster in
@@ -430,19 +436,22 @@ import Testing
     }
   }
 
-  // MARK: faults and kills everywhere
+  // MARK: Failed calls and killed runs
 
-  /// Whichever call fails, with or without its effect: the run ends as it should or says why, and
-  /// no lease is left that the next run would stumble over.
+  /// The call fails either before or after it takes effect.
+  ///
+  /// In both cases, no lease may remain to block the next run.
   @Test(arguments: 1...12, [false, true])
-  func anyCallMayFail(_ number: Int, _ afterEffect: Bool) throws {
+  func runSucceedsAndReleasesLeaseWhenAnyOneHypervisorCallFails(_ number: Int, _ afterEffect: Bool)
+    throws
+  {
     let cluster = SimulatedCluster(
       seed: 15, faults: [.hypervisorCall(number, afterEffect: afterEffect)])
     try Run.body(on: cluster) { try await cluster.clock.sleep(for: .seconds(31)) }
     #expect(cluster.state.lease(of: "lab") == nil)
   }
 
-  @Test func theNextRunFollowsAKilledOneAtOnce() throws {
+  @Test func nextRunFromSameOriginTakesOverKilledRunsLeaseImmediately() throws {
     for (index, pause) in [0, 1, 5, 40, 4999, 5003, 5010, 30_000].enumerated() {
       let cluster = SimulatedCluster(seed: 16 + UInt64(index))
       #expect(throws: Simulation.Failure.self) {
@@ -461,8 +470,7 @@ import Testing
     }
   }
 
-  /// A whole `up` under a lease, killed after any change; somebody else continues it.
-  @Test func anotherMachineContinuesAKilledUp() throws {
+  @Test func anotherWorkstationResumesKilledUpAfterTheLeaseExpires() throws {
     for point in TestSize.sample(1..<120) {
       let cluster = SimulatedCluster(seed: 17)
       #expect(throws: Simulation.Failure.self) {
@@ -480,9 +488,11 @@ import Testing
   }
 }
 
-/// Holders other than the run.
+/// Provides leases that are held by someone other than the run under test.
 private enum Others {
-  /// A run on another machine whose last heartbeat was now by its own clock.
+  /// Returns the lease of a run on another workstation that has just sent a heartbeat.
+  ///
+  /// That workstation's clock is fast by `ahead`.
   static func alice(on cluster: SimulatedCluster, ahead: Duration = .zero) -> Lease {
     let now = cluster.clock.wallMilliseconds
     return Lease(
@@ -494,7 +504,7 @@ private enum Others {
   }
 }
 
-/// Runs under a lease.
+/// Provides helpers that run code while holding the lease.
 private enum Run {
   static let origin = "here"
 
@@ -514,7 +524,8 @@ private enum Run {
     return notes.withLock { $0 }
   }
 
-  /// One run of its own; what the operator saw.
+  /// Runs `body` under the lease in a new simulated run, and returns the messages that the operator
+  /// would see.
   @discardableResult
   static func body(
     on cluster: SimulatedCluster, uuid: String = "mine", waiting limit: Duration = .zero,
@@ -540,7 +551,7 @@ private enum Run {
     return status.withLock { $0 }
   }
 
-  /// Changes the hypervisor again and again, and does not mind failures.
+  /// Changes a network on the hypervisor every 100 milliseconds, ignoring errors.
   static func write(_ cluster: SimulatedCluster) async throws {
     for number in 0..<10_000 {
       var network = try SmallWorld.network([SmallWorld.node(1 + number % 2)])
@@ -563,7 +574,7 @@ private enum Run {
     }
   }
 
-  /// The next calls of the hypervisor lose their connection.
+  /// Makes the next `count` hypervisor calls fail with a lost connection.
   static func breakCalls(_ cluster: SimulatedCluster, count: Int) {
     let next = cluster.state.hypervisorCalls + 1
     for number in next..<next + count {

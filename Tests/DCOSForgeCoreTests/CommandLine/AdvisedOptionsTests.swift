@@ -12,7 +12,7 @@ import Testing
 @testable import ForgeTestHosts
 @testable import ForgeTestSamples
 
-/// Advised commands carry the `-c` and `--state-dir` of the command line.
+/// Commands that dcosforge suggests repeat the `-c` and `--state-dir` options that the user gave.
 @Suite(.limited(.io)) struct AdvisedOptionsTests {
   private func with<Value>(
     config: String? = "a", variable: String? = nil, _ body: () throws -> Value
@@ -32,11 +32,13 @@ import Testing
       ("dcosforge destroy -c b", "dcosforge destroy --state-dir s -c b"),
       ("dcosforge explain x", nil), ("dcosforge waits", nil), ("/var/lib/dcosforge up", nil),
     ] as [(String, String?)])
-  func optionsFollowTheNameOfACommandThatTakesThem(_ text: String, _ expected: String?) {
+  func givenOptionsAreInsertedAfterEachSuggestedCommandThatAcceptsThem(
+    _ text: String, _ expected: String?
+  ) {
     #expect(with { text.advised } == expected ?? text)
   }
 
-  @Test func whatWritesTheClusterFileIsToldWhich() {
+  @Test func suggestedImportNamesClusterFileFromEnvironmentButNeverStandardInput() {
     let text = "dcosforge import m; dcosforge adopt"
     #expect(
       with(config: nil, variable: "v") { text.advised }
@@ -46,7 +48,7 @@ import Testing
     )
   }
 
-  @Test func everyCommandGetsTheOptionsThatItsHelpLists() {
+  @Test func suggestedCommandGetsOnlyTheOptionsListedInItsHelp() {
     func check(_ command: any ParsableCommand.Type, _ words: String) {
       let children = command.configuration.subcommands
       for child in children { check(child, "\(words) \(child._commandName)") }
@@ -59,8 +61,8 @@ import Testing
     check(DCOSForge.self, "dcosforge")
   }
 
-  /// With a cluster file that is not there, a command that parses stops before it does anything.
-  @Test func theCommandsOfKnownFaultsRun() async throws {
+  /// The cluster file does not exist, so a command that parses stops before it does anything.
+  @Test func commandsSuggestedForKnownFaultsParseWithInsertedOptions() async throws {
     let commands = KnownFaults.all.flatMap { fault -> [String] in
       let fault = fault.addressed(to: Samples.spec.nodes[1], domain: "", uri: "")
       return fault.fix.components(separatedBy: "`") + [fault.command]
@@ -77,7 +79,7 @@ import Testing
     }
   }
 
-  @Test func whatANodeWroteAndTheJournalStayAsTheyAre() throws {
+  @Test func optionsAreInsertedInAdviceButNotInObservedOutputOrJournal() throws {
     let text = "run `dcosforge up`"
     let error = ForgeError(.step, "failed", observed: text, advice: text)
     let event = Event(
@@ -93,7 +95,7 @@ import Testing
     #expect(journal.ranges(of: text).count == 2)
   }
 
-  @Test func theExecutableRepeatsWhatItWasGiven() async throws {
+  @Test func executableRepeatsGivenOptionsQuotedInSuggestedCommands() async throws {
     try await Executable.inDirectory { tool in
       let made = try await tool.run("init", "-c", "my lab.yaml").standardError
       let next = try #require(made.firstMatch(of: /next: (dcosforge .*)/)).1

@@ -5,9 +5,10 @@ import Testing
 @testable import ForgeTestBasics
 @testable import ForgeTestHosts
 
-/// The command reference, the `--help` texts and the table of exit codes match the commands.
+/// Checks that the command reference, the `--help` texts and the table of exit codes match the
+/// commands.
 @Suite(.limited(.io)) struct CommandPageTests {
-  // MARK: the page
+  // MARK: Command reference
 
   private static let introduction = """
     # Commands
@@ -21,7 +22,7 @@ import Testing
 
     """
 
-  @Test func thePageIsUpToDate() async throws {
+  @Test func commandReferenceIsUpToDate() async throws {
     let sections = try await HelpDump.commands().dropFirst().map(Self.section)
     let text = Self.introduction + "\n" + sections.joined(separator: "\n")
     try GeneratedPage.expect(text, is: "docs/reference/commands.md")
@@ -43,7 +44,7 @@ import Testing
     return lines.joined(separator: "\n") + "\n"
   }
 
-  /// The discussion without its examples, and those.
+  /// Splits a command's help discussion into its prose and its example lines.
   private static func parts(of command: HelpDump.Command) -> (text: String, examples: [String]) {
     let parts = (command.discussion ?? "").components(separatedBy: "Examples:\n")
     let examples = parts.count > 1 ? parts[1].split(separator: "\n") : []
@@ -75,10 +76,11 @@ import Testing
     return "| \(form) | \(meaning) | \(initial) |"
   }
 
-  // MARK: the help
+  // MARK: Help texts
 
-  /// A sample is enough, because the dump has made the parser check every declaration.
-  @Test func everyHelpSucceeds() async throws {
+  /// A sample is enough, because dumping the help already makes ArgumentParser validate every
+  /// command declaration.
+  @Test func helpOptionSucceedsForSampledCommands() async throws {
     let commands = try await HelpDump.commands()
     try await Executable.inDirectory { tool in
       for (words, _) in TestSize.every(8, of: commands) {
@@ -88,7 +90,7 @@ import Testing
     }
   }
 
-  @Test func theHelpListsEveryCommandInAGroup() async throws {
+  @Test func topLevelHelpListsEveryCommandInAGroup() async throws {
     let names = try await HelpDump.commands().filter { $0.words.count == 1 }.map { $0.words[0] }
     try await Executable.inDirectory { tool in
       let help = try await tool.run("--help").standardOutput
@@ -100,7 +102,7 @@ import Testing
     }
   }
 
-  @Test func everyCommandHasExamplesWithItsOwnOptions() async throws {
+  @Test func everyCommandHasExamplesThatUseOnlyItsOwnOptions() async throws {
     for (words, command) in try await HelpDump.commands()
     where command.subcommands?.isEmpty != false {
       let examples = Self.parts(of: command).examples
@@ -116,10 +118,10 @@ import Testing
     }
   }
 
-  // MARK: exit codes
+  // MARK: Exit codes
 
   /// Scripts rely on these numbers, and `packaging/man` copies the table.
-  @Test func everyExitCodeIsInTheReadme() throws {
+  @Test func readmeListsEveryExitCode() throws {
     let text = try String(contentsOfFile: ProjectTree.root + "/README.md", encoding: .utf8)
     let table = try #require(text.components(separatedBy: "## Exit codes\n").last)
       .components(separatedBy: "\n## ")[0]

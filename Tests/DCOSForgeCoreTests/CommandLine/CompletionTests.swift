@@ -5,11 +5,11 @@ import Testing
 @testable import ForgeTestBasics
 @testable import ForgeTestHosts
 
-/// What a shell offers after a tab.
+/// Tests shell tab completion.
 @Suite(.limited(.io)) struct CompletionTests {
-  /// The words that bash offers for the last one.
+  /// Returns the completions that bash offers for the last word of `line`.
   ///
-  /// The script `completion` is called as bash's readline does.
+  /// The generated script in the file `completion` is called the way bash's readline calls it.
   private func offered(_ line: [String], in tool: Executable) async throws -> [String] {
     let script = """
       tool=$1; shift; export DCOSFORGE_STATE_DIR=$PWD/state
@@ -27,7 +27,7 @@ import Testing
     return result.standardOutput.split(separator: "\n").map(String.init)
   }
 
-  @Test func valuesComeFromTheClusterFileAtHand() async throws {
+  @Test func bashCompletesNodeNamesExplainIDsAndRunNumbers() async throws {
     try await Executable.inDirectory { tool in
       let nodes =
         "{names: b1, role: bootstrap, address: 10.1.1.8}, "
@@ -53,7 +53,7 @@ import Testing
       try FileManager.default.setAttributes(
         [.posixPermissions: 0o600], ofItemAtPath: state.path + "/journal.ndjson")
       #expect(try await offered(["timeline", "--run", ""], in: tool) == ["1"])
-      // A file that cannot be read offers nothing and says nothing.
+      // An invalid cluster file produces no completions and no error output.
       try tool.write("version: [", to: "dcosforge.yaml")
       #expect(try await offered(["exec", "--node", "lxzk"], in: tool).isEmpty)
     }

@@ -9,7 +9,7 @@ import Testing
 @testable import ForgeTestSamples
 
 @Suite(.limited(.io)) struct ConfigurationCommandTests {
-  @Test func initWritesTheStarterOnce() async throws {
+  @Test func initWritesStarterFileAndOverwritesOnlyWithForce() async throws {
     try await Executable.inDirectory { tool in
       #expect(try await tool.run("init").succeeded)
       #expect(try Samples.isStarter(tool.read("dcosforge.yaml")))
@@ -27,7 +27,7 @@ import Testing
     }
   }
 
-  @Test func initKeepsTheConfigurationThatIsThere() async throws {
+  @Test func initAddsMissingGenconfFilesAndKeepsExistingOnes() async throws {
     try await Executable.inDirectory { tool in
       let genconf = tool.directory.appending(path: "genconf")
       try FileManager.default.createDirectory(at: genconf, withIntermediateDirectories: true)
@@ -42,7 +42,7 @@ import Testing
     }
   }
 
-  @Test func initReplacesNothingButFiles() async throws {
+  @Test func initWithForceOverwritesOnlyRegularFiles() async throws {
     try await Executable.inDirectory { tool in
       let link = tool.directory.appending(path: "link").path(percentEncoded: false)
       let pipe = tool.directory.appending(path: "pipe").path(percentEncoded: false)
@@ -63,7 +63,7 @@ import Testing
     }
   }
 
-  @Test func validateSaysWhatIsWrongAndWhere() async throws {
+  @Test func validateReportsUnknownKeyWithItsLocationAsTextAndJSON() async throws {
     try await Executable.inDirectory { tool in
       try tool.write("version: 1\nclustr: x\n", to: "bad.yaml")
       let bad = try await tool.run("validate", "-c", "bad.yaml")
@@ -81,7 +81,7 @@ import Testing
     }
   }
 
-  @Test func theFileIsFoundInItsOrder() async throws {
+  @Test func clusterFileLookupPrefersOptionThenEnvironmentThenDefaultFile() async throws {
     try await Executable.inDirectory { tool in
       let builtIn = try await tool.run("validate", "-v")
       #expect(builtIn.succeeded)
@@ -111,7 +111,7 @@ import Testing
     }
   }
 
-  @Test func anEndlessFileIsRefused() async throws {
+  @Test func validateRejectsEndlessClusterFile() async throws {
     try await Executable.inDirectory { tool in
       let outcome = try await tool.run("validate", "-c", "/dev/zero")
       #expect(outcome.status == .exited(3))
@@ -119,7 +119,7 @@ import Testing
     }
   }
 
-  @Test func showAndSchemaPrint() async throws {
+  @Test func configShowExpandsVariablesAndConfigSchemaPrintsJSONSchema() async throws {
     try await Executable.inDirectory { tool in
       let input = "version: 1\ncluster: ${env:NAME}"
       let shown = try await tool.run(
@@ -131,7 +131,7 @@ import Testing
     }
   }
 
-  @Test func aWrongCommandLineHasItsExitCode() async throws {
+  @Test func versionAndHelpSucceedAndInvalidArgumentsExitWithCode3() async throws {
     try await Executable.inDirectory { tool in
       let version = try await tool.run("--version").standardOutput.split(separator: "\n")
       #expect(version.first == Substring(ToolVersion.number))

@@ -7,7 +7,7 @@ import Testing
 @testable import ForgeTestBasics
 @testable import ForgeTestHosts
 
-/// Which files the commands read, and how they name them.
+/// Tests which files the commands read and how messages refer to those files.
 @Suite(.limited(.io)) struct FileLookupTests {
   private func move(_ tool: Executable, _ old: String, to new: String) throws {
     try FileManager.default.moveItem(
@@ -18,7 +18,7 @@ import Testing
     ("dcosforge.yaml", "dcosforge.yml"), ("dcosforge.yaml", "DCOSForge.yaml.txt"),
     ("genconf/cluster.yaml", "genconf/config.yml"), ("genconf/ip-detect", "genconf/ip_detect.sh"),
   ])
-  func aNearNameIsNamed(_ name: String, _ near: String) async throws {
+  func validateFailsAndPointsToFileWithSimilarName(_ name: String, _ near: String) async throws {
     try await Executable.inDirectory { tool in
       #expect(try await tool.run("init").succeeded)
       try move(tool, name, to: near)
@@ -28,7 +28,7 @@ import Testing
     }
   }
 
-  @Test func theParentOfALinkedDirectoryIsFound() async throws {
+  @Test func relativePathsResolveAgainstTheTargetOfASymlinkedDirectory() async throws {
     try await Executable.inDirectory { tool in
       let files = FileManager.default
       let root = tool.directory.path
@@ -46,7 +46,7 @@ import Testing
   @Test(arguments: [
     ["config", "show"], ["endpoints", "--no-check"], ["validate", "-o", "github"],
   ])
-  func aReadOnlyCommandNamesTheBuiltInCluster(_ arguments: [String]) async throws {
+  func readOnlyCommandSaysWhenItUsesTheBuiltInCluster(_ arguments: [String]) async throws {
     try await Executable.inDirectory { tool in
       let result = try await tool.run(arguments)
       #expect(result.standardError.ranges(of: "using the built-in cluster dcos_gsi").count == 1)
@@ -55,7 +55,7 @@ import Testing
     }
   }
 
-  @Test func pathsAreRelativeAndEscapedForCodeHosts() async throws {
+  @Test func sarifAndGitHubOutputUseEscapedRelativePaths() async throws {
     try await Executable.inDirectory { tool in
       try FileManager.default.createDirectory(
         at: tool.directory.appending(path: "a 1#,b"), withIntermediateDirectories: false)
@@ -70,8 +70,9 @@ import Testing
     }
   }
 
-  /// `up` tries the script that DC/OS installs, with the line ends that DC/OS gives it.
-  @Test func upReadsTheScriptThatValidateChecks() async throws {
+  /// `up` must test the same script that DC/OS installs, and DC/OS converts CRLF line endings to
+  /// LF.
+  @Test func genconfReadsScriptNamedByIPDetectFilenameAndNormalizesLineEndings() async throws {
     try await Executable.inDirectory { tool in
       try FileManager.default.createDirectory(
         at: tool.directory.appending(path: "scripts"), withIntermediateDirectories: false)

@@ -8,7 +8,7 @@ import Testing
 @testable import ForgeTestBasics
 @testable import ForgeTestHosts
 
-/// `explain` knows every ID that a command prints.
+/// Checks that `dcosforge explain` knows every ID that a command prints.
 @Suite(.limited(.io)) struct GlossaryTests {
   private func missing<ID: CaseIterable & RawRepresentable<String>>(
     _ type: ID.Type, from section: Glossary.Section
@@ -17,7 +17,7 @@ import Testing
       .filter { Glossary.fault($0) == nil }
   }
 
-  @Test func everyCaseIsExplained() {
+  @Test func glossaryExplainsEveryCaseOfPrintedEnums() {
     #expect(missing(Problem.Kind.self, from: Glossary.problems) == [])
     #expect(missing(Problem.Resolution.self, from: Glossary.resolutions) == [])
     #expect(missing(FaultCode.self, from: Glossary.codes) == [])
@@ -35,13 +35,13 @@ import Testing
     (#""(?!ssh-[dr]s)([a-z]{2,}(?:-[a-z]+)+)""#, "Configuration/"),
     (#"(?:finding\(\s*|id: )"([a-z-]+)""#, "Genconf/"),
   ])
-  func everyFindingAndCheckIsExplained(_ pattern: String, _ part: String) throws {
+  func glossaryExplainsEveryFindingAndDoctorCheckID(_ pattern: String, _ part: String) throws {
     let ids = try SourceText.matches(of: pattern, in: part)
     #expect(ids.count > 20)
     #expect(ids.subtracting(Glossary.ids) == [])
   }
 
-  @Test func theReferenceIsUpToDate() throws {
+  @Test func findingTablesInConfigurationReferenceAreUpToDate() throws {
     let tables = [("Error", Glossary.errors), ("Warning", Glossary.warnings)].map {
       title, section in
       let rows = section.rows.map { "\n| `\($0.ids.joined(separator: "`, `"))` | \($0.meaning) |" }
@@ -55,7 +55,7 @@ import Testing
     ("machine-stopped", "machine-off: "), ("pool", "pool (step): "),
     ("agent-down", "-- sudo systemctl restart"),
   ])
-  func theCommandExplains(_ id: String, _ expected: String) async throws {
+  func explainPrintsTheEntryForAnID(_ id: String, _ expected: String) async throws {
     try await Executable.inDirectory { tool in
       let output = try await tool.run("explain", id).standardOutput
       #expect(output.contains(expected))

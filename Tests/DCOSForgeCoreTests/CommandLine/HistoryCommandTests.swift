@@ -7,9 +7,11 @@ import Testing
 @testable import ForgeTestBasics
 @testable import ForgeTestHosts
 
-/// `history`, `timeline` and `events` on the command line.
+/// Tests the `history`, `timeline` and `events` commands.
 @Suite(.limited(.io)) struct HistoryCommandTests {
-  /// A run with one step that began at a second; one that was killed does not end.
+  /// Returns the events of a one-step run that starts `second` seconds after a fixed date.
+  ///
+  /// A killed run has no finish events.
   private static func run(at second: Int, isKilled: Bool) -> [Event] {
     let id = StepID(.pool)
     var kinds: [Event.Kind] = [
@@ -43,7 +45,7 @@ import Testing
     }
   }
 
-  @Test func runsAreListedWithTheirEnds() async throws {
+  @Test func historyListsRunOutcomesAndCountsUnreadableJournalLines() async throws {
     try await inDirectory { tool in
       let result = try await tool.run("history", "--state-dir", "s")
       let lines = result.standardOutput.split(separator: "\n")
@@ -53,7 +55,7 @@ import Testing
     }
   }
 
-  @Test func aRunIsShownStepByStep() async throws {
+  @Test func timelineAndEventsShowTheStepsOfTheSelectedRun() async throws {
     try await inDirectory { tool in
       let timeline = try await tool.run("timeline", "--run", "1", "--state-dir", "s")
       #expect(timeline.standardOutput.contains("pool  cluster    2s"), "\(timeline)")
@@ -67,7 +69,7 @@ import Testing
   }
 
   @Test(arguments: [["history"], ["timeline"], ["events", "--run", "1"]])
-  func allSpeakJSON(_ words: [String]) async throws {
+  func historyTimelineAndEventsPrintVersionedJSON(_ words: [String]) async throws {
     try await inDirectory { tool in
       let result = try await tool.run(words + ["-o", "json", "--state-dir", "s"])
       let texts =

@@ -5,17 +5,18 @@ import Testing
 @testable import ForgeTestBasics
 @testable import ForgeTestHosts
 
-/// Runs the examples of the manual, each `##` section in a new directory that `init` filled.
+/// Runs the examples in the manual, each `##` section in a new directory that `init` has filled.
 ///
-/// - A block `yaml` is added to the file that its first line names. With a `version` it is that
-///   file.
-/// - A block `sh` is run; `sh exit=3` must end with that code.
-/// - A block `text` behind it is all that it prints, with `…` for any text.
-/// - A block `sh lab` needs a cluster: `lab/run pages` runs it.
-/// - A block `bash` is not run, and neither is a section without a block `sh`.
+/// - A `yaml` block is appended to the file that its first line names. If it has a `version` key,
+///   it replaces the file.
+/// - An `sh` block is run. An `sh exit=3` block must exit with that code.
+/// - A `text` block after an `sh` block is the complete expected output, where `…` matches any
+///   text.
+/// - An `sh lab` block needs a cluster, so only `lab/run pages` runs it.
+/// - A `bash` block is not run, and neither is a section without an `sh` block.
 @Suite(.limited(.io)) struct HowToPageTests {
   @Test(arguments: ["tutorial.md", "recipes.md", "hosts.md", "upgrading.md"])
-  func everyPageShowsWhatHappens(_ page: String) async throws {
+  func manualExamplesProduceTheDocumentedOutput(_ page: String) async throws {
     let text = try String(contentsOfFile: ProjectTree.root + "/docs/" + page, encoding: .utf8)
     let sections: [String] = text.components(separatedBy: "\n## ").filter { section in
       section.contains("\n```sh\n") || section.contains("\n```sh exit=")
@@ -30,18 +31,18 @@ import Testing
     "# No block", "```sh\nfalse\ntrue\n```", "```sh exit=3\ntrue\n```",
     "```sh\necho a b\n```\n\n```text\na…c\n```", "```sh\necho a b\n```\n\n```text\n…a\n```",
   ])
-  func aFaultyPageIsNoticed(_ page: String) async throws {
+  func checkerReportsMissingBlockWrongExitCodeOrWrongOutput(_ page: String) async throws {
     #expect(try await Self.faults(of: page) != [])
   }
 
-  @Test func anyTextMayStandForMore() async throws {
+  @Test func ellipsisInExpectedOutputMatchesAnyText() async throws {
     let page = "```sh exit=3\necho a b c >&2; exit 3\n```\n\n```text\na…c\n```"
     #expect(try await Self.faults(of: page) == [])
   }
 
-  /// What happens otherwise than the page says.
+  /// Runs the examples in `page` and describes each difference from the documented result.
   private static func faults(of page: String) async throws -> [String] {
-    // Every second part is a block: its kind, then its lines.
+    // Every second part is a code block, which consists of its info string followed by its lines.
     let parts = "\n\(page)".components(separatedBy: "\n```")
     var faults = parts.count < 3 ? ["it has no block"] : []
     try await Executable.inDirectory { tool in
@@ -70,9 +71,9 @@ import Testing
     return faults
   }
 
-  /// Whether the text is the wanted one, in which `…` stands for any.
+  /// Returns whether `text` matches the pattern `wanted`, in which `…` matches any text.
   private static func shows(_ text: String, _ wanted: String) -> Bool {
-    // What no text has, at both ends, ties the first and the last part to them.
+    // A NUL character at both ends anchors the first and last parts of the pattern.
     var rest = "\0\(text)\0"[...]
     return "\0\(wanted)\0".split(separator: "…").allSatisfy { part in
       guard let range = rest.firstRange(of: part) else { return false }

@@ -10,7 +10,7 @@ import Testing
 @testable import ForgeTestBasics
 @testable import ForgeTestHosts
 
-/// Where `import` writes, and what.
+/// Tests the files that `import` writes.
 @Suite(.limited(.cpu)) struct ImportedFilesTests {
   private func cluster(hasCheckDirectory: Bool) throws -> ImportedCluster {
     var active = ActiveConfiguration()
@@ -24,7 +24,7 @@ import Testing
       unreachable: [:], warnings: [])
   }
 
-  @Test func anEmptyCheckDirectoryComesAndGoesAndNoFileChanges() throws {
+  @Test func importCreatesAndRemovesEmptyCheckDirectoryWithoutRewritingFiles() throws {
     let scratch = try Scratch()
     let files = ImportedFiles(config: scratch.file("dcosforge.yaml"))
     for exists in [true, false] {

@@ -8,7 +8,7 @@ import Testing
 @testable import ForgeTestBasics
 @testable import ForgeTestHosts
 
-/// The locks on the command line.
+/// Tests how commands lock the cluster and ask for confirmation.
 @Suite(.limited(.io)) struct LockCommandTests {
   private static let file = """
     version: 1
@@ -28,7 +28,7 @@ import Testing
   }
 
   @Test(arguments: [["up"], ["wipe", "--all", "-y"], ["destroy", "-y"], ["adopt"]])
-  func whatChangesTheClusterIsLockedOut(_ words: [String]) async throws {
+  func mutatingCommandFailsAndNamesHolderWhileClusterIsLocked(_ words: [String]) async throws {
     try await inDirectory { tool, directory in
       let clock = SystemClock()
       let lock = try await ClusterLock(
@@ -42,8 +42,9 @@ import Testing
     }
   }
 
-  /// Nobody can be asked, whatever comes on standard input; nothing to remove needs no question.
-  @Test func withoutATerminalNothingIsRemovedUnlessYesIsSaid() async throws {
+  /// Without a terminal, dcosforge cannot ask for confirmation, so it ignores the cluster name on
+  /// standard input.
+  @Test func destroyWithoutTerminalRequiresYesOption() async throws {
     try await inDirectory { tool, _ in
       let uuid = ClusterIdentity.uuid("network", "north")
       try tool.write(
@@ -62,7 +63,7 @@ import Testing
     }
   }
 
-  @Test func whereNothingIsNothingIsAdopted() async throws {
+  @Test func adoptRefusesWhenThereIsNothingToAdopt() async throws {
     try await inDirectory { tool, _ in
       let result = try await tool.run("adopt", "--state-dir", "s")
       #expect(result.status == .exited(8), "\(result)")
@@ -70,7 +71,7 @@ import Testing
     }
   }
 
-  @Test func bothLocksAreGivenBack() async throws {
+  @Test func destroyReleasesLockAndLeaseSoItCanRunAgain() async throws {
     try await inDirectory { tool, _ in
       for _ in 1...2 {
         let result = try await tool.run("destroy", "-y", "--state-dir", "s")

@@ -6,7 +6,7 @@ import Testing
 @testable import ForgeTestBasics
 @testable import ForgeTestHosts
 
-/// `logs` and its archive on the command line.
+/// Tests the `logs` command and its `--bundle` option.
 @Suite(.limited(.io)) struct LogsCommandTests {
   @Test(arguments: [
     (["--component", "exhibitr"], "did you mean exhibitor?"),
@@ -14,7 +14,9 @@ import Testing
     (["lxzk09"], "not in the cluster file"), (["-n", "0"], "-n must be at least 1"),
     (["--bundle", "x.tar.gz", "-f"], "cannot be combined with other options"),
     (["lxb001", "--component", "exhibitor"], "no selected node has that component"),
-  ]) func mistakesAreReportedBeforeAnybodyIsAsked(_ words: [String], _ text: String) async throws {
+  ]) func logsRejectsInvalidArgumentsBeforeContactingNodes(_ words: [String], _ text: String)
+    async throws
+  {
     try await Executable.withUnreachableCluster { tool in
       let result = try await tool.run(["logs", "--state-dir", "s"] + words)
       #expect(result.status == .exited(3))
@@ -23,7 +25,7 @@ import Testing
     }
   }
 
-  @Test func anUnknownComponentNamesAll() async throws {
+  @Test func logsListsValidComponentsWhenGivenAnUnknownOne() async throws {
     try await Executable.withUnreachableCluster { tool in
       let result = try await tool.run("logs", "--state-dir", "s", "--component", "nonsense")
       for name in LogSource.names + ["dcos-cosmos"] {
@@ -32,8 +34,10 @@ import Testing
     }
   }
 
-  /// Before anybody is asked: the evidence itself has another message.
-  @Test func anArchiveThatCannotBeWrittenIsRefused() async throws {
+  /// The exact message shows that the path is checked before any node is contacted.
+  ///
+  /// A later write failure has a different message.
+  @Test func logsRejectsUnwritableBundlePathBeforeContactingNodes() async throws {
     try await Executable.withUnreachableCluster { tool in
       let pipe = tool.directory.appending(path: "pipe").path(percentEncoded: false)
       try #require(unsafe mkfifo(pipe, 0o600) == 0)

@@ -5,9 +5,9 @@ import Testing
 @testable import ForgeTestBasics
 @testable import ForgeTestHosts
 
-/// The commands of an operator, as far as they go without a cluster.
+/// Tests the parts of `ssh`, `exec`, `cp`, `endpoints` and similar commands that need no cluster.
 @Suite(.limited(.io)) struct OperatingCommandTests {
-  /// Puts a program into the folder `bin`.
+  /// Writes an executable shell script to the `bin` directory.
   private func program(_ tool: Executable, _ name: String, _ body: String) throws {
     let directory = tool.directory.appending(path: "bin")
     try FileManager.default.createDirectory(at: directory, withIntermediateDirectories: true)
@@ -16,7 +16,8 @@ import Testing
       [.posixPermissions: 0o755], ofItemAtPath: directory.appending(path: name).path)
   }
 
-  /// The environment: our programs and a state folder whose path is odd and not absolute.
+  /// Returns an environment whose `PATH` contains only the fake programs, and whose state directory
+  /// is a relative path with a space.
   private func environment(_ tool: Executable) -> [String: String] {
     [
       "PATH": tool.directory.appending(path: "bin").path, "DCOSFORGE_STATE_DIR": "sta te",
@@ -24,7 +25,7 @@ import Testing
     ]
   }
 
-  @Test func sshPrintsItsConfiguration() async throws {
+  @Test func sshConfigPrintsHostEntriesWithAbsoluteQuotedPaths() async throws {
     try await Executable.inDirectory { tool in
       try tool.write("version: 1\ncluster: mine\n", to: "mine.yaml")
       let config = try await tool.run(
@@ -45,14 +46,14 @@ import Testing
     }
   }
 
-  @Test func tooFewOpenFilesAreAnError() async throws {
+  @Test func upFailsWithAdviceWhenOpenFileLimitIsTooLow() async throws {
     let script = "ulimit -n 10; exec \"$0\" up"
     let result = try await LocalProgram.run(["/bin/sh", "-c", script, Executable.path])
     #expect(result.status == .exited(3), "\(result)")
     #expect(result.standardError.contains("ulimit -n 1024"))
   }
 
-  @Test func sshHandsOverToOpenSSH() async throws {
+  @Test func sshRunsOpenSSHWithQuotedCommandAndReturnsItsExitCode() async throws {
     try await Executable.inDirectory { tool in
       try program(tool, "ssh", #"for word; do printf '<%s>\n' "$word"; done; exit 42"#)
       let run = try await tool.run(
@@ -67,10 +68,13 @@ import Testing
     }
   }
 
-  /// What a command changes for itself is not handed on; a folder of that name is no program.
+  /// The fake `ssh` prints the last four hex digits of its mask of ignored signals, which include
+  /// SIGPIPE.
   ///
-  /// The last digits of the ignored signals hold SIGPIPE; the C library ignores two above them.
-  @Test func aProgramThatTakesOverHasTheUsualSignalsAndLimits() async throws {
+  /// The higher digits are left out because the C library ignores two signals there.
+  ///
+  /// The directory named `ssh` comes first in `PATH` and must be skipped.
+  @Test func sshRestoresSignalsAndOpenFileLimitBeforeExecutingOpenSSH() async throws {
     try await Executable.inDirectory { tool in
       try program(
         tool, "ssh", #"/bin/sed -n 's/^SigIgn:.*\(....\)$/\1/p' /proc/self/status; ulimit -Sn"#)
@@ -86,8 +90,8 @@ import Testing
     }
   }
 
-  /// Each node has a connection.
-  @Test func theLimitOfOpenFilesIsRaised() async throws {
+  /// A large cluster needs a high limit, because dcosforge opens a connection to each node.
+  @Test func commandRaisesSoftOpenFileLimitAtStartup() async throws {
     try await Executable.inDirectory { tool in
       try program(tool, "curl", "ulimit -Sn >>limits; printf 000; exit 7")
       let run = try await LocalProgram.run(
@@ -128,7 +132,9 @@ import Testing
     (["frobnicate"], "`dcosforge --help` lists the commands"),
     (["repair", "--auto", "--report"], "already been set"),
   ])
-  func whatIsWrongIsSaidBeforeAnythingIsDone(_ words: [String], _ said: String) async throws {
+  func invalidCommandLineExitsWithCode3AndExplainsTheMistake(_ words: [String], _ said: String)
+    async throws
+  {
     try await Executable.inDirectory { tool in
       try tool.write("version: 1\n", to: "file.yaml")
       let run = try await tool.run(words, environment: environment(tool))
@@ -137,7 +143,7 @@ import Testing
     }
   }
 
-  /// A curl that finds only the second master's dashboard.
+  /// This fake curl responds only for the second master's dashboard.
   private static let curl = #"""
     for url; do :; done
     case $url in
@@ -147,7 +153,7 @@ import Testing
     esac
     """#
 
-  @Test func endpointsAreListedAndOpened() async throws {
+  @Test func endpointsReportsReachabilityAndOpensTheRespondingDashboard() async throws {
     try await Executable.inDirectory { tool in
       let unasked = try await tool.run(["endpoints", "--no-check"], environment: environment(tool))
       #expect(unasked.succeeded && unasked.standardOutput.split(separator: "\n").count == 13)
@@ -175,7 +181,7 @@ import Testing
     }
   }
 
-  @Test func dcosIsSetUp() async throws {
+  @Test func dcosCLICommandRunsClusterSetupAgainstTheRespondingMaster() async throws {
     try await Executable.inDirectory { tool in
       try program(tool, "curl", Self.curl)
       var environment = environment(tool)

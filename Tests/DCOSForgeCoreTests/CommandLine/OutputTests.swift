@@ -10,16 +10,16 @@ import Testing
 @testable import ForgeTestHosts
 @testable import ForgeTestSamples
 
-/// Where results go, and readers that are slow, stopped or full.
+/// Tests writing output to destinations that are slow, closed or full.
 @Suite(.limited(.io)) struct OutputTests {
-  /// Commands without a cluster, each with a result.
+  /// These commands print a result without needing a cluster.
   static let commands = [
     "--help", "--version", "config schema", "config show", "explain machine-gone",
     "rehearse --seeds 1..1",
   ]
 
   @Test(arguments: commands)
-  func aResultThatWasNotWrittenIsNoSuccess(_ command: String) async throws {
+  func commandFailsWhenStandardOutputIsFull(_ command: String) async throws {
     try await Executable.inDirectory { program in
       #expect(try await program.run("init").succeeded)
       let whole = try await program.run(command.split(separator: " ").map(String.init))
@@ -30,8 +30,7 @@ import Testing
     }
   }
 
-  /// Also of a command whose exit code is not 0.
-  @Test func aResultThatWasNotWrittenIsSaidWhateverItIs() async throws {
+  @Test func writeErrorOverridesTheCommandsOwnFailureExitCode() async throws {
     try await Executable.inDirectory { program in
       try program.write("version: 1\nclustr: x\n", to: "bad.yaml")
       let result = try await program.runInShell("validate -c bad.yaml -o json >/dev/full")
@@ -40,12 +39,13 @@ import Testing
     }
   }
 
-  @Test func aReaderThatHasEnoughIsNoFault() async throws {
+  @Test func brokenPipeDoesNotChangeTheExitCode() async throws {
     try await Executable.inDirectory { program in
       let result = try await program.runInShell("config schema | head -n 1")
       #expect(result.succeeded)
       #expect(result.standardError.isEmpty)
-      // A pipe whose reader is gone before the first byte, as output and for messages.
+      // The pipe's reader is closed before the first write. The pipe is tried as standard output
+      // and as standard error.
       try #require(
         unsafe mkfifo(program.directory.appending(path: "p").path(percentEncoded: false), 0o600)
           == 0)
@@ -60,9 +60,10 @@ import Testing
     }
   }
 
-  /// A descriptor of the runtime would take the place of one that is closed.
+  /// Unless dcosforge guards against it, a descriptor that the runtime opens would reuse the number
+  /// of the closed one.
   @Test(arguments: ["endpoints --no-check", "config schema", "ssh --config --state-dir s"])
-  func aClosedOutputTakesNoResult(_ command: String) async throws {
+  func closedStandardOutputFailsOnlyCommandsThatPrintAResult(_ command: String) async throws {
     try await Executable.inDirectory { program in
       let closed = try await program.runInShell(command + " >&-")
       #expect(closed.status == .exited(1))
@@ -75,7 +76,7 @@ import Testing
     }
   }
 
-  @Test func aReaderThatStopsHoldsUpNobody() async throws {
+  @Test func outputQueueBuffersWritesWithoutBlockingWhileReaderIsStalled() async throws {
     let pipe = try Pipe()
     let queue = OutputQueue()
     for number in 0..<40 {
@@ -93,7 +94,7 @@ import Testing
     #expect(queue.finish() == 0)
   }
 
-  @Test func aDescriptorThatDoesNotBlockGetsAll() async throws {
+  @Test func outputQueueWritesAllBytesToNonblockingDescriptor() async throws {
     let pipe = try Pipe()
     #expect(fcntl(pipe.input, F_SETFL, O_NONBLOCK) == 0)
     let queue = OutputQueue()
@@ -102,7 +103,7 @@ import Testing
     #expect(queue.finish() == 0)
   }
 
-  @Test func theEndWaitsOnlySoLong() throws {
+  @Test func outputQueueFinishTimesOutWhenNothingIsRead() throws {
     let pipe = try Pipe()
     let queue = OutputQueue()
     queue.write([UInt8](repeating: 7, count: 1_000_000), to: pipe.input)
@@ -111,7 +112,7 @@ import Testing
   }
 }
 
-/// A pipe that is closed with its value.
+/// Wraps a POSIX pipe and closes both ends on deinitialization.
 private final class Pipe: Sendable {
   let input, output: Int32
 

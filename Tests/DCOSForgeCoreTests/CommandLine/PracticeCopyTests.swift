@@ -8,7 +8,7 @@ import Testing
 @testable import ForgeTestHosts
 @testable import ForgeTestSamples
 
-/// `init --from`.
+/// Tests `init --from`, which writes the files for a practice copy of an existing cluster.
 @Suite(.limited(.io)) struct PracticeCopyTests {
   private static let file = """
     version: 1
@@ -73,7 +73,7 @@ import Testing
     try PracticeCopy(of: source, config: Array(config.utf8), file: "cluster.yaml")
   }
 
-  @Test func theCopyUsesTheOriginalsInstallerOfTheSameVersion() async throws {
+  @Test func copySharesTheOriginalsInstallerOnlyForTheSameVersion() async throws {
     try await withOriginal { tool in
       try tool.write("", to: "dcos_generate_config.sh")
       for (option, isShared) in [("", true), (" --force --dcos-version 2.0.6", false)] {
@@ -84,7 +84,7 @@ import Testing
     }
   }
 
-  @Test func theCopyIsValidAndKnowsNothingOfTheOriginal() async throws {
+  @Test func copyIsValidAndOmitsTheOriginalsAddressesAndCloudSettings() async throws {
     try await withOriginal { tool in
       let result = try await tool.runNamed(
         in: """
@@ -112,7 +112,7 @@ import Testing
     }
   }
 
-  @Test func optionsOverrideAndOnlyForceReplaces() async throws {
+  @Test func initFromAppliesOptionsAndOverwritesOnlyWithForce() async throws {
     try await withOriginal { tool in
       let second = try await tool.runNamed(in: "\(Self.command); \(Self.command)")
       #expect(second.status == .exited(ExitStatus.refused.rawValue), "\(second)")
@@ -132,7 +132,7 @@ import Testing
     "--cidr 10.201.1.128/25", "--cidr 10.202.0.0/16", "--cidr 10.203.1.0/24", "--cidr 9.1.1.0/24",
     "--cidr 172.29.1.0/24", "--agents=-1",
   ])
-  func aWrongOptionIsNamedAndNothingIsWritten(_ option: String) async throws {
+  func initFromNamesInvalidOptionAndWritesNothing(_ option: String) async throws {
     try await withOriginal { tool in
       let result = try await tool.runNamed(in: "\(Self.command) \(option)")
       #expect(result.status == .exited(3), "\(result)")
@@ -146,7 +146,9 @@ import Testing
     ("ln -s . p", "p/other.yaml"), ("mkdir p; ln -s ../dcosforge.yaml p/c.yaml", "p/c.yaml"),
     ("mkdir -p p/genconf; ln -s ../../genconf/cluster.yaml p/genconf/", "p/c.yaml"),
   ])
-  func theOriginalIsNeverReplaced(_ setup: String, _ target: String) async throws {
+  func initFromRefusesToOverwriteTheOriginalsFilesEvenThroughSymlinks(
+    _ setup: String, _ target: String
+  ) async throws {
     try await withOriginal { tool in
       let result = try await tool.runNamed(
         in: "\(setup); dcosforge init --force --from dcosforge.yaml -c \(target)")
@@ -154,7 +156,7 @@ import Testing
     }
   }
 
-  @Test func resolversAndProxiesAreMadeReachable() throws {
+  @Test func copyReplacesResolversAndDropsProxiesThatItCannotReach() throws {
     let source = try spec(Self.file)
     let other = try spec("version: 1")
     let proxies = "use_proxy: 'true'\nhttp_proxy: http://p\nno_proxy: [.corp]\nhttps_proxy: http://"
@@ -166,7 +168,7 @@ import Testing
     #expect(inside.omitted == ["http_proxy", "https_proxy", "no_proxy", "resolvers", "use_proxy"])
   }
 
-  @Test func theNetworkAvoidsTheConfigurationsRanges() throws {
+  @Test func networkOfCopyAvoidsAddressRangesUsedByTheOriginal() throws {
     var source = try spec(Self.file)
     source.hypervisors = []
     let wide = try practice("dcos_ucr_default_bridge_subnet: 10.0.0.0/8", of: source)
@@ -176,7 +178,7 @@ import Testing
   }
 
   @Test(arguments: ["-practice", "-01234567"])
-  func theLongestNameGivesAnotherValidOne(_ ending: String) throws {
+  func copyOfClusterWithMaximumLengthNameGetsADifferentValidName(_ ending: String) throws {
     var source = try spec(Self.file)
     source.name = String(repeating: "x", count: 54) + ending
     let starter = try Starter(

@@ -4,10 +4,10 @@ import Testing
 @testable import ForgeTestBasics
 @testable import ForgeTestHosts
 
-/// `dcosforge rehearse`, by its exit codes.
+/// Tests the exit codes and output of `dcosforge rehearse`.
 @Suite(.limited(.io)) struct RehearseCommandTests {
-  /// What should have been tried was not: that is no success.
-  @Test func aKillBeyondTheEndOfTheRunIsAFault() async throws {
+  /// The requested kill never happened, so the rehearsal must not report success.
+  @Test func rehearseFailsWhenKillPointIsBeyondTheEndOfTheRun() async throws {
     try await Executable.inDirectory { tool in
       let killed = try await tool.run("rehearse", "--kill-at", "20")
       #expect(killed.status == .exited(0), "\(killed.standardError)")
@@ -18,7 +18,7 @@ import Testing
     }
   }
 
-  @Test func anInvalidGenconfIsAWarning() async throws {
+  @Test func rehearseWarnsAboutInvalidGenconfAndIgnoresIt() async throws {
     try await Executable.inDirectory { tool in
       #expect(try await tool.run("init").succeeded)
       try tool.write("master_discovery: nonsense\n", to: "genconf/cluster.yaml")
@@ -27,7 +27,7 @@ import Testing
     }
   }
 
-  @Test func aFailedUpgradeNamesTheMaster() async throws {
+  @Test func rehearsedUpgradeFailureNamesTheFailedMaster() async throws {
     try await Executable.inDirectory { tool in
       let run = try await tool.run(
         "rehearse", "--from", "1.11.0", "--fault", "upgrade-fails=lxzk02")
@@ -35,7 +35,7 @@ import Testing
     }
   }
 
-  @Test func aFailureOfSeveralNodesIsToldOnceByTheBoardAndOnceAtTheEnd() async throws {
+  @Test func failureSharedByNodesIsPrintedOnceOnLiveBoardAndOnceInSummary() async throws {
     try await Executable.inDirectory { tool in
       let faults = (1...3).map { "--fault cloud-init-fails=lxzk0\($0)" }.joined(separator: " ")
       let script = "stty cols 100 rows 40; dcosforge rehearse --watch \(faults)"
@@ -46,7 +46,7 @@ import Testing
     }
   }
 
-  @Test func aReportIsMarkedAsSimulated() async throws {
+  @Test func rehearseReportIsLabeledAsASimulation() async throws {
     try await Executable.inDirectory { tool in
       #expect(try await tool.run("rehearse", "--report", "page.html").succeeded)
       let page = try tool.read("page.html")

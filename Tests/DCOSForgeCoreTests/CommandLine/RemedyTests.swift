@@ -14,7 +14,9 @@ import Testing
 @Suite(.limited(.cpu)) struct RemedyTests {
   private static let node = Samples.spec.nodes[1]
 
-  /// The lines that the parser rejects; `§` stands for any value.
+  /// Returns the command lines that the parser rejects.
+  ///
+  /// In a line, `§` is a placeholder for any value.
   private func rejected(_ lines: some Sequence<String>) -> [String] {
     let samples = ["--component": "docker", "--role": "agent", "--until": "quorum"]
     return lines.filter { line in
@@ -26,7 +28,7 @@ import Testing
     }
   }
 
-  @Test func everyAdvisedCommandParses() throws {
+  @Test func commandsSuggestedInSourceCodeParse() throws {
     func names(_ parent: any ParsableCommand.Type) -> [String] {
       parent.configuration.subcommands.flatMap { command in
         [command._commandName] + names(command).map { "\(command._commandName) \($0)" }
@@ -41,7 +43,7 @@ import Testing
     #expect(rejected(["repair --automatic", "snapshot delete"]).count == 2)
   }
 
-  @Test func aKnownFaultHasAMoveThatErasesNothing() {
+  @Test func knownFaultsSuggestANondestructiveRemedyFirst() {
     var commands: Set<String> = []
     for known in KnownFaults.all {
       let next = known.addressed(to: Self.node, domain: "d", uri: "u").next
@@ -50,26 +52,27 @@ import Testing
       #expect(!next.text.contains("NODE"), "\(known.id)")
       #expect(next.allSatisfy { $0.text.contains("dcosforge wipe") != $0.erases.isEmpty })
       commands.formUnion(lines)
-      // Looking again mends nothing, unless the fault is that the first look was too short.
+      // A read-only command repairs nothing, so it is a remedy only when the fault is that a probe
+      // timed out.
       guard known.id != "probe-timeout" else { continue }
       #expect(!lines.contains { $0.starts(with: /logs|doctor|plan|status|diagnose|console/) })
     }
     #expect(rejected(TestSize.every(5, of: commands.sorted())) == [])
   }
 
-  @Test func nodesNeedNoOption() throws {
+  @Test func commandsAcceptNodeNamesAsPositionalArguments() throws {
     #expect(rejected(["plan", "up", "diagnose"].map { "\($0) lxb001 lxb002" }) == [])
     let status = try StatusCommand.parse(["lxb001", "--node", "lxb002", "--watch", "5s"])
     #expect(status.agents.selection.names == ["lxb002", "lxb001"] && status.watch == "5s")
   }
 
-  @Test func alternativesHaveALineEachTheHarmlessFirst() {
+  @Test func errorListsEachRemedyOnItsOwnLineWithNondestructiveFirst() {
     let error = ForgeError(.refused, "no", next: [.wipe("a1"), .revert()], advice: "a note")
     #expect(
       error.detailLines == ["→ revert the change", "  or \(Remedy.wipe("a1").text)", "  a note"])
   }
 
-  @Test func aMoveFitsTheNode() throws {
+  @Test func knownFaultRemedyIsAdaptedToTheNodesRoleAndKind() throws {
     var node = Self.node
     node.role = .publicAgent
     node.existing = ExistingMachine(hostKey: [])
@@ -95,19 +98,21 @@ import Testing
       ("root", "ls -l", "ls -l"), ("centos", "ls -- a", "sudo ls -- a"), (nil, "ls", "sudo ls"),
       ("core", "'a | b'", "sudo sh -c 'a | b'"), ("core", "sudo ls", "sudo ls"),
     ] as [(String?, String, String)])
-  func execGetsSudoUnlessTheLoginIsRoot(_ user: String?, _ command: String, _ expected: String) {
+  func suggestedExecCommandUsesSudoUnlessSSHUserIsRoot(
+    _ user: String?, _ command: String, _ expected: String
+  ) {
     let line = with(user: user) { "dcosforge exec --node lxb001 -- \(command)".advised }
     #expect(line == "dcosforge exec -c a --node lxb001 -- \(expected)")
   }
 
-  @Test func anErrorWithoutMovesHasThoseOfItsKnownFault() {
+  @Test func errorWithoutRemediesUsesThoseOfItsKnownFault() {
     let error = ForgeError(.timeout, "unhealthy", on: "lxb001", code: .dockerStuck)
     let commands = with(user: "core") { RemedyRecord.all(of: error) }.map(\.command)
     #expect(commands == ["dcosforge exec -c a --node lxb001 -- sudo systemctl restart docker"])
     #expect(RemedyRecord.all(of: error).map(\.action) == ["fix"])
   }
 
-  @Test(arguments: ["", "a note"]) func theJournalKeepsMoves(_ note: String) {
+  @Test(arguments: ["", "a note"]) func remediesRoundTripThroughTheJournal(_ note: String) {
     let remedies: [Remedy] = [
       .repair, .retry(with: "--yes"), .revert(), .edit("e"), .fix("f", "g"), .wipe("n"),
       .external(.startPool, "p", command: "virsh"),

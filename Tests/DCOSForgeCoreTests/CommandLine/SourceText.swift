@@ -3,9 +3,11 @@ import Foundation
 @testable import ForgeTestBasics
 
 enum SourceText {
-  /// The first group of each match in the Swift files whose paths contain `part`.
+  /// Returns the first capture group of each match in the Swift source files whose paths contain
+  /// `part`.
   ///
-  /// Comment lines are dropped, concatenated literals joined, and each interpolation is `§`.
+  /// Before matching, comment lines are dropped, concatenated literals are joined, and each
+  /// interpolation is replaced with `§`.
   static func matches(of pattern: String, in part: String = ".swift") throws -> Set<String> {
     let root = ProjectTree.root + "/Sources/"
     let edits = try [

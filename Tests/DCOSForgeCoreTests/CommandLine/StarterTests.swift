@@ -11,7 +11,7 @@ import Testing
 @testable import ForgeTestPlans
 @testable import ForgeTestSamples
 
-/// The options of `init`, named images, and the vendor's installers.
+/// Tests the options of `init`, named images, and the vendor's installers.
 @Suite(.limited(.io)) struct StarterTests {
   @Test(arguments: [
     ("--masters 1 --agents 1 --dcos-version v2.2.1", "1 master, 1 agent"),
@@ -21,7 +21,9 @@ import Testing
     ("--name north --cidr 10.2.0.0/24", "north"), ("; dcosforge validate --genconf genconf", "3 m"),
     ("; sed -i 's/dcos_gsi/south/; s/10.1.1/10.3.0/; s/zk0.1-3./zk01/' dcosforge.yaml", "1 master"),
   ])
-  func bothFilesAgree(_ options: String, _ summary: String) async throws {
+  func initWritesClusterFileAndGenconfThatPassStrictValidation(_ options: String, _ summary: String)
+    async throws
+  {
     try await Executable.inDirectory { tool in
       let result = try await tool.runNamed(
         in: "dcosforge init \(options); dcosforge validate --strict")
@@ -33,7 +35,7 @@ import Testing
     "--masters 2", "--agents 9000", "--memory 8", "--cidr 10.1.1.0/29", "--cidr 10.1.1.5/24",
     "--image centos7", "--name North",
   ])
-  func aWrongOptionIsNamedAndNothingIsWritten(_ option: String) async throws {
+  func initNamesInvalidOptionAndWritesNothing(_ option: String) async throws {
     try await Executable.inDirectory { tool in
       let words = option.split(separator: " ").map(String.init)
       let result = try await tool.run(["init"] + words)
@@ -42,8 +44,9 @@ import Testing
     }
   }
 
-  /// A script may run `init` anew before each `up`.
-  @Test func nodesGetTheSameInputsAsFromEarlierStarters() async throws {
+  /// A script may run `init` again before each `up`, so the nodes' inputs must not depend on which
+  /// version of `init` wrote the files.
+  @Test func starterGenconfYieldsSameGenerationInputsAsOlderStarterFiles() async throws {
     try await Executable.inDirectory { tool in
       _ = try await tool.run("init", "--name", "north", "--cidr", "10.2.0.0/24")
       let written = try tool.read("genconf/cluster.yaml") + tool.read("genconf/ip-detect")
@@ -59,7 +62,7 @@ import Testing
     }
   }
 
-  @Test func theUsersOwnKeyIsListed() async throws {
+  @Test func initAddsTheUsersPublicKeyToAuthorizedKeys() async throws {
     try await Executable.inDirectory { tool in
       let without = try await tool.runNamed(in: "export HOME=$PWD; dcosforge init")
       #expect(without.standardOutput.contains("Found no key in ~/.ssh/id_ed25519.pub"))
@@ -73,7 +76,8 @@ import Testing
   }
 
   @Test(arguments: [("up", 0, true), ("up", 6, true), ("destroy", 4, true), ("destroy", 0, false)])
-  func aClusterNameInUseIsAWarning(lastRun: String, exit: Int, warns: Bool) async throws {
+  func initWarnsWhenClusterNameIsAlreadyInUse(lastRun: String, exit: Int, warns: Bool) async throws
+  {
     let common = #""schema":1,"elapsed_ms":0,"time":"2024-01-01T00:00:00.000Z""#
     try await Executable.inDirectory { tool in
       let result = try await tool.runNamed(
@@ -91,14 +95,16 @@ import Testing
     }
   }
 
-  @Test(arguments: ["  ", "# laptop"]) func aLineWithoutAKeyIsSkipped(line: String) throws {
+  @Test(arguments: ["  ", "# laptop"]) func starterSkipsBlankAndCommentLinesInPublicKeyFile(
+    line: String
+  ) throws {
     let key = Samples.publicLine(7)
     var starter = try Starter()
     starter.authorize("\(line)\n\(key)\n")
     #expect(readClusterFile(starter.text).cluster?.ssh.authorizedKeys == [key])
   }
 
-  @Test func aNamedImageYieldsToTheOperatorsOwn() throws {
+  @Test func explicitImageSourceOverridesNamedImage() throws {
     func source(_ keys: String) throws -> ArtifactSource {
       let cluster = readClusterFile("version: 1\nimage: {\(keys)}").cluster
       return Artifacts.effective(try #require(cluster).image.source)
@@ -112,7 +118,7 @@ import Testing
     #expect(CloudImage.allCases.allSatisfy { $0.source.sha256 != nil })
   }
 
-  @Test func anInstallerOfAnotherReleaseIsAWarning() throws {
+  @Test func installerForADifferentDCOSVersionCausesAWarning() throws {
     let stale = Samples.starter.replacing("version: 1.11.2", with: "version: 1.13.9")
     #expect(readClusterFile(stale).findings.map(\.id) == ["installer-release"])
     var wanted = Samples.wanted()

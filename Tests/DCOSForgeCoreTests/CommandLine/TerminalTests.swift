@@ -5,24 +5,25 @@ import Testing
 @testable import ForgeTestBasics
 @testable import ForgeTestHosts
 
-/// What a terminal gets, and what a file gets: nothing that steers a terminal reaches one unless it
-/// is ours.
+/// Checks that the only control sequences that reach a terminal are those that dcosforge itself
+/// emits.
 @Suite(.limited(.io)) struct TerminalTests {
   private static let hostile = "a\u{1B}[5mb\u{9B}5mc\u{202E}d\u{7F}"
   private static let replaced = "a\u{FFFD}[5mb\u{FFFD}5mc\u{FFFD}d\u{FFFD}"
 
-  @Test func ourColoursAreTheOnlyOnes() async throws {
+  @Test func errorMessageReplacesControlCharactersButKeepsItsOwnColors() async throws {
     try await Executable.inDirectory { program in
       let shown = try await program.runOnTerminal("explain '\(Self.hostile)'")
       #expect(shown.hasPrefix("\u{1B}[1;31merror:\u{1B}[0m \(Self.replaced): "), "\(shown)")
       #expect(shown.count { $0 == "\u{1B}" } == 2)
-      // A message is for people also where it goes to a file.
+      // Error messages are meant for people, so they are sanitized even when standard error is not
+      // a terminal.
       let noted = try await program.run("explain", Self.hostile)
       #expect(noted.standardError.hasPrefix("error: \(Self.replaced): "))
     }
   }
 
-  @Test func aDumbTerminalGetsNoBoard() async throws {
+  @Test func dumbTerminalGetsPlainOutputInsteadOfLiveBoard() async throws {
     try await Executable.inDirectory { program in
       let shown = try await program.runOnTerminal(
         "--version; TERM=dumb '\(Executable.path)' rehearse --watch")
@@ -30,8 +31,9 @@ import Testing
     }
   }
 
-  /// JSON has escapes of its own, which say the same.
-  @Test func recordsAreEscapedOnATerminalOnly() async throws {
+  /// JSON output uses `\u` escapes instead of replacement characters, so the decoded value is
+  /// unchanged.
+  @Test func jsonOutputEscapesExtraControlCharactersOnlyOnATerminal() async throws {
     try await Executable.inDirectory { program in
       let name = Self.hostile + ".yaml"
       try program.write("version: 2\n", to: name)

@@ -7,7 +7,7 @@ import Testing
 @testable import ForgeTestHosts
 @testable import ForgeTestSamples
 
-/// `validate`, `render` and `explain` on DC/OS's own configuration.
+/// Tests `validate`, `render` and `explain` on the DC/OS configuration in `genconf/`.
 @Suite(.limited(.io)) struct ValidateCommandTests {
   private static let good = """
     bootstrap_url: http://10.1.1.8:8080
@@ -21,7 +21,8 @@ import Testing
 
     """
 
-  /// Two masters, which DC/OS refuses, and a misspelt key, which it skips.
+  /// This configuration has two masters, which DC/OS rejects, and a misspelled key, which DC/OS
+  /// ignores.
   private static let bad = good.replacing(", 10.1.1.51", with: "") + "clustr_name: x\n"
 
   private struct Report: Decodable {
@@ -38,7 +39,7 @@ import Testing
     try JSONDecoder().decode(Report.self, from: Data(result.standardOutput.utf8))
   }
 
-  @Test func aFolderIsEvaluatedByItself() async throws {
+  @Test func validateChecksGenconfDirectoryWithoutAClusterFile() async throws {
     try await Executable.withGenconf(Self.bad) { tool in
       let result = try await tool.run("validate", "--genconf", "g", "-o", "json")
       #expect(result.status == .exited(3))
@@ -54,7 +55,7 @@ import Testing
     }
   }
 
-  @Test func warningsFailOnlyWhenStrictAndCanBeSilenced() async throws {
+  @Test func warningsFailValidationOnlyWithStrictAndCanBeSilenced() async throws {
     try await Executable.withGenconf(Self.good + "clustr_name: x\n") { tool in
       let words = ["validate", "--genconf", "g"]
       let usual = try await tool.run(words)
@@ -67,7 +68,7 @@ import Testing
     }
   }
 
-  @Test func theReleaseDecides() async throws {
+  @Test func verdictDependsOnTheDCOSVersionOption() async throws {
     try await Executable.withGenconf(Self.good + "enable_ipv6: 'false'\n") { tool in
       let words = ["validate", "--genconf", "g", "-o", "json", "--dcos-version"]
       for (release, verdict) in [("1.11.13", "accepted"), ("1.13.9", "rejected")] {
@@ -78,7 +79,7 @@ import Testing
     }
   }
 
-  @Test func aFileWhoseUpgradeIsRefusedIsNotCalledValid() async throws {
+  @Test func validateDoesNotReportValidWhenTheUpgradeIsRefused() async throws {
     try await Executable.inDirectory { tool in
       #expect(try await tool.run("init").succeeded)
       #expect(try await tool.run("validate").standardOutput.hasPrefix("dcosforge.yaml: valid, "))
@@ -88,7 +89,7 @@ import Testing
     }
   }
 
-  @Test func programsOfCodeHostsAreServed() async throws {
+  @Test func validatePrintsGitHubAnnotationsAndSARIF() async throws {
     try await Executable.withGenconf(Self.bad) { tool in
       let github = try await tool.run("validate", "--genconf", "g", "--format", "github")
       #expect(
@@ -102,8 +103,9 @@ import Testing
     }
   }
 
-  /// With a cluster file, what follows from the nodes is filled in before DC/OS is asked.
-  @Test func theNodesFillInWhatTheFileLeavesOut() async throws {
+  /// With a cluster file, parameters that follow from the nodes are filled in before DC/OS's rules
+  /// are evaluated.
+  @Test func parametersMissingFromGenconfAreFilledInFromClusterFile() async throws {
     try await Executable.withGenconf(SampleFiles.shortConfig) { tool in
       try tool.write("version: 1\ncluster: north\ndcos: {genconf: g}\n", to: "dcosforge.yaml")
       #expect(try await tool.run("validate", "--genconf", "g").status == .exited(3))
@@ -117,7 +119,7 @@ import Testing
     }
   }
 
-  @Test func anotherMasterThanThePlannedOnesIsAnError() async throws {
+  @Test func validateRejectsMasterListThatDiffersFromClusterFile() async throws {
     try await Executable.withGenconf(Self.good.replacing("10.1.1.51", with: "10.1.1.52")) { tool in
       try tool.write("version: 1\ndcos: {genconf: g}\n", to: "dcosforge.yaml")
       let result = try await tool.run("validate", "-o", "json")
@@ -128,8 +130,8 @@ import Testing
     }
   }
 
-  /// `plan` says the same before it asks anybody.
-  @Test func planRefusesWhatDCOSWouldRefuse() async throws {
+  /// `plan` must report the error before it connects to the hypervisor, whose URI is invalid here.
+  @Test func planRejectsConfigurationThatDCOSWouldReject() async throws {
     try await Executable.withGenconf(Self.bad) { tool in
       try tool.writeArtifacts()
       let file = """
@@ -145,8 +147,9 @@ import Testing
     }
   }
 
-  /// All at once, before the hypervisor is asked: the answer would be exit 4.
-  @Test func planNamesEveryWrongContent() async throws {
+  /// Both errors must be reported before dcosforge connects to the hypervisor, which would fail
+  /// with exit code 4.
+  @Test func planReportsInvalidImageAndInstallerTogether() async throws {
     try await Executable.withGenconf(Self.good) { tool in
       try tool.write("<html>", to: "image")
       try tool.write("", to: "installer")
@@ -164,7 +167,7 @@ import Testing
     }
   }
 
-  @Test func explainKnowsParametersAndNearMisses() async throws {
+  @Test func explainDescribesParameterAndSuggestsCorrectionForTypo() async throws {
     try await Executable.inDirectory { tool in
       let known = try await tool.run("explain", "master_list")
       #expect(known.succeeded)

@@ -5,7 +5,7 @@ import Testing
 @testable import ForgeTestBasics
 @testable import ForgeTestHosts
 
-/// `validate --from`: what the step from the installed release means.
+/// Tests `validate --from`, which checks the upgrade from the installed DC/OS version.
 @Suite(.limited(.io)) struct ValidateUpgradeTests {
   private static let genconf = """
     resolvers: [10.1.1.1]
@@ -26,13 +26,13 @@ import Testing
 
   private struct Outcome {
     var status: CommandResult.Status
-    /// The findings with one of the ids that were asked for.
+    /// This contains only the findings with the requested IDs.
     var findings: [Finding]
-    /// What the text form says at its end.
+    /// This is the standard output of the same command in text format.
     var summary: String
   }
 
-  /// Validates a cluster file that names a release.
+  /// Validates a cluster file whose DC/OS version is `release`, as an upgrade from `installed`.
   private func validate(
     _ release: String, from installed: String?, _ ids: [String]
   ) async throws -> Outcome {
@@ -57,7 +57,7 @@ import Testing
 
   private static let upgrade = ["refused-upgrade", "undocumented-upgrade", "upgrade-warning"]
 
-  @Test func aDocumentedStepHasWarningsOnly() async throws {
+  @Test func documentedUpgradeProducesOnlyWarnings() async throws {
     let found = try await validate("1.13.9", from: "1.12.5", Self.upgrade)
     #expect(found.status == .exited(0))
     #expect(
@@ -69,7 +69,7 @@ import Testing
     #expect(found.summary.contains("DC/OS 1.12.5 → 1.13.9: a documented upgrade"))
   }
 
-  @Test func anotherStepIsAnErrorWithTheWay() async throws {
+  @Test func undocumentedUpgradeIsAnErrorThatSuggestsIntermediateVersions() async throws {
     let found = try await validate("2.2.1", from: "1.11.2", Self.upgrade)
     #expect(found.status == .exited(3))
     let error = try #require(found.findings.first)
@@ -85,7 +85,9 @@ import Testing
     ("1.11.13", "1.12.0", "undocumented-upgrade", "downgrades are not supported"),
     ("2.2.1", "2.1.2", "undocumented-upgrade", "--accept-risk"),
   ])
-  func someStepsHaveNoWay(_ release: String, _ installed: String, _ id: String, _ words: String)
+  func upgradeOrDowngradeWithoutSupportedPathIsAnError(
+    _ release: String, _ installed: String, _ id: String, _ words: String
+  )
     async throws
   {
     let found = try await validate(release, from: installed, [id])
@@ -94,8 +96,8 @@ import Testing
     #expect(found.findings.contains { ($0.message + $0.fix).contains(words) })
   }
 
-  /// DC/OS skips unknown keys, so that a setting would be lost without a word.
-  @Test func aParameterThatOnlyTheOldReleaseReadsIsFound() async throws {
+  /// DC/OS ignores unknown keys, so the setting would be lost silently.
+  @Test func validateReportsParameterThatTheNewVersionNoLongerReads() async throws {
     let found = try await validate("2.1.0", from: "2.0.6", ["no-longer-read", "other-release"])
     #expect(found.findings.map(\.id) == ["no-longer-read"])
     #expect(found.findings.first?.parameter == "dcos_dns_push_ops_timeout")
@@ -105,7 +107,7 @@ import Testing
     #expect(new.findings.map(\.id) == ["other-release"])
   }
 
-  @Test func withoutAnInstalledReleaseNothingIsSaidOfUpgrades() async throws {
+  @Test func validateReportsNoUpgradeFindingsWithoutAVersionChange() async throws {
     let found = try await validate("2.2.1", from: nil, Self.upgrade + ["no-longer-read"])
     #expect(found.findings == [])
     #expect(!found.summary.contains("upgrade"))

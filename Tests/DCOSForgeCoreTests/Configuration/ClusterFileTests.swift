@@ -13,7 +13,7 @@ import Testing
     return try #require(reading.cluster)
   }
 
-  @Test func theDefaultIsTheBuiltInCluster() throws {
+  @Test func minimalFileDescribesTheBuiltInCluster() throws {
     let cluster = try cluster("version: 1")
     #expect(cluster.name == "dcos_gsi")
     #expect(
@@ -34,7 +34,7 @@ import Testing
     #expect(cluster.limits == LimitSpec())
   }
 
-  @Test func theKeysOfSeveralHostsReachTheirPlaces() throws {
+  @Test func readerParsesRegionAndPerHypervisorCapacityAndWeight() throws {
     let text = """
       version: 1
       dcos: {region: dc1}
@@ -48,7 +48,7 @@ import Testing
     #expect(cluster.hypervisors[0].capacity == .gibibytes(9) && cluster.hypervisors[0].weight == 3)
   }
 
-  @Test func everyKeyReachesItsPlace() throws {
+  @Test func readerMapsEveryKeyToItsClusterSpecProperty() throws {
     let cluster = try cluster(SampleFiles.fullCluster)
     #expect(cluster.name == "my_own-1")
     #expect(cluster.hypervisors[0].uri == "qemu+ssh://root@kvm1/system")
@@ -86,7 +86,7 @@ import Testing
     #expect(cluster.parallel.steps == 1 && cluster.ignoredChecks == ["jobs", "node-checks"])
   }
 
-  @Test func nodesAreExpandedWithTheirSizes() throws {
+  @Test func nodeSetsExpandToNodesWithAddressesSizesAndMACs() throws {
     let nodes = try cluster(SampleFiles.fullCluster).nodes
     #expect(
       nodes.map { "\($0.name) \($0.address) \($0.size.memory) \($0.size.vcpus) \($0.size.disk)" }
@@ -100,7 +100,7 @@ import Testing
     #expect(nodes.last?.mac.description == "02:dc:c0:a8:09:00")
   }
 
-  @Test func referencesAreReplaced() throws {
+  @Test func environmentReferencesAreExpandedOnceWithDefaultsAndEscapes() throws {
     let text = """
       version: ${env:VERSION}
       cluster: a${env:NAME}-${env:EMPTY:-x}${env:NONE:-y}
@@ -117,7 +117,7 @@ import Testing
     #expect(cluster.image.source.location == "/base/${env:NAME}/${env:NAME}")
   }
 
-  @Test func aliasesAndEmptySectionsAreFine() throws {
+  @Test func readerAcceptsYAMLAliasesAndEmptySections() throws {
     let text = """
       version: 1
       network:
@@ -126,7 +126,7 @@ import Testing
     #expect(try cluster(text).nodes.allSatisfy { $0.size.memory == .gibibytes(10) })
   }
 
-  @Test func theGatewayFollowsTheRange() throws {
+  @Test func gatewayDefaultsToFirstHostAddressOfCIDR() throws {
     let text = """
       version: 1
       network: {cidr: 172.20.0.0/16}
@@ -138,7 +138,7 @@ import Testing
     #expect(try cluster(text).network.gateway.description == "172.20.0.1")
   }
 
-  @Test func settingsReadBackToTheSameCluster() throws {
+  @Test func printedSettingsRoundTripThroughYAMLAndJSON() throws {
     for text in ["version: 1", SampleFiles.fullCluster] {
       let reading = readClusterFile(text)
       let printed = ClusterFileText.yaml(try #require(reading.settings))

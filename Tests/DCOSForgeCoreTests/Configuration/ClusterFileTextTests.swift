@@ -8,7 +8,7 @@ import Testing
 @testable import ForgeTestSamples
 
 @Suite(.limited(.cpu)) struct ClusterFileTextTests {
-  @Test func theStarterIsTheDefaultButForDownloadsAndAutostart() {
+  @Test func starterFileEqualsDefaultsExceptForDownloadsAndAutostart() {
     let reading = readClusterFile(Samples.starter)
     #expect(reading.findings == [])
     var cluster = reading.cluster
@@ -19,21 +19,22 @@ import Testing
     #expect(cluster != nil && cluster == readClusterFile("version: 1").cluster)
   }
 
-  @Test func theStarterShowsEveryKeyAndEachCanBeSet() throws {
-    // Its list of hypervisors takes the place of another key.
+  @Test func starterFileListsEveryKeyAndIsValidWhenFullyUncommented() throws {
+    // The `hypervisors` list is left out because it cannot be combined with the `hypervisor` key.
     let lines = Samples.starter.split(separator: "\n", omittingEmptySubsequences: false)
       .filter { !$0.hasPrefix("#hypervisors:") && !$0.hasPrefix("#  - {name: hv") }
-    // A commented key begins right after the mark, or below a section after two blanks.
+    // A commented-out key follows the `#` directly, or after two spaces if it is nested. Prose
+    // follows after one space.
     let all = lines.map { line in
       line.hasPrefix("#") && !(line.hasPrefix("# ") && !line.hasPrefix("#  "))
         ? line.dropFirst() : line
     }.joined(separator: "\n")
-      // The example of a checksum is refused.
+      // The reader rejects the placeholder checksum, so it is replaced with a plausible one.
       .replacing(String(repeating: "0", count: 64), with: String(repeating: "a", count: 64))
       .replacing("AAAA you@host", with: "AAAB you@host")
     let reading = readClusterFile(all)
     #expect(reading.findings.map(\.id) == ["fault-domains"], "\(all)")
-    // The settings of a file with every key set hold every key.
+    // Because the file sets every key, its settings must contain every key path.
     func paths(_ keys: [KeyDescription], _ prefix: String) -> [String] {
       keys.flatMap { key in
         key.isList
@@ -43,13 +44,13 @@ import Testing
     func paths(_ value: JSONValue, _ prefix: String) -> [String] {
       value.members.flatMap { [prefix + $0.name] + paths($0.value, prefix + $0.name + ".") }
     }
-    // Only `import` writes that section.
+    // Only `import` writes the `imported` section.
     let keys = ClusterFile.description.filter { $0.name != "imported" }
     #expect(paths(try #require(reading.settings), "") == paths(keys, ""))
   }
 
-  @Test func uncommentingOneSettingWorksOrNamesItsParent() {
-    // The example of a checksum is refused.
+  @Test func uncommentingOneStarterSettingIsValidOrNamesItsCommentedParent() {
+    // The reader rejects the placeholder checksum, so it is replaced with a plausible one.
     let lines = Samples.starter
       .replacing(String(repeating: "0", count: 64), with: String(repeating: "a", count: 64))
       .replacing("AAAA you@host", with: "AAAB you@host")
@@ -68,7 +69,7 @@ import Testing
         let name = parent.drop { !$0.isLetter }
         #expect(findings.map { $0.hint.contains("\"\(name)\"") } == [true], "\(lines[index])")
       } else {
-        // These two name the key that they need.
+        // `initrd` and `kernel_arguments` require `kernel`, and their errors say so.
         let needsKernel = lines[index].contains(/initrd:|kernel_arguments:/)
         let errors = findings.filter { $0.severity == .error }
         #expect(errors.allSatisfy { needsKernel && $0.message.contains("kernel") }, "\(errors)")
@@ -83,20 +84,19 @@ import Testing
     ("a: b", "\"a: b\""), ("a[1]", "\"a[1]\""), ("", "\"\""), ("a:", "\"a:\""), ("é", "\"é\""),
     ("0x1F", "\"0x1F\""), ("a\"\\", "\"a\\\"\\\\\""), ("${x}", "\"$${x}\""),
   ])
-  func textsAreQuotedWhereYAMLWouldTakeThemForSomethingElse(_ text: String, _ written: String) {
+  func stringsAreQuotedOnlyWhenYAMLWouldMisreadThem(_ text: String, _ written: String) {
     #expect(ClusterFileText.flow(.string(text)) == written)
   }
 }
 
 @Suite(.limited(.cpu)) struct ClusterFileSchemaTests {
-  @Test func theReaderEvaluatesTheSameFilesAsTheSchemaShould() {
+  @Test func readerAcceptsAndRejectsTheSchemaSampleFilesAsExpected() {
     for file in SampleFiles.schemaCases {
       #expect(readClusterFile(file.text).hasErrors == !file.isGood, "\(file.text)")
     }
   }
 
-  /// Every default and example obeys the pattern that the schema gives for its key.
-  @Test func defaultsAndExamplesObeyTheirPatterns() throws {
+  @Test func defaultsAndExamplesMatchTheirKeysSchemaPattern() throws {
     func check(_ keys: [KeyDescription]) throws {
       for key in keys {
         try check(key.children)
@@ -111,7 +111,7 @@ import Testing
     try check(ClusterFile.description)
   }
 
-  @Test func everyObjectIsClosed() {
+  @Test func schemaForbidsAdditionalPropertiesAndDescribesEveryKey() {
     func check(_ schema: JSONValue, _ path: String) {
       if schema.member("type") == .string("object") {
         #expect(schema.member("additionalProperties") == .boolean(false), "\(path)")

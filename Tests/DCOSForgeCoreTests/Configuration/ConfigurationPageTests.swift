@@ -3,7 +3,7 @@ import Testing
 @testable import ForgeConfiguration
 @testable import ForgeTestBasics
 
-/// The configuration reference matches the key table.
+/// Checks that the configuration reference matches the keys that the reader defines.
 @Suite(.limited(.cpu)) struct ConfigurationPageTests {
   private static let page = "docs/reference/configuration.md"
 
@@ -31,7 +31,7 @@ import Testing
     }.joined(separator: "\n\n")
   }
 
-  @Test func theReferenceIsUpToDate() throws {
+  @Test func configurationReferenceIsUpToDate() throws {
     try GeneratedPage.expect(reference, is: "keys", of: Self.page)
   }
 }

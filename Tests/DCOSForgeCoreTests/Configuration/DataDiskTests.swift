@@ -6,7 +6,7 @@ import Testing
 @testable import ForgeTestSamples
 
 @Suite(.limited(.cpu)) struct DataDiskTests {
-  @Test func aNodeReplacesTheDisksOfItsRole() throws {
+  @Test func nodeDataDisksOverrideThoseOfItsRole() throws {
     let spec = try #require(
       readClusterFile(
         """
@@ -28,7 +28,7 @@ import Testing
     #expect(texts.map { DataDisk.list(in: $0 ?? "") } == spec.nodes.map(\.size.dataDisks))
   }
 
-  @Test func aChangeNamesOnlyTheDisksThatDiffer() {
+  @Test func changeDescriptionListsOnlyTheDataDisksThatDiffer() {
     let change = MachineChange(
       .dataDisks, made: "/a 1GiB xfs, /b 1GiB xfs, /c 1GiB xfs",
       wanted: "/a 1GiB xfs, /b 2GiB xfs, /d 1GiB ext4 ssd", role: .agent)
@@ -40,7 +40,7 @@ import Testing
     "/", "/etc/x", "/var", "/var/lib", "data", "/ok/", "/a/../etc", "//var", "/a b", "/a,b", "/ok",
     "/dcos/volumes0", "/dcos/volume",
   ])
-  func anUnusableOrRepeatedMountPointIsAnErrorAtItsLine(mount: String) {
+  func invalidOrDuplicateMountPointIsAnErrorAtItsLine(mount: String) {
     let reading = readClusterFile(
       """
       version: 1

@@ -5,7 +5,7 @@ import Testing
 @testable import ForgeTestBasics
 @testable import ForgeTestSamples
 
-/// A faulty file and the finding it must bring.
+/// Pairs an invalid cluster file with the finding that it must produce.
 struct FaultyFile: Sendable, CustomTestStringConvertible {
   var id: String
   var text: String
@@ -21,12 +21,13 @@ struct FaultyFile: Sendable, CustomTestStringConvertible {
     self.hint = hint
   }
 
-  /// A file of version 1 with faulty lines below.
+  /// Returns a file that has `version: 1` followed by `text`, with the finding expected in line 2.
   static func below(_ id: String, _ text: String, _ column: Int, hint: String = "") -> FaultyFile {
     FaultyFile(id, "version: 1\n" + text, 2, column, hint: hint)
   }
 
-  /// A file with one bootstrap node and faulty entries below.
+  /// Returns a file that has one bootstrap node followed by `entries`, with the finding expected in
+  /// line 4.
   static func nodes(_ id: String, _ entries: String, _ column: Int, hint: String = "")
     -> FaultyFile
   {
@@ -41,13 +42,13 @@ struct FaultyFile: Sendable, CustomTestStringConvertible {
   static let master = "- {names: m, role: master, address: 10.1.1.5}\n"
 
   static let faults: [FaultyFile] = [
-    // The text itself.
+    // These files are not valid YAML.
     FaultyFile("yaml-syntax", "a: 'b", 1, 6), FaultyFile("yaml-limit", "[[[[" + deep, 1, 65),
     FaultyFile("undefined-alias", "version: *a", 1, 10),
     FaultyFile("recursive-alias", "version: &a [*a]", 1, 14),
     FaultyFile("yaml-encoding", "version: 1\n\u{7}", 2, 1),
     .below("several-documents", "---\nversion: 1", 1).at(3, 1),
-    // Keys.
+    // These files have missing, unknown or duplicate keys.
     FaultyFile(
       "commented-parent", "version: 1\ndcos:\n#ssh:\n  user: a", 4, 3,
       hint: "also uncomment \"ssh:\" in line 3"),
@@ -68,7 +69,7 @@ struct FaultyFile: Sendable, CustomTestStringConvertible {
     .below("unknown-key", "sizes: {agent: {disks: 9GiB}}", 17, hint: "did you mean \"disk\"?"),
     .below("duplicate-key", "version: 1", 1),
     .below("bad-key", "? [a]\n: b", 3), .below("bad-key", "? {a: b}\n: b", 3),
-    // Values.
+    // These files have invalid values.
     .below("missing-value", "cluster:", 9), .below("wrong-type", "cluster: [a]", 10),
     .below("wrong-type", "ssh: {port: '22'}", 13), .below("wrong-type", "nodes: 7", 8),
     .below("wrong-type", "nodes:", 7), .below("wrong-type", "limits: 10m", 9),
@@ -79,7 +80,7 @@ struct FaultyFile: Sendable, CustomTestStringConvertible {
     .below("bad-reference", "cluster: '${env:'", 10),
     .below("bad-reference", "cluster: ${env:1}", 10),
     .below("bad-reference", "cluster: ${env:}", 10),
-    // The hypervisor.
+    // These files have invalid hypervisor settings.
     .below("hypervisor-driver", "hypervisor: {uri: \"xen:///\"}", 19),
     .below("hypervisor-driver", "hypervisor: {uri: \"lxc+ssh://h/system\"}", 19),
     .below("hypervisor-transport", "hypervisor: {uri: \"qemu+libssh2://h/system\"}", 19),
@@ -111,14 +112,14 @@ struct FaultyFile: Sendable, CustomTestStringConvertible {
       "idle-key",
       "- {names: m, role: agent, address: 10.1.1.5, disk: 70GiB, existing: {host_key: \(hostKey)}}",
       52),
-    // The network.
+    // These files have invalid network settings.
     .below("reserved-network", "network: {cidr: 127.0.0.0/8}", 17),
     .below("outside-network", "network: {gateway: 10.1.2.1}", 20),
     .below("outside-network", "network: {gateway: 10.1.1.255}", 20),
     .below("outside-network", "network: {cidr: 10.2.0.0/16}", 17),
     .below("missing-key", "network: {mode: bridge}", 17),
     .below("bad-value", "network: {mode: bridge, name: abcdefghijklmnop}", 31),
-    // Keys that need others.
+    // These files set a key without another key that it requires.
     .below("missing-key", "image: {initrd: /i}", 17),
     .below("missing-key", "image: {kernel_arguments: x}", 27),
     .below("missing-key", "dcos: {nginx: {archive_sha256: \(sum)}}", 32),
@@ -128,7 +129,7 @@ struct FaultyFile: Sendable, CustomTestStringConvertible {
         + "{id: a, baseurl: \"http://h/\"}]}",
       63),
     .below("missing-key", "packages: {repositories: [{id: a}]}", 27),
-    // Nodes.
+    // These files have invalid node entries.
     .nodes("missing-key", "- {role: master, address: 10.1.1.5}", 3),
     .nodes("missing-key", "- {names: m, address: 10.1.1.5}", 3),
     .nodes("missing-key", "- {names: m, role: master}", 3),
@@ -172,7 +173,7 @@ struct FaultyFile: Sendable, CustomTestStringConvertible {
   private static let hostKey = HostKey.line(of: Array(repeating: 1, count: 32))
 
   @Test(arguments: faults)
-  func aFaultIsFoundInItsPlace(_ fault: FaultyFile) throws {
+  func invalidClusterFileProducesErrorAtTheRightLineAndColumn(_ fault: FaultyFile) throws {
     let reading = readClusterFile(fault.text)
     #expect(reading.cluster == nil)
     #expect(reading.settings == nil)
@@ -217,7 +218,7 @@ struct FaultyFile: Sendable, CustomTestStringConvertible {
     "nodes: [{names: a, role: master, address: 10.1.1.05}]",
     "nodes: [{names: a, role: master, address: 10.1.1.5, mac: 5254.0000.0001}]",
   ])
-  func aBadValueIsRefused(_ line: String) {
+  func invalidValueProducesExactlyOneBadValueFinding(_ line: String) {
     let findings = readClusterFile("version: 1\n" + line).findings
     #expect(findings.map(\.id) == ["bad-value"], "\(findings)")
   }
@@ -228,18 +229,18 @@ struct FaultyFile: Sendable, CustomTestStringConvertible {
     ("packages: {docker: {version: 18.9.9}}", "unknown-docker"),
     ("dcos: {version: 1.13.99}", "unknown-release"),
   ])
-  func aValueThatOnlyLooksRightIsFound(_ line: String, _ id: String) {
+  func plausibleButWrongValueProducesAFinding(_ line: String, _ id: String) {
     #expect(readClusterFile("version: 1\n" + line).findings.map(\.id) == [id])
   }
 
-  @Test func aNameWithADomainIsPointedToItsKey() throws {
+  @Test func fullyQualifiedNodeNameProducesHintAboutNetworkDomain() throws {
     let reading = readClusterFile(
       "version: 1\nnodes: [{names: 'm[1-3].dc1.example.com', role: master, address: 10.1.1.5}]")
     let finding = try #require(reading.findings.first)
     #expect("\(finding.message) \(finding.hint)".contains("network.domain"), "\(finding)")
   }
 
-  @Test func allFindingsComeAtOnceSortedAndQuoted() {
+  @Test func allFindingsAreReportedTogetherInOrderWithTheirSourceLines() {
     let text = """
       cluster: A
       netwrok: {}
@@ -258,8 +259,8 @@ struct FaultyFile: Sendable, CustomTestStringConvertible {
     #expect(findings[4].message.contains("line 3, column 10"))
   }
 
-  /// A fault must not bring others that only follow from it.
-  @Test func rulesOverBrokenValuesAreNotApplied() {
+  /// One mistake must not cause follow-up errors.
+  @Test func rulesThatDependOnAnInvalidValueAreSkipped() {
     let nodes =
       "nodes:\n- {names: b, role: bootstrap, address: 10.2.0.8}\n"
       + "- {names: m, role: master, address: 10.2.0.9}\n"
@@ -273,7 +274,7 @@ struct FaultyFile: Sendable, CustomTestStringConvertible {
         == ["bad-value", "no-agents"])
   }
 
-  @Test func doubtsAreWarningsOncePerPlace() {
+  @Test func warningIsReportedOncePerFileLocationNotPerNode() {
     let text = """
       version: 1
       sizes: {default: {memory: 4GiB, vcpus: 1}}
@@ -295,7 +296,9 @@ struct FaultyFile: Sendable, CustomTestStringConvertible {
     ("qemu:///session", "bridge, name: br0", false), ("qemu:///system", "nat", false),
     ("test:///default", "nat", false),
   ])
-  func aSessionIsSaidToMakeNoNetwork(_ uri: String, _ mode: String, _ isFound: Bool) {
+  func sessionURIProducesWarningUnlessNetworkIsBridged(
+    _ uri: String, _ mode: String, _ isFound: Bool
+  ) {
     let text = "version: 1\nhypervisor: {uri: \"\(uri)\"}\nnetwork: {mode: \(mode)}\n"
     let reading = readClusterFile(text)
     #expect(reading.cluster != nil)
@@ -308,7 +311,7 @@ struct FaultyFile: Sendable, CustomTestStringConvertible {
     ("1.13.1-7.el7", true), ("17.06.2.ce", true), ("18.06.1", false), ("3:19.03.4-3.el7", true),
     ("19.03.5", false), ("19.03.15", false),
   ])
-  func aDockerThatCannotPullNginxIsAWarning(_ docker: String, _ isFound: Bool) {
+  func dockerVersionThatCannotPullNginxProducesWarning(_ docker: String, _ isFound: Bool) {
     for nginx in ["", "archive: a.tar", "image: 'nginx:1.18'"] {
       let reading = readClusterFile(
         "version: 1\ndcos: {version: 2.2.1, nginx: {\(nginx)}}\n"
@@ -319,7 +322,7 @@ struct FaultyFile: Sendable, CustomTestStringConvertible {
   }
 
   @Test(arguments: ["centos-7", "rocky-8"], ["2.1.1", "2.1.2", "2.1.3", "2.2.0", "2.2.1"])
-  func aReleaseThatFailsOnTheImageIsAWarning(_ image: String, _ release: String) {
+  func dcosVersionThatFailsOnRocky8ProducesWarning(_ image: String, _ release: String) {
     let reading = readClusterFile(
       "version: 1\ndcos: {version: \(release)}\nimage: {name: \(image)}\n")
     let fails = image == "rocky-8" && !["2.1.1", "2.1.3"].contains(release)
@@ -332,7 +335,7 @@ struct FaultyFile: Sendable, CustomTestStringConvertible {
     ("19.03.5", "1.13.3", true), ("18.09.9", "1.11.2", false), ("20.10.24", "1.11.12", false),
     ("20.10.24", "2.2.1", false), ("1.13.1-7.el7", "1.11.2", false),
   ])
-  func aDockerThatThePreflightMisreadsIsFound(
+  func dockerVersionThatDCOSPreflightMisreadsProducesWarning(
     _ docker: String, _ release: String, _ isFound: Bool
   ) {
     let text =
@@ -354,7 +357,7 @@ struct FaultyFile: Sendable, CustomTestStringConvertible {
     ("network: {domain: \(String(repeating: "a", count: 60))}", "19 long-hostname"),
     ("ssh: {user: default}", "13 reserved-user"),
   ])
-  func aValueThatFailsOnTheNodeIsAWarning(_ text: String, _ expected: String) {
+  func settingThatWouldFailOnTheNodeProducesWarning(_ text: String, _ expected: String) {
     let reading = readClusterFile("version: 1\n" + text)
     #expect(reading.cluster != nil)
     #expect(reading.findings.map { "\($0.position?.column ?? 0) \($0.id)" } == [expected])
@@ -364,7 +367,8 @@ struct FaultyFile: Sendable, CustomTestStringConvertible {
     ("pool:batch", "name of its own"), ("hostname:a", "another name"), ("rack:01", "rack:v01"),
     ("os:7.10", "os:v7.10"), ("rack:r1,disk:ssd", "one list item"), ("a:b;c:d", "split it"),
   ])
-  func anAttributeThatConstraintsMissIsFound(_ attribute: String, _ hint: String) {
+  func attributeThatPlacementConstraintsCannotMatchProducesHint(_ attribute: String, _ hint: String)
+  {
     let list = "['pool:web', 'cores:16', 'ratio:0.5', '\(attribute)']"
     let agent = "- {names: a, role: agent, address: 10.1.1.6, attributes: \(list)}"
     let reading = readClusterFile(FaultyFile.nodes("", Self.master + agent, 0).text)
@@ -373,7 +377,7 @@ struct FaultyFile: Sendable, CustomTestStringConvertible {
       reading.findings.first?.id == (hint == "split it" ? "bad-value" : "unmatched-attribute"))
   }
 
-  @Test func findingsAreLimited() {
+  @Test func numberOfReportedFindingsIsCapped() {
     let text = "version: 1\n" + (0..<5000).map { "zzz\($0): 1\n" }.joined()
     let findings = readClusterFile(text).findings
     #expect(findings.count == ClusterFileDecoder.maximumFindings + 1)
@@ -382,12 +386,11 @@ struct FaultyFile: Sendable, CustomTestStringConvertible {
 }
 
 extension FaultyFile {
-  /// The same fault, expected elsewhere.
+  /// Returns a copy whose finding is expected at the given position.
   fileprivate func at(_ line: Int, _ column: Int) -> FaultyFile {
     FaultyFile(id, text, line, column, hint: hint)
   }
 
-  /// The same file with other text in it.
   fileprivate func replacing(_ old: String, _ new: String) -> FaultyFile {
     FaultyFile(id, text.replacing(old, with: new), line, column, hint: hint)
   }

@@ -51,7 +51,7 @@ import Testing
     } catch { return error }
   }
 
-  @Test func anINIInventoryIsReadHoweverItWasSaved() throws {
+  @Test func iniInventoryParsesRegardlessOfBOMLineEndingsAndWhitespace() throws {
     let ini = Self.ini
     let variants: [String] = [
       ini, "\u{FEFF}" + ini, ini.replacing("\n", with: "\r\n"), ini.replacing("\n", with: "\r"),
@@ -60,7 +60,7 @@ import Testing
     for text in variants { #expect(try hosts(text) == Self.expected) }
   }
 
-  @Test func aYAMLInventoryGivesTheSame() throws {
+  @Test func yamlInventoryYieldsTheSameHostsAsINI() throws {
     let text = """
       all:
         vars: {ansible_user: centos}
@@ -83,7 +83,7 @@ import Testing
     #expect(try hosts(text) == Self.expected)
   }
 
-  @Test func aConfigHasListsOrJSONText() throws {
+  @Test func dcosConfigHostListsParseAsYAMLListsOrJSONStrings() throws {
     let text = """
       ---
       agent_list: |-
@@ -97,18 +97,18 @@ import Testing
     #expect(try hosts(text) == ["agent core@10.0.1.1:2222", "master core@10.0.0.1:2222"])
   }
 
-  @Test func rangesHaveStepsAndLetters() throws {
+  @Test func hostRangesSupportStepsAndLetters() throws {
     let found = try Inventory(Array("[masters]\n[a:b]-[8:12:4].x".utf8), file: "hosts").hosts
     #expect(found.map(\.host) == ["a-8.x", "a-12.x", "b-8.x", "b-12.x"])
     #expect(try hosts("[agents_private]\na[1:8192]").count == NodeSet.maximumCount)
   }
 
-  @Test func portsTellHostsApart() throws {
+  @Test func sameHostnameWithDifferentPortsCountsAsTwoHosts() throws {
     let text = "[masters]\nm ansible_host=gate ansible_port=1\n[agents_private]\ngate:2"
     #expect(try hosts(text) == ["master -@gate:1", "agent -@gate:2"])
   }
 
-  @Test func aListingGivesTheSame() throws {
+  @Test func ansibleJSONListingYieldsTheSameHostsAsINI() throws {
     let text = """
       {"_meta": {"hostvars": {"m1": {"ansible_host": {"__ansible_unsafe": "10.0.0.1"}},
         "edge.example.com": {"ansible_port": 2200, "ansible_user": "core"}}},
@@ -125,7 +125,7 @@ import Testing
     ("agent", "agents private-agents agent_private slaves workers nodes dcosSlaves agents2"),
     ("public_agent", "public_agents agent_publics slave_public PublicAgents pub-agents"),
   ])
-  func aGroupIsKnownByItsWords(_ role: String, _ groups: String) throws {
+  func roleIsInferredFromWordsInTheGroupName(_ role: String, _ groups: String) throws {
     for group in groups.split(separator: " ") {
       #expect(try hosts("[\(group)]\nh") == ["\(role) -@h:-"], "\(group)")
     }
@@ -164,7 +164,7 @@ import Testing
   ]
   private static let master = ["master -@m:-"]
 
-  @Test func noHostIsDoubledOrDroppedInSilence() throws {
+  @Test func parserListsEachHostOnceAndWarnsAboutSkippedEntries() throws {
     for (text, expected, warning) in Self.layouts {
       #expect(try hosts(text) == expected, "\(text)")
       let warnings = try Inventory(Array(text.utf8), file: "hosts").warnings
@@ -218,7 +218,7 @@ import Testing
     ("name,role\nm,master", "hosts: the file is a comma-separated list"),
   ]
 
-  @Test func aFaultIsNamedWithItsLine() throws {
+  @Test func invalidInventoryErrorNamesCauseAndLineWithoutLeakingSecrets() throws {
     for (text, message) in Self.faults {
       let error = try #require(refusal(Array(text.utf8)), "\(text)")
       #expect(error.category == .configuration)
@@ -227,7 +227,7 @@ import Testing
     }
   }
 
-  @Test func aWideOrHugeFileIsRefused() {
+  @Test func parserRejectsUTF16AndOversizedFiles() {
     let wide: [UInt8] = Self.ini.utf8.flatMap { byte -> [UInt8] in [byte, 0] }
     #expect(refusal(wide)?.summary == "the file is UTF-16")
     let huge = [UInt8](repeating: 0x0A, count: 2 << 20)

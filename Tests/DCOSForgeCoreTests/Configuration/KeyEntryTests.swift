@@ -6,7 +6,7 @@ import Testing
 @testable import ForgeTestBasics
 @testable import ForgeTestSamples
 
-/// Entries of `ssh.authorized_keys` against sshd's grammar.
+/// Checks entries of `ssh.authorized_keys` against sshd's grammar.
 @Suite(.limited(.cpu)) struct KeyEntryTests {
   private func findings(_ entries: [String], image: String = "name: centos-7") -> [Finding] {
     let items = entries.map { "  - '\($0.replacing("KEY", with: Samples.publicLine(1)))'\n" }
@@ -29,7 +29,7 @@ import Testing
     #"from="10.0.0.0/8,!10.1.*,::1" KEY"#, #"permitopen="[::1]:80",permitopen="db:*" KEY"#,
     #"cert-authority,principals="a,b" KEY"#, #"environment="A=ü",tunnel="0" KEY"#,
   ])
-  func aValidEntryHasNoFinding(_ entry: String) {
+  func validAuthorizedKeyEntryProducesNoFinding(_ entry: String) {
     #expect(findings([entry]) == [])
   }
 
@@ -43,14 +43,15 @@ import Testing
     (#"from="::1",from="::2" KEY"#, "repeats"), (#"principals="a" KEY"#, "cert-authority"),
     (#"expiry-time="20300101" KEY"#, "OpenSSH 7.7"), (#"tunnel="x" KEY"#, "device number"),
   ])
-  func aFaultyEntryIsAWarningAtItsLine(_ entry: String, _ cause: String) throws {
+  func malformedAuthorizedKeyEntryProducesWarningAtItsLine(_ entry: String, _ cause: String) throws
+  {
     let found = try #require(findings(["KEY", entry]).first)
     #expect(found.severity == .warning)
     #expect(found.position?.line == 6)
     #expect("\(found.message) \(found.hint)".contains(cause))
   }
 
-  @Test func supportDependsOnTheImage() {
+  @Test func supportedKeyTypesAndOptionsDependOnTheImage() {
     let token = key("sk-ssh-ed25519@openssh.com", lengths: [32, 4])
     let others = [
       key("ssh-rsa", lengths: [3, 64]), key("ssh-ed25519", lengths: [31]),
@@ -61,12 +62,12 @@ import Testing
     #expect(findings([#"expiry-time="20300101" KEY"#], image: "name: rocky-8") == [])
   }
 
-  @Test func aWrongTypeIsNamed() {
+  @Test func keyWithMismatchedTypeProducesHintNamingItsRealType() {
     let found = findings([Samples.publicLine(1).replacing("ssh-ed25519", with: "ssh-rsa")])
     #expect(found.map(\.hint) == ["the word before the key must be its type, ssh-ed25519"])
   }
 
-  @Test func aLongListGetsOnlyWarnings() {
+  @Test func longListOfMalformedKeysProducesOnlyWarnings() {
     let entry = "nopty KEY " + String(repeating: "x", count: 800)
     let ids = Set(findings(Array(repeating: entry, count: 300)).map(\.id))
     #expect(ids == ["key-syntax", "too-many-keys"])

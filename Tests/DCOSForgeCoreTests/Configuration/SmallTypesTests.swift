@@ -13,11 +13,11 @@ import Testing
     ("a[1,3,5-6]z", ["a1z", "a3z", "a5z", "a6z"]), ("a,b[1-2]", ["a", "b1", "b2"]),
     ("r[1-2]n[1-2]", ["r1n1", "r1n2", "r2n1", "r2n2"]), ("n[000-001]", ["n000", "n001"]),
   ])
-  func aNodeSetExpandsToItsNames(_ text: String, _ names: [String]) throws {
+  func nodeSetExpandsRangesAndListsToNames(_ text: String, _ names: [String]) throws {
     #expect(try NodeSet(text).names.map(\.description) == names)
   }
 
-  @Test func aNodeMayBeNamedWithItsDomain() throws {
+  @Test func lookupAcceptsNodeNamesQualifiedWithTheClusterDomain() throws {
     var spec = Samples.spec
     spec.network.domain = "dc1.example.com"
     func names(_ text: String) throws -> [String] {
@@ -33,7 +33,7 @@ import Testing
     "a[1-001]", "a[01-100]", "a[x]", "a[1- 2]", "a b", "A", "-a", "a[1-8193]", "a[1-99999999999]",
     "a[1-999][1-999]", "a[٣]",
   ])
-  func whatIsNoNodeSetIsRefused(_ text: String) {
+  func parserRejectsMalformedNodeSets(_ text: String) {
     #expect(throws: NodeSet.Fault.self) { try NodeSet(text) }
   }
 
@@ -41,7 +41,7 @@ import Testing
     ("a[0001-100]", "0001-0100"), ("a[01-100]", "001-100"), ("a[1-001]", "001-001"),
     ("a[7-3]", "3-7"),
   ])
-  func showsTheRightSpelling(_ text: String, _ right: String) {
+  func malformedRangeErrorSuggestsTheCorrectSpelling(_ text: String, _ right: String) {
     let fault = #expect(throws: NodeSet.Fault.self) { try NodeSet(text) }
     #expect(fault?.reason.hasSuffix(": use \(right)") == true)
   }
@@ -49,25 +49,25 @@ import Testing
 
 @Suite(.limited(.cpu)) struct DurationSyntaxTests {
   @Test(arguments: [("90s", 90), ("10m", 600), ("1h30m", 5400), ("2h5s", 7205), ("0s", 0)])
-  func aDurationIsTheSumOfItsParts(_ text: String, _ seconds: Int) {
+  func parserSumsHoursMinutesAndSeconds(_ text: String, _ seconds: Int) {
     #expect(Duration(text) == .seconds(seconds))
   }
 
   @Test(arguments: [("1m30s", 90), ("1h30m", 5400), ("0s", 0), ("48h", 172_800)])
-  func aDurationIsWrittenAsInTheFile(_ text: String, _ seconds: Int) {
+  func durationIsFormattedInClusterFileSyntax(_ text: String, _ seconds: Int) {
     #expect(Duration.seconds(seconds).fileForm == text)
   }
 
   @Test(arguments: [
     "", "10", "m", "1m1m", "1s1m", "1.5h", "-1s", " 1s", "1d", "1H", "99999999h", "١s", "1h5",
   ])
-  func whatIsNoDurationIsRefused(_ text: String) {
+  func parserRejectsMalformedDurations(_ text: String) {
     #expect(Duration(text) == nil)
   }
 }
 
 @Suite(.limited(.cpu)) struct NearestNameTests {
-  @Test func theDistanceIsTheNumberOfEdits() {
+  @Test func editDistanceIsSymmetricAndCountsTranspositionAsOneEdit() {
     let cases = [
       ("", "", 0), ("abc", "", 3), ("abc", "abc", 0), ("abc", "acb", 1), ("abc", "abcd", 1),
       ("abc", "axc", 1), ("kitten", "sitting", 3),
@@ -78,7 +78,7 @@ import Testing
     }
   }
 
-  @Test func findsOnlyNearNames() {
+  @Test func nearestSuggestsOnlySimilarNames() {
     let known = ["names", "role", "address", "mac", "authorized_keys"]
     #expect(nearest(to: "adress", among: known) == "address")
     #expect(nearest(to: "AuthorizedKeys", among: known) == "authorized_keys")

@@ -5,7 +5,7 @@ import Testing
 @testable import ForgeTestBasics
 @testable import ForgeTestSamples
 
-/// Cluster files as people type, paste and save them.
+/// Tests cluster files with the variations and mistakes that come from typing, pasting and saving.
 @Suite(.limited(.cpu)) struct SpellingTests {
   private func read(_ text: String) -> ClusterFileReader.Reading {
     ClusterFileReader(environment: ["HOME": "/home/op", "PASSWORD": "Hunter2Hunter2"])
@@ -45,7 +45,7 @@ import Testing
     ),
     ("image: {sha256: \"sha256:\(Samples.sum)\"}", "image: {sha256: \(Samples.sum)}"),
   ])
-  func whatHasOneMeaningIsTaken(_ typed: String, _ clean: String) {
+  func unambiguousAlternativeSpellingIsReadLikeTheCanonicalOne(_ typed: String, _ clean: String) {
     #expect(read(typed).findings == [])
     #expect(read(typed).cluster == read(clean).cluster)
   }
@@ -74,7 +74,7 @@ import Testing
     ("nodes: [{names: 10.1.1.9, role: master, address: 10.1.1.9}]", "is an IP address"),
     ("sizes: {master: {<<: 3}}", "<< merges"),
   ])
-  func theCauseIsNamed(_ typed: String, _ cause: String) {
+  func findingNamesTheCauseOfTypingAndPastingMistakes(_ typed: String, _ cause: String) {
     let said = read(typed).findings.map { "\($0.message) \($0.hint)" }
     #expect(said.contains { $0.contains(cause) }, "\(said)")
   }
@@ -86,12 +86,12 @@ import Testing
     "hypervisor: {uri: \"qemu+tcp://jo:Hunter2Hunter2@host/session\"}", "ssh: {password: Hunter2}",
     "ssh:\n  password: Hunter2: x",
   ])
-  func noFindingQuotesASecret(_ typed: String) {
+  func findingsNeverContainPasswords(_ typed: String) {
     let findings = read(typed).findings
     #expect(!findings.isEmpty && !"\(findings)".contains("Hunter2"), "\(findings)")
   }
 
-  @Test func utf16WithoutAMarkIsNamed() {
+  @Test func utf16FileWithoutByteOrderMarkIsReportedAsUTF16() {
     let bytes = Array("v\0e\0r\0".utf8)
     let reading = ClusterFileReader(environment: [:]).read(bytes, file: "f", baseDirectory: "/")
     #expect(reading.findings.map(\.message) == ["the file is UTF-16"])

@@ -5,7 +5,8 @@ import Testing
 @testable import ForgeTestBasics
 @testable import ForgeTestSamples
 
-/// Values are taken as the programs that get them take them.
+/// Checks that the cluster file accepts the same values as the programs that consume them, such as
+/// ssh, yum and Docker.
 @Suite(.limited(.cpu)) struct TextTypesTests {
   private static let digest = "@sha256:" + String(repeating: "a", count: 64)
 
@@ -59,7 +60,7 @@ import Testing
     ),
   ]
 
-  @Test func whatTheConsumerTakesIsTaken() {
+  @Test func scalarTypesAcceptValidAndRejectInvalidText() {
     for (type, good, bad) in Self.table {
       for text in good { #expect((try? type.read(text)) == text, "\(type.name): \(text)") }
       for text in bad { #expect((try? type.read(text)) == nil, "\(type.name): \(text)") }
@@ -69,7 +70,7 @@ import Testing
     }
   }
 
-  @Test func aProxyIsSpelledOut() throws {
+  @Test func proxyURLsAndExceptionsAreNormalized() throws {
     for text in ["p:3128", "HTTP://p:3128"] {
       #expect(try ScalarType<String>.proxyURL.read(text) == "http://p:3128")
     }
@@ -86,7 +87,7 @@ import Testing
     "dcos: {installer: {url: 'https://jo:a@Hunter2@h/x'}}",
     "packages: {repositories: [{id: a, baseurl: 'http://jo:2024#Hunter2@h/'}]}",
   ])
-  func aRawPasswordIsNamedAndNotShown(_ line: String) {
+  func unencodedPasswordInURLProducesHintWithoutRevealingIt(_ line: String) {
     let findings = readClusterFile("version: 1\n" + line).findings
     #expect(findings.map(\.id) == ["bad-value"], "\(findings)")
     #expect(findings.first?.hint.hasPrefix("percent-encode") == true, "\(findings)")

@@ -18,7 +18,7 @@ import Testing
     if case .mapping(let pairs) = node.content { pairs } else { [] }
   }
 
-  @Test func keepsStyleTagTextAndPosition() throws {
+  @Test func readerPreservesScalarStyleTagTextAndPosition() throws {
     let text = "a: yes\n'b': \"1\\t\"\nc: !!int 010\nd: !x [~, '']\n# é\né: |\n  x\n"
     let all = pairs(try document(text))
     #expect(all.map(\.key.content).first == .scalar("a", .plain))
@@ -33,7 +33,7 @@ import Testing
     #expect(all[4].value.position == SourcePosition(file: "f.yaml", line: 6, column: 4))
   }
 
-  @Test func keepsRepeatedAndMergeKeys() throws {
+  @Test func readerPreservesDuplicateKeysAndMergeKeys() throws {
     let all = pairs(try document("a: &x {k: 1}\na: 2\n<<: *x\n"))
     #expect(all.map(\.key.content) == ["a", "a", "<<"].map { .scalar($0, .plain) })
     #expect(pairs(all[2].value).count == 1)
@@ -41,7 +41,7 @@ import Testing
     #expect(pairs(all[2].value).first?.key.position.line == 1)
   }
 
-  @Test func readsSeveralDocumentsAndTheByteOrderMark() {
+  @Test func readerHandlesMultipleDocumentsAndByteOrderMark() {
     let reading = read("\u{FEFF}a: 1\n---\nb\n--- \n")
     #expect(reading.documents.count == 3)
     #expect(reading.documents.first?.position.column == 1)
@@ -55,7 +55,9 @@ import Testing
     ("a: &b [1, *b]", "recursive-alias", 1, 11),
     ("a:\n\tb: 1", "yaml-syntax", 2, 1),
   ])
-  func aFaultIsFoundWhereItStands(_ text: String, _ id: String, _ line: Int, _ column: Int) {
+  func syntaxAndAliasErrorsAreReportedWithTheirPosition(
+    _ text: String, _ id: String, _ line: Int, _ column: Int
+  ) {
     let fault = read(text).fault
     #expect(fault?.id == id)
     #expect(fault?.position == SourcePosition(file: "f.yaml", line: line, column: column))
@@ -65,7 +67,9 @@ import Testing
     ("[", 100_000, 1, 65), ("- ", 100_000, 1, 129), ("{a: ", 100_000, 1, 254),
     ("%TAG !a! b\n", 101, 1, 1), ("- 1\n", 100_001, 100_000, 3), (" ", 1 << 20 + 1, 1, 1),
   ])
-  func refusesMoreThanItsLimits(_ unit: String, _ count: Int, _ line: Int, _ column: Int) {
+  func readerRejectsInputThatExceedsDepthOrSizeLimits(
+    _ unit: String, _ count: Int, _ line: Int, _ column: Int
+  ) {
     let fault = read(String(repeating: unit, count: count)).fault
     #expect(fault?.id == "yaml-limit")
     #expect(fault?.position == SourcePosition(file: "f.yaml", line: line, column: column))
@@ -75,13 +79,13 @@ import Testing
     ([0x61, 0x0A, 0xC3, 0xA9, 0xFF], 2, 2), ([0x61, 0x07], 1, 2), ([0xFF, 0xFE, 0x61, 0], 1, 1),
     ([0xED, 0xA0, 0x80], 1, 1),
   ])
-  func refusesBytesThatAreNoText(_ bytes: [UInt8], _ line: Int, _ column: Int) {
+  func readerRejectsInvalidUTF8AndControlCharacters(_ bytes: [UInt8], _ line: Int, _ column: Int) {
     let fault = YAMLReader().read(bytes, file: "f").fault
     #expect(fault?.id == "yaml-encoding")
     #expect(fault?.position == SourcePosition(file: "f", line: line, column: column))
   }
 
-  @Test func refusesBombsOfAliases() {
+  @Test func readerRejectsAliasesThatExpandTooWideOrTooDeep() {
     let wide = (1...20).map { level in
       "a\(level): &a\(level) [" + String(repeating: "*a\(level - 1),", count: 9) + "]\n"
     }
@@ -94,13 +98,13 @@ import Testing
   }
 
   @Test(arguments: [("- &a [TEXT]\n", "- *a\n"), ("%TAG !a! TEXT\n---\n", "- !a!b c\n")])
-  func refusesManyCopiesOfALongText(_ definition: String, _ use: String) {
+  func readerRejectsLongTextMultipliedByAliasesOrTags(_ definition: String, _ use: String) {
     let start = definition.replacing("TEXT", with: String(repeating: "a", count: 100_000))
     #expect(read(start + String(repeating: use, count: 40)).fault == nil)
     #expect(read(start + String(repeating: use, count: 42)).fault?.id == "yaml-limit")
   }
 
-  @Test func givesTheLinesOfTheSource() {
+  @Test func sourceTextSplitsOnEveryYAMLLineBreak() {
     let source = SourceText(Array("\u{FEFF}a\r\nb\rc\u{2028}d".utf8))
     #expect(source.lines == ["a", "b", "c", "d"])
     #expect(source.line(at: SourcePosition(file: "", line: 5, column: 1)) == nil)

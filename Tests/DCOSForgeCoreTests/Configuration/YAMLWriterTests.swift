@@ -12,7 +12,8 @@ import Testing
     YAMLNode(.scalar(text, style), position: here)
   }
 
-  /// What a reader sees in a node: positions and the style of a string aside.
+  /// Represents a YAML node for comparison, ignoring source positions and the quoting style of
+  /// strings.
   private indirect enum Meaning: Hashable {
     case plain(String)
     case string(String)
@@ -36,7 +37,7 @@ import Testing
     return Meaning(try #require(reading.documents.first))
   }
 
-  @Test func whatIsWrittenReadsBack() throws {
+  @Test func writtenDocumentParsesBackToTheSameValues() throws {
     let source = """
       bootstrap_url: http://10.1.1.8:8080
       oauth_enabled: 'false'
@@ -55,8 +56,7 @@ import Testing
     #expect(text.hasPrefix("bootstrap_url: http://10.1.1.8:8080\noauth_enabled: 'false'\n"))
   }
 
-  /// Strings that YAML could take for something else, each in each quoted style.
-  @Test func hostileStringsStayStrings() throws {
+  @Test func stringsWithYAMLSyntaxCharactersRoundTripInEveryQuotingStyle() throws {
     let pieces = [
       "", " ", "\n", "\t", "'", "\"", "#", ": ", "- ", "%", "@", "`", "|", ">", "!", "&a", "*a",
       "~",
@@ -76,7 +76,7 @@ import Testing
     }
   }
 
-  @Test func whatYAMLCannotHoldIsNotWritten() {
+  @Test func writerReturnsNilForNodeWithEmptyTag() {
     let tagged = YAMLNode(.scalar("x", .plain), tag: "", position: Self.here)
     #expect(YAMLWriter.text(of: tagged) == nil)
   }

@@ -4,10 +4,10 @@ import Testing
 @testable import ForgePorts
 @testable import ForgeTestHypervisors
 
-/// What every back end promises of leases.
+/// Tests the lease behavior that every hypervisor back end must implement.
 extension HypervisorContractTests {
   @Test(arguments: HypervisorBackEnd.all)
-  func aLeaseComesAndGoesAnyNumberOfTimes(_ backEnd: HypervisorBackEnd) async throws {
+  func leaseCanBeCreatedRenewedAndRemovedRepeatedly(_ backEnd: HypervisorBackEnd) async throws {
     try await backEnd.inWorld { world in
       var lease = world.lease("mine")
       for _ in 1...2 {
@@ -31,7 +31,8 @@ extension HypervisorContractTests {
   }
 
   @Test(arguments: HypervisorBackEnd.all)
-  func aHeldLeaseIsNotGivenAway(_ backEnd: HypervisorBackEnd) async throws {
+  func heldLeaseCannotBeTakenRenewedOrRemovedByAnotherRun(_ backEnd: HypervisorBackEnd) async throws
+  {
     try await backEnd.inWorld { world in
       let mine = world.lease("mine")
       let other = world.lease("other")
@@ -44,7 +45,7 @@ extension HypervisorContractTests {
   }
 
   @Test(arguments: HypervisorBackEnd.all)
-  func aLeaseThatIsGoneIsNotRenewed(_ backEnd: HypervisorBackEnd) async throws {
+  func renewingARemovedLeaseFails(_ backEnd: HypervisorBackEnd) async throws {
     try await backEnd.inWorld { world in
       let mine = world.lease("mine")
       let other = world.lease("other")
@@ -59,7 +60,7 @@ extension HypervisorContractTests {
   }
 
   @Test(arguments: HypervisorBackEnd.all)
-  func ofManyAtOnceOneGetsTheLease(_ backEnd: HypervisorBackEnd) async throws {
+  func exactlyOneOfManyConcurrentRunsCreatesTheLease(_ backEnd: HypervisorBackEnd) async throws {
     try await backEnd.inWorld { world in
       let winners = try await withThrowingTaskGroup(of: String?.self) { group in
         for number in 1...10 {
@@ -81,12 +82,11 @@ extension HypervisorContractTests {
     }
   }
 
-  /// It is in nobody's way: not listed, and left alone by what is done to domains.
   @Test(arguments: HypervisorBackEnd.all)
-  func aLeaseIsNoDomain(_ backEnd: HypervisorBackEnd) async throws {
+  func leaseIsNotListedAmongDomains(_ backEnd: HypervisorBackEnd) async throws {
     try await backEnd.inWorld { world in
       try await world.addForeign()
-      // On a real hypervisor other tests have domains of their own.
+      // The filter is needed because other tests create domains on the same real hypervisor.
       let names = { @Sendable in
         try await world.hypervisor.domains().map(\.name).filter { $0.contains(world.tag) }
       }
@@ -98,9 +98,10 @@ extension HypervisorContractTests {
     }
   }
 
-  /// The other way round: no domain is a lease, though it has a lease's name.
   @Test(arguments: HypervisorBackEnd.all)
-  func aDomainIsNoLease(_ backEnd: HypervisorBackEnd) async throws {
+  func ordinaryDomainWithTheLeasesNameIsNotTreatedAsALease(_ backEnd: HypervisorBackEnd)
+    async throws
+  {
     try await backEnd.inWorld { world in
       try await world.makeGround()
       var domain = world.domain()
@@ -118,7 +119,9 @@ extension HypervisorContractTests {
 
   @Test(
     arguments: HypervisorBackEnd.all, ["under_score", "<&>\"'", "ünïcödé", " two  spaces ", ""])
-  func aHolderComesBackAsItWas(_ backEnd: HypervisorBackEnd, _ text: String) async throws {
+  func leaseHolderWithSpecialCharactersRoundTrips(_ backEnd: HypervisorBackEnd, _ text: String)
+    async throws
+  {
     try await backEnd.inWorld { world in
       var lease = world.lease("mine")
       lease.holder = LockHolder(
@@ -132,9 +135,8 @@ extension HypervisorContractTests {
     }
   }
 
-  /// A run that was cancelled begins nothing more, but gives its lease back.
   @Test(arguments: HypervisorBackEnd.all)
-  func aCancelledTaskOnlyRemovesItsLease(_ backEnd: HypervisorBackEnd) async throws {
+  func canceledTaskCanRemoveItsLeaseButMakeNoOtherCall(_ backEnd: HypervisorBackEnd) async throws {
     try await backEnd.inWorld { world in
       try await world.hypervisor.createLease(world.lease("mine"))
       try await withThrowingTaskGroup(of: Void.self) { group in
@@ -161,7 +163,7 @@ extension HypervisorContractTests {
 }
 
 extension HypervisorWorld {
-  /// A lease of the cluster that is named after the world's tag.
+  /// Returns a lease for the cluster whose name is `tag`.
   func lease(_ run: String) -> Lease {
     Lease(
       cluster: tag, uuid: uuid(run),

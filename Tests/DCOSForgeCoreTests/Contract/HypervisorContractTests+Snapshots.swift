@@ -4,10 +4,12 @@ import Testing
 @testable import ForgePorts
 @testable import ForgeTestHypervisors
 
-/// What every back end promises of snapshots.
+/// Tests the snapshot behavior that every hypervisor back end must implement.
 extension HypervisorContractTests {
   @Test(arguments: HypervisorBackEnd.all)
-  func aSnapshotBringsBackDefinitionAndMark(_ backEnd: HypervisorBackEnd) async throws {
+  func snapshotsCanBeListedAndDeletedAndRevertRestoresMetadata(_ backEnd: HypervisorBackEnd)
+    async throws
+  {
     try await backEnd.inWorld { world in
       let hypervisor = world.hypervisor
       try await world.makeGround()
@@ -43,8 +45,7 @@ extension HypervisorContractTests {
   }
 
   @Test(arguments: HypervisorBackEnd.all)
-  func autostartOutlastsARedefinitionAndASnapshotsRestore(_ backEnd: HypervisorBackEnd) async throws
-  {
+  func autostartSurvivesRedefinitionAndSnapshotRevert(_ backEnd: HypervisorBackEnd) async throws {
     try await backEnd.inWorld { world in
       let hypervisor = world.hypervisor
       try await world.makeGround()
@@ -63,7 +64,7 @@ extension HypervisorContractTests {
   }
 
   @Test(arguments: HypervisorBackEnd.all)
-  func aDomainThatRunsIsNeitherKeptNorReverted(_ backEnd: HypervisorBackEnd) async throws {
+  func runningDomainCannotBeSnapshottedOrReverted(_ backEnd: HypervisorBackEnd) async throws {
     try await backEnd.inWorld { world in
       let hypervisor = world.hypervisor
       try await world.makeGround()

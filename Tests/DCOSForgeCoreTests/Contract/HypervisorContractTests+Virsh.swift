@@ -6,7 +6,8 @@ import Testing
 @testable import ForgeSimulation
 @testable import ForgeTestHypervisors
 
-/// What an operator does beside us shows alike on every back end.
+/// Checks that every back end reports the same state after an operator changes something with
+/// `virsh`.
 extension HypervisorContractTests {
   private func simulate(_ action: VirshAction, _ uuid: String, in world: HypervisorWorld) {
     (world.hypervisor as? SimulatedHypervisor)?.cluster.change { world in
@@ -15,7 +16,7 @@ extension HypervisorContractTests {
   }
 
   @Test(arguments: HypervisorBackEnd.all)
-  func aSavedDomainIsResumedOrDiscarded(_ backEnd: HypervisorBackEnd) async throws {
+  func savedDomainIsResumedByStartAndDiscardedByDestroy(_ backEnd: HypervisorBackEnd) async throws {
     try await backEnd.inWorld { world in
       try await world.makeGround()
       let uuid = world.domain().uuid
@@ -35,7 +36,7 @@ extension HypervisorContractTests {
   }
 
   @Test(arguments: HypervisorBackEnd.all)
-  func aDataDiskKeepsItsSerialUnderAnOverlay(_ backEnd: HypervisorBackEnd) async throws {
+  func dataDiskKeepsItsSerialAfterAnExternalSnapshot(_ backEnd: HypervisorBackEnd) async throws {
     try await backEnd.inWorld { world in
       try await world.makeGround()
       var wanted = world.domain()
@@ -67,7 +68,7 @@ extension HypervisorContractTests {
   }
 
   @Test(arguments: HypervisorBackEnd.all.filter { !$0.lacks.contains(.uploads) })
-  func aVolumeIsDownloadedWithinItsLimit(_ backEnd: HypervisorBackEnd) async throws {
+  func downloadVolumeRejectsMissingOrOversizedVolume(_ backEnd: HypervisorBackEnd) async throws {
     try await backEnd.inWorld { world in
       try await world.makeGround()
       let pool = world.pool().name
@@ -86,16 +87,16 @@ extension HypervisorContractTests {
   }
 
   @Test(arguments: HypervisorBackEnd.all)
-  func aMissingDirectoryIsNoPool(_ backEnd: HypervisorBackEnd) async throws {
+  func scanningAMissingPoolDirectoryReturnsNil(_ backEnd: HypervisorBackEnd) async throws {
     try await backEnd.inWorld { world in
       let directory = try await world.hypervisor.scanDirectory(of: world.pool()) { $0 }
       #expect(directory == nil)
     }
   }
 
-  /// The test driver has no files.
+  /// libvirt's test driver is excluded because it does not store files.
   @Test(arguments: HypervisorBackEnd.all.filter { !$0.lacks.contains(.uploads) })
-  func aDirectoryOutlivesItsPool(_ backEnd: HypervisorBackEnd) async throws {
+  func filesOfAnUndefinedPoolCanBeScannedAndAdopted(_ backEnd: HypervisorBackEnd) async throws {
     try await backEnd.inWorld { world in
       let host = world.hypervisor
       let pool = world.pool()

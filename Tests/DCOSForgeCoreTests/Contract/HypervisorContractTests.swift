@@ -11,12 +11,12 @@ import Testing
 @testable import ForgeTestHypervisors
 @testable import ForgeTestSamples
 
-/// What every back end of ``Hypervisor`` promises.
+/// Tests the behavior that every back end of ``Hypervisor`` must implement.
 @Suite(.limited(.io)) struct HypervisorContractTests {
-  // MARK: the host
+  // MARK: Host
 
   @Test(arguments: HypervisorBackEnd.all)
-  func theHostIsDescribed(_ backEnd: HypervisorBackEnd) async throws {
+  func hostReportsNameVersionAndProcessorCount(_ backEnd: HypervisorBackEnd) async throws {
     try await backEnd.inWorld { world in
       let host = try await world.hypervisor.host()
       #expect(!host.name.isEmpty)
@@ -26,17 +26,17 @@ import Testing
   }
 
   @Test(arguments: HypervisorBackEnd.all)
-  func anInterfaceThatIsNotThereIsNoError(_ backEnd: HypervisorBackEnd) async throws {
+  func lookingUpAMissingBridgeReturnsNil(_ backEnd: HypervisorBackEnd) async throws {
     try await backEnd.inWorld { world in
       let found = try await world.hypervisor.bridge("dcfnone0")
       #expect(found == nil)
     }
   }
 
-  // MARK: networks
+  // MARK: Networks
 
   @Test(arguments: HypervisorBackEnd.all)
-  func aNetworkComesAndGoesAnyNumberOfTimes(_ backEnd: HypervisorBackEnd) async throws {
+  func ensureNetworkAndRemoveNetworkAreIdempotent(_ backEnd: HypervisorBackEnd) async throws {
     try await backEnd.inWorld { world in
       let wanted = world.network()
       for _ in 1...2 { try await world.hypervisor.ensureNetwork(wanted) }
@@ -53,7 +53,7 @@ import Testing
   }
 
   @Test(arguments: HypervisorBackEnd.all)
-  func hostsOfARunningNetworkChange(_ backEnd: HypervisorBackEnd) async throws {
+  func ensureNetworkUpdatesDHCPHostsOfARunningNetwork(_ backEnd: HypervisorBackEnd) async throws {
     try await backEnd.inWorld { world in
       for hosts in [[10, 11], [11, 12, 13], [13]] {
         try await world.hypervisor.ensureNetwork(world.network(hosts: hosts))
@@ -66,7 +66,9 @@ import Testing
   }
 
   @Test(arguments: HypervisorBackEnd.all)
-  func theRangeOfARunningNetworkDoesNot(_ backEnd: HypervisorBackEnd) async throws {
+  func ensureNetworkRefusesToChangeCIDROrGatewayOfARunningNetwork(_ backEnd: HypervisorBackEnd)
+    async throws
+  {
     try await backEnd.inWorld { world in
       try await world.hypervisor.ensureNetwork(world.network())
       var other = world.network()
@@ -80,10 +82,10 @@ import Testing
     }
   }
 
-  // MARK: storage
+  // MARK: Storage
 
   @Test(arguments: HypervisorBackEnd.all)
-  func aPoolComesAndGoesAnyNumberOfTimes(_ backEnd: HypervisorBackEnd) async throws {
+  func ensurePoolAndRemovePoolAreIdempotent(_ backEnd: HypervisorBackEnd) async throws {
     try await backEnd.inWorld { world in
       let wanted = world.pool()
       for _ in 1...2 {
@@ -113,7 +115,9 @@ import Testing
   }
 
   @Test(arguments: HypervisorBackEnd.all)
-  func aVolumeIsMadeOnce(_ backEnd: HypervisorBackEnd) async throws {
+  func createVolumeRejectsDuplicatesAndDeleteVolumeIsIdempotent(_ backEnd: HypervisorBackEnd)
+    async throws
+  {
     try await backEnd.inWorld { world in
       let pool = world.pool().name
       await expectRefusal {
@@ -132,7 +136,9 @@ import Testing
   }
 
   @Test(arguments: HypervisorBackEnd.all)
-  func anOverlayStandsOnItsBackingVolume(_ backEnd: HypervisorBackEnd) async throws {
+  func overlayRequiresAnExistingBackingVolumeThatIsNotLarger(_ backEnd: HypervisorBackEnd)
+    async throws
+  {
     try await backEnd.inWorld { world in
       let pool = world.pool().name
       var overlay = VolumeDefinition(
@@ -148,9 +154,11 @@ import Testing
     }
   }
 
-  /// A prepared layer is an overlay itself, beside an empty volume that says that it is whole.
+  /// A prepared layer is itself an overlay.
+  ///
+  /// Its seal is an empty volume that marks the layer as complete.
   @Test(arguments: HypervisorBackEnd.all)
-  func anOverlayStandsOnAnOverlay(_ backEnd: HypervisorBackEnd) async throws {
+  func overlayCanBeBackedByAPreparedLayer(_ backEnd: HypervisorBackEnd) async throws {
     try await backEnd.inWorld { world in
       let pool = world.pool().name
       try await world.hypervisor.ensurePool(world.pool())
@@ -173,7 +181,7 @@ import Testing
   }
 
   @Test(arguments: HypervisorBackEnd.all)
-  func anUploadIsWholeOrNotThere(_ backEnd: HypervisorBackEnd) async throws {
+  func uploadCreatesACompleteVolumeOrNone(_ backEnd: HypervisorBackEnd) async throws {
     try await backEnd.inWorld { world in
       let pool = world.pool().name
       let content = ByteSource.bytes([UInt8](repeating: 7, count: 3_000_000))
@@ -187,7 +195,8 @@ import Testing
         #expect(try await world.volumes().isEmpty)
         return
       }
-      // Cancelled before it begins: nothing is listed, and nothing stands in the way of the next.
+      // An upload that is canceled before it starts must leave no volume that would block the next
+      // upload.
       await withThrowingTaskGroup(of: Void.self) { group in
         group.addTask {
           try await world.hypervisor.uploadVolume(volume, in: pool, from: content) { _ in }
@@ -211,7 +220,7 @@ import Testing
   }
 
   @Test(arguments: HypervisorBackEnd.all.filter { !$0.lacks.contains(.uploads) })
-  func aFileThatChangedMakesNoVolume(_ backEnd: HypervisorBackEnd) async throws {
+  func uploadOfFileWithWrongChecksumLeavesNoVolume(_ backEnd: HypervisorBackEnd) async throws {
     try await backEnd.inWorld { world in
       let scratch = try Scratch()
       let path = scratch.file("image")
@@ -227,7 +236,7 @@ import Testing
         ) { _ in }
       }
       #expect(try await world.volumes().isEmpty)
-      // Nothing stands in the way of the next.
+      // The failed upload must not block the next one.
       try await world.hypervisor.uploadVolume(
         volume, in: pool, from: .file(path: path, size: Int64(size))
       ) { _ in }
@@ -235,10 +244,10 @@ import Testing
     }
   }
 
-  // MARK: domains
+  // MARK: Domains
 
   @Test(arguments: HypervisorBackEnd.all)
-  func everyCallOnADomainMayBeRepeated(_ backEnd: HypervisorBackEnd) async throws {
+  func defineStartDestroyAndUndefineDomainAreIdempotent(_ backEnd: HypervisorBackEnd) async throws {
     try await backEnd.inWorld { world in
       try await world.makeGround()
       let wanted = world.domain()
@@ -258,7 +267,9 @@ import Testing
   }
 
   @Test(arguments: HypervisorBackEnd.all)
-  func aDomainThatIsNotThereIsGoneAlready(_ backEnd: HypervisorBackEnd) async throws {
+  func missingDomainCanBeDestroyedAndUndefinedButNotStarted(_ backEnd: HypervisorBackEnd)
+    async throws
+  {
     try await backEnd.inWorld { world in
       let uuid = world.uuid("nobody")
       try await world.hypervisor.destroyDomain(uuid: uuid)
@@ -271,7 +282,7 @@ import Testing
   }
 
   @Test(arguments: HypervisorBackEnd.all)
-  func aMarkIsReplacedWhetherOrNotTheDomainRuns(_ backEnd: HypervisorBackEnd) async throws {
+  func setMetadataWorksOnRunningAndStoppedDomains(_ backEnd: HypervisorBackEnd) async throws {
     try await backEnd.inWorld { world in
       try await world.makeGround()
       let wanted = world.domain()
@@ -295,7 +306,9 @@ import Testing
   }
 
   @Test(arguments: HypervisorBackEnd.all)
-  func aDomainsDefinitionComesBack(_ backEnd: HypervisorBackEnd) async throws {
+  func domainXMLContainsTheDefinedNameUUIDDevicesAndMetadata(_ backEnd: HypervisorBackEnd)
+    async throws
+  {
     try await backEnd.inWorld { world in
       try await world.makeGround()
       let wanted = world.domain()
@@ -321,7 +334,9 @@ import Testing
   @Test(
     arguments: HypervisorBackEnd.all,
     ["plain", "under_score", "<&>\"'", "ünïcödé", " two  spaces "])
-  func aMarkComesBackAsItWas(_ backEnd: HypervisorBackEnd, _ cluster: String) async throws {
+  func domainMetadataWithSpecialCharactersRoundTrips(
+    _ backEnd: HypervisorBackEnd, _ cluster: String
+  ) async throws {
     try await backEnd.inWorld { world in
       try await world.makeGround()
       for generation in [1, 2, 7000] {
@@ -333,20 +348,21 @@ import Testing
   }
 
   @Test(arguments: HypervisorBackEnd.all)
-  func aDomainNeedsItsVolumesOnlyToStart(_ backEnd: HypervisorBackEnd) async throws {
+  func domainWithMissingDiskCanBeDefinedButNotStarted(_ backEnd: HypervisorBackEnd) async throws {
     try await backEnd.inWorld { world in
       try await world.makeGround()
       try await world.hypervisor.deleteVolume("disk.qcow2", in: world.pool().name)
       try await world.hypervisor.defineDomain(world.domain())
       #expect(try await world.record(world.domain().uuid)?.diskName == "disk.qcow2")
-      // A back end without consoles runs no guest, and opens no disk.
+      // A back end without consoles runs no guest, so it never opens the disk.
       guard !backEnd.lacks.contains(.consoles) else { return }
       await expectRefusal { try await world.hypervisor.startDomain(uuid: world.domain().uuid) }
     }
   }
 
   @Test(arguments: HypervisorBackEnd.all)
-  func aResizeKeepsTheDomainAndAttachesItsNewDisk(_ backEnd: HypervisorBackEnd) async throws {
+  func resizeDomainUpdatesMetadataAndAttachesNewDataDisk(_ backEnd: HypervisorBackEnd) async throws
+  {
     try await backEnd.inWorld { world in
       try await world.makeGround()
       var wanted = world.domain()
@@ -372,10 +388,12 @@ import Testing
     }
   }
 
-  // MARK: others
+  // MARK: Unmanaged objects, consoles and concurrency
 
   @Test(arguments: HypervisorBackEnd.all)
-  func aTakenNameIsRefusedForGood(_ backEnd: HypervisorBackEnd) async throws {
+  func creatingObjectWithNameOfAnUnmanagedOneFailsWithoutRetry(_ backEnd: HypervisorBackEnd)
+    async throws
+  {
     try await backEnd.inWorld { world in
       try await world.makeGround()
       try await world.addForeign()
@@ -395,7 +413,7 @@ import Testing
   }
 
   @Test(arguments: HypervisorBackEnd.all)
-  func aConsoleIsOneClientsUntilItsMachineStops(_ backEnd: HypervisorBackEnd) async throws {
+  func consoleAllowsOneClientAndEndsWhenTheDomainStops(_ backEnd: HypervisorBackEnd) async throws {
     try await backEnd.inWorld { world in
       try await world.makeGround()
       let uuid = world.domain().uuid
@@ -421,7 +439,9 @@ import Testing
   }
 
   @Test(arguments: HypervisorBackEnd.all)
-  func foreignObjectsBesideOursStay(_ backEnd: HypervisorBackEnd) async throws {
+  func unmanagedObjectsSurviveCreationAndRemovalOfManagedOnes(_ backEnd: HypervisorBackEnd)
+    async throws
+  {
     try await backEnd.inWorld { world in
       try await world.addForeign()
       let before = try await world.foreign()
@@ -439,7 +459,7 @@ import Testing
   }
 
   @Test(arguments: HypervisorBackEnd.all)
-  func listsAreSorted(_ backEnd: HypervisorBackEnd) async throws {
+  func domainsPoolsAndVolumesAreListedSortedByName(_ backEnd: HypervisorBackEnd) async throws {
     try await backEnd.inWorld { world in
       try await world.makeGround()
       for name in ["zeta", "alpha", "mid"] {
@@ -458,7 +478,7 @@ import Testing
   }
 
   @Test(arguments: HypervisorBackEnd.all)
-  func fiftyCallsAtOnceAllSucceed(_ backEnd: HypervisorBackEnd) async throws {
+  func fiftyConcurrentCallsAllSucceed(_ backEnd: HypervisorBackEnd) async throws {
     try await backEnd.inWorld { world in
       try await world.makeGround()
       try await withThrowingTaskGroup(of: Void.self) { group in

@@ -10,7 +10,7 @@ import Testing
 @testable import ForgeTestSimulated
 
 extension RemoteShellBackEnd {
-  /// The simulated world.
+  /// This back end connects to a node of a simulated cluster.
   static let simulated = RemoteShellBackEnd(testDescription: "simulation") { body in
     _ = try Simulation.run(seed: 1) { cluster in
       try await SmallWorld.up(cluster, count: 1)
@@ -27,45 +27,45 @@ extension RemoteShellBackEnd {
   }
 }
 
-/// The contract of ``RemoteShell`` on the simulation.
+/// Checks that the simulated shell fulfills the ``RemoteShell`` contract.
 @Suite(.limited(.io), .timeLimit(.minutes(5)), .serialized) struct RemoteShellContractTests {
-  @Test func statusAndOutputComeBack() async throws {
+  @Test func commandReturnsExitStatusAndOutput() async throws {
     try await RemoteShellContract.statusAndOutputComeBack(on: .simulated)
   }
 
-  @Test func aCommandReadsItsInputOrNone() async throws {
+  @Test func commandReadsGivenStandardInputOrEmptyInput() async throws {
     try await RemoteShellContract.aCommandReadsItsInputOrNone(on: .simulated)
   }
 
-  @Test func aSilentAddressIsUnreachable() async throws {
+  @Test func connectingToUnresponsiveAddressFailsAsUnreachable() async throws {
     try await RemoteShellContract.aSilentAddressIsUnreachable(on: .simulated)
   }
 
-  @Test func anotherHostKeyIsFinal() async throws {
+  @Test func hostKeyMismatchFailsWithoutRetry() async throws {
     try await RemoteShellContract.anotherHostKeyIsFinal(on: .simulated)
   }
 
-  @Test func filesGoAndComeBack() async throws {
+  @Test func uploadedFileDownloadsUnchanged() async throws {
     try await RemoteShellContract.filesGoAndComeBack(on: .simulated)
   }
 
-  @Test func commandsRunSideBySide() async throws {
+  @Test func commandsRunConcurrentlyOnOneConnection() async throws {
     try await RemoteShellContract.commandsRunSideBySide(on: .simulated)
   }
 
-  @Test func aDeadlineIsATimeout() async throws {
+  @Test func commandThatExceedsItsDeadlineFailsWithTimeout() async throws {
     try await RemoteShellContract.aDeadlineIsATimeout(on: .simulated)
   }
 
-  @Test func aCancelledCallEndsAtOnce() async throws {
+  @Test func canceledCommandReturnsImmediately() async throws {
     try await RemoteShellContract.aCancelledCallEndsAtOnce(on: .simulated)
   }
 
-  @Test func aBrokenConnectionStaysBroken() async throws {
+  @Test func brokenConnectionFailsAllLaterCommands() async throws {
     try await RemoteShellContract.aBrokenConnectionStaysBroken(on: .simulated)
   }
 
-  @Test func aClosedConnectionIsBroken() async throws {
+  @Test func closedConnectionRejectsCommands() async throws {
     try await RemoteShellContract.aClosedConnectionIsBroken(on: .simulated)
   }
 }

@@ -4,7 +4,7 @@ import Testing
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
 
-/// What components and times on the command line stand for.
+/// Tests how `logs` interprets component names and `--since` times.
 @Suite struct LogSourceTests {
   private static let version = DCOSVersion(1, 11, 2)
 
@@ -12,7 +12,7 @@ import Testing
     LogSource.units(of: [try LogSource(name, Self.version)], for: role, Self.version).units
   }
 
-  @Test func componentsAreTheUnitsOfTheirRole() throws {
+  @Test func componentResolvesToSystemdUnitsOfTheNodesRole() throws {
     #expect(try units("exhibitor", .master) == ["dcos-exhibitor.service"])
     #expect(try units("exhibitor", .agent).isEmpty)
     #expect(try units("mesos-agent", .publicAgent) == ["dcos-mesos-slave-public.service"])
@@ -29,9 +29,8 @@ import Testing
     #expect(try units("generate", .agent).isEmpty)
   }
 
-  /// Every unit of a role belongs to exactly one component.
   @Test(arguments: [NodeRole.master, .agent, .publicAgent])
-  func nothingIsLeftOut(_ role: NodeRole) throws {
+  func everyUnitOfARoleBelongsToExactlyOneComponent(_ role: NodeRole) throws {
     let all = DCOSUnit.list(for: role, Self.version).map(\.name)
     let found = try HealthComponent.list(for: role).filter(\.isOfDCOS)
       .flatMap { try units($0.rawValue, role) }
@@ -40,7 +39,7 @@ import Testing
     #expect(Set(usual).isSuperset(of: all) && usual.contains("dcos-setup.service"))
   }
 
-  @Test func unitsHaveSeveralNames() throws {
+  @Test func unitCanBeNamedWithOrWithoutPrefixAndSuffix() throws {
     let cosmos = ["dcos-cosmos.service"]
     for name in ["cosmos", "dcos-cosmos", "dcos-cosmos.service"] {
       #expect(try units(name, .master) == cosmos)
@@ -56,7 +55,7 @@ import Testing
     ("exhibitr", "exhibitor"), ("mesos_master", "mesos-master"), ("dcos-marathn", "dcos-marathon"),
     ("zzzzzzzz", nil), ("", nil), (".service", nil), ("a b.service", nil), ("$(x).service", nil),
     ("disk", nil),
-  ]) func othersAreNamedWithTheNearest(_ name: String, _ near: String?) {
+  ]) func unknownComponentErrorSuggestsNearestAndListsValidNames(_ name: String, _ near: String?) {
     let error = #expect(throws: ForgeError.self) { try LogSource(name, Self.version) }
     #expect(error?.category == .configuration)
     let seen = error?.observed ?? ""
@@ -67,14 +66,14 @@ import Testing
     }
   }
 
-  // MARK: times
+  // MARK: Start times
 
   private static let now: Int64 = 1_704_110_400  // 2024-01-01 12:00:00
 
   @Test(arguments: [
     ("10m", 600), ("2h", 7200), ("2h30m", 9000), ("-90s", 90), ("1 day", 86400),
     ("3 days ago", 259_200), ("1w 1d 1s", 691_201), ("5min", 300), ("1hr ago", 3600),
-  ]) func aDurationCountsBackFromNow(_ text: String, _ seconds: Int64) {
+  ]) func sinceParsesDurationAsTimeBeforeNow(_ text: String, _ seconds: Int64) {
     #expect(LogRequest.Start(text, now: Self.now) == .secondsAgo(seconds))
   }
 
@@ -84,7 +83,7 @@ import Testing
     ("2024-01-01T01:02:03.5Z", 1_704_070_923), ("2024-01-01 01:02:03 UTC", 1_704_070_923),
     ("2024-02-29", 1_709_164_800), ("today", 1_704_067_200), ("yesterday", 1_703_980_800),
     ("now", now), ("11:30", 1_704_108_600), ("@1704067200", 1_704_067_200), ("@17.5", 17),
-  ]) func aTimeIsThatOfTheCalendar(_ text: String, _ seconds: Int64) {
+  ]) func sinceParsesCalendarDatesAndTimesAsUTC(_ text: String, _ seconds: Int64) {
     #expect(LogRequest.Start(text, now: Self.now) == .epoch(seconds))
   }
 
@@ -93,7 +92,7 @@ import Testing
     "2024-01-01; reboot", "$(reboot)", "`x`", "10m'; reboot #", "99999999d", "@", "@x", "--",
     "\u{0}",
     "2024-01-01 01:02:03:04", "tomorrow's", "１０m",
-  ]) func whatIsNoTimeIsRefused(_ text: String) {
+  ]) func sinceRejectsMalformedTimes(_ text: String) {
     #expect(LogRequest.Start(text, now: Self.now) == nil)
   }
 }

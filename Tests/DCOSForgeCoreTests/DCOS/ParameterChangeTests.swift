@@ -4,17 +4,17 @@ import Testing
 @testable import ForgeGenconf
 @testable import ForgeModel
 
-/// What a changed parameter means for nodes that run.
+/// Tests how a changed DC/OS parameter is classified for a running cluster.
 @Suite struct ParameterChangeTests {
   @Test(arguments: [
     "dns_search", "docker_remove_delay", "gc_delay", "resolvers", "telemetry_enabled", "use_proxy",
     "http_proxy", "https_proxy", "no_proxy", "enable_mesos_input_plugin",
   ])
-  func whatDCOSDocumentsIsDocumented(_ name: String) {
+  func parametersThatDCOSDocumentsAsChangeableAreClassifiedAsDocumented(_ name: String) {
     #expect(ParameterChange.of(name) == .documented)
   }
 
-  /// A word of the reason.
+  /// Each argument pairs a parameter with a phrase that the reason must contain.
   @Test(arguments: [
     ("docker_stop_timeout", "when it starts"), ("ui_banner", "when it starts"),
     ("mesos_max_completed_frameworks", "when it starts"), ("oauth_client_id", "log in again"),
@@ -27,7 +27,7 @@ import Testing
     ("calico_vxlan_port", "old network"), ("mesos_seccomp_enabled", "old setting"),
     ("installer", "different installer"), ("genconf/own-file", "does not know"),
   ])
-  func someChangesAreRisky(_ name: String, because words: String) throws {
+  func riskyParameterChangeIsClassifiedWithItsReason(_ name: String, because words: String) throws {
     guard case .risky(let reason) = ParameterChange.of(name) else {
       Issue.record("\(name): \(ParameterChange.of(name))")
       return
@@ -41,7 +41,7 @@ import Testing
     ("cluster_docker_credentials_write_to_etc", "installation"), ("weights", "/weights"),
     ("license_key_contents", "open-source"),
   ])
-  func someChangesReachNewNodesOnly(_ name: String, because words: String) {
+  func installTimeParameterChangeAffectsOnlyNewNodes(_ name: String, because words: String) {
     guard case .newNodesOnly(let reason) = ParameterChange.of(name) else {
       Issue.record("\(name): \(ParameterChange.of(name))")
       return
@@ -57,7 +57,7 @@ import Testing
     ("exhibitor_fs_config_dir", "different location"), ("mesos_master_work_dir", "registry"),
     ("mesos_agent_work_dir", "tasks"), ("provider", "packages"),
   ])
-  func someChangesAreForbidden(_ name: String, because words: String) {
+  func forbiddenParameterChangeIsClassifiedWithItsReason(_ name: String, because words: String) {
     guard case .forbidden(let reason) = ParameterChange.of(name) else {
       Issue.record("\(name): \(ParameterChange.of(name))")
       return
@@ -65,8 +65,9 @@ import Testing
     #expect(reason.contains(words))
   }
 
-  /// What an operator can set has been decided; what DC/OS computes, its installer refuses.
-  @Test func everyParameterHasAClass() {
+  /// Parameters that DC/OS computes need no classification, because its installer refuses to let an
+  /// operator set them.
+  @Test func everySettableParameterHasAChangeClassification() {
     let undecided = GenconfParameters.all.filter { parameter in
       !DCOSVersion.newest.allSatisfy {
         !parameter.span.contains($0) || parameter.isFixed(in: $0)
@@ -75,8 +76,8 @@ import Testing
     #expect(undecided.map(\.name) == [])
   }
 
-  /// A name that no parameter has decides nothing.
-  @Test func everyNameOfTheRowsIsAParameter() {
+  /// A row whose name matches no parameter would silently have no effect.
+  @Test func everyNameInTheClassificationTableIsAKnownParameter() {
     let known = GenconfParameters.all.map(\.name) + ["installer"]
     for name in ParameterChange.rows.flatMap(\.names) where !name.hasPrefix("genconf/") {
       let row = ParameterChange.Row(.documented, name)

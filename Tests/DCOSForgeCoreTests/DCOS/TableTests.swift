@@ -4,7 +4,8 @@ import Testing
 @testable import ForgeModel
 @testable import ForgeNodeProtocol
 
-/// The tables of ports and units against DC/OS's own lists, written down a second time.
+/// Compares dcosforge's tables of ports and systemd units with an independent transcription of
+/// DC/OS's own lists.
 @Suite struct TableTests {
   static let masterPorts1_11 = [
     53, 80, 443, 1050, 2181, 5050, 7070, 8080, 8101, 8123, 8181, 9000, 9942, 9990, 15055, 36771,
@@ -17,7 +18,7 @@ import Testing
   }
 
   @Test(arguments: [DCOSVersion(1, 11, 0), DCOSVersion(1, 11, 2), DCOSVersion(1, 11, 13)])
-  func release1_11NeedsThesePorts(_ version: DCOSVersion) {
+  func requiredPortsMatchUpstreamListInRelease1Dot11(_ version: DCOSVersion) {
     #expect(listed(.master, version) == Self.masterPorts1_11)
     #expect(listed(.agent, version) == Self.agentPorts1_11)
     #expect(listed(.publicAgent, version) == Self.agentPorts1_11)
@@ -30,14 +31,14 @@ import Testing
     (DCOSVersion(2, 1, 0), [15055, 61420], [179, 2379, 2380, 62020, 62091, 64000]),
     (DCOSVersion(2, 2, 1), [15055, 61420], [179, 2379, 2380, 62020, 62091, 64000]),
   ])
-  func laterReleasesNeedOtherPorts(_ version: DCOSVersion, gone: [Int], added: [Int]) {
+  func requiredPortsChangeInReleasesAfter1Dot11(_ version: DCOSVersion, gone: [Int], added: [Int]) {
     let masters = Set(Self.masterPorts1_11).subtracting(gone).union(added)
     #expect(listed(.master, version) == masters.sorted())
     let agents = Set(Self.agentPorts1_11).subtracting(gone).union(added).subtracting([2379, 2380])
     #expect(listed(.agent, version) == agents.sorted())
   }
 
-  @Test func aPortBelongsToAComponentOfTheRelease() throws {
+  @Test func componentThatOwnsAPortDependsOnTheRelease() throws {
     func component(_ port: Int, _ role: NodeRole, _ version: DCOSVersion) -> String? {
       RequiredPort.list(for: role, version).first { $0.number == port }?.component
     }
@@ -48,7 +49,7 @@ import Testing
     #expect(component(53, .master, DCOSVersion(1, 11, 2)) == "dcos-net")
   }
 
-  @Test func thePreflightMissesZooKeepersPeers() throws {
+  @Test func tableIncludesPortsThatDCOSPreflightDoesNotCheck() throws {
     let unlisted = RequiredPort.list(for: .master, DCOSVersion(1, 11, 2)).filter { !$0.isListed }
     #expect(unlisted.map(\.number) == [2888, 3888, 8443, 15101, 15201, 64000])
     #expect(unlisted.filter { $0.transports == [.udp] }.map(\.number) == [64000])
@@ -58,7 +59,7 @@ import Testing
       RequiredPort.list(for: .master, DCOSVersion(1, 13, 0)).contains { $0.number == 26257 })
   }
 
-  @Test func aPortStandsOnceInAList() {
+  @Test func portListsAreSortedAndFreeOfDuplicates() {
     for version in [DCOSVersion(1, 11, 2), DCOSVersion(1, 13, 9), DCOSVersion(2, 2, 1)] {
       for role in NodeRole.allCases {
         let ports = RequiredPort.list(for: role, version).map(\.number)
@@ -67,8 +68,9 @@ import Testing
     }
   }
 
-  @Test func socketsAreReadAsEitherSystemPrintsThem() throws {
-    // CentOS 7 prints the holder, Debian's heading runs two columns together, addresses have zones.
+  @Test func listeningSocketParserReadsSSOutputOfCentOSAndDebian() throws {
+    // CentOS 7 prints the owning process, Debian's header joins two columns, and an address may
+    // have a zone suffix.
     let output = """
       Netid  State   Recv-Q  Send-Q  Local Address:Port  Peer Address:PortProcess
       udp    UNCONN  0       0       127.0.0.53%lo:53    0.0.0.0:*    \
@@ -112,7 +114,7 @@ import Testing
     "dcos-logrotate-agent.timer", "dcos-metrics-agent", "dcos-metrics-agent.socket",
   ]
 
-  @Test func release1_11HasTheseUnits() {
+  @Test func systemdUnitsMatchUpstreamListInRelease1Dot11() {
     let version = DCOSVersion(1, 11, 2)
     #expect(units(.master, version) == Self.everywhere1_11.union(Self.master1_11))
     #expect(units(.agent, version) == Self.everywhere1_11.union(Self.agent1_11))
@@ -121,7 +123,7 @@ import Testing
     #expect(units(.bootstrap, version).isEmpty)
   }
 
-  @Test func laterReleasesAddAndDropUnits() {
+  @Test func laterReleasesAddAndRemoveTheExpectedSystemdUnits() {
     func change(_ old: DCOSVersion, _ new: DCOSVersion, _ role: NodeRole) -> [Set<String>] {
       let before = units(role, old)
       let after = units(role, new)
@@ -160,7 +162,7 @@ import Testing
       ])
   }
 
-  @Test func everyUnitOfAComponentIsInstalled() {
+  @Test func everyUnitOfAHealthComponentExistsInTheRelease() {
     for version in [DCOSVersion(1, 11, 0), DCOSVersion(1, 13, 9), DCOSVersion(2, 2, 1)] {
       for role in NodeRole.allCases {
         let installed = Set(DCOSUnit.list(for: role, version).map(\.name))
@@ -171,7 +173,7 @@ import Testing
     }
   }
 
-  @Test func releasesDifferFromTheirFirstPatchOn() {
+  @Test func versionSpecificQuirksChangeAtTheExactPatchRelease() {
     let broken = [(11, 11, 12), (12, 4, 5), (13, 3, 4)]
     for (minor, last, fixed) in broken {
       #expect(DCOSVersion(1, minor, last).misreadsDockerVersion)

@@ -5,11 +5,11 @@ import Testing
 @testable import ForgeModel
 @testable import ForgeTestBasics
 
-/// The tables of `docs/upgrading.md` are those of the source.
+/// Checks that the tables in `docs/upgrading.md` match the source code.
 @Suite(.limited(.cpu)) struct UpgradePageTests {
   private static let page = "docs/upgrading.md"
 
-  /// Neighbouring patch releases as one span, such as `1.13.0 to 1.13.7, 1.13.9`.
+  /// Formats consecutive patch releases as ranges, such as `1.13.0 to 1.13.7, 1.13.9`.
   private func spans(_ releases: [DCOSVersion]) -> String {
     var spans: [ClosedRange<DCOSVersion>] = []
     for release in releases.sorted() {
@@ -64,7 +64,7 @@ import Testing
       """
   }
 
-  @Test func theTablesAreUpToDate() throws {
+  @Test func upgradePathAndParameterTablesInTheManualAreUpToDate() throws {
     try GeneratedPage.expect(paths, is: "paths", of: Self.page)
     try GeneratedPage.expect(parameters, is: "parameters", of: Self.page)
   }

@@ -3,11 +3,12 @@ import Testing
 @testable import ForgeDCOS
 @testable import ForgeModel
 
-/// The documented upgrades, compared cell by cell with the tables of the documentation.
+/// Compares the supported upgrades, cell by cell, with the tables in DC/OS's documentation.
 @Suite struct UpgradePathTests {
-  /// The tables as the documentation draws them, without their empty rows.
+  /// This transcribes the upgrade tables in DC/OS's documentation, without their empty rows.
   ///
-  /// The last row of "Patching" of 1.13 is headed 1.13.7 a second time there.
+  /// Upstream, the last row of the "Patching" table for 1.13 is labeled 1.13.7 a second time. It
+  /// appears here as 1.13.9.
   private static let drawn = """
     to 1.11 0 1 2 3 4 5 6 7 8 9 10 11 12 13
     1.11.0  - x x x x x x x x x -  -  -  -
@@ -121,12 +122,13 @@ import Testing
     2.1.1   x
     """
 
-  /// What the sentence "from any current release to the next" adds.
+  /// These upgrades are not in the tables, but follow from the documentation's sentence "from any
+  /// current release to the next".
   private static let next = [
     "1.13.8 1.13.9", "2.1.1 2.1.2", "2.1.2 2.1.3", "2.2.0 2.2.1",
   ]
 
-  /// Each pair of the tables, such as `1.11.4 1.12.0`.
+  /// This contains every documented upgrade as a pair of versions, such as `1.11.4 1.12.0`.
   private var pairs: Set<String> {
     var pairs = Set(Self.next)
     var targets: [String] = []
@@ -145,7 +147,7 @@ import Testing
     return pairs
   }
 
-  @Test func everyCellIsThatOfTheDocumentation() {
+  @Test func documentedUpgradesMatchUpstreamTablesForEveryVersionPair() {
     let pairs = pairs
     #expect(pairs.count > 200)
     #expect(UpgradePaths.releases.count == 44)
@@ -165,7 +167,7 @@ import Testing
     return UpgradePaths.way(from: from, to: to)?.map(\.description).joined(separator: " → ")
   }
 
-  @Test func theWayIsTheShortest() throws {
+  @Test func upgradePathUsesFewestIntermediateVersions() throws {
     #expect(try way("1.11.2", "2.2.1") == "1.11.2 → 1.11.10 → 1.13.6 → 2.0.6 → 2.2.1")
     #expect(try way("1.12.5", "2.2.1") == "1.12.5 → 1.13.9 → 2.0.6 → 2.2.1")
     #expect(try way("1.11.2", "1.13.9") == "1.11.2 → 1.11.10 → 1.12.3 → 1.13.9")
@@ -173,15 +175,15 @@ import Testing
     #expect(try way("2.1.3", "2.1.3") == "2.1.3")
   }
 
-  @Test func thereIsNotAlwaysAWay() throws {
+  @Test func noUpgradePathExistsForDowngradesOrUnsupportedVersions() throws {
     #expect(try way("1.12.0", "1.11.13") == nil, "back")
     #expect(try way("2.1.2", "2.2.1") == nil, "the tables end with 2.1.1")
     #expect(try way("1.13.7", "1.13.8") == nil, "a broken release")
     #expect(try way("2.2.1", "2.2.2") == nil, "a release that never was")
   }
 
-  /// The longer way of which the documentation's tables allow each step, past 1.13.0 to 1.13.8.
-  @Test func theWayRoundTheWorstReleasesIsDocumented() {
+  /// This longer path skips 1.13.0 to 1.13.8, and DC/OS's tables allow each of its steps.
+  @Test func longerPathThatSkipsProblematicReleasesIsDocumentedAtEveryStep() {
     let way = [
       DCOSVersion(1, 11, 2), DCOSVersion(1, 11, 4), DCOSVersion(1, 11, 13), DCOSVersion(1, 12, 5),
       DCOSVersion(1, 13, 9), DCOSVersion(2, 0, 6), DCOSVersion(2, 2, 1),
@@ -192,7 +194,7 @@ import Testing
     }
   }
 
-  @Test func noWayPassesThroughAReleaseToAvoid() {
+  @Test func upgradePathsNeverPassThroughAReleaseToAvoid() {
     let avoided = [
       DCOSVersion(1, 13, 0), DCOSVersion(1, 13, 8), DCOSVersion(2, 0, 0), DCOSVersion(2, 0, 3),
       DCOSVersion(2, 2, 0),
@@ -209,7 +211,7 @@ import Testing
         == [DCOSVersion(1, 13, 8), DCOSVersion(2, 0, 0)])
   }
 
-  @Test func someReleasesAreNeverATarget() {
+  @Test func upgradeToKnownBrokenReleaseIsRefusedWithAReason() {
     func refusal(_ from: DCOSVersion, _ to: DCOSVersion) -> String {
       UpgradePaths.refusal(from: from, to: to) ?? "none"
     }
@@ -222,7 +224,8 @@ import Testing
     #expect(refusal(DCOSVersion(2, 1, 0), DCOSVersion(2, 2, 1)) == "none")
   }
 
-  /// A word of each warning on the steps where it holds, and the neighbours where it does not.
+  /// Each argument has a phrase from a warning, an upgrade that gets the warning, and a similar
+  /// upgrade that does not.
   @Test(arguments: [
     ("1.13.0 may disrupt", "1.12.4 1.13.0", "1.12.4 1.13.1"),
     ("dcos-net", "1.13.9 2.0.2", "1.13.7 2.0.2"), ("dcos-net", "1.13.9 2.0.0", "1.13.9 2.0.4"),
@@ -241,7 +244,9 @@ import Testing
     ("enable_docker_gc", "2.0.6 2.2.1", "2.2.0 2.2.1"),
     ("may not read", "1.13.9 1.12.5", "1.12.5 1.13.9"),
   ])
-  func aWarningStandsOnItsSteps(_ words: String, on step: String, notOn other: String) throws {
+  func upgradeWarningAppearsOnlyForAffectedVersionPairs(
+    _ words: String, on step: String, notOn other: String
+  ) throws {
     func warnings(_ step: String) throws -> [String] {
       let ends = step.split(separator: " ").compactMap { DCOSVersion($0) }
       try #require(ends.count == 2)
@@ -251,7 +256,7 @@ import Testing
     #expect(try warnings(other).isEmpty)
   }
 
-  @Test func aNewConfigurationWarnsOfNothing() {
+  @Test func stayingOnTheSameVersionProducesNoUpgradeWarnings() {
     for release in UpgradePaths.releases {
       #expect(UpgradePaths.warnings(from: release, to: release).isEmpty)
     }

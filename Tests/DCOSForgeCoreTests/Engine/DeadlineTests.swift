@@ -9,7 +9,7 @@ import Testing
   private static let expired = ForgeError(.timeout, "nobody knows why")
   private let clock = SystemClock()
 
-  /// What comes out of work that ends with `error` once it is cancelled.
+  /// Returns the error that `withDeadline` throws when its work throws `error` on cancellation.
   private func outcome(ofWorkEndingWith error: ForgeError) async -> ForgeError? {
     do throws(ForgeError) {
       let clock = clock
@@ -25,17 +25,17 @@ import Testing
     }
   }
 
-  @Test func theWorkKnowsBestWhyItIsLate() async {
+  @Test func expiredDeadlineKeepsTheWorksOwnTimeoutError() async {
     let own = ForgeError(.timeout, "lxzk02 was never reached")
     #expect(await outcome(ofWorkEndingWith: own) == own)
   }
 
-  @Test func anExpiryIsNoInterruption() async {
+  @Test func expiredDeadlineReportsTimeoutInsteadOfTheWorksCancellationError() async {
     #expect(await outcome(ofWorkEndingWith: .stopped) == Self.expired)
     #expect(await outcome(ofWorkEndingWith: ForgeError(.unreachable, "x")) == Self.expired)
   }
 
-  @Test func whatIsInTimeIsNotTouched() async throws {
+  @Test func workThatFinishesBeforeTheDeadlineReturnsItsValue() async throws {
     let clock = clock
     let value = try await withDeadline(
       clock.now.advanced(by: .seconds(60)), on: clock, expired: { Self.expired },

@@ -11,7 +11,8 @@ import Testing
 @Suite(.limited(.cpu)) struct PollTests {
   private static let cause = ForgeError(.timeout, "clock not synchronized")
 
-  /// How a wait of 2 s ends whose checks stay pending, and after how long.
+  /// Polls for 2 seconds with a check that never succeeds, and returns the error and the elapsed
+  /// time.
   private func wait(
     every interval: PollInterval, secondCheckHangs: Bool = false
   ) throws -> (error: ForgeError?, took: Duration) {
@@ -37,14 +38,14 @@ import Testing
   }
 
   @Test(arguments: [PollInterval.fixed(.seconds(3)), .atLeast(.seconds(3))])
-  func aWaitShorterThanItsIntervalLastsAsLongAsItSays(_ interval: PollInterval) throws {
+  func pollEndsAtItsDeadlineEvenWhenTheIntervalIsLonger(_ interval: PollInterval) throws {
     let (error, took) = try wait(every: interval)
     #expect(error == Self.cause)
     #expect(took >= .milliseconds(1800) && took <= .seconds(2))
   }
 
   @Test(arguments: [1, 8, 40])
-  func aConditionIsNoticedWithinATenthOfTheWaitAndTheLagIsRecorded(seconds: Int) throws {
+  func backoffPollNoticesConditionWithinTenPercentOfTheWaitAndRecordsLag(seconds: Int) throws {
     let lag = Locked(Duration.zero)
     let late = try Simulation.run(on: SimulatedCluster(seed: 1)) { cluster -> Duration in
       let context = cluster.context()
@@ -63,7 +64,7 @@ import Testing
     #expect(lag.withLock(\.self) > late)
   }
 
-  @Test func aCheckThatTheDeadlineCutsShortKeepsTheLastCause() throws {
+  @Test func checkCutOffByTheDeadlineReportsThePreviousChecksCause() throws {
     #expect(try wait(every: .fixed(.seconds(1)), secondCheckHangs: true).error == Self.cause)
   }
 }

@@ -10,29 +10,29 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
 
-/// How long a run takes, by those before.
+/// Tests the estimate of a run's duration from earlier runs.
 @Suite(.limited(.cpu)) struct RunEstimateTests {
-  /// `DCOSFORGE_SEEDS` makes it more runs.
+  /// Set `DCOSFORGE_SEEDS` to test more runs.
   private static let count = UInt64(TestSize.seeds(default: 10))
 
   private func up(_ seed: UInt64) throws -> RunReport {
     try Simulated.up(on: SimulatedCluster(seed: seed)).report
   }
 
-  @Test func eightOfTenRunsTakeAsLongAsEstimated() throws {
+  @Test func atLeast80PercentOfRunsFinishWithinTheEstimatedRange() throws {
     let past = try (1...5).map { try up($0) }
     let estimate = try #require(
       RunEstimate(past[0].plan, Samples.spec.parallel, from: past.map(\.records)))
     let times = try (101...(100 + Self.count)).map { try up($0).elapsed }
     let hits = times.count { estimate.range.contains($0) }
     #expect(hits * 100 >= times.count * 80, "\(hits) of \(times.count) in \(estimate)")
-    // A range that holds everything says nothing.
+    // The range must also be narrow enough to be useful.
     #expect(estimate.range.upperBound < estimate.range.lowerBound * 8 / 5)
     #expect(estimate.range.contains(estimate.likely))
     #expect(estimate.last == past.last?.records.map(\.ended).max())
   }
 
-  @Test func theFirstUpPredictsAWipeWithinAFactorOfOneAndAHalf() throws {
+  @Test func timesOfFirstUpPredictWipeDurationWithinAFactorOfOneAndAHalf() throws {
     let bench = Bench(seed: 1)
     let first = try bench.up()
     let wipe = try bench.wipe(["lxb001"], rejoins: true)
@@ -41,7 +41,7 @@ import Testing
     #expect((1 / 1.5...1.5).contains(ratio), "\(ratio)")
   }
 
-  @Test func aRunThatDidOtherStepsIsNotTheLastTime() throws {
+  @Test func estimateOmitsLastRunTimeWhenThatRunHadDifferentSteps() throws {
     let report = try up(1)
     let agents = report.records.filter { $0.step.id.kind == .installAgent }
     let estimate = try #require(RunEstimate(report.plan, Samples.spec.parallel, from: [agents]))
@@ -50,8 +50,8 @@ import Testing
     #expect(RunEstimate(Plan(steps: []), Samples.spec.parallel, from: [report.records]) == nil)
   }
 
-  /// What the journal says of a step's times may be anything.
-  @Test func noTimeEndsTheProcess() throws {
+  /// The step times come from the journal, which may contain any value.
+  @Test func extremeStepTimesDoNotCrashTheEstimate() throws {
     let report = try up(1)
     let times: [Duration] = [.milliseconds(Int64.max), .milliseconds(Int64.min), .zero]
     for (started, ended) in times.flatMap({ one in times.map { (one, $0) } }) {
@@ -67,7 +67,7 @@ import Testing
     (14, "Takes about 14 min (11 to 16), last run 14m00s."),
     (1, "Takes about 60 s (50 to 70), last run 1m00s."),
   ])
-  func theWordsSuitTheLength(_ minutes: Int, _ words: String) throws {
+  func estimateTextUsesSecondsOrMinutesDependingOnDuration(_ minutes: Int, _ words: String) throws {
     let kind = StepKind.installAgent
     let step = PlannedStep(StepID(kind, Samples.name("lxb001")), reason: "", limit: .seconds(9))
     let record = StepRecord(
@@ -76,8 +76,7 @@ import Testing
     #expect(estimate?.text == words)
   }
 
-  /// Before any run there are the simulation's times, for KVM only.
-  @Test func theFirstRunIsEstimatedToo() throws {
+  @Test func firstRunIsEstimatedFromSimulatedTimesUnlessVMsAreEmulated() throws {
     let report = try up(71)
     var plan = report.plan
     let elapsed = report.elapsed

@@ -15,7 +15,7 @@ import Testing
   private let b = StepID(.pool)
   private let c = StepID(.baseImage)
 
-  /// Begins what may begin, and ends it all like this; says what began.
+  /// Starts every step that is ready, finishes each with `outcome`, and returns their IDs.
   @discardableResult
   private func advance(
     _ run: inout Scheduler, _ plan: Plan, ending outcome: StepOutcome = .changed("")
@@ -29,7 +29,7 @@ import Testing
     return places.map { plan.steps[$0].id }
   }
 
-  @Test func aFailureSkipsTheWholeChainWithTheFirstCause() {
+  @Test func failedStepSkipsAllDependentStepsWithTheOriginalCause() {
     let plan = Plan(steps: [step(a), step(b, requires: [a]), step(c, requires: [b])])
     var run = Scheduler(plan: plan, limits: ParallelSpec())
     #expect(advance(&run, plan, ending: .failed(ForgeError(.hypervisor, "no"))) == [a])
@@ -40,7 +40,7 @@ import Testing
     #expect(run.records.count == 3)
   }
 
-  @Test func aStepAfterAFailureStillRuns() {
+  @Test func stepThatIsOnlyOrderedAfterAFailedStepStillRuns() {
     let plan = Plan(steps: [step(a), step(b, after: [a])])
     var run = Scheduler(plan: plan, limits: ParallelSpec())
     #expect(advance(&run, plan, ending: .failed(ForgeError(.hypervisor, "no"))) == [a])
@@ -48,7 +48,7 @@ import Testing
     #expect(advance(&run, plan) == [b])
   }
 
-  @Test func aStopEndsWhatWaits() {
+  @Test func stoppingMarksAllPendingStepsAsStopped() {
     let plan = Plan(steps: [step(a), step(b, after: [a]), step(c)])
     var run = Scheduler(plan: plan, limits: ParallelSpec())
     #expect(
@@ -56,7 +56,7 @@ import Testing
     #expect(run.start().isEmpty)
   }
 
-  @Test func whatWaitsForNothingPlannedIsAFault() {
+  @Test func stepThatWaitsForAnUnplannedStepFailsWithInternalError() {
     let plan = Plan(steps: [step(b, after: [a]), step(c, requires: [b])])
     var run = Scheduler(plan: plan, limits: ParallelSpec())
     #expect(run.start().isEmpty)
@@ -65,7 +65,7 @@ import Testing
     #expect(errors.allSatisfy { $0.category == .internalFault })
   }
 
-  @Test func limitsHoldForEachKindAndForAll() {
+  @Test func schedulerEnforcesPerKindAndTotalConcurrencyLimits() {
     let nodes = (1...6).map { Samples.name("n\($0)") }
     let plan = Plan(
       steps: nodes.map { step(StepID(.machine, $0)) } + nodes.map { step(StepID(.time, $0)) })
@@ -79,8 +79,9 @@ import Testing
     #expect(run.start().isEmpty)
   }
 
-  /// A machine boots from its start on, whether or not its `reachable` has begun.
-  @Test func aNodeHoldsItsPlaceUntilItHasBooted() {
+  /// A VM starts booting in its `machine` step, so it occupies the slot even before its `reachable`
+  /// step starts.
+  @Test func nodeKeepsItsPreparationSlotUntilItIsReachable() {
     let nodes = (1...3).map { Samples.name("n\($0)") }
     let plan = Plan(
       steps: nodes.map { step(StepID(.machine, $0)) }
@@ -98,7 +99,7 @@ import Testing
     #expect(advance(&run, plan) == steps(.reachable, nodes.suffix(1)))
   }
 
-  @Test func aStepThatTheRunWaitsForStartsWithoutAFreePreparationSlot() {
+  @Test func stepAllowedToExceedPreparationLimitStartsWithoutAFreeSlot() {
     var steps = ["lxb001", "lxb002", "lxzk01"].map { step(StepID(.machine, Samples.name($0))) }
     steps[2].mayExceedPreparations = true
     let plan = Plan(steps: steps)
@@ -110,7 +111,7 @@ import Testing
 }
 
 @Suite(.limited(.cpu)) struct RetryPolicyTests {
-  @Test func delaysGrowAndAreSpreadButRepeatable() {
+  @Test func retryDelaysGrowExponentiallyWithDeterministicJitter() {
     let policy = StepKind.prerequisites.row.retry
     let step = StepID(.prerequisites, Samples.name("lxb001"))
     let delays = (1...4).map { policy.delay(after: $0, of: step, seed: 7) }

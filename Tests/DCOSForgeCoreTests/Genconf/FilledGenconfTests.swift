@@ -15,7 +15,7 @@ import Testing
     DCOSVersion(1, 11, 0), DCOSVersion(1, 12, 5), DCOSVersion(1, 13, 9), DCOSVersion(2, 0, 6),
     DCOSVersion(2, 1, 2), DCOSVersion(2, 2, 1),
   ])
-  func anEmptyFileBecomesOneThatEveryReleaseAccepts(_ version: DCOSVersion) {
+  func minimalConfigIsFilledInSoThatEveryReleaseAcceptsIt(_ version: DCOSVersion) {
     var spec = Samples.spec
     spec.dcos.version = version
     let filled = fill("oauth_enabled: 'false'\n", spec)
@@ -27,7 +27,7 @@ import Testing
     #expect(!evaluation.findings.contains { $0.severity == .error }, "\(evaluation.findings)")
   }
 
-  @Test func whatIsCompletePassesUntouched() throws {
+  @Test func completeConfigIsLeftUnchanged() throws {
     let text = """
       # a comment, which stays
       bootstrap_url: http://10.1.1.8:8080
@@ -41,14 +41,14 @@ import Testing
     #expect(fill(text).config == Array(text.utf8))
   }
 
-  @Test func whatStandsInTheFileWins() {
+  @Test func valuesInConfigTakePrecedenceOverFilledInValues() {
     let names = fill("cluster_name: mine\nmaster_discovery: master_http_loadbalancer\n").entries
     #expect(names.first?.origin == "config.yaml line 1")
     #expect(names.filter { $0.name == "cluster_name" }.count == 1)
     #expect(!names.contains { $0.name == "master_list" })
   }
 
-  @Test func theIPv6PairStaysAPair() {
+  @Test func disablingIPv6AlsoFillsInTheLoadBalancersIPv6Parameter() {
     let entries = fill("enable_ipv6: false\n").entries
     #expect(
       entries.last?.name == "master_list" || entries.contains { $0.name == "dcos_l4lb_enable_ipv6" }
@@ -59,7 +59,7 @@ import Testing
   }
 
   @Test(arguments: ["", "- a\n", "a: [", "\u{FEFF}é: 1\n"])
-  func whatCannotBeReadIsPassedOnAsItIs(_ text: String) {
+  func unreadableConfigIsPassedThroughUnchanged(_ text: String) {
     #expect(fill(text).config == Array(text.utf8))
     #expect(fill(text).entries.isEmpty)
   }

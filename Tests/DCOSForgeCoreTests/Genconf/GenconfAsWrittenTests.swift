@@ -5,7 +5,7 @@ import Testing
 @testable import ForgeTestBasics
 @testable import ForgeTestSamples
 
-/// DC/OS configurations as people write and save them.
+/// Tests DC/OS configurations with the variations and mistakes that come from writing them by hand.
 @Suite(.limited(.cpu)) struct GenconfAsWrittenTests {
   private func findings(
     _ changes: [(String, String?)], _ version: String = "1.13.9", script: String = "#!/bin/sh\n",
@@ -20,7 +20,7 @@ import Testing
     ).findings(of: config, spec.dcos.version)
   }
 
-  @Test func whatDCOSTakesIsNoError() {
+  @Test func unusualConfigThatDCOSAcceptsProducesNoError() {
     #expect(findings([], script: "#!/bin/sh\r\necho x\r\n") == [])
     #expect(findings([("rexray_config", "|\n  {\"rexray\":\n    {}}")]) == [])
     #expect(findings([("gc_delay", "'2days '")]) == [])
@@ -38,14 +38,14 @@ import Testing
   }
 
   @Test(arguments: ["genconf/ip-detect", "/genconf/ip-detect", "./genconf/../genconf//ip-detect"])
-  func aScriptIsCheckedUnderEverySpelling(_ path: String) {
+  func detectScriptIsCheckedUnderEverySpellingOfItsPath(_ path: String) {
     for key in ["ip_detect_filename", "ip_detect_public_filename", "ip6_detect_filename"] {
       let found = findings([(key, path)], script: "hostname -I\n")
       #expect(found.contains { $0.message.hasPrefix(key) && $0.message.contains("shebang") })
     }
   }
 
-  @Test func charactersThatCannotBeSeenAreNamed() {
+  @Test func findingsNameInvisibleCharacters() {
     #expect(
       findings([], script: "\u{FEFF}#!/bin/sh\n").map { $0.message.contains("byte order mark") }
         == [true])
@@ -56,7 +56,7 @@ import Testing
     #expect(findings([("no_proxy", "\n\t- a")])[0].hint.contains("a tab"))
   }
 
-  @Test func everyValueThatIsNoTextIsNamedAtOnce() {
+  @Test func allValuesThatYAMLReadsAsNonStringsAreReportedTogether() {
     let found = findings([("dns_search", ""), ("platform", "1.10"), ("weights", "2020-01-01")])
     #expect(
       found.filter { $0.severity == .error }.map { $0.message.split(separator: ": ")[1] } == [
@@ -65,19 +65,19 @@ import Testing
       ])
   }
 
-  @Test func ourOwnLimitIsNoVerdictOfDCOS() {
+  @Test func exceedingTheParsersNestingLimitIsNotReportedAsADCOSVerdict() {
     let evaluation = Genconf.evaluate("a: " + String(repeating: "[", count: 100))
     #expect(evaluation.verdict == nil && evaluation.findings.map(\.source) == [.dcosforge])
   }
 
   @Test(arguments: ["127.0.0.53", "127.0.0.1", "10.1.1.49", "9.9.9.9"])
-  func aFaultyResolverIsNotRecommended(_ address: String) {
+  func hintDoesNotRecommendCopyingABadResolverFromTheClusterFile(_ address: String) {
     let found = findings([]) { $0.network.resolvers = [Samples.address(address)] }
     #expect(found.last?.hint == "correct network.resolvers first")
     #expect(found.allSatisfy { $0.severity == .warning })
   }
 
-  @Test func addressesFromTheClusterFileAreNamedByTheirKeys() {
+  @Test func findingForFilledInAddressNamesItsClusterFileKey() {
     let found = findings([("resolvers", nil)]) { spec in
       spec.network.resolvers = [Samples.address("127.0.0.1")]
       spec.site.proxy = ProxySpec(url: "http://172.17.0.1:3128")
@@ -87,7 +87,7 @@ import Testing
     #expect(found.map(\.severity) == [.error, .warning])
   }
 
-  @Test func valuesThatWentStaleAreCompared() {
+  @Test func genconfValuesThatDisagreeWithTheClusterFileAreReported() {
     let found = findings([], script: "#!/bin/sh\npeer=10.9.9.49\n") { spec in
       spec.name = "north"
       spec.network.resolvers = [Samples.address("192.0.2.53")]
@@ -108,7 +108,8 @@ import Testing
     ("http_proxy", "http://<host>:3128", "bad-url"),
     ("https_proxy", "http://proxy:PORT", "bad-url"),
   ])
-  func whatBreaksOnTheNodesHasAFinding(_ name: String, _ value: String, _ id: String) {
+  func valueThatWouldBreakOnTheNodesProducesAFinding(_ name: String, _ value: String, _ id: String)
+  {
     #expect(findings([("use_proxy", "'true'"), (name, value)]).contains { $0.id == id })
   }
 
@@ -117,7 +118,7 @@ import Testing
     ("http_proxy", "http://jo:Hunter2@proxy:3128"), ("bootstrap_url", "http://jo:Hunter2@boot/"),
     ("cluster_docker_credentials", #"'{"auths": {"x": {"password": "Hunter2"}}'"#),
   ])
-  func noFindingQuotesASecret(_ name: String, _ value: String) {
+  func findingsNeverContainSecrets(_ name: String, _ value: String) {
     let text = "\(findings([(name, value)]))"
     #expect(
       text.contains(name) && !["Hunter2", "0424242", "141474"].contains(where: text.contains),

@@ -7,10 +7,10 @@ import Testing
 @testable import ForgeTestBasics
 @testable import ForgeTestSamples
 
-/// Files that nobody would write: the evaluator answers them all, soon, and says why when it
-/// refuses.
+/// Checks that the evaluator handles randomly mutated files quickly and explains every rejection.
 ///
-/// `DCOSFORGE_FUZZ` is the number of inputs; input n of a build is always the same.
+/// `DCOSFORGE_FUZZ` sets the number of inputs. The sequence of inputs is the same in every run of a
+/// build.
 @Suite(.limited(.cpu)) struct GenconfFuzzTests {
   private static let count = TestSize.fuzzInputs(default: 300)
 
@@ -18,7 +18,7 @@ import Testing
     DCOSVersion(1, 11, 2), DCOSVersion(1, 12, 5), DCOSVersion(1, 13, 9), DCOSVersion(2, 2, 1),
   ]
 
-  /// What YAML, JSON and DC/OS take for something else.
+  /// These fragments have a special meaning in YAML, JSON or DC/OS.
   private static let tokens =
     [
       "\n", ": ", "- ", "  ", "\t", "#", "'", "\"", "|\n", ">-\n", "{", "}", "[", "]", ",", "&a ",
@@ -48,13 +48,13 @@ import Testing
     return bytes
   }
 
-  /// One value of as many bytes as fit into a file, in every notation of a number.
+  /// Each value is very long: a number in one of YAML's notations, or a list.
   @Test(arguments: [
     String(repeating: "9", count: 300_000), "0x" + String(repeating: "f", count: 300_000),
     "0b1" + String(repeating: "0", count: 300_000), "1" + String(repeating: ":59", count: 100_000),
     "[" + String(repeating: "'*.a', ", count: 20_000) + "b]",
   ])
-  private func aLongValueIsReadAtOnce(_ value: String) {
+  private func veryLongValueIsEvaluatedQuickly(_ value: String) {
     let seconds = processorSeconds {
       for name in ["process_timeout", "no_proxy"] {
         let config = Genconf.file([
@@ -67,7 +67,7 @@ import Testing
     if TestSize.isLarge { #expect(seconds < 5) }
   }
 
-  @Test func everyInputGetsAnAnswer() throws {
+  @Test func everyMutatedConfigIsAcceptedOrRejectedWithAnError() throws {
     let seeds = try GenconfSampleTests.cases("config_verdicts.json").map(\.config)
     let clock = ContinuousClock()
     var generator = SeededGenerator(seed: 5)

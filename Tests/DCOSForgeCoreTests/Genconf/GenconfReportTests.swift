@@ -6,7 +6,8 @@ import Testing
 @testable import ForgeTestBasics
 @testable import ForgeTestSamples
 
-/// What published configurations brought up: the right words, at what the operator wrote.
+/// Tests the wording and position of findings for problems that occurred in published DC/OS
+/// configurations.
 @Suite(.limited(.cpu)) struct GenconfReportTests {
   private static let directory = URL(fileURLWithPath: #filePath).deletingLastPathComponent()
     .appendingPathComponent("Reports")
@@ -25,7 +26,8 @@ import Testing
   @Test(arguments: [
     ("own-oauth-provider", "accepted", []),
     ("proxy-without-no_proxy", "rejected", ["11 error invalid-value no_proxy"]),
-    // docker0 has the whole range on every node: the route ends there.
+    // On every node, docker0 claims the whole range, so traffic to such an address never leaves the
+    // node.
     ("resolver-in-docker-bridge", "accepted", ["10 error network-overlap resolvers"]),
     ("bootstrap-in-docker-bridge", "accepted", ["1 error network-overlap bootstrap_url"]),
     (
@@ -33,13 +35,15 @@ import Testing
       ["11 warning unused-parameter cluster_docker_credentials"]
     ),
   ])
-  func aPublishedFileGetsItsFindings(_ name: String, _ verdict: String, _ wanted: [String]) throws {
+  func publishedConfigProducesTheExpectedVerdictAndFindings(
+    _ name: String, _ verdict: String, _ wanted: [String]
+  ) throws {
     let evaluated = try published(name)
     #expect(evaluated.verdict?.rawValue == verdict)
     #expect(shown(evaluated) == wanted, "\(evaluated.findings)")
   }
 
-  // MARK: The key and the place as written
+  // MARK: Keys and positions of findings
 
   private func evaluate(
     _ changes: [(String, String?)], _ version: String = "1.11.2"
@@ -47,7 +51,10 @@ import Testing
     Genconf.evaluate(Genconf.file(changes), version)
   }
 
-  /// The name that DC/OS reports, and the key at fault with its line; the good file has 8 lines.
+  /// Each argument has the changes, the DC/OS version, and the expected line and key of each
+  /// finding.
+  ///
+  /// The unchanged file has 8 lines.
   @Test(
     arguments: [
       (
@@ -83,15 +90,15 @@ import Testing
       ),
       ([("cluster_name", nil)], "1.11.2", ["0 cluster_name"]),
     ] as [([(String, String?)], String, [String])])
-  func dcosSpeaksOfWhatIsWritten(
+  func dcosErrorIsAttributedToTheKeyAndLineThatCausedIt(
     _ changes: [(String, String?)], _ version: String, _ wanted: [String]
   ) {
     let findings = evaluate(changes, version).findings.filter { $0.source == .dcos }
     #expect(findings.map { "\($0.position?.line ?? 0) \($0.parameter)" } == wanted, "\(findings)")
   }
 
-  /// What is put in for a plan does not move the places.
-  @Test func placesLeadIntoTheFileAsWritten() {
+  /// Parameters that are filled in from the cluster file must not shift the reported line numbers.
+  @Test func findingPositionsReferToTheOriginalFileNotTheFilledInOne() {
     let text = "use_proxy: 'true'\nresolvers: [10.1.1.1]\nresolvers:\n- 10.1.1.1\n- 172.17.0.2\n"
     let evaluated = EvaluatedGenconf(
       config: Array(text.utf8), file: "config.yaml", contents: Genconf.contents(),
@@ -107,7 +114,7 @@ import Testing
     #expect(self.shown(second.evaluation).contains("4 error network-overlap resolvers"))
   }
 
-  // MARK: The hint answers the question
+  // MARK: Suggested fixes
 
   private func fix(_ changes: [(String, String?)], _ id: String, _ version: String = "1.11.2")
     -> String
@@ -115,7 +122,7 @@ import Testing
     evaluate(changes, version).findings.first { $0.id == id }?.fix ?? "no \(id)"
   }
 
-  @Test func theHintAnswersTheQuestion() {
+  @Test func findingsSuggestASpecificFix() {
     #expect(
       fix([("http_proxy", "http://p:1")], "unused-parameter")
         == "remove it, or set use_proxy: 'true'")
@@ -147,7 +154,7 @@ import Testing
     #expect(fix([("calico_network_cidr", "x")], "invalid-value", "2.2.1").contains("IPv4 network"))
   }
 
-  @Test func aMissingFileOfTheUsualNameHasNoKeyToRemove() {
+  @Test func missingDefaultIPDetectSuggestsOnlyAddingTheFile() {
     let evaluated = Genconf.evaluate(
       Genconf.file([]), contents: Genconf.contents(hasIPDetect: false))
     #expect(evaluated.findings.map(\.fix) == ["add the file"])
@@ -155,7 +162,7 @@ import Testing
   }
 
   @Test(arguments: ["1.11.2", "1.13.9", "2.0.6", "2.2.1"])
-  func keysOfTheOldInstallerAreOneFinding(_ version: String) {
+  func obsoleteSSHInstallerKeysAreCombinedIntoOneFinding(_ version: String) {
     let keys = ["agent_list: [10.1.1.13]", "ssh_user: root", "extra_ssh_options: -v"]
     let text = Genconf.file([]) + keys.joined(separator: "\n") + "\n"
     let evaluated = Genconf.evaluate(text, version)
@@ -164,7 +171,9 @@ import Testing
   }
 
   @Test(arguments: [("1.12.0", false), ("1.13.0", true)])
-  func theLoginHintSaysThatItTurnsAuthenticationOff(_ version: String, _ hasUsers: Bool) throws {
+  func deadLoginHintWarnsThatDisablingOAuthTurnsAuthenticationOff(
+    _ version: String, _ hasUsers: Bool
+  ) throws {
     let findings = evaluate([("oauth_enabled", "true")], version).findings
     let login = try #require(findings.first { $0.id == "dead-login" })
     #expect(login.fix.contains("'false' turns authentication off"))
@@ -172,7 +181,7 @@ import Testing
     #expect(login.message.contains("nobody") != hasUsers)
   }
 
-  @Test func onlyWhatIsLeftOfTheGoneProviderIsNamed() throws {
+  @Test func deadLoginFindingNamesOnlyKeysThatStillUseTheDefunctProvider() throws {
     let on = ("oauth_enabled", "true")
     let all = try #require(evaluate([on]).findings.first)
     #expect(all.position?.line == 8 && !all.message.contains("oauth_issuer_url"))

@@ -5,14 +5,15 @@ import Testing
 @testable import ForgeTestBasics
 @testable import ForgeTestSamples
 
-/// What DC/OS accepts and should not: each finding planted, each just avoided.
+/// Tests dcosforge's own findings for configurations that DC/OS accepts but that cause problems
+/// later.
 @Suite(.limited(.cpu)) struct GenconfReviewTests {
   private func found(_ evaluated: GenconfEvaluation) -> [String] {
     evaluated.findings.filter { $0.source == .dcosforge }.map { "\($0.id) \($0.parameter)" }
   }
 
   @Test(arguments: ["1.11.0", "1.11.13", "1.12.5", "1.13.9", "2.0.6", "2.1.2", "2.2.1"])
-  func theGoodFileHasNoFindings(_ version: String) {
+  func validConfigProducesNoFindingsInAnyRelease(_ version: String) {
     let evaluated = Genconf.evaluate(Genconf.file([]), version, cluster: Samples.spec)
     #expect(evaluated.verdict == .accepted && evaluated.findings == [])
   }
@@ -91,20 +92,22 @@ import Testing
     Planted("resolvers", "[11.1.1.1]", "network-overlap"),
   ]
 
-  @Test(arguments: planted) func isFoundOrNot(_ plant: Planted) {
+  @Test(arguments: planted) func parameterValueThatDCOSAcceptsProducesTheExpectedFindingOrNone(
+    _ plant: Planted
+  ) {
     let evaluated = Genconf.evaluate(Genconf.file([(plant.name, plant.value)]), plant.version)
     #expect(evaluated.verdict == .accepted, "\(evaluated.findings)")
     let ids = Set(evaluated.findings.map(\.id))
     #expect(plant.id.map { ids.contains($0) } ?? ids.isEmpty, "\(evaluated.findings)")
   }
 
-  @Test func aFailureOfTheGenerationLeavesTheVerdict() {
+  @Test func valueThatBreaksGenerationIsFlaggedButVerdictStaysAccepted() {
     let evaluated = Genconf.evaluate(Genconf.file([("cluster_name", "\"a\\nb\"")]))
     #expect(evaluated.verdict == .accepted && evaluated.failsInGeneration)
     #expect(!Genconf.evaluate(Genconf.file([])).failsInGeneration)
   }
 
-  @Test func emptyKeysForTheCloudAreFound() {
+  @Test func missingAzureAccountKeyProducesEmptyKeyFinding() {
     let text = Genconf.file([
       ("exhibitor_storage_backend", "azure"), ("exhibitor_azure_account_name", "a"),
       ("exhibitor_azure_prefix", "p"),
@@ -127,7 +130,9 @@ import Testing
       (proxy + [("http_proxy", "p:1"), ("no_proxy", "[.a, '*.b']")], ["proxy-wildcard no_proxy"]),
       (proxy + [("http_proxy", "p:1"), ("no_proxy", "[.a, '*']")], []),
     ] as [([(String, String?)], [String])])
-  func aProxyIsLookedAt(_ changes: [(String, String?)], _ wanted: [String]) {
+  func proxySettingsAreCheckedForNetworkOverlapAndWildcards(
+    _ changes: [(String, String?)], _ wanted: [String]
+  ) {
     #expect(found(Genconf.evaluate(Genconf.file(changes))) == wanted)
   }
 
@@ -135,7 +140,9 @@ import Testing
     ("10.1.1.7:2181", []), ("10.1.1.7:2181,10.1.1.50:2181", ["zookeeper-is-master"]),
     ("localhost:2181", ["zookeeper-is-master"]), ("172.17.0.4:2181", ["network-overlap"]),
   ])
-  func theOtherZooKeeperIsNoMaster(_ hosts: String, _ wanted: [String]) {
+  func externalZooKeeperOnAMasterOrInDockersRangeProducesAFinding(
+    _ hosts: String, _ wanted: [String]
+  ) {
     let text = Genconf.file([
       ("exhibitor_storage_backend", "zookeeper"), ("exhibitor_zk_path", "/x"),
       ("exhibitor_zk_hosts", "'\(hosts)'"),
@@ -146,26 +153,28 @@ import Testing
   @Test(arguments: [
     ("cluster_docker_credentials_enabled: 'true'\n", []),
     ("", ["unused-parameter cluster_docker_credentials"]),
-    // Written to /etc/mesosphere they may be for others.
+    // Credentials that are written to `/etc/mesosphere` may be meant for other programs, so they do
+    // not count as unused.
     (
       "cluster_docker_credentials_dcos_owned: 'false'\n"
         + "cluster_docker_credentials_write_to_etc: 'true'\n", []
     ),
   ])
-  func dockersCredentialsNeedTheirSwitch(_ more: String, _ wanted: [String]) {
+  func dockerCredentialsAreReportedAsUnusedUnlessEnabled(_ more: String, _ wanted: [String]) {
     let text = Genconf.file([("cluster_docker_credentials", "{auths: {a: {auth: b}}}")]) + more
     #expect(found(Genconf.evaluate(text)) == wanted)
   }
 
-  @Test func theNearestNameIsOffered() {
+  @Test func misspelledParameterProducesSuggestionOfTheNearestName() {
     let evaluated = Genconf.evaluate(Genconf.file([("telemety_enabled", "x")]))
     #expect(evaluated.findings.first?.fix == "did you mean telemetry_enabled?")
     #expect(evaluated.ignoredKeys == ["telemety_enabled"])
     #expect(evaluated.findings.first?.position?.line == 9)
   }
 
-  /// Half of the keys in twice the half of the time, or there is a loop in a loop.
-  @Test func manyUnknownKeysAreCounted() {
+  /// Four times as many keys must take less than eight times as long, which rules out a quadratic
+  /// algorithm.
+  @Test func findingsForManyUnknownKeysAreCappedAndTheRestCounted() {
     var times: [Double] = []
     for count in TestSize.isLarge ? [10_000, 40_000] : [1000] {
       let more = (0..<count).map { ("zz\($0)", Optional("x")) }
@@ -181,7 +190,7 @@ import Testing
     if TestSize.isLarge { #expect(times[1] < times[0] * 8, "\(times)") }
   }
 
-  @Test func repeatedKeysAreFound() {
+  @Test func duplicateKeyIsReportedButOverridingAMergedKeyIsNot() {
     let evaluated = Genconf.evaluate(Genconf.file([]) + "cluster_name: other\n")
     #expect(found(evaluated) == ["repeated-key cluster_name"])
     #expect(evaluated.findings.first?.position?.line == 9)
@@ -189,7 +198,7 @@ import Testing
     #expect(found(merged) == [])
   }
 
-  @Test func agentsAmongMastersAreFound() {
+  @Test func addressListedUnderTwoRolesProducesAFinding() {
     let text = Genconf.file([
       ("agent_list", "[10.1.1.49, 10.1.1.13]"), ("public_agent_list", "[10.1.1.13]"),
     ])
@@ -198,13 +207,13 @@ import Testing
     #expect(ids.contains("agent-is-public public_agent_list"))
   }
 
-  // MARK: With the plan
+  // MARK: Comparison with the cluster file
 
   private func planned(_ name: String, _ value: String) -> [String] {
     found(Genconf.evaluate(Genconf.file([(name, value)]), cluster: Samples.spec))
   }
 
-  @Test func thePlanIsCompared() {
+  @Test func addressesInConfigAreComparedWithTheClusterFile() {
     #expect(
       planned("bootstrap_url", "http://10.1.1.9:8080") == [
         "bootstrap-url-not-planned bootstrap_url"
@@ -221,7 +230,8 @@ import Testing
     #expect(planned("dcos_ucr_default_bridge_subnet", "10.1.2.0/24") == [])
   }
 
-  /// The overlaps of an imported cluster whose first agent has this address.
+  /// Returns the `network-overlap` findings for an imported cluster whose first agent has
+  /// `address`.
   private func imported(
     _ address: String, _ version: String, from installed: String? = nil, adding line: String = ""
   ) throws -> [String] {
@@ -237,7 +247,7 @@ import Testing
       .map { "\($0.severity) \($0.parameter)" }
   }
 
-  @Test func importedAgentsAreComparedWithReservedRanges() throws {
+  @Test func importedAgentInAReservedRangeProducesOverlapFinding() throws {
     #expect(try imported("172.29.4.21", "2.0.6") == [])
     #expect(try imported("172.29.4.21", "2.1.2") == ["warning calico_network_cidr"])
     #expect(try imported("172.29.4.21", "2.1.2", from: "2.0.6") == ["error calico_network_cidr"])
@@ -247,22 +257,22 @@ import Testing
     #expect(try imported("9.0.4.21", "1.13.9") == ["warning dcos_overlay_network"])
   }
 
-  // MARK: Silence and other files
+  // MARK: Silenced findings and the ip-detect script
 
-  @Test func aFindingCanBeSilencedButDCOSCannot() {
+  @Test func silencingHidesOwnFindingsButNotDCOSErrors() {
     let text = Genconf.file([("gc_delay", "banana"), ("check_time", "maybe")])
     let evaluated = Genconf.evaluate(text, silenced: ["bad-duration", "invalid-value"])
     #expect(evaluated.findings.map(\.id) == ["invalid-value"])
   }
 
-  @Test func theScriptIsReadToo() {
+  @Test func ipDetectScriptWithoutShebangIsAnError() {
     let evaluated = Genconf.evaluate(
       Genconf.file([]), contents: Genconf.contents(script: "echo 10.1.1.49\r\n"))
     #expect(evaluated.verdict == .accepted)
     #expect(evaluated.findings.contains { $0.id == "ip-detect" && $0.severity == .error })
   }
 
-  @Test func aPlaceholderInTheScriptIsAWarning() {
+  @Test func placeholderInIPDetectScriptIsAWarning() {
     let contents = Genconf.contents(script: "#!/bin/sh\nip address show <interface>\n")
     let findings = Genconf.evaluate(Genconf.file([]), contents: contents).findings
     #expect(findings.filter { $0.id == "ip-detect" }.map(\.severity) == [.warning])

@@ -5,7 +5,7 @@ import Testing
 @testable import ForgeTestBasics
 @testable import ForgeTestSamples
 
-/// Each rule of DC/OS with a file that passes and one that just fails.
+/// Tests each of DC/OS's validation rules with a valid value and a barely invalid one.
 @Suite(.limited(.cpu)) struct GenconfRuleTests {
   struct Rule: Sendable, CustomTestStringConvertible {
     var name: String
@@ -65,10 +65,9 @@ import Testing
     Rule("num_masters", "", "3"), Rule("dcos_version", "", "x"),
   ]
 
-  /// A store of modes is looked at through what is computed from it.
   private func reported(_ rule: Rule) -> [String] { [rule.name] }
 
-  @Test(arguments: rules) func passesAndJustFails(_ rule: Rule) {
+  @Test(arguments: rules) func ruleAcceptsValidValueAndRejectsBarelyInvalidValue(_ rule: Rule) {
     if !rule.good.isEmpty {
       let good = Genconf.evaluate(Genconf.file([(rule.name, rule.good)]), rule.version)
       #expect(good.verdict == .accepted, "\(good.findings)")
@@ -88,7 +87,7 @@ import Testing
     ("ip_detect_public_filename", "genconf/nope"), ("mesos_recovery_timeout", ".hrs"),
     ("dcos_overlay_network", "{overlays: 5}"), ("dcos_overlay_network", "5"),
   ])
-  func endsInATraceback(_ name: String, _ value: String) {
+  func valueThatCrashesTheDCOSGeneratorIsReportedAsGeneratorCrash(_ name: String, _ value: String) {
     let evaluated = Genconf.evaluate(Genconf.file([(name, value)]), "2.2.1")
     #expect(evaluated.hasCrashed && evaluated.verdict == .rejected)
     #expect(evaluated.findings.first?.id == "generator-crash")
@@ -143,19 +142,19 @@ import Testing
         ["exhibitor_azure_account_name", "exhibitor_azure_prefix"]
       ),
     ] as [([(String, String)], String, [String])])
-  func combinationsAreReportedUnderEach(
+  func conflictingParametersAreAllNamedInTheReport(
     _ changes: [(String, String)], _ version: String, _ names: [String]
   ) {
     let evaluated = Genconf.evaluate(Genconf.file(changes.map { ($0.0, $0.1) }), version)
     #expect(evaluated.reportedParameters == names)
   }
 
-  @Test func whatNothingUsesIsNotEvaluated() {
+  @Test func invalidValueOfUnusedParameterIsAccepted() {
     let text = Genconf.file([("exhibitor_zk_hosts", "zk://x"), ("exhibitor_explicit_keys", "x")])
     #expect(Genconf.evaluate(text).verdict == .accepted)
   }
 
-  @Test func theSSHInstallerHasRulesOfItsOwn() {
+  @Test func sshInstallerModeAppliesAdditionalVersionSpecificRules() {
     let text = Genconf.file([("agent_list", "[10.1.1.49]"), ("ssh_user", "root")])
     #expect(Genconf.evaluate(text, "1.13.9").verdict == .accepted)
     let evaluated = Genconf.evaluate(text, "1.13.9", isSSH: true)
@@ -166,7 +165,7 @@ import Testing
     #expect(Genconf.evaluate(own, "1.11.11", isSSH: true).verdict == .accepted)
   }
 
-  @Test func filesBesideAreNeeded() {
+  @Test func missingOrInvalidFilesInGenconfDirectoryAreRejected() {
     let missing = Genconf.evaluate(
       Genconf.file([]), contents: Genconf.contents(hasIPDetect: false))
     #expect(missing.reportedParameters == ["ip_detect_contents"])
@@ -180,10 +179,10 @@ import Testing
     #expect(Genconf.evaluate(Genconf.file([]), contents: latin).hasCrashed)
   }
 
-  // MARK: The table
+  // MARK: Parameter table
 
   @Test(arguments: ["1.11.0", "1.11.9", "1.12.0", "1.13.9", "2.0.6", "2.1.0", "2.2.1"])
-  func theTableFitsTogether(_ text: String) throws {
+  func parameterTableHasUniqueNamesAndNoDanglingReferences(_ text: String) throws {
     let version = try #require(DCOSVersion(text))
     let known = GenconfParameters.known(in: version)
     #expect(Set(known.map(\.name)).count == known.count)
@@ -201,7 +200,7 @@ import Testing
     }
   }
 
-  @Test func spansFollowTheBranches() throws {
+  @Test func spanOfBackportedParameterStartsAtADifferentPatchOnEachBranch() throws {
     let span = GenconfSpan.backported9
     let holds = ["1.11.9", "1.11.13", "1.12.2", "1.13.0", "2.2.1"]
     let fails = ["1.11.8", "1.12.0", "1.12.1"]

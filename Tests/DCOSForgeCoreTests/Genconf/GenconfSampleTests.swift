@@ -6,7 +6,8 @@ import Testing
 @testable import ForgeTestBasics
 @testable import ForgeTestSamples
 
-/// Judgements compared with what the real configuration code of each release answered.
+/// Compares the evaluator's verdicts with those recorded from the real configuration code of each
+/// DC/OS release.
 @Suite(.limited(.cpu)) struct GenconfSampleTests {
   struct Answer: Decodable {
     var versions: [String]
@@ -34,8 +35,10 @@ import Testing
     return try JSONDecoder().decode(Sample.self, from: data).cases
   }
 
-  /// The cases on which the evaluator differs, each as one line; with `edges` only the first and
-  /// the last of the releases that answered alike are asked.
+  /// Returns one line for each case in which the evaluator differs from the recorded verdict.
+  ///
+  /// With `edges`, only the first and last release of each group with the same verdict are
+  /// evaluated.
   static func differences(_ cases: [Case], edges: Bool = false) -> [String] {
     var evaluators: [String: GenconfEvaluator] = [:]
     return cases.flatMap { sample in
@@ -49,8 +52,8 @@ import Testing
           let evaluated = evaluator.evaluate(
             config: Array(sample.config.utf8), file: "config.yaml",
             files: Genconf.contents(hasIPDetect: !sample.ip_detect_missing), isSSH: sample.ssh)
-          let verdict =
-            evaluated.hasCrashed ? "crash" : evaluated.verdict == .accepted ? "accept" : "reject"
+          let verdictWithoutCrash = evaluated.verdict == .accepted ? "accept" : "reject"
+          let verdict = evaluated.hasCrashed ? "crash" : verdictWithoutCrash
           let isSame =
             verdict == answer.verdict && evaluated.reportedParameters == answer.keys
             && evaluated.ignoredKeys == answer.ignored
@@ -64,22 +67,24 @@ import Testing
     }
   }
 
-  @Test func theSampleAgrees() throws {
+  @Test func evaluatorMatchesRecordedDCOSVerdictsForSampleConfigs() throws {
     let cases = try Self.cases("config_verdicts.json")
     #expect(cases.count == 122)
     #expect(cases.allSatisfy { $0.verdicts.flatMap(\.versions).count == 7 })
     #expect(Self.differences(TestSize.every(8, of: cases)) == [])
   }
 
-  /// The file holds the answers of all 41 releases; the rules change at the edges of the groups.
-  @Test func ourOwnCasesAgree() throws {
+  /// The file contains the verdicts of all 41 releases.
+  ///
+  /// Only the first and last release of each group are evaluated, because the rules change there.
+  @Test func evaluatorMatchesRecordedDCOSVerdictsForHandwrittenConfigs() throws {
     let cases = try Self.cases("own_verdicts.json")
     #expect(cases.count > 200)
     #expect(cases.allSatisfy { $0.verdicts.flatMap(\.versions).count == 41 })
     #expect(Self.differences(TestSize.every(8, of: cases), edges: true) == [])
   }
 
-  @Test func aWrongAnswerIsNoticed() throws {
+  @Test func comparisonDetectsATamperedVerdict() throws {
     var cases = Array(try Self.cases("config_verdicts.json").prefix(1))
     cases[0].verdicts[0].verdict = "reject"
     #expect(Self.differences(cases).count == cases[0].verdicts[0].versions.count)

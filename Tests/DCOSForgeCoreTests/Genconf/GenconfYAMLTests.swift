@@ -5,7 +5,7 @@ import Testing
 @testable import ForgeTestBasics
 @testable import ForgeTestSamples
 
-/// YAML 1.1 and JSON as Python reads them.
+/// Checks that dcosforge parses YAML 1.1 and JSON the way DC/OS's Python code does.
 @Suite(.limited(.cpu)) struct GenconfYAMLTests {
   private func value(_ text: String, _ version: String = "1.11.2") -> PythonValue? {
     let loaded = try? PythonYAML.load(
@@ -48,7 +48,7 @@ import Testing
         ])
       ),
     ] as [(String, PythonValue)])
-  func readsAsPyYAML(_ text: String, _ expected: PythonValue) {
+  func parserProducesTheSameValuesAsPyYAML(_ text: String, _ expected: PythonValue) {
     #expect(value(text) == expected)
   }
 
@@ -56,7 +56,7 @@ import Testing
     "=", "<<", "!foo x", "!!python/none x", "{[a]: b}", "[a", "\tx", "a\tb", "{<<: 5}", "&a [&a 1]",
     "!!str [a]", "*x", "!!omap {a: b}", "\"\\/\"", "[a:b]", "x\n---\ny: z", "[a?b]",
   ])
-  func refusesAsPyYAML(_ text: String) {
+  func parserRejectsTheSameInputAsPyYAML(_ text: String) {
     let evaluated = Genconf.evaluate(Genconf.file([("x", text)]))
     #expect(evaluated.verdict == .rejected && !evaluated.hasCrashed)
     #expect(evaluated.reportedParameters == [""] && evaluated.findings.first?.id == "invalid-yaml")
@@ -65,11 +65,11 @@ import Testing
   @Test(arguments: [
     "!!int x", "!!bool x", "2018-13-01", "\u{E9}", "._", "0x_", "&a [*a]", "~", "1.5",
   ])
-  func crashesAsPyYAML(_ text: String) {
+  func inputThatCrashesThePythonGeneratorIsReportedAsACrash(_ text: String) {
     #expect(Genconf.evaluate(Genconf.file([("x", text)])).hasCrashed)
   }
 
-  @Test func laterReleasesReadMore() {
+  @Test func release2Dot2AcceptsYAMLSyntaxThatEarlierReleasesReject() {
     #expect(value("[a:b]", "2.1.2") == nil)
     #expect(value("[a:b]", "2.2.0") == .list([.string("a:b")]))
     #expect(value("\"\\/\"", "2.2.0") == .string("/"))
@@ -79,12 +79,12 @@ import Testing
     ("", true), ("# only a comment\n", true), ("- a\n", true), ("a\n", true), ("---\n---\n", false),
     ("%YAML 1.3\n---\n{}\n", false), ("\u{FEFF}a: b\n", true),
   ])
-  func aFileThatIsNoMappingIsRejected(_ text: String, _ crashes: Bool) {
+  func configThatIsNotASingleMappingIsRejected(_ text: String, _ crashes: Bool) {
     let evaluated = Genconf.evaluate(text)
     #expect(evaluated.verdict == .rejected && evaluated.hasCrashed == crashes)
   }
 
-  @Test func directivesThatPyYAMLSkipsAreSkipped() {
+  @Test func yamlDirectivesAreAcceptedOrRejectedAsByPyYAML() {
     let text = Genconf.file([])
     for head in ["%YAML 1.1\n---\n", "%YAML 1.3\n---\n", "%FOO x\n---\n", "# c\n%FOO x\n---\n"] {
       #expect(Genconf.evaluate(head + text).verdict == .accepted, "\(head)")
@@ -103,11 +103,11 @@ import Testing
     ("[-0, 1e2, 12345678901234567890]", "[0, 100.0, 12345678901234567890]"),
     ("\"\\u00fc\\ud83d\\ude00\\/\"", "\"\\u00fc\\ud83d\\ude00/\""), ("NaN", "NaN"),
   ])
-  func jsonIsPythons(_ text: String, _ dumped: String?) {
+  func jsonIsParsedAndDumpedLikePython(_ text: String, _ dumped: String?) {
     #expect((try? PythonJSON.load(text)).flatMap(PythonJSON.dump) == dumped)
   }
 
-  @Test func deepJSONHitsTheRecursionLimit() {
+  @Test func deeplyNestedJSONFailsWithRecursionLimitError() {
     let deep = String(repeating: "[", count: 2000) + String(repeating: "]", count: 2000)
     #expect(throws: PythonJSON.Fault.tooDeep) { try PythonJSON.load(deep) }
   }
@@ -121,11 +121,11 @@ import Testing
     ("1::2::3", false),
     ("::ffff:1.2.3.4", true), ("9.0.0.0/33", false), ("9.0.0.0/", false),
   ])
-  func networksArePythons(_ text: String, _ isOne: Bool) {
+  func networksAreParsedLikePythonsIPAddressModule(_ text: String, _ isOne: Bool) {
     #expect((PythonNetwork(text) != nil) == isOne)
   }
 
-  @Test func onlyAnRSAKeyIsAKey() {
+  @Test func isRSAAcceptsOnlyACompleteRSAPublicKeyInPEMFormat() {
     let rsa =
       "MIGfMA0GCSqGSIb3DQEBAQUAA4GNADCBiQKBgQCqGKukO1De7zhZj6+H0qtjTkVxwTCpvKe4eCZ0"
       + "FPqri0cb2JZfXJ/DgYSF6vUpwmJG8wVQZKjeGcjDOL5UlsuusFncCzWBQ7RKNUSesmQRMSGkVb1/"

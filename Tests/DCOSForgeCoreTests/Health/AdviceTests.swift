@@ -12,7 +12,7 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
 
-/// The commands that known faults advise run as they are printed.
+/// Checks that the commands suggested for known faults can be run exactly as printed.
 @Suite(.limited(.cpu)) struct AdviceTests {
   private static let commands = Set(
     KnownFaults.all.flatMap { fault -> [String] in
@@ -26,14 +26,14 @@ import Testing
     }
   ).subtracting([""]).sorted()
 
-  @Test func eachIsShellWithoutPlaceholders() async throws {
+  @Test func suggestedCommandsAreValidShellWithoutPlaceholders() async throws {
     #expect(Self.commands.count > 80)
     #expect(Self.commands.filter { $0.contains(/\b(NODE|NAME|ADDRESS|DOMAIN|URI)\b/) } == [])
     let script = Self.commands.joined(separator: "\n")
     #expect(try await LocalProgram.run(["/bin/bash", "-n"], input: script).succeeded)
   }
 
-  @Test func virshIsGivenTheURIAndTheDomain() {
+  @Test func suggestedVirshCommandsUseTheHypervisorURIAndDomainName() {
     for command in Self.commands where command.hasPrefix("virsh ") && command != "virsh uri" {
       #expect(
         command.hasPrefix("virsh -c qemu:///system ") && !command.contains(" lxzk01"), "\(command)")
@@ -41,7 +41,7 @@ import Testing
   }
 
   @Test(arguments: [NodeRole.agent, .publicAgent])
-  func anAgentIsRestartedByTheUnitOfItsRole(_ role: NodeRole) throws {
+  func agentRestartAdviceNamesTheUnitOfTheNodesRole(_ role: NodeRole) throws {
     var node = try #require(Samples.spec.nodes.last)
     node.role = role
     let fault = try #require(KnownFaults.named("agent-down"))
@@ -57,14 +57,14 @@ import Testing
     ("something unheard of", "dcosforge-generate.log"),
     ("master_list: Must be a list", "fix the DC/OS configuration"),
   ])
-  func onlyAParameterIsBlamedOnTheConfiguration(_ log: String, _ advice: String) {
+  func generateFailureBlamesTheConfigurationOnlyForParameterErrors(_ log: String, _ advice: String)
+  {
     let record = GenerateReport.Record(state: "failed", status: 125, installer: false, log: log)
     let report = GenerateReport(changed: true, findings: GenerateReport.findings(record))
     #expect(report.failure(on: KnownFaultTests.master)?.advice.contains(advice) == true)
   }
 
-  /// What a program wrote before it failed may hold secrets.
-  @Test func whatIsShownHoldsNoSecrets() throws {
+  @Test func diagnosisRedactsSecretsInQuotedJournalLines() throws {
     let cluster = try SimulatedCluster.installed()
     let diagnosis = try Simulation.run(on: cluster) { cluster in
       cluster.plant(.componentFails(KnownFaultTests.master, .marathon))

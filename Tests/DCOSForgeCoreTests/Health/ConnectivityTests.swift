@@ -11,7 +11,7 @@ import Testing
   private let masters = ["lxzk01", "lxzk02", "lxzk03"]
   private let agents = ["lxb001", "lxb002", "lxb003"]
 
-  @Test func aFindingNamesTargetPortAndCost() {
+  @Test func blockedPathFindingNamesTargetPortAndConsequence() {
     var sample = HealthSample()
     for master in masters { sample.block(master, agents, [5051], error: "Invalid argument") }
     #expect(
@@ -21,7 +21,7 @@ import Testing
   }
 
   @Test(arguments: [("lxzk01", HealthState.fail), ("lxzk02", .warn), ("lxb002", .warn)])
-  func lostLargePacketsNameTheMTUAndFailOnlyOnTheLeadersPaths(source: String, state: HealthState) {
+  func lostLargePacketsAreBlamedOnMTUAndFailOnlyOnTheLeader(source: String, state: HealthState) {
     var sample = HealthSample()
     sample.loseLargePackets(from: source, to: "lxb001")
     let check = sample.check(.connectivity, on: source)
@@ -32,14 +32,14 @@ import Testing
           + "the node's 1500") == true)
   }
 
-  @Test func aPathToAnAgentHidesNoFaultOfAMaster() {
+  @Test func failedMasterServiceOutranksBlockedPathToAnAgentAsFirstCause() {
     var sample = HealthSample()
     sample.block("lxzk01", ["lxb001"], [5051])
     sample.change("lxzk02") { $0.units["dcos-marathon.service"]?.active = "inactive" }
     #expect(sample.health.firstCause?.description == "marathon on lxzk02")
   }
 
-  @Test func aMasterThatCouldNotRejoinStaysUp() {
+  @Test func quorumGuardRefusesToRestartMasterThatCouldNotRejoin() {
     var sample = HealthSample()
     sample.block("lxzk02", masters, [3888])
     let spec = Samples.spec
@@ -51,7 +51,7 @@ import Testing
     #expect(quorum.blocker(upgrading: master) != nil)
   }
 
-  @Test func aServerWithoutItsElectionListenerDoesNotCount() {
+  @Test func zooKeeperWithoutElectionListenerMakesASinglePointOfFailure() {
     var sample = HealthSample()
     for (master, port) in zip(masters, [3888, 2181, 3888]) {
       sample.change(master) {
@@ -63,7 +63,7 @@ import Testing
     #expect(reason?.contains("lxzk02: ZooKeeper does not listen") == true)
   }
 
-  @Test func aLatentFaultIsOneWarningAndNoMasterCanBeSpared() {
+  @Test func blockedElectionPortsGiveOneWarningAndASinglePointOfFailure() {
     var sample = HealthSample()
     #expect(sample.health.singlePointOfFailure(of: Samples.spec) == nil)
     for master in masters { sample.block(master, masters, [3888]) }
@@ -76,7 +76,7 @@ import Testing
     #expect(reason?.contains("lxzk02 cannot reach lxzk03 on TCP 3888") == true)
   }
 
-  @Test func anElectionPortFailsOnceZooKeeperIsOutsideTheQuorum() {
+  @Test func blockedElectionPortIsFirstCauseWhenZooKeeperIsOutsideTheQuorum() {
     var sample = HealthSample()
     sample.change("lxzk02") { $0.zooKeeper = .notServing }
     sample.block("lxzk02", ["lxzk01"], [2888, 3888])
@@ -85,7 +85,7 @@ import Testing
   }
 
   @Test(arguments: [(1, HealthState.warn), (2, .fail)])
-  func onlyLosingAllPeersStopsWork(peers: Int, state: HealthState) {
+  func connectivityFailsOnlyWhenAllPeersAreUnreachable(peers: Int, state: HealthState) {
     var sample = HealthSample()
     sample.block("lxzk01", masters.suffix(peers), [5050])
     sample.block("lxb001", agents.suffix(peers), [5051, 62501])
@@ -99,7 +99,9 @@ import Testing
     ("Connection refused", "LISTEN 0 50 127.0.0.1:3888 *:*", .ok),
     ("", "LISTEN 51 50 *:3888 *:*", .warn), ("Too many open files", "LISTEN 0 50 *:3888 *:*", .ok),
   ])
-  func onlyTheNetworksFaultsCount(error: String, socket: String, state: HealthState) throws {
+  func connectionErrorIsAWarningOnlyWhenTheNetworkCausedIt(
+    error: String, socket: String, state: HealthState
+  ) throws {
     var sample = HealthSample()
     let listener = try #require(HealthReport.Listener(socket[...]))
     sample.change("lxzk02") { $0.listeners = [listener] }
@@ -108,7 +110,7 @@ import Testing
   }
 
   @Test(arguments: [(70, HealthState.ok), (200, .warn)])
-  func aServiceThatStartedAfterTheProbeRejectedNothing(age: Int, state: HealthState) {
+  func refusedConnectionIsIgnoredIfTheServiceStartedAfterTheProbe(age: Int, state: HealthState) {
     var sample = HealthSample()
     sample.block("lxb001", ["lxzk02"], [5050], error: "Connection refused")
     sample.change("lxzk02") { report in
@@ -119,7 +121,7 @@ import Testing
     #expect(sample.check(.connectivity, on: "lxb001")?.state == state)
   }
 
-  @Test func aHungServiceIsNotABlockedPath() {
+  @Test func hungServiceIsNotReportedAsABlockedPath() {
     var sample = HealthSample()
     sample.block("lxzk01", ["lxzk02"], [3888])
     sample.change("lxzk02") { report in
@@ -129,7 +131,7 @@ import Testing
     #expect(sample.check(.connectivity, on: "lxzk01")?.state == .ok)
   }
 
-  @Test func aNodeThatIsOffOrHasARuleIsItselfTheCause() {
+  @Test func blockedPathIsBlamedOnTargetThatIsDownOrHasAFirewallRule() {
     var sample = HealthSample()
     sample.block("lxzk01", ["lxb001"], [5051])
     sample.change("lxb001") { $0.filter?.text += "-A INPUT -p tcp --dport 5051 -j DROP\n" }
@@ -138,7 +140,7 @@ import Testing
     #expect(sample.check(.connectivity, on: "lxzk01")?.state == .ok)
   }
 
-  @Test func workPerNodeIsBoundedAndEveryAgentGetsItsTurn() {
+  @Test func probesPerNodeAreBoundedAndRotateThroughAllAgents() {
     #expect(PathPlan(Samples.spec, hour: 0).sampling == nil)
     let spec = Samples.cluster(of: 106)
     let plans = (7..<11).map { PathPlan(spec, hour: $0) }

@@ -13,7 +13,8 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
 
-/// The codes and messages are those of DC/OS 2.2.1's Exhibitor, ZooKeeper and check runner.
+/// Tests how health checks interpret codes and messages from the Exhibitor, ZooKeeper and check
+/// runner of DC/OS 2.2.1.
 @Suite(.limited(.cpu)) struct DaemonAnswerTests {
   private static let unit = "dcos-exhibitor.service"
   private static let refused = ZooKeeperAnswer.unreachable("connection refused")
@@ -23,7 +24,9 @@ import Testing
     (2, true, 900, .exhibitorStarting), (0, false, 900, .exhibitorDown),
     (1, false, 900, .exhibitorDown),
   ])
-  func exhibitorLagsBehindZooKeeper(code: Int, serves: Bool, age: Int, fault: FaultCode) {
+  func exhibitorIsReportedAsStartingOrDownByStatusCodeAndUnitAge(
+    code: Int, serves: Bool, age: Int, fault: FaultCode
+  ) {
     var sample = HealthSample()
     sample.exhibitor("lxzk02", code: code)
     sample.change("lxzk02") { report in
@@ -34,7 +37,7 @@ import Testing
   }
 
   @Test(arguments: [("lxzk03", unit), ("lxb001", "dcos-mesos-slave.service")])
-  func aStoppedUnitOutranksAStartingOne(node: String, unit: String) throws {
+  func stoppedUnitOutranksStartingUnitAsFirstCause(node: String, unit: String) throws {
     var sample = HealthSample()
     sample.exhibitor("lxzk01", code: 1)
     sample.change("lxzk01") { $0.ages[Self.unit] = 40 }
@@ -44,7 +47,8 @@ import Testing
     #expect(sample.health.startup(of: cause.component, on: cause.node) == nil)
   }
 
-  @Test(arguments: ["lxzk01", "lxzk03"]) func aClockDoesNotExplainALostLog(node: String) {
+  @Test(arguments: ["lxzk01", "lxzk03"])
+  func lostReplicatedLogIsDiagnosedEvenWhenAClockIsUnsynchronized(node: String) {
     var sample = HealthSample()
     for name in ["lxzk02", "lxzk03"] {
       sample.change(name) { $0.hasEmptyReplica = true }
@@ -55,7 +59,7 @@ import Testing
     #expect(sample.health.verdict == .down && sample.health.faultCode == .replicatedLogLost)
   }
 
-  @Test func aSlowDetectIPIsAWarningThatNamesTheLimit() {
+  @Test func timedOutDetectIPCheckIsAWarningThatNamesTheTimeout() {
     var sample = HealthSample()
     let text = #"""
       {"status":3,"checks":{"ip_detect_script":{"status":3,"output":
@@ -66,7 +70,7 @@ import Testing
     #expect(check?.state == .warn && check?.evidence.contains(" 1 s ") == true)
   }
 
-  @Test func anExistingMachineIsNeverAdvisedVirsh() {
+  @Test func adviceForExistingMachineNeverMentionsVirsh() {
     var node = Samples.spec.nodes(.master)[0]
     node.existing = ExistingMachine(hostKey: [])
     for fault in KnownFaults.machines + KnownFaults.nodes {
@@ -88,13 +92,15 @@ import Testing
     }.value
   }
 
-  @Test(arguments: [false, true]) func aServerThatServesIsNeverTorn(serves: Bool) throws {
+  @Test(arguments: [false, true]) func corruptZooKeeperDataIsDiagnosedOnlyWhenTheServerIsNotServing(
+    serves: Bool
+  ) throws {
     let message = "[myid:1] ERROR [main:QuorumPeer@693] - Unable to load database on disk"
     let fault = try diagnosis(masters: 3, message, serves: serves).fault
     #expect((fault?.id == "zookeeper-data") != serves)
   }
 
-  @Test func aTornSingleMasterNeedsARestore() throws {
+  @Test func corruptZooKeeperDataOnSingleMasterSuggestsRestoringABackup() throws {
     let message = """
       [myid:] ERROR [main:ZooKeeperServerMain@66] - Unexpected exception, exiting abnormally \
       java.io.IOException: CRC check failed

@@ -8,7 +8,7 @@ import Testing
 @testable import ForgeTestSamples
 
 @Suite(.limited(.cpu)) struct HealthTests {
-  @Test(arguments: [1, 3]) func aWellClusterIsHealthy(_ masters: Int) {
+  @Test(arguments: [1, 3]) func clusterWithAllChecksPassingIsHealthy(_ masters: Int) {
     let health = HealthSample(masters: masters).health
     #expect(health.verdict == .healthy && health.isHealthy)
     #expect(health.firstCause == nil && health.summary == "healthy")
@@ -16,9 +16,12 @@ import Testing
     #expect(health.nodes.allSatisfy { $0.state == .ok })
   }
 
-  /// Wherever the output of a slow node ends: what had come counts, the rest is unknown, and
-  /// nothing is taken for a fault.
-  @Test(arguments: ["lxzk02", "lxb001"]) func aSlowNodeIsKnownAsFarAsItAnswered(_ name: String)
+  /// The output is cut off after each line in turn.
+  ///
+  /// Completed checks count, the rest are unknown, and none is reported as failed.
+  @Test(arguments: ["lxzk02", "lxb001"]) func truncatedOutputOfSlowNodeLeavesRemainingChecksUnknown(
+    _ name: String
+  )
     throws
   {
     var sample = HealthSample()
@@ -42,16 +45,16 @@ import Testing
           part.evidence == "slow: \(known.count) of \(parts.count) checks completed within 3s")
       }
     }
-    // The sample says nothing of name servers.
+    // The counts exclude the name server check, for which the sample has no data.
     #expect(last == (name == "lxzk02" ? 15 : 11))
   }
 
-  /// Each component's own failure, planted on one master of three.
+  /// Each component fails in turn on one of three masters.
   @Test(arguments: [
     HealthProbe.Kind.exhibitor, .mesosMaster, .mesosDNS, .leaderName, .marathon, .jobs,
     .adminRouter, .cosmos,
   ])
-  func anEndpointThatDoesNotAnswerIsTheFirstCause(_ kind: HealthProbe.Kind) {
+  func unreachableEndpointIsReportedAsTheFirstCause(_ kind: HealthProbe.Kind) {
     var sample = HealthSample()
     sample.answer("lxzk02", kind) {
       $0.status = 7
@@ -74,16 +77,16 @@ import Testing
     (.mesosMaster, "busy"), (.leaderName, #"[{"host":"leader.mesos.","ip":""}]"#),
     (.leaderName, "[]"), (.marathon, "{}"), (.adminRouter, "<html>"),
   ])
-  func aGoodStatusWithABadAnswerIsAFailure(_ kind: HealthProbe.Kind, _ text: String) {
+  func successfulHTTPStatusWithBadBodyFailsTheComponent(_ kind: HealthProbe.Kind, _ text: String) {
     var sample = HealthSample()
     sample.answer("lxzk02", kind) { $0.text = text }
     #expect(sample.health.firstCause?.component == kind.component)
     #expect(sample.health.verdict == .degraded)
   }
 
-  /// Its unit stays active, so only its answer tells.
+  /// The etcd unit stays active in these cases, so only its HTTP response reveals the problem.
   @Test(arguments: [(0, 503, "has no quorum"), (28, 0, "etcd timed out")])
-  func anEtcdThatHangsOrHasNoQuorumIsNotHealthy(_ status: Int, _ http: Int, _ text: String) {
+  func etcdThatHangsOrLacksQuorumDegradesTheCluster(_ status: Int, _ http: Int, _ text: String) {
     var sample = HealthSample(version: DCOSVersion(2, 2, 1))
     #expect(sample.health.isHealthy)
     sample.answer("lxzk02", .etcd) {
@@ -100,7 +103,7 @@ import Testing
     #expect(older.health.isHealthy)
   }
 
-  @Test func aSlowExhibitorIsAWarningOnlyBesideAServingZooKeeper() {
+  @Test func slowExhibitorIsAWarningWhileZooKeeperServesAndOtherwiseFails() {
     var sample = HealthSample()
     for name in ["lxzk01", "lxzk02"] { sample.answer(name, .exhibitor) { $0.status = 28 } }
     #expect(sample.health.isHealthy && sample.health.nodes[0][.exhibitor]?.state == .warn)
@@ -108,14 +111,15 @@ import Testing
     #expect(sample.health.nodes[1][.exhibitor]?.state == .fail)
   }
 
-  @Test func theQuorumIsCountedFromZooKeeperAlone() {
+  @Test func exhibitorErrorsOnTwoMastersDoNotCountAsLostQuorum() {
     var sample = HealthSample()
     for name in ["lxzk01", "lxzk02"] { sample.answer(name, .exhibitor) { $0.http = 500 } }
     #expect(sample.health.verdict == .degraded)
   }
 
-  /// The masters that do not run are the cause, not the one that waits for them.
-  @Test func anElectedMasterWithoutItsRegistryIsNoLeader() {
+  /// When other Mesos masters are stopped, they are the first cause, not the elected master that
+  /// waits for them.
+  @Test func clusterIsDownWhenElectedMasterHasNotRecoveredItsRegistry() {
     var sample = HealthSample()
     sample.answer("lxzk01", .mesosMaster) {
       $0.text = #"{"registrar/log/recovered":1.0,"master/elected":1.0}"#
@@ -127,7 +131,7 @@ import Testing
     #expect(sample.health.nodes[0][.mesosMaster]?.waitsOn == sample.health.firstCause)
   }
 
-  @Test func anotherReleaseThanPlannedIsAWarning() throws {
+  @Test func unexpectedDCOSVersionOnANodeIsAWarning() throws {
     var sample = HealthSample()
     sample.answer("lxb001", .agentRouter) { $0.text = #"{"version":"1.11.13"}"# }
     #expect(sample.health.verdict == .healthy)
@@ -136,9 +140,10 @@ import Testing
     #expect(node[.agentRouter]?.evidence == "DC/OS 1.11.13, expected 1.11.2")
   }
 
-  @Test func theFirstCauseIsTheFirstInTheOrderOfTroubleshooting() {
+  @Test func firstCauseIsTheEarliestFailureInTroubleshootingOrder() {
     var sample = HealthSample()
-    // Everything after Mesos-DNS on one master is down, and an agent with it.
+    // Mesos-DNS and every later component fail on one master. One more master and an agent also
+    // have a failure.
     for kind in [HealthProbe.Kind.marathon, .jobs, .adminRouter, .leaderName] {
       sample.answer("lxzk03", kind) { $0.http = 502 }
     }
@@ -160,7 +165,7 @@ import Testing
   }
 
   @Test(arguments: [HealthProbe.Kind.marathon, .jobs, .adminRouter, .cosmos])
-  func anAgentDoesNotWaitForAServiceThatItDoesNotUse(_ kind: HealthProbe.Kind) throws {
+  func agentFailureIsNotBlamedOnAMasterServiceThatAgentsDoNotUse(_ kind: HealthProbe.Kind) throws {
     var sample = HealthSample()
     sample.answer("lxzk01", kind) { $0.http = 502 }
     sample.answer("lxb001", .mesosAgent) { $0.http = 500 }
@@ -170,7 +175,7 @@ import Testing
     #expect(agent.state == .fail && agent.waitsOn == nil)
   }
 
-  @Test func agentsDoNotWaitForEachOther() throws {
+  @Test func failureOnOneAgentIsNotBlamedOnAnotherAgent() throws {
     var sample = HealthSample()
     sample.answer("lxb001", .mesosAgent) { $0.http = 500 }
     sample.answer("lxb001", .agentRouter) { $0.http = 500 }
@@ -184,12 +189,13 @@ import Testing
     #expect(try waits("lxb002") == nil)
   }
 
-  @Test func aLostQuorumIsDown() {
+  @Test func clusterIsDownWhenZooKeeperQuorumIsLost() {
     var sample = HealthSample()
     for name in ["lxzk02", "lxzk03"] { sample.change(name) { $0.zooKeeper = .notServing } }
     #expect(sample.health.verdict == .down)
     #expect(sample.health.firstCause?.description == "exhibitor on lxzk02")
-    // Of two that do not run, the third only waits for a majority.
+    // When two servers are stopped, the third is not the cause, because it only waits for a
+    // majority.
     var stopped = HealthSample()
     for name in ["lxzk02", "lxzk03"] {
       stopped.change(name) { $0.zooKeeper = .unreachable("connection refused") }
@@ -198,13 +204,13 @@ import Testing
     #expect(stopped.health.firstCause?.description == "exhibitor on lxzk02")
     #expect(stopped.health.nodes[0][.exhibitor]?.waitsOn == stopped.health.firstCause)
     #expect(stopped.health.nodes[2][.exhibitor]?.waitsOn == nil)
-    // One of three: the cluster goes on.
+    // The quorum survives the loss of one server of three.
     var one = HealthSample()
     one.change("lxzk02") { $0.zooKeeper = .notServing }
     #expect(one.health.verdict == .degraded)
   }
 
-  @Test func noLeaderOrTwoAreFailuresOfAllMasters() throws {
+  @Test func clusterWithNoLeaderOrTwoLeadersIsNotHealthy() throws {
     var none = HealthSample()
     none.answer("lxzk01", .mesosMaster) {
       $0.text = #"{"registrar/log/recovered":1.0,"master/elected":0.0}"#
@@ -228,7 +234,7 @@ import Testing
     #expect(lone.health.verdict != .healthy)
   }
 
-  @Test func whatCannotBeAskedIsUnknownNotAbsent() {
+  @Test func componentsOfUnreachableNodeAreUnknownRatherThanFailed() {
     var one = HealthSample()
     one.kill("lxzk03")
     #expect(one.health.verdict == .degraded)
@@ -242,7 +248,7 @@ import Testing
     var majority = one
     majority.kill("lxzk02")
     #expect(majority.health.verdict == .unknown)
-    // Whoever leads may be the one that was not asked.
+    // The unreachable master may be the leader, so the verdict cannot be determined.
     var leader = HealthSample()
     leader.kill("lxzk01")
     #expect(leader.health.verdict == .unknown)
@@ -255,14 +261,14 @@ import Testing
     #expect(agent.health.verdict == .degraded)
   }
 
-  @Test func verdictsHaveTheExitCodesOfStatus() {
+  @Test func verdictsMapToTheExitCodesOfStatus() {
     #expect(ClusterHealth.Verdict.healthy.exitStatus == .success)
     #expect(ClusterHealth.Verdict.degraded.exitStatus == .degraded)
     #expect(ClusterHealth.Verdict.down.exitStatus == .down)
     #expect(ClusterHealth.Verdict.unknown.exitStatus == .unknown)
   }
 
-  @Test func aUnitIsEvaluatedByItsDuty() {
+  @Test func unitHealthDependsOnWhetherItIsADaemonOnDemandOrConditional() {
     let daemon = DCOSUnit("dcos-net.service")
     let triggered = DCOSUnit("dcos-signal.service", .onDemand)
     func state(
@@ -290,7 +296,7 @@ import Testing
     #expect(state(optional, "inactive") == .ok && state(optional, "failed") == .fail)
   }
 
-  @Test func aFailedUnitFailsItsComponent() throws {
+  @Test func failedSystemdUnitFailsItsComponent() throws {
     for (unit, component) in [
       ("dcos-exhibitor.service", HealthComponent.exhibitor),
       ("dcos-net-watchdog.service", .dnsForwarder), ("dcos-cosmos.service", .otherUnits),
@@ -308,7 +314,7 @@ import Testing
     #expect(bare.health.nodes[1][.otherUnits]?.evidence == "no DC/OS units are enabled")
   }
 
-  @Test func aDeafDNSAndFailedChecksAreSeen() throws {
+  @Test func dnsTimeoutAndFailedNodeChecksAreReported() throws {
     var deaf = HealthSample()
     deaf.change("lxb001") { $0.dns = .init(status: 9, text: ";; connection timed out\n") }
     #expect(deaf.health.firstCause?.description == "dns-forwarder on lxb001")
@@ -327,14 +333,14 @@ import Testing
     }
   }
 
-  @Test func aBareNodeFailsEverywhere() {
+  @Test func nodeWithoutDCOSInstalledDegradesTheCluster() {
     var sample = HealthSample()
     sample.change("lxb003") { $0.installation = InstallationRecord(state: "absent") }
     #expect(sample.health.verdict == .degraded)
     #expect(sample.health.summary.contains("DC/OS is not installed"))
   }
 
-  @Test func tornOutputIsNoReading() {
+  @Test func reportWithoutRequiredRecordsIsRejectedButMissingProbeIsUnknown() {
     let node = Samples.spec.nodes(.master)[0]
     let output = HealthSample.output(node, DCOSVersion(1, 11, 2), leads: true)
     for record in ["installation", "end"] {
@@ -345,7 +351,6 @@ import Testing
         status: .exited(0), standardOutput: lines.joined(separator: "\n") + "\n")
       #expect(throws: ForgeError.self, "\(record)") { try HealthReport(result, on: node.name) }
     }
-    // A probe that is missing leaves its component unknown.
     let lines = output.standardOutput.split(separator: "\n").filter { !$0.contains("/v2/leader") }
     var sample = HealthSample()
     sample.seen[node.name]?.reading = HealthSample.read(
@@ -354,13 +359,15 @@ import Testing
     #expect(sample.health.verdict == .degraded)
   }
 
-  /// What had not ended in time leaves its own check unknown, and nothing else.
+  /// A record is missing from the report when its check did not finish in time.
   @Test(arguments: [
     ("units", HealthComponent.otherUnits), ("disk", .disk), ("clock", .clock), ("time", .clock),
     ("dns", .dnsForwarder),
     ("zookeeper", .exhibitor), ("detect", .address),
   ])
-  func whatHangsIsUnknown(_ record: String, _ component: HealthComponent) throws {
+  func checkThatDidNotFinishIsUnknownAndNotAFirstCause(
+    _ record: String, _ component: HealthComponent
+  ) throws {
     let node = Samples.spec.nodes(.master)[0]
     let output = HealthSample.output(node, DCOSVersion(1, 11, 2), leads: true).standardOutput
     let lines = output.split(separator: "\n").filter { !$0.contains("\"record\":\"\(record)\"") }

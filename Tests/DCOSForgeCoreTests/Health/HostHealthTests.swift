@@ -7,7 +7,7 @@ import Testing
 @testable import ForgeTestBasics
 @testable import ForgeTestSamples
 
-/// The checks of the node under DC/OS: each failure planted, and what follows from it.
+/// Tests the health checks of the VM and operating system beneath DC/OS by injecting each failure.
 @Suite(.limited(.cpu)) struct HostHealthTests {
   private func part(
     _ health: ClusterHealth, _ node: String, _ component: HealthComponent
@@ -26,43 +26,45 @@ import Testing
     (NodeObservation.Machine.domain(.shutoff), "shut off"), (.domain(.paused), "paused"),
     (.domain(.crashed), "crashed"), (.absent, "does not exist"),
   ])
-  func aMachineThatIsOffExplainsAllInIt(_ state: NodeObservation.Machine, _ word: String) throws {
+  func stoppedOrMissingVMIsTheCauseOfAllOtherChecksBeingUnknown(
+    _ state: NodeObservation.Machine, _ word: String
+  ) throws {
     let health = off(state).health
     #expect(health.verdict == .degraded)
     #expect(health.firstCause?.description == "machine on lxzk02")
     #expect(health.summary.contains(word))
-    // SSH is no fault of its own then, and everything inside waits.
+    // SSH and every check inside the VM are unknown and point to the VM as their cause.
     for part in health.nodes[1].components.dropFirst() {
       #expect(part.state == .unknown && part.waitsOn == health.firstCause, "\(part)")
     }
   }
 
-  @Test func twoMastersOffAreALostQuorum() {
+  @Test func clusterIsDownWhenTwoOfThreeMasterVMsAreOff() {
     var sample = off(.domain(.shutoff))
     sample.kill("lxzk03")
     sample.seen[Samples.name("lxzk03")]?.machine = .absent
     #expect(sample.health.verdict == .down)
-    // Out of reach is not off: whether they serve is not known.
+    // Masters that are only unreachable may still be serving.
     var unread = HealthSample()
     unread.kill("lxzk02")
     unread.kill("lxzk03")
     #expect(unread.health.verdict == .unknown)
   }
 
-  @Test func aHypervisorThatCannotBeAskedLeavesMachinesUnknown() {
+  @Test func unreachableHypervisorDegradesClusterWithoutAFirstCause() {
     var sample = HealthSample()
     for node in sample.nodes { sample.seen[node.name]?.machine = .unknown("no libvirtd") }
     #expect(sample.health.verdict == .degraded && sample.health.firstCause == nil)
   }
 
-  @Test func theSummaryShowsWhyAProbeFailed() {
+  @Test func summaryIncludesTheOutputOfAFailedProbe() {
     var sample = HealthSample()
     sample.seen[Samples.name("lxb001")]?.reading = .failure(
       ForgeError(.step, "checking health failed", observed: "sudo: a password is required"))
     #expect(sample.health.summary.hasSuffix("sudo: a password is required"))
   }
 
-  @Test func aHostThatIsCutOffIsTheCauseAndItsMachinesWait() {
+  @Test func unreachableHypervisorIsTheFirstCauseWhenItsNodesAreUnreachable() {
     var sample = HealthSample()
     for name in ["lxzk02", "lxb001"] {
       sample.kill(name)
@@ -74,26 +76,26 @@ import Testing
     for component in [HealthComponent.machine, .ssh] {
       #expect(part(health, "lxb001", component)?.waitsOn == health.firstCause, "\(component)")
     }
-    // Out of reach is not off: whether they serve is not known.
+    // Masters that are only unreachable may still be serving.
     sample.kill("lxzk03")
     sample.seen[Samples.name("lxzk03")]?.machine = .unknown("hypervisor hv2: no route")
     #expect(sample.health.verdict == .unknown)
   }
 
-  @Test func aForeignDomainIsAFault() {
+  @Test func unmanagedDomainInPlaceOfANodesVMIsTheFirstCause() {
     var sample = HealthSample()
     sample.seen[Samples.name("lxb001")]?.machine = .foreign
     #expect(sample.health.firstCause?.description == "machine on lxb001")
   }
 
-  @Test func anotherAddressIsTheCauseOfAClosedDoor() {
+  @Test func wrongVMAddressIsReportedAsTheCauseOfSSHFailure() {
     var sample = HealthSample()
     sample.kill("lxb002")
     sample.seen[Samples.name("lxb002")]?.knownAddresses = [Samples.address("10.1.1.77")]
     #expect(sample.health.firstCause?.description == "address on lxb002")
     #expect(sample.health.summary.contains("planned 10.1.1.14, the machine is at 10.1.1.77"))
     #expect(part(sample.health, "lxb002", .ssh)?.waitsOn == sample.health.firstCause)
-    // The nodes that have met it know as well.
+    // The neighbor tables of other nodes also reveal the VM's address.
     sample.seen[Samples.name("lxb002")]?.knownAddresses = []
     let mac = Samples.must(sample.nodes.first { $0.name == Samples.name("lxb002") }).mac
     sample.change("lxzk01") {
@@ -101,17 +103,20 @@ import Testing
         .compactMap { HealthReport.Neighbour($0) }
     }
     #expect(sample.health.summary.contains("planned 10.1.1.14, the machine is at 10.1.1.78"))
-    // An old entry beside the planned one accuses nobody.
+    // A stale neighbor entry is ignored if the VM also has its planned address.
     sample.seen[Samples.name("lxb002")]?.knownAddresses = [Samples.address("10.1.1.14")]
     #expect(sample.health.firstCause?.description == "ssh on lxb002")
     sample.change("lxzk01") { $0.neighbours = [] }
-    // Known under the planned address, the door itself is the fault.
+    // When the VM has its planned address, SSH itself is the cause.
     sample.seen[Samples.name("lxb002")]?.knownAddresses = [Samples.address("10.1.1.14")]
     #expect(sample.health.firstCause?.description == "ssh on lxb002")
   }
 
-  /// The node that took it is to blame; a stranger is known only by the address that it took.
-  @Test func anAddressThatTwoHaveIsBlamedOnTheOneThatTookIt() {
+  /// If a node took the address, that node is the cause.
+  ///
+  /// If a host outside the cluster took it, the failure is reported on the address's rightful
+  /// owner.
+  @Test func duplicateIPAddressIsDetectedAndItsOtherUserIsNamed() {
     var sample = HealthSample()
     sample.change("lxb002") { $0.addresses?.append(Samples.address("10.1.1.8")) }
     #expect(sample.health.firstCause?.description == "address on lxb002")
@@ -127,7 +132,8 @@ import Testing
     let stranger = met("10.1.1.13 dev eth0 lladdr 52:54:00:01:02:03 REACHABLE")
     #expect(stranger.health.firstCause?.description == "address on lxb001")
     #expect(stranger.health.summary.contains("10.1.1.13 is also used by 52:54:00:01:02:03"))
-    // A router that answers for others is none.
+    // A MAC address that responds for several IP addresses belongs to a router, so it is not a
+    // conflict.
     let router = met(
       "10.1.1.13 dev eth0 lladdr 52:54:00:01:02:03 REACHABLE",
       "10.1.1.14 dev eth0 lladdr 52:54:00:01:02:03 REACHABLE")
@@ -140,14 +146,16 @@ import Testing
     (.init(text: ""), "returned \"\""),
     (.init(status: 3, error: "no route"), "exited with status 3: no route"),
   ])
-  func aWrongAnswerOfDetectIPIsAFailure(_ run: HealthReport.OutcomeRecord, _ seen: String) {
+  func wrongOrFailedDetectIPOutputFailsTheAddressCheck(
+    _ run: HealthReport.OutcomeRecord, _ seen: String
+  ) {
     var sample = HealthSample()
     sample.change("lxzk02") { $0.detected = run }
     #expect(sample.health.firstCause?.description == "address on lxzk02")
     #expect(sample.health.summary.contains(seen), "\(sample.health.summary)")
   }
 
-  @Test func anotherAddressInTheGuestOrInExhibitorIsAFailure() {
+  @Test func unexpectedAddressInGuestOrExhibitorIsReported() {
     var guest = HealthSample()
     guest.change("lxb001") { $0.addresses = [Samples.address("10.1.1.99")] }
     #expect(guest.health.summary.contains("no interface has 10.1.1.13"))
@@ -158,7 +166,7 @@ import Testing
     #expect(listed.health.summary.contains("Exhibitor lists 10.1.1.99, not 10.1.1.49"))
   }
 
-  @Test func anUnsynchronisedOrInaccurateClockIsAFailure() {
+  @Test func unsynchronizedOrInaccurateClockIsAFailure() {
     var sample = HealthSample()
     sample.change("lxzk03") {
       $0.clock = ClockRecord(isSynchronised: false, errorMilliseconds: 16000, source: "nothing")
@@ -168,7 +176,7 @@ import Testing
       $0.clock = ClockRecord(isSynchronised: true, errorMilliseconds: 101, source: "chronyd")
     }
     #expect(sample.health.summary.contains("too inaccurate, error 101 ms"))
-    // The cluster's own time server.
+    // The cluster's own time server may run on its local clock.
     var server = HealthSample()
     server.change("lxcm02") {
       $0.clock = ClockRecord(
@@ -177,14 +185,14 @@ import Testing
     #expect(server.health.verdict == .healthy)
   }
 
-  /// The readings' own duration is no difference of clocks.
+  /// The time that the probe itself takes must not count as a clock offset.
   @Test(
     arguments: [
       (10_000, "at least 9s ahead of"), (-10_000, "at least 9s behind"),
       (2_100, "1.1s ahead"), (1_500, nil),
       (-1_500, nil), (0, nil),
     ] as [(Int64, String?)])
-  func aClockThatIsAheadOrBehindIsAFailure(_ ahead: Int64, _ seen: String?) {
+  func clockOffsetFromOtherNodesFailsOnlyBeyondTheTolerance(_ ahead: Int64, _ seen: String?) {
     var sample = HealthSample()
     sample.change("lxb003") {
       $0.time = .init(began: 1500 + ahead, ended: 2500 + ahead)
@@ -197,13 +205,13 @@ import Testing
     }
   }
 
-  @Test func clocksThatAllLagBehindTheirSourceFail() {
+  @Test func clocksThatAllLagBehindTheirTimeSourceFail() {
     var sample = HealthSample()
     sample.sleep(seconds: 28_800, isNoticed: true)
     #expect(sample.health.summary.hasSuffix("8h00m behind its time source: chronyd"))
   }
 
-  @Test func theTimeServerIsNotOutvotedByClientsThatKnowTheirLag() {
+  @Test func timeServerClockIsNotBlamedWhenItsClientsReportTheirOwnLag() {
     var sample = HealthSample()
     let server = sample.seen[Samples.name("lxcm02")]
     sample.sleep(seconds: 28_800, isNoticed: true)
@@ -212,13 +220,13 @@ import Testing
   }
 
   @Test(arguments: [(30, "healthy"), (28_800, "healthy, with warnings: clock")])
-  func aDifferenceFromTheWorkstationAloneIsAtMostAWarning(seconds: Int64, summary: String) {
+  func clockOffsetFromOnlyTheWorkstationIsAtMostAWarning(seconds: Int64, summary: String) {
     var sample = HealthSample()
     sample.sleep(seconds: seconds, isNoticed: false)
     #expect(sample.health.summary == summary)
   }
 
-  @Test func withTwoNodesNobodyKnowsWhichClockIsRight() {
+  @Test func clockOffsetIsNotReportedWhenOnlyTwoNodesRespond() {
     var sample = HealthSample()
     for name in ["lxcm02", "lxzk02", "lxzk03", "lxb001", "lxb002"] { sample.kill(name) }
     sample.change("lxb003") { $0.time = .init(began: 49_000, ended: 49_500) }
@@ -231,7 +239,7 @@ import Testing
     ("/ 1000 51 1000 500 xfs", .ok), ("/ 1000 500 1000 0 ext4", .fail),
     ("/ 1000 500 0 0 btrfs", .ok), ("/ 1000 500 9 9 x\n/var/lib 100 0 9 9 x", .fail),
   ])
-  func littleRoomIsAWarningAndNoneAFailure(_ text: String, _ state: HealthState) {
+  func lowDiskSpaceIsAWarningAndAFullDiskIsAFailure(_ text: String, _ state: HealthState) {
     var sample = HealthSample()
     sample.change("lxzk02") {
       $0.disks = text.split(separator: "\n").compactMap { HealthReport.FileSystem($0) }
@@ -239,13 +247,13 @@ import Testing
     #expect(part(sample.health, "lxzk02", .disk)?.state == state)
   }
 
-  @Test func aReadOnlyFileSystemIsAFailure() {
+  @Test func readOnlyFileSystemIsAFailure() {
     var sample = HealthSample()
     sample.change("lxb001") { $0.readOnly = ["/", "/opt"] }
     #expect(sample.health.summary == "degraded: disk on lxb001: / is read-only")
   }
 
-  @Test func aStoppedOrStuckDockerExplainsTheAgent() {
+  @Test func stoppedOrHungDockerIsReportedAsTheCauseOfAgentFailure() {
     var stopped = HealthSample()
     stopped.change("lxb001") {
       $0.units["docker.service"] = UnitState(load: "loaded", active: "inactive", sub: "dead")
@@ -258,7 +266,7 @@ import Testing
     #expect(stuck.health.summary.contains("timed out"))
     stuck.change("lxb001") { $0.docker = nil }
     #expect(part(stuck.health, "lxb001", .docker)?.state == .unknown)
-    // A node without curl: systemd's word counts.
+    // Status 127 means that the node has no curl, so the state of the systemd unit decides.
     stuck.change("lxb001") { $0.docker = .init(status: 127) }
     #expect(stuck.health.verdict == .healthy)
   }
@@ -289,13 +297,13 @@ import Testing
     ("-A OUTPUT -d 203.0.113.5/32 -j ACCEPT\n-A OUTPUT -j DROP", .fail),
     ("-P INPUT DROP", .warn), ("-A INPUT -p tcp --dport x:y -j DROP", .ok),
   ])
-  func aFilterRuleCountsWhereItStopsTheCluster(_ rule: String, _ state: HealthState) {
+  func firewallRuleFailsTheCheckOnlyIfItBlocksClusterTraffic(_ rule: String, _ state: HealthState) {
     var sample = HealthSample()
     sample.change("lxzk02") { $0.filter?.text += rule + "\n" }
     #expect(part(sample.health, "lxzk02", .firewall)?.state == state)
   }
 
-  @Test func firewalldAndMissingChainsAreSeen() {
+  @Test func runningFirewalldAndMissingIptablesChainsAreReported() {
     var sample = HealthSample()
     sample.change("lxzk02") {
       $0.units["firewalld.service"] = UnitState(load: "loaded", active: "active", sub: "running")
@@ -310,8 +318,9 @@ import Testing
     #expect(chains.health.verdict == .healthy)
   }
 
-  /// A full disk does not explain a firewall, nor one agent another.
-  @Test func aFaultExplainsOnlyWhatDependsOnIt() {
+  /// For example, a full disk does not explain a firewall failure, and a failure on one agent does
+  /// not explain one on another.
+  @Test func failureIsTheCauseOnlyOfComponentsThatDependOnIt() {
     #expect(HealthComponent.disk.explains(.docker) && !HealthComponent.disk.explains(.firewall))
     #expect(HealthComponent.clock.explains(.exhibitor) && !HealthComponent.clock.explains(.disk))
     #expect(HealthComponent.docker.explains(.mesosAgent))
@@ -324,7 +333,7 @@ import Testing
     #expect(part(sample.health, "lxb002", .docker)?.waitsOn == nil)
   }
 
-  @Test func theBootstrapNodeComesLast() {
+  @Test func bootstrapNodeIsListedLastAndIsFirstCauseOnlyIfNoOtherNodeFails() {
     var sample = HealthSample()
     sample.kill("lxcm02")
     sample.change("lxb003") { $0.disks = [] }

@@ -28,22 +28,22 @@ import Testing
       .fault(of: vm, isSilent: isSilent)
   }
 
-  @Test func anIntactHostIsNotBlamedForASilentNode() { #expect(fault() == nil) }
+  @Test func healthyHostIsNotBlamedForAnUnresponsiveNode() { #expect(fault() == nil) }
 
-  @Test mutating func aNodeThatAnswersIsNotReportedAsDetached() {
+  @Test mutating func detachedVMIsReportedOnlyWhenTheNodeIsUnresponsive() {
     vm.isDetached = true
     #expect(fault()?.code == .vmDetached)
     #expect(fault(isSilent: false) == nil)
   }
 
-  @Test mutating func aBridgeNameThatNeedsQuotingGetsNoCommand() {
+  @Test mutating func noCommandIsSuggestedForBridgeNameThatNeedsShellQuoting() {
     vm.tapDevice?.isBridgeUp = false
     vm.interfaces[0].bridge = "x;reboot"
     #expect(fault()?.code == .bridgeUnusable)
     #expect(fault()?.remedy == nil)
   }
 
-  @Test mutating func aBridgeThatIsGoneDownOrWithoutAddressIsNamed() {
+  @Test mutating func bridgeThatIsMissingDownOrWithoutAddressIsReported() {
     network.localBridge?.routes = []
     #expect(fault()?.remedy?.command == "ip address add 10.1.1.1/24 dev br0")
     vm.tapDevice?.isBridgeUp = false
@@ -52,7 +52,7 @@ import Testing
     #expect(fault()?.text == "bridge br0 on the host does not exist")
   }
 
-  @Test mutating func aNarrowerRouteAndAPortThatIsDownAreNamed() throws {
+  @Test mutating func conflictingRouteOrDownTapDeviceGetsAnIPCommandAsRemedy() throws {
     let narrower = try #require(IPv4Network("10.1.1.0/25"))
     network.localBridge?.routes.append(.init(interface: "tun0", network: narrower))
     #expect(fault()?.remedy?.command == "ip route delete 10.1.1.0/25 dev tun0")
@@ -67,7 +67,7 @@ import Testing
     #expect(fault(isSilent: false) == nil)
   }
 
-  @Test mutating func thePoolExplainsVMsThatArePausedOrOff() {
+  @Test mutating func fullOrInactivePoolIsReportedAsTheCauseOfPausedOrStoppedVM() {
     vm.state = .paused
     #expect(fault(freeSpace: .mebibytes(1))?.text.hasSuffix("is full") == true)
     #expect(fault(freeSpace: .mebibytes(1024)) == nil)

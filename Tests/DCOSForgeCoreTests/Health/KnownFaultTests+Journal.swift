@@ -8,7 +8,7 @@ import Testing
 @testable import ForgeSimulation
 @testable import ForgeTestSamples
 
-/// Which lines of a journal prove a fault.
+/// Tests which systemd journal lines identify a known fault.
 extension KnownFaultTests {
   static let journalPlants: [(id: String, plant: Plant)] = [
     (
@@ -41,7 +41,8 @@ extension KnownFaultTests {
     ),
   ]
 
-  /// A line of a component's journal, and the fault that it proves, if any.
+  /// Pairs a line of a component's journal with the ID of the known fault that it indicates, or nil
+  /// if there is none.
   struct JournalSample: Sendable {
     let id: String?
     let component: HealthComponent
@@ -58,7 +59,8 @@ extension KnownFaultTests {
     "W1225 20:53:36.469451 23733 zookeeper.cpp:124] zookeeper_init failed: Invalid argument ; "
     + "retrying in 1 second"
 
-  /// Recorded from Mesos 1.11.0, OpenJDK and kmod, with the paths of a node put in.
+  /// These lines were recorded from Mesos 1.11.0, OpenJDK and kmod, with the paths changed to those
+  /// of a node.
   private static let recordedLines: [JournalSample] = [
     .init("zookeeper-names", .mesosMaster, unresolvedZooKeeper),
     .init("zookeeper-names", .mesosAgent, unresolvedZooKeeper),
@@ -93,7 +95,8 @@ extension KnownFaultTests {
       "modprobe: FATAL: Module ip_vs_wlc not found in directory /lib/modules/6.1.0"),
   ]
 
-  /// Filled in from the format strings in the files that the faults name as their source.
+  /// These lines were built from the format strings in the upstream files that each known fault
+  /// cites as its source.
   private static let quotedLines: [JournalSample] = [
     .init("address-changed", .dnsForwarder, "ERROR: IP address was changed 10.1.1.9 -> 10.1.1.50"),
     .init(
@@ -106,7 +109,7 @@ extension KnownFaultTests {
         + "Marathon 1.10.0; use --accepted_resource_roles_default_behavior, instead."),
   ]
 
-  /// Lines of services that start well, and that resemble a sign.
+  /// These lines come from services that start normally, but resemble the sign of a known fault.
   private static let healthyLines: [JournalSample] = [
     .init(nil, .dnsForwarder, "net.ipv6.conf.spartan.disable_ipv6 = 0"),
     .init(
@@ -120,14 +123,14 @@ extension KnownFaultTests {
       "Warning: Migration is already in progress; /migration-in-progress node already exists"),
   ]
 
-  @Test func journalLinesMatchTheirFault() {
+  @Test func journalLinesMatchTheExpectedKnownFault() {
     for sample in Self.recordedLines + Self.quotedLines + Self.healthyLines {
       let fault = KnownFaults.of(sample.component, journal: sample.line)
       #expect(fault?.id == sample.id, "\(sample.line)")
     }
   }
 
-  @Test func anUnrecoveredRegistryIsRecognisedWithoutTheJournal() {
+  @Test func unrecoveredRegistryIsRecognizedWithoutTheJournal() {
     var sample = HealthSample()
     sample.answer("lxzk01", .mesosMaster) {
       $0.text = #"{"registrar/log/recovered":1.0,"master/elected":1.0}"#
@@ -139,15 +142,17 @@ extension KnownFaultTests {
     #"Conflict. The container name "/dcos-genconf.1" is already in use by container "a"."#,
     "docker version requirement (>= 1.6): 0\nport 80 (adminrouter): nginx on 10.1.1.49",
   ])
-  func aSimilarErrorIsNotAKnownFault(_ observed: String) {
+  func errorThatOnlyResemblesAKnownFaultIsNotMatched(_ observed: String) {
     #expect(KnownFaults.of(ForgeError(.step, "failed", observed: observed))?.id == nil)
   }
 
-  /// The first master of every installation waits for the others, and says so.
+  /// The first master of every installation logs this message while it waits for the other masters.
   @Test(arguments: [
     ("dcos-net", 90, false), ("dcos-net", 5, true), ("dcos-net-watchdog", 90, true),
   ])
-  func aUnitThatStartedHasOvercomeWhatItWrote(_ unit: String, _ age: Int, _ counts: Bool) throws {
+  func journalErrorIsIgnoredOnceItsUnitHasStartedAndStayedUp(
+    _ unit: String, _ age: Int, _ counts: Bool
+  ) throws {
     let found = try diagnose { cluster in
       cluster.log(
         Self.master, unit: "dcos-net.service",

@@ -14,14 +14,15 @@ import Testing
 @testable import ForgeTestSimulated
 
 extension KnownFaultTests {
-  /// The rows of `messages.tsv`.
+  /// Returns the rows of `messages.tsv`, each with a known fault's ID, the message's origin, and
+  /// the message.
   static func messages() throws -> [[String]] {
     let file = URL(filePath: #filePath).deletingLastPathComponent().appending(path: "messages.tsv")
     return try String(contentsOf: file, encoding: .utf8).split(separator: "\n")
       .filter { !$0.hasPrefix("#") }.map { $0.split(separator: "\t").map(String.init) }
   }
 
-  @Test func eachMessageOfAnotherProgramHasItsFault() throws {
+  @Test func messagesOfExternalProgramsMatchTheExpectedKnownFault() throws {
     for row in try Self.messages() {
       let found =
         HealthComponent(rawValue: row[1]).map { KnownFaults.of($0, journal: row[2]) }
@@ -30,7 +31,7 @@ extension KnownFaultTests {
     }
   }
 
-  @Test func ourOwnWordsDecideNothing() {
+  @Test func knownFaultsAreNotMatchedAgainstOwnSummaryOrAdviceText() {
     let summary = "cloud-init: No space left on device, is not an SSH server"
     #expect(KnownFaults.of(ForgeError(.step, summary, advice: summary)) == nil)
     let entries = Set(KnownFaults.all.compactMap(\.code))
@@ -40,7 +41,7 @@ extension KnownFaultTests {
       ])
   }
 
-  @Test func aFailedStepNamesItsKnownFaultOnEveryPath() throws {
+  @Test func failedStepNamesItsKnownFaultInJSONPlainTextAndSummary() throws {
     let cluster = SimulatedCluster(seed: 24, faults: [.cloudInitFails(Self.agent)])
     let report = try Simulated.up(on: cluster).report
     let failed = try #require(report.records.first { $0.failure != nil })
@@ -56,7 +57,7 @@ extension KnownFaultTests {
 }
 
 @Suite(.limited(.cpu)) struct KnownFaultSignTests {
-  @Test func signsKeepTheFormThatExplainReleased() {
+  @Test func signDescriptionsKeepTheWordingThatExplainPrints() {
     let places: [KnownFault.Sign.Place] = [.journal(.exhibitor), .error, .hypervisorError]
     #expect(
       places.map { KnownFault.Sign($0, "a", "b").description } == [

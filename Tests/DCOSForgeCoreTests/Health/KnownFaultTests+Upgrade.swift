@@ -5,7 +5,7 @@
 @testable import ForgeSimulation
 @testable import ForgeTestSamples
 
-/// What upgrades leave behind, in the words of the programs that say it.
+/// Provides the known faults that upgrades cause, with the messages that the affected programs log.
 extension KnownFaultTests {
   static let upgradePlants: [(id: String, plant: Plant)] = [
     (
@@ -75,7 +75,7 @@ extension KnownFaultTests {
     ("installation-not-served", setUp("Unable to fetch package mesos--1: HTTP Error 404")),
   ]
 
-  /// The error of a node whose set-up ends with this line.
+  /// Returns the installation error of a node whose setup journal ends with `line`.
   private static func setUp(_ line: String) -> Plant {
     let text = InstallReport.text(
       .init(state: "failed", status: 1, dcos: "installing", roles: "slave", journal: line))

@@ -19,15 +19,18 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
 
-/// How a known fault is planted.
+/// Describes how a test injects a known fault.
 enum Plant: Sendable {
-  /// In a simulated cluster that is up: faults, and lines in a node's journal.
+  /// Injects faults into a running simulated cluster, and optionally adds a line to a node's
+  /// journal.
   case faults([Fault], journal: (unit: String, text: String)? = nil)
-  /// In a simulated cluster that is up: something done to a node's domain.
+  /// Acts on a node's domain in a running simulated cluster.
+  ///
+  /// The closure receives the domain's UUID.
   case domain(@Sendable (any Hypervisor, String) async throws -> Void)
-  /// In what was seen of a cluster, where the simulation has no such thing.
+  /// Edits the observed health data directly, for faults that the simulation does not model.
   case seen(@Sendable (inout HealthSample) -> Void)
-  /// In an error, as the code that finds it makes it.
+  /// Provides the error that the detecting code would throw.
   case error(ForgeError)
 }
 
@@ -35,7 +38,7 @@ enum Plant: Sendable {
   static let master = Samples.name("lxzk02")
   static let agent = Samples.name("lxb001")
 
-  /// The node prints this record in place of its own.
+  /// Returns a fault that makes the node print `record` instead of its real record of that kind.
   private static func reports(
     _ node: NodeName, _ kind: String, _ record: some Encodable & Hashable
   ) -> Fault {
@@ -90,18 +93,18 @@ enum Plant: Sendable {
     .error(ForgeError(.hypervisor, "cannot start the network", observed: message))
   }
 
-  /// An error of the workstation whose text is also a sign of a fault elsewhere.
+  /// Returns a workstation error whose text also matches the sign of a different known fault.
   private static func local(_ category: ForgeError.Category, _ text: String, _ code: FaultCode)
     -> Plant
   {
     .error(ForgeError(category, "failed", observed: text, code: code))
   }
 
-  /// One plant for each entry at least.
+  /// Together with `messages.tsv`, this list must cover every known fault.
   static let plants = builtPlants + journalPlants + upgradePlants
 
   private static let builtPlants: [(id: String, plant: Plant)] = [
-    // Machines and the way in.
+    // These faults concern VMs, addresses and SSH access.
     (
       "machine-gone",
       .domain { hypervisor, uuid in
@@ -184,7 +187,7 @@ enum Plant: Sendable {
           code: .sshAlgorithms)
       }
     ),
-    // Nodes.
+    // These faults concern a node's operating system.
     (
       "cgroup-v2",
       prerequisite(
@@ -280,7 +283,7 @@ enum Plant: Sendable {
       }
     ),
     ("path-blocked", .faults([.pathBlocked(from: master, to: agent, port: 5051)])),
-    // DC/OS.
+    // These faults concern DC/OS components.
     ("tasks-fail-to-start", .faults([.executorsFail(agent)])),
     ("exhibitor-starting", .seen { $0.exhibitor("lxzk02", code: 1) }),
     (
@@ -392,7 +395,7 @@ enum Plant: Sendable {
       "not-installed",
       .seen { $0.change("lxb003") { $0.installation = InstallationRecord(state: "absent") } }
     ),
-    // Building a cluster.
+    // These faults occur while a cluster is being built.
     ("leftovers", prerequisite("leftovers", "an earlier installation left /opt/mesosphere")),
     ("docker-misread", .error(preflight("docker version requirement (>= 1.6)", "0.18.0"))),
     ("selinux", prerequisite("selinux", "Enforcing now, permissive after a reboot")),
@@ -445,7 +448,7 @@ enum Plant: Sendable {
     return ForgeError(.step, "", observed: finding.line, code: finding.code)
   }
 
-  /// As the installer itself refuses a parameter.
+  /// This is the error from a simulated `up` in which the DC/OS installer rejects a parameter.
   private static var generation: ForgeError {
     let cluster = SimulatedCluster(
       seed: 1, faults: [.generationRejected(parameter: "master_list", message: "Must be IPv4")])
@@ -454,7 +457,7 @@ enum Plant: Sendable {
   }
 
   @Test(arguments: plants.indices)
-  func isRecognised(_ index: Int) throws {
+  func injectedFaultIsRecognizedAsTheExpectedKnownFault(_ index: Int) throws {
     let (id, plant) = Self.plants[index]
     let found: KnownFault?
     switch plant {
@@ -476,7 +479,8 @@ enum Plant: Sendable {
     #expect(found?.id == id)
   }
 
-  /// The entry of the cause; a warning has one too.
+  /// Returns the known fault of the first cause or, if there is no first cause, of the first
+  /// component that is not OK.
   private static func recognised(in health: ClusterHealth) -> KnownFault? {
     let parts = health.nodes.flatMap(\.components)
     let cause = health.firstCause.flatMap { health[$0] }
@@ -510,7 +514,7 @@ enum Plant: Sendable {
     }.value
   }
 
-  @Test func everyEntryIsPlantedAndWhole() throws {
+  @Test func everyKnownFaultHasATestCaseAndACompleteDescription() throws {
     let ids = KnownFaults.all.map(\.id)
     #expect(ids.count >= 40 && Set(ids).count == ids.count)
     let planted = Self.plants.map(\.id) + (try Self.messages().map { $0[0] })
@@ -525,8 +529,7 @@ enum Plant: Sendable {
     #expect(KnownFaults.nearest(to: "disk_ful") == "disk-full")
   }
 
-  /// A cluster that is well has no known fault, and an error of our own neither.
-  @Test func nothingIsSeenWhereNothingIs() throws {
+  @Test func healthyClusterAndInternalErrorMatchNoKnownFault() throws {
     #expect(try diagnoseWell() == nil)
     #expect(KnownFaults.of(ForgeError(.internalFault, "a checksum is no checksum")) == nil)
   }

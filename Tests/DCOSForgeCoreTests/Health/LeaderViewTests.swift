@@ -12,14 +12,14 @@ import Testing
     #""id":"F-0","active":false,"connected":true"#, #""id":"F-0","active":true,"connected":false"#,
     #""id":"another Marathon","active":true,"connected":true"#,
   ])
-  func marathonMustBeSubscribed(fields: String) {
+  func clusterIsDegradedWhenMarathonIsNotSubscribedToTheMesosLeader(fields: String) {
     var sample = HealthSample()
     sample.answer("lxzk01", .mesosSummary) { $0.text = HealthSample.summary(marathon: fields) }
     #expect(sample.health.summary.hasPrefix("degraded: frameworks on lxzk01: Marathon is not"))
   }
 
   @Test(arguments: [(false, HealthState.fail), (true, .ok)])
-  func anInactiveAgentIsHealthyOnlyIfDeactivated(isDeactivated: Bool, state: HealthState) {
+  func inactiveAgentIsHealthyOnlyIfItWasDeactivated(isDeactivated: Bool, state: HealthState) {
     var sample = HealthSample()
     sample.answer("lxzk01", .mesosSummary) {
       $0.text.replace(#""S0","#, with: #""S0","active":false,"deactivated":\#(isDeactivated),"#)
@@ -27,7 +27,7 @@ import Testing
     #expect(sample.check(.mesosAgent, on: "lxb001")?.state == state)
   }
 
-  @Test func anAgentThatTheLeaderDoesNotListIsNotRegistered() {
+  @Test func agentMissingFromTheLeadersListIsReportedAsNotRegistered() {
     var sample = HealthSample()
     let address = Samples.spec.nodes(.agent)[1].address
     sample.answer("lxzk01", .mesosSummary) { $0.text.replace("@\(address):", with: "@10.1.1.99:") }
@@ -42,7 +42,9 @@ import Testing
     (["a STARTING RUNNING FAILED", "b RUNNING FAILED"], .ok), (["a KILLED", "b KILLED"], .ok),
     (["a FAILED", "b FAILED", "c RUNNING"], .ok), (["c RUNNING", "a FAILED", "b FAILED"], .warn),
   ])
-  func onlyRecentFailuresBeforeTheStartCount(tasks: [String], state: HealthState) {
+  func taskLaunchCheckWarnsOnlyWhenSeveralAppsRecentlyFailedToStart(
+    tasks: [String], state: HealthState
+  ) {
     var sample = HealthSample()
     sample.tasks(tasks)
     #expect(sample.check(.taskLaunch, on: "lxb001")?.state == state)
@@ -52,7 +54,7 @@ import Testing
   }
 
   @Test(arguments: [(0, HealthState.warn), (2, .ok)])
-  func oneAppCountsOnlyIfItsExecutorExits(launchErrors: Int, state: HealthState) {
+  func failuresOfASingleAppWarnOnlyIfItsExecutorExited(launchErrors: Int, state: HealthState) {
     var sample = HealthSample()
     sample.tasks(["a FAILED", "a FAILED"])
     let exits = #"{"master/task_failed/source_slave/reason_executor_terminated":2,"#

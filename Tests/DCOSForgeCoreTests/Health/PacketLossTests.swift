@@ -6,9 +6,10 @@ import Testing
 @testable import ForgeTestBasics
 @testable import ForgeTestSamples
 
-/// What the masters' pings of each other mean.
+/// Tests how the results of pings between the masters are interpreted.
 @Suite(.limited(.io)) struct PacketLossTests {
-  /// What `ping` prints for these replies of the master whose address ends with `host`.
+  /// Returns the output of `ping` for replies with the given sequence numbers from the master whose
+  /// address ends in `host`.
   static func replies(from host: Int, _ numbers: [Int]) -> String {
     numbers.map { "64 bytes from 10.1.1.\(host): icmp_seq=\($0) ttl=64 time=0.4 ms\n" }.joined()
   }
@@ -24,14 +25,15 @@ import Testing
     return sample
   }
 
-  /// A peer that is silent, slow, late to begin, that replies twice, or loses four; bad numbers.
+  /// In order, the peer is silent, is slow, starts late, replies twice, loses only four pings, and
+  /// sends invalid sequence numbers.
   @Test(arguments: [[], [1, 2], [40, 41], [2, 1, 1], [1, 6], [-9, 1, 1 << 62]])
-  func whatIsNoLoss(_ numbers: [Int]) {
+  func harmlessPingPatternsAreNotReportedAsPacketLoss(_ numbers: [Int]) {
     let error = "From 10.1.1.49 icmp_seq=90 Destination Host Unreachable\n"
     #expect(sample(["lxzk01": Self.replies(from: 50, numbers) + error]).health.isHealthy)
   }
 
-  @Test func theMasterThatLosesWithAllIsTheCause() {
+  @Test func masterThatLosesPingsWithAllPeersIsTheFirstCause() {
     let first = Self.replies(from: 49, [1, 7])
     let second = Self.replies(from: 50, Self.lossy)
     let third = Self.replies(from: 51, Self.lossy)
@@ -41,7 +43,7 @@ import Testing
         + "16 of 50 pings to 10.1.1.50 were lost")
   }
 
-  @Test func aRuleAtTheOtherEndIsTheCause() {
+  @Test func packetLossIsBlamedOnThePeerWithADropRule() {
     var sample = sample(["lxzk01": Self.replies(from: 50, Self.lossy)])
     sample.change("lxzk02") {
       $0.filter = .init(text: "-A INPUT -m statistic --mode random --probability 0.3 -j DROP\n")
@@ -49,7 +51,7 @@ import Testing
     #expect(sample.health.firstCause?.description == "firewall on lxzk02")
   }
 
-  @Test func aLimitOnPingsIsNoLoss() {
+  @Test func icmpRateLimitIsNotReportedAsPacketLoss() {
     var sample = sample(["lxzk01": Self.replies(from: 50, Self.lossy)])
     sample.change("lxzk02") {
       $0.filter = .init(text: "-A INPUT -p icmp -m limit --limit 1/sec -j ACCEPT\n")

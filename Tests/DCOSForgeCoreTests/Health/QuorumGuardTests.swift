@@ -21,7 +21,10 @@ import Testing
     return spec
   }
 
-  /// Whether these masters may go; `standings` in order, the first leads unless it says otherwise.
+  /// Returns the guard's refusal to wipe the masters at the indices `going` and the nodes `others`,
+  /// or nil if it allows that.
+  ///
+  /// `standings` has one element for each master, in order.
   private func refusal(
     _ going: [Int], of standings: [Standing], also others: [String] = []
   ) -> ForgeError? {
@@ -35,23 +38,25 @@ import Testing
 
   private let dead = QuorumGuard.Standing.unproved("no answer")
 
-  @Test func oneOfThreeGoesWhileTheOthersServe() {
+  @Test func oneOfThreeMastersMayBeWipedOnlyWhileTheOtherTwoServe() {
     #expect(refusal([1], of: [.leads, .follows, .follows]) == nil)
     #expect(refusal([0], of: [.leads, .follows, .follows]) == nil)
     #expect(refusal([2], of: [.leads, .follows, dead]) == nil)
     #expect(refusal([1], of: [.leads, .follows, dead]) != nil)
   }
 
-  @Test func theMajorityIsThatOfTheEnsemble() {
+  @Test func masterOfFiveMayBeWipedOnlyIfThreeOthersServe() {
     let five: [Standing] = [.leads, .follows, .follows, .follows, .follows]
     #expect(refusal([4], of: five) == nil)
     #expect(refusal([4], of: [.leads, .follows, .follows, .follows, dead]) == nil)
     #expect(refusal([4], of: [.leads, .follows, dead, dead, .follows]) != nil)
   }
 
-  /// Also where a majority would be left; one that does not serve takes nothing away.
+  /// The guard refuses even if a majority would remain.
+  ///
+  /// Wiping a master that is not serving is still allowed, because it costs the quorum nothing.
   @Test(arguments: [Standing.neverInstalled, .unproved("no answer")])
-  private func noSecondMasterBeforeTheFirstIsBack(_ first: Standing) {
+  private func guardRefusesToWipeASecondMasterUntilTheFirstHasRejoined(_ first: Standing) {
     let five: [Standing] = [first, .leads, .follows, .follows, .follows]
     #expect(refusal([4], of: five)?.summary.contains("while another has not rejoined") == true)
     #expect(refusal([4], of: five)?.observed.contains("m1") == true)
@@ -61,7 +66,7 @@ import Testing
     #expect(refusal([4], of: [first, .leads, .follows, .follows, dead]) == nil)
   }
 
-  @Test func anOnlyMasterGoesWithEverythingOnly() {
+  @Test func onlyMasterMayBeWipedOnlyTogetherWithAllOtherNodes() {
     let refused = refusal([0], of: [.leads])
     #expect(refused?.observed.contains("m1 is the only master") == true)
     #expect(refused?.advice.contains("wipe --all") == true)
@@ -69,21 +74,21 @@ import Testing
     #expect(refusal([0], of: [.leads], also: everything) == nil)
   }
 
-  @Test func theSafeOrderBeginsWithWhatDoesNotServe() throws {
+  @Test func suggestedWipeOrderStartsWithNonServingMasterAndEndsWithLeader() throws {
     let error = try #require(refusal([0, 1, 2], of: [.leads, .follows, dead, .follows, .follows]))
     #expect(
       error.advice.contains(
         "wipe m3 --rejoin && dcosforge wipe m2 --rejoin && dcosforge wipe m1 --rejoin"))
   }
 
-  @Test func whatNeverServedMayGoAtAnyTime() {
+  @Test func neverInstalledMasterMayAlwaysBeWiped() {
     #expect(refusal([0, 1], of: [.neverInstalled, .neverInstalled, .leads]) == nil)
     #expect(refusal([0], of: [.neverInstalled, dead, dead]) == nil)
     #expect(refusal([0, 2], of: [.neverInstalled, dead, dead]) != nil)
     #expect(refusal([1], of: [dead, dead, dead]) != nil)
   }
 
-  @Test func whereNoGateEverOpenedMastersMayGo() {
+  @Test func mastersMayBeWipedIfTheyNeverFormedAnEnsemble() {
     let masters = Samples.spec.nodes(.master)
     let standings = Dictionary(uniqueKeysWithValues: masters.map { ($0.name, dead) })
     for count in 1...3 {
@@ -94,8 +99,9 @@ import Testing
     }
   }
 
-  /// What one master sees serve is an ensemble, whatever its marks say.
-  @Test func aServingMasterIsAnEnsemble() {
+  /// If any master sees a serving ZooKeeper server, an ensemble exists regardless of the VMs'
+  /// metadata.
+  @Test func ensembleMayBeServingIfAnyMasterSeesAServingServer() {
     let masters = Samples.spec.nodes(.master)
     func round(_ answer: ZooKeeperAnswer) -> QuorumRound {
       QuorumRound([
@@ -112,7 +118,7 @@ import Testing
     #expect(!QuorumGuard.mayBeServing(QuorumRound([:])))
   }
 
-  @Test func aSickMasterDoesNotVetoItsOwnLeave() {
+  @Test func reportOfTheMasterBeingWipedIsIgnoredWhenDeterminingStandings() {
     let masters = Samples.spec.nodes(.master)
     func reading(_ index: Int, _ modes: [ZooKeeperAnswer]) -> QuorumReport {
       QuorumReport(
@@ -134,7 +140,7 @@ import Testing
     }
     #expect(standings(2) == [.leads, .follows, .unproved("is not serving")])
     #expect(standings(1)[0] == .unproved("is not serving"))
-    // Two that both lead prove nothing.
+    // If two servers claim to lead, neither counts as serving.
     let split = QuorumRound([
       masters[0].name: .success(
         reading(0, [.serving(.leader, zxid: ""), .serving(.leader, zxid: ""), .notServing]))

@@ -21,7 +21,7 @@ import Testing
 
     """
 
-  @Test func onlyAWholeAnswerOfAServerHasAMode() {
+  @Test func onlyACompleteSrvrResponseYieldsAServerMode() {
     func answer(_ text: String, status: Int = 0, error: String = "") -> ZooKeeperAnswer {
       ZooKeeperAnswer(.init(server: "10.1.1.49", status: status, text: text, error: error))
     }
@@ -30,7 +30,7 @@ import Testing
       answer(Self.srvr.replacing("follower", with: "leader"))
         == .serving(.leader, zxid: "0x100000003"))
     #expect(answer("This ZooKeeper instance is not currently serving requests\n") == .notServing)
-    // Alive says nothing of a quorum; neither does half an answer, nor a part not known to us.
+    // `imok`, an unknown mode and a response that timed out say nothing about the quorum.
     #expect(answer("imok").mode == nil)
     #expect(answer("Zxid: 0x1\nMode: observer\n").mode == nil)
     #expect(answer(Self.srvr, status: 124).mode == nil)
@@ -44,7 +44,7 @@ import Testing
     #expect(answer("HTTP/1.1 400 Bad Request") == .garbled("HTTP/1.1 400 Bad Request"))
   }
 
-  @Test func exhibitorsServersAreReadAndAnythingElseIsAFailure() {
+  @Test func exhibitorServerListIsParsedAndOtherResponsesAreFailures() {
     let text =
       #"[{"code":3,"description":"serving","hostname":"10.1.1.50","isLeader":true},"#
       + #"{"code":1,"hostname":"10.1.1.49"}]"#
@@ -65,7 +65,7 @@ import Testing
     }
   }
 
-  @Test func aMastersReportHoldsAllServersAndIsWhole() throws {
+  @Test func quorumReportParsesServersAndRejectsTruncatedOutput() throws {
     var lines = NodeReport.line("observer", QuorumReport.ObserverRecord(address: "10.1.1.49"))
     lines += NodeReport.line(
       "zookeeper", ZooKeeperAnswer.Record(server: "10.1.1.49", text: Self.srvr))
@@ -83,7 +83,7 @@ import Testing
   }
 }
 
-/// An ensemble as masters would see it, for tests to spoil.
+/// Contains each master's view of a healthy ensemble, which tests can then alter.
 struct QuorumSample {
   var masters = Samples.spec.nodes(.master)
   var round = QuorumRound([:])
@@ -98,8 +98,8 @@ struct QuorumSample {
       var servers: [IPv4Address: ZooKeeperAnswer] = [:]
       var listed: [ExhibitorAnswer.Server] = []
       for (index, server) in masters.enumerated() {
-        let mode: ZooKeeperAnswer.Mode =
-          count == 1 ? .standalone : index == leader ? .leader : .follower
+        let ensembleMode: ZooKeeperAnswer.Mode = index == leader ? .leader : .follower
+        let mode: ZooKeeperAnswer.Mode = count == 1 ? .standalone : ensembleMode
         servers[server.address] = .serving(mode, zxid: "0x1")
         listed.append(
           .init(
@@ -139,7 +139,8 @@ struct QuorumSample {
     }
   }
 
-  /// Whether every master has a report and an Exhibitor entry, so that any change applies.
+  /// This is true if every master has a report and a nonempty Exhibitor list, so that any change
+  /// can be applied.
   var isComplete: Bool {
     masters.allSatisfy { master in
       guard case .success(let reading)? = round.readings[master.name],
@@ -157,7 +158,7 @@ struct QuorumSample {
 }
 
 @Suite(.limited(.cpu)) struct QuorumEvaluationTests {
-  @Test(arguments: [1, 3, 5]) func aWholeEnsembleIsProved(_ count: Int) {
+  @Test(arguments: [1, 3, 5]) func healthyEnsembleIsVerifiedAndItsLeaderNamed(_ count: Int) {
     let leader = count == 1 ? 0 : 1
     guard
       case .proved(let name, let evidence) = QuorumSample(masters: count, leader: leader).evaluation
@@ -170,8 +171,9 @@ struct QuorumSample {
     #expect(evidence[0].hasPrefix("lxzk01 (10.1.1.49): ZooKeeper "))
   }
 
-  /// The port is blocked towards one master: it sees itself, the others do not see it.
-  @Test func aBlockedMasterIsNamedFirst() {
+  /// The port of one master is blocked, so that master sees its own server but the other masters do
+  /// not.
+  @Test func masterWithBlockedPortIsTheFirstReason() {
     var sample = QuorumSample()
     sample.set(.unreachable("timed out"), of: 2, seenBy: [0, 1])
     sample.exhibitor(of: 0) { $0[2].code = 1 }
@@ -181,11 +183,14 @@ struct QuorumSample {
         + "as seen from lxzk01, lxzk02")
   }
 
-  /// The others have not found each other yet: they wait, and each sees both waiting.
+  /// The other two masters have not formed a quorum yet, and every master sees both of them
+  /// waiting.
   @Test(arguments: [
     (ZooKeeperAnswer.notServing, "running without"), (.refused, "unreachable on port 2181 (conn"),
   ])
-  func aBlockedMasterIsNamedBeforeThoseThatWait(_ answer: ZooKeeperAnswer, _ seen: String) {
+  func blockedMasterIsListedBeforeMastersThatWaitForAQuorum(
+    _ answer: ZooKeeperAnswer, _ seen: String
+  ) {
     var sample = QuorumSample()
     for waiting in [0, 2] { sample.set(answer, of: waiting, seenBy: [0, 1, 2]) }
     sample.set(.unreachable("timed out"), of: 1, seenBy: [0, 1, 2])
@@ -193,7 +198,7 @@ struct QuorumSample {
     #expect(sample.reasons[1].hasPrefix("lxzk01: ZooKeeper on 10.1.1.49 \(seen)"))
   }
 
-  @Test func everySingleFlawShutsTheGate() {
+  @Test func anySingleInconsistencyPreventsQuorumVerification() {
     var flaws: [(String, (inout QuorumSample) -> Void)] = []
     flaws.append(("unread", { $0.round.readings[$0.masters[2].name] = nil }))
     flaws.append(
@@ -248,28 +253,27 @@ struct QuorumSample {
     }
   }
 
-  @Test func noMastersAndLoneLeadersProveNothing() {
+  @Test func quorumIsNotVerifiedWithoutMastersOrWithSingleMasterInLeaderMode() {
     #expect(QuorumEvaluation(QuorumRound([:]), masters: []) != .notYet([]))
     guard case .notYet = QuorumEvaluation(QuorumRound([:]), masters: []) else {
       Issue.record("proved by nobody")
       return
     }
-    // A single master that leads or follows belongs to an ensemble that was not planned.
+    // A single master should be standalone. If it leads or follows, it belongs to an ensemble that
+    // is not in the cluster file.
     var sample = QuorumSample(masters: 1)
     sample.set(.serving(.leader, zxid: ""), of: 0, seenBy: [0])
     #expect(!sample.reasons.isEmpty)
   }
 
-  @Test func theRuleSaysWhyAllMastersAreAwaited() {
+  @Test func ruleTextDescribesWhatMesosMasterWaitsForInEachVersion() {
     #expect(
       QuorumEvaluation.rule(for: DCOSVersion(1, 11, 2)).contains("until all masters are serving"))
     #expect(QuorumEvaluation.rule(for: DCOSVersion(2, 0, 6)).contains("majority"))
     #expect(QuorumEvaluation.rule(for: DCOSVersion(2, 2, 0)).contains("its local ZooKeeper"))
   }
 
-  /// Against thousands of random rounds: proved exactly when a second reading of the definition,
-  /// written without looking at the first, says so.
-  @Test func neverProvedUnlessTheDefinitionHolds() {
+  @Test func evaluationAgreesWithIndependentImplementationOnRandomRounds() {
     var random = SeededNumbers(seed: 20_260_101)
     var proved = 0
     for _ in 0..<3_000 {
@@ -280,7 +284,7 @@ struct QuorumSample {
       #expect(isProved == holds(sample))
       if isProved { proved += 1 }
     }
-    // Both outcomes are exercised.
+    // The random rounds must produce both outcomes often.
     #expect((300...2_700).contains(proved))
   }
 
@@ -296,7 +300,7 @@ struct QuorumSample {
     case 0, 1:
       sample.set(answers[random.below(answers.count)], of: server, seenBy: [observer])
     case 2:
-      // A whole, other truth: everybody sees another leader.
+      // This change keeps the round consistent, because all masters see the same new leader.
       for index in 0..<count where count > 1 {
         sample.set(
           .serving(index == server ? .leader : .follower, zxid: ""), of: index,
@@ -323,7 +327,8 @@ struct QuorumSample {
     }
   }
 
-  /// The definition, written a second time.
+  /// Returns whether the quorum is verified, using an implementation that is independent of
+  /// ``QuorumEvaluation``.
   private func holds(_ sample: QuorumSample) -> Bool {
     let addresses = sample.masters.map(\.address)
     var leaders: [String] = []
@@ -344,7 +349,8 @@ struct QuorumSample {
       }
       leaders += listed.filter(\.isLeader).map(\.hostname)
     }
-    // Each master names the leader twice, by ZooKeeper and by Exhibitor, and all name the same one.
+    // Each master must name the same leader twice, once through ZooKeeper and once through
+    // Exhibitor.
     return leaders.count == 2 * addresses.count && Set(leaders).count == 1
   }
 }
@@ -352,7 +358,7 @@ struct QuorumSample {
 @Suite(.limited(.cpu)) final class QuorumGateTests {
   private var now = Duration.zero
 
-  /// Rounds take no time.
+  /// Advances the time by `pause`, and returns the time span of a round that is read instantly.
   private func nextRound(after pause: Duration = .seconds(5)) -> ClosedRange<Duration> {
     now += pause
     return now...now
@@ -371,14 +377,14 @@ struct QuorumSample {
   }
 
   @Test(arguments: [(3, true), (2, false)])
-  func threeQuickRoundsSufficeOnlyIfEveryServerJoinedLongAgo(settled: Int, isOpen: Bool) {
+  func threeQuickRoundsOpenTheGateOnlyIfEveryServerJoinedLongAgo(settled: Int, isOpen: Bool) {
     var sample = QuorumSample()
     for observer in 0..<settled { sample.change(observer) { $0.isSettled = true } }
     var gate = QuorumGate(masters: sample.masters)
     #expect((1...3).map { _ in opens(&gate, sample, after: 1) } == [false, false, isOpen])
   }
 
-  @Test func theTimeInWhichOnlyExhibitorLagsCountsButNotItsRounds() {
+  @Test func roundsWithOnlyExhibitorLaggingCountTowardTheTimeButNotTheRounds() {
     let good = QuorumSample()
     var lagging = good
     lagging.exhibitor(of: 0) { $0[0].code = 1 }
@@ -389,7 +395,7 @@ struct QuorumSample {
     #expect(opened == [false, false, false, false, true])
   }
 
-  @Test func threeGoodRoundsInARowOpenTheGate() {
+  @Test func threeConsecutiveGoodRoundsOpenTheGate() {
     let good = QuorumSample()
     var gate = QuorumGate(masters: good.masters)
     #expect(gate.feed(good.round, readDuring: nextRound()) == .awaiting(good: 1, seen: []))
@@ -402,7 +408,7 @@ struct QuorumSample {
     #expect(leader.description == "lxzk02" && evidence.count == 3)
   }
 
-  @Test func oneBadRoundBeginsTheCountAgain() {
+  @Test func badRoundResetsTheCountOfGoodRounds() {
     let good = QuorumSample()
     var bad = good
     bad.set(.notServing, of: 0, seenBy: [0, 1, 2])
@@ -418,7 +424,7 @@ struct QuorumSample {
     }
   }
 
-  @Test func anotherLeaderBeginsTheCountAgain() {
+  @Test func leaderChangeResetsTheCountOfGoodRounds() {
     let one = QuorumSample(leader: 1)
     let other = QuorumSample(leader: 2)
     var gate = QuorumGate(masters: one.masters)

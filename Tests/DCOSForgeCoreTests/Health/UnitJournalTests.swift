@@ -9,7 +9,9 @@ import Testing
 @Suite(.limited(.cpu)) struct UnitJournalTests {
   private static let exit = "Main process exited, code=exited, status=1/FAILURE"
 
-  /// One line a second until the node's clock says 1000; those of systemd begin with `>`.
+  /// Returns a journal with one line per second that ends at second 1000 of the node's clock.
+  ///
+  /// A leading `>` marks a line from systemd.
   private func journal(_ lines: [String]) -> UnitJournal {
     let entries = lines.enumerated().map { index, line in
       LogEntry(
@@ -24,12 +26,12 @@ import Testing
     "ERROR ActivityLog  ZooKeeper Server: Using config: /var/lib/dcos/exhibitor/conf/zoo.cfg",
     "[myid:1] INFO  [ProcessThread] - Got user-level KeeperException when processing sessionid",
   ])
-  func aRoutineLineIsNotTheError(line: String) {
+  func excerptSkipsRoutineLinesThatLookLikeErrors(line: String) {
     let excerpt = journal(["java.io.IOException: x", line]).excerpt(limit: 1)
     #expect(excerpt.map(\.message) == ["java.io.IOException: x"])
   }
 
-  @Test func onlyAManualStartOutdatesAnError() {
+  @Test func errorIsOutdatedByAManualStartButNotByAnAutomaticRestart() {
     let manual = journal(["error", ">Starting Exhibitor..."])
     let loop = journal(["error", ">Scheduled restart job", ">Starting Exhibitor..."])
     #expect(manual.predatesStart(manual.entries[0]) && !loop.predatesStart(loop.entries[0]))
@@ -40,7 +42,7 @@ import Testing
     ["F0101 00:00:00 Check failed: x", "*** Check failure stack trace: ***"],
     ["KeyError: 'x'"], ["just a last word"],
   ])
-  func theProgramsLastErrorPrecedesSystemdsVerdict(lines: [String]) {
+  func excerptShowsTheProgramsLastErrorFollowedBySystemdsExitLine(lines: [String]) {
     let leftovers = (1...20).map {
       ">Unit process \($0) (sleep) remains running after unit stopped."
     }
@@ -50,7 +52,7 @@ import Testing
     #expect(journal.restarted == ["a.service"])
   }
 
-  @Test func aRestartLongAgoIsNoCrashLoop() {
+  @Test func oldRestartIsNotReportedAsACrashLoop() {
     let old = ["error", ">Scheduled restart job", ">Started A."]
     let journal = journal(old + Array(repeating: "well", count: 200))
     #expect(journal.restarted.isEmpty)

@@ -8,7 +8,7 @@ import Testing
 @testable import ForgeTestBasics
 @testable import ForgeTestSamples
 
-/// A probe that learned nothing neither blames its service nor vouches for it.
+/// Checks that an inconclusive probe makes its service unknown rather than failed or healthy.
 @Suite(.limited(.cpu)) struct UnknownCheckTests {
   private func waitLonger(_ sample: inout HealthSample) {
     sample.change("lxzk01") { $0.time = .init(began: 1500, ended: 31_500) }
@@ -17,7 +17,7 @@ import Testing
   @Test(arguments: [
     HealthProbe.Kind.mesosMaster, .mesosDNS, .marathon, .jobs, .adminRouter, .cosmos, .etcd,
   ])
-  func aTimeoutIsUnknownUntilTheServiceCountsAsHung(_ kind: HealthProbe.Kind) {
+  func probeTimeoutIsUnknownAfterAShortWaitAndAFailureAfterALongOne(_ kind: HealthProbe.Kind) {
     var sample = HealthSample(version: DCOSVersion(2, 2, 1))
     sample.answer("lxzk01", kind) { $0.status = 28 }
     #expect(sample.health.verdict == (kind == .mesosMaster ? .unknown : .degraded))
@@ -28,7 +28,7 @@ import Testing
     #expect(sample.health.verdict == (kind == .mesosMaster ? .down : .degraded))
   }
 
-  @Test func aBusyZooKeeperIsNotDown() {
+  @Test func slowZooKeeperIsUnknownUntilALongerProbeShowsThatItHangs() {
     var sample = HealthSample()
     for name in ["lxzk01", "lxzk02"] { sample.change(name) { $0.zooKeeper = .hanging } }
     #expect(sample.health.verdict == .unknown && sample.health.firstCause == nil)
@@ -36,7 +36,7 @@ import Testing
     #expect(sample.health.faultCode == .zooKeeperHangs)
   }
 
-  @Test func aBusyDockerIsNotStuck() {
+  @Test func slowDockerIsUnknownUntilALongerProbeShowsThatItIsStuck() {
     var sample = HealthSample()
     sample.change("lxzk01") { $0.docker = .init(status: 124) }
     #expect(sample.health.nodes[0][.docker]?.state == .unknown)
@@ -44,7 +44,9 @@ import Testing
     #expect(sample.health.faultCode == .dockerStuck)
   }
 
-  @Test(arguments: [true, false]) func aFailedCurlIsNoOutageAndNoTimeout(isWhole: Bool) {
+  @Test(arguments: [true, false]) func localCurlErrorMakesTheVerdictUnknownAndIsQuoted(
+    isWhole: Bool
+  ) {
     var sample = HealthSample()
     sample.answer("lxzk01", .mesosMaster) {
       $0.status = 23
@@ -55,7 +57,7 @@ import Testing
     #expect(sample.health.summary.hasSuffix("curl failed with status 23: write error"))
   }
 
-  @Test(arguments: [28, 127]) func anUnknownReplicaDoesNotCountTowardAQuorum(_ status: Int) {
+  @Test(arguments: [28, 127]) func replicaInUnknownStateDoesNotCountTowardAQuorum(_ status: Int) {
     var sample = HealthSample(version: DCOSVersion(2, 2, 1))
     sample.answer("lxzk01", .mesosMaster) { $0.status = status }
     sample.answer("lxzk01", .etcd) { $0.status = status }

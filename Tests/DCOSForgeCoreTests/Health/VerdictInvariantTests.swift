@@ -14,7 +14,8 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
 
-/// The simulated world judges the verdict, the quorum guard and the advice.
+/// Checks the health verdict, the quorum guard and the advice against the true state of the
+/// simulated cluster.
 @Suite(.limited(.cpu)) struct VerdictInvariantTests {
   private func expectNone(
     _ failures: [String], of count: Int, at location: SourceLocation = #_sourceLocation
@@ -24,9 +25,9 @@ import Testing
     Issue.record("\(failures.count) of \(count) cases failed:\n\(lines)", sourceLocation: location)
   }
 
-  // MARK: verdicts
+  // MARK: Verdicts
 
-  /// What `status` gets wrong about the fault; nil if nothing.
+  /// Describes what `status` gets wrong about `fault`, or returns nil if `status` is right.
   private func miss(_ fault: Fault, on site: SettledCluster) throws -> String? {
     let bench = site.copy([fault])
     try bench.idle(seconds: 120)
@@ -34,7 +35,8 @@ import Testing
     let health = try bench.readStatus()
     guard health.summary != "healthy" else { return "\(fault): plainly healthy" }
     guard case .pathBlocked(_, _, let port) = fault else { return nil }
-    // Not for failing executors: their passive signs have innocent causes, so they only warn.
+    // The remaining checks skip failing executors, which only cause a warning because their
+    // symptoms can also have harmless causes.
     let agents = site.agents.compactMap(world.node)
     if health.verdict == .healthy, !agents.allSatisfy(world.taskWouldStart) {
       return "\(fault): no task would start, but \(health.summary)"
@@ -51,8 +53,11 @@ import Testing
     return isNamed ? nil : "\(fault): the port is not named: \(health.summary)"
   }
 
-  /// Source: dcos/dcos `gen/dcos-config.yaml`, and the ports page of DC/OS's documentation.
-  @Test(arguments: ["1.11", "2.2"]) func aBlockedPathIsReported(release: String) throws {
+  /// The ports come from `gen/dcos-config.yaml` in dcos/dcos and from the ports page of DC/OS's
+  /// documentation.
+  @Test(arguments: ["1.11", "2.2"]) func statusReportsEveryBlockedPathThatDCOSNeeds(release: String)
+    throws
+  {
     let site = try SettledCluster.of(release)
     let masters = site.masters
     let agents = site.agents
@@ -64,18 +69,22 @@ import Testing
     if release == "2.2" {
       faults += blocks(masters, masters, [2380, 26257]) + blocks(masters + agents, masters, [2379])
     }
-    // The stride shares no factor with the lengths of the lists of ports.
+    // The stride is coprime to the lengths of the port lists, so the sample covers different ports.
     faults = TestSize.every(5, of: faults)
     #expect(try faults.compactMap { try miss($0, on: site) } == [], "of \(faults.count) faults")
   }
 
-  @Test(arguments: ["1.11", "2.2"]) func executorsAndInstallerAreReported(release: String) throws {
+  @Test(arguments: ["1.11", "2.2"]) func statusReportsFailingExecutorsAndAHungInstaller(
+    release: String
+  ) throws {
     let site = try SettledCluster.of(release)
     let faults = site.agents.map(Fault.executorsFail) + [.installerHangs]
     #expect(try faults.compactMap { try miss($0, on: site) } == [], "of \(faults.count) faults")
   }
 
-  @Test(arguments: ["1.11", "2.2"]) func otherPathsRaiseNoAlarm(release: String) throws {
+  @Test(arguments: ["1.11", "2.2"]) func statusStaysHealthyWhenOnlyUnneededPathsAreBlocked(
+    release: String
+  ) throws {
     let site = try SettledCluster.of(release)
     let all = site.masters + site.agents
     var faults = blocks(all, all, [62080, 8090, 7070, 8101, 8123, 9990, 15055])
@@ -90,12 +99,13 @@ import Testing
     #expect(try site.copy(dmz).readStatus().verdict == .healthy)
   }
 
-  // MARK: the quorum guard
+  // MARK: Quorum guard
 
-  /// Whether the others carry on once `restart` has stopped the master; nil if it did not.
+  /// Returns whether the other masters keep a working leader after `restart` powers off `master`,
+  /// or nil if `restart` did not power it off.
   private func survivesRestart(of master: NodeName, _ bench: Bench) throws -> Bool? {
     try bench.idle(seconds: 120)
-    // Ending the run here keeps the master off.
+    // Ending the run at the power-off event keeps the master off.
     bench.cluster.observe { event, _ in event.kind == .powerOff(master) ? "off" : nil }
     _ = try? bench.power(.restart, ["\(master)"])
     guard bench.cluster.state.node(master)?.isUp == false else { return nil }
@@ -105,7 +115,8 @@ import Testing
     return world.canWriteLog(leader, replicas: world.ensemble.serving)
   }
 
-  @Test(arguments: [3888, 2888, 5050]) func aRestartKeepsTheQuorum(port: Int) throws {
+  @Test(arguments: [3888, 2888, 5050])
+  func restartNeverLosesTheQuorumWhenPathsBetweenMastersAreBlocked(port: Int) throws {
     let site = try SettledCluster.of("2.2")
     let masters = site.masters
     #expect(try survivesRestart(of: masters[0], site.copy()) == true)
@@ -116,7 +127,8 @@ import Testing
       return blocks(others, others, [port])
     }
     cases = TestSize.every(4, of: cases)
-    // With all paths of another port blocked, there is no quorum to keep.
+    // Blocking all paths is tested only for the election port. For the other ports, it leaves no
+    // quorum to keep.
     if port == 3888 { cases.append(all) }
     var failures: [String] = []
     for faults in cases {
@@ -127,7 +139,7 @@ import Testing
     expectNone(failures, of: cases.count * masters.count)
   }
 
-  // MARK: starting
+  // MARK: Clusters that are starting
 
   private func isHarmful(_ remedy: Remedy) -> Bool {
     let words =
@@ -138,7 +150,7 @@ import Testing
   }
 
   @Test(arguments: ["start", "host reboot", "restart of a master", "rolling restart"])
-  func aStartingClusterIsLeftAlone(during event: String) throws {
+  func diagnoseSuggestsNoRestartOrWipeWhileTheClusterIsStarting(during event: String) throws {
     let site = try SettledCluster.of("2.2")
     let bench = site.copy()
     let spec = site.spec
@@ -167,8 +179,10 @@ import Testing
     expectNone(failures, of: worlds.count)
   }
 
-  /// Exhibitor says "latent" after 20 s, and "down" after 50 s.
-  @Test(arguments: [1, 3], [20, 50]) func repairWaitsForExhibitor(masters: Int, age: Int) throws {
+  /// After a restart, Exhibitor reports "latent" at 20 seconds and "down" at 50 seconds.
+  @Test(arguments: [1, 3], [20, 50]) func repairWaitsForAStartingExhibitorWithoutChangingAnything(
+    masters: Int, age: Int
+  ) throws {
     let site = try SettledCluster.of("2.2")
     let bench = site.copy()
     for name in site.masters.prefix(masters) { bench.restartUnits(on: name) }
@@ -183,9 +197,9 @@ import Testing
     #expect(try bench.readStatus().verdict == .healthy)
   }
 
-  // MARK: the world itself
+  // MARK: Behavior of the simulation
 
-  @Test func aQuorumOutlivesItsElectionPort() throws {
+  @Test func simulatedQuorumSurvivesBlockedElectionPortUntilTheLeaderReboots() throws {
     let site = try SettledCluster.of("2.2")
     #expect(site.masters.allSatisfy { site.world.electionWouldSucceed(without: $0) })
     for master in site.spec.nodes(.master) {
@@ -203,7 +217,7 @@ import Testing
     }
   }
 
-  @Test func aTaskNeedsOnlyThePathsWithTheLeader() throws {
+  @Test func simulatedTaskNeedsOnlyItsExecutorAndThePathsToAndFromTheLeader() throws {
     let site = try SettledCluster.of("2.2")
     let agent = try site.copy().node("a1")
     let faults =
@@ -213,7 +227,7 @@ import Testing
     #expect(fatal.count == 3)
   }
 
-  @Test func exhibitorLagsForTwoPolls() throws {
+  @Test func simulatedExhibitorReportsServingOnlyAfterTwoPollIntervals() throws {
     let bench = try SettledCluster.of("2.2").copy()
     bench.restartUnits(on: Samples.name("m1"))
     for (index, code) in [nil, 1, 3, 3].enumerated() {
@@ -238,7 +252,7 @@ import Testing
   }
 }
 
-/// A cluster that is installed once, and has run too long to count as starting.
+/// Provides a cluster that is installed once and has been running too long to count as starting.
 private struct SettledCluster {
   private static let oldest = Result { try SettledCluster(DCOSVersion(1, 11, 2)) }
   private static let newest = Result { try SettledCluster(DCOSVersion(2, 2, 1)) }
@@ -286,7 +300,9 @@ extension Bench {
     }
   }
 
-  /// Copies of the world while `work` runs, so that a slow diagnosis skips no moment.
+  /// Returns snapshots of the simulated world taken every `interval` while `work` runs.
+  ///
+  /// Diagnosing the snapshots afterward ensures that a slow diagnosis misses no moment.
   fileprivate func worlds(
     every interval: Duration,
     during work: @escaping @Sendable (SimulatedCluster) async throws -> Void
@@ -309,8 +325,8 @@ extension Bench {
 }
 
 extension SimulatedWorld {
-  /// Whether the other masters could elect a ZooKeeper leader, and a Mesos leader that recovers
-  /// its registry.
+  /// Returns whether the masters other than `lost` could elect a ZooKeeper leader, and a Mesos
+  /// leader that can recover its registry.
   fileprivate func electionWouldSucceed(without lost: NodeName?) -> Bool {
     let members = ensemble.members.filter { isConnected($0) && name(at: $0) != lost }
     return zooKeeperCandidates(among: members).contains { candidate in

@@ -6,7 +6,7 @@ import Testing
 @testable import ForgeTestHypervisors
 
 @Suite(.limited(.io)) struct KVMProofTests {
-  @Test func onlyTheCapabilitiesOfKVMOfferIt() {
+  @Test func kvmIsOfferedOnlyIfDomainCapabilitiesNameKVM() {
     func capabilities(_ type: String) -> String {
       """
       <domainCapabilities><path>/usr/bin/qemu-system-x86_64</path><domain>\(type)</domain>
@@ -30,11 +30,11 @@ import Testing
     ("<feature policy='forbid' name='svm'/>", false),
     ("<feature name='vme'/><feature name='hypervisor'/>", false), ("", false),
   ])
-  func theCPUsFeaturesDecide(_ features: String, _ virtualises: Bool) {
+  func cpuSupportsVirtualizationOnlyWithEnabledVMXOrSVM(_ features: String, _ virtualises: Bool) {
     #expect(KVMProof.virtualises(cpu: cpu(features)) == virtualises)
   }
 
-  @Test func theHostsCPUIsTakenNotAGuests() throws {
+  @Test func hostCPUIsReadFromTheHostElementOfCapabilities() throws {
     let capabilities = """
       <capabilities><host><uuid>x</uuid><cpu><arch>x86_64</arch><model>EPYC</model>
       <feature name='svm'/></cpu></host>\
@@ -46,8 +46,8 @@ import Testing
     #expect(KVMProof.hostCPU(in: "<capabilities><host/></capabilities>") == nil)
   }
 
-  /// The test driver offers no KVM, whatever this machine has.
-  @Test func noProofNoKVM() async throws {
+  /// libvirt's test driver offers no KVM, even if the host that runs the tests has it.
+  @Test func libvirtTestDriverDoesNotOfferKVM() async throws {
     #expect(try await !TestWorld.hypervisor().host().offersKVM)
   }
 }

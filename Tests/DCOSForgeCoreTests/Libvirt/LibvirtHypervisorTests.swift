@@ -16,7 +16,8 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
 
-/// What is libvirt's own, beyond the contract.
+/// Tests behavior that is specific to the libvirt back end and not covered by
+/// ``HypervisorContractTests``.
 @Suite(.limited(.io)) struct LibvirtHypervisorTests {
   private func definition(_ world: HypervisorWorld) async throws -> DomainDefinition {
     try await world.makeGround()
@@ -24,7 +25,7 @@ import Testing
     return world.domain()
   }
 
-  @Test func aHostThatDoesNotListenNeedsAFix() async throws {
+  @Test func missingLibvirtSocketIsAnErrorThatTheOperatorMustFix() async throws {
     let hypervisor = LibvirtHypervisor(uri: "qemu+unix:///system?socket=/nonexistent/libvirt-sock")
     let error = await #expect(throws: ForgeError.self) { try await hypervisor.domains() }
     #expect(error?.category == .hypervisor && error?.disposition == .afterFix)
@@ -32,14 +33,14 @@ import Testing
   }
 
   @Test(arguments: ["", "nonsense://", "qemu+tcp://[::bad", "test:///nonexistent.xml", "\u{0}"])
-  func aURIThatLeadsNowhereIsAnError(_ uri: String) async throws {
+  func invalidURIThrowsHypervisorError(_ uri: String) async throws {
     let hypervisor = LibvirtHypervisor(uri: uri)
     let error = await #expect(throws: ForgeError.self) { try await hypervisor.networks() }
     #expect(error?.category == .hypervisor)
   }
 
-  /// virConnectOpen would wait for ever.
-  @Test func aSilentLibvirtIsGivenUp() throws {
+  /// Without dcosforge's timeout, `virConnectOpen` would wait forever.
+  @Test func connectingToUnresponsiveLibvirtTimesOut() throws {
     let silent = try Listener()
     defer { silent.close() }
     do throws(LibvirtFault) {
@@ -50,7 +51,7 @@ import Testing
     }
   }
 
-  @Test func noCallPassesAClosedFence() async throws {
+  @Test func hypervisorCallWaitsWhileLeaseRenewalIsLate() async throws {
     let hypervisor = try TestWorld.hypervisor()
     let clock = SystemClock()
     let opening = clock.now.advanced(by: .seconds(1))
@@ -61,7 +62,7 @@ import Testing
     #expect(clock.now >= opening)
   }
 
-  @Test func aPausedDomainIsResumed() async throws {
+  @Test func startDomainResumesAPausedDomain() async throws {
     let hypervisor = try TestWorld.hypervisor()
     let world = HypervisorWorld(hypervisor: hypervisor, tag: "t", octet: 1) {}
     let domain = try await definition(world)
@@ -74,13 +75,13 @@ import Testing
     #expect(try await world.record(domain.uuid)?.state == .running)
   }
 
-  @Test func aVolumeWithACompanionIsNotListedAndIsMadeAgain() async throws {
+  @Test func volumeWithPartialMarkerIsNotListedAndCanBeCreatedAgain() async throws {
     let hypervisor = try TestWorld.hypervisor()
     let world = HypervisorWorld(hypervisor: hypervisor, tag: "t", octet: 1) {}
     let pool = world.pool().name
     try await hypervisor.ensurePool(world.pool())
     try await hypervisor.createVolume(HypervisorWorld.seed, in: pool)
-    // What a process leaves that was killed during the upload.
+    // A process that is killed during an upload leaves this marker volume behind.
     try await hypervisor.perform("plant", on: "a companion") { connection in
       _ = try connection.pool(name: pool)?.createVolume(
         """
@@ -91,7 +92,7 @@ import Testing
     #expect(contents?.volumes == [] && contents?.torn == ["seed.iso"])
     try await hypervisor.createVolume(HypervisorWorld.seed, in: pool)
     #expect(try await world.volumes() == ["seed.iso"])
-    // The companion alone, too: killed before the volume was made.
+    // A process that is killed before it creates the volume leaves only the marker.
     try await hypervisor.deleteVolume("seed.iso", in: pool)
     try await hypervisor.perform("plant", on: "a companion") { connection in
       _ = try connection.pool(name: pool)?.createVolume(
@@ -103,8 +104,9 @@ import Testing
     #expect(try await world.volumes() == ["seed.iso"])
   }
 
-  /// Releases up to 0.3.0 left the companion when they failed to create a disk.
-  @Test func aDiskThatWasPutBackBesideACompanionIsWhole() async throws {
+  /// dcosforge 0.3.0 and earlier left the `.partial` marker behind when they failed to create a
+  /// disk.
+  @Test func diskWithStalePartialMarkerIsTreatedAsComplete() async throws {
     let hypervisor = try TestWorld.hypervisor()
     let world = HypervisorWorld(hypervisor: hypervisor, tag: "t", octet: 1) {}
     let pool = world.pool().name
@@ -120,14 +122,14 @@ import Testing
     #expect(contents?.torn == [])
   }
 
-  @Test func destroyLooksIntoAPoolThatStoodStillWhereverItLies() async throws {
+  @Test func destroyCleansInactivePoolAtAnOldPathAndKeepsUnmanagedVolumes() async throws {
     let hypervisor = try TestWorld.hypervisor()
     let spec = Samples.wanted().spec
     var pool = ClusterIdentity(spec).pool(on: HypervisorSpec())
     pool.path += "-of-before"
     try await hypervisor.ensurePool(pool)
     let name = pool.name
-    // Somebody else's file, and what a killed upload of ours left.
+    // The pool gets one unmanaged file and the leftovers of a killed upload.
     let torn = ClusterIdentity(spec).volumes(of: Samples.name("lxb001"), generation: 1).seed
     let planted = ["report.partial", torn, "\(torn).partial"]
     try await hypervisor.perform("plant", on: "volumes") { connection in
@@ -155,8 +157,8 @@ import Testing
     #expect(left == ["report.partial"])
   }
 
-  /// The schema catches what libvirt's parser lets pass.
-  @Test func definitionsAreValidated() async throws {
+  /// Schema validation catches unknown elements, which libvirt's parser ignores.
+  @Test func defineDomainRejectsXMLThatViolatesTheSchema() async throws {
     let hypervisor = try TestWorld.hypervisor()
     let error = await #expect(throws: ForgeError.self) {
       try await hypervisor.perform("define the domain", on: "domain x") { connection in
@@ -172,7 +174,7 @@ import Testing
   }
 
   @Test(arguments: [true, false])
-  func everyShapeOfADomainIsValid(_ usesKVM: Bool) async throws {
+  func everyVariantOfDomainXMLPassesSchemaValidation(_ usesKVM: Bool) async throws {
     let hypervisor = try TestWorld.hypervisor()
     let world = HypervisorWorld(hypervisor: hypervisor, tag: "t", octet: 1) {}
     try await world.makeGround()
@@ -191,7 +193,7 @@ import Testing
     #expect(try await hypervisor.domains().contains { $0.uuid == domain.uuid })
   }
 
-  @Test func slowCallsDoNotHoldUpOthers() async throws {
+  @Test func slowLibvirtCallsRunConcurrently() async throws {
     let hypervisor = LibvirtHypervisor(uri: "test:///default", connections: 4)
     let active = Tally()
     try await withThrowingTaskGroup(of: Void.self) { group in
@@ -199,7 +201,7 @@ import Testing
         group.addTask {
           try await hypervisor.perform("sleep", on: "it") { _ in
             active.begin()
-            // Blocks until a second call runs beside it.
+            // The call blocks until a second call runs at the same time, for at most 60 seconds.
             for _ in 0..<1200 where active.most < 2 { Thread.sleep(forTimeInterval: 0.05) }
             active.end()
           }
@@ -210,7 +212,8 @@ import Testing
     #expect(active.most > 1)
   }
 
-  /// What the hypervisor lists while another call hangs; nil if that failed.
+  /// Returns the domains that the hypervisor lists while another call hangs, or nil if listing them
+  /// fails.
   private func domainsBesideAHungCall(callLimit seconds: Int) async -> [DomainRecord]? {
     let hypervisor = LibvirtHypervisor(uri: "test:///default", callLimit: .seconds(seconds))
     let end = DispatchSemaphore(value: 0)
@@ -222,7 +225,7 @@ import Testing
     return try? await hypervisor.domains()
   }
 
-  @Test(.timeLimit(.minutes(5))) func aCallThatHangsEndsAtItsLimitAndHoldsUpNoOther() async throws {
+  @Test(.timeLimit(.minutes(5))) func hungCallTimesOutWithoutBlockingLaterCalls() async throws {
     let domains = try await withGrowingTimeout(from: 2) { (seconds: Int) async -> [DomainRecord]? in
       await domainsBesideAHungCall(callLimit: seconds)
     } until: {
@@ -233,7 +236,7 @@ import Testing
   }
 }
 
-/// How many calls run at once, now and at most.
+/// Counts the calls that are running and remembers the highest count.
 private final class Tally: Sendable {
   private let counts = Locked((now: 0, most: 0))
 

@@ -18,20 +18,19 @@ import Testing
     try CloudInit(spec, keys: keys).files(for: spec.nodes[index])
   }
 
-  /// The content of a file as the parser sees it.
   private func object(_ text: String?) throws -> [String: Any] {
     let text = try #require(text)
     return try #require(
       try JSONSerialization.jsonObject(with: Data(text.utf8)) as? [String: Any])
   }
 
-  @Test func aSeedHasTheThreeFilesOfNoCloud() throws {
+  @Test func seedImageContainsTheThreeNoCloudFiles() throws {
     let files = try files()
     #expect(files.keys.sorted() == ["meta-data", "network-config", "user-data"])
     for (name, text) in files { try Goldens.expect(text, is: "cloud-init/lxzk01/\(name)") }
   }
 
-  @Test func anotherAccountGetsSudoAndTheKeysInsteadOfRoot() throws {
+  @Test func nonRootUserGetsSudoAndAuthorizedKeysAndRootIsDisabled() throws {
     var spec = Samples.spec
     spec.ssh.user = "centos"
     spec.ssh.authorizedKeys = ["ssh-ed25519 AAAA \"quoted\" # and\\more"]
@@ -48,7 +47,7 @@ import Testing
       user["ssh_authorized_keys"] as? [String] == ["ssh-ed25519 user"] + spec.ssh.authorizedKeys)
   }
 
-  @Test func theSeedIsASCIIAndNeverAltersOptions() throws {
+  @Test func userDataEscapesNonASCIIKeyCommentsAndOmitsKeysWithNonASCIIOptions() throws {
     var spec = Samples.spec
     spec.ssh.authorizedKeys = ["ssh-rsa AAAAone büro 🔑", "command=\"ü\" ssh-rsa AAAAtwo"]
     let text = try #require(try files(spec)["user-data"])
@@ -56,7 +55,7 @@ import Testing
     #expect(text.contains("AAAAone b<U+FC>ro <U+1F511>") && !text.contains("AAAAtwo"))
   }
 
-  @Test func aWipedNodeIsAnotherInstance() throws {
+  @Test func instanceIDChangesWithTheNodesGeneration() throws {
     var keys = keys
     let name = Samples.name("lxzk01")
     let first = try object(try files()["meta-data"])["instance-id"] as? String
@@ -66,7 +65,7 @@ import Testing
     #expect(try object(files["meta-data"])["instance-id"] as? String == "dcos_gsi-lxzk01-2")
   }
 
-  @Test func resolversOfTheFileReplaceTheGateway() throws {
+  @Test func configuredResolversAppearInNetworkConfig() throws {
     var spec = Samples.spec
     spec.network.resolvers = [Samples.address("10.1.1.2"), Samples.address("10.1.1.3")]
     let text = try #require(try files(spec)["network-config"])
@@ -74,7 +73,7 @@ import Testing
     #expect(try files()["network-config"]?.contains("10.1.1.2") == false)
   }
 
-  @Test func aDomainOfTheFileMakesTheFullNames() throws {
+  @Test func configuredDNSDomainIsUsedForFQDNsAndHostsFile() throws {
     var spec = Samples.spec
     spec.network.domain = "dc1.example.com"
     let files = try files(spec)
@@ -90,7 +89,7 @@ import Testing
     #expect(files["network-config"]?.contains("\"dc1.example.com\"") == true)
   }
 
-  @Test func aNodeWithoutAHostKeyIsRefused() {
+  @Test func seedFilesCannotBeCreatedForNodeWithoutHostKey() {
     #expect(throws: ForgeError.self) {
       try CloudInit(Samples.spec, keys: ClusterKeys(userPublicLine: "", hosts: [:]))
         .files(for: Samples.spec.nodes[0])

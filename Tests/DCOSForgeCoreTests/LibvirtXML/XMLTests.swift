@@ -18,7 +18,8 @@ import Testing
     return domain
   }
 
-  /// The sample domain as an operator has edited it.
+  /// Returns the sample domain's XML with a disk, a description and a CPU element that an operator
+  /// added by hand.
   private func edited(cpu: String) -> String {
     let disk = "<disk><source file='/srv/mine.img'/><target dev='vdc'/></disk>"
     let xml = DomainXML.render(domain(), paths: paths).replacing(
@@ -27,7 +28,7 @@ import Testing
   }
 
   @Test(arguments: ["network", "bridge"])
-  func anInterfaceLeavesForADetourAndReturnsToItsDefinedSource(type: String) throws {
+  func interfaceUpdatesSwitchToATemporaryNetworkAndBackToTheDefinedSource(type: String) throws {
     func domain(_ source: String) -> String {
       "<domain><devices><interface type='\(type)'><source \(source)/><target dev='vnet0'/>"
         + "</interface></devices></domain>"
@@ -42,14 +43,14 @@ import Testing
     #expect(!updates.back.contains("portid"))
   }
 
-  @Test func aReleasedDefinitionBecomesMigratable() throws {
+  @Test func migratableRemovesTheMigratableOffAttributeAndKeepsTheRest() throws {
     let old = "<domain><title>mine</title><cpu mode='host-passthrough' migratable='off'/></domain>"
     let new = try #require(DomainXML.migratable(old))
     #expect(!new.contains("migratable") && new.contains("host-passthrough") && new.contains("mine"))
     #expect(DomainXML.migratable(new) == nil)
   }
 
-  @Test func aResizeKeepsWhatWasAddedByHand() throws {
+  @Test func resizeKeepsElementsThatWereAddedByHand() throws {
     var wanted = domain()
     wanted.size.memory = .mebibytes(1)
     wanted.size.vcpus = 7
@@ -69,9 +70,9 @@ import Testing
     #expect(resized(cpu: "<numa/>") == nil)
   }
 
-  // MARK: goldens
+  // MARK: Golden files
 
-  @Test func aNetworkHasItsFixedHosts() throws {
+  @Test func networkXMLMatchesGoldenFiles() throws {
     var network = try #require(blueprint.network)
     try Goldens.expect(NetworkXML.render(network), is: "libvirt/network-nat.xml")
     network.mode = .isolated
@@ -79,12 +80,12 @@ import Testing
     try Goldens.expect(NetworkXML.render(network), is: "libvirt/network-isolated.xml")
   }
 
-  @Test func aPoolIsAFolder() throws {
+  @Test func poolXMLMatchesGoldenFile() throws {
     try Goldens.expect(
       PoolXML.render(blueprint.identity.pool(on: HypervisorSpec())), is: "libvirt/pool.xml")
   }
 
-  @Test func anOverlayNamesItsBackingVolume() throws {
+  @Test func volumeXMLMatchesGoldenFilesForOverlayBaseAndSeed() throws {
     let overlay = VolumeDefinition(
       name: "lxzk01.qcow2", capacity: .gibibytes(60), format: .qcow2, backing: "base.qcow2")
     let backing = VolumeXML.Backing(path: "/pool/base.qcow2", format: "qcow2")
@@ -96,7 +97,7 @@ import Testing
     try Goldens.expect(VolumeXML.render(seed, backing: nil), is: "libvirt/volume-seed.xml")
   }
 
-  @Test func aDomainHasItsMarkDisksAndConsole() throws {
+  @Test func domainXMLMatchesGoldenFilesForEmulationAndKVM() throws {
     var domain = domain()
     try Goldens.expect(
       DomainXML.render(domain, paths: paths), is: "libvirt/domain-emulated.xml")
@@ -111,7 +112,7 @@ import Testing
       DomainXML.render(domain, paths: paths), is: "libvirt/domain-kvm-direct-boot.xml")
   }
 
-  @Test func aLeaseIsReadBackFromItsMetadata() throws {
+  @Test func leaseXMLMatchesGoldenFileAndRoundTripsThroughMetadata() throws {
     let lease = Lease(
       cluster: "dcos_gsi", uuid: "a3a1f7de-7a30-4d0c-9f3c-0f4b2a7a4c11",
       holder: LockHolder(
@@ -134,7 +135,7 @@ import Testing
     ("<arch name='x86_64'><domain type='test'/></arch>", "test"),
     ("<arch name='x86_64'/>", nil), ("", nil),
   ])
-  func aLeaseIsWhateverTheHypervisorHas(_ guest: String, _ type: String?) {
+  func leaseDomainTypeIsTakenFromTheHypervisorsCapabilities(_ guest: String, _ type: String?) {
     let machine = LeaseXML.Machine(
       "<capabilities><guest><os_type>hvm</os_type>\(guest)</guest></capabilities>")
     #expect(machine?.type == type)
@@ -142,8 +143,8 @@ import Testing
     #expect(LeaseXML.Machine("nonsense") == nil)
   }
 
-  /// The names of the site's other hosts are asked elsewhere.
-  @Test func aDomainOfTheSiteIsNotTheNetworksAlone() throws {
+  /// Queries for other hosts in the site's DNS domain must be forwarded upstream.
+  @Test func networkWithCustomDNSDomainIsNotLocalOnly() throws {
     var spec = Samples.spec
     spec.network.domain = "dc1.example.com"
     let network = try #require(Blueprint(Samples.wanted(spec)).network)
@@ -152,9 +153,9 @@ import Testing
     #expect(xml.contains("<hostname>lxzk01.dc1.example.com</hostname>"))
   }
 
-  // MARK: reading
+  // MARK: Parsing
 
-  @Test func aNetworkIsReadAsItWasWritten() throws {
+  @Test func networkXMLRoundTrips() throws {
     let wanted = try #require(blueprint.network)
     let read = try #require(NetworkXML.read(NetworkXML.render(wanted)))
     #expect(read.mode == wanted.mode && read.cidr == wanted.cidr && read.gateway == wanted.gateway)
@@ -171,18 +172,18 @@ import Testing
     ("<network><ip address='nonsense' prefix='24'/></network>", nil),
     ("<network/>", nil),
   ])
-  func aForeignNetworksRangeIsRead(_ xml: String, _ cidr: String?) throws {
+  func cidrOfUnmanagedNetworkIsReadFromPrefixOrNetmask(_ xml: String, _ cidr: String?) throws {
     #expect(try #require(NetworkXML.read(xml)).cidr?.description == cidr)
   }
 
   @Test(arguments: [
     "", "x", "<domain/>", "<network>", "<network><ip", "\0", "<network>&bad;</network>",
   ])
-  func whatIsNoNetworkIsNotRead(_ xml: String) {
+  func readingMalformedNetworkXMLReturnsNil(_ xml: String) {
     #expect(NetworkXML.read(xml) == nil)
   }
 
-  @Test func hostsOfAForeignNetworkThatLackAPartAreLeftOut() throws {
+  @Test func incompleteDHCPHostsOfUnmanagedNetworkAreSkipped() throws {
     let read = try #require(
       NetworkXML.read(
         """
@@ -194,8 +195,9 @@ import Testing
     #expect(read.hosts.map(\.name) == [Samples.name("ok")])
   }
 
-  /// The host key stands there whole: who has lost it knows from the mark which machine to trust.
-  @Test func aMarkHoldsTheWholeHostKey() throws {
+  /// An operator who has lost the state directory can recover the host key from the metadata, and
+  /// so knows which VM to trust.
+  @Test func domainMetadataContainsTheFullPublicHostKey() throws {
     let node = Samples.spec.nodes[1]
     let definition = blueprint.domain(node, on: HypervisorSpec(), usesKVM: false)
     let key = [UInt8](repeating: 1, count: 32)
@@ -206,7 +208,7 @@ import Testing
     #expect(read.awaitsProof)
   }
 
-  @Test func aMarkNeedsAllItsParts() {
+  @Test func metadataWithMissingOrInvalidAttributeIsRejected() {
     let whole = """
       <dcosforge:node xmlns:dcosforge='urn:dcosforge:mark:1' \
       cluster='c' node='n' role='agent' address='10.1.1.13' generation='1'>\
@@ -230,8 +232,8 @@ import Testing
     #expect(DomainXML.metadata(in: "") == nil)
   }
 
-  /// Such as the smallest number, from which no time can be counted.
-  @Test func aLeaseWithANumberOutOfRangeIsNone() throws {
+  /// With a value such as `Int64.min`, computing a time difference would overflow.
+  @Test func leaseMetadataWithOutOfRangeNumberIsRejected() throws {
     let lease = Lease(
       cluster: "c", uuid: "u",
       holder: LockHolder(user: "a", host: "h", pid: 11, command: "up", since: 12),
@@ -246,7 +248,7 @@ import Testing
     }
   }
 
-  @Test func theConsolesFileIsFound() {
+  @Test func consoleLogPathIsReadFromDomainXML() {
     let xml = DomainXML.render(domain(), paths: paths)
     #expect(DomainXML.consoleFile(in: xml) == "/pool/console.log")
     #expect(DomainXML.consoleFile(in: "<domain><devices><serial/></devices></domain>") == nil)

@@ -4,9 +4,9 @@ import Testing
 
 @testable import ForgeKeys
 
-/// What the shim over libcrypto gives, against published answers.
+/// Checks the libcrypto wrapper against published test vectors.
 @Suite struct CryptographyTests {
-  /// FIPS 180-2, appendix B, and the digest of nothing.
+  /// The vectors come from FIPS 180-2, appendix B, plus the digest of the empty message.
   @Test(arguments: [
     ("", "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855"),
     ("abc", "ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad"),
@@ -19,7 +19,7 @@ import Testing
       "cdc76e5c9914fb9281a1c7e284d73e67f1809a48a497200e046d39ccc7112cd0"
     ),
   ])
-  func sha256GivesThePublishedDigests(_ text: String, _ digest: String) {
+  func sha256MatchesPublishedTestVectors(_ text: String, _ digest: String) {
     let bytes = Array(text.utf8)
     #expect(SHA256Sum(hashing: bytes).description == digest)
     var hash = SHA256()
@@ -35,7 +35,7 @@ import Testing
     #expect(sum.description == digest)
   }
 
-  @Test func aDigestDoesNotEndTheHash() {
+  @Test func sha256CanBeUpdatedAfterItsDigestIsRead() {
     let start = Array("ab".utf8)
     let rest = Array("c".utf8)
     var hash = SHA256()
@@ -54,7 +54,7 @@ import Testing
     var signature: String
   }
 
-  /// RFC 8032, section 7.1, tests 1 to 3.
+  /// The vectors come from RFC 8032, section 7.1, tests 1 to 3.
   static let known = [
     KnownSignature(
       seed: "9d61b19deffd5a60ba844af492ec2cc44449c5697b326919703bac031cae7f60",
@@ -77,7 +77,7 @@ import Testing
   ]
 
   @Test(arguments: known)
-  func ed25519GivesThePublishedSignatures(_ known: KnownSignature) throws {
+  func ed25519MatchesPublishedTestVectors(_ known: KnownSignature) throws {
     let seed = bytes(known.seed)
     let key = try #require(SigningKey(seed: seed))
     #expect(key.publicKey == bytes(known.publicKey))
@@ -86,11 +86,11 @@ import Testing
   }
 
   @Test(arguments: [0, 31, 33, 64])
-  func aSeedHas32Bytes(_ count: Int) {
+  func signingKeyRejectsSeedThatIsNot32Bytes(_ count: Int) {
     #expect(SigningKey(seed: [UInt8](repeating: 1, count: count)) == nil)
   }
 
-  @Test func randomKeysDiffer() throws {
+  @Test func generatedKeyPairsDiffer() throws {
     let one = try KeyPair.generate(comment: "a")
     let other = try KeyPair.generate(comment: "a")
     #expect(one.publicKey != other.publicKey)

@@ -4,18 +4,18 @@ import Testing
 
 @Suite struct IPv4Tests {
   @Test(arguments: ["10.1.1.049", "10.1.1", "10.1.1.256", "10.1.1.1.", " 10.1.1.1", "1.2.3.٤", ""])
-  func refusesWhatIsNoStrictDottedQuad(_ text: String) {
+  func addressParserAcceptsOnlyStrictDottedQuads(_ text: String) {
     #expect(IPv4Address(text) == nil)
   }
 
-  @Test func anAddressIsPrintedAsItWasRead() throws {
+  @Test func addressRoundTripsThroughTextAndDeterminesTheMACAddress() throws {
     let address = try #require(IPv4Address("10.1.1.49"))
     #expect(address.rawValue == 0x0A01_0131)
     #expect(address.description == "10.1.1.49")
     #expect(MACAddress(for: address).description == "02:dc:0a:01:01:31")
   }
 
-  @Test func aNetworkKnowsItsMaskAndWhatItOverlaps() throws {
+  @Test func networkComputesMaskBroadcastAndOverlap() throws {
     let network = try #require(IPv4Network("10.1.1.0/24"))
     #expect(network.broadcast.description == "10.1.1.255")
     #expect(network.mask.description == "255.255.255.0")
@@ -26,7 +26,7 @@ import Testing
 }
 
 @Suite struct QuantityTests {
-  @Test func aSizeNeedsABinaryUnit() {
+  @Test func byteCountRequiresAWholeNumberAndABinaryUnit() {
     #expect(ByteCount("8GiB") == .gibibytes(8))
     #expect(ByteCount("1536 MiB")?.description == "1536MiB")
     for text in ["8", "8XB", "-1GiB", "GiB", "9999999999999TiB", "1.5GiB"] {
@@ -34,7 +34,7 @@ import Testing
     }
   }
 
-  @Test func versionsAreOrderedByTheirNumbers() throws {
+  @Test func dcosVersionsNeedThreeNumbersAndCompareNumerically() throws {
     #expect(try #require(DCOSVersion("1.11.2")) < DCOSVersion(1, 11, 13))
     #expect(DCOSVersion("1.11") == nil)
     #expect(DCOSVersion("1.11.-2") == nil)
@@ -46,7 +46,7 @@ import Testing
     ("/var/lib/libvirt/dcosforge/lab", true), ("/var/lib/libvirt/images/dcosforge-lab", true),
     ("/var/lib/libvirt/images", false), ("/var/lib/libvirt/dcosforge", false),
   ])
-  func destroyRemovesOnlyADirectoryThatWeChose(directory: String, isRemoved: Bool) {
+  func destroyRemovesOnlyPoolDirectoriesThatDcosforgeChose(directory: String, isRemoved: Bool) {
     #expect(PoolDefinition.isManaged(directory: directory, of: "dcosforge-lab") == isRemoved)
   }
 }

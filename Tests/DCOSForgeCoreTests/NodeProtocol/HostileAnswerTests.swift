@@ -10,16 +10,17 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
 
-/// Every task's reader gets every hostile answer: it ends soon, with a value or with an error of
-/// ours.
+/// Checks that the parser of every node task handles malicious output quickly, returning a value or
+/// throwing a `ForgeError`.
 ///
-/// `DCOSFORGE_TEST_LARGE` lets the floods reach each task's own limit.
+/// With `DCOSFORGE_TEST_LARGE`, oversized outputs grow to each task's output limit.
 @Suite(.limited(.cpu)) struct HostileAnswerTests {
-  @Test func everyTaskReadsEveryAnswer() throws {
+  @Test func everyTaskParserHandlesMaliciousOutputQuicklyWithoutCrashing() throws {
     let samples = try HostileNumberTests.samples()
     #expect(Set(samples.map(\.task.kind)) == Set(TaskKind.allCases))
     for sample in samples {
-      // The definitions' own limit is ten times that, and `ReadScriptTests` reaches it.
+      // The output limit for workload definitions is ten times this cap, and `ReadScriptTests`
+      // covers it.
       let limit = TestSize.isLarge ? min(sample.task.outputLimit, 9 << 20) : 5000
       for answer in HostileAnswer.allCases {
         let (output, errors) = answer.output(like: sample.output, limit: limit)
@@ -41,9 +42,10 @@ import Testing
     }
   }
 
-  /// Unreadable objects, records, complaints, a container's lines and empty lines all count.
+  /// Unreadable objects, script records, error messages, container log lines and empty lines all
+  /// count toward the limit.
   @Test(arguments: ["{}", #"{"record":"journal","now":1}"#, "oops", "0 x", ""])
-  func aJournalIsParsedUpToTheLineLimit(_ filler: String) throws {
+  func journalParserStopsAtTheLineLimit(_ filler: String) throws {
     let entry = Array(SampleOutput.entry(1, #""x""#).utf8)
     var reading = LogReport(SmallWorld.node(1).name)
     _ = reading.feed(Array(String(repeating: filler + "\n", count: ReportText.lineLimit - 1).utf8))
@@ -53,8 +55,8 @@ import Testing
     #expect(throws: ForgeError.self) { try reading.checkLineLimit() }
   }
 
-  /// The output of a program within one record.
-  @Test func aTextIsParsedUpToTheLineLimit() {
+  /// These parsers read a program's output that is embedded in a single record.
+  @Test func programOutputParsersStopAtTheLineLimit() {
     let readers: [(line: String, finds: (String) -> Bool)] = [
       ("tcp LISTEN 0 1 *:53 *:*", { !ListeningSocket.parse($0).isEmpty }),
       ("Id=a.service", { !UnitState.parse($0).isEmpty }),
@@ -69,7 +71,7 @@ import Testing
     }
   }
 
-  @Test func theLastLinesAreTakenFromTheEndAlone() {
+  @Test func tailExaminesOnlyALimitedSuffixOfTheText() {
     for (blanks, expected) in [(ReportText.tailLimit - 2, "a\nb"), (ReportText.tailLimit, "b")] {
       let text = "a" + String(repeating: "\n", count: blanks) + "b"
       #expect(ReportText.tail(text) == expected)
@@ -77,10 +79,10 @@ import Testing
     }
   }
 
-  @Test func everyTaskHasALimitThatAWellNodeIsFarFrom() throws {
+  @Test func everyTaskHasABoundedOutputLimitFarAboveItsNormalOutput() throws {
     for sample in try HostileNumberTests.samples() {
       #expect(sample.output.utf8.count * 10 < sample.task.outputLimit, "\(sample.task.kind)")
-      // Only one master at a time is asked for the definitions, or for all agents.
+      // These two tasks may have a higher limit, because they run on only one master at a time.
       let most =
         switch sample.task {
         case .ask(.workloads, _), .listAgents(_, only: nil): 90 << 20
@@ -90,7 +92,7 @@ import Testing
     }
   }
 
-  @Test func deepJSONIsRefusedAndDeepEnoughIsRead() throws {
+  @Test func jsonDecoderEnforcesDepthAndValueCountLimits() throws {
     func nested(_ depth: Int) -> String {
       String(repeating: "[", count: depth) + String(repeating: "]", count: depth)
     }
@@ -100,7 +102,7 @@ import Testing
     for depth in [ForeignJSON.depthLimit + 1, 100_000] {
       #expect(ReportText.decode(JSONValue.self, from: nested(depth)) == nil)
     }
-    // What stands in a text is no structure.
+    // Brackets inside a string do not count toward the depth.
     let quoted = #"{"a":"\"\#(nested(100_000))"}"#
     #expect(ReportText.decode([String: String].self, from: quoted)?["a"]?.count == 200_001)
     let many = "[\(String(repeating: "1,", count: ForeignJSON.valueLimit))1]"
@@ -109,7 +111,7 @@ import Testing
     #expect(ReportText.decode([Int].self, from: "[" + many.suffix(20_000))?.count == 10_000)
   }
 
-  @Test func objectsBeyondTheLimitCountAsCutOff() throws {
+  @Test func reportWithTooManyRecordsIsRejected() throws {
     let line = "{\"record\":\"a\"}\n"
     for (count, isRead) in [
       (NodeReport.objectLimit - 1, true), (NodeReport.objectLimit, false),

@@ -14,10 +14,12 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
 
-/// What a well node prints, with numbers in it that none would print: no number ends the process,
-/// and one that is no reading costs no more than its reading.
+/// Replaces the numbers in a healthy node's output with extreme or invalid values.
 ///
-/// `DCOSFORGE_FUZZ` is the number of outputs; output n of a build is always the same.
+/// No value may crash the process, and an invalid value may only invalidate its own measurement.
+///
+/// `DCOSFORGE_FUZZ` sets the number of outputs. The sequence of outputs is the same in every run of
+/// a build.
 @Suite(.limited(.cpu)) struct HostileNumberTests {
   private typealias Cluster = SmallDCOS
 
@@ -40,9 +42,10 @@ import Testing
     name: SmallWorld.node(1).name, role: .bootstrap, address: SmallWorld.node(1).address)
   private static let well = HealthSample()
 
-  // MARK: what is changed
+  // MARK: Sample outputs
 
-  /// The output of every task on a simulated cluster, and some that hold more than it prints.
+  /// Returns the output of every task on a simulated cluster, plus handwritten outputs with records
+  /// that the simulation does not print.
   static func samples() throws -> [Sample] {
     let cluster = SimulatedCluster(seed: 8)
     return try Simulation.run(on: cluster) { cluster in
@@ -123,7 +126,7 @@ import Testing
     + ClusterQuestion.allCases.filter { !ofAgents.contains($0) }.map {
       .ask($0, at: master.address)
     }
-    // Last: the agent leaves, and DC/OS stops.
+    // These tasks run last, because they remove the agent and stop DC/OS.
     + [
       .callMesos(.markGone(agent: "S-\(SmallWorld.node(5).address)"), at: master.address),
       .fetchPackages(upgrade), .upgrade(upgrade),
@@ -175,7 +178,7 @@ import Testing
     ]
   }()
 
-  /// Where numbers stand in a text.
+  /// Returns the byte range of each number in `text`.
   private static func places(in text: [UInt8]) -> [Range<Int>] {
     func isDigit(_ index: Int) -> Bool {
       text.indices.contains(index) && (0x30...0x39).contains(text[index])
@@ -196,9 +199,10 @@ import Testing
     return places
   }
 
-  // MARK: what reads it
+  // MARK: Parsing and rendering
 
-  /// Reads an output as the operation does that asks for it; gives what a terminal gets of it.
+  /// Parses `result` the way the operation that runs `task` does, and returns the text that would
+  /// reach the terminal.
   static func shown(
     _ task: NodeTask, _ result: CommandResult, _ node: NodeSpec
   ) throws -> [String] {
@@ -273,7 +277,7 @@ import Testing
     return []
   }
 
-  /// Lines for people as a terminal gets them.
+  /// Sanitizes the lines as dcosforge does before it prints them to a terminal.
   static func clean(_ lines: [String]) -> [String] { lines.map { TerminalText($0).content } }
 
   private static func plan(_ facts: FactsReport) -> [String] {
@@ -337,9 +341,9 @@ import Testing
     }
   }
 
-  // MARK: tests
+  // MARK: Tests
 
-  /// What reading the output throws; nil when it is read.
+  /// Returns the error that parsing `output` throws, or nil if parsing succeeds.
   private func fault(_ sample: Sample, _ output: [UInt8]) -> (any Error)? {
     let result = CommandResult(
       status: .exited(0), standardOutput: String(decoding: output, as: UTF8.self))
@@ -351,7 +355,7 @@ import Testing
     }
   }
 
-  @Test func everyNumberOfEveryTaskMayBeAnything() throws {
+  @Test func parsersSurviveAnExtremeValueInPlaceOfAnySingleNumber() throws {
     let samples = try Self.samples()
     #expect(Set(samples.map(\.task.kind)) == Set(TaskKind.allCases))
     for sample in samples {
@@ -359,7 +363,8 @@ import Testing
       #expect(fault(sample, output) == nil, "\(sample.task.kind)")
       let places = Self.places(in: output)
       let cases = places.count * Self.wild.count
-      // Fewer than there are wild numbers, and no divisor of that: each place is reached.
+      // The step is smaller than the number of extreme values and coprime to it, so every position
+      // in the output is tested.
       let step = min(Self.wild.count - 1, max(1, cases / max(1, Self.count / 10)))
       for number in stride(from: 0, to: cases, by: step) {
         let place = places[number / Self.wild.count]
@@ -368,7 +373,8 @@ import Testing
         changed.replaceSubrange(place, with: Self.wild[wild])
         guard let error = fault(sample, changed) else { continue }
         #expect(error is ForgeError, "\(sample.task.kind): \(error)")
-        // Quotes may break a record in which no number stands.
+        // For these tasks, only a value with quotes may cause an error, because quotes inside a
+        // JSON string break the whole record.
         let costsOnlyItself = [TaskKind.readHealth, .facts, .readLogs].contains(sample.task.kind)
         #expect(
           !costsOnlyItself || Self.wild[wild].contains(UInt8(ascii: "\"")),
@@ -377,7 +383,9 @@ import Testing
     }
   }
 
-  @Test(arguments: 0..<4) func manyNumbersMayBeAnything(quarter: Int) throws {
+  @Test(arguments: 0..<4) func parsersSurviveExtremeValuesInPlaceOfManyNumbersAtOnce(quarter: Int)
+    throws
+  {
     var generator = SeededGenerator(seed: UInt64(13 + quarter))
     let samples = try Self.samples().map { ($0, Self.places(in: Array($0.output.utf8))) }
       .filter { !$0.1.isEmpty }

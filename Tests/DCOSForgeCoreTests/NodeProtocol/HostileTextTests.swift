@@ -12,30 +12,33 @@ import Testing
 @testable import ForgeTestBasics
 @testable import ForgeTestSamples
 
-/// What a well node prints, with characters in it that steer a terminal: none of them reaches one,
-/// whatever is made of the output.
+/// Inserts terminal control characters into a healthy node's output, and checks that none of them
+/// reaches the terminal in any output format.
 ///
-/// `DCOSFORGE_FUZZ` is the number of outputs.
+/// `DCOSFORGE_FUZZ` sets the number of outputs.
 @Suite(.limited(.cpu)) struct HostileTextTests {
-  /// Colours, CSI as one character, text turned round, and what a terminal does at once.
+  /// This text contains color sequences, a single-character CSI, bidirectional overrides, and
+  /// control characters such as CR and BEL.
   private static let plant = "\u{1B}[31m\u{1B}[5m\u{9B}31m\u{202E}\u{2066}\r\u{7}\0\u{7F}"
 
-  /// The same within a JSON string.
+  /// This is ``plant`` escaped for a JSON string.
   private static let escaped =
     #"\u001b[31m\u001b[5m\u009b31m\u202e\u2066\r\u0007\u0000\u007f"#
-  /// The same within the JSON of a JSON string.
+  /// This is ``plant`` escaped twice, for JSON that is embedded in a JSON string.
   private static let nested = escaped.replacing("\\", with: #"\\"#)
 
-  /// Where something is planted.
+  /// Describes text to insert at a byte offset of the output.
   private struct Place {
     var offset: Int
     var text: String
   }
 
-  // MARK: what is changed
+  // MARK: Inserting control characters
 
-  /// The ends of all strings but names and kinds, of their lines, of strings within them, and of
-  /// lines that are no JSON.
+  /// Returns the positions at which to insert control characters.
+  ///
+  /// These are the ends of all JSON strings except keys and record kinds, the ends of lines and
+  /// nested strings within those strings, and the ends of lines that are not JSON.
   private static func places(in output: [UInt8]) -> [Place] {
     var places: [Place] = []
     var start = 0
@@ -85,9 +88,9 @@ import Testing
       status: .exited(0), standardOutput: String(decoding: changed, as: UTF8.self))
   }
 
-  // MARK: what is shown
+  // MARK: Rendering
 
-  /// What a terminal gets of an error, in every place where errors are shown.
+  /// Returns the text that would reach the terminal for `error`, in every view that shows errors.
   static func shown(_ error: ForgeError) -> [String] {
     let step = PlannedStep(StepID(.preflight, Samples.name("lxzk01")), reason: "r", limit: .zero)
     let plan = Plan(steps: [step], refusals: [error], warnings: ["\(error)"])
@@ -109,7 +112,7 @@ import Testing
       + events.map { EventRecord($0).json.escaped } + boardLines(plan, events)
   }
 
-  /// The board after each event.
+  /// Returns the lines of the live board after each event.
   private static func boardLines(_ plan: Plan, _ events: [Event]) -> [String] {
     var board = LiveBoard(Samples.spec, plan: plan)
     return events.flatMap { event in
@@ -124,11 +127,12 @@ import Testing
     }
   }
 
-  /// The escape sequences that are ours.
+  /// dcosforge emits these escape sequences itself, so they are allowed.
   private static let ours = ["0", "1", "2", "31", "32", "33", "34", "35", "36", "96"]
     .map { "\u{1B}[\($0)m" }
 
-  /// Expects nothing in the texts that steers a terminal; gives whether something was replaced.
+  /// Expects that `texts` contain no terminal control characters, and returns whether any character
+  /// was replaced or escaped.
   private func check(_ texts: [String], _ what: String) -> Bool {
     for text in texts {
       let rest = Self.ours.reduce(text) { $0.replacing($1, with: "") }
@@ -151,9 +155,9 @@ import Testing
     }
   }
 
-  // MARK: tests
+  // MARK: Tests
 
-  @Test func noStringOfAnyTaskSteersTheTerminal() throws {
+  @Test func controlCharactersInTaskOutputNeverReachTheTerminal() throws {
     let quoting: Set<TaskKind> = [
       .shell, .facts, .detectIP, .generate, .serve, .fetchServed, .preflight, .install, .readQuorum,
       .listAgents, .readHealth, .readLogs, .ask,
@@ -165,7 +169,8 @@ import Testing
       let step = max(1, places.count * 20 / max(700, HostileNumberTests.count))
       let numbers = stride(from: 0, to: places.count, by: step)
       let sampled = TestSize.every(6, of: numbers)
-      // The sample may miss the strings that a task quotes, so the search goes on for those.
+      // The sample may miss the strings that a task displays, so such a task is tested further
+      // until one of them is found.
       for number in numbers
       where sampled.contains(number) || quoting.subtracting(reached).contains(sample.task.kind) {
         for chosen in [places[number...number], places[number...]] {
@@ -177,8 +182,8 @@ import Testing
     #expect(reached.isSuperset(of: quoting))
   }
 
-  /// What a program complained of stands in the error.
-  @Test func noComplaintSteersTheTerminal() throws {
+  /// A failed task's standard error is quoted in the error message.
+  @Test func controlCharactersInErrorOutputNeverReachTheTerminal() throws {
     var reached: Set<TaskKind> = []
     for sample in try HostileNumberTests.samples() {
       let result = CommandResult(
@@ -191,7 +196,7 @@ import Testing
     #expect(reached.union(silent) == Set(TaskKind.allCases))
   }
 
-  @Test func bytesThatAreNoTextAreReplaced() {
+  @Test func terminalTextReplacesEscapeCharactersAndInvalidUTF8() {
     let bytes = Array("a\u{1B}[2Jé".utf8) + [0x9B, 0x33, 0x31, 0x6D, 0xC3]
     #expect(TerminalText(bytes: bytes).content == "a\u{FFFD}[2Jé\u{FFFD}31m\u{FFFD}")
   }

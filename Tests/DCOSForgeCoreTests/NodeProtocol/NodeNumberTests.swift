@@ -12,11 +12,12 @@ import Testing
 @testable import ForgeTestPlans
 @testable import ForgeTestSamples
 
-/// Numbers that a node chose, and the reading that each of them costs.
+/// Checks that an invalid number from a node invalidates only the measurement that it belongs to.
 @Suite(.limited(.cpu)) struct NodeNumberTests {
   private static let node = Samples.spec.nodes(.master)[1]
 
-  /// The health of a cluster whose second master prints something else in a place of its output.
+  /// Replaces `printed` with `wild` in the second master's output, and returns the health of
+  /// `component` on that master, or nil if it is OK.
   private func part(
     _ component: HealthComponent, _ printed: String, instead wild: String
   ) throws -> ComponentHealth? {
@@ -36,26 +37,26 @@ import Testing
     ("/ 1000 9223372036854775807 1000 500", "space"), ("/ 1e300 500 1000 500", "space"),
     ("/ NaN 500 1000 500", "space"),
   ])
-  func aFileSystemWithoutUsableNumbersIsUnknown(_ line: String, _ what: String) throws {
+  func fileSystemWithInvalidNumbersMakesDiskCheckUnknown(_ line: String, _ what: String) throws {
     let disk = try part(.disk, "/ 1000 500 1000 500", instead: line)
     #expect(disk?.state == .unknown)
     #expect(disk?.evidence == "/ reports no usable figure for free \(what)")
   }
 
   @Test(arguments: ["1e300", "-1", "1e400", "9223372036854775808", #""NaN""#])
-  func aClockErrorThatIsNoneIsUnknown(_ wild: String) throws {
+  func invalidClockErrorMakesClockCheckUnknown(_ wild: String) throws {
     let clock = try part(
       .clock, #""errorMilliseconds":1,"#, instead: #""errorMilliseconds":\#(wild),"#)
     #expect(clock?.state == .unknown && clock?.evidence == "was not read")
   }
 
   @Test(arguments: ["-9223372036854775808", "9223372036854775807", "1e300", "-1"])
-  func aTimeThatIsNoneIsUnknown(_ wild: String) throws {
+  func invalidTimestampMakesClockCheckUnknown(_ wild: String) throws {
     let clock = try part(.clock, #""began":1500"#, instead: #""began":\#(wild)"#)
     #expect(clock?.state == .unknown && clock?.evidence == "was not read")
   }
 
-  @Test func factsWithoutAClockPlanTheStepThatSetsIt() throws {
+  @Test func invalidClockInFactsAddsATimeStepToThePlan() throws {
     let wanted = Samples.wanted()
     let inputs = Blueprint(wanted).generation.inputs
     let well = FactsReport.text(Samples.goodFacts(Self.node, generated: inputs))
@@ -73,7 +74,7 @@ import Testing
   @Test(arguments: [
     "-9223372036854775808", "9223372036854775807", "253402300800000000", "-1", "1e300", "",
   ])
-  func anEntryWithoutAUsableTimeIsCounted(_ wild: String) {
+  func journalEntryWithInvalidTimestampIsCountedAsUnreadable(_ wild: String) {
     let odd = SampleOutput.entry(7, #""odd""#).replacing(#""7""#, with: #""\#(wild)""#)
     let (entries, reading) = LogReport.entries(
       in: odd + SampleOutput.entry(8, #""whole""#), of: Self.node.name)
@@ -83,7 +84,7 @@ import Testing
   @Test(arguments: [
     ("253402300799999999", "9999-12-31T23:59:59.999999Z"), ("0", "1970-01-01T00:00:00.000000Z"),
   ])
-  func theOutermostTimesArePrinted(_ stamp: String, _ text: String) throws {
+  func earliestAndLatestValidTimestampsAreFormatted(_ stamp: String, _ text: String) throws {
     let line = SampleOutput.entry(7, #""x""#).replacing(#""7""#, with: #""\#(stamp)""#)
     let entry = LogReport.entries(in: line, of: Self.node.name).entries.first
     #expect(LogRecord(try #require(entry)).time == text)
@@ -93,13 +94,13 @@ import Testing
     "9999999999-01-01T00:00:00Z x", "9223372036854775808-01-01T00:00:00Z x",
     "0001-01-01T00:00:00Z x", "2024-01-01T00:00:00.-1Z x", "2024-99-99T99:99:99Z x",
   ])
-  func aContainersTimeIsOneOfTheCalendar(_ line: String) {
+  func containerLogNeverYieldsAnOutOfRangeTimestamp(_ line: String) {
     let (entries, _) = LogReport.entries(in: line + "\n", of: Self.node.name, container: "web")
     #expect(entries.allSatisfy { NodeNumbers.EpochMicroseconds.range.contains($0.microseconds) })
   }
 
-  /// What the limit tore is no line that could not be read.
-  @Test func linesThatCannotBeReadAreCounted() {
+  /// The last line is not counted if the output limit truncated it, which status 141 indicates.
+  @Test func unreadableLogLinesAreCounted() {
     func unreadable(_ text: String) -> Int {
       LogReport.entries(in: text, of: Self.node.name).reading.unreadable
     }
@@ -115,14 +116,14 @@ import Testing
   @Test(arguments: [
     "9223372036854775807", "9223372036854775808", "-1", "-9223372036854775808", "1e300", "NaN",
   ])
-  func aFileThatAnnouncesNoUsableSizeIsNone(_ size: String) {
+  func downloadWithInvalidAnnouncedSizeIsRejected(_ size: String) {
     var incoming = IncomingFile()
     let piece = try? incoming.take(.standardOutput(Array("\(size) 644\nx".utf8)))
     let file = incoming.file
     #expect(piece == nil && file == nil)
   }
 
-  @Test func theLargestFileHasAProgress() {
+  @Test func copyProgressHandlesTheLargestAllowedFileSize() {
     let size = NodeNumbers.Size.range.upperBound
     #expect(
       CopyProgress.line(nodes: 1, done: size / 2, total: size)
@@ -131,13 +132,13 @@ import Testing
   }
 
   @Test(arguments: ["-2147483648", "2147483647", "256", "-1", "99999999999"])
-  func aCommandsStatusIsOneOfAShell(_ number: String) {
+  func exitStatusOutsideTheShellRangeIsDiscarded(_ number: String) {
     var reader = FrameReader(nonce: "ab")
     _ = reader.feed(Array("\u{1E}ab \(number)\n\u{1E}ab \(number)\n".utf8))
     #expect(reader.hasEnded && reader.status == nil)
   }
 
-  @Test func oneAgentOrServiceCostsNoList() throws {
+  @Test func invalidNumberInOneAgentOrServiceDoesNotDiscardTheList() throws {
     let text =
       #"{"slaves":[{"id":"S1","hostname":"10.1.1.13","attributes":{"public_ip":1e400,"x":1e400}}],"#
       + #""frameworks":[{"id":"a","name":"b","TASK_RUNNING":9223372036854775807,"#

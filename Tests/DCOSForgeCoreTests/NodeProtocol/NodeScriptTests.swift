@@ -5,17 +5,17 @@ import Testing
 @testable import ForgeNodeProtocol
 @testable import ForgeTestBasics
 
-/// Reading the records that all scripts print.
+/// Tests the parser for the JSON records that all node scripts print.
 @Suite(.limited(.io)) struct NodeScriptTests {
   private struct Value: Codable, Hashable { var value: String }
 
-  @Test func simulatedLinesReadLikeRealOnes() {
+  @Test func encodedRecordRoundTripsThroughTheParser() {
     let text = "noise\n" + NodeReport.line("v", Value(value: "a/b\"\n€")) + NodeReport.end
     let report = NodeReport(reading: text)
     #expect(report.records("v") == [Value(value: "a/b\"\n€")])
   }
 
-  @Test func noiseAndForeignObjectsArePassedOver() throws {
+  @Test func parserSkipsNoiseAndUnrelatedJSON() throws {
     let output =
       "Loaded plugins: fastestmirror\n{\"a\":1}\n{broken\n{\"record\":\"v\"}\n"
       + "{\"record\":\"v\",\"value\":\"x\"}\r\n{\"record\":\"end\"}\n[]\n"
@@ -24,7 +24,7 @@ import Testing
     #expect(report.records("v") == [Value(value: "x")])
   }
 
-  @Test func failedTornAndKilledScriptsAreErrors() throws {
+  @Test func failedTruncatedOrKilledScriptThrowsAnError() throws {
     let line = NodeReport.line("v", Value(value: "x"))
     let torn = CommandResult(
       status: .exited(0), standardOutput: line, standardError: "a\nlast words\n")

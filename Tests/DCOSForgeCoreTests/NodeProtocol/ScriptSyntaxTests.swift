@@ -8,10 +8,11 @@ import Testing
 @testable import ForgeTestHosts
 @testable import ForgeTestSamples
 
-/// Every rendered script, whole, as a node gets it, read by bash; `make lint` has shellcheck read
-/// the files.
+/// Checks the bash syntax of every complete script as a node receives it.
 ///
-/// `DCOSFORGE_TEST_SCRIPTS` names a folder to leave the scripts in, to run them by hand.
+/// `make lint` runs shellcheck on the source files.
+///
+/// Set `DCOSFORGE_TEST_SCRIPTS` to a directory to save the scripts there and run them by hand.
 @Suite(.limited(.io)) struct ScriptSyntaxTests {
   private static let maintenance: [(String, NodeTask)] = [
     (
@@ -95,14 +96,14 @@ import Testing
     return tasks
   }
 
-  /// `shell` and `checksum` are command lines, not scripts.
-  @Test func everyKindOfTaskIsListed() {
+  /// The `shell` and `checksum` tasks are excluded because they are command lines, not scripts.
+  @Test func syntaxCheckCoversEveryKindOfTask() {
     let kinds = Set(TaskKind.allCases).subtracting([.shell, .checksum])
     #expect(Set(Self.tasks.map(\.task.kind)) == kinds)
   }
 
   @Test(arguments: tasks.map(\.name))
-  func bashCanReadIt(_ name: String) async throws {
+  func renderedScriptPassesBashSyntaxCheck(_ name: String) async throws {
     let task = try #require(Self.tasks.first { $0.name == name }?.task)
     if let directory = ProcessInfo.processInfo.environment["DCOSFORGE_TEST_SCRIPTS"] {
       try Data(task.script.utf8).write(to: URL(fileURLWithPath: directory + "/" + name))

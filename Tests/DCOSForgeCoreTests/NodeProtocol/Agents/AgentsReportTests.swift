@@ -10,7 +10,10 @@ import Testing
   private let follower = Samples.address("10.1.1.49")
   private let agent = Samples.address("10.1.1.13")
 
-  /// `master` is the answer to `GET_MASTER`; a good one from where the list came by default.
+  /// Parses a report that was collected from the master at `address`.
+  ///
+  /// `master` is the response to `GET_MASTER`, and defaults to a successful response from the host
+  /// that sent the list.
   private func read(
     at address: IPv4Address, master: HTTPReading? = nil, slaves: HTTPReading
   ) throws -> AgentsReport {
@@ -26,7 +29,7 @@ import Testing
     HTTPReading(url: "http://\(address):5050/master/slaves", text: text)
   }
 
-  @Test func theLeadersOwnListIsTheEvidence() throws {
+  @Test func agentHasJoinedWhenTheLeaderListsItAsActive() throws {
     let listing = try read(at: leader, slaves: answer(from: leader))
     #expect(listing.agents?.count == 3)
     guard case .joined(let evidence) = listing.standing(of: agent) else {
@@ -37,13 +40,13 @@ import Testing
       evidence == "the leader 10.1.1.50 lists 10.1.1.13 as d2-S0, active, 2 CPUs, 6144 MiB")
   }
 
-  @Test func aNewLeaderAwaitsWhatAnEarlierOneListed() throws {
+  @Test func agentsRecoveredByANewLeaderAreReportedAsAwaited() throws {
     let text = #"{"slaves":[],"recovered_slaves":[{"id":"d2-S0","hostname":"10.1.1.13"},{}]}"#
     let listing = try read(at: leader, slaves: answer(from: leader, text))
     #expect(listing.agents == [] && listing.awaited == ["10.1.1.13"])
   }
 
-  @Test func aFollowerSendsUsOn() throws {
+  @Test func agentListIsAcceptedAfterAFollowerRedirectsToTheLeader() throws {
     let listing = try read(at: follower, slaves: answer(from: leader))
     #expect(listing.source == "10.1.1.50")
     guard case .joined = listing.standing(of: agent) else {
@@ -52,7 +55,7 @@ import Testing
     }
   }
 
-  @Test func whatIsListedMustBeAliveAndOfferSomething() throws {
+  @Test func agentHasNotJoinedIfInactiveWithoutResourcesOrUnlisted() throws {
     let listing = try read(at: leader, slaves: answer(from: leader))
     for (address, word) in [
       ("10.1.1.14", "inactive"), ("10.1.1.15", "without resources"),
@@ -66,8 +69,8 @@ import Testing
     }
   }
 
-  /// A wiped node comes back with a new id while the old one is still listed.
-  @Test func theActiveEntryOfANodeCounts() throws {
+  /// A wiped node rejoins with a new agent ID while the old one is still listed.
+  @Test func activeEntryIsUsedWhenAnAgentIsListedTwice() throws {
     let twice =
       #"{"slaves":[{"id":"a-S0","hostname":"10.1.1.13","active":false},"#
       + #"{"id":"b-S1","hostname":"10.1.1.13","active":true,"resources":{"cpus":2,"mem":64}}]}"#
@@ -79,12 +82,12 @@ import Testing
     #expect(evidence.contains("b-S1"))
   }
 
-  @Test func nothingIsListedWithoutALeader() throws {
+  @Test func reportHasNoAgentListWithoutAValidResponseFromTheLeader() throws {
     let unled = try read(
       at: follower,
       slaves: HTTPReading(http: 503, url: "http://10.1.1.49:5050/master/slaves"))
     #expect(unled.agents == nil && unled.source.contains("no leader"))
-    // The list counts only from the master that has answered the call.
+    // The list is valid only if it comes from the master that responded to `GET_MASTER`.
     let busy = HTTPReading(status: 28, http: 0, url: "http://\(leader):5050/master/api/v1")
     for master in [busy, answer(from: follower)] {
       let stale = try read(at: follower, master: master, slaves: answer(from: leader))

@@ -60,7 +60,7 @@ import Testing
       result(["summary": summary(services: text), "master": proof]), on: node)
   }
 
-  @Test func theTableIsThatOfTheDCOSCommandLine() throws {
+  @Test func nodeTableMatchesTheFormatOfTheDCOSCLI() throws {
     let listing = try nodes(summary())
     let lines: [String] = [
       "HOSTNAME       IP         ID                                       "
@@ -86,7 +86,7 @@ import Testing
     #expect(record.missing == ["lxb002", "lxb003"])
   }
 
-  @Test func placesPublicAgentsAndTwinsAreReported() throws {
+  @Test func nodeListIncludesFaultDomainsPublicAgentsAndDuplicateAddresses() throws {
     let place = #""domain":{"fault_domain":{"region":{"name":"eu"},"zone":{"name":"eu-1"}}}"#
     let listing = try nodes(
       summary(
@@ -102,7 +102,7 @@ import Testing
     #expect(listing.missingAgents(of: spec).map(\.name.description) == ["lxb001", "lxb003"])
   }
 
-  @Test func withoutAgentsOrNamesThereIsStillATable() throws {
+  @Test func nodeTableListsMastersEvenWithoutAgentsOrMesosDNS() throws {
     for hosts in [
       HTTPReading(status: 7, http: 0, url: ""), HTTPReading(url: "", text: "[]"),
       HTTPReading(url: "", text: #"[{"host":"master.mesos.","ip":""}]"#),
@@ -134,7 +134,9 @@ import Testing
     ),
     (HTTPReading(url: "", text: String(repeating: "[", count: 2000)), "unexpected response"),
   ])
-  func whatIsNoAnswerIsSaid(_ reading: HTTPReading, _ seen: String) throws {
+  func failedOrMalformedResponseThrowsErrorThatDescribesIt(_ reading: HTTPReading, _ seen: String)
+    throws
+  {
     let error = #expect(throws: ForgeError.self) { try nodes(reading) }
     #expect(error?.category == .step && error?.subject == "lxzk01")
     #expect(error?.observed.hasPrefix(seen) == true, "\(String(describing: error))")
@@ -149,7 +151,7 @@ import Testing
     }
   }
 
-  @Test func aTornOutputIsNoList() {
+  @Test func truncatedOutputIsRejected() {
     let whole = result(["summary": summary(), "master": summary()]).standardOutput
     for count in stride(from: 0, to: whole.utf8.count - 1, by: 37) {
       let torn = String(decoding: whole.utf8.prefix(count), as: UTF8.self)
@@ -160,7 +162,7 @@ import Testing
     }
   }
 
-  @Test func servicesStandInTheirTable() throws {
+  @Test func servicesAreListedAsTableAndJSON() throws {
     let listing = try services(Self.services)
     #expect(
       ServiceListingText(listing).lines == [
@@ -175,8 +177,9 @@ import Testing
         == ["No services are registered with the Mesos master at 10.1.1.51."])
   }
 
-  /// A service chooses its own name: it must not steer the operator's terminal, nor break a column.
-  @Test func hostileServicesAreTamed() throws {
+  /// A service chooses its own name, so the name must not control the operator's terminal or break
+  /// the table's columns.
+  @Test func serviceTableSanitizesControlCharactersAndHugeNumbers() throws {
     let listing = try services(
       #"{"id":"a","name":"\u001b[31mred\nroot\u202e","hostname":"h\th","active":true,"#
         + #""TASK_RUNNING":9223372036854775807,"TASK_STAGING":5,"used_resources":{"cpus":1e300}}"#)
@@ -186,7 +189,7 @@ import Testing
     #expect(lines[1].split(separator: " ").suffix(5) == ["?", "?", "0.0", "0.0", "a"])
   }
 
-  @Test func marathonIsPrintedAsItIs() throws {
+  @Test func marathonInfoIsPrettyPrintedWithAllValuesPreserved() throws {
     let text =
       #"{"version":"1.6.392","elected":true,"n":null,"x":[1,2.5,{}],"#
       + #""marathon_config":{"ha":false}}"#

@@ -16,7 +16,7 @@ import Testing
     return try workload.content.lineJSON()
   }
 
-  @Test func readOnlyFieldsAreRemoved() throws {
+  @Test func exportedDefinitionsOmitReadOnlyFields() throws {
     let web = try #require(sample.definitions.first(where: { $0.id == "/prod/web" }))
     let names: [String] = web.content.members.map(\.name)
     #expect(
@@ -28,7 +28,7 @@ import Testing
     #expect(try !json("/prod/pair").contains("version"))
     #expect(try json("/prod") == #"{"dependencies":["/kafka"],"enforceRole":true,"id":"/prod"}"#)
     #expect(try json("once") == #"{"id":"once","run":{"cmd":"true"}}"#)
-    // The Go CLI reads `mem` as an integer, and would refuse 32.0.
+    // The Go version of the DC/OS CLI reads `mem` as an integer and would reject 32.0.
     let nightly =
       #"{"id":"nightly","run":{"cmd":"true","mem":32},"#
       + #""schedules":[{"cron":"0 3 * * *","id":"default"}]}"#
@@ -36,21 +36,21 @@ import Testing
   }
 
   @Test(arguments: ["Grüße 日本語 😀", #""cpus":0.1,"#, ":1.15,", ":9007199254740993}"])
-  func textAndNumbersSurvive(_ part: String) throws {
+  func exportPreservesUnicodeTextAndExactNumbers(_ part: String) throws {
     #expect(try json("/prod/web").contains(part))
   }
 
   @Test(arguments: [
     "", "<html>", "[]", "{}", #"{"apps":[{}]}"#, #"{"apps":[{"id":"/a"},{"id":"/a"}]}"#,
   ])
-  func anInvalidBodyMakesOnlyItsKindUnknown(_ body: String) {
+  func invalidAppsResponseFailsOnlyAppsAndKeepsOtherKinds(_ body: String) {
     let workloads = WorkloadSamples.workloads(apps: body)
     #expect(Array(workloads.failures.keys) == [Workload.Kind.app])
     #expect(workloads.definitions == sample.definitions.filter { $0.kind != .app })
   }
 
   @Test(arguments: [Workload.Kind.app, Workload.Kind.job])
-  func noIDEscapesOrCollides(_ kind: Workload.Kind) throws {
+  func exportPathsAreUniqueAndStayInsideTheDirectoryForAnyID(_ kind: Workload.Kind) throws {
     let ids: [String] = [
       "/a/b", "/a_b", "a/b", "/A/b", "/a//b", "/a/b/", "", "/", ".", "..", "/..", "/../../x",
       "/a/../../x", "/-rf", "/a\u{0}b", "/a\nb", "/é", "/" + String(repeating: "a", count: 300),
@@ -72,11 +72,11 @@ import Testing
     ("curl 'universe.mesosphere.com/repo'", 1), ("https://mirror/downloads.mesosphere.com/a", 0),
     ("${MIRROR}/downloads.dcos.io/a", 0), ("https://downloads.mesosphere.com.example.org/a", 0),
   ])
-  func onlyAHostCountsAsTheVendors(text: String, count: Int) {
+  func vendorDownloadHostIsDetectedOnlyInTheHostPartOfAURL(text: String, count: Int) {
     #expect(VendorHost.named(in: text).count == count)
   }
 
-  @Test func whatWillFailIsListed() {
+  @Test func exportSummaryListsWorkloadsThatUseDefunctVendorHosts() {
     let lines = ExportText(sample, directory: "out").lines
     #expect(lines[0] == "Exported 2 apps, 1 pod, 2 groups, 2 jobs to out.")
     let rows: [String] = [
@@ -94,7 +94,7 @@ import Testing
     #expect(record.missing == ["job": "no response"])
   }
 
-  @Test func differencesSayWhatARestoreDoes() {
+  @Test func differencesListWhatARestoreWouldRevertRemoveAndRestore() {
     let live = WorkloadSamples.workloads(
       apps: #"{"apps":[{"id":"/web"},{"id":"/db","mem":2},{"id":"/same","tasksRunning":1}]}"#,
       jobs: "[]")

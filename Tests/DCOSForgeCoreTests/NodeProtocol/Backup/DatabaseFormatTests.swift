@@ -5,7 +5,7 @@ import Testing
 @testable import ForgeTestBasics
 @testable import ForgeTestHosts
 
-/// Verification accepts the records and pages that real servers write.
+/// Checks that backup verification accepts the records and pages that real servers write.
 ///
 /// ZooKeeper 3.4.14 wrote each type of transaction, failed and empty multis, null data and ACLs.
 /// etcd 3.4.23 wrote two levels of branches, overflow pages, free pages and inline buckets.
@@ -25,7 +25,9 @@ import Testing
     return stride(from: 0, to: bytes.count, by: size).map { bytes[$0...].prefix(size) }
   }
 
-  @Test(arguments: [61, 65536]) func zooKeeperDataIsIntact(size: Int) throws {
+  @Test(arguments: [61, 65536]) func realZooKeeperDataVerifiesAsIntactInAnyChunkSize(size: Int)
+    throws
+  {
     var data = ZooKeeperData()
     let files: [String: ZooKeeperData.File] = ["snapshot.c": .snapshot(12), "log.1": .log(1)]
     for (name, file) in files {
@@ -35,14 +37,19 @@ import Testing
     #expect(data.soundness == .intact)
   }
 
-  @Test(arguments: [1000, 65536]) func anEtcdSnapshotIsIntact(size: Int) throws {
+  @Test(arguments: [1000, 65536]) func realEtcdSnapshotVerifiesAsIntactInAnyChunkSize(size: Int)
+    throws
+  {
     let snapshot = EtcdSnapshot()
     for piece in try pieces(of: "etcd.db", size: size) { snapshot.read(piece) }
     #expect(snapshot.soundness == .intact)
   }
 
-  /// A bucket's root, an inner branch, a leaf, and a leaf below a branch that overflows.
-  @Test(arguments: [167, 161, 132, 169]) func aZeroedPageIsFound(page: Int) throws {
+  /// In order, the pages are a bucket's root, an inner branch, a leaf, and a leaf below a branch
+  /// that overflows.
+  @Test(arguments: [167, 161, 132, 169]) func zeroedPageInEtcdSnapshotIsReportedAsInvalid(page: Int)
+    throws
+  {
     var all = try pieces(of: "etcd.db", size: 4096)
     all[page] = ArraySlice(repeating: 0, count: 4096)
     var pages = BoltPages()

@@ -2,7 +2,9 @@ import Testing
 
 @testable import ForgeNodeProtocol
 
-/// `lab/run drill` sends these calls to real Mesos.
+/// Tests the Mesos API calls that restore quotas and maintenance schedules.
+///
+/// `lab/run drill` sends the same calls to real Mesos.
 @Suite struct MesosSettingsTests {
   private func settings(quota: String = "", machines: [String] = []) throws -> MesosSettings {
     let ids = machines.map { #"{"hostname":"\#($0)"}"# }.joined(separator: ",")
@@ -15,7 +17,7 @@ import Testing
         maintenance: Array(#"{"get_maintenance_schedule":{"schedule":{\#(windows)}}}"#.utf8)))
   }
 
-  @Test func aQuotaIsSetInTheFormOfItsRelease() throws {
+  @Test func quotaIsRestoredWithSetQuotaOrUpdateQuotaDependingOnItsFormat() throws {
     let info = #"{"role":"a","guarantee":[]}"#
     let config = #"{"role":"a","limits":{}}"#
     let old = try settings(quota: #""infos":[\#(info)]"#)
@@ -35,8 +37,8 @@ import Testing
     #expect(new.changes(to: new).isEmpty)
   }
 
-  /// A call replaces the whole schedule, and no machine may be in it twice.
-  @Test func maintenanceThatWasScheduledLaterStays() throws {
+  /// A call replaces the whole schedule, and Mesos rejects a schedule that lists a machine twice.
+  @Test func restoreKeepsMaintenanceThatWasScheduledAfterTheBackup() throws {
     let changes = try settings(machines: ["a", "b"]).changes(to: settings(machines: ["b", "c"]))
     #expect(changes.map(\.description) == ["maintenance of a: scheduled again"])
     let body = try #require(changes.first?.calls.first?.body)

@@ -7,7 +7,7 @@ import Testing
 @testable import ForgeTestBasics
 @testable import ForgeTestSamples
 
-/// Evaluating ip-detect: by its text and by what it did.
+/// Tests the checks of an `ip-detect` script's source text and of the results of running it.
 @Suite(.limited(.io)) struct DetectIPTests {
   private let planned = Samples.address("10.1.1.49")
 
@@ -22,7 +22,7 @@ import Testing
     ).findings(planned: planned)
   }
 
-  @Test func thePlannedAddressIsGood() {
+  @Test func scriptThatPrintsTheNodesAddressHasNoFindings() {
     #expect(findings("10.1.1.49\n") == [])
     #expect(findings("10.1.1.49") == [])
   }
@@ -35,12 +35,12 @@ import Testing
     ("10.1.1.049\n", "not a valid IPv4 address"), ("10.1.1.49/24\n", "not a valid IPv4 address"),
     ("lxzk01\n", "not a valid IPv4 address"), ("fe80::1\n", "not a valid IPv4 address"),
   ])
-  func wrongAnswersAreNamed(_ output: String, _ words: String) {
+  func wrongOutputProducesAFindingThatNamesTheProblem(_ output: String, _ words: String) {
     let found = findings(output)
     #expect(found.count == 1 && found[0].contains(words), "\(found)")
   }
 
-  @Test func otherDemandsAreNamed() {
+  @Test func errorOutputFailureTimeoutAndWrongMasterAddressProduceFindings() {
     #expect(findings("10.1.1.49\n", stderr: "warning\n").first?.contains("standard error") == true)
     #expect(findings("", status: 3).first == "the script exited with status 3")
     #expect(findings("", status: 124, milliseconds: 10_000).first?.contains("timed out") == true)
@@ -52,8 +52,8 @@ import Testing
     #expect(other.first?.contains("master_list") == true)
   }
 
-  /// A busy node: the script was stopped, which says nothing of the script.
-  @Test func aScriptThatWasStoppedIsRunAgain() {
+  /// Status 124 means a timeout, which on a busy node does not show that the script is wrong.
+  @Test func timedOutScriptIsRetried() {
     func failure(_ statuses: Int...) -> ForgeError? {
       let runs = statuses.map { status in
         DetectIPReport.Record(
@@ -72,7 +72,7 @@ import Testing
     #expect(failure(124, 124, 3)?.disposition == .afterFix)
   }
 
-  @Test func aChangingAnswerIsWrongAndASlowFirstRunIsNot() {
+  @Test func outputThatVariesBetweenRunsIsAFindingButASlowFirstRunIsNot() {
     let changing = [planned.description, "10.1.1.50"].map {
       DetectIPReport.Record(status: 0, milliseconds: 9, stdout: Array("\($0)\n".utf8))
     }
@@ -93,16 +93,16 @@ import Testing
     ("\u{feff}#!/bin/bash\n", "byte order mark"),
     ("#!/bin/bash\n\0", "NUL"),
   ])
-  func textsThatCannotWorkAreNamed(_ text: String, _ words: String) {
+  func emptyScriptOrBadShebangOrNULByteProducesAFinding(_ text: String, _ words: String) {
     #expect(IPDetectScript.findings(Array(text.utf8)).contains { $0.contains(words) })
   }
 
-  @Test func aPlaceholderIsNeitherACommentNorARedirection() {
+  @Test func placeholderDetectionIgnoresCommentsAndRedirections() {
     #expect(IPDetectScript.placeholder(in: Array("ip a s <interface>".utf8)) == "<interface>")
     #expect(IPDetectScript.placeholder(in: Array("cat <in >out # <interface>".utf8)) == nil)
   }
 
-  @Test func invalidUTF8IsNamedAndAGoodTextIsNot() {
+  @Test func invalidUTF8ProducesAFindingAndValidScriptsDoNot() {
     #expect(
       IPDetectScript.findings(Array("#!/bin/sh\n".utf8) + [0xFF]).contains {
         $0.contains("ASCII")

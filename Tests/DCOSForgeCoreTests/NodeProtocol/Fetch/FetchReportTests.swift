@@ -38,14 +38,14 @@ import Testing
     return try #require(throws: ForgeError.self) { try read(files) }
   }
 
-  @Test func whatCameIsReported() throws {
+  @Test func successfulFetchReportsSizesBootstrapIDAndSpeed() throws {
     let report = try read()
     #expect(report.installerBytes == 21_000 && report.archiveBytes == 65284)
     #expect(report.bootstrapID == Self.id)
     #expect(report.summary.contains("2097 kB/s"))
   }
 
-  @Test func aFileThatDoesNotComeIsNamed() throws {
+  @Test func failedDownloadNamesTheFileAndGivesAdvice() throws {
     let wrongDirectory = try fault(0) {
       $0.status = 22
       $0.http = 404
@@ -72,14 +72,14 @@ import Testing
     #expect(throws: ForgeError.self) { try read(files) }
   }
 
-  @Test func anInstallerForAnotherURLIsRefused() throws {
+  @Test func installerGeneratedForADifferentBootstrapURLIsRejected() throws {
     let error = try #require(throws: ForgeError.self) {
       try read(burnt: "http://10.1.1.9:8080/bootstrap/x")
     }
     #expect(error.advice.contains(Self.url))
   }
 
-  @Test func aSlowServerIsRefusedBeforeDCOSGivesUp() throws {
+  @Test func bootstrapServerThatIsTooSlowForDCOSIsRejected() throws {
     let slow = try fault(3) {
       $0.bytes = 1 << 20
       $0.seconds = 12

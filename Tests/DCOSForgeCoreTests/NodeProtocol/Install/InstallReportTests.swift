@@ -14,13 +14,13 @@ import Testing
       for: Samples.installation(), on: node)
   }
 
-  @Test func onlyANewInstallationIsAChange() throws {
+  @Test func reportIsAChangeOnlyIfDCOSWasNewlyInstalled() throws {
     #expect(try !read(.init(state: "unchanged", roles: "master")).changed)
     #expect(try read(.init(state: "installed", status: 0, roles: "master")).changed)
     #expect(try read(.init(state: "joined", status: 0, roles: "master")).changed)
   }
 
-  @Test func aGoodWordAfterAnotherInstallerIsAnError() throws {
+  @Test func reportedSuccessWithWrongInstallerChecksumIsAnError() throws {
     let installer = FetchedInstaller(url: "http://10.1.1.8:8080/dcos_install.sh", sum: "")
     let text = InstallReport.text(
       .init(state: "installed", status: 0, roles: "master"), installer: installer)
@@ -32,9 +32,8 @@ import Testing
     #expect(error.summary.contains("checksum mismatch"))
   }
 
-  /// A good word counts only together with a finished set-up for the role.
   @Test(arguments: ["unchanged", "installed", "joined"])
-  func aGoodWordAloneIsNotEnough(_ state: String) {
+  func reportedSuccessIsRejectedIfSetupIsUnfinishedOrRoleIsWrong(_ state: String) {
     #expect(throws: ForgeError.self) {
       try read(.init(state: state, status: 0, dcos: "installing", roles: "master"))
     }
@@ -43,7 +42,7 @@ import Testing
     }
   }
 
-  @Test func aFailureShowsLogAndJournal() throws {
+  @Test func failedInstallationErrorIncludesLogAndJournal() throws {
     let error = try #require(throws: ForgeError.self) {
       try read(
         .init(
@@ -56,7 +55,7 @@ import Testing
     #expect(error.disposition == .retry)
   }
 
-  @Test func whatOnlyAWipeHelpsIsFinal() throws {
+  @Test func wrongRoleOrLeftoversRequireAWipeButInterruptedInstallIsRetried() throws {
     for record in [
       InstallReport.Record(state: "other-role", roles: "slave"),
       .init(state: "broken", dcos: "broken", roles: "", detail: "left over: /opt/mesosphere"),

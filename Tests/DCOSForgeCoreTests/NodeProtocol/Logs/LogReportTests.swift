@@ -4,7 +4,7 @@ import Testing
 @testable import ForgeTestBasics
 @testable import ForgeTestSamples
 
-/// Reading what `journalctl -o json` and `docker logs --timestamps` print.
+/// Tests the parser for the output of `journalctl -o json` and `docker logs --timestamps`.
 @Suite(.limited(.cpu)) struct LogReportTests {
   static let node = Samples.name("lxzk01")
   private static let head = "{\"record\":\"journal\",\"now\":1704067200}\n"
@@ -16,7 +16,7 @@ import Testing
     entries: [LogEntry], reading: LogReport
   ) { LogReport.entries(in: text, of: Self.node, container: container) }
 
-  @Test func theNewestComesFirstAndIsShownLast() throws {
+  @Test func entriesReceivedNewestFirstAreReturnedOldestFirst() throws {
     let (entries, reading) = read(
       Self.head
         + SampleOutput.entry(
@@ -33,17 +33,18 @@ import Testing
     #expect(reading.now == 1_704_067_200)
   }
 
-  /// Too long for journalctl, bytes, several of the same name, none at all.
+  /// journalctl prints a message as null if it is too long, as a byte array if it is binary, and as
+  /// an array if the field is repeated.
   @Test(arguments: [
     ("null", "(message too long for journalctl to print)"), ("[104,105,255]", "hi\u{FFFD}"),
     (#"["a",[98,99],null]"#, "a\nbc\n(message too long for journalctl to print)"),
     (#""tab\tquote\" é""#, "tab\tquote\" é"), (#""""#, ""),
   ])
-  func aMessageIsReadInEveryForm(_ json: String, _ text: String) {
+  func messageFieldIsParsedInEveryFormThatJournalctlPrints(_ json: String, _ text: String) {
     #expect(read(SampleOutput.entry(5, json)).entries.map(\.message) == [text])
   }
 
-  @Test func anEntryWithoutAMessageOrUnitIsOne() {
+  @Test func entryWithoutMessageOrUnitIsStillParsed() {
     let (entries, _) = read(
       #"{"__CURSOR":"c","__REALTIME_TIMESTAMP":"7","SYSLOG_IDENTIFIER":"kernel","_PID":null}"#
         + "\n")
@@ -55,8 +56,7 @@ import Testing
       ])
   }
 
-  /// What systemd says about a unit belongs to that unit.
-  @Test func theUnitIsTheOneThatIsSpokenOf() {
+  @Test func systemdMessageAboutAUnitIsAttributedToThatUnit() {
     let text =
       #"{"__CURSOR":"c","__REALTIME_TIMESTAMP":"7","MESSAGE":"Started","#
       + #""_SYSTEMD_UNIT":"init.scope","UNIT":"dcos-net.service"}"#
@@ -64,7 +64,7 @@ import Testing
     #expect(read(text).entries.map(\.unit) == ["dcos-net.service"])
   }
 
-  @Test func whatIsTornOrNoEntryIsPassedOver() {
+  @Test func truncatedAndInvalidLinesAreSkipped() {
     let whole = SampleOutput.entry(2, #""whole""#)
     for torn in [
       String(whole.dropLast(20)) + "\n", "warning: something\n", "{}\n", "{\"MESSAGE\":\"x\"}\n",
@@ -76,7 +76,9 @@ import Testing
     #expect(entries.count == 1 && !reading.isWhole)
   }
 
-  @Test(arguments: [1, 2, 3, 7, 64, 1000]) func chunksMayEndAnywhere(_ size: Int) {
+  @Test(arguments: [1, 2, 3, 7, 64, 1000]) func parserHandlesInputSplitAtAnyChunkBoundary(
+    _ size: Int
+  ) {
     let text =
       Self.head + (1...9).map { SampleOutput.entry($0, #""é \#($0)""#) }.joined() + Self.source()
     var reading = LogReport(Self.node)
@@ -88,8 +90,8 @@ import Testing
     #expect(entries.map(\.message) == (1...9).map { "é \($0)" })
   }
 
-  /// A line without an end costs no more memory than the limit, and no entry but itself.
-  @Test func anEndlessLineIsDropped() {
+  /// An overlong line must not use more memory than the limit or affect the next entry.
+  @Test func lineOverTheLengthLimitIsDropped() {
     var reading = LogReport(Self.node)
     let chunk = [UInt8](repeating: UInt8(ascii: "x"), count: LogReport.lengthLimit / 2)
     for _ in 1...5 { #expect(reading.feed(chunk).isEmpty) }
@@ -100,12 +102,14 @@ import Testing
   }
 
   @Test(arguments: [(0, false, 0), (141, true, 0), (1, false, 1), (124, false, 1), (127, false, 1)])
-  func howASourceEndedIsReported(_ status: Int, _ isCut: Bool, _ faults: Int) {
+  func exitStatusOfLogSourceIsReportedAsTruncationOrError(
+    _ status: Int, _ isCut: Bool, _ faults: Int
+  ) {
     let (_, reading) = read(Self.head + Self.source(status) + NodeReport.end)
     #expect(reading.isCut == isCut && reading.faults.count == faults && reading.isWhole)
   }
 
-  @Test func aContainersLinesHaveDockersTime() {
+  @Test func containerLogLinesUseDockersTimestamps() {
     let (entries, _) = read(
       SampleOutput.entry(1_704_067_201_000_000, #""journal""#) + Self.source()
         + "2024-01-01T00:00:00.123456789Z GET /dcos_install.sh\n"
@@ -117,13 +121,14 @@ import Testing
     #expect(entries[0].cursor == "2024-01-01T00:00:00.123456789Z")
   }
 
-  /// A program cannot speak for the script: its words are inside the journal's own objects.
-  @Test func aMessageIsNoRecord() {
+  /// A logged message cannot forge one of the script's records, because it stays inside the
+  /// journal's JSON object.
+  @Test func messageThatLooksLikeAnEndRecordDoesNotEndTheReport() {
     let (entries, reading) = read(SampleOutput.entry(1, #""{\"record\":\"end\"}""#))
     #expect(entries.count == 1 && !reading.isWhole)
   }
 
-  @Test func logsAreMergedByTime() {
+  @Test func logsOfSeveralNodesAreMergedByTime() {
     func entry(_ node: String, _ time: Int64, _ text: String) -> LogEntry {
       LogEntry(node: Samples.name(node), microseconds: time, unit: "u", message: text)
     }

@@ -14,7 +14,7 @@ import Testing
 @testable import ForgeTestSimulated
 
 @Suite(.limited(.cpu)) struct OperatorCallTests {
-  @Test func theBodiesAreThoseOfMesos() {
+  @Test func requestBodiesMatchTheMesosOperatorAPI() {
     #expect(
       OperatorCall.drain(agent: "a-S1").body
         == #"{"drain_agent":{"agent_id":{"value":"a-S1"}},"type":"DRAIN_AGENT"}"#)
@@ -33,7 +33,7 @@ import Testing
     (400, "Agent a is not capable of draining", .final),
     (400, "Agent a is part of a maintenance schedule under Machine m", .final),
   ])
-  func whatTheMasterAnswersIsRead(
+  func responseStatusAndBodyDetermineSuccessRetryOrFinalError(
     _ code: Int, _ body: String, _ disposition: ForgeError.Disposition?
   ) {
     let text = OperatorCall.text(HTTPReading(http: code, url: "u", text: body))
@@ -46,7 +46,7 @@ import Testing
     }
   }
 
-  @Test func agentsAreDrainedFromTheReleaseThatCanDoIt() throws {
+  @Test func wipeDrainsAnAgentOnlyOnDCOS2AndLater() throws {
     var spec = Samples.spec
     for (version, expected) in [
       (DCOSVersion(1, 13, 9), ["markGone"]), (DCOSVersion(2, 0, 0), ["drain", "markGone"]),

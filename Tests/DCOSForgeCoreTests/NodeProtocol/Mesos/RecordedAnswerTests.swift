@@ -6,7 +6,7 @@ import Testing
 @testable import ForgeTestBasics
 @testable import ForgeTestSamples
 
-/// The parsers on answers of real Mesos, which `lab/release/record` records.
+/// Tests the parsers on responses from real Mesos, which `lab/release/record` records.
 @Suite(.limited(.cpu)) struct RecordedAnswerTests {
   private static let versions = ["1.5.3", "1.9.0"]
   private static let url = "http://10.1.1.49:5050/"
@@ -29,7 +29,9 @@ import Testing
     return try AgentsReport(result(output), at: node.address, on: node.name)
   }
 
-  @Test(arguments: versions) func onlyAMasterWithItsRegistryLeads(_ version: String) throws {
+  @Test(arguments: versions) func masterIsLeadingOnlyIfElectedAndItsRegistryIsRecovered(
+    _ version: String
+  ) throws {
     let masters = try ["leader", "follower", "no-quorum"].map {
       try #require(MesosMetrics(try answer(version, "metrics-\($0)")))
     }
@@ -38,7 +40,9 @@ import Testing
     #expect(masters.map(\.isLogRecovered) == [true, true, true])
   }
 
-  @Test(arguments: versions) func aHealthyAgentIsListed(_ version: String) throws {
+  @Test(arguments: versions) func healthyAgentIsParsedAsActiveWithResources(_ version: String)
+    throws
+  {
     let agent = try #require(try agents(version, "healthy").agents?.first)
     #expect(agent.isActive && !agent.isDeactivated && agent.drain == nil)
     #expect(agent.cpus > 0 && agent.memory > 0)
@@ -46,23 +50,28 @@ import Testing
   }
 
   @Test(arguments: [AgentsReport.DrainState.draining, .drained])
-  func aDrainIsSeen(_ state: AgentsReport.DrainState) throws {
+  func drainingAndDrainedAgentsAreParsedAsDeactivated(_ state: AgentsReport.DrainState) throws {
     let agent = try #require(try agents("1.9.0", state.rawValue.lowercased()).agents?.first)
     #expect(agent.drain == state && agent.isDeactivated && !agent.isActive)
   }
 
-  @Test(arguments: versions) func anAgentOfTheRegistryIsAwaited(_ version: String) throws {
+  @Test(arguments: versions) func agentRecoveredFromTheRegistryIsReportedAsAwaited(
+    _ version: String
+  ) throws {
     let list = try agents(version, "recovered")
     #expect(list.agents == [] && list.awaited.count == 1)
   }
 
-  @Test(arguments: versions) func aListWithoutQuorumDoesNotCount(_ version: String) throws {
+  @Test(arguments: versions) func agentListFromMasterWithoutQuorumIsIgnored(_ version: String)
+    throws
+  {
     let master = HTTPReading(http: 503, url: Self.url, text: "Master has not finished recovery")
     let list = try agents(version, "no-quorum", master: master)
     #expect(list.agents == nil && list.source.contains("has not recovered its registry"))
   }
 
-  @Test(arguments: versions) func anAgentSaysWhatItRuns(_ version: String) throws {
+  @Test(arguments: versions) func agentStateReportsAgentIDAndRunningTasks(_ version: String) throws
+  {
     let output = ClusterQuestion.text([(.agent, try answer(version, "agent-state"))])
     let state = try AgentStateReport(result(output), on: node)
     #expect(state.id.hasSuffix("-S0") && state.running.count == 1)
@@ -70,14 +79,16 @@ import Testing
   }
 
   @Test(arguments: [(0.0, true), (3, true), (10, false)])
-  func aRegistrationBeforeTheAgentsStartIsStale(startsLater: Double, isCurrent: Bool) throws {
+  func registrationOlderThanTheAgentProcessIsStale(startsLater: Double, isCurrent: Bool) throws {
     let output = ClusterQuestion.text([(.agent, try answer("1.9.0", "agent-state"))])
     var state = try AgentStateReport(result(output), on: node)
     state.startTime? += startsLater
     #expect(try agents("1.9.0", "drained").agents?.first?.isRegistration(of: state) == isCurrent)
   }
 
-  @Test(arguments: versions) func theSummaryHasTheServices(_ version: String) throws {
+  @Test(arguments: versions) func stateSummaryListsActiveServicesWithTaskCounts(_ version: String)
+    throws
+  {
     let output = ClusterQuestion.text([
       (.summary, try answer(version, "state-summary")), (.master, HTTPReading(url: Self.url)),
     ])

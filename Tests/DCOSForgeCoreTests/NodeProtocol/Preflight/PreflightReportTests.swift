@@ -36,7 +36,7 @@ import Testing
       .failures
   }
 
-  @Test func aGoodNodePassesEveryCheck() throws {
+  @Test func passingPreflightOutputIsParsedWithoutFailures() throws {
     let report = try read(output())
     #expect(report.failures.isEmpty && !report.isInstalled)
     #expect(report.findings.count == 11)
@@ -49,7 +49,7 @@ import Testing
     #expect(report.findings[8].check == "port 53 (dcos-net)")
   }
 
-  @Test func coloursAreNoPartOfALine() throws {
+  @Test func parserIgnoresColorEscapeSequences() throws {
     let text = SampleOutput.preflight.replacing("PASS", with: "\u{1b}[1mPASS") + "\u{1b}[0m\r\n"
     #expect(try read(output(text: text)).findings.map(\.check).count == 11)
     #expect(try read(output(text: text)).failures.isEmpty)
@@ -68,13 +68,13 @@ import Testing
     ("Checking if port 9990 (required by cosmos) is in use: FAIL ", "ss -lntup"),
     (#"Checking if /var/lib is mounted with "ftype=1": FAIL (ftype=0)"#, "mkfs.xfs -n ftype=1"),
   ])
-  func aFailedCheckComesWithItsFix(_ line: String, _ fix: String) throws {
+  func failedCheckIncludesASpecificFix(_ line: String, _ fix: String) throws {
     let found = try failures(of: SampleOutput.preflight + line + "\n", status: 1)
     #expect(found.count == 1)
     #expect(found.first?.fix.contains(fix) == true, "\(found)")
   }
 
-  @Test func theStorageDriverEndsTheRun() throws {
+  @Test func storageDriverFailureIsReportedWithOverlay2Fix() throws {
     let line = "production storage driver: FAIL (devicemapper, /dev/loop0)"
     let text = SampleOutput.preflight.replacing(
       "production storage driver: PASS (overlay2)", with: line)
@@ -83,14 +83,14 @@ import Testing
     #expect(found.first?.fix.contains("overlay2") == true)
   }
 
-  @Test func dockersVersionIsRightlyRefusedElsewhere() throws {
+  @Test func dockerVersionFailureOnFixedReleaseSuggestsInstallingDocker() throws {
     let line = "Checking docker version requirement (>= 1.6): FAIL (0.19.0)\n"
     let found = try failures(
       of: SampleOutput.preflight + line, status: 1, version: DCOSVersion(1, 11, 12))
     #expect(found.first?.fix == "install Docker 18.09")
   }
 
-  @Test func enforcingIsAllowedFrom1_12On() throws {
+  @Test func selinuxFixMentionsTargetedPolicyFromRelease1Dot12() throws {
     let line =
       "FAIL Is SELinux in disabled mode, permissive mode or "
       + "in enforcing mode with the targeted policy loaded?\n"
@@ -99,7 +99,7 @@ import Testing
     #expect(found.first?.fix.contains("targeted") == true)
   }
 
-  @Test func warningsDoNotStandInTheWay() throws {
+  @Test func warningIsReportedButIsNotAFailure() throws {
     let line =
       "Checking if kernel module raid1 is loaded: "
       + "WARNING Kernel module raid1 is not loaded. DSS needs it.\n"
@@ -109,14 +109,15 @@ import Testing
     #expect(report.findings.last?.check == "kernel module raid1 is loaded")
   }
 
-  @Test func anInvalidRoleIsAFailure() throws {
+  @Test func invalidRoleIsAFailure() throws {
     let found = try failures(
       of: SampleOutput.preflight + "FAIL Invalid role slave master. Role must\n", status: 1)
     #expect(found.map(\.check) == ["Invalid role slave master. Role must"])
   }
 
-  /// The releases that ask `docker version --format` die on an unset variable without a daemon.
-  @Test func aScriptThatDiesOnTheWayIsNotGreen() throws {
+  /// In releases that call `docker version --format`, the script aborts on an unset variable if the
+  /// Docker daemon is not running.
+  @Test func preflightScriptThatExitsEarlyIsAFailure() throws {
     let text = """
       Running preflight checks
       Checking if DC/OS is already installed: PASS (Not installed)
@@ -128,7 +129,7 @@ import Testing
     #expect(found.map(\.check) == ["docker version requirement (>= 1.6)", "preflight"])
     #expect(found.last?.detail.contains("unbound variable") == true)
     #expect(found.last?.fix == PreflightFinding.startDocker)
-    // Without any line that fails, and even with status 0.
+    // Incomplete output is a failure even if no line says FAIL and the status is 0.
     let short = "Running preflight checks\nPASS Is SELinux disabled?\n"
     #expect(try failures(of: short, status: 0).map(\.check) == ["preflight"])
     #expect(try failures(of: "", status: 0).map(\.check) == ["preflight"])
@@ -136,7 +137,7 @@ import Testing
     #expect(try failures(of: SampleOutput.preflight, status: 124).first?.detail == "timed out")
   }
 
-  @Test func ourOwnLookAtPortsSeesWhatTheInstallerMisses() throws {
+  @Test func ownPortCheckFindsConflictsThatTheInstallerMisses() throws {
     let sockets = """
       Netid State  Recv-Q Send-Q Local Address:Port Peer Address:Port
       tcp   LISTEN 0      128    *:5050             *:*    users:(("nc",pid=7,fd=3))
@@ -152,14 +153,14 @@ import Testing
       ])
     #expect(found[0].detail == "in use: udp 127.0.0.1:53 by dnsmasq")
     #expect(found[0].fix == "stop and disable dnsmasq; dcos-net serves DNS on every node")
-    // The installer's own PASS line for the port has given way to ours.
+    // dcosforge's finding replaces the installer's PASS line for the same port.
     #expect(try read(output(sockets: sockets)).findings.count == 12)
     let agent = try read(
       output(sockets: sockets), Samples.installation(DCOSVersion(1, 11, 2), .agent))
     #expect(agent.failures.map(\.check) == ["port 53 (dcos-net)", "port 5051 (mesos-agent)"])
   }
 
-  @Test func anInstalledNodeIsRecognised() throws {
+  @Test func existingInstallationIsAcceptedOnlyWithTheSameRole() throws {
     for traces in [
       InstallationRecord(state: "installed", roles: "master"),
       InstallationRecord(state: "installing", roles: "master"),
@@ -177,7 +178,7 @@ import Testing
     #expect(report.failures.map(\.fix) == [PreflightFinding.wipe])
   }
 
-  @Test func tracesAndLeftoversNeedAWipe() throws {
+  @Test func leftoversWrongRoleAndNoexecMountAreFailures() throws {
     let text =
       "Checking if DC/OS is already installed: FAIL (Currently installed)\n\nFound an existing\n"
     let traces = InstallationRecord(state: "broken", detail: "left over: /opt/mesosphere")
@@ -195,9 +196,9 @@ import Testing
     #expect(paths.map(\.check) == ["/var/lib/dcos", "mount of /tmp"])
   }
 
-  /// Whatever a node reports after it: an installer that the bootstrap node does not have may not
-  /// count, even where a script ran it.
-  @Test func anotherInstallerIsAnError() throws {
+  /// An installer that differs from the bootstrap node's copy is an error regardless of what the
+  /// node reports next, even if the script ran it.
+  @Test func installerChecksumMismatchIsAnError() throws {
     let other = SHA256Sum(hashing: [1])
     let installer = FetchedInstaller(url: Self.url, sum: other.description)
     let error = try #require(throws: ForgeError.self) { try read(output(installer: installer)) }
@@ -208,7 +209,7 @@ import Testing
     #expect(error.advice.contains("modified in transit"))
   }
 
-  @Test func withoutAnInstallerThereIsNoVerdict() throws {
+  @Test func failedInstallerDownloadOrTruncatedOutputIsAnError() throws {
     let installer = FetchedInstaller(url: Self.url, sum: "", status: 7, http: 0)
     let error = try #require(throws: ForgeError.self) { try read(output(installer: installer)) }
     #expect(error.disposition == .retry)

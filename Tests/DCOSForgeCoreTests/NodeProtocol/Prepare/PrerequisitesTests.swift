@@ -5,7 +5,7 @@ import Testing
 @testable import ForgeTestBasics
 @testable import ForgeTestSamples
 
-/// What a node must have, by role and release, and how its reports are read.
+/// Tests a node's prerequisites for each role and DC/OS version, and the parser of their reports.
 @Suite(.limited(.cpu)) struct PrerequisitesTests {
   private let node = Samples.name("lxzk01")
 
@@ -15,7 +15,7 @@ import Testing
         role: role, version: try #require(DCOSVersion(version)), packages: PackageSpec()))
   }
 
-  @Test func releasesDifferInAFewItems() throws {
+  @Test func prerequisitesDependOnTheDCOSVersion() throws {
     #expect(try items(.master, "1.11.2").contains("group:nogroup"))
     #expect(try !items(.master, "1.11.12").contains("group:nogroup"))
     #expect(try items(.agent, "1.13.5").contains("group:nogroup"))
@@ -25,7 +25,7 @@ import Testing
     #expect(try items(.publicAgent, "1.11.2") == items(.agent, "1.11.2"))
   }
 
-  @Test func theBootstrapNodeNeedsLess() throws {
+  @Test func bootstrapNodeNeedsASubsetOfAMastersPrerequisites() throws {
     let bootstrap = try items(.bootstrap, "1.11.2")
     #expect(bootstrap.contains("docker:service") && bootstrap.contains("firewalld"))
     for item in ["port:53", "package:ipset", "group:docker", "leftovers", "cgroups"] {
@@ -41,7 +41,7 @@ import Testing
     ("docker-ce", "20.10.24", ["docker-ce", "docker-ce-cli"]),
     ("docker-ee", "18.09.9", ["docker-ee"]),
   ])
-  func dockersClientIsAPackageOfItsOwnSince1809(
+  func dockerCEClientIsASeparatePackageFromVersion18Dot09(
     _ package: String, _ version: String, _ packages: [String]
   ) {
     var spec = PackageSpec()
@@ -50,7 +50,7 @@ import Testing
     #expect(spec.dockerPackages(of: spec.dockerVersion) == packages)
   }
 
-  @Test func aRepositoryIsWrittenAsYumReadsIt() {
+  @Test func repositoryIsRenderedAsAYumRepoFile() {
     let repository = PackageSpec.Repository(
       id: "vault", baseURL: "https://vault.centos.org/7.9.2009/os/$basearch/",
       key: "file:///etc/pki/rpm-gpg/RPM-GPG-KEY-CentOS-7")
@@ -65,7 +65,7 @@ import Testing
         """)
   }
 
-  @Test func whatIsNotRightBecomesOneError() throws {
+  @Test func failedPrerequisitesAreCombinedIntoOneError() throws {
     let reports = [
       PrerequisiteRecord(item: "package:tar", state: .satisfied),
       PrerequisiteRecord(item: "ipv6", state: .noted, detail: "not in the kernel"),
@@ -81,7 +81,7 @@ import Testing
     #expect(error.summary.contains("port:53, xfs") && error.observed.contains("in use by named"))
   }
 
-  @Test func reportsSurviveBeingPrintedAndRead() throws {
+  @Test func prerequisiteRecordsRoundTripThroughScriptOutput() throws {
     let reports = [
       PrerequisiteRecord(item: "docker", state: .fixed, detail: "docker-ce \"18\"\n\tü"),
       PrerequisiteRecord(item: "ipv6", state: .noted),

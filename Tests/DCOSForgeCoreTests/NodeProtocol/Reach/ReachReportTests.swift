@@ -5,7 +5,7 @@ import Testing
 @testable import ForgeTestBasics
 @testable import ForgeTestSamples
 
-/// Whether nodes on several hypervisors reach each other.
+/// Tests the check that nodes on different hypervisors can reach each other.
 @Suite(.limited(.io)) struct ReachReportTests {
   private let node = Samples.name("lxb001")
   private let peer = Samples.spec.nodes[1]
@@ -18,7 +18,7 @@ import Testing
     return try ReachReport(result, on: node).failure(on: node, to: [peer])?.observed
   }
 
-  @Test func whatIsWrongIsNamed() throws {
+  @Test func failureNamesLostPingsMTUProblemOrAddressConflict() throws {
     #expect(try failure { _ in } == nil)
     #expect(try failure { $0.hardware = "" } == nil)
     #expect(try failure { $0.small = false } == "lxzk01 (10.1.1.49) does not respond to ping")
@@ -30,7 +30,9 @@ import Testing
     #expect(try failure { $0.address = "10.1.1.99" }?.hasSuffix("was not checked") == true)
   }
 
-  @Test(arguments: [true, false]) func theNextAgentMayBeOffButNoStranger(answers: Bool) throws {
+  @Test(arguments: [true, false]) func optionalPeerMayBeOffButMustNotRespondWithAnotherMAC(
+    answers: Bool
+  ) throws {
     let record = ReachReport.Record(
       address: "\(peer.address)", small: answers, large: answers, hardware: "52:54:00:00:00:01")
     let result = CommandResult(status: .exited(0), standardOutput: ReachReport.text([record]))

@@ -20,15 +20,17 @@ import Testing
       CommandResult(status: .exited(0), standardOutput: text), serving, on: node)
   }
 
-  @Test func onlyANewContainerIsAChange() throws {
+  @Test func reportIsAChangeOnlyIfTheContainerWasStarted() throws {
     #expect(try !read("unchanged").changed)
     #expect(
       try read("started", "the container does not exist").reason == "the container does not exist")
     #expect(try read("unchanged").installer == Samples.sum)
   }
 
-  /// Without it no node would know what it may run.
-  @Test(arguments: ["", "abc"]) func theSumMustBeOne(_ sum: String) throws {
+  /// Nodes need this checksum to verify the installer before they run it.
+  @Test(arguments: ["", "abc"]) func missingOrMalformedInstallerChecksumIsARetryableError(
+    _ sum: String
+  ) throws {
     let error = try #require(throws: ForgeError.self) { try read("unchanged", sum: sum) }
     #expect(error.category == .step && error.disposition == .retry)
   }
@@ -43,7 +45,9 @@ import Testing
     ("no-answer", "HTTP 403 ", "chmod"), ("no-answer", "HTTP 000 refused", "docker logs"),
     ("of no known kind", "", "docker logs"),
   ])
-  func aFaultHasItsAdvice(_ state: String, _ detail: String, _ advice: String) throws {
+  func eachServeFailureGetsSpecificAdvice(_ state: String, _ detail: String, _ advice: String)
+    throws
+  {
     let error = try #require(throws: ForgeError.self) { try read(state, detail) }
     #expect(error.advice.contains(advice), "\(error)")
     #expect(error.category == .step && error.subject == "lxcm02")

@@ -14,14 +14,16 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
 
-/// Questions to the simulated cluster.
+/// Tests queries to the masters of a simulated cluster.
 @Suite(.limited(.cpu)) struct AskMastersTests {
   private static func masters(_ cluster: SimulatedCluster) -> AskMasters {
     AskMasters(
       Samples.spec, keys: Samples.wanted().keys, context: cluster.context())
   }
 
-  /// A cluster that is up; `after` changes it before it is asked.
+  /// Runs `body` against a simulated cluster, after `after` has modified that cluster.
+  ///
+  /// If `up` is false, the VMs exist but DC/OS is not installed.
   private func ask<Answer: Sendable>(
     up: Bool = true, _ after: (SimulatedCluster) -> Void = { _ in },
     _ body: @escaping @Sendable (AskMasters) async throws -> Answer
@@ -34,7 +36,7 @@ import Testing
     return (outcome.value, outcome.elapsed)
   }
 
-  @Test func aWholeClusterAnswers() throws {
+  @Test func healthyClusterReturnsNodesServicesAndMarathonInfo() throws {
     let nodes = try ask { try await $0.nodes() }.answer
     #expect(nodes.members.count { $0.kind == .agent } == 3)
     #expect(nodes.members.count { $0.kind == .leader && $0.id != nil } == 1)
@@ -45,7 +47,9 @@ import Testing
     #expect(marathon.content.members.contains { $0.name == "leader" })
   }
 
-  @Test(arguments: 0...3) func jobsAreUnknownOnlyIfEveryMetronomeFails(_ count: Int) throws {
+  @Test(arguments: 0...3) func jobsAreUnavailableOnlyIfMetronomeFailsOnEveryMaster(_ count: Int)
+    throws
+  {
     let masters = Samples.spec.nodes(.master)
     let outcome = try ask({ cluster in
       for node in masters.prefix(count) { cluster.plant(.componentFails(node.name, .jobs)) }
@@ -55,7 +59,7 @@ import Testing
     #expect(outcome.answer.definitions.map(\.id) == ["/web"])
   }
 
-  @Test func aDeadFollowerCostsNothing() throws {
+  @Test func poweredOffFollowerDoesNotDelayTheQuery() throws {
     let cluster = try SimulatedCluster.installed()
     let leaders = [cluster.state.ensemble.leader, cluster.state.ensemble.mesosLeader]
     let follower = try #require(
@@ -68,7 +72,7 @@ import Testing
     #expect(outcome.elapsed < .seconds(10), "\(outcome.elapsed)")
   }
 
-  @Test func whatEveryMasterSaidIsReported() throws {
+  @Test func errorListsEachMastersFailureWhenAllQueriesFail() throws {
     let error = #expect(throws: ForgeError.self) { try ask(up: false) { try await $0.nodes() } }
     #expect(error?.category == .step)
     for name in ["lxzk01", "lxzk02", "lxzk03"] {

@@ -11,9 +11,9 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
 
-/// The serial console of a simulated machine.
+/// Tests attaching to the serial console of a simulated VM.
 @Suite(.limited(.cpu)) struct AttachTests {
-  /// Types keys on a node's console and gives all that came, with how it ended.
+  /// Types `keys` on a node's console, and returns how the session ended and all of its output.
   private func attach(
     _ name: String, typing keys: [String],
     meanwhile: @escaping @Sendable (SimulatedCluster) async throws -> Void = { _ in }
@@ -35,11 +35,11 @@ import Testing
     }.value
   }
 
-  @Test func theKeyThatLeavesIsNotTyped() throws {
+  @Test func escapeKeyEndsTheConsoleSession() throws {
     #expect(try attach("lxb001", typing: ["ls\r", "\u{1D}rm"]).end == .left)
   }
 
-  @Test func withoutKeysItLastsUntilTheMachineStops() throws {
+  @Test func sessionOutlastsEndOfInputAndEndsWhenTheVMStops() throws {
     let (end, text) = try attach("lxb001", typing: ["ls\r"]) { cluster in
       try await cluster.clock.sleep(for: .seconds(5))
       cluster.powerOff(Samples.name("lxb001"))
@@ -48,7 +48,7 @@ import Testing
     #expect(text.contains("login:") && text.hasSuffix("ls\r"), "\(text)")
   }
 
-  @Test func aNodeWithoutAMachineIsNamed() throws {
+  @Test func attachingToNodeWithoutAVMIsAnError() throws {
     let cluster = SimulatedCluster(seed: 7)
     let error = try Simulation.run(on: cluster) { cluster in
       await #expect(throws: ForgeError.self) {

@@ -23,7 +23,7 @@ import Testing
     .failure(ForgeError(category, "x"))
   }
 
-  @Test func theWorstNodeDecides() {
+  @Test func exitStatusIsThatOfTheWorstNodeResult() {
     func status(_ results: Outcome...) -> ForgeModel.ExitStatus {
       Execute.exitStatus(of: results)
     }
@@ -36,8 +36,8 @@ import Testing
     #expect(status(Self.failed(.configuration)) == .configuration)
   }
 
-  /// Runs a command on the three simulated agents; gives the lines, the results and the virtual
-  /// time.
+  /// Runs `command` on the three simulated agents, and returns the output lines, each node's result
+  /// and the elapsed virtual time.
   private func run(
     _ command: String, atOnce: Int = .max, off: String? = nil
   ) throws -> (lines: [String], results: [Outcome], took: Duration) {
@@ -58,7 +58,7 @@ import Testing
     return (lines.withLock { $0.sorted() }, outcome.value, outcome.elapsed)
   }
 
-  @Test func everyLineCarriesItsNode() throws {
+  @Test func everyOutputLineIsLabeledWithItsNode() throws {
     let (lines, results, _) = try run("echo hello")
     #expect(lines == ["lxb001: hello", "lxb002: hello", "lxb003: hello"])
     #expect(Execute.exitStatus(of: results) == .success)
@@ -67,7 +67,7 @@ import Testing
     #expect(Execute.exitStatus(of: unknown.results) == .step)
   }
 
-  @Test func aNodeThatIsOffHoldsNobodyUp() throws {
+  @Test func poweredOffNodeFailsWithoutAffectingTheOthers() throws {
     let (lines, results, _) = try run("echo x", off: "lxb002")
     #expect(lines == ["lxb001: x", "lxb003: x"])
     guard case .failure(let error) = results[1] else { throw error("it answered") }
@@ -76,14 +76,14 @@ import Testing
 
   private func error(_ text: String) -> ForgeError { ForgeError(.internalFault, text) }
 
-  @Test func noMoreWorkAtOnceThanAsked() throws {
+  @Test func concurrencyLimitBoundsHowManyNodesRunTheCommand() throws {
     #expect(try run("sleep 20").took < .seconds(30))
     #expect(try run("sleep 20", atOnce: 2).took > .seconds(40))
     #expect(try run("sleep 20", atOnce: 1).took > .seconds(60))
     #expect(try run("sleep 20", atOnce: 1).results.count == 3)
   }
 
-  @Test func theRecordHasAPlaceForEveryEnd() throws {
+  @Test func jsonRecordRepresentsExitSignalAndUnreachableOutcomes() throws {
     let nodes = Samples.spec.nodes(.agent)
     let record = ExecRecord(
       "c", nodes,
@@ -108,7 +108,7 @@ import Testing
     return lines.map { String(decoding: $0, as: UTF8.self) }
   }
 
-  @Test func linesComeWholeHoweverTheyWereCut() {
+  @Test func linesAreReassembledRegardlessOfChunkBoundaries() {
     let text = "one\n\ntwo\r\nthr\ree\nfour"
     for size in 1...text.utf8.count {
       let bytes = Array(text.utf8)
@@ -120,14 +120,14 @@ import Testing
     #expect(lines([]).isEmpty && lines(["x\n"]) == ["x"])
   }
 
-  @Test func anEndlessLineComesInPieces() {
+  @Test func lineOverTheLimitIsSplitIntoPieces() {
     let long = String(repeating: "x", count: 3 * LineBuffer.limit + 5)
     #expect(lines([long, "\n"]).map(\.count) == [65536, 65536, 65536, 5])
   }
 }
 
 @Suite(.limited(.cpu)) struct CopyTextTests {
-  @Test func aColonBeforeTheFirstSlashMakesANode() {
+  @Test func argumentWithColonBeforeFirstSlashIsARemotePath() {
     #expect(CopyPlace("lxb001:/etc/x") == .nodes("lxb001", path: "/etc/x"))
     #expect(CopyPlace("lxb00[1-3],lxzk01:x:y") == .nodes("lxb00[1-3],lxzk01", path: "x:y"))
     #expect(CopyPlace("lxb001:~/x") == .nodes("lxb001", path: "x"))
@@ -141,7 +141,7 @@ import Testing
     }
   }
 
-  @Test func progressIsOneShortLine() {
+  @Test func progressLineShowsPercentageSizeAndNodeCount() {
     #expect(CopyProgress.line(nodes: 1, done: 0, total: 3 << 20) == "0 %, 0.0 of 3.0 MiB")
     #expect(
       CopyProgress.line(nodes: 3, done: 3 << 19, total: 3 << 20)

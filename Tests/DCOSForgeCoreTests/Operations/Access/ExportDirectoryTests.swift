@@ -22,7 +22,7 @@ import Testing
     try FileManager.default.subpathsOfDirectory(atPath: path).sorted()
   }
 
-  @Test func everyDefinitionGetsAPrivateFile() throws {
+  @Test func exportWritesEachDefinitionToAFileOnlyItsOwnerCanRead() throws {
     try export(WorkloadSamples.workloads())
     let names = try entries()
     #expect(
@@ -41,7 +41,7 @@ import Testing
     #expect(web.contains("Grüße 日本語 😀"))
   }
 
-  @Test func onlyForceReplacesAnExport() throws {
+  @Test func existingExportIsReplacedOnlyWithForce() throws {
     try export(WorkloadSamples.workloads())
     try Data().write(to: URL(filePath: path + "/apps/notes.txt"))
     let later = WorkloadSamples.workloads(apps: #"{"apps":[{"id":"/new"}]}"#, jobs: nil)
@@ -53,11 +53,12 @@ import Testing
       names.filter { $0.hasPrefix("apps/") } == [
         "apps/kafka.json.~1~", "apps/new.json", "apps/notes.txt", "apps/prod_web.json.~1~",
       ])
-    // The jobs are unknown now, so their files may be the only copy.
+    // The second export could not list the jobs, so their existing files may be the only copy and
+    // must stay.
     #expect(names.contains("jobs/nightly.json"))
   }
 
-  @Test func aSymlinkDoesNotLeadOutOfTheExport() throws {
+  @Test func exportRefusesToFollowASymlinkOutOfItsDirectory() throws {
     let files = FileManager.default
     let other = scratch.file("other")
     for directory in [path, other] {

@@ -22,7 +22,7 @@ import Testing
     "LXB001", "lxb001.dcos-gsi.internal.", "10.1.1.13", "10.1.1.13:5051", "dcos_gsi-lxb001",
     "slave(1)@10.1.1.13:5051", "http://10.1.1.13/state", "lxb001 (10.1.1.13)", "lxb001:", "ab-S0",
   ])
-  func aNodeIsFoundAsItIsPrinted(_ text: String) async throws {
+  func lookupFindsNodeByNameAddressURLDomainNameOrAgentID(_ text: String) async throws {
     #expect(try await names(text) == ["lxb001"])
     for separator in [",", ", ", "\n", " and "] {
       #expect(try await names(text + separator + "lxb002") == ["lxb001", "lxb002"])
@@ -34,7 +34,7 @@ import Testing
     "10.1.1.[49,50-51]", #"["10.1.1.49", "10.1.1.50", "10.1.1.51"]"#, "master.mesos.",
     "zk://10.1.1.49:2181,10.1.1.50:2181,10.1.1.51:2181/mesos", "lxzk0[1,3],leader.mesos",
   ])
-  func aListIsFoundAsItIsPrinted(_ text: String) async throws {
+  func lookupFindsMastersByAddressRangeJSONListOrZooKeeperURL(_ text: String) async throws {
     #expect(try await names(text) == ["lxzk01", "lxzk02", "lxzk03"])
   }
 
@@ -42,16 +42,16 @@ import Testing
     "", " ,", "and", "10.1.1.8/29", "jo@lxb001", "lxb001.example.com", "lxb001 and 2 more",
     "lxb00[1", "lxb001:lxb002", "ab-S9", "ab-S1",
   ])
-  func whatIsUnknownOrAmbiguousIsAnError(_ text: String) async {
+  func unknownOrAmbiguousNodeReferenceIsAnError(_ text: String) async {
     let error = await #expect(throws: ForgeError.self) { try await names(text) }
     #expect(error?.category == .configuration)
   }
 
-  @Test func oneHostNameDoesNotEraseAllMasters() async {
+  @Test func destructiveCommandRejectsHostnameThatMeansAllMasters() async {
     await #expect(throws: ForgeError.self) { try await names("master.mesos:5050", erasing: true) }
   }
 
-  @Test func aMasterDoesNotChooseWhatIsErased() async throws {
+  @Test func destructiveCommandRejectsAgentIDThatOnlyAMasterCanResolve() async throws {
     #expect(try await names("10.1.1.13", erasing: true) == ["lxb001"])
     let error = await #expect(throws: ForgeError.self) { try await names("ab-S0", erasing: true) }
     #expect(error?.advice.hasSuffix("lxb001") == true)

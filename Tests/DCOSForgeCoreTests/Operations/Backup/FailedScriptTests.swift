@@ -15,7 +15,7 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
 
-/// A healthy cluster on whose nodes the health and quorum scripts fail.
+/// Tests a healthy cluster on whose nodes the health and quorum scripts fail to run.
 @Suite(.limited(.cpu)) struct FailedScriptTests {
   private static let spec = Samples.spec
   private static let keys = Samples.wanted().keys
@@ -82,7 +82,7 @@ import Testing
     }.value
   }
 
-  @Test func statusIsUnknownAndShowsTheError() throws {
+  @Test func statusIsUnknownAndShowsTheScriptError() throws {
     let health = try run {
       await HealthReader(gating: Self.spec, context: $0, connections: $1).read()
     }
@@ -90,7 +90,7 @@ import Testing
     #expect(health.nodes.contains { $0[.exhibitor]?.evidence.hasSuffix(Self.cause) == true })
   }
 
-  @Test func backupShowsTheError() throws {
+  @Test func backupFailsWithTheScriptError() throws {
     let error = try run { _, connections in
       await #expect(throws: ForgeError.self) {
         try await NodeBackup(Self.spec, connections: connections).sources()
@@ -99,7 +99,7 @@ import Testing
     #expect(error?.category == .step && error?.observed == Self.cause)
   }
 
-  @Test func guardsAssumeAQuorumAndShowTheError() throws {
+  @Test func quorumGuardAssumesMastersMayBeServingAndShowsTheScriptError() throws {
     let masters = Self.spec.nodes(.master)
     let round = try run { await $1.readQuorum(masters) }
     let seen = "reading the quorum failed with status 69: \(Self.cause)"
@@ -109,7 +109,7 @@ import Testing
     #expect(QuorumEvaluation(round, masters: masters) == .notYet(reasons))
   }
 
-  @Test func restoreReplacesNothing() throws {
+  @Test func restoreFailsWithoutReplacingAnyData() throws {
     let backup = BackupArchive(
       path: "backup.tar.gz", file: LocalArtifact(bytes: Array("saved".utf8)),
       clusterID: "simulated", release: "1.11.2")

@@ -18,7 +18,7 @@ import Testing
 @Suite(.limited(.cpu)) struct RestoreTests {
   private static let masters = Samples.spec.nodes(.master).map(\.name)
 
-  /// A healthy cluster whose ZooKeeper has changed since the backup.
+  /// This is a healthy cluster whose ZooKeeper data has changed since the backup.
   private let world: SimulatedWorld
   private var backup: BackupArchive
 
@@ -32,7 +32,8 @@ import Testing
     backup.hasUsers = true
   }
 
-  /// It ends the run if servers with and without the backup's data ever run together.
+  /// Returns a cluster that aborts the run if ZooKeeper servers with old and with restored data
+  /// ever run at the same time.
   private func cluster(seed: UInt64 = 1, faults: FaultPlan = .none) -> SimulatedCluster {
     let cluster = SimulatedCluster(beginningWith: world, seed: seed, faults: faults)
     cluster.observe { _, world in
@@ -66,7 +67,7 @@ import Testing
   }
 
   @Test(arguments: [BackupStore.zooKeeper, .users])
-  func thePromptSaysThatAppsWillStart(store: BackupStore) throws {
+  func confirmationWarnsThatAppsWillStartOnlyWhenZooKeeperIsRestored(store: BackupStore) throws {
     var wanted = Restoration(backup)
     wanted.stores = [store]
     let lines = try Simulation.run(on: cluster()) { [wanted] cluster in
@@ -81,7 +82,7 @@ import Testing
   }
 
   @Test(arguments: [false, true])
-  func killedAtEveryChangeItFinishesWhenRunAgain(rebooting: Bool) throws {
+  func restoreResumesAfterBeingKilledAtAnyChange(rebooting: Bool) throws {
     let whole = cluster()
     #expect(try restore(on: whole).status == .success)
     expectRestored(whole)
@@ -102,7 +103,7 @@ import Testing
   }
 
   @Test(arguments: TestSize.sample(1...12))
-  func aDroppedConnectionIsRetried(command: Int) throws {
+  func restoreRetriesAfterADroppedConnection(command: Int) throws {
     let cluster = cluster(faults: [.connectionDropped(Self.masters[1], atCommand: command + 2)])
     let report = try restore(on: cluster)
     #expect(report.status == .success)
@@ -113,7 +114,7 @@ import Testing
     expectRestored(cluster)
   }
 
-  @Test func whatDoesNotFitIsRefusedBeforeAnythingStops() throws {
+  @Test func restoreRefusesBackupOfAnotherVersionOrClusterBeforeAnyChange() throws {
     var version = self
     var foreign = self
     version.backup.release = "1.13.7"
@@ -130,7 +131,7 @@ import Testing
     #expect(try foreign.restore(on: cluster, force: true).status == .success)
   }
 
-  /// Lets the backup know the volume `old` on lxb001, and the task that runs on lxb002.
+  /// Records in the backup the volume `old` on lxb001 and the task that runs on lxb002.
   private mutating func listVolumesAndTasks(of cluster: SimulatedCluster) throws {
     let volume = #"{"name":"disk","disk":{"persistence":{"id":"old"}}}"#
     let agent =
@@ -143,9 +144,12 @@ import Testing
     ]
   }
 
-  /// The agents are asked themselves, as a lost ZooKeeper takes the leading master with it.
+  /// The restore queries the agents directly, because there is no leading Mesos master when
+  /// ZooKeeper is lost.
   @Test(arguments: [false, true])
-  mutating func aNewerVolumeIsNamedAndNeedsItsFlag(isMesosDown: Bool) throws {
+  mutating func restoreRefusesToDestroyVolumeNewerThanTheBackupWithoutItsFlag(isMesosDown: Bool)
+    throws
+  {
     let agent = Samples.name("lxb001")
     let cluster = cluster(faults: [.hasVolume(agent, "old"), .hasVolume(agent, "new")])
     try listVolumesAndTasks(of: cluster)
@@ -167,13 +171,13 @@ import Testing
     #expect(killed.allSatisfy { $0.detail.hasPrefix("1 task started since the backup (task-") })
   }
 
-  @Test func aBackupThatListsNoVolumesVouchesForNone() throws {
+  @Test func restoreTreatsAllVolumesAsAtRiskWhenTheBackupListsNone() throws {
     let cluster = cluster(faults: [.hasVolume(Samples.name("lxb001"), "old")])
     let error = #expect(throws: ForgeError.self) { try restore(on: cluster) }
     #expect(error?.summary.hasPrefix("the restore may destroy 1 persistent volume") == true)
   }
 
-  @Test func anAgentThatCannotBeAskedIsALossOfItsOwn() {
+  @Test func planListsUnreachableAgentAsAPossibleLossOfVolumes() {
     var observed = Samples.complete()
     observed.survey.unknown = [Samples.name("lxb003")]
     let plan = Samples.plan(.restore(Restoration(backup)), on: observed)
@@ -181,7 +185,7 @@ import Testing
     #expect(unknown.map(\.key.node) == [Samples.name("lxb003")] && plan.refusals.isEmpty)
   }
 
-  @Test func withAMasterDownABackupWorksAndARestoreIsRefused() throws {
+  @Test func backupSucceedsButRestoreFailsWhenOneMasterIsDown() throws {
     let cluster = cluster()
     cluster.powerOff(Self.masters[0])
     let report = try Simulation.run(on: cluster) { cluster in
@@ -201,7 +205,7 @@ import Testing
     ("simulated", true, "S-10.1.1.13", false), ("lost", true, "S-10.1.1.13", true),
     ("lost", true, "of another cluster", false), ("lost", false, "S-10.1.1.13", false),
   ])
-  mutating func theOverlayLogGoesToNewMastersOfOldAgents(
+  mutating func overlayLogIsRestoredOnlyOntoNewMastersOfTheOriginalAgents(
     id: String, hasOverlay: Bool, agent: String, isRestored: Bool
   ) throws {
     backup.clusterID = id

@@ -22,12 +22,13 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
 
-/// A simulated cluster from whose nodes all traces of dcosforge are gone.
+/// Tests `import` and `adopt` on a simulated cluster from whose nodes all traces of dcosforge have
+/// been removed.
 @Suite(.limited(.cpu)) struct ImportTests {
   private let cluster: SimulatedCluster
   private let keys = ClusterKeys(userPublicLine: "", hosts: [:])
 
-  /// lxb003 is a spare machine without DC/OS.
+  /// In this world, lxb003 is a spare machine without DC/OS.
   private static let world = Result {
     let cluster = SimulatedCluster(seed: 5)
     var wanted = Samples.wanted().adding("bootstrap_url: http://10.1.1.8:8080")
@@ -58,7 +59,8 @@ import Testing
     }.value
   }
 
-  /// What the commands read from the files, with more nodes.
+  /// Imports the cluster, appends `nodes` to its cluster file, and returns the desired state that
+  /// commands would read from the files.
   private func wanted(adding nodes: String = "") throws -> WantedCluster {
     let found = try imported()
     let spec = try #require(readClusterFile(found.file.text + nodes).cluster)
@@ -98,7 +100,8 @@ import Testing
     }.value
   }
 
-  /// Gives nodes another search domain, as DC/OS's own upgrade script would.
+  /// Changes the DNS search domain on the named nodes without dcosforge, as DC/OS's own upgrade
+  /// script would.
   private func changeOutside(
     _ names: [String] = ["lxzk01", "lxzk02", "lxzk03", "lxb001", "lxb002"]
   ) {
@@ -115,14 +118,15 @@ import Testing
   private static let bootstrap = "  - {names: lxb003, role: bootstrap, address: 10.1.1.15}\n"
   private static let drift = "dns_search: old.example → outside.example"
 
-  @Test func driftIsNamedAndNotUndoneUntilTheFilesHaveIt() throws {
+  @Test func planAndAdoptRefuseDriftUntilItIsImportedIntoTheFiles() throws {
     let old = try wanted()
     try adopt(old.spec)
     changeOutside()
     let refusal = try #require(try plan(old).refusals.first)
     #expect(refusal.observed == "\(Self.drift) on lxzk01, lxzk02, lxzk03, lxb001, lxb002")
     #expect(try status(old).drift.map(\.changes) == [[Self.drift]])
-    // Updated records would make the drift look like a change in the files.
+    // `adopt` must not update the nodes' records, because the drift would then look like a change
+    // in the files.
     let report = try adopt(old.spec, genconf: old.genconf)
     #expect(report.status == .refused)
     let seen = report.records.compactMap(\.failure?.observed)
@@ -135,7 +139,7 @@ import Testing
     #expect(try plan(new).warnings.isEmpty && adopt(new.spec).plan.steps.isEmpty)
   }
 
-  @Test func driftIsUndoneOnRequestBehindGateAndBackup() throws {
+  @Test func upRevertsDriftOnlyWithAcceptRiskAndPlansGateAndBackup() throws {
     let wanted = try wanted(adding: Self.bootstrap)
     try adopt(wanted.spec)
     changeOutside(["lxzk02"])
@@ -145,7 +149,7 @@ import Testing
     #expect(!kinds.contains(.upgradeAgent))
   }
 
-  @Test func theConfigurationIsThatOfMostMastersAndADeviatingOneGetsGateAndBackup() throws {
+  @Test func importUsesMajorityConfigAndUpFixesDeviatingMasterWithGateAndBackup() throws {
     changeOutside(["lxzk02", "lxb001"])
     #expect(
       try imported().warnings == [
@@ -158,7 +162,7 @@ import Testing
     #expect(Set(report.plan.steps.map(\.id.kind)).isSuperset(of: [.upgradeGate, .backup]))
   }
 
-  @Test func anAgentThatTheFileLacksIsNamedAndStopsAnUpgrade() throws {
+  @Test func agentMissingFromClusterFileIsReportedAndBlocksAnUpgrade() throws {
     var wanted = try wanted(adding: Self.bootstrap)
     wanted.spec.nodes.removeAll { $0.name == Samples.name("lxb002") }
     try adopt(wanted.spec)
@@ -180,7 +184,7 @@ import Testing
     ) { _ in }
   }
 
-  @Test func aSecondOperatorIsLockedOutEvenIfAMasterFails() throws {
+  @Test func leaseOnMastersLocksOutASecondOperatorEvenIfOneMasterFails() throws {
     let spec = try wanted().spec
     try adopt(spec)
     let error = try Simulation.run(on: cluster) { cluster in
@@ -202,7 +206,7 @@ import Testing
     #expect(error?.description.contains("first") == true)
   }
 
-  @Test func aTrialNeedsTheClusterToBeAdopted() throws {
+  @Test func trialTasksAreNotRunUntilTheClusterIsAdopted() throws {
     let spec = try wanted().spec
     let keys = keys
     let results = try Simulation.run(on: cluster) { cluster in
@@ -214,7 +218,7 @@ import Testing
       Set(results.map(\.reason)) == ["a trial changes the cluster, so run `dcosforge adopt` first"])
   }
 
-  @Test func importingAgainKeepsTheOperatorsEdits() throws {
+  @Test func reimportKeepsTheOperatorsEdits() throws {
     let first = try imported()
     let lines = first.file.text.split(separator: "\n").filter { !$0.contains("lxb002") }
     let file = lines.joined(separator: "\n") + "\n\n# slow link\nlimits: {answer: 60s}\n"
@@ -236,7 +240,7 @@ import Testing
         == first.file.text + "\n# slow link\nlimits: {answer: 60s}\n")
   }
 
-  @Test func aClaimOutlastsTheReplacementOfMasters() throws {
+  @Test func adoptionClaimOfAnAgentStaysValidAfterAMasterIsReplaced() throws {
     var spec = try wanted().spec
     let agent = Samples.name("lxb001")
     let claim = spec.claim(of: agent)
@@ -247,7 +251,7 @@ import Testing
     #expect(!spec.accepts(claim: "\(spec.name) lxb001 10.9.9.9", of: agent))
   }
 
-  @Test func importingAndLookingChangeNothing() throws {
+  @Test func importStatusAndPlanDoNotChangeTheCluster() throws {
     let changes = cluster.state.changes
     let spec = try wanted().spec
     #expect(
@@ -262,7 +266,7 @@ import Testing
     #expect(cluster.state.changes == changes)
   }
 
-  @Test func anInventoryAddsAnAgentThatMesosHasLost() throws {
+  @Test func inventoryAddsAnUnreachableAgentThatMesosDoesNotList() throws {
     cluster.powerOff(Samples.name("lxb002"))
     #expect(try !imported().file.text.contains("10.1.1.14"))
     let found = try imported("[agents_public]\n10.1.1.14\n10.1.1.15\nfar.example\n")
@@ -275,7 +279,7 @@ import Testing
       ])
   }
 
-  @Test func afterAdoptionThePlanIsEmptyWhateverTheSystemLooksLike() throws {
+  @Test func planAfterAdoptHasNoChangesEvenIfPrerequisitesDiffer() throws {
     let wanted = try wanted()
     cluster.change { world in
       for disk in world.machines.keys {
@@ -289,7 +293,7 @@ import Testing
     #expect(plan.steps.map(\.id.kind) == [.health] && plan.refusals.isEmpty)
   }
 
-  @Test func anAgentIsAddedFromTheOriginalBootstrapNode() throws {
+  @Test func upInstallsNewAgentFromTheOriginalBootstrapNode() throws {
     let wanted = try wanted(adding: "  - {names: lxb003, role: agent, address: 10.1.1.15}\n")
     try adopt(wanted.spec)
     let report = try up(wanted)
@@ -298,7 +302,7 @@ import Testing
     #expect(try !plan(wanted).hasChanges)
   }
 
-  @Test func aChangeNeedsABootstrapNodeAndThenRolls() throws {
+  @Test func configChangeIsRefusedWithoutBootstrapNodeAndRolledOutWithOne() throws {
     func changed(_ wanted: WantedCluster) -> WantedCluster {
       var wanted = wanted
       wanted.genconf = wanted.genconf.with(
@@ -306,14 +310,15 @@ import Testing
       )
       return wanted
     }
-    // The edit comes first: adopt must not record it as installed.
+    // The files are edited before `adopt`, which must not record the edit as installed.
     let alone = changed(try wanted())
     try adopt(alone.spec)
     #expect(
       try plan(alone).refusals.map(\.summary)
         == ["this change needs a bootstrap node and the installer"])
 
-    // The spare machine; the original bootstrap node is marked as dcosforge's own.
+    // The spare machine becomes the bootstrap node, because the original one is marked as created
+    // by dcosforge.
     var next = changed(
       try wanted(adding: "  - {names: lxb003, role: bootstrap, address: 10.1.1.15}\n"))
     try adopt(next.spec)
@@ -324,13 +329,14 @@ import Testing
     #expect(cluster.state.node(Samples.name("lxb002")).map(cluster.state.release) == "1.11.9")
   }
 
-  @Test func nodesOfOtherClustersAreNotAdopted() throws {
+  @Test func adoptRefusesNodesThatBelongToAnotherCluster() throws {
     var spec = try wanted().spec
     spec.imported?.clusterID = "another"
     let first = try adopt(spec).records.compactMap(\.failure)
     #expect(first.map(\.summary) == Array(repeating: "belongs to another cluster", count: 3))
 
-    // The agents do not know the ID, and have been claimed under the old name.
+    // Agents do not know the cluster ID, so the first `adopt` claimed them under the original
+    // cluster name.
     spec = try wanted().spec
     spec.name = "renamed"
     let second = try adopt(spec).records.compactMap(\.failure)
@@ -338,7 +344,7 @@ import Testing
   }
 
   @Test(arguments: ["variant: enterprise}\n", "}\ndcos: {version: 1.10.11}\n"])
-  func whatIsNotSupportedOpensButIsNotChanged(_ rest: String) throws {
+  func enterpriseOrOldClusterFileIsReadableButAdoptIsRefused(_ rest: String) throws {
     let text =
       "version: 1\nnodes: [{names: m, role: master, address: 192.0.2.7}]\n"
       + "imported: {cluster_id: a, \(rest)"
@@ -347,7 +353,7 @@ import Testing
     #expect(throws: spec.unsupported ?? .stopped) { try adopt(spec) }
   }
 
-  @Test func nothingIsPlannedForWhatIsNotSupported() throws {
+  @Test func planForEnterpriseClusterHasOneRefusalAndNoSteps() throws {
     var wanted = try wanted(adding: Self.bootstrap)
     try adopt(wanted.spec)
     wanted.spec.imported?.variant = .enterprise
@@ -356,7 +362,7 @@ import Testing
     #expect(plan.steps.isEmpty && plan.warnings.isEmpty && plan.refusals.count == 1)
   }
 
-  @Test func diagnoseNamesDrift() throws {
+  @Test func diagnoseReportsConfigurationDrift() throws {
     let spec = try wanted().spec
     try adopt(spec)
     changeOutside()
@@ -369,7 +375,7 @@ import Testing
     #expect(DiagnosisText(spec, diagnosis).lines.contains { $0.contains(Self.drift) })
   }
 
-  @Test func theAdviceOnDriftNamesTheClusterFile() throws {
+  @Test func commandsSuggestedForDriftIncludeTheClusterFileOption() throws {
     let wanted = try wanted()
     try adopt(wanted.spec)
     changeOutside()
@@ -390,7 +396,7 @@ import Testing
     ) { canEdit ? readClusterFile(String(decoding: $0, as: UTF8.self)).cluster : nil }
   }
 
-  @Test func whatAnImportCouldNotWriteIsTakenByTheNext() throws {
+  @Test func changesThatReimportCouldNotWriteAreAppliedByTheNextImport() throws {
     let first = try imported()
     var active = first.active
     active.checkPrograms["disk"] = Samples.sum
@@ -406,7 +412,7 @@ import Testing
     #expect(next.changes == failed.changes && next.kept.isEmpty)
   }
 
-  @Test func importingAgainStoresNewLoginOptions() throws {
+  @Test func reimportStoresNewLoginOptions() throws {
     let first = try imported()
     #expect(try reimport(first, into: first, base: first.base()).changes.isEmpty)
     var options = OperatorLogin()
@@ -418,7 +424,7 @@ import Testing
     #expect(spec?.imported?.login == options)
   }
 
-  @Test func adoptRefusesAChangeSinceTheImport() throws {
+  @Test func adoptRefusesClusterThatChangedSinceTheImport() throws {
     let old = try wanted()
     let base = try imported().base()
     changeOutside()

@@ -6,12 +6,15 @@ import Testing
 @testable import ForgeTestBasics
 @testable import ForgeTestSamples
 
-/// Which machines `import` takes for nodes when the lists and the nodes disagree.
+/// Tests which hosts `import` treats as nodes when the inventory, Mesos's lists and the hosts' own
+/// reports disagree.
 @Suite(.limited(.cpu)) struct MembershipTests {
   private static let balanced =
     "master_discovery: master_http_loadbalancer\nmaster_list: '[\"10.9.9.9\"]'\n"
 
-  /// Without `own` it is unreachable.
+  /// Returns a host that is listed with `role` and reports `own` as its address.
+  ///
+  /// If `own` is nil, the host is unreachable.
   private func host(_ host: String, _ role: NodeRole, own: String?, as actual: NodeRole? = nil)
     throws -> Candidate
   {
@@ -51,12 +54,12 @@ import Testing
     members.nodes.sorted { $0.key < $1.key }.map { "\($0) \($1.role.rawValue)" }
   }
 
-  @Test func aLeftoverMasterListIsIgnored() throws {
+  @Test func staleMasterListIsIgnoredWhenMastersAreBehindALoadBalancer() throws {
     let own = try #require(try host("10.0.4.10", .master, own: "10.0.4.10").description)
     #expect(Membership.masters(of: own) == [Samples.address("10.0.4.10")])
   }
 
-  @Test func anOddAgentCostsOnlyAWarning() throws {
+  @Test func agentThatReportsAnotherAddressOrRoleIsKeptWithAWarning() throws {
     let found = try members(listed: [
       host("10.0.4.21", .agent, own: "10.0.4.22"), host("10.0.4.22", .agent, own: "10.0.4.22"),
       host("10.0.4.23", .agent, own: "10.0.4.23", as: .master),
@@ -66,7 +69,7 @@ import Testing
     #expect(found.warnings.map { $0.prefix(9) } == ["10.0.4.21", "10.0.4.23"])
   }
 
-  @Test func anOutsideAddressMakesNoSecondNode() throws {
+  @Test func hostListedByExternalAndInternalAddressBecomesOneNode() throws {
     let found = try members(
       named: [host("192.0.2.21", .agent, own: "10.0.4.21"), host("192.0.2.22", .agent, own: nil)],
       listed: [host("10.0.4.21", .agent, own: nil), host("10.0.4.22", .agent, own: nil)])
@@ -75,14 +78,14 @@ import Testing
     #expect(found.warnings.count == 1 && found.warnings[0].hasPrefix("192.0.2.22 is left out"))
   }
 
-  @Test func twoHostsWithOneAddressAreNamed() throws {
+  @Test func secondHostWithTheSameAddressIsLeftOutWithAWarning() throws {
     let found = try members(
       named: [host("a", .agent, own: "172.17.0.1"), host("b", .agent, own: "172.17.0.1")],
       listed: [])
     #expect(found.warnings == ["b is left out: it has the address of at-a, 172.17.0.1"])
   }
 
-  @Test func aMalformedAgentCostsImportOnlyItsOwnRow() throws {
+  @Test func malformedAgentEntryDoesNotHideOtherAgentsFromImport() throws {
     let url = "http://10.0.4.10:5050"
     let list = #"{"slaves":[{"id":7},{"id":"S","hostname":"10.0.4.21","active":true}]}"#
     let text = AgentsReport.text(

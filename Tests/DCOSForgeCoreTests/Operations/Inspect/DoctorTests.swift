@@ -14,15 +14,16 @@ import Testing
 @testable import ForgeTestPlans
 @testable import ForgeTestSamples
 
-/// What `doctor` sees, on a simulated hypervisor and real files.
+/// Tests `doctor` with a simulated hypervisor and real files.
 @Suite(.limited(.cpu)) struct DoctorTests {
-  /// The surroundings of a cluster that nothing stands in the way of.
+  /// Describes a workstation and hypervisor on which every check passes until a test changes
+  /// something.
   struct Surroundings {
     let scratch: Scratch
     var spec = Samples.spec
     var host = SimulatedCluster.standardHost
     var workstation = Workstation(isClockSynchronised: true)
-    /// What else is on the hypervisor.
+    /// This closure adds other objects or faults to the simulated hypervisor.
     var plant: @Sendable (SimulatedCluster) -> Void = { _ in }
 
     init() throws {
@@ -32,7 +33,7 @@ import Testing
       spec.dcos.installer = ArtifactSource(scratch.file("installer"))
       spec.dcos.genconf = scratch.file("genconf")
       spec.hypervisors[0].poolPath = scratch.file("closed/pool")
-      // They fit on whatever machine runs the test.
+      // The disks are tiny so that they fit on any host that runs the test.
       for index in spec.nodes.indices { spec.nodes[index].size.disk = ByteCount(bytes: 1 << 20) }
       try write(Data(SampleFiles.qcow2), to: "image")
       try write(Data(SampleFiles.installer.utf8), to: "installer")
@@ -80,7 +81,7 @@ import Testing
     }
   }
 
-  @Test func nothingStandsInTheWayOfAGoodCluster() throws {
+  @Test func allChecksPassOnACorrectlyPreparedHost() throws {
     let checks = try Surroundings().examine()
     #expect(checks.filter { $0.state != .ok } == [])
     #expect(checks.count > 15)
@@ -90,7 +91,7 @@ import Testing
     #expect(DoctorText(cluster: "x", checks).script == [])
   }
 
-  /// Something that stands in the way, and the only check that says so.
+  /// Pairs a problem in the environment with the only check that must report it.
   struct Obstacle: Sendable, CustomTestStringConvertible {
     let check: String
     let state: HealthState
@@ -229,7 +230,7 @@ import Testing
     },
   ]
 
-  @Test func whatTheClusterDoesNotNeedIsNoFinding() throws {
+  @Test func missingHostFeatureThatTheClusterDoesNotNeedIsNotReported() throws {
     var surroundings = try Surroundings()
     surroundings.host.version = "QEMU 10.0.0, libvirt 11.3.0"
     surroundings.workstation.hostDefects = [.noIptables]
@@ -239,7 +240,7 @@ import Testing
     #expect(try surroundings.examine().filter { $0.state != .ok } == [])
   }
 
-  @Test func theHostsDefectsAreRead() throws {
+  @Test func hostDefectsAreDetectedFromTheFileSystemAndProc() throws {
     let host = try Surroundings()
     let files = [
       "usr/sbin/dnsmasq": "", "usr/bin/qemu-img": "",
@@ -256,11 +257,11 @@ import Testing
     #expect(Workstation.hostDefects(below: host.scratch.file(".")) == found.union([.dnsPortTaken]))
   }
 
-  @Test func qemuHasThePrimaryGroupOfItsUser() {
+  @Test func groupsOfQEMUIncludeThePrimaryGroupOfItsUser() {
     #expect(Set(DirectoryInfo.groups(of: .init(user: 0, group: 64999))).isSuperset(of: [0, 64999]))
   }
 
-  @Test func everyRangeOfAForeignNetworkIsCompared() throws {
+  @Test func planRefusesOverlapWithAnyRangeOfAnUnmanagedNetwork() throws {
     let xml = "<network><ip address='192.168.7.1' prefix='24'/><ip address='10.9.9.1'/></network>"
     let content = try #require(NetworkXML.read(xml))
     var other = NetworkRecord(name: "n", uuid: "x", isActive: true, cidr: content.cidr, hosts: [])
@@ -272,7 +273,7 @@ import Testing
   }
 
   @Test(arguments: here + there + unready)
-  func eachObstacleIsSeenByItsCheck(_ obstacle: Obstacle) throws {
+  func eachProblemIsReportedByExactlyTheExpectedCheck(_ obstacle: Obstacle) throws {
     var surroundings = try Surroundings()
     try obstacle.plant(&surroundings)
     let checks = try surroundings.examine()
@@ -287,7 +288,8 @@ import Testing
   @Test(arguments: [
     (0o600, false, true), (0o640, true, true), (0o660, false, true), (0o660, true, false),
   ])
-  func aKVMDeviceThatQEMUCannotOpenIsNamed(mode: Int, isInGroup: Bool, isNamed: Bool) throws {
+  func kvmDeviceThatQEMUCannotOpenProducesAWarning(mode: Int, isInGroup: Bool, isNamed: Bool) throws
+  {
     var surroundings = try Surroundings()
     let path = surroundings.scratch.file("kvm")
     try surroundings.write(Data(), to: "kvm")
@@ -298,8 +300,8 @@ import Testing
     #expect(found.map(\.state) == (isNamed ? [.warn] : []))
   }
 
-  /// The simulated libvirt reports 500 GiB, whatever the file system has.
-  @Test func theFreeSpaceOfALocalPoolIsTheFileSystems() throws {
+  /// The simulated libvirt always reports 500 GiB, regardless of the real file system.
+  @Test func freeSpaceComesFromFileSystemForLocalPoolAndFromLibvirtForRemote() throws {
     var surroundings = try Surroundings()
     try surroundings.directory("closed/pool", mode: 0o711)
     let identity = ClusterIdentity(surroundings.spec)
@@ -315,7 +317,7 @@ import Testing
     #expect(try disk().contains(libvirts))
   }
 
-  @Test func whatASilentHypervisorHidesIsNotKnown() throws {
+  @Test func unresponsiveHypervisorFailsLibvirtCheckAndLeavesVMsUnknown() throws {
     var surroundings = try Surroundings()
     surroundings.plant = { $0.plant(.hypervisorSilent("")) }
     let found = try surroundings.examine().filter { $0.state != .ok }
@@ -323,8 +325,8 @@ import Testing
     #expect(found.map(\.state) == [.fail, .unknown])
   }
 
-  /// A hypervisor elsewhere has a file system that nobody here can ask.
-  @Test func whatLibvirtCannotSayIsNotKnown() throws {
+  /// The workstation cannot inspect the file system of a remote hypervisor.
+  @Test func poolPathAndDiskChecksAreUnknownForARemoteHypervisor() throws {
     var surroundings = try Surroundings()
     surroundings.spec.hypervisors[0].uri = "qemu+ssh://hv1/system"
     let found = try surroundings.examine().filter { $0.state != .ok }
@@ -332,7 +334,7 @@ import Testing
     #expect(found.allSatisfy { $0.state == .unknown })
   }
 
-  @Test func anotherUsersClusterIsNamedWithoutAdvice() throws {
+  @Test func vmOfAnotherClusterIsReportedAsLeftoverWithoutAFixCommand() throws {
     for name in ["old", "$(reboot)"] {
       var surroundings = try Surroundings()
       surroundings.plant = { cluster in
@@ -347,7 +349,7 @@ import Testing
     }
   }
 
-  @Test func aBridgeMustBeOneAndWide() throws {
+  @Test func bridgeCheckRequiresAnExistingBridgeWithSufficientMTU() throws {
     func state(_ found: BridgeRecord?) -> HealthState {
       Doctor.bridge("br0", on: "qemu:///system", found).state
     }
@@ -363,8 +365,8 @@ import Testing
     #expect(found.map(\.name) == ["bridge"])
   }
 
-  /// As the kernel of a little-endian machine writes them.
-  @Test func theKernelsRoutesAreRead() {
+  /// The addresses are in the hexadecimal form that the kernel writes on a little-endian host.
+  @Test func routesAreParsedFromProcNetRoute() {
     let routes = Workstation.routes(
       in: """
         Iface Destination Gateway Flags RefCnt Use Metric Mask MTU Window IRTT
@@ -376,8 +378,9 @@ import Testing
     #expect(routes.map(\.network.description) == ["0.0.0.0/0", "10.1.1.0/24"])
   }
 
-  /// `plan` and `up` say at once what would stop a run at its first machine.
-  @Test func thePlanRefusesWhatTheFirstMachineWouldMeet() {
+  /// `plan` and `up` must report these problems up front instead of failing when they create the
+  /// first VM.
+  @Test func planRefusesMissingXorrisoOrImageLargerThanTheDisks() {
     var wanted = Samples.wanted()
     wanted.workstation = Workstation(missingPrograms: [.xorriso])
     let refusals = Planner(wanted, observed: Samples.empty).plan().refusals
@@ -390,7 +393,7 @@ import Testing
   }
 
   @Test(arguments: ["apparmor", "selinux"])
-  func aSecurityModuleMayNotKnowThePool(_ model: String) {
+  func poolOutsideLibvirtsDirectoryIsReportedUnderAppArmorAndSELinux(_ model: String) {
     let module = HostXML.confinement(
       in: "<capabilities><host><secmodel><model>\(model)</model></secmodel></host></capabilities>")
     #expect(Doctor.confinement(of: "/var/lib/libvirt/dcosforge/a", module).map(\.state) == [.ok])
@@ -401,7 +404,9 @@ import Testing
     #expect(Doctor.confinement(of: "/data/a", nil).isEmpty)
   }
 
-  @Test(arguments: [true, false]) func aChangedPoolPathIsAFinding(isActive: Bool) throws {
+  @Test(arguments: [true, false]) func changedPoolPathWarnsIfThePoolIsActiveAndOtherwiseFails(
+    isActive: Bool
+  ) throws {
     var surroundings = try Surroundings()
     let pool = ClusterIdentity(surroundings.spec).pool(on: surroundings.spec.hypervisors[0])
     surroundings.plant = { $0.plantForeign(pool: pool, isActive: isActive) }
@@ -414,7 +419,9 @@ import Testing
     if isActive { #expect(checks.first { $0.name == "pool-path" }?.subject == pool.path) }
   }
 
-  @Test(arguments: [true, false]) func qemuMustReachTheKernel(isRoot: Bool) throws {
+  @Test(arguments: [true, false]) func kernelThatQEMUCannotReadFailsAndSuggestsSetfacl(isRoot: Bool)
+    throws
+  {
     var surroundings = try Surroundings()
     try surroundings.write(Data("kernel".utf8), to: "closed/kernel")
     surroundings.spec.image.kernel = surroundings.scratch.file("closed/kernel")
@@ -425,7 +432,7 @@ import Testing
     #expect(check.commands.map { $0.hasPrefix(isRoot ? "setfacl" : "sudo setfacl") } == [true])
   }
 
-  @Test func aFailedClockProbeShowsItsError() throws {
+  @Test func failedClockProbeShowsItsErrorMessage() throws {
     var surroundings = try Surroundings()
     surroundings.workstation.isClockSynchronised = nil
     surroundings.workstation.clockError = "Failed to connect to bus\n"
@@ -433,7 +440,7 @@ import Testing
     #expect(check?.evidence.hasSuffix(": Failed to connect to bus") == true)
   }
 
-  @Test func theDisksOfAnInactivePoolAreNotCalledMissing() throws {
+  @Test func disksInAnInactivePoolAreUnknownRatherThanMissing() throws {
     var surroundings = try Surroundings()
     let spec = surroundings.spec
     let path = surroundings.scratch.file("closed/pool")

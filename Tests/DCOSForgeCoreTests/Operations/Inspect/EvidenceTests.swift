@@ -22,7 +22,7 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
 
-/// Evidence from the simulated cluster, packed and unpacked.
+/// Tests collecting an evidence archive from a simulated cluster and unpacking it.
 @Suite(.limited(.cpu)) struct EvidenceTests {
   private static let spec = Samples.spec
 
@@ -30,7 +30,7 @@ import Testing
     Samples.must(try? KeyPair.generate(comment: comment))
   }
 
-  /// Real keys, so that they can be looked for.
+  /// These are real keys, so that tests can search the archive for them.
   private static let pairs = spec.nodes.map { pair("\($0.name)") }
   private static let user = pair("user")
   private static let keys = ClusterKeys(
@@ -79,7 +79,8 @@ import Testing
     try await body(directory)
   }
 
-  /// The archive's files, by path below its own folder.
+  /// Unpacks the archive, and returns the contents of its files by their path relative to its
+  /// top-level directory.
   private func unpacked(_ path: String, _ bundle: EvidenceBundle) async throws -> [String: String] {
     let directory = path + ".unpacked"
     try FileManager.default.createDirectory(atPath: directory, withIntermediateDirectories: true)
@@ -94,7 +95,7 @@ import Testing
     return files
   }
 
-  @Test func aWholeClusterIsPacked() async throws {
+  @Test func archiveOfHealthyClusterContainsEveryNodesFilesAndIsPrivate() async throws {
     let (bundle, took) = try Self.collect(try Self.up(51))
     #expect(took < Evidence.limit)
     try await inDirectory { directory in
@@ -119,7 +120,7 @@ import Testing
     }
   }
 
-  @Test func aDeadNodeAndALostDomainAreInTheManifest() throws {
+  @Test func manifestListsGapsForUnreachableNodeAndMissingDomain() throws {
     let cluster = try Self.up(52)
     cluster.powerOff(Samples.name("lxzk02"))
     cluster.change { world in
@@ -136,7 +137,7 @@ import Testing
     #expect(bundle.manifest.contains("nodes/lxzk02/"))
   }
 
-  @Test func withoutAHypervisorTheNodesAreStillAsked() throws {
+  @Test func nodeEvidenceIsCollectedEvenIfTheHypervisorFails() throws {
     let cluster = try Self.up(53)
     let calls = cluster.state.hypervisorCalls
     cluster.plant(.hypervisorCall(calls + 1, afterEffect: false))
@@ -145,7 +146,7 @@ import Testing
     #expect(bundle.files.count { $0.path.hasSuffix("/journal.txt") } == Self.spec.nodes.count)
   }
 
-  @Test func aConnectionThatBreaksCostsOneNode() throws {
+  @Test func droppedConnectionLosesOnlyThatNodesEvidence() throws {
     let cluster = try Self.up(54)
     let node = Samples.name("lxb002")
     let count = cluster.state.node(node)?.commandCount ?? 0
@@ -154,8 +155,8 @@ import Testing
     #expect(bundle.gaps.map(\.path) == ["nodes/lxb002/"])
   }
 
-  /// Secrets of every kind, planted wherever text comes from; none is found in the archive.
-  @Test func noSecretIsInTheArchive() async throws {
+  /// Secrets of every kind are placed in a node's journal, in local files and in an error message.
+  @Test func archiveContainsNoSecrets() async throws {
     let cluster = try Self.up(55)
     let planted = Samples.secrets
     let master = Samples.name("lxzk01")
@@ -194,7 +195,7 @@ import Testing
           #expect(!text.contains(secret), "\(secret) is in \(file)")
         }
       }
-      // In the raw bytes of the unpacked tree as well, whatever their encoding.
+      // grep also searches the raw bytes, which covers files that are not valid UTF-8.
       let grep = try await LocalProgram.run([
         "/usr/bin/grep", "-rlaF", "hunter2", path + ".unpacked",
       ])
@@ -202,8 +203,9 @@ import Testing
     }
   }
 
-  /// The check above can fail: without redaction it would find them.
-  @Test func theSecretsArePlantedForReal() throws {
+  /// This is the control for the redaction test, and shows that the test would fail without
+  /// redaction.
+  @Test func unredactedNodeOutputContainsTheInjectedSecret() throws {
     let cluster = try Self.up(56)
     cluster.log(Samples.name("lxzk01"), unit: "dcos-marathon.service", "password=hunter2")
     let result = try Simulation.run(on: cluster) { cluster in
@@ -217,8 +219,8 @@ import Testing
     #expect(result.standardOutput.contains("hunter2"))
   }
 
-  /// A node chooses the names of its parts; none takes another one's place.
-  @Test func partsOfOneNameStayApart() async throws {
+  /// A node chooses the names of its files, so one file must not be able to overwrite another.
+  @Test func filesWithTheSameNameGetNumberedSuffixes() async throws {
     var bundle = EvidenceBundle(of: "c", at: 0, occasion: "a test", redaction: Self.redaction)
     for (path, text) in [
       ("n/a.txt", "1"), ("n/a-2.txt", "2"), ("n/a.txt", "3"), ("n/a.txt", "4"), ("n/b", "5"),
@@ -239,7 +241,7 @@ import Testing
     }
   }
 
-  @Test func onlyTheNewestFiveAreKept() async throws {
+  @Test func stateDirectoryKeepsOnlyTheFiveNewestArchives() async throws {
     try await inDirectory { root in
       let directory = try StateDirectory(root: root, cluster: "c")
       for number in 0..<8 {
@@ -261,7 +263,7 @@ import Testing
     }
   }
 
-  @Test func anArchiveThatCannotBeWrittenLeavesNothing() async throws {
+  @Test func archiveWriteFailsOnUnwritablePathButReplacesAnExistingFile() async throws {
     let bundle = EvidenceBundle(of: "c", at: 0, occasion: "t", redaction: Redaction())
     await #expect(throws: ForgeError.self) {
       try await EvidenceArchive.write(bundle, to: "/dev/null/folder/e.tar.gz")
@@ -281,7 +283,7 @@ import Testing
     }
   }
 
-  @Test func onlyTheLastRunOfTheJournalIsTaken() async throws {
+  @Test func onlyTheLastRunIsReadFromTheJournal() async throws {
     try await inDirectory { root in
       let directory = try StateDirectory(root: root, cluster: "c")
       #expect(throws: ForgeError.self) { try directory.lastRun().get() }
@@ -301,7 +303,8 @@ import Testing
     }
   }
 
-  @Test(arguments: ForgeModel.ExitStatus.allCases) func notEveryEndCallsForEvidence(
+  @Test(arguments: ForgeModel.ExitStatus.allCases)
+  func evidenceIsCollectedOnlyForUnexpectedFailures(
     _ status: ForgeModel.ExitStatus
   ) {
     let wanted: [ForgeModel.ExitStatus] = [
