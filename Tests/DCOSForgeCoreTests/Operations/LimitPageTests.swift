@@ -10,7 +10,7 @@ import Testing
 @testable import ForgeTestBasics
 @testable import ForgeTestSimulated
 
-/// The page for operators names every limit as it is.
+/// This test compares the table of limits in docs/security.md with the values in the code.
 @Suite(.limited(.cpu)) struct LimitPageTests {
   private static let page = ProjectTree.root + "/docs/security.md"
 
@@ -47,7 +47,7 @@ import Testing
 
   private static func mebibytes(_ count: Int) -> String { "\(count >> 20) MiB" }
 
-  @Test func thePageHasTheLimits() throws {
+  @Test func securityPageListsTheCurrentLimits() throws {
     let text = try String(contentsOfFile: Self.page, encoding: .utf8)
     let lines = text.split(separator: "\n", omittingEmptySubsequences: false)
     let start = try #require(lines.firstIndex { $0.hasPrefix("<!-- limits") })

@@ -7,12 +7,14 @@ import Testing
 @testable import ForgeTestPlans
 @testable import ForgeTestSamples
 
-/// Nodes of dcosforge's own cluster whose active configuration is not the recorded one.
+/// These tests cover drift: the configuration that is active on a node differs from the one that
+/// dcosforge recorded there.
 @Suite(.limited(.cpu)) struct DriftTests {
   private let wanted = Samples.wanted()
     .adding("resolvers:\n- 8.8.8.8\ncluster_docker_credentials:\n  auths: {hub: s3cret}")
 
-  /// As DC/OS keeps the wanted configuration, after these replacements.
+  /// Returns the desired configuration in the form that DC/OS stores on a node, with `old` replaced
+  /// by `new`.
   private func active(_ old: String = "old", _ new: String = "old") -> ActiveConfiguration {
     let config = """
       cluster_name: x
@@ -47,8 +49,9 @@ import Testing
     return Planner(file, observed: observed, Request(acceptsRisk: acceptsRisk)).plan()
   }
 
-  /// A wiped agent beside a current bootstrap node looks like an upgrade that has begun.
-  @Test func aWipedAgentSparesNoDriftedMasterTheGate() {
+  /// A wiped agent and an up-to-date bootstrap node together look like an upgrade that has already
+  /// started.
+  @Test func driftedMastersStillGetTheGateAndBackupAfterAnAgentWipe() {
     var file = wanted
     file.keys.hosts[Samples.name("lxb001")]?.generation = 2
     var observed = Samples.complete(file)
@@ -66,7 +69,7 @@ import Testing
     #expect(kinds.isSuperset(of: [.upgradeGate, .backup, .upgradeMasters]))
   }
 
-  @Test func eachKindOfChangeIsNamed() {
+  @Test func driftNamesTheChangedParameterVersionOrFile() {
     #expect(names(active()) == [])
     #expect(names(active("8.8.8.8", "1.1.1.1")) == ["resolvers"])
     #expect(names(active("s3cret", "other")) == ["cluster_docker_credentials"])
@@ -77,7 +80,7 @@ import Testing
     #expect(names(programs) == ["genconf/check_bins/disk"])
   }
 
-  @Test func aScriptThatWasEditedInPlaceIsDrift() {
+  @Test func ipDetectScriptEditedOnTheNodeIsDrift() {
     var active = active()
     active.files["detect_ip"] = Array("#!/bin/sh\n# edited\n".utf8)
     #expect(names(active) == ["genconf/ip-detect"])
@@ -85,7 +88,7 @@ import Testing
     #expect(refusals.contains { $0.summary.hasPrefix("drift") })
   }
 
-  @Test func aScriptIsTestedBeforeItReplacesAnother() {
+  @Test func ipDetectIsTestedBeforeItReplacesAnEditedScript() {
     var active = active()
     let file = wanted.adding("dns_search: a.b")
     active.files["detect_ip"] = Array("#!/bin/sh\n# edited\n".utf8)
@@ -96,7 +99,7 @@ import Testing
     #expect(fetch?.requires.contains(check) == true)
   }
 
-  @Test func anEditedScriptWithoutAFileStopsOnlyAnUpgrade() {
+  @Test func editedScriptWithoutAGenconfFileBlocksOnlyAnUpgrade() {
     var active = active()
     active.files["generated"] = Array(#""ip_detect_public_contents":"echo a\n...\n""#.utf8)
     active.files["detect_ip_public"] = Array("echo a".utf8)
@@ -108,7 +111,7 @@ import Testing
     #expect(upgrade.refusals.contains { $0.summary.hasPrefix("drift") })
   }
 
-  @Test func theRecordOfAnEarlierReleaseShowsOnlyCertainDrift() {
+  @Test func recordFromAnEarlierReleaseReportsOnlyDefiniteDrift() {
     func released(_ active: ActiveConfiguration) -> ActiveConfiguration {
       var active = active
       let head = active.record.inputs.split(separator: "\n").prefix(3).map(String.init)
@@ -127,7 +130,7 @@ import Testing
         == ["cluster_docker_credentials"])
   }
 
-  @Test func aSecretThatWasRecordedInClearTextIsNotShown() {
+  @Test func driftDoesNotShowASecretThatWasRecordedInClearText() {
     var active = active()
     active.record.recordedID = ""
     active.record.inputs += "\nrexray_config '{\"secretKey\": \"s3cret\"}'"
@@ -136,7 +139,7 @@ import Testing
     #expect(!"\(drift.changes) \(drift.inputs.text)".contains("s3cret"))
   }
 
-  @Test func aMasterIsRolledOverDriftOnlyOnRequestAndBehindGateAndBackup() {
+  @Test func driftOnAMasterIsRevertedOnlyWithAcceptRiskAfterGateAndBackup() {
     let drifted = active("8.8.8.8", "1.1.1.1")
     let refused = plan(wanted, on: ["lxzk02"]) { $0.active = drifted }
     #expect(
@@ -146,13 +149,14 @@ import Testing
     let erased = plan.losses.filter { $0.key.kind == .erase }
     #expect(erased.map(\.key) == [Loss.Key(.erase, .drift, of: Samples.name("lxzk02"))])
     #expect(erased.first?.detail.contains("1.1.1.1") == true)
-    // Nor is drift undone that only a later plan of the same run finds.
+    // Drift that is found only by a later plan of the same run must not be reverted without
+    // confirmation either.
     #expect(!Consent(to: [], and: .allButErasures).covers(plan.losses))
     #expect(
       Set(plan.steps.map(\.id.kind)).isSuperset(of: [.upgradeGate, .backup, .upgradeMasters]))
   }
 
-  @Test func driftThatTheFilesHaveIsNoChange() {
+  @Test func driftThatMatchesTheGenconfFilesNeedsNoChange() {
     let drifted = active("8.8.8.8", "1.1.1.1")
     let members = wanted.spec.members.map { "\($0.name)" }
     var file = wanted
@@ -163,13 +167,13 @@ import Testing
   }
 
   @Test(arguments: [("lxb001", true), ("lxzk01", false)])
-  func onlyAMasterShowsThatAnUpgradeHasBegun(done: String, hasGate: Bool) {
+  func onlyAnUpgradedMasterMarksAnUpgradeAsStartedAndSkipsTheBackup(done: String, hasGate: Bool) {
     let file = wanted.adding("dns_search: a.example")
     let plan = plan(file, on: [done]) { $0.installedFrom = Blueprint(file).generation.inputs }
     #expect(plan.steps.contains { $0.id.kind == .backup } == hasGate)
   }
 
-  @Test func clonesThatRunDCOSAreOnlyAWarning() {
+  @Test func duplicateMachineIDsOnInstalledNodesProduceOnlyAWarning() {
     let plan = plan(wanted, on: ["lxb001", "lxb002"]) { facts in
       facts.machine = .init(id: "same", claim: wanted.spec.claim(of: Samples.name(facts.hostname)))
     }
@@ -177,7 +181,7 @@ import Testing
     #expect(plan.warnings.contains("lxb001, lxb002 have the same /etc/machine-id"))
   }
 
-  @Test func thePasswordOfTheBootstrapURLComesFromGenconf() {
+  @Test func bootstrapURLPasswordComesFromGenconfNotTheClusterFile() {
     var wanted = wanted.adding("bootstrap_url: http://jo:s3cret@old.example/dcos")
     wanted.spec.nodes.removeAll { $0.role == .bootstrap }
     for url in ["http://old.example/dcos", "http://jo:s3cret@old.example/dcos"] {
@@ -187,7 +191,7 @@ import Testing
     }
   }
 
-  @Test func anAgentsUnfinishedChangeSparesMastersNeitherGateNorBackup() {
+  @Test func unfinishedAgentUpgradeDoesNotSkipTheGateOrBackupForMasters() {
     let plan = plan(wanted.adding("dns_search: a.example"), on: ["lxb001"]) { facts in
       facts.installedFrom = (facts.installedFrom ?? "") + "\nunfinished 0123"
     }
@@ -195,7 +199,7 @@ import Testing
     #expect(Set(plan.steps.map(\.id.kind)).isSuperset(of: [.upgradeGate, .backup]))
   }
 
-  @Test func aCheckProgramMayHaveABlankInItsName() throws {
+  @Test func checkProgramWithASpaceInItsNameIsNotDrift() throws {
     var active = active()
     var genconf = wanted.genconf
     active.checkPrograms["disk space"] = SHA256Sum(hashing: [UInt8]([1]))
@@ -205,7 +209,7 @@ import Testing
     #expect(found.changes(to: files).allSatisfy { !$0.name.contains("check_bins") })
   }
 
-  @Test func aScriptWithCRLFIsTheSameAsTheInstalledOne() {
+  @Test func ipDetectWithCRLFMatchesTheInstalledScript() {
     var active = active()
     var file = wanted
     file.genconf.ipDetect = "#!/bin/sh\r\n"
@@ -216,11 +220,12 @@ import Testing
     #expect(names(active, known: [file.genconf]) == ["genconf/ip-detect"])
   }
 
-  /// DC/OS keeps its package, and so the node's list of parameters, when only such a one changes.
+  /// When only an unused parameter changes, DC/OS keeps its configuration package, so the node's
+  /// list of parameters stays the same.
   @Test(arguments: [
     ("no_such_parameter", false), ("ssh_user", false), ("http_proxy", false), ("gc_delay", true),
   ])
-  func aParameterThatDCOSDoesNotUseIsNoDriftOfARecordWithoutID(name: String, isDrift: Bool) {
+  func parameterThatDCOSIgnoresIsNotDriftInARecordWithoutAnID(name: String, isDrift: Bool) {
     var active = active()
     active.record.recordedID = ""
     active.record.inputs += "\n\(name) 1days"

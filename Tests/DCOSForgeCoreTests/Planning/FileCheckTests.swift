@@ -6,7 +6,7 @@ import Testing
 @testable import ForgeTestPlans
 @testable import ForgeTestSamples
 
-/// When a damaged or mismatched file stops a plan.
+/// These tests cover how a plan treats a damaged or mismatched input file.
 @Suite(.limited(.cpu)) struct FileCheckTests {
   private static let damage = ForgeError(.configuration, "is truncated")
   private static let faults: [@Sendable (inout WantedCluster) -> Void] = [
@@ -21,7 +21,9 @@ import Testing
     },
   ]
 
-  @Test(arguments: 0..<6) func aNewClusterIsRefusedAndAnExistingOneWarned(fault: Int) {
+  @Test(arguments: 0..<6) func badInputFileIsRefusedForANewClusterButOnlyWarnsForAnExistingOne(
+    fault: Int
+  ) {
     var wanted = Samples.wanted()
     let usual = Planner(wanted, observed: Samples.complete(wanted)).plan().warnings
     Self.faults[fault](&wanted)

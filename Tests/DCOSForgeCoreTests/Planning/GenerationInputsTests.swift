@@ -13,7 +13,7 @@ import Testing
     return GenerationInputs(wanted)
   }
 
-  @Test func aChangeIsReportedByParameterWithBothValues() {
+  @Test func changeIsReportedPerParameterWithOldAndNewValues() {
     let old = inputs("# a comment\ncluster_name: a\nresolvers:\n- 8.8.8.8\ngone: 1\n")
     let new = inputs("cluster_name: b\nresolvers:\n  # another\n  - 1.1.1.1\n")
     #expect(
@@ -24,7 +24,7 @@ import Testing
     #expect(GenerationInputs(text: old.text) == old)
   }
 
-  @Test func commentsAndOrderAreNoChange() {
+  @Test func commentsAndParameterOrderAreNotChanges() {
     #expect(inputs("a: 1\n# x\nb: 2\n").changes(to: inputs("b: 2\n\na:  1\n")).isEmpty)
   }
 
@@ -34,18 +34,19 @@ import Testing
     "http_proxy: http://user:s3cret@proxy\n", "other: http://user:s3cret@host\n",
     "zk_super_credentials: super:s3cret\n", #"rexray_config: '{"ebs": {"x": "s3cret"}}'"#,
   ])
-  func secretsAreKeptAsDigestsOnly(_ config: String) {
+  func secretsAreRecordedOnlyAsDigests(_ config: String) {
     let text = inputs(config).text
     #expect(!text.contains("s3cret"))
     #expect(!inputs(config).changes(to: inputs(config.replacing("s3cret", with: "other"))).isEmpty)
   }
 
-  /// The lines of the parameters alone.
+  /// Returns only the parameter lines of the recorded inputs, without the three header lines.
   private func recorded(_ config: String) -> String {
     inputs(config).text.split(separator: "\n").dropFirst(3).joined(separator: "\n")
   }
 
-  /// What is left of the difference between a configuration and the lines that a release recorded.
+  /// Returns the names of the parameters that still differ from `config` after the `lines` that an
+  /// earlier release recorded are translated.
   private func changes(from lines: String, to config: String) -> [String] {
     var wanted = Samples.wanted()
     wanted.genconf = wanted.genconf.with(config: Array(config.utf8))
@@ -60,7 +61,7 @@ import Testing
     "---\r\n'oauth_enabled': false # why\r\nlist:\r\n  - \"x\"\r\n  - z\r\na: \"static\"\r\n",
     #"{"list": ["x", "z"], "a": "static", "oauth_enabled": "false"}"#,
   ])
-  func aSpellingIsNoChange(_ config: String) {
+  func equivalentYAMLSpellingsAreNotChanges(_ config: String) {
     #expect(inputs(config) == inputs("a: static\nlist:\n- x\n- z\noauth_enabled: 'false'\n"))
     let released = "a static\nlist - x - z\noauth_enabled dd1b605547e3e5ab"
     #expect(changes(from: released, to: config) == [])
@@ -69,8 +70,9 @@ import Testing
     #expect(changes(from: released, to: config.replacing("z", with: "w")) == ["list"])
   }
 
-  /// Nodes that an earlier version installed must not look as if their configuration had changed.
-  @Test func theRecordsOfEarlierVersionsAreNoChange() throws {
+  /// Nodes that an earlier dcosforge release installed must not appear to have a changed
+  /// configuration.
+  @Test func inputsRecordedByEarlierReleasesShowNoChanges() throws {
     let file = try String(
       contentsOfFile: ProjectTree.root + "/genconf/cluster.yaml", encoding: .utf8)
     #expect(
@@ -144,11 +146,10 @@ import Testing
     ("http_proxy: http://user:s3cret@proxy\n", "acfd77a347541d27"),
     ("zk_super_credentials: super:s3cret\n", "f7a6bd94335a0f88"),
   ])
-  func theDigestsOfEarlierVersionsAreNoChange(_ config: String, _ digest: String) {
+  func secretDigestsRecordedByEarlierReleasesShowNoChanges(_ config: String, _ digest: String) {
     #expect(changes(from: "\(config.prefix { $0 != ":" }) \(digest)", to: config) == [])
   }
 
-  /// The same parameters in any style have the same names, and no secret is in the clear.
   @Test(arguments: [
     "{cluster_name: a, superuser_password: s3cret, dns_search: b}",
     "{\n\"cluster_name\": \"a\",\n\"superuser_password\": \"s3cret\",\n\"dns_search\": \"b\"\n}\n",
@@ -158,7 +159,7 @@ import Testing
     "cluster_name: a\nsuperuser_password: [\ns3cret\n]\ndns_search: b\n",
     "cluster_name: a\nsuperuser_password: {x: s3cret}\ndns_search: b\n",
   ])
-  func everyStyleHasTheParametersOfTheFile(_ config: String) {
+  func everyYAMLStyleYieldsTheSameParameterNamesAndHidesSecrets(_ config: String) {
     let text = recorded(config)
     let names = text.split(separator: "\n").map { $0.prefix { $0 != " " } }
     #expect(names == ["cluster_name", "dns_search", "superuser_password"])
@@ -174,7 +175,7 @@ import Testing
     ("'a: b': 1\n", "'a: b': 2\n"),
     ("a: {b: s3cret}\n", "a: {b: other}\n"),
   ])
-  func aChangeIsSeenInEveryStyle(_ old: String, _ new: String) {
+  func changedValueIsDetectedInEveryYAMLStyle(_ old: String, _ new: String) {
     let changes = inputs(old).changes(to: inputs(new))
     #expect(changes.count == 1)
     #expect(changes.first?.name.hasPrefix("a") == true)
@@ -182,7 +183,7 @@ import Testing
   }
 
   @Test(arguments: ["- a\n", "a: [\n", "x", "? [a]\n: b\n", "", "# a\n"])
-  func aFileThatIsNoMappingIsOneInput(_ config: String) {
+  func configThatIsNotAMappingIsRecordedAsASingleInput(_ config: String) {
     let text = recorded(config)
     #expect(text.hasPrefix("config.yaml ") && !text.contains("\n"))
   }

@@ -5,11 +5,14 @@ import Testing
 @testable import ForgeTestPlans
 @testable import ForgeTestSamples
 
-/// No VM is powered off unawares while a file of its backing chain cannot be seen.
+/// These tests check that a VM is not powered off without `--force` while a file in its backing
+/// chain cannot be found.
+///
+/// The running VM may have the last copy of that file.
 @Suite struct LastCopyTests {
   private static let stop = Request.Action.power(.stop, [Samples.name("lxb001")])
 
-  /// lxb001 runs over a backing file of this name.
+  /// Returns a cluster in which the disk of lxb001 has a backing file with the given name.
   private func observed(backing: String) throws -> ObservedCluster {
     var observed = Samples.complete()
     let directory = try #require(observed.only.poolContents?.path)
@@ -22,7 +25,7 @@ import Testing
 
   private var base: String { Blueprint(Samples.wanted()).baseVolume.name }
 
-  @Test func aDeletedLayerRefusesThePowerOffAndAdvisesABlockPull() throws {
+  @Test func stopRefusesAndAdvisesBlockPullWhenTheBackingLayerIsDeleted() throws {
     #expect(Samples.plan(Self.stop, on: try observed(backing: base)).refusals == [])
     let deleted = try observed(backing: "prepared-0123456789abcdef.qcow2")
     let refusal = try #require(Samples.plan(Self.stop, on: deleted).refusals.first)
@@ -33,7 +36,7 @@ import Testing
     #expect(forced.losses.contains { $0.detail.contains("last copy of its backing file") })
   }
 
-  @Test func anUndefinedPoolRefusesThePowerOff() throws {
+  @Test func stopRefusesWhenThePoolIsUndefined() throws {
     var observed = try observed(backing: base)
     observed.only.pools = []
     observed.only.poolContents = nil

@@ -7,7 +7,7 @@ import Testing
 @testable import ForgeTestPlans
 @testable import ForgeTestSamples
 
-/// Where machines go when there are several hypervisors.
+/// These tests cover how VMs are assigned to hypervisors.
 @Suite(.limited(.cpu)) struct PlacementTests {
   private func placed(
     _ spec: ClusterSpec, standing: [NodeName: String] = [:], room: Int64 = 128
@@ -19,7 +19,7 @@ import Testing
       .mapValues { Set($0.map(\.name.description)) }
   }
 
-  @Test func mastersAndAgentsAreSpread() {
+  @Test func mastersAndAgentsAreSpreadEvenlyAcrossHypervisors() {
     let hosts = placed(Samples.spec(on: 3))
     #expect(hosts.count == 3)
     for nodes in hosts.values {
@@ -28,7 +28,7 @@ import Testing
     }
   }
 
-  @Test func whatStandsStays() {
+  @Test func addingANodeDoesNotMoveExistingVMs() {
     var spec = Samples.spec(on: 3)
     let before = Placement(spec, standing: [:], room: [:])
     spec.nodes.append(
@@ -40,7 +40,7 @@ import Testing
     for node in Samples.spec.nodes { #expect(after[node.name] == before[node.name]) }
   }
 
-  @Test func aClosedHypervisorGetsNothingAndAPinWins() {
+  @Test func closedHypervisorGetsOnlyNodesPinnedToIt() {
     var spec = Samples.spec(on: 3)
     spec.hypervisors[0].isClosed = true
     #expect(placed(spec)["hv1"] == nil)
@@ -48,13 +48,13 @@ import Testing
     #expect(placed(spec)["hv1"] == ["lxb003"])
   }
 
-  @Test func otherMastersMakeWayForAPinnedOne() {
+  @Test func unpinnedMastersAvoidTheHypervisorOfAPinnedMaster() {
     var spec = Samples.spec(on: 3)
     spec.nodes[3].hypervisor = "hv1"
     #expect(placed(spec)["hv1"]?.filter { $0.hasPrefix("lxzk") } == ["lxzk03"])
   }
 
-  @Test func aFullHostGetsNoMore() {
+  @Test func hypervisorWithoutFreeMemoryGetsNoMoreVMs() {
     var spec = Samples.spec(on: 2)
     spec.nodes[0].size.memory = .gibibytes(100)
     let hosts = placed(spec)
@@ -63,7 +63,7 @@ import Testing
     #expect(big <= 4)
   }
 
-  @Test func whatALostHostMeansIsReported() {
+  @Test func placementReportsTheEffectOfLosingOneHypervisor() {
     func survival(_ count: Int, room: Int64 = 128) -> String? {
       let spec = Samples.spec(on: count)
       let rooms = Dictionary(
@@ -82,7 +82,7 @@ import Testing
     )
   }
 
-  @Test func aMajorityOnOneOfThreeHostsIsRefused() {
+  @Test func planRefusesAMajorityOfMastersOnOneOfThreeHypervisors() {
     var wanted = Samples.wanted(Samples.spec(on: 3))
     for index in 1...2 { wanted.spec.nodes[index].hypervisor = "hv2" }
     let plan = Planner(wanted, observed: Samples.empty(on: 3)).plan()
@@ -90,7 +90,7 @@ import Testing
     #expect(plan.refusals.first?.observed.hasPrefix("2 of 3") == true)
   }
 
-  @Test func aNodeOnTwoHypervisorsIsRefused() {
+  @Test func planRefusesANodeWithVMsOnTwoHypervisors() {
     let wanted = Samples.wanted(Samples.spec(on: 2))
     var observed = Samples.empty(on: 2)
     let node = wanted.spec.nodes[4]
@@ -105,7 +105,7 @@ import Testing
     #expect(plan.refusals.first?.summary == "has more than one VM")
   }
 
-  @Test func eachHypervisorGetsPoolAndImageOnce() {
+  @Test func planCreatesAPoolAndBaseImageOnEachHypervisor() {
     let wanted = Samples.wanted(Samples.spec(on: 3))
     let plan = Planner(wanted, observed: Samples.empty(on: 3)).plan()
     #expect(plan.refusals.isEmpty)
@@ -119,7 +119,7 @@ import Testing
     }
   }
 
-  @Test func capacityAndWeightCount() {
+  @Test func placementRespectsHypervisorCapacityAndWeight() {
     var spec = Samples.cluster(of: 12)
     spec.spread(over: 2)
     spec.hypervisors[1].weight = 2
@@ -131,7 +131,7 @@ import Testing
     #expect(plan.refusals.contains { $0.summary == "VM memory exceeds the configured capacity" })
   }
 
-  @Test func whatOthersArePromisedCountsAndWhatIsFreeDoesNot() {
+  @Test func availableMemoryIsTotalMinusForeignVMsRegardlessOfFreeMemory() {
     var host = Samples.empty.only.host
     host.memory = .gibibytes(64)
     host.freeMemory = .gibibytes(1)
@@ -142,7 +142,7 @@ import Testing
       Placement.room(for: Samples.spec, on: ["": host], own + [other]) == ["": .gibibytes(40)])
   }
 
-  @Test func aMasterMayLeaveOneOfThreeHostsThatIsClosed() {
+  @Test func twoMastersMayShareAHypervisorWhenOneOfThreeIsClosed() {
     var wanted = Samples.wanted(Samples.spec(on: 3))
     wanted.spec.hypervisors[1].isClosed = true
     let plan = Planner(wanted, observed: Samples.empty(on: 3)).plan()

@@ -19,7 +19,7 @@ import Testing
     plan.steps.first { $0.id == StepID(kind, node.map(Samples.name)) }
   }
 
-  /// All steps that must have succeeded before a step, over any number of others.
+  /// Returns all steps that `id` requires, directly or transitively.
   private func requirements(_ id: StepID, in plan: Plan) -> Set<StepID> {
     var found: Set<StepID> = []
     var open = [id]
@@ -30,7 +30,7 @@ import Testing
     return found
   }
 
-  @Test func theTimeServerOfAnImportedClusterServesAllItsNodes() {
+  @Test func timeServerOfAnImportedClusterServesANetworkCoveringAllNodes() {
     var wanted = Samples.wanted()
     wanted.spec.imported = ImportedSpec(clusterID: "a")
     wanted.spec.time.servers = [.bootstrap]
@@ -39,16 +39,18 @@ import Testing
     #expect(settings.servesTo == IPv4Network("10.1.0.0/21"))
   }
 
-  @Test func everythingIsPlannedOnAnEmptyHypervisor() {
+  @Test func planForAnEmptyHypervisorContainsEveryStep() {
     let plan = self.plan(Samples.empty)
     #expect(plan.refusals.isEmpty)
     #expect(plan.hasChanges)
-    // 3 shared, 7 machines and logins, 7 x time and prerequisites, 6 x (ip-detect, fetch,
-    // preflight, stage, install), 3 on the bootstrap node, the quorum, 3 joins, verdict and trial.
+    // The plan has 3 shared steps, 4 on each of the 7 nodes (machine, reachable, time,
+    // prerequisites), 5 on each of the 6 masters and agents (ip-detect, fetch, preflight, stage,
+    // install), 3 more on the bootstrap node, the quorum gate, 3 joins, the health check and the
+    // trial.
     #expect(plan.steps.count == 70)
   }
 
-  @Test func nothingIsPlannedButTheVerdictWhenAllIsWell() {
+  @Test func planForAHealthyClusterContainsOnlyTheHealthCheck() {
     let plan = self.plan(Samples.complete())
     #expect(plan.steps.map(\.id) == [StepID(.health)])
     #expect(!plan.hasChanges)
@@ -66,7 +68,7 @@ import Testing
     }
   }
 
-  @Test func noMasterWaitsForTheQuorum() {
+  @Test func masterInstallationsWaitForPreflightButNotForTheQuorumOrEachOther() {
     let plan = self.plan(Samples.empty)
     for step in plan.steps where step.id.kind == .installMaster {
       #expect(!requirements(step.id, in: plan).contains(StepID(.quorum)))
@@ -76,7 +78,7 @@ import Testing
     }
   }
 
-  @Test func onlyAFewBlankVMsAreInstalledWithoutACanary() {
+  @Test func canaryAgentIsSkippedOnlyForAFewBlankVMs() {
     func followers(_ plan: Plan) -> Int {
       plan.steps.count {
         $0.id.kind == .installAgent && $0.requires.contains(StepID(.join, Samples.name("lxb001")))
@@ -101,7 +103,7 @@ import Testing
     #expect(followers(plan(kept)) == 2)
   }
 
-  @Test func publicAgentsComeAfterThePrivateOnes() throws {
+  @Test func publicAgentsAreInstalledAfterPrivateAgentsJoin() throws {
     var spec = Samples.spec
     spec.nodes[4].role = .publicAgent
     let plan = self.plan(Samples.empty, wanted: Samples.wanted(spec))
@@ -111,7 +113,7 @@ import Testing
     #expect(try #require(step(plan, .installAgent, "lxb002")).requires.contains(StepID(.quorum)))
   }
 
-  @Test func aNewAgentTouchesOnlyItselfAndProvesTheQuorum() {
+  @Test func planForANewAgentCoversOnlyThatAgentAndTheQuorumGate() {
     let plan = self.plan(
       Samples.complete { node in
         node.name == Samples.name("lxb003")
@@ -128,16 +130,17 @@ import Testing
     #expect(step(plan, .machine, "lxb003") == nil)
   }
 
-  /// Such as after a kill between the last installation and the gate.
-  @Test func aGateThatHasNotOpenedOverAllMastersIsPlanned() {
+  /// This happens when a run is killed between the last master's installation and the gate.
+  @Test func quorumGateIsPlannedWhileAnyMasterHasNotPassedIt() {
     var observed = Samples.complete()
     #expect(step(plan(observed), .quorum) == nil)
     observed.only.domains[2].metadata?.awaitsProof = true
     #expect(plan(observed).steps.map(\.id.kind) == [.quorum, .health])
   }
 
-  /// Only the hypervisor says that no gate opened, and only for certain.
-  @Test func mastersMayBeAnEnsemble() {
+  /// The masters count as an ensemble unless the hypervisor shows with certainty that the quorum
+  /// gate never opened.
+  @Test func mastersCountAsAnEnsembleUnlessAllAreKnownToAwaitTheGate() {
     let blueprint = Blueprint(Samples.wanted())
     var domains = Samples.complete().domains
     #expect(blueprint.mayBeEnsemble(among: domains, volumes: []))
@@ -151,7 +154,7 @@ import Testing
     #expect(blueprint.mayBeEnsemble(among: domains, volumes: nil), "the pool does not run")
   }
 
-  @Test func stepsStandBehindWhatTheyWaitFor() {
+  @Test func everyStepIsListedAfterItsDependencies() {
     let plan = self.plan(Samples.empty)
     var seen: Set<StepID> = []
     for step in plan.steps {
@@ -160,13 +163,13 @@ import Testing
     }
   }
 
-  @Test(arguments: Stage.allCases) func aStageEndsThePlan(_ stage: Stage) {
+  @Test(arguments: Stage.allCases) func planLimitedToAStageContainsNoLaterSteps(_ stage: Stage) {
     let cut = plan(Samples.empty).until(stage)
     #expect(cut.steps.allSatisfy { $0.id.kind.stage <= stage })
     #expect(cut.steps.contains { $0.id.kind.stage == stage })
   }
 
-  @Test func aStoppedDomainIsStartedAndItsNodeLookedAt() throws {
+  @Test func stoppedDomainIsStartedAndItsNodeProbed() throws {
     var observed = Samples.complete()
     observed.only.domains[5].state = .shutoff
     observed.nodes[Samples.name("lxb002")] = nil
@@ -178,10 +181,11 @@ import Testing
     #expect(step(self.plan(observed), .installAgent, "lxb002") != nil)
   }
 
-  /// What a first boot wrote before the power went is torn; only a machine that never answered is
-  /// made again.
+  /// A power cut during the first boot leaves partially written files.
+  ///
+  /// Only a VM that never responded is recreated.
   @Test(arguments: [DomainRecord.State.shutoff, .crashed])
-  func aMachineThatWasCutOffInItsFirstBootIsMadeAgain(_ state: DomainRecord.State) throws {
+  func vmInterruptedDuringItsFirstBootIsRecreated(_ state: DomainRecord.State) throws {
     var observed = Samples.complete()
     observed.only.domains[5].state = state
     observed.only.domains[5].metadata?.hasAnswered = false
@@ -195,16 +199,16 @@ import Testing
     #expect(step(plan, .reachable, "lxb002") != nil && step(plan, .remove, "lxb002") == nil)
   }
 
-  /// It answers: before anything is installed its mark says so, or a power cut would cost the
-  /// installation.
-  @Test func anAnswerIsMarkedBeforeAnythingIsInstalled() throws {
+  /// Otherwise a later power cut would look like an interrupted first boot, and the installation
+  /// would be lost.
+  @Test func firstResponseIsRecordedInMetadataBeforeAnythingIsInstalled() throws {
     var observed = Samples.complete()
     observed.only.domains[5].metadata?.hasAnswered = false
     let plan = self.plan(observed)
     #expect(plan.steps.map(\.id) == [StepID(.reachable, Samples.name("lxb002")), StepID(.health)])
   }
 
-  @Test func whatDoesNotAnswerIsUnknownNotAbsent() throws {
+  @Test func unreachableNodeIsReportedAsUnknownRatherThanRecreated() throws {
     let error = ForgeError(.unreachable, "connection refused", disposition: .retry)
     let plan = self.plan(
       Samples.complete { $0.name == Samples.name("lxzk02") ? .unreachable(error) : nil })
@@ -226,7 +230,7 @@ import Testing
     Planner(wanted, observed: observed).plan().refusals.map(\.description)
   }
 
-  @Test func aForeignDomainWithOurNameIsRefused() {
+  @Test func planRefusesAForeignDomainWithANodesName() {
     var observed = Samples.empty
     observed.only.domains = [
       DomainRecord(name: "dcos_gsi-lxb001", uuid: "x", state: .running, metadata: nil)
@@ -235,20 +239,20 @@ import Testing
     #expect(refusals(observed).first?.contains("not managed by this cluster") == true)
   }
 
-  @Test func aDomainOfAnotherClusterWithOurUUIDIsRefused() {
+  @Test func planRefusesADomainWithANodesUUIDButAnotherClustersMetadata() {
     var observed = Samples.complete()
     observed.only.domains[0].metadata?.cluster = "other"
     #expect(refusals(observed).count == 1)
   }
 
-  @Test func aMachineMadeFromOtherValuesIsRefused() {
+  @Test func planRefusesAVMWhoseDiskIsLargerThanTheClusterFileSpecifies() {
     var spec = Samples.spec
     spec.nodes[1].size.disk = .gibibytes(16)
     #expect(
       refusals(Samples.complete(), wanted: Samples.wanted(spec)).first?.contains("lxzk01") == true)
   }
 
-  @Test func aForeignNetworkAndAnOverlappingOneAreRefused() {
+  @Test func planRefusesForeignNetworksWithTheSameNameOrOverlappingAddresses() {
     var observed = Samples.empty
     observed.only.networks = [
       NetworkRecord(name: "dcosforge", uuid: "x", isActive: false, cidr: nil, hosts: []),
@@ -260,7 +264,7 @@ import Testing
     #expect(refusals(observed).count == 2)
   }
 
-  @Test func aChangedConfigurationUnderInstalledNodesIsRefused() {
+  @Test func planRefusesARiskyParameterChangeOnInstalledNodes() {
     var wanted = Samples.wanted()
     let observed = Samples.complete(wanted)
     wanted.genconf = wanted.genconf.with(config: wanted.genconf.config + Array("x: y\n".utf8))
@@ -270,8 +274,8 @@ import Testing
     #expect(found.first?.contains("x: nothing → y") == true)
   }
 
-  /// The bootstrap node is off, or new: the installed nodes know it themselves.
-  @Test func aChangedConfigurationIsNoticedWithoutTheBootstrapNode() {
+  /// The installed nodes record their own configuration, so the bootstrap node may be off or new.
+  @Test func parameterChangeIsDetectedWithoutTheBootstrapNode() {
     var wanted = Samples.wanted()
     var observed = Samples.complete(wanted)
     observed.nodes[Samples.name("lxcm02")] = nil
@@ -283,7 +287,7 @@ import Testing
     #expect(found.count == 1 && found[0].contains("x: nothing → y"))
   }
 
-  @Test func aHalfInstalledNodeIsRefused() {
+  @Test func planRefusesAPartiallyInstalledNode() {
     let observed = Samples.complete { node in
       guard node.name == Samples.name("lxb001") else { return nil }
       var facts = Samples.goodFacts(node, generated: "")
@@ -293,7 +297,7 @@ import Testing
     #expect(refusals(observed).first?.contains("partial DC/OS installation") == true)
   }
 
-  @Test func tooLittleMemoryIsRefused() {
+  @Test func planRefusesInsufficientMemoryUnlessOvercommitIsAllowed() {
     var observed = Samples.empty
     observed.only.host.freeMemory = .gibibytes(55)
     #expect(refusals(observed).first?.contains("needs 56.0 GiB, 55.0 GiB free") == true)
@@ -305,8 +309,9 @@ import Testing
     #expect(refusals(observed, wanted: Samples.wanted(spec)).isEmpty)
   }
 
-  /// The majority is that of the ensemble, not of the masters that the file still names.
-  @Test func noMachineIsMadeAgainWhileAMasterIsMissingFromTheFile() {
+  /// The majority must be computed from the real ensemble, not from the masters that remain in the
+  /// cluster file.
+  @Test func wipeIsRefusedWhileAMasterIsMissingFromTheClusterFile() {
     let observed = Samples.complete()
     var wanted = Samples.wanted()
     wanted.spec.nodes.removeAll { $0.name == Samples.name("lxzk03") }
@@ -317,7 +322,7 @@ import Testing
     #expect(found.first?.summary.contains("cannot be removed from a live cluster") == true)
   }
 
-  @Test func runningMachinesNeedNoFurtherMemory() {
+  @Test func runningVMsNeedNoFreeMemory() {
     var observed = Samples.complete()
     observed.only.host.freeMemory = .gibibytes(1)
     #expect(refusals(observed).isEmpty)
@@ -325,7 +330,7 @@ import Testing
 }
 
 @Suite(.limited(.cpu)) struct BlueprintTests {
-  @Test func identitiesFollowFromNamesAlone() throws {
+  @Test func uuidsDependOnNamesAndNotOnVMSize() throws {
     let one = Blueprint(Samples.wanted())
     var spec = Samples.spec
     spec.nodes[0].size.vcpus = 4
@@ -341,8 +346,9 @@ import Testing
       ).map(\.description) == ["vcpus: 2 → 4"])
   }
 
-  /// The cluster's own domain is in no mark: machines made before marks had it are as wanted.
-  @Test func anotherDomainNeedsAnotherCluster() throws {
+  /// The default DNS domain is not stored in the metadata, so that VMs created before the metadata
+  /// had this field show no change.
+  @Test func changingTheDNSDomainRequiresANewCluster() throws {
     let node = Samples.spec.nodes[1]
     let made = Blueprint(Samples.wanted()).metadata(node)
     #expect(made.parts[.domain] == nil)
@@ -359,8 +365,8 @@ import Testing
     #expect(other.layer(node) != Blueprint(Samples.wanted()).layer(node))
   }
 
-  /// A mark holds the whole host key; who reads a plan sees fingerprints.
-  @Test func aHostKeyIsShownByItsFingerprint() throws {
+  /// The VM's metadata contains the whole host key, but a plan shows only fingerprints.
+  @Test func hostKeyChangeIsShownAsFingerprints() throws {
     let node = Samples.spec.nodes[0]
     var wanted = Samples.wanted()
     let made = Blueprint(wanted).metadata(node)
@@ -375,7 +381,7 @@ import Testing
     #expect(changes.map(\.need) == [.keys])
   }
 
-  @Test func theGenerationCoversEveryInput() {
+  @Test func generationInputsChangeWithIPDetectOtherGenconfFilesAndVersion() {
     let wanted = Samples.wanted()
     let base = Blueprint(wanted).generation.inputs
     var changed = wanted
@@ -394,7 +400,7 @@ import Testing
       (false, true, nil, false), (true, false, nil, false), (true, true, nil, true),
       (false, true, "S1", true),
     ] as [(Bool, Bool, String?, Bool)])
-  func onlyAnAgentThatMayHaveRegisteredIsDrained(
+  func wipeDrainsOnlyAnAgentThatMayHaveRegistered(
     hasAnswered: Bool, hadQuorum: Bool, id: String?, isDrained: Bool
   ) {
     var wanted = Samples.wanted()
@@ -410,9 +416,9 @@ import Testing
     #expect(steps.contains(StepID(.drain, agent)) == isDrained)
   }
 
-  /// A wipe that waits in another node is not forced with this one, and its guard is asked after
-  /// the drains.
-  @Test func forceIsForItsOwnNodesOnly() {
+  /// A pending wipe of another node is not forced along with this one, and the quorum guard runs
+  /// after the drains.
+  @Test func forcedWipeSkipsDrainAndGuardOnlyForTheNamedNodes() {
     var wanted = Samples.wanted()
     let agent = Samples.name("lxb001")
     let master = Samples.name("lxzk02")
@@ -436,7 +442,7 @@ import Testing
   }
 
   @Test(arguments: ["/mnt/vms", "/mnt//vms/", "/mnt/x/../vms/."])
-  func aPoolKeepsItsSpelling(_ path: String) {
+  func existingPoolKeepsItsPathWhenTheConfiguredPathIsEquivalent(_ path: String) {
     let identity = ClusterIdentity(Samples.spec)
     let pool = PoolRecord(
       name: identity.poolName, uuid: identity.poolUUID, isActive: false, path: "/mnt/./vms")
@@ -447,7 +453,7 @@ import Testing
     #expect(identity.pool(on: host, pools: [pool]).path == host.poolPath)
   }
 
-  @Test func otherTimeServersAreSetOnRunningNodes() {
+  @Test func changedTimeServersAreAppliedToRunningNodes() {
     let wanted = Samples.wanted()
     let observed = Samples.complete(wanted) { node in
       var facts = Samples.goodFacts(node, generated: Blueprint(wanted).generation.inputs)

@@ -3,7 +3,6 @@ import Testing
 @testable import ForgePlanning
 @testable import ForgeTestBasics
 
-/// The step table in `docs/architecture.md` matches the catalog.
 @Suite(.limited(.cpu)) struct StepPageTests {
   private func text(_ nodes: StepRow.Nodes) -> String {
     switch nodes {
@@ -44,7 +43,7 @@ import Testing
       + "| \(waits.isEmpty ? "–" : waits) | \(data ?? "–") |"
   }
 
-  @Test func theTableIsUpToDate() throws {
+  @Test func stepTableInArchitectureDocMatchesTheCatalog() throws {
     let head = "| step | stage | runs for | requires | data |\n|---|---|---|---|---|\n"
     let rows: [String] = StepCatalog.rows.map { text($0) }
     try GeneratedPage.expect(

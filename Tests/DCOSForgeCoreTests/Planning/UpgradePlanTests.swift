@@ -8,7 +8,8 @@ import Testing
 @testable import ForgeTestPlans
 @testable import ForgeTestSamples
 
-/// What a changed file means for nodes where DC/OS runs.
+/// These tests cover the plan for a changed DC/OS version or changed parameters on an installed
+/// cluster.
 @Suite(.limited(.cpu)) struct UpgradePlanTests {
   private func plan(
     _ wanted: WantedCluster, acceptsRisk: Bool = false, wiping: [NodeName] = [],
@@ -25,7 +26,7 @@ import Testing
 
   private func kinds(_ plan: Plan) -> Set<StepKind> { Set(plan.steps.map(\.id.kind)) }
 
-  @Test func aDocumentedParameterChangesInPlace() throws {
+  @Test func documentedParameterChangeIsPlannedAsAnInPlaceUpgrade() throws {
     let plan = plan(Samples.wanted().adding("resolvers: [1.1.1.1]"))
     #expect(plan.refusals.isEmpty)
     #expect(kinds(plan).isSuperset(of: [.upgradeGate, .backup, .upgradeMasters, .upgradeAgent]))
@@ -35,7 +36,7 @@ import Testing
     #expect(plan.releases == [Samples.spec.dcos.version])
   }
 
-  @Test func aRiskIsForTheOperatorToAccept() {
+  @Test func riskyParameterChangeRequiresAcceptRisk() {
     let wanted = Samples.wanted().adding("x: y")
     #expect(plan(wanted).refusals.map(\.advice).first?.contains("--accept-risk") == true)
     #expect(plan(wanted).refusals.first?.observed.contains("x: nothing → y") == true)
@@ -44,20 +45,20 @@ import Testing
     #expect(accepted.warnings.contains { $0.hasPrefix("accepted risk: x: nothing → y") })
   }
 
-  @Test func whatWouldEndTheEnsembleIsForbidden() {
+  @Test func changingTheExhibitorBackendIsRefusedEvenWithAcceptRisk() {
     let wanted = Samples.wanted().adding("exhibitor_storage_backend: zookeeper")
     let refusals = plan(wanted, acceptsRisk: true).refusals
     #expect(refusals.map(\.advice).first?.contains("wipe --all") == true)
   }
 
-  @Test func whatOnlyNewNodesGetChangesNoOther() {
+  @Test func parameterThatAffectsOnlyNewNodesPlansNoUpgrade() {
     let plan = plan(Samples.wanted().adding("process_timeout: 900"))
     #expect(plan.refusals.isEmpty)
     #expect(plan.warnings.contains { $0.contains("process_timeout: nothing → 900") })
     #expect(kinds(plan).isDisjoint(with: [.upgradeGate, .upgradeMasters, .upgradeAgent]))
   }
 
-  @Test func anEarlierReleaseIsRefused() {
+  @Test func downgradeIsRefusedWithAdviceToUseASnapshot() {
     var spec = Samples.spec
     spec.dcos.version = DCOSVersion(1, 11, 0)
     let refusals = plan(Samples.wanted(spec), acceptsRisk: true).refusals
@@ -65,12 +66,17 @@ import Testing
     #expect(refusals.first?.advice.contains("requires a snapshot") == true)
   }
 
-  /// One master has the later release; since when the others' services run decides.
+  /// One master runs the newer version.
+  ///
+  /// It cannot have become the leader if the other masters' services have been running since before
+  /// its upgrade.
   @Test(arguments: [
     ([200, 100, 100], true), ([0, 100, 100], true), ([200, 100, 150], false),
     ([200, 100, 0], false), ([200, 100], false),
   ])
-  func aReleaseGoesBackWhileTheOthersLead(_ electing: [Int64], _ isPossible: Bool) {
+  func rollbackIsAllowedOnlyIfTheUpgradedMasterCannotHaveLed(
+    _ electing: [Int64], _ isPossible: Bool
+  ) {
     let masters = Samples.spec.nodes(.master)
     var later = Samples.spec
     later.dcos.version = DCOSVersion(1, 11, 3)
@@ -91,8 +97,8 @@ import Testing
     #expect(!plan(Samples.wanted(), observed: observed).refusals.isEmpty)
   }
 
-  /// A node that somebody upgraded to yet another release is not swept along.
-  @Test func nodesOfTwoOldReleasesAreRefused() {
+  /// This happens when someone has upgraded one node to a third version.
+  @Test func upgradeIsRefusedWhileNodesRunTwoDifferentOldVersions() {
     var between = Samples.spec
     var wanted = Samples.spec
     between.dcos.version = DCOSVersion(1, 11, 3)
@@ -107,8 +113,7 @@ import Testing
         == "all masters and agents must run the same version and configuration before an upgrade")
   }
 
-  /// An agent installed since with a value that only new nodes get is like the others.
-  @Test func whatOnlyNewNodesGetMakesNoneDifferent() {
+  @Test func differenceInANewNodesOnlyParameterDoesNotBlockAnUpgrade() {
     let later = Blueprint(Samples.wanted().adding("process_timeout: 900")).generation.inputs
     let observed = Samples.complete(Samples.wanted()) { node in
       node.name == Samples.name("lxb003") ? .facts(Samples.goodFacts(node, generated: later)) : nil
@@ -117,8 +122,9 @@ import Testing
     #expect(plan(wanted, observed: observed).refusals.isEmpty)
   }
 
-  /// An agent without DC/OS would wait for the upgrade, and the upgrade for a healthy cluster.
-  @Test func anUpgradeBringsNoNewNodes() {
+  /// The run would deadlock: the agent without DC/OS would wait for the upgrade, and the upgrade
+  /// would wait for a healthy cluster.
+  @Test func upgradeIsRefusedWhileAnAgentIsNotInstalled() {
     let observed = Samples.complete(Samples.wanted()) { node in
       guard node.name == Samples.name("lxb003") else { return nil }
       var facts = Samples.goodFacts(node, generated: "")
@@ -130,16 +136,15 @@ import Testing
       plan(wanted, observed: observed).refusals.first?.observed.contains("lxb003") == true)
   }
 
-  /// A wipe makes some nodes again; it does not change all others on the way.
-  @Test func aWipeIsNoUpgrade() {
+  /// A wipe recreates only the named nodes, so it must not upgrade all the others as a side effect.
+  @Test func wipeIsRefusedWhileAParameterChangeIsPending() {
     let wanted = Samples.wanted().adding("resolvers: [1.1.1.1]")
     let refusals = plan(wanted, wiping: [Samples.name("lxb001")]).refusals
     #expect(refusals.map(\.advice).first?.contains("before the wipe: dcosforge up") == true)
   }
 
-  /// The first agent alone, then a tenth of all at once.
   @Test(arguments: [(3, [1, 1, 1]), (30, [1, 3, 3, 3, 3, 3, 3, 3, 3, 3, 2])])
-  func agentsChangeInBatches(_ count: Int, _ sizes: [Int]) {
+  func agentsUpgradeOneFirstThenInBatchesOfTenPercent(_ count: Int, _ sizes: [Int]) {
     let spec = Samples.cluster(masters: 3, agents: count, publicAgents: 0)
     let plan = plan(
       Samples.wanted(spec).adding("resolvers: [1.1.1.1]"),
@@ -158,7 +163,7 @@ import Testing
     #expect(batches == sizes)
   }
 
-  @Test func theFileSaysHowLargeABatchIs() {
+  @Test func upgradePercentSetsTheAgentBatchSize() {
     var spec = Samples.cluster(masters: 3, agents: 10, publicAgents: 0)
     spec.parallel.upgradePercent = 50
     let plan = plan(
@@ -168,7 +173,7 @@ import Testing
     #expect(last?.requires.count { $0.kind == .upgradeAgent } == 5)
   }
 
-  @Test func nothingIsGeneratedBeforeTheBackup() {
+  @Test func configurationIsGeneratedOnlyAfterTheBackup() {
     let wanted = Samples.wanted(Samples.spec)
     let plan = plan(wanted.adding("resolvers: [1.1.1.1]"), observed: Samples.complete(wanted))
     let generate = plan.steps.first { $0.id.kind == .generate }
@@ -176,7 +181,7 @@ import Testing
   }
 
   @Test(arguments: [DCOSVersion(1, 13, 9), DCOSVersion(2, 0, 6)])
-  func agentsAreDrainedWhereMesosCan(_ version: DCOSVersion) throws {
+  func upgradeWithDrainIsRefusedBeforeDCOS2AndPlannedFromThenOn(_ version: DCOSVersion) throws {
     var spec = Samples.spec
     spec.dcos.version = version
     let wanted = Samples.wanted(spec).adding("resolvers: [1.1.1.1]")
@@ -190,8 +195,8 @@ import Testing
     #expect(agent.reason.hasSuffix("; tasks are drained first"))
   }
 
-  /// An interrupted upgrade goes on without a new backup, which would hold half of it.
-  @Test func aChangeThatHasBegunGoesOn() {
+  /// A new backup would capture a partially upgraded cluster.
+  @Test func interruptedUpgradeResumesWithoutANewGateOrBackup() {
     let wanted = Samples.wanted().adding("resolvers: [1.1.1.1]")
     var observed = Samples.complete(Samples.wanted())
     var facts = Samples.goodFacts(
@@ -199,7 +204,8 @@ import Testing
     let note = Upgrade.note(for: Blueprint(wanted).generation.inputs)
     facts.installedFrom = (facts.installedFrom ?? "") + "\nunfinished \(note)"
     observed.nodes[Samples.spec.nodes(.master)[0].name] = .facts(facts)
-    // Another value corrects it; another release does not go on with it.
+    // A different parameter value may correct the interrupted change, but a different DC/OS version
+    // is refused.
     let corrected = plan(Samples.wanted().adding("resolvers: [8.8.8.8]"), observed: observed)
     #expect(corrected.refusals.isEmpty)
     var later = Samples.spec
@@ -208,9 +214,10 @@ import Testing
     #expect(other.refusals.first?.summary.hasPrefix("all masters and agents must run") == true)
     let begun = plan(wanted, observed: observed)
     #expect(begun.refusals.isEmpty)
-    // A node that does not get through it is made again.
+    // A node that cannot finish the upgrade may be wiped.
     #expect(plan(wanted, wiping: [Samples.name("lxb001")], observed: observed).refusals.isEmpty)
-    // So is the only node that had begun: the bootstrap node serves what it was to get.
+    // The only node that had started the upgrade may be wiped too, once the bootstrap node serves
+    // the new configuration.
     var again = wanted
     var served = observed
     let lost = Samples.spec.nodes(.master)[0].name

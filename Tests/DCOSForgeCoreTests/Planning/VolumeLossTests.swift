@@ -7,7 +7,8 @@ import Testing
 @testable import ForgeTestPlans
 @testable import ForgeTestSamples
 
-/// A plan that erases an agent's disk names the apps and tasks there.
+/// These tests check that a plan that erases an agent's disk lists the persistent volumes and tasks
+/// on that agent.
 @Suite struct VolumeLossTests {
   private static let agent = Samples.name("lxb001")
   private static let erasing: [Request.Action] = [
@@ -25,7 +26,9 @@ import Testing
     Samples.plan(action, on: observed).losses.filter { $0.key.node == Self.agent }.map(\.detail)
   }
 
-  @Test(arguments: erasing) func volumesAreNamedByAppAndSize(_ action: Request.Action) throws {
+  @Test(arguments: erasing) func lossesListPersistentVolumesByAppAndSize(_ action: Request.Action)
+    throws
+  {
     var state = try #require(AgentStateReport(note: "S1\na\nb\nc"))
     state.runningNames = ["web", "db.shop", "web"]
     state.volumes = [volume("shop_db#data#4f2a"), volume("77c1", role: "hdfs-role")]
@@ -39,7 +42,9 @@ import Testing
     #expect(record.losses.first { $0.app == "/shop/db" }?.size == 2 << 30)
   }
 
-  @Test(arguments: erasing) func theLeaderNamesThoseOfASilentAgent(_ action: Request.Action) {
+  @Test(arguments: erasing) func volumesOfAnUnreachableAgentAreTakenFromTheMesosLeader(
+    _ action: Request.Action
+  ) {
     var listed = AgentsReport.Agent(
       hostname: "10.1.1.13", id: "S1", isActive: false, cpus: 1, memory: 1)
     listed.volumes = [volume("db#data#4f2a")]
@@ -48,12 +53,14 @@ import Testing
     #expect(details(action, observed).contains("persistent volume of app /db (2GiB)"))
   }
 
-  @Test(arguments: erasing) func thePlanSaysIfMesosCannotBeAsked(_ action: Request.Action) {
+  @Test(arguments: erasing) func lossesSayWhenMesosCannotBeQueriedForVolumes(
+    _ action: Request.Action
+  ) {
     let details = details(action, Samples.complete())
     #expect(details.contains("any persistent volumes; Mesos cannot be asked which"))
   }
 
-  @Test func manyTasksAreFolded() throws {
+  @Test func longTaskListIsTruncatedWithACount() throws {
     let names = (10..<30).map { "app\($0)" }
     var state = try #require(AgentStateReport(note: (["S1"] + names).joined(separator: "\n")))
     state.runningNames = names

@@ -14,13 +14,13 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
 
-/// Simulation runs of clusters that are drawn as well: their nodes, limits, parallelism and
-/// release.
+/// These tests simulate clusters with random nodes, timeouts, parallelism and DC/OS version.
 ///
-/// `DCOSFORGE_SEEDS` says how many on several hypervisors; a fifth as many are on one.
-/// `DCOSFORGE_CLUSTER` names one and prints it.
+/// `DCOSFORGE_SEEDS` sets the number of runs on several hypervisors, and a fifth as many run on a
+/// single hypervisor. `DCOSFORGE_CLUSTER` selects one seed and prints its run.
 @Suite(.limited(.cpu)) struct AnyClusterTests {
-  /// How many seeds in a row share a cluster: one undisturbed `up` makes it for all of them.
+  /// This many consecutive seeds share one cluster, so that a single fault-free `up` creates it for
+  /// all of them.
   private static let shared: UInt64 = 10
 
   private static let only =
@@ -32,7 +32,7 @@ import Testing
     "DCOSFORGE_CLUSTER=\(seed) make test FILTER=AnyClusterTests"
   }
 
-  @Test func runsOfAnyClusterKeepEveryInvariant() async throws {
+  @Test func runsOnRandomClustersKeepEveryInvariant() async throws {
     if let seed = Self.only { return show(seed) }
     let last = UInt64(Simulated.seeds) * 6 / 5
     for first in stride(from: 0, through: last, by: Int(Self.shared)) {
@@ -48,7 +48,7 @@ import Testing
     print("rehearsed \(last) simulation runs of \(last / Self.shared + 1) drawn clusters")
   }
 
-  @Test func aKilledRunLeavesItsLeaseBehindAnUnreachableHypervisor() {
+  @Test func stopKilledWhileAHypervisorIsUnreachableViolatesNoInvariant() {
     let run = stop(cutShort: .killAtChange(1))
     #expect(run.violation == nil && run.commandRuns[0].outcome == "was killed")
   }
@@ -69,7 +69,7 @@ import Testing
         faults: FaultPlan([.hypervisorSilent("hv1")]), interruption: cutShort))
   }
 
-  @Test func aFirstInstallationBreaksBesideAnExistingMaster() {
+  @Test func masterWhoseFirstInstallFailsIsReplacedDespiteAnExistingMaster() {
     var spec = Samples.cluster(masters: 3, agents: 1, publicAgents: 0)
     spec.nodes[1].existing = ExistingMachine(
       hostKey: SimulatedKeys(spec).current.hosts[spec.nodes[1].name]?.key.publicBytes ?? [])
@@ -87,7 +87,7 @@ import Testing
     #expect(simulationRun.violation == nil)
   }
 
-  @Test func everyShapeIsDrawn() {
+  @Test func randomClustersCoverEverySizeVersionAndLayout() {
     let specs = (0..<200).map { ClusterSpec.drawn($0) }
     #expect(Set(specs.map { $0.nodes(.master).count }) == Set(ClusterRules.masterCounts))
     #expect(Set(specs.map { $0.nodes(.agent).count }) == Set(0...10))
@@ -105,13 +105,16 @@ import Testing
 }
 
 extension ClusterSpec {
-  /// One release at least of each way in which masters start and agents are drained.
+  /// This list has at least one DC/OS version for each way in which masters start and agents are
+  /// drained.
   fileprivate static let releases = [
     DCOSVersion(1, 11, 2), DCOSVersion(1, 12, 4), DCOSVersion(1, 13, 3), DCOSVersion(2, 0, 5),
     DCOSVersion(2, 0, 6), DCOSVersion(2, 1, 0), DCOSVersion(2, 1, 1), DCOSVersion(2, 2, 1),
   ]
 
-  /// The cluster that a number draws; what the file does not bound ends at ten.
+  /// Returns the random cluster for `number`.
+  ///
+  /// Counts that the cluster file does not limit are at most ten.
   fileprivate static func drawn(_ number: UInt64) -> ClusterSpec {
     var draw = SeededGenerator(seed: number, stream: "cluster")
     func one<Value>(of values: [Value], _ draw: inout SeededGenerator) -> Value {
@@ -144,7 +147,7 @@ extension ClusterSpec {
     return spec
   }
 
-  /// What was drawn, in a line.
+  /// This is a one-line description of the cluster, for failure messages.
   fileprivate var shape: String {
     let roles = NodeRole.allCases.map { "\(nodes($0).count) \($0.rawValue)" }
     return "DC/OS \(dcos.version): \(roles.joined(separator: ", ")) "

@@ -10,34 +10,38 @@ import Testing
 @testable import ForgeTestBasics
 @testable import ForgeTestSamples
 
-/// Whole sets of what can go wrong with one run, one simulation run for each member: the next `up`
-/// ends well, and `destroy` leaves nothing.
+/// These tests enumerate sets of faults that can hit a run, and simulate each fault separately.
 ///
-/// `DCOSFORGE_EXHAUSTIVE` runs all of them; without it each set is sampled. Either way it is
-/// printed how many.
+/// The next `up` must succeed, and `destroy` must leave nothing behind.
+///
+/// Each set is sampled unless `DCOSFORGE_EXHAUSTIVE` is set. The tests print how many cases they
+/// tried.
 @Suite(.limited(.cpu)) struct ExhaustiveTests {
-  /// How many members of a set are tried when not all are.
+  /// This is the number of cases tried from each set when the tests are not exhaustive.
   private static let sample = min(5, TestSize.seeds(default: 1))
 
-  /// A bootstrap node, three masters, one agent.
+  /// The cluster has a bootstrap node, three masters and one agent.
   private static let rehearsal: Rehearsal = {
     var spec = Samples.spec
     spec.nodes.removeAll { $0.name.description > "lxb001" && $0.role == .agent }
-    // The layer that `up` builds for the agent then does not fit a master, whose wipe builds one.
+    // With a different disk size, the layer that `up` builds for the agent does not fit a master,
+    // so wiping a master builds another layer.
     spec.nodes[4].size.disk = .gibibytes(99)
     return Rehearsal(spec)
   }()
 
   private static let healthyCluster = rehearsal.healthyCluster()
 
-  /// What is disturbed: `up` from nothing, and on a cluster that is up a `wipe --rejoin` of a
-  /// master and an agent, a `repair` of a master that is off, an upgrade, and a `destroy`.
+  /// The command into which faults are injected.
+  ///
+  /// `up` starts from nothing, and the others start from a healthy cluster. `wipe` uses `--rejoin`
+  /// on a master and an agent, and `repair` starts a master that is off.
   enum Subject: String, CaseIterable, Sendable {
     case up, wipe, repair, upgrade, destroy
 
-    /// Those that keep a journal and send commands to nodes.
+    /// These commands write a journal and run commands on nodes.
     static let journaled: [Self] = [.up, .wipe, .repair, .upgrade]
-    /// Those that make volumes.
+    /// These commands create volumes.
     static let making: [Self] = [.up, .wipe]
 
     func scenario(
@@ -62,7 +66,7 @@ import Testing
       return scenario
     }
 
-    /// What the undisturbed run has at least, so that no set shrinks unseen.
+    /// The fault-free run must reach these counts, so that no set of cases shrinks unnoticed.
     var least: (calls: Int, changes: Int, records: Int, awaits: Int) {
       switch self {
       case .up: (200, 50, 40, 1800)
@@ -73,7 +77,7 @@ import Testing
       }
     }
 
-    /// The undisturbed run, which says how large the sets are.
+    /// This is the fault-free run, which determines the size of each set of cases.
     var reference: SimulationDriver {
       var driver = ExhaustiveTests.driver(scenario())
       driver.oneRun()
@@ -89,7 +93,7 @@ import Testing
     _ set: String, _ scenarios: [Scenario], _ location: SourceLocation = #_sourceLocation
   ) {
     let step = TestSize.isExhaustive ? 1 : max(1, scenarios.count / Self.sample)
-    // The first point is another one in each set, so that samples of sets do not fall together.
+    // Each set starts at a different offset, so that the samples do not all hit the same points.
     let first = set.utf8.reduce(0) { $0 + Int($1) } % step
     let chosen = stride(from: first, to: scenarios.count, by: step).map { scenarios[$0] }
     for scenario in chosen {
@@ -99,7 +103,7 @@ import Testing
         driver.simulationRun.violation == nil,
         "\(scenario.faults.faults.map(\.phrase)) \(scenario.interruption?.phrase ?? "")",
         sourceLocation: location)
-      // A run that was only cut short gives no reason to begin everything again.
+      // An interruption alone must never make `wipe --all` necessary.
       #expect(
         scenario.interruption == nil
           || !driver.simulationRun.commandRuns.contains { $0.command.hasPrefix("wipe --all") },
@@ -109,13 +113,13 @@ import Testing
     print("exhaustive: \(set): tried \(chosen.count) of \(scenarios.count)")
   }
 
-  @Test(arguments: Subject.allCases) func theReferenceIsWell(subject: Subject) {
+  @Test(arguments: Subject.allCases) func faultFreeReferenceRunSucceeds(subject: Subject) {
     let simulationRun = subject.reference.simulationRun
     #expect(simulationRun.violation == nil && simulationRun.commandRuns.map(\.isWell) == [true])
   }
 
   @Test(arguments: Subject.allCases, [false, true])
-  func anyHypervisorCallMayFail(subject: Subject, afterEffect: Bool) {
+  func clusterRecoversAfterAnyHypervisorCallFails(subject: Subject, afterEffect: Bool) {
     let calls = subject.reference.cluster.state.hypervisorCalls
     #expect(calls >= subject.least.calls)
     tryAll(
@@ -125,7 +129,9 @@ import Testing
       })
   }
 
-  @Test(arguments: Subject.journaled) func anyCommandOrTransferMayDrop(subject: Subject) {
+  @Test(arguments: Subject.journaled) func clusterRecoversAfterAnyCommandOrTransferIsDropped(
+    subject: Subject
+  ) {
     let scenarios = subject.reference.cluster.state.nodes.flatMap { node in
       (1...max(1, node.commandCount)).map {
         subject.scenario(faults: [.connectionDropped(node.name, atCommand: $0)])
@@ -135,7 +141,9 @@ import Testing
     tryAll("\(subject): a command or transfer drops", scenarios)
   }
 
-  @Test(arguments: Subject.making) func anyVolumeMayFindTheDiskFull(subject: Subject) {
+  @Test(arguments: Subject.making) func clusterRecoversAfterTheDiskIsFullAtAnyVolumeCreation(
+    subject: Subject
+  ) {
     let volumes = subject.reference.cluster.state.volumesMade
     #expect(volumes > 1)
     tryAll(
@@ -143,9 +151,10 @@ import Testing
       (1...volumes).map { subject.scenario(faults: [.diskFull(atVolume: $0)]) })
   }
 
-  /// Both build a prepared layer and stage packages on the way.
+  /// Both commands build a prepared layer and stage packages, so the power cuts also hit those
+  /// steps.
   @Test(arguments: Subject.making, ["lxzk01", "lxzk02", "lxb001"])
-  func aNodeMayLoseItsPowerAtAnyTime(subject: Subject, node: String) throws {
+  func clusterRecoversAfterANodeLosesPowerAtAnyTime(subject: Subject, node: String) throws {
     let run = try #require(subject.reference.simulationRun.commandRuns.first)
     let kinds = Set(run.report?.records.map(\.step.id.kind) ?? [])
     #expect(kinds.isSuperset(of: [.preparedLayer, .stagePackages]))
@@ -156,7 +165,7 @@ import Testing
       })
   }
 
-  @Test func aMasterMayLoseItsPowerAroundTheQuorumGuard() {
+  @Test func wipeRecoversWhenAnotherMasterLosesPowerAroundTheQuorumGuard() {
     tryAll(
       "wipe: a master loses its power around the guard",
       stride(from: 8000, to: 16_000, by: 250).map {
@@ -164,7 +173,9 @@ import Testing
       })
   }
 
-  @Test(arguments: Subject.allCases) func aRunMayBeKilledAfterAnyChange(subject: Subject) throws {
+  @Test(arguments: Subject.allCases) func clusterRecoversAfterARunIsKilledAtAnyChange(
+    subject: Subject
+  ) throws {
     let changes = try #require(subject.reference.simulationRun.commandRuns.first?.changes)
     #expect(changes >= subject.least.changes)
     tryAll(
@@ -172,22 +183,30 @@ import Testing
       (1...changes).map { subject.scenario(.killAtChange($0)) })
   }
 
-  @Test(arguments: Subject.allCases) func aRunMayBeKilledAtAnyAwait(subject: Subject) throws {
+  @Test(arguments: Subject.allCases) func clusterRecoversAfterARunIsKilledAtAnyAwait(
+    subject: Subject
+  ) throws {
     let jobs = try #require(subject.reference.simulationRun.commandRuns.first?.jobs)
     #expect(jobs >= subject.least.awaits)
     tryAll("\(subject): a kill at an await", (1...jobs).map { subject.scenario(.killAtJob($0)) })
   }
 
-  @Test(arguments: Subject.journaled) func aRunMayBeKilledAfterAnyRecord(subject: Subject) throws {
+  @Test(arguments: Subject.journaled) func clusterRecoversAfterARunIsKilledAtAnyJournalRecord(
+    subject: Subject
+  ) throws {
     tryAll("\(subject): a kill after a record", try atEveryRecord(subject) { .killAtRecord($0) })
   }
 
-  @Test(arguments: Subject.journaled) func aRunMayBeStoppedAtAnyRecord(subject: Subject) throws {
+  @Test(arguments: Subject.journaled) func clusterRecoversAfterAFirstCtrlCAtAnyJournalRecord(
+    subject: Subject
+  ) throws {
     tryAll(
       "\(subject): the first Ctrl-C at a record", try atEveryRecord(subject) { .stopAtRecord($0) })
   }
 
-  @Test(arguments: Subject.journaled) func aRunMayBeCancelledAtAnyRecord(subject: Subject) throws {
+  @Test(arguments: Subject.journaled) func clusterRecoversAfterASecondCtrlCAtAnyJournalRecord(
+    subject: Subject
+  ) throws {
     tryAll(
       "\(subject): the second Ctrl-C at a record",
       try atEveryRecord(subject) { .cancelAtRecord($0) })
@@ -203,11 +222,12 @@ import Testing
 }
 
 extension SimulationDriver {
-  /// The first run as the scenario has it, what it takes to be up, and to nothing again.
+  /// Runs the scenario's command, brings the cluster up without faults, destroys it, and checks for
+  /// leftovers.
   fileprivate mutating func shortRun() {
     act()
     cluster.removeFaults()
-    // A destroy that was cut short may leave the disk of only one master.
+    // An interrupted `destroy` may leave the disk of only one master, which requires a `repair`.
     if case .destroy = simulationRun.scenario.act {
       up()
       if case .threw(let error)? = simulationRun.commandRuns.last?.ending,

@@ -13,11 +13,12 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
 
-/// Simulation runs that once broke an invariant, by what was wrong then.
+/// These regression tests replay scenarios that have exposed invariant violations.
 @Suite(.limited(.cpu)) struct RehearsalSeedTests {
-  /// The `up` that goes on with a `wipe --all` takes every master, which was held against it when
-  /// the wipe had been cancelled between its decision and its first step.
-  @Test func aWipeOfAllIsGoneOnWith() {
+  /// The wipe is canceled after it is recorded but before its first step.
+  ///
+  /// The `up` that resumes it takes down every master, which the invariants must allow.
+  @Test func upResumesAWipeOfAllNodesThatWasCanceledBeforeItsFirstStep() {
     let all = Samples.spec.nodes.map(\.name)
     let simulationRun = Simulated.rehearsal.simulate(
       Scenario(
@@ -27,9 +28,11 @@ import Testing
     #expect(simulationRun.commandRuns[1].isWell)
   }
 
-  /// The bootstrap node loses its power in the second between a master's look at what is served and
-  /// the start of its installation: the simulated installation went on without a configuration.
-  @Test func theBootstrapNodeMayGoAsInstallationsBegin() throws {
+  /// The bootstrap node loses power in the second between a master's check of the served files and
+  /// the start of its installation.
+  ///
+  /// The simulated installation must then fail instead of continuing without a configuration.
+  @Test func upRecoversWhenTheBootstrapNodeLosesPowerAsAnInstallStarts() throws {
     let bootstrap = Samples.name("lxcm02")
     let masters = Samples.spec.nodes(.master).map(\.name)
     let starts = Locked<[NodeName: Duration]>([:])
@@ -63,7 +66,7 @@ import Testing
   }
 
   /// The quorum guard refuses to resize a saved master while the others elect a leader.
-  @Test func anElectionAfterAnAccidentIsAwaited() {
+  @Test func rehearsalWaitsForALeaderElectionAfterAMasterIsSaved() {
     let runs = Samples.spec.nodes(.master).map { master in
       var scenario = Scenario(seed: 5157, of: .healthy)
       scenario.accident = .virsh(.save, master.name)
@@ -74,7 +77,7 @@ import Testing
   }
 
   /// A run cannot notice a power cut after its health check, so the next `up` has a VM to start.
-  @Test func aPowerCutAfterTheHealthCheckIsRepairedByTheNextUp() throws {
+  @Test func nextUpRepairsAPowerCutThatFollowsTheHealthCheck() throws {
     let rehearsal = Simulated.rehearsal
     let end = try #require(rehearsal.trial(Scenario(seed: 1)).commandRuns.first).elapsed
     let scenario = Scenario(
@@ -86,19 +89,22 @@ import Testing
     }
   }
 
-  /// Only a late power cut excuses the next `up` from being idle.
-  @Test func aPowerCutBeforeTheHealthCheckLeavesTheClusterHealthy() {
+  /// The next `up` may make changes only after a late power cut.
+  ///
+  /// An early one must be handled by the first run.
+  @Test func firstUpHandlesAPowerCutThatPrecedesTheHealthCheck() {
     let run = Simulated.rehearsal.trial(
       Scenario(seed: 1, faults: [.powersOff(Samples.name("lxcm02"), at: .zero)]))
     #expect(run.violation == nil && run.timeToHealthy == run.commandRuns[0].elapsed)
   }
 
   @Test(arguments: ["1.11.13", "2.2.1"])
-  func aReimageMayBeKilledAfterAnyChange(version: String) {
+  func reimageRecoversAfterBeingKilledAtAnyChange(version: String) {
     var spec = Samples.spec
     spec.dcos.version = Samples.must(DCOSVersion(version))
     let rehearsal = Rehearsal(spec)
-    // The later changes are mostly prerequisites.
+    // The first 24 changes are sampled separately, because most later changes only install
+    // prerequisites.
     for change in TestSize.sample(1...24) + TestSize.sample(25...70) {
       let run = rehearsal.simulate(
         Scenario(
@@ -109,17 +115,19 @@ import Testing
     }
   }
 
-  /// A wipe of all agents was drawn where there are none.
-  @Test func aClusterWithoutAgentsIsRehearsed() {
+  /// A random scenario must not choose to wipe all agents when there are none.
+  @Test func rehearsalOfAClusterWithoutAgentsViolatesNoInvariant() {
     let rehearsal = Rehearsal(Samples.cluster(masters: 3, agents: 0, publicAgents: 0))
     for seed in TestSize.every(20, of: 11...70 as ClosedRange<UInt64>) {
       #expect(rehearsal.simulate(seed: seed).violation == nil)
     }
   }
 
-  /// Two of three masters broke in the first `up`: the quorum guard protected what had never been
-  /// an ensemble, from every later `up`.
-  @Test func anEnsembleThatNeverWasIsNotProtected() {
+  /// Two of three masters fail to install in the first `up`.
+  ///
+  /// No ensemble has ever formed, so the quorum guard must not block later runs from replacing
+  /// them.
+  @Test func quorumGuardDoesNotProtectAnEnsembleThatNeverFormed() {
     let wide = Rehearsal(Samples.cluster(masters: 3, agents: 3, publicAgents: 2))
 
     var spec = Samples.spec
@@ -138,8 +146,10 @@ import Testing
     }
   }
 
-  /// An agent is off when an upgrade begins; with one slot the gate must not run before its start.
-  @Test func theUpgradeGateFollowsTheStartsItNeeds() {
+  /// An agent is off when an upgrade starts.
+  ///
+  /// With only one step running at a time, the gate must not run before the agent is started.
+  @Test func upgradeGateRunsAfterAPoweredOffAgentIsStarted() {
     var spec = Samples.cluster(masters: 3, agents: 3, publicAgents: 0)
     spec.name = "mm"
     spec.parallel.steps = 1
@@ -161,10 +171,12 @@ import Testing
     #expect(started.filter { $0 == .machine || $0 == .upgradeGate } == [.machine, .upgradeGate])
   }
 
-  /// A wipe that was killed after its last change, but before it had counted the generation up, was
-  /// taken for done: the next `up` made a disk again that had booted, under the old host key.
+  /// A wipe that is killed after its last change, but before it increments the generation, must not
+  /// count as finished.
+  ///
+  /// Otherwise the next `up` would recreate a disk that has already booted, with the old host key.
   @Test(arguments: ["lxb002", "lxzk01"])
-  func aWipeMayBeKilledAfterAnyChange(node: String) {
+  func wipeRecoversAfterBeingKilledAtAnyChange(node: String) {
     var kills = 0
     for change in 1...9 {
       let scenario = Scenario(

@@ -10,11 +10,10 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
 
-/// Whole simulation runs on the simulation, under all invariants.
+/// These tests run whole scenarios on the simulated cluster while all invariants are checked.
 @Suite(.limited(.cpu)) struct RehearsalTests {
-  /// The simulation runs of the seeds, which keep every invariant; those that do not are reported
-  /// with what repeats them.
-  @Test func runsKeepEveryInvariant() async throws {
+  /// A failure prints the command that reproduces its seed.
+  @Test func randomRunsKeepEveryInvariant() async throws {
     let count = TestSize.seeds(default: 12)
     let summary = await Simulated.rehearsal.simulate(seeds: 1...UInt64(count))
     for entry in summary.entries where entry.violation != nil {
@@ -26,15 +25,16 @@ import Testing
     print("rehearsed \(summary.entries.count) simulation runs")
   }
 
-  @Test func anUndisturbedRunEndsWellAndTheNextChangesNothing() throws {
+  @Test func faultFreeUpSucceedsAndASecondUpChangesNothing() throws {
     let simulationRun = Simulated.rehearsal.trial(Scenario(seed: 1))
     #expect(simulationRun.violation == nil, "\(simulationRun.violation ?? "")")
     #expect(simulationRun.commandRuns.map(\.isWell) == [true, true])
     #expect(simulationRun.commandRuns.last?.changes == 0)
   }
 
-  /// Nothing depends on hashing, threads or the time of day: the digest is the same everywhere.
-  @Test func theSameSeedGivesTheSameRun() async throws {
+  /// The digest must not depend on hash seeds, threads or the time of day, so it is also compared
+  /// with that of another process.
+  @Test func sameSeedProducesTheSameDigestInEveryProcess() async throws {
     let simulationRun = Simulated.rehearsal.simulate(seed: 4711)
     #expect(Simulated.rehearsal.simulate(seed: 4711).digest == simulationRun.digest)
     #expect(Simulated.rehearsal.simulate(seed: 4712).digest != simulationRun.digest)
@@ -49,7 +49,6 @@ import Testing
     #expect(output.contains("digest \(simulationRun.digest)."))
   }
 
-  /// Every act on a cluster that is up, undisturbed: only what it is about changes.
   @Test(
     arguments: [
       .up, .repair, .wipe([Samples.name("lxb002")], rejoins: false),
@@ -57,7 +56,9 @@ import Testing
       .wipe([Samples.name("lxzk02")], rejoins: true),
       .wipe(
         [Samples.name("lxb001"), Samples.name("lxb002"), Samples.name("lxb003")], rejoins: false),
-    ] as [Scenario.Act]) func anActChangesOnlyWhatItIsAbout(act: Scenario.Act) throws
+    ] as [Scenario.Act]) func onAHealthyClusterWipeMakesChangesButUpAndRepairMakeNone(
+      act: Scenario.Act
+    ) throws
   {
     let simulationRun = Simulated.rehearsal.simulate(Scenario(seed: 5, act, of: .healthy))
     #expect(simulationRun.violation == nil, "\(simulationRun.violation ?? "")")
@@ -67,7 +68,7 @@ import Testing
     if case .wipe = act { #expect(first.changes > 5) } else { #expect(first.changes == 0) }
   }
 
-  @Test func twoMastersAtOnceAreRefused() throws {
+  @Test func wipeOfTwoMastersAtOnceIsRefused() throws {
     let simulationRun = Simulated.rehearsal.simulate(
       Scenario(
         seed: 5, .wipe([Samples.name("lxzk01"), Samples.name("lxzk02")], rejoins: true),
@@ -81,8 +82,7 @@ import Testing
     #expect(simulationRun.commandRuns.first?.changes == 0)
   }
 
-  /// The invariant demands that it is refused.
-  @Test func theOnlyMasterIsNotTakenAlone() throws {
+  @Test func wipeOfTheOnlyMasterIsRefused() throws {
     let rehearsal = Rehearsal(Samples.cluster(masters: 1, agents: 1, publicAgents: 0))
     let simulationRun = rehearsal.simulate(
       Scenario(seed: 5, .wipe([Samples.name("m1")], rejoins: true), of: .healthy))
@@ -94,7 +94,7 @@ import Testing
     #expect(error.category == .refused && error.observed.contains("only master"))
   }
 
-  @Test func aMachineThatIsOffIsRepaired() throws {
+  @Test func repairOnlyStartsAVMThatIsOff() throws {
     let fault = Fault.powersOff(Samples.name("lxzk03"), at: .zero)
     let simulationRun = Simulated.rehearsal.simulate(
       Scenario(seed: 5, .repair, of: .healthy, faults: [fault]))
@@ -103,7 +103,7 @@ import Testing
     #expect(simulationRun.commandRuns.first?.changes == 1, "started, nothing else")
   }
 
-  @Test func aMasterThatDiesAtMinuteNineIsBroughtBack() throws {
+  @Test func secondUpRecoversAMasterThatLostPowerDuringTheFirst() throws {
     let fault = try FaultSyntax.fault("powers-off=lxzk02@9m", of: Samples.spec)
     let simulationRun = Simulated.rehearsal.trial(Scenario(seed: 1, faults: [fault]))
     #expect(simulationRun.violation == nil, "\(simulationRun.violation ?? "")")
@@ -113,7 +113,7 @@ import Testing
   }
 
   @Test(arguments: ["lxzk02@9m", "lxb002@100s", "lxb002@20s"])
-  func aStepThatLosesItsNodeSaysThatTheVMIsOff(_ when: String) throws {
+  func stepThatLosesItsNodeReportsThatTheVMIsOff(_ when: String) throws {
     let fault = try FaultSyntax.fault("powers-off=\(when)", of: Samples.spec)
     let run = Simulated.rehearsal.trial(Scenario(seed: 1, faults: [fault])).commandRuns.first
     let error = try #require(run?.report?.records.compactMap(\.failure).first)
@@ -122,7 +122,7 @@ import Testing
     #expect(error.summary.contains("waiting for SSH") == when.hasSuffix("@20s"))
   }
 
-  @Test func aKilledRunIsContinuedByTheNext() throws {
+  @Test func secondUpFinishesAKilledRun() throws {
     let simulationRun = Simulated.rehearsal.trial(
       Scenario(seed: 1, interruption: .killAtChange(60)))
     #expect(simulationRun.violation == nil, "\(simulationRun.violation ?? "")")
@@ -134,8 +134,7 @@ import Testing
     #expect(simulationRun.commandRuns.last?.isWell == true)
   }
 
-  /// A world that does not come right by itself is no simulation run that ends well.
-  @Test func whatDoesNotConvergeIsReported() throws {
+  @Test func rehearsalReportsAViolationWhenTheClusterNeverConverges() throws {
     var driver = SimulationDriver(
       Simulated.rehearsal, Scenario(seed: 1, faults: [.neverBoots(Samples.name("lxb001"))]))
     driver.wholeRun()
@@ -144,7 +143,7 @@ import Testing
       "\(driver.simulationRun.violation ?? "")")
   }
 
-  @Test func faultsAreRead() throws {
+  @Test func faultSyntaxParsesValidFaultsAndRejectsMalformedOnes() throws {
     let name = Samples.name("lxzk02")
     let cases: [(String, Fault)] = [
       ("powers-off=lxzk02@9m", .powersOff(name, at: .seconds(540))),
@@ -168,7 +167,7 @@ import Testing
     }
   }
 
-  @Test func everythingFitsOnATerminal() throws {
+  @Test func rehearsalReportFitsIn80ColumnsAnd80Lines() throws {
     let fault = try FaultSyntax.fault("powers-off=lxzk02@9m", of: Samples.spec)
     let simulationRuns = [
       Simulated.rehearsal.trial(Scenario(seed: 1)),
@@ -190,7 +189,7 @@ import Testing
     #expect(lines.allSatisfy { $0.count <= 80 }, "\(lines.filter { $0.count > 80 })")
   }
 
-  @Test func aSummaryCounts() async throws {
+  @Test func seedSummaryCountsRunsAndReportsTimeToHealthyPercentiles() async throws {
     let summary = await Simulated.rehearsal.simulate(seeds: 1...3)
     let command: @Sendable (UInt64) -> String = { "dcosforge rehearse --seed \($0)" }
     let record = SeedSummaryRecord(summary, command: command)

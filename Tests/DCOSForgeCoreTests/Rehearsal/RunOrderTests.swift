@@ -11,10 +11,11 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
 
-/// What the order of a plan is worth: whole runs of `up` on the simulation against their critical
-/// path, and against other orders of the same steps.
+/// These tests measure how good the plan's step order is.
+///
+/// They compare simulated runs of `up` with their critical path, and with other orders of the same
+/// steps.
 @Suite(.limited(.cpu)) struct RunOrderTests {
-  /// The first `up` of a cluster.
   private func up(_ spec: ClusterSpec, seed: UInt64) throws -> RunReport {
     var driver = SimulationDriver(Rehearsal(spec), Scenario(seed: seed))
     driver.oneRun()
@@ -26,7 +27,7 @@ import Testing
   }
 
   @Test(arguments: TestSize.isLarge ? [7, 50, 200] : [7, 20])
-  func aRunWithoutLimitsTakesAsLongAsItsCriticalPath(nodes: Int) throws {
+  func runWithUnlimitedParallelismTakesAsLongAsItsCriticalPath(nodes: Int) throws {
     var spec = Samples.cluster(of: nodes)
     let parallel = spec.parallel
     for limit: WritableKeyPath<ParallelSpec, Int> in [\.steps, \.machines, \.transfers, \.installs]
@@ -41,7 +42,7 @@ import Testing
     #expect(install.waits.allSatisfy { $0.node.flatMap(spec.node)?.role == .master })
   }
 
-  @Test func theCriticalPathAddsUpToARunThatWaitsForSlots() throws {
+  @Test func criticalPathPlusSlotWaitsEqualsTheRunsDuration() throws {
     var spec = Samples.spec
     spec.parallel.preparations = 1
     let report = try up(spec, seed: 1)
@@ -51,13 +52,16 @@ import Testing
     #expect(path.text.contains("wait for a slot ("))
   }
 
-  /// Emulated machines are prepared a few at a time; the rest has the limits of a new file.
+  /// Preparations are limited, as they are for emulated VMs.
   ///
-  /// `DCOSFORGE_TEST_LARGE` tries 200 orders each, of up to 200 nodes.
+  /// All other parallelism limits have their defaults.
+  ///
+  /// With `DCOSFORGE_TEST_LARGE`, the test tries 200 orders for each cluster, and clusters of up to
+  /// 200 nodes.
   @Test(
     arguments: TestSize.isLarge
       ? [(7, 2, 200), (50, 4, 200), (200, 16, 200)] : [(7, 2, 50), (20, 4, 10)])
-  func aRunWithLimitsIsNotMuchLongerThanInTheBestOrder(
+  func runWithLimitedParallelismIsWithinTenPercentOfTheBestRandomOrder(
     nodes: Int, preparations: Int, orders: Int
   ) throws {
     var spec = Samples.cluster(of: nodes)
@@ -73,11 +77,11 @@ import Testing
     #expect(report.elapsed <= best * 1.1, "\(report.elapsed), best \(best)")
   }
 
-  /// Without KVM no more nodes are prepared at a time than the host has processors, the bootstrap
-  /// node first.
+  /// The bootstrap node is prepared first.
   ///
-  /// Only the generator and the masters that boot from a layer exceed that limit.
-  @Test func emulatedNodesShareTheProcessors() throws {
+  /// Only generating and serving the configuration, and masters that boot from a prepared layer,
+  /// may exceed the limit.
+  @Test func withoutKVMConcurrentPreparationsAreLimitedToTheProcessorCount() throws {
     let host = HostFacts(
       name: "emulated", version: "", processors: 2, freeMemory: .gibibytes(128), offersKVM: false)
     let report = try Simulated.up(on: SimulatedCluster(seed: 1, host: host)).report
@@ -108,7 +112,7 @@ import Testing
     #expect(Samples.spec.parallel(on: ["": SimulatedCluster.standardHost]).preparations == nil)
   }
 
-  /// How long the steps of a run take in another order.
+  /// Returns how long the report's steps would take if they were scheduled in the order of `plan`.
   private func replay(_ report: RunReport, _ plan: Plan, _ limits: ParallelSpec) -> Duration {
     let records = Dictionary(uniqueKeysWithValues: report.records.map { ($0.step.id, $0) })
     var run = Scheduler(plan: plan, limits: limits)

@@ -12,18 +12,20 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
 
-/// What a run costs grows with its nodes, not with their square.
+/// These tests check that the cost of a run grows linearly, not quadratically, with the number of
+/// nodes.
 @Suite(.limited(.cpu), .serialized) struct ScaleTests {
   @Test(arguments: [(false, 1), (true, 1), (false, 50)])
-  func thousandsOfNodesArePlanned(isThere: Bool, hosts: Int) {
+  func plannerHandlesVeryLargeClusters(isThere: Bool, hosts: Int) {
     let count = TestSize.isLarge ? 5000 : 300
     let steps = planningWork(count, isThere: isThere, on: hosts)()
     let minimum = isThere ? 1 : 8 * count
     #expect(steps >= minimum)
   }
 
-  /// Steps share what the hypervisor says: a list is as long as the cluster.
-  @Test func listsAreAskedForMoreSeldomThanThereAreNodes() throws {
+  /// Each listing is as long as the cluster is large, so steps must share listings instead of each
+  /// requesting its own.
+  @Test func upListsDomainsAndVolumesFarLessOftenThanOncePerNode() throws {
     for count in TestSize.isLarge ? [50, 200] : [50] {
       let cluster = SimulatedCluster(
         seed: 1,
@@ -39,7 +41,7 @@ import Testing
     }
   }
 
-  @Test func aSeedOfALargeClusterNamesTheMastersAndItsOwnNode() throws {
+  @Test func seedImageInALargeClusterListsNoOtherAgents() throws {
     let wanted = Samples.wanted(Samples.cluster(of: 300))
     let node = wanted.spec.nodes(.agent)[9]
     let text = try CloudInit(wanted.spec, keys: wanted.keys).files(for: node)["user-data"] ?? ""

@@ -16,17 +16,18 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
 
-/// The table of steps, and that plans and page follow it.
+/// These tests check the step catalog, and that every plan follows it.
 @Suite(.limited(.cpu)) struct StepCatalogTests {
-  @Test func everyKindHasOneRowInTheOrderOfARun() {
+  @Test func catalogHasOneRowPerStepKindInStageOrder() {
     #expect(StepCatalog.rows.map(\.kind) == StepKind.allCases)
     let stages = StepCatalog.rows.map(\.stage)
     #expect(stages == stages.sorted())
     #expect(Set(stages) == Set(Stage.allCases))
   }
 
-  /// So no node's steps, and none of the cluster's, can wait for each other.
-  @Test func aRowStandsBehindThoseItWaitsForOnItsNode() {
+  /// This order rules out dependency cycles among one node's steps, and among the cluster-wide
+  /// steps.
+  @Test func everyRowComesAfterTheRowsItWaitsForOnTheSameNode() {
     for (index, row) in StepCatalog.rows.enumerated() {
       let earlier = Set(StepCatalog.rows[..<index].map(\.kind))
       for case .step(let kind) in row.requires + row.after {
@@ -37,7 +38,7 @@ import Testing
 
   // MARK: plans
 
-  /// Whether the table allows a step to wait for another.
+  /// Returns true if the catalog entry `wait` allows `step` to wait for `other`.
   private func allows(
     _ wait: StepRow.Wait, _ step: StepID, _ other: StepID, _ roles: [NodeName: NodeRole],
     _ placement: Placement?
@@ -60,7 +61,8 @@ import Testing
     }
   }
 
-  /// What of a plan the table does not allow, and what it demands and the plan lacks.
+  /// Returns the dependencies and placements in `plan` that the catalog does not allow, and the
+  /// required dependencies that the plan lacks.
   private func deviations(_ plan: Plan, _ spec: ClusterSpec) -> [String] {
     let roles = Dictionary(uniqueKeysWithValues: spec.nodes.map { ($0.name, $0.role) })
     return plan.steps.flatMap { step -> [String] in
@@ -96,7 +98,7 @@ import Testing
     }
   }
 
-  /// Plans of many kinds of cluster, with what the file says of each.
+  /// These plans cover many kinds of cluster, and each is paired with its cluster's specification.
   private var plans: [(spec: ClusterSpec, plan: Plan)] {
     var spec = Samples.spec
     spec.nodes[4].role = .publicAgent
@@ -119,11 +121,12 @@ import Testing
     var oneDown = complete
     oneDown.only.domains[1].state = .shutoff
     oneDown.nodes[Samples.name("lxzk01")] = nil
-    // The last master and the last agent are new; the others have what the file had before.
+    // The last master and the last agent are new. The other nodes still have the previous
+    // configuration.
     let changed = Samples.wanted(spec).adding("resolvers: [1.1.1.1]")
     var begun = complete
     for name in ["lxzk03", "lxb003"].map(Samples.name) { begun.nodes[name] = .notRunning }
-    // The new release needs a package more.
+    // The upgrade needs one more package on this node.
     if case .facts(var facts)? = begun.nodes[Samples.name("lxb001")] {
       facts.prerequisites = [PrerequisiteRecord(item: "package:net-tools", state: .missing)]
       begun.nodes[Samples.name("lxb001")] = .facts(facts)
@@ -182,7 +185,8 @@ import Testing
     ]
   }
 
-  /// Layers that wait for the packages, in a first `up` and in a wipe, and one on two hypervisors.
+  /// These plans build layers that wait for the DC/OS packages, in a first `up` and in a wipe, and
+  /// a layer on two hypervisors.
   private var layerPlans: [(spec: ClusterSpec, plan: Plan)] {
     let large = Samples.wanted().withInstaller(size: 900_000_000)
     let going = ["lxcm02", "lxb001"].map(Samples.name)
@@ -201,7 +205,7 @@ import Testing
     ]
   }
 
-  /// A reimage resumes after the host has lost its pool and network.
+  /// This plan resumes a reimage after the hypervisor has lost its pool and network.
   private var reimagePlan: (spec: ClusterSpec, plan: Plan) {
     var observed = Samples.complete()
     observed.only.domains[4].metadata?.pending = [.reimage]
@@ -235,7 +239,7 @@ import Testing
     return Planner(Samples.wanted(), observed: observed).plan()
   }
 
-  /// Two masters are wiped while all VMs are off.
+  /// This plan repairs a cluster in which two masters are being wiped and all VMs are off.
   private var rebuildPlan: (spec: ClusterSpec, plan: Plan) {
     var spec = Samples.spec
     spec.dcos.version = Samples.must(DCOSVersion("2.2.1"))
@@ -249,7 +253,7 @@ import Testing
     return (spec, Planner(wanted, observed: observed, Request(.repair())).plan())
   }
 
-  /// Plans about snapshots and kept disks, of `destroy` and `restore`, a reboot, a failed resize.
+  /// These plans cover snapshots, kept disks, `destroy`, `restore`, a reboot and a failed resize.
   private var removalPlans: [(spec: ClusterSpec, plan: Plan)] {
     let id = VolumeID("kept.qcow2", in: "pool", on: "")
     let kept = KeptDisk(
@@ -295,7 +299,7 @@ import Testing
     return (plans + actions.map { Samples.plan($0, on: full) }).map { (Samples.spec, $0) }
   }
 
-  @Test func aStepHasOnlyTheLossesThatItsRowDeclares() {
+  @Test func stepsHaveOnlyTheLossKindsTheirRowDeclares() {
     let steps = plans.flatMap(\.plan.steps).filter { !$0.losses.isEmpty }
     #expect(Set(steps.map(\.id.kind)).count > 10)
     for step in steps {
@@ -303,7 +307,7 @@ import Testing
     }
   }
 
-  /// Plans that stop, resize, resume and repair.
+  /// These plans stop, resize, resume and repair a running cluster.
   private var dayTwoPlans: [(spec: ClusterSpec, plan: Plan)] {
     let complete = Samples.complete()
     var spec = Samples.spec
@@ -342,7 +346,7 @@ import Testing
     return plans.map { (spec, $0) }
   }
 
-  @Test func stepsThatTakeAMachineAwayAreShownWithAMinus() {
+  @Test func destructiveStepsAreShownWithAMinusSign() {
     let removing = plans.flatMap { PlanText($0.spec, $0.plan).lines }
       .filter { $0.hasPrefix("  - ") }
       .compactMap { $0.split(separator: " ").dropFirst().first }
@@ -354,20 +358,20 @@ import Testing
       ])
   }
 
-  @Test func everyPlanWaitsAsTheTableSays() {
+  @Test func everySamplePlanHasTheDependenciesInTheCatalog() {
     for (spec, plan) in plans { #expect(deviations(plan, spec) == []) }
   }
 
   @Test(arguments: TestSize.sample(1...12 as ClosedRange<UInt64>))
-  func plansOfRehearsalsWaitAsTheTableSays(_ seed: UInt64) {
+  func rehearsalPlansHaveTheDependenciesInTheCatalog(_ seed: UInt64) {
     let simulationRun = Simulated.rehearsal.simulate(seed: seed)
     let plans = simulationRun.commandRuns.compactMap { $0.report?.plan }
     #expect(!plans.isEmpty)
     for plan in plans { #expect(deviations(plan, Samples.spec) == []) }
   }
 
-  /// A row that no plan holds, or a wait that none has, is out of date.
-  @Test func everyRowAndWaitIsPlannedSomewhere() {
+  /// A row or dependency that appears in no plan is obsolete.
+  @Test func everyCatalogRowAndDependencyAppearsInSomePlan() {
     var kinds: Set<StepKind> = [.adopt]
     var unused = StepCatalog.rows.flatMap { row in
       (row.requires.map { (row.kind, $0, true) }) + row.after.map { (row.kind, $0, false) }
@@ -388,8 +392,7 @@ import Testing
     #expect(unused.isEmpty, "\(unused)")
   }
 
-  /// The check itself: a plan that leaves the table is noticed.
-  @Test func aDeviationIsNoticed() throws {
+  @Test func catalogCheckDetectsAPlanThatDeviatesFromIt() throws {
     var plan = Planner(Samples.wanted(), observed: Samples.empty).plan()
     let agent = try #require(plan.steps.firstIndex { $0.id.kind == .installAgent })
     plan.steps[agent].requires.removeAll { $0.kind == .quorum }
@@ -402,7 +405,7 @@ import Testing
     #expect(deviations(plan, Samples.spec).contains { $0.hasSuffix("its row does not name") })
   }
 
-  // MARK: circles
+  // MARK: ordering and cycles
 
   private func plan(_ waits: [(StepID, requires: [StepID], after: [StepID])]) -> Plan {
     let steps = waits.map {
@@ -412,7 +415,7 @@ import Testing
     return Plan(ordering: steps, refusals: [refusal], warnings: [])
   }
 
-  @Test func stepsThatWaitForEachOtherAreARefusalThatNamesTheCircle() throws {
+  @Test func dependencyCycleProducesARefusalThatNamesTheCycle() throws {
     let node = Samples.name("lxb001")
     let machine = StepID(.machine, node)
     let reachable = StepID(.reachable, node)
@@ -432,7 +435,7 @@ import Testing
     #expect(itself.refusals.first?.observed == "pool → pool")
   }
 
-  @Test func equalsKeepTheirOrderAndAReferenceToNothingFallsOut() {
+  @Test func orderingIsStableAndDropsDependenciesOnUnplannedSteps() {
     let node = Samples.name("lxb001")
     let plan = plan([
       (StepID(.health), [StepID(.machine, node)], [StepID(.machine, node), StepID(.drain, node)]),
@@ -448,9 +451,9 @@ import Testing
     #expect(plan.refusals.map(\.category) == [.refused])
   }
 
-  /// The bootstrap node, wherever it stands in the file: generating and serving hang on it, and the
-  /// installations on these.
-  @Test func whatTheLongestPathHangsOnStandsFirst() throws {
+  /// The bootstrap node is on the critical path: generating and serving the configuration depend on
+  /// it, and every installation depends on those steps.
+  @Test func bootstrapNodeStepsComeFirstRegardlessOfClusterFileOrder() throws {
     var spec = Samples.spec
     spec.nodes.reverse()
     let bootstrap = try #require(spec.bootstrap?.name)
@@ -461,6 +464,4 @@ import Testing
     let generate = try #require(steps.firstIndex { $0.kind == .generate })
     #expect(!steps[..<generate].contains { $0.kind == .prerequisites && $0.node != bootstrap })
   }
-
-  // MARK: performing
 }

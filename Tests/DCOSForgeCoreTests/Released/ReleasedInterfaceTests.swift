@@ -13,10 +13,12 @@ import Testing
 @testable import ForgeTestHosts
 @testable import ForgeTestSimulated
 
-/// What a script written against a release relies on is still there.
+/// These tests check that the output fields and options that scripts rely on in released versions
+/// still exist.
 @Suite(.limited(.io)) struct ReleasedInterfaceTests {
-  /// No call shows these fields while every invariant holds.
-  @Test func aBrokenSeedHasBothNamesForItsInvariant() throws {
+  /// No command prints these fields unless an invariant is violated, so the test builds the record
+  /// itself.
+  @Test func failedSeedRecordHasBothTheLawAndInvariantFields() throws {
     var entry = SeedSummary.Entry(Simulated.rehearsal.simulate(seed: 3))
     entry.violation = "order"
     let summary = SeedSummary("x", [entry])
@@ -26,9 +28,10 @@ import Testing
     #expect(fields.isSuperset(of: [".broken[].law", ".broken[].invariant", ".broken[].repeat"]))
   }
 
-  /// These commands need a running cluster; `output/` has what they printed for a mock one.
+  /// These commands need a running cluster, so the release's `output/` directory contains what they
+  /// printed for a mock cluster.
   @Test(arguments: Release.sinceFormat3)
-  func importExportAndBackupKeepTheirFields(_ release: Release) async throws {
+  func importExportAndBackupKeepTheirReleasedJSONFields(_ release: Release) async throws {
     let archive = try await BackupArchive.read(release.url("backup.tar.gz").path)
     #expect(archive.stores == [.zooKeeper, .users, .etcd])
     for (command, record) in try ReleasedOutput.records(archive) {
@@ -41,7 +44,7 @@ import Testing
     }
   }
 
-  @Test func obsoleteOptionsAreAcceptedAndNotShown() async throws {
+  @Test func obsoleteOptionsAreAcceptedButHiddenFromHelp() async throws {
     try await Executable.inDirectory { tool in
       #expect(try await tool.run("config", "show", "-v").succeeded)
       let help = try await tool.run("dcos-cli", "--help").standardOutput

@@ -23,10 +23,12 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
 
-/// A cluster that a release made, put into the simulation as it was stored.
+/// A cluster that an earlier dcosforge release created, loaded into the simulation exactly as it
+/// was stored.
 ///
-/// 96dbb5d and 52b4c04 made theirs in the lab, later releases in their simulation. The keys are
-/// throwaway keys. The marks say `disk` where the lab had a direct boot.
+/// Commits 96dbb5d and 52b4c04 created their clusters in the lab, and later releases in their own
+/// simulation. The keys are throwaway keys. The stored metadata says `disk` where the lab used a
+/// direct kernel boot.
 private struct StoredCluster: Sendable {
   typealias Record = Release.Stored
 
@@ -74,7 +76,7 @@ private struct StoredCluster: Sendable {
     }.value
   }
 
-  /// Defines and starts the machines under their stored names, UUIDs and marks.
+  /// Defines and starts the VMs with their stored names, UUIDs and metadata.
   private func makeMachines() throws {
     let record = record
     let cluster = cluster
@@ -153,7 +155,7 @@ private struct StoredCluster: Sendable {
 
 @Suite(.limited(.cpu)) struct StoredFormatTests {
   @Test(arguments: Release.all)
-  func nothingIsPlannedAndTheJournalIsRead(_ release: Release) throws {
+  func clusterFromAnEarlierReleaseNeedsNoChangesAndItsJournalIsReadable(_ release: Release) throws {
     let stored = try StoredCluster(release)
     let plan = try stored.plan()
     #expect(plan.refusals == [] && !plan.hasChanges && plan.warnings == [])
@@ -163,14 +165,15 @@ private struct StoredCluster: Sendable {
   }
 
   @Test(arguments: Release.all)
-  func afterAPowerCutTheSameDisksStart(_ release: Release) throws {
+  func clusterFromAnEarlierReleaseStartsFromTheSameDisksAfterAPowerCut(_ release: Release) throws {
     var stored = try StoredCluster(release)
     let volumes = stored.volumes
     try stored.cutPower()
     #expect(try stored.plan().refusals == [])
     let problems = try stored.run { try await Repair($0, context: $1).problems() }
     #expect(problems?.map(\.resolution) == [.start, .start, .start])
-    // A changed size defines the domain again, and a lost seed is made again.
+    // A changed size makes `up` redefine the domain, and a deleted seed image makes it create a new
+    // one.
     stored.spec.nodes[2].size.memory = .gibibytes(2)
     try stored.onHypervisor { [stored] in
       try await $0.deleteVolume(stored.agent.seed, in: stored.record.pool.name)
@@ -180,7 +183,8 @@ private struct StoredCluster: Sendable {
   }
 
   @Test(arguments: Release.all)
-  func keysAndResolversChangeWithoutAReimage(_ release: Release) throws {
+  func clusterFromAnEarlierReleaseChangesKeysAndResolversWithoutAReimage(_ release: Release) throws
+  {
     var stored = try StoredCluster(release)
     stored.spec.ssh.authorizedKeys = [Samples.publicLine(200)]
     stored.spec.network.resolvers = [Samples.address("9.9.9.9")]
@@ -191,7 +195,7 @@ private struct StoredCluster: Sendable {
   }
 
   @Test(arguments: Release.all)
-  func aDiskThatIsGoneIsNamed(_ release: Release) throws {
+  func planNamesTheMissingDiskOfAClusterFromAnEarlierRelease(_ release: Release) throws {
     let stored = try StoredCluster(release)
     try stored.cutPower()
     try stored.onHypervisor {
@@ -208,19 +212,20 @@ private struct StoredCluster: Sendable {
   }
 
   @Test(arguments: Release.all)
-  func anUndefinedDomainIsDefinedOverItsDisk(_ release: Release) throws {
+  func upRedefinesAnUndefinedDomainFromAnEarlierReleaseWithItsDisk(_ release: Release) throws {
     let stored = try StoredCluster(release)
     let volumes = stored.volumes
     try stored.cutPower()
-    // As `virsh undefine` does it, which leaves the console log.
+    // This acts like `virsh undefine`, which leaves the console log in place.
     stored.cluster.change { $0.domains[stored.agent.uuid] = nil }
     #expect(try stored.up() == .success)
     #expect(stored.volumes == volumes)
   }
 
-  /// The guest finds a disk by its serial number.
+  /// The serial numbers must not change, because the guest identifies each disk by its serial
+  /// number.
   @Test(arguments: Release.sinceFormat3)
-  func aDomainThatIsDefinedAgainHasItsDataDisks(_ release: Release) throws {
+  func redefinedDomainFromAnEarlierReleaseKeepsItsDataDisks(_ release: Release) throws {
     let stored = try StoredCluster(release)
     try stored.cutPower()
     stored.cluster.change { $0.domains[stored.agent.uuid] = nil }
@@ -232,7 +237,7 @@ private struct StoredCluster: Sendable {
   }
 
   @Test(arguments: Release.all)
-  func snapshotsAndDiagnosisWork(_ release: Release) throws {
+  func snapshotsAndDiagnoseWorkOnAClusterFromAnEarlierRelease(_ release: Release) throws {
     let stored = try StoredCluster(release)
     try stored.run {
       try await Snapshots($0.spec, keys: $0.keys, context: $1).create("one")
@@ -247,7 +252,7 @@ private struct StoredCluster: Sendable {
   }
 
   @Test(arguments: Release.all)
-  func aWipeDeletesTheNodesVolumesAndNoOthers(_ release: Release) throws {
+  func wipeDeletesOnlyTheNodesOwnVolumesFromAnEarlierRelease(_ release: Release) throws {
     let stored = try StoredCluster(release)
     let foreign = ["debian-12.qcow2", "debian-12-seed.iso", "lxb001-12.qcow2", "lxb001-0.qcow2"]
     try stored.onHypervisor {
@@ -273,7 +278,7 @@ private struct StoredCluster: Sendable {
   }
 
   @Test(arguments: Release.all)
-  func aRetiredAgentReturnsWithItsDisks(_ release: Release) throws {
+  func retiredAgentFromAnEarlierReleaseRejoinsWithItsKeptDisks(_ release: Release) throws {
     var stored = try StoredCluster(release)
     let agent = stored.agent
     let line = stored.spec.nodes.removeLast()
@@ -286,9 +291,10 @@ private struct StoredCluster: Sendable {
     #expect(try stored.run { try await KeptDisks($0.spec, context: $1).list().disks } == [])
   }
 
-  /// The agent has left the file, so that only its domain vouches for its volumes.
+  /// The agent is removed from the cluster file, so only its domain shows that its volumes belong
+  /// to the cluster.
   @Test(arguments: Release.all)
-  func aDestroyThatIsKilledAnywhereIsFinishedByTheNext(_ release: Release) throws {
+  func destroyOfAClusterFromAnEarlierReleaseResumesAfterEveryKill(_ release: Release) throws {
     var stored = try StoredCluster(release)
     stored.spec.nodes.removeLast()
     var kills = 0
@@ -300,11 +306,11 @@ private struct StoredCluster: Sendable {
   }
 
   @Test(arguments: Release.withOverlayLog)
-  func theOverlayLogOfABackupIsFound(_ release: Release) async throws {
+  func overlayLogIsFoundInABackupFromAnEarlierRelease(_ release: Release) async throws {
     #expect(try await BackupArchive.read(release.url("backup.tar.gz").path).hasOverlay)
   }
 
-  /// Each pair is a configuration and the lines that 96dbb5d recorded of it.
+  /// Each pair is a configuration and the lines that commit 96dbb5d recorded for it.
   @Test(arguments: [
     ("rexray_config: {a: b}\n", "rexray_config {a: b}"),
     ("\"cluster_name\": x\n", "\"cluster_name\" x"),
@@ -313,7 +319,7 @@ private struct StoredCluster: Sendable {
     ),
     ("{cluster_name: x, dns_search: y}\n", "{cluster_name x, dns_search: y}"),
   ])
-  func inputsOfFormat1AreNoChange(_ config: String, _ lines: String) {
+  func generationInputsInFormat1ShowNoChanges(_ config: String, _ lines: String) {
     var wanted = Samples.wanted()
     let script = String(decoding: ShippedGenconf.files()[1].bytes, as: UTF8.self)
     wanted.genconf = GenconfFiles(config: Array(config.utf8), ipDetect: script)

@@ -13,10 +13,11 @@ import Testing
 @testable import ForgeTestHosts
 @testable import ForgeTestSimulated
 
-/// What a release's `import`, `adopt` and `backup` wrote for a mock cluster of DC/OS 2.1.3.
+/// These tests read the files that `import`, `adopt` and `backup` of earlier releases wrote for a
+/// mock DC/OS 2.1.3 cluster.
 @Suite(.limited(.cpu)) struct StoredImportTests {
   @Test(arguments: Release.importing)
-  func theStateDirectoryOpens(_ release: Release) throws {
+  func stateDirectoryFromAnEarlierImportIsReadable(_ release: Release) throws {
     let spec = try release.importedSpec()
     let scratch = try Scratch()
     let directory = try StateDirectory(root: scratch.file("state"), cluster: spec.name)
@@ -31,7 +32,7 @@ import Testing
   }
 
   @Test(arguments: Release.importing)
-  func theBackupIsVerifiedAndRead(_ release: Release) async throws {
+  func backupFromAnEarlierReleaseIsVerifiedAndRead(_ release: Release) async throws {
     let archive = try await BackupArchive.read(release.url("backup.tar.gz").path)
     #expect(archive.clusterID == (try release.importedSpec().imported?.clusterID))
     #expect(archive.release == "2.1.3" && archive.created != nil)

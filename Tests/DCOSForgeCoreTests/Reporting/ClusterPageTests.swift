@@ -15,7 +15,9 @@ import Testing
 @testable import ForgeTestBasics
 @testable import ForgeTestSamples
 
-/// The page about a cluster: nothing from outside becomes markup, and no secret gets in.
+/// These tests cover the HTML page about a cluster.
+///
+/// Untrusted text must never become markup, and secrets must not appear.
 @Suite(.limited(.cpu)) struct ClusterPageTests {
   private static let hostile =
     "</style></script><img src=x onerror=alert(1)> \" ' & \u{202E}password: hunter2"
@@ -33,12 +35,12 @@ import Testing
     ).document
   }
 
-  /// The elements of a page that are no text of ours alone.
+  /// Returns the names of the HTML tags that occur in `page`.
   private static func elements(of page: String) -> Set<Substring> {
     Set(page.split(separator: "<").dropFirst().map { $0.prefix { $0.isLetter || $0 == "/" } })
   }
 
-  @Test func aHealthyClusterIsShownWhole() throws {
+  @Test func pageOfAHealthyClusterShowsEveryNodeAndTheVerdict() throws {
     let (run, diagnosis) = try Self.trial()
     let page = Self.page(diagnosis, run.events)
     for node in Samples.spec.nodes {
@@ -52,7 +54,7 @@ import Testing
     #expect(!page.contains("Root cause"))
   }
 
-  @Test func theFirstCauseStandsWithItsProof() throws {
+  @Test func pageShowsTheRootCauseAndTheFailedStep() throws {
     let node = Samples.name("lxzk02")
     let (run, diagnosis) = try Self.trial([.portsBlocked(node)])
     let page = Self.page(diagnosis, run.events)
@@ -60,7 +62,7 @@ import Testing
     #expect(page.contains("<h3>\(cause)</h3>") && page.contains("class=\"bar failed\""))
   }
 
-  @Test func nothingFromOutsideBecomesMarkup() throws {
+  @Test func untrustedTextIsEscapedAndRedacted() throws {
     let (run, healthy) = try Self.trial()
     let usual = Self.elements(of: Self.page(healthy, run.events))
     var diagnosis = healthy
@@ -85,8 +87,9 @@ import Testing
     #expect(!page.contains("hunter2") && !page.contains("\u{202E}"))
   }
 
-  /// The browser runs nothing and loads nothing, whatever the page says.
-  @Test func thePageForbidsAllButItsOwnStyle() throws {
+  /// The policy keeps the browser from running or loading anything, whatever text the page
+  /// contains.
+  @Test func contentSecurityPolicyAllowsOnlyThePagesOwnStylesheet() throws {
     let (run, diagnosis) = try Self.trial()
     let page = Self.page(diagnosis, run.events)
     let style = try #require(

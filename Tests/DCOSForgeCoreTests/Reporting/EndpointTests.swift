@@ -10,7 +10,7 @@ import Testing
 @Suite(.limited(.cpu)) struct EndpointTests {
   private let endpoints = Endpoint.list(of: Samples.spec)
 
-  @Test func everyMasterHasAllPages() {
+  @Test func everyMasterHasAllFourWebEndpoints() {
     #expect(endpoints.count == 12)
     #expect(
       Endpoint.list(of: Samples.spec).filter { $0.node == Samples.name("lxzk01") }.map(\.url) == [
@@ -19,7 +19,7 @@ import Testing
       ])
   }
 
-  @Test func whatAnswersIsReported() throws {
+  @Test func tableShowsWhetherEachEndpointIsReachable() throws {
     let readings = endpoints.enumerated().map { index, endpoint in
       switch index {
       case 0: HTTPReading(http: 200, url: endpoint.url)
@@ -47,7 +47,7 @@ import Testing
     #expect(unasked.record(cluster: "c").endpoints.allSatisfy { $0.answers == nil })
   }
 
-  @Test func theCommandLineIsLedPastTheLogin() {
+  @Test func dcosCLISetupUsesHTTPSOnlyWhenLoginIsEnabled() {
     let open = DCOSCLISetup(dashboard: "http://10.1.1.49/", wantsLogin: false, options: [])
     #expect(open.words == ["dcos", "cluster", "setup", "http://10.1.1.49"] && open.notes.isEmpty)
     let login = DCOSCLISetup(

@@ -10,7 +10,7 @@ import Testing
     id: "unknown-key", "no key \"b\"", hint: "did you mean \"c\"?",
     at: SourcePosition(file: "f.yaml", line: 12, column: 4), sourceLine: "\ta: b")
 
-  @Test func aFindingHasPlaceLineCaretAndHint() {
+  @Test func findingShowsPositionSourceLineCaretAndHint() {
     #expect(
       FindingText(usesColor: false).render([finding]) == """
         f.yaml:12:4: error: no key "b" [unknown-key]
@@ -22,13 +22,13 @@ import Testing
         """)
   }
 
-  @Test func coloursCanBeOn() {
+  @Test func errorAndCaretAreRedWhenColorIsEnabled() {
     let text = FindingText(usesColor: true).render([finding]).content
     #expect(text.contains("\u{1B}[1;31merror:\u{1B}[0m"))
     #expect(text.contains("\u{1B}[1;31m^\u{1B}[0m"))
   }
 
-  @Test func errorsAndWarningsAreCounted() {
+  @Test func lastLineCountsErrorsAndWarnings() {
     var warning = finding
     warning.severity = .warning
     let text = FindingText(usesColor: false)
@@ -36,7 +36,7 @@ import Testing
     #expect(text.render([]).content.isEmpty)
   }
 
-  @Test func whatCouldSteerATerminalIsReplaced() {
+  @Test func terminalControlCharactersAreReplaced() {
     let hostile = Finding(
       id: "x", "a\u{1B}[2Jb\u{9B}", at: SourcePosition(file: "f\n", line: 1, column: 3),
       sourceLine: "\u{202E}\u{7}c")
@@ -46,14 +46,14 @@ import Testing
   }
 
   @Test(arguments: [("ab", 2, 1), ("漢字x", 3, 4), ("e\u{301}x", 3, 1), ("🙂x", 2, 2)])
-  func theCaretStandsBelowTheCharacter(_ line: String, _ column: Int, _ cells: Int) {
+  func caretAlignsWithWideAndCombiningCharacters(_ line: String, _ column: Int, _ cells: Int) {
     let finding = Finding(
       id: "x", "m", at: SourcePosition(file: "f", line: 1, column: column), sourceLine: line)
     let lines = FindingText(usesColor: false).lines(finding)
     #expect(lines[2].content == "    | " + String(repeating: " ", count: cells) + "^")
   }
 
-  @Test func findingsAreCodable() throws {
+  @Test func findingsRoundTripThroughJSON() throws {
     let data = try JSONEncoder().encode([finding])
     #expect(try JSONDecoder().decode([Finding].self, from: data) == [finding])
   }

@@ -7,7 +7,10 @@ import Testing
 @testable import ForgeTestBasics
 @testable import ForgeTestSamples
 
-/// Whatever the bytes, reading ends soon, with a cluster or with an error that has a place.
+/// These tests fuzz the cluster file reader.
+///
+/// For any input, it must finish quickly and return either a cluster or an error with a source
+/// position.
 @Suite(.limited(.cpu)) struct HostileInputTests {
   private func survive(_ bytes: [UInt8], isShown: Bool = true) -> Bool {
     let reading = ClusterFileReader(environment: ["A": "x"])
@@ -18,7 +21,7 @@ import Testing
       ? reading.cluster == nil && !shown.isEmpty : reading.cluster != nil && reading.settings != nil
   }
 
-  /// Words that mean something to YAML or to the cluster file.
+  /// These tokens are meaningful in YAML or in the cluster file.
   private static let words: [String] =
     [
       "\n", "\n  ", "\n    ", "\r\n", " ", "\t", ": ", "- ", "? ", ", ", "[", "]", "{", "}", "#",
@@ -35,7 +38,7 @@ import Testing
     keys.flatMap { [$0.name, "\($0.name): "] + keyNames(of: $0.children) }
   }
 
-  @Test func anyWordsOfYAMLAreRead() {
+  @Test func readerHandlesRandomSequencesOfYAMLTokens() {
     var generator = SeededGenerator(seed: 1)
     for number in 0..<Self.count {
       var text = ""
@@ -48,7 +51,7 @@ import Testing
     }
   }
 
-  @Test func aDamagedStarterIsRead() {
+  @Test func readerHandlesARandomlyCorruptedDefaultClusterFile() {
     var generator = SeededGenerator(seed: 2)
     let starter = Array(ClusterFileText.yaml(Self.defaults).utf8)
     for number in 0..<Self.count / 40 {
@@ -72,7 +75,7 @@ import Testing
   private static let count = min(20_000, TestSize.fuzzInputs(default: 1500))
   private static let defaults = readClusterFile("version: 1").settings ?? .object([])
 
-  @Test func anyBytesAreRead() {
+  @Test func readerHandlesRandomBytes() {
     var generator = SeededGenerator(seed: 3)
     for number in 0..<Self.count / 10 {
       let bytes = (0..<generator.index(below: 60)).map { _ in
@@ -82,23 +85,24 @@ import Testing
     }
   }
 
-  /// Repetitions that make naive readers slow, deep or large.
+  /// Repeating these fragments makes a naive parser slow, deeply recursive, or large in memory.
   @Test(arguments: [
     "a: &a [x,x,x,x,x,x,x,x,x]\n", "- {names: n, role: agent, address: 10.1.1.9}\n", "zzz: 1\n",
     "nodes[1]: ", "\"", "'\n", "- - - -\n", "? a\n", "{a: ", "[a, ", "# x\n", "\t", "\u{0}",
     "%TAG !a! b\n",
     "&a ", "*a ", "!a ", "|\n", "é", "\u{2028}", "---\n", "a", "${env:A}", "\u{FEFF}",
   ])
-  func repetitionsAreReadWithinLimits(_ unit: String) {
+  func readerHandlesPathologicalRepetitions(_ unit: String) {
     for head in ["", "version: 1\nnodes:\n", "cluster: "] {
       let count = ((TestSize.isLarge ? 60_000 : 10_000) - head.utf8.count) / unit.utf8.count
       #expect(survive(Array((head + String(repeating: unit, count: count)).utf8)))
     }
   }
 
-  /// What references come to is counted while they are replaced, in one value and in many.
+  /// The expanded size is counted during substitution, both within one value and across many
+  /// values.
   @Test(arguments: [("cluster: '", ""), ("nodes:\n", "- names: '")])
-  func manyReferencesAreCountedTogether(_ head: String, _ item: String) {
+  func environmentReferencesShareOneExpansionLimit(_ head: String, _ item: String) {
     let reader = ClusterFileReader(environment: ["A": String(repeating: "x", count: 1000)])
     func findings(_ count: Int) -> [Finding] {
       let value = item + String(repeating: "${env:A}", count: 100) + (item.isEmpty ? "" : "'\n")
@@ -112,7 +116,7 @@ import Testing
     #expect(findings(400).contains { $0.id == "yaml-limit" })
   }
 
-  @Test func manyNodesAreCounted() {
+  @Test func readerHandlesHugeNodeNameRanges() {
     let entries = (0..<5000).map {
       "- {names: 'n\($0)x[1-4000]', role: agent, address: 10.1.1.9}\n"
     }

@@ -8,12 +8,11 @@ import Testing
 @testable import ForgeTestBasics
 @testable import ForgeTestHosts
 
-/// The record of runs on the disk.
 @Suite(.limited(.cpu)) struct JournalTests {
   private let event = Event(
     elapsed: .zero, wallMilliseconds: 0, kind: .interrupted(again: false))
 
-  @Test func aTornLineIsClosedAndRecordsFollow() throws {
+  @Test func appendStartsANewLineAfterAPartiallyWrittenOne() throws {
     let scratch = try Scratch()
     let path = scratch.file("journal")
     try Data("{\"torn".utf8).write(to: URL(filePath: path))
@@ -25,8 +24,9 @@ import Testing
     #expect(journal.fault == nil)
   }
 
-  /// `/dev/null` takes every write and cannot be flushed: only who waits for the disk hears of it.
-  @Test func everyRecordIsWaitedForOnTheDisk() throws {
+  /// `/dev/null` accepts every write but cannot be synced, so an error shows that the journal tried
+  /// to sync.
+  @Test func journalSyncsRecordsToDiskExceptProgressEvents() throws {
     let journal = Journal(
       try unsafe FileDescriptor.open("/dev/null", .writeOnly), path: "journal")
     let progress = Event.Kind.stepProgress(StepID(.quorum), detail: "1 good round")

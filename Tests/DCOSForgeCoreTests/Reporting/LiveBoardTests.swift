@@ -12,10 +12,10 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
 
-/// The board that is redrawn during a run.
+/// These tests cover the status board that is redrawn on the terminal during a run.
 @Suite(.limited(.cpu)) struct LiveBoardTests {
-  /// The board of seven nodes and the cluster, where a step failed on the last master and one runs
-  /// on the last agent.
+  /// Returns a board for seven nodes and the cluster, in which a step has failed on the last master
+  /// and a step is running on the last agent.
   private static func board(expected: Duration? = nil) throws -> LiveBoard {
     let plan = try Simulation.run(on: SimulatedCluster(seed: 1)) { cluster in
       try await Workflow(Request(), Samples.wanted(), context: cluster.context()).plan()
@@ -40,12 +40,12 @@ import Testing
     ).map(\.content)
   }
 
-  @Test(arguments: 1...12) func noLineScrollsAway(_ height: Int) throws {
+  @Test(arguments: 1...12) func boardNeverExceedsTheTerminalHeight(_ height: Int) throws {
     let count = try Self.lines(height).count
     #expect(count <= height && count >= min(height, 8))
   }
 
-  @Test func allIsShownWhereThereIsRoom() throws {
+  @Test func boardShowsEveryNodeWhenThereIsRoom() throws {
     let lines = try Self.lines(10)
     #expect(lines[0].hasPrefix("c  up  1s  1 of "))
     #expect(lines[1].contains(" mach prer boot "))
@@ -56,7 +56,9 @@ import Testing
     (Duration.seconds(0), "  about 8 min left"), (.seconds(60), "  about 7 min left"),
     (.seconds(479), "  about 1 min left"), (.seconds(480), "  longer than expected"),
   ])
-  func theTimeLeftIsShownWhenItIsKnown(_ elapsed: Duration, _ text: String) throws {
+  func headerShowsTheRemainingTimeOnlyWhenThereIsAnEstimate(_ elapsed: Duration, _ text: String)
+    throws
+  {
     let board = try Self.board(expected: .seconds(480))
     let style = TextStyle(isColoured: false)
     let head = board.lines(width: 99, height: 1, elapsed: elapsed, style: style)[0].content
@@ -64,7 +66,7 @@ import Testing
     #expect(try !Self.lines(1)[0].contains("left"))
   }
 
-  @Test func whatFailedAndWhatRunsComesFirst() throws {
+  @Test func shortBoardShowsFailedAndRunningNodesFirst() throws {
     #expect(try Self.lines(2)[1].contains("✗"))
     let four = try Self.lines(4)
     #expect(four[1].contains("lxzk03") && four[1].contains("it broke"))
@@ -74,8 +76,8 @@ import Testing
     #expect(five[1].contains("lxcm02") && five[4] == "  … and 3 more")
   }
 
-  /// Fifty nodes on a terminal of 80 × 24: those that are equally far share a row.
-  @Test func manyNodesFit() throws {
+  /// Nodes that have made the same progress share a row.
+  @Test func fiftyNodesFitOnAn80By24Terminal() throws {
     let spec = Samples.cluster(masters: 5, agents: 44, publicAgents: 0)
     let steps = spec.nodes.flatMap { node in
       [StepKind.machine, .prerequisites].map {
@@ -102,8 +104,7 @@ import Testing
     #expect(!lines.contains { $0.contains(" more") })
   }
 
-  /// What a step says stands in the log once a minute; nothing else is left out.
-  @Test func aLogGetsNoFloodOfWords() throws {
+  @Test func plainOutputShowsProgressOncePerMinuteAndAllOtherEvents() throws {
     let id = StepID(.installMaster, Samples.name("lxzk01"))
     var filter = PlainFilter(Samples.spec)
     func shows(_ second: Int, _ kind: Event.Kind) -> Bool {

@@ -7,7 +7,6 @@ import Testing
 @testable import ForgeTestBasics
 @testable import ForgeTestSamples
 
-/// Log entries as lines and as JSON.
 @Suite(.limited(.cpu)) struct LogTextTests {
   private static let nodes = ["lxzk01", "lxb1"].map(Samples.name)
 
@@ -23,7 +22,7 @@ import Testing
       style: TextStyle(isColoured: colour))
   }
 
-  @Test func columnsAreAligned() {
+  @Test func nodeTimeAndUnitColumnsAreAligned() {
     #expect(
       text().lines(entry("one\ntwo"))
         + text().lines(
@@ -34,15 +33,15 @@ import Testing
         ])
   }
 
-  @Test func eachNodeHasItsColour() {
+  @Test func eachNodeHasItsOwnColor() {
     let one = text(colour: true).lines(entry("x"))[0].content
     let two = text(colour: true).lines(entry("x", node: 1))[0].content
     #expect(one.hasPrefix("\u{1B}[36mlxzk01\u{1B}[0m"))
     #expect(two.hasPrefix("\u{1B}[32mlxb1  \u{1B}[0m"))
   }
 
-  /// A log must not be able to draw on the operator's terminal.
-  @Test func controlCharactersDoNotPass() {
+  /// A log message must not be able to control the operator's terminal.
+  @Test func controlCharactersAreRemovedOrReplaced() {
     let hostile = "a\u{1B}[31mred\u{1B}]0;title\u{07}\rb\u{9B}2Jc\td\u{202E}e"
     let line = text().lines(entry(hostile, unit: "a\u{1B}[5m\u{202E}b.service"))[0].content
     #expect(
@@ -52,11 +51,11 @@ import Testing
   @Test(arguments: [
     (1_704_067_200_123_456, "2024-01-01T00:00:00.123456Z"), (1, "1970-01-01T00:00:00.000001Z"),
     (1_704_067_200_999_999, "2024-01-01T00:00:00.999999Z"),
-  ]) func timesHaveAllTheirDigits(_ time: Int64, _ text: String) {
+  ]) func timestampsHaveSixFractionalDigits(_ time: Int64, _ text: String) {
     #expect(LogRecord.iso(time) == text)
   }
 
-  @Test func aRecordIsOneLineOfJSON() throws {
+  @Test func logRecordIsOneLineOfJSON() throws {
     let json = LogRecord(entry("a\nb \"q\"")).json
     #expect(!json.contains("\n"))
     let record = try JSONDecoder().decode(LogRecord.self, from: Data(json.utf8))

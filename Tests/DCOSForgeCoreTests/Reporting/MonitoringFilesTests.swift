@@ -10,16 +10,16 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
 
-/// The files of `docs/monitoring` use the metrics that there are, and each of them.
+/// These tests check that the files in `docs/monitoring` use every metric that dcosforge exports,
+/// and no other.
 @Suite(.limited(.cpu)) struct MonitoringFilesTests {
   private static let directory = ProjectTree.root + "/docs/monitoring/"
 
-  /// The names of metrics in a text.
   private static func metrics(in text: String) -> Set<String> {
     Set(text.matches(of: /\bdcosforge_[a-z_]+/).map { String($0.output) })
   }
 
-  /// What `status -o prometheus` prints of a healthy cluster.
+  /// Returns the output of `status -o prometheus` for a healthy cluster.
   private static func printed() throws -> String {
     let cluster = try SimulatedCluster.installed()
     let health = try Simulation.run(on: cluster) { await Simulated.status($0).read() }.value
@@ -27,19 +27,19 @@ import Testing
   }
 
   @Test(arguments: ["alerts.yaml", "dashboard.json"])
-  func everyMetricIsUsedAndNoOther(_ name: String) throws {
+  func alertsAndDashboardUseExactlyTheExportedMetrics(_ name: String) throws {
     let text = try String(contentsOfFile: Self.directory + name, encoding: .utf8)
     #expect(try Self.metrics(in: text) == Self.metrics(in: Self.printed()))
   }
 
-  @Test func everyVerdictThatIsAskedForExists() throws {
+  @Test func everyVerdictUsedInAlertsIsExported() throws {
     let alerts = try String(contentsOfFile: Self.directory + "alerts.yaml", encoding: .utf8)
     let printed = try Self.printed()
     let asked = alerts.matches(of: /verdict="[a-z]+"/).map { String($0.output) }
     #expect(asked.count == 3 && asked.allSatisfy(printed.contains))
   }
 
-  @Test func theDashboardIsJSON() throws {
+  @Test func dashboardIsValidJSONWithNinePanels() throws {
     let data = try Data(contentsOf: URL(filePath: Self.directory + "dashboard.json"))
     let dashboard = try #require(
       try JSONSerialization.jsonObject(with: data) as? [String: Any])

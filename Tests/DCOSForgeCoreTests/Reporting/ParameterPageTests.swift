@@ -6,7 +6,6 @@ import Testing
 @testable import ForgeReporting
 @testable import ForgeTestBasics
 
-/// The parameter reference matches the parameter table.
 @Suite(.limited(.cpu)) struct ParameterPageTests {
   private var text: String {
     let head = """
@@ -26,12 +25,11 @@ import Testing
       .joined()
   }
 
-  @Test func thePageIsUpToDate() throws {
+  @Test func parameterReferencePageMatchesTheParameterTable() throws {
     try GeneratedPage.expect(text, is: "docs/reference/parameters.md")
   }
 
-  /// What an operator may set says what it is.
-  @Test func everyParameterSaysWhatItIs() {
+  @Test func everySettableParameterHasADescription() {
     for parameter in GenconfParameters.all where !parameter.isFixed(in: DCOSVersion(2, 2, 1)) {
       #expect(!parameter.meaning.isEmpty, "\(parameter.name)")
     }

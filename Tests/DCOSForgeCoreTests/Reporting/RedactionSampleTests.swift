@@ -5,12 +5,14 @@ import Testing
 @testable import ForgeRedaction
 @testable import ForgeTestBasics
 
-/// Sample texts with what is shown of them, kept in `Goldens/redaction.txt`: `- ` before the lines
-/// that come, `+ ` before those that are shown, an empty line between two samples.
+/// These tests compare redacted output with the samples in `Goldens/redaction.txt`.
+///
+/// In that file, input lines start with `- `, expected output lines start with `+ `, and an empty
+/// line separates two samples.
 @Suite(.limited(.cpu)) struct RedactionSampleTests {
   private static let path = ProjectTree.tests + "/Goldens/redaction.txt"
 
-  @Test func eachSampleIsShownAsItIsKept() throws {
+  @Test func everySampleIsRedactedAsInTheGoldenFile() throws {
     let kept = try String(contentsOfFile: Self.path, encoding: .utf8)
     let samples = kept.split(separator: "\n\n").map { sample in
       let lines = sample.split(separator: "\n")
@@ -24,8 +26,7 @@ import Testing
     lines.filter { $0.hasPrefix(sign) }.map { $0.dropFirst(sign.count) }.joined(separator: "\n")
   }
 
-  /// With lines that end as in DOS, and alone among others, the same is hidden.
-  @Test func theEndsOfLinesDoNotMatter() {
+  @Test func secretsAreRedactedWithCRLFAndBareCRLineEndings() {
     #expect(
       Redaction().text("password: |\r\n  a\r\n\r\ntoken: b\r\nx\r\n")
         == "password: |\r\n  [redacted]\r\n\r\ntoken: [redacted]\r\nx\r\n")
@@ -34,11 +35,10 @@ import Testing
         == "a token=[redacted]\rc password=[redacted]\re")
   }
 
-  /// What was cut off in its middle is hidden to the end.
   @Test(arguments: [
     ("headers: map[Authorization:[Basic aHVudGVyMg", "headers: map[Authorization:[[redacted]"),
     (#"{"token":"hun"#, #"{"token":"[redacted]"#), ("x password=hun", "x password=[redacted]"),
-  ]) func aCutSecretIsHiddenToTheEnd(_ text: String, _ shown: String) {
+  ]) func truncatedSecretIsRedactedToTheEndOfTheText(_ text: String, _ shown: String) {
     #expect(Redaction().text(text) == shown)
   }
 }

@@ -8,7 +8,8 @@ import Testing
 @testable import ForgeTestBasics
 @testable import ForgeTestSamples
 
-/// Secrets of every known form are taken out, and nothing else.
+/// These tests check that every known form of secret is redacted, and that other text is left
+/// unchanged.
 @Suite(.limited(.cpu)) struct RedactionTests {
   @Test(
     arguments: Samples.secrets.indices,
@@ -16,7 +17,7 @@ import Testing
       "", "2024-01-01T00:00:00+0000 lxzk01 dcos-net[12]: ", "2024-01-01T00:00:00.1234Z ",
       "[ 1.25] ",
     ]
-  ) func aSecretIsTakenOut(_ index: Int, _ head: String) {
+  ) func everySampleSecretIsRedactedAfterAnyLogPrefix(_ index: Int, _ head: String) {
     let secret = Samples.secrets[index].secret
     let text = Samples.secrets[index].text.split(separator: "\n").map { head + $0 }
       .joined(separator: "\n")
@@ -37,11 +38,11 @@ import Testing
     "keyboard: us", "passing test 5/5", "cookie jar", "author: me", "secretary=none of these",
     "costs $1$2", "uuid 0e7b2b3e-1111-8888-9999-000000000000", "tokens: 5", "\tindented\n  lines",
     "", "\n\n",
-  ]) func whatIsNoneStays(_ text: String) {
+  ]) func textWithoutSecretsIsUnchanged(_ text: String) {
     #expect(Redaction().text(text) == text)
   }
 
-  @Test func whatStandsAroundASecretStays() {
+  @Test func textAroundASecretIsPreserved() {
     #expect(
       Redaction().text(#"{"user":"x","password":"y","b":1}"#)
         == #"{"user":"x","password":"[redacted]","b":1}"#)
@@ -57,7 +58,7 @@ import Testing
   private static let file = Samples.must(pair).privateKeyFile
   private static let body = file.split(separator: "\n").dropFirst().dropLast().map(String.init)
 
-  @Test func aPrivateKeyOnManyLinesIsTakenOut() {
+  @Test func multilinePrivateKeyIsRedacted() {
     for prefix in ["", "    ", "2024-01-01T00:00:00 lxzk01 app[7]: "] {
       let text =
         "before\n"
@@ -70,9 +71,10 @@ import Testing
     }
   }
 
-  /// A log may begin and end anywhere in a key, whose lines come one by one or all at once.
+  /// A log may start or end anywhere inside a key, and the key's lines may arrive as separate
+  /// entries or as one text.
   @Test(arguments: ["", "  ", "2024-01-01T00:00:00 lxzk01 app[7]: ", "INFO  "])
-  func aPartOfAPrivateKeyIsTakenOut(_ head: String) {
+  func anyRangeOfAPrivateKeysLinesIsRedacted(_ head: String) {
     let lines = Self.file.split(separator: "\n").map(String.init)
     for first in lines.indices {
       for last in lines[first...].indices {
@@ -86,7 +88,8 @@ import Testing
             .joined(separator: "\n"),
         ]
         for shown in shown {
-          // Behind other words, the short last line alone looks like nothing.
+          // A single line after other words is exempt, because the key's short last line cannot be
+          // recognized there.
           for line in Self.body where !(head == "INFO  " && first == last) {
             #expect(!shown.contains(line), "\(first) \(last) \(shown)")
           }
@@ -96,8 +99,8 @@ import Testing
     }
   }
 
-  /// Who follows a log gets its lines one by one, and cannot take one back.
-  @Test func aPartOfAPrivateKeyIsTakenOutLineByLine() {
+  /// When a log is followed, each line is printed as it arrives and cannot be redacted later.
+  @Test func privateKeyIsRedactedWhenItsLinesArriveOneAtATime() {
     let lines = Self.file.split(separator: "\n").map(String.init)
     for first in lines.indices {
       var redactor = LogRedactor(Redaction())
@@ -113,19 +116,20 @@ import Testing
     LogEntry(node: Samples.name("a"), microseconds: 0, unit: unit, message: text)
   }
 
-  @Test func thisClustersKeysAreTakenOutInEveryForm() throws {
+  @Test func clustersOwnPrivateKeyIsRedactedInBase64AndHex() throws {
     let redaction = Redaction(privateKeys: ["no key", Self.file])
     let seed = (0..<32).map { UInt8(truncatingIfNeeded: $0 &* 37 &+ 11) }
     let hexadecimal = seed.map { String($0 >> 4, radix: 16) + String($0 & 15, radix: 16) }.joined()
     for form in Self.body.filter({ $0.count >= 20 }) + [hexadecimal, hexadecimal.uppercased()] {
       for text in ["\(form).", "x=\(form); y", "'\(form)' y", "A\(form)B."] {
         #expect(text.contains(form) && !redaction.text(text).contains(form.dropFirst()))
-        // The first line of such a file shows itself.
+        // Without the cluster's keys, only the first line of the key file is recognizable as a
+        // secret.
         let isKnown = !Redaction().text(text).contains(Redaction.placeholder)
         #expect(isKnown || form == Self.body[0])
       }
     }
-    // Somewhere in a larger base64 text.
+    // The key is also found at any alignment inside a longer base64 text.
     for shift in 0..<3 {
       let text = base64([UInt8](repeating: 9, count: 5 + shift) + seed + [1, 2, 3])
       #expect(redaction.text("blob \(text) end").contains(Redaction.placeholder), "\(shift)")
@@ -139,8 +143,9 @@ import Testing
 
   private func base64(_ bytes: [UInt8]) -> String { SampleBase64.text(bytes) }
 
-  /// In a journal each line of a key is an entry, among those of others.
-  @Test func aKeyOverSeveralEntriesIsTakenOut() {
+  /// In a journal, each line of a key is a separate entry, interleaved with the entries of other
+  /// units.
+  @Test func privateKeySpreadOverSeveralJournalEntriesIsRedacted() {
     let lines = Self.file.split(separator: "\n").map(String.init)
     var redactor = LogRedactor(Redaction())
     let shown = redactor.redacted(
@@ -153,15 +158,15 @@ import Testing
     }
   }
 
-  /// What `--password` asks for may come after empty lines.
-  @Test func anEmptyEntryEndsNoSecret() {
+  @Test func passwordOptionValueIsRedactedEvenAfterAnEmptyEntry() {
     var redactor = LogRedactor(Redaction())
     let shown = redactor.redacted(["- --password\n", "", "- hunter2"].map { Self.entry($0) })
     #expect(shown.map(\.message) == ["- --password\n", "", "[redacted]"])
   }
 
-  /// Several programs write into one journal; each one's secret goes on where it was left.
-  @Test func keysOfTwoProgramsAreTakenOutBetweenEachOther() throws {
+  /// Several programs write to one journal, so the redactor must track each program's unfinished
+  /// secret separately.
+  @Test func interleavedPrivateKeysOfTwoProgramsAreBothRedacted() throws {
     let other = try KeyPair.generate(comment: "other").privateKeyFile.split(separator: "\n")
     let one = Self.file.split(separator: "\n")
     var lines: [String] = []
@@ -181,8 +186,8 @@ import Testing
     }
   }
 
-  /// Whatever is put together: a log cannot end the run, nor gain or lose a line.
-  @Test func anyTextKeepsItsLines() {
+  /// No input may crash the redactor, or make it add or remove a line.
+  @Test func redactingRandomTextPreservesItsLineBreaks() {
     let parts =
       Samples.secrets.flatMap { $0.text.split(separator: " ").map(String.init) } + [
         " ", "\n", "\r", "\t", "\"", "'", "\\", "\"\"\"", "{", "}", "[", "]", "(", ")", "<", ">",

@@ -7,9 +7,11 @@ import Testing
 @testable import ForgeTestBasics
 @testable import ForgeTestSamples
 
-/// A long text may come from anybody, whatever it says.
+/// These tests redact long, adversarial texts, because anyone may write to a log.
 @Suite(.limited(.cpu)) struct RedactionTimeTests {
-  @Test(arguments: RedactionShapes.all.indices) func aSecretBeforeALongTextIsRedacted(_ index: Int)
+  @Test(arguments: RedactionShapes.all.indices) func secretBeforeALongAdversarialTextIsRedacted(
+    _ index: Int
+  )
     throws
   {
     let shape = RedactionShapes.all[index]

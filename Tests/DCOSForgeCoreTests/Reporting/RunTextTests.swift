@@ -11,9 +11,8 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
 
-/// What an operator and a program read of a plan and of a run.
 @Suite(.limited(.cpu)) struct RunTextTests {
-  @Test func aPlanIsShownAsKept() throws {
+  @Test func planTextAndJSONMatchTheGoldenFiles() throws {
     let plan = try Simulation.run(on: SimulatedCluster(seed: 1)) { cluster in
       try await Workflow(Request(), Samples.wanted(), context: cluster.context()).plan()
     }.value
@@ -22,7 +21,7 @@ import Testing
     try Goldens.expect(PlanRecord(Samples.spec, plan).prettyJSON() + "\n", is: "run/plan.json")
   }
 
-  @Test func theEventsOfARunAreShownAsKept() throws {
+  @Test func runEventsMatchTheGoldenFile() throws {
     let events = try Simulated.up(on: SimulatedCluster(seed: 1), until: .quorum).events
     let lines = events.map { EventRecord($0).json + "\n" }
     try Goldens.expect(lines.joined(), is: "run/events.ndjson")

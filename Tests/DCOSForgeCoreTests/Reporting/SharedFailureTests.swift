@@ -14,7 +14,8 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
 
-/// The same failure on many nodes is told once, with the node set.
+/// These tests check that a failure that is the same on many nodes is reported once, with the set
+/// of nodes.
 @Suite(.limited(.cpu)) struct SharedFailureTests {
   private static let agents = ["lxb001", "lxb002", "lxb003"].map { Samples.name($0) }
 
@@ -22,11 +23,11 @@ import Testing
     "a", "lxb00[1-3],lxzk01", "n[08-11,13]", "n[1,3-4]", "n10,n9", "n,n[0-1]", "r1n[1-2],r2n1",
     "n1234567890[1-2]",
   ])
-  func aNodeSetIsWrittenAsItIsRead(_ text: String) throws {
+  func nodeSetNotationRoundTrips(_ text: String) throws {
     #expect(try NodeSet(text).names.reversed().nodeSet == text)
   }
 
-  @Test func aRunTellsItOnceAndRecordsItForEachNode() throws {
+  @Test func sharedFailureIsPrintedOnceButRecordedInJSONForEachNode() throws {
     let cluster = SimulatedCluster(seed: 6)
     for agent in Self.agents { cluster.plant(.clockNeverSyncs(agent)) }
     let (report, events) = try Simulated.up(on: cluster)
@@ -43,7 +44,7 @@ import Testing
     #expect(filter.repeatLines.count == 1)
   }
 
-  @Test func whatDiffersIsKept() {
+  @Test func mergedFailureKeepsTheDetailsThatDifferBetweenNodes() {
     let errors = zip(Self.agents, ["refused", "no route", "refused"]).map {
       ForgeError(.step, "down", on: "\($0)", observed: $1, advice: "wait")
     }
@@ -59,7 +60,7 @@ import Testing
         == "lxb0011 NODE 10.1.1.130 ADDRESS:22")
   }
 
-  @Test func planAndRepairTellItOnce() throws {
+  @Test func planAndRepairPrintASharedProblemOnce() throws {
     var plan = try Simulation.run(on: SimulatedCluster(seed: 1)) { cluster in
       try await Workflow(Request(), Samples.wanted(), context: cluster.context()).plan()
     }.value

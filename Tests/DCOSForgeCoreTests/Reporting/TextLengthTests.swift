@@ -2,19 +2,20 @@ import ForgeNodeProtocol
 import ForgeSupport
 import Testing
 
-/// A text from outside has a length, whatever its characters are made of.
+/// These tests check that untrusted text is truncated to a bounded size, even if its characters
+/// consist of many Unicode scalars.
 @Suite struct TextLengthTests {
-  /// One character of many scalars.
+  /// This is a single character that consists of 10,001 Unicode scalars.
   private static let long = "e" + String(repeating: "\u{301}", count: 10_000)
 
-  @Test func aCharacterOfManyScalarsIsCut() {
+  @Test func characterWithThousandsOfScalarsIsTruncated() {
     #expect(Self.long.count == 1)
     #expect(Self.long.excerpt.utf8.count < 200)
     #expect(Self.long.cut(to: 10).utf8.count < 200)
     #expect(ReportText.tail(Self.long).utf8.count < 1000)
   }
 
-  @Test func whatIsShortStays() {
+  @Test func textIsTruncatedOnlyWhenItExceedsTheLimit() {
     let text = String(repeating: "é", count: 60)
     #expect(text.excerpt == text && (text + "é").excerpt == text + "…")
     #expect("a\u{1B}b".excerpt == "a\\u{1b}b")

@@ -16,9 +16,10 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
 
-/// Runs as the journal has them: what is read back, what is not trusted, and where the time went.
+/// These tests cover reading runs back from the journal, skipping invalid lines, and showing where
+/// a run spent its time.
 @Suite(.limited(.cpu)) struct TimelineTests {
-  /// The report and the events of an undisturbed `up`.
+  /// Returns the report and the events of a fault-free `up`.
   private static func up() throws -> (report: RunReport, events: [Event]) {
     let log = EventLog()
     let report = try Simulation.run(on: SimulatedCluster(seed: 1)) { cluster in
@@ -34,7 +35,7 @@ import Testing
     return JournalReader(path: path)
   }
 
-  @Test func whatARunReportsIsReadBackFromItsJournal() throws {
+  @Test func runReadFromTheJournalMatchesItsReport() throws {
     let (report, events) = try Self.up()
     let scratch = try Scratch()
     var reader = try Self.journal(events.map { EventRecord($0).json }, in: scratch)
@@ -45,7 +46,7 @@ import Testing
     #expect(CriticalPath(run.records).steps == CriticalPath(report.records).steps)
   }
 
-  @Test func everyKindOfEventIsReadBack() throws {
+  @Test func everyEventKindRoundTripsThroughJSON() throws {
     let id = StepID(.pool, on: "hv1")
     let node = StepID(.machine, Samples.name("lxzk01"), on: "hv1")
     let error = ForgeError(.step, "it broke", on: "x", observed: "\u{1B}[2J", advice: "mend it")
@@ -77,7 +78,7 @@ import Testing
     """
     {"schema":1,"event":"interrupted","time":"99999999999999-01-01T00:00:00.201Z","elapsed_ms":1}
     """,
-  ]) func aLineThatNoRunWritesIsCounted(_ line: String) throws {
+  ]) func invalidJournalLineIsSkippedAndCounted(_ line: String) throws {
     let start = Event(
       elapsed: .zero, wallMilliseconds: 0, kind: .runStarted(command: "up", cluster: "c", steps: 1))
     let scratch = try Scratch()
@@ -86,7 +87,7 @@ import Testing
     #expect(try reader.next().isEmpty)
   }
 
-  @Test func aRunWithoutEndWasKilledUnlessItWorks() throws {
+  @Test func unfinishedRunCountsAsKilledUnlessItStillHoldsTheLock() throws {
     let (_, events) = try Self.up()
     let half = Array(events.prefix(events.count / 2))
     let history = RunHistory(half + events + half, isHeld: true)
@@ -96,14 +97,14 @@ import Testing
     let lines = TimelineText(dead, try dead.run(1), comparedWith: nil, columns: 100).lines
     #expect(lines[0].contains("killed"))
     #expect(HistoryText(dead).lines[1].hasSuffix("killed"))
-    // What worked when it was killed is shown, too.
+    // Steps that were running at the time of the kill are listed too.
     #expect(try dead.run(1).records.contains { $0.outcome == .stopped })
     #expect(throws: ForgeError.self) { try dead.run(2) }
     #expect(throws: ForgeError.self) { try dead.run(0) }
     #expect(throws: ForgeError.self) { try RunHistory([]).run(nil) }
   }
 
-  /// `a` takes 5 s, `b` 2 s, and `c` waits for both.
+  /// Step `a` takes 5 seconds, step `b` takes 2 seconds, and step `c` waits for both.
   private static let three: [StepRecord] = {
     func step(_ name: String, _ after: [String] = []) -> PlannedStep {
       PlannedStep(
@@ -119,14 +120,14 @@ import Testing
     ]
   }()
 
-  @Test func slackIsWhatAStepCouldHaveTakenLonger() throws {
+  @Test func slackIsHowMuchLongerAStepCouldTakeWithoutDelayingTheRun() throws {
     let timeline = Timeline(Self.three)
     #expect(timeline.bars.map { $0.id.node?.description } == ["b", "a", "c"])
     #expect(timeline.bars.map(\.slack) == [.seconds(3), .zero, .zero])
     #expect(timeline.bars.map(\.isCritical) == [false, true, true])
   }
 
-  @Test func twoRunsAreCompared() throws {
+  @Test func timelineShowsTheTimeDifferencesBetweenTwoRuns() throws {
     let (_, events) = try Self.up()
     var slow = events
     for index in slow.indices { slow[index].elapsed = slow[index].elapsed * 2 }

@@ -7,7 +7,7 @@ import Testing
 @testable import ForgeTestHosts
 
 @Suite(.limited(.io)) struct KeyPairTests {
-  @Test func theSameSeedGivesTheSameFile() throws {
+  @Test func sameSeedProducesTheSamePrivateKeyFileAndItParsesBack() throws {
     let seed = Array(UInt8(1)...32)
     let one = try #require(KeyPair(seed: seed, comment: "x"))
     let two = try #require(KeyPair(seed: seed, comment: "x"))
@@ -18,7 +18,7 @@ import Testing
     #expect(back.comment == "x")
   }
 
-  @Test func aPublicLineIsReadBack() throws {
+  @Test func publicKeyLineRoundTripsAndMalformedLinesAreRejected() throws {
     let pair = try KeyPair.generate(comment: "some one")
     #expect(HostKey.publicKey(inLine: pair.publicLine) == pair.publicKey)
     #expect(HostKey.publicKey(inLine: HostKey.line(of: pair.publicKey)) == pair.publicKey)
@@ -34,7 +34,7 @@ import Testing
     }
   }
 
-  @Test func aKnownHostsLineNamesAnUnusualPort() throws {
+  @Test func knownHostsLineIncludesThePortOnlyIfItIsNot22() throws {
     let key = [UInt8](repeating: 7, count: 32)
     let usual = HostKey.knownHostsLine(address: "10.1.1.9", port: 22, publicKey: key)
     #expect(usual.hasPrefix("10.1.1.9 ssh-ed25519 AAAA"))
@@ -42,8 +42,8 @@ import Testing
     #expect(other.hasPrefix("[10.1.1.9]:2222 ssh-ed25519 AAAA"))
   }
 
-  /// The decoder never traps, and what it accepts is the key that was written.
-  @Test func damagedFilesAreRefused() throws {
+  /// The decoder must never trap, and any file that it accepts must yield the original key.
+  @Test func corruptPrivateKeyFilesAreRejected() throws {
     let pair = try #require(KeyPair(seed: Array(repeating: 9, count: 32), comment: "fuzz"))
     let text = Array(pair.privateKeyFile.utf8)
     let lines = pair.privateKeyFile.split(separator: "\n")
@@ -81,7 +81,7 @@ import Testing
 }
 
 @Suite(.limited(.io)) struct PrivateFileTests {
-  @Test func onlyTheOwnerMayRead() throws {
+  @Test func writeUsesMode600AndReadRejectsLooserPermissions() throws {
     let scratch = try Scratch()
     try PrivateFile.write("secret".utf8, to: scratch.file("key"))
     let mode = try FileManager.default.attributesOfItem(atPath: scratch.file("key"))
@@ -94,7 +94,7 @@ import Testing
     #expect(error?.advice.contains("chmod 600") == true)
   }
 
-  @Test func aFailedWriteLeavesNothing() throws {
+  @Test func failedWriteLeavesNoTemporaryFile() throws {
     let scratch = try Scratch()
     try FileManager.default.createDirectory(
       atPath: scratch.file("key/inside"), withIntermediateDirectories: true)
@@ -103,7 +103,7 @@ import Testing
     #expect(try FileManager.default.contentsOfDirectory(atPath: scratch.path) == ["key"])
   }
 
-  @Test func aStoredPairIsMadeOnce() throws {
+  @Test func storedKeyPairIsGeneratedOnceAndThenReused() throws {
     let scratch = try Scratch()
     #expect(try PrivateFile.read(scratch.file("key")) == nil)
     let one = try KeyPair.stored(at: scratch.file("key"), comment: "c")
@@ -111,8 +111,8 @@ import Testing
     #expect(one.publicLine == two.publicLine)
   }
 
-  /// As two first runs of dcosforge do it beside each other.
-  @Test func aStoredPairIsTheSameForAllWhoMakeIt() async throws {
+  /// This happens when two first runs of dcosforge start at the same time.
+  @Test func concurrentCreatorsOfAStoredKeyPairAllGetTheSameKey() async throws {
     let scratch = try Scratch()
     let path = scratch.file("key")
     try PrivateFile.write("first".utf8, to: path, replacing: false)

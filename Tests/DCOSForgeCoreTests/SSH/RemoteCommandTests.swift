@@ -10,7 +10,7 @@ import Testing
 
 @Suite(.limited(.io)) struct RemoteCommandTests {
   @Test(arguments: ["/bin/dash", "/bin/bash"])
-  func aLocalShellTakesArgumentsLiterally(_ shell: String) async throws {
+  func quotedArgumentsPassThroughDashAndBashUnchanged(_ shell: String) async throws {
     for word in HostileArguments.all {
       let line = "printf '<%s>' \(try ShellCommand.quoted(word))"
       let result = try await LocalProgram.run([shell, "-c", line])
@@ -18,14 +18,14 @@ import Testing
     }
   }
 
-  @Test func aNULIsRefused() {
+  @Test func quotingRejectsANULByte() {
     #expect(throws: ForgeError.self) { try ShellCommand.quoted("a\0b") }
     #expect(throws: ForgeError.self) {
       try RemoteCommand.scriptRunner("a\0b", .loginShell, nonce: "n")
     }
   }
 
-  @Test func aLineThatNoArgumentHoldsIsRefused() {
+  @Test func commandTooLongForOneArgumentIsRejected() {
     #expect(throws: ForgeError.self) {
       try RemoteCommand.framed(String(repeating: "x", count: 130_000), nonce: "n")
     }
@@ -36,7 +36,9 @@ import Testing
     (128, .exited(128)), (129, .signalled("HUP")), (137, .signalled("KILL")),
     (143, .signalled("TERM")), (200, .exited(200)), (255, .exited(255)),
   ])
-  func readsTheShellsStatus(_ number: Int32, _ status: CommandResult.Status) {
+  func shellExitStatusIsDecodedAsAnExitCodeOrASignal(
+    _ number: Int32, _ status: CommandResult.Status
+  ) {
     #expect(RemoteCommand.status(number) == status)
   }
 }

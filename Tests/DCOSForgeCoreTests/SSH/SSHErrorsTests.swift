@@ -11,14 +11,16 @@ import Testing
     node: Samples.name("n1"), address: Samples.address("10.1.1.1"), port: 22, user: "root",
     hostKey: [])
 
-  /// The fault is of this machine: the node may well answer.
-  @Test(arguments: [EMFILE, ENFILE]) func aMissingDescriptorIsNoFaultOfTheNode(_ code: Int32) {
+  /// The problem is on the workstation, and the node may well be reachable.
+  @Test(arguments: [EMFILE, ENFILE]) func runningOutOfFileDescriptorsIsReportedAsALocalError(
+    _ code: Int32
+  ) {
     let error = SSHErrors.cannotConnect(Self.endpoint, SSHFault(code: code, text: "Too many"))
     #expect(error.category == .internalFault && error.advice.contains("ulimit"))
     #expect(!error.advice.contains("firewall") && error.observed == "Too many")
   }
 
-  @Test func aRefusedConnectionIsAFaultOfTheNode() {
+  @Test func refusedConnectionIsReportedAsAnUnreachableNode() {
     let error = SSHErrors.cannotConnect(Self.endpoint, SSHFault(code: ECONNREFUSED, text: "no"))
     #expect(error.category == .unreachable && error.advice.contains("firewall"))
   }

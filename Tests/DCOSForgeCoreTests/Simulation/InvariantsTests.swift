@@ -13,7 +13,7 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
 
-/// Each invariant sees the violation it is there for.
+/// These tests check that each invariant of the simulation detects the violation it exists for.
 @Suite(.limited(.cpu)) struct InvariantsTests {
   private static let secret = "SAMPLE PRIVATE KEY"
   private static let spec = Samples.spec
@@ -39,7 +39,7 @@ import Testing
     return (world: stage.cluster.state, knowledge: stage.invariants.knowledge)
   }
 
-  /// A copy of the sample cluster, up and under the invariants.
+  /// Returns a copy of the installed sample cluster, with the invariants watching it.
   private func complete() throws -> Stage {
     let (world, knowledge) = try Self.installed.get()
     let cluster = SimulatedCluster(beginningWith: world, seed: 1, faults: .none)
@@ -62,7 +62,7 @@ import Testing
     #expect(report.status == .success || Task.isCancelled)
   }
 
-  /// The invariant that a run breaks.
+  /// Runs `body`, and returns the invariant violation that it causes, or nil if there is none.
   private func violation(
     on stage: Stage, _ act: Invariants.Act = .up(changing: nil), isAgreed: Bool = true,
     _ body: @escaping @Sendable () async throws -> Void
@@ -92,7 +92,7 @@ import Testing
 
   // MARK: gate
 
-  @Test func anAgentBeforeTheGateIsAViolation() throws {
+  @Test func installingAnAgentBeforeTheQuorumGateOpensIsAViolation() throws {
     let stage = empty()
     let text = try violation(on: stage) {
       try await up(stage) { if case .gateOpened = $0.kind { false } else { true } }
@@ -101,7 +101,7 @@ import Testing
     #expect(text?.contains("before this run's quorum gate opened") == true)
   }
 
-  @Test func aGateWithoutAnEnsembleIsAViolation() throws {
+  @Test func openingTheQuorumGateBeforeAllMastersServeIsAViolation() throws {
     let stage = empty()
     let text = try violation(on: stage) {
       report(stage, .gateOpened(StepID(.quorum), evidence: ["all well"]))
@@ -110,7 +110,7 @@ import Testing
     #expect(text == "gate: the quorum gate opened although not every master was serving")
   }
 
-  @Test func aGateWithoutEvidenceIsAViolation() throws {
+  @Test func openingTheQuorumGateWithoutEvidenceIsAViolation() throws {
     let stage = try complete()
     let text = try violation(on: stage) {
       report(stage, .gateOpened(StepID(.quorum), evidence: []))
@@ -118,7 +118,8 @@ import Testing
     #expect(text == "gate: the quorum gate opened without evidence")
   }
 
-  /// DC/OS's installation on the first agent begins, with the installer that is served.
+  /// Returns the event that starts installing DC/OS on the first agent, with the installer that the
+  /// bootstrap node serves.
   private static func agentInstallation(_ world: SimulatedWorld) throws -> WorldEvent {
     let node = try #require(spec.nodes(.agent).first)
     let installer = SimulatedCluster.installer(of: blueprint.generation.inputs)
@@ -127,7 +128,7 @@ import Testing
       moment: world.now, kind: .taskStarted(node.name, .install(installation)))
   }
 
-  @Test func anAgentUnderReplacedMastersIsAViolation() throws {
+  @Test func installingAnAgentAfterAMasterWasReplacedSinceTheGateIsAViolation() throws {
     let world = try complete().cluster.state
     var state = InvariantState(Self.spec, secret: Self.secret)
     let event = try Self.agentInstallation(world)
@@ -139,7 +140,7 @@ import Testing
     #expect(state.evaluate(event, world)?.hasPrefix("gate: ") == true)
   }
 
-  @Test func anEarlierReleaseAfterALaterLeaderIsAViolation() throws {
+  @Test func downgradingAfterANewerVersionHasLedIsAViolation() throws {
     var world = try complete().cluster.state
     let state = InvariantState(Self.spec, secret: Self.secret)
     let master = try #require(Self.spec.nodes(.master).first)
@@ -151,7 +152,7 @@ import Testing
         == "upgrade: lxzk01 gets DC/OS 1.11.0 although a master has led with 1.11.2")
   }
 
-  @Test func anAgentThatStaysDrainedIsAViolation() throws {
+  @Test func leavingAnAgentDrainedIsAViolation() throws {
     var world = try complete().cluster.state
     let state = InvariantState(Self.spec, secret: Self.secret)
     #expect(state.mixture(world) == nil)
@@ -159,7 +160,7 @@ import Testing
     #expect(state.mixture(world)?.hasSuffix(" is drained") == true)
   }
 
-  @Test func anInstallerThatTheBootstrapNodeDoesNotHaveIsAViolation() throws {
+  @Test func usingAnInstallerThatTheBootstrapNodeDoesNotServeIsAViolation() throws {
     let world = try complete().cluster.state
     var state = InvariantState(Self.spec, secret: Self.secret)
     let node = try #require(Self.spec.nodes(.master).first)
@@ -173,7 +174,7 @@ import Testing
     #expect(violation(Samples.sum)?.hasPrefix("unchecked: ") == true)
   }
 
-  @Test func anAgentUnderUnprovedMastersIsAViolation() throws {
+  @Test func installingAnAgentWhileAMasterIsUnverifiedIsAViolation() throws {
     var world = try complete().cluster.state
     var state = InvariantState(Self.spec, secret: Self.secret)
     let event = try Self.agentInstallation(world)
@@ -183,7 +184,7 @@ import Testing
     #expect(state.evaluate(event, world)?.hasSuffix("lxzk02 is marked as unverified") == true)
   }
 
-  // MARK: whose things are
+  // MARK: ownership
 
   @Test func stoppingAForeignDomainIsAViolation() throws {
     let stage = try complete()
@@ -197,7 +198,7 @@ import Testing
         == true)
   }
 
-  @Test func emptyingAForeignPoolIsAViolation() throws {
+  @Test func deletingAVolumeFromAForeignPoolIsAViolation() throws {
     let stage = empty()
     let text = try violation(on: stage) {
       try await stage.cluster.hypervisor.deleteVolume("disk.raw", in: "foreign-pool")
@@ -205,7 +206,7 @@ import Testing
     #expect(text?.contains("mark: delete-volume of foreign-pool/disk.raw") == true)
   }
 
-  @Test func aForeignObjectThatChangesUnseenIsAViolation() {
+  @Test func foreignDomainChangingWithoutAHypervisorCallIsAViolation() {
     let stage = empty()
     #expect(stage.invariants.inspect(stage.cluster) == nil)
     stage.cluster.change { world in
@@ -215,7 +216,7 @@ import Testing
     #expect(stage.invariants.inspect(stage.cluster)?.hasPrefix("foreign: domain ") == true)
   }
 
-  @Test func aForeignVolumeThatVanishesUnseenIsAViolation() throws {
+  @Test func foreignVolumeDisappearingWithoutAHypervisorCallIsAViolation() throws {
     let stage = empty()
     stage.cluster.change { world in
       for uuid in world.pools.keys { world.pools[uuid]?.volumes["disk.raw"] = nil }
@@ -223,8 +224,7 @@ import Testing
     #expect(stage.invariants.inspect(stage.cluster) == "foreign: pool foreign-pool was changed")
   }
 
-  /// The whole of another cluster's run is a violation of this one's invariants.
-  @Test func anotherClustersRunIsAViolation() throws {
+  @Test func changesByAnotherClustersRunAreAViolation() throws {
     let stage = empty()
     var spec = Self.spec
     spec.name = "other"
@@ -233,7 +233,7 @@ import Testing
       try violation(on: stage) { try await up(stage, wanted: wanted) }?.contains("mark: ") == true)
   }
 
-  @Test func writingToAMachineThatIsNotOursIsAViolation() throws {
+  @Test func modifyingAVMThatTheClusterDoesNotOwnIsAViolation() throws {
     let stage = try complete()
     var world = stage.cluster.state
     var state = InvariantState(Self.spec, secret: Self.secret)
@@ -246,7 +246,7 @@ import Testing
       state.evaluate(event, world) == "mark: lxb001 is modified, but is not a VM of this cluster")
   }
 
-  // MARK: once
+  // MARK: actions that may happen only once
 
   @Test func definingADomainTwiceIsAViolation() throws {
     let stage = try complete()
@@ -258,7 +258,7 @@ import Testing
     #expect(text?.contains("once: generation 1 of dcos_gsi-lxb003 is defined again") == true)
   }
 
-  @Test func makingABootedDiskAgainIsAViolation() throws {
+  @Test func recreatingADiskThatHasAlreadyBootedIsAViolation() throws {
     let stage = try complete()
     let node = try #require(Self.spec.nodes.last)
     let uuid = try uuid("lxb003")
@@ -288,9 +288,9 @@ import Testing
     #expect(state.evaluate(event(.dcos(name, .installing)), world)?.hasPrefix("once: ") == true)
   }
 
-  // MARK: what disks stand on
+  // MARK: backing volumes
 
-  @Test func aDiskOverAMachinesOwnIsAViolation() throws {
+  @Test func usingAVMsOwnDiskAsABackingVolumeIsAViolation() throws {
     let stage = try complete()
     let own = Self.blueprint.diskVolume(Self.spec.nodes[5])
     let text = try violation(on: stage) {
@@ -302,7 +302,7 @@ import Testing
     #expect(text?.contains("layer: ") == true && text?.contains("not a sealed layer") == true)
   }
 
-  @Test func deletingWhatDisksStandOnIsAViolation() throws {
+  @Test func deletingABackingVolumeInUseIsAViolation() throws {
     let stage = try complete()
     let text = try violation(on: stage) {
       try await stage.cluster.hypervisor.deleteVolume(
@@ -311,7 +311,7 @@ import Testing
     #expect(text?.contains("is deleted while it backs lxb001-1-") == true)
   }
 
-  @Test func bootingWhatDisksStandOnIsAViolation() throws {
+  @Test func bootingFromABackingVolumeIsAViolation() throws {
     let stage = try complete()
     let node = Self.spec.nodes[5]
     let uuid = try uuid(Self.spec.nodes[5].name.description)
@@ -330,7 +330,7 @@ import Testing
     #expect(text?.contains("boots from the backing volume of lxb003-2.qcow2") == true)
   }
 
-  @Test func aLossThatWasNotShownIsAViolation() throws {
+  @Test func lossThatWasNotShownToTheOperatorIsAViolation() throws {
     let uuid = try uuid("lxb003")
     let first = try complete()
     let stop = try violation(on: first, isAgreed: false) {
@@ -348,7 +348,7 @@ import Testing
 
   // MARK: quorum
 
-  @Test func takingASecondMasterBeforeTheFirstIsBackIsAViolation() throws {
+  @Test func stoppingASecondMasterBeforeTheFirstRejoinsIsAViolation() throws {
     let stage = try complete()
     let first = try uuid("lxzk01")
     let second = try uuid("lxzk02")
@@ -362,7 +362,7 @@ import Testing
   }
 
   @Test(arguments: ["ZooKeeper", "Mesos's log"])
-  func erasingTheLastReplicaIsAViolation(store: String) throws {
+  func erasingTheLastReplicaOfAMasterStoreIsAViolation(store: String) throws {
     let stage = try complete()
     let masters = Self.spec.nodes(.master)
     for name in masters.dropFirst().map(\.name) {
@@ -377,7 +377,7 @@ import Testing
     #expect(text?.contains("replica: \(store) has none left without lxzk01") == true)
   }
 
-  @Test func allMastersMayGo() throws {
+  @Test func wipingAllMastersTogetherIsNotAViolation() throws {
     let stage = try complete()
     let masters = Self.spec.nodes(.master)
     let uuids = try masters.map { try uuid($0.name.description) }
@@ -387,7 +387,7 @@ import Testing
       } == nil)
   }
 
-  @Test func mastersThatNoGateOpenedOverMayGo() throws {
+  @Test func stoppingMastersIsAViolationOnlyAfterTheQuorumGateHasOpened() throws {
     let stage = try complete()
     stage.cluster.powerOff(Samples.name("lxzk01"))
     let world = stage.cluster.state
@@ -397,7 +397,7 @@ import Testing
     #expect(state.quorum("destroy-domain", "dcos_gsi-lxzk02", world)?.hasPrefix("quorum: ") == true)
   }
 
-  @Test func deletingTheDiskOfARunningMachineIsAViolation() throws {
+  @Test func deletingTheDiskOfARunningMasterIsAViolation() throws {
     let stage = try complete()
     let node = try #require(Self.spec.nodes(.master).first)
     let text = try violation(on: stage, .wipe([node.name])) {
@@ -408,7 +408,7 @@ import Testing
     #expect(text?.contains("quorum: ") == true, "\(text ?? "")")
   }
 
-  @Test func removingAPoolUnderItsMachinesIsAViolation() throws {
+  @Test func removingAPoolWhileItsVMsRunIsAViolation() throws {
     let stage = try complete()
     let text = try violation(on: stage, .destroy) {
       try await stage.cluster.hypervisor.removePool(

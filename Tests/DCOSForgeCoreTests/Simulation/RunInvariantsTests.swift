@@ -16,13 +16,15 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
 
-/// The invariants on what a run says and how it keeps to its limits see the violations they are
-/// there for.
+/// These tests check that the invariants on a run's events, parallelism and timeouts detect the
+/// violations they exist for.
 @Suite(.limited(.cpu)) struct RunInvariantsTests {
   private static let secret = "SAMPLE PRIVATE KEY"
   private static let machine = StepID(.machine, Samples.name("lxb001"))
 
-  /// The invariant that a run breaks which says these events, each after its time, on a new world.
+  /// Emits each event at its time on a new simulated cluster, then runs `body`.
+  ///
+  /// Returns the resulting violation, or nil if there is none.
   private func violation(
     _ spec: ClusterSpec, _ act: Invariants.Act, _ events: [(Duration, Event.Kind)],
     _ body: @escaping @Sendable (SimulatedCluster, Invariants) async throws -> Void
@@ -50,7 +52,7 @@ import Testing
     (.zero, .stepStarted(StepID(kind, Samples.name(node)), limit: .seconds(60), attempt: 1))
   }
 
-  @Test func moreStepsAtOnceThanAllowedAreAViolation() throws {
+  @Test func exceedingAnyParallelismLimitIsAViolation() throws {
     var spec = Samples.spec
     spec.parallel.machines = 1
     #expect(
@@ -78,7 +80,7 @@ import Testing
         == "limits: 2 preparations at once, 1 are allowed")
   }
 
-  @Test func aRetryIsNoSecondStep() throws {
+  @Test func retryDoesNotCountAsASecondConcurrentStep() throws {
     var spec = Samples.spec
     spec.parallel.steps = 1
     let again = (
@@ -87,7 +89,7 @@ import Testing
     #expect(try violation(spec, [starts(.machine, "lxb001"), again]) == nil)
   }
 
-  @Test func aStepBeyondItsLimitIsAViolation() throws {
+  @Test func stepThatExceedsItsTimeoutIsAViolation() throws {
     let end = { (time: Duration) in (time, Event.Kind.stepFinished(Self.machine, .unchanged(""))) }
     let start = starts(.machine, "lxb001")
     #expect(try violation(events: [start, end(.seconds(60))]) == nil)
@@ -100,7 +102,7 @@ import Testing
     try violation(Samples.spec, events)
   }
 
-  @Test func aRunThatOnlySaysItIsWellIsAViolation() throws {
+  @Test func reportingSuccessWhileANodeIsOffIsAViolation() throws {
     let start = (
       Duration.zero, Event.Kind.runStarted(command: "up", cluster: "x", steps: 0)
     )
@@ -113,7 +115,7 @@ import Testing
     #expect(try violation(events: [start, end(.timeout)]) == nil)
   }
 
-  @Test func aKeyInAnEventIsAViolation() throws {
+  @Test func privateKeyInAnEventIsAViolation() throws {
     let said = "secret: a private key appears in an event"
     let text = "x \(Self.secret) y"
     let error = ForgeError(.step, "failed", observed: text)
@@ -127,7 +129,7 @@ import Testing
         == nil)
   }
 
-  @Test func aKeyInAVolumeIsAViolation() throws {
+  @Test func privateKeyInAVolumeOtherThanTheSeedImageIsAViolation() throws {
     let blueprint = Blueprint(Samples.wanted())
     for (name, isSeed) in [("lxb001-1.qcow2", false), ("lxb001-1-seed.iso", true)] {
       let text = try violation { cluster, _ in
@@ -153,7 +155,7 @@ import Testing
     try violation(Samples.spec, .up(changing: nil), [], body)
   }
 
-  @Test func aKeyInAFileOrACommandIsAViolation() throws {
+  @Test func privateKeyInAnUploadedFileOrACommandIsAViolation() throws {
     func watched() throws -> SimulatedCluster {
       let cluster = try SimulatedCluster.installed(until: .machines)
       Invariants(Samples.spec, secret: Self.secret).watch(cluster)
@@ -182,19 +184,21 @@ import Testing
       .upgrade(Upgrade(bootstrapURL: "http://b", inputs: Self.secret, scripts: [])), nil,
     ]
     for task in tasks {
-      // The world keeps its first violation, so each task gets a world of its own.
+      // A simulated cluster records only its first violation, so each task gets a new cluster.
       #expect(try violation { try run(task, on: watched()) }.contains("secret: "))
     }
   }
 
-  /// The violation that ends `body`; any other ending fails the test.
+  /// Returns the violation that ends `body`.
+  ///
+  /// Any other outcome fails the test.
   private func violation(of body: () throws -> Void) throws -> String {
     let failure = try #require(throws: Simulation.Failure.self, performing: body)
     guard case .violation(let text) = failure.reason else { throw failure }
     return text
   }
 
-  @Test func aChangeWithoutNeedIsAViolation() throws {
+  @Test func unnecessaryChangeIsAViolation() throws {
     let body: @Sendable (SimulatedCluster, Invariants) async throws -> Void = {
       cluster, invariants in
       let context = cluster.context()
@@ -203,14 +207,14 @@ import Testing
     #expect(
       try violation(Samples.spec, .up(changing: []), [], body)?.contains(
         "is changed unnecessarily") == true)
-    // Nothing shared is among what may be changed for one node's sake.
+    // A run that may change only one node must not change any shared resource.
     #expect(
       try violation(Samples.spec, .up(changing: [Samples.name("lxb001")]), [], body)?.contains(
         "idle: ") == true)
     #expect(try violation(Samples.spec, .up(changing: nil), [], { _, _ in }) == nil)
   }
 
-  @Test func aChangeWithoutTheLeaseIsAViolation() throws {
+  @Test func changingWithoutTheLeaseOrNotReleasingItIsAViolation() throws {
     let cluster = SimulatedCluster(seed: 6)
     let invariants = Invariants(Samples.spec, secret: Self.secret)
     invariants.watch(cluster)
@@ -236,7 +240,7 @@ import Testing
     #expect(invariants.inspectEnd(cluster) == "lock: the run finished without releasing its lease")
   }
 
-  @Test func whatADestroyLeavesIsAViolation() throws {
+  @Test func resourcesLeftOverAfterDestroyAreAViolation() throws {
     let cluster = SimulatedCluster(seed: 5)
     let invariants = Invariants(Samples.spec, secret: Self.secret)
     invariants.watch(cluster)

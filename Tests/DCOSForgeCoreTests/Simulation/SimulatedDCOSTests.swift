@@ -7,8 +7,9 @@ import Testing
 @testable import ForgeTestBasics
 @testable import ForgeTestSimulated
 
-/// DC/OS on the simulated nodes, driven by the tasks alone: n1 bootstrap, n2 to n4 masters, n5 an
-/// agent.
+/// These tests drive the simulated DC/OS with node tasks directly, without a workflow.
+///
+/// Node n1 is the bootstrap node, n2 to n4 are masters, and n5 is an agent.
 @Suite(.limited(.cpu)) struct SimulatedDCOSTests {
   @Test func mastersFormAnEnsembleAndTheAgentRegisters() throws {
     for seed: UInt64 in 1...10 {
@@ -30,7 +31,7 @@ import Testing
     }
   }
 
-  @Test func twoOfThreeMastersServeButAreNotComplete() throws {
+  @Test func twoOfThreeMastersServeButTheEnsembleStaysIncomplete() throws {
     let cluster = SimulatedCluster(seed: 5)
     _ = try Simulation.run(on: cluster) { cluster in
       try await SmallDCOS.up(cluster, masters: 2...3)
@@ -40,7 +41,7 @@ import Testing
     #expect(cluster.state.ensemble.mesosLeader == nil)
   }
 
-  @Test func aMasterWithBlockedPortsNeverServes() throws {
+  @Test func ensembleIsIncompleteUntilAMastersPortsAreUnblocked() throws {
     let blocked = Fault.portsBlocked(SmallWorld.node(3).name)
     let cluster = SimulatedCluster(seed: 5, faults: [blocked])
     _ = try Simulation.run(on: cluster) { cluster in
@@ -51,7 +52,7 @@ import Testing
     }
   }
 
-  @Test func aLeaderThatFallsIsReplaced() throws {
+  @Test func newLeaderIsElectedAfterTheLeaderPowersOff() throws {
     let cluster = SimulatedCluster(seed: 6)
     _ = try Simulation.run(on: cluster) { cluster in
       try await SmallDCOS.up(cluster)
@@ -63,7 +64,8 @@ import Testing
       #expect(cluster.state.ensemble.leader == nil)
       #expect(try await SmallDCOS.wait(cluster) { $0.ensemble.serving.count == 2 })
       #expect(cluster.state.ensemble.leader != leader)
-      // Mesos' log was begun by all three; two of them go on with it.
+      // All three masters initialized Mesos's replicated log, so the remaining two can keep using
+      // it.
       #expect(
         try await SmallDCOS.wait(cluster) { world in
           world.ensemble.mesosLeader.map(world.ensemble.serving.contains) == true
@@ -71,7 +73,7 @@ import Testing
     }
   }
 
-  @Test func aTornConnectionDoesNotTearTheInstallation() throws {
+  @Test func droppedConnectionDoesNotInterruptOrRestartTheInstallation() throws {
     let cluster = SimulatedCluster(seed: 7)
     _ = try Simulation.run(on: cluster) { cluster in
       try await SmallWorld.up(cluster, count: 5)
@@ -88,7 +90,7 @@ import Testing
     #expect(cluster.state.node(SmallWorld.node(2).name)?.dcos == .installed(.master))
   }
 
-  @Test func aSecondRoundChangesNothing() throws {
+  @Test func repeatingTheInstallTasksChangesNothing() throws {
     let cluster = SimulatedCluster(seed: 8)
     let changes = try Simulation.run(on: cluster) { cluster in
       try await SmallDCOS.up(cluster)

@@ -10,22 +10,23 @@ import Testing
 @Suite(.limited(.cpu)) struct SimulatedMachineTests {
   private let one = SmallWorld.node(1)
 
-  @Test func machinesBootAndAnswer() throws {
+  @Test func simulatedVMsBootAndBecomeReachable() throws {
     let cluster = SimulatedCluster(seed: 1)
     let outcome = try Simulation.run(on: cluster) { try await SmallWorld.up($0, count: 4) }
     #expect(outcome.elapsed > .seconds(20))
     #expect(cluster.state.nodes.map(\.hostname) == ["n1", "n2", "n3", "n4"])
     #expect(cluster.state.runningDomains == ["t-n1", "t-n2", "t-n3", "t-n4"])
-    // network, pool, base; then disk, seed, definition and start of each machine.
+    // The changes are the network, the pool and the base image, and then the disk, seed image,
+    // definition and start of each VM.
     #expect(cluster.state.changes == 3 + 4 * 4)
   }
 
-  @Test func digestsDifferBySeed() throws {
+  @Test func digestIsStableForOneSeedAndDiffersBetweenSeeds() throws {
     #expect(try SmallWorld.digest(seed: 1) == SmallWorld.digest(seed: 1))
     #expect(try SmallWorld.digest(seed: 1) != SmallWorld.digest(seed: 2))
   }
 
-  @Test func aRunIsKilledAtAnyChangeAndTheWorldStays() throws {
+  @Test func simulatedStateSurvivesAKillAtAnyChange() throws {
     for changes in 1...18 {
       let cluster = SimulatedCluster(seed: 4)
       let failure = #expect(throws: Simulation.Failure.self) {
@@ -40,7 +41,7 @@ import Testing
     }
   }
 
-  @Test func anotherHostKeyIsFinal() throws {
+  @Test func wrongHostKeyIsANonRetryableError() throws {
     let cluster = SimulatedCluster(seed: 2, faults: [.wrongHostKey(one.name)])
     let error = #expect(throws: ForgeError.self) {
       try Simulation.run(on: cluster) { try await SmallWorld.up($0, count: 1) }
@@ -49,7 +50,7 @@ import Testing
     #expect(error?.disposition == .final)
   }
 
-  @Test func aRebootBreaksTheCommandAndTheDiskSurvives() throws {
+  @Test func rebootInterruptsTheRunningCommandButKeepsFiles() throws {
     let one = one
     let cluster = SimulatedCluster(seed: 2, faults: [.reboot(one.name, during: .shell)])
     let lines = try Simulation.run(on: cluster) { cluster in
@@ -70,7 +71,7 @@ import Testing
     #expect(cluster.state.node(one.name)?.boots == 2)
   }
 
-  @Test func aCallThatLostItsConnectionMayHaveWorked() throws {
+  @Test func hypervisorCallThatLosesItsConnectionMayStillTakeEffect() throws {
     for afterEffect in [false, true] {
       let cluster = SimulatedCluster(
         seed: 2, faults: [.hypervisorCall(1, afterEffect: afterEffect)])
@@ -85,7 +86,7 @@ import Testing
     }
   }
 
-  @Test func anObserverEndsTheRun() throws {
+  @Test func violationReportedByAnObserverEndsTheRun() throws {
     let cluster = SimulatedCluster(seed: 2)
     cluster.observe { event, world in
       if case .booting = event.kind, world.runningDomains.count > 1 { "two machines" } else { nil }
@@ -101,7 +102,7 @@ import Testing
     #expect(failure?.lastEvents.last?.contains("boots") == true)
   }
 
-  @Test func everySeedGivesAnotherDigest() throws {
+  @Test func everySeedProducesADifferentDigest() throws {
     let digests = try TestSize.every(10, of: 1...100).map { try SmallWorld.digest(seed: $0) }
     #expect(Set(digests).count == digests.count)
   }

@@ -8,7 +8,8 @@ import Testing
 @testable import ForgeTestBasics
 @testable import ForgeTestSimulated
 
-/// What simulated nodes print, read by the parsers that read real ones.
+/// These tests feed the output of simulated nodes to the parsers that read the output of real
+/// nodes.
 @Suite(.limited(.cpu)) struct SimulatedReportTests {
   private typealias Cluster = SmallDCOS
 
@@ -52,7 +53,9 @@ import Testing
     return QuorumRound(readings)
   }
 
-  /// Feeds the gate until it opens, at most so often; nil when it stayed shut.
+  /// Feeds the quorum gate for at most `rounds` rounds.
+  ///
+  /// Returns the leader once the gate opens, or nil if it stays closed.
   private static func gate(
     _ cluster: SimulatedCluster, rounds: Int = 400
   ) async throws -> NodeName? {
@@ -66,7 +69,7 @@ import Testing
     return nil
   }
 
-  @Test func aWholeClusterComesUpByItsReports() throws {
+  @Test func parsersReadEveryReportOfASuccessfulSimulatedInstallation() throws {
     let cluster = SimulatedCluster(seed: 21)
     _ = try Simulation.run(on: cluster) { cluster in
       try await SmallWorld.up(cluster, count: 5)
@@ -135,7 +138,7 @@ import Testing
   }
 
   @Test(arguments: TestSize.sample(1...20))
-  func theGateStaysShutWhileAMasterIsBlocked(seed: UInt64) throws {
+  func quorumGateStaysClosedWhileAMastersPortsAreBlocked(seed: UInt64) throws {
     let blocked = masters[1].name
     let cluster = SimulatedCluster(seed: seed, faults: [.portsBlocked(blocked)])
     let leader = try Simulation.run(on: cluster) { cluster in
@@ -147,7 +150,7 @@ import Testing
 
   private var masters: [NodeSpec] { Self.masters }
 
-  @Test func whatFailsIsPrinted() throws {
+  @Test func parsersDetectInjectedFaultsInSimulatedOutput() throws {
     let one = SmallWorld.node(1).name
     let two = SmallWorld.node(2).name
     let cluster = SimulatedCluster(
@@ -184,7 +187,7 @@ import Testing
     }
   }
 
-  @Test func aConfigurationWithoutMastersIsRejected() throws {
+  @Test func simulatedGeneratorRejectsAConfigurationWithoutMasterList() throws {
     let one = SmallWorld.node(1).name
     let report = try Simulation.run(on: SimulatedCluster(seed: 4)) { cluster in
       try await SmallWorld.up(cluster, count: 1)

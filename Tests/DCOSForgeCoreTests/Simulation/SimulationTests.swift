@@ -11,7 +11,8 @@ import Testing
     func add(_ line: Int) { lines.append(line) }
   }
 
-  /// Seven tasks of three naps each, all writing to one actor.
+  /// Runs seven tasks that each sleep three times, and returns the order in which they write to a
+  /// shared actor.
   private func interleaving(seed: UInt64) throws -> Simulation.Outcome<[Int]> {
     try Simulation.run(seed: seed) { cluster in
       let log = Log()
@@ -30,7 +31,7 @@ import Testing
     }
   }
 
-  @Test func theSameSeedGivesTheSameTrace() throws {
+  @Test func sameSeedProducesTheSameTaskOrder() throws {
     let one = try interleaving(seed: 1)
     let two = try interleaving(seed: 1)
     #expect(one.value == two.value)
@@ -38,16 +39,17 @@ import Testing
     #expect(one.elapsed == .seconds(15))
   }
 
-  @Test func anotherSeedGivesAnotherOrder() throws {
+  @Test func differentSeedsProduceDifferentTaskOrders() throws {
     let traces = try (1...20).map { try interleaving(seed: $0).value }
     #expect(Set(traces).count > 15)
   }
 
-  /// Hashing is seeded per process, so only another process can show that nothing depends on it.
-  @Test func theSameSeedGivesTheSameDigestInAnotherProcess() async throws {
+  /// Swift seeds its hashing per process, so only a second process can show that nothing depends on
+  /// hash order.
+  @Test func sameSeedProducesTheSameDigestInAnotherProcess() async throws {
     let digest = try SmallWorld.digest(seed: 1)
-    // It changes with what is simulated, with the machines' calls, and with how Swift's runtime
-    // cuts tasks into jobs.
+    // This value changes with the simulated behavior, with the calls that the VMs make, and with
+    // how the Swift runtime splits tasks into jobs.
     #expect(digest == 143_495_965_086_291_234)
     let result = try await #require(
       processExitsWith: .success, observing: [\.standardOutputContent]
@@ -58,7 +60,7 @@ import Testing
     #expect(output.contains("digest \(digest)."))
   }
 
-  @Test func deadlockIsFound() throws {
+  @Test func simulationDetectsADeadlock() throws {
     let failure = #expect(throws: Simulation.Failure.self) {
       try Simulation.run(seed: 3) { _ in
         let (stream, continuation) = AsyncStream<Void>.makeStream()
@@ -70,7 +72,7 @@ import Testing
     #expect(failure?.seed == 3)
   }
 
-  @Test func endlessSleepersRunOutOfTime() throws {
+  @Test func endlessSleepLoopHitsTheVirtualTimeLimit() throws {
     let failure = #expect(throws: Simulation.Failure.self) {
       try Simulation.run(seed: 3) { cluster in
         while true { try await cluster.clock.sleep(for: .seconds(3600)) }
@@ -79,7 +81,7 @@ import Testing
     #expect(failure?.reason == .virtualTime)
   }
 
-  @Test func endlessWorkRunsOutOfJobs() throws {
+  @Test func endlessBusyLoopHitsTheJobLimit() throws {
     var limits = Simulation.Limits.standard
     limits.jobs = 500
     let failure = #expect(throws: Simulation.Failure.self) {
@@ -90,7 +92,7 @@ import Testing
     #expect(failure?.reason == .jobs)
   }
 
-  @Test func cancellationWakesASleeper() throws {
+  @Test func cancellationWakesASleepingTask() throws {
     let outcome = try Simulation.run(seed: 9) { cluster in
       await withTaskGroup(of: Bool.self) { group in
         group.addTask { (try? await cluster.clock.sleep(for: .seconds(1000))) == nil }
@@ -108,7 +110,7 @@ import Testing
     #expect(outcome.value.2 == .seconds(1))
   }
 
-  @Test func aTaskThatEscapesIsADeadlock() throws {
+  @Test func awaitingATaskOutsideTheSimulationIsReportedAsADeadlock() throws {
     let escaped = Task.detached { try? await Task.sleep(for: .seconds(3600)) }
     defer { escaped.cancel() }
     let failure = #expect(throws: Simulation.Failure.self) {

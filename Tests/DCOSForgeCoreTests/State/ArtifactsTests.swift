@@ -8,20 +8,20 @@ import Testing
 @testable import ForgeTestHosts
 @testable import ForgeTestSamples
 
-/// Where images and installers come from.
+/// These tests cover fetching images and installers, and caching their checksums.
 @Suite(.limited(.io)) struct ArtifactsTests {
   private func sum(_ text: String, in scratch: Scratch, _ artifacts: Artifacts) async throws
     -> SHA256Sum
   {
     let path = scratch.file("image")
     try (Data(SampleFiles.qcow2) + Data(text.utf8)).write(to: URL(filePath: path))
-    // As `cp -p`, `rsync -t` or whoever wants to go unseen leaves it.
+    // Keep the modification time fixed, as `cp -p`, `rsync -t` or deliberate tampering would.
     try FileManager.default.setAttributes(
       [.modificationDate: Date(timeIntervalSince1970: 1_700_000_000)], ofItemAtPath: path)
     return try await artifacts.fetch(ArtifactSource(path), as: .image).sum
   }
 
-  @Test func contentOfTheSameSizeAndTimeIsNoticed() async throws {
+  @Test func changedFileWithTheSameSizeAndModificationTimeGetsANewChecksum() async throws {
     let scratch = try Scratch()
     let artifacts = Artifacts(cache: scratch.file("cache"))
     let first = try await sum("one", in: scratch, artifacts)
@@ -35,7 +35,7 @@ import Testing
     #expect(error?.code == .imageChecksum && error?.advice.contains(".source") == false)
   }
 
-  @Test func whatIsNoFileIsRefusedAtOnce() async throws {
+  @Test func fetchRejectsAFIFOWithoutBlocking() async throws {
     let scratch = try Scratch()
     let artifacts = Artifacts(cache: scratch.file("cache"))
     let path = scratch.file("fifo")
@@ -50,11 +50,11 @@ import Testing
     ("http://h/i.qcow2?token=S&sig=S", "http://h/i.qcow2?…"), ("http://h/a#key@b", "http://h/a?…"),
     ("https://host/a@b", "https://host/a@b"), ("/a/b@c", "/a/b@c"),
   ])
-  func messagesShowNoPassword(_ location: String, _ place: String) {
+  func displayedLocationOmitsCredentialsQueryAndFragment(_ location: String, _ place: String) {
     #expect(ArtifactSource(location).place == place)
   }
 
-  @Test func aGarbledChecksumIsComputedAgain() async throws {
+  @Test func corruptCachedChecksumIsRecomputed() async throws {
     let scratch = try Scratch()
     let artifacts = Artifacts(cache: scratch.file("cache"))
     let first = try await sum("one", in: scratch, artifacts)
@@ -70,8 +70,10 @@ import Testing
     }
   }
 
-  /// A query of any name may be a signature; a comment is none.
-  @Test func theEvidenceShowsNoQuery() {
+  /// Any query parameter may be a signature, whatever its name.
+  ///
+  /// A YAML comment is not a URL fragment, and stays.
+  @Test func queriesAndFragmentsOfHTTPURLsAreRemovedFromEvidence() {
     let file = """
       image: {source: "http://h/i.qcow2?a=1&sig=S3cr3tS", sha256: ab} # http://h/b
       installer: https://h/x#S3cr3tS
@@ -87,7 +89,7 @@ import Testing
         """)
   }
 
-  @Test func aRedirectDoesNotLeaveHTTPS() {
+  @Test func curlIsRestrictedToHTTPSAndGetsNoCredentialsInItsArguments() {
     let words = Download(source: ArtifactSource("https://u:p@h/x"), what: "", path: "/t")
       .curlArguments(from: 0)
     #expect(words.contains("=https") && !words.joined().contains("u:p"))

@@ -8,7 +8,7 @@ import Testing
 @testable import ForgeState
 @testable import ForgeTestBasics
 
-/// The kernel's lock on a state folder.
+/// These tests cover the kernel file lock on a state directory.
 @Suite(.limited(.io)) struct ClusterLockTests {
   private let clock = ContinuousSystemClock()
   private let holder = LockHolder(
@@ -24,7 +24,7 @@ import Testing
     try await ClusterLock(directory, holder: holder, until: clock.now, clock: clock)
   }
 
-  @Test func aSecondRunSeesWhoHoldsIt() async throws {
+  @Test func secondRunIsRefusedAndToldWhoHoldsTheLock() async throws {
     try await inDirectory { directory in
       let held = try await lock(directory)
       do {
@@ -40,7 +40,8 @@ import Testing
     }
   }
 
-  @Test(.timeLimit(.minutes(5))) func aRunWaitsForTheLock() async throws {
+  @Test(.timeLimit(.minutes(5))) func runWithALockTimeoutWaitsUntilTheLockIsReleased() async throws
+  {
     try await inDirectory { directory in
       let held = try await lock(directory)
       let counting = CountingClock()
@@ -55,9 +56,10 @@ import Testing
     }
   }
 
-  /// Of two files that exist; one that is gone may share its origin with a later one, but nobody
-  /// holds it.
-  @Test func theOriginIsTheLocksOwn() async throws {
+  /// This applies only to lock files that exist at the same time.
+  ///
+  /// A deleted lock file may share its origin with a later one, but nobody holds its lock.
+  @Test func lockOriginIsStablePerDirectoryAndDiffersBetweenDirectories() async throws {
     try await inDirectory { one in
       try await inDirectory { other in
         var origins: [String] = []
@@ -72,8 +74,9 @@ import Testing
     }
   }
 
-  /// Nothing that a terminal would obey comes out of a file or a hypervisor that others write.
-  @Test func aHolderIsPrintable() {
+  /// The holder is read from a file or a hypervisor that others can write to, so it must not be
+  /// able to control the terminal.
+  @Test func holderDescriptionContainsNoTerminalControlCharacters() {
     var hostile = holder
     hostile.user = "\u{1B}[2Jroot\n"
     #expect(!hostile.description.contains { $0 == "\u{1B}" || $0.isNewline })
@@ -82,7 +85,7 @@ import Testing
   }
 }
 
-/// The system clock, counting how often somebody waits on it.
+/// A system clock that counts calls to `sleep`.
 private struct CountingClock: ForgeClock {
   let base = ContinuousSystemClock()
   let sleeps = Locked(0)

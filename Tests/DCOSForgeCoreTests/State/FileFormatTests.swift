@@ -9,7 +9,7 @@ import Testing
 @testable import ForgeTestHosts
 @testable import ForgeTestSamples
 
-/// What the first bytes of an image, an installer or an archive say.
+/// These tests cover detecting the format of an image, installer or archive from its first bytes.
 @Suite(.limited(.cpu)) struct FileFormatTests {
   struct Wrong: Sendable {
     var artifact: Artifact
@@ -27,7 +27,7 @@ import Testing
 
   private static func text(_ text: String) -> [UInt8] { Array(text.utf8) }
 
-  /// A text that stands at an offset between other bytes.
+  /// Returns `text` at the given offset, preceded by `fill` bytes and followed by one more byte.
   private static func text(_ text: String, at offset: Int, fill: UInt8 = 0) -> [UInt8] {
     [UInt8](repeating: fill, count: offset) + Array(text.utf8) + [1]
   }
@@ -80,7 +80,7 @@ import Testing
   }
 
   @Test(arguments: wrong)
-  func aWrongContentIsNamedWithItsFix(_ wrong: Wrong) async throws {
+  func fileOfTheWrongFormatIsRejectedWithItsFormatAndARemedy(_ wrong: Wrong) async throws {
     let error = await #expect(throws: ForgeError.self) {
       _ = try await fetch(wrong.artifact, wrong.content)
     }
@@ -91,11 +91,11 @@ import Testing
     #expect(error.flatMap(KnownFaults.of)?.id == nil, "no other fault is seen in it")
   }
 
-  @Test func everyFormIsAmongThem() {
+  @Test func wrongFormatSamplesCoverEveryFileFormat() {
     #expect(Set(Self.wrong.map(\.form)) == Set(FileFormat.allCases))
   }
 
-  @Test func rightContentsPass() async throws {
+  @Test func filesOfTheExpectedFormatAreAccepted() async throws {
     let right: [(Artifact, [UInt8])] = [
       (.image, SampleFiles.qcow2), (.installer, Self.text(SampleFiles.installer)),
       (.nginxArchive, Self.text("ustar", at: 257)), (.nginxArchive, Self.gzip),
@@ -106,8 +106,9 @@ import Testing
     }
   }
 
-  /// What was downloaded before lies in the cache under the name that its URL gives it.
-  @Test func aDownloadedPageIsNotKept() async throws {
+  /// The test simulates an earlier download by placing a file in the cache under the name derived
+  /// from its URL.
+  @Test func downloadedHTMLPageIsRejectedAndRemovedFromTheCache() async throws {
     let scratch = try Scratch()
     let cache = scratch.file("cache")
     try FileManager.default.createDirectory(atPath: cache, withIntermediateDirectories: true)

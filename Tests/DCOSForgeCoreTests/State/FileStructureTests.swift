@@ -8,7 +8,8 @@ import Testing
 @testable import ForgeTestHosts
 @testable import ForgeTestSamples
 
-/// What a file says of itself beyond its format.
+/// These tests cover the checks of a file's internal structure, which go beyond detecting its
+/// format.
 @Suite(.limited(.io)) struct FileStructureTests {
   private let scratch: Scratch
 
@@ -23,7 +24,8 @@ import Testing
       .fetch(ArtifactSource(path), as: artifact)
   }
 
-  /// Clusters of 1 KiB: header, refcount table, L1 table, L2 table, data.
+  /// Returns a qcow2 image with five 1 KiB clusters: the header, the refcount table, the L1 table,
+  /// the L2 table and the data.
   private static func image(_ changes: [Int: UInt8] = [:]) -> [UInt8] {
     var bytes = SampleFiles.qcow2 + [UInt8](repeating: 0, count: 5120 - 104)
     let fields: [Int: UInt8] = [23: 10, 39: 1, 46: 8, 54: 4, 59: 1, 2054: 12, 3078: 16]
@@ -44,26 +46,27 @@ import Testing
     return Array(try Data(contentsOf: URL(filePath: scratch.file("archive"))))
   }
 
-  @Test(arguments: [4, 1024, 2050, 3500, 4096]) func aTruncatedImageIsFound(size: Int) async throws
+  @Test(arguments: [4, 1024, 2050, 3500, 4096]) func truncatedQcow2ImageIsDetected(size: Int)
+    async throws
   {
     #expect(try await fetch(Self.image(), as: .image).damage == nil)
     let found = try await fetch(Self.image().prefix(size), as: .image)
     #expect(found.damage?.summary == "the node image is truncated")
   }
 
-  @Test func aCompressedClusterNeedsItsLastSector() async throws {
+  @Test func qcow2ImageIsTruncatedIfACompressedClusterLacksItsLastSector() async throws {
     let image = Self.image([3072: 0x50])
     #expect(try await fetch(image.prefix(4609), as: .image).damage == nil)
     #expect(try await fetch(image.prefix(4608), as: .image).damage != nil)
   }
 
   @Test(arguments: [(35, "encrypted"), (79, "marked as corrupt")])
-  func anImagesFlagsAreRead(offset: Int, text: String) async throws {
+  func encryptedOrCorruptFlagInAQcow2HeaderIsReported(offset: Int, text: String) async throws {
     let found = try await fetch(Self.image([offset: 2]), as: .image)
     #expect(found.damage?.summary == "the node image is \(text)")
   }
 
-  @Test func anInstallerNamesItsVersionVariantAndLength() async throws {
+  @Test func installerVersionEditionAndTruncationAreDetected() async throws {
     let script = "#!/bin/bash\n# variant: ee\n: dcos-genconf.98026513dca295f990-0.tar\n#EOF#\n"
     let installer = Array(script.utf8) + (try await archive())
     let found = try await fetch(installer, as: .installer)
@@ -77,7 +80,7 @@ import Testing
   }
 
   @Test(arguments: ["-cf", "-czf"])
-  func anNginxArchiveNamesItsImageAndLength(options: String) async throws {
+  func nginxArchiveIsCheckedForTheConfiguredImageAndForTruncation(options: String) async throws {
     let bytes = try await archive(options)
     var spec = Samples.spec
     for (image, isThere) in [("nginx", true), ("nginx:1.25", false), ("sha256:00", true)] {
@@ -88,13 +91,15 @@ import Testing
     #expect(try await fetch(bytes.dropLast(20).prefix(520), as: .nginxArchive).damage != nil)
   }
 
-  @Test(arguments: ["amd64", "arm64"]) func anNginxArchiveNamesItsArchitecture(name: String)
+  @Test(arguments: ["amd64", "arm64"]) func nginxArchiveForAnotherArchitectureIsReported(
+    name: String
+  )
     async throws
   {
     var files = Self.manifest
     files["c.json"] = #"{"architecture": "\#(name)"}"#
     let bytes = try await archive(of: files)
-    // The second time from the cache.
+    // The second fetch uses the cache.
     for _ in 1...2 {
       let summary = try await fetch(bytes, as: .nginxArchive).damage?.summary
       #expect(
@@ -102,17 +107,21 @@ import Testing
     }
   }
 
-  /// `docker export` writes a root file system; `docker save` before 1.10 wrote no manifest.
+  /// `docker export` writes a root file system instead of an image.
+  ///
+  /// Before Docker 1.10, `docker save` wrote no manifest.
   @Test(arguments: [
     (["nginx.conf": "{}"], false), (["repositories": "https://"], false),
     (["repositories": "{}"], true),
   ])
-  func anNginxArchiveHasImages(files: [String: String], isValid: Bool) async throws {
+  func nginxArchiveWithoutAManifestIsValidOnlyInTheOldDockerSaveFormat(
+    files: [String: String], isValid: Bool
+  ) async throws {
     let found = try await fetch(archive(of: files), as: .nginxArchive)
     #expect((found.damage == nil) == isValid)
   }
 
-  @Test(arguments: [".", "nginx"]) func anNginxArchiveHasItsManifestAtTheTop(parent: String)
+  @Test(arguments: [".", "nginx"]) func nginxArchiveMustHaveItsManifestAtTheTopLevel(parent: String)
     async throws
   {
     _ = try await archive()
@@ -124,12 +133,12 @@ import Testing
     #expect((found.damage == nil) == (parent == "."))
   }
 
-  @Test func anInstallerOfAnUnsupportedReleaseIsNamed() async throws {
+  @Test func versionOfAnUnsupportedInstallerIsRecognized() async throws {
     let script = "#!/bin/bash\n: dcos-genconf.14509fe1e7899f4395-0.tar\n#EOF#\n"
     #expect(try await fetch(script.utf8, as: .installer).publishedVersion == DCOSVersion(1, 7, 0))
   }
 
-  @Test func anInstallerAppendedToAPartialDownloadIsCorrupt() async throws {
+  @Test func installerAppendedToAPartialDownloadIsReportedAsCorrupt() async throws {
     let script = Array("#!/bin/bash\n#EOF#\n".utf8)
     let installer = script + (try await archive())
     let partial = Array(installer.prefix(script.count + 1000))
@@ -137,15 +146,15 @@ import Testing
     #expect(found.damage?.summary == "the DC/OS installer is corrupt")
   }
 
-  @Test func anNginxArchiveWithAWrongCRCIsCorrupt() async throws {
+  @Test func nginxArchiveWithAWrongCRCIsReportedAsCorrupt() async throws {
     var bytes = try await archive("-czf")
-    // RFC 1952: the CRC and the length are the last eight bytes.
+    // The last eight bytes of a gzip file are the CRC and the length (RFC 1952).
     bytes[bytes.count - 8] ^= 1
     let found = try await fetch(bytes, as: .nginxArchive)
     #expect(found.damage?.summary == "the nginx archive is corrupt")
   }
 
-  @Test func anUnpackedBackupPointsToItsArchive() async throws {
+  @Test func readingAnUnpackedBackupAdvisesUsingTheArchive() async throws {
     try Data("{}".utf8).write(to: URL(filePath: scratch.file("MANIFEST.json")))
     let error = await #expect(throws: ForgeError.self) {
       _ = try await BackupArchive.read(scratch.path)
@@ -155,7 +164,7 @@ import Testing
 
   private static let kernel = [UInt8](repeating: 0, count: 0x202) + Array("HdrS".utf8) + [15, 2]
 
-  /// A header of the format `newc`, a name and content.
+  /// Returns a cpio entry in the `newc` format: a header, the name, and `size` bytes of content.
   private static func cpioEntry(_ name: String, size: Int = 0) -> [UInt8] {
     let fields = [0, 0, 0, 0, 0, 0, size, 0, 0, 0, 0, name.count + 1, 0]
     let text = "070701" + fields.map { String(format: "%08X", $0) }.joined() + name
@@ -178,7 +187,7 @@ import Testing
     return await BootFiles.faults(of: spec).map(\.summary)
   }
 
-  @Test func aTruncatedInitrdIsFound() async throws {
+  @Test func truncatedInitrdIsDetected() async throws {
     let compressed = try await archive("-czf")
     for initrd in [Self.cpio, compressed, Self.cpio + compressed] {
       #expect(try await bootFaults(initrd: initrd) == [])
@@ -189,7 +198,7 @@ import Testing
     }
   }
 
-  @Test func swappedAndForeignBootFilesAreFound() async throws {
+  @Test func swappedKernelAndInitrdOrAnArm64KernelAreDetected() async throws {
     let swapped = try await bootFaults(kernel: Self.cpio, initrd: Self.kernel)
     #expect(swapped.first?.hasPrefix("image.kernel is an initrd") == true)
     #expect(swapped.last == "image.initrd is a kernel")
@@ -198,7 +207,7 @@ import Testing
       try await bootFaults(kernel: arm, initrd: Self.cpio) == ["image.kernel is an arm64 kernel"])
   }
 
-  @Test func bootFilesAreReadOnlyForALocalHypervisor() async throws {
+  @Test func kernelAndInitrdAreCheckedOnlyForALocalHypervisor() async throws {
     var kernel = Self.kernel
     kernel[0x1F5] = 1
     try Data(kernel).write(to: URL(filePath: scratch.file("kernel")))
@@ -214,11 +223,13 @@ import Testing
     #expect(await BootFiles.faults(of: spec).isEmpty)
   }
 
-  @Test(arguments: ["node.box", "node.ova"]) func aPackagedVMIsUnpacked(name: String) {
+  @Test(arguments: ["node.box", "node.ova"]) func adviceForABoxOrOVAImageIsToUnpackItWithTar(
+    name: String
+  ) {
     #expect(FileFormat.gzip.advice(for: .image, from: ArtifactSource(name)).contains("tar -xf"))
   }
 
-  @Test func blockingWorkLeavesThePool() async throws {
+  @Test func blockingHelperRunsItsWorkOutsideAnySwiftTask() async throws {
     let isInTask = try await blocking { unsafe withUnsafeCurrentTask { unsafe $0 != nil } }
     #expect(!isInTask)
   }

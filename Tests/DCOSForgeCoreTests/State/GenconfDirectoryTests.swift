@@ -5,10 +5,9 @@ import Testing
 @testable import ForgePlanning
 @testable import ForgeState
 
-/// The operator's folder, as it is found.
 @Suite struct GenconfDirectoryTests {
-  /// A file without an end is refused when the limit is reached, not after it was read whole.
-  @Test func aFileThatIsTooLargeIsNotRead() throws {
+  /// An endless file must be rejected without being read to its end.
+  @Test func readAcceptsAFileAtTheSizeLimitButRejectsAnEndlessOne() throws {
     let files = FileManager.default
     let directory = files.temporaryDirectory.path + "/genconf-\(UUID())"
     try files.createDirectory(atPath: directory, withIntermediateDirectories: true)

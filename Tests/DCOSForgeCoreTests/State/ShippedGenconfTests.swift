@@ -7,13 +7,14 @@ import Testing
 @testable import ForgeTestBasics
 @testable import ForgeTestSamples
 
-/// The shipped `genconf`.
+/// These tests check the `genconf` directory that ships with dcosforge.
 @Suite(.limited(.cpu)) struct ShippedGenconfTests {
   static let directory = URL(fileURLWithPath: ProjectTree.root + "/genconf")
 
-  @Test func theGeneratorCanReadIt() throws {
+  @Test func shippedConfigIsASCIIAndMatchesTheSampleCluster() throws {
     let bytes = Array(try Data(contentsOf: Self.directory.appendingPathComponent("cluster.yaml")))
-    // The installer's image has no locale: anything but ASCII crashes it, comments included.
+    // The installer's Docker image has no locale, so any non-ASCII byte crashes it, even in a
+    // comment.
     #expect(bytes.allSatisfy { $0 < 0x80 })
     let text = String(decoding: bytes, as: UTF8.self)
     for node in Samples.spec.nodes(.master) { #expect(text.contains("- \(node.address)\n")) }
@@ -21,8 +22,7 @@ import Testing
     #expect(text.contains("resolvers:\n  - \(Samples.spec.network.gateway)\n"))
   }
 
-  /// Every release takes it, and nothing is to be said against it.
-  @Test func everySupportedReleaseAcceptsIt() throws {
+  @Test func everySupportedDCOSVersionAcceptsTheShippedConfigWithoutFindings() throws {
     let contents = try GenconfDirectory(path: Self.directory.path).contents()
     for version in Self.releases {
       let evaluated = EvaluatedGenconf(
@@ -38,7 +38,7 @@ import Testing
     + (0...9).map { DCOSVersion(1, 13, $0) } + (0...6).map { DCOSVersion(2, 0, $0) }
     + (0...2).map { DCOSVersion(2, 1, $0) } + (0...1).map { DCOSVersion(2, 2, $0) }
 
-  @Test func ipDetectAsksForTheRouteToTheFirstMaster() throws {
+  @Test func shippedIPDetectUsesTheRouteToTheFirstMaster() throws {
     let text = try String(
       contentsOf: Self.directory.appendingPathComponent("ip-detect"), encoding: .utf8)
     let first = try #require(Samples.spec.nodes(.master).first)

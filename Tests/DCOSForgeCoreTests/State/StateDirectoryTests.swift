@@ -10,7 +10,7 @@ import Testing
 @testable import ForgeTestHosts
 @testable import ForgeTestSamples
 
-/// What the state folder keeps of nodes.
+/// These tests cover how the state directory stores each node's host key and generation.
 @Suite(.limited(.cpu)) struct StateDirectoryTests {
   private let spec = Samples.spec
   private var node: NodeName { spec.nodes[0].name }
@@ -19,7 +19,7 @@ import Testing
     try StateDirectory(root: scratch.path, cluster: spec.name)
   }
 
-  @Test func aWipedNodeHasAnotherKeyAndTheOthersTheirs() throws {
+  @Test func wipeGivesOnlyTheWipedNodeANewKeyAndGeneration() throws {
     let scratch = try Scratch()
     let directory = try directory(scratch)
     let before = try directory.keys(for: spec).all.hosts
@@ -30,7 +30,7 @@ import Testing
     for other in spec.nodes.dropFirst() { #expect(before[other.name] == after[other.name]) }
   }
 
-  @Test func clustersOfOneNameShareNoWipeUnlessTheyShareAHost() throws {
+  @Test func sameNamedClustersShareGenerationsOnlyOnTheSameHypervisor() throws {
     let scratch = try Scratch()
     func open(_ uri: String, host: String) throws -> StateDirectory {
       var spec = spec
@@ -47,7 +47,7 @@ import Testing
     #expect(try alias.keys(for: spec).all.hosts[node]?.generation == 2)
   }
 
-  @Test func eachReplacedVersionOfAFileLeavesACopy() throws {
+  @Test func replacingAFileKeepsANumberedBackupCopy() throws {
     let scratch = try Scratch()
     let path = scratch.file("a.yaml")
     #expect(try NumberedCopy.keep(path, unlessItIs: nil) == nil)
@@ -59,7 +59,7 @@ import Testing
     #expect(FileManager.default.contents(atPath: path + ".~1~") == Data([1]))
   }
 
-  @Test func theCopyOfACheckProgramLiesOutsideItsDirectory() throws {
+  @Test func backupCopyOfACheckProgramIsStoredOutsideCheckBins() throws {
     let scratch = try Scratch()
     let directory = scratch.file("check_bins")
     let path = scratch.file("check_bins/disk")
@@ -68,16 +68,18 @@ import Testing
     #expect(try NumberedCopy.keep(path, unlessItIs: nil) == "\(directory).disk.~1~")
   }
 
-  /// A machine may stand that this folder never made: the next one must be another all the same.
-  @Test func theCountGoesPastWhatStands() throws {
+  /// A VM may exist that was created from another state directory.
+  ///
+  /// The next generation must still be higher than that VM's.
+  @Test func retireAdvancesTheGenerationPastThatOfTheExistingVM() throws {
     let scratch = try Scratch()
     let directory = try directory(scratch)
     try directory.retire([node: 6])
     #expect(try directory.keys(for: spec).all.hosts[node]?.generation == 7)
   }
 
-  /// What is taken over is what `retire` would have written; here too the count comes last.
-  @Test func anAdoptedKeyIsThereBeforeItsCount() throws {
+  /// `adopt` writes the same files as `retire`, and it also writes the generation last.
+  @Test func adoptWritesTheHostKeyBeforeTheGeneration() throws {
     let scratch = try Scratch()
     let directory = try directory(scratch)
     let pair = try KeyPair.generate(comment: "lxcm02")
@@ -98,7 +100,7 @@ import Testing
     }
   }
 
-  @Test func aFolderThatIsFullOrReadOnlyIsStillRead() throws {
+  @Test func readingExistingKeysWritesNothingToTheDirectory() throws {
     let scratch = try Scratch()
     let first = try directory(scratch).keys(for: spec).all.hosts
     let before = try stamps(scratch.path)
@@ -106,7 +108,7 @@ import Testing
     #expect(try stamps(scratch.path) == before)
   }
 
-  /// The inode and the time of the last change of each file: a file that was written has others.
+  /// Returns each file's inode number and modification time, which change when the file is written.
   private func stamps(_ path: String) throws -> [String: [AnyHashable]] {
     var stamps: [String: [AnyHashable]] = [:]
     for name in try FileManager.default.subpathsOfDirectory(atPath: path) {
@@ -119,11 +121,13 @@ import Testing
   }
 
   @Test(arguments: PlantedFile.allCases.filter { $0 != .foreign }, PlantedFile.names)
-  func aPlantedFileIsRefused(_ plant: PlantedFile, _ name: String) async throws {
+  func unsafeFilePlantedInTheStateDirectoryIsRefused(_ plant: PlantedFile, _ name: String)
+    async throws
+  {
     try await plant.expectRefusal(as: name)
   }
 
-  @Test func aFolderThatOthersMayChangeIsRefused() throws {
+  @Test func groupWritableOrSymlinkedStateDirectoryIsRefused() throws {
     let scratch = try Scratch()
     let path = try directory(scratch).path
     try directory(scratch).make()
@@ -135,11 +139,11 @@ import Testing
     #expect(throws: ForgeError.self) { try directory(scratch) }
   }
 
-  /// Whoever may rename a folder above puts another one in the place of ours.
+  /// Anyone who can write to a parent directory can replace the state directory.
   ///
-  /// In a sticky one only the owner may.
+  /// In a sticky directory, only the owner can.
   @Test(arguments: [(0o777, false), (0o1777, true), (0o755, true)])
-  func aFolderAboveThatOthersMayChangeIsRefused(_ mode: Int, _ isGood: Bool) throws {
+  func worldWritableParentDirectoryIsRefusedUnlessSticky(_ mode: Int, _ isGood: Bool) throws {
     let scratch = try Scratch()
     _ = try directory(scratch).keys(for: spec)
     #expect(unsafe chmod(scratch.path, mode_t(mode)) == 0)
@@ -152,7 +156,7 @@ import Testing
     }
   }
 
-  @Test func readingMakesNothing() throws {
+  @Test func readKeysCreatesNoFiles() throws {
     let scratch = try Scratch()
     let keys = try directory(scratch).readKeys(for: spec).all
     #expect(keys.hosts.count == spec.nodes.count)
@@ -164,7 +168,7 @@ import Testing
     "", "\n", "1e3\n", "-5\n", "+5\n", "05", "0", " 5", "5\n\n", "5 6", "9223372036854775807\n",
     "٣",
   ])
-  func aGarbledCountCostsItsNode(_ text: String) throws {
+  func corruptGenerationFileAffectsOnlyItsOwnNode(_ text: String) throws {
     let scratch = try Scratch()
     let directory = try directory(scratch)
     let before = try directory.keys(for: spec).all.hosts
@@ -181,7 +185,7 @@ import Testing
     #expect(try directory.keys(for: spec).all.hosts == before)
   }
 
-  @Test func aNodeIsNotMadeWithoutEnd() throws {
+  @Test func retireRefusesToExceedTheMaximumGeneration() throws {
     let scratch = try Scratch()
     let error = #expect(throws: ForgeError.self) {
       try directory(scratch).retire([node: VMMetadata.generations.upperBound])
@@ -189,7 +193,7 @@ import Testing
     #expect(error?.category == .refused)
   }
 
-  @Test func noHomeIsNoPlace() throws {
+  @Test func defaultRootRequiresHomeOrTheStateDirVariable() throws {
     #expect(throws: ForgeError.self) { try StateDirectory.defaultRoot(environment: [:]) }
     #expect(throws: ForgeError.self) {
       try StateDirectory.defaultRoot(environment: ["HOME": "", "DCOSFORGE_STATE_DIR": ""])
@@ -202,9 +206,10 @@ import Testing
         == "/s")
   }
 
-  /// Until the new key is on the disk the old generation holds: a folder stands where the key
-  /// would.
-  @Test func theKeyIsThereBeforeTheCount() throws {
+  /// The old generation must stay valid until the new key is on disk.
+  ///
+  /// A directory at the key's path makes the write fail.
+  @Test func retireWritesTheNewKeyBeforeTheGeneration() throws {
     let scratch = try Scratch()
     let directory = try directory(scratch)
     let before = try directory.keys(for: spec).all.hosts
@@ -217,7 +222,7 @@ import Testing
     try directory.retire([node: 0])
     #expect(try directory.keys(for: spec).all.hosts[node]?.generation == 2)
   }
-  @Test func allNodesOfAWipeCountOrNone() throws {
+  @Test func retiringSeveralNodesIsAtomic() throws {
     let scratch = try Scratch()
     let directory = try directory(scratch)
     let before = try directory.keys(for: spec).all.hosts
@@ -234,14 +239,14 @@ import Testing
     try FileManager.default.removeItem(atPath: decision)
     #expect(try directory.keys(for: spec).all.hosts == before)
 
-    // What a kill right after the decision leaves.
+    // This is the state that a kill leaves right after the `decided` file is written.
     try PrivateFile.write("\(names[0]) 2\n\(names[1]) 2\n".utf8, to: decision)
     #expect(try generations() == [2, 2, 1])
     try directory.retire([names[2]: 4])
     #expect(try generations() == [2, 2, 5])
     #expect(!FileManager.default.fileExists(atPath: decision))
   }
-  @Test func wipesThatAreDecidedAtOnceAllCount() async throws {
+  @Test func concurrentRetiresOfDifferentNodesAreAllRecorded() async throws {
     let scratch = try Scratch()
     let directory = try directory(scratch)
     let names = spec.nodes.map(\.name)

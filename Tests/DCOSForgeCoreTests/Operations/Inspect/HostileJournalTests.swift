@@ -17,7 +17,8 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
 
-/// The commands that read journals, on a simulated cluster in which one node floods or hangs.
+/// These tests run the commands that read journals on a simulated cluster in which one node floods
+/// its output or hangs.
 @Suite(.limited(.cpu)) struct HostileJournalTests {
   private static let spec = Samples.spec
   private static let keys = Samples.wanted().keys
@@ -25,7 +26,9 @@ import Testing
   private static let flood = String(repeating: "\n", count: ReportText.lineLimit + 1)
   private static let tooMany = "sent more than \(ReportText.lineLimit) lines"
 
-  /// The first agent prints `text` for the tasks that `answers` selects, or hangs if it is nil.
+  /// This shell makes the first agent print `text` for the tasks that `answers` selects.
+  ///
+  /// If `text` is nil, those tasks hang.
   private struct Shell: RemoteShell {
     let cluster: SimulatedCluster
     let text: String?
@@ -100,7 +103,7 @@ import Testing
     }
   }
 
-  @Test func diagnoseNamesTheCauseAndTheFlood() throws {
+  @Test func diagnoseFindsTheCauseAndReportsAnOversizedJournal() throws {
     cluster.plant(.componentFails(Self.agents[0].name, .docker))
     let diagnosis = try run(printing: Self.flood) {
       await Diagnose(Self.spec, keys: Self.keys, context: $0, redaction: Redaction()).run()
@@ -109,7 +112,8 @@ import Testing
     #expect(diagnosis.journalError?.summary == Self.tooMany)
   }
 
-  @Test(arguments: [false, true]) func logsShowsTheOtherNode(hangs: Bool) throws {
+  @Test(arguments: [false, true]) func logsReadsTheOtherNodeWhenOneFloodsOrHangs(hangs: Bool) throws
+  {
     let outcome = try run(printing: hangs ? nil : Self.flood) {
       try await Logs(Self.spec, keys: Self.keys, context: $0, redaction: Redaction())
         .read(Logs.Query(), on: Self.agents)
@@ -119,7 +123,7 @@ import Testing
     #expect(outcome.elapsed < .seconds(120))
   }
 
-  @Test func followingReportsTheFlood() throws {
+  @Test func logsFollowReportsOnceThatANodeSentTooManyLines() throws {
     let said = Locked<[String]>([])
     let follows: @Sendable (NodeTask) -> Bool = {
       if case .readLogs(let request) = $0 { request.follows } else { false }
@@ -139,7 +143,7 @@ import Testing
     #expect(said.withLock { $0.map { $0.contains(Self.tooMany) } } == [true])
   }
 
-  @Test func aBundleLacksOnlyTheNodeThatHangs() throws {
+  @Test func evidenceBundleOmitsOnlyTheNodeThatHangs() throws {
     let collects: @Sendable (NodeTask) -> Bool = { $0.kind == .collectEvidence }
     let outcome = try run(printing: nil, for: collects) {
       await Evidence(Self.spec, keys: Self.keys, context: $0, redaction: Redaction())

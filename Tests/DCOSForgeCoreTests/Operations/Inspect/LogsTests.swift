@@ -16,7 +16,6 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
 
-/// Reading and following journals on the simulated cluster.
 @Suite(.limited(.cpu)) struct LogsTests {
   private static let spec = Samples.spec
   private static let members = spec.nodes.filter { $0.role != .bootstrap }
@@ -43,7 +42,7 @@ import Testing
     }.value
   }
 
-  @Test func allMembersAreReadByTime() throws {
+  @Test func logsMergesMasterAndAgentJournalsInTimeOrder() throws {
     let report = try read(Self.cluster(31))
     #expect(report.failures.isEmpty && report.notes.isEmpty)
     let times = report.entries.map(\.microseconds)
@@ -53,7 +52,7 @@ import Testing
     #expect(!report.entries.contains { $0.unit == "docker.service" })
   }
 
-  @Test func theQueryChooses() throws {
+  @Test func queryFiltersByComponentLineCountAndStartTime() throws {
     let cluster = try Self.cluster(32)
     let version = Self.spec.dcos.version
     let all = try read(cluster) { $0.sources = [try LogSource("exhibitor", version)] }
@@ -75,7 +74,7 @@ import Testing
     #expect(later.entries.allSatisfy { $0.microseconds / 1_000_000 >= middle })
   }
 
-  @Test func aComponentThatNoNodeHasIsAnError() throws {
+  @Test func logsFailsWhenNoSelectedNodeRunsTheComponent() throws {
     let cluster = try Self.cluster(33)
     let error = #expect(throws: ForgeError.self) {
       try read(cluster, Self.spec.nodes(.agent)) {
@@ -85,7 +84,7 @@ import Testing
     #expect(error?.category == .configuration)
   }
 
-  @Test func aDeadNodeIsReportedAndTheOthersAreRead() throws {
+  @Test func logsReportsAPoweredOffNodeAndReadsTheOthers() throws {
     let cluster = try Self.cluster(34)
     cluster.powerOff(Samples.name("lxzk02"))
     let report = try read(cluster)
@@ -94,7 +93,7 @@ import Testing
     #expect(Set(report.entries.map(\.node)).count == Self.members.count - 1)
   }
 
-  @Test func secretsDoNotComeOut() throws {
+  @Test func logsRedactsSecrets() throws {
     let cluster = try Self.cluster(35)
     cluster.log(Samples.name("lxb001"), unit: "dcos-rexray.service", "with token=hunter2 and more")
     let report = try read(cluster)
@@ -103,7 +102,7 @@ import Testing
 
   // MARK: following
 
-  /// What a follower showed and said.
+  /// Records the entries and notices that `logs --follow` prints.
   private final class Screen: Sendable {
     private let shown = Locked<[LogEntry]>([])
     private let said = Locked<[String]>([])
@@ -113,7 +112,7 @@ import Testing
     var words: [String] { said.withLock { $0 } }
   }
 
-  /// Follows for as long as the body takes, then cancels, as Ctrl-C does.
+  /// Follows the journals while `body` runs, then cancels as Ctrl-C does.
   private func follow(
     _ cluster: SimulatedCluster, _ nodes: [NodeSpec] = members,
     _ body: @escaping @Sendable (SimulatedCluster) async throws -> Void
@@ -136,7 +135,8 @@ import Testing
     return screen
   }
 
-  /// Every second a line on every node, so that each cut falls between two of them.
+  /// Logs one line per second on every node, so that any interruption of the stream falls between
+  /// two lines.
   private static func write(_ cluster: SimulatedCluster, seconds: Int) async throws {
     for number in 1...seconds {
       for node in members {
@@ -146,7 +146,7 @@ import Testing
     }
   }
 
-  @Test func whatComesIsShownOnceAndInOrder() throws {
+  @Test func followShowsEachNewLineOnceAndInOrder() throws {
     let cluster = try Self.cluster(36)
     let screen = try follow(cluster) { cluster in
       try await cluster.clock.sleep(for: .seconds(5))
@@ -160,7 +160,7 @@ import Testing
     #expect(screen.words.isEmpty)
   }
 
-  @Test func aLostConnectionIsContinuedFromTheLastLine() throws {
+  @Test func followResumesFromTheLastLineAfterALostConnection() throws {
     let cluster = try Self.cluster(37)
     let lost = Samples.name("lxb002")
     let count = cluster.state.node(lost)?.commandCount ?? 0
@@ -178,7 +178,7 @@ import Testing
     #expect(said.count { $0 == "lxb002: reachable again" } == 2)
   }
 
-  @Test func aDeadNodeIsSaidOnceAndTheOthersGoOn() throws {
+  @Test func followReportsAPoweredOffNodeOnceAndContinuesWithTheOthers() throws {
     let cluster = try Self.cluster(38)
     let dead = Samples.name("lxzk03")
     cluster.powerOff(dead)
@@ -194,7 +194,7 @@ import Testing
     }
   }
 
-  @Test func aNodeThatComesBackIsReadFromItsBeginning() throws {
+  @Test func followReadsANodeFromTheBeginningOnceItBecomesReachable() throws {
     let cluster = try Self.cluster(39)
     let node = Samples.name("lxb003")
     cluster.powerOff(node)
@@ -212,8 +212,7 @@ import Testing
     #expect(screen.entries.contains { $0.node == node && $0.unit == "dcos-setup.service" })
   }
 
-  /// With another host key nobody goes on.
-  @Test func aForeignMachineIsNotAskedAgain() throws {
+  @Test func followDoesNotRetryANodeWithTheWrongHostKey() throws {
     let cluster = try Self.cluster(40)
     cluster.plant(.wrongHostKey(Samples.name("lxb001")))
     let screen = try follow(cluster, [Self.spec.nodes(.agent)[0]]) { cluster in

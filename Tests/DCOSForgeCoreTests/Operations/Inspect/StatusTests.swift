@@ -19,7 +19,6 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
 
-/// Reading a whole cluster's health, on the simulation.
 @Suite(.limited(.cpu)) struct StatusTests {
   private func up(_ seed: UInt64) throws -> SimulatedCluster {
     try SimulatedCluster.installed(seed: seed)
@@ -29,7 +28,7 @@ import Testing
     try Simulation.run(on: cluster) { await Simulated.status($0).read() }.value
   }
 
-  @Test func aWellClusterIsHealthyEverywhere() throws {
+  @Test func statusReportsEveryComponentOKOnAHealthyCluster() throws {
     let health = try read(up(31))
     #expect(health.isHealthy && health.nodes.count == 7)
     #expect(health.nodes.flatMap(\.components).allSatisfy { $0.state == .ok })
@@ -40,8 +39,9 @@ import Testing
     #expect(lines.last == "dcos-lab is healthy" || lines.last?.hasSuffix(" is healthy") == true)
   }
 
-  /// What counts is the release on the node, not the one that the file wants next.
-  @Test func anotherReleaseInTheFileMakesNoNodeIll() throws {
+  /// Health checks follow the version that is installed on the node, not the version in the cluster
+  /// file.
+  @Test func nodesStayHealthyWhenTheClusterFileNamesAnotherVersion() throws {
     let cluster = try up(38)
     var spec = Samples.spec
     spec.dcos.version = DCOSVersion(1, 13, 9)
@@ -54,8 +54,9 @@ import Testing
     #expect(lines.contains { $0.hasPrefix("  1.11.2 (dcos-config--setup_") })
   }
 
-  /// One dead node costs its own deadline, which the cluster file sets, and no more.
-  @Test(arguments: [10, 40]) func aDeadNodeCostsItsDeadlineOnly(_ seconds: Int) throws {
+  @Test(arguments: [10, 40]) func poweredOffNodeDelaysStatusByAtMostTheConfiguredTimeout(
+    _ seconds: Int
+  ) throws {
     let cluster = try up(32)
     var spec = Samples.spec
     spec.limits.answer = .seconds(seconds)
@@ -73,8 +74,7 @@ import Testing
     #expect(outcome.value.1 > limit / 2 && outcome.value.1 <= limit + .seconds(1))
   }
 
-  /// What it had said when its time was up is not lost, a fault among it neither.
-  @Test func aSlowNodeIsKnownAsFarAsItAnswered() throws {
+  @Test func statusKeepsTheResultsASlowNodeSentBeforeTheTimeout() throws {
     let cluster = try up(37)
     let slow = Samples.name("lxb002")
     cluster.plant(.answersSlowly(slow, records: 6))
@@ -103,7 +103,7 @@ import Testing
     (HealthComponent.mesosAgent, "lxb002", "dcos-mesos-slave.service"),
     (.otherUnits, "lxzk02", "dcos-cosmos.service"),
   ])
-  func aFailingUnitIsShownWithItsJournalAndNoRestartIsAdvised(
+  func diagnoseShowsAFailingUnitsJournalAndDoesNotAdviseARestart(
     component: HealthComponent, node: String, unit: String
   ) throws {
     let cluster = try up(37)
@@ -120,7 +120,7 @@ import Testing
     #expect(!text.contains("systemctl restart") && !text.contains("start the unit"), "\(text)")
   }
 
-  @Test func diagnoseAsksAgainAfterATimeoutUnlessOneWasGiven() throws {
+  @Test func diagnoseRetriesAfterATimeoutUnlessADeadlineWasGiven() throws {
     func elapsed(deadline: Duration?) throws -> Duration {
       let cluster = try up(37)
       cluster.plant(.reports(Samples.name("lxb002"), record: "docker", json: ""))
@@ -137,7 +137,7 @@ import Testing
     #expect(try elapsed(deadline: nil) > once)
   }
 
-  @Test func aBrokenHypervisorLeavesTheNodesReported() throws {
+  @Test func statusStillChecksNodesWhenTheHypervisorFails() throws {
     let cluster = try up(33)
     let calls = cluster.state.hypervisorCalls
     cluster.plant(.hypervisorCall(calls + 1, afterEffect: false))
@@ -146,8 +146,9 @@ import Testing
     #expect(health.nodes.allSatisfy { $0[.machine]?.state == .unknown && $0[.ssh]?.state == .ok })
   }
 
-  /// Also after a first Ctrl-C, which `snapshot restore` outlasts.
-  @Test func aWaitThatTimesOutClosesItsConnections() throws {
+  /// The connections must also be closed after a first Ctrl-C, because `snapshot restore` continues
+  /// past one.
+  @Test func waitClosesItsConnectionsWhenItTimesOut() throws {
     let cluster = try up(35)
     cluster.plant(.componentFails(Samples.name("lxb001"), .mesosAgent))
     _ = try Simulation.run(on: cluster) { cluster in
@@ -184,7 +185,7 @@ import Testing
   }
 
   @Test(arguments: Wait.Goal.allCases)
-  func aWaitEndsWithItsGoalOrSaysWhatIsMissing(_ goal: Wait.Goal) throws {
+  func waitReachesItsGoalOrTimesOutNamingWhatIsMissing(_ goal: Wait.Goal) throws {
     let cluster = try up(34)
     let fault = Fault.componentFails(
       Samples.name(goal == .agents ? "lxb001" : "lxzk02"),
@@ -213,7 +214,7 @@ import Testing
   }
 
   /// A process that started before a repair can still log the fault once.
-  @Test(arguments: [1, 2]) func onlyARepeatedFatalLineEndsAWait(lines: Int) throws {
+  @Test(arguments: [1, 2]) func waitStopsEarlyOnlyWhenAFatalLogLineRepeats(lines: Int) throws {
     let cluster = try up(34)
     let agent = Samples.name("lxb001")
     cluster.plant(.componentFails(agent, .mesosAgent))
@@ -233,8 +234,7 @@ import Testing
     #expect(error?.summary.hasPrefix(lines == 1 ? "timed out" : "stopped waiting") == true)
   }
 
-  /// Nodes are awaited whatever ails the others.
-  @Test func aWaitForNodesLooksAtTheseOnly() throws {
+  @Test func waitForSelectedNodesIgnoresOtherUnhealthyNodes() throws {
     let cluster = try up(34)
     cluster.plant(.componentFails(Samples.name("lxb001"), .mesosAgent))
     let error = try Simulation.run(on: cluster) { cluster in
@@ -255,7 +255,7 @@ import Testing
     let text = StatusMetrics(Samples.spec, health, at: 1_700_000_000_500).text
     let lines = text.split(separator: "\n", omittingEmptySubsequences: false)
     #expect(lines.last == "")
-    // Each metric's HELP and TYPE once and before its samples; no sample twice.
+    // Each metric's TYPE line must appear once, before its samples, and no sample may appear twice.
     var declared: [String] = []
     var seen = Set<Substring>()
     for line in lines.dropLast() {
@@ -283,7 +283,7 @@ import Testing
         "dcosforge_read_timestamp_seconds{cluster=\"\(Samples.spec.name)\"} 1700000000.5"))
   }
 
-  @Test func aFaultOfSeveralNodesIsToldOnce() throws {
+  @Test func identicalFailuresOnSeveralNodesAreReportedOnOneLine() throws {
     let cluster = try up(36)
     for name in ["lxb001", "lxb002", "lxb003"] {
       cluster.plant(.componentFails(Samples.name(name), .docker))
@@ -295,7 +295,7 @@ import Testing
     #expect(DiagnosisText(Samples.spec, diagnosis).lines.contains { $0.contains(" lxb00[1-3]: ") })
   }
 
-  @Test func theCauseStandsFirstAndWhatFollowsWaits() throws {
+  @Test func statusListsTheCauseFirstAndMarksDependentComponentsBlocked() throws {
     let cluster = try up(36)
     cluster.plant(.componentFails(Samples.name("lxzk02"), .exhibitor))
     cluster.plant(.componentFails(Samples.name("lxzk02"), .marathon))

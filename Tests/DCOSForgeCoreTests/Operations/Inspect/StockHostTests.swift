@@ -16,10 +16,11 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
 
-/// Hosts with SELinux or AppArmor, and cloud images as they are published.
+/// These tests cover hypervisors that use SELinux or AppArmor, and unmodified cloud images.
 @Suite(.limited(.cpu)) struct StockHostTests {
-  /// The policy labels it virt_var_lib_t, where virtlogd may create files.
-  @Test func theDefaultPoolIsWhereSELinuxAllowsConsoleLogs() throws {
+  /// The SELinux policy labels the default pool's directory `virt_var_lib_t`, in which virtlogd may
+  /// create files.
+  @Test func defaultPoolIsInADirectoryWhereSELinuxAllowsConsoleLogs() throws {
     let bench = try Bench.installed(until: .machines)
     #expect(
       bench.cluster.state.pools.values.map(\.definition.path)
@@ -28,7 +29,7 @@ import Testing
     #expect(Doctor.confinement(of: "/var/lib/libvirt/images/a", .selinux).map(\.state) == [.warn])
   }
 
-  @Test func anExistingPoolStaysWhereItIs() throws {
+  @Test func upKeepsAnExistingPoolAtItsPath() throws {
     let path = "/var/lib/libvirt/images/dcosforge-dcos_gsi"
     var bench = Bench(seed: 1)
     bench.spec.hypervisors[0].poolPath = path
@@ -55,11 +56,12 @@ import Testing
     ("/data/a", true), ("/home/u/vms", true), ("/home/u/.local/vms", false), ("/root/bin/a", false),
     ("/libvirt/dcos", false), ("/etc", false), ("/etcd", true),
   ])
-  func appArmorForbidsHiddenAndSystemDirectories(_ path: String, _ isAllowed: Bool) {
+  func doctorRejectsPoolsInHiddenOrSystemDirectoriesUnderAppArmor(_ path: String, _ isAllowed: Bool)
+  {
     #expect(Doctor.confinement(of: path, .apparmor).map(\.state) == [isAllowed ? .ok : .fail])
   }
 
-  @Test func aBootLoaderGetsVideoAndASerialBIOS() {
+  @Test func domainGetsVideoAndSerialBIOSUnlessItBootsAKernelDirectly() {
     var domain = Blueprint(Samples.wanted())
       .domain(Samples.spec.nodes[1], on: HypervisorSpec(), usesKVM: false)
     let paths = DomainXML.Paths(disk: "/d", seed: "/s")
@@ -69,8 +71,9 @@ import Testing
     #expect(!DomainXML.render(domain, paths: paths).contains("<video>"))
   }
 
-  /// sshd takes the first value, and OpenSSH 7.4 has no `Include`.
-  @Test func theSeedSwitchesReverseLookupsOff() async throws {
+  /// The setting must be the first line, because sshd uses the first value it reads and OpenSSH 7.4
+  /// has no `Include`.
+  @Test func seedImageDisablesReverseDNSLookupsInSSHD() async throws {
     let files = try CloudInit(Samples.spec, keys: Samples.wanted().keys)
       .files(for: Samples.spec.nodes[1])
     let text = try #require(files["user-data"]).dropFirst("#cloud-config\n".count)
@@ -88,7 +91,7 @@ import Testing
     ("ssh: {port: 2222}", "ssh-port"),
     ("packages: {repositories: [{id: a, baseurl: 'http://h/'}]}", "no-gpgkey"),
   ])
-  func whatAStockImageCannotDoIsAWarning(_ line: String, _ id: String) {
+  func settingsThatAStockImageCannotSupportProduceAWarning(_ line: String, _ id: String) {
     let findings = readClusterFile("version: 1\n" + line).findings
     #expect(findings.map(\.id) == [id] && findings.first?.severity == .warning)
   }

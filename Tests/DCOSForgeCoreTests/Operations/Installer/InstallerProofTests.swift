@@ -10,7 +10,7 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
 
-/// A recovered installer in `up`, on the simulated cluster.
+/// These tests cover how `up` verifies a recovered installer before using it.
 @Suite(.limited(.cpu)) struct InstallerProofTests {
   private var bench: Bench
 
@@ -29,7 +29,7 @@ import Testing
     return report.records.map(\.step.id.kind)
   }
 
-  @Test func swappingEitherWayTouchesOnlyTheBootstrapNode() throws {
+  @Test func swappingOriginalAndRecoveredInstallersChangesOnlyTheBootstrapNode() throws {
     #expect(try steps(of: recovered) == [.uploadInstaller, .generate, .serve, .health])
     #expect(try steps(of: recovered) == [.health])
     #expect(try steps(of: recovered.adding("dns_search: a.example")).contains(.upgradeMasters))
@@ -42,7 +42,7 @@ import Testing
     #expect(files.contains { $0.hasPrefix("/root/dcos/proof/dcos-config--setup_") })
   }
 
-  @Test func anInstallerThatFailsTheProofReachesNoNode() throws {
+  @Test func upRefusesAnInstallerThatDoesNotReproduceTheRunningConfiguration() throws {
     let before = try ["lxcm02", "lxzk01"].map(bench.node)
     bench.cluster.plant(.wrongInstaller)
     let report = try Simulated.up(on: bench.cluster, wanted: recovered.adding("dns_search: a.b"))
@@ -53,20 +53,20 @@ import Testing
     #expect(try bench.node("lxzk01").installedFrom == before[1].installedFrom)
   }
 
-  @Test func anInstallerOfAnotherVersionIsRefusedInThePlan() {
+  @Test func planRefusesARecoveredInstallerOfAnotherVersion() {
     var wanted = recovered
     wanted.installer.recoveredVersion = DCOSVersion(2, 2, 1)
     let refusals = Planner(wanted, observed: Samples.empty).plan().refusals
     #expect(refusals.map(\.summary) == ["installer version mismatch"])
   }
 
-  @Test func aClusterKeepsTheMismatchedInstallerThatItRuns() throws {
+  @Test func upAcceptsAVersionMismatchInTheInstallerTheClusterAlreadyUses() throws {
     var wanted = bench.wanted.adding("dns_search: a.example")
     wanted.installer.publishedVersion = DCOSVersion(2, 2, 1)
     #expect(try steps(of: wanted).contains(.generate))
   }
 
-  @Test func theLastNodesAreNotWipedBeforeTheInstallerHasRun() {
+  @Test func wipingAllNodesIsRefusedUntilTheRecoveredInstallerIsVerified() {
     let blueprint = Blueprint(recovered)
     let all = bench.spec.nodes.map(\.name)
     let before = Samples.complete(bench.wanted)
@@ -76,13 +76,13 @@ import Testing
     #expect(Blueprint(bench.wanted).unprovedRefusal(wiping: Set(all), before) == nil)
   }
 
-  @Test mutating func aNewClusterHasNothingToReproduce() throws {
+  @Test mutating func newClusterSkipsVerificationOfARecoveredInstaller() throws {
     bench = Bench(seed: 47)
     bench.cluster.plant(.wrongInstaller)
     #expect(try steps(of: recovered).contains(.installMaster))
   }
 
-  @Test func theProofHasTheNodesOwnPaths() throws {
+  @Test func verificationUsesPathsFromTheNodesConfigAndDropsThoseOutsideGenconf() throws {
     var about = NodeDescription.Record(hostname: "", address: "")
     var active = ActiveConfiguration()
     about.packages = "/opt/mesosphere/packages/custom-check-bins--1\n"

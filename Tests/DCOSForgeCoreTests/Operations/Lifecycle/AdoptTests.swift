@@ -19,7 +19,8 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
 
-/// A simulated cluster, and an operator whose own key its nodes let in besides the state folder's.
+/// This fixture is a simulated cluster whose nodes accept the operator's own SSH key as well as the
+/// key in the state directory.
 struct Adopting {
   let cluster: SimulatedCluster
   let operatorKey: KeyPair
@@ -27,7 +28,8 @@ struct Adopting {
   let invariants: Invariants
   var spec: ClusterSpec
 
-  /// Bootstrap node, three masters and an agent, or all seven nodes.
+  /// Creates a bootstrap node, three masters and one agent, or all seven sample nodes if `isWhole`
+  /// is true.
   init(seed: UInt64, isWhole: Bool = false, faults: FaultPlan = .none) throws {
     cluster = SimulatedCluster(seed: seed, faults: faults)
     operatorKey = try KeyPair.generate(comment: "operator")
@@ -40,7 +42,7 @@ struct Adopting {
     invariants.begin(.up(changing: nil))
   }
 
-  /// The state folder of that name, made when it is not there.
+  /// Returns the state directory with the given name, creating it if necessary.
   func stateDirectory(_ name: String) throws -> StateDirectory {
     try StateDirectory(root: scratch.file(name), cluster: spec.name)
   }
@@ -64,13 +66,13 @@ struct Adopting {
       }, jitterSeed: cluster.seed)
   }
 
-  /// `up` with the keys of a state folder.
   @discardableResult
   func up(_ stateDirectory: StateDirectory, until stage: Stage = .machines) throws -> RunReport {
     let wanted = try wanted(stateDirectory)
     let user = try stateDirectory.keys(for: spec).user
     return try Simulation.run(on: cluster) { _ in
-      // The end of a run that stops early is not the truth that the invariants ask for.
+      // A run that stops before the health stage does not reach the final state that the invariants
+      // check.
       try await Workflow(
         Request(.up(.cluster(until: stage))), wanted,
         context: context(user, isPartial: stage != .health)
@@ -108,7 +110,9 @@ struct Adopting {
     #expect(report.status == .success)
   }
 
-  /// One run of `adopt`; without an identity the folder's own key logs in.
+  /// Runs `adopt` once.
+  ///
+  /// If `identity` is nil, it logs in with the state directory's key.
   @discardableResult
   func adopt(
     _ stateDirectory: StateDirectory, as identity: KeyPair? = nil, killAtChanges: Int? = nil,
@@ -139,9 +143,9 @@ struct Adopting {
   }
 }
 
-/// A lost state folder made again from a simulated cluster.
+/// These tests cover `adopt`, which rebuilds a lost state directory from the running cluster.
 @Suite(.limited(.cpu)) struct AdoptTests {
-  @Test func aLostFolderIsMadeAgain() throws {
+  @Test func adoptRebuildsALostStateDirectory() throws {
     let bench = try Adopting(seed: 301, isWhole: true)
     let old = try bench.stateDirectory("old")
     let new = try bench.stateDirectory("new")
@@ -184,7 +188,7 @@ struct Adopting {
     #expect(try bench.up(new, until: .health).status == .success)
     #expect(bench.cluster.state.changes == changes)
 
-    // Secrets: what was reported holds no line of any private key.
+    // The events must not contain any line of a private key.
     let reported = events.all.map { EventRecord($0).json }.joined()
     #expect(reported.contains(KeyPair.fingerprint(of: "lxb002", in: after.all)))
     for key in after.all.hosts.values.map(\.key.privateText) + [after.user.privateKeyFile] {
@@ -194,7 +198,7 @@ struct Adopting {
     }
   }
 
-  @Test func theResultShowsGenerationAndFingerprint() throws {
+  @Test func summaryShowsEachNodesGenerationAndHostKeyFingerprint() throws {
     let bench = try Adopting(seed: 302)
     try bench.up(try bench.stateDirectory("old"))
     let stateDirectory = try bench.stateDirectory("new")
@@ -205,7 +209,7 @@ struct Adopting {
     #expect(line.hasSuffix("generation 1, host key \(print), user key authorized"))
   }
 
-  @Test func aWholeFolderIsLeftAsItIs() throws {
+  @Test func adoptLeavesACompleteStateDirectoryUnchanged() throws {
     let bench = try Adopting(seed: 303)
     let stateDirectory = try bench.stateDirectory("old")
     try bench.up(stateDirectory)
@@ -216,13 +220,13 @@ struct Adopting {
     #expect(try stateDirectory.contents() == before && bench.cluster.state.changes == changes)
   }
 
-  /// Whatever single file is lost: it is made again as it was, and nothing else is touched.
-  @Test func eachFileComesBack() throws {
+  @Test func adoptRestoresAnySingleMissingFileAndChangesNothingElse() throws {
     let bench = try Adopting(seed: 304)
     let stateDirectory = try bench.stateDirectory("old")
     try bench.up(stateDirectory)
     try bench.wipe("lxb001", stateDirectory)
-    try FileManager.default.removeItem(atPath: stateDirectory.path + "/hosts/lxb001-1")  // of no use now
+    // After the wipe, the host key of the first generation is unused.
+    try FileManager.default.removeItem(atPath: stateDirectory.path + "/hosts/lxb001-1")
     let before = try stateDirectory.contents()
     #expect(before.count == 2 + 5 + 1)
     for file in before.keys.sorted() where file != "id_ed25519" {
@@ -231,7 +235,8 @@ struct Adopting {
       #expect(try bench.adopt(stateDirectory).status == .success, "\(file)")
       #expect(bench.cluster.state.changes == changes, "\(file)")
       let after = try stateDirectory.contents()
-      // A count may be added to a first generation, which needs none.
+      // New files are ignored, because `adopt` may add a generation file for a first-generation
+      // node, which needs none.
       let others = before.keys.filter { after[$0] != before[$0] }
       #expect(others == [], "\(file)")
       #expect(try !bench.plan(stateDirectory).hasChanges, "\(file)")
@@ -241,9 +246,8 @@ struct Adopting {
     #expect(try !bench.plan(stateDirectory).hasChanges)
   }
 
-  /// What `up` is refused for, with the command that is its advice.
   @Test(arguments: ["lxb001.generation", "lxb001-2", "decided"])
-  func aGarbledFileComesBack(_ file: String) throws {
+  func adoptRepairsACorruptStateFile(_ file: String) throws {
     let bench = try Adopting(seed: 314)
     let stateDirectory = try bench.stateDirectory("old")
     try bench.up(stateDirectory)
@@ -260,7 +264,7 @@ struct Adopting {
     #expect(try !bench.plan(stateDirectory).hasChanges)
   }
 
-  @Test func withoutAKeyThatFitsNothingIsTried() throws {
+  @Test func adoptWithoutAnAuthorizedKeyChangesNothingAndAdvisesIdentity() throws {
     let bench = try Adopting(seed: 305)
     try bench.up(try bench.stateDirectory("old"))
     let changes = bench.cluster.state.changes
@@ -271,7 +275,7 @@ struct Adopting {
     #expect(bench.cluster.state.changes == changes)
   }
 
-  @Test func aKeyThatNoNodeLetsInIsReported() throws {
+  @Test func adoptReportsAnIdentityThatNoNodeAccepts() throws {
     let bench = try Adopting(seed: 306)
     try bench.up(try bench.stateDirectory("old"))
     let changes = bench.cluster.state.changes
@@ -284,7 +288,7 @@ struct Adopting {
     #expect(report.elapsed < .seconds(240))
   }
 
-  @Test func aNodeThatIsOffWaitsForTheNextRun() throws {
+  @Test func poweredOffNodeIsAdoptedByALaterRun() throws {
     let bench = try Adopting(seed: 307)
     try bench.up(try bench.stateDirectory("old"))
     let record = try bench.record("lxzk02")
@@ -299,7 +303,8 @@ struct Adopting {
     _ = try Simulation.run(on: bench.cluster) { cluster in
       try await cluster.hypervisor.startDomain(uuid: record.uuid)
     }
-    // The folder's own key is enough now that other nodes know it; this one does not yet.
+    // The state directory's key is enough to start the run, because other nodes accept it. This
+    // node does not accept it yet.
     let second = try bench.adopt(stateDirectory)
     #expect(second.plan.steps.map(\.id.node?.description) == ["lxzk02"])
     #expect(second.status == .unreachable)
@@ -307,7 +312,7 @@ struct Adopting {
     #expect(try !bench.plan(stateDirectory).hasChanges)
   }
 
-  @Test func aNodeThatIsGivenUpIsWiped() throws {
+  @Test func nodeThatCouldNotBeAdoptedCanBeWiped() throws {
     let bench = try Adopting(seed: 308)
     try bench.up(try bench.stateDirectory("old"))
     let stateDirectory = try bench.stateDirectory("new")
@@ -318,7 +323,7 @@ struct Adopting {
     #expect(try !bench.plan(stateDirectory).hasChanges)
   }
 
-  @Test func anotherMachineAtTheAddressIsNotTrusted() throws {
+  @Test func adoptRejectsANodeWhoseHostKeyDiffersFromTheVMMetadata() throws {
     let bench = try Adopting(seed: 309)
     try bench.up(try bench.stateDirectory("old"))
     let other = try KeyPair.generate(comment: "")
@@ -336,8 +341,9 @@ struct Adopting {
     #expect(stateDirectory.hostKey(of: node.name, generation: 1)?.publicKey != node.hostKey)
   }
 
-  /// sshd has the key of the mark, and its file another one: somebody is about to change it.
-  @Test func theFileOnTheNodeMustBeOfTheMark() throws {
+  /// sshd still presents the key recorded in the VM's metadata, but the key file differs, as it
+  /// would while someone is changing the key.
+  @Test func adoptRefusesAHostKeyFileThatDiffersFromTheVMMetadata() throws {
     let bench = try Adopting(seed: 310)
     try bench.up(try bench.stateDirectory("old"))
     let node = try #require(bench.cluster.state.node(Samples.name("lxzk01")))
@@ -352,7 +358,7 @@ struct Adopting {
     #expect(stateDirectory.hostKey(of: node.name, generation: 1)?.privateKeyFile != text)
   }
 
-  @Test func whatHasNoMachineOrLeftTheFileIsReported() throws {
+  @Test func adoptWarnsAboutNodesWithoutAVMAndVMsNotInTheClusterFile() throws {
     var bench = try Adopting(seed: 311)
     let none = #expect(throws: ForgeError.self) {
       try bench.adopt(try bench.stateDirectory("new"), as: bench.operatorKey)
@@ -369,16 +375,15 @@ struct Adopting {
     #expect(report.plan.warnings.last?.hasPrefix("lxb009 has no VM") == true)
   }
 
-  /// Nothing on a machine that was cut off in its first boot is of worth: `up` makes it, past what
-  /// stands.
-  @Test func aTornMachineIsMadeAgain() throws {
+  /// A VM that lost power during its first boot contains nothing of value, so `up` can replace it.
+  @Test func upAfterAdoptRecreatesAVMWhoseFirstBootWasInterrupted() throws {
     let bench = try Adopting(seed: 312)
     let old = try bench.stateDirectory("old")
     try bench.up(old)
     try bench.wipe("lxb001", old)
     try bench.setMetadata("lxb001") { $0.hasAnswered = false }
     bench.cluster.powerOff(Samples.name("lxb001"))
-    // The invariants have seen that it did answer.
+    // The invariants saw this VM respond, so they must be told that losing its disk is allowed.
     let disk = try #require(bench.cluster.state.node(Samples.name("lxb001"))).disk
     bench.cluster.change { $0.emit(.volumesLost(Samples.name("lxb001"), [disk])) }
     bench.invariants.agreeToLose(try bench.record("lxb001"), of: bench.spec)
@@ -389,8 +394,8 @@ struct Adopting {
     #expect(try bench.adopt(stateDirectory).plan.steps.isEmpty)
   }
 
-  /// It was meant for another cluster of that name.
-  @Test func aWipeThatTheVMDoesNotRecordIsTakenBack() throws {
+  /// Such a wipe was meant for another cluster with the same name.
+  @Test func adoptCancelsAPendingWipeThatTheVMMetadataDoesNotRecord() throws {
     let bench = try Adopting(seed: 314)
     let stateDirectory = try bench.stateDirectory("old")
     try bench.up(stateDirectory)
@@ -402,8 +407,7 @@ struct Adopting {
     #expect(try bench.record("lxb001").metadata?.generation == 1)
   }
 
-  /// A wipe that was decided in this folder is not taken back.
-  @Test func aDecidedWipeStays() throws {
+  @Test func adoptKeepsAPendingWipeThatTheVMMetadataRecords() throws {
     let bench = try Adopting(seed: 313)
     let stateDirectory = try bench.stateDirectory("old")
     try bench.up(stateDirectory)
@@ -418,14 +422,13 @@ struct Adopting {
 }
 
 extension KeyPair {
-  /// The fingerprint of a node's host key.
   fileprivate static func fingerprint(of node: String, in keys: ClusterKeys) -> String {
     HostKey.fingerprint(of: keys.hosts[Samples.name(node)]?.key.publicBytes ?? [])
   }
 }
 
 extension StateDirectory {
-  /// Every file by its path below the folder.
+  /// Returns the contents of every file, keyed by its path relative to the directory.
   fileprivate func contents() throws -> [String: String] {
     var contents: [String: String] = [:]
     for file in try FileManager.default.subpathsOfDirectory(atPath: path) {
@@ -438,16 +441,18 @@ extension StateDirectory {
   }
 }
 
-/// Adoptions that are cut short or meet faults at any point: the next one ends them.
+/// These tests interrupt `adopt` or inject a fault at every point, and check that the next run
+/// finishes the work.
 @Suite(.limited(.cpu)) struct AdoptResumeTests {
-  /// What stands after `up`, with an empty folder beside it.
+  /// Returns a cluster whose VMs exist, and a new, empty state directory.
   private func lost(_ seed: UInt64) throws -> (bench: Adopting, stateDirectory: StateDirectory) {
     let bench = try Adopting(seed: seed)
     try bench.up(try bench.stateDirectory("old"))
     return (bench, try bench.stateDirectory("new"))
   }
 
-  /// The next adoption with the same key ends well, with the keys that the machines have.
+  /// Runs `adopt` again with the operator's key, and checks that it succeeds and recovers the VMs'
+  /// host keys.
   private func ends(_ bench: Adopting, _ stateDirectory: StateDirectory, _ what: String) throws {
     let report = try bench.adopt(stateDirectory, as: bench.operatorKey)
     #expect(report.status == .success, "\(what): \(report.records.compactMap(\.failure))")
@@ -460,7 +465,7 @@ extension StateDirectory {
     }
   }
 
-  @Test func anAdoptionMayBeKilledAfterAnyChange() throws {
+  @Test func adoptResumesAfterBeingKilledAtAnyChange() throws {
     var points = 0
     var killed = 0
     while killed == points {
@@ -474,11 +479,11 @@ extension StateDirectory {
       }
       try ends(bench, stateDirectory, "kill at change \(points)")
     }
-    // Two changes on each of five nodes.
+    // `adopt` makes two changes on each of the five nodes.
     #expect(killed == 10)
   }
 
-  @Test func anAdoptionMayBeKilledAfterAnyRecord() throws {
+  @Test func adoptResumesAfterBeingKilledAtAnyEvent() throws {
     var points = 0
     var killed = 0
     while killed == points {
@@ -502,8 +507,9 @@ extension StateDirectory {
     #expect(killed > 10)
   }
 
-  /// What a broken connection to the hypervisor cost, the next run makes good.
-  @Test(arguments: [false, true]) func anyHypervisorCallMayFail(afterEffect: Bool) throws {
+  @Test(arguments: [false, true]) func adoptResumesAfterAnyHypervisorCallFails(afterEffect: Bool)
+    throws
+  {
     let (reference, first) = try lost(322)
     let before = reference.cluster.state.hypervisorCalls
     try reference.adopt(first, as: reference.operatorKey)
@@ -518,8 +524,7 @@ extension StateDirectory {
     }
   }
 
-  /// A connection that breaks is opened again by the same run.
-  @Test func anyCommandOrTransferMayDrop() throws {
+  @Test func adoptReconnectsWhenAnyCommandOrTransferIsDropped() throws {
     let (reference, first) = try lost(323)
     let name = Samples.name("lxzk02")
     let before = try #require(reference.cluster.state.node(name)).commandCount

@@ -13,7 +13,7 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
 
-/// Changed attributes on the simulated cluster.
+/// These tests cover how `up` applies changed Mesos agent attributes.
 @Suite(.limited(.cpu)) struct AttributeTests {
   private let first = Samples.name("lxb001")
 
@@ -37,7 +37,9 @@ import Testing
     try bench.up().status == .success && !bench.plan().hasChanges
   }
 
-  /// As release 0.1.0 left the nodes.
+  /// Removes the record of applied attributes from every node.
+  ///
+  /// Nodes created by dcosforge 0.1.0 have no such record.
   private func removeRecords(_ bench: Bench) {
     bench.cluster.change { world in
       for disk in world.machines.keys { world.machines[disk]?.attributes.files.applied = nil }
@@ -45,7 +47,7 @@ import Testing
   }
 
   @Test(arguments: ["1.11.13", "2.2.1"])
-  func onlyAChangedOrRemovedAttributeEndsTasks(version: String) throws {
+  func changingOrRemovingAnAttributeEndsTasksButAddingOneDoesNot(version: String) throws {
     var spec = Samples.spec
     spec.nodes[6].role = .publicAgent
     var bench = try bench(version, spec: spec)
@@ -68,7 +70,7 @@ import Testing
   }
 
   @Test(arguments: ["rack:r1", "rack:r2"])
-  func aKilledChangeIsFinishedOrReverted(then attribute: String) throws {
+  func upFinishesOrRevertsAnAttributeChangeAfterBeingKilled(then attribute: String) throws {
     var whole = try bench()
     removeRecords(whole)
     let world = whole.cluster.state
@@ -88,7 +90,7 @@ import Testing
     }
   }
 
-  @Test(arguments: [true, false]) func whatWasSetByHandStays(hasRecord: Bool) throws {
+  @Test(arguments: [true, false]) func upPreservesManuallySetAttributes(hasRecord: Bool) throws {
     var bench = try bench()
     if !hasRecord { removeRecords(bench) }
     bench.cluster.setAttribute("rack", to: "mine", on: first)
@@ -101,7 +103,7 @@ import Testing
     #expect(try bench.node("lxb001").taskNumber == 0)
   }
 
-  @Test func anotherSpellingIsNoDrift() {
+  @Test func equivalentSpellingsOfAnAttributeValueAreNotDrift() {
     var record = AttributeRecord()
     var node = Samples.spec.nodes[4]
     record.configured = "host:a;rack:01;row:2;vlan:[1-2,5-6]"
@@ -109,7 +111,7 @@ import Testing
     #expect(AttributeUpdate(record, of: node, vm: nil, in: Samples.spec).drift == ["row: 2 → 3"])
   }
 
-  @Test func anExistingMachineChangesOnlyWithARecord() throws {
+  @Test func existingMachineIsUpdatedOnlyIfItHasARecordOfAppliedAttributes() throws {
     var spec = Samples.spec
     spec.network.mode = .bridge
     let key = try #require(Samples.wanted().keys.hosts[first]).key.publicBytes
@@ -126,7 +128,9 @@ import Testing
     #expect(try reasons(bench) == ["rack: r2 → r3; ends its tasks, new agent ID"])
   }
 
-  @Test(arguments: [true, false]) func anAgentThatIsOffChangesOnceItRuns(isDefined: Bool) throws {
+  @Test(arguments: [true, false]) func upChangesAttributesOfAPoweredOffOrUndefinedAgent(
+    isDefined: Bool
+  ) throws {
     var bench = try bench()
     removeRecords(bench)
     if isDefined {
@@ -141,7 +145,9 @@ import Testing
     #expect(try registered(bench) == "rack:r2")
   }
 
-  @Test(arguments: [true, false]) func hostAndZoneFollowAMigratedVM(hasRecord: Bool) throws {
+  @Test(arguments: [true, false]) func upUpdatesHostAttributeAndZoneAfterAVMMigrates(
+    hasRecord: Bool
+  ) throws {
     var spec = Samples.spec(on: 3)
     spec.dcos.region = "dc1"
     let bench = try bench(spec: spec)
@@ -160,8 +166,11 @@ import Testing
     #expect(try bench.node("lxb001").attributes.running.zone == here)
   }
 
-  /// Before DC/OS 2.0, no drain would notice that the leader does not list it.
-  @Test(arguments: [nil, "rack"]) func aGoneAgentKeepsItsID(pending: String?) throws {
+  /// Versions before DC/OS 2.0 have no drain, which would otherwise detect that the leader does not
+  /// list the agent.
+  @Test(arguments: [nil, "rack"]) func upFailsRatherThanGiveAnAgentMarkedGoneANewID(
+    pending: String?
+  ) throws {
     var bench = try bench("1.11.13")
     let agent = try bench.node("lxb001")
     bench.cluster.change {
@@ -175,7 +184,7 @@ import Testing
     #expect(try bench.node("lxb001").attributes.files.configured == "rack:r1")
   }
 
-  @Test func everyRunStopsAtTheAgentThatDoesNotComeBack() throws {
+  @Test func everyUpStopsAtTheAgentThatFailsToReregister() throws {
     var bench = try bench()
     bench.cluster.change { $0.faults.append(.neverRegisters(Samples.name("lxb002"))) }
     for changed in [5...6, 4...6] {
@@ -187,9 +196,9 @@ import Testing
   }
 
   @Test(arguments: [["lxzk01", "lxzk02"], ["lxb001"]])
-  func nothingChangesWithoutAQuorumOrOnAFailedAgent(failing: [String]) throws {
+  func attributesStayUnchangedWithoutAQuorumOrOnAFailedAgent(failing: [String]) throws {
     var bench = try bench("1.11.13")
-    // A run waits for masters that have only just started.
+    // Let time pass, because a run would wait for masters that have only just started.
     try bench.idle(seconds: 300)
     for name in failing.map(Samples.name) {
       let fault = Fault.componentFails(name, name == first ? .mesosAgent : .mesosMaster)
@@ -202,7 +211,7 @@ import Testing
     #expect(try bench.node("lxb001").attributes.files == before)
   }
 
-  @Test func aChangeThatBrokeTheAgentCanBeReverted() throws {
+  @Test func upRevertsAnAttributeChangeThatBrokeTheAgent() throws {
     let bench = try bench()
     let disk = try bench.node("lxb001").disk
     bench.cluster.change {
@@ -213,7 +222,7 @@ import Testing
     #expect(try bench.node("lxb001").attributes.files.configured == "rack:r1")
   }
 
-  @Test func anAgentWithAnIncompatibleCheckpointNeverRegisters() throws {
+  @Test func agentWithAnIncompatibleCheckpointNeverRegisters() throws {
     let bench = try bench()
     let disk = try bench.node("lxb001").disk
     bench.cluster.change { $0.setAttributes(.init(.extend, "rack:r2", role: .agent), on: disk) }

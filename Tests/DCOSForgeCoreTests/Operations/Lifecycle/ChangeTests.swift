@@ -13,9 +13,9 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
 
-/// Changes of the file, and the end of a cluster.
+/// These tests cover `up` after edits to the cluster file, and `destroy`.
 @Suite(.limited(.cpu)) struct ChangeTests {
-  @Test func anAgentThatLeftTheFileIsDrainedAndGoesLast() throws {
+  @Test func upRetiresAnAgentRemovedFromTheClusterFileAsItsLastChange() throws {
     var bench = try Bench.installed()
     bench.spec.nodes.removeAll { $0.name == Samples.name("lxb003") }
     let report = try bench.up()
@@ -26,7 +26,7 @@ import Testing
     #expect(try !bench.up().plan.hasChanges)
   }
 
-  @Test func aNewAgentTouchesOnlyItself() throws {
+  @Test func addingAnAgentChangesNoOtherNode() throws {
     var spec = Samples.spec
     spec.nodes.removeLast()
     var bench = try Bench.installed(spec)
@@ -37,7 +37,7 @@ import Testing
     #expect(nodes == [Samples.name("lxb003")])
   }
 
-  @Test func aMasterThatLeftTheFileIsRefused() throws {
+  @Test func upRefusesToRemoveAMaster() throws {
     var bench = try Bench.installed()
     let before = bench.cluster.state.changes
     bench.spec.nodes.removeAll { $0.name == Samples.name("lxzk03") }
@@ -55,7 +55,7 @@ import Testing
       "a disk cannot shrink"
     ),
   ])
-  func aChangedSizeIsRefusedWithWhatItNeeds(_ size: MachineSize, _ text: String) throws {
+  func upRefusesASmallerDiskUntilTheNodeIsReimaged(_ size: MachineSize, _ text: String) throws {
     var bench = try Bench.installed()
     bench.spec.nodes[4].size = size
     do {
@@ -65,12 +65,12 @@ import Testing
       #expect(error.category == .refused)
       #expect(error.observed.contains(text), "\(error.observed)")
     }
-    // Reimaged, it has what the file says.
+    // After a reimage, the node has the size given in the cluster file.
     #expect(try bench.wipe(["lxb001"], rejoins: true).status == .success)
     #expect(try !bench.up().plan.hasChanges)
   }
 
-  @Test func aMasterGetsAnotherMACByAReimage() throws {
+  @Test func changingAMastersMACAddressRequiresAReimage() throws {
     var bench = try Bench.installed()
     bench.spec.nodes[1].mac = MACAddress(for: Samples.address("10.1.1.200"))
     #expect(try bench.plan().refusals.first?.observed.contains("needs a reimage") == true)
@@ -78,7 +78,7 @@ import Testing
     #expect(try !bench.plan().hasChanges)
   }
 
-  @Test func aStoppedMachineStartsWithItsNewSize() throws {
+  @Test func upStartsAStoppedVMWithItsNewMemorySize() throws {
     var bench = try Bench.installed()
     bench.cluster.powerOff(Samples.name("lxb001"))
     bench.spec.nodes[4].size.memory = .gibibytes(12)
@@ -86,7 +86,7 @@ import Testing
     #expect(try bench.metadata("lxb001").parts[.memory] == "12GiB")
   }
 
-  @Test func destroyLeavesNothingButWhatIsAskedFor() throws {
+  @Test func destroyRemovesEverythingExceptForeignDomainsAndAKeptBaseImage() throws {
     let bench = Bench(seed: 36)
     let foreign = DomainRecord(name: "foreign", uuid: "f", state: .running, metadata: nil)
     bench.cluster.plantForeign(domain: foreign)
@@ -105,7 +105,7 @@ import Testing
   }
 
   @Test(arguments: [true, false])
-  func volumesOfOthersInOurPoolStopADestroy(poolRuns: Bool) throws {
+  func destroyRefusesToDeleteAPoolThatContainsForeignVolumes(poolRuns: Bool) throws {
     let bench = try Bench.installed()
     let pool = Blueprint(bench.wanted).identity.pool(on: HypervisorSpec())
     _ = try Simulation.run(on: bench.cluster) { cluster in
@@ -123,8 +123,9 @@ import Testing
     #expect(left.contains("backup.qcow2"))
   }
 
-  /// Its mark is that of a newer dcosforge, or somebody else's machine has a disk in our pool.
-  @Test func aDomainThatIsNotOursKeepsItsDisk() throws {
+  /// This happens when a newer dcosforge wrote the metadata, or when someone else's VM has a disk
+  /// in the cluster's pool.
+  @Test func destroyRefusesWhenADomainWithoutMetadataUsesAClusterDisk() throws {
     let bench = try Bench.installed()
     let uuid = ClusterIdentity(bench.spec).domainUUID(Samples.name("lxb001"))
     bench.cluster.change { $0.domains[uuid]?.record.metadata = nil }
@@ -138,7 +139,7 @@ import Testing
     #expect(bench.cluster.state.changes == before)
   }
 
-  @Test func ourVolumesAreKnownByName() throws {
+  @Test func clusterRecognizesItsOwnVolumeNamesButNotSimilarOnes() throws {
     let identity = ClusterIdentity(Samples.spec)
     let layer = "prepared-0123456789abcdef.qcow2"
     let base = "base-\(Samples.sum).qcow2"
@@ -161,7 +162,7 @@ import Testing
     #expect(!ClusterIdentity(other).isOursByName(own[0]))
   }
 
-  @Test func aDomainThatSomebodyUndefinedComesBackOverItsDisk() throws {
+  @Test func upRedefinesAnUndefinedDomainWithItsExistingDisk() throws {
     let bench = try Bench.installed()
     let node = Samples.name("lxzk02")
     for generation in 1...2 {
@@ -170,7 +171,7 @@ import Testing
       let seed = Blueprint(bench.wanted).volumes(bench.spec.nodes[2]).seed
       bench.cluster.change {
         $0.domains[uuid] = nil
-        // What a machine is made from can be made again; its disk cannot.
+        // The seed image can be recreated, unlike the disk, so deleting it must do no harm.
         if generation == 2 {
           $0.pools[Blueprint(bench.wanted).identity.pool(on: HypervisorSpec()).uuid]?.volumes[
             seed] = nil
@@ -186,7 +187,7 @@ import Testing
     }
   }
 
-  @Test func aRenamedAgentIsRefusedBeforeTwoMachinesHaveOneAddress() throws {
+  @Test func upRefusesARenamedAgentWhoseAddressIsStillInUse() throws {
     var bench = try Bench.installed()
     bench.spec.nodes[6] = NodeSpec(
       name: Samples.name("lxb009"), role: .agent, address: bench.spec.nodes[6].address)
@@ -195,7 +196,7 @@ import Testing
     #expect(bench.cluster.state.changes == before)
   }
 
-  @Test func aHalfInstalledNodeIsOfferedForReimaging() throws {
+  @Test func planOffersToReimageAPartiallyInstalledNode() throws {
     let agent = Samples.name("lxb002")
     let bench = Bench(seed: 37, faults: [.installBreaks(agent)])
     #expect(try bench.up().status == .step)
@@ -207,8 +208,10 @@ import Testing
     #expect(try bench.wipe(["lxb002"], rejoins: true).status == .success)
   }
 
-  /// Every master wants a reimage: they come to it one after the other, as the plan advises.
-  @Test func mastersAreRolledOneByOne() throws {
+  /// Changing the SSH user makes every node need a reimage.
+  ///
+  /// The plan advises wiping the masters one at a time.
+  @Test func changedSSHUserIsAppliedByWipingNodesOneAtATime() throws {
     var bench = try Bench.installed()
     bench.spec.ssh.user = "centos"
     #expect(throws: ForgeError.self) { try bench.up() }
@@ -221,8 +224,8 @@ import Testing
     }
   }
 
-  /// What would be refused afterwards is refused before the generation is counted.
-  @Test func aRefusedWipeDecidesNothing() throws {
+  /// If the rejoin would be refused, the wipe must be refused before it increments the generation.
+  @Test func refusedWipeDoesNotIncrementTheGeneration() throws {
     var bench = try Bench.installed()
     bench.spec.nodes[6].role = .publicAgent
     bench.spec.nodes.removeAll { $0.name == Samples.name("lxzk03") }
@@ -230,7 +233,7 @@ import Testing
     #expect(bench.ring.all.hosts[Samples.name("lxb001")]?.generation == 1)
   }
 
-  @Test func aStateDirectoryThatLagsBehindTheMarksCatchesUp() throws {
+  @Test func wipeFromAnOutdatedStateDirectoryContinuesFromTheVMsGeneration() throws {
     let bench = try Bench.installed()
     #expect(try bench.wipe(["lxb001"]).status == .success)
     #expect(try bench.wipe(["lxb001"]).status == .success)

@@ -11,16 +11,17 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
 
-/// What the marks of the masters say of their ensemble, and what the quorum guard makes of it.
+/// These tests cover how the masters' VM metadata records the quorum gate, and how the quorum guard
+/// uses that record.
 @Suite(.limited(.cpu)) struct EnsembleTests {
   private static let masters = ["lxzk01", "lxzk02", "lxzk03"]
 
-  /// The masters whose marks say that no gate has opened over them.
+  /// Returns the masters whose metadata says that they have not passed the quorum gate yet.
   private func unproved(_ bench: Bench) throws -> [String] {
     try Self.masters.filter { try bench.metadata($0).awaitsProof }
   }
 
-  @Test func theGateIsNotedOnTheMasters() throws {
+  @Test func passingTheQuorumGateIsRecordedInMasterMetadata() throws {
     let bench = try Bench.installed(until: .masters)
     #expect(try unproved(bench) == Self.masters)
     #expect(try !bench.metadata("lxb001").awaitsProof)
@@ -30,8 +31,8 @@ import Testing
     #expect(try unproved(bench) == ["lxzk02"])
   }
 
-  /// No gate ever opened: the one master that is installed has nobody to lose.
-  @Test func mastersThatBrokeInTheFirstRunAreMadeAgain() throws {
+  /// The quorum gate has never passed, so there is no quorum for the guard to protect.
+  @Test func twoMastersThatFailedTheFirstInstallCanBeWipedTogether() throws {
     let bench = Bench(
       seed: 82,
       faults: [.installBreaks(Samples.name("lxzk01")), .installBreaks(Samples.name("lxzk02"))])
@@ -43,9 +44,12 @@ import Testing
     #expect(try unproved(bench) == [])
   }
 
-  /// Killed at the last changes, which note the gate: a cluster without agents has nothing else
-  /// left to do.
-  @Test(arguments: [false, true]) func aGateThatWasNotNotedOpensAgain(powerCut: Bool) throws {
+  /// The run is killed during its last changes.
+  ///
+  /// In a cluster without agents, those changes record that the quorum gate passed.
+  @Test(arguments: [false, true]) func upRepeatsTheQuorumGateIfKilledBeforeRecordingIt(
+    powerCut: Bool
+  ) throws {
     let spec = Samples.cluster(masters: 3, agents: 0, publicAgents: 0)
     let reference = Bench(seed: 83, spec: spec)
     try reference.up()
@@ -64,8 +68,9 @@ import Testing
     #expect(unproved == [0, 1, 2, 3])
   }
 
-  /// Two masters are silent: nobody serves, and the third may hold what the others have lost.
-  @Test func anEnsembleThatIsDownStaysProtected() throws {
+  /// With two masters off, no server is serving, and the third master may have data that the other
+  /// two lack.
+  @Test func wipeRefusesTheRemainingMasterWhileTheEnsembleIsDown() throws {
     let bench = try Bench.installed()
     for name in ["lxzk02", "lxzk03"] { bench.cluster.powerOff(Samples.name(name)) }
     let error = #expect(throws: ForgeError.self) { try bench.wipe(["lxzk01"]) }
@@ -73,8 +78,9 @@ import Testing
     #expect(try bench.metadata("lxzk01").generation == 1)
   }
 
-  /// Of itself it says that it was never installed; the others are too few without it.
-  @Test func aMasterThatLiesAboutItselfIsNotTaken() throws {
+  /// The master reports that its installation is broken, but the other masters have no quorum
+  /// without it.
+  @Test func wipeRefusesAMasterNeededForQuorumEvenIfItReportsABrokenInstall() throws {
     let bench = try Bench.installed()
     let disk = try bench.node("lxzk01").disk
     bench.cluster.plant(.neverBoots(Samples.name("lxzk02")))
@@ -87,9 +93,10 @@ import Testing
     #expect(try bench.node("lxzk01").isUp)
   }
 
-  /// With one step at a time, what waits for a master that is off comes after its start.
+  /// With only one step running at a time, a step that waits for a powered-off master must run
+  /// after the step that starts that master.
   @Test(arguments: [("m1", "m2", 3), ("a1", "m1", 1)])
-  func aWaitLeavesItsPlaceToWhatItWaitsFor(
+  func waitingStepDoesNotBlockTheStartOfTheMasterItWaitsFor(
     _ name: String, _ off: String, _ masters: Int
   ) throws {
     var spec = Samples.cluster(masters: masters, agents: 1, publicAgents: 0)
@@ -106,8 +113,8 @@ import Testing
     #expect(try bench.metadata(name).generation == 2)
   }
 
-  /// A master that goes and comes back is a member before the gate has opened over it again.
-  @Test func whatWasProvedIsProtectedWhileOneMasterIsNew() throws {
+  /// A replaced master belongs to the ensemble even before it passes the quorum gate again.
+  @Test func quorumGuardStillAppliesWhileAReplacedMasterAwaitsTheGate() throws {
     let bench = try Bench.installed()
     #expect(try bench.wipe(["lxzk01"]).status == .success)
     #expect(try unproved(bench) == ["lxzk01"])

@@ -17,7 +17,8 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
 
-/// A cluster with an agent and a master on machines that dcosforge did not make.
+/// These tests use a cluster in which one agent and one master run on machines that dcosforge did
+/// not create.
 @Suite(.limited(.cpu)) struct ExistingMachineTests {
   private let operatorKey: KeyPair
   private let scratch: Scratch
@@ -61,7 +62,9 @@ import Testing
     }.value
   }
 
-  @Test(arguments: [1, 2, 3]) func aShortBootTimeoutKeepsTheCause(_ seconds: Int) throws {
+  @Test(arguments: [1, 2, 3]) func shortBootTimeoutStillReportsThatSSHDIsStopped(_ seconds: Int)
+    throws
+  {
     let cluster = SimulatedCluster(seed: 11)
     cluster.startExistingMachines(of: spec, lettingIn: [operatorKey.publicKey])
     let stateDirectory = try stateDirectory("one")
@@ -80,7 +83,7 @@ import Testing
     #expect(record.ended - record.started >= .milliseconds(750 * seconds))
   }
 
-  @Test func itJoinsAndIsNeitherMadeNorRemoved() throws {
+  @Test func existingMachineJoinsTheClusterButIsNeverCreatedWipedOrDestroyed() throws {
     let cluster = SimulatedCluster(seed: 11)
     cluster.startExistingMachines(of: spec, lettingIn: [operatorKey.publicKey])
     let stateDirectory = try stateDirectory("one")
@@ -111,7 +114,7 @@ import Testing
     for name in names { #expect(cluster.state.node(name)?.isUp == true) }
   }
 
-  @Test func aMachineOfAnotherClusterIsRefused() throws {
+  @Test func adoptRefusesAMachineThatBelongsToAnotherCluster() throws {
     let cluster = SimulatedCluster(seed: 12)
     cluster.startExistingMachines(of: spec, lettingIn: [operatorKey.publicKey])
     #expect(try adopt(try stateDirectory("one"), on: cluster).status == .success)
@@ -124,7 +127,7 @@ import Testing
     #expect(cluster.state.changes == changes)
   }
 
-  @Test func oneThatLetsNobodyInIsNamedSoon() throws {
+  @Test func upFailsQuicklyAndAdvisesAdoptWhenAMachineRejectsTheKey() throws {
     let cluster = SimulatedCluster(seed: 13)
     cluster.startExistingMachines(of: spec)
     let stateDirectory = try stateDirectory("one")
@@ -141,8 +144,9 @@ import Testing
     #expect(report.elapsed < .seconds(600))
   }
 
-  /// The first plan cannot see that the machine was never adopted.
-  @Test func oneThatAnswersLateIsLookedAtBeforeItChanges() throws {
+  /// The machine is unreachable at first, so the first plan cannot detect that it was never
+  /// adopted.
+  @Test func upRefusesAnUnadoptedMachineThatBecomesReachableLate() throws {
     let cluster = SimulatedCluster(seed: 14)
     let stateDirectory = try stateDirectory("one")
     let wanted = try wanted(stateDirectory)
@@ -159,7 +163,7 @@ import Testing
     for node in spec.existingNodes { #expect(cluster.state.node(node.name)?.satisfied == []) }
   }
 
-  @Test func oneThatDoesOtherWorkIsRefusedBeforeItChanges() {
+  @Test func planRefusesAMachineThatIsInUseUnadoptedOrHasADuplicateID() {
     func refusals(_ change: (inout FactsReport.MachineRecord) -> Void) -> Set<String> {
       var observed = Samples.empty
       for node in spec.existingNodes {

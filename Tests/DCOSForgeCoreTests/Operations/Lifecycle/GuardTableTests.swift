@@ -14,9 +14,11 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
 
-/// Every kind of request, planned in the situation that each guard is for.
+/// These tests plan every kind of request in the situation that each guard protects against.
 @Suite(.limited(.cpu)) struct GuardTableTests {
-  /// The table: a new kind of request does not compile without its row.
+  /// Returns the guards that must apply to `action`.
+  ///
+  /// The switch is exhaustive, so a new kind of request does not compile until it is listed here.
   private func guards(of action: Request.Action) -> Set<Guard> {
     switch action {
     case .up: [.keys, .lastCopy, .masterQuorum, .agentQuorum]
@@ -57,7 +59,9 @@ import Testing
       + phases.map { .snapshot($0, name: "a") }
   }
 
-  /// Brings the situation about; returns the nodes to select, and the words of the refusals.
+  /// Creates the situation that the guard protects against.
+  ///
+  /// Returns the nodes to select, and phrases of which a refusal must contain one.
   private func endanger(_ kind: Guard, _ cluster: SimulatedCluster, _ wanted: inout WantedCluster)
     -> (nodes: [NodeName], words: [String])
   {
@@ -102,7 +106,9 @@ import Testing
     }
   }
 
-  @Test(arguments: Guard.allCases) func everyRequestMeetsItsGuards(_ kind: Guard) throws {
+  @Test(arguments: Guard.allCases) func eachGuardRefusesExactlyTheRequestsListedForIt(_ kind: Guard)
+    throws
+  {
     var spec = Samples.spec(on: 3)
     for index in 1...3 { spec.nodes[index].hypervisor = "hv\(index)" }
     let bench = try Bench.installed(spec)

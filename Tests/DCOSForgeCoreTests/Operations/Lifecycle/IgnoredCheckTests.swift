@@ -18,7 +18,7 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
 
-/// `health.ignore` of the cluster file.
+/// These tests cover the `health.ignore` key of the cluster file.
 @Suite(.limited(.cpu)) struct IgnoredCheckTests {
   private static let master = Samples.name("lxzk02")
   private static let finding = "jobs on lxzk02: fail: dcos-metronome.service keeps failing"
@@ -43,7 +43,7 @@ import Testing
     }.value
   }
 
-  @Test func aFailedHealthGateNamesTheWayOut() throws {
+  @Test func failedHealthGateAdvisesHealthIgnoreAndPassesOnceItIsSet() throws {
     var bench = bench(ignoring: [], [.componentFails(Self.master, .jobs)])
     let advice = try bench.up().records.compactMap(\.failure?.advice)
     #expect(
@@ -55,7 +55,7 @@ import Testing
     #expect(lines.contains { $0.contains("is healthy, ignoring jobs; \(Self.finding)") })
   }
 
-  @Test func everyOutputShowsWhatAnIgnoredCheckSaw() throws {
+  @Test func everyOutputFormatShowsTheResultOfAnIgnoredCheck() throws {
     let bench = bench(ignoring: [.jobs], [.componentFails(Self.master, .jobs)])
     try bench.up()
     let diagnosis = try diagnose(bench)
@@ -76,7 +76,7 @@ import Testing
     #expect(DiagnosisText(spec, diagnosis).lines.contains { $0.contains("IGNORED") })
   }
 
-  @Test func otherChecksStillCount() throws {
+  @Test func checksThatAreNotIgnoredStillDegradeTheCluster() throws {
     let bench = try installed(ignoring: [.marathon])
     bench.cluster.plant(
       .componentFails(Self.master, .marathon), .componentFails(Self.master, .jobs))
@@ -84,14 +84,14 @@ import Testing
     #expect(health.verdict == .degraded && health.firstCause?.description == "jobs on lxzk02")
   }
 
-  @Test func theQuorumGateCannotBeIgnored() throws {
+  @Test func quorumGateFailsEvenWhenAllChecksAreIgnored() throws {
     let bench = bench(ignoring: HealthComponent.allCases, [.portsBlocked(Self.master)])
     let failed = try bench.up().records.filter { $0.failure != nil }.map(\.step.id.kind)
     #expect(failed == [.quorum])
     #expect(try bench.node("lxb001").dcos == .absent)
   }
 
-  @Test func theQuorumGuardCannotBeIgnored() throws {
+  @Test func quorumGuardRefusesEvenWhenAllChecksAreIgnored() throws {
     let bench = try installed(ignoring: HealthComponent.allCases)
     bench.cluster.plant(.portsBlocked(Self.master))
     let refusal = #expect(throws: ForgeError.self) { try bench.wipe(["lxzk01"]) }
@@ -103,7 +103,7 @@ import Testing
     #expect(health.verdict == .down && health.firstCause != nil && health.ignoreAdvice().isEmpty)
   }
 
-  @Test func nobodyIsAdvisedToIgnoreAMesosMaster() throws {
+  @Test func diagnoseNeverAdvisesIgnoringAFailedMesosMaster() throws {
     let bench = try installed(ignoring: [])
     bench.cluster.plant(.componentFails(Self.master, .mesosMaster))
     let health = try diagnose(bench).health
@@ -111,7 +111,7 @@ import Testing
     #expect(health.ignoreAdvice().isEmpty)
   }
 
-  @Test func twoFrozenMesosMastersAreNoQuorum() {
+  @Test func verdictIsUnknownWhenTwoMesosMastersTimeOutEvenIfIgnored() {
     var sample = HealthSample()
     for name in ["lxzk02", "lxzk03"] { sample.answer(name, .mesosMaster) { $0.status = 28 } }
     let health = ClusterHealth(
@@ -119,7 +119,7 @@ import Testing
     #expect(health.verdict == .unknown)
   }
 
-  @Test func anUpgradeStopsNoMasterWhileTheOthersDatabaseIsDown() throws {
+  @Test func upgradeStopsNoMasterWhileCockroachDBIsDownOnTheOthers() throws {
     var bench = bench(ignoring: HealthComponent.allCases)
     bench.spec.dcos.version = DCOSVersion(1, 13, 9)
     try bench.up()
@@ -135,7 +135,7 @@ import Testing
     #expect(failures == ["lxzk02: dcos-cockroach.service is not active"])
   }
 
-  @Test func anUpgradeStopsNoSecondMasterWhateverIsIgnored() throws {
+  @Test func upgradeHaltsAfterOneFailedMasterEvenWhenAllChecksAreIgnored() throws {
     let masters = Samples.spec.nodes(.master).map(\.name)
     let bench = try installed(ignoring: HealthComponent.allCases)
     for name in masters { bench.cluster.plant(.upgradeFails(name, .start)) }

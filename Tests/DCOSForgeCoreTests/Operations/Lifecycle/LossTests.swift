@@ -15,11 +15,11 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
 
-/// Nothing is lost that nobody agreed to lose.
+/// These tests check that no command causes a loss that the operator has not agreed to.
 @Suite(.limited(.cpu)) struct LossTests {
   private static let agent = Samples.name("lxb001")
 
-  /// One master and two agents, each with a data disk.
+  /// This cluster has one master and two agents, and each agent has a data disk.
   private static var spec: ClusterSpec {
     var spec = Samples.spec
     spec.nodes.removeAll { ["lxzk02", "lxzk03", "lxb003"].contains($0.name.description) }
@@ -44,7 +44,8 @@ import Testing
     try run(bench) { try await KeptDisks($0.spec, context: $1).list().disks }
   }
 
-  /// The refusal, which must have changed nothing.
+  /// Returns the error that `body` throws, after checking that it is a refusal and that nothing
+  /// changed.
   private func refusal(_ bench: Bench, _ body: () throws -> Void) throws -> ForgeError {
     let changes = bench.cluster.state.changes
     let error = try #require(throws: ForgeError.self, performing: body)
@@ -61,8 +62,10 @@ import Testing
   private static let onOneHost = Rehearsal(spec)
   private static let onTwoHosts = Rehearsal(Samples.spec(on: 2))
 
-  /// The seed picks the command that meets the accident.
-  @Test(arguments: accidents) func noCommandLosesAnythingByAccident(_ accident: Accident) throws {
+  /// The seed selects the command that runs after the accident.
+  @Test(arguments: accidents) func noCommandCausesAnUnapprovedLossAfterAnAccident(
+    _ accident: Accident
+  ) throws {
     let isMigration = [VirshAction.migrate, .migrateAndUndefine, .move].contains {
       accident == .virsh($0, Self.agent)
     }
@@ -77,7 +80,7 @@ import Testing
     }
   }
 
-  @Test func aRetiredAgentReturnsWithItsDisks() throws {
+  @Test func retiredAgentRejoinsWithItsKeptDisksWhenAddedBack() throws {
     var bench = try running(1)
     let disk = try bench.node("lxb001").disk
     bench.spec.nodes.removeAll { $0.name == Self.agent }
@@ -97,7 +100,7 @@ import Testing
     #expect(try bench.node("lxb001").disk == disk && kept(bench).isEmpty)
   }
 
-  @Test func keptDisksAreErasedOnlyWhenAskedAndUnused() throws {
+  @Test func deletingKeptDisksIsRefusedWhileAnotherDomainUsesThem() throws {
     var bench = try running(2)
     bench.spec.nodes.removeAll { $0.name == Self.agent }
     try bench.up()
@@ -116,8 +119,10 @@ import Testing
     #expect(!bench.volumes.contains { $0.hasPrefix("lxb001") })
   }
 
-  /// As on a second workstation: it would start empty beside its disks.
-  @Test func aStateDirectoryThatLagsBehindAKeptDiskIsRefused() throws {
+  /// This can happen on a second workstation.
+  ///
+  /// The node would otherwise start with empty disks although its kept disks exist.
+  @Test func upRefusesWhenKeptDisksAreOfALaterGenerationThanTheStateDirectory() throws {
     var bench = try running(11)
     #expect(try bench.wipe(["lxb001"], rejoins: true).status == .success)
     bench.spec.nodes.removeAll { $0.name == Self.agent }
@@ -126,7 +131,7 @@ import Testing
     #expect(try refusal(late) { try late.up() }.summary.hasPrefix("has kept disks of a later"))
   }
 
-  @Test func onlyUpRetires() throws {
+  @Test func repairAndWipeDoNotRetireAnAgentRemovedFromTheClusterFile() throws {
     var bench = try running(3)
     bench.spec.nodes.removeAll { $0.name == Self.agent }
     #expect(try run(bench) { try await Repair($0, context: $1).problems() } == [])
@@ -134,7 +139,7 @@ import Testing
     #expect(try bench.node("lxb001").isUp)
   }
 
-  @Test func whatIsAbsentIsRefused() throws {
+  @Test func upRefusesWhenThePoolIsUnmountedOrADataDiskIsMissing() throws {
     let cases: [(Accident, String)] = [
       (.unmountedPool, "has none of its VMs' disks"),
       (.missingVolume(Self.agent), "data disk /dcos/volume0 is missing"),
@@ -147,21 +152,21 @@ import Testing
     }
   }
 
-  @Test func aWipeThatTheVMDoesNotRecordIsRefused() throws {
+  @Test func upRefusesAPendingWipeThatTheVMMetadataDoesNotRecord() throws {
     let bench = try running(5)
     _ = bench.ring.renew([Self.agent: 1])
     #expect(try refusal(bench) { try bench.up() }.summary.contains("the VM does not record"))
   }
 
-  @Test func aVolumeInForeignUseIsNotErased() throws {
+  @Test func wipeAndDestroyRefuseToEraseAVolumeThatAnotherDomainUses() throws {
     let bench = try running(6)
     _ = bench.cluster.suffer(.sharedDisk(Self.agent))
     #expect(try refusal(bench) { _ = try bench.wipe(["lxb001"]) }.subject == "domain rescue")
     #expect(try refusal(bench) { try bench.destroy() }.subject == "domain rescue")
   }
 
-  /// Its system disk is lost, so that nothing but a new VM helps.
-  @Test func aReplacedVMKeepsItsDataDisk() throws {
+  /// The system disk is lost, so the only remedy is a new VM.
+  @Test func replacedVMKeepsItsDataDisk() throws {
     let bench = try running(7)
     bench.cluster.powerOff(Self.agent)
     let ring = bench.ring
@@ -176,7 +181,7 @@ import Testing
     #expect(report.plan.needsConfirmation)
   }
 
-  @Test func aFailedResizeKeepsItsCanary() throws {
+  @Test func resizeDoesNotMoveOnToTheNextAgentUntilTheFirstRecovers() throws {
     var bench = try running(8)
     for index in 2...3 { bench.spec.nodes[index].size.memory = .gibibytes(9) }
     bench.cluster.plant(.neverRegisters(Self.agent))
@@ -187,7 +192,7 @@ import Testing
     #expect(try bench.up().status == .success && bench.metadata("lxb002").parts[.memory] == "9GiB")
   }
 
-  @Test func theBuiltInClusterLeavesTheVMsOfAFileAlone() {
+  @Test func builtInClusterRefusesVMsCreatedFromAClusterFile() {
     var wanted = Samples.wanted()
     let identity = ClusterIdentity(wanted.spec)
     #expect(identity.builtInRefusal(among: Samples.complete(wanted).domains) == nil)
@@ -197,7 +202,9 @@ import Testing
 
   // MARK: consent
 
-  /// An operator at a terminal, during whose answer something changes.
+  /// This delegate acts as an operator who confirms every plan.
+  ///
+  /// It calls `meanwhile` to change the cluster while the prompt is open.
   private struct Operator: RunDelegate {
     let meanwhile: @Sendable () -> Void
     let questions = Locked(0)
@@ -227,7 +234,7 @@ import Testing
     func supervise(_ run: @escaping Run) async throws -> RunReport { try await run { _ in } }
   }
 
-  @Test func upAsksOnlyWhenThePlanHasALossAndKeepsToTheAnswer() throws {
+  @Test func upPromptsOnlyForLossesAndRefusesOnesAddedDuringThePrompt() throws {
     var bench = try running(9)
     let uuid = ClusterIdentity(bench.spec).domainUUID(Self.agent)
     let delegate = Operator { [cluster = bench.cluster] in
@@ -243,7 +250,7 @@ import Testing
     #expect(delegate.questions.withLock(\.self) == 1)
   }
 
-  @Test func aLaterPlanLosesDataOnlyWithYesAndNeverErases() {
+  @Test func eachConsentScopeCoversItsLossKindsAndNoneCoversErasure() {
     let losses = [
       Loss(.powerOff, .vm, of: Self.agent, ""), Loss(.detach, .data, of: Self.agent, ""),
       Loss(.markGone, .agent, of: Self.agent, ""), Loss(.erase, .vm, of: Self.agent, ""),
@@ -256,7 +263,7 @@ import Testing
     #expect(covered(.allButErasures) == [true, true, true, false])
   }
 
-  @Test func theGateRefusesWhatThePlanDoesNotDeclare() throws {
+  @Test func lossGateRefusesLossesThatThePlanDoesNotDeclare() throws {
     let bench = try running(10)
     let identity = ClusterIdentity(bench.spec)
     let vm = try #require(
@@ -274,7 +281,7 @@ import Testing
       }
       #expect(error.summary.hasPrefix("this loss is not part of the plan"))
     }
-    // Declared, but its own VM still has it.
+    // The plan declares this erasure, but the disk is still attached to its VM.
     let declared = [Loss(.erase, .disk(disk), of: Self.agent, "")]
     let error = try refusal(bench) {
       try run(bench) { try await LossGate(declared, identity: identity, context: $1).erase(disk) }

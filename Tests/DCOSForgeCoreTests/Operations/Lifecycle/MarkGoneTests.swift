@@ -58,7 +58,7 @@ import Testing
     }
   }
 
-  @Test func anUnreachableAgentIsMarkedGone() throws {
+  @Test func wipeMarksAnUnreachableAgentGone() throws {
     let bench = try running()
     let old = try #require(try bench.metadata("lxb001").agentID)
     bench.cluster.powerOff(agent)
@@ -69,8 +69,8 @@ import Testing
     #expect(new != old)
   }
 
-  /// As when an interrupted wipe is resumed.
-  @Test func oldMesosAcceptsARepeatedCall() throws {
+  /// The call is repeated when an interrupted wipe resumes.
+  @Test func wipeOnOldMesosOnlyWarnsIfTheAgentIsAlreadyMarkedGone() throws {
     let bench = try running()
     let id = try #require(try bench.metadata("lxb001").agentID)
     let master = try bench.node("lxzk01")
@@ -82,7 +82,9 @@ import Testing
     #expect(warnings.contains { $0.contains("MESOS-9545") })
   }
 
-  @Test(arguments: [nil, "outdated-S1"]) func anIdleUpRecordsTheID(_ recorded: String?) throws {
+  @Test(arguments: [nil, "outdated-S1"]) func upWithNoChangesStillRecordsTheAgentID(
+    _ recorded: String?
+  ) throws {
     let bench = try running()
     let id = try #require(try bench.metadata("lxb001").agentID)
     try record(recorded, bench)
@@ -91,7 +93,7 @@ import Testing
   }
 
   @Test(arguments: ["not recorded", "does not know", "a live agent"])
-  func anUnusableIDIsAWarning(_ reason: String) throws {
+  func wipeWarnsWhenTheAgentIDIsMissingUnknownOrInUse(_ reason: String) throws {
     let bench = try running()
     let live = try #require(try bench.metadata("lxb002").agentID)
     try record(["does not know": "nobody", "a live agent": live][reason], bench)
@@ -103,14 +105,14 @@ import Testing
   }
 
   @Test(arguments: ["", "a'/><b", "a\u{1B}[2J", String(repeating: "a", count: 129)])
-  func aMalformedIDIsNotRecorded(_ id: String) {
+  func malformedAgentIDIsIgnored(_ id: String) {
     let listed = AgentsReport.Agent(
       hostname: "10.1.1.13", id: id, isActive: true, cpus: 1, memory: 1)
     #expect(AgentsReport(agents: [listed], source: "").id(at: Samples.address("10.1.1.13")) == nil)
   }
 
   @Test(arguments: [DCOSVersion(1, 11, 13), DCOSVersion(2, 0, 6)])
-  func aRetiredAgentIsMarkedGoneWithItsLastDisk(_ version: DCOSVersion) throws {
+  func retiredAgentIsMarkedGoneOnlyWhenItsLastKeptDiskIsDeleted(_ version: DCOSVersion) throws {
     let full = try running(version)
     try record(nil, full)
     let bench = try retire(full)
@@ -128,14 +130,16 @@ import Testing
     #expect(gone.withLock(\.self) == [agent])
   }
 
-  @Test func keptDisksAreDeletedWithoutMesos() throws {
+  @Test func keptDisksCanBeDeletedWhileMesosIsDown() throws {
     let bench = try retire(try running())
     bench.cluster.powerOff(Samples.name("lxzk01"))
     try delete("lxb001", bench)
     #expect(gone.withLock(\.isEmpty) && !bench.volumes.contains { $0.hasPrefix("lxb001") })
   }
 
-  @Test(arguments: [11, 13]) func thePlanWarnsOfTheRemovalRateLimit(minor: Int) throws {
+  @Test(arguments: [11, 13]) func planWarnsOfTheAgentRemovalRateLimitOnlyOnOldDCOS(minor: Int)
+    throws
+  {
     var bench = try running(DCOSVersion(1, minor, 9))
     bench.spec.nodes.removeAll { ["lxb001", "lxb002"].contains($0.name.description) }
     #expect(try bench.plan().warnings.contains { $0.contains("25 minutes") } == (minor == 11))

@@ -15,7 +15,8 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
 
-/// Verdicts and drains while Mesos or its schedulers are partly down, on the simulation.
+/// These tests cover health verdicts and agent drains while Mesos or its schedulers are partly
+/// down.
 @Suite(.limited(.cpu)) struct MesosFaultTests {
   private func cluster(_ version: DCOSVersion = DCOSVersion(2, 0, 6)) throws -> Bench {
     var spec = Samples.spec
@@ -55,7 +56,7 @@ import Testing
   // MARK: verdicts
 
   @Test(arguments: ["lxzk01", "lxzk02", "lxzk03"])
-  func oneMasterThatIsOffDegradesTheCluster(_ name: String) throws {
+  func onePoweredOffMasterDegradesTheCluster(_ name: String) throws {
     let bench = try cluster()
     let node = try #require(bench.spec.node(Samples.name(name)))
     let uuid = ClusterIdentity(bench.spec).domainUUID(node)
@@ -66,13 +67,13 @@ import Testing
     #expect(survivors.map { $0[.exhibitor]?.state } == [.warn, .warn])
   }
 
-  @Test func theClusterIsHealthyAtEverySecondOfTheMinute() throws {
+  @Test func statusStaysHealthyWhenSampledThroughoutAMinute() throws {
     let bench = try cluster()
     for _ in 1...20 { #expect(try status(bench, after: .seconds(3)).verdict == .healthy) }
   }
 
   @Test(arguments: [false, true])
-  func mesosWithoutItsQuorumIsDown(leaderSurvives: Bool) throws {
+  func clusterIsDownWhenMesosHasNoQuorum(leaderSurvives: Bool) throws {
     let bench = try cluster()
     try loseMesosQuorum(bench, leaderSurvives: leaderSurvives)
     #expect(try status(bench).verdict == .down)
@@ -80,7 +81,7 @@ import Testing
 
   // MARK: drains
 
-  @Test func theEmptyListOfAMasterWithoutQuorumDrainsNothing() throws {
+  @Test func wipeDoesNotTrustTheEmptyAgentListOfAMasterWithoutQuorum() throws {
     let bench = try cluster()
     try loseMesosQuorum(bench, leaderSurvives: false)
     let disk = try bench.node("lxb001").disk
@@ -96,7 +97,7 @@ import Testing
     }
   }
 
-  @Test func aWipeNamesTheSchedulerThatHoldsItsDrain() throws {
+  @Test func wipeNamesTheDisconnectedSchedulerThatBlocksTheDrain() throws {
     let bench = try cluster()
     bench.cluster.plant(.schedulerDisconnected)
     let error = try failure(of: try bench.wipe(["lxb001"]))
@@ -106,7 +107,7 @@ import Testing
     #expect(try bench.up().status == .success)
   }
 
-  @Test func aDrainThatLosesItsLeaderSaysThatTheAgentIsDeactivated() throws {
+  @Test func drainThatLosesTheMesosLeaderReportsTheAgentAsDeactivated() throws {
     let bench = try cluster()
     bench.cluster.plant(.schedulerDisconnected)
     for name in ["lxzk01", "lxzk02"] {
@@ -118,7 +119,7 @@ import Testing
       error.observed.contains("no leader") && error.observed.contains("is deactivated"), "\(error)")
   }
 
-  @Test func anUpgradeNamesTheSchedulerThatHoldsItsDrain() throws {
+  @Test func upgradeNamesTheDisconnectedSchedulerThatBlocksTheDrain() throws {
     let bench = try cluster()
     bench.cluster.plant(.schedulerDisconnected)
     let report = try upWithDrain(bench)
@@ -134,8 +135,9 @@ import Testing
     #expect(bench.cluster.state.ensemble.drained.isEmpty)
   }
 
-  /// Reactivating it could crash the leader, which is a violation in the simulation.
-  @Test func anAgentThatDoesNotRegisterAgainStaysDeactivated() throws {
+  /// Reactivating such an agent could crash the Mesos leader, so the test treats a reactivation as
+  /// a violation.
+  @Test func agentThatDoesNotReregisterStaysDeactivated() throws {
     let bench = try cluster()
     bench.cluster.plant(.neverRegisters(Samples.name("lxb001")))
     bench.cluster.observe { event, world in
@@ -146,14 +148,15 @@ import Testing
     #expect(error.advice.contains("deactivated"))
   }
 
-  @Test func aFailedUpgradeSaysThatTheAgentIsDeactivated() throws {
+  @Test func failedAgentUpgradeReportsTheAgentAsDeactivated() throws {
     let bench = try cluster()
     bench.cluster.plant(.upgradeFails(Samples.name("lxb001"), .start))
     #expect(try failure(of: try upWithDrain(bench)).advice.contains("deactivated"))
   }
 
-  /// The masters have 2.0, and the first agent's upgrade has failed.
-  @Test func anAgentThatIsTooOldToDrainIsMarkedGone() throws {
+  /// The masters run DC/OS 2.0, but the agents still run 1.13 because the first agent's upgrade
+  /// failed.
+  @Test func wipeSkipsDrainingAnAgentOlderThanDCOS2() throws {
     var bench = try cluster(DCOSVersion(1, 13, 9))
     bench.spec.dcos.version = DCOSVersion(2, 0, 6)
     let draining = bench.wanted
@@ -170,7 +173,7 @@ import Testing
   }
 
   @Test(arguments: [(4, true), (5, false)])
-  func thePlanWarnsOfDrainsOnEarlyReleases(patch: Int, warns: Bool) throws {
+  func planWarnsOfADroppedTaskAfterDrainOnlyOnAffectedVersions(patch: Int, warns: Bool) throws {
     let bench = try cluster(DCOSVersion(2, 0, patch))
     let warnings = try upWithDrain(bench).plan.warnings
     #expect(warnings.contains { $0.contains("MESOS-10118") } == warns)

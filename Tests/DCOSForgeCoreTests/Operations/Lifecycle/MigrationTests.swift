@@ -12,13 +12,15 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
 
-/// A host is emptied with `virsh migrate`, as in docs/hosts.md.
+/// These tests move VMs off a hypervisor with `virsh migrate`, as docs/hosts.md describes.
 @Suite(.limited(.cpu)) struct MigrationTests {
   private static let agent = Samples.name("a1")
   private static let identity = ClusterIdentity(Samples.spec)
   private static let volumes = identity.volumes(of: agent, generation: 1)
 
-  /// All VMs are on hv1, and hv2 has no pool; `nodes[2]` is the agent.
+  /// Returns a cluster with all VMs on hv1 and no pool on hv2.
+  ///
+  /// `nodes[2]` is the agent.
   private func running() throws -> Bench {
     var spec = Samples.cluster(masters: 1, agents: 1, publicAgents: 0)
     spec.nodes[2].size.dataDisks = [DataDisk(mount: "/dcos/volume0", size: .gibibytes(1))]
@@ -63,7 +65,7 @@ import Testing
       .filter { $0.hasPrefix("a1-1-") }.sorted()
   }
 
-  @Test func anEmptiedHostLeavesTheClusterFile() throws {
+  @Test func hypervisorCanBeRemovedFromTheClusterFileOnceAllVMsHaveMigrated() throws {
     var bench = try running()
     for node in bench.spec.nodes { try migrate(bench, node.name) }
     #expect(try bench.plan().keptDisks.map(\.supersededOn) == ["hv2", "hv2", "hv2", "hv2"])
@@ -77,7 +79,9 @@ import Testing
     #expect(try bench.node("a1").boots == 1)
   }
 
-  @Test(arguments: [false, true]) func aMigratedVMIsManagedAsBefore(keepsCopies: Bool) throws {
+  @Test(arguments: [false, true]) func migratedVMCanBeStoppedResizedSnapshottedWipedAndDestroyed(
+    keepsCopies: Bool
+  ) throws {
     var bench = try running()
     try migrate(bench)
     #expect(try bench.up().status == .success)
@@ -93,7 +97,7 @@ import Testing
     #expect(bench.volumes.isEmpty)
   }
 
-  @Test func aSupersededDiskDoesNotBoot() throws {
+  @Test func planRefusesToBootFromDisksLeftBehindByAMigration() throws {
     var bench = try running()
     try migrate(bench)
     try bench.up()
@@ -107,7 +111,7 @@ import Testing
     #expect(try bench.plan().refusals.isEmpty)
   }
 
-  @Test func anAbortedMigrationIsCleanedUp() throws {
+  @Test func deletingKeptDisksRemovesTheCopiesFromAnAbortedMigration() throws {
     let bench = try running()
     let before = agentVolumes(bench, on: "hv1")
     try migrate(bench, isAborted: true)
@@ -116,8 +120,13 @@ import Testing
     #expect(try !bench.plan().hasChanges)
   }
 
-  /// The VM's disk was written at 1: an equal time may be a shared pool, a later one the node.
-  @Test(arguments: [1, 2] as [Int64]) func aDiskThatMayBeCurrentIsKept(written: Int64) throws {
+  /// The migrated VM's disk has modification time 1.
+  ///
+  /// A copy with the same time may be the same file in a shared pool, and a later copy may contain
+  /// the node's current data.
+  @Test(arguments: [1, 2] as [Int64]) func diskCopyIsNotDeletedUnlessItIsOlderThanTheVMsDisk(
+    written: Int64
+  ) throws {
     let bench = try running()
     try migrate(bench)
     bench.cluster.powerOff(Self.agent)
@@ -128,7 +137,7 @@ import Testing
     #expect(error.summary == "uses a volume that would be erased")
   }
 
-  @Test func aSharedDiskThatIsBeingWrittenIsNoCopy() throws {
+  @Test func sharedDiskThatIsBeingWrittenIsNotTreatedAsASupersededCopy() throws {
     let bench = try running()
     try migrate(bench)
     let cluster = bench.cluster
@@ -149,7 +158,9 @@ import Testing
     bench.cluster.state.pools.values.contains { $0.volumes[Self.identity.probeVolume] != nil }
   }
 
-  @Test(arguments: [false, true]) func aSharedDiskWithACachedTimeIsKept(isData: Bool) throws {
+  @Test(arguments: [false, true]) func diskInASharedPoolIsNotDeletedDespiteAStaleModificationTime(
+    isData: Bool
+  ) throws {
     let bench = try running()
     try migrate(bench)
     bench.cluster.change { world in
@@ -163,7 +174,7 @@ import Testing
     #expect(agentVolumes(bench, on: "hv2") == before && !hasProbe(bench))
   }
 
-  @Test func sharedMetadataIsNotMarked() throws {
+  @Test func upDoesNotMarkMetadataInASharedPoolAsSuperseded() throws {
     let bench = try running()
     try migrate(bench)
     bench.cluster.change { world in
@@ -174,7 +185,9 @@ import Testing
     #expect(!vmMetadata.isEmpty && !vmMetadata.contains { $0.pending.contains(.superseded) })
   }
 
-  @Test(arguments: ["hv1", "hv2"]) func copiesAreDeletedWhileAHostIsFull(host: String) throws {
+  @Test(arguments: ["hv1", "hv2"]) func migrationCopiesCanBeDeletedWhileAPoolIsFull(host: String)
+    throws
+  {
     let bench = try running()
     try migrate(bench)
     bench.cluster.change { world in
@@ -185,7 +198,9 @@ import Testing
     #expect(bench.cluster.state.ensemble.drained.isEmpty)
   }
 
-  @Test(arguments: [false, true]) func aLeftoverProbeBlocksNothing(destroys: Bool) throws {
+  @Test(arguments: [false, true]) func leftoverProbeVolumeDoesNotBlockDiskDeletionOrDestroy(
+    destroys: Bool
+  ) throws {
     let bench = try running()
     try migrate(bench)
     let probe = VolumeDefinition(
@@ -199,7 +214,7 @@ import Testing
     #expect(agentVolumes(bench, on: "hv1").isEmpty && !hasProbe(bench))
   }
 
-  @Test func aVMMigratesBack() throws {
+  @Test func vmCanMigrateBackToItsOriginalHypervisor() throws {
     let bench = try running()
     for host in ["hv2", "hv1"] {
       let name = Self.identity.domainName(Self.agent)
@@ -211,7 +226,9 @@ import Testing
     #expect(try agentVolumes(bench, on: "hv2").isEmpty && !bench.plan().hasChanges)
   }
 
-  @Test(arguments: [false, true]) func aReimageStaysWithItsDataDisks(isClosed: Bool) throws {
+  @Test(arguments: [false, true]) func reimageKeepsAMigratedVMOnTheHypervisorWithItsDataDisks(
+    isClosed: Bool
+  ) throws {
     var bench = try running()
     try migrate(bench)
     try bench.up()
@@ -226,7 +243,7 @@ import Testing
     #expect(!bench.objects(of: "delete-volume").contains { $0.contains(".data-") })
   }
 
-  @Test func aPinDoesNotMoveTheVMBack() throws {
+  @Test func planWarnsButDoesNotMoveAMigratedVMBackToItsPinnedHypervisor() throws {
     var bench = try running()
     bench.spec.nodes[2].hypervisor = "hv1"
     try migrate(bench)

@@ -12,7 +12,8 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
 
-/// A running cluster whose local image and installer are gone.
+/// These tests use a running cluster whose image and installer files are missing from the
+/// workstation.
 @Suite(.limited(.cpu)) struct MissingFileTests {
   private static let gone = MissingFile(ForgeError(.configuration, "was not found"))
 
@@ -24,7 +25,8 @@ import Testing
     self.bench = bench
   }
 
-  /// The error of a wipe, which must come before its commit point.
+  /// Returns the error that the wipe throws, after checking that the wipe changed neither the
+  /// cluster nor the keys.
   private func refusal(wiping name: String, rejoins: Bool, _ bench: Bench) throws -> ForgeError {
     let changes = bench.cluster.state.changes
     let keys = bench.ring.all
@@ -34,14 +36,14 @@ import Testing
     return error
   }
 
-  @Test func nothingChangesAndAColdStartWorks() throws {
+  @Test func planIsEmptyAndUpStartsAStoppedClusterWithoutTheFiles() throws {
     let plan = try bench.plan()
     #expect(!plan.hasChanges && plan.refusals.isEmpty && plan.unseen.isEmpty)
     try bench.power(.stop)
     #expect(try bench.up().status == .success)
   }
 
-  @Test func anAgentIsReimagedFromThePoolAndKeepsTheRecordedInstaller() throws {
+  @Test func wipeReimagesAnAgentFromThePoolsImageAndTheRecordedInstaller() throws {
     #expect(try bench.wipe(["lxb001"], rejoins: true).status == .success)
     var inputs: [String] = []
     for case .taskStarted(_, .install(let installation)) in bench.cluster.state.trace.map(\.kind) {
@@ -51,26 +53,28 @@ import Testing
     #expect(try bench.metadata("lxb001").parts[.image] == bench.metadata("lxb002").parts[.image])
   }
 
-  @Test(arguments: [false, true]) func theBootstrapNodeIsNotWiped(rejoins: Bool) throws {
+  @Test(arguments: [false, true]) func wipeRefusesTheBootstrapNodeWhileTheInstallerIsMissing(
+    rejoins: Bool
+  ) throws {
     let bootstrap = try #require(bench.spec.bootstrap).name
     #expect(try refusal(wiping: "\(bootstrap)", rejoins: rejoins, bench).next.count == 1)
   }
 
-  @Test func aStoppedBootstrapNodeIsStartedFirst() throws {
+  @Test func wipeAdvisesStartingAStoppedBootstrapNodeFirst() throws {
     let bootstrap = try #require(bench.spec.bootstrap).name
     bench.cluster.powerOff(bootstrap)
     let error = try refusal(wiping: "lxb001", rejoins: true, bench)
     #expect(error.next.first?.action == .run("start \(bootstrap)"))
   }
 
-  @Test func anotherChecksumNeedsItsFile() throws {
+  @Test func changedImageChecksumIsRefusedWhileTheImageIsMissing() throws {
     var bench = bench
     bench.missing[.image]?.sum = SHA256Sum(hashing: [9])
     #expect(try bench.plan().refusals.first?.advice.contains("\(Samples.sum)") == true)
     _ = try refusal(wiping: "lxb001", rejoins: false, bench)
   }
 
-  @Test func aFileIsDownloadedOnlyForAStepThatReadsIt() throws {
+  @Test func missingFileIsDownloadedOnlyWhenAStepNeedsIt() throws {
     var wanted = bench.wanted
     for file in InputFile.allCases { wanted.missing[file]?.isDownloadable = true }
     let report = try Simulation.run(on: bench.cluster) { [wanted, ring = bench.ring] cluster in

@@ -11,7 +11,7 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
 
-/// A mistake can be taken back.
+/// These tests check that a mistaken edit of the cluster file does no damage and can be reverted.
 @Suite(.limited(.cpu)) struct MistakenEditTests {
   private static var fiveMasters: ClusterSpec {
     var spec = Samples.spec
@@ -23,7 +23,9 @@ import Testing
     return spec
   }
 
-  @Test(arguments: [true, false]) func addedMastersGetNoVM(isStopped: Bool) throws {
+  @Test(arguments: [true, false]) func upRefusesAddedMastersWithoutCreatingVMs(isStopped: Bool)
+    throws
+  {
     var bench = try Bench.installed()
     if isStopped { try bench.power(.stop) }
     bench.spec = Self.fiveMasters
@@ -34,7 +36,7 @@ import Testing
     #expect(try bench.up().status == .success)
   }
 
-  @Test func aMasterThatNeverJoinedRetires() throws {
+  @Test func upRetiresARemovedMasterThatNeverJoinedTheEnsemble() throws {
     var bench = try Bench.installed(Self.fiveMasters, until: .machines)
     bench.spec = Samples.spec
     let error = #expect(throws: ForgeError.self) { try bench.wipe(["lxzk01"]) }
@@ -43,7 +45,7 @@ import Testing
     #expect(bench.cluster.state.domains.values.count == Samples.spec.nodes.count)
   }
 
-  @Test func aMasterOfTheEnsembleDoesNotRetire() throws {
+  @Test func upRefusesToRetireAMasterThatBelongsToTheEnsemble() throws {
     var bench = try Bench.installed(Self.fiveMasters)
     bench.spec = Samples.spec
     let error = #expect(throws: ForgeError.self) { try bench.up() }
@@ -51,7 +53,7 @@ import Testing
     #expect(bench.cluster.state.domains.values.count == Self.fiveMasters.nodes.count)
   }
 
-  @Test func droppingTheFirstAgentOfASetAdvisesRaisingItsAddress() throws {
+  @Test func removingTheFirstAgentOfANodeSetAdvisesRaisingTheSetsAddress() throws {
     var wanted = Samples.wanted()
     for index in [5, 6] { wanted.spec.nodes[index].address = Samples.spec.nodes[index - 1].address }
     wanted.spec.nodes.remove(at: 4)
@@ -61,7 +63,7 @@ import Testing
   }
 
   @Test(arguments: [(3, 0, true), (3, 1, false), (1, 0, false)])
-  func retiringAllAgentsNeedsConfirmation(before: Int, after: Int, asks: Bool) {
+  func planNeedsConfirmationOnlyToRetireAllOfSeveralAgents(before: Int, after: Int, asks: Bool) {
     var wanted = Samples.wanted()
     wanted.spec.nodes.removeLast(3 - before)
     let observed = Samples.complete(wanted)
@@ -70,7 +72,7 @@ import Testing
   }
 
   @Test(arguments: [("lxb001", true), ("lxzk01", false)])
-  func anAgentCanReturnToAReplacedDiskAndOneOfSeveralMastersCannot(name: String, can: Bool) {
+  func agentCanRevertToItsFormerSystemDiskButOneOfSeveralMastersCannot(name: String, can: Bool) {
     let identity = ClusterIdentity(Samples.spec)
     var wanted = Samples.wanted()
     wanted.keys.hosts[Samples.name(name)]?.generation = 2
@@ -82,8 +84,8 @@ import Testing
     #expect(former?.id.name == (can ? Samples.volumes(name)[0] : nil))
   }
 
-  /// The replacement has been undefined, and its disks deleted.
-  @Test func adoptGoesBackToTheLatestKeptDisks() throws {
+  /// This is the state after the replacement VM has been undefined and its disks have been deleted.
+  @Test func adoptRevertsToTheGenerationOfTheLatestKeptDisks() throws {
     let bench = try Adopting(seed: 3)
     let agent = Samples.name("lxb001")
     let directory = try bench.directory("state")
@@ -97,7 +99,7 @@ import Testing
     #expect(try bench.record("lxb001").diskPath == disk)
   }
 
-  @Test func aMasterWithoutADomainCannotLeaveTheFile() throws {
+  @Test func planRefusesToRemoveAMasterEvenIfItsDomainIsUndefined() throws {
     var bench = try Bench.installed(Samples.cluster(masters: 3, agents: 1, publicAgents: 0))
     for name in ["m2", "m3"].map(Samples.name) {
       _ = bench.cluster.suffer(.undefined(name))

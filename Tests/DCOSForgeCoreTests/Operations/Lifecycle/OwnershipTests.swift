@@ -14,7 +14,8 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
 
-/// A cluster seen with other keys, another file, or before it is installed.
+/// These tests operate on a cluster with different keys, with a different cluster file, or before
+/// it is installed.
 @Suite(.limited(.cpu)) struct OwnershipTests {
   private func bench(until stage: Stage = .machines) throws -> Bench {
     try Bench.installed(until: stage)
@@ -48,7 +49,8 @@ import Testing
   }
 
   @Test(arguments: [false, true], [false, true])
-  func aFileWithoutAnIDMeansAnotherClusterIfItSharesNoNode(keys: Bool, addresses: Bool) throws {
+  func clusterFileWithoutAnIDIsAnotherClusterIfNoAddressMatches(keys: Bool, addresses: Bool) throws
+  {
     let bench = try bench()
     let wanted = stranger(of: bench, keys: keys, addresses: addresses)
     let expected: FaultCode? = addresses ? .otherCluster : nil
@@ -67,7 +69,9 @@ import Testing
     arguments: [
       ("a", "a", true), ("a", "b", false), ("a", nil, false), (nil, "b", false), (nil, nil, true),
     ] as [(String?, String?, Bool)])
-  func withoutTheKeysTheIDsDecide(ofVMs: String?, inFile: String?, isOwn: Bool) throws {
+  func clusterIDDecidesOwnershipWhenTheKeysDoNotMatch(ofVMs: String?, inFile: String?, isOwn: Bool)
+    throws
+  {
     var spec = Samples.spec
     spec.id = ofVMs
     let domains = Samples.complete(Samples.wanted(spec)).domains
@@ -88,7 +92,7 @@ import Testing
   }
 
   @Test(arguments: [FaultCode.keysMissing, .otherCluster])
-  func adviceWithoutTheKeysErasesNothing(_ code: FaultCode) throws {
+  func adviceForMissingKeysOrAnotherClusterNeverErasesData(_ code: FaultCode) throws {
     let bench = try bench()
     let wanted = stranger(of: bench, addresses: code == .otherCluster)
     let (plan, problems) = try Simulation.run(on: bench.cluster) {
@@ -106,7 +110,7 @@ import Testing
     #expect(lines.count < 9 && !lines.joined().contains("host key"), "\(lines)")
   }
 
-  @Test func ownVMsDoNotVouchForThoseOfAnotherCluster() throws {
+  @Test func oneVMOfAnotherClusterIsRefusedEvenIfAllOtherVMsMatch() throws {
     let bench = try bench()
     bench.changeDomain("lxcm02") { domain in
       domain.metadata?.parts.merge([.userKey: "other", .hostKey: "other"]) { $1 }
@@ -115,7 +119,7 @@ import Testing
     #expect(try ownership(bench.wanted, on: bench).refusal?.code == .otherCluster)
   }
 
-  @Test func oneWrongHostKeyCostsOnlyThatNode() throws {
+  @Test func oneWrongHostKeyOnlyDegradesTheCluster() throws {
     let bench = try bench(until: .health)
     var wanted = bench.wanted
     wanted.keys.hosts[Samples.name("lxb001")]?.key.publicBytes = Array(repeating: 251, count: 32)
@@ -124,7 +128,7 @@ import Testing
     #expect(diagnosis.fault?.code == .keysMissing)
   }
 
-  @Test func beforeTheFirstUpTheAdviceIsUp() throws {
+  @Test func diagnoseAdvisesUpWhenTheClusterDoesNotExistYet() throws {
     let bench = Bench(seed: 74)
     let diagnosis = try diagnose(bench.wanted, on: bench)
     #expect(diagnosis.health.verdict == .down && diagnosis.next.map(\.command) == ["dcosforge up"])
@@ -132,7 +136,7 @@ import Testing
   }
 
   @Test(arguments: [(0, "is being created"), (60_000, "installation is unfinished")])
-  func statusTellsARunningUpFromAKilledOne(age: Int, text: String) throws {
+  func statusDistinguishesARunningUpFromAKilledOneByLeaseAge(age: Int, text: String) throws {
     let bench = try bench()
     let name = bench.spec.name
     _ = try Simulation.run(on: bench.cluster) {
@@ -148,7 +152,7 @@ import Testing
     #expect(lines.joined().contains(text) && (lines.count == 3) == (age == 0), "\(lines)")
   }
 
-  @Test func withoutItsFileAClusterIsNotDown() throws {
+  @Test func verdictIsUnknownRatherThanDownWhenTheClusterFileIsNotGiven() throws {
     var bench = Bench(seed: 74)
     let builtIn = bench.wanted
     bench.spec.nodes.removeSubrange(2...3)
@@ -158,7 +162,7 @@ import Testing
     #expect(diagnosis.health.verdict == .unknown && diagnosis.next.text.contains("-c"))
   }
 
-  @Test func aVMThatNeverAcceptedALoginIsCreatedAgain() throws {
+  @Test func upRecreatesAStoppedVMThatNeverAcceptedALogin() throws {
     let bench = try bench()
     let disk = try bench.node("lxzk01").disk
     bench.changeDomain("lxzk01") { $0.metadata?.hasAnswered = false }
@@ -170,7 +174,9 @@ import Testing
     #expect(try bench.up().status == .success)
   }
 
-  @Test(arguments: [false, true]) func aNewURIOnABridgeMakesNoTwins(withOtherKeys: Bool) throws {
+  @Test(arguments: [false, true]) func planRefusesToDuplicateBridgedVMsThatRunOnAnotherHypervisor(
+    withOtherKeys: Bool
+  ) throws {
     var bench = Bench(seed: 74)
     bench.spec.network.mode = .bridge
     try bench.up(until: .machines)
@@ -185,7 +191,7 @@ import Testing
     #expect(plan.refusals.count { $0.summary.contains("is running on another") } == 7)
   }
 
-  @Test func onlyTheFirstPlanHasAnOverviewAndSizeWarnings() throws {
+  @Test func planShowsTheOverviewOnceAndSizeWarningsOnlyForNewOrResizedNodes() throws {
     var bench = Bench(seed: 74)
     bench.spec.nodes[4].size.vcpus = 1
     func text() throws -> String { PlanText(bench.spec, try bench.plan()).lines.joined() }
@@ -197,7 +203,7 @@ import Testing
     #expect(try text().contains("warning: lxb002: dcos-net") && !text().contains("not running"))
   }
 
-  @Test func aWipeDeletesTheSeedOfAKilledRun() throws {
+  @Test func wipeDeletesASeedImageLeftByAKilledRun() throws {
     var bench = Bench(seed: 74)
     let wanted = bench.wanted
     let seed = Blueprint(bench.wanted).volumes(bench.spec.nodes[4]).seed

@@ -10,7 +10,10 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
 
-/// Prepared layers: made by a wipe or a crowded `up`, used by every machine that is made later.
+/// A prepared layer is created by `wipe`, or by an `up` that can prepare only a few nodes at a
+/// time.
+///
+/// Every VM created later uses it.
 @Suite(.limited(.cpu)) struct PreparedLayerTests {
   private static let agent = Samples.name("lxb001")
 
@@ -18,7 +21,7 @@ import Testing
     bench.volumes.filter(PreparedLayer.owns)
   }
 
-  /// What the disk of a node stands on.
+  /// Returns the name of the backing volume of the node's system disk.
   private func ground(_ bench: Bench, _ name: String) throws -> String? {
     let node = try #require(bench.spec.nodes.first { $0.name == Samples.name(name) })
     let disk = Blueprint(bench.wanted).diskVolume(node).name
@@ -30,16 +33,16 @@ import Testing
     report.records.first { $0.step.id.kind == kind }?.outcome
   }
 
-  // MARK: which layer
+  // MARK: layer names
 
-  @Test func aLayerFollowsFromAllItIsMadeFrom() throws {
+  @Test func layerNameChangesWithEveryInputButNotWithNodeIdentity() throws {
     let wanted = Samples.wanted()
     let nodes = wanted.spec.nodes
     func key(_ wanted: WantedCluster, _ index: Int = 4) -> String {
       Blueprint(wanted).layer(wanted.spec.nodes[index]).disk.name
     }
     #expect(PreparedLayer.owns(key(wanted)))
-    // Masters and agents get the same prerequisites, the bootstrap node others.
+    // Masters and agents have the same prerequisites, but the bootstrap node has different ones.
     #expect(nodes[1].role == .master && nodes[4].role == .agent)
     #expect(key(wanted, 1) == key(wanted, 4) && key(wanted, 5) == key(wanted, 4))
     #expect(key(wanted, 0) != key(wanted, 4))
@@ -57,7 +60,7 @@ import Testing
       keys.append(key(other))
     }
     #expect(Set(keys).count == changes.count + 1)
-    // A node's own key, address and generation do not matter.
+    // A node's address and generation do not affect the name.
     var same = wanted
     same.spec.nodes[4].address = Samples.address("10.1.1.77")
     same.keys.hosts[Self.agent]?.generation = 7
@@ -69,11 +72,11 @@ import Testing
     ("prepared-0123456789abcdef", false), ("prepared-1.qcow2", false),
     ("prepared-0123456789abcdeg.qcow2", false), ("0123456789abcdef.qcow2", false),
   ])
-  func layersAreKnownByName(_ name: String, _ isLayer: Bool) {
+  func layerVolumesAreRecognizedByName(_ name: String, _ isLayer: Bool) {
     #expect(PreparedLayer.owns(name) == isLayer)
   }
 
-  // MARK: the plan
+  // MARK: planning
 
   private func plan(
     wiping names: [String], uses: Bool = true, volumes: [String] = [],
@@ -90,7 +93,7 @@ import Testing
       .filter { $0.kind == .preparedLayer }
   }
 
-  @Test func aMissingLayerIsMadeOnceByAWipe() {
+  @Test func wipePlansEachMissingOrIncompleteLayerOnce() {
     let blueprint = Blueprint(Samples.wanted())
     let layer = blueprint.layer(blueprint.wanted.spec.nodes[4])
     let first = StepID(.preparedLayer, Self.agent)
@@ -104,8 +107,8 @@ import Testing
     }
   }
 
-  /// It may run on the very disk that would be made again.
-  @Test func noLayerIsMadeWhileAnUnfinishedOneStandsElsewhere() {
+  /// The other VM may be running on the same disk that the step would recreate.
+  @Test func layerIsNotPlannedWhileAnotherVMHasAnUnfinishedLayer() {
     for (node, steps) in [(6, []), (4, [StepID(.preparedLayer, Self.agent)])] {
       #expect(
         plan(wiping: ["lxb001"]) { observed in
@@ -114,14 +117,14 @@ import Testing
     }
   }
 
-  @Test func upMakesNoneForASmallInstaller() {
+  @Test func upPlansNoLayerForASmallInstaller() {
     let planner = Planner(Samples.wanted(), observed: Samples.empty)
     #expect(!planner.plan().steps.contains { $0.id.kind == .preparedLayer })
   }
 
-  // MARK: on the simulation
+  // MARK: simulated runs
 
-  @Test func theSecondWipeStartsFromTheLayerOfTheFirst() throws {
+  @Test func secondWipeReusesTheLayerCreatedByTheFirst() throws {
     let bench = try Bench.installed()
     #expect(layers(bench) == [])
     #expect(try bench.wipe(["lxb001"]).status == .success)
@@ -141,8 +144,9 @@ import Testing
     #expect(layers(bench).count == 2)
   }
 
-  /// In virtual time: a wipe without a layer, the one that makes it, and those that start from it.
-  @Test func laterWipesAreShorter() throws {
+  /// The test compares the simulated durations of a wipe without a layer, a wipe that creates the
+  /// layer, and a wipe that reuses it.
+  @Test func wipeIsFasterOnceTheLayerExists() throws {
     var bench = try Bench.installed()
     bench.usesLayer = false
     func prepared(_ report: RunReport) throws -> Duration {
@@ -161,13 +165,14 @@ import Testing
     #expect(making.elapsed > with.elapsed)
   }
 
-  /// Emulated machines are prepared a few at a time, and are all there sooner over one layer.
-  @Test func upMakesOneWhereFewNodesArePreparedAtOnce() throws {
+  /// Emulated VMs are prepared only a few at a time, so sharing one layer makes them all ready
+  /// sooner.
+  @Test func upCreatesALayerAndIsFasterWhenPreparationsAreLimited() throws {
     var spec = Samples.spec
     spec.parallel.preparations = 2
     var times: [Bool: Duration] = [:]
-    // How long a simulated machine takes is drawn by the name of its disk, and that of a layer
-    // follows from what prepares it.
+    // Times are summed over several seeds. A simulated VM's speed is drawn from its disk's name,
+    // and a layer's name depends on the layer's inputs.
     for (seed, usesLayer) in TestSize.every(5, of: 211...230).flatMap({ [($0, false), ($0, true)] })
     {
       var bench = Bench(seed: UInt64(seed), spec: spec)
@@ -187,7 +192,7 @@ import Testing
     #expect(with < without * 0.95, "\(with / without)")
   }
 
-  @Test func withoutTheLayerAMachineStartsFromTheImage() throws {
+  @Test func wipeUsesTheBaseImageWhenLayersAreDisabled() throws {
     var bench = try Bench.installed()
     try #require(try bench.wipe(["lxb001"]).status == .success)
     bench.usesLayer = false
@@ -195,8 +200,8 @@ import Testing
     #expect(try ground(bench, "lxb002") == Blueprint(bench.wanted).baseVolume.name)
   }
 
-  /// Disks may stand on it: a step that finds the layer there leaves it alone.
-  @Test func aLayerThatIsThereMeanwhileStays() throws {
+  /// Other disks may already use the layer as their backing volume.
+  @Test func layerCreatedByAnotherRunAfterPlanningIsNotRecreated() throws {
     let bench = try Bench.installed()
     let wanted = bench.wanted
     let ring = bench.ring
@@ -217,8 +222,7 @@ import Testing
     #expect(try ground(bench, "lxb001") == there && ground(bench, "lxb002") == there)
   }
 
-  /// A new agent, made by `up`, starts from the layer as well.
-  @Test func upUsesALayer() throws {
+  @Test func upCreatesANewAgentFromAnExistingLayer() throws {
     var spec = Samples.spec
     let last = spec.nodes.removeLast()
     var bench = try Bench.installed(spec)
@@ -228,7 +232,7 @@ import Testing
     #expect(try ground(bench, "lxb003") == layers(bench).first)
   }
 
-  @Test func everyNodeFromScratchMakesOnePerKind() throws {
+  @Test func wipingAllNodesCreatesOneLayerPerKindOfNode() throws {
     let bench = try Bench.installed()
     #expect(try bench.wipe([], rejoins: true).status == .success)
     #expect(layers(bench).count == 4)
@@ -236,9 +240,7 @@ import Testing
     #expect(layers(bench).count == 4 && bench.volumes.count == 5)
   }
 
-  /// Without a layer nothing is amiss: its failure is reported, and the node comes back from the
-  /// image.
-  @Test func aLayerThatCannotBeMadeIsReported() throws {
+  @Test func failedLayerIsReportedAndTheNodeFallsBackToTheBaseImage() throws {
     let bench = try Bench.installed()
     bench.cluster.plant(.prerequisiteFails(Self.agent, times: nil))
     let report = try bench.wipe(["lxb001"])
@@ -252,7 +254,7 @@ import Testing
     #expect(try bench.up().status == .success)
   }
 
-  @Test func aMachineThatNeverPowersOffIsReported() throws {
+  @Test func layerStepTimesOutIfTheVMNeverPowersOff() throws {
     let bench = try Bench.installed()
     bench.cluster.plant(.neverPowersOff(Self.agent))
     let report = try bench.wipe(["lxb001"])
@@ -262,7 +264,7 @@ import Testing
     #expect(try bench.up().status == .success)
   }
 
-  @Test func aFullDiskLeavesNoHalfLayer() throws {
+  @Test func fullDiskLeavesNoPartialLayer() throws {
     let bench = try Bench.installed()
     // The first two volumes are copies of the old VM's metadata.
     bench.cluster.plant(.diskFull(atVolume: bench.cluster.state.volumesMade + 3))
@@ -273,8 +275,8 @@ import Testing
     #expect(layers(bench).count == 2)
   }
 
-  /// A machine that only makes a layer is never taken for the node's own.
-  @Test func anUnfinishedLayerIsAProblemThatUpRepairs() throws {
+  /// A VM that exists only to prepare a layer must never be mistaken for the node's real VM.
+  @Test func unfinishedLayerIsReportedByRepairAndFixedByUp() throws {
     let bench = try Bench.installed()
     var metadata = try bench.metadata("lxb001")
     metadata.preparesLayer = true

@@ -12,9 +12,9 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
 
-/// A majority of the masters lose their disks.
+/// These tests cover recovery after a majority of the masters lose their disks.
 ///
-/// The simulation ends a run in which empty masters could outvote a survivor.
+/// The simulation aborts any run in which masters without data could outvote a surviving master.
 @Suite(.limited(.cpu)) struct RebuildTests {
   private let survivor = Samples.name("m3")
 
@@ -53,7 +53,7 @@ import Testing
   }
 
   @Test(arguments: [(2, 3, false), (2, 3, true), (4, 5, false)])
-  func onlyRepairRebuildsALostMajority(lost: Int, count: Int, keepingDomain: Bool) throws {
+  func onlyRepairRebuildsALostMajorityOfMasters(lost: Int, count: Int, keepingDomain: Bool) throws {
     let bench = try bench(losing: lost, of: count, keepingDomain: keepingDomain)
     let refusals = [
       try bench.plan().refusals.first,
@@ -69,7 +69,7 @@ import Testing
     try expectData("apps", bench)
   }
 
-  @Test func aRebuildIsAbandonedIfTheDisksReturn() throws {
+  @Test func repairAbandonsARebuildIfTheLostDisksReturn() throws {
     let bench = try bench(losing: 0, of: 3)
     let disk = try bench.node("m3").disk
     bench.cluster.change { $0.machines[disk]?.rebuild = .source }
@@ -78,7 +78,7 @@ import Testing
     try expectData("apps", bench)
   }
 
-  @Test func silentMastersAreNotRebuilt() throws {
+  @Test func repairDoesNotRebuildMastersThatAreOnlyUnreachable() throws {
     let bench = try bench(losing: 0, of: 3)
     for name in ["m1", "m2"] {
       bench.changeDomain(name) { $0.metadata?.awaitsProof = true }
@@ -88,13 +88,13 @@ import Testing
     #expect(refusal?.next.map(\.action) == [.run("diagnose")])
   }
 
-  @Test func upReplacesALostMinority() throws {
+  @Test func upReplacesALostMinorityOfMasters() throws {
     let bench = try bench(losing: 2, of: 5)
     try bench.up(yes: true).check()
     try expectData("apps", bench)
   }
 
-  @Test func aMasterThatLostItsDataDiskIsReplacedWithoutErasingItsSystemDisk() throws {
+  @Test func repairReplacesAMasterThatLostItsDataDiskAndKeepsItsSystemDisk() throws {
     var spec = Samples.cluster(masters: 3, agents: 1, publicAgents: 0)
     for index in spec.nodes.indices where spec.nodes[index].role == .master {
       spec.nodes[index].size.dataDisks = [DataDisk(mount: "/var/lib/dcos", size: .gibibytes(20))]
@@ -109,7 +109,9 @@ import Testing
     #expect(bench.cluster.state.pools[identity.poolUUID]?.volumes.keys.contains(systemDisk) == true)
   }
 
-  @Test(arguments: [false, true]) func theNewestIntactSurvivorIsTheSource(isCorrupt: Bool) throws {
+  @Test(arguments: [false, true]) func rebuildCopiesDataFromTheNewestIntactSurvivor(isCorrupt: Bool)
+    throws
+  {
     let bench = try bench(losing: 3, of: 5)
     let newest = try bench.node("m5")
     bench.cluster.change { (world) -> Void in
@@ -120,7 +122,7 @@ import Testing
     try expectData(isCorrupt ? "apps" : "newer", bench)
   }
 
-  @Test func nothingIsInstalledUntilTheSurvivorAnswers() throws {
+  @Test func rebuildInstallsNothingUntilTheSurvivorIsReachable() throws {
     let bench = try bench(losing: 2, of: 3)
     bench.cluster.powerOff(survivor)
     bench.cluster.plant(.neverBoots(survivor))
@@ -134,12 +136,13 @@ import Testing
     try expectData("apps", bench)
   }
 
-  @Test(arguments: [false, true]) func aKilledRebuildIsResumed(cuttingPower: Bool) throws {
+  @Test(arguments: [false, true]) func rebuildResumesAfterBeingKilled(cuttingPower: Bool) throws {
     let whole = try bench(losing: 2, of: 3)
     let start = whole.cluster.state
     try repair(whole).check()
     let end = whole.cluster.state.changes
-    // Most changes only prepare the new VMs.
+    // The last 24 changes are sampled separately, because most earlier changes only prepare the new
+    // VMs.
     let points = TestSize.sample(start.changes + 1..<end - 24) + TestSize.sample(end - 24..<end)
     for point in points {
       let cluster = SimulatedCluster(beginningWith: start, seed: UInt64(point), faults: .none)
@@ -149,7 +152,8 @@ import Testing
       if cuttingPower { cluster.powerOff(survivor) }
       _ = try Simulation.run(on: cluster) { try await $0.clock.sleep(for: .seconds(600)) }
       if !cuttingPower { #expect(try bench.plan().refusals.map(\.code) == [.majorityLost]) }
-      // If only the master that is off records the rebuild, its losses come too late for one run.
+      // If only the powered-off master has a record of the rebuild, the run discovers its losses
+      // after confirmation, so a second run is needed.
       let report: RunReport
       do {
         report = try repair(bench)
@@ -163,7 +167,7 @@ import Testing
     }
   }
 
-  @Test func anInactivePoolDoesNotHideTheLoss() throws {
+  @Test func upDetectsALostMajorityEvenIfThePoolIsInactive() throws {
     let bench = try bench(losing: 2, of: 3)
     bench.cluster.change { world in
       for key in world.pools.keys { world.pools[key]?.isActive = false }
@@ -172,7 +176,7 @@ import Testing
     #expect(error?.code == .majorityLost)
   }
 
-  @Test func aForcedWipeOfAMajorityRejoinsWithTheSurvivorsData() throws {
+  @Test func forcedWipeOfAMajorityRejoinsWithTheSurvivorsData() throws {
     let bench = try bench(losing: 0, of: 3)
     try bench.wipe(["m1", "m2"], rejoins: true, force: true).check()
     try expectData("apps", bench)
@@ -182,7 +186,9 @@ import Testing
   }
 
   @Test(arguments: [(1, true), (3, false)])
-  func withoutASurvivorNewMastersTakeABackup(count: Int, keepingDomain: Bool) throws {
+  func repairWithoutASurvivorCreatesMastersThatAcceptARestore(count: Int, keepingDomain: Bool)
+    throws
+  {
     let bench = try bench(losing: count, of: count, keepingDomain: keepingDomain)
     #expect(try bench.plan().refusals.map(\.code) == [.mastersLost])
     let report = try repair(bench, replacing: keepingDomain)
@@ -201,7 +207,7 @@ import Testing
     try expectData("saved", bench)
   }
 
-  @Test func theSimulationNoticesAnEmptyQuorum() throws {
+  @Test func simulationDetectsThatEmptyMastersCanOutvoteASurvivor() throws {
     let bench = try bench(losing: 0, of: 3)
     let disks = try ["m1", "m2"].map { try bench.node($0).disk }
     #expect(bench.cluster.state.emptyQuorum == nil)
@@ -212,7 +218,7 @@ import Testing
     #expect(bench.cluster.state.emptyQuorum == "quorum: empty masters can outvote m3")
   }
 
-  @Test func aRebuildListsTheVolumesThatTheSurvivorLacks() throws {
+  @Test func rebuildPlanListsVolumesUnknownToTheSurvivorAsLosses() throws {
     let bench = try bench(losing: 2, of: 3)
     for id in ["apps", "newer"] { bench.cluster.plant(.hasVolume(Samples.name("a1"), id)) }
     let losses = try bench.plan(Request(.repair())).losses.filter {

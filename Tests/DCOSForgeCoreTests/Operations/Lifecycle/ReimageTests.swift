@@ -15,7 +15,9 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
 
-/// `wipe --keep-data-disks` on the simulated cluster; lxb003 has no data disk.
+/// These tests cover `wipe --keep-data-disks`.
+///
+/// Agents lxb001 and lxb002 have a data disk, and lxb003 has none.
 @Suite(.limited(.cpu)) struct ReimageTests {
   private let bench: Bench
   private let delegate = Unattended()
@@ -77,7 +79,7 @@ import Testing
       && !bench.volumes.contains { $0.hasSuffix(".checkpoint") }
   }
 
-  @Test func aNewImageIsAdvisedAndRolledOut() throws {
+  @Test func planAdvisesAReimageForANewImageAndReimageKeepsDataDisks() throws {
     let plan = try bench.plan()
     #expect(
       plan.refusals.first { $0.subject == "lxb001" }?.next == [.revert(), .reimage("lxb001")])
@@ -90,7 +92,7 @@ import Testing
     #expect(try bench.plan().warnings.contains { $0.contains("not on the cluster file's image") })
   }
 
-  @Test func volumesOnTheSystemDiskAreNamed() throws {
+  @Test func reimageListsOnlyVolumesOnTheSystemDiskAsLosses() throws {
     let plain = Samples.name("lxb003")
     bench.cluster.plant(.hasVolume(first, "kept"), .hasVolume(plain, "lost"))
     #expect(try reimage(["lxb001", "lxb003"]) == .success)
@@ -98,7 +100,7 @@ import Testing
     #expect(!shown.contains { $0.object == .volume("kept") })
   }
 
-  @Test func theFirstAgentThatDoesNotReturnEndsTheRun() throws {
+  @Test func reimageStopsAtTheFirstAgentThatDoesNotReregister() throws {
     bench.cluster.plant(.neverRegisters(first))
     #expect(try reimage(["lxb001", "lxb002"]) == .timeout)
     #expect(advice.withLock { $0?.action } == .run("wipe lxb001 lxb002 --keep-data-disks"))
@@ -109,7 +111,7 @@ import Testing
     #expect(try isBack() && isBack("lxb002"))
   }
 
-  @Test func aVolumeThatDoesNotReturnIsAFailure() throws {
+  @Test func reimageFailsIfAPersistentVolumeDoesNotReappear() throws {
     let wanted = bench.wanted
     let request = Request(.reimage([first]))
     let volume = Fault.hasVolume(first, "db")
@@ -121,13 +123,13 @@ import Testing
     #expect(report.records.compactMap(\.failure).first?.observed == "db")
   }
 
-  @Test func aBrokenInstallationKeepsTheDisksToo() throws {
+  @Test func upKeepsDataDisksWhenRecoveringFromAFailedReimage() throws {
     bench.cluster.plant(.installBreaks(first))
     #expect(try reimage() != .success)
     #expect(try bench.up(yes: true).status == .success && isBack())
   }
 
-  @Test func anAgentThatIsOffIsNotGivenUpWithoutForce() throws {
+  @Test func reimageOfAPoweredOffAgentRequiresForce() throws {
     bench.cluster.powerOff(first)
     let error = try #require(throws: ForgeError.self) { try reimage() }
     #expect(error.next.first == .run("start lxb001") && erased.isEmpty)
@@ -135,7 +137,7 @@ import Testing
     #expect(erased.count == 1 && shown.contains(Loss.Key(.erase, .data, of: first)))
   }
 
-  @Test func disksMayGrowButNotGo() throws {
+  @Test func reimageCanAddOrGrowDataDisksButNotRemoveThem() throws {
     var edited = bench
     edited.spec.nodes[4].size.dataDisks[0].mount = "/var/lib/docker"
     #expect(throws: ForgeError.self) { try reimage(on: edited) }
@@ -146,14 +148,14 @@ import Testing
     #expect(try bench.node("lxb001").mounted.count == 2 && !edited.plan().hasChanges)
   }
 
-  @Test func mastersAndUnfinishedWipesAreRefused() throws {
+  @Test func reimageRefusesMastersAndAgentsWithAnUnfinishedWipe() throws {
     #expect(throws: ForgeError.self) { try reimage(["lxzk01"]) }
     bench.commitWipe(first)
     let error = try #require(throws: ForgeError.self) { try reimage() }
     #expect(error.observed == "an earlier wipe is unfinished" && erased.isEmpty)
   }
 
-  @Test func theAgentLeavesItsSnapshots() throws {
+  @Test func reimageDeletesOnlyThatAgentsSnapshots() throws {
     let wanted = bench.wanted
     _ = try Simulation.run(on: bench.cluster) { cluster in
       try await Snapshots(wanted.spec, keys: wanted.keys, context: cluster.context()).create("old")
@@ -165,9 +167,10 @@ import Testing
     #expect(bench.objects(of: "delete-snapshot").map { $0.prefix(6) } == ["lxb001"])
   }
 
-  @Test(arguments: [false, true]) func upFinishesIt(losesDomain: Bool) throws {
+  @Test(arguments: [false, true]) func upFinishesAnInterruptedReimage(losesDomain: Bool) throws {
     try interrupt()
-    // Release 0.1.0 erases data disks only if the VM is condemned.
+    // The VM must not be recorded as condemned, because dcosforge 0.1.0 would then erase its data
+    // disks.
     let metadata = try bench.metadata("lxb001")
     #expect(
       !metadata.isCondemned && DomainXML.metadata(in: DomainXML.metadataXML(metadata)) == metadata)
@@ -176,7 +179,7 @@ import Testing
     #expect(try bench.up(yes: losesDomain).status == .success && isBack())
   }
 
-  @Test func aMissingDataDiskIsNotCreated() throws {
+  @Test func resumedReimageRefusesToRecreateAMissingDataDisk() throws {
     try interrupt()
     let name = try #require(bench.volumes.first { $0.hasPrefix("lxb001") && $0.contains(".data-") })
     let pool = ClusterIdentity(bench.spec).poolUUID
@@ -185,7 +188,7 @@ import Testing
     #expect(refusal?.observed.contains(name) == true && !bench.volumes.contains(name))
   }
 
-  @Test func aDataDiskDeletedAfterPlanningIsNotCreated() throws {
+  @Test func resumedReimageFailsIfADataDiskIsDeletedAfterPlanning() throws {
     try interrupt()
     let name = try #require(bench.volumes.first { $0.hasPrefix("lxb001") && $0.contains(".data-") })
     let wanted = bench.wanted
@@ -202,7 +205,7 @@ import Testing
   }
 
   @Test(arguments: ["lxcm02", "lxzk03"])
-  func nothingIsErasedThatCannotBeReinstalled(silent: String) throws {
+  func reimageErasesNothingWhileTheBootstrapNodeOrAMasterIsUnreachable(silent: String) throws {
     let disk = try bench.node(silent).disk
     bench.cluster.change { $0.machines[disk]?.isListening = false }
     let refusal = #expect(throws: ForgeError.self) { try reimage() }
@@ -210,7 +213,9 @@ import Testing
     #expect(try !bench.metadata("lxb001").isReimaging)
   }
 
-  @Test(arguments: [false, true]) func anotherLoginCostsNoReservations(force: Bool) throws {
+  @Test(arguments: [false, true]) func reimageRefusesAChangedSSHUserEvenWithForce(force: Bool)
+    throws
+  {
     var edited = bench
     edited.spec.ssh.user = "operator"
     let disk = try bench.node("lxb001").disk
@@ -219,7 +224,7 @@ import Testing
     #expect(error.next.first == .revert() && error.observed.contains("operator") && erased.isEmpty)
   }
 
-  @Test func aNewAgentDoesNotBeginTheRollout() throws {
+  @Test func addingAnAgentDoesNotStartRollingOutANewImage() throws {
     var spec = Samples.spec
     spec.nodes.removeLast()
     var small = try Bench.installed(spec)
@@ -228,7 +233,7 @@ import Testing
     #expect(try small.plan().refusals.first?.observed.hasPrefix("image: ") == true)
   }
 
-  @Test func theUpgradeThatAWipeWaitsForIsNotRefused() {
+  @Test func changedImageOnlyWarnsWhileAnUpgradeIsPending() {
     var wanted = Samples.wanted().adding("resolvers: [1.1.1.1]")
     wanted.image.sum = SHA256Sum(hashing: [61])
     let plan = Planner(wanted, observed: Samples.complete()).plan()
@@ -236,7 +241,7 @@ import Testing
     #expect(plan.warnings.contains { $0.contains("not on the cluster file's image") })
   }
 
-  @Test func autostartIsOffDuringTheFirstBoot() throws {
+  @Test func reimageDisablesAutostartDuringTheFirstBoot() throws {
     var edited = bench
     edited.spec.hypervisors[0].autostart = true
     bench.changeDomain("lxb001") { $0.autostarts = true }
@@ -250,7 +255,7 @@ import Testing
     #expect(bench.objects(of: "set-autostart").count { $0 == "lxb001" } == 2)
   }
 
-  @Test func repairFinishesItOnAHealthyAgent() throws {
+  @Test func repairFinishesAPendingReimageOnAHealthyAgent() throws {
     #expect(try reimage() == .success)
     bench.changeDomain("lxb001") { $0.metadata?.pending = [.recovery] }
     let wanted = bench.wanted
@@ -260,7 +265,7 @@ import Testing
     #expect(try isBack())
   }
 
-  @Test func withoutItsDomainDisksMayComeButNotGo() throws {
+  @Test func resumedReimageWithoutADomainCanAddDataDisksButNotRemoveThem() throws {
     try interrupt()
     let uuid = ClusterIdentity(bench.spec).domainUUID(first, generation: 1)
     bench.cluster.change { $0.domains[uuid] = nil }
@@ -271,13 +276,13 @@ import Testing
     #expect(try edited.up(yes: true).status == .success && bench.node("lxb001").mounted.count == 2)
   }
 
-  @Test func aResumedReimageKnowsTheVolumesToo() throws {
+  @Test func resumedReimagePlansToRecoverTheAgentsPersistentVolumes() throws {
     bench.cluster.plant(.hasVolume(first, "db"))
     bench.changeDomain("lxb001") { $0.metadata?.pending = [.reimage] }
     #expect(try bench.plan().steps.contains { $0.arguments == .recoverAgent(volumes: ["db"]) })
   }
 
-  @Test func aPlainWipeStillErasesEverything() throws {
+  @Test func plainWipeAfterAnInterruptedReimageErasesAllDisks() throws {
     try interrupt()
     #expect(try bench.wipe(["lxb001"], rejoins: true).status == .success)
     #expect(!bench.volumes.contains { $0.hasPrefix("lxb001-1-") })

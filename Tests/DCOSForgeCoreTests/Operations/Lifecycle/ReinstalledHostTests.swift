@@ -9,7 +9,8 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
 
-/// libvirt has lost its definitions, and the pool's directory is intact.
+/// In these tests, libvirt has lost all its definitions, but the storage pool's directory is
+/// intact.
 @Suite(.limited(.cpu)) struct ReinstalledHostTests {
   private static let identity = ClusterIdentity(Samples.spec)
   private static let oldDefault = "/var/lib/libvirt/images/dcosforge-dcos_gsi"
@@ -41,7 +42,7 @@ import Testing
   }
 
   @Test(arguments: [Samples.spec, Samples.spec(on: 2), Samples.spec(on: 3)])
-  func oneUpBringsTheClusterBack(_ spec: ClusterSpec) throws {
+  func upRestoresTheClusterFromItsExistingDisks(_ spec: ClusterSpec) throws {
     let bench = try reinstalled(spec)
     addFile("debian-12.qcow2", to: bench)
     try expectReturn(bench)
@@ -50,7 +51,7 @@ import Testing
   }
 
   @Test(arguments: ["dcosforge-dcos_gsi", "by-hand"])
-  func aPoolDefinedByHandOverTheOldDefaultIsUndefinedFirst(_ name: String) throws {
+  func planAdvisesUndefiningAManuallyDefinedPoolAtTheOldDefaultPath(_ name: String) throws {
     var spec = Samples.spec
     spec.hypervisors[0].poolPath = Self.oldDefault
     var bench = try reinstalled(spec)
@@ -61,7 +62,7 @@ import Testing
     try expectReturn(bench)
   }
 
-  @Test func anUndefinedDataPoolIsLeftToTheOperator() throws {
+  @Test func planAdvisesRedefiningAnUndefinedDataDiskPool() throws {
     var spec = Samples.spec
     var disk = DataDisk(mount: "/dcos/volume0", size: .gibibytes(1))
     disk.pool = "ssd"
@@ -76,14 +77,14 @@ import Testing
     try expectReturn(bench)
   }
 
-  @Test func anOverlayInTheDirectoryIsFound() throws {
+  @Test func planRefusesANodeWhoseDiskBacksAnOverlayInThePoolDirectory() throws {
     let bench = try reinstalled()
     let disk = Self.identity.volumes(of: Samples.name("lxb001"), generation: 1).disk
     addFile("later.qcow2", backing: disk, to: bench)
     #expect(try bench.plan().refusals.map(\.subject) == ["lxb001"])
   }
 
-  @Test func anotherClustersDirectoryIsRefused() throws {
+  @Test func planRefusesAPoolDirectoryThatBelongsToAnotherCluster() throws {
     var spec = Samples.spec
     spec.hypervisors[0].poolPath = "/data/pool"
     var bench = try reinstalled(spec)
@@ -92,14 +93,14 @@ import Testing
     #expect(failure?.next.map(\.action) == [.edit, .revert] && bench.cluster.state.pools.isEmpty)
   }
 
-  @Test func aDiskOfFormatOneCountsWithItsSeed() {
+  @Test func formatOneDiskIsRecognizedOnlyTogetherWithItsSeedImage() {
     let names = ["lxb001-1.qcow2", "lxb001-1-seed.iso"]
     #expect(Self.identity.hasNodeVolumes(among: names, domains: []))
     #expect(!Self.identity.hasNodeVolumes(among: [names[0]], domains: []))
     #expect(Self.identity.metadataVolumes(among: names) == [names[1]])
   }
 
-  @Test func destroyFindsTheDisks() throws {
+  @Test func destroyDeletesTheDisksOfAnUndefinedPool() throws {
     let bench = try reinstalled()
     try bench.destroy()
     #expect(bench.cluster.state.undefinedPools.isEmpty && bench.volumes.isEmpty)

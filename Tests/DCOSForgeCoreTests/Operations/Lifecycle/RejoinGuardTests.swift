@@ -14,7 +14,7 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
 
-/// Nothing is taken away that cannot be brought back.
+/// These tests check that no node is erased or stopped unless it can rejoin the cluster afterward.
 @Suite(.limited(.cpu)) struct RejoinGuardTests {
   private static let agent = Samples.name("lxb001")
   private static let erasures: [Request.Action] = [
@@ -26,7 +26,7 @@ import Testing
     try Bench.installed()
   }
 
-  /// The faults begin after the plan has passed its guards.
+  /// Runs `action`, and injects `faults` after the plan has passed its guards.
   private func run(_ action: Request.Action, on bench: Bench, then faults: [Fault] = []) throws
     -> RunReport
   {
@@ -46,7 +46,7 @@ import Testing
     }.value
   }
 
-  @Test(arguments: erasures) func anAgentIsErasedOnlyBehindTheQuorumGate(_ action: Request.Action)
+  @Test(arguments: erasures) func agentIsNotErasedUntilTheQuorumGatePasses(_ action: Request.Action)
     throws
   {
     let bench = try healthy()
@@ -55,7 +55,7 @@ import Testing
   }
 
   @Test(arguments: [("lxb001", StepKind.drain), ("lxzk01", .quorumGuard)])
-  func aBlockedWipeCanBeUndone(_ name: String, _ gate: StepKind) throws {
+  func wipeBlockedByADrainOrTheQuorumGuardCanBeUndone(_ name: String, _ gate: StepKind) throws {
     let bench = try healthy()
     let node = Samples.name(name)
     let report = try run(
@@ -68,7 +68,7 @@ import Testing
 
   /// libvirt deactivates a pool whose directory was deleted.
   @Test(arguments: [PowerAction.stop, .restart])
-  func anInactivePoolMayHideADeletedDisk(_ action: PowerAction) throws {
+  func stopAndRestartRefuseWhileAnInactivePoolMayHideADeletedDisk(_ action: PowerAction) throws {
     let bench = try healthy()
     let power = Request.Action.power(action, [Self.agent])
     let pool = ClusterIdentity(bench.spec).poolUUID
@@ -83,7 +83,7 @@ import Testing
   }
 
   @Test(arguments: erasures + [.wipe([Samples.name("lxzk01")], .cluster(until: .health))])
-  func aNodeIsErasedOnlyOnceTheInstallerIsServed(_ action: Request.Action) throws {
+  func nodeIsNotErasedUntilTheBootstrapNodeServesTheInstaller(_ action: Request.Action) throws {
     let bench = try healthy()
     try bench.wipe(["lxcm02"]).check()
     let report = try run(
@@ -91,7 +91,9 @@ import Testing
     #expect(report.status != .success && report.losses.isEmpty)
   }
 
-  @Test(arguments: erasures) func anUnreachableBootstrapNodeIsARefusal(_ action: Request.Action)
+  @Test(arguments: erasures) func wipeAndReimageRefuseWhileTheBootstrapNodeIsUnreachable(
+    _ action: Request.Action
+  )
     throws
   {
     let bench = try healthy()
@@ -99,13 +101,15 @@ import Testing
     #expect(try bench.plan(Request(action)).refusals.first?.observed.hasPrefix("lxcm02") == true)
   }
 
-  @Test(arguments: erasures) func stoppedMastersAreStartedFirst(_ action: Request.Action) throws {
+  @Test(arguments: erasures) func wipeAndReimageSucceedByStartingStoppedMastersFirst(
+    _ action: Request.Action
+  ) throws {
     let bench = try healthy()
     masters.forEach(bench.cluster.powerOff)
     #expect(try run(action, on: bench).status == .success)
   }
 
-  @Test func anAgentRestartsOnlyWhileMastersAnswer() throws {
+  @Test func agentIsRestartedOnlyWhileTheMastersRespond() throws {
     let bench = try healthy()
     let restart = Request.Action.power(.restart, [Self.agent])
     let report = try run(
@@ -116,7 +120,9 @@ import Testing
     #expect(try bench.power(.stop, ["lxb001"]).status == .success)
   }
 
-  @Test(arguments: [2, 3]) func mastersWithoutVMsStillHaveTheirData(_ count: Int) throws {
+  @Test(arguments: [2, 3]) func wipeRefusesAMajorityOfMastersEvenIfTheirDomainsAreUndefined(
+    _ count: Int
+  ) throws {
     let bench = try healthy()
     let uuids = masters.prefix(count).map { ClusterIdentity(bench.spec).domainUUID($0) }
     _ = try Simulation.run(on: bench.cluster) { cluster in
@@ -133,7 +139,9 @@ import Testing
     #expect(try bench.up().status == .success)
   }
 
-  /// Only the first master is a VM, so the metadata of the others says nothing.
+  /// Returns a cluster whose only master VM is the first.
+  ///
+  /// The other masters are existing machines, which have no VM metadata.
   private func amongExistingMachines(_ faults: FaultPlan = .none) -> Bench {
     var spec = Samples.spec
     spec.network.mode = .bridge
@@ -146,7 +154,7 @@ import Testing
     return bench
   }
 
-  @Test func aResumedWipeKeepsTheLastReplicaOfTheLog() throws {
+  @Test func resumedWipeRefusesToEraseTheLastCopyOfTheReplicatedLog() throws {
     let bench = amongExistingMachines()
     try bench.up().check()
     bench.changeDomain("lxzk01") { $0.metadata?.awaitsProof = true }
@@ -156,7 +164,7 @@ import Testing
     #expect(report.status == .refused && report.losses.isEmpty)
   }
 
-  @Test func aMasterWhoseFirstInstallationBrokeNeedsNoLog() throws {
+  @Test func masterWhoseFirstInstallFailedCanBeWipedWithoutAReplicatedLog() throws {
     let bench = amongExistingMachines([.installBreaks(masters[0])])
     #expect(try bench.up().status != .success)
     bench.cluster.removeFaults()

@@ -13,7 +13,6 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
 
-/// Problems found and repaired on the simulated cluster.
 @Suite(.limited(.cpu)) struct RepairTests {
   private func problems(_ bench: Bench) throws -> [Problem] {
     let wanted = bench.wanted
@@ -32,7 +31,7 @@ import Testing
     }.value
   }
 
-  @Test func nothingIsWrongWithAHealthyClusterNorWithNone() throws {
+  @Test func repairFindsNoProblemsInAHealthyOrNonexistentCluster() throws {
     let bench = Bench(seed: 41)
     #expect(try problems(bench).isEmpty)
     try bench.up()
@@ -43,7 +42,7 @@ import Testing
     #expect(ProblemText(Samples.spec, nil).lines[0].contains("does not exist"))
   }
 
-  @Test func aClusterThatIsNotHealthyHasAProblem() throws {
+  @Test func repairReportsAProblemForAnUnfinishedOrUnhealthyCluster() throws {
     let bench = try Bench.installed(until: .machines)
     #expect(try problems(bench).map(\.resolution) == [.make])
     #expect(try repair(bench).status == .success)
@@ -53,7 +52,7 @@ import Testing
     #expect(found.first?.seen.hasPrefix("degraded: marathon on lxzk02") == true)
   }
 
-  @Test func aPausedVMALinkAndAClockAreRepaired() throws {
+  @Test func repairFixesAPausedVMADownedLinkAndAWrongClock() throws {
     let bench = try Bench.installed()
     bench.changeDomain("lxzk02") { $0.state = .paused }
     bench.changeDomain("lxb001") { $0.isLinkDown = true }
@@ -66,7 +65,7 @@ import Testing
     #expect(try problems(bench).isEmpty && bench.node("lxzk02").boots == 1)
   }
 
-  @Test func aStoppedNetworkIsOneCauseAndRepairAttachesTheVMsWithoutAReboot() throws {
+  @Test func stoppedNetworkIsReportedOnceAndRepairedWithoutRebootingVMs() throws {
     let bench = try Bench.installed()
     let wanted = bench.wanted
     bench.cluster.change { $0.stopNetwork(uuid: ClusterIdentity(wanted.spec).networkUUID) }
@@ -84,7 +83,7 @@ import Testing
   }
 
   @Test(arguments: [(true, -600_000, 7), (false, -600_000, 0), (true, 600_000, 0)])
-  func clocksFollowOnlyASynchronizedWorkstationAndOnlyForward(
+  func repairStepsClocksOnlyForwardAndOnlyFromASynchronizedWorkstation(
     isSynchronized: Bool, offset: Int64, steps: Int
   ) throws {
     let bench = try Bench.installed()
@@ -98,7 +97,7 @@ import Testing
   }
 
   @Test(arguments: [1, 2, 3])
-  func corruptZooKeeperDataAreReplacedOnlyFromAnIntactMaster(count: Int) throws {
+  func repairReplacesCorruptZooKeeperDataOnlyFromAnIntactMaster(count: Int) throws {
     let bench = try Bench.installed()
     let masters = bench.spec.nodes(.master).prefix(count).map(\.name)
     for master in masters {
@@ -118,7 +117,7 @@ import Testing
     #expect(try bench.node("lxzk01").data.content == "initial")
   }
 
-  @Test func aZooKeeperThatRecoveredAfterPlanningKeepsItsData() throws {
+  @Test func repairKeepsTheDataOfAZooKeeperThatRecoveredAfterPlanning() throws {
     let bench = try Bench.installed()
     let wanted = bench.wanted
     let master = Samples.name("lxzk01")
@@ -129,7 +128,7 @@ import Testing
     #expect(try report.status == .success && bench.node("lxzk01").replacedData.isEmpty)
   }
 
-  @Test func noRestoreIsAdvisedWhileAMasterCannotBeQueried() throws {
+  @Test func repairDoesNotAdviseARestoreWhileAMasterCannotBeQueried() throws {
     let bench = try Bench.installed()
     bench.cluster.plant(.zooKeeperCorrupt(Samples.name("lxzk01")))
     bench.cluster.reboot(Samples.name("lxzk01"))
@@ -141,7 +140,7 @@ import Testing
   }
 
   @Test(arguments: [["lxzk01", "lxzk02"], ["lxzk01", "lxzk03"], ["lxzk02", "lxzk03"]])
-  func aLostReplicatedLogIsCopiedFromTheSurvivor(lost: [String]) throws {
+  func repairCopiesALostReplicatedLogFromTheSurvivingMaster(lost: [String]) throws {
     let bench = try Bench.installed()
     bench.cluster.plant(.replicaLost(Samples.name(lost[0])))
     #expect(try problems(bench).isEmpty)
@@ -158,7 +157,7 @@ import Testing
       "EXIT with status 1: Failed to perform recovery: Failed to read agent info from 'x'",
       "Agent asked to shut down by master@10.1.1.49:5050 because 'Agent has been marked gone'",
     ], [false, true])
-  func anAgentGetsANewIDOnlyWithoutTasks(line: String, hasTasks: Bool) throws {
+  func repairGivesAnAgentANewIDOnlyIfItHasNoTasks(line: String, hasTasks: Bool) throws {
     let bench = try Bench.installed()
     let agent = Samples.name("lxb002")
     bench.cluster.plant(.componentFails(agent, .mesosAgent))
@@ -173,7 +172,7 @@ import Testing
     }
   }
 
-  @Test func anAgentThatIsGoneKeepsItsVolumesFromTheSchedulers() throws {
+  @Test func repairLeavesAGoneAgentWithPersistentVolumesToTheOperator() throws {
     let bench = try Bench.installed()
     let agent = Samples.name("lxb002")
     bench.cluster.plant(.componentFails(agent, .mesosAgent))
@@ -183,7 +182,7 @@ import Testing
     #expect(found.map(\.kind) == [.agentGone] && found.map(\.resolution) == [.byHand])
   }
 
-  @Test func aResizeThatIsDueDoesNotHideWhatCanBeRepaired() throws {
+  @Test func pendingResizeDoesNotHideRepairableProblems() throws {
     var bench = try Bench.installed()
     bench.spec.nodes[2].size.memory = .gibibytes(9)
     bench.cluster.plant(.clockJumps(Samples.name("lxb002")))
@@ -192,7 +191,7 @@ import Testing
     #expect(try problems(bench).map(\.kind) == [.machineChanged])
   }
 
-  @Test func stoppedMissingAndHalfMadeThingsAreNamedAndRepaired() throws {
+  @Test func repairFixesAStoppedVMAMissingVMAndAMissingSystemDisk() throws {
     let bench = try Bench.installed()
     let identity = ClusterIdentity(bench.spec)
     let spec = bench.spec
@@ -215,9 +214,9 @@ import Testing
     #expect(try bench.metadata("lxb001").generation == 1)
   }
 
-  /// A master whose set-up never finished serves nobody: its reimage takes nothing from the
+  /// A master that never finished its setup does not serve, so reimaging it takes nothing from the
   /// ensemble.
-  @Test func aHalfInstalledMasterAndAStoppedOneAreRepairedTogether() throws {
+  @Test func repairFixesAPartiallyInstalledMasterAndAStoppedMasterInOneRun() throws {
     let bench = try Bench.installed()
     bench.cluster.plant(.installBreaks(Samples.name("lxzk02")))
     #expect(try bench.wipe(["lxzk02"], rejoins: true).status == .step)
@@ -231,7 +230,7 @@ import Testing
     #expect(try problems(bench).isEmpty)
   }
 
-  @Test func whatIsNotOursIsLeftToTheOperator() throws {
+  @Test func repairLeavesAForeignDomainToTheOperator() throws {
     let bench = try Bench.installed()
     let uuid = ClusterIdentity(bench.spec).domainUUID(Samples.name("lxb001"))
     bench.cluster.plantForeign(
@@ -242,7 +241,7 @@ import Testing
     #expect(throws: ForgeError.self) { try repair(bench) }
   }
 
-  @Test func anAddressElsewhereIsReportedByTheHypervisor() throws {
+  @Test func repairPlansARestartWhenTheHypervisorReportsAWrongAddress() throws {
     let bench = try Bench.installed()
     var observed = Samples.complete(bench.wanted)
     let name = Samples.name("lxb001")
@@ -254,7 +253,7 @@ import Testing
     #expect(found.map(\.kind) == [.addressElsewhere])
     #expect(found.first?.resolution == .restart)
   }
-  @Test func nothingIsPoweredOffWhereTheRestIsRefused() throws {
+  @Test func repairPowersNothingOffWhenThePlanIsRefused() throws {
     var bench = try Bench.installed()
     bench.spec.nodes.removeAll { $0.name.description == "lxzk03" }
     let name = Samples.name("lxb001")
@@ -272,8 +271,8 @@ import Testing
     #expect(machine?.state == .running)
   }
 
-  /// Disks stand on the image: it must not be uploaded again under them.
-  @Test func thePoolOfAHostThatWasOffKeepsItsImage() throws {
+  /// The image is the backing volume of existing disks, so uploading it again is not safe.
+  @Test func upDoesNotUploadTheImageAgainAfterActivatingThePool() throws {
     let bench = try Bench.installed()
     let pool = Blueprint(bench.wanted).identity.pool(on: HypervisorSpec())
     let uuid = ClusterIdentity(bench.spec).domainUUID(Samples.name("lxb003"))
@@ -287,7 +286,7 @@ import Testing
     #expect(!bench.objects(of: "create-volume").contains { $0.contains("/base-") })
   }
 
-  @Test func whatAMachineStartsWithIsMadeAgain() throws {
+  @Test func repairRecreatesAMissingBaseImageAndSeedImage() throws {
     let bench = try Bench.installed()
     let pool = Blueprint(bench.wanted).identity.pool(on: HypervisorSpec())
     let before = bench.volumes
@@ -301,7 +300,7 @@ import Testing
     #expect(bench.volumes == before)
   }
 
-  @Test func aDepartedAgentIsRetiredAlsoWithoutItsMachine() throws {
+  @Test func upRetiresARemovedAgentWhoseDomainDisappearsAfterPlanning() throws {
     var bench = try Bench.installed()
     let uuid = ClusterIdentity(bench.spec).domainUUID(Samples.name("lxb003"))
     bench.spec.nodes.removeAll { $0.name.description == "lxb003" }
@@ -320,7 +319,8 @@ import Testing
 }
 
 extension SimulatedWorld {
-  /// As `virsh net-destroy`: running guests stay off the bridge when the network starts again.
+  /// Behaves like `virsh net-destroy`: running guests stay detached from the bridge after the
+  /// network restarts.
   fileprivate mutating func stopNetwork(uuid: String) {
     networks[uuid]?.isActive = false
     for vm in domains.values.map(\.record) where vm.state.isOn {

@@ -16,7 +16,8 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
 
-/// The quorum guard asks every replicated store, whatever checks are ignored.
+/// These tests check that the quorum guard queries every replicated store, even if its health check
+/// is ignored.
 @Suite(.limited(.cpu)) struct ReplicaGuardTests {
   private static let spec: ClusterSpec = {
     var spec = Samples.spec
@@ -49,7 +50,7 @@ import Testing
     bench.cluster.plant(.replicaLost(Samples.name("lxzk02")), .replicaLost(Samples.name("lxzk03")))
   }
 
-  @Test func theLastReplicaOfTheLogIsNotWipedButAnEmptyOneIs() throws {
+  @Test func wipeRefusesTheLastReplicatedLogCopyButAllowsAMasterWithoutOne() throws {
     loseLog()
     let changes = bench.cluster.state.changes
     let error = try #require(throws: ForgeError.self) { try bench.wipe(["lxzk01"]) }
@@ -59,7 +60,7 @@ import Testing
     #expect(try bench.wipe(["lxzk02"]).status == .success)
   }
 
-  @Test func aCommittedWipeKeepsTheLastReplica() throws {
+  @Test func resumedWipeStopsAtTheQuorumGuardForTheLastLogReplica() throws {
     bench.commitWipe(Samples.name("lxzk01"))
     loseLog()
     #expect(
@@ -67,9 +68,10 @@ import Testing
     #expect(try bench.metadata("lxzk01").generation == 1)
   }
 
-  /// Existing machines have no metadata, so that of the only VM resembles a first installation.
+  /// Existing machines have no VM metadata, so the metadata of the only master VM looks like that
+  /// of a first installation.
   @Test(arguments: [false, true])
-  func anUnverifiedMasterIsGuardedAmongExistingMachines(isCommitted: Bool) throws {
+  func guardProtectsAnUnverifiedMasterWhenTheOthersAreExistingMachines(isCommitted: Bool) throws {
     var spec = Self.spec
     spec.network.mode = .bridge
     for index in 2...6 {
@@ -91,7 +93,7 @@ import Testing
   }
 
   @Test(arguments: ["mesos", "etcd", "cockroach"])
-  func onlyTheBrokenMasterMayGo(service: String) throws {
+  func onlyTheMasterWithTheFailedStoreCanBeTakenDown(service: String) throws {
     stop(service, on: "lxzk02")
     let wipe = #expect(throws: ForgeError.self) { try bench.wipe(["lxzk01"]) }
     let off = #expect(throws: ForgeError.self) { try bench.power(.stop, ["lxzk01"]) }
@@ -101,13 +103,13 @@ import Testing
     #expect(try bench.wipe(["lxzk02"]).status == .success)
   }
 
-  @Test func aStoreThatIsDownAllowsAStopButNoWipe() throws {
+  @Test func storeWithoutQuorumAllowsStoppingAMasterButNotWipingIt() throws {
     for master in ["lxzk01", "lxzk02"] { stop("etcd", on: master) }
     #expect(throws: ForgeError.self) { try bench.wipe(["lxzk01"]) }
     #expect(try bench.power(.stop, ["lxzk01"]).status == .success)
   }
 
-  @Test func aMasterFailureIsNotToleratedWhileRangesAreUnderReplicated() throws {
+  @Test func statusReportsUnderReplicatedRangesAsASinglePointOfFailure() throws {
     report("checks", #"{"checks":{"cockroachdb_replication":{"status":2}}}"#, on: "lxzk02")
     let wanted = bench.wanted
     let health = try Simulation.run(on: bench.cluster) {
@@ -116,7 +118,7 @@ import Testing
     #expect(health.singlePointOfFailure(of: wanted.spec)?.hasPrefix("CockroachDB") == true)
   }
 
-  @Test func underReplicatedRangesProtectOnlyAHealthyMaster() throws {
+  @Test func underReplicatedRangesBlockAWipeOnlyOfAHealthyMaster() throws {
     report("checks", #"{"checks":{"cockroachdb_replication":{"status":2}}}"#, on: "lxzk02")
     let error = #expect(throws: ForgeError.self) { try bench.wipe(["lxzk01"]) }
     #expect(error?.observed.hasPrefix("lxzk02: cockroachdb_replication") == true)

@@ -15,7 +15,7 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
 
-/// Authorized keys and resolvers of a running cluster.
+/// These tests change the authorized SSH keys and the DNS resolvers of a running cluster.
 @Suite(.limited(.cpu)) struct SettingsTests {
   private let own = Self.key(200, "own")
   private let alice = Self.key(201, "alice")
@@ -28,7 +28,7 @@ import Testing
 
   private func label(_ line: String) -> String { AuthorizedKey(line)?.label ?? "none" }
 
-  /// A cluster that accepts Alice, with a file that lists Bob.
+  /// Returns a cluster that accepts Alice's key, although its cluster file lists only Bob's key.
   private func bench(then: (inout Bench) throws -> Void = { _ in }) throws -> Bench {
     var spec = Samples.spec
     spec.ssh.authorizedKeys = [alice]
@@ -56,7 +56,7 @@ import Testing
     }
   }
 
-  @Test func bothChangeWithoutARestart() throws {
+  @Test func upChangesKeysAndResolversWithoutARestart() throws {
     var bench = try bench()
     bench.spec.network.resolvers = [Samples.address("9.9.9.9")]
     #expect(stale(bench) != nil)
@@ -70,7 +70,8 @@ import Testing
   }
 
   @Test(arguments: TestSize.sample([1, 8, 15, 22]), [false, true])
-  func aKilledChangeIsFinishedOrUndone(after changes: Int, isUndone: Bool) throws {
+  func upFinishesOrRevertsASettingsChangeAfterBeingKilled(after changes: Int, isUndone: Bool) throws
+  {
     var bench = try bench()
     bench.spec.network.resolvers = [Samples.address("9.9.9.9")]
     let wanted = bench.wanted
@@ -90,7 +91,7 @@ import Testing
   }
 
   @Test(arguments: [PowerAction.start, .restart])
-  func aNodeThatIsOffGetsTheKeysWhenItReturns(_ action: PowerAction) throws {
+  func poweredOffNodeGetsTheNewKeysWhenItStarts(_ action: PowerAction) throws {
     let bench = try bench()
     bench.cluster.powerOff(agent)
     #expect(try reason(bench) == "revoke \(label(alice)); add \(label(bob))")
@@ -99,7 +100,7 @@ import Testing
   }
 
   @Test(arguments: ["", "command=\"echo ü\" ", "no-pty, no-user-rc "])
-  func keysThatCloudInitCannotTakeNeedNoSecondRun(options: String) throws {
+  func keysThatCloudInitCannotInstallAreStillAppliedInOneRun(options: String) throws {
     var bench = Bench(seed: 71)
     bench.spec.ssh.authorizedKeys = [alice + "@büro", options + bob]
     #expect(try bench.up().status == .success && stale(bench) == nil)
@@ -109,7 +110,7 @@ import Testing
     #expect(!plan.warnings.joined().contains("SHA256:"))
   }
 
-  @Test func aKeyWithAnEscapedCommentStaysRemovedByHand() throws {
+  @Test func manuallyRemovedKeyWithANonASCIICommentIsNotAddedBack() throws {
     var bench = Bench(seed: 71)
     bench.spec.ssh.authorizedKeys = [alice + "@büro"]
     try bench.up()
@@ -119,14 +120,14 @@ import Testing
     #expect(try reason(bench) == "add \(label(bob))")
   }
 
-  @Test func theSeedNamesTheKeysOfAnOlderVMThatIsOff() throws {
+  @Test func keysOfAStoppedVMWithoutKeyLabelsAreReadFromItsSeedImage() throws {
     let bench = try bench()
     bench.changeDomain("lxb001") { $0.metadata?.keyLabels = [] }
     bench.cluster.powerOff(agent)
     #expect(try reason(bench) == "revoke \(label(alice)); add \(label(bob))")
   }
 
-  @Test func aRunOnSomeAgentsNamesThoseThatKeepTheKey() throws {
+  @Test func upOfSelectedAgentsWarnsWhichNodesKeepTheRevokedKey() throws {
     let bench = try bench()
     let wanted = bench.wanted
     let extent = RunExtent.nodes([agent], until: .health)
@@ -136,7 +137,7 @@ import Testing
     #expect(plan.warnings.contains { $0.contains("lxb002") && $0.contains(label(alice)) })
   }
 
-  @Test func anUnreachableNodeDoesNotHoldUpTheOthers() throws {
+  @Test func unreachableNodeDoesNotBlockKeyChangesOnTheOthers() throws {
     let bench = try bench()
     let disk = try bench.node("lxb001").disk
     bench.cluster.change { $0.machines[disk]?.isListening = false }
@@ -146,7 +147,7 @@ import Testing
     #expect(try bench.plan().warnings.contains { $0.hasPrefix("lxb001: pending until reachable") })
   }
 
-  @Test func aResizeRecordsNothingThatItDoesNotApply() throws {
+  @Test func resizeDoesNotRecordAKeyChangeBeforeItIsApplied() throws {
     var bench = try bench()
     bench.cluster.powerOff(agent)
     bench.spec.nodes[4].size.memory = .gibibytes(9)
@@ -161,7 +162,7 @@ import Testing
     #expect(try bench.up().status == .success && stale(bench) == nil)
   }
 
-  @Test func keptDisksDoNotBringOldSettingsBack() throws {
+  @Test func agentRestoredFromKeptDisksGetsTheCurrentSettings() throws {
     var bench = try bench {
       $0.spec.nodes.removeLast()
       try $0.up()
@@ -171,13 +172,13 @@ import Testing
     #expect(try bench.up().status == .success && stale(bench) == nil)
   }
 
-  @Test func aPreparedLayerDoesNotBringAKeyBack() throws {
+  @Test func preparedLayerDoesNotReintroduceARevokedKey() throws {
     let bench = try bench { _ = try $0.wipe(["lxb001"], rejoins: true) }
     try bench.up()
     #expect(try bench.wipe(["lxb002"], rejoins: true).status == .success && stale(bench) == nil)
   }
 
-  @Test func aSnapshotDoesNotBringAKeyBack() throws {
+  @Test func snapshotRestoreDoesNotReintroduceARevokedKey() throws {
     let bench = try bench { try snapshots($0) { try await $0.create("one") } }
     try bench.up()
     try snapshots(bench) { try await $0.restore("one") }
@@ -185,7 +186,7 @@ import Testing
   }
 
   @Test(arguments: ["start", "restart", "repair", "wipe", "wipe --all", "create", "restore"])
-  func aRevokedKeyReturnsOnlyThroughUp(after command: String) throws {
+  func onlyUpReauthorizesARevokedKey(after command: String) throws {
     var bench = try bench { try snapshots($0) { try await $0.create("one") } }
     try bench.up()
     bench.spec.ssh.authorizedKeys = [alice, bob]
@@ -210,7 +211,7 @@ import Testing
     #expect(try stale(bench) == nil && !bench.plan().warnings.joined().contains("revoked"))
   }
 
-  @Test func anOutdatedFileDoesNotRevokeTheReplacementKey() throws {
+  @Test func startWithAnOutdatedClusterFileDoesNotRevokeTheReplacementKey() throws {
     var bench = try bench()
     try bench.up()
     bench.spec.ssh.authorizedKeys = [alice]
@@ -218,7 +219,7 @@ import Testing
     #expect(bench.cluster.state.nodes.count { $0.keys.file.dropFirst() == [bob] } == 7)
   }
 
-  @Test func repairRevokesAKeyThatIsBack() throws {
+  @Test func repairRemovesARevokedKeyThatReappeared() throws {
     let bench = try bench()
     try bench.up()
     let disk = try bench.node("lxb001").disk
@@ -239,14 +240,14 @@ import Testing
       found: KeysReport(file: [own] + file, seed: [own] + seed), isSeedInstalled: isInstalled)
   }
 
-  @Test func theClustersKeyIsNeverEdited() {
+  @Test func clustersOwnKeyIsNeverEdited() {
     for listed in [[], ["command=\"false\" " + own]] {
       let edit = change(listed: listed, file: [], seed: [own]).edit
       #expect(edit.remove.isEmpty && edit.append.isEmpty)
     }
   }
 
-  @Test func aKeyThatWasAddedByHandIsNamedAndLeft() {
+  @Test func manuallyAddedKeyIsReportedButNotRemoved() {
     for listed in [[], [bob]] {
       let change = change(listed: listed, file: [bob], seed: [])
       #expect(change.edit.remove.isEmpty && change.edit.after.isEmpty)
@@ -254,7 +255,7 @@ import Testing
     }
   }
 
-  @Test func manualEditsLastUntilTheListedLineChanges() {
+  @Test func manualKeyEditsPersistUntilTheClusterFileEntryChanges() {
     let limited = "from=\"10.0.0.1\" " + alice
     #expect(change(listed: [alice], file: [limited], seed: [alice]).summary == nil)
     #expect(change(listed: [alice], file: [], seed: [alice]).summary == nil)
@@ -262,7 +263,7 @@ import Testing
     #expect(change(listed: [], file: [limited], seed: [alice]).summary == "revoke \(label(alice))")
   }
 
-  @Test func theKeysOfARebuiltSeedAreAdded() {
+  @Test func keysOfARebuiltSeedImageThatWasNeverInstalledAreAdded() {
     #expect(change(listed: [bob], file: [], seed: [bob], isInstalled: false).edit.append == [bob])
   }
 }

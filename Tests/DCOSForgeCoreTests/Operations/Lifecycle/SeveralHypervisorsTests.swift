@@ -15,13 +15,13 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
 
-/// A cluster on three hypervisors, from nothing to the loss of one.
+/// These tests use a cluster that spans three hypervisors.
 @Suite(.limited(.cpu)) struct SeveralHypervisorsTests {
   private func up(_ wanted: WantedCluster, on cluster: SimulatedCluster) async throws -> RunReport {
     try await Workflow(Request(), wanted, context: cluster.context(of: wanted.spec)).run()
   }
 
-  /// The hypervisors of the cluster's machines.
+  /// Returns the hypervisor of each node's VM.
   private func places(_ cluster: SimulatedCluster) -> [NodeName: String] {
     let records = cluster.state.domains.values.map(\.record)
     let pairs = records.compactMap { record in record.metadata.map { ($0.node, record.hypervisor) }
@@ -29,7 +29,7 @@ import Testing
     return Dictionary(pairs) { first, _ in first }
   }
 
-  @Test func machinesAndAgentsKnowTheirHosts() throws {
+  @Test func upSpreadsMastersAndGivesEachAgentItsHostAttribute() throws {
     let wanted = Samples.wanted(Samples.spec(on: 3))
     let cluster = SimulatedCluster(seed: 3)
     let report = try Simulation.run(on: cluster) { try await up(wanted, on: $0) }.value
@@ -46,7 +46,7 @@ import Testing
     }
   }
 
-  @Test func aClosedHypervisorIsEmptied() throws {
+  @Test func wipedAgentMovesOffAClosedHypervisor() throws {
     var wanted = Samples.wanted(Samples.spec(on: 3))
     let cluster = try SimulatedCluster.installed(wanted.spec)
     let before = places(cluster)
@@ -65,7 +65,7 @@ import Testing
     }
   }
 
-  @Test func afterMaintenanceAMasterAndAPinnedAgentGoBack() throws {
+  @Test func wipedMasterAndPinnedAgentMoveToAReopenedHypervisor() throws {
     var wanted = Samples.wanted(Samples.spec(on: 3))
     wanted.spec.hypervisors[1].isClosed = true
     let cluster = try SimulatedCluster.installed(wanted.spec)
@@ -80,7 +80,7 @@ import Testing
     #expect(cluster.state.domains.values.count == wanted.spec.nodes.count)
   }
 
-  @Test func aMachineThatNeverAnsweredLeavesNothingOnItsOldHost() throws {
+  @Test func movingAVMThatNeverBootedLeavesNoVolumesOnItsOldHypervisor() throws {
     var wanted = Samples.wanted(Samples.spec(on: 3))
     let name = wanted.spec.nodes[6].name
     wanted.spec.nodes[6].hypervisor = "hv1"
@@ -99,7 +99,7 @@ import Testing
     #expect(pools.map(\.hypervisor) == ["hv2"])
   }
 
-  @Test func nothingIsMadeWhileAHypervisorIsSilent() throws {
+  @Test func upChangesNothingWhileAHypervisorIsUnreachable() throws {
     let wanted = Samples.wanted(Samples.spec(on: 3))
     let cluster = try SimulatedCluster.installed(wanted.spec)
     let changes = cluster.state.changes
@@ -121,7 +121,7 @@ import Testing
     #expect(cluster.state.changes == changes)
   }
 
-  @Test func statusSaysWhatALossWouldDoAndNamesEverySilentHost() throws {
+  @Test func statusShowsHostFailureToleranceOrNamesEveryUnreachableHypervisor() throws {
     let wanted = Samples.wanted(Samples.spec(on: 3))
     let cluster = try SimulatedCluster.installed(wanted.spec)
     func status() throws -> String {
@@ -137,7 +137,7 @@ import Testing
     #expect(!text.contains("If one host fails"))
   }
 
-  @Test func aRegionIsForAllNodesFromTheBeginning() throws {
+  @Test func regionIsSetAtInstallationAndCannotBeRemovedLater() throws {
     var wanted = Samples.wanted(Samples.spec(on: 3))
     wanted.spec.dcos.region = "dc1"
     let cluster = SimulatedCluster(seed: 7)
@@ -155,7 +155,9 @@ import Testing
     #expect(refusal?.observed.hasPrefix("region: dc1 → nothing needs a new cluster") == true)
   }
 
-  @Test(arguments: ["hv1", "hv2", "hv3"]) func aLeaseThatIsLostStopsTheRun(on lost: String) throws {
+  @Test(arguments: ["hv1", "hv2", "hv3"]) func losingTheLeaseOnAnyHypervisorStopsTheRun(
+    on lost: String
+  ) throws {
     let wanted = Samples.wanted(Samples.spec(on: 3))
     let cluster = SimulatedCluster(seed: 8)
     let holder = LockHolder(user: "bob", host: "lap", pid: 1, command: "up", since: 0)
@@ -175,7 +177,7 @@ import Testing
       }
     }
     #expect(error?.category == .locked)
-    // Another run takes a lease over no sooner.
+    // The run must stop before another run could take over the lease.
     #expect(cluster.state.now.sinceStart < ClusterLease.earliestTakeover)
     #expect(cluster.state.leases.isEmpty)
   }

@@ -12,7 +12,7 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
 
-/// The operator's scripts in a run, and the files that they and certificates come from.
+/// These tests cover the operator's own scripts, and how script and certificate files are read.
 @Suite(.limited(.cpu)) struct SiteTests {
   private func bench(_ texts: [String: String]) -> Bench {
     var bench = Bench(seed: 1)
@@ -29,7 +29,7 @@ import Testing
       .map { "\($0.id) \($0.reason)" }.sorted()
   }
 
-  @Test func scriptsRunInTheirPhaseAndAgainWhenTheyChange() throws {
+  @Test func scriptsRunInTheirPhaseAndArePlannedAgainWhenEdited() throws {
     var bench = bench(["/pre.sh": "a", "/post.sh": "b"])
     #expect(scripts(in: try bench.plan()).count == 6)
     let report = try bench.up()
@@ -49,7 +49,7 @@ import Testing
       scripts(in: try bench.plan()) == (1...3).map { "post-scripts lxzk0\($0) to run: post.sh" })
   }
 
-  @Test func aFailureStopsTheOtherMastersAndShowsNoSecret() throws {
+  @Test func failedScriptIsNotRunOnOtherMastersAndItsSecretsAreRedacted() throws {
     let bench = bench(["/post.sh": "export API_TOKEN=Hunter2Hunter2\nfalse"])
     let report = try bench.up()
     let failures = report.records.compactMap(\.failure)
@@ -59,7 +59,7 @@ import Testing
     #expect(scripts(in: try bench.plan()).count == 3)
   }
 
-  @Test func aScriptBeforeThePrerequisitesRulesLayersOut() throws {
+  @Test func beforePrerequisitesScriptDisablesPreparedLayers() throws {
     var bench = bench([:])
     bench.spec.parallel.preparations = 1
     #expect(try !bench.plan().steps.contains { $0.id.kind == .preparedLayer })
@@ -93,7 +93,7 @@ import Testing
     return withExtendedLifetime(scratch) { (found[0], found[1]) }
   }
 
-  @Test func filesAreReadAsEditorsSaveThem() throws {
+  @Test func readerAcceptsBOMAndCRLFButRejectsBinaryAndUTF16Files() throws {
     let saved = try read([0xEF, 0xBB, 0xBF] + Self.pem.replacing("\n", with: "\r\n").utf8)
     #expect(saved == (Self.pem, Self.pem))
     #expect(try read([0x23, 0xFC, 0x0A] + Self.pem.utf8).certificate == Self.pem)
@@ -107,7 +107,9 @@ import Testing
     #expect(try read([0xFF, 0xFE, 0x61, 0]).script == "the script is saved as UTF-16")
   }
 
-  /// The errors and warnings about a file, which is a certificate or else a script.
+  /// Returns the errors and warnings for a file that contains `bytes`.
+  ///
+  /// The file is read as a certificate unless `isScript` is true.
   private func findings(_ bytes: [UInt8], isScript: Bool = false, at now: Int64 = 0) throws
     -> String
   {
@@ -125,7 +127,7 @@ import Testing
     return (errors + warnings).joined(separator: "\n")
   }
 
-  @Test func whatIsNoCertificateIsNamed() throws {
+  @Test func invalidCertificateFilesAreReportedWithTheirSpecificDefect() throws {
     let pem = Self.pem
     let lines = Self.pem.split(separator: "\n").map(String.init)
     let der = Array(try #require(Data(base64Encoded: lines.dropFirst().dropLast().joined())))
@@ -160,7 +162,7 @@ import Testing
   }
 
   @Test(arguments: ["http://jo:Hunter2#x@p:1", "jo:Hunter2^@p:1", #"http://DOM\jo:Hun/ter2@p"#])
-  func aMistypedProxyShowsNoPassword(_ url: String) {
+  func errorForAMalformedProxyURLDoesNotShowThePassword(_ url: String) {
     for value in [url, "${env:P}"] {
       let text = "version: 1\nproxy:\n  url: '\(value)'\n"
       let findings = readClusterFile(text, environment: ["P": url]).findings
@@ -168,7 +170,7 @@ import Testing
     }
   }
 
-  @Test func validateAndPlanNameAMissingFile() async throws {
+  @Test func validateAndPlanReportAMissingScriptFile() async throws {
     try await Executable.inDirectory { tool in
       try tool.write(
         "version: 1\nscripts: [{file: a.sh, when: after_install}]\n", to: "dcosforge.yaml")

@@ -13,7 +13,6 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
 
-/// Snapshots of the simulated cluster.
 @Suite(.limited(.cpu)) struct SnapshotTests {
   private func on<Value: Sendable>(
     _ bench: Bench, _ body: @escaping @Sendable (Snapshots) async throws -> Value
@@ -25,7 +24,7 @@ import Testing
     }.value
   }
 
-  /// Waits as the command does.
+  /// Waits for the cluster to become healthy, as the `snapshot` command does.
   private func isHealthy(_ bench: Bench) throws -> Bool {
     let wanted = bench.wanted
     return try Simulation.run(on: bench.cluster) { cluster in
@@ -38,7 +37,7 @@ import Testing
     try bench.spec.nodes.map { try bench.metadata($0.name.description).generation }
   }
 
-  @Test func theClusterIsShutDownInOrderAndComesBackHealthy() throws {
+  @Test func createShutsDownAgentsThenMastersAndRestartsAHealthyCluster() throws {
     let bench = try Bench.installed()
     let seen = Locked<[String]>([])
     let roles = Dictionary(uniqueKeysWithValues: bench.spec.nodes.map { ($0.name, $0.role) })
@@ -68,7 +67,7 @@ import Testing
     #expect(error?.category == .refused)
   }
 
-  @Test func aVMThatIsStillBootingIsShutDownToo() throws {
+  @Test func createShutsDownVMsThatAreStillBooting() throws {
     let bench = try Bench.installed()
     try on(bench) { snapshots in
       try await snapshots.create("one")
@@ -78,7 +77,7 @@ import Testing
   }
 
   @Test(arguments: ["v1.2", "v1.2@1700000000000", "v1.2._.1700000000000"])
-  func aSnapshotOfEachReleaseCanBeDeleted(name: String) throws {
+  func deleteHandlesSnapshotNamesFromEveryDcosforgeRelease(name: String) throws {
     let bench = try Bench.installed(Samples.cluster(masters: 1, agents: 0, publicAgents: 0))
     try on(bench) { try await $0.create("v1.2") }
     bench.cluster.change { (world) -> Void in
@@ -93,7 +92,7 @@ import Testing
     #expect(try on(bench) { try await $0.list() }.isEmpty)
   }
 
-  @Test func aRestoreBringsBackWhatWasThere() throws {
+  @Test func restoreReturnsNodesToTheirStateAtTheSnapshot() throws {
     let bench = try Bench.installed(until: .preflight)
     try on(bench) { try await $0.create("empty") }
     try bench.up()
@@ -106,8 +105,8 @@ import Testing
     #expect(try on(bench) { try await $0.list() }.isEmpty)
   }
 
-  /// A machine that was made later has another disk.
-  @Test func aWipedNodeHasNoPartInIt() throws {
+  /// A wiped node has a new disk, which the snapshot does not cover.
+  @Test func restoreRefusesWhenANodeWasWipedAfterTheSnapshot() throws {
     let bench = try Bench.installed()
     try on(bench) { try await $0.create("old") }
     #expect(try isHealthy(bench))
@@ -120,9 +119,10 @@ import Testing
     #expect(bench.cluster.state.changes == changes)
   }
 
-  /// Killed after any change: `up` never starts a mixture of old and new machines.
+  /// Wherever the restore is killed, `up` must never start a mixture of restored and unrestored
+  /// VMs.
   @Test(arguments: TestSize.every(2, of: [1, 5, 9, 14, 17, 20, 23]))
-  func aKilledRestoreGoesOn(_ changes: Int) throws {
+  func killedRestoreBlocksOtherCommandsUntilItIsRepeated(_ changes: Int) throws {
     let bench = try Bench.installed()
     try on(bench) { try await $0.create("old") }
     #expect(try isHealthy(bench))
@@ -141,11 +141,12 @@ import Testing
     #expect(plan.refusals.count == left.count)
     #expect(plan.refusals.allSatisfy { $0.advice.contains("snapshot restore old") })
     if !left.isEmpty {
-      // It would keep, and start, the mixture.
+      // A new snapshot would save that mixture and then start it.
       #expect(throws: ForgeError.self) { try on(bench) { try await $0.create("new") } }
-      // No way would lead on.
+      // After a wipe, the restore could never be finished.
       #expect(throws: ForgeError.self) { try bench.wipe(["lxb001"]) }
-      // One that fails before it touches a disk must not take the others' refusal away.
+      // A restore that fails before it changes a disk must leave the pending restore recorded on
+      // the VMs.
       let calls = bench.cluster.state.hypervisorCalls
       _ = try on(bench) { try await $0.list() }
       let marking = 2 * bench.cluster.state.hypervisorCalls - calls + 4
@@ -159,7 +160,9 @@ import Testing
     #expect(try generations(bench) == Array(repeating: 1, count: spec.nodes.count))
   }
 
-  @Test(arguments: [true, false]) func aFailedRestoreIsAbandoned(isDeletedByHand: Bool) throws {
+  @Test(arguments: [true, false]) func failedRestoreCanBeAbandonedByDeletingTheSnapshot(
+    isDeletedByHand: Bool
+  ) throws {
     let bench = try Bench.installed()
     try on(bench) { try await $0.create("old") }
     #expect(try isHealthy(bench))
@@ -174,7 +177,9 @@ import Testing
     #expect(try bench.up().status == .success)
   }
 
-  @Test(arguments: [false, true]) func aMissingDiskIsFoundBeforeAnyVMStops(isOff: Bool) throws {
+  @Test(arguments: [false, true]) func restoreDetectsAMissingDiskBeforeStoppingAnyVM(isOff: Bool)
+    throws
+  {
     let bench = try Bench.installed()
     try on(bench) { try await $0.create("old") }
     if isOff { bench.cluster.powerOff(Samples.name("lxb001")) }
@@ -186,7 +191,7 @@ import Testing
     #expect(error?.subject == "lxb001" && bench.cluster.state.changes == changes)
   }
 
-  @Test func aRestoreRetiresANewerAgentThatLeftTheFile() throws {
+  @Test func restoreRetiresANewerAgentOnceItIsRemovedFromTheClusterFile() throws {
     var spec = Samples.spec
     let agent = spec.nodes.removeLast()
     var bench = try Bench.installed(spec)
@@ -204,8 +209,8 @@ import Testing
     #expect(try bench.up().status == .success)
   }
 
-  /// The snapshot would come back without it.
-  @Test func aNodeWithoutAMachineHasNoPartInIt() throws {
+  /// The restored cluster would lack that node.
+  @Test func restoreRefusesWhenTheClusterFileHasANodeWithoutAVM() throws {
     var bench = try Bench.installed()
     try on(bench) { try await $0.create("old") }
     var node = try #require(bench.spec.nodes.last)
@@ -216,7 +221,7 @@ import Testing
     #expect(error?.category == .refused)
   }
 
-  @Test func aClusterThatWouldNotComeBackIsLeftAlone() throws {
+  @Test func restoreAndCreateRefuseAClusterThatCouldNotBeStartedAgain() throws {
     var bench = try Bench.installed()
     try on(bench) { try await $0.create("old") }
     bench.commitWipe(Samples.name("lxb001"))
@@ -228,7 +233,7 @@ import Testing
     #expect(bench.cluster.state.changes == changes)
   }
 
-  @Test func aSnapshotWithAnotherUserKeyAdvisesAdopt() throws {
+  @Test func restoreAdvisesAdoptWhenTheSnapshotHasAnotherUserKey() throws {
     let bench = try Bench.installed()
     try on(bench) { try await $0.create("old") }
     var wanted = bench.wanted
@@ -242,7 +247,7 @@ import Testing
   }
 
   @Test(arguments: ["stop lxb001", "stop lxzk01", "create-snapshot"])
-  func anInterruptedOneStartsTheMachinesAgain(at step: String) throws {
+  func interruptedCreateRestartsTheVMsAndLeavesNoSnapshot(at step: String) throws {
     let bench = try Bench.installed()
     let spec = bench.spec
     let keys = bench.wanted.keys
@@ -262,7 +267,7 @@ import Testing
     #expect(try isHealthy(bench))
   }
 
-  @Test func aMachineThatDoesNotPowerOffIsNamedAndTheOthersStartAgain() throws {
+  @Test func createNamesAVMThatDoesNotPowerOffAndRestartsTheOthers() throws {
     let bench = try Bench.installed()
     bench.cluster.plant(.neverPowersOff(Samples.name("lxb002")))
     let error = #expect(throws: ForgeError.self) { try on(bench) { try await $0.create("one") } }

@@ -11,11 +11,12 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
 
-/// Packages that are unpacked ahead of the installation, on nodes and in prepared layers.
+/// These tests cover staging, which unpacks DC/OS packages on nodes and in prepared layers before
+/// the installation.
 @Suite(.limited(.cpu)) struct StagingTests {
   private static let agent = Samples.name("lxb001")
 
-  /// With an installer of DC/OS's size.
+  /// Returns a bench whose installer is about as large as the real DC/OS installer.
   private func bench(seed: UInt64, preparations: Int? = nil) -> Bench {
     var bench = Bench(seed: seed)
     bench.spec.parallel.preparations = preparations
@@ -27,7 +28,7 @@ import Testing
     report.records.filter { $0.step.id.kind == kind }
   }
 
-  /// The nodes on which a step of this kind changed something.
+  /// Returns the nodes on which a step of this kind changed something.
   private func changed(_ report: RunReport, _ kind: StepKind) -> [String] {
     records(report, kind).filter { if case .changed = $0.outcome { true } else { false } }
       .compactMap(\.step.id.node?.description).sorted()
@@ -35,7 +36,7 @@ import Testing
 
   private func layers(_ bench: Bench) -> [String] { bench.volumes.filter(PreparedLayer.owns) }
 
-  @Test func agentsStageAfterTheMastersAndInstallAfterTheGate() throws {
+  @Test func agentsStageAfterTheMastersAndInstallAfterTheQuorumGate() throws {
     let report = try Bench(seed: 301).up()
     #expect(report.status == .success && changed(report, .stagePackages).count == 6)
     let stages = records(report, .stagePackages)
@@ -48,7 +49,7 @@ import Testing
     #expect(records(report, .installAgent).allSatisfy { $0.started >= gate })
   }
 
-  @Test func stagingShortensARunAndCanBeTurnedOff() throws {
+  @Test func stagingShortensUpAndCanBeDisabled() throws {
     var plain = Bench(seed: 302)
     plain.spec.dcos.stagesPackages = false
     let without = try plain.up()
@@ -57,7 +58,7 @@ import Testing
     #expect(with.elapsed < without.elapsed * 0.9)
   }
 
-  @Test func aRebootWhileStagingIsOnlyAWarning() throws {
+  @Test func rebootDuringStagingProducesOnlyAWarning() throws {
     let bench = Bench(seed: 303, faults: [.reboot(Self.agent, during: .stagePackages)])
     let report = try bench.up()
     #expect(report.status == .success)
@@ -65,7 +66,7 @@ import Testing
     #expect(try bench.node("lxb001").installedRole == .agent)
   }
 
-  @Test func theInstallerIsUploadedDuringThePrerequisites() throws {
+  @Test func installerUploadOverlapsWithInstallingPrerequisites() throws {
     let report = try bench(seed: 304).up()
     let upload = try #require(records(report, .uploadInstaller).first)
     let yum = try #require(
@@ -73,20 +74,20 @@ import Testing
     #expect(upload.ended < yum.ended)
   }
 
-  @Test func theReportGetsTheReadingOfTheVerdict() throws {
+  @Test func runReportIncludesTheFinalHealthOfEveryNode() throws {
     let report = try Bench(seed: 305).up()
     #expect(report.health?.isHealthy == true && report.health?.nodes.count == 7)
   }
 
   // MARK: layers
 
-  @Test func aCrowdUnpacksOncePerSlot() throws {
+  @Test func limitedPreparationsUnpackPackagesOncePerPreparationSlot() throws {
     let report = try bench(seed: 306, preparations: 2).up()
     #expect(report.status == .success && changed(report, .preparedLayer).count == 1)
     #expect(changed(report, .stagePackages) == ["lxzk02"])
   }
 
-  @Test func anAgentBuildsTheLayerThatNoMasterWaitsFor() throws {
+  @Test func agentBuildsTheLayerSoThatNoMasterWaitsForIt() throws {
     let bench = bench(seed: 307)
     let report = try bench.up()
     #expect(report.status == .success && changed(report, .preparedLayer) == ["lxb001"])
@@ -96,7 +97,7 @@ import Testing
     #expect(changed(wipe, .stagePackages) == [] && changed(wipe, .prerequisites) == [])
   }
 
-  @Test func afterDestroyEveryNodeStartsFromTheKeptLayer() throws {
+  @Test func upAfterDestroyReusesTheKeptLayerForEveryNode() throws {
     var bench = bench(seed: 308)
     try bench.up()
     let kept = layers(bench)
@@ -110,7 +111,7 @@ import Testing
     #expect(bench.volumes == [])
   }
 
-  @Test func aRejectedConfigurationLeavesNoLayerWithoutPackages() throws {
+  @Test func rejectedConfigurationDoesNotSealALayerWithoutPackages() throws {
     let bench = bench(seed: 309, preparations: 1)
     bench.cluster.plant(.generationRejected(parameter: "resolvers", message: "wrong"))
     let failed = try bench.up()
@@ -121,7 +122,7 @@ import Testing
     #expect(report.status == .success && changed(report, .stagePackages) == [])
   }
 
-  @Test func destroyKeepsNoUnsealedLayer() throws {
+  @Test func destroyDeletesAnUnsealedLayerEvenWhenKeepingTheImage() throws {
     let bench = bench(seed: 310)
     bench.cluster.plant(.generationRejected(parameter: "resolvers", message: "wrong"))
     try bench.up()
@@ -131,13 +132,13 @@ import Testing
   }
 
   @Test(arguments: TestSize.every(3, of: Stage.allCases.reversed()))
-  func aRunCanEndAfterAnyStage(_ stage: Stage) throws {
+  func upCanStopAfterAnyStageAndContinueLater(_ stage: Stage) throws {
     let bench = bench(seed: 311, preparations: 2)
     #expect(try bench.up(until: stage).status == .success)
     #expect(try bench.up().status == .success)
   }
 
-  @Test func anOutdatedLayerStaysUntilItIsDeletedByName() throws {
+  @Test func outdatedLayerIsKeptUntilDeletedByName() throws {
     var bench = bench(seed: 312)
     try bench.up()
     let first = layers(bench)
@@ -162,8 +163,9 @@ import Testing
     #expect(Set(first).isDisjoint(with: layers(bench)))
   }
 
-  /// They may share the pool's directory, and masters probe an agent on each.
-  @Test func hypervisorsBuildALayerInTurnAndNoMasterWaitsForItsPackages() {
+  /// The hypervisors may share the pool's directory, and the masters probe one agent on each
+  /// hypervisor.
+  @Test func hypervisorsBuildLayersInSequenceAndOnlyWhenPreparationsAreLimited() {
     var wanted = Samples.wanted(Samples.spec(on: 2)).withInstaller(size: 900_000_000)
     func builds() -> [PlannedStep] {
       Planner(wanted, observed: Samples.empty(on: 2)).plan().steps.filter {
@@ -177,7 +179,7 @@ import Testing
 
   // MARK: limits
 
-  @Test func unsetLimitsGrowWithTheHypervisors() {
+  @Test func defaultParallelismGrowsWithTheProcessorCount() {
     func limits(_ processors: Int, _ change: (inout ParallelSpec) -> Void = { _ in }) -> [Int] {
       var parallel = ParallelSpec()
       change(&parallel)

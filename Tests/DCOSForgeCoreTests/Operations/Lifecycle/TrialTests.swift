@@ -43,7 +43,7 @@ import Testing
     }.value
   }
 
-  @Test func onlyNewAgentsAreTested() throws {
+  @Test func trialTaskRunsOnlyOnNewOrReinstalledAgents() throws {
     let record = try trial(in: bench.up())
     #expect(record.outcome == .unchanged("passed on 3 of 3 agents"))
     #expect(record.ended - record.started < .seconds(15))
@@ -60,14 +60,14 @@ import Testing
     #expect(apps.isEmpty)
   }
 
-  @Test func manyAgentsAreTestedInBatches() throws {
+  @Test func trialCoversMoreThanAHundredAgents() throws {
     var host = Samples.host
     host.freeMemory = .gibibytes(16_000)
     let large = Bench(SimulatedCluster(seed: 75, host: host), spec: Samples.cluster(of: 107))
     #expect(try trial(in: large.up()).outcome == .unchanged("passed on 101 of 101 agents"))
   }
 
-  @Test func aFailedTrialIsRepeated() throws {
+  @Test func nextUpRepeatsTheTrialOnlyOnTheAgentThatFailed() throws {
     bench.cluster.plant(.executorsFail(agents[1].name))
     let error = try #require(try trial(in: bench.up()).failure)
     #expect(error.observed == "lxb002: TASK_FAILED: Executor terminated")
@@ -77,10 +77,10 @@ import Testing
     #expect(try bench.plan().trialAgents.isEmpty)
   }
 
-  @Test func aKilledTrialIsRepeatedAndLeavesNothing() throws {
+  @Test func killedTrialIsRepeatedAndLeavesNoMarathonApps() throws {
     let twin = Bench(seed: 75)
     try twin.up()
-    // The last changes clear each agent's mark.
+    // The last changes of the run clear the pending trial from each agent's metadata.
     let point = twin.cluster.state.changes - agents.count
     _ = try? Simulated.up(on: bench.cluster, wanted: bench.wanted, killAtChanges: point)
     #expect(apps.count == 3)
@@ -88,7 +88,9 @@ import Testing
     #expect(apps.isEmpty)
   }
 
-  @Test(arguments: [true, false]) func anAgentWithoutOffersIsNotTested(isFull: Bool) throws {
+  @Test(arguments: [true, false]) func agentWithoutResourceOffersIsReportedAsNotTested(isFull: Bool)
+    throws
+  {
     let address = agents[0].address
     bench.cluster.change { $0.marathon.unoffered = [address] }
     if isFull { bench.cluster.change { $0.marathon.fullAgents = [address] } }
@@ -99,13 +101,15 @@ import Testing
     #expect(isQuick == isFull && apps.isEmpty)
   }
 
-  @Test(arguments: [401, 403, 503]) func onlyARefusalEndsTheTrial(status: Int) throws {
+  @Test(arguments: [401, 403, 503]) func trialRetriesAnUnavailableMarathonButStopsWhenUnauthorized(
+    status: Int
+  ) throws {
     bench.cluster.change { $0.marathon.errors = [status, status, status] }
     try bench.up().check()
     #expect(tested.count == (status == 503 ? 3 : 0))
   }
 
-  @Test mutating func onlyLeftoversAreSwept() throws {
+  @Test mutating func diagnoseDeletesOnlyTrialAppsLeftByEarlierRuns() throws {
     bench = try .installed()
     let now = VirtualClock.calendarStart + bench.cluster.state.now.sinceStart.wholeMilliseconds
     let planted: [String: SimulatedMarathon.App] = [
@@ -118,7 +122,7 @@ import Testing
   }
 
   @Test(arguments: ["rebuild", "volumes", "snapshot", "reimage"])
-  mutating func nothingIsLaunchedWhileARestoreIsPending(kind: String) throws {
+  mutating func noTrialTaskIsLaunchedWhileARestoreIsPending(kind: String) throws {
     bench = try .installed()
     let disk = try bench.node("lxzk03").disk
     switch kind {
@@ -131,14 +135,15 @@ import Testing
     #expect(tested.isEmpty)
   }
 
-  @Test(arguments: ["task-launch", "marathon"]) func ignoredChecksAndRepairPlanNone(check: String) {
+  @Test(arguments: ["task-launch", "marathon"])
+  func noTrialIsPlannedForRepairOrWhenItsCheckIsIgnored(check: String) {
     var wanted = Samples.wanted()
     #expect(Planner(wanted, observed: Samples.empty, Request(.repair())).plan().trialAgents.isEmpty)
     wanted.spec.ignoredChecks = [check]
     #expect(Planner(wanted, observed: Samples.empty).plan().trialAgents.isEmpty)
   }
 
-  @Test mutating func diagnoseReportsEachOutcome() throws {
+  @Test mutating func diagnoseReportsPassedFailedAndUntestedAgents() throws {
     bench = try .installed()
     let address = agents[0].address
     bench.cluster.change { $0.ensemble.drained = [address] }
@@ -155,7 +160,7 @@ import Testing
     #expect(record.trial?.map(\.outcome) == ["not-tested", "passed", "failed"])
   }
 
-  @Test func trialAppsAreNoWorkloads() {
+  @Test func trialAppsAreNotCountedAsWorkloads() {
     let own = #"{"id":"/dcosforge-trial-up-1-0","labels":{"DCOSFORGE_TRIAL":"up-1"}}"#
     let body = #"{"apps":[\#(own),{"id":"/dcosforge-trial-mine"}]}"#
     let workloads = Workloads(apps: Array(body.utf8), pods: nil, groups: nil, jobs: nil)

@@ -18,9 +18,12 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
 
-/// Only the `wipe` that was asked erases, and it can be undone until it has.
+/// These tests check that only an explicit `wipe` erases disks, and that a wipe can be undone until
+/// it has erased them.
 @Suite(.limited(.cpu)) struct UnfinishedWipeTests {
-  /// DC/OS 2.2 drains agents; lxb001 has a data disk.
+  /// This cluster runs DC/OS 2.2, which drains agents.
+  ///
+  /// Agent lxb001 has a data disk.
   private static let draining: ClusterSpec = {
     var spec = Samples.spec
     spec.dcos.version = DCOSVersion(2, 2, 1)
@@ -38,7 +41,7 @@ import Testing
     bench.volumes.filter { $0.hasPrefix("\(name)-1-") && $0.hasSuffix(".qcow2") }
   }
 
-  /// Runs a request until a step of this kind has finished, and kills it.
+  /// Runs `action`, and kills the run as soon as a step of the given kind finishes.
   private func kill(
     _ action: Request.Action, on bench: Bench, after: StepKind
   ) {
@@ -77,7 +80,7 @@ import Testing
   enum NextCommand: CaseIterable, Sendable { case undo, up, repair }
 
   @Test(arguments: [("lxb001", false), ("lxb001", true), ("lxzk02", false)], NextCommand.allCases)
-  func aKilledWipeIsErasedByNoOtherCommandAndCanBeUndone(
+  func afterAKilledWipeNoOtherCommandErasesDisksAndUndoSucceeds(
     wiped: (name: String, draining: Bool), next: NextCommand
   ) throws {
     let name = wiped.name
@@ -100,7 +103,7 @@ import Testing
       case .undo: break
       case .up: try bench.up().check()
       case .repair:
-        // It may refuse, as when the new VM is still booting.
+        // `repair` may refuse, for example while the new VM is still booting.
         try Simulation.run(on: bench.cluster) { cluster in
           _ = try? await Repair(wanted, context: cluster.context(of: wanted.spec))
             .run(delegate: Unattended(yes: false, ring: ring))
@@ -110,7 +113,8 @@ import Testing
       #expect(bench.cluster.state.machines[old.disk]?.isGone == wasGone)
       guard left.contains(old.disk.fileName) else { continue }
       let advice = try unfinishedWipes(bench).flatMap(\.error.next).map(\.command)
-      // libvirt cannot replace a volume, so a kill may fall between the metadata's two copies.
+      // libvirt cannot replace a volume, so the kill may come after the old metadata volume is
+      // deleted and before the new one exists.
       let metadataVolume = ClusterIdentity(bench.spec).volumes(of: old.name, generation: 1)
         .metadataVolume
       let hasMetadata = bench.volumes.contains(metadataVolume)
@@ -133,7 +137,7 @@ import Testing
     #expect(pointsWithoutAdvice <= 1)
   }
 
-  @Test func aKilledUndoIsFinishedByRepeatingIt() throws {
+  @Test func killedUndoFinishesWhenRepeated() throws {
     func reinstalled() throws -> Bench {
       let bench = try installed(draining: true)
       kill(wipe("lxb001"), on: bench, after: .remove)
@@ -159,7 +163,7 @@ import Testing
   // MARK: finishing
 
   @Test(arguments: [StepKind.drain, .remove, .reachable, .health])
-  func aRepeatedWipeErasesWhatTheKilledOneLeft(after step: StepKind) throws {
+  func repeatedWipeErasesTheDisksThatAKilledWipeLeft(after step: StepKind) throws {
     let bench = try installed()
     let disk = try bench.node("lxb001").disk
     kill(wipe("lxb001"), on: bench, after: step)
@@ -169,7 +173,7 @@ import Testing
     #expect(try unfinishedWipes(bench) == [])
   }
 
-  @Test func theWipeThatAnEarlierReleaseRecordedIsFinishedWithoutLoss() throws {
+  @Test func upFinishesAWipeRecordedByAnEarlierReleaseWithoutErasingDisks() throws {
     let bench = try installed()
     let stored = DomainXML.metadataXML(try bench.metadata("lxb001"))
       .replacing(" answered=", with: #" pending="wipe" answered="#)
@@ -181,14 +185,14 @@ import Testing
     #expect(try unfinishedWipes(bench).map(\.progress) == [.reinstalled])
   }
 
-  @Test func aWipeThatHasEndedCannotBeUndone() throws {
+  @Test func finishedWipeCannotBeUndone() throws {
     let bench = try installed()
     try bench.wipe(["lxb001"]).check()
     let error = try #require(throws: ForgeError.self) { try bench.undoWipe(["lxb001"]) }
     #expect(error.summary == "has no earlier system disk to return to")
   }
 
-  @Test func undoDoesNotReturnToTheDisksThatARepairHasKept() throws {
+  @Test func undoDoesNotRevertToDisksKeptByARepair() throws {
     let bench = try installed()
     bench.cluster.recordWipe(of: [Samples.name("lxb001")])
     bench.changeDomain("lxb001") { $0.metadata?.pending.remove(.wiping) }
@@ -207,7 +211,7 @@ import Testing
     #expect(finish.hasPrefix("dcosforge disks delete lxb001-2-") && !finish.contains("lxb001-1-"))
   }
 
-  @Test func undoRefusesToEraseAVolumeOfTheNewVM() throws {
+  @Test func undoRefusesToEraseAPersistentVolumeOfTheNewVM() throws {
     let bench = try installed()
     kill(wipe("lxb001"), on: bench, after: .remove)
     try bench.up().check()
@@ -217,14 +221,14 @@ import Testing
   }
 
   @Test(arguments: [true, false])
-  func anAgentIsNotDrainedBeforeItsVolumesAreErased(hasVolume: Bool) throws {
+  func wipeDoesNotDrainAnAgentThatHasPersistentVolumes(hasVolume: Bool) throws {
     let bench = try installed(draining: true)
     if hasVolume { bench.cluster.plant(.hasVolume(Samples.name("lxb001"), "db#data#1")) }
     kill(wipe("lxb001"), on: bench, after: .drain)
     #expect(bench.cluster.state.ensemble.drained.isEmpty == hasVolume)
   }
 
-  @Test func theOldVMSavesItsRecentWritesBeforeItIsPoweredOff() throws {
+  @Test func wipeRunsSyncOnTheOldVMBeforePoweringItOff() throws {
     let bench = try installed()
     let commands = Locked<[NodeTask]>([])
     bench.cluster.observe { event, _ in
@@ -236,7 +240,7 @@ import Testing
       commands.withLock { $0.contains { if case .shell("sync") = $0 { true } else { false } } })
   }
 
-  @Test func onAFullPoolThePlanSaysThatItErasesFirst() throws {
+  @Test func planWarnsThatOldDisksAreErasedFirstWhenThePoolIsFull() throws {
     var observed = Samples.complete()
     observed.only.poolContents?.available = .mebibytes(100)
     let plan = Samples.plan(wipe("lxb001"), on: observed)
@@ -250,7 +254,7 @@ import Testing
 
   // MARK: masters
 
-  @Test func aMastersOldDiskStaysIfAnotherMasterFailsDuringItsWipe() throws {
+  @Test func wipeKeepsAMastersOldDiskIfAnotherMasterFailsMeanwhile() throws {
     let bench = try installed()
     let wanted = bench.wanted
     let ring = bench.ring
@@ -269,7 +273,7 @@ import Testing
     #expect(oldDisks(of: "lxzk01", bench).count == 1)
   }
 
-  @Test func theAdviceIsToUndoTheWipeOfTheLastMasterWithData() throws {
+  @Test func upAdvisesUndoingTheWipeOfTheLastMasterWithData() throws {
     let bench = try installed()
     bench.commitWipe(Samples.name("lxzk01"))
     for name in ["lxzk02", "lxzk03"] {
@@ -279,7 +283,7 @@ import Testing
     #expect(error.next.map(\.command) == ["dcosforge wipe lxzk01 --undo"])
   }
 
-  @Test func mastersThatWereWipedTogetherReturnTogether() throws {
+  @Test func wipeOfSeveralMastersMustBeUndoneForAllAtOnce() throws {
     let bench = try installed()
     let all = bench.spec.nodes.map(\.name)
     let disk = try bench.node("lxzk01").disk
@@ -294,7 +298,7 @@ import Testing
   // MARK: the old VM
 
   @Test(arguments: [true, false])
-  func theOldVMIsReachableExceptForPlans(reachesOldVMs: Bool) throws {
+  func statusReportsAnUnfinishedWipeAndReachesTheOldVMOnlyIfAllowed(reachesOldVMs: Bool) throws {
     let bench = try installed()
     bench.commitWipe(Samples.name("lxb001"))
     let wanted = bench.wanted
@@ -324,7 +328,7 @@ import Testing
 
   // MARK: --keep-data-disks
 
-  @Test func aReimageThatHasNotErasedYetNeedsYesOrIsUndone() throws {
+  @Test func reimageKilledBeforeErasingNeedsConfirmationAndCanBeUndone() throws {
     func reimage(killAt point: Int?) throws -> Bench {
       let bench = try installed(draining: true)
       let wanted = bench.wanted
@@ -348,17 +352,18 @@ import Testing
     where try bench.metadata("lxb001").isReimaging {
       #expect(try bench.plan().needsConfirmation)
       try bench.undoWipe(["lxb001"]).check()
-      // A VM that has just booted has yet to synchronize its clock.
+      // The time step may make a change, because a VM that has just booted has not synchronized its
+      // clock yet.
       #expect(try bench.up().plan.steps.allSatisfy { !$0.changes || $0.id.kind == .time })
       #expect(try bench.metadata("lxb001").pending == [])
       #expect(!bench.objects(of: "delete-volume").contains { $0.hasSuffix(".qcow2") })
     }
   }
 
-  // MARK: a system disk that is only away
+  // MARK: temporarily missing system disks
 
   @Test(arguments: ["lxb001", "lxb002"])
-  func replacingAMissingSystemDiskCanBeUndoneWhenItReturns(_ name: String) throws {
+  func replacingAMissingSystemDiskCanBeUndoneOnceTheDiskReappears(_ name: String) throws {
     let bench = try installed(draining: true)
     let old = try bench.node(name)
     let pool = ClusterIdentity(bench.spec).poolUUID

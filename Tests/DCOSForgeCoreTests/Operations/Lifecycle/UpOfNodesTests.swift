@@ -12,7 +12,8 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
 
-/// `up --node`: the masters, the bootstrap node and the named nodes, and no other agent.
+/// These tests cover `up --node`, which works on the masters, the bootstrap node and the named
+/// nodes, and on no other agent.
 @Suite(.limited(.cpu)) struct UpOfNodesTests {
   private static let new = Samples.name("a10")
   /// The new agent comes last, because the sample keys follow the order of the nodes.
@@ -23,7 +24,7 @@ import Testing
   }()
   private static let extent = RunExtent.nodes([new], until: .health)
 
-  /// A healthy cluster, before the agent ``new`` came into the file.
+  /// Returns a healthy cluster that does not have the agent ``new`` yet.
   private func cluster() throws -> SimulatedCluster {
     var spec = Self.spec
     spec.nodes.removeAll { $0.name == Self.new }
@@ -39,10 +40,10 @@ import Testing
     }.value
   }
 
-  @Test func anAddedAgentIsAllThatIsAskedBesideMastersAndBootstrapNode() throws {
+  @Test func upOfOneAgentContactsOnlyThatAgentTheMastersAndTheBootstrapNode() throws {
     let cluster = try cluster()
     let before = cluster.state.trace.count
-    // Nothing is said of the others, so that one of them may be ill.
+    // The run does not check the other agents, so one of them may be down.
     cluster.powerOff(Samples.name("a3"))
     let report = try up(on: cluster)
     #expect(report.status == .success, "\(report.records.compactMap(\.failure))")
@@ -57,11 +58,11 @@ import Testing
     #expect(cluster.state.node(Samples.name("a3"))?.isUp == false)
     let lines = RunSummary(Self.spec, report).lines
     #expect(lines.contains { $0.hasPrefix("a10") } && !lines.contains { $0.hasPrefix("a3") })
-    // The whole cluster is another question.
+    // A run over the whole cluster does find the powered-off agent.
     #expect(try up(.cluster(until: .health), on: cluster).plan.hasChanges)
   }
 
-  @Test func whatIsAskedMustBeWell() throws {
+  @Test func upOfOneAgentFailsIfThatAgentOrAMasterIsUnhealthy() throws {
     for ill in [Self.new, Samples.name("m2")] {
       let cluster = try cluster()
       cluster.plant(.componentFails(ill, ill == Self.new ? .mesosAgent : .mesosMaster))
@@ -71,8 +72,8 @@ import Testing
     }
   }
 
-  /// Nodes that are not asked would keep the old configuration.
-  @Test func aChangeOfAllNodesIsRefused() throws {
+  /// The nodes that are not selected would keep the old configuration.
+  @Test func upOfOneAgentRefusesAClusterWideConfigurationChange() throws {
     let cluster = try cluster()
     let before = cluster.state.changes
     let wanted = Samples.wanted(Self.spec).adding("resolvers: [1.1.1.1]")
@@ -82,7 +83,7 @@ import Testing
     #expect(cluster.state.changes == before)
   }
 
-  @Test func thePlanSaysHowManyAreNotAsked() throws {
+  @Test func planReportsHowManyAgentsWereNotChecked() throws {
     let cluster = try cluster()
     _ = try up(on: cluster)
     let plan = try Simulation.run(on: cluster) { cluster in

@@ -18,14 +18,12 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
 
-/// Whole runs of `up` on the simulated cluster.
 @Suite(.limited(.cpu)) struct UpTests {
-  /// Whether the event begins a step of the kind.
   private func begins(_ kind: StepKind, _ event: Event) -> Bool {
     if case .stepStarted(let id, _, _, _) = event.kind { id.kind == kind } else { false }
   }
 
-  @Test func sevenNodesComeUpHealthy() throws {
+  @Test func upCreatesSevenNodesAndInstallsAgentsAfterTheQuorumGate() throws {
     let (report, events) = try Simulated.up(on: SimulatedCluster(seed: 1))
     #expect(report.status == .success, "\(report.records.compactMap(\.failure))")
     #expect(report.records.count == report.plan.steps.count)
@@ -35,7 +33,7 @@ import Testing
     #expect(gate < firstAgent)
   }
 
-  @Test func aSecondRunChangesNothing() throws {
+  @Test func secondUpChangesNothing() throws {
     let cluster = try SimulatedCluster.installed()
     let before = cluster.state.changes
     let (report, _) = try Simulated.up(on: cluster)
@@ -44,10 +42,10 @@ import Testing
     #expect(cluster.state.changes == before)
   }
 
-  /// The invariant: no agent's installation begins before a quorum was proved to the run's journal.
+  /// `DCOSFORGE_SEEDS` sets the number of seeds to try.
   ///
-  /// `DCOSFORGE_SEEDS` sets how many seeds are tried; `make test-simulation` tries 1,000.
-  @Test func noAgentBeforeTheProvedQuorum() throws {
+  /// `make test-simulation` tries 1,000.
+  @Test func noAgentIsInstalledBeforeTheQuorumGateDespiteTransientFaults() throws {
     let nodes = Samples.spec.nodes.map(\.name)
     for seed in 0..<UInt64(Simulated.seeds) {
       let cluster = SimulatedCluster(
@@ -64,23 +62,22 @@ import Testing
     }
   }
 
-  /// The observer of the invariant can see a violation: agents without a gate.
-  @Test func theInvariantIsNotBlind() throws {
+  @Test func agentInvariantDetectsAnInstallWithoutAQuorumGate() throws {
     let cluster = SimulatedCluster(seed: 3)
     let invariant = AgentInvariant()
     cluster.observe { event, _ in invariant.violation(event) }
     #expect(throws: Simulation.Failure.self) {
-      // The gate's evidence never reaches this invariant, as if no gate had been asked.
+      // The invariant is never told that the gate opened, as if the run had no gate.
       try Simulation.run(on: cluster) { cluster in
         try await Workflow(Request(), Samples.wanted(), context: cluster.context()).run()
       }
     }
   }
 
-  /// Only what is not well is asked again and again, and soon after its repair the run ends,
-  /// however long it waited.
+  /// While `up` waits, it polls mainly the unhealthy node, and the polling interval must not grow
+  /// with the length of the wait.
   @Test(arguments: TestSize.every(4, of: [100, 600, 607, 614, 621, 628]))
-  func theVerdictComesSoonAfterTheLastRepair(_ seconds: Int) throws {
+  func upFinishesWithinSecondsOfTheLastNodeBecomingHealthy(_ seconds: Int) throws {
     let cluster = try SimulatedCluster.installed()
     let ill = Samples.name("lxb002")
     let fault = Fault.componentFails(ill, .mesosAgent)
@@ -103,18 +100,21 @@ import Testing
     #expect(took <= .seconds(12))
     let counts = asked.withLock(\.self)
     #expect(counts[ill, default: 0] >= seconds / 12)
-    // Only the leader knows when the agent has registered.
+    // The Mesos leader is polled too, because only the leader knows when the agent has registered.
     let address = cluster.state.ensemble.mesosLeader
     let leader = try #require(Samples.spec.nodes.first { $0.address == address }).name
     #expect(counts[leader, default: 0] >= seconds / 12)
-    // The others once at first, once at the end, and every two minutes.
+    // The other nodes are queried once at the start, once at the end, and every two minutes in
+    // between.
     #expect(counts.count == 7)
     let others = counts.filter { $0.key != ill && $0.key != leader }
     #expect(others.values.allSatisfy { $0 <= 2 + seconds / 120 })
   }
 
-  /// Nodes of which each exchange takes more than a minute.
-  @Test(arguments: [10, 400]) func theLimitOfAnAnswerFitsSlowNodes(_ seconds: Int) throws {
+  /// In this test, every exchange with a node takes 70 seconds.
+  @Test(arguments: [10, 400]) func slowNodesAreReadOnlyIfTheResponseTimeoutIsLongEnough(
+    _ seconds: Int
+  ) throws {
     var world = try InstalledWorlds.world()
     world.timings.exchange = .seconds(70)...(.seconds(70))
     let cluster = SimulatedCluster(beginningWith: world, seed: 13, faults: .none)
@@ -129,7 +129,7 @@ import Testing
     #expect(report.status == .success && !report.plan.hasChanges)
   }
 
-  @Test func slowNodesPassEveryGateWithinTheLimitOfAnAnswer() throws {
+  @Test func slowNodesPassEveryGateWithARaisedResponseTimeout() throws {
     let made = SimulatedCluster(seed: 13)
     _ = try Simulated.up(on: made, until: .machines)
     var world = made.state
@@ -141,7 +141,7 @@ import Testing
     #expect(report.status == .success, "\(report.records.compactMap(\.failure))")
   }
 
-  @Test func checksThatHangAreNoSuccess() throws {
+  @Test func upTimesOutWhenNodeChecksHang() throws {
     let hung = #"{"record":"checks","status":124,"text":"","error":""}"#
     let cluster = SimulatedCluster(
       seed: 14, faults: [.reports(Samples.name("lxb002"), record: "checks", json: hung)])
@@ -151,7 +151,7 @@ import Testing
     #expect(failure.observed.contains("node-checks on lxb002: timed out; set limits.answer"))
   }
 
-  @Test func aBlockedMasterKeepsEveryAgentUninstalled() throws {
+  @Test func noAgentIsInstalledWhileAMastersPortsAreBlocked() throws {
     let blocked = Samples.name("lxzk02")
     let cluster = SimulatedCluster(seed: 5, faults: [.portsBlocked(blocked)])
     let (report, events) = try Simulated.up(on: cluster)
@@ -167,12 +167,11 @@ import Testing
       }
       #expect(because == StepID(.quorum))
     }
-    // Put right, the next run ends well.
     cluster.remove(.portsBlocked(blocked))
     #expect(try Simulated.up(on: cluster).report.status == .success)
   }
 
-  @Test func allPreflightFaultsStandInOneTable() throws {
+  @Test func preflightFailuresOfAllNodesAreShownInOneTable() throws {
     let check = "Docker is running"
     let cluster = SimulatedCluster(
       seed: 8,
@@ -182,7 +181,7 @@ import Testing
       ])
     let (report, events) = try Simulated.up(on: cluster)
     #expect(report.status == .step)
-    // What only an operator can mend is not tried again.
+    // A failure that only the operator can fix is not retried.
     #expect(events.count { begins(.preflight, $0) } == 6)
     #expect(!events.contains { begins(.installMaster, $0) })
     let lines = RunSummary(Samples.spec, report).lines
@@ -191,7 +190,7 @@ import Testing
     #expect(lines[head + 2].hasPrefix("→ fix these"))
   }
 
-  @Test func aMachineThatNeverBootsStopsOnlyWhatDependsOnIt() throws {
+  @Test func vmThatNeverBootsBlocksOnlyTheStepsThatDependOnIt() throws {
     let cluster = SimulatedCluster(seed: 6, faults: [.neverBoots(Samples.name("lxb003"))])
     let (report, _) = try Simulated.up(on: cluster)
     #expect(report.status == .timeout)
@@ -206,7 +205,7 @@ import Testing
     }
   }
 
-  @Test func aWrongHostKeyStopsAtOnce() throws {
+  @Test func wrongHostKeyFailsWithoutWaitingForTheBootTimeout() throws {
     let cluster = SimulatedCluster(seed: 7, faults: [.wrongHostKey(Samples.name("lxzk01"))])
     let (report, _) = try Simulated.up(on: cluster)
     #expect(report.status == .unreachable)
@@ -216,15 +215,14 @@ import Testing
   }
 
   @Test(arguments: TestSize.every(3, of: Stage.allCases))
-  func stagesContinueEachOther(_ stage: Stage) throws {
+  func upContinuesFromARunThatStoppedAtAnyStage(_ stage: Stage) throws {
     let cluster = SimulatedCluster(seed: 8)
     let (report, _) = try Simulated.up(on: cluster, until: stage)
     #expect(report.status == .success)
     #expect(try Simulated.up(on: cluster).report.status == .success)
   }
 
-  /// Killed at any change of the world, the next run ends as if nothing had been.
-  @Test func aKilledRunIsContinuedFromEveryPoint() throws {
+  @Test func upResumesAfterBeingKilledAtAnyChange() throws {
     let reference = SimulatedCluster(seed: 9)
     _ = try Simulated.up(on: reference)
     let total = reference.state.changes
@@ -241,9 +239,10 @@ import Testing
     }
   }
 
-  /// A power cut tears a first boot; the machine is made again, and those that have answered are
-  /// only started.
-  @Test func aPowerCutIsRepairedWhenever() throws {
+  /// A VM whose first boot was interrupted is recreated.
+  ///
+  /// VMs that have already responded are only started.
+  @Test func upRecoversFromAPowerCutAtAnyPoint() throws {
     let reference = SimulatedCluster(seed: 11)
     _ = try Simulated.up(on: reference)
     func cutPower(at point: Int) -> (cluster: SimulatedCluster, torn: [NodeSpec]) {
@@ -255,7 +254,7 @@ import Testing
       return (cluster, Samples.spec.nodes.filter { cluster.state.node($0.name)?.isTorn == true })
     }
     let points = stride(from: 1, to: reference.state.changes, by: 7)
-    // A small sample may miss the first boots.
+    // Always include a point during the first boots, which a small sample could miss.
     let whileBooting = points.first { cutPower(at: $0).torn.count > 1 }
     for point in [try #require(whileBooting)] + TestSize.sample(points) {
       let (cluster, torn) = cutPower(at: point)
@@ -267,8 +266,8 @@ import Testing
     }
   }
 
-  /// Ctrl-C at the open gate, before any agent: what runs ends, nothing more begins.
-  @Test func afterAStopNothingBegins() throws {
+  /// The test simulates Ctrl-C when the quorum gate opens, before any agent is installed.
+  @Test func noStepStartsAfterAnInterrupt() throws {
     let stop = StopSignal()
     let events = EventLog { if case .gateOpened = $0.kind { stop.raise() } }
     let report = try Simulation.run(on: SimulatedCluster(seed: 12)) { cluster in
@@ -285,7 +284,7 @@ import Testing
       })
   }
 
-  @Test func theSameSeedGivesTheSameRun() throws {
+  @Test func sameSeedProducesTheSameEvents() throws {
     func trace(_ seed: UInt64) throws -> [Event] {
       try Simulated.up(on: SimulatedCluster(seed: seed)).events
     }
@@ -294,8 +293,8 @@ import Testing
   }
 }
 
-/// Watches the world: an agent's installation may begin only after the gate's evidence was
-/// recorded.
+/// Checks that no agent's installation starts before the run has recorded that the quorum gate
+/// opened.
 final class AgentInvariant: Sendable {
   private let isOpen = Locked(false)
 
@@ -310,9 +309,9 @@ final class AgentInvariant: Sendable {
 }
 
 extension FaultPlan {
-  /// Draws faults that a patient run survives: each of them ends by itself.
+  /// Returns zero to four random faults.
   ///
-  /// How many there are is drawn as well, zero included.
+  /// Each one ends by itself, so a run that retries survives them all.
   fileprivate static func transient(seed: UInt64, nodes: [NodeName]) -> FaultPlan {
     var draw = SeededGenerator(seed: seed, stream: "faults")
     guard !nodes.isEmpty else { return .none }

@@ -16,10 +16,12 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
 
-/// DC/OS changes where it runs, on the simulated cluster, under all invariants.
+/// These tests change the DC/OS version or parameters of a running cluster, while the simulation
+/// checks its invariants.
 @Suite(.limited(.cpu)) struct UpgradeTests {
   private static let rehearsal = Rehearsal(Samples.spec)
-  /// Where changed parameters come with `--drain`.
+  /// This rehearsal uses DC/OS 2.0, for which the scenario applies changed parameters with
+  /// `--drain`.
   private static let draining: Rehearsal = {
     var spec = Samples.spec
     spec.dcos.version = DCOSVersion(2, 0, 6)
@@ -27,7 +29,7 @@ import Testing
   }()
   private static let reconfiguration = Scenario.Act.upgrade(isRelease: false)
 
-  /// What the scenario comes to, from a healthy cluster.
+  /// Runs the scenario, starting from a healthy cluster.
   private func simulate(
     _ act: Scenario.Act = reconfiguration, seed: UInt64 = 1, faults: FaultPlan = .none,
     interruption: Scenario.Interruption? = nil, drains: Bool = false
@@ -42,7 +44,7 @@ import Testing
   }
 
   @Test(arguments: [true, false])
-  func oneRunChangesTheWholeCluster(isRelease: Bool) throws {
+  func oneUpUpgradesEveryNodeInPlace(isRelease: Bool) throws {
     let run = simulate(.upgrade(isRelease: isRelease))
     #expect(run.violation == nil, explanation(run))
     let up = try #require(run.commandRuns.first)
@@ -56,7 +58,7 @@ import Testing
     #expect(kinds.isDisjoint(with: [.machine, .installMaster, .installAgent]))
   }
 
-  @Test func tasksThatTheirFrameworkEndedAreNamed() throws {
+  @Test func tasksEndedByTheirFrameworkAreReportedButNotCountedAsLost() throws {
     let before = try #require(AgentStateReport(note: "S1\nweb.1\nweb.2"))
     var later = before
     later.running = ["web.2"]
@@ -65,8 +67,9 @@ import Testing
     #expect(before.tasks(in: later) == "1 task; 1 finished or killed in the meantime: web.1")
   }
 
-  /// Killed after each of its changes; the next `up` brings every node to the same.
-  @Test(arguments: [false, true]) func killedAnywhereItGoesOn(drains: Bool) throws {
+  @Test(arguments: [false, true]) func upgradeResumesAfterBeingKilledAtAnyChange(drains: Bool)
+    throws
+  {
     let changes = try #require(simulate(drains: drains).commandRuns.first).changes
     #expect(changes > (drains ? 16 : 10))
     for change in TestSize.sample(stride(from: 1, through: changes, by: drains ? 3 : 1)) {
@@ -76,7 +79,7 @@ import Testing
   }
 
   @Test(arguments: UpgradeFault.allCases)
-  func aNodeThatFailsIsTriedAgain(_ fault: UpgradeFault) {
+  func nodeWhoseUpgradeFailsIsRetried(_ fault: UpgradeFault) {
     let some = ["lxzk02", "lxb001"].map(Samples.name)
     let nodes = Samples.spec.nodes.filter { fault == .exchange || some.contains($0.name) }
     for node in fault == .exchange ? TestSize.every(2, of: nodes) : nodes {
@@ -85,13 +88,14 @@ import Testing
     }
   }
 
-  /// What is wrong with the first node of a kind ends the run before the next one is touched.
   @Test(arguments: [
     ("lxzk", UpgradeFault.start, "did not recover after its upgrade"),
     ("lxb", .identity, "did not recover its state after the upgrade"),
     ("lxb", .tasks, "did not recover its state after the upgrade"),
   ])
-  func aBadNodeIsTheLastOne(_ kind: String, _ fault: UpgradeFault, _ summary: String) throws {
+  func upgradeStopsAtTheFirstNodeThatDoesNotRecover(
+    _ kind: String, _ fault: UpgradeFault, _ summary: String
+  ) throws {
     let names = Samples.spec.nodes.map(\.name).filter { $0.description.hasPrefix(kind) }
     let run = simulate(faults: FaultPlan(names.map { .upgradeFails($0, fault) }))
     #expect(run.violation == nil, explanation(run))
@@ -100,8 +104,9 @@ import Testing
     #expect(failures.count == 1, explanation(run))
   }
 
-  /// The exchange goes on while nobody listens, and the run attaches to it again.
-  @Test func aConnectionMayBreakAtAnyCommand() {
+  /// The upgrade keeps running on the node while the connection is down, and the run reattaches to
+  /// it.
+  @Test func upgradeSurvivesADroppedConnectionAtAnyCommand() {
     for command in TestSize.every(11, of: 1...20) {
       let node = Samples.name(command.isMultiple(of: 2) ? "lxzk01" : "lxb001")
       let run = simulate(faults: [.connectionDropped(node, atCommand: command)])
@@ -109,15 +114,16 @@ import Testing
     }
   }
 
-  @Test func theLeaderMayGoInTheMiddle() {
+  @Test func upgradeSurvivesLeaderChanges() {
     for seconds in TestSize.sample(stride(from: 10, through: 600, by: 60)) {
       let run = simulate(faults: [.leaderFlaps(times: 3, after: .seconds(seconds))])
       #expect(run.violation == nil, explanation(run))
     }
   }
 
-  /// A machine that was off meanwhile comes back with the old DC/OS; the same run changes it.
-  @Test func aMachineThatWasOffIsChangedToo() {
+  /// A node that was powered off during the upgrade comes back with the old DC/OS, and must still
+  /// be upgraded.
+  @Test func upgradeAlsoCoversANodeThatLosesPowerMidway() {
     for node in TestSize.every(3, of: Samples.spec.members) {
       for seconds in TestSize.sample([5, 100, 300, 500]) {
         let run = simulate(faults: [.powersOff(node.name, at: .seconds(seconds))])
@@ -128,9 +134,11 @@ import Testing
     }
   }
 
-  /// Killed after each of its changes, the step to a later release is taken back as long as one
-  /// master at most has that; after that `up` names the backup.
-  @Test func aReleaseGoesBackUntilALaterOneMayHaveLed() throws {
+  /// The test kills an upgrade after each change, and then requests the old version.
+  ///
+  /// With two or more upgraded masters, the new version may have led the cluster, so `up` refuses
+  /// and advises a snapshot.
+  @Test func rollbackIsAllowedOnlyWhileAtMostOneMasterIsUpgraded() throws {
     let bench = try Bench.installed()
     let old = Samples.spec.dcos.version
     let new = DCOSVersion(1, 11, 3)
@@ -145,7 +153,7 @@ import Testing
       guard (try? Simulated.up(on: cluster, wanted: newer, killAtChanges: kill)) == nil else {
         break
       }
-      // A master whose exchange has begun ends it alone.
+      // A master whose upgrade has started finishes it without the run.
       _ = try Simulation.run(on: cluster) { try await $0.clock.sleep(for: .seconds(1200)) }
       let later = Samples.spec.nodes(.master).count {
         cluster.state.node($0.name)?.installedFrom?.hasPrefix("version \(new)") == true
@@ -173,7 +181,7 @@ import Testing
     #expect(taken == [0, 1] && refused == [2, 3])
   }
 
-  @Test func withDrainAgentsAreEmptyMeanwhile() throws {
+  @Test func upgradeWithDrainDrainsEachAgentAndReactivatesIt() throws {
     var spec = Samples.spec
     spec.dcos.version = DCOSVersion(2, 0, 6)
     let bench = try Bench.installed(spec)
@@ -193,7 +201,7 @@ import Testing
     #expect(bench.cluster.state.ensemble.drained.isEmpty)
   }
 
-  @Test func anIllClusterIsLeftAlone() throws {
+  @Test func upgradeRefusesAnUnhealthyCluster() throws {
     let run = simulate(faults: [.componentFails(Samples.name("lxb001"), .docker)])
     let up = try #require(run.commandRuns.first)
     #expect(up.report?.status == .refused, explanation(run))
@@ -201,7 +209,8 @@ import Testing
     #expect(backup.ended == backup.started)
   }
 
-  /// A healthy cluster, the next release for it, and the nodes that are exchanged from now on.
+  /// Returns a healthy cluster, a desired state with the next DC/OS version, and a list that
+  /// records each node as it is upgraded.
   private func beginning() throws -> (Bench, WantedCluster, Locked<[NodeName]>) {
     let bench = try Bench.installed()
     var wanted = bench.wanted
@@ -214,14 +223,14 @@ import Testing
     return (bench, wanted, exchanged)
   }
 
-  @Test func anInstallerOfAnotherReleaseReachesNoNode() throws {
+  @Test func installerOfTheWrongVersionIsRefusedBeforeAnyNodeIsUpgraded() throws {
     let (bench, wanted, exchanged) = try beginning()
     bench.cluster.plant(.wrongInstaller)
     #expect(try Simulated.up(on: bench.cluster, wanted: wanted).report.status == .refused)
     #expect(exchanged.withLock(\.isEmpty))
   }
 
-  @Test func aDeploymentHoldsTheUpgradeBack() throws {
+  @Test func upgradeRefusesWhileMarathonIsDeploying() throws {
     let (bench, wanted, exchanged) = try beginning()
     bench.cluster.plant(.deploys(app: "/web"))
     let report = try Simulated.up(on: bench.cluster, wanted: wanted).report
@@ -229,8 +238,8 @@ import Testing
     #expect(report.records.compactMap(\.failure?.observed) == ["Marathon is deploying /web"])
   }
 
-  /// The first run ends at its first master, which the second run finishes.
-  @Test func aDeploymentIsSeenBetweenMastersWithOneMarathonAway() throws {
+  /// The first run fails at its first master, and the second run finishes that master.
+  @Test func resumedUpgradeDetectsADeploymentEvenIfOneMarathonIsDown() throws {
     let (bench, wanted, exchanged) = try beginning()
     for node in Samples.spec.nodes(.master) { bench.cluster.plant(.upgradeFails(node.name)) }
     #expect(try Simulated.up(on: bench.cluster, wanted: wanted).report.status != .success)
@@ -241,8 +250,8 @@ import Testing
     #expect(exchanged.withLock { Set($0).count } == 1)
   }
 
-  /// The first run ends at the first agent, and the second one has no gate.
-  @Test func noAgentChangesWhileAMasterIsIll() throws {
+  /// The first run fails at the first agent, so the second run has no upgrade gate.
+  @Test func noAgentIsUpgradedWhileAMasterIsUnhealthy() throws {
     let (bench, wanted, exchanged) = try beginning()
     bench.cluster.plant(.upgradeFails(Samples.name("lxb001")))
     #expect(try Simulated.up(on: bench.cluster, wanted: wanted).report.status != .success)
@@ -254,9 +263,13 @@ import Testing
     #expect(exchanged.withLock(\.count) == 4)
   }
 
-  /// The first run ends at its first master; then the others have the same problem.
+  /// The first run fails at its first master.
+  ///
+  /// Then the same problem is injected on both other masters.
   @Test(arguments: [(HealthComponent.mesosMaster, 1), (.disk, 2)])
-  func noMasterStopsThatIsNeededOrWouldNotStart(_ ill: HealthComponent, _ count: Int) throws {
+  func upgradeDoesNotStopAMasterThatIsNeededForQuorumOrHasAFullDisk(
+    _ ill: HealthComponent, _ count: Int
+  ) throws {
     let (bench, wanted, exchanged) = try beginning()
     let masters = Samples.spec.nodes(.master).map(\.name)
     for name in masters { bench.cluster.plant(.upgradeFails(name)) }
@@ -273,18 +286,18 @@ import Testing
     #expect(exchanged.withLock(\.count) == count)
   }
 
-  @Test func anAgentAtAThirdReleaseGetsAScriptOfItsOwn() throws {
+  @Test func agentOnAThirdVersionGetsItsOwnUpgradeScript() throws {
     let (bench, wanted, _) = try beginning()
     bench.cluster.plant(.upgradeFails(Samples.name("lxb002"), .thirdRelease))
     let report = try Simulated.up(on: bench.cluster, wanted: wanted).report
     #expect(report.status == .success)
     #expect(report.plan.releases.map(\.description) == ["1.11.1", "1.11.2"])
-    // Packages and exchange, on masters as on agents.
+    // Masters, like agents, have two changes: fetching the packages, and the upgrade itself.
     let rows = RunSummary(wanted.spec, report).lines.filter { $0.hasPrefix("lxzk") }
     #expect(rows.count(where: { $0.hasSuffix("healthy, 2 changes") }) == 3)
   }
 
-  @Test func theMasterWhoseUpgradeFailedIsNamed() throws {
+  @Test func summaryNamesTheMasterWhoseUpgradeFailed() throws {
     let (bench, wanted, _) = try beginning()
     bench.cluster.plant(.upgradeFails(Samples.name("lxzk02")))
     let (report, events) = try Simulated.up(on: bench.cluster, wanted: wanted)
@@ -296,7 +309,7 @@ import Testing
     #expect(plain.contains { $0.contains("FAILED: lxzk02: ") })
   }
 
-  @Test func aChangeThatFailedMayBeCorrected() throws {
+  @Test func failedParameterChangeCanBeReplacedByAnother() throws {
     let (bench, _, _) = try beginning()
     bench.cluster.plant(.upgradeFails(Samples.name("lxzk02")))
     let ends = try ["1.1.1.1", "9.9.9.9"].map {
@@ -305,7 +318,7 @@ import Testing
     #expect(ends.map { $0.report.status == .success } == [false, true])
   }
 
-  @Test func theInvariantsSeeWhatIsPlanted() throws {
+  @Test func upgradeInvariantsDetectInjectedViolations() throws {
     let (bench, wanted, _) = try beginning()
     var world = bench.cluster.state
     var invariants = InvariantState(Samples.spec, secret: "private")
@@ -324,7 +337,7 @@ import Testing
   }
 
   @Test(arguments: [true, false])
-  func mastersChangeAgainOnlyBehindGateAndBackupWhenAnAgentHasFailed(reverts: Bool) throws {
+  func newChangeAfterAFailedAgentUpgradeRepeatsTheGateAndBackup(reverts: Bool) throws {
     let (bench, _, _) = try beginning()
     bench.cluster.plant(.upgradeFails(Samples.name("lxb001")))
     let first = bench.wanted.adding("resolvers: [1.1.1.1]")

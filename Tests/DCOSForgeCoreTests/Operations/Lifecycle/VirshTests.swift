@@ -12,13 +12,15 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
 
-/// What virsh has done to a VM is understood, or refused before anything changes.
+/// These tests change VMs with virsh, and check that dcosforge either handles the result or refuses
+/// before it changes anything.
 @Suite(.limited(.cpu)) struct VirshTests {
   private static let agent = Samples.name("a1")
   private static let identity = ClusterIdentity(Samples.spec)
   private static let volumes = identity.volumes(of: agent, generation: 1)
 
-  /// `nodes[2]` is the agent, the only node with a data disk.
+  /// Returns a running cluster in which `nodes[2]` is the first agent and the only node with a data
+  /// disk.
   private func running(hosts: Int = 1, agents: Int = 1) throws -> Bench {
     var spec = Samples.cluster(masters: 1, agents: agents, publicAgents: 0)
     spec.nodes[2].size.dataDisks = [DataDisk(mount: "/dcos/volume0", size: .gibibytes(1))]
@@ -55,7 +57,9 @@ import Testing
     #expect(bench.cluster.state.changes == changes, sourceLocation: location)
   }
 
-  @Test(arguments: [false, true]) func aRenamedClusterCreatesNoTwins(isStopped: Bool) throws {
+  @Test(arguments: [false, true]) func upRefusesARenamedClusterInsteadOfDuplicatingItsVMs(
+    isStopped: Bool
+  ) throws {
     var bench = try running(hosts: 2)
     if isStopped { try bench.power(.stop) }
     bench.spec.name = "prod"
@@ -66,7 +70,7 @@ import Testing
     (VirshAction.clone, "is in use by another domain"), (.migrate, "has more than one VM"),
     (.migrateAndUndefine, "more than one copy"), (.snapshotAndUndefine, "qemu-img commit"),
   ])
-  func aTwinOrAnOutdatedDiskDoesNotStart(_ action: VirshAction, _ text: String) throws {
+  func upRefusesToStartADuplicatedVMOrAnOutdatedDisk(_ action: VirshAction, _ text: String) throws {
     let bench = try running(hosts: 2)
     let disk = try bench.node("a1").disk
     let followAdvice = virsh(action, bench)
@@ -78,9 +82,13 @@ import Testing
     #expect(try bench.up().status == .success && bench.node("a1").disk == disk)
   }
 
-  /// As when it happens after planning; without the gate, the invariant notices.
+  /// This covers a virsh command that runs after planning.
+  ///
+  /// The test also checks that the invariant would detect the start if the gate allowed it.
   @Test(arguments: [(VirshAction.clone, "twin: "), (.snapshotAndUndefine, "rollback: ")])
-  func theGateRefusesToo(_ action: VirshAction, _ violation: String) throws {
+  func lossGateRefusesToStartADuplicatedVMOrAnOutdatedDisk(
+    _ action: VirshAction, _ violation: String
+  ) throws {
     let bench = try running()
     let vm = try #require(bench.cluster.state.domains.named("dcos_gsi-a1"))
     let definition = try #require(vm.definition)
@@ -102,7 +110,9 @@ import Testing
     #expect(seen?.hasPrefix(violation) == true)
   }
 
-  @Test(arguments: [true, false]) func onlyTheNewestCopyStarts(isCopyNewer: Bool) throws {
+  @Test(arguments: [true, false]) func planRefusesAVMIfANewerCopyOfItsDiskExists(isCopyNewer: Bool)
+    throws
+  {
     let bench = try running(hosts: 2)
     virsh(.migrate, bench)
     bench.cluster.change { world in
@@ -117,14 +127,16 @@ import Testing
         == (isCopyNewer ? ["has a newer copy of its disk"] : []))
   }
 
-  @Test func aBackingFileIsNotGrown() throws {
+  @Test func upRefusesToGrowADiskThatHasAnExternalSnapshot() throws {
     var bench = try running()
     virsh(.snapshot, bench)
     bench.spec.nodes[2].size.dataDisks[0].size = .gibibytes(2)
     try expectRefusal("virsh blockcommit dcos_gsi-a1 vdc --base", bench) { try bench.up() }
   }
 
-  @Test(arguments: [false, true]) func overlaysAreErasedWithTheirVM(destroys: Bool) throws {
+  @Test(arguments: [false, true]) func wipeAndDestroyEraseExternalSnapshotsWithTheirVM(
+    destroys: Bool
+  ) throws {
     let bench = try running()
     virsh(.snapshot, bench)
     if destroys {
@@ -135,13 +147,13 @@ import Testing
     #expect(!bench.volumes.contains { $0.hasPrefix("a1-1-") })
   }
 
-  @Test func aKeptDiskWithAnOverlayIsNotErased() throws {
+  @Test func wipeRefusesToEraseAKeptDiskThatBacksAnOverlay() throws {
     let bench = try running()
     virsh(.snapshotAndUndefine, bench)
     try expectRefusal("is backed by a volume", bench) { _ = try bench.wipe(["a1"]) }
   }
 
-  @Test func anOverlayOutsideThePoolBlocksRetirement() throws {
+  @Test func upRefusesToRetireAVMWithAnOverlayOutsideThePool() throws {
     var bench = try running(agents: 2)
     bench.changeDomain("a1") {
       $0.disks[0].backing = $0.disks[0].chain
@@ -152,7 +164,7 @@ import Testing
   }
 
   @Test(arguments: [(1, false), (3, true)])
-  func aCommittedOverlayDoesNotBlockAStart(written: Int64, isRefused: Bool) {
+  func overlayBlocksAStartOnlyIfItIsNewerThanItsBackingDisk(written: Int64, isRefused: Bool) {
     let size = ByteCount.mebibytes(1)
     var vm = DomainRecord(name: "vm", uuid: "u", state: .shutoff, metadata: nil)
     vm.disks = [.init("/p/disk", target: "vda")]
@@ -166,7 +178,7 @@ import Testing
   }
 
   @Test(arguments: [(1, "commit -b /p/disk /p/top`"), (9, "is newer: move mid, top out")])
-  func onlyACurrentChainIsCommitted(written: Int64, advice: String) {
+  func adviceIsToCommitOverlaysOnlyIfTheyAreNewerThanTheDisk(written: Int64, advice: String) {
     let size = ByteCount.mebibytes(1)
     var files = ["/p/disk": written, "/p/mid": 2, "/p/top": 3].mapValues {
       VolumeRecord(name: "", capacity: size, allocation: size, modified: $0)
@@ -177,7 +189,7 @@ import Testing
     #expect(usage.refusal(writing: "/p/disk", by: "u", of: nil)?.advice.contains(advice) == true)
   }
 
-  @Test func anOverlayIsFoundBehindASymbolicLink() {
+  @Test func overlayIsFoundThroughASymbolicLink() {
     let size = ByteCount.mebibytes(1)
     var top = VolumeRecord(name: "top", capacity: size, allocation: size, modified: 1)
     top.backing = "/link/" + Self.volumes.disk
@@ -185,7 +197,9 @@ import Testing
     #expect(usage.overlays(of: "/p/" + Self.volumes.disk) == ["/p/top"])
   }
 
-  @Test(arguments: [".sealed", ".qcow2"]) func aLayerInUseIsNotRebuilt(deleted: String) throws {
+  @Test(arguments: [".sealed", ".qcow2"]) func preparedLayerInUseIsNotRebuiltOrErased(
+    deleted: String
+  ) throws {
     let bench = try running(agents: 3)
     _ = try bench.wipe(["a2"], rejoins: true)
     let layer = Blueprint(bench.wanted).layer(bench.spec.nodes[3]).disk.name
@@ -200,7 +214,7 @@ import Testing
     }
   }
 
-  @Test func aSavedVMBootsIntoItsNewSize() throws {
+  @Test func upRebootsASavedVMToApplyItsNewSize() throws {
     var bench = try running()
     virsh(.save, bench)
     bench.spec.nodes[2].size.memory = .gibibytes(9)
@@ -208,7 +222,7 @@ import Testing
     #expect(try bench.node("a1").boots == 2 && bench.metadata("a1").parts[.memory] == "9GiB")
   }
 
-  @Test func snapshotsHandleASavedVM() throws {
+  @Test func snapshotCreateAndRestoreHandleASavedVM() throws {
     let bench = try running()
     let spec = bench.spec
     let keys = bench.wanted.keys
@@ -221,8 +235,12 @@ import Testing
     #expect(try bench.up().status == .success && bench.node("a1").boots == 3)
   }
 
-  /// Without the metadata, as 0.1.0 kept disks, the seed image and the volumes tell.
-  @Test(arguments: [true, false]) func aReturningNodeIsCompared(hasMetadata: Bool) throws {
+  /// dcosforge 0.1.0 kept disks without a metadata volume.
+  ///
+  /// In that case, the old settings come from the seed image and the volumes.
+  @Test(arguments: [true, false]) func upRefusesAnUndefinedNodeWhoseAddressOrDataDisksChanged(
+    hasMetadata: Bool
+  ) throws {
     let bench = try running()
     _ = bench.cluster.suffer(.undefined(Self.agent))
     delete([hasMetadata ? Self.volumes.seed : Self.volumes.metadataVolume], bench)
@@ -235,8 +253,8 @@ import Testing
     #expect(try bench.up().status == .success && !bench.plan().hasChanges)
   }
 
-  /// No copy is stored while a wipe is recorded on the VM.
-  @Test func metadataIsStoredAfterAnUncommittedWipe() throws {
+  /// The metadata volume is not written while the VM records a pending wipe.
+  @Test func upCancelsAnUncommittedWipeAndWritesTheMetadataVolume() throws {
     let bench = try running()
     delete([Self.volumes.metadataVolume], bench)
     bench.cluster.recordWipe(of: [Self.agent])
@@ -244,7 +262,7 @@ import Testing
     #expect(bench.volumes.contains(Self.volumes.metadataVolume))
   }
 
-  @Test func aReturningNodeKeepsItsHostKey() throws {
+  @Test func redefinedVMKeepsItsRecordedHostKey() throws {
     let bench = try running()
     let key = try bench.metadata("a1").parts[.hostKey]
     _ = bench.cluster.suffer(.undefined(Self.agent))
@@ -255,12 +273,13 @@ import Testing
     #expect(try bench.metadata("a1").parts[.hostKey] == key && bench.node("a1").isUp)
   }
 
-  @Test func anAssumedAddressCanBeCorrected() throws {
+  @Test func wrongAddressForARedefinedVMCanBeCorrectedWithoutLosingItsDisk() throws {
     let bench = try running()
     let disk = try bench.node("a1").disk
     _ = bench.cluster.suffer(.undefined(Self.agent))
     delete([Self.volumes.metadataVolume], bench)
-    // The guest still finds its address in the seed, but dcosforge cannot read it.
+    // Corrupt the seed image so that dcosforge cannot read the address, although the guest still
+    // can.
     bench.cluster.change {
       $0.pools[Self.identity.poolUUID]?.volumes[Self.volumes.seed]?.content.insert(
         contentsOf: "\"address\" \"\"\n".utf8, at: 0)
@@ -272,7 +291,9 @@ import Testing
     #expect(try !bench.plan().hasChanges && bench.metadata("a1").parts[.hostKey] != nil)
   }
 
-  @Test(arguments: ["a1", "m1"]) func anEmptyReturnIsAListedLoss(_ name: String) throws {
+  @Test(arguments: ["a1", "m1"]) func planListsDataLossWhenAnUndefinedNodesDiskIsMissing(
+    _ name: String
+  ) throws {
     let bench = try running()
     let node = Samples.name(name)
     _ = bench.cluster.suffer(.undefined(node))

@@ -13,9 +13,8 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
 
-/// Reimaging on the simulated cluster.
 @Suite(.limited(.cpu)) struct WipeTests {
-  @Test func forceTakesTwoMastersAtOnce() throws {
+  @Test func wipingTwoMastersAtOnceRequiresForce() throws {
     let bench = try Bench.installed()
     #expect(throws: ForgeError.self) { try bench.wipe(["lxzk01", "lxzk02"]) }
     #expect(try bench.wipe(["lxzk01", "lxzk02"], force: true).status == .success)
@@ -24,8 +23,8 @@ import Testing
     #expect(try bench.metadata("lxzk03").generation == 1)
   }
 
-  /// `virt-clone` copies the mark with everything else.
-  @Test func aCopyOfAMachineIsNotOurs() throws {
+  /// `virt-clone` copies the dcosforge metadata along with the rest of the domain.
+  @Test func wipeAndDestroyLeaveAClonedVMUntouched() throws {
     let bench = try Bench.installed(until: .machines)
     let copy = DomainRecord(
       name: "copy", uuid: "f0f0f0f0-0000-4000-8000-0000000000aa", state: .running,
@@ -36,7 +35,7 @@ import Testing
     #expect(bench.cluster.state.domainRecords(on: "") == [copy])
   }
 
-  @Test(arguments: 1...3) func aKilledDepartureIsFinishedAndKeepsTheDisk(_ point: Int) throws {
+  @Test(arguments: 1...3) func killedRetirementIsFinishedByUpAndKeepsTheDisk(_ point: Int) throws {
     var bench = try Bench.installed()
     bench.spec.nodes.removeAll { $0.name == Samples.name("lxb003") }
     let cluster = bench.cluster
@@ -52,8 +51,7 @@ import Testing
     #expect(cluster.state.domains.values.count == 6)
   }
 
-  /// What left the file goes only when everything else is well.
-  @Test func aDepartureWaitsForTheRest() throws {
+  @Test func removedAgentIsNotRetiredWhileAnotherStepFails() throws {
     var bench = try Bench.installed()
     bench.spec.nodes.removeAll { $0.name == Samples.name("lxb003") }
     bench.cluster.plant(.neverBoots(Samples.name("lxb001")))
@@ -62,8 +60,7 @@ import Testing
     #expect(try bench.metadata("lxb003").generation == 1)
   }
 
-  /// A domain that another run defines while we remove is reported.
-  @Test func destroyLooksAgain() throws {
+  @Test func destroyReportsADomainDefinedWhileItWasRunning() throws {
     let bench = try Bench.installed(until: .machines)
     let spec = bench.spec
     let own = bench.cluster.state.domainRecords(on: "")[0]
@@ -82,8 +79,7 @@ import Testing
     }
   }
 
-  /// Between plan and run somebody else made the machine again: that one is not removed.
-  @Test func aMachineThatWasMadeAgainMeanwhileStays() throws {
+  @Test func vmRecreatedByAnotherRunAfterPlanningIsNotRemoved() throws {
     let bench = try Bench.installed()
     let node = Samples.name("lxb001")
     bench.commitWipe(node)
@@ -103,7 +99,9 @@ import Testing
     #expect(try bench.metadata("lxb001").generation == 3)
   }
 
-  /// An operator during whose confirmation a VM powers off.
+  /// This delegate acts as an operator who confirms the plan.
+  ///
+  /// It powers off a VM while the prompt is open.
   private struct SlowOperator: RunDelegate {
     let cluster: SimulatedCluster
     let uuid: String
@@ -132,7 +130,7 @@ import Testing
     func supervise(_ run: @escaping Run) async throws -> RunReport { try await run { _ in } }
   }
 
-  @Test func withoutAPromptNodesAreReadOnce() throws {
+  @Test func wipeWithoutAPromptConnectsToOtherAgentsOnlyOnce() throws {
     let bench = try Bench.installed()
     let before = bench.cluster.state.trace.count
     try bench.wipe(["lxb001"]).check()
@@ -142,7 +140,7 @@ import Testing
     #expect(logins == 1)
   }
 
-  @Test func theQuorumIsCheckedAgainAfterThePrompt() throws {
+  @Test func wipeChecksTheQuorumAgainAfterThePrompt() throws {
     let bench = try Bench.installed()
     let wanted = bench.wanted
     let master = bench.spec.nodes(.master)[0]
@@ -159,7 +157,7 @@ import Testing
     #expect(error.category == .refused)
   }
 
-  @Test func anAgentComesBackFreshAndNoOtherNodeIsTouched() throws {
+  @Test func wipeGivesAnAgentAFreshVMAndChangesNoOtherNode() throws {
     var bench = try Bench.installed()
     bench.usesLayer = false
     let old = try bench.node("lxb002")
@@ -186,14 +184,14 @@ import Testing
     #expect(try bench.metadata("lxb002").generation == 2)
     #expect(touched.withLock { $0 } == ["lxb002"])
     #expect(!bench.volumes.contains(Samples.volumes("lxb002")[0]))
-    // The next run installs it again, and nothing else.
+    // The next `up` reinstalls this agent and changes no other node.
     let next = try bench.up()
     #expect(next.status == .success)
     #expect(Set(next.plan.steps.filter(\.changes).compactMap(\.id.node)) == [new.name])
   }
 
-  /// The master may be the one that leads, so the agent's ID is marked gone through a new leader.
-  @Test func anAgentIsMarkedGoneWhenTheLeadingMasterIsWipedWithIt() throws {
+  /// The agent's ID must be marked gone through the newly elected leader.
+  @Test func agentIsMarkedGoneEvenIfTheMesosLeaderIsWipedInTheSameRun() throws {
     let bench = try Bench.installed()
     let order = record(bench)
     let leader = try #require(
@@ -221,7 +219,7 @@ import Testing
     return order
   }
 
-  @Test func aCallThatTheLeaderRefusesIsRepeated() throws {
+  @Test func markGoneCallIsRetriedWhenTheLeaderRefusesIt() throws {
     let bench = try Bench.installed()
     bench.cluster.plant(.callRefused, .callRefused)
     let order = record(bench)
@@ -229,7 +227,7 @@ import Testing
     #expect(order.withLock(\.self) == ["destroyed", "refused", "refused", "gone", "erased"])
   }
 
-  @Test func aDrainThatTheLeaderRefusesIsRepeatedBeforeTheVMIsRemoved() throws {
+  @Test func refusedDrainCallIsRetriedBeforeTheVMIsRemoved() throws {
     var spec = Samples.spec
     spec.dcos.version = DCOSVersion(2, 0, 0)
     let bench = try Bench.installed(spec)
@@ -239,9 +237,9 @@ import Testing
     #expect(order.withLock(\.self) == ["refused", "refused", "destroyed", "gone", "erased"])
   }
 
-  /// A leader that is new lists an agent only once it has come back to it.
+  /// A new Mesos leader lists an agent only after the agent has reregistered with it.
   @Test(arguments: TestSize.sample(31...36 as ClosedRange<UInt64>))
-  func anAgentLeavesMesosAlsoAfterAnElection(seed: UInt64) throws {
+  func wipeMarksAnAgentGoneRightAfterALeaderElection(seed: UInt64) throws {
     let bench = try Bench.installed(seed: seed)
     let order = record(bench)
     bench.cluster.change { $0.flap(round: $0.ensemble.round) }
@@ -249,7 +247,7 @@ import Testing
     #expect(order.withLock(\.self) == ["destroyed", "gone", "erased"])
   }
 
-  @Test func anAgentIsMarkedGoneBeforeItsDiskIsErasedUnlessForced() throws {
+  @Test func agentIsMarkedGoneBeforeItsDiskIsErasedUnlessForced() throws {
     let bench = try Bench.installed()
     let order = record(bench)
     try bench.wipe(["lxb001"], rejoins: true).check()
@@ -259,7 +257,7 @@ import Testing
     #expect(order.withLock(\.self) == ["destroyed", "erased"])
   }
 
-  @Test func aMasterComesBackIntoTheEnsemble() throws {
+  @Test func wipedMasterRejoinsTheEnsemble() throws {
     let bench = try Bench.installed()
     let report = try bench.wipe(["lxzk03"], rejoins: true)
     #expect(report.status == .success)
@@ -267,7 +265,7 @@ import Testing
     #expect(try !bench.up().plan.hasChanges)
   }
 
-  /// What the guard says of a wipe; nil when it lets it go on.
+  /// Returns the error with which the wipe is refused, or nil if the wipe runs.
   private func refusal(_ bench: Bench, _ names: [String]) throws -> ForgeError? {
     let before = bench.cluster.state.changes
     do {
@@ -280,7 +278,7 @@ import Testing
     return nil
   }
 
-  @Test func twoMastersAreRefusedWithTheSafeOrder() throws {
+  @Test func wipingTwoMastersIsRefusedWithAdviceToWipeTheLeaderLast() throws {
     let bench = try Bench.installed()
     let leader = try #require(bench.cluster.state.ensemble.leader)
     let names = bench.spec.nodes(.master).map(\.name.description)
@@ -291,35 +289,36 @@ import Testing
     #expect(try refusal(bench, names)?.advice.contains("wipe --all") == true)
   }
 
-  @Test func noMasterGoesBeforeTheFirstIsBackAndProved() throws {
+  @Test func secondMasterCannotBeWipedUntilTheFirstHasRejoined() throws {
     let bench = try Bench.installed()
     #expect(try bench.wipe(["lxzk01"]).status == .success)
     let error = try #require(try refusal(bench, ["lxzk02"]))
     #expect(error.observed.contains("1 of 3 masters are verified"))
     #expect(error.observed.contains("lxzk01"))
-    // The one that is out already may be wiped again.
+    // The master that is already out of the ensemble may be wiped again.
     #expect(try bench.wipe(["lxzk01"], rejoins: true).status == .success)
     #expect(try bench.wipe(["lxzk02"], rejoins: true).status == .success)
   }
 
-  @Test func anUnreachableMasterCountsAsNotServing() throws {
+  @Test func quorumGuardCountsAnUnreachableMasterAsNotServing() throws {
     let bench = try Bench.installed()
     bench.cluster.powerOff(Samples.name("lxzk02"))
-    // It may have been the leader.
+    // Wait for an election, because the powered-off master may have been the leader.
     _ = try Simulation.run(on: bench.cluster) { try await $0.clock.sleep(for: .seconds(120)) }
     #expect(try refusal(bench, ["lxzk01"]) != nil)
     #expect(try refusal(bench, ["lxzk02"]) == nil)
   }
 
-  @Test func withoutAnEnsembleMastersGoFreely() throws {
+  @Test func mastersCanBeWipedTogetherBeforeDCOSIsInstalled() throws {
     let bench = try Bench.installed(until: .prerequisites)
     #expect(try bench.wipe(["lxzk01", "lxzk02"]).status == .success)
     #expect(try bench.up().status == .success)
   }
 
-  /// What was decided while all was well waits when it no longer is: a wipe that was killed in its
-  /// first moment, a master that died since, and the next `up`.
-  @Test func aPendingWipeWaitsForTheOtherMasters() throws {
+  /// A wipe is committed while the cluster is healthy, and is then killed.
+  ///
+  /// Another master goes down before the next `up` resumes the wipe.
+  @Test func resumedMasterWipeWaitsUntilTheOtherMastersHaveAQuorum() throws {
     let bench = try Bench.installed()
     bench.commitWipe(Samples.name("lxzk01"))
     let going = bench.spec.nodes[1].address
@@ -338,7 +337,7 @@ import Testing
     #expect(try bench.metadata("lxzk01").generation == 2)
   }
 
-  @Test func allNodesMayBeMadeFromScratch() throws {
+  @Test func wipeAllReinstallsEveryNode() throws {
     let bench = try Bench.installed()
     #expect(try bench.wipe([], rejoins: true).status == .success)
     for node in bench.spec.nodes {

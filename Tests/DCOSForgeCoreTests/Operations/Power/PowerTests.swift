@@ -15,7 +15,7 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
 
-/// `stop`, `start`, `restart` and cold starts on the simulated cluster.
+/// These tests cover `stop`, `start`, `restart`, and `up` on a cluster whose VMs are all off.
 @Suite(.limited(.cpu)) struct PowerTests {
   private let healthy: SimulatedWorld
   private let bench: Bench
@@ -33,7 +33,7 @@ import Testing
     bench.spec.nodes.map(\.name).forEach(bench.cluster.powerOff)
   }
 
-  @Test func stopTakesAgentsThenFollowersThenTheLeaderAndStartBringsAllBack() throws {
+  @Test func stopShutsDownAgentsThenFollowersThenTheLeaderAndStartRecovers() throws {
     #expect(try bench.power(.stop).status == .success)
     let order = bench.cluster.state.trace.compactMap {
       if case .powerOff(let node) = $0.kind { node.description } else { nil }
@@ -48,7 +48,7 @@ import Testing
   }
 
   @Test(arguments: [["lxzk01", "lxzk02"], ["lxzk01", "lxzk02", "lxzk03"]])
-  func theQuorumIsNotStoppedUnderRunningAgents(masters: [String]) throws {
+  func stoppingAMajorityOfMastersWhileAgentsRunRequiresForce(masters: [String]) throws {
     let error = #expect(throws: ForgeError.self) { try bench.power(.stop, masters) }
     #expect(error?.category == .refused)
     #expect(bench.cluster.state.changes == healthy.changes)
@@ -56,14 +56,14 @@ import Testing
   }
 
   @Test(arguments: [PowerAction.stop, .restart])
-  func aSecondMasterDoesNotGoDown(action: PowerAction) throws {
+  func stopAndRestartRefuseASecondMasterWhileOneIsDown(action: PowerAction) throws {
     #expect(try bench.power(.stop, ["lxzk01"]).status == .success)
     let error = #expect(throws: ForgeError.self) { try bench.power(action, ["lxzk02"]) }
     #expect(error?.category == .refused && error?.observed.contains("lxzk01") == true)
     #expect(try bench.power(.start, ["lxb001"]).plan.warnings.count == 1)
   }
 
-  @Test func aServingMasterOfFiveIsNotRestartedWhileAnotherIsDown() {
+  @Test func guardRefusesToRestartOneOfFiveMastersWhileAnotherIsDown() {
     let masters = (1...5).map {
       NodeSpec(
         name: Samples.name("m\($0)"), role: .master, address: Samples.address("10.1.1.\($0)"))
@@ -80,7 +80,9 @@ import Testing
       ])
   }
 
-  @Test(arguments: [false, true]) func aRestartRollsWithTheLeaderLast(force: Bool) throws {
+  @Test(arguments: [false, true]) func restartTakesOneNodeAtATimeAndTheLeaderLastOfTheMasters(
+    force: Bool
+  ) throws {
     bench.cluster.observe { _, world in
       let down = world.nodes.filter { !$0.isUp }.map(\.name)
       let running = world.nodes.count(where: \.runsZooKeeper)
@@ -92,21 +94,21 @@ import Testing
     #expect(order.suffix(3) == ["lxb001", "lxb002", "lxb003"])
   }
 
-  @Test func aStoppedClusterIsNotRestarted() throws {
+  @Test func restartOfAStoppedClusterAdvisesStartUnlessForced() throws {
     cutPower(bench)
     let error = #expect(throws: ForgeError.self) { try bench.power(.restart) }
     #expect(error?.category == .refused && error?.advice == "run `dcosforge start`")
     #expect(try bench.power(.restart, force: true).status == .success)
   }
 
-  @Test func aMasterThatDoesNotComeBackEndsTheRestart() throws {
+  @Test func restartStopsAtAMasterThatDoesNotBoot() throws {
     bench.cluster.plant(.neverBoots(Samples.name(leader == "lxzk01" ? "lxzk02" : "lxzk01")))
     #expect(try bench.power(.restart).status == .timeout)
     #expect(bench.cluster.state.ensemble.serving.count == 2)
     #expect(!bench.objects(of: "shut-down-domain").contains { $0 == leader || $0.hasPrefix("lxb") })
   }
 
-  @Test func onlyForceCutsThePowerOfAGuestThatIgnoresTheButton() throws {
+  @Test func onlyForcedStopPowersOffAGuestThatIgnoresShutdown() throws {
     bench.cluster.plant(.neverPowersOff(Samples.name("lxb001")))
     #expect(try bench.power(.stop).status == .timeout)
     #expect(try bench.node("lxb001").isUp && bench.cluster.state.ensemble.isComplete)
@@ -114,7 +116,7 @@ import Testing
     #expect(bench.objects(of: "destroy-domain") == ["lxb001"])
   }
 
-  @Test func onlyAForcedStopCutsThePowerAtOnceOfWhatNeverAnswered() throws {
+  @Test func forcedStopImmediatelyPowersOffAVMThatNeverResponded() throws {
     let bench = Bench(seed: 3, faults: [.neverBoots(Samples.name("lxb001"))])
     try bench.up(until: .machines)
     let cuts = bench.objects(of: "destroy-domain").count
@@ -124,14 +126,14 @@ import Testing
     #expect(bench.objects(of: "destroy-domain").dropFirst(cuts) == ["lxb001"])
   }
 
-  @Test func aForcedRestartLetsAFirstBootShutDown() throws {
+  @Test func forcedRestartShutsDownAVMInItsFirstBootGracefully() throws {
     bench.changeDomain("lxb001") { $0.metadata?.hasAnswered = false }
     try bench.power(.restart, ["lxb001"], force: true)
     #expect(bench.objects(of: "shut-down-domain") == ["lxb001"])
     #expect(bench.objects(of: "destroy-domain").isEmpty)
   }
 
-  @Test func anUnreachableGuestGetsItsTimeAndTheWaitIsShown() throws {
+  @Test func forcedStopWaitsForAnUnreachableGuestAndShowsProgress() throws {
     bench.changeDomain("lxb001") { $0.isLinkDown = true }
     bench.cluster.plant(.neverPowersOff(Samples.name("lxb001")))
     let events = EventLog()
@@ -152,7 +154,7 @@ import Testing
     #expect(shown == 9)
   }
 
-  @Test func aDrainedAgentIsReactivatedWhereverTheRestartIsKilled() throws {
+  @Test func upReactivatesADrainedAgentAfterARestartIsKilledAtAnyChange() throws {
     #expect(throws: ForgeError.self) { try bench.power(.restart, ["lxb001"], drain: true) }
     var spec = Samples.spec
     spec.dcos.version = DCOSVersion(2, 1, 0)
@@ -174,7 +176,7 @@ import Testing
     }
   }
 
-  @Test func aColdStartOnlyStartsAndAllAtOnce() throws {
+  @Test func upOfAStoppedClusterStartsAllVMsInParallelAndChangesNothingElse() throws {
     var bench = bench
     bench.spec.parallel.preparations = 1
     cutPower(bench)
@@ -187,7 +189,7 @@ import Testing
     #expect(bench.cluster.state.changes == healthy.changes + 7)
   }
 
-  @Test func whatChangedInTheFileWhileTheClusterWasOffIsApplied() throws {
+  @Test func upAppliesParametersThatChangedWhileTheClusterWasOff() throws {
     cutPower(bench)
     let wanted = bench.wanted.adding("resolvers: [1.1.1.1]")
     let report = try Simulated.up(on: bench.cluster, wanted: wanted).report
@@ -197,7 +199,7 @@ import Testing
   }
 
   @Test(arguments: [true, false])
-  func aColdStartWaitsForDockerAndReplacesOnlyAContainerThatDoesNotServe(serves: Bool) throws {
+  func coldStartWaitsForDockerAndReplacesOnlyANonServingBootstrapContainer(serves: Bool) throws {
     var world = healthy
     let started = world.now.advanced(by: .seconds(100))
     for disk in world.machines.keys {
@@ -214,7 +216,7 @@ import Testing
     #expect(try !bench.plan().hasChanges)
   }
 
-  @Test func startLeavesChangesInTheFileToUp() throws {
+  @Test func startDoesNotApplyClusterFileChanges() throws {
     var bench = bench
     cutPower(bench)
     bench.spec.nodes[4].size.memory = .gibibytes(9)
@@ -223,7 +225,7 @@ import Testing
     #expect(try bench.plan().steps.map(\.id.kind) == [.restart, .health])
   }
 
-  @Test func autostartFollowsTheFileAndIsLeftAloneWithoutTheKey() throws {
+  @Test func autostartFollowsTheClusterFileAndIsUnchangedWhenTheKeyIsAbsent() throws {
     var bench = bench
     func autostarting() -> Int {
       bench.cluster.state.domainRecords(on: "").count(where: \.autostarts)

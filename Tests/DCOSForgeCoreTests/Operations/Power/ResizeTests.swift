@@ -14,7 +14,7 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
 
-/// Changed sizes and data disks on the simulated cluster.
+/// These tests cover how `up` applies changed VM sizes and data disks.
 @Suite(.limited(.cpu)) struct ResizeTests {
   private static let mesos = DataDisk(mount: "/var/lib/mesos", size: .gibibytes(100))
   private static let volume = DataDisk(
@@ -38,7 +38,7 @@ import Testing
       .filter { $0.name.contains(text) }
   }
 
-  @Test func thePlanShowsEachChangeWithItsDowntime() throws {
+  @Test func planShowsEachResizeWithItsDowntimeAndUpAppliesIt() throws {
     var bench = try bench()
     bench.spec.nodes[1].size.vcpus = 4
     bench.spec.nodes[4].size.disk = .gibibytes(80)
@@ -55,7 +55,7 @@ import Testing
     #expect(try !bench.plan().hasChanges)
   }
 
-  @Test func aResizeEndsTheSameWhereverItIsKilled() throws {
+  @Test func resizeResumesToTheSameResultAfterBeingKilledAtAnyChange() throws {
     var whole = try bench([Self.mesos])
     let world = whole.cluster.state
     whole.spec.nodes[2].size.memory = .gibibytes(9)
@@ -81,7 +81,7 @@ import Testing
     }
   }
 
-  @Test func whatWouldLoseOrHideDataIsRefused() throws {
+  @Test func planRefusesResizesThatWouldLoseOrHideDataOrCannotBeProvided() throws {
     let bench = try bench([Self.mesos])
     let changes: [(inout MachineSize) -> Void] = [
       { $0.disk = .gibibytes(59) }, { $0.dataDisks[0].size = .gibibytes(99) },
@@ -99,7 +99,9 @@ import Testing
   }
 
   @Test(arguments: [("DYNAMIC", 5000, true), ("DYNAMIC", 3000, false), ("STATIC", 7000, false)])
-  func anAgentDoesNotShrinkBelowItsReservations(type: String, mem: Int, isRefused: Bool) throws {
+  func planRefusesToShrinkAgentMemoryBelowItsDynamicReservations(
+    type: String, mem: Int, isRefused: Bool
+  ) throws {
     var bench = try bench()
     bench.spec.nodes[4].size.memory = .gibibytes(4)
     let agent = bench.spec.nodes[4]
@@ -123,7 +125,7 @@ import Testing
     #expect(refusals.map(\.observed) == (isRefused ? ["memory: 8GiB → 4GiB"] : []))
   }
 
-  @Test func aWipeIsRefusedWhileThePoolOfItsDiskIsMissing() throws {
+  @Test func wipeRefusesWhileTheDataDisksPoolIsMissing() throws {
     var bench = try bench()
     bench.spec.nodes[4].size.dataDisks = [DataDisk(mount: "/a", size: .gibibytes(1), pool: "none")]
     let error = #expect(throws: ForgeError.self) { try bench.wipe(["lxb001"]) }
@@ -131,7 +133,7 @@ import Testing
     #expect(bench.ring.all.hosts[Samples.name("lxb001")]?.generation == 1)
   }
 
-  @Test func aNodeWithoutDCOSIsResizedBeforeItIsPrepared() throws {
+  @Test func nodeWithoutDCOSIsResizedBeforeItsPrerequisitesAreInstalled() throws {
     var bench = try Bench.installed(until: .machines)
     bench.spec.nodes[1].size.disk = .gibibytes(70)
     let report = try bench.up()
@@ -152,7 +154,7 @@ import Testing
     #expect(Set(erase.erasedDisks.map(\.name)).isSuperset(of: old))
     #expect(volumes(bench, ".data-").map { old.contains($0.name) } == [false, false])
     #expect(!report.plan.steps.contains { $0.id.kind == .preparedLayer })
-    // Only the VM's metadata names the pool now.
+    // With the disks removed from the cluster file, only the VM's metadata names their pool.
     bench.spec.nodes[4].size.dataDisks = []
     let spec = bench.spec
     let listed = try Simulation.run(on: bench.cluster) {

@@ -13,7 +13,9 @@ import Testing
 @testable import ForgeTestSamples
 @testable import ForgeTestSimulated
 
-/// Commands that create nothing, on three hypervisors with a master and an agent each.
+/// These tests run commands that create nothing while a hypervisor is unreachable.
+///
+/// Each of the three hypervisors has one master and one agent.
 @Suite(.limited(.cpu)) struct UnreachableHostTests {
   private static let spec: ClusterSpec = {
     var spec = Samples.spec(on: 3)
@@ -36,7 +38,7 @@ import Testing
     try Simulation.run(on: bench.cluster) { try await body($0.context(of: Self.spec)) }.value
   }
 
-  @Test func startUsesTheOtherHostsAndNamesWhatItSkipped() throws {
+  @Test func startStartsNodesOnReachableHypervisorsAndNamesTheSkippedNodes() throws {
     try bench.power(.stop)
     bench.cluster.plant(.hypervisorSilent("hv1"))
     #expect(try bench.power(.start, ["lxzk02", "lxzk03"]).status == .success)
@@ -45,7 +47,7 @@ import Testing
     #expect(running == 5)
   }
 
-  @Test func theStartPlanOfRepairHasNoGate() throws {
+  @Test func repairStartPlanCoversReachableHypervisorsAndHasNoGate() throws {
     try bench.power(.stop)
     bench.cluster.plant(.hypervisorSilent("hv1"))
     let plan = try run { [wanted = bench.wanted] in
@@ -55,7 +57,7 @@ import Testing
     #expect(plan.steps.count == 10 && plan.refusals.isEmpty)
   }
 
-  @Test func nodesThatCannotBeSeenStillNeedTheQuorum() throws {
+  @Test func stopPreservesTheQuorumForNodesOnAnUnreachableHypervisor() throws {
     bench.cluster.plant(.hypervisorSilent("hv1"))
     let error = #expect(throws: ForgeError.self) {
       try bench.power(.stop, ["lxzk02", "lxzk03", "lxb002", "lxb003"])
@@ -63,14 +65,14 @@ import Testing
     #expect(error?.category == .refused && running == 7)
   }
 
-  @Test func aMinorityOfHostsStopsNoMaster() throws {
+  @Test func stopRefusesAMasterWhenMostHypervisorsAreUnreachable() throws {
     bench.cluster.plant(.hypervisorSilent("hv1"), .hypervisorSilent("hv2"))
     let error = #expect(throws: ForgeError.self) { try bench.power(.stop, ["lxzk03"]) }
     #expect(error?.next.first == .startHypervisor && running == 7)
     #expect(try bench.power(.stop, ["lxb003"]).status == .success)
   }
 
-  @Test func aNodeThatAnswersIsNotStartedTwice() {
+  @Test func startRefusesAShutOffVMWhoseNodeRespondsElsewhere() {
     let node = Samples.spec.nodes[0]
     var observed = Samples.complete()
     observed.only.domains[0].state = .shutoff
@@ -79,7 +81,7 @@ import Testing
     #expect(plan.refusals.first?.next == [.startHypervisor])
   }
 
-  @Test func onlyDisksOfRetiredAgentsAreDeletedAndNoneIsMarkedGone() throws {
+  @Test func disksDeleteErasesOnlyRetiredAgentsDisksAndMarksNoAgentGone() throws {
     var shrunk = bench.wanted
     shrunk.spec.nodes.removeAll { $0.name == Samples.name("lxb003") }
     let wanted = shrunk
@@ -98,7 +100,7 @@ import Testing
     #expect(Set(delegate.shown.withLock { $0.map(\.key.kind) }) == [.erase])
   }
 
-  @Test func aDiskInAPoolThatHostsMayShareIsKept() throws {
+  @Test func disksDeleteRefusesADiskInAPoolTheUnreachableHostMayShare() throws {
     bench.cluster.change { world in
       guard var pool = world.pools.values.first(where: { $0.hypervisor == "hv3" }) else { return }
       pool.definition = PoolDefinition(name: "ssd", uuid: "ssd", path: "/ssd")
@@ -122,7 +124,7 @@ import Testing
     #expect(error?.subject.contains(".data-") == true)
   }
 
-  @Test func aHostWithoutALeaseIsNotUsedWhenItReturns() throws {
+  @Test func hypervisorSkippedWhenTakingLeasesStaysExcludedAfterItRecovers() throws {
     let wanted = bench.wanted
     let cluster = bench.cluster
     let holder = LockHolder(user: "bob", host: "lap", pid: 1, command: "repair", since: 0)

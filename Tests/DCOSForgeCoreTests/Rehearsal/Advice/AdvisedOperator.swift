@@ -9,17 +9,19 @@
 @testable import ForgeSimulation
 @testable import ForgeSupport
 
-/// An operator who does only what dcosforge advises, under all invariants.
+/// A simulated operator who does only what dcosforge advises, while the simulation checks its
+/// invariants.
 struct AdvisedOperator {
   private var driver: SimulationDriver
   private let incidents: [Incident]
   private var open: [(incident: Incident, undo: @Sendable () -> Void)] = []
   private(set) var log: [String] = []
-  /// Whether it runs advice that erases something; otherwise that ends the test.
+  /// If this is false, advice that erases something fails the test instead of being followed.
   var acceptsErasures = false
   var cluster: SimulatedCluster { driver.cluster }
 
-  /// Each incident may take a command, a diagnosis, a move outside and a repair.
+  /// Each incident may need four remedies: a command, a diagnosis, an action outside dcosforge, and
+  /// a repair.
   private var remedyLimit: Int { 2 + 4 * max(1, incidents.count) }
 
   init(_ rehearsal: Rehearsal, seed: UInt64, _ incidents: [Incident]) {
@@ -30,7 +32,9 @@ struct AdvisedOperator {
     PlantedContent.plant(on: driver.cluster)
   }
 
-  /// Begins with this command; returns the dead end or the loss, if any.
+  /// Injects the incidents, runs `command`, and follows the advice.
+  ///
+  /// Returns a description of the dead end or data loss, or nil if the cluster recovers.
   mutating func recover(with command: String) throws -> String? {
     let cluster = driver.cluster
     let before = driver.cluster.state
@@ -48,9 +52,10 @@ struct AdvisedOperator {
     return driver.rehearsal.spec.nodes.first { node in
       let old = before.node(node.name)
       let new = after.node(node.name)
-      return !lost.contains(node) && old?.disk != new?.disk
-        || (node.role == .master || !lost.contains(node))
-          && PlantedContent.on(old) != PlantedContent.on(new)
+      let mustKeepDisk = !lost.contains(node)
+      if mustKeepDisk, old?.disk != new?.disk { return true }
+      let mustKeepContent = node.role == .master || mustKeepDisk
+      return mustKeepContent && PlantedContent.on(old) != PlantedContent.on(new)
     }.map { "loss: \($0.name) no longer has its data" }
   }
 
@@ -94,14 +99,16 @@ struct AdvisedOperator {
     }
   }
 
-  /// Runs a command after some minutes; returns its moves, or nil if it succeeded.
+  /// Runs a command after five simulated minutes.
+  ///
+  /// Returns the remedies that it advises, or nil if it succeeds.
   mutating func run(_ line: String, cutShort: Scenario.Interruption? = nil) throws -> [Remedy]? {
     var edited = driver.wanted
     for (incident, _) in open { incident.edit(&edited) }
     let wanted = edited
     let delegate = driver.delegate
     let omitted = open.first { $0.incident.kind == .missingLine }?.incident.node.name
-    // Any accident allows `start` to change the network and the pool.
+    // Noting any accident makes the invariants allow `start` to change the network and the pool.
     driver.invariants.note(omitted.map(Accident.missingLine) ?? .unmountedPool, on: driver.cluster)
     _ = try Simulation.run(on: driver.cluster) { try await $0.clock.sleep(for: .seconds(300)) }
     if line == "diagnose" {

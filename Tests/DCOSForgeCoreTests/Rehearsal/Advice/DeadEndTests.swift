@@ -5,7 +5,8 @@ import Testing
 @testable import ForgeTestBasics
 @testable import ForgeTestSamples
 
-/// While a copy of the data exists, the advice leads back to healthy and erases nothing.
+/// These tests check that, as long as a copy of the data exists, following dcosforge's advice makes
+/// the cluster healthy and erases nothing.
 @Suite(.limited(.cpu)) struct DeadEndTests {
   private static let topologies = [
     (masters: 3, hosts: 1, version: DCOSVersion(2, 2, 1)), (3, 3, DCOSVersion(1, 11, 2)),
@@ -34,16 +35,18 @@ import Testing
     return user.log
   }
 
-  /// On m1, m2 and so on.
+  /// Assigns the first incident to master m1, the second to m2, and so on.
   private func incidents(_ kinds: [Incident.Kind]) -> [Incident] {
     zip(kinds, Self.topologies[0].spec.nodes(.master)).map(Incident.init)
   }
 
-  @Test(arguments: 0..<4) func randomIncidents(topology: Int) throws {
+  @Test(arguments: 0..<4) func randomIncidentsAreResolvedByFollowingTheAdvice(topology: Int) throws
+  {
     for round in 0..<TestSize.seeds(default: 1) { try expectRecovery(seed: 4 * round + topology) }
   }
 
-  /// Seeds that have led to a dead end, each with the incident that it must draw.
+  /// Each of these seeds exposed a dead end, and is paired with the incident that it must still
+  /// draw.
   private static let regressions: [(Int, Incident.Kind)] = [
     (28, .missingMaster), (219, .otherAddress), (447, .addedMasters),
     (464, .reinstalledHost),
@@ -54,7 +57,7 @@ import Testing
   ]
 
   @Test(arguments: TestSize.every(6, of: regressions))
-  func regression(seed: Int, kind: Incident.Kind) throws {
+  func regressionSeedsAreResolvedByFollowingTheAdvice(seed: Int, kind: Incident.Kind) throws {
     #expect(try expectRecovery(seed: seed).contains { $0.kind == kind })
   }
 
@@ -72,7 +75,7 @@ import Testing
       [.systemDiskLost, .tornZooKeeper], [.off, .filesDeleted], [.hostFull],
       [.addedMasters, .powerCut],
     ] as [[Incident.Kind]])
-  func upLeadsOut(of kinds: [Incident.Kind]) throws {
+  func adviceFromUpRecoversTheClusterAfterIncidents(of kinds: [Incident.Kind]) throws {
     try expectRecovery(from: incidents(kinds), with: "up")
   }
 
@@ -82,12 +85,12 @@ import Testing
       [.clock, .clock, .clock],
     ]
       as [[Incident.Kind]])
-  func oneRepairConverges(_ kinds: [Incident.Kind]) throws {
+  func oneAutomaticRepairFixesSeveralSimultaneousIncidents(_ kinds: [Incident.Kind]) throws {
     let log = try expectRecovery(from: incidents(kinds), with: "repair --auto")
     #expect(log.prefix(2) == ["repair --auto succeeded", "diagnose: healthy"])
   }
 
-  @Test func aWaitEndsWithItsCause() throws {
+  @Test func startStopsWaitingAndNamesTheCauseWhenZooKeeperDataIsCorrupt() throws {
     let log = try expectRecovery(from: incidents([.tornZooKeeper]), with: "start")
     #expect(log[0].contains("code 7: m1: stopped waiting: ZooKeeper cannot load its data"))
   }

@@ -3,7 +3,8 @@
 @testable import ForgeRehearsal
 @testable import ForgeSimulation
 
-/// Parts of some nodes disappear while their VMs are off.
+/// A failure in which the domains, disks or metadata of some nodes disappear, temporarily or for
+/// good, while their VMs are off.
 struct DriveFailure: Sendable, CustomStringConvertible {
   enum Fate: CaseIterable { case present, away, gone }
 
@@ -11,7 +12,8 @@ struct DriveFailure: Sendable, CustomStringConvertible {
   var domain = Fate.present
   var system = Fate.present
   var data = Fate.present
-  /// The copy of the VM's metadata, with the other small files in the cluster's pool.
+  /// This covers the stored copy of the VM's metadata and the other small files in the cluster's
+  /// pool.
   var metadata = Fate.present
 
   var description: String {
@@ -40,7 +42,9 @@ struct DriveFailure: Sendable, CustomStringConvertible {
     return volume.hasSuffix(".qcow2") || volume.hasSuffix(".iso") ? system : metadata
   }
 
-  /// Returns the world with the VMs off and nothing missing yet.
+  /// Powers off the VMs and removes the affected parts.
+  ///
+  /// Returns the state after the power-off and before the removal.
   func strike(_ cluster: SimulatedCluster, _ spec: ClusterSpec) -> SimulatedWorld {
     nodes.forEach(cluster.powerOff)
     let before = cluster.state
@@ -64,7 +68,10 @@ struct DriveFailure: Sendable, CustomStringConvertible {
     return before
   }
 
-  /// Brings back what was away; as with `mv --backup`, but the file in use keeps its name.
+  /// Restores the parts that were temporarily missing.
+  ///
+  /// If a file of the same name exists, the restored file gets a `~` suffix and the existing file
+  /// keeps its name.
   func end(_ cluster: SimulatedCluster, _ spec: ClusterSpec, from before: SimulatedWorld) {
     cluster.change { world in
       for (key, pool) in before.pools where pool.definition.name != "foreign-pool" {

@@ -7,11 +7,14 @@ import Testing
 @testable import ForgeTestBasics
 @testable import ForgeTestSamples
 
-/// Every combination of lost parts; `DCOSFORGE_EXHAUSTIVE` runs them all.
+/// These tests recover from combinations of lost domains, disks and metadata.
+///
+/// They run a sample, or every combination if `DCOSFORGE_EXHAUSTIVE` is set.
 @Suite(.limited(.cpu)) struct DriveFailureTests {
   enum Layout: CaseIterable { case noDataDisks, samePool, secondPool }
 
-  /// a1 has its checkpoint on a data disk, a2 on its system disk.
+  /// In the layouts with data disks, agent a1 has its Mesos checkpoint on a data disk, and a2 has
+  /// it on the system disk.
   private static let rehearsals = Dictionary(
     uniqueKeysWithValues: Layout.allCases.map { layout in
       var spec = Samples.cluster(masters: 3, agents: 2, publicAgents: 0)
@@ -33,7 +36,7 @@ import Testing
       [["a1"], ["a2"], ["m1"], ["m1", "m2"]].map { $0.map(Samples.name) } + [everyNode]
     let all = Layout.allCases.flatMap { layout in
       victims.flatMap(DriveFailure.all).filter {
-        // Without data disks, none can be missing, and a2 is like a1.
+        // Without data disks, no data disk can be missing, and a2 is equivalent to a1.
         layout != .noDataDisks || $0.data == .present && $0.nodes != victims[1]
       }.map { (layout, $0) }
     }
@@ -43,12 +46,14 @@ import Testing
       DriveFailure(nodes: everyNode, system: .away), DriveFailure(nodes: everyNode, data: .gone),
       DriveFailure(nodes: everyNode, domain: .gone, data: .gone),
     ].map { (Layout.secondPool, $0) }
-    // The stride shares no factor with the three fates.
+    // The stride of 47 is not a multiple of 3, so the sample varies all three fates of each part.
     return TestSize.isExhaustive
       ? all : usual + TestSize.every(4, of: stride(from: 0, to: all.count, by: 47)).map { all[$0] }
   }()
 
-  @Test(arguments: cases) func onlyWhatIsGoneIsLost(layout: Layout, failure: DriveFailure) throws {
+  @Test(arguments: cases) func recoveryLosesOnlyDataThatWasPermanentlyGone(
+    layout: Layout, failure: DriveFailure
+  ) throws {
     let rehearsal = try #require(Self.rehearsals[layout])
     var user = AdvisedOperator(rehearsal, seed: 1, [])
     user.acceptsErasures = true
@@ -57,14 +62,18 @@ import Testing
     }
   }
 
-  /// One master's stores survive in the first failure, and all in the second.
+  /// In the first case, the data disk of only one master survives.
+  ///
+  /// In the second, those of all masters survive.
   @Test(
     arguments: [
       (DriveFailure(nodes: everyNode, system: .gone, metadata: .gone), ["m1", "m2"]),
       (DriveFailure(nodes: everyNode, system: .gone, metadata: .gone), []),
       (DriveFailure(nodes: [Samples.name("a2")], data: .gone), []),
     ], [false, true])
-  func aKilledRecoveryIsResumed(_ loss: (DriveFailure, [String]), cuttingPower: Bool) throws {
+  func recoveryResumesWithoutDataLossAfterBeingKilled(
+    _ loss: (DriveFailure, [String]), cuttingPower: Bool
+  ) throws {
     let rehearsal = try #require(Self.rehearsals[.secondPool])
     func changes(killedAt point: Int?) throws -> Int {
       var user = AdvisedOperator(rehearsal, seed: 2, [])
@@ -88,7 +97,7 @@ import Testing
     }
   }
 
-  @Test func cronDiscardsNoDiskThatMayHaveComeBack() throws {
+  @Test func unattendedRepairDoesNotDiscardADiskThatMayHaveReappeared() throws {
     let rehearsal = try #require(Self.rehearsals[.secondPool])
     let agent = Samples.name("a2")
     var user = AdvisedOperator(rehearsal, seed: 1, [])
@@ -96,7 +105,7 @@ import Testing
     user.cluster.plant(.neverBoots(agent))
     _ = try user.run("repair --auto")
     user.cluster.powerOff(agent)
-    // Releases up to 0.3.0 gave the blank disk the name of the original.
+    // Up to version 0.3.0, dcosforge gave the blank replacement disk the same name as the original.
     user.cluster.change { world in
       guard var domain = world.domains.named("\(rehearsal.spec.name)-a2") else { return }
       domain.record.disks[0].path.replace(/\.system-\d+/, with: "")
@@ -112,7 +121,9 @@ import Testing
     #expect(user.cluster.state.changes == changes)
   }
 
-  @Test(arguments: [1, 3]) func tornEpochFilesCostNoData(masters: Int) throws {
+  @Test(arguments: [1, 3]) func repairLosesNoDataWhenZooKeeperEpochFilesArePartiallyWritten(
+    masters: Int
+  ) throws {
     let spec = Samples.cluster(masters: masters, agents: 1, publicAgents: 0)
     var user = AdvisedOperator(Rehearsal(spec), seed: 1, [])
     spec.nodes.map(\.name).forEach(user.cluster.powerOff)
@@ -124,7 +135,10 @@ import Testing
     #expect(user.cluster.state.nodes.allSatisfy { $0.replacedData.isEmpty })
   }
 
-  /// Cron repairs while parts are away; then they return, and the operator follows the advice.
+  /// Runs an unattended `repair`, as cron would, while parts are temporarily missing.
+  ///
+  /// Then restores those parts and follows the advice. Returns a description of what went wrong, or
+  /// nil.
   private func recover(
     _ user: inout AdvisedOperator, from failure: DriveFailure, _ spec: ClusterSpec
   ) throws -> String? {
@@ -138,14 +152,14 @@ import Testing
     let existing = PlantedContent.anywhere(in: after)
     for node in before.nodes {
       for mount in [nil] + node.mounted.map(\.mount) {
-        let fate =
-          failure.nodes.contains(node.name)
-          ? mount == nil ? failure.system : failure.data : .present
+        let diskFate = mount == nil ? failure.system : failure.data
+        let fate = failure.nodes.contains(node.name) ? diskFate : .present
         for content in PlantedContent.on(node[mount: mount]) where fate != .gone {
           guard existing.contains(content) else { return "erased: \(content)" }
           let isStore = content == PlantedContent.zooKeeper
-          // With --yes, cron may replace an agent whose disk is away. And without their VMs,
-          // nothing tells masters that are away from masters that are gone.
+          // With `--yes`, the unattended repair may replace an agent whose disk is temporarily
+          // missing. Without their domains, masters that are temporarily missing cannot be told
+          // from masters that are gone for good.
           guard fate == .present || isStore && failure.domain == .present else { continue }
           let readers = isStore ? spec.nodes(.master).map(\.name) : [node.name]
           guard readers.allSatisfy({ PlantedContent.on(after.node($0)).contains(content) }) else {

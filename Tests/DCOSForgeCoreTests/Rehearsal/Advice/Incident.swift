@@ -6,7 +6,7 @@
 @testable import ForgeSupport
 @testable import ForgeTestSamples
 
-/// A fault, an accident or a wrong edit, which lasts until a move mends it.
+/// A fault, an accident or a wrong edit that lasts until a remedy fixes it.
 struct Incident: Sendable, CustomStringConvertible {
   enum Kind: CaseIterable {
     case off, paused, linkDown, undefined, clock, serviceDown, systemDiskLost, machineLost
@@ -17,7 +17,7 @@ struct Incident: Sendable, CustomStringConvertible {
     case unmountedPool, undefinedPool, reinstalledHost, missingVolume, overlay, migration, clone
     case failedRevert
 
-    /// Each of these rearranges the pools, so a seed draws only one.
+    /// Each of these incidents rearranges the storage pools, so a seed draws at most one of them.
     static let storage: [Kind] = [
       .unmountedPool, .undefinedPool, .reinstalledHost, .missingVolume, .overlay, .migration,
       .clone, .failedRevert,
@@ -40,14 +40,17 @@ struct Incident: Sendable, CustomStringConvertible {
   let node: NodeSpec
   var description: String { "\(kind) \(node.name)" }
 
-  /// One to three, on different nodes; one master keeps all its replicas.
+  /// Returns one to three random incidents, each on a different node.
+  ///
+  /// At least one master keeps all its replicated data.
   static func drawn(seed: UInt64, for spec: ClusterSpec) -> [Incident] {
     var draw = SeededGenerator(seed: seed, stream: "incidents")
     let count = 1 + draw.index(below: 3)
     let masters = spec.nodes(.master).count
     var all: [Incident] = []
     while all.count < count {
-      // The same on a second node is what costs a majority.
+      // Sometimes repeat the previous kind, because the same incident on a second node is what
+      // loses a majority.
       let kind = draw.chance(percent: 30) ? all.last?.kind : nil
       let next = Incident(
         kind: kind ?? Kind.allCases[draw.index(below: Kind.allCases.count)],
@@ -57,7 +60,8 @@ struct Incident: Sendable, CustomStringConvertible {
         more.count(where: { Kind.storage.contains($0.kind) }) < 2,
         more.count(where: { [.missingLine, .missingMaster, .addedMasters].contains($0.kind) }) < 2,
         more.count(where: { $0.kind.losesReplica && $0.node.role == .master }) < masters,
-        // Nothing shows that a VM was migrated to a host that is down; see docs/hosts.md.
+        // dcosforge cannot detect that a VM was migrated to a hypervisor that is down. See
+        // docs/hosts.md.
         !Set(more.map(\.kind)).isSuperset(of: [.hostDown, .migration]),
         masters > 1 || ![.missingMaster, .portsBlocked].contains(next.kind)
       else { continue }
@@ -66,7 +70,7 @@ struct Incident: Sendable, CustomStringConvertible {
     return Kind.allCases.flatMap { kind in all.filter { $0.kind == kind } }
   }
 
-  /// The part that is in the operator's files.
+  /// Applies the part of the incident that affects the operator's cluster file and input files.
   func edit(_ wanted: inout WantedCluster) {
     guard let index = wanted.spec.nodes.firstIndex(where: { $0.name == node.name }) else { return }
     switch kind {
@@ -97,7 +101,7 @@ struct Incident: Sendable, CustomStringConvertible {
       .contains(kind)
   }
 
-  /// Whether a move outside dcosforge undoes it.
+  /// Returns true if `remedy` is an action outside dcosforge that undoes this incident.
   func isMended(by remedy: Remedy) -> Bool {
     switch (kind, remedy.action) {
     case (_, .revert): isEdit
@@ -114,7 +118,9 @@ struct Incident: Sendable, CustomStringConvertible {
     }
   }
 
-  /// Lets the world's part happen; returns how an operator undoes it.
+  /// Applies the part of the incident that affects the simulated cluster.
+  ///
+  /// Returns a closure that undoes it as an operator would.
   func strike(_ cluster: SimulatedCluster, _ spec: ClusterSpec) -> @Sendable () -> Void {
     let name = node.name
     let vm = cluster.state.domains.named("\(spec.name)-\(name)")?.record
@@ -129,7 +135,7 @@ struct Incident: Sendable, CustomStringConvertible {
     case .off: cluster.powerOff(name)
     case .powerCut: spec.nodes.map(\.name).forEach(cluster.powerOff)
     case .paused:
-      // libvirt cannot pause a VM that another incident has left off.
+      // libvirt cannot pause a VM that another incident has powered off.
       if cluster.state.domains[uuid]?.record.state == .running {
         cluster.change { $0.domains[uuid]?.record.state = .paused }
       }

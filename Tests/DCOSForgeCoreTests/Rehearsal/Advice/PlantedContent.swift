@@ -1,7 +1,8 @@
 @testable import ForgeModel
 @testable import ForgeSimulation
 
-/// Content that exists nowhere else, so that a blank node cannot pass for a recovered one.
+/// Unique data that tests write to the nodes, so that a blank node cannot be mistaken for a
+/// recovered one.
 enum PlantedContent {
   static let zooKeeper = "the apps"
 
@@ -30,13 +31,13 @@ enum PlantedContent {
     return found
   }
 
-  /// What a node can read.
+  /// Returns the planted content on the node's system disk and mounted data disks.
   static func on(_ node: SimulatedNode?) -> Set<String> {
     guard let node else { return [] }
     return Set(([nil] + node.mounted.map(\.mount)).flatMap { on(node[mount: $0]) })
   }
 
-  /// On any disk, also a kept one.
+  /// Returns the planted content on every disk, including kept disks.
   static func anywhere(in world: SimulatedWorld) -> Set<String> {
     var world = world
     for node in world.nodes where node.isUp { world.flushDataDisks(of: node) }
